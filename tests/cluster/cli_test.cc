@@ -4,8 +4,10 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <chrono>
 #include <fstream>
 #include <memory>
+#include <thread>
 
 #include "launcher/admin_client.h"
 #include "launcher/machine/wait.h"
@@ -201,6 +203,7 @@ TEST_F(Cli, BenchRefusesWhatMakesNoSense) {
 TEST_F(Cli, ANodeThatMissedCommitsIsSeenToBeFilledAgain) {
   ASSERT_EQ(Run({"sql", "-c", "create table filled (a int)"}).exit_code, 0);
   ASSERT_EQ(Run({"kill", "n3"}).exit_code, 0);
+  const auto killed = std::chrono::steady_clock::now();
   v1::RecentCommitsRequest ask;
   ask.set_volume("main");
   ask.set_after_lsn(Run({"volume", "show", "main", "--json"}).Json().at("vdl"));
@@ -228,17 +231,20 @@ TEST_F(Cli, ANodeThatMissedCommitsIsSeenToBeFilledAgain) {
   ASSERT_TRUE(told.ok()) << recent.status();
   EXPECT_EQ(recent->receipts_size(), 0) << "none was asked for";
   ask.set_receipts(3);
-  recent = client.RecentCommits(ask, launcher::Millis(3'000));
-  ASSERT_TRUE(recent.ok()) << recent.status();
-  ASSERT_EQ(recent->receipts_size(), 3);
+  const absl::Status all_answered = launcher::WaitUntil(
+      {"the fifth ack", launcher::Millis(10'000), ""}, [&]() -> absl::StatusOr<bool> {
+        recent = client.RecentCommits(ask, launcher::Millis(3'000));
+        return recent.ok() && recent->receipts_size() == 3 && recent->receipts(2).acks_size() == 5;
+      });
+  ASSERT_TRUE(all_answered.ok()) << recent.status();
   const v1::CommitReceipt& newest = recent->receipts(2);
   EXPECT_GT(newest.lsn(), recent->receipts(1).lsn());
-  EXPECT_EQ(newest.acks_size(), 5);
-  ASSERT_GE(newest.acks_size(), 4);
   EXPECT_GE(newest.durable_us(), newest.acks(3).after_us());
   EXPECT_GT(recent->seconds(0).p99_us(), 0u);
   EXPECT_EQ(recent->seconds(0).rank_us_size(), 6);
 
+  // A node that is back within half a second was not away (compute/host/refills.h).
+  std::this_thread::sleep_until(killed + std::chrono::milliseconds(1'500));
   ASSERT_EQ(Run({"restart", "n3"}).exit_code, 0);
   const absl::Status filled = launcher::WaitUntil(
       {"n3 to be filled", launcher::Millis(20'000), ""}, [&]() -> absl::StatusOr<bool> {
