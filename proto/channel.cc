@@ -13,6 +13,9 @@ namespace {
 // A ping when nothing came for so long, and so long for its answer. Then the connection is given up.
 constexpr int kKeepaliveTimeMs = 3000;
 constexpr int kKeepaliveTimeoutMs = 2000;
+// The same from a storage node to its callers.
+constexpr int kCallerSilentMs = 10'000;
+constexpr int kCallerTimeoutMs = 5'000;
 
 constexpr int kFirstRetryMs = 20;
 constexpr int kLastRetryMs = 250;
@@ -46,6 +49,11 @@ void SetServerLimits(grpc::ServerBuilder& builder) {
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 1000);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
+}
+
+void DropSilentCallers(grpc::ServerBuilder& builder) {
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kCallerSilentMs);
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kCallerTimeoutMs);
 }
 
 }  // namespace hexad::proto

@@ -23,4 +23,7 @@ std::shared_ptr<grpc::Channel> Connect(const std::string& address);
 // What each of our servers accepts. The port must be this process's alone.
 void SetServerLimits(grpc::ServerBuilder& builder);
 
+// The server pings a connection that says nothing, and drops it if no answer comes.
+void DropSilentCallers(grpc::ServerBuilder& builder);
+
 }  // namespace hexad::proto

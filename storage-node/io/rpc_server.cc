@@ -13,9 +13,6 @@
 namespace hexad::storage_node {
 namespace {
 
-// A connection that says nothing is asked whether it still lives, and dropped if it is not.
-constexpr int kKeepaliveMs = 10'000;
-constexpr int kKeepaliveTimeoutMs = 5'000;
 constexpr int kStreamsPerConnection = 1024;
 constexpr char kGossipMethod[] = "/hexad.v1.SegmentService/Gossip";
 
@@ -48,8 +45,7 @@ absl::StatusOr<std::unique_ptr<RpcServer>> RpcServer::Listen(const RpcServerOpti
   builder.SetResourceQuota(quota);
   proto::SetServerLimits(builder);
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsPerConnection);
-  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
-  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
+  proto::DropSilentCallers(builder);
   builder.RegisterAsyncGenericService(&server->service_);
   server->queue_ = builder.AddCompletionQueue();
   server->server_ = builder.BuildAndStart();
