@@ -68,6 +68,10 @@ TEST_F(Commands, ATimeThatWasPrintedLeadsBackToItsCommit) {
   EXPECT_EQ(Run({"backtrack", "main", "--to", "now", "--dry-run"}).exit_code, 0);
 }
 
+TEST_F(Commands, UpSaysHowMuchLogANewVolumeMayKeep) {
+  EXPECT_THAT(Run({"up"}).out, HasSubstr("at most 1.1 GB on a node, 6.4 GB in all"));
+}
+
 TEST_F(Commands, JsonIsJsonWhateverIsAsked) {
   const Outcome bytes = Sql("select cast(x'ff41' as text) as a");
   EXPECT_EQ(bytes.exit_code, 0) << bytes.Said();
@@ -145,7 +149,7 @@ TEST_F(Commands, CtrlCEndsEveryVerbWithOneLine) {
     const Outcome ended = Interrupted(endless.command, endless.after);
     const std::string said = absl::StrCat(endless.command[0], ": ", ended.Said());
     EXPECT_EQ(ended.exit_code, kFailed) << said;
-    EXPECT_LT(ended.seconds, 2.0) << said;
+    EXPECT_LT(ended.seconds, 1.0) << said;
     EXPECT_THAT(ended.err, StartsWith("hexad: interrupted")) << said;
     EXPECT_EQ(std::ranges::count(ended.err, '\n'), 1) << said;
   }

@@ -27,6 +27,19 @@ int64_t ResidentMegabytes(pid_t pid) {
   return 0;
 }
 
+// The SQLSTATE of a COPY of 400 MB into table a, in one transaction.
+std::string CopyTooMuch(unit::PqClient& client) {
+  PQclear(PQexec(client.raw(), "copy a from stdin"));
+  for (int n = 100'000; n < 500'000; ++n) {
+    const std::string row = std::to_string(n) + "\t" + std::string(992, 'x') + "\n";
+    if (PQputCopyData(client.raw(), row.data(), static_cast<int>(row.size())) != 1) break;
+  }
+  PQputCopyEnd(client.raw(), nullptr);
+  const unit::PqAnswer answer = client.Taken(PQgetResult(client.raw()));
+  while (PGresult* rest = PQgetResult(client.raw())) PQclear(rest);
+  return answer.sqlstate;
+}
+
 TEST(ComputeMemory, IsAboutItsCacheAMinuteAfterLargeTransactions) {
   ScratchCluster cluster;
   const auto compute = cluster.launcher().dir().Remembered("compute");
@@ -40,6 +53,8 @@ TEST(ComputeMemory, IsAboutItsCacheAMinuteAfterLargeTransactions) {
                   .sqlstate,
               "");
   }
+  EXPECT_EQ(CopyTooMuch(client), "54000");
+  EXPECT_EQ(client.Ask("select count(*) from a").Text(), "50000");
   const int64_t most = ResidentMegabytes(compute->pid);
   ASSERT_GT(most, kCacheMegabytes) << "the cache is full";
   const auto end = std::chrono::steady_clock::now() + kPatience;

@@ -17,7 +17,8 @@ TemporaryDirectory::TemporaryDirectory() {
   // Memory where there is some: nothing here cuts the power, and each opening costs dozens of
   // fsyncs.
   const fs::path base = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : fs::temp_directory_path();
-  path_ = (base / "hexad-store-XXXXXX").string();
+  // RocksDB's errors name paths: the word "sync" in one must not be taken for a failed fsync.
+  path_ = (base / "hexad-store-fsync-XXXXXX").string();
   INVARIANT(mkdtemp(path_.data()) != nullptr);
 }
 
