@@ -1,20 +1,21 @@
 # hexad_library(NAME SOURCES ... LINK ...): links what layers.txt lets it include, and nothing else of ours.
 # Ring 0 links nothing but Abseil's status and strings besides, so that a forbidden use fails to link as well.
 function(hexad_library name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;LINK;APART" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "SOURCES;LINK;APART;OWN_NAMES" ${ARGN})
   add_library(${name} STATIC ${ARG_SOURCES})
   target_link_libraries(${name} PUBLIC hexad_flags ${ARG_LINK})
   hexad_check_layers(${name} ${ARG_LINK})
-  hexad_compile_together(${name} APART ${ARG_APART})
+  hexad_compile_together(${name} APART ${ARG_APART} OWN_NAMES ${ARG_OWN_NAMES})
 endfunction()
 
-# hexad_compile_together(NAME APART ...): a target's sources are compiled a dozen at a time (HEXAD_TOGETHER),
+# hexad_compile_together(NAME APART ... OWN_NAMES ...): a target's sources are compiled a dozen at a time (HEXAD_TOGETHER),
 # which reads the headers once for all of them: 0.4 of the work. Those named by APART are not: their objects
 # are needed singly, or a name in their anonymous namespace is another source's as well ("redefinition of ..."
-# means that one is missing here). CMake's own UNITY_BUILD names sources by absolute paths, and so two folders
-# with the same sources would share nothing in ccache.
+# means that one is missing here). OWN_NAMES are names that many sources have for something of their own: each
+# gets another. CMake's own UNITY_BUILD names sources by absolute paths, and so two folders with the same sources
+# would share nothing in ccache.
 function(hexad_compile_together name)
-  cmake_parse_arguments(ARG "" "" "APART" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "APART;OWN_NAMES" ${ARGN})
   if(NOT HEXAD_TOGETHER)
     return()
   endif()
@@ -30,7 +31,12 @@ function(hexad_compile_together name)
     if(NOT path IN_LIST apart)
       set_source_files_properties(${source} PROPERTIES HEADER_FILE_ONLY ON)
       cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-      list(APPEND includes "#include \"${path}\"")
+      cmake_path(GET path STEM stem)
+      set(lines "#include \"${path}\"")
+      foreach(own ${ARG_OWN_NAMES})
+        set(lines "#define ${own} ${own}_${stem}\n${lines}\n#undef ${own}")
+      endforeach()
+      list(APPEND includes "${lines}")
     endif()
   endforeach()
   list(LENGTH includes count)
@@ -47,33 +53,20 @@ function(hexad_compile_together name)
   endforeach()
 endfunction()
 
-# hexad_tests(LABELS ... LINK ...): every *_test.cc of this folder and below becomes one test program. Those with
-# one label are one target: ninja fast_tests, ninja cluster_tests.
-function(hexad_tests)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "LABELS;LINK" ${ARGN})
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 60)
+# hexad_files_with_bugs(OUT LINE): the sources that planted bugs replace (tests/sim/bugs), whose objects are
+# needed singly. Of the bugs that have a line which matches LINE.
+function(hexad_files_with_bugs out line)
+  set(sources)
+  if(HEXAD_BUGS)
+    file(GLOB bugs CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/sim/bugs/*.bug)
   endif()
-  math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * ${HEXAD_PATIENCE} * ${HEXAD_SLOWNESS}")
-  get_filename_component(folder ${CMAKE_CURRENT_SOURCE_DIR} NAME)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cc)
-  foreach(source ${sources})
-    get_filename_component(stem ${source} NAME_WE)
-    set(target ${folder}_${stem})
-    add_executable(${target} ${source})
-    if(NOT TARGET ${ARG_LABELS}_tests)
-      add_custom_target(${ARG_LABELS}_tests)
+  foreach(bug ${bugs})
+    file(STRINGS ${bug} matches REGEX "${line}")
+    if(matches)
+      file(STRINGS ${bug} files REGEX "^--- file ")
+      list(TRANSFORM files REPLACE "^--- file " "${PROJECT_SOURCE_DIR}/")
+      list(APPEND sources ${files})
     endif()
-    add_dependencies(${ARG_LABELS}_tests ${target})
-    target_link_libraries(${target} PRIVATE hexad_flags ${ARG_LINK} GTest::gmock GTest::gtest_main)
-    if(NOT HEXAD_SANITIZE)
-      target_compile_options(${target} PRIVATE -O1) # a fifth less to compile; what is tested has its -O2
-    endif()
-    if(HEXAD_SANITIZE STREQUAL thread)
-      target_sources(${target} PRIVATE $<TARGET_OBJECTS:hexad_tsan_order>)
-    endif()
-    add_test(NAME ${folder}.${stem} COMMAND ${target} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-    set_tests_properties(${folder}.${stem} PROPERTIES LABELS "${ARG_LABELS}"
-                                                      TIMEOUT ${ARG_TIMEOUT})
   endforeach()
+  set(${out} ${sources} PARENT_SCOPE)
 endfunction()

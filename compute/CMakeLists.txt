@@ -31,13 +31,31 @@ hexad_library(hexad_files_core SOURCES ${files_sources} LINK hexad_compute_core)
 file(GLOB vfs_sources CONFIGURE_DEPENDS sqlite/*.cc)
 hexad_library(hexad_compute_vfs SOURCES ${vfs_sources} LINK hexad_compute_core SQLite::SQLite3)
 
-file(GLOB sql_sources CONFIGURE_DEPENDS sql/*.cc sql/*/*.cc)
-hexad_library(hexad_compute_sql SOURCES ${sql_sources}
-              LINK hexad_compute_vfs hexad_compute_engine hexad_process absl::synchronization spdlog::spdlog re2::re2
-                   OpenSSL::Crypto Threads::Threads
-                   nlohmann_json::nlohmann_json
-              APART ${sql_sources})
-target_compile_definitions(hexad_compute_sql PUBLIC ASIO_STANDALONE ASIO_NO_DEPRECATED)
+# A library for each folder of SQL, in the order of layers.txt; hexad_compute_sql is all of them.
+add_library(hexad_compute_sql INTERFACE)
+set(sql_apart
+    catalogue/broken_constraint.cc catalogue/catalogue_functions.cc catalogue/listed_table.cc
+    functions/cast_functions.cc functions/containment_functions.cc functions/functions.cc functions/json_changes.cc
+    functions/json_functions.cc functions/kept_values.cc functions/number_functions.cc functions/numeric_functions.cc
+    functions/operator_functions.cc functions/pattern_functions.cc functions/sorted_aggregates.cc
+    functions/text_functions.cc functions/time_functions.cc functions/time_making.cc language/dialect_casts.cc
+    language/dialect_times.cc typing/narrow_columns.cc typing/query_rules.cc typing/type_rules.cc
+    values/intervals.cc values/pg_types.cc values/sql_state.cc)
+list(TRANSFORM sql_apart PREPEND sql/)
+set(sql_below hexad_compute_core hexad_process absl::synchronization spdlog::spdlog re2::re2 OpenSSL::Crypto
+              SQLite::SQLite3 Threads::Threads nlohmann_json::nlohmann_json)
+set(sql_catalogue_needs hexad_compute_vfs hexad_compute_engine)
+foreach(folder values language functions wire catalogue typing session)
+  file(GLOB sources CONFIGURE_DEPENDS sql/${folder}/*.cc)
+  hexad_library(hexad_sql_${folder} SOURCES ${sources} LINK ${sql_below} ${sql_${folder}_needs}
+                APART ${sql_apart} OWN_NAMES kFunctions)
+  target_compile_definitions(hexad_sql_${folder} PUBLIC ASIO_STANDALONE ASIO_NO_DEPRECATED)
+  target_link_libraries(hexad_compute_sql INTERFACE hexad_sql_${folder})
+  if(NOT folder STREQUAL wire) # sessions alone use it
+    set(sql_below hexad_sql_${folder})
+  endif()
+endforeach()
+target_link_libraries(hexad_sql_session PUBLIC hexad_sql_wire)
 
 # What a mount does with its volume: a process has it behind FUSE, and the simulator behind its clients.
 file(GLOB mounted_sources CONFIGURE_DEPENDS files/mount/mounted_files*.cc)

@@ -1,8 +1,6 @@
 # Ring 0: the node's core. Nothing below it may be linked here.
 file(GLOB core_sources CONFIGURE_DEPENDS core/*.cc)
-if(HEXAD_BUGS)
-  set(single_sources ${core_sources}) # planted bugs replace single objects of it (tests/sim/bugs)
-endif()
+hexad_files_with_bugs(single_sources "^test: ")
 hexad_library(hexad_storage_node_core SOURCES ${core_sources} LINK hexad_backtrack
               APART ${single_sources})
 

@@ -1,3 +1,7 @@
+include(HexadTests)
+add_library(hexad_together_main STATIC together_main.cc)
+target_link_libraries(hexad_together_main PRIVATE hexad_flags GTest::gmock)
+
 if(HEXAD_SANITIZE STREQUAL thread)
   add_library(hexad_tsan_order OBJECT tsan/absl_mutex.cc tsan/grpc_queues.cc)
   set_target_properties(hexad_tsan_order PROPERTIES UNITY_BUILD OFF)

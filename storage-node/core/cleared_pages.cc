@@ -11,12 +11,12 @@
 namespace hexad::storage_node {
 namespace {
 
-constexpr uint8_t kFormat = 1;
+constexpr uint8_t kClearedFormat = 1;
 
 // Files are given back in runs of pages: each is told as its distance from the one before, and its
 // length.
 std::string Encode(const std::vector<PageNo>& pages) {
-  std::string bytes(1, static_cast<char>(kFormat));
+  std::string bytes(1, static_cast<char>(kClearedFormat));
   uint64_t next = 0;
   for (size_t i = 0; i < pages.size();) {
     const uint64_t first = pages[i].value();
@@ -122,7 +122,7 @@ void ClearedEntries::Put(StoreBatch& out) const {
 absl::StatusOr<std::vector<PageNo>> DecodeClearedPages(std::string_view bytes, uint64_t most) {
   const auto bad = absl::InvalidArgumentError("no entry of cleared pages");
   ByteReader in(bytes);
-  if (in.Int<uint8_t>() != kFormat) return bad;
+  if (in.Int<uint8_t>() != kClearedFormat) return bad;
   std::vector<PageNo> pages;
   uint64_t next = 0;
   while (in.ok() && !in.AtEnd()) {

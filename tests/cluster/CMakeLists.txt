@@ -8,11 +8,6 @@ if(NOT HEXAD_SANITIZE STREQUAL thread)
   add_dependencies(hexad_cluster_testing hexad hexad-storage-node hexad-compute hexad-bench-floor)
 endif()
 hexad_tests(LABELS cluster TIMEOUT 300 LINK hexad_cluster_testing)
-file(GLOB sources CONFIGURE_DEPENDS *_test.cc)
-foreach(source ${sources})
-  get_filename_component(stem ${source} NAME_WE)
-  set_tests_properties(cluster.${stem} PROPERTIES RUN_SERIAL TRUE)
-endforeach()
 
 # HEXAD_CYCLES may be high.
 math(EXPR many_cycles "900 * ${HEXAD_PATIENCE}")
@@ -23,20 +18,20 @@ set_tests_properties(cluster.writer_killed_test cluster.time_travel_test
 hexad_library(hexad_steady_load SOURCES loop_disk.cc steady_load.cc
               LINK hexad_cluster_testing hexad_cli)
 foreach(test cycles crash_points file_errors)
-  target_link_libraries(cluster_${test}_test PRIVATE hexad_steady_load)
+  hexad_test_needs(cluster_${test}_test LINK hexad_steady_load)
 endforeach()
 
 # Tests of the engine run storage nodes in their own process.
 hexad_library(hexad_local_cluster SOURCES local_cluster.cc
               LINK hexad_compute_host hexad_storage_node_host GTest::gtest)
 target_compile_definitions(hexad_local_cluster PUBLIC HEXAD_SLOWNESS=${HEXAD_SLOWNESS})
-target_link_libraries(cluster_engine_test PRIVATE hexad_local_cluster hexad_workload)
-target_link_libraries(cluster_engine_fencing_test PRIVATE hexad_local_cluster)
-target_link_libraries(cluster_engine_pages_test PRIVATE hexad_local_cluster)
-target_link_libraries(cluster_restarts_test PRIVATE hexad_local_cluster)
-target_link_libraries(cluster_many_clones_test PRIVATE hexad_local_cluster)
-target_link_libraries(cluster_backtracks_test PRIVATE hexad_local_cluster)
-target_link_libraries(cluster_volume_drop_test PRIVATE hexad_local_cluster)
+hexad_test_needs(cluster_engine_test LINK hexad_local_cluster hexad_workload)
+hexad_test_needs(cluster_engine_fencing_test LINK hexad_local_cluster)
+hexad_test_needs(cluster_engine_pages_test LINK hexad_local_cluster)
+hexad_test_needs(cluster_restarts_test LINK hexad_local_cluster)
+hexad_test_needs(cluster_many_clones_test LINK hexad_local_cluster)
+hexad_test_needs(cluster_backtracks_test LINK hexad_local_cluster)
+hexad_test_needs(cluster_volume_drop_test LINK hexad_local_cluster)
 
 # A writer in the test's own process, and the compute's service.
 hexad_library(hexad_cluster_clients SOURCES background_load.cc compute_client.cc modelled_writer.cc
@@ -44,34 +39,34 @@ hexad_library(hexad_cluster_clients SOURCES background_load.cc compute_client.cc
 foreach(test links suffering_disk quorum_loss zombie bad_input bad_boxcar damaged_disk writer_killed
              time_travel)
   if(TARGET cluster_${test}_test)
-    target_link_libraries(cluster_${test}_test PRIVATE hexad_cluster_clients)
+    hexad_test_needs(cluster_${test}_test LINK hexad_cluster_clients)
   endif()
 endforeach()
 
 # Files on mounted volumes.
 hexad_library(hexad_file_load SOURCES numbered_writes.cc twin_folders.cc LINK absl::strings)
-target_link_libraries(cluster_mount_test PRIVATE hexad_cluster_testing hexad_file_load)
-target_link_libraries(cluster_mount_faults_test PRIVATE hexad_cluster_testing hexad_file_load)
+hexad_test_needs(cluster_mount_test LINK hexad_cluster_testing hexad_file_load)
+hexad_test_needs(cluster_mount_faults_test LINK hexad_cluster_testing hexad_file_load)
 # HEXAD_MOUNT_KILLS may be high.
 set_tests_properties(cluster.mount_faults_test PROPERTIES TIMEOUT ${many_cycles})
 
 # Clients of the SQL endpoint.
 hexad_library(hexad_sql_load SOURCES sql_load.cc LINK absl::strings Threads::Threads PkgConfig::libpq)
 foreach(test sql_killed sql_connections compute_memory pgbench sqlite_shell sysbench)
-  target_link_libraries(cluster_${test}_test PRIVATE hexad_sql_load)
+  hexad_test_needs(cluster_${test}_test LINK hexad_sql_load)
 endforeach()
-target_link_libraries(cluster_sql_connections_test PRIVATE hexad_process)
+hexad_test_needs(cluster_sql_connections_test LINK hexad_process)
 # HEXAD_SQL_KILLS may be high.
 set_tests_properties(cluster.sql_killed_test PROPERTIES TIMEOUT ${many_cycles})
 
 # The story that quickstart tells, with psql as it is.
 add_test(NAME cluster.demo_sql
          COMMAND ${PROJECT_SOURCE_DIR}/cluster-scripts/demo-sql ${CMAKE_CURRENT_BINARY_DIR}/demo-sql.tmp)
-set_tests_properties(cluster.demo_sql PROPERTIES LABELS cluster TIMEOUT 300 RUN_SERIAL TRUE)
+set_tests_properties(cluster.demo_sql PROPERTIES LABELS cluster TIMEOUT 300 RESOURCE_LOCK cluster)
 
 # HEXAD_ENGINE_KILLS may be high.
 foreach(test engines django)
-  target_link_libraries(cluster_${test}_test PRIVATE hexad_engines)
+  hexad_test_needs(cluster_${test}_test LINK hexad_engines)
 endforeach()
 set_tests_properties(cluster.engines_test PROPERTIES TIMEOUT ${many_cycles})
 
@@ -81,4 +76,4 @@ add_executable(hexad-chaos ${chaos_sources})
 target_link_libraries(hexad-chaos PRIVATE hexad_steady_load CLI11::CLI11)
 add_test(NAME cluster.chaos COMMAND hexad-chaos --seed 1 --minutes 1 --html chaos.html
          WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
-set_tests_properties(cluster.chaos PROPERTIES LABELS cluster TIMEOUT 300 RUN_SERIAL TRUE)
+set_tests_properties(cluster.chaos PROPERTIES LABELS cluster TIMEOUT 300 RESOURCE_LOCK cluster)

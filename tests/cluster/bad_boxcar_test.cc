@@ -14,12 +14,12 @@ namespace hexad::cluster_test {
 namespace {
 
 using quorum::RefusalReason;
-using storage_node::testing::kEpoch;
-using storage_node::testing::kPageSize;
-using storage_node::testing::kPg;
-using storage_node::testing::kTimeline;
-using storage_node::testing::LogMaker;
-using storage_node::testing::NodeClient;
+using storage_node::as_writer::kEpoch;
+using storage_node::as_writer::kPageSize;
+using storage_node::as_writer::kPg;
+using storage_node::as_writer::kTimeline;
+using storage_node::as_writer::LogMaker;
+using storage_node::as_writer::NodeClient;
 using testing::HasSubstr;
 
 // A volume of one segment, on the first node, with two boxcars in it; gone after the test.

@@ -11,15 +11,15 @@
 namespace hexad::compute {
 namespace {
 
-using storage_node::testing::NodeClient;
+using storage_node::as_writer::NodeClient;
 
 TEST_F(EngineTest, ASecondWriterFencesTheFirstForEver) {
   Create();
-  auto first = OpenVolume(*cluster_);
+  auto first = OpenTestVolume(*cluster_);
   ASSERT_NE(first, nullptr);
   ASSERT_TRUE(Put(*first, 1, "first").ok());
   const auto elsewhere = nodes_.Connect();
-  auto second = OpenVolume(*elsewhere);
+  auto second = OpenTestVolume(*elsewhere);
   ASSERT_NE(second, nullptr);
   EXPECT_EQ(Text(*second->ReadNewest(PageNo(1)), 5), "first");
   ASSERT_TRUE(Put(*second, 1, "second").ok());
@@ -37,11 +37,11 @@ TEST_F(EngineTest, AZombieLearnsFromAReadThatItIsFenced) {
   OpenOptions quiet;
   quiet.cache_bytes = 4096;
   quiet.writer.heartbeat = Duration::Seconds(1000);  // it says nothing by itself
-  auto first = OpenVolume(*cluster_, quiet);
+  auto first = OpenTestVolume(*cluster_, quiet);
   ASSERT_NE(first, nullptr);
   for (uint32_t page = 0; page < 8; ++page) ASSERT_TRUE(Put(*first, page, "x").ok());
   const auto elsewhere = nodes_.Connect();
-  auto second = OpenVolume(*elsewhere);
+  auto second = OpenTestVolume(*elsewhere);
   ASSERT_NE(second, nullptr);
   const auto read = first->ReadNewest(PageNo(0));
   EXPECT_EQ(UserErrorOf(read.status()), UserError::kFenced) << read.status();
@@ -49,7 +49,7 @@ TEST_F(EngineTest, AZombieLearnsFromAReadThatItIsFenced) {
 
 TEST_F(EngineTest, AnAutomaticOpeningKeepsOffWhileTheWriterIsHeard) {
   Create();
-  auto first = OpenVolume(*cluster_);
+  auto first = OpenTestVolume(*cluster_);
   ASSERT_NE(first, nullptr);
   ASSERT_TRUE(Put(*first, 1, "first").ok());
   OpenOptions automatic;
@@ -79,7 +79,7 @@ class ContenderTest : public EngineTest {
     Create();
     OpenOptions patient;
     patient.commit_timeout = Duration::Seconds(60);
-    auto volume = OpenVolume(*cluster_, patient);
+    auto volume = OpenTestVolume(*cluster_, patient);
     if (volume == nullptr || !Put(*volume, 0, "before").ok()) return nullptr;
     nodes_.Stop(6);
     Promise(*volume, 1);

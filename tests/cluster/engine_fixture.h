@@ -15,7 +15,7 @@
 
 namespace hexad::compute {
 
-using hexad::testing::LocalCluster;
+using hexad::in_process::LocalCluster;
 
 inline constexpr Duration kPatience = Duration::Seconds(20 * HEXAD_SLOWNESS);
 
@@ -23,7 +23,7 @@ inline std::string Text(const PageSnapshot& page, size_t length) {
   return page.page.substr(0, length);
 }
 
-inline std::shared_ptr<Volume> OpenVolume(Cluster& cluster, const OpenOptions& options = {}) {
+inline std::shared_ptr<Volume> OpenTestVolume(Cluster& cluster, const OpenOptions& options = {}) {
   auto volume = cluster.Open("main", options);
   EXPECT_TRUE(volume.ok()) << volume.status();
   return volume.ok() ? *volume : nullptr;

@@ -13,7 +13,7 @@ TEST_F(EngineTest, AnMtrMayTouchMorePagesThanTheCacheHolds) {
   Create();
   OpenOptions small;
   small.cache_bytes = 4 * 4096;
-  const auto volume = OpenVolume(*cluster_, small);
+  const auto volume = OpenTestVolume(*cluster_, small);
   ASSERT_NE(volume, nullptr);
   for (const std::string text : {"first", "again"}) {  // from no page, and from pages in storage
     Mtr mtr = volume->BeginMtr();
@@ -26,7 +26,7 @@ TEST_F(EngineTest, AnMtrMayTouchMorePagesThanTheCacheHolds) {
 
 TEST_F(EngineTest, AVolumeGrowsByItself) {
   Create({.pages_per_pg = 4});
-  auto volume = OpenVolume(*cluster_);
+  auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   const auto far = Put(*volume, 17, "in the fifth PG");
   ASSERT_TRUE(far.ok()) << far.status();
@@ -39,7 +39,7 @@ TEST_F(EngineTest, AVolumeGrowsByItself) {
   ASSERT_TRUE(lsn.ok()) << lsn.status();
   ASSERT_TRUE(volume->WaitDurable(*lsn, kPatience).ok());
   volume.reset();
-  volume = OpenVolume(*cluster_);
+  volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   EXPECT_EQ(volume->Status().manifest.pgs.size(), 5u);
   EXPECT_EQ(Text(*volume->ReadNewest(PageNo(17)), 15), "in the fifth PG");
@@ -49,7 +49,7 @@ TEST_F(EngineTest, AVolumeGrowsByItself) {
 
 TEST_F(EngineTest, TruncatedPagesReadAsZeros) {
   Create({.pages_per_pg = 4});
-  auto volume = OpenVolume(*cluster_);
+  auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   for (uint32_t page = 0; page < 10; ++page) ASSERT_TRUE(Put(*volume, page, "old").ok());
   Mtr mtr = volume->BeginMtr();
@@ -66,7 +66,7 @@ TEST_F(EngineTest, TruncatedPagesReadAsZeros) {
   check();
   ASSERT_TRUE(volume->WaitDurable(*lsn, kPatience).ok());
   volume.reset();
-  volume = OpenVolume(*cluster_);
+  volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   check();
 }
@@ -75,12 +75,12 @@ TEST_F(EngineTest, TruncatedPagesReadAsZeros) {
 TEST_F(EngineTest, PagesThatWereNeverWrittenAreNotRead) {
   Create();
   {
-    const auto volume = OpenVolume(*cluster_);
+    const auto volume = OpenTestVolume(*cluster_);
     ASSERT_NE(volume, nullptr);
     for (uint32_t page = 0; page < 20; ++page) ASSERT_TRUE(Put(*volume, page, "old").ok());
     EXPECT_LE(volume->Statistics().cache_misses, 1u);
   }
-  const auto volume = OpenVolume(*cluster_);  // another writer knows nothing yet
+  const auto volume = OpenTestVolume(*cluster_);  // another writer knows nothing yet
   ASSERT_NE(volume, nullptr);
   ASSERT_TRUE(Put(*volume, 20, "new").ok());
   EXPECT_EQ(volume->Statistics().cache_misses, 1u);
@@ -94,7 +94,7 @@ TEST_F(EngineTest, PagesThatWereNeverWrittenAreNotRead) {
 // Empty pages below the highest that was ever written may be anything until they are read.
 TEST_F(EngineTest, EmptyPagesAreReadAhead) {
   Create();
-  const auto volume = OpenVolume(*cluster_);
+  const auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   ASSERT_TRUE(Put(*volume, 30, "far").ok());
   ASSERT_TRUE(volume->ReadNewest(PageNo(1)).ok());
@@ -112,7 +112,7 @@ TEST_F(EngineTest, WhatATruncateTookIsReadableFromBefore) {
   Create();
   OpenOptions small;
   small.cache_bytes = 4 * 4096;  // pages come back from storage
-  const auto volume = OpenVolume(*cluster_, small);
+  const auto volume = OpenTestVolume(*cluster_, small);
   ASSERT_NE(volume, nullptr);
   for (uint32_t page = 0; page < 20; ++page) ASSERT_TRUE(Put(*volume, page, "old").ok());
   const auto view = volume->PinReadPoint();
@@ -131,7 +131,7 @@ TEST_F(EngineTest, AnOldReadPointStaysReadableWhileItIsPinned) {
   Create();
   OpenOptions small;
   small.cache_bytes = 4 * 4096;  // pages come back from storage
-  auto volume = OpenVolume(*cluster_, small);
+  auto volume = OpenTestVolume(*cluster_, small);
   ASSERT_NE(volume, nullptr);
   for (uint32_t page = 0; page < 40; ++page) {
     ASSERT_TRUE(Put(*volume, page, "old " + std::to_string(page)).ok());

@@ -12,7 +12,7 @@ namespace {
 
 TEST_F(EngineTest, ReadsBackWhatItWrote) {
   Create();
-  auto volume = OpenVolume(*cluster_);
+  auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   EXPECT_EQ(volume->Status().mode, VolumeMode::kReadWrite);
   const auto lsn = Put(*volume, 7, "hello");
@@ -30,14 +30,14 @@ TEST_F(EngineTest, ReadsBackWhatItWrote) {
 
 TEST_F(EngineTest, ReopeningFindsEverythingUnderAHigherEpoch) {
   Create();
-  auto volume = OpenVolume(*cluster_);
+  auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   for (uint32_t page = 0; page < 20; ++page) {
     ASSERT_TRUE(Put(*volume, page, "page " + std::to_string(page)).ok());
   }
   const EpochId first = volume->Status().epoch;
   volume.reset();
-  volume = OpenVolume(*cluster_);
+  volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   EXPECT_GT(volume->Status().epoch, first);
   for (uint32_t page = 0; page < 20; ++page) {
@@ -78,14 +78,14 @@ TEST_F(EngineTest, OfTwoWhoCreateTheSameNameOneWins) {
   second.join();
   EXPECT_NE(a.ok(), b.ok()) << a << " / " << b;
   EXPECT_TRUE(absl::IsAlreadyExists(a.ok() ? b : a)) << a << " / " << b;
-  auto volume = OpenVolume(*cluster_);
+  auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   EXPECT_TRUE(Put(*volume, 0, "x").ok());
 }
 
 TEST_F(EngineTest, DropWaitsForTheWriterToBeGone) {
   Create();
-  auto volume = OpenVolume(*cluster_);
+  auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   ASSERT_TRUE(Put(*volume, 0, "x").ok());
   EXPECT_TRUE(absl::IsFailedPrecondition(cluster_->Drop("main", false)));
@@ -94,14 +94,14 @@ TEST_F(EngineTest, DropWaitsForTheWriterToBeGone) {
   EXPECT_TRUE(dropped.ok()) << dropped;
   EXPECT_TRUE(absl::IsNotFound(cluster_->Find("main").status()));
   Create();  // the name is free again, and the volume is empty
-  volume = OpenVolume(*cluster_);
+  volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   EXPECT_TRUE(volume->vdl().IsNone());
 }
 
 TEST_F(EngineTest, WrongArgumentsSaySo) {
   Create({.pages_per_pg = 8});
-  auto volume = OpenVolume(*cluster_);
+  auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   EXPECT_TRUE(absl::IsInvalidArgument(volume->Commit(volume->BeginMtr()).status())) << "no changes";
   EXPECT_TRUE(absl::IsInvalidArgument(volume->Commit(Mtr(8192)).status())) << "wrong page size";
@@ -132,7 +132,7 @@ TEST_F(EngineTest, AnMtrIsAsLargeAsNodesCanHoldAtMost) {
   Create();
   OpenOptions patient;
   patient.commit_timeout = kPatience;
-  const auto volume = OpenVolume(*cluster_, patient);
+  const auto volume = OpenTestVolume(*cluster_, patient);
   ASSERT_NE(volume, nullptr);
   const auto commit = [&](uint32_t pages) {
     Mtr mtr = volume->BeginMtr();
@@ -150,7 +150,7 @@ TEST_F(EngineTest, AnMtrIsAsLargeAsNodesCanHoldAtMost) {
 
 TEST_F(EngineTest, CommitsAreToldInLsnOrder) {
   Create();
-  auto volume = OpenVolume(*cluster_);
+  auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   constexpr int kCommits = 300;
   std::mutex mutex;
@@ -180,7 +180,7 @@ TEST_F(EngineTest, CommitsAreToldInLsnOrder) {
 
 TEST_F(EngineTest, TwoNodesMayGoAndComeBack) {
   Create();
-  auto volume = OpenVolume(*cluster_);
+  auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   nodes_.Stop(1);
   nodes_.Stop(4);
@@ -204,7 +204,7 @@ TEST_F(EngineTest, WithThreeNodesWritesStopAndReadsGoOn) {
   OpenOptions options;
   options.commit_timeout = Duration::Seconds(4);
   options.cache_bytes = 4 * 4096;
-  auto volume = OpenVolume(*cluster_, options);
+  auto volume = OpenTestVolume(*cluster_, options);
   ASSERT_NE(volume, nullptr);
   for (uint32_t page = 0; page < 20; ++page) ASSERT_TRUE(Put(*volume, page, "before").ok());
   for (const int node : {1, 2, 3}) nodes_.Stop(node);
@@ -225,12 +225,12 @@ TEST_F(EngineTest, WithThreeNodesWritesStopAndReadsGoOn) {
 
 TEST_F(EngineTest, OpenedWithThreeNodesItBecomesWritableWithTheFourth) {
   Create();
-  auto volume = OpenVolume(*cluster_);
+  auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   for (uint32_t page = 0; page < 20; ++page) ASSERT_TRUE(Put(*volume, page, "before").ok());
   volume.reset();
   for (const int node : {4, 5, 6}) nodes_.Stop(node);
-  volume = OpenVolume(*cluster_);
+  volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   EXPECT_EQ(volume->Status().mode, VolumeMode::kReadOnly);
   EXPECT_EQ(UserErrorOf(Put(*volume, 0, "no").status()), UserError::kReadOnly);
@@ -248,13 +248,13 @@ TEST_F(EngineTest, OpenedWithThreeNodesItBecomesWritableWithTheFourth) {
 
 TEST_F(EngineTest, AReadOnlyOpenFencesNobodyAndSeesWhatIsNew) {
   Create();
-  auto writer = OpenVolume(*cluster_);
+  auto writer = OpenTestVolume(*cluster_);
   ASSERT_NE(writer, nullptr);
   ASSERT_TRUE(Put(*writer, 1, "one").ok());
   OpenOptions read_only;
   read_only.read_only = true;
   const auto elsewhere = nodes_.Connect();
-  auto reader = OpenVolume(*elsewhere, read_only);
+  auto reader = OpenTestVolume(*elsewhere, read_only);
   ASSERT_NE(reader, nullptr);
   EXPECT_EQ(reader->Status().mode, VolumeMode::kReadOnly);
   EXPECT_EQ(UserErrorOf(Put(*reader, 1, "no").status()), UserError::kReadOnly);
@@ -272,7 +272,7 @@ TEST_F(EngineTest, AReadOnlyOpenFencesNobodyAndSeesWhatIsNew) {
   EXPECT_TRUE(Put(*writer, 1, "six").ok()) << "the writer is still the writer";
   EXPECT_TRUE(wait_for("six"));
   // The writer changes; the reader follows.
-  auto next = OpenVolume(*nodes_.Connect());
+  auto next = OpenTestVolume(*nodes_.Connect());
   ASSERT_NE(next, nullptr);
   ASSERT_TRUE(Put(*next, 1, "ten").ok());
   EXPECT_TRUE(wait_for("ten"));
@@ -280,7 +280,7 @@ TEST_F(EngineTest, AReadOnlyOpenFencesNobodyAndSeesWhatIsNew) {
 
 TEST_F(EngineTest, ANodeThatLostItsDiskCountsForNothing) {
   Create();
-  auto volume = OpenVolume(*cluster_);
+  auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   ASSERT_TRUE(Put(*volume, 1, "x").ok());
   nodes_.Stop(1);

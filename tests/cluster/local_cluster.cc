@@ -14,7 +14,7 @@
 #include "proto/node.grpc.pb.h"
 #include "quorum/base/check.h"
 
-namespace hexad::testing {
+namespace hexad::in_process {
 namespace {
 
 constexpr Duration kConnectTimeout = Duration::Seconds(20 * HEXAD_SLOWNESS);
@@ -123,4 +123,4 @@ void LocalCluster::Wipe(int node) {
   std::filesystem::remove_all(folder_ + "/n" + std::to_string(node));
 }
 
-}  // namespace hexad::testing
+}  // namespace hexad::in_process

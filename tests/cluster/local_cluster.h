@@ -10,7 +10,7 @@
 #include "storage-node/host/node_host.h"
 #include "topology/topology.h"
 
-namespace hexad::testing {
+namespace hexad::in_process {
 
 class LocalCluster {
  public:
@@ -34,4 +34,4 @@ class LocalCluster {
   std::vector<std::unique_ptr<storage_node::NodeHost>> hosts_;  // null while stopped
 };
 
-}  // namespace hexad::testing
+}  // namespace hexad::in_process

@@ -40,7 +40,7 @@ TEST_F(EngineTest, ManyRestartsLeaveAShortPath) {
   size_t longest = 0;
   for (int i = 0; i < restarts; ++i) {
     const auto began = Clock::now();
-    const auto volume = OpenVolume(*cluster_);
+    const auto volume = OpenTestVolume(*cluster_);
     ASSERT_NE(volume, nullptr) << "restart " << i;
     openings.push_back(MicrosSince(began));
     ASSERT_TRUE(Put(*volume, static_cast<uint32_t>(i) % 8, std::to_string(i)).ok()) << i;
@@ -51,7 +51,7 @@ TEST_F(EngineTest, ManyRestartsLeaveAShortPath) {
   constexpr size_t kShort = 36;
   size_t last = longest;
   const bool folded = Eventually([&] {
-    const auto volume = OpenVolume(*cluster_);
+    const auto volume = OpenTestVolume(*cluster_);
     if (volume == nullptr) return false;
     last = Steps(*volume);
     const Lsn floor = volume->Status().manifest.retained_from;
@@ -62,7 +62,7 @@ TEST_F(EngineTest, ManyRestartsLeaveAShortPath) {
     return last <= kShort;
   });
   EXPECT_TRUE(folded) << "still " << last << " steps after " << restarts << " restarts";
-  const auto volume = OpenVolume(*cluster_);
+  const auto volume = OpenTestVolume(*cluster_);
   ASSERT_NE(volume, nullptr);
   for (int page = 0; page < 8; ++page) {
     const int newest = (restarts - 1 - page) / 8 * 8 + page;

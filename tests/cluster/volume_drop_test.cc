@@ -12,7 +12,7 @@
 namespace hexad::compute {
 namespace {
 
-using hexad::testing::LocalCluster;
+using hexad::in_process::LocalCluster;
 
 constexpr int kNodes = 12;
 constexpr size_t kRegisterQuorum = 4;

@@ -4,10 +4,10 @@ hexad_library(hexad_test_script SOURCES parse_script.cc check_script.cc made_scr
               LINK hexad_quorum OpenSSL::Crypto absl::status absl::statusor absl::strings
                    absl::str_format)
 hexad_tests(LABELS fast LINK hexad_test_script)
-target_sources(compat_sqllogic_test PRIVATE sqlite_answerer.cc)
-target_link_libraries(compat_sqllogic_test PRIVATE hexad_compute_sql PkgConfig::libpq)
+hexad_test_needs(compat_sqllogic_test SOURCES sqlite_answerer.cc)
+hexad_test_needs(compat_sqllogic_test LINK hexad_compute_sql PkgConfig::libpq)
 # PostgreSQL beside the endpoint: postgresql/compare.py.
-target_link_libraries(compat_postgresql_test PRIVATE hexad_compute_sql PkgConfig::libpq)
+hexad_test_needs(compat_postgresql_test LINK hexad_compute_sql PkgConfig::libpq)
 set_tests_properties(compat.postgresql_test PROPERTIES TIMEOUT 180)
 
 # Linked into SQLite's own programs by tests/compat/*.sh; not part of any test program here.

@@ -4,8 +4,8 @@ if(HEXAD_SANITIZE) # nothing of it is compiled
 endif()
 add_test(NAME console.page_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py)
 math(EXPR patience "600 * ${HEXAD_PATIENCE}")
-set_tests_properties(console.page_test PROPERTIES LABELS fast TIMEOUT ${patience} PROCESSORS 2)
+set_tests_properties(console.page_test PROPERTIES LABELS fast TIMEOUT ${patience} PROCESSORS 2 ${hexad_turn_fast})
 
 # The same page on a real cluster.
 add_test(NAME cluster.console_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_test.py $<TARGET_FILE:hexad>)
-set_tests_properties(cluster.console_test PROPERTIES LABELS cluster TIMEOUT ${patience} RUN_SERIAL TRUE)
+set_tests_properties(cluster.console_test PROPERTIES LABELS cluster TIMEOUT ${patience} RESOURCE_LOCK cluster)

@@ -11,8 +11,8 @@ set_tests_properties(contract.rocksdb_failure_test PROPERTIES ENVIRONMENT
 add_executable(contract_store_writer store_writer.cc)
 target_link_libraries(contract_store_writer PRIVATE contract_store)
 set(STORE_WRITER STORE_WRITER="$<TARGET_FILE:contract_store_writer>")
-target_compile_definitions(contract_rocksdb_crash_test PRIVATE ${STORE_WRITER})
-add_dependencies(contract_rocksdb_crash_test contract_store_writer)
+hexad_test_needs(contract_rocksdb_crash_test DEFINE ${STORE_WRITER})
+hexad_test_needs(contract_rocksdb_crash_test BUILT contract_store_writer)
 
 # Power cuts and full disks on a file system of its own.
 add_executable(contract_power_cut power_cut.cc)
@@ -20,14 +20,14 @@ target_link_libraries(contract_power_cut PRIVATE contract_store GTest::gmock GTe
 target_compile_definitions(contract_power_cut PRIVATE ${STORE_WRITER})
 add_dependencies(contract_power_cut contract_store_writer)
 add_test(NAME contract.power_cut COMMAND contract_power_cut)
-set_tests_properties(contract.power_cut PROPERTIES LABELS cluster TIMEOUT 180)
+set_tests_properties(contract.power_cut PROPERTIES LABELS cluster TIMEOUT 180 RESOURCE_LOCK cluster)
 
 # Once more on logs that are written as any other file, which they are where direct writes are not
 # possible: what a crash, a failed write and a power cut leave of them.
 foreach(test crash failure)
-  add_test(NAME contract.ordinary_log_${test} COMMAND contract_rocksdb_${test}_test)
-  set_tests_properties(contract.ordinary_log_${test} PROPERTIES LABELS fast ENVIRONMENT
+  add_test(NAME contract.ordinary_log_${test} COMMAND ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/contract_rocksdb_${test}_test)
+  set_tests_properties(contract.ordinary_log_${test} PROPERTIES LABELS fast ${hexad_turn_fast} ENVIRONMENT
                        "HEXAD_ORDINARY_LOG=1;LSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp")
 endforeach()
 add_test(NAME contract.ordinary_log_power_cut COMMAND contract_power_cut)
-set_tests_properties(contract.ordinary_log_power_cut PROPERTIES LABELS cluster TIMEOUT 180 ENVIRONMENT HEXAD_ORDINARY_LOG=1)
+set_tests_properties(contract.ordinary_log_power_cut PROPERTIES LABELS cluster TIMEOUT 180 RESOURCE_LOCK cluster ENVIRONMENT HEXAD_ORDINARY_LOG=1)

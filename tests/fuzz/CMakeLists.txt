@@ -15,7 +15,8 @@ set(under_test_file_system_fuzz hexad_files_core)
 set(under_test_sql_frames_fuzz hexad_compute_sql)
 
 # What reads bytes from outside tells the fuzzer which branches an input takes.
-foreach(library hexad_base hexad_quorum hexad_proto hexad_files_core hexad_compute_vfs hexad_compute_sql)
+get_target_property(sql_libraries hexad_compute_sql INTERFACE_LINK_LIBRARIES)
+foreach(library hexad_base hexad_quorum hexad_proto hexad_files_core hexad_compute_vfs ${sql_libraries})
   target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
 endforeach()
 

@@ -1,3 +1,3 @@
 hexad_tests(LABELS fast LINK hexad_backtrack)
-target_link_libraries(paper_fork_example_test PRIVATE hexad_storage_node_core)
-target_compile_definitions(paper_fork_example_test PRIVATE HEXAD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+hexad_test_needs(paper_fork_example_test LINK hexad_storage_node_core)
+hexad_test_needs(paper_fork_example_test DEFINE HEXAD_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -18,7 +18,7 @@
 #include "proto/segment.grpc.pb.h"
 #include "quorum/log/boxcar.h"
 
-namespace hexad::storage_node::testing {
+namespace hexad::storage_node::as_writer {
 
 inline constexpr TimelineId kTimeline{77};
 inline constexpr PgId kPg{7};
@@ -195,4 +195,4 @@ class LogMaker {
   Lsn page_last_[64];
 };
 
-}  // namespace hexad::storage_node::testing
+}  // namespace hexad::storage_node::as_writer

@@ -40,7 +40,7 @@ inline void Send(const PqClient& client, std::string_view frames) {
             static_cast<ssize_t>(frames.size()));
 }
 
-inline bool Answers(const PqClient& client, int within_ms) {
+inline bool AnswersWithin(const PqClient& client, int within_ms) {
   pollfd readable{PQsocket(client.raw()), POLLIN, 0};
   return poll(&readable, 1, within_ms) == 1;
 }
@@ -69,7 +69,7 @@ inline RawAnswers TakeAnswers(const PqClient& client) {
   char piece[65536];
   while (answers.types.empty() || answers.types.back() != 'Z') {
     const ssize_t got =
-        Answers(client, 10'000) ? read(PQsocket(client.raw()), piece, sizeof piece) : 0;
+        AnswersWithin(client, 10'000) ? read(PQsocket(client.raw()), piece, sizeof piece) : 0;
     if (got <= 0) return answers;  // whoever looks for the Z misses it
     bytes.append(piece, static_cast<size_t>(got));
     size_t at = 0;

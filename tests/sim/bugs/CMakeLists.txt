@@ -30,18 +30,19 @@ foreach(bug ${bugs})
   if(test)  # a unit test's program, which finds the changed file before the library's
     string(REGEX REPLACE "^test: unit_([^ ]+) .*" "\\1" test "${test}")
     file(GLOB_RECURSE test_source ${PROJECT_SOURCE_DIR}/tests/unit/${test}.cc)
-    add_executable(hexad-sim-bug-${name} EXCLUDE_FROM_ALL ${test_source} ${copies})
-    target_link_libraries(hexad-sim-bug-${name}
-                          PRIVATE $<TARGET_PROPERTY:unit_${test},LINK_LIBRARIES>)
+    hexad_test_program(hexad-sim-bug-${name} EXCLUDE_FROM_ALL ${test_source} ${copies})
+    target_link_libraries(hexad-sim-bug-${name} PRIVATE hexad_storage_node_store rapidcheck GTest::gtest_main)
     add_dependencies(sim_bugs hexad-sim-bug-${name} unit_${test})
     continue()
   endif()
   add_library(bug-${name} OBJECT EXCLUDE_FROM_ALL ${copies})
   target_link_libraries(bug-${name} PRIVATE hexad_compute_vfs hexad_mounted_files hexad_storage_node_core)
   target_compile_definitions(bug-${name} PRIVATE HEXAD_SIM)
+  # It runs for a few seeds. It is linked last, so that inline functions come from the optimised objects.
+  target_compile_options(bug-${name} PRIVATE -O0 -g0)
   add_executable(hexad-sim-bug-${name} EXCLUDE_FROM_ALL
-                 $<TARGET_OBJECTS:hexad_sim_main> $<TARGET_OBJECTS:bug-${name}>
-                 "$<FILTER:$<TARGET_OBJECTS:hexad_sim_cores>,EXCLUDE,${changed}>")
+                 $<TARGET_OBJECTS:hexad_sim_main> "$<FILTER:$<TARGET_OBJECTS:hexad_sim_cores>,EXCLUDE,${changed}>"
+                 $<TARGET_OBJECTS:bug-${name}>)
   target_link_libraries(hexad-sim-bug-${name} PRIVATE hexad_sim_world CLI11::CLI11)
   target_link_options(hexad-sim-bug-${name} PRIVATE -s)
   add_dependencies(sim_bugs hexad-sim-bug-${name})
@@ -55,5 +56,5 @@ set_tests_properties(sim.bug_texts PROPERTIES LABELS fast)
 
 # 77: the programs were not built; it says so and counts as skipped.
 add_test(NAME sim.bug_bank
-         COMMAND bug_bank ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-set_tests_properties(sim.bug_bank PROPERTIES LABELS bugs TIMEOUT 3600 SKIP_RETURN_CODE 77)
+         COMMAND ${hexad_when_idle} $<TARGET_FILE:bug_bank> ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(sim.bug_bank PROPERTIES LABELS bugs TIMEOUT 3600 SKIP_RETURN_CODE 77 ${hexad_turn_sim})

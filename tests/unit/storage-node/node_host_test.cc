@@ -24,12 +24,12 @@
 namespace hexad::storage_node {
 namespace {
 
+using as_writer::kCluster;
+using as_writer::kEpoch;
+using as_writer::kPageSize;
+using as_writer::LogMaker;
+using as_writer::NodeClient;
 using ::testing::HasSubstr;
-using testing::kCluster;
-using testing::kEpoch;
-using testing::kPageSize;
-using testing::LogMaker;
-using testing::NodeClient;
 using unit::HttpGet;
 
 std::unique_ptr<NodeHost> StartOrDie(const NodeHostOptions& options) {

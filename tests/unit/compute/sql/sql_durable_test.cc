@@ -185,7 +185,7 @@ TEST_F(SqlDurableTest, AWriteOfWhichOneRowIsTakenIsAnsweredWhenItIsDurable) {
   volume_->durable_at_once = false;
   Send(*client, insert);
   EXPECT_TRUE(volume_->AwaitWaiting(1));
-  EXPECT_FALSE(Answers(*client, 20)) << "told before it is durable";
+  EXPECT_FALSE(AnswersWithin(*client, 20)) << "told before it is durable";
   volume_->MakeDurable();
   EXPECT_EQ(TakeAnswers(*client).types, "12DsZ");
   EXPECT_EQ(Client()->Ask("select count(*) from t").Text(), "2");

@@ -1,0 +1,105 @@
+# Test programs. tests/unit/quorum/path_test.cc is the test unit.path_test, the target unit_path_test, and
+# bin/unit_path_test.
+#
+# Most of a test's compilation goes to GoogleTest's headers and templates. So with HEXAD_TOGETHER up to sixteen
+# tests of a folder are compiled as one source into one program. Their names in bin/ are links to it, and it
+# runs the tests of the name that it was called by (tests/together_main.cc).
+
+# The order of `ctest -j2`: fast tests first, two at a time; then those of real processes, one at a time. They wait
+# much, and the simulator runs beside them on what they leave of the processors.
+set(hexad_turn_fast COST 1000)
+set(hexad_turn_sim COST 100 RESOURCE_LOCK sim)
+set(hexad_turn_cluster RESOURCE_LOCK cluster)
+set(hexad_when_idle chrt --idle 0)
+
+# hexad_tests(LABELS ... TIMEOUT ... LINK ... APART ...): every *_test.cc of this folder and below. Those with one
+# label are one target: ninja fast_tests, ninja cluster_tests. The stems in APART get programs of their own.
+function(hexad_tests)
+  cmake_parse_arguments(ARG "" "TIMEOUT" "LABELS;LINK;APART" ${ARGN})
+  if(NOT ARG_TIMEOUT)
+    set(ARG_TIMEOUT 60)
+  endif()
+  math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * ${HEXAD_PATIENCE} * ${HEXAD_SLOWNESS}")
+  if(NOT TARGET ${ARG_LABELS}_tests)
+    add_custom_target(${ARG_LABELS}_tests)
+  endif()
+  get_filename_component(folder ${CMAKE_CURRENT_SOURCE_DIR} NAME)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cc)
+  foreach(source ${sources})
+    get_filename_component(stem ${source} NAME_WE)
+    set(target ${folder}_${stem})
+    # Under TSan only a few tests are built.
+    if(HEXAD_TOGETHER AND NOT HEXAD_SANITIZE STREQUAL thread AND NOT stem IN_LIST ARG_APART)
+      hexad_share_program(${target} ${source})
+    else()
+      hexad_test_program(${target} ${source})
+      target_link_libraries(${target} PRIVATE GTest::gtest_main)
+      set_target_properties(${target} PROPERTIES HEXAD_PROGRAM ${target})
+    endif()
+    hexad_test_needs(${target} LINK ${ARG_LINK})
+    add_dependencies(${ARG_LABELS}_tests ${target})
+    add_test(NAME ${folder}.${stem} COMMAND ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${target}
+             WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+    set_tests_properties(${folder}.${stem} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT}
+                                                      ${hexad_turn_${ARG_LABELS}})
+  endforeach()
+endfunction()
+
+# hexad_test_needs(TARGET LINK ... DEFINE ... SOURCES ... BUILT ...): libraries, macros, further sources, and
+# programs that it starts.
+function(hexad_test_needs target)
+  cmake_parse_arguments(ARG "" "" "LINK;DEFINE;SOURCES;BUILT" ${ARGN})
+  get_target_property(program ${target} HEXAD_PROGRAM)
+  target_link_libraries(${program} PRIVATE ${ARG_LINK})
+  target_compile_definitions(${program} PRIVATE ${ARG_DEFINE})
+  target_sources(${program} PRIVATE ${ARG_SOURCES})
+  if(ARG_BUILT)
+    add_dependencies(${program} ${ARG_BUILT})
+  endif()
+endfunction()
+
+function(hexad_test_program name)
+  add_executable(${name} ${ARGN})
+  target_link_libraries(${name} PRIVATE hexad_flags GTest::gmock)
+  target_compile_options(${name} PRIVATE -O0) # half as much to compile; what is tested has its -O2
+  if(HEXAD_SANITIZE STREQUAL thread)
+    target_sources(${name} PRIVATE $<TARGET_OBJECTS:hexad_tsan_order>)
+  endif()
+endfunction()
+
+# Adds a test to the program of its folder that has room. What is compiled is a copy whose anonymous namespace
+# has the test's name, so that two tests may have the same names for their own things.
+function(hexad_share_program target source)
+  cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE path)
+  cmake_path(GET path PARENT_PATH folder)
+  string(MAKE_C_IDENTIFIER ${folder} folder)
+  get_property(before DIRECTORY PROPERTY HEXAD_${folder})
+  set_property(DIRECTORY APPEND PROPERTY HEXAD_${folder} ${target})
+  list(LENGTH before count)
+  math(EXPR number "${count} / 16")
+  set(program ${folder}_${number})
+  set(together ${CMAKE_CURRENT_BINARY_DIR}/together)
+  if(NOT TARGET ${program})
+    hexad_test_program(${program} ${together}/${program}.cc)
+    target_link_libraries(${program} PRIVATE hexad_together_main)
+    set_target_properties(${program} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${together})
+    file(GENERATE OUTPUT ${together}/${program}.cc
+         CONTENT "#include \"$<JOIN:$<TARGET_PROPERTY:${program},HEXAD_COPIES>,\"\n#include \">\"\n")
+  endif()
+  add_custom_command(
+    OUTPUT ${together}/${path}
+    COMMAND ${CMAKE_COMMAND} -D SOURCE=${source} -D PATH=${path} -D NAMESPACE=${target} -D OUTPUT=${together}/${path}
+            -P ${PROJECT_SOURCE_DIR}/cmake/NameNamespace.cmake
+    DEPENDS ${source} ${PROJECT_SOURCE_DIR}/cmake/NameNamespace.cmake
+    VERBATIM)
+  set_source_files_properties(${together}/${path} PROPERTIES HEADER_FILE_ONLY ON)
+  target_sources(${program} PRIVATE ${together}/${path})
+  set_property(TARGET ${program} APPEND PROPERTY HEXAD_COPIES ${path})
+
+  add_custom_target(${target})
+  add_dependencies(${target} ${program})
+  set_target_properties(${target} PROPERTIES HEXAD_PROGRAM ${program})
+  file(MAKE_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  file(RELATIVE_PATH to ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${together}/${program})
+  file(CREATE_LINK ${to} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${target} SYMBOLIC)
+endfunction()
