@@ -13,9 +13,9 @@
 #include "bench/workload/write_workload.h"
 #include "cli/bench/bench_volume.h"
 #include "cli/bench/median.h"
+#include "cli/bench/report_page.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
-#include "cli/table.h"
 #include "launcher/machine/explain.h"
 #include "launcher/picture.h"
 #include "launcher/volumes.h"
@@ -236,27 +236,38 @@ nlohmann::ordered_json Json(const Figures& figures, const Summary& summary) {
           {"write_amplification", summary.amplification}};
 }
 
-void Report(const Session& session, const Figures& figures, uint64_t nodes) {
+// Prints the figures, and returns them as a page.
+RunPage Report(const Session& session, const Figures& figures, uint64_t nodes) {
   const Summary summary = Summarize(figures, nodes);
-  if (session.json) return session.Print(Json(figures, summary));
-  Table rounds({{"COMMIT", Align::kLeft}, {"P50", Align::kRight}, {"P99", Align::kRight}});
-  rounds.AddRow(
-      {"nothing may be forgotten", Micros(summary.held.p50_us), Micros(summary.held.p99_us)});
-  rounds.AddRow(
-      {"a second is retained", Micros(summary.collected.p50_us), Micros(summary.collected.p99_us)});
-  rounds.Print(std::cout, session.colour);
-  std::cout << "  p99, collecting to not: " << TwoDecimals(summary.p99_ratio) << " (median of "
-            << figures.rounds.size() << " rounds)\n\n";
-  Table space({{"LOG WRITTEN", Align::kRight},
-               {"THE VOLUME, 6 SEGMENTS", Align::kRight},
-               {"ALL DISKS", Align::kRight}});
+  const FigureTable rounds{
+      .columns = {{"COMMIT", Align::kLeft}, {"P50", Align::kRight}, {"P99", Align::kRight}},
+      .rows = {
+          {"nothing may be forgotten", Micros(summary.held.p50_us), Micros(summary.held.p99_us)},
+          {"a second is retained", Micros(summary.collected.p50_us),
+           Micros(summary.collected.p99_us)}}};
+  FigureTable space{.columns = {{"LOG WRITTEN", Align::kRight},
+                                {"THE VOLUME, 6 SEGMENTS", Align::kRight},
+                                {"ALL DISKS", Align::kRight}}};
   for (const Sample& sample : figures.samples) {
-    space.AddRow({Bytes(sample.log_bytes), Bytes(sample.volume_bytes), Bytes(sample.disk_bytes)});
+    space.rows.push_back(
+        {Bytes(sample.log_bytes), Bytes(sample.volume_bytes), Bytes(sample.disk_bytes)});
   }
-  space.Print(std::cout, session.colour);
-  std::cout << "  the volume, second half to first: " << TwoDecimals(summary.growth)
-            << "\n  written to disk per byte of log that a node gets: "
-            << TwoDecimals(summary.amplification) << "\n";
+  RunPage page{.title = "Hexad bench overwrites",
+               .verdict = absl::StrCat("p99, collecting to not: ", TwoDecimals(summary.p99_ratio),
+                                       " (median of ", figures.rounds.size(), " rounds)"),
+               .figures = {{TwoDecimals(summary.growth), "the volume, second half to first"},
+                           {TwoDecimals(summary.amplification),
+                            "written to disk per byte of log that a node gets"}},
+               .tables = {rounds.ForPage(), space.ForPage()}};
+  if (session.json) {
+    session.Print(Json(figures, summary));
+    return page;
+  }
+  rounds.Print(session.colour);
+  std::cout << "  " << page.verdict << "\n\n";
+  space.Print(session.colour);
+  for (const auto& [value, name] : page.figures) std::cout << "  " << name << ": " << value << "\n";
+  return page;
 }
 
 }  // namespace
@@ -266,8 +277,8 @@ absl::Status RunOverwritesBench(const Session& session, const OverwritesOptions&
   if (!launcher.ok()) return launcher.status();
   const auto figures = OverwritesRun(session, *launcher, options).Run();
   if (!figures.ok()) return figures.status();
-  Report(session, *figures, launcher->record().nodes.size());
-  return absl::OkStatus();
+  return WriteReportPage(session, Report(session, *figures, launcher->record().nodes.size()),
+                         options.html);
 }
 
 }  // namespace hexad::cli

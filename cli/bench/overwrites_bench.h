@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "cli/session.h"
@@ -15,7 +16,8 @@ struct OverwritesOptions {
   uint64_t rounds = 5;
   uint32_t record_bytes = 1'000;
   uint32_t pages = 4'096;
-  uint32_t depth = 256;  // MTRs in flight
+  uint32_t depth = 256;   // MTRs in flight
+  std::string html = {};  // a file for the report; empty: none
 };
 
 // Each round writes twice for `seconds`: with a retention so long that nothing may be forgotten,

@@ -32,7 +32,7 @@ Json DataOf(const RunPage& page) {
   Json data = {{"title", page.title},    {"command", page.command}, {"verdict", page.verdict},
                {"good", page.good},      {"seconds", page.seconds}, {"unit", page.unit},
                {"figures", page.figures}};
-  for (const char* list : {"lanes", "faults", "bands", "ends", "samples", "rows"}) {
+  for (const char* list : {"lanes", "faults", "bands", "ends", "samples", "rows", "tables"}) {
     data[list] = Json::array();
   }
   for (const RunPage::Lane& lane : page.lanes) data["lanes"].push_back({lane.name, lane.zone});
@@ -63,6 +63,9 @@ Json DataOf(const RunPage& page) {
                             {"what", row.what},
                             {"effect", row.effect},
                             {"mood", NameOf(row.mood)}});
+  }
+  for (const RunPage::TextTable& table : page.tables) {
+    data["tables"].push_back({{"titles", table.titles}, {"rows", table.rows}});
   }
   return data;
 }

@@ -1,6 +1,6 @@
 // One HTML file that shows how a load went, with nothing from elsewhere: what it suffered as bars on
 // a lane for each node, commits a second, their latency, and a table of what came of it. For
-// `hexad bench write --html`, and for the runs of chaos.
+// `hexad bench ... --html`, and for the runs of chaos. A page without a duration has no chart.
 #pragma once
 
 #include <cstdint>
@@ -53,9 +53,13 @@ struct RunPage {
     std::string lane;
     std::string why;
   };
+  struct TextTable {
+    std::vector<std::string> titles = {};
+    std::vector<std::vector<std::string>> rows = {};
+  };
 
   std::string title;
-  std::string command;  // that does it again
+  std::string command = {};  // that does it again
   std::string verdict;
   bool good = true;
   double seconds = 0;
@@ -67,6 +71,7 @@ struct RunPage {
   std::vector<End> ends = {};  // of writers, by themselves
   std::vector<Sample> samples = {};
   std::vector<Row> rows = {};
+  std::vector<TextTable> tables = {};
 };
 
 // The medians of those samples in which something was acknowledged, as figures.

@@ -38,6 +38,7 @@ table{border-collapse:collapse;width:100%;margin-top:20px;font-size:13px}
 th,td{text-align:left;padding:5px 8px 5px 0;border-top:1px solid var(--line);vertical-align:top}
 th{color:var(--mid);font-weight:400;border:0}
 td:first-child,td:nth-child(2){white-space:nowrap}
+#tables{overflow-x:auto}
 tr.hot td{background:var(--soft)}tr.ok td{color:var(--ok)}tr.bad td{color:var(--bad)}
 </style></head><body><main>
 <h1 id="title"></h1><code id="command"></code>
@@ -46,6 +47,7 @@ tr.hot td{background:var(--soft)}tr.ok td{color:var(--ok)}tr.bad td{color:var(--
 <p class="note" id="keys"></p>
 <table><thead><tr><th>at</th><th>for</th><th>what was done</th><th>what came of it</th></tr></thead>
 <tbody id="rows"></tbody></table>
+<div id="tables"></div>
 </main><script>
 const D = /*DATA*/null;
 const $ = id => document.getElementById(id);
@@ -81,6 +83,11 @@ const rows = D.rows.map(r => {
   $("rows").append(row); return [r.from, r.to, row];
 });
 if (!rows.length) document.querySelector("table").hidden = true;
+for (const {titles, rows} of D.tables) {
+  const table = $("tables").appendChild(document.createElement("table")), head = table.insertRow();
+  for (const title of titles) head.appendChild(document.createElement("th")).textContent = title;
+  for (const cells of rows) { const row = table.insertRow(); for (const text of cells) row.insertCell().textContent = text; }
+}
 
 // What follows without a pause is one stretch; of many samples some are told as one.
 function stretches(most) {
@@ -168,7 +175,7 @@ function draw() {
     show(at < LEFT || at > W - RIGHT ? null : (at - LEFT) / (W - LEFT - RIGHT) * T, event.clientY - box.top); });
   svg.addEventListener("pointerleave", () => show(null));
 }
-draw(); new ResizeObserver(draw).observe($("chart"));
+if (D.seconds) { draw(); new ResizeObserver(draw).observe($("chart")); } else $("chart").hidden = true;
 </script></body></html>
 )PAGE";
 

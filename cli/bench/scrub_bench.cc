@@ -10,9 +10,9 @@
 #include "bench/workload/write_workload.h"
 #include "cli/bench/bench_volume.h"
 #include "cli/bench/median.h"
+#include "cli/bench/report_page.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
-#include "cli/table.h"
 
 namespace hexad::cli {
 namespace {
@@ -89,7 +89,8 @@ Value MedianOf(const std::vector<Round>& rounds, Value (*of)(const Round&)) {
   return Median(values);
 }
 
-void Report(const Session& session, const std::vector<Round>& rounds) {
+// Prints the figures, and returns them as a page.
+RunPage Report(const Session& session, const std::vector<Round>& rounds) {
   const auto with50 = MedianOf<uint64_t>(rounds, [](const Round& r) { return r.with.p50_us; });
   const auto with99 = MedianOf<uint64_t>(rounds, [](const Round& r) { return r.with.p99_us; });
   const auto without50 =
@@ -98,17 +99,21 @@ void Report(const Session& session, const std::vector<Round>& rounds) {
       MedianOf<uint64_t>(rounds, [](const Round& r) { return r.without.p99_us; });
   const auto ratio = MedianOf<double>(
       rounds, [](const Round& r) { return RatioOf(r.with.p99_us, r.without.p99_us); });
+  const FigureTable table{
+      .columns = {{"COMMIT", Align::kLeft}, {"P50", Align::kRight}, {"P99", Align::kRight}},
+      .rows = {{"while the nodes scrub", Micros(with50), Micros(with99)},
+               {"while they do not", Micros(without50), Micros(without99)}}};
+  const std::string verdict = absl::StrCat("p99, scrub to none: ", TwoDecimals(ratio),
+                                           " (median of ", rounds.size(), " rounds)");
   if (session.json) {
-    return session.Print({{"scrub_us", {{"p50", with50}, {"p99", with99}}},
-                          {"no_scrub_us", {{"p50", without50}, {"p99", without99}}},
-                          {"p99_ratio", ratio}});
+    session.Print({{"scrub_us", {{"p50", with50}, {"p99", with99}}},
+                   {"no_scrub_us", {{"p50", without50}, {"p99", without99}}},
+                   {"p99_ratio", ratio}});
+  } else {
+    table.Print(session.colour);
+    std::cout << "  " << verdict << "\n";
   }
-  Table table({{"COMMIT", Align::kLeft}, {"P50", Align::kRight}, {"P99", Align::kRight}});
-  table.AddRow({"while the nodes scrub", Micros(with50), Micros(with99)});
-  table.AddRow({"while they do not", Micros(without50), Micros(without99)});
-  table.Print(std::cout, session.colour);
-  std::cout << "  p99, scrub to none: " << TwoDecimals(ratio) << " (median of " << rounds.size()
-            << " rounds)\n";
+  return {.title = "Hexad bench scrub", .verdict = verdict, .tables = {table.ForPage()}};
 }
 
 }  // namespace
@@ -118,8 +123,7 @@ absl::Status RunScrubBench(const Session& session, const ScrubBenchOptions& opti
   const absl::Status scrubs_again = RestartNodes(session, /*scrub=*/true);
   if (!rounds.ok()) return rounds.status();
   if (!scrubs_again.ok()) return scrubs_again;
-  Report(session, *rounds);
-  return absl::OkStatus();
+  return WriteReportPage(session, Report(session, *rounds), options.html);
 }
 
 }  // namespace hexad::cli

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "cli/session.h"
@@ -11,7 +12,8 @@ namespace hexad::cli {
 struct ScrubBenchOptions {
   uint64_t seconds = 5;  // of each run
   uint64_t rounds = 5;
-  uint32_t depth = 64;  // MTRs in flight
+  uint32_t depth = 64;    // MTRs in flight
+  std::string html = {};  // a file for the report; empty: none
 };
 
 // Each round writes twice for `seconds`, with the scrub and without, in turn; the storage nodes are

@@ -16,9 +16,9 @@
 #include "cli/bench/bench_volume.h"
 #include "cli/bench/deep_clone.h"
 #include "cli/bench/median.h"
+#include "cli/bench/report_page.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
-#include "cli/table.h"
 #include "launcher/admin_client.h"
 #include "launcher/machine/explain.h"
 #include "launcher/micros_since.h"
@@ -228,21 +228,43 @@ class SizeRun {
   SizeFigures figures_;
 };
 
-void Report(const Session& session, std::vector<SizeFigures>& sizes, const DeepReads& reads) {
+FigureTable TableOf(const std::vector<SizeFigures>& sizes) {
+  FigureTable table{.columns = {{"LOG", Align::kRight},
+                                {"BACK TO FIRST COMMIT", Align::kRight},
+                                {"MAX", Align::kRight},
+                                {"BY COMMAND", Align::kRight},
+                                {"BUSY", Align::kRight},
+                                {"CLONE", Align::kRight},
+                                {"MAX", Align::kRight},
+                                {"COPIED", Align::kRight}}};
+  for (const SizeFigures& size : sizes) {
+    table.rows.push_back({Bytes(size.log_bytes), Micros(size.backtrack.Median()),
+                          Micros(size.backtrack.Max()), Micros(size.command.Median()),
+                          Micros(size.busy_backtrack_us), Micros(size.clone.Median()),
+                          Micros(size.clone.Max()), Bytes(size.copied_bytes)});
+  }
+  return table;
+}
+
+double LargestToSmallest(const std::vector<SizeFigures>& sizes) {
+  return RatioOf(sizes.back().backtrack.Median(), sizes.front().backtrack.Median());
+}
+
+RunPage PageOf(const std::vector<SizeFigures>& sizes, const DeepReads& reads) {
+  return {.title = "Hexad bench time-travel",
+          .verdict = absl::StrCat("backtrack, largest log to smallest: ",
+                                  TwoDecimals(LargestToSmallest(sizes))),
+          .tables = {
+              TableOf(sizes).ForPage(),
+              {.titles = {"PAGE READ, P50", "WHERE IT WAS WRITTEN", "FIVE CLONES DEEP"},
+               .rows = {{"written by the root", Micros(reads.root_us), Micros(reads.inherited_us)},
+                        {"written by a clone", Micros(reads.changed_us),
+                         Micros(reads.changed_inherited_us)}}}}};
+}
+
+void Report(const Session& session, const std::vector<SizeFigures>& sizes, const DeepReads& reads) {
   nlohmann::ordered_json rows = nlohmann::ordered_json::array();
-  Table table({{"LOG", Align::kRight},
-               {"BACK TO FIRST COMMIT", Align::kRight},
-               {"MAX", Align::kRight},
-               {"BY COMMAND", Align::kRight},
-               {"BUSY", Align::kRight},
-               {"CLONE", Align::kRight},
-               {"MAX", Align::kRight},
-               {"COPIED", Align::kRight}});
-  for (SizeFigures& size : sizes) {
-    table.AddRow({Bytes(size.log_bytes), Micros(size.backtrack.Median()),
-                  Micros(size.backtrack.Max()), Micros(size.command.Median()),
-                  Micros(size.busy_backtrack_us), Micros(size.clone.Median()),
-                  Micros(size.clone.Max()), Bytes(size.copied_bytes)});
+  for (const SizeFigures& size : sizes) {
     rows.push_back(
         {{"log_bytes", size.log_bytes},
          {"backtrack_us", {{"p50", size.backtrack.Median()}, {"max", size.backtrack.Max()}}},
@@ -251,7 +273,7 @@ void Report(const Session& session, std::vector<SizeFigures>& sizes, const DeepR
          {"clone_us", {{"p50", size.clone.Median()}, {"max", size.clone.Max()}}},
          {"copied_bytes", size.copied_bytes}});
   }
-  const double flat = RatioOf(sizes.back().backtrack.Median(), sizes.front().backtrack.Median());
+  const double flat = LargestToSmallest(sizes);
   const double inherited = RatioOf(reads.inherited_us, reads.root_us);
   const double changed = RatioOf(reads.changed_inherited_us, reads.changed_us);
   if (session.json) {
@@ -263,7 +285,7 @@ void Report(const Session& session, std::vector<SizeFigures>& sizes, const DeepR
                             {"changed_on_the_way", reads.changed_us},
                             {"changed_inherited", reads.changed_inherited_us}}}});
   }
-  table.Print(std::cout, session.colour);
+  TableOf(sizes).Print(session.colour);
   std::cout << "  backtrack, largest log to smallest: " << TwoDecimals(flat)
             << "\n  page read, p50: in the root " << reads.root_us << " us, five clones deep "
             << reads.inherited_us << " us: " << TwoDecimals(inherited)
@@ -290,7 +312,7 @@ absl::Status RunTimeTravelBench(const Session& session, const TimeTravelBenchOpt
                              ", clone ", Micros(size.clone.Median()), " (p50)"));
   }
   Report(session, sizes, *reads);
-  return absl::OkStatus();
+  return WriteReportPage(session, PageOf(sizes, *reads), options.html);
 }
 
 }  // namespace hexad::cli

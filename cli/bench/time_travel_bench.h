@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -12,6 +13,7 @@ namespace hexad::cli {
 
 struct TimeTravelBenchOptions {
   std::vector<uint64_t> log_mb = {10, 100, 1000};  // a volume is written for each, and dropped
+  std::string html = {};                           // a file for the report; empty: none
 };
 
 // Prints, for each size, once the nodes have turned the log into pages: from Volume::Backtrack to

@@ -9,13 +9,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "cli/bench/bench_volume.h"
 #include "cli/bench/floor_rounds.h"
 #include "cli/bench/load_report.h"
 #include "cli/bench/load_trace.h"
 #include "cli/bench/overwrites_bench.h"
-#include "cli/bench/run_page.h"
+#include "cli/bench/report_page.h"
 #include "cli/bench/scrub_bench.h"
 #include "cli/bench/time_travel_bench.h"
 #include "cli/format.h"
@@ -62,7 +61,6 @@ RunPage::Sample SampleOf(const workload::WriteProgress& progress) {
 absl::Status WriteHtml(const Session& session, const std::string& file,
                        const workload::WriteResult& result, std::vector<RunPage::Sample> samples) {
   RunPage page{.title = "Hexad bench write",
-               .command = absl::StrCat("hexad ", absl::StrJoin(session.argv, " ")),
                .verdict = result.ended.ok()
                               ? absl::StrCat(Thousands(result.acked), " MTRs acknowledged, ",
                                              "none refused and none unknown")
@@ -79,13 +77,7 @@ absl::Status WriteHtml(const Session& session, const std::string& file,
   for (const auto& [node, count] : result.fourth_ack) {
     page.figures.emplace_back(Thousands(count), absl::StrCat("times ", node, " was the fourth"));
   }
-  if (absl::Status written = WritePage(page, file); !written.ok()) {
-    return launcher::Failed(written.code(),
-                            {absl::StrCat("the report could not be written to ", file),
-                             std::string(written.message()), "choose another file: --html FILE"});
-  }
-  session.Say(absl::StrCat("report: ", file));
-  return absl::OkStatus();
+  return WriteReportPage(session, std::move(page), file);
 }
 
 absl::Status RunOnce(const Session& session, launcher::Launcher& launcher, BenchVolume& bench,
@@ -138,6 +130,10 @@ absl::Status RunBenchWrite(const Session& session, const BenchOptions& options) 
   return RunOnce(session, *launcher, **bench, write, options.html);
 }
 
+CLI::Option* AddHtml(CLI::App& verb, std::string& file) {
+  return verb.add_option("--html", file, "Write the report to this file as well: one page");
+}
+
 void AddTimeTravel(CLI::App& bench, Session& session) {
   CLI::App* verb = bench.add_subcommand(
       "time-travel", "Backtracks and clones by the size of the log; reads of deep clones");
@@ -147,6 +143,7 @@ void AddTimeTravel(CLI::App& bench, Session& session) {
       ->check(CLI::Range(uint64_t{1}, uint64_t{100'000}))
       ->delimiter(',')
       ->capture_default_str();
+  AddHtml(*verb, options->html);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunTimeTravelBench(session, *options); };
   });
@@ -173,6 +170,7 @@ void AddOverwrites(CLI::App& bench, Session& session) {
   verb->add_option("--depth", options->depth, "MTRs in flight")
       ->check(number)
       ->capture_default_str();
+  AddHtml(*verb, options->html);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunOverwritesBench(session, *options); };
   });
@@ -194,6 +192,7 @@ void AddScrub(CLI::App& bench, Session& session) {
   verb->add_option("--depth", options->depth, "MTRs in flight")
       ->check(number)
       ->capture_default_str();
+  AddHtml(*verb, options->html);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunScrubBench(session, *options); };
   });
@@ -227,8 +226,7 @@ void AddBench(CLI::App& app, Session& session) {
       ->capture_default_str();
   verb->add_option("--ack-log", options->write.ack_log,
                    "Append a line per acknowledged MTR to this file, for verify");
-  CLI::Option* html =
-      verb->add_option("--html", options->html, "Draw how it went to this file: one page");
+  CLI::Option* html = AddHtml(*verb, options->html);
   verb->add_flag("--with-floor", options->with_floor,
                  "Alternate with the bare six-way stream and fsync, and print the ratios")
       ->excludes(html);

@@ -1,0 +1,35 @@
+#include "cli/bench/report_page.h"
+
+#include <iostream>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::cli {
+
+void FigureTable::Print(bool colour) const {
+  Table table(columns);
+  for (const auto& row : rows) table.AddRow(std::vector<Cell>(row.begin(), row.end()));
+  table.Print(std::cout, colour);
+}
+
+RunPage::TextTable FigureTable::ForPage() const {
+  RunPage::TextTable table{.rows = rows};
+  for (const Column& column : columns) table.titles.push_back(column.title);
+  return table;
+}
+
+absl::Status WriteReportPage(const Session& session, RunPage page, const std::string& file) {
+  if (file.empty()) return absl::OkStatus();
+  page.command = absl::StrCat("hexad ", absl::StrJoin(session.argv, " "));
+  if (absl::Status written = WritePage(page, file); !written.ok()) {
+    return launcher::Failed(written.code(),
+                            {absl::StrCat("the report could not be written to ", file),
+                             std::string(written.message()), "choose another file: --html FILE"});
+  }
+  session.Say(absl::StrCat("report: ", file));
+  return absl::OkStatus();
+}
+
+}  // namespace hexad::cli
