@@ -1,5 +1,6 @@
 # cmake -D FOLDER=... -D OUTPUT=... -P EmbedPage.cmake: makes a C++ source of the files in a folder, for
-# cli/console/page_files.h.
+# cli/console/page_files.h. Indentation and comments are left out. A comment of a script has a line of its own, or stands
+# behind two spaces.
 set(types html=text/html css=text/css js=text/javascript svg=image/svg+xml)
 set(entries)
 foreach(type ${types})
@@ -10,6 +11,14 @@ foreach(type ${types})
   foreach(file ${files})
     get_filename_component(name ${file} NAME)
     file(READ ${file} text)
+    string(PREPEND text "\n")
+    if(ending STREQUAL "js")
+      string(REGEX REPLACE "(\n|  )// [^\n]*" "" text "${text}")
+    elseif(ending STREQUAL "css")
+      string(REGEX REPLACE "/\\*[^*]*\\*/" "" text "${text}")
+    endif()
+    string(REGEX REPLACE "\n[ \n]+" "\n" text "${text}")
+    string(STRIP "${text}" text)
     string(APPEND entries "    {\"/${name}\", \"${content}; charset=utf-8\", R\"HEXAD_PAGE(${text})HEXAD_PAGE\"},\n")
   endforeach()
 endforeach()

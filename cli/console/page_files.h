@@ -1,4 +1,4 @@
-// The files of the page, as they are in cli/console/page. CMake makes the source.
+// The files of the page, from cli/console/page, without comments and indentation. CMake makes the source.
 #pragma once
 
 #include <span>
