@@ -17,12 +17,13 @@ namespace {
 
 constexpr size_t kMostWordBytes = 200;  // of a word
 constexpr absl::string_view kForce = "--force";
+constexpr absl::string_view kDryRun = "--dry-run";
 
 struct Rule {
   absl::string_view verb;
   size_t names;                              // words that are no options, behind the verb
   std::array<absl::string_view, 2> options;  // that take a value
-  absl::string_view flag;                    // besides --force
+  absl::string_view flag;                    // besides --force and --dry-run
   bool can_be_forced;
   bool can_run_dry;
 };
@@ -37,7 +38,7 @@ constexpr std::array<Rule, 11> kRules{{
     {"up", 0, {}, "", false, false},
     {"clone", 2, {"--at"}, "", false, false},
     {"backtrack", 1, {"--to"}, "", false, true},
-    {"volume", 2, {}, "", false, true},
+    {"volume", 2, {}, "", true, true},
 }};
 
 absl::Status Denied(const std::string& what, const std::string& next) {
@@ -87,6 +88,10 @@ class Reader {
     }
     if (word == kForce && rule_.can_be_forced) {
       command_.force = true;
+      return absl::OkStatus();
+    }
+    if (word == kDryRun && rule_.can_run_dry) {
+      command_.dry_run = true;
       return absl::OkStatus();
     }
     if (word == rule_.flag) {

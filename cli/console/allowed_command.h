@@ -2,7 +2,8 @@
 // another cluster.
 #pragma once
 
-#include <set>
+#include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -11,14 +12,21 @@
 namespace hexad::console {
 
 struct AllowedCommand {
-  std::vector<std::string> words;  // without --force; each value is joined to its option: --to=812
-  bool force = false;
-  bool can_run_dry = false;  // the verb has --dry-run
+  std::vector<std::string> words;  // each value is joined to its option: --to=812
+  bool force = false;              // --force was given; it is not in `words`
+  bool dry_run = false;            // the same for --dry-run
+  bool can_run_dry = false;        // the verb has --dry-run
+};
+
+// A name can be dropped and used again; a timeline cannot. VDL moves with every write.
+struct VolumeMark {
+  uint64_t timeline = 0;
+  uint64_t vdl = 0;
 };
 
 struct Ground {
-  std::string volume;            // the only one that may be cloned, or go back
-  std::set<std::string> clones;  // made by this console: they may be dropped
+  std::string volume;                        // the only one that may be cloned, or go back
+  std::map<std::string, VolumeMark> clones;  // as this console made them: they may be dropped
 };
 
 // PERMISSION_DENIED says what is not allowed, and what is.

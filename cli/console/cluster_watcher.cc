@@ -7,6 +7,7 @@
 #include "cli/console/clock.h"
 #include "cli/console/history_event.h"
 #include "cli/console/state_event.h"
+#include "launcher/record_json.h"
 
 namespace hexad::console {
 namespace {
@@ -33,9 +34,10 @@ Json GreetedNodes(const launcher::ClusterPicture& cluster) {
 }  // namespace
 
 ClusterWatcher::ClusterWatcher(launcher::Launcher launcher, Watched watched, const OwnRuns& own,
-                               CommitFeed& commits, RowCounter& rows, EventHub& hub)
+                               Prober& prober, CommitFeed& commits, RowCounter& rows, EventHub& hub)
     : launcher_(std::move(launcher)),
       watched_(std::move(watched)),
+      prober_(prober),
       commits_(commits),
       rows_(rows),
       hub_(hub),
@@ -56,13 +58,27 @@ bool ClusterWatcher::IsDue(Clock::time_point& next, milliseconds every) {
   return true;
 }
 
+void ClusterWatcher::FollowRecord() {
+  launcher::ClusterDir dir = launcher_.dir();
+  if (!dir.Reload().ok()) return;  // the cluster was wiped: the console is about to end
+  if (launcher::EncodeRecord(dir.record()) == launcher::EncodeRecord(launcher_.record())) return;
+  launcher_ = launcher::Launcher(std::move(dir), launcher_.options());
+  prober_.MoveTo(launcher_.record().compute_sql);
+}
+
+Writer ClusterWatcher::WriterNow() const {
+  return WriterOf(cluster_, launcher_.dir(), watched_.volume);
+}
+
 void ClusterWatcher::LookOnce() {
   const auto newcomers = hub_.Newcomers();
+  const bool each_second = IsDue(next_second_, kSecond) || !newcomers.empty();
+  if (each_second) FollowRecord();
   cluster_ = launcher::Look(launcher_, {.patience = kLookPatience,
                                         .search_processes = IsDue(next_search_, kSearchEvery)});
   const int64_t now = NowMillis();
   TellFaults(now);
-  if (IsDue(next_second_, kSecond) || !newcomers.empty()) {
+  if (each_second) {
     TellCommits(now);
     TellHistory(now);
   }
@@ -77,7 +93,7 @@ void ClusterWatcher::TellFaults(int64_t now) {
 }
 
 void ClusterWatcher::TellCommits(int64_t now) {
-  const CommitFeed::News news = commits_.Ask(launcher_.client(), now, rows_.rows());
+  const CommitFeed::News news = commits_.Ask(launcher_.client(), WriterNow(), now, rows_.rows());
   for (const Json& second : news.seconds) hub_.Publish(EventText("second", now, second));
   for (const Json& commit : news.commits) hub_.Publish(EventText("commit", now, commit));
 }
@@ -98,7 +114,7 @@ void ClusterWatcher::TellState(int64_t now) {
   if (volume != cluster_.volumes.end()) rows_.SetNewest(volume->vdl);
   Json state = {{"t", now}};
   state.update(StateOf(cluster_, launcher_.record(), watched_.volume,
-                       {.fourth = commits_.fourth(), .rows = rows_.rows()}));
+                       {.writer = WriterNow(), .fourth = commits_.fourth(), .rows = rows_.rows()}));
   hub_.Publish(EventText("state", now, state));
 }
 

@@ -9,6 +9,7 @@
 #include "cli/console/event_hub.h"
 #include "cli/console/fault_feed.h"
 #include "cli/console/row_counter.h"
+#include "cli/console/writer.h"
 #include "launcher/launcher.h"
 #include "launcher/picture.h"
 
@@ -22,7 +23,7 @@ struct Watched {
 
 class ClusterWatcher {
  public:
-  ClusterWatcher(launcher::Launcher launcher, Watched watched, const OwnRuns& own,
+  ClusterWatcher(launcher::Launcher launcher, Watched watched, const OwnRuns& own, Prober& prober,
                  CommitFeed& commits, RowCounter& rows, EventHub& hub);
 
   // Until the hub is closed.
@@ -32,6 +33,9 @@ class ClusterWatcher {
   using Clock = std::chrono::steady_clock;
 
   void LookOnce();
+  // `hexad up` chooses other ports if the cluster's were taken while it was down.
+  void FollowRecord();
+  Writer WriterNow() const;
   void TellFaults(int64_t now);
   void TellCommits(int64_t now);
   void TellHistory(int64_t now);
@@ -42,6 +46,7 @@ class ClusterWatcher {
 
   launcher::Launcher launcher_;
   const Watched watched_;
+  Prober& prober_;
   CommitFeed& commits_;
   RowCounter& rows_;
   EventHub& hub_;

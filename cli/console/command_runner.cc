@@ -16,6 +16,11 @@ std::vector<std::string> With(std::vector<std::string> words, const char* flag) 
   return words;
 }
 
+// A command to type on the page, which takes no --dir.
+std::string OnThePage(const std::vector<std::string>& words) {
+  return absl::StrCat("hexad ", absl::StrJoin(words, " "));
+}
+
 }  // namespace
 
 absl::Status CommandRunner::CheckConsent(const AllowedCommand& command, Clock::time_point now) {
@@ -24,7 +29,23 @@ absl::Status CommandRunner::CheckConsent(const AllowedCommand& command, Clock::t
   return launcher::Refused(
       {absl::StrCat(command.words[0], " --force was not run"),
        absl::StrCat("what it costs was not asked within the last ", kConsent.count(), " s"),
-       absl::StrCat("ask first: ", launcher::Command(With(command.words, "--dry-run")))});
+       absl::StrCat("ask first: ", OnThePage(With(command.words, "--dry-run")))});
+}
+
+absl::Status CommandRunner::CheckDrop(const AllowedCommand& command) {
+  const std::string& name = command.words[2];
+  const VolumeMark made = ground_.clones.at(name);
+  const auto found = find_(name);
+  if (!found.ok()) return found.status();
+  const std::string what = absl::StrCat("volume ", name, " was not dropped");
+  if (found->timeline != made.timeline) {
+    return launcher::Refused(
+        {what, "the clone that this console made is gone, and another volume has its name",
+         absl::StrCat("type it into a terminal: ", launcher::Command(command.words))});
+  }
+  if (command.force || found->vdl == made.vdl) return absl::OkStatus();
+  return launcher::Refused({what, "it has changed since it was cloned",
+                            absl::StrCat("insist: ", OnThePage(With(command.words, "--force")))});
 }
 
 void CommandRunner::Note(const AllowedCommand& command, bool dry_run, Clock::time_point now) {
@@ -33,7 +54,9 @@ void CommandRunner::Note(const AllowedCommand& command, bool dry_run, Clock::tim
     told_[words] = now;
     return;
   }
-  if (words[0] == "clone") ground_.clones.insert(words[2]);
+  if (words[0] == "clone") {
+    if (const auto made = find_(words[2]); made.ok()) ground_.clones[words[2]] = *made;
+  }
   if (words[0] == "volume") ground_.clones.erase(words[2]);
 }
 
@@ -49,12 +72,15 @@ absl::StatusOr<nlohmann::ordered_json> CommandRunner::Run(const std::vector<std:
   absl::MutexLock lock(&mutex_);
   const auto command = Allow(argv, ground_);
   if (!command.ok()) return command.status();
-  if (absl::Status consent = CheckConsent(*command, now); !dry_run && !consent.ok()) return consent;
+  dry_run = dry_run || command->dry_run;
 
   VerbEnd end;
   if (!dry_run) {
+    const bool drops = command->words[0] == "volume";
+    const absl::Status may = drops ? CheckDrop(*command) : CheckConsent(*command, now);
+    if (!may.ok()) return may;
     // A clone that this console made is open in the compute, which counts as a writer.
-    const bool force = command->force || command->words[0] == "volume";
+    const bool force = command->force || drops;
     end = RunNow(force ? With(command->words, "--force") : command->words);
   } else if (command->can_run_dry) {
     end = run_(With(command->words, "--dry-run"));
@@ -62,6 +88,7 @@ absl::StatusOr<nlohmann::ordered_json> CommandRunner::Run(const std::vector<std:
   if (end.status.ok()) Note(*command, dry_run, now);
   return nlohmann::ordered_json{{"rc", static_cast<int>(launcher::ExitCodeOf(end.status))},
                                 {"argv", argv},
+                                {"dry_run", dry_run},
                                 {"says", SaysOf(command->words, end)},
                                 {"cost", dry_run ? CostOf(command->words, end) : nullptr},
                                 {"undo", dry_run ? nullptr : UndoOf(command->words, end)}};

@@ -25,6 +25,8 @@ struct VerbEnd {
   nlohmann::ordered_json printed = {};
 };
 using RunVerb = std::function<VerbEnd(const std::vector<std::string>& words)>;
+// The volume that has this name now.
+using FindVolume = std::function<absl::StatusOr<VolumeMark>(const std::string& name)>;
 
 class CommandRunner {
  public:
@@ -32,10 +34,10 @@ class CommandRunner {
   // --force works for so long after a dry run has said what the same command costs.
   static constexpr std::chrono::seconds kConsent{60};
 
-  CommandRunner(std::string volume, RunVerb run)
-      : run_(std::move(run)), ground_{std::move(volume), {}} {}
+  CommandRunner(std::string volume, RunVerb run, FindVolume find)
+      : run_(std::move(run)), find_(std::move(find)), ground_{std::move(volume), {}} {}
 
-  // {rc, argv, says, cost, undo}. A verb that failed has an rc, as on the command line; an error
+  // {rc, argv, dry_run, says, cost, undo}. A verb that failed has an rc, as on the command line; an error
   // says that it was not run.
   absl::StatusOr<nlohmann::ordered_json> Run(const std::vector<std::string>& argv, bool dry_run,
                                              Clock::time_point now = Clock::now());
@@ -45,12 +47,15 @@ class CommandRunner {
  private:
   absl::Status CheckConsent(const AllowedCommand& command, Clock::time_point now)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Refuses another volume under a clone's name and, without --force, a clone that has changed.
+  absl::Status CheckDrop(const AllowedCommand& command) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Note(const AllowedCommand& command, bool dry_run, Clock::time_point now)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   VerbEnd RunNow(const std::vector<std::string>& words);
 
   const RunVerb run_;
+  const FindVolume find_;
   OwnRuns own_runs_;
   absl::Mutex mutex_;
   Ground ground_ ABSL_GUARDED_BY(mutex_);

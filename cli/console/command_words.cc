@@ -50,6 +50,7 @@ std::string SaysOf(const std::vector<std::string>& words, const VerbEnd& end) {
   std::vector<std::string> lines = end.lines;
   // The page has a button for it.
   std::erase_if(lines, [](const auto& line) { return absl::StartsWith(line, "end it with:"); });
+  if (lines.empty() && end.printed.contains("cost")) return end.printed["cost"].value("text", "");
   return absl::StrJoin(lines, "; ");
 }
 

@@ -17,7 +17,7 @@ constexpr uint32_t kKeptCommits = 70;
 constexpr uint32_t kNewestCommits = 16;
 constexpr int kRanks = 6;
 constexpr int64_t kSecondMillis = 1'000;
-// A second is told this long after its end at the latest; if none was, nothing was committed.
+// A second is told this long after its end at the latest; if none was, the compute committed nothing.
 constexpr int64_t kLatestMillis = 2'500;
 
 Json SecondJson(const v1::CommitSecond& second, std::optional<int64_t> rows) {
@@ -71,7 +71,9 @@ void CommitFeed::Take(const v1::RecentCommitsAnswer& answer, int64_t now_ms,
     if (second.t_ms() <= last) continue;
     // Seconds without a commit were left out: no line is to be drawn across them.
     if (second.t_ms() - last > 2 * kSecondMillis) {
-      AddIdle(last + kSecondMillis, std::nullopt, news);
+      // Between two epochs another process may have written.
+      const bool same_epoch = seconds_.back().json["epoch"] == second.epoch_number();
+      AddUnreported(last + kSecondMillis, /*idle=*/same_epoch, std::nullopt, news);
     }
     // The probe's answer is of now, not of a second that nobody watched.
     const bool watched = second.t_ms() > now_ms - kLatestMillis;
@@ -82,18 +84,19 @@ void CommitFeed::Take(const v1::RecentCommitsAnswer& answer, int64_t now_ms,
   TakeReceipts(answer, news);
 }
 
-void CommitFeed::AddIdle(int64_t t_ms, std::optional<int64_t> rows, News& news) {
+void CommitFeed::AddUnreported(int64_t t_ms, bool idle, std::optional<int64_t> rows, News& news) {
   Json second = SecondJson(v1::CommitSecond(), rows);
   second["t"] = t_ms;
+  if (!idle) second["commits"] = nullptr;
   for (const char* kept : {"epoch", "lsn"}) {
-    second[kept] = seconds_.empty() ? Json(nullptr) : seconds_.back().json[kept];
+    second[kept] = !idle || seconds_.empty() ? Json(nullptr) : seconds_.back().json[kept];
   }
   news.seconds.push_back(second);
   seconds_.push_back({t_ms, std::move(second)});
 }
 
-CommitFeed::News CommitFeed::Ask(launcher::AdminClient& client, int64_t now_ms,
-                                 std::optional<int64_t> rows) {
+CommitFeed::News CommitFeed::Ask(launcher::AdminClient& client, const Writer& writer,
+                                 int64_t now_ms, std::optional<int64_t> rows) {
   v1::RecentCommitsRequest request;
   request.set_volume(volume_);
   {
@@ -102,14 +105,17 @@ CommitFeed::News CommitFeed::Ask(launcher::AdminClient& client, int64_t now_ms,
     request.set_receipts(newest_receipt_ == 0 ? kKeptCommits : kNewestCommits);
     request.set_after_ms(seconds_.empty() ? 0 : seconds_.back().t_ms);
   }
-  const auto answer = client.RecentCommits(request, kAskPatience);
+  absl::StatusOr<v1::RecentCommitsAnswer> answer;
+  if (writer.is_compute) answer = client.RecentCommits(request, kAskPatience);
+  const bool idle = answer.ok() || !writer.runs();
   News news;
   absl::MutexLock lock(&mutex_);
   if (answer.ok()) Take(*answer, now_ms, rows, news);
+  if (!writer.is_compute) fourth_.clear();
   // After a long pause only its end is told.
   while (seconds_.empty() || now_ms - seconds_.back().t_ms > kLatestMillis) {
     const int64_t next = seconds_.empty() ? 0 : seconds_.back().t_ms + kSecondMillis;
-    AddIdle(std::max(next, now_ms - kLatestMillis), rows, news);
+    AddUnreported(std::max(next, now_ms - kLatestMillis), idle, rows, news);
   }
   while (seconds_.size() > kKept) seconds_.pop_front();
   return news;

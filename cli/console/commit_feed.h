@@ -12,6 +12,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
+#include "cli/console/writer.h"
 #include "launcher/admin_client.h"
 
 namespace hexad::console {
@@ -25,8 +26,10 @@ class CommitFeed {
     std::vector<nlohmann::ordered_json> seconds;  // that have ended, oldest first
     std::vector<nlohmann::ordered_json> commits;  // at first some, then the newest
   };
-  // To be called about once a second. `rows`: what the probe found last.
-  News Ask(launcher::AdminClient& client, int64_t now_ms, std::optional<int64_t> rows);
+  // To be called about once a second. `rows`: what the probe found last. A second has
+  // `commits` null if a writer may have committed and nobody reported it.
+  News Ask(launcher::AdminClient& client, const Writer& writer, int64_t now_ms,
+           std::optional<int64_t> rows);
 
   // Of the last hour those that ended after this time.
   nlohmann::ordered_json SecondsAfter(int64_t t_ms) const;
@@ -46,7 +49,8 @@ class CommitFeed {
             News& news) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void TakeReceipts(const v1::RecentCommitsAnswer& answer, News& news)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void AddIdle(int64_t t_ms, std::optional<int64_t> rows, News& news)
+  // A second that the compute did not report: `idle`, or else unknown.
+  void AddUnreported(int64_t t_ms, bool idle, std::optional<int64_t> rows, News& news)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const std::string volume_;

@@ -27,15 +27,29 @@ HttpAnswer NotFound(const HttpRequest& request) {
                            "", "the page is at /"});
 }
 
+absl::StatusOr<VolumeMark> MarkOf(launcher::ClusterDir dir, const std::string& name) {
+  if (absl::Status reloaded = dir.Reload(); !reloaded.ok()) return reloaded;
+  launcher::Launcher launcher(std::move(dir), {});
+  const launcher::ClusterPicture cluster = launcher::Look(launcher);
+  if (absl::Status known = launcher::CheckVolumesKnown(cluster); !known.ok()) return known;
+  const auto volume = std::ranges::find(cluster.volumes, name, &launcher::VolumePicture::name);
+  if (volume == cluster.volumes.end()) {
+    return absl::NotFoundError(absl::StrCat("there is no volume ", name));
+  }
+  return VolumeMark{.timeline = volume->timeline, .vdl = volume->vdl};
+}
+
 }  // namespace
 
 Console::Parts::Parts(launcher::Launcher launcher, Watched watched, RunVerb run)
     : can_act(run != nullptr),
       prober(launcher.record().compute_sql, watched.volume, watched.probe),
-      runner(watched.volume, std::move(run)),
+      runner(watched.volume, std::move(run),
+             [dir = launcher.dir()](const std::string& name) { return MarkOf(dir, name); }),
       commits(watched.volume),
       past(launcher.dir(), watched.volume, commits, prober),
-      watcher(std::move(launcher), std::move(watched), runner.own_runs(), commits, rows, hub) {}
+      watcher(std::move(launcher), std::move(watched), runner.own_runs(), prober, commits, rows,
+              hub) {}
 
 HttpAnswer Console::Parts::Answer(const HttpRequest& request) {
   if (request.method == "GET") {
@@ -66,7 +80,7 @@ HttpAnswer Console::Parts::Run(const HttpRequest& request) {
   if (!order.ok()) return ErrorAnswer(order.status());
   const auto ran = runner.Run(order->argv, order->dry_run);
   if (!ran.ok()) return ErrorAnswer(ran.status());
-  if (!order->dry_run) hub.Publish(EventText("ran", NowMillis(), *ran));
+  if (!ran->value("dry_run", false)) hub.Publish(EventText("ran", NowMillis(), *ran));
   hub.Wake();
   return JsonAnswer(*ran);
 }

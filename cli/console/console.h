@@ -43,7 +43,7 @@ class Console {
     const std::string token = NewToken();
     const Guards guards{token};
     const bool can_act;
-    const Prober prober;
+    Prober prober;
     EventHub hub;
     CommandRunner runner;
     CommitFeed commits;

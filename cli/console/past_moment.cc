@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "launcher/admin_client.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::console {
@@ -17,24 +18,25 @@ std::string InWords(const absl::Status& error) {
 
 }  // namespace
 
-absl::StatusOr<uint64_t> PastMoments::CommitAt(int64_t t_ms) {
+absl::StatusOr<uint64_t> PastMoments::CommitAt(int64_t t_ms) const {
   v1::LocateRequest request;
   request.set_volume(volume_);
   request.mutable_target()->set_time_us(t_ms * 1'000);
-  absl::MutexLock lock(&mutex_);
-  const auto found = client_.Locate(request, kLocatePatience);
+  launcher::ClusterDir dir = dir_;  // the compute may have another port by now
+  if (absl::Status reloaded = dir.Reload(); !reloaded.ok()) return reloaded;
+  const auto found = launcher::AdminClient(dir).Locate(request, kLocatePatience);
   if (!found.ok()) return found.status();
   if (found->has_before()) return found->before().lsn();
   return absl::OutOfRangeError(absl::StrCat("volume ", volume_, " has no commit that is so old"));
 }
 
-nlohmann::ordered_json PastMoments::At(int64_t t_ms) {
+nlohmann::ordered_json PastMoments::At(int64_t t_ms) const {
   nlohmann::ordered_json moment = {{"t", t_ms},       {"epoch", nullptr}, {"lsn", nullptr},
                                    {"rows", nullptr}, {"found", nullptr}, {"error", nullptr}};
   // What was visible then may lie on a branch now: its LSN was noted.
   const auto second = commits_.SecondAt(t_ms);
   if (second.is_object()) {
-    for (const char* known : {"epoch", "lsn", "rows"}) moment[known] = second[known];
+    for (const char* known : {"epoch", "lsn"}) moment[known] = second[known];
   }
   if (moment["lsn"].is_null()) {
     const auto lsn = CommitAt(t_ms);
@@ -47,7 +49,7 @@ nlohmann::ordered_json PastMoments::At(int64_t t_ms) {
   const auto found = prober_.AsOf(moment["lsn"].get<uint64_t>());
   if (found.ok()) {
     moment.update(*found);
-  } else if (moment["rows"].is_null()) {
+  } else {
     moment["error"] = InWords(found.status());
   }
   return moment;

@@ -46,6 +46,16 @@ Json FoundJson(const Found& found) {
 
 }  // namespace
 
+void Prober::MoveTo(std::string address) {
+  absl::MutexLock lock(&mutex_);
+  address_ = std::move(address);
+}
+
+std::string Prober::address() const {
+  absl::MutexLock lock(&mutex_);
+  return address_;
+}
+
 std::string Prober::TextOf(const std::string& query) {
   return query.empty() ? "rows in all tables" : query;
 }
@@ -64,7 +74,7 @@ absl::StatusOr<std::string> Prober::CountAllTables(SqlReader& reader,
 
 absl::StatusOr<Json> Prober::AsOf(uint64_t lsn) const {
   const auto deadline = std::chrono::steady_clock::now() + kLongest;
-  auto reader = SqlReader::Connect(address_, absl::StrCat(volume_, "@", lsn), kLongest, deadline);
+  auto reader = SqlReader::Connect(address(), absl::StrCat(volume_, "@", lsn), kLongest, deadline);
   if (!reader.ok()) return reader.status();
   const auto query =
       query_.empty() ? CountAllTables(*reader, deadline) : absl::StatusOr<std::string>(query_);

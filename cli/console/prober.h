@@ -7,11 +7,14 @@
 #include <nlohmann/json_fwd.hpp>
 #include <string>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
 #include "cli/console/sql_reader.h"
 
 namespace hexad::console {
 
+// Thread-safe.
 class Prober {
  public:
   static constexpr std::chrono::milliseconds kLongest{1'000};
@@ -20,6 +23,9 @@ class Prober {
   // `query` empty: the number of rows in all tables of the volume.
   Prober(std::string address, std::string volume, std::string query)
       : address_(std::move(address)), volume_(std::move(volume)), query_(std::move(query)) {}
+
+  // The SQL endpoint has another address from now on.
+  void MoveTo(std::string address);
 
   // The query for people.
   static std::string TextOf(const std::string& query);
@@ -30,7 +36,10 @@ class Prober {
  private:
   absl::StatusOr<std::string> CountAllTables(SqlReader& reader, SqlReader::Deadline deadline) const;
 
-  const std::string address_;
+  std::string address() const;
+
+  mutable absl::Mutex mutex_;
+  std::string address_ ABSL_GUARDED_BY(mutex_);
   const std::string volume_;
   const std::string query_;
 };

@@ -11,12 +11,17 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::milliseconds kAskEvery{1'000};
-// A query that takes long is asked less often: the probe uses a fiftieth of a core at most.
 constexpr int kRestPerWork = 49;
 
 }  // namespace
 
+std::chrono::milliseconds RowCounter::RestAfter(std::chrono::milliseconds took,
+                                                std::chrono::milliseconds last_rest) {
+  return std::max(kAskEvery, std::min(took * kRestPerWork, 2 * last_rest));
+}
+
 void RowCounter::Run() {
+  std::chrono::milliseconds rest = kAskEvery;
   for (uint64_t asked = 0; hub_.WaitForPages();) {
     const auto begin = Clock::now();
     if (const uint64_t lsn = newest_; lsn != asked) {
@@ -25,8 +30,8 @@ void RowCounter::Run() {
       absl::MutexLock lock(&mutex_);
       rows_ = found.ok() ? std::optional((*found)["rows"].get<int64_t>()) : std::nullopt;
     }
-    const auto took = Clock::now() - begin;
-    std::this_thread::sleep_for(std::max<Clock::duration>(kAskEvery - took, took * kRestPerWork));
+    rest = RestAfter(std::chrono::ceil<std::chrono::milliseconds>(Clock::now() - begin), rest);
+    std::this_thread::sleep_for(rest);
   }
 }
 

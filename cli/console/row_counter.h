@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 
@@ -16,6 +17,11 @@ namespace hexad::console {
 class RowCounter {
  public:
   RowCounter(const Prober& prober, EventHub& hub) : prober_(prober), hub_(hub) {}
+
+  // The pause after a query that took `took`. A slow query gets a fiftieth of a core in the end, but
+  // a pause is at most twice the last one, so that one slow answer delays the next count little.
+  static std::chrono::milliseconds RestAfter(std::chrono::milliseconds took,
+                                             std::chrono::milliseconds last_rest);
 
   // Until the hub is closed.
   void Run();

@@ -15,27 +15,13 @@ using Json = nlohmann::ordered_json;
 using launcher::ClusterPicture;
 using launcher::VolumePicture;
 
-const char* WriterState(const ClusterPicture& cluster, const VolumePicture* volume) {
-  if (volume != nullptr && volume->writer == launcher::kBench) return "up";
-  switch (cluster.compute) {
-    case launcher::ProcessState::kUp:
-      return cluster.compute_answers ? "up" : "starting";
-    case launcher::ProcessState::kPaused:
-      return "paused";
-    case launcher::ProcessState::kDown:
-      return "down";
-  }
-  return "down";
-}
-
-Json VolumeJson(const ClusterPicture& cluster, const VolumePicture* volume, const std::string& name,
-                const Course& course) {
+Json VolumeJson(const VolumePicture* volume, const std::string& name, const Course& course) {
   Json json = {{"name", name}, {"epoch", nullptr}, {"vdl", nullptr}};
   if (volume != nullptr) {
     json["epoch"] = NullIfZero(volume->epoch);
     json["vdl"] = volume->vdl;
   }
-  json["writer"] = WriterState(cluster, volume);
+  json["writer"] = course.writer.state_name();
   json["writer_name"] = volume == nullptr ? Json(nullptr) : NullIfEmpty(volume->writer);
   json["mode"] = volume == nullptr ? Json(nullptr) : NullIfEmpty(volume->mode);
   json["rows"] = NullIfNone(course.rows);
@@ -113,6 +99,7 @@ Json NodesJson(const ClusterPicture& cluster, const launcher::ClusterRecord& rec
     const Copy copy = volume == nullptr ? Copy{} : CopyOn(node.id, *volume);
     Json json = {{"id", node.id},
                  {"az", node.az},
+                 {"address", node.address},
                  {"state", launcher::NameOf(node.state)},
                  {"pid", NullIfZero(static_cast<uint64_t>(node.pid))},
                  {"slow_ms", SlownessMs(cluster.faults, node.id)},
@@ -159,7 +146,7 @@ Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& recor
              const std::string& volume, const Course& course) {
   const auto found = std::ranges::find(cluster.volumes, volume, &VolumePicture::name);
   const VolumePicture* seen = found == cluster.volumes.end() ? nullptr : &*found;
-  return {{"volume", VolumeJson(cluster, seen, volume, course)},
+  return {{"volume", VolumeJson(seen, volume, course)},
           {"nodes", NodesJson(cluster, record, seen)},
           {"fourth", course.fourth},
           {"repaired", RepairedJson(cluster, seen)},

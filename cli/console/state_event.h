@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "cli/console/writer.h"
 #include "launcher/cluster_dir.h"
 #include "launcher/picture.h"
 
@@ -14,6 +15,7 @@ namespace hexad::console {
 
 // What a single look at the cluster does not tell.
 struct Course {
+  Writer writer = {};
   std::map<std::string, uint64_t> fourth = {};  // how many boxcars each node made durable
   std::optional<int64_t> rows = {};             // that the probe found
 };

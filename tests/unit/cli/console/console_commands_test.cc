@@ -14,7 +14,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using Words = std::vector<std::string>;
 
-const Ground kGround{.volume = "main", .clones = {"dev"}};
+const Ground kGround{.volume = "main", .clones = {{"dev", {}}}};
 
 TEST(AllowedCommandTest, TheVerbsOfThePage) {
   for (const Words& words : std::vector<Words>{{"kill", "n3"},
@@ -80,11 +80,14 @@ class CommandRunnerTest : public testing::Test {
 
   std::vector<Words> ran_;
   VerbEnd end_{.status = absl::OkStatus(), .lines = {"n3 killed", "n4 killed"}, .printed = {}};
+  VolumeMark clone_{.timeline = 7, .vdl = 100};
   CommandRunner::Clock::time_point now_ = CommandRunner::Clock::now();
-  CommandRunner runner_{"main", [this](const Words& words) {
+  CommandRunner runner_{"main",
+                        [this](const Words& words) {
                           ran_.push_back(words);
                           return end_;
-                        }};
+                        },
+                        [this](const std::string&) { return clone_; }};
 };
 
 TEST_F(CommandRunnerTest, SaysWhatTheVerbSaidAndHowToUndoIt) {
@@ -130,6 +133,29 @@ TEST_F(CommandRunnerTest, OnlyItsOwnClonesCanBeDropped) {
   EXPECT_EQ(Run({"volume", "drop", "lab"})["rc"], 0);
   EXPECT_THAT(Run({"volume", "drop", "lab"}).dump(),
               HasSubstr("no clone that this console has made"));
+}
+
+TEST_F(CommandRunnerTest, AnotherVolumeUnderAClonesNameIsNotDropped) {
+  Run({"clone", "main", "lab"});
+  ++clone_.timeline;
+  EXPECT_THAT(Run({"volume", "drop", "lab"}).dump(), HasSubstr("another volume has its name"));
+  EXPECT_THAT(Run({"volume", "drop", "lab", "--force"}).dump(), HasSubstr("another volume"));
+  EXPECT_THAT(ran_, ElementsAre(ElementsAre("clone", "main", "lab")));
+}
+
+TEST_F(CommandRunnerTest, UndoLeavesACloneThatWasWrittenTo) {
+  const auto undo = Run({"clone", "main", "lab"})["undo"].get<Words>();
+  ++clone_.vdl;
+  EXPECT_THAT(Run(undo).dump(), HasSubstr("insist: hexad volume drop lab --force"));
+  EXPECT_EQ(Run({"volume", "drop", "lab", "--force"})["rc"], 0);
+}
+
+TEST_F(CommandRunnerTest, TheAdviceToAskFirstCanBeTyped) {
+  EXPECT_THAT(Run({"kill", "az:c", "--force"}).dump(), HasSubstr("hexad kill az:c --dry-run"));
+  EXPECT_EQ(Run({"kill", "az:c", "--dry-run"})["undo"], nullptr);
+  EXPECT_EQ(Run({"kill", "az:c", "--force"})["rc"], 0);
+  EXPECT_THAT(ran_, ElementsAre(ElementsAre("kill", "az:c", "--dry-run"),
+                                ElementsAre("kill", "az:c", "--force")));
 }
 
 TEST_F(CommandRunnerTest, AFailureIsToldInTheVerbsWords) {

@@ -18,7 +18,9 @@
 #include "absl/time/time.h"
 #include "cli/console/console.h"
 #include "cli/console/event_hub.h"
+#include "cli/console/page_files.h"
 #include "cli/console/prober.h"
+#include "cli/console/row_counter.h"
 #include "launcher/plan_cluster.h"
 
 namespace hexad::console {
@@ -240,6 +242,21 @@ TEST(HttpServerTest, AClientThatDoesNotReadLosesItsStreamAndHoldsNobodyUp) {
   const Client deaf(port, "GET /stream HTTP/1.1\r\n\r\n", /*receive_buffer=*/4096);
   EXPECT_THAT(Client(port, "GET / HTTP/1.1\r\n\r\n").ReadAll(), HasSubstr("here"));
   EXPECT_TRUE(ended.WaitForNotificationWithTimeout(absl::Seconds(30)));
+}
+
+TEST(PageFilesTest, WeighUnder100KB) {
+  size_t bytes = 0;
+  for (const PageFile& file : PageFiles()) bytes += file.text.size();
+  EXPECT_LT(bytes, 100'000U);
+}
+
+TEST(RowCounterTest, RestsLongOnlyAfterManySlowQueries) {
+  using std::chrono::seconds;
+  auto rest = RowCounter::RestAfter(Prober::kLongest, seconds(1));
+  EXPECT_EQ(rest, seconds(2));
+  for (int i = 0; i < 10; ++i) rest = RowCounter::RestAfter(Prober::kLongest, rest);
+  EXPECT_EQ(rest, seconds(49));
+  EXPECT_EQ(RowCounter::RestAfter(std::chrono::milliseconds(2), rest), seconds(1));
 }
 
 // As a compute that is paused: the kernel takes connections for it.

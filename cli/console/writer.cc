@@ -1,0 +1,55 @@
+#include "cli/console/writer.h"
+
+#include <algorithm>
+
+namespace hexad::console {
+namespace {
+
+Writer::State WriterStateOf(launcher::ProcessState process, bool answers) {
+  switch (process) {
+    case launcher::ProcessState::kUp:
+      return answers ? Writer::State::kUp : Writer::State::kStarting;
+    case launcher::ProcessState::kPaused:
+      return Writer::State::kPaused;
+    case launcher::ProcessState::kDown:
+      return Writer::State::kDown;
+  }
+  return Writer::State::kDown;
+}
+
+}  // namespace
+
+const char* Writer::state_name() const {
+  switch (state) {
+    case State::kUp:
+      return "up";
+    case State::kStarting:
+      return "starting";
+    case State::kPaused:
+      return "paused";
+    case State::kDown:
+      return "down";
+    case State::kNone:
+      return "none";
+  }
+  return "none";
+}
+
+Writer WriterOf(const launcher::ClusterPicture& cluster, const launcher::ClusterDir& dir,
+                const std::string& volume) {
+  const auto seen = std::ranges::find(cluster.volumes, volume, &launcher::VolumePicture::name);
+  const std::string process = seen == cluster.volumes.end() ? "" : seen->writer;
+  if (!process.empty() && process != launcher::kCompute) {
+    return {.state = WriterStateOf(dir.StateOf(process), /*answers=*/true)};
+  }
+  const launcher::ClusterRecord& record = dir.record();
+  if (!process.empty() || volume == record.volume ||
+      std::ranges::count(record.clones, volume) > 0) {
+    return {.state = WriterStateOf(cluster.compute, cluster.compute_answers), .is_compute = true};
+  }
+  const launcher::ServerRecord* server = record.FindServer(volume);
+  const bool comes_back = server != nullptr && !server->retired;
+  return {.state = comes_back ? Writer::State::kDown : Writer::State::kNone};
+}
+
+}  // namespace hexad::console

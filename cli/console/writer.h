@@ -1,0 +1,30 @@
+// Which process writes to a volume, and whether it runs: the compute, a bench or a mount.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "launcher/cluster_dir.h"
+#include "launcher/picture.h"
+
+namespace hexad::console {
+
+struct Writer {
+  enum class State : uint8_t {
+    kUp,
+    kStarting,
+    kPaused,
+    kDown,  // `hexad up` starts it
+    kNone,  // no process has the volume, and `hexad up` starts none for it
+  };
+  State state = State::kNone;
+  bool is_compute = false;  // only the compute reports its commits
+
+  bool runs() const { return state == State::kUp || state == State::kStarting; }
+  const char* state_name() const;
+};
+
+Writer WriterOf(const launcher::ClusterPicture& cluster, const launcher::ClusterDir& dir,
+                const std::string& volume);
+
+}  // namespace hexad::console
