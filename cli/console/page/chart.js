@@ -55,6 +55,7 @@ function drawFaults(context, faults, top, bottom) {
 
 function drawCommits(context, points, top, bottom) {
   if (!points.length) return write(context, 'nothing measured yet', LEFT, bottom - 10);
+  if (points.every(point => point.commits === null)) return write(context, 'commits are not reported', LEFT, bottom - 10);
   const most = Math.max(10, ...points.map(point => point.commits ?? 0));
   const room = (axis.right - LEFT) / 180;
   for (const {t, commits} of points) {

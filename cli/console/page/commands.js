@@ -23,7 +23,10 @@ export function say({rc, says, next = ''}) {
 
 // Returns whether it was done.
 export async function act(argv) {
-  if (isRunning) return false;
+  if (isRunning) {
+    say({rc: 1, says: `hexad ${argv.join(' ')} was not run: the last command still runs.`});
+    return false;
+  }
   if (!mayAct()) {
     say({rc: 1, says: model.hello?.look ? LOOKS_ONLY : 'Nothing was done: the console does not answer.'});
     return false;

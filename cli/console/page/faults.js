@@ -7,9 +7,12 @@ const DISK_DELAY = '50ms';
 // {key, name, argv, known: what it does if that needs no asking, reason: why it cannot be done}
 const action = (key, name, argv, more = {}) => ({key, name, argv, known: null, reason: null, ...more});
 
-function writerActions({writer, epoch}) {
-  if (writer === 'paused') return [action('r', 'Resume', ['resume', 'compute'], {known: 'the writer goes on'})];
-  if (writer !== 'down') return [action('k', 'Kill', ['kill', 'compute']), action('p', 'Pause', ['pause', 'compute'])];
+// The writer is the compute, a bench or a mount.
+function writerActions({writer, writer_name: name, epoch}) {
+  const target = name ?? 'compute';
+  if (writer === 'none') return [];
+  if (writer === 'paused') return [action('r', 'Resume', ['resume', target], {known: 'the writer goes on'})];
+  if (writer !== 'down') return [action('k', 'Kill', ['kill', target]), action('p', 'Pause', ['pause', target])];
   return [action('s', 'Start', ['up'], {known: `the next writer opens epoch ${(epoch ?? 0) + 1}`})];
 }
 

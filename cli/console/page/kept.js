@@ -23,7 +23,7 @@ function commandButton(text, argv, question = null) {
 
 function cloneItem({volume, start}) {
   return make('li', {class: 'clone'}, make('i'), make('span', {}, make('b', {}, volume), ` cloned ${clock(start)}`),
-              commandButton('Drop', ['volume', 'drop', volume], 'Drop it for good?'));
+              commandButton('Drop', ['volume', 'drop', volume, '--force'], 'Drop it for good?'));
 }
 
 function branchItem(branch) {

@@ -70,8 +70,18 @@ function takeKey(event) {
   return /^[a-z]$/.test(key) && openTarget(`az:${key}`);
 }
 
+// A key that is held moves on, and does nothing else again: a question that asks twice needs two presses.
+function mayRepeat({key}) {
+  if (document.activeElement === byId('command')) return key !== 'Enter';
+  return /^(Arrow|Page|Tab$)/.test(key);
+}
+
 document.addEventListener('keydown', event => {
   if (event.ctrlKey || event.metaKey || event.altKey || byId('help').open) return;
+  if (event.repeat && !mayRepeat(event)) {
+    event.preventDefault();  // else Enter clicks the button again
+    return;
+  }
   if (document.activeElement === byId('command') && event.key !== 'Escape') return;
   if (takeKey(event)) event.preventDefault();
 });

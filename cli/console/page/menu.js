@@ -73,12 +73,12 @@ function makeItem(action) {
 }
 
 function describe(target) {
+  if (target === 'compute' && model.state.volume.writer === 'none') return 'no process writes to this volume';
   if (target === 'compute') return 'orders commits and waits for the fourth copy';
   const nodes = nodesOf(target);
   if (target.startsWith('az:')) return nodes.map(node => node.id).join(', ');
-  const known = model.hello.nodes.find(node => node.id === target);
-  const pid = nodes[0]?.pid ?? known?.pid;
-  return [`zone ${known?.az}`, known?.address, pid ? `pid ${pid}` : null].filter(Boolean).join(', ');
+  const {az, address, pid} = nodes[0] ?? {};
+  return [`zone ${az}`, address, pid ? `pid ${pid}` : null].filter(Boolean).join(', ');
 }
 
 function placeBeside(box) {

@@ -20,6 +20,9 @@ let offset = 0;  // the server's clock may differ from the browser's, as through
 export const serverNow = () => Date.now() + offset;
 export const mayAct = () => Boolean(model.hello) && !model.hello.look && model.connection.live;
 
+// The name of a bench or a mount that writes to the volume. Only the compute reports its commits.
+export const otherWriter = state => (state?.volume.writer_name === 'compute' ? null : state?.volume.writer_name);
+
 const handlers = {
   // Comes again with each connection, then only with what is new.
   hello(hello) {
@@ -29,6 +32,7 @@ const handlers = {
     model.hello = hello;
   },
   state(state) {
+    if (otherWriter(state)) model.commits = [];  // they are no longer the newest
     offset = state.t - Date.now();
     model.state = state;
   },
@@ -52,10 +56,14 @@ const handlers = {
   },
 };
 
+const processStates = () => JSON.stringify([model.state?.volume.writer, model.state?.nodes.map(node => node.state)]);
+
+// A process that stops or comes back is drawn at once.
 export function takeEvent(name, data) {
   if (!handlers[name]) return;  // of a newer server
+  const before = processStates();
   handlers[name](data);
-  changed(name);
+  changed(name, {soon: processStates() !== before});
 }
 
 export function takeConnection(connection) {

@@ -8,12 +8,14 @@ import {lookAt} from './server.js';
 import {view} from './view.js';
 
 const REST_MS = 150;  // the query runs once the line rests
+const RETRY_MS = 1000;  // after an error; it doubles each time
 let found = null;  // the newest answer of the server, for the time `asked`
 let asked = null;
 let pending = new AbortController();
 let timer = 0;
 
-async function ask(time) {
+async function ask(time, retryMs = RETRY_MS) {
+  clearTimeout(timer);
   pending.abort();
   pending = new AbortController();
   try {
@@ -23,6 +25,7 @@ async function ask(time) {
     found = {t: time, epoch: null, lsn: null, rows: null, error: error.message};
   }
   asked = time;
+  if (found.error && view.at === time) timer = setTimeout(ask, retryMs, time, 2 * retryMs);
   changed('found', {soon: true});
 }
 

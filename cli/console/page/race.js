@@ -122,7 +122,12 @@ function draw() {
   const scale = makeScale(place.width);
   drawBehind(scale);
   dots.forEach((dot, index) => { dot.hidden = index >= (commit?.acks.length ?? 0); });
-  if (!commit) return;
+  if (!commit) {
+    shown = null;
+    byId('durable-line').hidden = byId('durable-label').hidden = true;
+    byId('race').setAttribute('aria-label', 'No commit seen yet');
+    return;
+  }
   const isNew = commit !== shown;
   shown = commit;
   if (isNew) timers.forEach(clearTimeout);
@@ -135,3 +140,4 @@ function draw() {
 
 drawOn(['hello', 'size'], () => { place = measure(); });
 drawOn(['hello', 'size', 'theme', 'commit'], draw);
+drawOn(['state'], () => { if (shown && !model.commits.length) draw(); });

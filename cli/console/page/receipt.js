@@ -1,7 +1,7 @@
 // Who had the last commit on disk, and when: what `select * from hexad_last_commit` says.
 import {byId, make, setText} from './dom.js';
 import {DASH, count, number} from './format.js';
-import {model} from './model.js';
+import {model, otherWriter} from './model.js';
 import {durableRank} from './race.js';
 import {drawOn} from './redraw.js';
 
@@ -12,6 +12,14 @@ function line(rank, node, zone, time, kind) {
   return make('li', {class: kind}, make('span', {}, rank), make('span', {}, node),
               make('span', {}, `zone ${zone}`, durable), make('span', {}, time));
 }
+
+drawOn(['state'], () => {
+  if (model.commits.length) return;
+  const other = otherWriter(model.state);
+  byId('acks').replaceChildren();
+  setText(byId('receipt-lsn'), '');
+  setText(byId('receipt-zones'), other ? `Not known: ${other} writes, and reports no commits.` : 'No commit seen yet.');
+});
 
 drawOn(['hello', 'commit'], () => {
   const commit = model.commits.at(-1);
