@@ -6,6 +6,9 @@ add_test(NAME console.page_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py
 math(EXPR patience "600 * ${HEXAD_PATIENCE}")
 set_tests_properties(console.page_test PROPERTIES LABELS fast TIMEOUT ${patience} PROCESSORS 2)
 
-# The same page on a real cluster.
+# On a real cluster: the same page, its server, and the reports of the benches.
 add_test(NAME cluster.console_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_test.py $<TARGET_FILE:hexad>)
-set_tests_properties(cluster.console_test PROPERTIES LABELS cluster TIMEOUT ${patience} RUN_SERIAL TRUE)
+add_test(NAME cluster.console_server_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/server_test.py $<TARGET_FILE:hexad>)
+add_test(NAME cluster.reports_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/reports_test.py $<TARGET_FILE:hexad>)
+set_tests_properties(cluster.console_test cluster.console_server_test cluster.reports_test
+                     PROPERTIES LABELS cluster TIMEOUT ${patience} RUN_SERIAL TRUE)

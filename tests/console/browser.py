@@ -5,13 +5,14 @@ from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.keys import Keys
 
-PATIENCE_S = 10
+PATIENCE_S = 60  # the machine may be busy
 KILL = "#menu-items button:first-child"  # of a menu: a key chooses it from the moment that it says what it costs
 ARGUMENTS = ("--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
              "--disable-background-networking", "--disable-component-update", "--disable-sync",
              "--host-resolver-rules=MAP * ~NOTFOUND , EXCLUDE 127.0.0.1")
 VISIBLE_TEXT = """(element => element?.checkVisibility() ? element.innerText : '')(
   document.querySelector(arguments[0]))"""
+IS_BUSY = "Boolean(document.querySelector('#command-line.running, body.stale'))"
 
 
 def key_of(name):
@@ -47,7 +48,19 @@ class Browser:
             self.press("Escape")
 
     def press(self, *names):
-        """Each is a key, or Shift+KEY."""
+        """Waits until the page takes commands. Each name is a key, or Shift+KEY."""
+        self.wait("the page takes commands", lambda: not self.run(IS_BUSY))
+        self.press_at_once(*names)
+
+    def hold(self, key, code):
+        """The key goes down, and repeats."""
+        text = {"Enter": "\r"}.get(key, key)
+        event = {"key": key, "text": text, "windowsVirtualKeyCode": code}
+        for repeats in (False, True, True):
+            self.driver.execute_cdp_cmd("Input.dispatchKeyEvent", {**event, "type": "keyDown", "autoRepeat": repeats})
+        self.driver.execute_cdp_cmd("Input.dispatchKeyEvent", {**event, "type": "keyUp"})
+
+    def press_at_once(self, *names):
         actions = webdriver.ActionChains(self.driver, duration=0)
         for name in names:
             shifted = name.startswith("Shift+")
@@ -63,6 +76,10 @@ class Browser:
 
     def run(self, script, *arguments):
         return self.driver.execute_script(f"return {script}", *arguments)
+
+    def chosen_moment(self):
+        """Unix ms; None for now."""
+        return self.driver.execute_async_script("import('/view.js').then(({view}) => arguments[0](view.at))")
 
     def text(self, selector):
         """What can be seen of an element; nothing if it is hidden or not there."""

@@ -3,55 +3,17 @@
 
   cluster_test.py BUILD/bin/hexad
 """
-import json
-import pathlib
-import re
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 import unittest
 
 import browser
+from real_cluster import Cluster, Console
 
-HEXAD = pathlib.Path(sys.argv[1] if len(sys.argv) > 1 else "build/bin/hexad").absolute()
-PATIENCE_S = 60  # the machine may be busy
+HEXAD = sys.argv[1] if len(sys.argv) > 1 else "build/bin/hexad"
 BACK_S = 30
-
-# Takes the cluster down when this process ends, however it does.
-GUARDIAN = 'read line; exec "$0" down --wipe --dir "$1" >/dev/null 2>&1'
-
-
-class Cluster:
-    def __init__(self):
-        self.root = tempfile.TemporaryDirectory(prefix="hexad-console-")
-        self.folder = f"{self.root.name}/cluster"
-        self.guardian = subprocess.Popen(["sh", "-c", GUARDIAN, HEXAD, self.folder], stdin=subprocess.PIPE, start_new_session=True)
-        self.run("up", "--faults")
-
-    def close(self):
-        self.guardian.stdin.close()
-        self.guardian.wait()
-        self.root.cleanup()
-
-    def run(self, *words):
-        ended = subprocess.run([HEXAD, *words, "--dir", self.folder], capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-        if ended.returncode != 0:
-            raise AssertionError(f"hexad {' '.join(words)}: {ended.stdout}{ended.stderr}")
-        return ended.stdout
-
-    def status(self):
-        return json.loads(self.run("status", "--json"))
-
-    def states(self):
-        return {node["id"]: node["state"] for node in self.status()["nodes"]}
-
-    def volume(self, name="main"):
-        return next((volume for volume in self.status()["volumes"] if volume["name"] == name), None)
-
-    def rows(self, volume="main"):
-        return json.loads(self.run("sql", volume, "-c", "select count(*) as n from visits", "--json"))["results"][0][0]["n"]
 
 
 class Visitors:
@@ -80,28 +42,13 @@ class Visitors:
         self.thread.join()
 
 
-class Console:
-    def __init__(self, cluster):
-        words = [HEXAD, "console", "--no-browser", "--dir", cluster.folder]
-        self.process = subprocess.Popen(words, stdout=subprocess.PIPE, text=True)
-        self.address = re.search(r"http://\S+", self.process.stdout.readline())[0]
-
-    def close(self):
-        self.process.terminate()
-        self.process.communicate(timeout=PATIENCE_S)
-        return self.process.returncode
-
-
 class ConsoleTest(unittest.TestCase):
     def setUp(self):
-        browser.PATIENCE_S = PATIENCE_S
-        self.cluster = self.closing(Cluster())
+        self.cluster = self.closing(Cluster(HEXAD, "--faults"))
         self.cluster.run("sql", "-c", "create table visits(who text)")
         self.began = time.monotonic()
         self.closing(Visitors(self.cluster))
-        self.console = Console(self.cluster)
-        self.addCleanup(self.console.process.communicate)
-        self.addCleanup(self.console.process.kill)
+        self.console = self.closing(Console(self.cluster))
         self.page = self.closing(browser.Browser())
         self.page.show()
         self.page.open(self.console.address)
@@ -145,7 +92,7 @@ class ConsoleTest(unittest.TestCase):
     def undo(self):
         self.page.press("u")
         self.page.expect("#verdict", "Any two nodes or a whole zone can fail")
-        self.assertEqual(set(self.cluster.states().values()), {"up"})
+        self.wait("all nodes are up", lambda: set(self.cluster.states().values()) == {"up"})
         self.wait("writes go on", lambda: self.cluster.volume()["write_quorum"]["ok"])
 
     def clone_the_past(self):
@@ -158,21 +105,23 @@ class ConsoleTest(unittest.TestCase):
         cloned = self.cluster.rows("dev")
         self.assertLess(cloned, self.cluster.rows())
         # Until the server has counted, the page shows what was counted in that second.
-        self.wait("the page counts the clone's rows", lambda: self.page.number("#rows") == cloned)
+        self.wait("the page counts the clone's rows", lambda: self.page.text("#rows") == f"{cloned:,}")
 
     def go_back_and_return(self):
         epoch = self.cluster.volume()["epoch"]
         before = self.cluster.rows()
+        self.cluster.run("sql", "-c", "insert into visits values ('the last')")
         self.page.press("g")
         self.page.expect("#epoch", str(epoch + 1))
         self.assertEqual(self.cluster.volume()["epoch"], epoch + 1)
-        self.assertLess(self.cluster.rows(), before)
+        self.assertEqual(self.cluster.rows(where="who = 'the last'"), 0)
         self.page.expect("#kept", "Return")
         self.page.tab_to("Return")
         self.page.press("Enter")
         self.page.expect("#epoch", str(epoch + 2))
         self.assertEqual(self.cluster.volume()["epoch"], epoch + 2)
-        self.assertGreaterEqual(self.cluster.rows(), before)
+        self.assertGreater(self.cluster.rows(), before)
+        self.assertEqual(self.cluster.rows(where="who = 'the last'"), 1)
 
 
 if __name__ == "__main__":

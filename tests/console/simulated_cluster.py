@@ -220,5 +220,6 @@ class SimulatedCluster:
         lag = self.records - node.has
         refill = {"records": node.refill["records"], "left": lag} if node.refill else None
         return {"id": node.id, "az": node.az, "state": node.state, "slow_ms": node.slow_ms, "cut": node.cut,
+                "address": node.address, "pid": None if node.state == "down" else node.pid,
                 "scl": self.lsn - lag, "lag": lag, "refill": refill, "disk": node.disk,
                 "last_ack_us": node.last_ack_us if node.answers else None}

@@ -38,6 +38,7 @@ class StandIn(http.server.ThreadingHTTPServer):
         self.look = look
         self.edit = edit or (lambda _name, data: data)
         self.resumed_from = []  # the `since` of each stream
+        self.last_id = 0  # of the last event that a page was sent
         self.lock = threading.RLock()
         self.streams = []
         self.silent = False  # streams stay open and say nothing
@@ -77,11 +78,13 @@ class StandIn(http.server.ThreadingHTTPServer):
         event = f"event: {name}\nid: {self.cluster.now}\ndata: {json.dumps(self.edit(name, data))}\n\n".encode()
         for stream in self.streams:
             stream.put(event)
+            self.last_id = self.cluster.now
 
     def drop_streams(self):
         with self.lock:
             for stream in self.streams:
                 stream.put(None)
+            self.streams = []
 
     def open_stream(self, since):
         """What a page is told first, then what happens."""

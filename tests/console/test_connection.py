@@ -35,11 +35,11 @@ class Connection(page_case.PageCase):
         server.drop_streams()
         self.page.expect("#news", "No news since")
         self.assertTrue(self.page.run("document.querySelector('#clone').disabled"))
-        last = server.cluster.now
+        last = server.last_id
         server.refuse = False
         self.page.expect_hidden("#news")
         self.assertEqual(server.resumed_from[0], 0)
-        self.assertAlmostEqual(server.resumed_from[-1], last, delta=3000)
+        self.assertEqual(server.resumed_from[-1], last)
         vdl = self.page.text("#vdl")
         self.page.wait("it goes on", lambda: self.page.text("#vdl") != vdl)
 
@@ -63,6 +63,7 @@ class Connection(page_case.PageCase):
     def test_draws_nothing_while_nobody_looks(self):
         server = self.open_shared()
         self.page.run(HIDE, True)
+        self.page.driver.execute_async_script("requestAnimationFrame(arguments[0])")  # one may have been asked for
         self.page.run(COUNT_FRAMES)
         vdl = self.page.text("#vdl")
         then = server.cluster.now
@@ -83,16 +84,16 @@ class Connection(page_case.PageCase):
         self.assertEqual(len(server.resumed_from), before + 1)
 
     def test_draws_four_times_a_second_at_most(self):
-        server = self.open_shared()
-        self.page.run(COUNT_FRAMES)
+        server = self.open()
+        self.page.expect("#verdict", "Any two nodes")
         began = time.monotonic()
+        self.page.run(COUNT_FRAMES)
         while time.monotonic() < began + 1:
             with server.lock:
                 server.tell("state", server.cluster.state())
             time.sleep(0.02)
-        frames = self.page.run("window.frames_asked")
+        frames = self.page.wait("it draws", lambda: self.page.run("window.frames_asked"))
         self.assertLessEqual(frames, 4 * (time.monotonic() - began) + 1)
-        self.assertGreater(frames, 0)
 
 
 class Unknown(page_case.PageCase):
@@ -105,6 +106,15 @@ class Unknown(page_case.PageCase):
             self.assertNotIn(word, self.page.text("body"))
         self.page.press("2")
         self.page.expect("#menu-title", "n2")
+
+    def test_names_a_writer_that_is_not_the_compute(self):
+        def mounted(name, data):
+            return {**data, "volume": {**data["volume"], "writer_name": "files"}} if name == "state" else data
+
+        self.open(edit=mounted)
+        self.page.expect("#receipt-zones", "Not known: files writes")
+        self.page.press("w")
+        self.page.expect("#menu-command", "hexad kill files")
 
     def test_works_without_a_history(self):
         self.open(simulated_cluster.Options(minutes=0),

@@ -11,7 +11,7 @@ class Faults(page_case.PageCase):
     def test_kills_a_node_then_a_zone_and_undoes_it(self):
         self.open_shared()
         self.page.press("3")
-        self.page.expect("#menu", "writes go on: 5 of 6 nodes remain")
+        self.page.expect(browser.KILL, "writes go on: 5 of 6 nodes remain")
         self.assertEqual(self.page.value("#command"), "hexad kill n3")
         self.page.press("ArrowDown")
         self.assertEqual(self.page.value("#command"), "hexad pause n3")
@@ -34,6 +34,26 @@ class Faults(page_case.PageCase):
         self.page.expect("#verdict", "Any two nodes or a whole zone can fail")
         self.page.expect("#repair", "The last repair")
         self.page.expect_hidden("#undo")
+
+    def test_a_held_key_is_one_press(self):
+        server = self.open_shared()
+        with server.lock:
+            server.commands.run(["kill", "n1"], dry_run=False)
+        for key, code in (("k", 75), ("Enter", 13)):
+            self.page.press("c")
+            self.page.expect(browser.KILL, "writes stop")
+            self.page.hold(key, code)
+            self.assertIn("Press again to do it", self.page.text(browser.KILL))
+            self.page.press("Escape")
+        self.assertEqual(server.cluster.node("n5").state, "up")
+
+    def test_says_that_the_last_command_still_runs(self):
+        server = self.open_shared()
+        with server.lock:  # no command is answered
+            self.page.press("/", *"pause n1", "Enter")
+            self.page.press_at_once(*"pause n2", "Enter")
+            self.assertIn("hexad pause n2 was not run", self.page.text("#said"))
+        self.page.expect("#said", "n1 paused")
 
     def test_cannot_choose_a_fault_whose_cost_is_not_there(self):
         server = self.open_shared()

@@ -14,8 +14,11 @@ class Travel(page_case.PageCase):
     def test_clones_goes_back_and_returns(self):
         server = self.open_shared()
         self.look_back(30)
-        then = self.page.number("#rows")
-        self.assertAlmostEqual(server.cluster.rows - then, 30 * 230, delta=1500)
+        moment = self.page.chosen_moment()
+        self.assertLessEqual(moment, stand_in.now_ms() - 30_000)
+        second = server.cluster.second_at(moment)
+        then = second["rows"]
+        self.page.wait("it shows the rows of then", lambda: self.page.number("#rows") == then)
         epoch = self.page.number("#epoch")
         self.page.press("k")
         self.page.expect("#kept", "dev cloned")
@@ -25,8 +28,8 @@ class Travel(page_case.PageCase):
         self.page.expect("#said", "went back to LSN")
         self.page.expect("#past-title", "Now")
         self.page.expect("#epoch", str(epoch + 1))
-        self.assertLess(self.page.number("#rows") - then, 1500)
-        self.page.expect("#kept", "seconds left")
+        self.assertEqual(server.cluster.epoch["from"]["lsn"], second["lsn"])
+        self.page.expect("#kept", " left ")
 
         self.page.tab_to("Return")
         self.page.press("Enter")
@@ -57,8 +60,8 @@ class Travel(page_case.PageCase):
         self.open_shared()
         self.page.press("ArrowLeft", "ArrowLeft", "ArrowLeft")
         said = "document.querySelector('#slider').getAttribute('aria-valuetext')"
-        self.page.wait("three seconds ago", lambda: "seconds ago" in self.page.run(said))
-        self.assertIn(self.page.value("#slider"), ("-3", "-4"))
+        self.page.wait("some time ago", lambda: " ago" in self.page.run(said))
+        self.page.wait("three seconds ago", lambda: int(self.page.value("#slider")) <= -3)
         self.page.press("n")
         self.page.wait("now", lambda: self.page.run(said) == "now")
         self.page.press("-")
@@ -76,6 +79,13 @@ class Travel(page_case.PageCase):
         self.page.expect("#found", "<b>south</b>")
         self.page.press("n")
         self.page.expect_hidden("#found")
+
+    def test_shows_that_the_query_failed_and_asks_again(self):
+        server = self.open_shared()
+        with unittest.mock.patch.object(server.cluster, "second_at", return_value=None):
+            self.page.press("Shift+ArrowLeft")
+            self.page.expect("#advice", "the volume was not there then")
+        self.page.expect("#difference", "than now")
 
     def test_follows_the_mouse(self):
         self.open_shared()

@@ -1,0 +1,159 @@
+#!/usr/bin/python3
+"""The server of `hexad console` on a real cluster, asked as its page asks it; and the outputs that it rests on.
+
+  server_test.py BUILD/bin/hexad [Server.TEST...]
+"""
+import contextlib
+import json
+import socket
+import subprocess
+import sys
+import time
+import unittest
+
+from real_cluster import PATIENCE_S, Cluster, Console
+
+HEXAD = sys.argv[1] if len(sys.argv) > 1 else "build/bin/hexad"
+NUMBERS = "with recursive numbers(n) as (select 1 union all select n + 1 from numbers where n < {}) select {} from numbers"
+
+
+def now_ms():
+    return int(time.time() * 1000)
+
+
+def first(console, name, condition=lambda _data: True, since=0):
+    """The first event of that name that meets the condition."""
+    end, last = time.monotonic() + PATIENCE_S, None
+    with contextlib.closing(console.events(since)) as events:
+        for told, data in events:
+            if told == name and condition(last := data):
+                return data
+            if time.monotonic() > end:
+                break
+    raise AssertionError(f"no such {name} event; the last: {last}")
+
+
+class Server(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(HEXAD)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.run("sql", "-c", "create table visits(who text); insert into visits values ('one')")
+
+    def console(self, *options):
+        console = Console(self.cluster, *options)
+        self.addCleanup(console.close)
+        return console
+
+    def probe(self, console, condition):
+        """What the probe finds now, once it meets the condition: on a busy machine any query may run out of time."""
+        end = time.monotonic() + PATIENCE_S
+        while not condition(moment := console.ask(f"/at?t={now_ms()}")):
+            self.assertLess(time.monotonic(), end, moment)
+            time.sleep(0.2)
+        return moment
+
+    def test_up_suggests_the_console(self):
+        self.assertRegex(self.cluster.said_by_up, "Watch it in a browser: .*hexad.* console")
+
+    def test_history_has_times_and_clones(self):
+        made = json.loads(self.cluster.run("clone", "main", "told", "--json"))
+        history = json.loads(self.cluster.run("history", "main", "--json"))
+        self.assertIn({"name": "told", "forked_at": made["forked_at"], "forked_at_time": made["time"]}, history["clones"])
+        epoch = history["tree"]
+        while epoch["children"]:
+            epoch = epoch["children"][-1]
+        self.assertRegex(epoch["began_time"], r"^\d{4}-\d\d-\d\dT")
+        self.assertIsNone(epoch["ended_time"])
+
+    def test_two_consoles_have_their_own_ports_and_tokens_and_see_each_other(self):
+        one, other = self.console(), self.console()
+        self.assertNotEqual(one.host, other.host)
+        self.assertEqual(one.run("pause", "n2")["rc"], 0)
+        first(other, "state", lambda state: state["nodes"][1]["state"] == "paused")
+        self.assertEqual(other.run("resume", "n2")["rc"], 0)
+        first(one, "state", lambda state: state["nodes"][1]["state"] == "up")
+        other.token = one.token
+        self.assertIn("error", other.run("kill", "n2"))
+
+    def test_the_advice_to_ask_first_can_be_typed(self):
+        console = self.console()
+        advice = console.run("restart", "n6", "--force")["error"]["next"]
+        self.assertIn("writes go on", console.run(*advice.split("hexad ")[1].split())["says"])
+        self.assertEqual(console.run("restart", "n6", "--force")["rc"], 0)
+
+    def test_undo_drops_only_its_own_unchanged_clone(self):
+        console = self.console()
+        self.assertEqual(console.run(*console.run("clone", "main", "dev")["undo"]).get("rc"), 0)
+        undo = console.run("clone", "main", "dev")["undo"]
+        self.cluster.run("sql", "dev", "-c", "insert into visits values ('work')")
+        self.assertIn("has changed", console.run(*undo)["error"]["why"])
+        self.cluster.run("volume", "drop", "dev", "--force")
+        self.cluster.run("volume", "create", "dev")
+        self.assertIn("another volume", console.run(*undo, "--force")["error"]["why"])
+        self.assertIsNotNone(self.cluster.volume("dev"))
+
+    def test_a_probe_that_takes_minutes_is_ended(self):
+        console = self.console("--probe", NUMBERS.format(10**11, "count(*)"))
+        self.probe(console, lambda moment: "time" in moment["error"])
+        self.assertIsNone(first(console, "state")["volume"]["rows"])
+
+    def test_a_probe_gives_100_rows_at_most(self):
+        found = self.probe(self.console("--probe", NUMBERS.format(500, "n")), lambda moment: moment["found"])["found"]
+        self.assertEqual((len(found["rows"]), found["more"]), (100, True))
+
+    def test_a_probe_cannot_write(self):
+        self.probe(self.console("--probe", "delete from visits"), lambda moment: "read-only" in moment["error"])
+        self.assertGreater(self.cluster.rows(), 0)
+
+    def test_a_failed_probe_is_not_hidden_behind_an_older_count(self):
+        console = self.console()
+        counted = first(console, "second", lambda second: second["rows"])
+        self.cluster.run("pause", "compute", "--force")
+        self.addCleanup(self.cluster.run, "resume", "compute")
+        moment = console.ask(f"/at?t={counted['t']}")
+        self.assertIsNone(moment["rows"])
+        self.assertTrue(moment["error"])
+
+    def test_a_page_that_slept_is_told_what_it_missed(self):
+        console = self.console()
+        slept = first(console, "second")["t"]
+        self.cluster.run("sql", "-c", "insert into visits values ('meanwhile')")
+        self.cluster.run("restart", "n5")
+        woke = now_ms()
+        first(console, "second", lambda second: second["t"] > woke)
+        hello = first(console, "hello", since=slept)
+        self.assertGreater(min(second["t"] for second in hello["seconds"]), slept)
+        self.assertIn("n5", [fault["target"] for fault in hello["faults"]])
+        overnight = first(console, "hello", since=slept - 10 * 3_600_000)["seconds"]
+        self.assertEqual(overnight, sorted(overnight, key=lambda second: second["t"]))
+        self.assertLessEqual({slept, *(second["t"] for second in hello["seconds"])}, {second["t"] for second in overnight})
+
+    def test_follows_the_cluster_to_other_ports(self):
+        console = self.console()
+        taken = [first(console, "hello")["nodes"][0]["address"], self.cluster.volume()["sql"]]
+        self.cluster.run("down")
+        for address in taken:
+            host, port = address.split(":")
+            self.enterContext(socket.create_server((host, int(port))))
+        self.cluster.run("up")
+        self.cluster.run("sql", "-c", "insert into visits values ('moved')")
+        rows = self.cluster.rows()
+        state = first(console, "state", lambda now: now["nodes"][0]["state"] == "up" and now["volume"]["rows"] == rows)
+        self.assertNotIn(state["nodes"][0]["address"], taken)
+
+    def test_does_not_know_the_commits_of_a_bench(self):
+        self.cluster.run("volume", "create", "bench")
+        console = self.console("bench")
+        self.assertEqual(first(console, "state")["volume"]["writer"], "none")
+        words = [self.cluster.hexad, "bench", "write", "--depth", "1", "--seconds", "600", "--dir", self.cluster.folder]
+        bench = self.enterContext(subprocess.Popen(words, stdout=subprocess.DEVNULL))
+        self.addCleanup(bench.kill)
+        first(console, "state", lambda state: state["volume"]["writer"] == "up" and state["volume"]["vdl"] > 10)
+        self.assertIsNone(first(console, "second")["commits"])
+        self.cluster.run("pause", "bench", "--force")
+        first(console, "state", lambda state: state["volume"]["writer"] == "paused")
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]], verbosity=2)
