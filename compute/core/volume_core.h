@@ -193,6 +193,8 @@ class VolumeCore {
   Instant NextDeadline(Instant now) const;
   void CheckInvariants() const;
 
+  void FenceAtAGap() { fences_at_a_gap_ = true; }  // gapless.h
+
   // It is durable, and was not left by a backtrack or an opening since.
   bool IsDurable(Lsn lsn) const { return lsn <= vdl_ && FindGone(lsn) == nullptr; }
   // Calls back when `lsn` is durable (OK), when its fate is known to be another one, or after the
@@ -339,6 +341,7 @@ class VolumeCore {
   QuorumWatch quorums_;
   CommitQueue commits_;
   std::vector<Gone> gone_;
+  bool fences_at_a_gap_ = false;
   ReadPins pins_;
   RetentionMarks marks_;
   CommitClock clock_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/core/gapless.h"
 #include "compute/core/user_error.h"
 #include "compute/core/volume_core.h"
 #include "quorum/base/check.h"
@@ -183,6 +184,9 @@ void VolumeCore::Got(backtrack::Opened& opened, Instant now, Effects& out) {
     return Fence(absl::StrCat(Where(), ": another writer wrote before epoch ",
                               opened.start.epoch.number, " could follow"),
                  out);
+  }
+  if (fences_at_a_gap_ && issued_to_ > opened.start.vdl && !moved) {
+    return Fence(absl::StrCat(Where(), ": its next epoch has ", std::string(kCommitsCutOff)), out);
   }
   out.emplace_back(TenureBegan{opened.start});
   const bool keep_cache = tenure_ > 0 && !moved && opened.start.vdl == vdl_;

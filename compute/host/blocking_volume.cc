@@ -109,6 +109,12 @@ void BlockingVolume::LineStands() {
   });
 }
 
+void BlockingVolume::FenceAtAGap() {
+  Visit([](PagedVolume& volume, Instant, PagedVolume::Effects&) {
+    volume.pages().core().FenceAtAGap();
+  });
+}
+
 absl::Status BlockingVolume::SetRetention(const quorum::Retention& retention) {
   std::optional<Instant> deadline;
   for (;;) {

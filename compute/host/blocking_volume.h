@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "compute/core/gapless.h"
 #include "compute/core/paged_volume.h"
 #include "compute/engine.h"
 #include "compute/io/blocking_port.h"
@@ -17,7 +18,9 @@
 namespace hexad::compute {
 
 // As thread-safe as Visit and Look. Held by shared_ptr.
-class BlockingVolume : public Volume, public std::enable_shared_from_this<BlockingVolume> {
+class BlockingVolume : public Volume,
+                       public Gapless,
+                       public std::enable_shared_from_this<BlockingVolume> {
  public:
   absl::StatusOr<Lsn> Commit(Mtr mtr) override { return Order(std::move(mtr), std::nullopt); }
   absl::StatusOr<Lsn> CommitAfter(Lsn newest, Mtr mtr) override {
@@ -28,6 +31,7 @@ class BlockingVolume : public Volume, public std::enable_shared_from_this<Blocki
   void OnDurable(Lsn lsn, DurableCallback done) override;
   absl::Status WaitDurable(Lsn lsn, Duration timeout) override;
   void LineStands() override;
+  void FenceAtAGap() override;
   std::shared_ptr<const ReadView> PinReadPoint() override;
   absl::StatusOr<std::shared_ptr<const ReadView>> PinReadPointAt(Lsn read_point) override;
   absl::StatusOr<PageSnapshot> ReadPage(PageNo page, Lsn read_point) override;

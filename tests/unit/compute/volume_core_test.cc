@@ -75,6 +75,7 @@ class VolumeCoreTest : public ::testing::Test {
     const bool looks = std::holds_alternative<quorum::FindCommit>(send.request);
     if (looks && nobody_finds_) return;
     const bool is_log = std::holds_alternative<quorum::Append>(send.request);
+    if (is_log && log_is_lost_) return;
     for (auto& answer : cluster_.Ask(send.node, send.request)) {
       if (!(is_log && acks_are_lost_)) waiting_.push_back({send.node, std::move(answer)});
     }
@@ -130,6 +131,7 @@ class VolumeCoreTest : public ::testing::Test {
   std::optional<backtrack::CommitsAround> located_;
   bool nobody_finds_ = false;
   bool acks_are_lost_ = false;
+  bool log_is_lost_ = false;
 };
 
 TEST_F(VolumeCoreTest, GoesBackInItsNextEpoch) {
@@ -272,6 +274,43 @@ class CommitTimes : public VolumeCoreTest {
   }
   static constexpr int64_t kStart = 1'800'000'000 * kSecond;
 };
+
+// A clock that is set back makes the writer follow itself, while one commit is not confirmed.
+class Gaps : public CommitTimes {
+ protected:
+  void FollowItself(bool& is_lost) {
+    core_->FenceAtAGap();
+    CommitWrongBy(kHour);
+    CommitWrongBy(0);
+    is_lost = true;
+    Submit();
+    RunTo(cluster_.now + CommitClock::kMoment);
+    Submit();
+    ASSERT_EQ(core_->phase(), VolumeCore::Phase::kDraining);
+    RunTo(cluster_.now + VolumeCore::kDrainPatience + Duration::Seconds(1));
+  }
+  void Submit() {
+    quorum::PageChange change;
+    change.page = PageNo(1);
+    change.kind = quorum::RecordKind::kNop;
+    const std::vector<quorum::PageChange> changes = {change};
+    Step(quorum::SubmitMtr{commits_.size() + 1, changes,
+                           CommitTime(kStart + cluster_.now.nanos() / 1000)});
+  }
+};
+
+TEST_F(Gaps, AnEpochThatCutsOffACommitFencesAGaplessWriter) {
+  ASSERT_NO_FATAL_FAILURE(FollowItself(log_is_lost_));
+  EXPECT_EQ(core_->phase(), VolumeCore::Phase::kFenced);
+  EXPECT_THAT(core_->reason(), HasSubstr("cut off"));
+  EXPECT_FALSE(core_->IsDurable(commits_.back()));
+}
+
+TEST_F(Gaps, AnEpochThatFindsEveryCommitLetsItGoOn) {
+  ASSERT_NO_FATAL_FAILURE(FollowItself(acks_are_lost_));
+  EXPECT_EQ(core_->phase(), VolumeCore::Phase::kWriting);
+  EXPECT_TRUE(core_->IsDurable(commits_.back()));
+}
 
 TEST_F(CommitTimes, ATimeNamesOneCommit) {
   EXPECT_EQ(TimeOf(CommitAt(CommitTime(500))), CommitTime(500));

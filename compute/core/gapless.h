@@ -1,0 +1,22 @@
+// For an engine that builds each MTR on the one before it, without waiting until that is durable.
+//
+// A writer that follows itself with a higher epoch may cut off commits that had found no write quorum.
+// The next MTR of such an engine would then change pages that storage never got.
+#pragma once
+
+#include <string_view>
+
+namespace hexad::compute {
+
+// Part of the reason with which the handle is fenced.
+inline constexpr std::string_view kCommitsCutOff = "cut off commits that had found no write quorum";
+
+class Gapless {
+ public:
+  virtual ~Gapless() = default;
+  // From now on an epoch that cuts off a commit of this handle fences the handle, before any other
+  // commit is ordered. An epoch that keeps all commits does not.
+  virtual void FenceAtAGap() = 0;
+};
+
+}  // namespace hexad::compute
