@@ -53,23 +53,6 @@ void HearFuse(fuse_log_level level, const char* format, va_list values) {
   spdlog::debug("libfuse: {}", text);
 }
 
-absl::Status CheckDevice() {
-  const int device = open(kDevice, O_RDWR | O_CLOEXEC);
-  if (device >= 0) {
-    close(device);
-    return absl::OkStatus();
-  }
-  const int error = errno;
-  if (error == EACCES || error == EPERM) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("this user may not open ", kDevice, " (", std::strerror(error),
-                     "): run as root, or make it readable and writable for all, as Debian does"));
-  }
-  return absl::FailedPreconditionError(
-      absl::StrCat("there is no ", kDevice, " (", std::strerror(error),
-                   "): modprobe fuse; a container needs --device /dev/fuse --cap-add SYS_ADMIN"));
-}
-
 absl::Status CannotMount(const std::string& folder) {
   std::string why = LastFuseMessage();
   if (why.empty()) why = std::strerror(errno);
@@ -117,6 +100,23 @@ absl::Status WriteTo(const std::string& file, const std::string& text) {
 }
 
 }  // namespace
+
+absl::Status CheckDevice() {
+  const int device = open(kDevice, O_RDWR | O_CLOEXEC);
+  if (device >= 0) {
+    close(device);
+    return absl::OkStatus();
+  }
+  const int error = errno;
+  if (error == EACCES || error == EPERM) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("this user may not open ", kDevice, " (", std::strerror(error),
+                     "): run as root, or make it readable and writable for all, as Debian does"));
+  }
+  return absl::FailedPreconditionError(
+      absl::StrCat("there is no ", kDevice, " (", std::strerror(error),
+                   "): modprobe fuse; a container needs --device /dev/fuse --cap-add SYS_ADMIN"));
+}
 
 absl::Status PrepareFolder(const std::string& folder) {
   std::error_code error;
@@ -176,7 +176,6 @@ absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& pla
                                                             MountedFiles& files,
                                                             std::function<void()> ended) {
   fuse_set_log_func(HearFuse);
-  if (absl::Status device = CheckDevice(); !device.ok()) return device;
   std::string options = absl::StrCat("fsname=", place.volume, ",subtype=hexad,default_permissions");
   if (geteuid() == 0) absl::StrAppend(&options, ",allow_other");
   if (place.read_only) absl::StrAppend(&options, ",ro");

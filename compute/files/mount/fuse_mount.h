@@ -42,6 +42,9 @@ class FuseMount {
   std::thread loop_;
 };
 
+// This process can open /dev/fuse. FAILED_PRECONDITION says what is missing.
+absl::Status CheckDevice();
+
 // The folder can be mounted on: it is there, and empty. What a killed mount left in its place is
 // cleared away.
 absl::Status PrepareFolder(const std::string& folder);

@@ -14,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "compute/files/mount/write_calls.h"
+
 namespace hexad::compute::files {
 namespace {
 
@@ -381,9 +383,7 @@ void ReadBytes(fuse_req_t request, fuse_ino_t file, size_t size, off_t offset, f
 
 // The bytes lie in the request's buffer, which is used again once the handler has returned.
 struct WriteAttempt {
-  pid_t thread;
-  Ino file;
-  uint64_t offset;
+  WritePart part;
   std::string_view bytes;
   FileTime now;
   std::shared_ptr<const std::string> kept = nullptr;
@@ -394,21 +394,20 @@ struct WriteAttempt {
     bytes = *kept;
   }
   Answer<Done> operator()(MountState& state) const {
-    const Answer<Done> written = state.files.Write(file, offset, bytes, now);
-    if (written.ok()) {
-      state.parts.Wrote(thread, file, offset, bytes.size(), SteadyNow());
-    }
-    return written;
+    return state.files.Write(part.file, part.offset, bytes, now);
   }
 };
 
 void WriteBytes(fuse_req_t request, fuse_ino_t file, const char* bytes, size_t size, off_t offset,
-                fuse_file_info*) {
-  FilesOf(request).Change(WriteAttempt{fuse_req_ctx(request)->pid,
-                                       Ino(file),
-                                       static_cast<uint64_t>(offset),
-                                       {bytes, size},
-                                       Now()},
+                fuse_file_info* info) {
+  WritePart part{.thread = fuse_req_ctx(request)->pid,
+                 .file = Ino(file),
+                 .offset = static_cast<uint64_t>(offset),
+                 .size = size,
+                 .is_whole = info->writepage != 0 || (info->flags & O_DIRECT) != 0};
+  // Before the answer: until then the thread cannot leave its call.
+  if (part.MayHaveRest()) part.calls = WriteCallsOf(part.thread);
+  FilesOf(request).Change(WriteAttempt{part, {bytes, size}, Now()},
                           [request, size](const Answer<Done>& written) {
                             if (!written.ok()) return (void)fuse_reply_err(request, written.error);
                             fuse_reply_write(request, size);

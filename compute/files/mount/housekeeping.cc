@@ -73,7 +73,8 @@ void KeepTimes(MountedFiles& files, std::function<void()> done) {
     bool is_known = false;
   };
   const auto left = std::make_shared<Left>();
-  files.Change(
+  // As a read, which neither waits for room nor is refused at the end: the caller syncs next.
+  files.Read(
       [left](MountState& state) -> Answer<Done> {
         if (!std::exchange(left->is_known, true)) left->files = state.lookups.All();
         while (!left->files.empty()) {

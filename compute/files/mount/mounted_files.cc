@@ -7,6 +7,7 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
+#include "compute/core/gapless.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -32,7 +33,10 @@ MountedFiles::MountedFiles(std::shared_ptr<Volume> volume, const MountOptions& o
     : volume_(std::move(volume)),
       options_(options),
       end_(std::move(end)),
-      state_{FileSystem(CoreOptions(*volume_, options)), {}, {}} {}
+      state_{FileSystem(CoreOptions(*volume_, options)), {}, {}} {
+  // Only volumes in memory are not Gapless, and those have one epoch.
+  if (auto* gapless = dynamic_cast<Gapless*>(volume_.get())) gapless->FenceAtAGap();
+}
 
 std::string MountedFiles::problem() const {
   const absl::MutexLock lock(&mutex_);
@@ -122,10 +126,9 @@ void MountedFiles::WakeBy(Instant when) {
 
 Instant MountedFiles::NextDeadline(Instant now) const {
   Instant next = std::min({order_again_, read_again_, ask_at_});
+  if (is_held_) return std::min(next, state_.parts.deadline(now));
   if (window_since_ == Instant::Never() || !line_.empty()) return next;
-  Instant due = next_syncs_.empty() ? window_since_ + options_.flush_after : now;
-  if (!state_.parts.empty()) due = std::max(due, state_.parts.deadline());
-  return std::min(next, due);
+  return std::min(next, next_syncs_.empty() ? window_since_ + options_.flush_after : now);
 }
 
 Instant MountedFiles::Tick(Instant now) {
@@ -133,6 +136,7 @@ Instant MountedFiles::Tick(Instant now) {
   std::vector<Unsure> unsure;
   bool order = false;
   Instant next;
+  CountCalls();
   {
     const absl::MutexLock lock(&mutex_);
     if (is_over_) return Instant::Never();

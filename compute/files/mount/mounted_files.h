@@ -13,6 +13,10 @@
 // An MTR that the volume does not take (no write quorum) is offered until it does, and the next ones
 // stand behind it. Meanwhile the window grows up to a bound; then whoever writes waits as well.
 //
+// An MTR is a difference to the pages as the one before it left them. So the mount ends, as fenced, if
+// an epoch cuts one off (compute/core/gapless.h). Changed pages stay here until they are durable:
+// between two epochs the volume shows only durable pages.
+//
 // The volume's callbacks may come on the calling thread: it is never called under the mutex.
 #pragma once
 
@@ -23,6 +27,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -50,6 +55,8 @@ struct MountOptions {
   size_t most_bytes = 48 << 20;  // that were written and not ordered; beyond it writers wait
   Duration retry_after = Duration::Millis(100);
   std::function<Instant()> clock = SteadyNow;  // the simulator has its own
+  // As write_calls.h, for parts that come with a count.
+  std::function<std::optional<uint64_t>(pid_t thread)> write_calls;
 };
 
 // What operations work on, under one mutex.
@@ -77,7 +84,8 @@ class MountedFiles {
   void Read(Attempt attempt, Reply reply) {
     Run(false, std::move(attempt), std::move(reply));
   }
-  // The same for what adds to the window: it may have to wait for room.
+  // The same for what adds to the window: it may have to wait for room. An attempt that is a part of
+  // a write() has a member `part` (write_parts.h).
   template <class Attempt, class Reply>
   void Change(Attempt attempt, Reply reply) {
     Run(true, std::move(attempt), std::move(reply));
@@ -92,6 +100,11 @@ class MountedFiles {
   // Who writes nothing gets no refusal from which it would learn that the volume has another writer.
   void EndIfFenced();
 
+  // Every Change ends with EIO from now on, but for the rest of a write() that has begun. So the next
+  // Sync covers all changes that were ever answered.
+  void RefuseChanges();
+  // No write() has begun whose rest may still come.
+  bool WritesAreWhole();
   // Every operation ends with EIO from now on; nobody is told the reason.
   void Close();
 
@@ -145,12 +158,16 @@ class MountedFiles {
     Answered answer;
     bool order = false;
     absl::ReleasableMutexLock lock(&mutex_);
-    bool waits = changes && !HasRoom();
-    if constexpr (requires { attempt.thread; }) {
-      waits = waits || MustWait(attempt.thread, attempt.file, attempt.offset, order);
-    }
-    if (!waits) answer = is_over_ ? Answered{EIO} : attempt(state_);
+    const WritePart* part = nullptr;
+    if constexpr (requires { attempt.part; }) part = &attempt.part;
+    // A rest waits for nothing but pages: the window cannot leave without it.
+    const bool is_rest = part != nullptr && state_.parts.Continues(*part, Now());
+    const bool is_refused = is_over_ || (changes && refuses_changes_ && !is_rest);
+    bool waits = part != nullptr && !is_rest && MustWait(part->thread, order);
+    waits = !is_refused && !is_rest && (waits || (changes && !HasRoom()));
+    if (!waits) answer = is_refused ? Answered{EIO} : attempt(state_);
     while (changes && answer.error == ENOSPC && MakeSpace(answer.error)) answer = attempt(state_);
+    if (part != nullptr && !waits) Note(*part, is_rest, answer.error);
     if (waits || answer.error == kWantsPages) {
       if constexpr (requires { attempt.Keep(); }) attempt.Keep();
       (waits ? for_room_ : for_pages_)
@@ -178,8 +195,11 @@ class MountedFiles {
   bool HasRoom() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // A window that is due waits for the rest of each write(), and none begins meanwhile: whoever syncs
   // would wait for ever. `order` as Depart says it.
-  bool MustWait(pid_t thread, Ino file, uint64_t offset, bool& order)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool MustWait(pid_t thread, bool& order) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Tells state_.parts how the attempt has ended.
+  void Note(const WritePart& part, bool is_rest, int error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Asks the kernel which write() calls have returned.
+  void CountCalls() ABSL_LOCKS_EXCLUDED(mutex_);
   // Takes the window if it is time. True: an MTR is ready, and the caller is to call OrderNext.
   bool Depart(Instant now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void TakeWindow() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -201,6 +221,7 @@ class MountedFiles {
   mutable absl::Mutex mutex_;
   MountState state_ ABSL_GUARDED_BY(mutex_);
   bool is_over_ ABSL_GUARDED_BY(mutex_) = false;
+  bool refuses_changes_ ABSL_GUARDED_BY(mutex_) = false;
   std::atomic<bool> has_parts_{false};             // state_.parts is not empty
   WaitingList for_pages_ ABSL_GUARDED_BY(mutex_);  // tried again whenever pages come
   WaitingList for_room_ ABSL_GUARDED_BY(mutex_);
@@ -211,6 +232,7 @@ class MountedFiles {
   bool is_ordering_ ABSL_GUARDED_BY(mutex_) = false;  // somebody is in OrderNext, or called back
   std::vector<Synced> next_syncs_ ABSL_GUARDED_BY(mutex_);  // of the window that is not taken
   Lsn newest_ ABSL_GUARDED_BY(mutex_);                      // that was ordered here
+  std::deque<Lsn> undurable_ ABSL_GUARDED_BY(mutex_);       // ordered MTRs whose pages stay here
   Lsn durable_ ABSL_GUARDED_BY(mutex_);                     // up to here at least
 
   Instant window_since_ ABSL_GUARDED_BY(mutex_) = Instant::Never();  // Never(): it is empty

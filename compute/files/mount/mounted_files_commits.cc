@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <map>
 
 #include "absl/strings/str_cat.h"
 #include "compute/files/mount/mounted_files.h"
@@ -18,16 +19,50 @@ bool MountedFiles::HasRoom() {
   return is_over_ || line_bytes_ + state_.files.changed_bytes() < options_.most_bytes;
 }
 
-bool MountedFiles::MustWait(pid_t thread, Ino file, uint64_t offset, bool& order) {
-  if (!is_held_ || state_.parts.Continues(thread, file, offset)) return false;
+bool MountedFiles::MustWait(pid_t thread, bool& order) {
   state_.parts.Heard(thread);  // its last write() has returned
-  order = Depart(Now());
+  if (is_held_) order = Depart(Now());
   return is_held_;
+}
+
+void MountedFiles::Note(const WritePart& part, bool is_rest, int error) {
+  if (error == 0) {
+    state_.parts.Wrote(part, Now());
+  } else if (error == kWantsPages && is_rest) {
+    state_.parts.Waits(part.thread);
+  } else {
+    state_.parts.Heard(part.thread);
+  }
+}
+
+void MountedFiles::CountCalls() {
+  if (!has_parts_ || !options_.write_calls) return;
+  std::map<pid_t, uint64_t> counted;
+  {
+    const absl::MutexLock lock(&mutex_);
+    counted = state_.parts.Counted();
+  }
+  std::erase_if(counted, [this](const auto& open) {
+    return options_.write_calls(open.first) == open.second;
+  });
+  const absl::MutexLock lock(&mutex_);
+  for (const auto& [thread, calls] : counted) state_.parts.Returned(thread, calls);
+}
+
+bool MountedFiles::WritesAreWhole() {
+  CountCalls();
+  const absl::MutexLock lock(&mutex_);
+  return state_.parts.AllWhole(Now());
+}
+
+void MountedFiles::RefuseChanges() {
+  const absl::MutexLock lock(&mutex_);
+  refuses_changes_ = true;
 }
 
 bool MountedFiles::Depart(Instant now) {
   const size_t bytes = state_.files.changed_bytes();
-  is_held_ = false;
+  const bool was_held = std::exchange(is_held_, false);
   if (!state_.parts.empty()) has_parts_ = true;
   if (bytes > 0) {
     if (window_since_ == Instant::Never()) {
@@ -40,11 +75,12 @@ bool MountedFiles::Depart(Instant now) {
         bytes >= options_.flush_bytes || (line_.empty() && (is_old || !next_syncs_.empty()));
     is_held_ = is_due && !state_.parts.AllWhole(now);
     if (is_held_) {
-      WakeBy(state_.parts.deadline());
+      WakeBy(state_.parts.deadline(now));
     } else if (is_due) {
       TakeWindow();
     }
   }
+  if (was_held && !is_held_ && !for_room_.empty()) WakeBy(Instant());
   if (line_.empty() || is_ordering_ || order_again_ != Instant::Never()) return false;
   is_ordering_ = true;
   return true;
@@ -82,6 +118,7 @@ void MountedFiles::Heard(pid_t thread) {
 }
 
 void MountedFiles::Sync(Synced done) {
+  CountCalls();
   absl::ReleasableMutexLock lock(&mutex_);
   if (!is_over_ && state_.files.changed_bytes() > 0) {
     next_syncs_.push_back(std::move(done));
@@ -132,7 +169,6 @@ bool MountedFiles::Ordered(const absl::StatusOr<Lsn>& outcome) {
   std::vector<Synced> syncs;
   WaitingList with_room;
   bool has_next = false;
-  bool confirm = false;
   {
     const absl::MutexLock lock(&mutex_);
     if (is_over_) return false;
@@ -144,9 +180,8 @@ bool MountedFiles::Ordered(const absl::StatusOr<Lsn>& outcome) {
       return false;
     }
     if (!said_held_) held_since_ = Instant::Never();
-    confirm = said_held_;  // that it goes on shows when this is durable
     newest_ = *outcome;
-    state_.files.ChangesTaken();
+    undurable_.push_back(newest_);
     syncs = std::move(line_.front().syncs);
     line_bytes_ -= line_.front().bytes;
     line_.pop_front();
@@ -155,7 +190,7 @@ bool MountedFiles::Ordered(const absl::StatusOr<Lsn>& outcome) {
     if (!for_room_.empty() && HasRoom()) with_room.swap(for_room_);
   }
   const bool is_awaited = !syncs.empty();
-  if (confirm || is_awaited) AwaitDurable(*outcome, std::move(syncs));
+  AwaitDurable(*outcome, std::move(syncs));
   // Whoever syncs does nothing else meanwhile: the MTR need not wait for company.
   if (is_awaited) volume_->LineStands();
   for (const auto& waiting : with_room) waiting->TryAgain();
@@ -170,6 +205,9 @@ void MountedFiles::AwaitDurable(Lsn lsn, std::vector<Synced> syncs) {
       const absl::MutexLock lock(&mutex_);
       if (fate.ok()) {
         durable_ = std::max(durable_, lsn);
+        for (; !undurable_.empty() && undurable_.front() <= lsn; undurable_.pop_front()) {
+          state_.files.ChangesTaken();
+        }
         GoOn();
       } else if (!is_over_ && UserErrorOf(fate) == UserError::kCommitUnknown) {
         // It is still on its way: too few nodes have confirmed it so far.

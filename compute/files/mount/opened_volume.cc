@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "compute/files/core/superblock.h"
 #include "topology/topology.h"
 
 namespace hexad::compute::files {
@@ -63,8 +64,27 @@ bool WasOurs(Cluster& cluster, const OpenSpec& spec, const std::string& epoch) {
   return seen.ok() && TextOf((*seen)->Status().epoch) == epoch;
 }
 
+// Asked before its writer is fenced. Where nobody can tell now, the mount finds out later.
+absl::Status CheckHoldsFiles(Cluster& cluster, const std::string& volume) {
+  OpenOptions look;
+  look.read_only = true;
+  const auto seen = cluster.Open(volume, look);
+  if (!seen.ok()) return absl::OkStatus();
+  const auto view = (*seen)->PinReadPoint();
+  const auto first = (*seen)->ReadPage(PageNo(0), view->read_point());
+  if (!first.ok() || IsNeverWritten(first->page)) return absl::OkStatus();
+  Superblock superblock;
+  const std::string problem = ReadSuperblock(first->page, superblock);
+  if (problem.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("volume ", volume, " cannot be mounted: this volume ", problem));
+}
+
 absl::StatusOr<std::shared_ptr<Volume>> OpenForWriting(Cluster& cluster, const OpenSpec& spec,
                                                        const std::string& last_epoch) {
+  if (spec.force) {
+    if (absl::Status files = CheckHoldsFiles(cluster, spec.volume); !files.ok()) return files;
+  }
   OpenOptions options;
   options.automatic = !spec.force;
   const Clock::time_point give_up = Clock::now() + kListenFor;

@@ -29,7 +29,6 @@ constexpr int kCannotRun = 126;
 constexpr int kNotFound = 127;
 constexpr int kSignalled = 128;
 constexpr std::chrono::milliseconds kPause{5};
-constexpr int kPauses = 1000;
 
 struct User {
   std::string name;
@@ -181,16 +180,42 @@ std::optional<int> OwnedCommand::Ended() {
       continue;
     }
     code_ = WIFEXITED(status) ? WEXITSTATUS(status) : kSignalled + WTERMSIG(status);
-    if (has_terminal_) tcsetpgrp(STDIN_FILENO, getpgrp());
+    TakeTerminalBack();
   }
   return code_;
 }
 
-void OwnedCommand::KillAll() {
+void OwnedCommand::TakeTerminalBack() const {
+  if (has_terminal_) tcsetpgrp(STDIN_FILENO, getpgrp());
+}
+
+// Every fatal signal leaves SIGKILL pending for each thread that has not ended yet.
+bool OwnedCommand::IsDying() const {
+  constexpr absl::string_view kPending = "\nSigPnd:\t";
+  constexpr size_t kDigits = 16;
+  if (pid_ <= 0 || code_.has_value()) return false;
+  std::error_code error;
+  for (std::filesystem::directory_iterator task(absl::StrCat("/proc/", pid_, "/task"), error), end;
+       !error && task != end; task.increment(error)) {
+    const std::string status = process::ReadFile(task->path() / "status").value_or("");
+    const size_t at = absl::string_view(status).find(kPending);
+    uint64_t pending = 0;
+    if (at != std::string::npos &&
+        absl::SimpleHexAtoi(status.substr(at + kPending.size(), kDigits), &pending) &&
+        (pending >> (SIGKILL - 1) & 1) != 0) {
+      return true;
+    }
+  }
+  return false;
+}
+
+void OwnedCommand::KillAll(std::chrono::milliseconds patience) {
   if (pid_ <= 0) return;
   Signal(SIGKILL);
+  TakeTerminalBack();
+  const auto give_up = std::chrono::steady_clock::now() + patience;
   // Each that ends may leave children of its own.
-  for (int i = 0; i < kPauses; ++i) {
+  while (std::chrono::steady_clock::now() < give_up) {
     const std::vector<pid_t> children = Children();
     for (const pid_t child : children) kill(child, SIGKILL);
     Ended();

@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,14 +30,18 @@ class OwnedCommand {
   void Signal(int signal) const;
   // What it ended with, as a shell says it: 128 and more for a signal. To be asked on SIGCHLD.
   std::optional<int> Ended();
-  // Also those that left its process group, as PostgreSQL's do.
-  void KillAll();
+  // A signal has killed it. It ends only when the mount has answered its last request.
+  bool IsDying() const;
+  // Also those that left its process group, as PostgreSQL's do. Waits so long for them to end.
+  void KillAll(std::chrono::milliseconds patience = std::chrono::seconds(5));
 
   uid_t user() const { return user_; }
   gid_t group() const { return group_; }
 
  private:
   OwnedCommand() = default;
+
+  void TakeTerminalBack() const;
 
   pid_t pid_ = 0;
   int go_ = -1;  // a pipe: the folder's name starts it

@@ -7,11 +7,13 @@
 
 #include <cerrno>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "compute/core/gapless.h"
 #include "tests/unit/memory_volume.h"
 
 namespace hexad::compute::files {
@@ -23,18 +25,22 @@ using testing::IsEmpty;
 constexpr FileTime kNow(1'000);
 
 // Orders when it is told to, and reads when it is told to.
-class FussyVolume : public unit::MemoryVolume {
+class FussyVolume : public unit::MemoryVolume, public Gapless {
  public:
-  absl::Status refuses;     // each MTR, while it is not OK
-  int offered = 0;          // MTRs, each time they were
-  bool reads_wait = false;  // until Answer()
+  absl::Status refuses;        // each MTR, while it is not OK
+  int offered = 0;             // MTRs, each time they were
+  bool reads_wait = false;     // until Answer()
+  bool reads_durable = false;  // only, as between two epochs
+  bool fences_at_a_gap = false;
 
+  void FenceAtAGap() override { fences_at_a_gap = true; }
   void CommitAsync(Mtr mtr, OrderedCallback ordered) override {
     ++offered;
     if (!refuses.ok()) return ordered(refuses);
     MemoryVolume::CommitAsync(std::move(mtr), std::move(ordered));
   }
   void ReadPages(const std::vector<PageNo>& pages, Lsn at, PagesCallback done) override {
+    if (reads_durable) at = vdl();
     if (!reads_wait) return MemoryVolume::ReadPages(pages, at, std::move(done));
     waiting_.push_back(
         [this, pages, at, done = std::move(done)] { MemoryVolume::ReadPages(pages, at, done); });
@@ -209,50 +215,153 @@ TEST_F(MountedFilesTest, WindowsLeaveByThemselves) {
   EXPECT_EQ(volume_->mtr_bytes().size(), before + 2) << "beyond 4 MiB";
 }
 
-// A write() whose end the kernel may still be sending, as fuse_operations.cc makes it of a request.
-struct Piece {
-  pid_t thread;
-  Ino file;
-  uint64_t offset;
-  std::string bytes;
+TEST_F(MountedFilesTest, AsksToBeFencedIfACommitIsCutOff) { EXPECT_TRUE(volume_->fences_at_a_gap); }
 
-  Answer<Done> operator()(MountState& state) const {
-    state.parts.Wrote(thread, file, offset, bytes.size(), clock_now);
-    return state.files.Write(file, offset, bytes, kNow);
-  }
-  static inline Instant clock_now;
-};
-
-TEST_F(MountedFilesTest, WhoSyncsWaitsForWritesThatHaveBegunAndForNoOthers) {
+TEST_F(MountedFilesTest, ReadsNoPageBackBeforeItIsDurable) {
   MountOptions options;
-  options.clock = [] { return Piece::clock_now; };
-  Piece::clock_now = Instant() + Duration::Seconds(1);
+  options.cache_bytes = 0;
   Mount(options);
   EXPECT_EQ(Make("a"), 0);
-  Sync(0);
-  Ino file;
-  files_->Read([](MountState& state) { return state.files.Find(kRoot, "a"); },
-               [&file](const Answer<Attributes>& found) { file = found.value.ino; });
-  answers_.clear();
+  EXPECT_EQ(Write("a", std::string(9'000, 'o')), 0);
+  Sync(1);
+  volume_->durable_at_once = false;
+  EXPECT_EQ(Write("a", "new"), 0);
+  Sync(2);
+  volume_->reads_durable = true;
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(Read("a").substr(0, 4), "newo");
+}
 
-  EXPECT_EQ(Do(Piece{1, file, 0, "begun"}), 0);
+// Requests of write() calls, as fuse_operations.cc makes them.
+class WritePartsTest : public MountedFilesTest {
+ protected:
+  struct Piece {
+    WritePart part;
+    Answer<Done> operator()(MountState& state) const {
+      return state.files.Write(part.file, part.offset, std::string(part.size, 'p'), kNow);
+    }
+  };
+
+  WritePartsTest() {
+    EXPECT_EQ(Make("a"), 0);
+    EXPECT_EQ(Write("a", std::string(40'000, 'o')), 0);
+    Sync(0);
+    answers_.clear();
+    MountOptions options;
+    options.clock = [this] { return now_; };
+    options.write_calls = [this](pid_t thread) { return CallsOf(thread); };
+    Mount(options);
+    files_->Read([](MountState& state) { return state.files.Find(kRoot, "a"); },
+                 [this](const Answer<Attributes>& found) { file_ = found.value.ino; });
+  }
+
+  std::optional<uint64_t> CallsOf(pid_t thread) const {
+    return calls_.contains(thread) ? std::optional(calls_.at(thread)) : std::nullopt;
+  }
+  std::optional<int> Send(pid_t thread, uint64_t from, uint64_t to) {
+    WritePart part{thread, file_, from, to - from};
+    if (part.MayHaveRest()) part.calls = CallsOf(thread);
+    return Do(Piece{part});
+  }
+  void Pass(Duration time) {
+    now_ = now_ + time;
+    files_->Tick(now_);
+  }
+
+  Instant now_ = Instant() + Duration::Seconds(1);
+  std::map<pid_t, uint64_t> calls_;  // of the threads that the kernel tells of
+  Ino file_;
+};
+
+TEST_F(WritePartsTest, ASyncWaitsForWritesThatHaveBegunAndForNoOthers) {
+  EXPECT_EQ(Send(1, 0, 5), 0);
   Sync(1);
   EXPECT_THAT(answers_, IsEmpty()) << "the rest of it may come";
   int others = 0;
-  files_->Change(Piece{2, file, 4096, "another"}, [&others](const Answer<Done>&) { ++others; });
+  files_->Change(Piece{{2, file_, 4096, 7}}, [&others](const Answer<Done>&) { ++others; });
   EXPECT_EQ(others, 0) << "one after the other would keep whoever syncs waiting";
-  EXPECT_EQ(Do(Piece{1, file, 5, std::string(4091, 'r')}), 0) << "the rest";
-  Piece::clock_now = Piece::clock_now + WriteParts::kSilence;
-  files_->Tick(Piece::clock_now);
+  EXPECT_EQ(Send(1, 5, 4096), 0) << "the rest";
+  Pass(WriteParts::kSilence);
   EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
   EXPECT_EQ(others, 1);
 
-  // Who writes again has seen the end of its last write().
-  EXPECT_EQ(Do(Piece{2, file, 8192, "one"}), 0);
+  // A thread that writes elsewhere has seen the end of its last write().
+  EXPECT_EQ(Send(2, 8192, 8195), 0);
   Sync(2);
   EXPECT_EQ(answers_.size(), 1u);
-  EXPECT_EQ(Do(Piece{2, file, 16384, "two"}), 0);
+  EXPECT_EQ(Send(2, 16384, 16387), 0);
   EXPECT_EQ(answers_.back(), Answered(2, 0));
+}
+
+TEST_F(WritePartsTest, ARestMayBeCutAgain) {
+  EXPECT_EQ(Send(1, 0, 100), 0);
+  EXPECT_EQ(Send(1, 100, 4096), 0);
+  Sync(1);
+  EXPECT_EQ(Send(1, 4096, 8292), 0);
+  EXPECT_EQ(Send(1, 8292, 12388), 0);
+  EXPECT_THAT(answers_, IsEmpty());
+  EXPECT_EQ(Send(1, 12388, 20480), 0);
+  EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
+}
+
+TEST_F(WritePartsTest, ARestThatWaitsForAPageKeepsTheWindow) {
+  EXPECT_EQ(Send(1, 100, 4096), 0);
+  Sync(1);
+  volume_->reads_wait = true;
+  EXPECT_EQ(Send(1, 4096, 30000), std::nullopt);
+  Pass(Duration::Seconds(60));
+  EXPECT_THAT(answers_, IsEmpty());
+  volume_->Answer();
+  Pass(WriteParts::kSilence);
+  EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
+}
+
+TEST_F(WritePartsTest, ARestDoesNotWaitForRoom) {
+  MountOptions options;
+  options.most_bytes = 1;
+  options.clock = [this] { return now_; };
+  Mount(options);
+  EXPECT_EQ(Send(1, 100, 4096), 0);
+  EXPECT_EQ(Send(2, 8192, 12288), std::nullopt);
+  EXPECT_EQ(Send(1, 4096, 8192), 0);
+}
+
+TEST_F(WritePartsTest, TheCountOfCallsTellsWhenAWriteHasReturned) {
+  calls_[1] = 7;
+  EXPECT_EQ(Send(1, 0, 100), 0);
+  Sync(1);
+  Pass(Duration::Millis(500));
+  EXPECT_THAT(answers_, IsEmpty()) << "the thread is slow, and still in its call";
+  calls_[1] = 8;
+  Pass(Duration::Millis(1));
+  EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
+
+  EXPECT_EQ(Send(1, 100, 200), 0);
+  Sync(2);
+  calls_[1] = 9;
+  EXPECT_EQ(Send(1, 200, 300), 0) << "another call, although it begins where the last one ended";
+  EXPECT_EQ(answers_.back(), Answered(2, 0));
+}
+
+TEST_F(WritePartsTest, AnEndlessAppenderWithoutACountLetsSyncsThrough) {
+  EXPECT_EQ(Send(1, 0, 10), 0);
+  Sync(1);
+  for (uint64_t at = 10; at <= 100; at += 10) {
+    now_ = now_ + Duration::Millis(10);
+    EXPECT_EQ(Send(1, at, at + 10), 0);
+  }
+  EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
+}
+
+TEST_F(WritePartsTest, AtTheEndOnlyRestsAreTaken) {
+  EXPECT_EQ(Send(1, 100, 4096), 0);
+  files_->RefuseChanges();
+  EXPECT_FALSE(files_->WritesAreWhole());
+  EXPECT_EQ(Send(2, 8192, 12288), EIO);
+  EXPECT_EQ(Make("b"), EIO);
+  EXPECT_EQ(Send(1, 4096, 8192), 0);
+  EXPECT_TRUE(files_->WritesAreWhole());
+  Sync(1);
+  EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
 }
 
 TEST_F(MountedFilesTest, ACommitThatIsUnknownIsAskedForAgain) {

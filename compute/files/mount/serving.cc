@@ -1,0 +1,147 @@
+#include "compute/files/mount/serving.h"
+
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "compute/core/gapless.h"
+#include "compute/files/mount/housekeeping.h"
+
+namespace hexad::compute::files {
+namespace {
+
+constexpr int kKilled = 128 + SIGKILL;
+constexpr std::chrono::seconds kCommandMayTake{60};  // to end
+constexpr std::chrono::milliseconds kDyingMayTake{500};
+constexpr std::chrono::seconds kOpenFilesMayTake{2};
+constexpr std::chrono::seconds kWritesMayTake{3};  // to arrive whole
+constexpr std::chrono::seconds kStoringIsWorthSaying{2};
+constexpr std::chrono::seconds kStoringAfterAKillMayTake{10};
+constexpr timespec kLookEvery{0, 200'000'000};
+
+}  // namespace
+
+void Events::Wake() { kill(getpid(), SIGUSR1); }
+
+bool Events::Pause() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  for (const int signal : {SIGTERM, SIGINT, SIGUSR1}) sigaddset(&signals, signal);
+  const int signal = sigtimedwait(&signals, nullptr, &kLookEvery);
+  return signal == SIGTERM || signal == SIGINT;
+}
+
+absl::Status Events::WhyOver() {
+  const absl::MutexLock lock(&mutex);
+  return over;
+}
+
+Ending Serving::Run(const sigset_t& signals) {
+  // No signal tells of a command that was killed while it waits for an fsync.
+  constexpr timespec kLookAtCommandEvery{1, 0};
+  for (;;) {
+    const timespec* pause =
+        is_ending_ || dying_since_.has_value() ? &kLookEvery : &kLookAtCommandEvery;
+    const int signal = sigtimedwait(&signals, nullptr, has_command_ ? pause : nullptr);
+    if (const absl::Status why = events_.WhyOver(); !why.ok()) return GiveUp(why);
+    if (signal == SIGTERM || signal == SIGINT) Stop();
+    if (has_command_) {
+      if (const auto code = command_.Ended()) return Finish(code);
+      if (CommandHangsDying() || (is_ending_ && Clock::now() >= kill_at_)) return Finish({});
+    } else if (is_ending_) {
+      return Finish(0);
+    }
+    // By umount(8). A command that still runs has lost its files.
+    if (events_.unmounted) return Finish(0);
+  }
+}
+
+// For a moment a command also looks so when it calls exec() with several threads.
+bool Serving::CommandHangsDying() {
+  if (!command_.IsDying()) {
+    dying_since_.reset();
+    return false;
+  }
+  if (!dying_since_.has_value()) dying_since_ = Clock::now();
+  return Clock::now() - *dying_since_ >= kDyingMayTake;
+}
+
+void Serving::Stop() {
+  if (std::exchange(is_ending_, true)) {
+    kill_at_ = Clock::now();
+    return;
+  }
+  kill_at_ = Clock::now() + kCommandMayTake;
+  command_.Signal(SIGTERM);
+}
+
+Ending Serving::GiveUp(const absl::Status& why) {
+  command_.KillAll();
+  mount_.Abort();
+  if (UserErrorOf(why) != UserError::kFenced) return {kFailed, why};
+  const bool is_cut_off = absl::StrContains(why.message(), std::string(kCommitsCutOff));
+  return {kFenced, absl::AbortedError(absl::StrCat(
+                       is_cut_off ? "the volume has lost writes that nobody had synced: "
+                                  : "another writer has taken the volume: ",
+                       why.message(), "; nothing that was synced here is lost"))};
+}
+
+// Before anybody is killed: the kernel does not send the rest of a killed process's write().
+void Serving::EndChanges() {
+  files_.RefuseChanges();
+  const auto give_up = Clock::now() + kWritesMayTake;
+  while (!files_.WritesAreWhole() && Clock::now() < give_up) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+}
+
+Ending Serving::Finish(std::optional<int> code) {
+  if (has_command_) {
+    EndChanges();
+    command_.KillAll(kDyingMayTake);
+  }
+  mount_.Detach();
+  const auto patience = Clock::now() + kOpenFilesMayTake;
+  while (!events_.unmounted && !is_hurried_ && Clock::now() < patience) {
+    is_hurried_ = Events::Pause();
+  }
+  if (!events_.unmounted) spdlog::warn("files are still open, and cannot be used any more");
+  EndChanges();
+  const absl::Status stored = StoreAll(code.has_value() ? Clock::time_point::max()
+                                                        : Clock::now() + kStoringAfterAKillMayTake);
+  if (const absl::Status why = events_.WhyOver(); !why.ok()) return GiveUp(why);
+  if (!stored.ok()) return {kFailed, stored};
+  return {code.has_value() ? *code : command_.Ended().value_or(kKilled), absl::OkStatus()};
+}
+
+// A further signal ends the wait.
+absl::Status Serving::StoreAll(Clock::time_point give_up) {
+  constexpr int kNotYet = -1;
+  const auto error = std::make_shared<std::atomic<int>>(kNotYet);
+  KeepTimes(files_, [&files = files_, error] {
+    files.Sync([error](int synced) {
+      *error = synced;
+      Events::Wake();
+    });
+  });
+  auto say_at = Clock::now() + kStoringIsWorthSaying;
+  if (is_hurried_) give_up = std::min(give_up, say_at);
+  while (*error == kNotYet && Clock::now() < give_up && !Events::Pause()) {
+    if (Clock::now() < say_at) continue;
+    say_at = Clock::time_point::max();
+    spdlog::warn("waiting until all that was written is durable; Ctrl-C or SIGTERM gives that up");
+  }
+  if (*error == 0) return absl::OkStatus();
+  return absl::DataLossError(
+      "the volume takes no writes, and the mount has ended without waiting for it: what nobody "
+      "synced may be lost");
+}
+
+}  // namespace hexad::compute::files
