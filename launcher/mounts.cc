@@ -72,15 +72,34 @@ bool HasMounted(pid_t pid, const std::string& folder) {
 // The value of a flag that the process was started with.
 std::string FlagOf(pid_t pid, const std::string& flag) {
   const std::vector<std::string> words = ArgumentsOf(pid);
-  const auto found = std::ranges::find(words, flag);
-  return found == words.end() || found + 1 == words.end() ? "" : *(found + 1);
+  const auto end = std::ranges::find(words, "--");  // the rest is its command
+  const auto found = std::find(words.begin(), end, flag);
+  return found == end || found + 1 == end ? "" : *(found + 1);
+}
+
+// Each mount of that name appends a line at its end: "PID:", and what went wrong.
+std::string EndFile(const ClusterDir& dir, const std::string& name) {
+  return absl::StrCat(dir.folder(), "/pids/", name, ".end");
+}
+
+// Empty: all that was written is durable.
+std::string TroubleAtTheEnd(const ClusterDir& dir, const Mount& mount) {
+  const std::string lines = hexad::process::ReadFile(EndFile(dir, mount.name)).value_or("");
+  std::string trouble = "it was killed";
+  for (absl::string_view line : absl::StrSplit(lines, '\n')) {
+    if (absl::ConsumePrefix(&line, absl::StrCat(mount.process.pid, ":")))
+      trouble = std::string(line);
+  }
+  return trouble;
 }
 
 Mount Describe(const ClusterDir& dir, const std::string& name) {
   Mount mount{.name = name, .folder = {}, .process = {}};
   if (const auto identity = dir.Remembered(name)) mount.process = *identity;
   mount.state = StateOf(mount.process);
-  if (mount.state != ProcessState::kDown) mount.folder = FlagOf(mount.process.pid, "--dir");
+  if (mount.state == ProcessState::kDown) return mount;
+  mount.folder = FlagOf(mount.process.pid, "--dir");
+  mount.serves = FlagOf(mount.process.pid, "--serves");
   return mount;
 }
 
@@ -114,15 +133,15 @@ absl::Status SeeItEnd(Launcher& launcher, const Mount& mount, Millis patience) {
   const bool killed = absl::IsDeadlineExceeded(ended);
   if (killed) ended = Kill(mount);
   if (!ended.ok()) return ended;
-  launcher.dir().Forget(mount.name);
+  absl::Status stored = ForgetMount(launcher.dir(), mount);
   if (killed) {
     return Failed(absl::StatusCode::kDataLoss,
                   {absl::StrCat("the mount of ", mount.name, " did not end and was killed"),
                    "what was written there and never synced may be lost; nothing else is",
                    Command({"logs", mount.name})});
   }
-  launcher.options().say(absl::StrCat(mount.name, " unmounted"));
-  return absl::OkStatus();
+  if (stored.ok()) launcher.options().say(absl::StrCat(mount.name, " unmounted"));
+  return stored;
 }
 
 }  // namespace
@@ -152,10 +171,13 @@ absl::Status CheckMayMount(const Launcher& launcher, const MountSpec& spec) {
                       Command({"volume", "create", "files", "--page-size", "8192"}))});
   }
   const Mount known = Describe(launcher.dir(), NameOf(spec));
-  if (known.state != ProcessState::kDown && !spec.force) {
+  // Even by force: two mounts cannot show in one folder.
+  const bool is_in_the_way = !spec.hidden && known.folder == Absolute(spec.folder);
+  if (known.state != ProcessState::kDown && (!spec.force || is_in_the_way)) {
     return Refused({absl::StrCat("volume ", known.name, " is mounted already"),
                     absl::StrCat("at ", known.folder, ", by pid ", known.process.pid),
-                    Command({"umount", known.name})});
+                    known.serves.empty() ? Command({"umount", known.name})
+                                         : Command({known.serves, known.name, "--stop"})});
   }
   if (spec.at || spec.force) return absl::OkStatus();
   const std::vector<std::string> opened = VolumesToOpen(record);
@@ -187,7 +209,12 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const Launcher& launcher,
                                       "--dir",
                                       Absolute(spec.folder),
                                       "--log-level",
-                                      spec.log_level};
+                                      spec.log_level,
+                                      "--end-file",
+                                      EndFile(dir, name)};
+  std::error_code absent;
+  fs::remove(EndFile(dir, name), absent);
+  if (!spec.serves.empty()) command.insert(command.end(), {"--serves", spec.serves});
   if (spec.at) command.insert(command.end(), {"--at", absl::StrCat(spec.at->value())});
   if (!spec.at) {
     command.insert(command.end(),
@@ -209,7 +236,8 @@ absl::StatusOr<Mount> StartMount(Launcher& launcher, const MountSpec& spec) {
   if (!command.ok()) return command.status();
   const ClusterDir& dir = launcher.dir();
   const std::string name = NameOf(spec);
-  Mount mount{.name = name, .folder = Absolute(spec.folder), .process = {}};
+  const Mount before = Describe(dir, name);  // with `force` it may run, and outlive this one
+  Mount mount{.name = name, .folder = Absolute(spec.folder), .process = {}, .serves = spec.serves};
   auto identity =
       Spawn({*command, dir.log_file(name), EnvironmentOf(launcher, name), dir.folder()});
   if (!identity.ok()) return identity.status();
@@ -231,7 +259,11 @@ absl::StatusOr<Mount> StartMount(Launcher& launcher, const MountSpec& spec) {
                 });
   if (!serving.ok()) {
     Kill(mount).IgnoreError();
-    dir.Forget(name);
+    if (StateOf(before.process) == ProcessState::kDown) {
+      dir.Forget(name);
+    } else {
+      dir.Remember(name, before.process).IgnoreError();  // `serving` is the error to tell
+    }
     return serving;
   }
   mount.state = ProcessState::kUp;
@@ -279,6 +311,18 @@ std::optional<Mount> FindMount(const ClusterDir& dir, const std::string& name_or
 absl::Status StopMount(Launcher& launcher, const Mount& mount, Millis patience) {
   Tell(mount, SIGTERM);
   return SeeItEnd(launcher, mount, patience);
+}
+
+absl::Status ForgetMount(const ClusterDir& dir, const Mount& mount) {
+  const std::string trouble = TroubleAtTheEnd(dir, mount);
+  dir.Forget(mount.name);
+  std::error_code absent;
+  fs::remove(EndFile(dir, mount.name), absent);
+  if (trouble.empty()) return absl::OkStatus();
+  return Failed(absl::StatusCode::kDataLoss,
+                {absl::StrCat("the mount of ", mount.name,
+                              " has ended, and what nobody synced there may be lost"),
+                 trouble, Command({"logs", mount.name})});
 }
 
 absl::Status StopMounts(Launcher& launcher) {

@@ -29,7 +29,8 @@ struct MountSpec {
   std::string user = {};                  // whom the command runs as; empty: who runs this
   std::vector<std::string> command = {};  // runs in `folder`; may be empty
   std::string log_level = "info";
-  bool force = false;  // even if another writer has the volume, which is fenced
+  bool force = false;       // even if another writer has the volume, which is fenced
+  std::string serves = {};  // the engine, if `command` is a database server (engines/)
 };
 
 struct Mount {
@@ -37,6 +38,7 @@ struct Mount {
   std::string folder;
   ProcessIdentity process;
   ProcessState state = ProcessState::kDown;
+  std::string serves = {};  // as in its MountSpec
 };
 
 std::string NameOf(const MountSpec& spec);
@@ -59,8 +61,10 @@ std::vector<Mount> MountsOf(const ClusterDir& dir);
 std::optional<Mount> FindMount(const ClusterDir& dir, const std::string& name_or_folder);
 
 // SIGTERM: its command ends first, and then all that was written becomes durable. Whatever is left
-// after `patience` is killed; DATA_LOSS if writes that nobody synced may be lost by that.
+// after `patience` is killed. DATA_LOSS: it has ended, and writes that nobody synced may be lost.
 absl::Status StopMount(Launcher& launcher, const Mount& mount, Millis patience = Millis(75'000));
+// REQUIRES: it has ended. Forgets it. DATA_LOSS as StopMount says it.
+absl::Status ForgetMount(const ClusterDir& dir, const Mount& mount);
 absl::Status StopMounts(Launcher& launcher);  // all of them, side by side
 
 // What the folder remembers of mounts by name, also of those that ended, and of servers.

@@ -211,12 +211,14 @@ void AddWriters(Launcher& launcher, Millis patience, ClusterPicture& picture) {
   const std::string of_bench = launcher.BenchVolume();
   const std::vector<Mount> mounts = MountsOf(launcher.dir());
   for (VolumePicture& volume : picture.volumes) {
-    if (const ServerRecord* server = launcher.record().FindServer(volume.name)) {
+    const auto mount = std::ranges::find(mounts, volume.name, &Mount::name);
+    const ServerRecord* server = launcher.record().FindServer(volume.name);
+    const bool is_plain_mount = mount != mounts.end() && mount->serves.empty();
+    if (server != nullptr && !server->address.empty() && !is_plain_mount) {
       volume.server = server->engine;
       volume.server_address = server->address;
     }
     if (volume.name == of_bench) SetWriter(launcher, kBench, volume);
-    const auto mount = std::ranges::find(mounts, volume.name, &Mount::name);
     if (mount == mounts.end()) continue;
     SetWriter(launcher, mount->name, volume);
     volume.mounted_at = mount->folder;

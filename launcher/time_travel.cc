@@ -138,13 +138,12 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::str
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
                           const quorum::Retention& retention) {
   if (const auto mount = FindMount(launcher.dir(), volume)) {
-    const ServerRecord* server = launcher.record().FindServer(volume);
     return Failed(
         absl::StatusCode::kFailedPrecondition,
         {absl::StrCat("volume ", volume, " is mounted at ", mount->folder),
          "only its writer can change how long it is retained, and a mount takes no orders",
-         server == nullptr ? Command({"umount", volume})
-                           : Command({server->engine, volume, "--stop"})});
+         mount->serves.empty() ? Command({"umount", volume})
+                               : Command({mount->serves, volume, "--stop"})});
   }
   absl::Status open = OpenInCompute(launcher, volume).status();
   if (absl::IsUnavailable(open)) return open;  // it may be the writer, and would be fenced

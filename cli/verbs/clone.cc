@@ -11,6 +11,7 @@
 #include "cli/status_view.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
 #include "launcher/picture.h"
 #include "launcher/plan_cluster.h"
@@ -69,6 +70,13 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
             << "\n";
 }
 
+absl::Status InheritServer(launcher::Launcher& launcher, const CloneOptions& options) {
+  if (launcher.record().FindServer(options.volume) == nullptr) return absl::OkStatus();
+  const auto lock = launcher.Lock();
+  if (!lock.ok()) return lock.status();
+  return launcher::InheritServer(launcher, options.volume, options.name);
+}
+
 absl::Status RunClone(const Session& session, const CloneOptions& options) {
   for (const std::string& name : {options.volume, options.name}) {
     if (absl::Status named = launcher::CheckVolumeName(name); !named.ok()) return named;
@@ -92,6 +100,7 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
   }
   const auto made = launcher::CloneVolume(*launcher, request);
   if (!made.ok()) return CannotClone(options, made.status());
+  if (absl::Status kept = InheritServer(*launcher, options); !kept.ok()) return kept;
   const auto copied = CopiedBytes(*launcher, options.name);
   if (!session.json) {
     Print(*launcher, options, *made, copied);

@@ -67,14 +67,17 @@ absl::Status RunCommand(const Session& session, const RunOptions& options) {
   const auto words = launcher::MountCommand(*launcher, *spec);
   if (!words.ok()) return words.status();
   const auto self = launcher::Inspect(getpid());
-  if (self) {
+  // With --force a mount may run, and outlive this one: its record stays. Once that mount has ended,
+  // this one is found among the folder's processes.
+  const bool is_first = launcher->StateOf(name) == launcher::ProcessState::kDown;
+  if (self && is_first) {
     launcher::ProcessIdentity identity = self->identity;
     if (!spec->at) identity.writes_to = spec->volume;
     if (absl::Status kept = launcher->dir().Remember(name, identity); !kept.ok()) return kept;
   }
   session.Flush();
   absl::Status failed = BecomeMount(*words);
-  launcher->dir().Forget(name);
+  if (is_first) launcher->dir().Forget(name);
   return failed;
 }
 

@@ -16,8 +16,10 @@ namespace hexad::cli {
 namespace {
 
 struct ServerOptions {
-  std::vector<std::string> words;  // [VOLUME] [-- SERVER OPTIONS]
-  int port = 0;                    // 0: not given
+  // [VOLUME] [-- SERVER OPTIONS]: without a volume `first` is the first option.
+  std::string first;
+  std::vector<std::string> rest;
+  int port = 0;  // 0: not given
   bool stop = false;
 };
 
@@ -36,7 +38,8 @@ absl::Status RunStop(const Session& session, launcher::Launcher& launcher,
 
 absl::Status RunServer(const Session& session, const launcher::Engine& engine,
                        const ServerOptions& options) {
-  std::vector<std::string> words = options.words;
+  std::vector<std::string> words = options.rest;
+  if (!options.first.empty()) words.insert(words.begin(), options.first);
   std::string volume = engine.name;
   if (!words.empty() && !words.front().starts_with('-')) {
     volume = words.front();
@@ -68,8 +71,11 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
     return absl::OkStatus();
   }
   std::cout << "Connect:  " << connect << "\n"
-            << "It asks for no password, and listens on this machine only.  Go back:  "
-            << launcher::Command({"backtrack", volume, "--to", "-30s"}) << "    Copy:  "
+            << (server->options.empty()
+                    ? "It asks for no password, and listens on this machine only."
+                    : "It runs with options of yours, which are remembered.")
+            << "  Go back:  " << launcher::Command({"backtrack", volume, "--to", "-30s"})
+            << "    Copy:  "
             << launcher::Command({"clone", volume, volume == "dev" ? "copy" : "dev"}) << std::endl;
   return absl::OkStatus();
 }
@@ -78,9 +84,10 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
   CLI::App* verb =
       app.add_subcommand(engine.name, absl::StrCat(engine.title, " itself, on a volume's files"));
   auto options = std::make_shared<ServerOptions>();
-  verb->add_option("VOLUME", options->words,
-                   absl::StrCat("The volume, created if it does not exist (", engine.name,
-                                "); behind -- the server's own options, which are remembered"));
+  verb->add_option("VOLUME", options->first,
+                   absl::StrCat("The volume, created if it does not exist (", engine.name, ")"));
+  // CLI11 gives what follows -- to a verb only while one of its positionals is still empty.
+  verb->add_option("OPTIONS", options->rest, "Behind --: the server's own options; remembered");
   verb->add_option("--port", options->port, "Where it listens; remembered")
       ->check(CLI::Range(1, 65535));
   verb->add_flag("--stop", options->stop,

@@ -13,7 +13,9 @@
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
 #include "cli/verbs/volume_retain.h"
+#include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
+#include "launcher/mounts.h"
 #include "launcher/picture.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/slack.h"
@@ -215,11 +217,23 @@ absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
 // The process of this folder that writes to the volume, even if it is paused and nobody hears it.
 std::string WriterHere(const launcher::Launcher& launcher, const std::string& volume) {
   if (launcher.BenchVolume() == volume) return launcher::kBench;
+  if (launcher::FindMount(launcher.dir(), volume)) return "its mount";
   const launcher::ClusterRecord& record = launcher.record();
   const bool opened = volume == record.volume || std::ranges::count(record.clones, volume) > 0;
   const bool compute =
       opened && launcher.StateOf(launcher::kCompute) != launcher::ProcessState::kDown;
   return compute ? launcher::kCompute : "";
+}
+
+// A new volume of that name shall not get its engine, port and options.
+absl::Status EndServer(launcher::Launcher& launcher, const std::string& volume) {
+  if (launcher.record().FindServer(volume) == nullptr) return absl::OkStatus();
+  const auto lock = launcher.Lock();
+  if (!lock.ok()) return lock.status();
+  const launcher::ServerRecord* server = launcher.record().FindServer(volume);
+  if (server == nullptr) return absl::OkStatus();
+  const absl::Status stopped = launcher::StopServer(launcher, *server);
+  return stopped.ok() ? launcher::ForgetServer(launcher, volume) : stopped;
 }
 
 absl::Status RunDrop(const Session& session, const VolumeOptions& options) {
@@ -243,6 +257,9 @@ absl::Status RunDrop(const Session& session, const VolumeOptions& options) {
     return launcher::Refused(
         {absl::StrCat("volume ", options.name, " is in use"), std::string(dropped.message()),
          absl::StrCat("insist: ", launcher::Command({"volume", "drop", options.name, "--force"}))});
+  }
+  if (dropped.ok() || absl::IsNotFound((*cluster)->Find(options.name).status())) {
+    if (absl::Status ended = EndServer(*launcher, options.name); !ended.ok()) return ended;
   }
   if (absl::IsNotFound(dropped)) return NoSuchVolume(options.name);
   if (!dropped.ok()) {

@@ -4,6 +4,11 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+
 namespace hexad::launcher {
 
 std::string LastOf(const std::string& pattern) {
@@ -15,6 +20,18 @@ std::string LastOf(const std::string& pattern) {
 }
 
 bool Engine::IsInstalled() const { return !LastOf(program).empty(); }
+
+std::vector<std::string> Engine::OptionsOfClone(const std::vector<std::string>& of_parent) const {
+  const std::string named =
+      absl::StrReplaceAll(absl::AsciiStrToLower(absl::StrJoin(of_parent, " ")), {{"-", "_"}});
+  std::vector<std::string> options = of_parent;
+  for (const Setting& setting : in_a_clone) {
+    if (!absl::StrContains(named, setting.name)) continue;
+    const std::vector<std::string> last = words(setting.name, setting.value);
+    options.insert(options.end(), last.begin(), last.end());
+  }
+  return options;
+}
 
 const std::vector<Engine>& AllEngines() {
   static const std::vector<Engine> kEngines = {Postgres(), Mariadb(), Redis()};

@@ -41,8 +41,11 @@ struct Engine {
   // The engine's own check of all its data. On files: run in the volume's root while no server runs.
   std::vector<std::string> (*check)(int port);
   bool checks_files = false;
+  // A clone overrides these, where its parent's options name them.
+  std::vector<Setting> in_a_clone = {};
 
   bool IsInstalled() const;
+  std::vector<std::string> OptionsOfClone(const std::vector<std::string>& of_parent) const;
 };
 
 // Of the paths that match the pattern, in the order of their letters; empty: none does.

@@ -111,6 +111,9 @@ Engine Postgres() {
                 "--install-missing",
                 "--heapallindexed"};
       },
+      .in_a_clone = {{"archive_mode", "off", "the archive is the parent's"},
+                     {"primary_conninfo", "", "so is the primary"},
+                     {"synchronous_standby_names", "", "and so are the standbys"}},
   };
 }
 

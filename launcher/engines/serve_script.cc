@@ -32,9 +32,8 @@ become() {
 )sh";
 
 constexpr char kServeEnd[] = R"sh(
-for other in */data; do
-  other=${other%/data}
-  [ "$other" = "$engine" ] || [ "$other" = '*' ] ||
+for other in $engines; do
+  [ "$other" = "$engine" ] || [ ! -d "$other/data" ] ||
     refuse "volume $volume holds data of $other, not of $engine" "hexad $other $volume"
 done
 if [ -n "$user" ]; then
@@ -71,14 +70,17 @@ serve "$@"
 }  // namespace
 
 std::vector<std::string> CommandToServe(const Engine& engine, const Serving& serving) {
-  std::vector<std::string> command = {"/bin/sh",
-                                      "-c",
-                                      absl::StrCat(kServeBegin, engine.script, kServeEnd),
-                                      "hexad",
-                                      engine.name,
-                                      serving.volume,
-                                      serving.user,
-                                      serving.temporary};
+  std::string engines;
+  for (const Engine& known : AllEngines()) absl::StrAppend(&engines, " ", known.name);
+  std::vector<std::string> command = {
+      "/bin/sh",
+      "-c",
+      absl::StrCat("engines='", engines, "'", kServeBegin, engine.script, kServeEnd),
+      "hexad",
+      engine.name,
+      serving.volume,
+      serving.user,
+      serving.temporary};
   const auto add = [&command](const std::vector<std::string>& words) {
     command.insert(command.end(), words.begin(), words.end());
   };

@@ -93,7 +93,8 @@ absl::StatusOr<MountSpec> MountOf(const Launcher& launcher, const Engine& engine
                                                       .user = user,
                                                       .temporary = temporary,
                                                       .port = PortOf(server),
-                                                      .options = server.options})};
+                                                      .options = server.options}),
+                   .serves = engine.name};
 }
 
 // What the script refuses, in its own words since its start, which began at this byte of the log:
@@ -173,6 +174,13 @@ absl::Status AwaitEndOf(const Mount& mount, Millis patience) {
       [&]() -> absl::StatusOr<bool> { return StateOf(mount.process) == ProcessState::kDown; });
 }
 
+// A server syncs what it acknowledges: it has stopped well even if its mount could not store the rest.
+absl::Status SayLoss(const Launcher& launcher, const absl::Status& stopped) {
+  if (!absl::IsDataLoss(stopped)) return stopped;
+  launcher.options().say(std::string(stopped.message()));
+  return absl::OkStatus();
+}
+
 absl::StatusOr<int> ChoosePort(const Launcher& launcher) {
   std::set<std::string> taken;
   for (const ServerRecord& server : launcher.record().servers) taken.insert(server.address);
@@ -245,6 +253,12 @@ absl::StatusOr<ServerRecord> Serve(Launcher& launcher, const ServerRequest& requ
   if (absl::Status installed = CheckInstalled(engine); !installed.ok()) return installed;
   auto server = Planned(launcher, request);
   if (!server.ok()) return server.status();
+  if (const auto mount = FindMount(launcher.dir(), server->volume);
+      mount && mount->serves.empty()) {
+    return Refused({absl::StrCat("volume ", server->volume, " is mounted already"),
+                    absl::StrCat("at ", mount->folder, ", and ", engine.title, " needs it alone"),
+                    Command({"umount", server->volume})});
+  }
   const ProcessState state = launcher.StateOf(server->volume);
   std::optional<ServerRecord> before;  // what ran, with other settings
   if (state == ProcessState::kPaused) {
@@ -292,6 +306,11 @@ absl::Status StartServer(Launcher& launcher, const ServerRecord& server, LastWri
                   {absl::StrCat("this hexad knows no ", server.engine), "",
                    "use the version that made the cluster"});
   }
+  if (server.address.empty()) {
+    return Failed(absl::StatusCode::kFailedPrecondition,
+                  {absl::StrCat("no ", server.engine, " was started on volume ", server.volume), "",
+                   Command({server.engine, server.volume})});
+  }
   if (absl::Status installed = CheckInstalled(*engine); !installed.ok()) return installed;
   if (absl::Status free = CheckPortFree(server); !free.ok()) return free;
   auto mount = MountOf(launcher, *engine, server);
@@ -324,9 +343,10 @@ absl::Status StopServer(Launcher& launcher, const ServerRecord& server) {
     launcher.dir().Forget(server.volume);
     return absl::OkStatus();
   }
+  if (mount->serves.empty()) return absl::OkStatus();  // a user's own mount
   const Engine* engine = FindEngine(server.engine);
   const auto process = ServerIn(*mount);
-  if (engine == nullptr || !process) return StopMount(launcher, *mount);
+  if (engine == nullptr || !process) return SayLoss(launcher, StopMount(launcher, *mount));
   // NOT_FOUND: it has just ended by itself, which is what was asked for.
   Signal(*process, engine->stop_signal).IgnoreError();
   for (const ProcessIdentity& paused : {*process, mount->process}) {
@@ -340,9 +360,11 @@ absl::Status StopServer(Launcher& launcher, const ServerRecord& server) {
     Signal(*process, SIGKILL).IgnoreError();
     ended = AwaitEndOf(*mount, kMountEnds);
   }
-  if (absl::IsDeadlineExceeded(ended)) return StopMount(launcher, *mount, Millis(0));
+  if (absl::IsDeadlineExceeded(ended)) {
+    return SayLoss(launcher, StopMount(launcher, *mount, Millis(0)));
+  }
+  if (ended.ok()) ended = SayLoss(launcher, ForgetMount(launcher.dir(), *mount));
   if (!ended.ok()) return ended;
-  launcher.dir().Forget(server.volume);
   launcher.options().say(absl::StrCat(engine->title, " on volume ", server.volume, " stopped"));
   return absl::OkStatus();
 }
@@ -352,6 +374,27 @@ absl::Status Retire(Launcher& launcher, const ServerRecord& server) {
   retired.retired = true;
   const absl::Status stopped = StopServer(launcher, server);
   return stopped.ok() ? RememberServer(launcher, retired) : stopped;
+}
+
+absl::Status InheritServer(Launcher& launcher, const std::string& parent,
+                           const std::string& clone) {
+  const ServerRecord* known = launcher.record().FindServer(parent);
+  if (known == nullptr) return absl::OkStatus();
+  const Engine* engine = FindEngine(known->engine);
+  return RememberServer(
+      launcher,
+      {.volume = clone,
+       .engine = known->engine,
+       .address = {},
+       .options = engine == nullptr ? known->options : engine->OptionsOfClone(known->options),
+       .retired = true});
+}
+
+absl::Status ForgetServer(Launcher& launcher, const std::string& volume) {
+  ClusterRecord record = launcher.record();
+  const auto erased = std::erase_if(
+      record.servers, [&](const ServerRecord& server) { return server.volume == volume; });
+  return erased == 0 ? absl::OkStatus() : launcher.Save(record);
 }
 
 absl::StatusOr<size_t> StartServers(Launcher& launcher) {

@@ -46,6 +46,12 @@ absl::Status StopServer(Launcher& launcher, const ServerRecord& server);
 // Stops it, and keeps its port: `hexad up` does not start it, Serve does.
 absl::Status Retire(Launcher& launcher, const ServerRecord& server);
 
+// Remembers the engine and options of the parent's server, if it has one, for a new clone: they may be
+// what asks for a password. The clone has no port, and stays down, until Serve is asked for it.
+absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone);
+// For a volume that was dropped.
+absl::Status ForgetServer(Launcher& launcher, const std::string& volume);
+
 // Every server that is remembered and down. One that cannot be started is a trouble of the launcher,
 // and keeps no other one back. Says how many were started.
 absl::StatusOr<size_t> StartServers(Launcher& launcher);

@@ -6,13 +6,14 @@
 #include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
 #include "launcher/micros_since.h"
+#include "launcher/mounts.h"
 #include "launcher/time_travel.h"
 
 namespace hexad::launcher {
 
 bool HasServer(const Launcher& launcher, const std::string& volume) {
-  return launcher.record().FindServer(volume) != nullptr &&
-         launcher.StateOf(volume) != ProcessState::kDown;
+  const auto mount = FindMount(launcher.dir(), volume);
+  return launcher.record().FindServer(volume) != nullptr && mount && !mount->serves.empty();
 }
 
 absl::StatusOr<ServerWentBack> BacktrackServer(Launcher& launcher, const std::string& volume,
