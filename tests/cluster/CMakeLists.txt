@@ -52,8 +52,8 @@ endforeach()
 hexad_library(hexad_file_load SOURCES numbered_writes.cc twin_folders.cc LINK absl::strings)
 target_link_libraries(cluster_mount_test PRIVATE hexad_cluster_testing hexad_file_load)
 target_link_libraries(cluster_mount_faults_test PRIVATE hexad_cluster_testing hexad_file_load)
-# HEXAD_MOUNT_KILLS may be high.
-set_tests_properties(cluster.mount_faults_test PROPERTIES TIMEOUT ${many_cycles})
+# HEXAD_MOUNT_KILLS may be high, and HEXAD_LONG makes a million files.
+set_tests_properties(cluster.mount_test cluster.mount_faults_test PROPERTIES TIMEOUT ${many_cycles})
 
 # Clients of the SQL endpoint.
 hexad_library(hexad_sql_load SOURCES sql_load.cc LINK absl::strings Threads::Threads PkgConfig::libpq)
@@ -70,7 +70,7 @@ add_test(NAME cluster.demo_sql
 set_tests_properties(cluster.demo_sql PROPERTIES LABELS cluster TIMEOUT 300 RUN_SERIAL TRUE)
 
 # HEXAD_ENGINE_KILLS may be high.
-foreach(test engines django)
+foreach(test engines django servers)
   target_link_libraries(cluster_${test}_test PRIVATE hexad_engines)
 endforeach()
 set_tests_properties(cluster.engines_test PROPERTIES TIMEOUT ${many_cycles})

@@ -1,5 +1,5 @@
 // PostgreSQL, MariaDB and Redis, as Debian ships them, on a volume's files: through kill -9 of server and
-// mount under load, a lost write quorum, a backtrack and a clone. Every transaction that a client was told of
+// mount under load, a killed compute, a lost write quorum, a fenced mount, a backtrack and a clone. Every transaction that a client was told of
 // is there, and the engine's own check of its data passes.
 //
 // Twice each by default:
@@ -54,6 +54,9 @@ struct Talk {
   std::string write;  // answers %n
   std::string count;  // of the numbers up to %n that client %c has written
   std::string ruin;   // loses all of them
+  // The server has nothing that mends a torn page, and writes pages all the time.
+  std::vector<std::string> options = {};
+  std::string flush = {};  // said again and again beside the load
 };
 
 const std::map<std::string, Talk> kTalks = {
@@ -64,7 +67,9 @@ const std::map<std::string, Talk> kTalks = {
               "create index on told (note);",
       .write = "insert into told values (%c, %n, md5('%n')) on conflict do nothing returning n;",
       .count = "select count(*) from told where client = %c and n <= %n;",
-      .ruin = "drop table told;"}},
+      .ruin = "drop table told;",
+      .options = {"-c", "full_page_writes=off"},
+      .flush = "checkpoint; select pg_sleep(0.02);"}},
     {"mariadb",
      {.client =
           "mariadb --no-defaults -NB --unbuffered --skip-reconnect -h 127.0.0.1 -P %p -u root",
@@ -73,7 +78,9 @@ const std::map<std::string, Talk> kTalks = {
               " key (note(20)));",
       .write = "insert ignore into load_test.told values (%c, %n, md5('%n')); select %n;",
       .count = "select count(*) from load_test.told where client = %c and n <= %n;",
-      .ruin = "drop table load_test.told;"}},
+      .ruin = "drop table load_test.told;",
+      .options = {"--innodb-doublewrite=OFF"},
+      .flush = "flush tables load_test.told for export; unlock tables; do sleep(0.05);"}},
     // A list's length is what was pushed.
     {"redis",
      {.client = "stdbuf -oL redis-cli -p %p",
@@ -88,7 +95,7 @@ class Engines : public testing::TestWithParam<std::string> {
     if (!engine_.IsInstalled()) GTEST_SKIP() << engine_.title << ": " << engine_.install;
     cluster_.emplace();
     ASSERT_FALSE(HasFatalFailure());
-    port_ = Serve(engine_.name);
+    port_ = Serve(engine_.name, talk_.options);
     ASSERT_NE(port_, 0);
     ASSERT_EQ(Ask(port_, talk_.make).exit_code, 0);
   }
@@ -100,8 +107,11 @@ class Engines : public testing::TestWithParam<std::string> {
 
   Outcome Run(const std::vector<std::string>& words) { return cluster_->Run(words, 120); }
   // The port of the engine's server on this volume; 0: it does not serve.
-  int Serve(const std::string& volume) {
-    const Outcome served = Run({engine_.name, volume, "--json"});
+  int Serve(const std::string& volume, const std::vector<std::string>& options = {}) {
+    std::vector<std::string> words = {engine_.name, volume, "--json"};
+    if (!options.empty()) words.emplace_back("--");
+    words.insert(words.end(), options.begin(), options.end());
+    const Outcome served = Run(words);
     EXPECT_EQ(served.exit_code, 0) << served.Said();
     const auto address = launcher::ParseAddress(served.Json().value("address", ""));
     return address ? address->port : 0;
@@ -133,6 +143,12 @@ class Engines : public testing::TestWithParam<std::string> {
       ASSERT_TRUE(started.ok()) << started.status();
       clients_.push_back(*started);
     }
+    if (talk_.flush.empty()) return;
+    const auto flushing = launcher::Spawn(
+        {{"/bin/sh", "-c", absl::StrCat("yes '", talk_.flush, "' | ", Words(talk_.client, port_))},
+         LoadFile(kClients)});
+    ASSERT_TRUE(flushing.ok()) << flushing.status();
+    clients_.push_back(*flushing);
   }
   // The highest number that the client was told of.
   int64_t Told(int client) const {
@@ -172,7 +188,10 @@ class Engines : public testing::TestWithParam<std::string> {
           });
       ASSERT_TRUE(ended.ok()) << ended;
     }
-    for (int client = 0; client < kClients; ++client) told_[client] = Told(client);
+    for (int client = 0; client < kClients; ++client) {
+      told_[client] = Told(client);
+      std::filesystem::remove(LoadFile(client));
+    }
     clients_.clear();
   }
 
@@ -182,47 +201,67 @@ class Engines : public testing::TestWithParam<std::string> {
     EXPECT_TRUE(mount.has_value());
     return mount.value_or(launcher::ProcessIdentity());
   }
-  void KillSomething(Prng& prng) {
-    const launcher::ProcessIdentity mount = MountProcess();
+  static int ServerOf(const launcher::ProcessIdentity& mount) {
     const Outcome found =
         RunProgram({"/bin/sh", "-c", absl::StrCat("cat /proc/", mount.pid, "/task/*/children")});
     int server = 0;
-    ASSERT_TRUE(absl::SimpleAtoi(found.out.substr(0, found.out.find(' ')), &server)) << found.out;
-    const uint64_t which = prng.Below(3);
-    SCOPED_TRACE(which == 0 ? "the server" : which == 1 ? "the mount" : "both");
-    if (which != 1) kill(server, SIGKILL);
-    if (which != 0) launcher::Signal(mount, SIGKILL).IgnoreError();
+    EXPECT_TRUE(absl::SimpleAtoi(found.out.substr(0, found.out.find(' ')), &server)) << found.out;
+    return server;
+  }
+  void AwaitEndOf(const launcher::ProcessIdentity& mount, int server) const {
     const absl::Status gone =
-        launcher::WaitUntil({"server and mount to end", Millis(20'000), ""}, [&] {
+        launcher::WaitUntil({"server and mount to end", Millis(30'000), ""}, [&] {
           return absl::StatusOr<bool>(!launcher::Inspect(server).has_value() &&
                                       launcher::StateOf(mount) == launcher::ProcessState::kDown &&
                                       launcher::PortIsFree(port_));
         });
     ASSERT_TRUE(gone.ok()) << gone;
   }
+  void KillSomething(Prng& prng) {
+    const launcher::ProcessIdentity mount = MountProcess();
+    const int server = ServerOf(mount);
+    ASSERT_GT(server, 0);
+    const uint64_t which = prng.Below(3);
+    SCOPED_TRACE(which == 0 ? "the server" : which == 1 ? "the mount" : "both");
+    if (which != 1) kill(server, SIGKILL);
+    if (which != 0) launcher::Signal(mount, SIGKILL).IgnoreError();
+    AwaitEndOf(mount, server);
+  }
+  void Fence() {
+    const launcher::ProcessIdentity mount = MountProcess();
+    const int server = ServerOf(mount);
+    const Outcome taken = Run({"run", engine_.name, "--force", "--", "true"});
+    ASSERT_EQ(taken.exit_code, 0) << taken.Said();
+    AwaitEndOf(mount, server);
+  }
+  // Three of six copies are no write quorum. Under HEXAD_LONG, and always for Redis, that lasts
+  // longer than the commit timeout of 10 s.
+  void LoseQuorum() {
+    const bool is_long = std::getenv("HEXAD_LONG") != nullptr || engine_.name == "redis";
+    ASSERT_EQ(Run({"pause", "az:a", "--force"}).exit_code, 0);
+    ASSERT_EQ(Run({"pause", "n3", "--force"}).exit_code, 0);
+    std::this_thread::sleep_for(std::chrono::seconds(is_long ? 11 : 1));
+    ASSERT_EQ(Run({"resume", "az:a"}).exit_code, 0);
+    ASSERT_EQ(Run({"resume", "n3"}).exit_code, 0);
+  }
 
   // By the engine itself: through its server, or on files that no server works on.
-  void ExpectWhole(bool serves) {
+  void ExpectWhole(const std::string& volume, int port, bool serves) {
     if (engine_.checks_files == serves) return;
-    std::vector<std::string> command = {"/usr/bin/env"};
-    if (!serves) {
-      const std::string folder = cluster_->folder().root() + "/look";
-      std::filesystem::create_directories(folder);
-      command = {BinDir() + "/hexad-mount",
-                 "--topology",
-                 cluster_->launcher().dir().topology_file(),
-                 "--volume",
-                 engine_.name,
-                 "--dir",
-                 folder,
-                 "--private",
-                 "--force",
-                 "--"};
-    }
-    const std::vector<std::string> check = engine_.check(port_);
-    command.insert(command.end(), check.begin(), check.end());
-    const Outcome checked = RunProgram(command, 120);
+    std::vector<std::string> command = engine_.check(port);
+    const std::vector<std::string> before = serves ? std::vector<std::string>{"/usr/bin/env"}
+                                                   : std::vector<std::string>{"run", volume, "--"};
+    command.insert(command.begin(), before.begin(), before.end());
+    const Outcome checked = serves ? RunProgram(command, 120) : Run(command);
     EXPECT_EQ(checked.exit_code, 0) << checked.Said();
+  }
+  // REQUIRES: the server is down.
+  void ExpectRecovery(const std::string& when) {
+    ExpectWhole(engine_.name, port_, /*serves=*/false);
+    const Outcome up = Run({"up"});
+    ASSERT_EQ(up.exit_code, 0) << up.Said();
+    ExpectAllThere(port_, when);
+    ExpectWhole(engine_.name, port_, /*serves=*/true);
   }
 
   void ExpectAllThere(int port, const std::string& when) {
@@ -244,40 +283,41 @@ class Engines : public testing::TestWithParam<std::string> {
 
 TEST_P(Engines, KeepWhatTheyAcknowledged) {
   Prng prng(1);
+  const auto began = std::chrono::steady_clock::now();
   for (int round = 1; round <= Kills(); ++round) {
     SCOPED_TRACE(absl::StrCat("kill ", round));
     ASSERT_NO_FATAL_FAILURE(StartLoad());
     ASSERT_NO_FATAL_FAILURE(AwaitMore(static_cast<int64_t>(50 + prng.Below(400))));
     ASSERT_NO_FATAL_FAILURE(KillSomething(prng));
     ASSERT_NO_FATAL_FAILURE(EndLoad());
-    ExpectWhole(/*serves=*/false);
-    const Outcome up = Run({"up"});
-    ASSERT_EQ(up.exit_code, 0) << up.Said();
-    ExpectAllThere(port_, "after a kill");
-    ExpectWhole(/*serves=*/true);
+    ASSERT_NO_FATAL_FAILURE(ExpectRecovery("after a kill"));
   }
   const int64_t through_kills = ToldAll();
+  const std::chrono::duration<double> killing = std::chrono::steady_clock::now() - began;
 
-  // Three of six copies are no write quorum: clients wait, and none is told of an error.
+  // The compute is not the server's writer. Without a quorum clients wait, and get no error.
   ASSERT_NO_FATAL_FAILURE(StartLoad());
   ASSERT_NO_FATAL_FAILURE(AwaitMore(50));
-  ASSERT_EQ(Run({"pause", "az:a", "--force"}).exit_code, 0);
-  ASSERT_EQ(Run({"pause", "n3", "--force"}).exit_code, 0);
-  std::this_thread::sleep_for(std::chrono::seconds(3));
-  ASSERT_EQ(Run({"resume", "az:a"}).exit_code, 0);
-  ASSERT_EQ(Run({"resume", "n3"}).exit_code, 0);
+  ASSERT_EQ(Run({"kill", "compute"}).exit_code, 0);
+  ASSERT_NO_FATAL_FAILURE(AwaitMore(50));
+  ASSERT_NO_FATAL_FAILURE(LoseQuorum());
   ASSERT_NO_FATAL_FAILURE(AwaitMore(50));
   EXPECT_TRUE(LoadRuns()) << "a client has ended";
+
+  // Another writer takes the volume: the server dies.
+  ASSERT_NO_FATAL_FAILURE(Fence());
   ASSERT_NO_FATAL_FAILURE(EndLoad());
-  ExpectAllThere(port_, "after a lost quorum");
+  ASSERT_NO_FATAL_FAILURE(ExpectRecovery("after a lost quorum and another writer"));
 
   // A clone has a server of its own.
   const Outcome cloned = Run({"clone", engine_.name, "dev"});
   ASSERT_EQ(cloned.exit_code, 0) << cloned.Said();
+  ExpectWhole("dev", 0, /*serves=*/false);
   const int dev = Serve("dev");
   ASSERT_NE(dev, 0);
   EXPECT_NE(dev, port_);
   ExpectAllThere(dev, "in a clone");
+  ExpectWhole("dev", dev, /*serves=*/true);
   EXPECT_EQ(Ask(dev, talk_.ruin).exit_code, 0);
   ExpectAllThere(port_, "beside a clone that lost it");
 
@@ -290,9 +330,11 @@ TEST_P(Engines, KeepWhatTheyAcknowledged) {
   const Outcome back = Run({"backtrack", engine_.name, "--to", before});
   ASSERT_EQ(back.exit_code, 0) << back.Said();
   ExpectAllThere(port_, "after a backtrack");
-  ExpectWhole(/*serves=*/true);
+  ExpectWhole(engine_.name, port_, /*serves=*/true);
+  ASSERT_EQ(Run({engine_.name, "--stop"}).exit_code, 0);
+  ExpectWhole(engine_.name, port_, /*serves=*/false);
   std::cout << engine_.title << ": " << through_kills << " acknowledged transactions through "
-            << Kills() << " kills, " << ToldAll() << " in all\n";
+            << Kills() << " kills in " << killing.count() << " s, " << ToldAll() << " in all\n";
 }
 
 INSTANTIATE_TEST_SUITE_P(All, Engines, testing::Values("postgres", "mariadb", "redis"),

@@ -2,14 +2,18 @@
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <signal.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <deque>
 #include <fstream>
 #include <future>
 #include <thread>
 
+#include "launcher/machine/wait.h"
 #include "tests/cluster/mounted_cluster.h"
 #include "tests/cluster/numbered_writes.h"
 
@@ -23,27 +27,96 @@ using MountFaults = MountedCluster;
 
 int Kills() {
   const char* asked = std::getenv("HEXAD_MOUNT_KILLS");
-  return asked == nullptr ? 6 : std::atoi(asked);
+  return asked == nullptr ? 12 : std::atoi(asked);
 }
 
+template <class Condition>
+bool Comes(Condition condition) {
+  return launcher::WaitUntil({"a condition", launcher::Millis(60'000), ""},
+                             [&]() -> absl::StatusOr<bool> { return condition(); })
+      .ok();
+}
+
+bool Ends(const launcher::ProcessIdentity& process) {
+  return Comes([&] { return launcher::StateOf(process) == launcher::ProcessState::kDown; });
+}
+
+// The syncs of each thread take windows while the others are in the midst of their writes.
 TEST_F(MountFaults, AKilledMountLeavesAPrefixOfWhatWasWritten) {
+  using Style = NumberedWrites::Style;
   std::mt19937_64 random(7);
+  const std::string at = Mount("numbered");
   for (int round = 0; round < Kills(); ++round) {
-    const std::string at = Mount("numbered");
-    NumberedWrites writes(at + "/t", random());
     const launcher::ProcessIdentity mount = Find("numbered")->process;
-    std::thread killer([&] {
-      std::this_thread::sleep_for(std::chrono::milliseconds(100 + random() % 1'500));
-      EXPECT_TRUE(launcher::Signal(mount, SIGKILL).ok());
-    });
-    writes.Run();
-    killer.join();
-    Mount("numbered");
-    const auto explained = writes.Explain();
-    ASSERT_TRUE(explained.has_value()) << "round " << round << ": " << writes.done()
-                                       << " operations, " << writes.synced() << " of them synced";
-    EXPECT_EQ(Run({"umount", "numbered"}).exit_code, 0);
+    std::deque<NumberedWrites> all;
+    for (const Style style : {Style::kBlocks, Style::kAppends, Style::kPages, Style::kPages}) {
+      all.emplace_back(absl::StrCat(at, "/", all.size()), style, random());
+    }
+    std::vector<std::jthread> threads;
+    threads.reserve(all.size());
+    for (NumberedWrites& writes : all) threads.emplace_back([&writes] { writes.Run(); });
+    EXPECT_TRUE(Comes([&] { return std::ranges::all_of(all, &NumberedWrites::synced); }));
+    std::this_thread::sleep_for(std::chrono::microseconds(random() % 50'000));
+    EXPECT_TRUE(launcher::Signal(mount, SIGKILL).ok());
+    threads.clear();
+    ASSERT_TRUE(Ends(mount));
+    ASSERT_EQ(Run({"mount", "numbered", at}).exit_code, 0);
+    for (size_t i = 0; i < all.size(); ++i) {
+      ASSERT_TRUE(all[i].Explain().has_value())
+          << "round " << round << ", thread " << i << ": " << all[i].done() << " operations, "
+          << all[i].synced() << " of them synced";
+    }
   }
+}
+
+TEST_F(MountFaults, AFailedForceLeavesTheMountThatRuns) {
+  const std::string at = Mount("stays");
+  std::ofstream(at + "/a") << "here";
+  const pid_t pid = Find("stays")->process.pid;
+  EXPECT_NE(Run({"mount", "stays", "/usr", "--force"}).exit_code, 0);
+  EXPECT_NE(Run({"mount", "stays", at, "--force"}).exit_code, 0);
+  EXPECT_NE(Run({"run", "stays", "--force", "--as", "no-such-user", "--", "true"}).exit_code, 0);
+  ASSERT_TRUE(Find("stays").has_value());
+  EXPECT_EQ(Find("stays")->process.pid, pid);
+  EXPECT_EQ(Text(at + "/a"), "here");
+}
+
+TEST_F(MountFaults, UmountTellsOfAMountThatWasFenced) {
+  const std::string at = Mount("unaware");
+  std::ofstream(at + "/a") << "never synced";
+  const launcher::ProcessIdentity mount = Find("unaware")->process;
+  // It learns of the other writer no sooner than umount wakes it.
+  ASSERT_TRUE(launcher::Signal(mount, SIGSTOP).ok());
+  const bool was_stored =
+      Run({"run", "unaware", "--force", "--", "test", "-s", "a"}).exit_code == 0;
+  const Outcome ended = Run({"umount", "unaware"});
+  if (was_stored) GTEST_SKIP() << "the window left by itself before the mount was paused";
+  EXPECT_EQ(ended.exit_code, 1) << ended.Said();
+  EXPECT_THAT(ended.err, HasSubstr("another writer has taken the volume"));
+}
+
+TEST_F(MountFaults, RunEndsAlthoughItsCommandWaitsForAQuorum) {
+  const std::string root = cluster->folder().root();
+  auto run = std::async(std::launch::async, [&] {
+    return Run({"run", "stuck", "--", "sh", "-c",
+                absl::StrCat("echo $$ > ", root, "/stuck; until [ -e ", root,
+                             "/go ]; do sleep 0.05; done; echo x > a; exec sync a")});
+  });
+  ASSERT_TRUE(Comes([&] { return !Text(root + "/stuck").empty(); }));
+  const std::string command = absl::StrCat("/proc/", std::atoi(Text(root + "/stuck").c_str()));
+  for (const char* node : {"n1", "n3", "n5"})
+    EXPECT_EQ(Run({"pause", node, "--force"}).exit_code, 0);
+  cluster->folder().Write("go", "");
+  EXPECT_TRUE(
+      Comes([&] { return Text(command + "/syscall").starts_with(absl::StrCat(SYS_fsync, " ")); }));
+  const launcher::ProcessIdentity mount = Find("stuck")->process;
+  do {
+    launcher::Signal(mount, SIGTERM).IgnoreError();
+  } while (run.wait_for(300ms) == std::future_status::timeout);
+  for (const char* node : {"n1", "n3", "n5"}) EXPECT_EQ(Run({"resume", node}).exit_code, 0);
+  const Outcome ended = run.get();
+  EXPECT_EQ(ended.exit_code, 1) << ended.Said();
+  EXPECT_THAT(ended.err, HasSubstr("what nobody synced may be lost"));
 }
 
 TEST_F(MountFaults, NobodyGetsAnErrorWhileThereIsNoWriteQuorum) {

@@ -5,9 +5,11 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <cstdlib>
 #include <fstream>
 #include <set>
+#include <thread>
 
 #include "tests/cluster/mounted_cluster.h"
 #include "tests/cluster/twin_folders.h"
@@ -79,6 +81,112 @@ TEST_F(MountTest, HoldsManyFilesInOneFolder) {
   for (const auto& entry : fs::directory_iterator(at)) names.insert(entry.path().filename());
   EXPECT_EQ(names.size(), size_t(count));
   EXPECT_TRUE(fs::exists(at + "/file-9999"));
+}
+
+TEST_F(MountTest, HoldsAMillionFiles) {
+  if (std::getenv("HEXAD_LONG") == nullptr) GTEST_SKIP() << "HEXAD_LONG=1";
+  constexpr int kEach = 1'000;
+  const std::string at = Mount("million");
+  for (int i = 0; i < kEach; ++i) {
+    const std::string folder = absl::StrCat(at, "/", i, "/");
+    ASSERT_TRUE(fs::create_directory(folder));
+    for (int j = 0; j < kEach; ++j) {
+      ASSERT_EQ(mknod(absl::StrCat(folder, j).c_str(), S_IFREG | 0600, 0), 0) << folder << j;
+    }
+  }
+  ASSERT_EQ(Run({"umount", "million"}).exit_code, 0);
+  Mount("million");
+  EXPECT_EQ(std::distance(fs::recursive_directory_iterator(at), {}), kEach * (kEach + 1));
+}
+
+TEST_F(MountTest, ServesSqlite) {
+  const auto sqlite = [](const std::string& sql) {
+    const Outcome ran = Run({"run", "lite", "--", "sqlite3", "a.db", sql});
+    EXPECT_EQ(ran.exit_code, 0) << ran.Said();
+    return ran.out;
+  };
+  sqlite(
+      "create table t (n integer primary key, note);"
+      "insert into t select value, randomblob(300) from generate_series(1, 2000);"
+      "pragma journal_mode = wal; delete from t where n % 2 = 0; vacuum;");
+  EXPECT_EQ(sqlite("select count(*) from t; pragma integrity_check;"), "1000\nok\n");
+}
+
+TEST_F(MountTest, AFullVolumeRefusesWritesAndLosesNothing) {
+  ASSERT_EQ(Create("full").exit_code, 0);
+  const Outcome ran = RunProgram(
+      {BinDir() + "/hexad-mount", "--topology", cluster->launcher().dir().topology_file(),
+       "--volume", "full", "--dir", Folder("full"), "--private", "--most-pages", "500", "--", "sh",
+       "-ec", "echo kept > a; ! head -c 9000000 /dev/zero | tr '\\0' x > b; rm b; echo again > c"});
+  EXPECT_EQ(ran.exit_code, 0) << ran.Said();
+  EXPECT_THAT(ran.err, HasSubstr("No space left on device"));
+  EXPECT_EQ(Run({"run", "full", "--force", "--", "cat", "a", "c"}).out, "kept\nagain\n");
+}
+
+TEST_F(MountTest, ShowsTheFilesOfSecondsAgo) {
+  using Clock = std::chrono::steady_clock;
+  const auto store = [](const std::string& text) {
+    EXPECT_EQ(Run({"run", "ago", "--", "sh", "-c", "echo " + text + " > a"}).exit_code, 0);
+  };
+  store("before");
+  const auto between = Clock::now();
+  std::this_thread::sleep_for(std::chrono::seconds(1));
+  store("after");
+  // Whole seconds after `between`, so that the command has a second to read its clock.
+  const auto ago = std::chrono::ceil<std::chrono::seconds>(Clock::now() - between);
+  std::this_thread::sleep_until(between + ago);
+  const Outcome seen = Run({"run", absl::StrCat("ago@-", ago.count(), "s"), "--", "cat", "a"});
+  EXPECT_EQ(seen.exit_code, 0) << seen.Said();
+  if (Clock::now() < between + ago + std::chrono::seconds(1)) {
+    EXPECT_EQ(seen.out, "before\n");
+  }
+}
+
+TEST_F(MountTest, ForceFencesNobodyForAVolumeWithADatabase) {
+  ASSERT_EQ(Run({"sql", "-c", "create table t (n int)"}).exit_code, 0);
+  const Outcome forced = Run({"mount", "main", Folder("sql"), "--force"});
+  EXPECT_NE(forced.exit_code, 0);
+  EXPECT_THAT(forced.err, HasSubstr("holds an SQLite database"));
+  const Outcome after = Run({"sql", "-c", "insert into t values (1)"});
+  EXPECT_EQ(after.exit_code, 0) << after.Said();
+}
+
+TEST_F(MountTest, SaysThatThereIsNoFuse) {
+  // A /dev of its own, in a mount namespace of its own.
+  const Outcome ran = RunProgram({"/usr/bin/unshare", "--mount", "sh", "-ec",
+                                  R"(mount -t tmpfs none "$0"; touch "$0/null" "$0/urandom"
+          mount --bind /dev/null "$0/null"; mount --bind /dev/urandom "$0/urandom"
+          mount --rbind "$0" /dev; exec "$@")",
+                                  Folder("dev"), BinDir() + "/hexad", "--dir",
+                                  cluster->folder().cluster(), "run", "nofuse", "--", "true"});
+  EXPECT_EQ(ran.exit_code, 1) << ran.Said();
+  EXPECT_THAT(ran.err, HasSubstr("there is no /dev/fuse"));
+}
+
+// The machine decides whether a user may mount. If not, the user is told what is missing.
+TEST_F(MountTest, RunsWithoutRootOrSaysWhatIsMissing) {
+  const auto as_nobody = [](std::vector<std::string> words) {
+    words.insert(words.begin(),
+                 {"/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"});
+    return RunProgram(words);
+  };
+  if (as_nobody({BinDir() + "/hexad", "--version"}).exit_code != 0) {
+    GTEST_SKIP() << "the user nobody cannot run the programs where they are";
+  }
+  const std::string folder = cluster->folder().cluster();
+  fs::permissions(cluster->folder().root(), fs::perms(0755));
+  fs::create_directories(folder + "/mounts");
+  for (const char* part : {"/lock", "/pids", "/mounts"}) {
+    ASSERT_EQ(chown((folder + part).c_str(), 65534, 65534), 0) << part;
+  }
+  const Outcome ran = as_nobody({BinDir() + "/hexad", "--dir", folder, "run", "user", "--", "sh",
+                                 "-c", "echo mine > a; cat a"});
+  if (ran.exit_code == 0) {
+    EXPECT_EQ(ran.out, "mine\n");
+  } else {
+    EXPECT_THAT(ran.err, testing::AnyOf(HasSubstr("may not open /dev/fuse"),
+                                        HasSubstr("user namespaces"), HasSubstr("fusermount3")));
+  }
 }
 
 TEST_F(MountTest, ShowsThePastToReadOnly) {

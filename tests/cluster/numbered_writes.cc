@@ -1,14 +1,14 @@
 #include "tests/cluster/numbered_writes.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
+#include <sstream>
 #include <utility>
 
 namespace hexad::cluster_test {
@@ -16,116 +16,128 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string Filled(uint64_t number, size_t bytes) {
-  std::string block(bytes, '\0');
-  for (size_t at = 0; at < bytes; at += sizeof number) {
-    std::memcpy(block.data() + at, &number, sizeof number);
-  }
-  return block;
+constexpr size_t kFiles = 4;
+constexpr size_t kBlocks = 20;
+constexpr size_t kBlockBytes = 12'000;
+constexpr size_t kPage = 4096;
+constexpr size_t kSharedBytes = 8 * kPage;
+
+// No byte is zero, and each differs from that of the 250 numbers before.
+void Fill(char* bytes, size_t size, uint64_t number) {
+  std::memset(bytes, static_cast<int>(1 + number % 251), size);
+  std::memcpy(bytes, &number, std::min(size, sizeof number));
+}
+
+char* SharedMemory() {
+  return static_cast<char*>(
+      mmap(nullptr, kSharedBytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0));
 }
 
 }  // namespace
 
-NumberedWrites::NumberedWrites(std::string folder, uint64_t seed)
-    : folder_(std::move(folder)), random_(seed) {
+NumberedWrites::NumberedWrites(std::string folder, Style style, uint64_t seed)
+    : folder_(std::move(folder)), style_(style), random_(seed), shared_(SharedMemory()) {
   fs::remove_all(folder_);
   fs::create_directories(folder_);
 }
 
-std::string NumberedWrites::PathOf(int file) const { return folder_ + "/" + std::to_string(file); }
+NumberedWrites::~NumberedWrites() { munmap(shared_, kSharedBytes); }
+
+std::string NumberedWrites::PathOf(size_t file) const {
+  return folder_ + "/" + std::to_string(file);
+}
 
 NumberedWrites::Operation NumberedWrites::Next() {
-  const auto pick = [this](int below) { return static_cast<int>(random_() % uint64_t(below)); };
-  const int file = pick(kFiles);
-  const int what = pick(100);
-  if (!files_.contains(file)) return {Kind::kMake, file, 0};
-  if (what < 94) return {Kind::kWrite, file, pick(kBlocks)};
-  const int other = pick(kFiles);
+  const auto pick = [this](size_t below) { return static_cast<size_t>(random_() % below); };
+  const size_t file = style_ == Style::kAppends ? 0 : pick(kFiles);
+  if (!open_.contains(file)) return {Kind::kMake, file};
+  const size_t what = pick(100);
+  if (style_ == Style::kAppends) {
+    if (appended_ > kBlocks * kBlockBytes) return {Kind::kTruncate, file, appended_ = 0};
+    const size_t size = what < 50 ? 100 : kBlockBytes;
+    return {Kind::kWrite, file, std::exchange(appended_, appended_ + size), size};
+  }
+  const size_t size = style_ == Style::kBlocks ? kBlockBytes : (2 + 2 * pick(2)) * kPage;
+  if (what < 94) return {Kind::kWrite, file, pick(kBlocks) * size, size};
+  const size_t other = pick(kFiles);
   if (what < 97 && other != file) return {Kind::kRename, file, other};
-  return {Kind::kTruncate, file, pick(kBlocks)};
+  return {Kind::kTruncate, file, pick(kBlocks) * size};
+}
+
+bool NumberedWrites::Write(const Operation& operation) {
+  const bool is_pages = style_ == Style::kPages;
+  char* const bytes = shared_ + (is_pages ? 64 * (1 + random_() % 63) : 0);
+  Fill(bytes, operation.size, operations_.size());
+  // The bytes stay, and this process has not touched the page: as if another one had filled it.
+  if (is_pages) madvise(shared_ + (1 + random_() % 3) * kPage, kPage, MADV_DONTNEED);
+  return pwrite(open_.at(operation.file), bytes, operation.size,
+                static_cast<off_t>(operation.at)) == static_cast<ssize_t>(operation.size);
 }
 
 bool NumberedWrites::Do(const Operation& operation) {
   const std::string path = PathOf(operation.file);
-  const uint64_t number = operations_.size();
-  const auto at = static_cast<off_t>(size_t(operation.other) * kBlockBytes);
-  if (operation.kind == Kind::kRename) {
-    return rename(path.c_str(), PathOf(operation.other).c_str()) == 0;
+  switch (operation.kind) {
+    case Kind::kMake:
+      return (open_[operation.file] = open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644)) >= 0;
+    case Kind::kRename:
+      if (rename(path.c_str(), PathOf(operation.at).c_str()) != 0) return false;
+      if (open_.contains(operation.at)) close(open_[operation.at]);
+      open_[operation.at] = open_[operation.file];
+      open_.erase(operation.file);
+      return true;
+    case Kind::kTruncate:
+      return ftruncate(open_.at(operation.file), static_cast<off_t>(operation.at)) == 0;
+    case Kind::kWrite:
+      break;
   }
-  if (operation.kind == Kind::kTruncate) return truncate(path.c_str(), at) == 0;
-  const int file = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-  if (file < 0) return false;
-  bool done = true;
-  if (operation.kind == Kind::kWrite) {
-    const std::string block = Filled(number, kBlockBytes);
-    done = pwrite(file, block.data(), block.size(), at) == ssize_t(block.size());
-  }
-  const size_t before = operations_.size();
-  if (done && random_() % 20 == 0) {
-    done = fsync(file) == 0;
-    if (done) synced_ = before;
-  }
-  close(file);
-  return done;
+  if (!Write(operation)) return false;
+  if (random_() % 20 != 0) return true;
+  if (fsync(open_.at(operation.file)) != 0) return false;
+  synced_ = operations_.size();
+  return true;
 }
 
 void NumberedWrites::Run() {
-  for (;;) {
-    const Operation operation = Next();
-    operations_.push_back(operation);  // it may have been done even if it fails
-    if (!Do(operation)) return;
-    Apply(operation, operations_.size(), files_);
+  do {
+    operations_.push_back(Next());  // it may have been done even if it fails
+  } while (Do(operations_.back()));
+  for (const auto& [file, descriptor] : std::exchange(open_, {})) {
+    if (descriptor >= 0) close(descriptor);
   }
 }
 
 void NumberedWrites::Apply(const Operation& operation, uint64_t number, Files& files) {
-  std::vector<uint64_t>& blocks = files[operation.file];
-  const auto other = static_cast<size_t>(operation.other);
+  std::string& bytes = files[operation.file];
   switch (operation.kind) {
     case Kind::kMake:
       break;
     case Kind::kWrite:
-      blocks.resize(std::max(blocks.size(), other + 1));
-      blocks[other] = number;
+      bytes.resize(std::max(bytes.size(), operation.at + operation.size));
+      Fill(bytes.data() + operation.at, operation.size, number);
       break;
     case Kind::kRename:
-      files[operation.other] = std::exchange(blocks, {});
+      files[operation.at] = std::exchange(bytes, {});
       files.erase(operation.file);
       break;
     case Kind::kTruncate:
-      blocks.resize(other);
+      bytes.resize(operation.at);
       break;
   }
 }
 
-std::optional<NumberedWrites::Files> NumberedWrites::Read() const {
-  Files files;
-  for (const auto& entry : fs::directory_iterator(folder_)) {
-    std::ifstream in(entry.path());
-    const std::string bytes((std::istreambuf_iterator<char>(in)), {});
-    std::vector<uint64_t>& blocks = files[std::atoi(entry.path().filename().c_str())];
-    for (size_t at = 0; at < bytes.size(); at += kBlockBytes) {
-      uint64_t number = 0;
-      const std::string block = bytes.substr(at, kBlockBytes);
-      if (block.size() < kBlockBytes) return std::nullopt;
-      std::memcpy(&number, block.data(), sizeof number);
-      if (block != Filled(number, kBlockBytes)) return std::nullopt;
-      blocks.push_back(number);
-    }
-  }
-  return files;
-}
-
 std::optional<size_t> NumberedWrites::Explain() const {
-  const auto found = Read();
-  if (!found.has_value()) return std::nullopt;
+  Files found;
+  for (const auto& entry : fs::directory_iterator(folder_)) {
+    std::ostringstream bytes;
+    bytes << std::ifstream(entry.path()).rdbuf();
+    found[std::stoul(entry.path().filename())] = std::move(bytes).str();
+  }
   Files files;
-  std::optional<size_t> explained;
   for (size_t count = 0; count <= operations_.size(); ++count) {
     if (count > 0) Apply(operations_[count - 1], count, files);
-    if (count >= synced_ && files == *found) explained = count;
+    if (count >= synced_ && files == found) return count;
   }
-  return explained;
+  return std::nullopt;
 }
 
 }  // namespace hexad::cluster_test

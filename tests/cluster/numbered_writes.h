@@ -1,7 +1,7 @@
-// Numbered operations on the files of a folder, until somebody pulls the rug away: blocks that cross
-// pages and are filled with the operation's number, renames over other files, truncates, syncs.
-// Afterwards one single number must explain every byte: the files are as they were after that many
-// operations, and no sync that was answered is missing.
+// Numbered operations of one thread on the files of a folder, until one fails: writes that are filled
+// with the operation's number, renames over other files, truncates, syncs. Files stay open. Afterwards
+// one single number must explain every byte: the files are as they were after that many operations,
+// and no sync that was answered is missing.
 #pragma once
 
 #include <atomic>
@@ -16,42 +16,51 @@ namespace hexad::cluster_test {
 
 class NumberedWrites {
  public:
+  // Each makes the kernel send a write() in parts (compute/files/mount/write_parts.h).
+  enum class Style : uint8_t {
+    kBlocks,   // of 12,000 bytes, which begin and end within pages
+    kAppends,  // short and long ones to one file, each where the last one ended
+    kPages,    // of 8 and 16 KiB, from shared memory that is neither aligned nor mapped yet
+  };
+
   // The folder is made, and is empty.
-  NumberedWrites(std::string folder, uint64_t seed);
+  NumberedWrites(std::string folder, Style style, uint64_t seed);
+  ~NumberedWrites();
+  NumberedWrites(const NumberedWrites&) = delete;
+  NumberedWrites& operator=(const NumberedWrites&) = delete;
 
   // Until an operation fails.
   void Run();
   size_t done() const { return operations_.size(); }
-  size_t synced() const { return synced_; }
+  size_t synced() const { return synced_; }  // may be asked while it runs
 
   // After how many operations the files were as they are now; nothing: never since the last sync.
   std::optional<size_t> Explain() const;
 
  private:
-  static constexpr int kFiles = 6;
-  static constexpr int kBlocks = 40;
-  static constexpr size_t kBlockBytes = 12'000;
-
-  enum class Kind { kMake, kWrite, kRename, kTruncate };
+  enum class Kind : uint8_t { kMake, kWrite, kRename, kTruncate };
   struct Operation {
     Kind kind;
-    int file;
-    int other;  // a block; of a rename: the other file
+    size_t file;
+    size_t at = 0;  // a byte; of a rename: the other file
+    size_t size = 0;
   };
-  // Of each file that there is, the number in each block; 0: zeros.
-  using Files = std::map<int, std::vector<uint64_t>>;
+  using Files = std::map<size_t, std::string>;
 
-  std::string PathOf(int file) const;
-  bool Do(const Operation& operation);
+  std::string PathOf(size_t file) const;
   Operation Next();
+  bool Do(const Operation& operation);
+  bool Write(const Operation& operation);
   static void Apply(const Operation& operation, uint64_t number, Files& files);
-  std::optional<Files> Read() const;  // nothing: a block is torn
 
   const std::string folder_;
+  const Style style_;
   std::mt19937_64 random_;
-  Files files_;
+  char* const shared_;
+  std::map<size_t, int> open_;  // each file that there is, and its descriptor
+  size_t appended_ = 0;
   std::vector<Operation> operations_;
-  size_t synced_ = 0;
+  std::atomic<size_t> synced_ = 0;
 };
 
 }  // namespace hexad::cluster_test
