@@ -47,8 +47,8 @@ endforeach()
 hexad_library(hexad_file_load SOURCES numbered_writes.cc twin_folders.cc LINK absl::strings)
 hexad_test_needs(cluster_mount_test LINK hexad_cluster_testing hexad_file_load)
 hexad_test_needs(cluster_mount_faults_test LINK hexad_cluster_testing hexad_file_load)
-# HEXAD_MOUNT_KILLS may be high.
-set_tests_properties(cluster.mount_faults_test PROPERTIES TIMEOUT ${many_cycles})
+# HEXAD_MOUNT_KILLS may be high, and HEXAD_LONG makes a million files.
+set_tests_properties(cluster.mount_test cluster.mount_faults_test PROPERTIES TIMEOUT ${many_cycles})
 
 # Clients of the SQL endpoint.
 hexad_library(hexad_sql_load SOURCES sql_load.cc LINK absl::strings Threads::Threads PkgConfig::libpq)
@@ -65,7 +65,7 @@ add_test(NAME cluster.demo_sql
 set_tests_properties(cluster.demo_sql PROPERTIES LABELS cluster TIMEOUT 300 RESOURCE_LOCK cluster)
 
 # HEXAD_ENGINE_KILLS may be high.
-foreach(test engines django)
+foreach(test engines django servers)
   hexad_test_needs(cluster_${test}_test LINK hexad_engines)
 endforeach()
 set_tests_properties(cluster.engines_test PROPERTIES TIMEOUT ${many_cycles})

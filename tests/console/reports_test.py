@@ -3,6 +3,7 @@
 
   reports_test.py BUILD/bin/hexad
 """
+import os
 import sys
 import unittest
 
@@ -11,8 +12,9 @@ from real_cluster import Cluster
 
 HEXAD = sys.argv[1] if len(sys.argv) > 1 else "build/bin/hexad"
 SHORT = ("--seconds", "1", "--depth", "1")
-# time-travel is first: it waits until the nodes are at rest.
-BENCHES = (("time-travel", ("--log-mb", "1"), "#tables", "BACK TO FIRST COMMIT"),
+# time-travel waits until the nodes are at rest: it is first, and only in the long form (HEXAD_LONG).
+SLOW = (("time-travel", ("--log-mb", "1"), "#tables", "BACK TO FIRST COMMIT"),)
+BENCHES = (*(SLOW if "HEXAD_LONG" in os.environ else ()),
            ("write", SHORT, "#chart", "MTRs a second"),
            ("scrub", (*SHORT, "--rounds", "1"), "#tables", "while the nodes scrub"),
            ("overwrites", (*SHORT, "--rounds", "1"), "#tables", "LOG WRITTEN"))
