@@ -16,6 +16,8 @@ namespace hexad::compute {
 namespace {
 
 constexpr char kLogMethod[] = "/hexad.v1.SegmentService/Log";
+// A stream that has ended, or a refusal that nobody asked for, is seen so much later at most.
+constexpr Duration kLongestPause = Duration::Millis(20);
 
 }  // namespace
 
@@ -24,6 +26,10 @@ constexpr char kLogMethod[] = "/hexad.v1.SegmentService/Log";
 //
 //   Start --> OnStarted --> reading, and writing whenever there is something to send
 //   a read fails --> Finish --> OnFinished, and the write that is under way has ended --> Gone
+//
+// A read that begins makes gRPC tell the node at once how much of the window is free: one more packet
+// for each ack, which wakes the node. So while the node owes no answer the next read waits for the next
+// write, whose packet tells that as well, and for kLongestPause at most.
 class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
  public:
   explicit Stream(std::shared_ptr<StorageLink> link)
@@ -35,12 +41,21 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
     io_ = stub_.PrepareCall(&context_, kLogMethod, &CallQueue());
     io_->StartCall(&started_);
   }
-  void Cancel() { context_.TryCancel(); }
+  void Cancel() {
+    context_.TryCancel();
+    {
+      const absl::MutexLock lock(&link_->mutex_);
+      cancelled_ = true;
+    }
+    ReadOn();
+  }
 
   // REQUIRES: link_->writing_ is set, on behalf of this call; the link's mutex is not held.
   void WriteNext() {
     if (link_->NextFrame(sending_)) {
+      const auto alive = shared_from_this();  // the write may end on another thread at once
       io_->Write(sending_, &written_);
+      ReadOn();
     } else {
       GoIfOver();
     }
@@ -59,6 +74,31 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
     if (!ok) return Close();
     link_->Received(this, received_);
     received_.Clear();
+    if (!PauseReading()) io_->Read(&received_, &read_);
+  }
+  // False: an answer is on its way.
+  bool PauseReading() {
+    const absl::MutexLock lock(&link_->mutex_);
+    paused_ = !cancelled_ && link_->owed_.none();
+    if (paused_ && !std::exchange(pause_is_timed_, true)) {
+      link_->timer_->At(MonotonicNow() + kLongestPause, [weak = weak_from_this()] {
+        if (const auto stream = weak.lock()) stream->OnPauseOver();
+      });
+    }
+    return paused_;
+  }
+  void OnPauseOver() {
+    {
+      const absl::MutexLock lock(&link_->mutex_);
+      pause_is_timed_ = false;
+    }
+    ReadOn();
+  }
+  void ReadOn() {
+    {
+      const absl::MutexLock lock(&link_->mutex_);
+      if (!std::exchange(paused_, false)) return;
+    }
     io_->Read(&received_, &read_);
   }
   void OnWritten(bool ok) {
@@ -107,6 +147,9 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
   process::CompletionOf<Stream> finished_{this, &Stream::OnFinished};
   std::shared_ptr<Stream> self_;  // guarded by link_->mutex_ once started
   bool over_ ABSL_GUARDED_BY(link_->mutex_) = false;
+  bool cancelled_ ABSL_GUARDED_BY(link_->mutex_) = false;
+  bool paused_ ABSL_GUARDED_BY(link_->mutex_) = false;  // no read is under way
+  bool pause_is_timed_ ABSL_GUARDED_BY(link_->mutex_) = false;
 };
 
 StorageLink::StorageLink(std::shared_ptr<NodeChannel> channel, ClusterId cluster,
@@ -174,6 +217,7 @@ void StorageLink::Described(absl::StatusOr<v1::NodeDescription> description) {
     if (stopped_) return;
     stream_ = stream;
     awaiting_ = false;
+    owed_ = {};
     writing_ = true;  // until the stream has started
     back_off_ = kMinBackOff;
     counters_.up = true;
@@ -236,6 +280,7 @@ bool StorageLink::NextFrame(grpc::ByteBuffer& frame) {
     while (!unsent_.empty() && bytes < proto::kFullFrameBytes &&
            batch.size() < proto::kMaxFrameEntries) {
       bytes += proto::RoughBytes(unsent_.front());
+      owed_.Sent(unsent_.front());
       batch.push_back(std::move(unsent_.front()));
       unsent_.pop_front();
     }
@@ -256,6 +301,9 @@ void StorageLink::Received(Stream* stream, const grpc::ByteBuffer& frame) {
     awaiting_ = false;
     counters_.bytes_received += frame.Length();
     if (stopped_) return;
+    if (answers.ok()) {
+      for (const quorum::SegmentAnswer& answer : *answers) owed_.Received(answer);
+    }
   }
   if (!answers.ok()) return stream->Cancel();  // a damaged frame: start over
   if (const auto listener = listener_.lock()) listener->OnAnswers(*this, *std::move(answers));

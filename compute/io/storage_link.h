@@ -24,6 +24,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "compute/io/node_channel.h"
+#include "compute/io/owed_answers.h"
 #include "compute/io/timer_thread.h"
 #include "proto/frame_codec.h"
 #include "quorum/base/prng.h"
@@ -105,6 +106,7 @@ class StorageLink : public std::enable_shared_from_this<StorageLink> {
   bool writing_ ABSL_GUARDED_BY(mutex_) = false;
   std::shared_ptr<Stream> stream_ ABSL_GUARDED_BY(mutex_);  // null while waiting
   std::deque<quorum::SegmentRequest> unsent_ ABSL_GUARDED_BY(mutex_);
+  OwedAnswers owed_ ABSL_GUARDED_BY(mutex_);
   // Something was sent since the last frame came.
   bool awaiting_ ABSL_GUARDED_BY(mutex_) = false;
   Instant awaiting_since_ ABSL_GUARDED_BY(mutex_);

@@ -113,6 +113,11 @@ RecordFault FindRecordFault(const BoxcarHeader& header, std::string_view records
 
 }  // namespace
 
+BoxcarHeader HeaderOf(std::string_view boxcar) {
+  INVARIANT(boxcar.size() >= kBoxcarHeaderBytes);
+  return LoadHeader(boxcar.data());
+}
+
 absl::StatusOr<Boxcar> DecodeBoxcar(BytesRef bytes) {
   const std::string_view view = bytes.view();
   if (const char* fault = FindEnvelopeFault(view)) {

@@ -48,6 +48,9 @@ struct Boxcar {
 // CheckPayloads.
 absl::StatusOr<Boxcar> DecodeBoxcar(BytesRef bytes);
 
+// Nothing is verified. REQUIRES: this process has sealed or decoded these bytes.
+BoxcarHeader HeaderOf(std::string_view boxcar);
+
 // CheckPayload for each record, and each page inside [first_page, first_page + page_count).
 absl::Status CheckPayloads(const Boxcar& boxcar, uint32_t page_size, PageNo first_page,
                            uint64_t page_count);

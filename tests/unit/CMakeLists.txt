@@ -5,7 +5,7 @@ foreach(pair
         memory_limit:hexad_process cond_var:hexad_process read_file:hexad_process
         topology:hexad_topology codec:hexad_proto codec_hostile:hexad_proto
         channel:hexad_proto register_pages:hexad_launcher metrics_server:hexad_metrics
-        page_cache:hexad_compute_core page_read:hexad_compute_core read_ahead:hexad_compute_core page_calls:hexad_compute_io commit_receipts:hexad_compute_core redo_generator:hexad_compute_core
+        page_cache:hexad_compute_core page_read:hexad_compute_core read_ahead:hexad_compute_core page_calls:hexad_compute_io owed_answers:hexad_compute_io commit_receipts:hexad_compute_core redo_generator:hexad_compute_core
         moved_bytes:hexad_compute_core
         commit_queue:hexad_compute_core volume_core:hexad_compute_core compute_parts:hexad_compute_core
         compute_service:hexad_compute_host open_volumes:hexad_compute_host compute_metrics:hexad_compute_host
