@@ -1,7 +1,7 @@
 # What every server here needs. Sourced by run.
 
-# PostgreSQL does not run as root, and MariaDB should not: as their own users then, else as who calls.
-server_user() { if [[ $(id -u) -eq 0 ]]; then echo "$1"; else id -un; fi; }
+# PostgreSQL does not run as root, and MariaDB should not: as their own users then, or as nobody; else as who calls.
+server_user() { if [[ $(id -u) -ne 0 ]]; then id -un; else id -un "$1" 2>/dev/null || echo nobody; fi; }
 
 as_server() {
   local user=$1
