@@ -51,16 +51,14 @@ Engine Mariadb() {
       .user = "mysql",
       .program = "/usr/sbin/mariadbd",
       .install = "apt-get install mariadb-server",
-      .settings =
-          {{"bind-address", "127.0.0.1", "whoever reaches the port is let in"},
-           {"socket", "", "clients come by TCP: no path to agree on"},
-           // `OFF` once kills have proven that no page is ever torn: this is the line.
-           {"innodb-doublewrite", "ON",
-            "a volume tears no write; it stays on until thousands of kills have shown that"},
-           {"innodb-flush-method", "O_DIRECT",
-            "each page travels as one write, and is cached once, in the buffer pool"},
-           {"innodb-flush-neighbors", "0", "no disk turns: pages beside a dirty one gain nothing"},
-           {"innodb-flush-log-at-trx-commit", "1", "what was acknowledged is durable"}},
+      .settings = {{"bind-address", "127.0.0.1", "whoever reaches the port is let in"},
+                   {"socket", "", "clients come by TCP: no path to agree on"},
+                   {"innodb-doublewrite", "OFF", "a volume tears no write"},
+                   {"innodb-flush-method", "O_DIRECT",
+                    "each page travels as one write, and is cached once, in the buffer pool"},
+                   {"innodb-flush-neighbors", "0",
+                    "no disk turns: pages beside a dirty one gain nothing"},
+                   {"innodb-flush-log-at-trx-commit", "1", "what was acknowledged is durable"}},
       .words = [](const std::string& name, const std::string& value) -> std::vector<std::string> {
         return {absl::StrCat("--", name, "=", value)};
       },

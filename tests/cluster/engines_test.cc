@@ -54,9 +54,9 @@ struct Talk {
   std::string write;  // answers %n
   std::string count;  // of the numbers up to %n that client %c has written
   std::string ruin;   // loses all of them
-  // The server has nothing that mends a torn page, and writes pages all the time.
-  std::vector<std::string> options = {};
-  std::string flush = {};  // said again and again beside the load
+  // Said again and again beside the load: the server writes pages all the time, and by its defaults
+  // it has nothing that mends a torn one.
+  std::string flush = {};
 };
 
 const std::map<std::string, Talk> kTalks = {
@@ -68,7 +68,6 @@ const std::map<std::string, Talk> kTalks = {
       .write = "insert into told values (%c, %n, md5('%n')) on conflict do nothing returning n;",
       .count = "select count(*) from told where client = %c and n <= %n;",
       .ruin = "drop table told;",
-      .options = {"-c", "full_page_writes=off"},
       .flush = "checkpoint; select pg_sleep(0.02);"}},
     {"mariadb",
      {.client =
@@ -79,7 +78,6 @@ const std::map<std::string, Talk> kTalks = {
       .write = "insert ignore into load_test.told values (%c, %n, md5('%n')); select %n;",
       .count = "select count(*) from load_test.told where client = %c and n <= %n;",
       .ruin = "drop table load_test.told;",
-      .options = {"--innodb-doublewrite=OFF"},
       .flush = "flush tables load_test.told for export; unlock tables; do sleep(0.05);"}},
     // A list's length is what was pushed.
     {"redis",
@@ -95,7 +93,7 @@ class Engines : public testing::TestWithParam<std::string> {
     if (!engine_.IsInstalled()) GTEST_SKIP() << engine_.title << ": " << engine_.install;
     cluster_.emplace();
     ASSERT_FALSE(HasFatalFailure());
-    port_ = Serve(engine_.name, talk_.options);
+    port_ = Serve(engine_.name);
     ASSERT_NE(port_, 0);
     ASSERT_EQ(Ask(port_, talk_.make).exit_code, 0);
   }
@@ -107,11 +105,8 @@ class Engines : public testing::TestWithParam<std::string> {
 
   Outcome Run(const std::vector<std::string>& words) { return cluster_->Run(words, 120); }
   // The port of the engine's server on this volume; 0: it does not serve.
-  int Serve(const std::string& volume, const std::vector<std::string>& options = {}) {
-    std::vector<std::string> words = {engine_.name, volume, "--json"};
-    if (!options.empty()) words.emplace_back("--");
-    words.insert(words.end(), options.begin(), options.end());
-    const Outcome served = Run(words);
+  int Serve(const std::string& volume) {
+    const Outcome served = Run({engine_.name, volume, "--json"});
     EXPECT_EQ(served.exit_code, 0) << served.Said();
     const auto address = launcher::ParseAddress(served.Json().value("address", ""));
     return address ? address->port : 0;
