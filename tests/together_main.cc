@@ -5,29 +5,49 @@
 
 #include <filesystem>
 #include <iostream>
+#include <map>
 #include <string>
 
-int main(int argc, char** argv) {
-  const std::string called = std::filesystem::path(argv[0]).filename();
-  const std::string file = called.substr(called.find('_') + 1) + ".cc";
-  testing::InitGoogleMock(&argc, argv);
+namespace {
 
-  std::string others;
-  bool has_own = false;
+// Suite.Name -> the name of its file. Empty, with the reason told, if a test would never run.
+std::map<std::string, std::string> FilesOfTests() {
+  std::map<std::string, std::string> files;
   const testing::UnitTest& all = *testing::UnitTest::GetInstance();
   for (int s = 0; s < all.total_test_suite_count(); ++s) {
     const testing::TestSuite& suite = *all.GetTestSuite(s);
     for (int t = 0; t < suite.total_test_count(); ++t) {
       const testing::TestInfo& test = *suite.GetTestInfo(t);
-      if (std::filesystem::path(test.file()).filename() == file) {
-        has_own = true;
-      } else if (!std::string(suite.name()).starts_with("GoogleTestVerification")) {
-        others.append(":").append(suite.name()).append(".").append(test.name());
+      const std::string name = std::string(suite.name()) + "." + test.name();
+      const std::string file = std::filesystem::path(test.file()).filename();
+      if (!file.ends_with("_test.cc")) {
+        std::cerr << name << " stands in " << file << ": list who includes that as APART\n";
+        return {};
+      }
+      if (!files.emplace(name, file).second) {
+        std::cerr << name << " stands in " << files[name] << " and in " << file << ": rename one\n";
+        return {};
       }
     }
   }
+  return files;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  const std::string called = std::filesystem::path(argv[0]).filename();
+  const std::string own = called.substr(called.find('_') + 1) + ".cc";
+  testing::InitGoogleMock(&argc, argv);
+
+  std::string others;
+  bool has_own = false;
+  for (const auto& [name, file] : FilesOfTests()) {
+    has_own = has_own || file == own;
+    if (file != own) others.append(":").append(name);
+  }
   if (!has_own) {
-    std::cerr << called << ": no test of " << file << " is here; call it by a name in bin/\n";
+    std::cerr << called << " runs no test of " << own << "\n";
     return 2;
   }
   const std::string asked = GTEST_FLAG_GET(filter);

@@ -3,7 +3,8 @@ add_library(contract_store STATIC store_model.cc store_pattern.cc tested_store.c
             fault_file_system.cc torn_log_file_system.cc writer_process.cc directory_watch.cc)
 target_link_libraries(contract_store PUBLIC hexad_flags hexad_storage_node_store)
 
-hexad_tests(LABELS fast LINK contract_store rapidcheck rapidcheck_gtest)
+hexad_tests(LABELS fast LINK contract_store rapidcheck rapidcheck_gtest
+            APART memory_segment_store_test rocksdb_segment_store_test) # their tests stand in headers
 set_tests_properties(contract.rocksdb_failure_test PROPERTIES ENVIRONMENT
                      "LSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp")
 

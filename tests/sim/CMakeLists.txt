@@ -37,6 +37,7 @@ hexad_tests(LABELS fast LINK hexad_sim_world)
 
 # Every seed of the standard campaign with every mark, some twice for equal traces, and a crash at each
 # of many steps. Under a sanitizer a few, for what it sees.
+math(EXPR patience "3600 * ${HEXAD_PATIENCE}") # they wait for idle processors
 set(sim ${hexad_when_idle} $<TARGET_FILE:hexad-sim>)
 if(HEXAD_SANITIZE)
   add_test(NAME sim.seeds COMMAND ${sim} --seeds 1..20 --no-minimize)
@@ -49,9 +50,9 @@ else()
   add_test(NAME sim.sweep COMMAND ${sim} --sweep --seed 1 --points 3000)
   add_test(NAME sim.sql COMMAND ${sim} --sql --seeds 1..200)
   add_test(NAME sim.files COMMAND ${sim} --files --seeds 1..100)
-  set_tests_properties(sim.campaign PROPERTIES LABELS sim TIMEOUT 3000 ${hexad_turn_sim})
+  set_tests_properties(sim.campaign PROPERTIES LABELS sim TIMEOUT ${patience} ${hexad_turn_sim})
 endif()
-set_tests_properties(sim.seeds sim.sweep sim.sql sim.files PROPERTIES LABELS sim TIMEOUT 1800 ${hexad_turn_sim})
+set_tests_properties(sim.seeds sim.sweep sim.sql sim.files PROPERTIES LABELS sim TIMEOUT ${patience} ${hexad_turn_sim})
 
 if(HEXAD_BUGS)
   add_subdirectory(bugs)

@@ -57,4 +57,4 @@ set_tests_properties(sim.bug_texts PROPERTIES LABELS fast)
 # 77: the programs were not built; it says so and counts as skipped.
 add_test(NAME sim.bug_bank
          COMMAND ${hexad_when_idle} $<TARGET_FILE:bug_bank> ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-set_tests_properties(sim.bug_bank PROPERTIES LABELS bugs TIMEOUT 3600 SKIP_RETURN_CODE 77 ${hexad_turn_sim})
+set_tests_properties(sim.bug_bank PROPERTIES LABELS bugs TIMEOUT ${patience} SKIP_RETURN_CODE 77 ${hexad_turn_sim})

@@ -141,7 +141,7 @@ TEST_F(ComputeServiceTest, TheEndWakesWhoWaitsForAVolume) {
   EXPECT_TRUE(absl::IsUnavailable(volumes_.Start("late", {}))) << "nothing is opened any more";
 }
 
-TEST(OpenVolumesTest, TheEndDoesNotWaitForAnOpening) {
+TEST(ClosingVolumes, TheEndDoesNotWaitForAnOpening) {
   const auto start = Clock::now();
   {
     auto cluster = std::make_unique<HungCluster>(nullptr);
@@ -153,7 +153,7 @@ TEST(OpenVolumesTest, TheEndDoesNotWaitForAnOpening) {
   EXPECT_LT(Clock::now() - start, kSoon);
 }
 
-TEST(OpenVolumesTest, NorDoesCloseOfOneVolume) {
+TEST(ClosingVolumes, NorDoesCloseOfOneVolume) {
   OpenVolumes volumes(std::make_unique<HungCluster>(nullptr));
   ASSERT_TRUE(volumes.Start("hung", {}).ok());
   const auto start = Clock::now();

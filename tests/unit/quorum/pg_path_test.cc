@@ -26,7 +26,7 @@ std::vector<Lsn> TailsOf(const PgPath& path) {
 
 // The example of tests/unit/quorum/path_test.cc, as a PG sees it that holds every fifth record: tails are
 // multiples of 5.
-class WorkedExample : public ::testing::Test {
+class WorkedExampleOfAPg : public ::testing::Test {
  protected:
   PgPath e1 = PgPath::Root(kA).Fork(E(1), Lsn(0), Lsn(2), Lsn(0));
   PgPath e2 = e1.Fork(E(2), Lsn(902), Lsn(1901), Lsn(900));
@@ -34,7 +34,7 @@ class WorkedExample : public ::testing::Test {
   PgPath e4 = e2.Fork(E(4), Lsn(2402), Lsn(4401), Lsn(2400));
 };
 
-TEST_F(WorkedExample, TailsFollowTheForks) {
+TEST_F(WorkedExampleOfAPg, TailsFollowTheForks) {
   EXPECT_EQ(TailsOf(e2), (std::vector<Lsn>{Lsn(0), Lsn(900)}));
   EXPECT_EQ(TailsOf(e3), (std::vector<Lsn>{Lsn(0), Lsn(700)}));
   EXPECT_EQ(TailsOf(e4), (std::vector<Lsn>{Lsn(0), Lsn(900), Lsn(2400)}));
@@ -43,18 +43,18 @@ TEST_F(WorkedExample, TailsFollowTheForks) {
   for (const PgPath& path : {e1, e2, e3, e4}) EXPECT_TRUE(path.Check().ok());
 }
 
-TEST_F(WorkedExample, OnTheSameHistoryNothingChanges) {
+TEST_F(WorkedExampleOfAPg, OnTheSameHistoryNothingChanges) {
   EXPECT_EQ(e2.SclFrom(e2, Lsn(2000)), Lsn(2000));
   EXPECT_EQ(e1.SclFrom(e1, Lsn::None()), Lsn::None());
 }
 
-TEST_F(WorkedExample, RecoveryCutsToTheTailAtTheFork) {
+TEST_F(WorkedExampleOfAPg, RecoveryCutsToTheTailAtTheFork) {
   EXPECT_EQ(e2.SclFrom(e1, Lsn(850)), Lsn(850));
   EXPECT_EQ(e2.SclFrom(e1, Lsn(900)), Lsn(900));
   EXPECT_EQ(e2.SclFrom(e1, Lsn(1200)), Lsn(900)) << "902 is no record of this PG";
 }
 
-TEST_F(WorkedExample, BacktrackCutsDeeperAndReturningFindsWhatItCutNotAgain) {
+TEST_F(WorkedExampleOfAPg, BacktrackCutsDeeperAndReturningFindsWhatItCutNotAgain) {
   EXPECT_EQ(e3.SclFrom(e2, Lsn(2000)), Lsn(700));
   EXPECT_EQ(e4.SclFrom(e2, Lsn(2000)), Lsn(2000));
   // A segment that only knew e3 never had to have (702, 2402].
@@ -62,7 +62,7 @@ TEST_F(WorkedExample, BacktrackCutsDeeperAndReturningFindsWhatItCutNotAgain) {
   EXPECT_EQ(e4.SclFrom(e3, Lsn(650)), Lsn(650));
 }
 
-TEST_F(WorkedExample, ACloneContinuesTheHistoryUnderItsOwnName) {
+TEST_F(WorkedExampleOfAPg, ACloneContinuesTheHistoryUnderItsOwnName) {
   const TimelineId b{0xb};
   const auto root = e2.TryClone(b, {Lsn(2002), Lsn(2000)});
   ASSERT_TRUE(root.ok()) << root.status();
@@ -76,7 +76,7 @@ TEST_F(WorkedExample, ACloneContinuesTheHistoryUnderItsOwnName) {
   EXPECT_EQ(inherited[0], (Inherited{e2, {Lsn(2002), Lsn(2000)}}));
 }
 
-TEST_F(WorkedExample, ACloneOfACloneInheritsFromBoth) {
+TEST_F(WorkedExampleOfAPg, ACloneOfACloneInheritsFromBoth) {
   const PgPath b = *e4.TryClone(TimelineId(0xb), {Lsn(702), Lsn(700)});
   const PgPath written = b.Fork(E(1), Lsn(702), Lsn(703), Lsn(700));
   const auto c = written.TryClone(TimelineId(0xc), {Lsn(800), Lsn(800)});
@@ -87,19 +87,19 @@ TEST_F(WorkedExample, ACloneOfACloneInheritsFromBoth) {
   EXPECT_EQ(inherited[1], (Inherited{written, {Lsn(800), Lsn(800)}}));
 }
 
-TEST_F(WorkedExample, WhereACloneCannotBe) {
+TEST_F(WorkedExampleOfAPg, WhereACloneCannotBe) {
   EXPECT_FALSE(e2.TryClone(TimelineId(0xb), {Lsn(1000), Lsn(900)}).ok()) << "in a gap";
   EXPECT_FALSE(e2.TryClone(TimelineId(0xb), {Lsn(2000), Lsn(2001)}).ok()) << "its tail is above";
   EXPECT_FALSE(e2.TryClone(TimelineId(0xb), {Lsn(2000), Lsn(850)}).ok()) << "below the last fork's";
   EXPECT_FALSE(e2.TryClone(kA, {Lsn(2000), Lsn(2000)}).ok());
 }
 
-TEST_F(WorkedExample, StrangersShareNothing) {
+TEST_F(WorkedExampleOfAPg, StrangersShareNothing) {
   const PgPath other = PgPath::Root(TimelineId(0xb));
   EXPECT_EQ(e2.SclFrom(other, Lsn(500)), Lsn::None());
 }
 
-TEST_F(WorkedExample, TheNewestSharedEpochTellsWhatIsShared) {
+TEST_F(WorkedExampleOfAPg, TheNewestSharedEpochTellsWhatIsShared) {
   // The same history, with what lies before epoch 2 told as one step: path_fold.h.
   const PgPath short_e4{
       *Path::FromSteps({{kA, E(2), Lsn(1), Lsn(2400)}, {kA, E(4), Lsn(4401), Lsn::Max()}},
@@ -111,7 +111,7 @@ TEST_F(WorkedExample, TheNewestSharedEpochTellsWhatIsShared) {
   EXPECT_EQ(e4.SclFrom(short_e4, Lsn(5000)), Lsn(5000));
 }
 
-TEST_F(WorkedExample, TailsThatCannotBeAreRefused) {
+TEST_F(WorkedExampleOfAPg, TailsThatCannotBeAreRefused) {
   const std::vector<PathStep> steps = e4.path.steps();
   EXPECT_FALSE(Path::FromSteps(steps, {Lsn(0), Lsn(900)}).ok()) << "one too few";
   for (const Lsn tail : {Lsn(2403), Lsn(1000), Lsn(800), Lsn(0)}) {
