@@ -15,7 +15,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 using std::chrono::milliseconds;
 
-constexpr milliseconds kLookEvery{250};
+constexpr milliseconds kLookEvery{330};  // a kill is on the page within half a second
 constexpr milliseconds kSecond{1'000};
 constexpr milliseconds kSearchEvery{5'000};
 constexpr milliseconds kLookPatience{1'000};

@@ -1,4 +1,4 @@
-// Looks at the cluster four times a second while a page is open, and tells all pages what it sees.
+// Looks at the cluster three times a second while a page is open, and tells all pages what it sees.
 #pragma once
 
 #include <chrono>

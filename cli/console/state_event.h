@@ -1,4 +1,4 @@
-// What the page is told of the cluster as it is now, four times a second.
+// What the page is told of the cluster as it is now, three times a second.
 #pragma once
 
 #include <cstdint>

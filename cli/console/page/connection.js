@@ -4,7 +4,7 @@
 import {Refused, openEvents} from './server.js';
 import {readEvents} from './event_reader.js';
 
-const SILENCE_MS = 3000;  // events come four times a second
+const SILENCE_MS = 3000;  // events come three times a second
 const GIVE_UP_MS = 12000;  // then the connection itself counts as dead
 const RETRY_MS = [300, 1000, 2000, 4000];
 
