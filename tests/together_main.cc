@@ -7,6 +7,7 @@
 #include <iostream>
 #include <map>
 #include <string>
+#include <utility>
 
 namespace {
 
@@ -33,6 +34,16 @@ std::map<std::string, std::string> FilesOfTests() {
   return files;
 }
 
+// The tests are chosen by then: what is printed is the filter that the user gave.
+class ShowsFilter : public testing::EmptyTestEventListener {
+ public:
+  explicit ShowsFilter(std::string filter) : filter_(std::move(filter)) {}
+  void OnTestProgramStart(const testing::UnitTest&) override { GTEST_FLAG_SET(filter, filter_); }
+
+ private:
+  std::string filter_;
+};
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -52,5 +63,6 @@ int main(int argc, char** argv) {
   }
   const std::string asked = GTEST_FLAG_GET(filter);
   GTEST_FLAG_SET(filter, asked + (asked.find('-') == std::string::npos ? "-" : "") + others);
+  testing::UnitTest::GetInstance()->listeners().Append(new ShowsFilter(asked));  // it owns that
   return RUN_ALL_TESTS();
 }

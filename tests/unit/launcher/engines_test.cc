@@ -102,11 +102,17 @@ TEST_F(ServeScript, ACloneLeavesItsParentOnce) {
 }
 
 TEST_F(ServeScript, DataOfAnotherEngineIsRefused) {
-  std::filesystem::create_directories(root_ + "/other/data");
+  std::filesystem::create_directories(root_ + "/redis/data");
   EXPECT_EQ(Serve("shop"),
-            "hexad: volume shop holds data of other, not of fake.  Next: hexad other shop\n");
+            "hexad: volume shop holds data of redis, not of fake.  Next: hexad redis shop\n");
   EXPECT_EQ(exit_code_, kRefusesData);
   EXPECT_FALSE(std::filesystem::exists(root_ + "/fake"));
+}
+
+TEST_F(ServeScript, AFolderOfNoEngineIsLeftAlone) {
+  std::filesystem::create_directories(root_ + "/photos/data");
+  Serve("shop");
+  EXPECT_EQ(exit_code_, 0);
 }
 
 TEST_F(ServeScript, DataOfAVersionThatIsNotInstalledIsRefused) {
