@@ -4,7 +4,7 @@ if(HEXAD_SANITIZE) # nothing of it is compiled
 endif()
 add_test(NAME console.page_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py)
 math(EXPR patience "600 * ${HEXAD_PATIENCE}")
-set_tests_properties(console.page_test PROPERTIES LABELS fast TIMEOUT ${patience} PROCESSORS 2 ${hexad_turn_fast})
+set_tests_properties(console.page_test PROPERTIES LABELS fast TIMEOUT ${patience} PROCESSORS 2 COST 2000) # first, alone
 
 # On a real cluster: the same page, its server, and the reports of the benches.
 add_test(NAME cluster.console_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_test.py $<TARGET_FILE:hexad>)

@@ -35,8 +35,8 @@ endif()
 
 hexad_tests(LABELS fast LINK hexad_sim_world)
 
-# Every seed of the standard campaign with every mark, some twice for equal traces, and a crash at each
-# of many steps. Under a sanitizer a few, for what it sees.
+# The first half of the standard campaign (the long form: all of it, with every mark), some seeds twice for equal
+# traces, and a crash at each of many steps. Under a sanitizer a few, for what it sees.
 math(EXPR patience "3600 * ${HEXAD_PATIENCE}") # they wait for idle processors
 set(sim ${hexad_when_idle} $<TARGET_FILE:hexad-sim>)
 if(HEXAD_SANITIZE)
@@ -45,7 +45,11 @@ if(HEXAD_SANITIZE)
   add_test(NAME sim.sql COMMAND ${sim} --sql --seeds 1..10 --no-minimize)
   add_test(NAME sim.files COMMAND ${sim} --files --seeds 1..10 --no-minimize)
 else()
-  add_test(NAME sim.campaign COMMAND ${sim} --campaign standard)
+  if(HEXAD_PATIENCE GREATER 1) # cluster-scripts/test --long
+    add_test(NAME sim.campaign COMMAND ${sim} --campaign standard)
+  else()
+    add_test(NAME sim.campaign COMMAND ${sim} --seeds 1..1000)
+  endif()
   add_test(NAME sim.seeds COMMAND ${sim} --seeds 1..100 --twice)
   add_test(NAME sim.sweep COMMAND ${sim} --sweep --seed 1 --points 3000)
   add_test(NAME sim.sql COMMAND ${sim} --sql --seeds 1..200)
