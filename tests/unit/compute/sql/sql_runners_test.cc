@@ -34,8 +34,8 @@ TEST_F(RunnersTest, OneThreadRunsWhatIsShort) {
 }
 
 TEST_F(RunnersTest, WhoPassesTheBatonHoldsNobodyUp) {
-  Runners runners(2);
   std::promise<void> passed, go_on, after;
+  Runners runners(2);
   asio::post(runners.io(), [&] {
     process::PassBaton();
     process::PassBaton();  // it has none any more
@@ -51,10 +51,10 @@ TEST_F(RunnersTest, WhoPassesTheBatonHoldsNobodyUp) {
 }
 
 TEST_F(RunnersTest, WhenAllAreKeptTheFirstToReturnGoesOn) {
-  Runners runners(2);
-  std::promise<void> go_on;
+  std::promise<void> go_on, ran;
   const std::shared_future<void> told(go_on.get_future());
   std::promise<void> kept[2];
+  Runners runners(2);  // its threads end before what they wait for
   for (auto& one : kept) {
     asio::post(runners.io(), [&] {
       process::PassBaton();
@@ -63,7 +63,6 @@ TEST_F(RunnersTest, WhenAllAreKeptTheFirstToReturnGoesOn) {
     });
   }
   for (auto& one : kept) one.get_future().wait();
-  std::promise<void> ran;
   asio::post(runners.io(), [&] { ran.set_value(); });
   go_on.set_value();
   EXPECT_EQ(ran.get_future().wait_for(kSoon), std::future_status::ready);
