@@ -208,7 +208,8 @@ TEST(CheckPayload, ANewPageIsRangesOnZerosOrNothing) {
   EXPECT_FALSE(Check(kNewPage, Range(kPage - 2, "abc")).ok());
   EXPECT_FALSE(Check(kNewPage, "cut").ok());
   std::string page(kPage, 'x');
-  RecordView record = DeltaRecord(Range(1, "new"));
+  const std::string payload = Range(1, "new");
+  RecordView record = DeltaRecord(payload);
   record.kind = kNewPage;
   ApplyRecord(record, page);
   EXPECT_EQ(page, std::string("\0new", 4) + std::string(kPage - 4, '\0'));
