@@ -35,8 +35,9 @@ foreach(source ${sources})
   file(GLOB seeds CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${seed}
                                     ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${seed}_*)
   list(JOIN seeds "," seeds)
+  list(TRANSFORM seeds PREPEND -seed_inputs=) # nothing, if it has no seeds
   add_test(NAME fuzz.${stem}
-           COMMAND ${stem} -seed_inputs=${seeds} -max_total_time=20
+           COMMAND ${stem} ${seeds} -max_total_time=20
                    -max_len=4096 -rss_limit_mb=1024 -print_final_stats=1)
   set_tests_properties(fuzz.${stem} PROPERTIES LABELS fuzz TIMEOUT 60)
 endforeach()

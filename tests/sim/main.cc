@@ -32,7 +32,7 @@ constexpr char kExplanation[] =
   hexad-sim --sql --seeds 1..200      the same under SQL: stock SQLite on the real VFS
   hexad-sim --files --seeds 1..200    the same under a mounted file system
   hexad-sim --sweep --seed 7          a crash at each send and write of each process, in turn
-  hexad-sim --campaign standard       what the continuous integration runs, with its figures
+  hexad-sim --campaign standard       2,000 seeds with every mark, and the speed
 
 Exit codes: 0 all held; 2 wrong usage; 10 safety, 11 liveness, 12 convergence, 13 time stood still,
 14 a core's invariant, 15 a crash or no end, 16 one seed gave two traces, 17 a mark was never reached.

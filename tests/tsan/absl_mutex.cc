@@ -23,6 +23,19 @@ Function* OfTheLibrary(const char* symbol) {
   return reinterpret_cast<Function*>(found);
 }
 
+// The library evaluates a condition under the mutex, on whichever thread lets go of that.
+struct UnderMutex {
+  Mutex* mutex;
+  const Condition* condition;
+
+  bool Holds() const {
+    __tsan_acquire(mutex);
+    const bool holds = condition->Eval();
+    __tsan_release(mutex);
+    return holds;
+  }
+};
+
 }  // namespace
 
 void Mutex::Lock() {
@@ -61,16 +74,20 @@ void Mutex::ReaderUnlock() {
 void Mutex::Await(const Condition& condition) {
   static auto* const real = OfTheLibrary<void(Mutex*, const Condition&)>(
       "_ZN4absl7debian35Mutex5AwaitERKNS0_9ConditionE");
+  const UnderMutex under{this, &condition};
+  const Condition told(&under, &UnderMutex::Holds);
   __tsan_release(this);
-  real(this, condition);
+  real(this, told);
   __tsan_acquire(this);
 }
 
 bool Mutex::AwaitWithTimeout(const Condition& condition, Duration timeout) {
   static auto* const real = OfTheLibrary<bool(Mutex*, const Condition&, Duration)>(
       "_ZN4absl7debian35Mutex16AwaitWithTimeoutERKNS0_9ConditionENS0_8DurationE");
+  const UnderMutex under{this, &condition};
+  const Condition told(&under, &UnderMutex::Holds);
   __tsan_release(this);
-  const bool came = real(this, condition, timeout);
+  const bool came = real(this, told, timeout);
   __tsan_acquire(this);
   return came;
 }
