@@ -5,6 +5,9 @@
 //   struct Member : AskedMember { std::optional<quorum::Polled> polled; };
 //   struct Pg : AskedPg<Member> { quorum::PgPath history; };
 //   AskedSegments<Pg> pgs_;
+//
+// All answers that count for a PG were given under one membership. The newest membership that was
+// heard of is remembered for each PG, also while the PG is not listed (docs/repair.md).
 #pragma once
 
 #include <algorithm>
@@ -27,6 +30,41 @@ namespace hexad::backtrack {
 struct AskedMember {
   bool waiting = false;  // it was asked, and has not answered
   Instant asked_at;
+  bool behind = false;   // it has an older membership: Install precedes its next request
+  bool filling = false;  // it joins and is not whole: nobody waits for it
+
+  // Notes an answer to a request under `pg`. False if the member only said that it is behind.
+  bool Note(const quorum::Membership& pg, const quorum::SegmentAnswer& answer);
+};
+
+// The newest membership that was heard of, for each PG.
+class KnownMemberships {
+ public:
+  void Remember(const quorum::Membership& pg);
+  // Remembers the membership that a refusal carries, and returns it; nullptr if there is none.
+  const quorum::Membership* Hear(const quorum::SegmentAnswer& answer);
+  // REQUIRES: the PG was remembered.
+  const quorum::Membership& Of(PgId pg) const { return newest_.at(pg); }
+
+ private:
+  std::map<PgId, quorum::Membership> newest_;
+};
+
+// Finds a PG whose members were replaced. While the members that are up are no write quorum, all
+// other disks are polled: one that has joined since refuses, and tells its membership.
+class StrangerPolls {
+ public:
+  struct Pace {
+    Duration grace;  // before the first poll: the members may just be connecting
+    Duration retry_after;
+  };
+  // The nodes to poll now.
+  std::vector<NodeId> Due(const quorum::Membership& pg, const std::map<NodeId, Incarnation>& up,
+                          Pace pace, Instant now);
+  Instant deadline() const { return at_; }
+
+ private:
+  Instant at_ = Instant::Never();
 };
 
 template <class M>
@@ -34,6 +72,7 @@ struct AskedPg {
   using Member = M;
   quorum::Membership membership;
   std::vector<Member> members;  // in the order of the membership
+  StrangerPolls strangers;
 };
 
 struct AskingRules {
@@ -44,9 +83,14 @@ struct AskingRules {
   Duration answer_grace;  // after a read quorum, wait this for the rest
 };
 
-// Is its node among those that are up, with the disk that the PG admitted? Another disk lacks what
-// that one has promised and stored. `up`: nodes and their disks.
-bool CanBeAsked(const quorum::Member& member, const std::map<NodeId, Incarnation>& up);
+// Does the member count, and is its node up with the disk that the PG admitted? Another disk lacks
+// what that one has promised and stored. `up`: nodes and their disks.
+bool CanBeAsked(const quorum::Membership& pg, int index, const std::map<NodeId, Incarnation>& up);
+// The node's member that can be asked.
+std::optional<int> MemberThatIsUp(const quorum::Membership& pg, const NodeId& node,
+                                  const std::map<NodeId, Incarnation>& up);
+// Installs `pg` at the segment that `request` goes to.
+quorum::Install InstallBefore(const quorum::SegmentRequest& request, const quorum::Membership& pg);
 
 // "PG 0: 3 of 4 answers (n1 n2 n4), down or another disk: n5". `index`: of the PG.
 std::string DescribeAnswers(const quorum::Membership& pg, size_t index, bool writing,
@@ -70,7 +114,7 @@ class AskedSegments {
   const Pg& front() const { return pgs_.front(); }
   size_t size() const { return pgs_.size(); }
   size_t IndexOf(const Pg& pg) const { return static_cast<size_t>(&pg - pgs_.data()); }
-  // Forgets all answers. Which nodes are up is still known.
+  // Forgets all answers. The nodes that are up and the newest memberships are still known.
   void StartWith(quorum::Membership first) {
     pgs_.clear();
     Grow({std::move(first)});
@@ -78,18 +122,43 @@ class AskedSegments {
   bool AreFirstOf(const std::vector<quorum::Membership>& all) const {
     return pgs_.size() <= all.size() &&
            std::equal(pgs_.begin(), pgs_.end(), all.begin(),
-                      [](const Pg& pg, const auto& other) { return pg.membership == other; });
+                      [](const Pg& pg, const auto& other) { return pg.membership.pg == other.pg; });
   }
-  // Adds those PGs of a volume that are not here yet. True if there are any.
+  // Adds those PGs of a volume that are not here yet, and renews those that `all` outdates. True if
+  // there are any of either kind.
   bool Grow(const std::vector<quorum::Membership>& all) {
-    if (all.size() <= pgs_.size()) return false;
+    for (const quorum::Membership& membership : all) known_.Remember(membership);
+    bool changed = all.size() > pgs_.size();
+    for (Pg& pg : pgs_) changed = Renew(pg) || changed;
     for (size_t i = pgs_.size(); i < all.size(); ++i) {
       Pg& pg = pgs_.emplace_back();
-      pg.membership = all[i];
-      pg.members.resize(all[i].members.size());
+      pg.membership = known_.Of(all[i].pg);
+      pg.members.resize(pg.membership.members.size());
     }
+    if (changed) quorum_since_.reset();
+    return changed;
+  }
+
+  // --- their memberships
+  void Remember(const quorum::Membership& membership) { known_.Remember(membership); }
+  // Remembers the membership in a refusal, from any node. True if it renews a listed PG.
+  bool Learn(const quorum::SegmentAnswer& answer) {
+    const quorum::Membership* const told = known_.Hear(answer);
+    Pg* const pg = told == nullptr ? nullptr : Find(told->pg);
+    return pg != nullptr && Renew(*pg);
+  }
+  // If a newer membership is known, the PG takes it and forgets its answers. True if so.
+  bool Renew(Pg& pg) {
+    const quorum::Membership& newest = known_.Of(pg.membership.pg);
+    if (newest.epoch <= pg.membership.epoch) return false;
+    pg.membership = newest;
+    pg.members.assign(newest.members.size(), Member{});
     quorum_since_.reset();
     return true;
+  }
+  // Gives a manifest the memberships that the members are numbered by. REQUIRES: AreFirstOf(its PGs).
+  void Stamp(quorum::Manifest& manifest) const {
+    for (size_t i = 0; i < pgs_.size(); ++i) manifest.pgs[i] = pgs_[i].membership;
   }
 
   // --- who can be asked
@@ -101,14 +170,14 @@ class AskedSegments {
     up_.erase(node);
     ForEachOn(node, [](Pg& pg, int member) { pg.members[member].waiting = false; });
   }
-  bool IsUp(const Pg& pg, int member) const {
-    return CanBeAsked(pg.membership.members[member], up_);
-  }
+  bool IsUp(const Pg& pg, int member) const { return CanBeAsked(pg.membership, member, up_); }
   // act(pg, member) for each segment on that node.
   template <class Act>
   void ForEachOn(const NodeId& node, Act act) {
     for (Pg& pg : pgs_) {
-      if (const auto member = pg.membership.IndexOf(node)) act(pg, *member);
+      for (int i = 0; i < static_cast<int>(pg.members.size()); ++i) {
+        if (pg.membership.members[i].node == node) act(pg, i);
+      }
     }
   }
 
@@ -135,21 +204,37 @@ class AskedSegments {
         if (!asked.has_value()) continue;
         member.waiting = true;
         member.asked_at = now;
-        out.push_back(quorum::Send{pg.membership.members[i].node, *std::move(asked)});
+        const NodeId& node = pg.membership.members[i].node;
+        if (member.behind) out.push_back(quorum::Send{node, InstallBefore(*asked, pg.membership)});
+        out.push_back(quorum::Send{node, *std::move(asked)});
+      }
+    }
+  }
+  // See StrangerPolls.
+  template <class Effects>
+  void PollStrangers(TimelineId timeline, Instant now, Effects& out) {
+    const StrangerPolls::Pace pace{rules_.answer_grace, rules_.retry_after};
+    for (Pg& pg : pgs_) {
+      const quorum::Envelope to{timeline, pg.membership.pg, EpochId::Root(), pg.membership.epoch};
+      for (const NodeId& node : pg.strangers.Due(pg.membership, up_, pace, now)) {
+        out.push_back(quorum::Send{node, quorum::Poll{.to = to, .brief = true}});
       }
     }
   }
 
   // --- who has answered
-  // take(pg, member, answer), if the answer came from a segment that could be asked.
+  // take(pg, member, answer), if the answer came from a segment that could be asked, under the PG's
+  // membership.
   template <class Take>
   void Answered(const quorum::NodeAnswered& answered, Take take) {
     std::visit(
         [&](const auto& answer) {
           Pg* const pg = Find(answer.from.pg);
-          if (pg == nullptr) return;
-          const auto member = pg->membership.IndexOf(answered.node);
-          if (member.has_value() && IsUp(*pg, *member)) take(*pg, *member, answer);
+          if (pg == nullptr || answer.from.membership_epoch != pg->membership.epoch) return;
+          const auto member = MemberThatIsUp(pg->membership, answered.node, up_);
+          if (!member.has_value()) return;
+          if (pg->members[*member].Note(pg->membership, answered.answer))
+            take(*pg, *member, answer);
         },
         answered.answer);
   }
@@ -183,7 +268,7 @@ class AskedSegments {
         quorum_since_.reset();  // lost within the grace, if it was there
         return false;
       }
-      everyone = everyone && (Up(pg) - those).empty();
+      everyone = everyone && (Up(pg) - those - Those(pg, IsFilling)).empty();
     }
     if (!quorum_since_.has_value()) quorum_since_ = now;
     return everyone || now - *quorum_since_ >= rules_.answer_grace;
@@ -215,6 +300,7 @@ class AskedSegments {
     Instant next = Instant::Never();
     if (quorum_since_.has_value()) next = *quorum_since_ + rules_.answer_grace;
     for (const Pg& pg : pgs_) {
+      next = std::min(next, pg.strangers.deadline());
       for (const Member& member : pg.members) {
         if (member.waiting) next = std::min(next, member.asked_at + rules_.retry_after);
       }
@@ -229,7 +315,10 @@ class AskedSegments {
   }
 
  private:
+  static bool IsFilling(const Member& member) { return member.filling; }
+
   AskingRules rules_;
+  KnownMemberships known_;
   std::map<NodeId, Incarnation> up_;  // the nodes that can be asked, and their disks
   std::vector<Pg> pgs_;
   std::optional<Instant> quorum_since_;  // of answers to this question: the grace counts from here

@@ -62,6 +62,10 @@ void Clone::On(const CloneTick&) {
 
 void Clone::On(const quorum::NodeAnswered& answered) {
   if (phase_ == Phase::kIdle || phase_ == Phase::kDone) return;
+  if (pgs_.Learn(answered.answer)) {
+    // The PG has forgotten its answers. A plan stays true, and its requests are idempotent.
+    return clone_.has_value() ? pgs_.Stamp(*clone_) : Restart();
+  }
   pgs_.Answered(answered, [this](Pg& pg, int member, const auto& answer) {
     if constexpr (requires { OnAnswer(pg, member, answer); }) OnAnswer(pg, member, answer);
   });
@@ -154,6 +158,7 @@ void Clone::Advance() {
       now_, *out_,
       [this](const Pg& pg, const Member& member) { return !Concerns(pg) || HasAnswered(member); },
       [this](const Pg& pg, const Member& member) { return std::optional(NextFor(pg, member)); });
+  if (phase_ != Phase::kDone) pgs_.PollStrangers(parent_.timeline, now_, *out_);
 }
 
 void Clone::AfterPolls() {
@@ -269,6 +274,7 @@ void Clone::Plan(quorum::CommitPoint fork, const std::vector<Lsn>& tails) {
   }
   forked_at_ = fork;
   clone_ = parent_;
+  pgs_.Stamp(*clone_);
   clone_->timeline = options_.timeline;
   clone_->name = options_.name;
   clone_->geometry_epoch = GeometryEpoch(parent_.geometry_epoch.value() + 1);

@@ -3,6 +3,16 @@
 #include <utility>
 
 namespace hexad::backtrack {
+namespace {
+
+bool Counts(const quorum::Membership& pg, const NodeId& node) {
+  for (int i = 0; i < static_cast<int>(pg.members.size()); ++i) {
+    if (pg.members[i].node == node && pg.Counts(i)) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 CommitLookup::CommitLookup(Question question, std::vector<Pg> pgs)
     : question_(std::move(question)) {
@@ -17,9 +27,13 @@ CommitLookup::CommitLookup(Question question, std::vector<Pg> pgs)
 
 void CommitLookup::Ask(const NodeId& node, std::vector<quorum::Send>& out) const {
   for (const Asked& pg : pgs_) {
-    if (pg.exact.has_value() || !pg.membership.IndexOf(node).has_value()) continue;
+    if (pg.exact.has_value() || !Counts(pg.membership, node)) continue;
     const quorum::Envelope to{question_.timeline, pg.membership.pg, question_.epoch,
                               pg.membership.epoch};
+    // A node is asked only once, so it must not refuse for being behind.
+    if (pg.membership.epoch > MembershipEpoch(1)) {
+      out.push_back({node, quorum::Install{to, pg.membership}});
+    }
     // The epoch's own history has begun at whoever may answer.
     const bool is_own = pg.history.path.epoch() == question_.epoch;
     out.push_back({node, quorum::FindCommit{to, is_own ? quorum::PgPath() : pg.history,
@@ -27,10 +41,16 @@ void CommitLookup::Ask(const NodeId& node, std::vector<quorum::Send>& out) const
   }
 }
 
+void CommitLookup::Adopt(const quorum::Membership& membership) {
+  pgs_.Remember(membership);
+  if (Asked* const pg = pgs_.Find(membership.pg)) pgs_.Renew(*pg);
+}
+
 void CommitLookup::Take(const quorum::CommitFound& found) {
   if (found.target != question_.target || found.from.timeline != question_.timeline) return;
   Asked* const pg = pgs_.Find(found.from.pg);
   if (pg == nullptr || found.history != pg->history.path.epoch()) return;
+  if (found.from.membership_epoch != pg->membership.epoch) return;
   if (found.scl >= pg->tail) pg->exact = found;
 }
 

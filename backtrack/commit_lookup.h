@@ -31,6 +31,8 @@ class CommitLookup {
 
   // What to ask a node, when it is there (again).
   void Ask(const NodeId& node, std::vector<quorum::Send>& out) const;
+  // The PG has a newer membership: ask again.
+  void Adopt(const quorum::Membership& membership);
   void Take(const quorum::CommitFound& found);
   // Once every PG has answered.
   std::optional<CommitsAround> Result() const;

@@ -51,11 +51,13 @@ std::optional<quorum::Manifest> NewerThan(const quorum::Manifest& known,
   return offered;
 }
 
-// The first answer that tells of a writer which was heard within `silence`; nullptr if none does.
+// The first answer that tells of a writer which was heard within `silence` and has not left; nullptr
+// if none does. A living writer has streams to a write quorum, and every read quorum meets one of them.
 const quorum::Polled* HeardWriter(const std::vector<const quorum::Polled*>& answers,
                                   Duration silence) {
   const auto heard = std::ranges::find_if(answers, [&](const quorum::Polled* polled) {
-    return polled->writer_silent_ms >= 0 && polled->writer_silent_ms < silence.millis();
+    return !polled->writer_left && polled->writer_silent_ms >= 0 &&
+           polled->writer_silent_ms < silence.millis();
   });
   return heard == answers.end() ? nullptr : *heard;
 }
@@ -73,6 +75,7 @@ OpeningRun::OpeningRun(OpeningOptions options)
       pgs_({.retry_after = options_.retry_after, .answer_grace = options_.answer_grace}) {
   INVARIANT(options_.named.pgs.size() == 1);
   INVARIANT(options_.retry_after > Duration() && options_.answer_grace > Duration());
+  for (const quorum::Membership& known : options_.known) pgs_.Remember(known);
 }
 
 void OpeningRun::Step(const OpeningInput& in, Instant now, Opening::Effects& out) {
@@ -122,7 +125,19 @@ void OpeningRun::On(const OpeningTick&) {
 }
 
 void OpeningRun::On(const quorum::NodeAnswered& answered) {
-  if (phase_ == Phase::kIdle || phase_ == Phase::kDone || phase_ == Phase::kBackingOff) return;
+  if (phase_ == Phase::kDone) return;
+  if (pgs_.Learn(answered.answer)) {
+    // The PG has forgotten its answers. Up to the promises nothing else rests on them. Later the
+    // opening starts over, without a pause: nobody contends.
+    pgs_.Stamp(manifest_);
+    if (phase_ == Phase::kPolling || phase_ == Phase::kSealing || phase_ == Phase::kBackingOff)
+      return;
+    // Some segments may have begun this epoch: the next attempt must not give it another fork.
+    highest_seen_ = std::max(highest_seen_, epoch_.number);
+    Restart();
+    return Enter(Phase::kPolling);
+  }
+  if (phase_ == Phase::kIdle || phase_ == Phase::kBackingOff) return;
   pgs_.Answered(answered, [this](Pg& pg, int member, const auto& answer) {
     if constexpr (requires { OnAnswer(pg, member, answer); }) OnAnswer(pg, member, answer);
   });
@@ -206,6 +221,7 @@ void OpeningRun::StartOver() {
 void OpeningRun::Restart() {
   manifest_ = options_.named;
   pgs_.StartWith(manifest_.pgs.front());
+  pgs_.Stamp(manifest_);
   next_.reset();
   search_ = CommitSearch(options_.backtrack.value_or(Lsn()));
   offered_read_only_ = false;
@@ -250,6 +266,8 @@ void OpeningRun::Advance() {
   pgs_.Ask(
       now_, *out_, [this](const Pg&, const Member& member) { return member.HasAnswered(phase_); },
       [this](const Pg& pg, const Member& member) { return NextFor(pg, member); });
+  if (phase_ == Phase::kDone || phase_ == Phase::kBackingOff) return;
+  pgs_.PollStrangers(manifest_.timeline, now_, *out_);
 }
 
 void OpeningRun::AfterPolls() {
@@ -309,7 +327,9 @@ OpeningRun::Geometry OpeningRun::TakeNewest(const std::vector<const quorum::Mani
   if (!offered.has_value()) return Geometry::kSame;
   if (!pgs_.AreFirstOf(offered->pgs)) return Geometry::kOther;
   manifest_ = *std::move(offered);
-  return pgs_.Grow(manifest_.pgs) ? Geometry::kGrown : Geometry::kSame;
+  const bool grown = pgs_.Grow(manifest_.pgs);
+  pgs_.Stamp(manifest_);
+  return grown ? Geometry::kGrown : Geometry::kSame;
 }
 
 // --- reading without opening (polled_volume.h) ---------------------------------------------------

@@ -49,6 +49,8 @@ struct OpeningOptions {
   // What the name says: timeline, page size, and the first PG. Used as it is until the first epoch
   // begins; after that the first PG's segments hold the manifest.
   quorum::Manifest named;
+  // Memberships that the opener has heard of: each saves a round trip if the stored one is older.
+  std::vector<quorum::Membership> known;
   uint64_t claimant = 0;           // drawn at random by the process, never reused
   uint64_t seed = 1;               // of the back-off between contenders
   uint64_t lal = quorum::kMaxLal;  // no writer of this volume ever kept to more
@@ -103,6 +105,7 @@ struct OpeningCount {
   quorum::MemberSet promised;
   quorum::MemberSet listed;             // its inventory
   std::vector<std::optional<Lsn>> scl;  // by member: what it listed, raised by refills
+  quorum::Membership membership = {};   // that the members are numbered by
 };
 
 class OpeningRun;

@@ -21,6 +21,30 @@ const char* NameOf(OpeningPhase phase) {
   return kNames[static_cast<int>(phase)];
 }
 
+// Nothing is folded while a member is replaced: the joining disk copies along the path as it is.
+template <class Pg>
+Foldable FoldableIn(const AskedSegments<Pg>& pgs, const PgPath& head) {
+  if (std::ranges::any_of(pgs, [](const Pg& pg) { return !pg.membership.replacing.empty(); })) {
+    return {EpochId::Root(), Lsn::None()};
+  }
+  return WhatMayFold(head, pgs.ByMember([](const OpeningMember& m) {
+    return m.promised.has_value() ? &*m.promised : nullptr;
+  }));
+}
+
+template <class Pg>
+OpeningCount CountOf(const AskedSegments<Pg>& pgs, const Pg& pg) {
+  OpeningCount count{pg.membership.pg,
+                     pgs.Those(pg, [](const OpeningMember& m) { return m.promised.has_value(); }),
+                     pgs.Those(pg, [](const OpeningMember& m) { return m.inventory.has_value(); }),
+                     {},
+                     pg.membership};
+  for (const OpeningMember& m : pg.members) {
+    count.scl.push_back(m.inventory.has_value() ? std::optional(m.scl) : std::nullopt);
+  }
+  return count;
+}
+
 }  // namespace
 
 // --- answers -------------------------------------------------------------------------------------
@@ -94,9 +118,7 @@ void OpeningRun::AfterInventories() {
   }
   auto recovered = quorum::Recover(inventories);
   if (!recovered.ok()) return Fail(recovered.status());
-  const Foldable foldable = WhatMayFold(next_->head(0), pgs_.ByMember([](const Member& m) {
-    return m.promised.has_value() ? &*m.promised : nullptr;
-  }));
+  const Foldable foldable = FoldableIn(pgs_, next_->head(0));
   absl::Status planned = next_->Fork(*std::move(recovered), foldable);
   for (Pg& pg : pgs_) {
     pg.refills = PgRefills(pg.members.size(), options_.retry_after);
@@ -281,16 +303,7 @@ void OpeningRun::CheckInvariants() const {
 
 std::vector<OpeningCount> OpeningRun::Count() const {
   std::vector<OpeningCount> counts;
-  for (const Pg& pg : pgs_) {
-    OpeningCount count{pg.membership.pg,
-                       pgs_.Those(pg, [](const Member& m) { return m.promised.has_value(); }),
-                       pgs_.Those(pg, [](const Member& m) { return m.inventory.has_value(); }),
-                       {}};
-    for (const Member& m : pg.members) {
-      count.scl.push_back(m.inventory.has_value() ? std::optional(m.scl) : std::nullopt);
-    }
-    counts.push_back(std::move(count));
-  }
+  for (const Pg& pg : pgs_) counts.push_back(CountOf(pgs_, pg));
   return counts;
 }
 

@@ -98,6 +98,7 @@ class OpeningRun {
   void AfterSecondPolls();
   enum class Geometry { kSame, kGrown, kOther };
   // Takes the newest of these if it is newer than what is known, and adds the PGs that it lists.
+  // kGrown: some PGs are new, or have a newer membership, and must answer first.
   // kOther: it does not list the PGs of this attempt, which must start over.
   Geometry TakeNewest(const std::vector<const quorum::Manifest*>& manifests);
   void OfferReadOnly();

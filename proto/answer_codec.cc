@@ -41,6 +41,7 @@ struct AnswerEncoder {
     if (in.manifest) ToWire(*in.manifest, wire->mutable_manifest());
     wire->set_round(in.round);
     wire->set_damaged(in.damaged);
+    wire->set_writer_left(in.writer_left);
   }
   void operator()(const quorum::Promised& in) const {
     v1::Promised* wire = out->mutable_promised();
@@ -138,7 +139,8 @@ absl::StatusOr<SegmentAnswer> Decode(Envelope from, const v1::Polled& wire) {
                         wire.writer_silent_ms(),
                         std::nullopt,
                         wire.round(),
-                        wire.damaged()};
+                        wire.damaged(),
+                        wire.writer_left()};
   if (auto status = KeepManifest(wire, polled.manifest); !status.ok()) return status;
   return polled;
 }

@@ -320,6 +320,7 @@ size_t RoughBytesOf(const std::vector<BytesRef>& boxcars) {
 
 struct Rough {
   size_t operator()(const quorum::CreateSegment& in) const { return RoughBytesOf(in.membership); }
+  size_t operator()(const quorum::Install& in) const { return RoughBytesOf(in.membership); }
   size_t operator()(const quorum::TakeInventory& in) const { return RoughBytesOf(in.parent); }
   size_t operator()(const quorum::FetchLog& in) const { return RoughBytesOf(in.parent); }
   size_t operator()(const quorum::Refill& in) const {

@@ -37,6 +37,7 @@ static_assert(static_cast<int>(quorum::RefusalReason::kDiskFull) == v1::DISK_FUL
 static_assert(static_cast<int>(quorum::RefusalReason::kOutOfRange) == v1::OUT_OF_RANGE);
 static_assert(static_cast<int>(quorum::RefusalReason::kDamaged) == v1::DAMAGED);
 static_assert(static_cast<int>(quorum::RefusalReason::kOverloaded) == v1::OVERLOADED);
+static_assert(static_cast<int>(quorum::RefusalReason::kFilling) == v1::FILLING);
 
 }  // namespace
 
@@ -74,7 +75,18 @@ void ToWire(const quorum::Envelope& envelope, v1::Envelope* out) {
 void ToWire(const quorum::Membership& membership, v1::Membership* out) {
   out->set_pg(membership.pg.value());
   out->set_epoch(membership.epoch.value());
-  out->set_write(membership.write);
+  if (membership.replacing.empty()) {
+    out->set_write(membership.write);
+  } else {
+    out->set_write_during_change(membership.write);
+  }
+  for (const quorum::Replacement& change : membership.replacing) {
+    v1::Replacement* wire = out->add_replacing();
+    wire->set_leaving(change.leaving);
+    wire->set_joining(change.joining);
+    wire->set_both(change.both);
+    wire->set_since(change.since.value());
+  }
   for (const quorum::Member& member : membership.members) {
     v1::Member* wire = out->add_members();
     wire->set_node(member.node.value());
@@ -178,6 +190,7 @@ void ToWire(const quorum::Refused& refused, v1::Refused* out) {
   ToWire(refused.promised, out->mutable_promised());
   out->set_membership_epoch(refused.membership_epoch.value());
   out->set_message(refused.message);
+  if (refused.membership.has_value()) ToWire(*refused.membership, out->mutable_membership());
 }
 
 EpochId FromWire(const v1::EpochId& wire) { return EpochId{wire.number(), wire.claimant()}; }
@@ -195,7 +208,15 @@ absl::StatusOr<quorum::Membership> FromWire(const v1::Membership& wire) {
   quorum::Membership membership;
   membership.pg = PgId(wire.pg());
   membership.epoch = MembershipEpoch(wire.epoch());
-  membership.write = wire.write();
+  membership.write = wire.replacing().empty() ? wire.write() : wire.write_during_change();
+  for (const v1::Replacement& change : wire.replacing()) {
+    if (std::max(change.leaving(), change.joining()) >= uint32_t{quorum::kMaxMembers}) {
+      return absl::InvalidArgumentError("a change of members that no PG has");
+    }
+    membership.replacing.push_back({static_cast<uint8_t>(change.leaving()),
+                                    static_cast<uint8_t>(change.joining()), change.both(),
+                                    MembershipEpoch(change.since())});
+  }
   for (const v1::Member& member : wire.members()) {
     auto decoded = MemberFromWire(member);
     if (!decoded.ok()) return decoded.status();
@@ -246,6 +267,10 @@ absl::StatusOr<quorum::Refused> FromWire(const v1::Refused& wire) {
   refused.promised = FromWire(wire.promised());
   refused.membership_epoch = MembershipEpoch(wire.membership_epoch());
   refused.message = wire.message();
+  if (!wire.has_membership()) return refused;
+  auto membership = FromWire(wire.membership());
+  if (!membership.ok()) return membership.status();
+  refused.membership = *std::move(membership);
   return refused;
 }
 

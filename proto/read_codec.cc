@@ -35,6 +35,7 @@ void ToWire(const quorum::GossipAsk& ask, v1::GossipAsk* out) {
   out->set_scl(ask.scl.value());
   if (ask.branch) ToWire(*ask.branch, out->mutable_branch());
   out->set_history(ask.history);
+  if (ask.membership) ToWire(*ask.membership, out->mutable_membership());
 }
 
 void ToWire(const GossipAnswer& answer, v1::GossipFill* out) {
@@ -63,6 +64,10 @@ absl::StatusOr<quorum::GossipAsk> FromWire(const v1::GossipAsk& wire) {
   quorum::GossipAsk ask{FromWire(wire.to()), NodeId(wire.asker()), Lsn(wire.scl())};
   if (wire.has_branch()) ask.branch = FromWire(wire.branch());
   ask.history = wire.history();
+  if (!wire.has_membership()) return ask;
+  auto membership = FromWire(wire.membership());
+  if (!membership.ok()) return membership.status();
+  ask.membership = *std::move(membership);
   return ask;
 }
 

@@ -69,6 +69,9 @@ struct RequestEncoder {
     ToWire(in.history, wire->mutable_history());
     if (in.manifest) ToWire(*in.manifest, wire->mutable_manifest());
   }
+  void operator()(const quorum::Install& in) const {
+    ToWire(in.membership, out->mutable_install()->mutable_membership());
+  }
 };
 
 absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::CreateSegment& wire) {
@@ -159,6 +162,12 @@ absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::CreateTimeline& wir
   return create;
 }
 
+absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::Install& wire) {
+  auto membership = FromWire(wire.membership());
+  if (!membership.ok()) return membership.status();
+  return quorum::Install{to, *std::move(membership)};
+}
+
 }  // namespace
 
 void ToWire(const SegmentRequest& request, v1::SegmentRequest* out) {
@@ -189,6 +198,8 @@ absl::StatusOr<SegmentRequest> FromWire(v1::SegmentRequest&& wire) {
       return Decode(to, wire.find_commit());
     case v1::SegmentRequest::kCreateTimeline:
       return Decode(to, wire.create_timeline());
+    case v1::SegmentRequest::kInstall:
+      return Decode(to, wire.install());
     case v1::SegmentRequest::REQUEST_NOT_SET:
       break;
   }

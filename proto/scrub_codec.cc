@@ -18,6 +18,30 @@ bool IsState(int value) {
 
 }  // namespace
 
+void ToWire(const quorum::PageDigest& digest, v1::PageDigest* out) {
+  out->set_state(static_cast<v1::PageDigest::State>(digest.state));
+  out->set_page_lsn(digest.page_lsn.value());
+  out->set_checksum(digest.checksum);
+}
+
+void ToWire(const quorum::StoredVersion& version, v1::StoredVersion* out) {
+  out->set_lsn(version.lsn.value());
+  out->set_is_image(version.is_image);
+  out->set_bytes(version.bytes.view().data(), version.bytes.size());
+}
+
+absl::StatusOr<quorum::PageDigest> FromWire(const v1::PageDigest& wire) {
+  if (!IsState(wire.state())) {
+    return absl::InvalidArgumentError(absl::StrCat("a page in state ", wire.state()));
+  }
+  return quorum::PageDigest{static_cast<State>(wire.state()), Lsn(wire.page_lsn()),
+                            wire.checksum()};
+}
+
+quorum::StoredVersion TakeVersion(v1::StoredVersion& wire) {
+  return {Lsn(wire.lsn()), wire.is_image(), BytesRef::Own(std::move(*wire.mutable_bytes()))};
+}
+
 void ToWire(const quorum::ScrubAsk& ask, v1::ScrubAsk* out) {
   ToWire(ask.to, out->mutable_to());
   out->set_first_page(ask.first_page.value());
@@ -34,20 +58,10 @@ void ToWire(const ScrubAnswer& answer, v1::ScrubFill* out) {
     return;
   }
   const auto& fill = std::get<quorum::ScrubFill>(answer);
-  for (const quorum::PageDigest& digest : fill.digests) {
-    v1::PageDigest* wire = out->add_digests();
-    wire->set_state(static_cast<v1::PageDigest::State>(digest.state));
-    wire->set_page_lsn(digest.page_lsn.value());
-    wire->set_checksum(digest.checksum);
-  }
+  for (const quorum::PageDigest& digest : fill.digests) ToWire(digest, out->add_digests());
   out->set_coalesced(fill.coalesced.value());
   out->set_gc_floor(fill.gc_floor.value());
-  for (const quorum::StoredVersion& version : fill.versions) {
-    v1::StoredVersion* wire = out->add_versions();
-    wire->set_lsn(version.lsn.value());
-    wire->set_is_image(version.is_image);
-    wire->set_bytes(version.bytes.view().data(), version.bytes.size());
-  }
+  for (const quorum::StoredVersion& version : fill.versions) ToWire(version, out->add_versions());
 }
 
 quorum::ScrubAsk FromWire(const v1::ScrubAsk& wire) {
@@ -72,17 +86,14 @@ absl::StatusOr<ScrubAnswer> FromWire(v1::ScrubFill&& wire) {
   quorum::ScrubFill fill;
   fill.from = from;
   for (const v1::PageDigest& digest : wire.digests()) {
-    if (!IsState(digest.state())) {
-      return absl::InvalidArgumentError(absl::StrCat("a page in state ", digest.state()));
-    }
-    fill.digests.push_back(
-        {static_cast<State>(digest.state()), Lsn(digest.page_lsn()), digest.checksum()});
+    const auto decoded = FromWire(digest);
+    if (!decoded.ok()) return decoded.status();
+    fill.digests.push_back(*decoded);
   }
   fill.coalesced = Lsn(wire.coalesced());
   fill.gc_floor = Lsn(wire.gc_floor());
   for (v1::StoredVersion& version : *wire.mutable_versions()) {
-    fill.versions.push_back({Lsn(version.lsn()), version.is_image(),
-                             BytesRef::Own(std::move(*version.mutable_bytes()))});
+    fill.versions.push_back(TakeVersion(version));
   }
   return fill;
 }

@@ -14,6 +14,12 @@ using ScrubAnswer = std::variant<quorum::ScrubFill, quorum::Refused>;
 void ToWire(const quorum::ScrubAsk& ask, v1::ScrubAsk* out);
 void ToWire(const ScrubAnswer& answer, v1::ScrubFill* out);
 
+// The parts that a fill's answer has, too.
+void ToWire(const quorum::PageDigest& digest, v1::PageDigest* out);
+void ToWire(const quorum::StoredVersion& version, v1::StoredVersion* out);
+absl::StatusOr<quorum::PageDigest> FromWire(const v1::PageDigest& wire);
+quorum::StoredVersion TakeVersion(v1::StoredVersion& wire);
+
 // Every bit pattern is a legal question; whether it can be answered is the segment's to say.
 quorum::ScrubAsk FromWire(const v1::ScrubAsk& wire);
 // Takes the versions' bytes out of `wire`. What they say is for the segment that asked to check.

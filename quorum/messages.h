@@ -113,8 +113,15 @@ struct FindCommit {
   std::variant<Lsn, CommitTime> target;
 };
 
+// Tells a segment of a membership that was decided. It has no answer: the segment takes up the
+// requests behind it once the membership is durable. Ignored if it is no news, or there is no segment.
+struct Install {
+  Envelope to;
+  Membership membership;
+};
+
 using SegmentRequest = std::variant<CreateSegment, Poll, Seal, TakeInventory, FetchLog, Refill,
-                                    Begin, Append, FindCommit, CreateTimeline>;
+                                    Begin, Append, FindCommit, CreateTimeline, Install>;
 
 // What is asked of a member that does not know the timeline of `path` in PG number `pg_index`: a
 // clone's segment is made out of its parent's, unless the clone grew this PG by itself.
@@ -135,6 +142,7 @@ struct Polled {
   std::optional<Manifest> manifest;  // at a timeline's first PG
   uint64_t round = 0;                // of the poll that this answers
   bool damaged = false;              // boxcars that were stored here are lost: scl says too little
+  bool writer_left = false;          // the stream on which it last heard a writer has ended
 };
 
 struct Promised {
@@ -221,7 +229,7 @@ struct CommitFound {
 
 enum class RefusalReason : uint8_t {
   kStaleEpoch = 1,       // something higher was promised: see promised
-  kStaleMembership = 2,  // see membership_epoch
+  kStaleMembership = 2,  // see membership_epoch and membership
   kUnknownSegment = 3,   // never created here
   kAmnesiac = 4,         // this disk is not the one that was admitted
   kNeedsBegin = 5,       // an epoch that this segment has not been told of
@@ -231,6 +239,7 @@ enum class RefusalReason : uint8_t {
   kOutOfRange = 9,       // an LSN outside [GC floor, SCL], or a page outside the PG
   kDamaged = 10,         // bytes here fail their checksum; ask another segment
   kOverloaded = 11,      // nothing was stored; send it again later
+  kFilling = 12,         // this disk joins the PG and is not whole yet; ask again later
 };
 
 struct Refused {
@@ -239,6 +248,7 @@ struct Refused {
   EpochId promised;
   MembershipEpoch membership_epoch;
   std::string message;  // for people: what, and which LSNs, epochs, PG
+  std::optional<Membership> membership = std::nullopt;  // with kStaleMembership: the segment's
 };
 
 using SegmentAnswer = std::variant<Created, Polled, Promised, InventoryTaken, LogPart, Refilled,
@@ -278,6 +288,8 @@ struct GossipAsk {
   // has all its branches whole.
   std::optional<EpochId> branch = std::nullopt;
   uint64_t history = 0;  // the checksum of the asker's, which it need not be told again
+  // The asker's, for a peer that is behind. Nothing while the PG has its first membership.
+  std::optional<Membership> membership = std::nullopt;
 };
 
 struct GossipFill {

@@ -148,7 +148,9 @@ absl::StatusOr<Topology> LoadTopology(const std::string& file) {
   std::string text(size, '\0');
   in.read(text.data(), static_cast<std::streamsize>(size));
   if (!in) return absl::NotFoundError(absl::StrCat("cannot read the cluster file ", file));
-  return ParseTopology(text, file);
+  auto topology = ParseTopology(text, file);
+  if (topology.ok()) topology->file = std::filesystem::absolute(file, error).string();
+  return topology;
 }
 
 std::string FormatTopology(const Topology& topology) {

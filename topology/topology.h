@@ -32,9 +32,13 @@ struct TopologyNode {
 struct Topology {
   std::string name;
   std::vector<TopologyNode> nodes;  // as in the file
+  // Set by LoadTopology. A process reads it again when it hears of a node that it does not know.
+  std::string file = {};
 
   const TopologyNode* Find(const NodeId& id) const;  // nullptr if there is none
-  friend bool operator==(const Topology&, const Topology&) = default;
+  friend bool operator==(const Topology& a, const Topology& b) {
+    return a.name == b.name && a.nodes == b.nodes;
+  }
 };
 
 inline constexpr size_t kMaxTopologyBytes = 1024 * 1024;

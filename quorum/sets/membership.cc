@@ -79,20 +79,80 @@ std::string NodesPerAz(const NodesByAz& azs) {
   });
 }
 
+// What is wrong with a membership's changes; empty if nothing is.
+std::string FaultOfChanges(const Membership& pg) {
+  MemberSet leaving;
+  for (size_t i = 0; i < pg.replacing.size(); ++i) {
+    const Replacement& change = pg.replacing[i];
+    if (change.joining != pg.copies() + i || change.leaving >= pg.copies() ||
+        leaving.Has(change.leaving)) {
+      return "a change names the wrong members";
+    }
+    leaving.Add(change.leaving);
+    if (change.since.value() < 2 || change.since > pg.epoch) return "a change of another epoch";
+    if (pg.members[change.joining].incarnation == Incarnation()) return "a joining disk is unknown";
+  }
+  return "";
+}
+
+// A node has two members only while its new disk replaces its old one.
+bool MayShareNode(const Membership& pg, int earlier, int later) {
+  const Replacement* change = pg.Joining(later);
+  const Incarnation old = pg.members[earlier].incarnation;
+  return change != nullptr && change->leaving == earlier && old != Incarnation() &&
+         old != pg.members[later].incarnation;
+}
+
 }  // namespace
 
 QuorumSet Membership::Quorums() const {
-  const absl::StatusOr<QuorumSet> set =
-      QuorumSet::KOfN(static_cast<int>(write), static_cast<int>(members.size()));
-  INVARIANT(set.ok());
-  return *set;
+  const int size = static_cast<int>(copies());
+  const absl::StatusOr<QuorumSet> stable = QuorumSet::KOfN(static_cast<int>(write), size);
+  INVARIANT(stable.ok());
+  if (std::ranges::none_of(replacing, &Replacement::both)) return *stable;
+  std::vector<MemberSet> sets = {MemberSet::FirstN(size)};
+  for (const Replacement& change : replacing) {
+    for (size_t i = change.both ? sets.size() : 0; i-- > 0;) {
+      sets.push_back(sets[i]);
+      sets.back().Remove(change.leaving);
+      sets.back().Add(change.joining);
+    }
+  }
+  std::vector<QuorumExpr> writes;
+  std::vector<QuorumExpr> reads;
+  for (const MemberSet set : sets) {
+    writes.push_back(QuorumExpr::KOf(static_cast<int>(write), set));
+    reads.push_back(QuorumExpr::KOf(size - static_cast<int>(write) + 1, set));
+  }
+  return {QuorumExpr::And(std::move(writes)), QuorumExpr::And(std::move(reads))};
+}
+
+std::optional<int> Membership::IndexOf(const NodeId& node, Incarnation disk) const {
+  for (size_t i = members.size(); i-- > 0;) {
+    const Incarnation admitted = members[i].incarnation;
+    const bool same = admitted == disk || admitted == Incarnation() || disk == Incarnation();
+    if (same && members[i].node == node) return static_cast<int>(i);
+  }
+  return std::nullopt;
 }
 
 std::optional<int> Membership::IndexOf(const NodeId& node) const {
-  for (size_t i = 0; i < members.size(); ++i) {
-    if (members[i].node == node) return static_cast<int>(i);
-  }
-  return std::nullopt;
+  return IndexOf(node, Incarnation());
+}
+
+const Replacement* Membership::Joining(int member) const {
+  const auto found = std::ranges::find(replacing, member, &Replacement::joining);
+  return found == replacing.end() ? nullptr : &*found;
+}
+
+const Replacement* Membership::Leaving(int member) const {
+  const auto found = std::ranges::find(replacing, member, &Replacement::leaving);
+  return found == replacing.end() ? nullptr : &*found;
+}
+
+bool Membership::Counts(int member) const {
+  const Replacement* change = Joining(member);
+  return change == nullptr || change->both;
 }
 
 std::vector<AzId> Membership::AzOf() const {
@@ -113,14 +173,20 @@ absl::Status Membership::Check() const {
     return bad("write quorum ", write, " of ", members.size(), ": at most ", kMaxMembers,
                " members");
   }
+  if (replacing.size() > std::min(kMaxReplacements, members.size())) {
+    return bad(replacing.size(), " changes at once");
+  }
   const absl::StatusOr<QuorumSet> quorums =
-      QuorumSet::KOfN(static_cast<int>(write), static_cast<int>(members.size()));
+      QuorumSet::KOfN(static_cast<int>(write), static_cast<int>(copies()));
   if (!quorums.ok()) return bad(quorums.status().message());
+  if (const std::string fault = FaultOfChanges(*this); !fault.empty()) return bad(fault);
   for (size_t i = 0; i < members.size(); ++i) {
     const Member& member = members[i];
     if (!IsNodeName(member.node.value())) return bad("member ", i, " has no valid node name");
     if (!IsNodeName(member.az.value())) return bad(member.node.value(), " has no valid AZ name");
-    if (IndexOf(member.node) != static_cast<int>(i)) {
+    for (int earlier = 0; earlier < static_cast<int>(i); ++earlier) {
+      if (members[earlier].node != member.node) continue;
+      if (MayShareNode(*this, earlier, static_cast<int>(i))) continue;
       return bad(member.node.value(), " is a member twice");
     }
   }
@@ -223,6 +289,12 @@ absl::StatusOr<std::vector<Member>> PlaceSegments(uint64_t key,
   }
   INVARIANT(members.size() == static_cast<size_t>(copies));
   return members;
+}
+
+NodeId PreferredNode(uint64_t key, const std::vector<NodeId>& nodes) {
+  std::vector<std::string> names;
+  for (const NodeId& node : nodes) names.push_back(node.value());
+  return NodeId(Winners(key, Drawing::kNode, std::move(names), 1).front());
 }
 
 }  // namespace hexad::quorum

@@ -21,18 +21,42 @@ struct Member {
   friend bool operator==(const Member&, const Member&) = default;
 };
 
-// A PG's members at one membership epoch. In this version always a plain "write k of n";
-// transitions (Verbitski 2018, section 4.1) become further shapes of `Quorums()`.
+// One place of a PG goes from the leaving disk to the joining one (docs/repair.md).
+struct Replacement {
+  uint8_t leaving = 0;  // indices of Membership::members
+  uint8_t joining = 0;
+  bool both = false;      // false: the joining disk copies, and counts nowhere
+  MembershipEpoch since;  // the first epoch of this change: what the disk held before is void
+
+  friend bool operator==(const Replacement&, const Replacement&) = default;
+};
+inline constexpr size_t kMaxReplacements = 2;
+
+// A PG's members at one membership epoch (Verbitski 2018, section 4.1). The first copies() members
+// hold the PG's places; joining disks follow them, in the order of `replacing`.
+//
+// Each choice of one disk from every pair whose `both` is set gives a set of copies() disks. A write
+// needs `write` of each such set, and a read needs a read quorum of each.
 struct Membership {
   PgId pg;
   MembershipEpoch epoch{1};
-  uint32_t write = 4;  // of members.size()
+  uint32_t write = 4;  // of copies()
   std::vector<Member> members;
+  std::vector<Replacement> replacing = {};  // empty: stable
 
+  size_t copies() const { return members.size() - replacing.size(); }
   QuorumSet Quorums() const;  // REQUIRES: Check() is OK
+  // The member that is this disk. An incarnation of 0, on either side, stands for any disk of the node.
+  std::optional<int> IndexOf(const NodeId&, Incarnation) const;
+  // The node's member; the joining one while a node's new disk replaces its old one.
   std::optional<int> IndexOf(const NodeId&) const;
+  // The change in which this member joins, or leaves; nullptr if there is none.
+  const Replacement* Joining(int member) const;
+  const Replacement* Leaving(int member) const;
+  // False for a joining disk that still copies: it is sent no log, and asked for nothing.
+  bool Counts(int member) const;
   std::vector<AzId> AzOf() const;
-  absl::Status Check() const;  // sizes, duplicate nodes, and that its quorums overlap
+  absl::Status Check() const;  // sizes, duplicate disks, changes, and that its quorums overlap
   friend bool operator==(const Membership&, const Membership&) = default;
 };
 
@@ -110,5 +134,8 @@ PgId MakePgId(TimelineId timeline, uint32_t index);
 absl::StatusOr<std::vector<Member>> PlaceSegments(uint64_t key,
                                                   const std::vector<RosterNode>& roster,
                                                   int copies);
+
+// The node among `nodes` that the same hashing prefers for `key`. REQUIRES: there is one.
+NodeId PreferredNode(uint64_t key, const std::vector<NodeId>& nodes);
 
 }  // namespace hexad::quorum

@@ -1,7 +1,7 @@
 // Quorum sets as and/or expressions of "k of these segments" (Verbitski 2018, section 4.1).
 //
 //   healthy          write 4/6{ABCDEF}                      read 3/6{ABCDEF}
-//   F suspected      write 4/6{ABCDEF} AND 4/6{ABCDEG}      read 3/6{ABCDEF} OR 3/6{ABCDEG}
+//   G joins for F    write 4/6{ABCDEF} AND 4/6{ABCDEG}      read 3/6{ABCDEF} AND 3/6{ABCDEG}
 //
 // Members are indices into the PG's member list, at most kMaxMembers, so a set of members is a
 // bit mask and every question below is a pure function.

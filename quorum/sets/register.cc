@@ -66,4 +66,20 @@ void RegisterProposer::Accepted(int member, bool granted, const RegisterState& s
   if (write_.SatisfiedBy(accepted_)) phase_ = Phase::kDone;
 }
 
+void MergeVoters(std::vector<Voter>& voters, const std::vector<Voter>& more) {
+  for (const Voter& voter : more) {
+    const auto known = std::ranges::lower_bound(voters, voter.node, {}, &Voter::node);
+    if (known == voters.end() || known->node != voter.node) {
+      voters.insert(known, voter);
+    } else if (known->healing < voter.healing) {
+      *known = voter;
+    }
+  }
+}
+
+bool IsSuperseded(const std::vector<Voter>& voters, const NodeId& node, Incarnation disk) {
+  return std::ranges::any_of(
+      voters, [&](const Voter& voter) { return voter.node == node && voter.incarnation != disk; });
+}
+
 }  // namespace hexad::quorum

@@ -23,6 +23,16 @@ SegmentSelector::SegmentSelector(int members, uint64_t seed) : members_(members)
   INVARIANT(members > 0 && members <= kMaxMembers);
 }
 
+void SegmentSelector::Renumber(const std::vector<std::optional<int>>& before) {
+  INVARIANT(!before.empty() && before.size() <= kMaxMembers);
+  std::vector<Estimate> members;
+  members.reserve(before.size());
+  for (const auto& was : before) members.push_back(was ? At(members_, *was) : Estimate{});
+  members_ = std::move(members);
+}
+
+Lsn SegmentSelector::scl(int member) const { return At(members_, member).scl; }
+
 void SegmentSelector::SetScl(int member, Lsn scl) { At(members_, member).scl = scl; }
 
 void SegmentSelector::SetUp(int member, bool up) {

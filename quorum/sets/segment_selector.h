@@ -20,6 +20,9 @@ class SegmentSelector {
  public:
   SegmentSelector(int members, uint64_t seed);
 
+  // The PG has other members: member i was `before[i]`, or is new.
+  void Renumber(const std::vector<std::optional<int>>& before);
+  Lsn scl(int member) const;
   void SetScl(int member, Lsn scl);
   void SetUp(int member, bool up);
   // An answer came after `latency`: moves the member's estimate and its deviation.

@@ -18,7 +18,7 @@ class CommitLine {
     const bool goes_on = behind_ > 0;
     if (goes_on) {
       const Duration gap = std::min(now - last_, kLongestGap);
-      gap_ = gap_ == Duration() ? gap : (gap_ * 3 + gap) / 4;
+      gap_ = gap_ == Duration() ? gap : (gap_ * (kGaps - 1) + gap) / kGaps;
       next_unheeded_ = std::max(next_unheeded_ / 2, 1);
     }
     if (unheeded_ > 0) {
@@ -45,10 +45,13 @@ class CommitLine {
 
   // When the last one in line is expected to have committed, at the pace that the line has had.
   Instant ends() const { return last_ + gap_ * static_cast<int64_t>(behind_); }
+  Duration gap() const { return gap_; }
 
  private:
   // One that thinks for long in its turn says little about the next.
   static constexpr Duration kLongestGap = Duration::Millis(10);
+  // A server takes requests in bursts, within which the pace is three times the mean.
+  static constexpr int64_t kGaps = 32;
   static constexpr int kMaxUnheeded = 64;
 
   size_t behind_ = 0;

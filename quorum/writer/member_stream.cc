@@ -27,6 +27,12 @@ void MemberStream::Rewind(Instant now) {
   ++resends;
 }
 
+void MemberStream::Resume(Instant now) {
+  Rewind(now);
+  brake = Brake::kNone;
+  resends = 0;
+}
+
 void MemberStream::Stop() {
   state = State::kIdle;
   brake = Brake::kNone;

@@ -12,6 +12,8 @@
 // it is left to gossip until its acks have emptied half of it and what follows its SCL is still
 // retained here.
 //
+// A joining disk stays idle while it does not count, and then [beginning] until it is whole.
+//
 // Plain data and the questions that need nothing else; PgLane decides and sends.
 #pragma once
 
@@ -34,6 +36,10 @@ struct MemberStream {
   NodeId node;
   AzId az;
   Incarnation incarnation;
+  bool joining = false;
+  bool counts = true;        // Membership::Counts
+  MembershipEpoch since{0};  // answers under an older membership may be about data that it let go
+  bool behind = false;       // it may have an older membership: Install precedes Begin
 
   // ---- for the whole epoch
   bool exists = true;       // false: of a new PG, to be created first
@@ -93,6 +99,8 @@ struct MemberStream {
   void Stop();
   // What it has not acknowledged is to be sent again.
   void Rewind(Instant now);
+  // The same after a change of membership, which is no fault of the segment: it waits for nothing.
+  void Resume(Instant now);
   // It answered Begun at this SCL.
   void Start(const BoxcarQueue& queue, Lsn at, Instant now);
   // REQUIRES: to > scl.

@@ -1,21 +1,79 @@
 #include "quorum/writer/member_streams.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "quorum/base/marks.h"
 
 namespace hexad::quorum {
 
-MemberStreams::MemberStreams(const Membership& membership, bool exist)
-    : need_(membership.write), write_(membership.Quorums().write) {
+MemberStreams::MemberStreams(const Membership& membership, bool exist) {
   for (const Member& member : membership.members) members_.emplace_back(member, exist);
+  TakeRoles(membership);
+}
+
+void MemberStreams::TakeRoles(const Membership& membership) {
+  epoch_ = membership.epoch;
+  need_ = membership.write;
+  write_ = membership.Quorums().write;
+  for (int i = 0; i < static_cast<int>(members_.size()); ++i) {
+    members_[i].joining = membership.Joining(i) != nullptr;
+    members_[i].counts = membership.Counts(i);
+  }
+}
+
+std::vector<std::optional<int>> MemberStreams::Adopt(const Membership& before,
+                                                     const Membership& after) {
+  const bool is_next = after.epoch.value() == before.epoch.value() + 1;
+  const std::vector<MemberStream> old = std::exchange(members_, {});
+  std::vector<std::optional<int>> kept;
+  for (int i = 0; i < static_cast<int>(after.members.size()); ++i) {
+    const Member& member = after.members[i];
+    std::optional<int> was = before.IndexOf(member.node, member.incarnation);
+    const bool is_named = member.incarnation != Incarnation();
+    if (was && is_named && old[*was].incarnation != member.incarnation) was.reset();
+    if (was && is_next && before.Counts(*was) && after.Counts(i)) {
+      members_.push_back(old[*was]);
+      kept.push_back(was);
+      continue;
+    }
+    kept.emplace_back();
+    MemberStream& fresh = members_.emplace_back(member, /*exists=*/true);
+    fresh.since = after.epoch;
+    if (!was || after.Joining(i) != nullptr) continue;
+    // A member that lost data, or promised a higher epoch, is no better for a new membership.
+    fresh.incarnation = old[*was].incarnation;
+    fresh.distrusted = old[*was].distrusted;
+    fresh.fenced_by = old[*was].fenced_by;
+    fresh.trouble = old[*was].trouble;
+  }
+  TakeRoles(after);
+  disk_full_told_ = MemberSet();
+  return kept;
 }
 
 std::optional<int> MemberStreams::IndexOf(const NodeId& node) const {
-  const auto found = std::ranges::find_if(
-      members_, [&](const MemberStream& member) { return member.node == node; });
+  const auto found = std::ranges::find_if(members_, [&](const MemberStream& member) {
+    return member.node == node && !member.stranger;
+  });
   if (found == members_.end()) return std::nullopt;
   return static_cast<int>(found - members_.begin());
+}
+
+void MemberStreams::NodeDown(int member) {
+  Restart(member, MemberStream::State::kIdle);
+  members_[member].up = false;
+}
+
+void MemberStreams::Fence(int member, EpochId by) {
+  Restart(member, MemberStream::State::kIdle);
+  members_[member].fenced_by = std::max(members_[member].fenced_by, by);
+}
+
+void MemberStreams::Restart(int member, MemberStream::State state) {
+  members_[member].Stop();
+  members_[member].state = state;
+  changed_ = true;
 }
 
 MemberSet MemberStreams::Those(Has has) const {
@@ -82,6 +140,49 @@ std::optional<WriteQuorumChanged> MemberStreams::TellWriteQuorum(PgId pg) {
     if (full.Has(static_cast<int>(i))) changed.disk_full.push_back(members_[i].node);
   }
   return changed;
+}
+
+std::vector<PgDescription::MemberState> MemberStreams::Describe(Lsn last_lsn) const {
+  std::vector<PgDescription::MemberState> states;
+  for (const MemberStream& member : members_) {
+    PgDescription::MemberState& state = states.emplace_back();
+    state.node = member.node;
+    state.az = member.az;
+    state.scl = member.scl;
+    if (member.scl < last_lsn) state.lag_lsns = last_lsn.value() - member.scl.value();
+    state.up = member.up;
+    state.begun = member.begun();
+    state.lagging = member.lagging;
+    state.trusted = member.trusted();
+    state.last_ack = member.last_ack;
+    state.trouble = member.trouble;
+    state.incarnation = member.incarnation;
+    state.joining = member.joining;
+  }
+  return states;
+}
+
+std::vector<NodeId> MemberStreams::Strangers() const {
+  std::vector<NodeId> nodes;
+  for (const MemberStream& member : members_) {
+    // Once for a node with two members.
+    if (member.up && !IndexOf(member.node) && std::ranges::count(nodes, member.node) == 0) {
+      nodes.push_back(member.node);
+    }
+  }
+  return nodes;
+}
+
+void MemberStreams::PlanPolls(Instant at) {
+  const bool can_write = write_.SatisfiedBy(Those([](const MemberStream& m) { return m.begun(); }));
+  poll_at_ = can_write || Strangers().empty() ? Instant::Never() : std::min(poll_at_, at);
+}
+
+void MemberStreams::PollStrangers(const Envelope& to, Instant next,
+                                  std::vector<WriterEffect>& out) {
+  for (const NodeId& node : Strangers())
+    out.emplace_back(Send{node, Poll{.to = to, .brief = true}});
+  poll_at_ = next;
 }
 
 }  // namespace hexad::quorum

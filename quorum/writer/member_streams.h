@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "quorum/sets/membership.h"
@@ -22,7 +23,24 @@ class MemberStreams {
   size_t size() const { return members_.size(); }
   MemberStream& operator[](size_t i) { return members_[i]; }
   const MemberStream& operator[](size_t i) const { return members_[i]; }
+  MembershipEpoch epoch() const { return epoch_; }
+  // The member whose disk answers at this node.
   std::optional<int> IndexOf(const NodeId& node) const;
+
+  // Numbers the streams by a newer membership. A stream goes on only if its disk counts in both, and
+  // no epoch lies between them: meanwhile the disk may have left, let go of its data, and joined
+  // again. All other streams are new, and not connected. Returns each stream's number before, if it
+  // goes on.
+  std::vector<std::optional<int>> Adopt(const Membership& before, const Membership& after);
+
+  void NodeDown(int member);
+  // The member promised a higher epoch: it accepts nothing any more.
+  void Fence(int member, EpochId by);
+  // The member's stream starts again, in this state.
+  void Restart(int member, MemberStream::State state);
+  // A stream changed in a way that may matter for the write quorum, or for the timers.
+  void MarkChanged() { changed_ = true; }
+  bool TakeChanged() { return std::exchange(changed_, false); }
 
   // False once the members that are not fenced are too few, for ever.
   bool CouldWrite() const;
@@ -38,16 +56,28 @@ class MemberStreams {
 
   // Can this PG be written now? Nothing if that was told already. REQUIRES: the PG is in use.
   std::optional<WriteQuorumChanged> TellWriteQuorum(PgId pg);
+  std::vector<PgDescription::MemberState> Describe(Lsn last_lsn) const;
+
+  // Without a write quorum, other disks at the members' nodes are polled: they may have replaced the
+  // members, and their refusal tells the membership. Plans the next poll, unless one is planned.
+  void PlanPolls(Instant at);
+  void PollStrangers(const Envelope& to, Instant next, std::vector<WriterEffect>& out);
+  Instant poll_at() const { return poll_at_; }
 
  private:
   using Has = bool (*)(const MemberStream&);
   MemberSet Those(Has has) const;
+  void TakeRoles(const Membership& membership);
+  std::vector<NodeId> Strangers() const;
 
   std::vector<MemberStream> members_;
-  uint32_t need_;
+  MembershipEpoch epoch_;
+  bool changed_ = false;
+  uint32_t need_ = 0;
   QuorumExpr write_;
   bool write_quorum_ok_ = false;
   MemberSet disk_full_told_;  // with the write quorum's last loss
+  Instant poll_at_ = Instant::Never();
 };
 
 }  // namespace hexad::quorum

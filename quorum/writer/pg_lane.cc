@@ -9,6 +9,19 @@
 #include "quorum/base/marks.h"
 
 namespace hexad::quorum {
+namespace {
+
+// The highest LSN that so many of the SCLs have reached.
+Lsn ReachedBy(size_t members, const std::vector<Lsn>& scls) {
+  Lsn reached = Lsn::None();
+  for (const Lsn scl : scls) {
+    const auto have = std::ranges::count_if(scls, [scl](Lsn one) { return one >= scl; });
+    if (std::cmp_greater_equal(have, members)) reached = std::max(reached, scl);
+  }
+  return reached;
+}
+
+}  // namespace
 
 PgLane::PgLane(const WriterOptions& options, LaneStart start)
     : options_(options),
@@ -104,19 +117,21 @@ void PgLane::Trim() {
 }
 
 void PgLane::QuorumReached(Instant now) {
-  const BoxcarQueue::Seq before = queue_.quorum();
   queue_.PgclMoved(pgcl());
-  const BoxcarQueue::Seq after = queue_.quorum();
-  if (after == before || queue_.in_flight()) return;
-  size_t arrived = 0;
-  for (BoxcarQueue::Seq seq = before; seq < after; ++seq) {
-    arrived += queue_[seq].mtrs;
+  BoxcarQueue::Seq seq = queue_.quorum();
+  if (options_.pace_at_ack > 0) {
+    seq = std::max(seq, queue_.FirstAbove(ReachedBy(options_.pace_at_ack, pgcl_.scls())));
   }
-  pacer_.QuorumReached(arrived, open_mtrs_, queue_[after - 1].sealed_at, now);
+  if (seq <= awaited_) return;
+  const BoxcarQueue::Seq before = std::exchange(awaited_, seq);
+  if (awaited_ < queue_.end()) return;
+  size_t arrived = 0;
+  for (BoxcarQueue::Seq at = before; at < awaited_; ++at) arrived += queue_[at].mtrs;
+  pacer_.QuorumReached(arrived, open_mtrs_, queue_[awaited_ - 1].sealed_at, now);
 }
 
 void PgLane::SealIfDue(LaneTurn& turn) {
-  if (queue_.in_flight()) return;
+  if (awaited_ < queue_.end()) return;
   if (!pacer_.MayLeave(open_mtrs_, turn.line, turn.now)) return;
   if (!open_.empty()) Seal(turn);
 }
@@ -127,9 +142,9 @@ void PgLane::Settle(LaneTurn& turn) {
     if (member.next < queue_.end()) Pump(member, turn);
   }
   Trim();
-  if (!members_changed_) return;
-  members_changed_ = false;
+  if (!members_.TakeChanged()) return;
   retry_at_ = members_.RetryAt();
+  members_.PlanPolls(turn.now + options_.resend_after);
   if (!in_use_) return;
   auto changed = members_.TellWriteQuorum(start_.envelope.pg);
   if (changed.has_value()) turn.out.emplace_back(*std::move(changed));
@@ -145,6 +160,9 @@ void PgLane::Tick(LaneTurn& turn) {
       if (member.retry_at <= turn.now) Retry(member, turn);
     }
     retry_at_ = members_.RetryAt();
+  }
+  if (members_.poll_at() <= turn.now) {
+    members_.PollStrangers(start_.envelope, turn.now + options_.resend_after, turn.out);
   }
   if (queue_.in_flight() && resend_at_ <= turn.now) {
     for (MemberStream& member : members_) {
@@ -171,7 +189,8 @@ void PgLane::Tick(LaneTurn& turn) {
 
 Instant PgLane::NextDeadline() const {
   const Instant resend = queue_.in_flight() ? resend_at_ : Instant::Never();
-  return std::min({retry_at_, resend, announce_at_, heartbeat_at_, pacer_.deadline()});
+  return std::min(
+      {retry_at_, resend, announce_at_, heartbeat_at_, pacer_.deadline(), members_.poll_at()});
 }
 
 // The end of a boxcar may lie above both the read point and PGCL, and no segment need ever come
@@ -191,26 +210,13 @@ Lsn PgLane::FirstOutstanding() const {
 }
 
 PgDescription PgLane::Describe() const {
-  PgDescription description{start_.envelope.pg, start_.membership.epoch, pgcl(), last_lsn_, {}};
-  for (const MemberStream& member : members_) {
-    PgDescription::MemberState state;
-    state.node = member.node;
-    state.az = member.az;
-    state.scl = member.scl;
-    if (member.scl < last_lsn_) state.lag_lsns = last_lsn_.value() - member.scl.value();
-    state.up = member.up;
-    state.begun = member.begun();
-    state.lagging = member.lagging;
-    state.trusted = member.trusted();
-    state.last_ack = member.last_ack;
-    state.trouble = member.trouble;
-    description.members.push_back(std::move(state));
-  }
-  return description;
+  return {start_.envelope.pg, start_.membership.epoch, pgcl(), last_lsn_,
+          members_.Describe(last_lsn_)};
 }
 
 void PgLane::CheckInvariants() const {
   queue_.CheckInvariants(pgcl());
+  INVARIANT(options_.pace_at_ack > 0 ? awaited_ >= queue_.quorum() : awaited_ == queue_.quorum());
   INVARIANT(last_lsn_ == (open_.empty() ? queue_.last_lsn() : open_.last_lsn()));
   // Records wait in the open boxcar only behind something that will come back with a quorum, or
   // for a while.
@@ -228,7 +234,7 @@ void PgLane::CheckInvariants() const {
     // Nothing waits to be sent to a segment that could take it.
     INVARIANT(!member.may_send() || member.next == queue_.end());
     INVARIANT(member.state == MemberStream::State::kIdle ||
-              (member.up && member.trusted() && !member.fenced()));
+              (member.up && member.counts && member.trusted() && !member.fenced()));
     const Lsn counted = pgcl_.scls()[i];
     INVARIANT(member.trusted() ? counted <= member.scl : counted.IsNone());
     INVARIANT(retry_at_ <= member.retry_at);

@@ -52,8 +52,8 @@ class PgLane {
   void Add(RecordView record, LaneTurn& turn);
   // The MTR has no more records in this PG.
   void MtrAdded();
-  // Records wait although nothing is in flight.
-  bool HoldsBack() const { return !open_.empty() && !queue_.in_flight(); }
+  // Records wait although no boxcar is awaited.
+  bool HoldsBack() const { return !open_.empty() && awaited_ == queue_.end(); }
   // Bytes sealed without quorum, and open.
   size_t in_flight_bytes() const {
     return queue_.in_flight_bytes() + (open_.empty() ? 0 : open_.size());
@@ -62,18 +62,21 @@ class PgLane {
   Lsn CompleteTo(Lsn read_point, Lsn vdl) const;
 
   // ---- the segments
-  const MemberStreams& members() const { return members_; }
+  MemberStreams& members() { return members_; }  // Settle follows a change
+  // Goes on under a newer membership. True if PGCL moved. NodeUp follows for the members that are
+  // new.
+  bool Adopt(const Membership& membership, LaneTurn& turn);
   void NodeUp(int member, Incarnation incarnation, LaneTurn& turn);
-  void NodeDown(int member);
   // True if PGCL moved. Answers that no writer asked for are ignored.
   bool Answered(int member, const SegmentAnswer& answer, LaneTurn& turn);
-  // The member promised a higher epoch: it accepts nothing any more.
-  void Fence(int member, EpochId by);
   // Sends the manifest to every segment until it is held. REQUIRES: the first PG; a higher
   // geometry.
   void WriteManifest(const Manifest& manifest, LaneTurn& turn);
   // From here on the PG is part of the volume: changes of its write quorum are told.
-  void Use() { in_use_ = members_changed_ = true; }
+  void Use() {
+    in_use_ = true;
+    members_.MarkChanged();
+  }
 
   // ---- the rhythm
   // Some of the PG's records are not known durable to its segments: they may not coalesce, and
@@ -96,13 +99,14 @@ class PgLane {
  private:
   void Seal(LaneTurn& turn);
   void SealIfDue(LaneTurn& turn);
-  void QuorumReached(Instant now);  // PGCL moved
+  void QuorumReached(Instant now);  // PGCL moved; with WriterOptions::pace_at_ack, any SCL
   void Pump(MemberStream& member, LaneTurn& turn);
   void SendNext(MemberStream& member, LaneTurn& turn);
   void SendEmptyAppends(LaneTurn& turn);
   void Trim();
 
   void Ask(MemberStream& member, LaneTurn& turn);
+  void InstallIfBehind(const MemberStream& member, LaneTurn& turn) const;
   void SendBegin(MemberStream& member, LaneTurn& turn);
   void RetryAt(MemberStream& member, Instant at);
   void Retry(MemberStream& member, LaneTurn& turn);
@@ -119,6 +123,8 @@ class PgLane {
   BoxcarBuilder open_;
   size_t open_mtrs_ = 0;  // whose last record here is in the open boxcar
   BoxcarQueue queue_;
+  // The first boxcar that the open one waits for: queue_.quorum(), unless a bench paces at an ack.
+  BoxcarQueue::Seq awaited_ = 0;
   SealPacer pacer_;
   PgclTracker pgcl_;
   MemberStreams members_;
@@ -126,7 +132,6 @@ class PgLane {
   Lsn told_;  // the VDL that the segments were last told
   GeometryEpoch manifest_wanted_{0};
   bool in_use_ = true;
-  bool members_changed_ = false;
 
   // Instants are lower bounds: a Tick that comes for nothing sets them right.
   Instant retry_at_ = Instant::Never();  // of all members

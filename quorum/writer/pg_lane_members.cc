@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "quorum/told_membership.h"
 #include "quorum/writer/pg_lane.h"
 
 namespace hexad::quorum {
@@ -17,6 +18,8 @@ using State = MemberStream::State;
 // at once; refusals within a resend's time are echoes of the same. A segment that still refuses
 // after this many rounds, without acknowledging anything between them, is not worth more.
 constexpr int kMaxBadRounds = 2;
+// A joining disk is asked this often whether it is whole.
+constexpr Duration kAskFillingAfter = Duration::Millis(100);
 
 const char* NameOf(RefusalReason reason) {
   switch (reason) {
@@ -42,17 +45,49 @@ const char* NameOf(RefusalReason reason) {
       return "damaged";
     case RefusalReason::kOverloaded:
       return "overloaded";
+    case RefusalReason::kFilling:
+      return "filling";
   }
   return "unknown reason";
 }
 
 }  // namespace
 
+// Commits wait while segments refuse the old membership, so nothing here waits for a timer.
+bool PgLane::Adopt(const Membership& membership, LaneTurn& turn) {
+  INVARIANT(membership.pg == start_.membership.pg && membership.epoch > start_.membership.epoch);
+  const std::vector<std::optional<int>> kept = members_.Adopt(start_.membership, membership);
+  start_.membership = membership;
+  start_.envelope.membership_epoch = membership.epoch;
+  const int size = static_cast<int>(members_.size());
+  const PgclTracker before =
+      std::exchange(pgcl_, PgclTracker(membership.Quorums().write, size, pgcl()));
+  for (int i = 0; i < size; ++i) {
+    MemberStream& member = members_[i];
+    if (kept[i].has_value()) pgcl_.Ack(i, before.scls()[*kept[i]]);
+    member.Clip(queue_);
+    member.behind = !member.begun();
+    if (member.begun()) {
+      turn.out.emplace_back(Send{member.node, Install{start_.envelope, membership}});
+      if (member.Owes(manifest_wanted_)) SendBegin(member, turn);
+      member.Resume(turn.now);
+      Pump(member, turn);
+    } else if (member.state != State::kIdle) {
+      Ask(member, turn);
+    }
+  }
+  members_.MarkChanged();
+  announce_at_ = std::min(announce_at_, turn.now + options_.announce_after);  // it may be refused
+  if (pgcl() == before.pgcl()) return false;
+  QuorumReached(turn.now);
+  return true;
+}
+
 void PgLane::NodeUp(int index, Incarnation incarnation, LaneTurn& turn) {
   MemberStream& member = members_[index];
   member.Stop();
   member.up = true;
-  members_changed_ = true;
+  members_.MarkChanged();
   if (member.incarnation == Incarnation()) member.incarnation = incarnation;
   member.stranger = member.incarnation != incarnation;
   if (member.stranger) {
@@ -65,21 +100,9 @@ void PgLane::NodeUp(int index, Incarnation incarnation, LaneTurn& turn) {
   }
   if (member.distrusted || member.fenced()) return;
   member.trouble.clear();
+  if (!member.counts) return;
   member.state = member.exists ? State::kBeginning : State::kCreating;
   Ask(member, turn);
-}
-
-void PgLane::NodeDown(int index) {
-  members_[index].Stop();
-  members_[index].up = false;
-  members_changed_ = true;
-}
-
-void PgLane::Fence(int index, EpochId by) {
-  MemberStream& member = members_[index];
-  member.Stop();
-  member.fenced_by = std::max(member.fenced_by, by);
-  members_changed_ = true;
 }
 
 void PgLane::Distrust(int index, std::string why) {
@@ -89,7 +112,7 @@ void PgLane::Distrust(int index, std::string why) {
   member.distrusted = true;
   member.trouble = std::move(why);
   pgcl_.Distrust(index);
-  members_changed_ = true;
+  members_.MarkChanged();
 }
 
 void PgLane::WriteManifest(const Manifest& manifest, LaneTurn& turn) {
@@ -107,13 +130,20 @@ void PgLane::WriteManifest(const Manifest& manifest, LaneTurn& turn) {
 void PgLane::Ask(MemberStream& member, LaneTurn& turn) {
   INVARIANT(member.state == State::kCreating || member.state == State::kBeginning);
   if (member.state == State::kBeginning) return SendBegin(member, turn);
+  InstallIfBehind(member, turn);
   const CreateSegment create{start_.envelope, start_.membership, start_.page_size,
                              start_.first_page, start_.page_count};
   turn.out.emplace_back(Send{member.node, CreationOf(create, start_.path, start_.index)});
   RetryAt(member, turn.now + options_.resend_after);
 }
 
+void PgLane::InstallIfBehind(const MemberStream& member, LaneTurn& turn) const {
+  if (!member.behind) return;
+  turn.out.emplace_back(Send{member.node, Install{start_.envelope, start_.membership}});
+}
+
 void PgLane::SendBegin(MemberStream& member, LaneTurn& turn) {
+  InstallIfBehind(member, turn);
   turn.out.emplace_back(Send{member.node, Begin{start_.envelope, start_.path, start_.manifest}});
   RetryAt(member, turn.now + options_.resend_after);
 }
@@ -162,7 +192,8 @@ bool PgLane::OnBegun(int index, const Begun& begun, LaneTurn& turn) {
       return false;
     }
     member.Start(queue_, begun.scl, turn.now);
-    members_changed_ = true;
+    member.behind = false;  // the Install is ahead of all that is sent from now on
+    members_.MarkChanged();
     // The first one soon: it tells the segments that the epoch is in use (GossipFill::in_use).
     if (heartbeat_at_ == Instant::Never()) heartbeat_at_ = turn.now + options_.announce_after;
   }
@@ -205,7 +236,7 @@ bool PgLane::Hear(int index, Lsn scl, Instant now) {
     member.Advance(queue_, scl, now);
     // Its next resend may have been far off, after several in vain.
     resend_at_ = std::min(resend_at_, now + options_.resend_after);
-    members_changed_ |= member.braked();
+    if (member.braked()) members_.MarkChanged();
     member.brake = MemberStream::Brake::kNone;
   }
   const bool attached = member.scl >= queue_.attach_lsn();
@@ -213,9 +244,9 @@ bool PgLane::Hear(int index, Lsn scl, Instant now) {
       member.Unacked(queue_) <= options_.member_queue_limit_bytes / 2) {
     member.lagging = false;
   }
-  if (!pgcl_.Ack(index, scl)) return false;
-  QuorumReached(now);
-  return true;
+  const bool moved = pgcl_.Ack(index, scl);
+  if (moved || options_.pace_at_ack > 0) QuorumReached(now);
+  return moved;
 }
 
 void PgLane::OnRefused(int index, const Refused& refused, LaneTurn& turn) {
@@ -230,25 +261,33 @@ void PgLane::OnRefused(int index, const Refused& refused, LaneTurn& turn) {
       if (member.begun_once || !member.scl.IsNone()) {
         return Distrust(index, "lost a segment that it had begun");
       }
-      member.Stop();
-      member.state = State::kCreating;
-      members_changed_ = true;
+      members_.Restart(index, State::kCreating);
       return Ask(member, turn);
     case RefusalReason::kNeedsBegin:
       if (!member.begun()) return;  // a Begin is on its way
-      member.Stop();
-      member.state = State::kBeginning;
-      members_changed_ = true;
+      members_.Restart(index, State::kBeginning);
       return Ask(member, turn);
     case RefusalReason::kDiskFull:
     case RefusalReason::kOverloaded:
       if (member.begun() && member.acked == queue_.end()) return;  // gossip was faster
-      members_changed_ = true;
+      members_.MarkChanged();
       member.brake = refused.reason == RefusalReason::kDiskFull ? MemberStream::Brake::kDiskFull
                                                                 : MemberStream::Brake::kOverloaded;
       member.next = member.acked;
       return RetryAt(member, turn.now + options_.resend_after);
-    case RefusalReason::kStaleMembership:
+    case RefusalReason::kFilling:
+      if (member.begun()) members_.Restart(index, State::kBeginning);
+      member.behind = false;
+      return RetryAt(member, turn.now + std::min(kAskFillingAfter, options_.resend_after));
+    case RefusalReason::kStaleMembership: {
+      const Membership* told = ToldMembership(refused);
+      if (told == nullptr || told->epoch >= members_.epoch())
+        return Distrust(index, member.trouble);
+      // It refuses all that was sent to it. Install follows the first refusal, and then the timer.
+      if (std::exchange(member.behind, true)) return;
+      members_.Restart(index, State::kBeginning);
+      return Ask(member, turn);
+    }
     case RefusalReason::kAmnesiac:
       return Distrust(index, member.trouble);
     case RefusalReason::kNotPromised:

@@ -38,25 +38,31 @@ class SealPacer {
   // even if nothing waits then, when it has grown, and when the line stands or has ended.
   bool MayLeave(size_t open, const CommitLine& line, Instant now);
   // It left, for whatever reason.
-  void Left() { until_ = line_until_ = Instant::Never(); }
+  void Left() {
+    until_ = line_until_ = Instant::Never();
+    arrived_ = 0;
+  }
 
   Instant deadline() const {  // Never(): it does not wait
     return line_until_ == Instant::Never() ? until_ : line_until_;
   }
 
  private:
+  Instant EndOf(const CommitLine& line, size_t open) const;
   bool WaitsForLine(Instant line_ends, Instant now);
   bool CameByChance(size_t open, Instant now) const;
 
   Duration longest_wait_;
   Instant since_;                          // nothing is in flight
   Duration round_;                         // how long the last one took
+  size_t arrived_ = 0;                     // MTRs, at since_
+  size_t open_ = 0;                        // at since_
+  bool left_a_line_ = false;               // the last boxcar did
   Instant line_until_ = Instant::Never();  // it waits for the line
 
   Instant until_ = Instant::Never();  // it waits for those who have just been answered
   size_t enough_ = 0;                 // open MTRs for which it does not wait any longer
   size_t worth_it_ = 0;               // with fewer, the wait was in vain
-  size_t open_ = 0;                   // when the wait began, at since_
   int rounds_without_ = 0;            // rounds to come that do not wait
   int next_without_ = 1;              // after the next wait in vain
 };

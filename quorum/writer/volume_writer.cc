@@ -6,12 +6,26 @@
 
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "quorum/told_membership.h"
 #include "quorum/writer/pg_lane.h"
 
 namespace hexad::quorum {
 namespace {
 
 constexpr size_t kNoRun = std::numeric_limits<size_t>::max();
+
+// act(member) for each member on the node: its old and its new disk may both be members. False if
+// there is none.
+template <class Act>
+bool ForMembersOn(PgLane& lane, const NodeId& node, Act act) {
+  bool any = false;
+  for (size_t i = 0; i < lane.members().size(); ++i) {
+    if (lane.members()[i].node != node) continue;
+    act(static_cast<int>(i));
+    any = true;
+  }
+  return any;
+}
 
 }  // namespace
 
@@ -207,10 +221,8 @@ void VolumeWriter::On(const NodeUp& up, Instant now, Effects& out) {
   connections_[up.node] = Connection{true, up.incarnation};
   LaneTurn turn = Turn(now, out);
   for (size_t lane = 0; lane < lanes_.size(); ++lane) {
-    const std::optional<int> member = lanes_[lane]->members().IndexOf(up.node);
-    if (!member) continue;
-    lanes_[lane]->NodeUp(*member, up.incarnation, turn);
-    Settle(lane, turn);
+    const auto connect = [&](int member) { lanes_[lane]->NodeUp(member, up.incarnation, turn); };
+    if (ForMembersOn(*lanes_[lane], up.node, connect)) Settle(lane, turn);
   }
 }
 
@@ -219,10 +231,8 @@ void VolumeWriter::On(const NodeDown& down, Instant now, Effects& out) {
   connections_[down.node].up = false;
   LaneTurn turn = Turn(now, out);
   for (size_t lane = 0; lane < lanes_.size(); ++lane) {
-    const std::optional<int> member = lanes_[lane]->members().IndexOf(down.node);
-    if (!member) continue;
-    lanes_[lane]->NodeDown(*member);
-    Settle(lane, turn);
+    const auto disconnect = [&](int member) { lanes_[lane]->members().NodeDown(member); };
+    if (ForMembersOn(*lanes_[lane], down.node, disconnect)) Settle(lane, turn);
   }
 }
 
@@ -232,14 +242,19 @@ void VolumeWriter::On(const NodeAnswered& answered, Instant now, Effects& out) {
       [](const auto& answer) -> const Envelope& { return answer.from; }, answered.answer);
   const size_t lane = LaneOf(from);
   if (lane == lanes_.size()) return;
-  const std::optional<int> member = lanes_[lane]->members().IndexOf(answered.node);
-  if (!member) return;
-
   LaneTurn turn = Turn(now, out);
+  const MembershipEpoch current = lanes_[lane]->members().epoch();
+  const Membership* told = ToldMembership(answered.answer);
+  if (told != nullptr && told->epoch > current) return Adopt(lane, *told, turn);
+
+  const std::optional<int> member = lanes_[lane]->members().IndexOf(answered.node);
+  if (!member || from.membership_epoch < lanes_[lane]->members()[*member].since) return;
   const auto* refused = std::get_if<Refused>(&answered.answer);
+  // An echo: the request has gone out again under the current membership.
+  if (refused != nullptr && from.membership_epoch < current) return;
   if (refused != nullptr && refused->reason == RefusalReason::kStaleEpoch &&
       refused->promised > start_.epoch) {
-    lanes_[lane]->Fence(*member, refused->promised);
+    lanes_[lane]->members().Fence(*member, refused->promised);
     Outran(lane, refused->promised, out);
     if (fenced_) return;
   } else if (lanes_[lane]->Answered(*member, answered.answer, turn)) {

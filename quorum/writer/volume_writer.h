@@ -129,6 +129,11 @@ struct Retained {
   Manifest manifest;
 };
 
+// A PG has a newer membership, and manifest() lists it.
+struct MembershipChanged {
+  Membership membership;
+};
+
 // A PG lacks / has again enough connected, begun, trusted segments with room for a write quorum.
 // While it lacks them, told again when other disks are full than were.
 struct WriteQuorumChanged {
@@ -160,7 +165,7 @@ struct AckTimed {
 };
 
 using WriterEffect = std::variant<Send, MtrIssued, MtrBlocked, VdlMoved, Grown, Retained,
-                                  WriteQuorumChanged, Outbid, Fenced, AckTimed>;
+                                  WriteQuorumChanged, Outbid, Fenced, AckTimed, MembershipChanged>;
 
 // ---- the core -----------------------------------------------------------------------------------
 
@@ -168,6 +173,9 @@ struct WriterOptions {
   uint64_t lal = kMaxLal;                 // 1 to kMaxLal
   size_t boxcar_target_bytes = 64 << 10;  // seal at this size even while something is in flight
   Duration longest_wait = Duration::Millis(10);  // of an open boxcar, for more (SealPacer)
+  // For benches: the next boxcar leaves after this many acks of the last one, if that is sooner than
+  // its write quorum. It changes nothing about what is durable. 0: at the write quorum.
+  size_t pace_at_ack = 0;
   // Per volume, sealed and open without quorum: MtrBlocked above it, unless nothing is in flight.
   size_t in_flight_limit_bytes = 32 << 20;
   size_t retain_bytes = 32 << 20;              // per PG, kept beyond PGCL for segments that lag
@@ -203,6 +211,8 @@ struct PgDescription {
     bool trusted = true;   // false: other incarnation, or its SCL went back
     Duration last_ack;     // from sealing its last acknowledged boxcar to the ack
     std::string trouble;   // its last refusal, or why it is not trusted; empty if none
+    Incarnation incarnation = {};
+    bool joining = false;  // it replaces another member, and has no place of its own yet
   };
   std::vector<MemberState> members;
 };
@@ -271,6 +281,7 @@ class VolumeWriter {
   void AppendRecords(const SubmitMtr& mtr, Lsn first, LaneTurn& turn);
   void Touch(size_t lane, Lsn lsn);
   void PgclMoved(size_t lane, LaneTurn& turn);
+  void Adopt(size_t lane, const Membership& membership, LaneTurn& turn);
   void Outran(size_t lane, EpochId by, Effects& out);
   void StartGrowth(const Membership& membership, Instant now, Effects& out);
   void StartChange(Instant now, Effects& out);  // the next one that is wanted, if none is under way

@@ -1,4 +1,5 @@
-// VolumeWriter: changes of the manifest, one at a time: growth, and what is retained.
+// VolumeWriter: changes of the manifest. Growth and retention go one at a time; a membership is
+// adopted when it is heard of.
 #include <algorithm>
 #include <utility>
 
@@ -8,6 +9,35 @@
 #include "quorum/writer/volume_writer.h"
 
 namespace hexad::quorum {
+namespace {
+
+// Tells a lane of the connections that its new members have.
+template <class Connections>
+void ConnectNewMembers(PgLane& lane, const Connections& connections, LaneTurn& turn) {
+  for (size_t i = 0; i < lane.members().size(); ++i) {
+    const auto known = connections.find(lane.members()[i].node);
+    if (lane.members()[i].up || known == connections.end() || !known->second.up) continue;
+    lane.NodeUp(static_cast<int>(i), known->second.incarnation, turn);
+  }
+}
+
+}  // namespace
+
+// The segments keep the membership; the stored manifest gets it with its next change.
+void VolumeWriter::Adopt(size_t lane, const Membership& membership, LaneTurn& turn) {
+  if (change_) change_->next.pgs[lane] = membership;
+  if (lane < start_.manifest.pgs.size()) {  // a PG that is being added is told with Grown
+    start_.manifest.pgs[lane] = membership;
+    turn.out.emplace_back(MembershipChanged{membership});
+  }
+  if (lanes_[lane]->Adopt(membership, turn)) PgclMoved(lane, turn);
+  ConnectNewMembers(*lanes_[lane], connections_, turn);
+  Settle(lane, turn);
+  Outran(lane, highest_promised_, turn.out);  // the new rule may need members that are fenced
+  if (fenced_) return;
+  if (lane == 0) retained_ = std::max(retained_, lanes_[0]->members().RetainedAtWriteQuorum());
+  if (change_) ContinueChange(turn.now, turn.out);
+}
 
 void VolumeWriter::On(const Grow& grow, Instant now, Effects& out) {
   INVARIANT(!wanted_pg_.has_value() && !(change_.has_value() && change_->grows));
@@ -50,11 +80,7 @@ void VolumeWriter::StartGrowth(const Membership& membership, Instant now, Effect
   const size_t index = lanes_.size();
   AddLane(membership, WithoutRecords(start_.pg_paths[0]), /*create=*/true);
   LaneTurn turn = Turn(now, out);
-  for (size_t i = 0; i < membership.members.size(); ++i) {
-    const auto known = connections_.find(membership.members[i].node);
-    if (known == connections_.end() || !known->second.up) continue;
-    lanes_[index]->NodeUp(static_cast<int>(i), known->second.incarnation, turn);
-  }
+  ConnectNewMembers(*lanes_[index], connections_, turn);
   Settle(index, turn);
 }
 

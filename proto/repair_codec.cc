@@ -1,0 +1,204 @@
+#include "proto/repair_codec.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "proto/node_codec.h"
+#include "proto/parts_codec.h"
+#include "quorum/log/record.h"
+
+namespace hexad::proto {
+namespace {
+
+// Longer than any process runs, and short enough for sums.
+Duration MillisFromWire(uint64_t millis) {
+  constexpr uint64_t kLongest = uint64_t{1} << 40;
+  return Duration::Millis(static_cast<int64_t>(std::min(millis, kLongest)));
+}
+
+template <class Wire>
+void ShapeToWire(const quorum::PgShape& shape, Wire* out) {
+  out->set_page_size(shape.page_size);
+  out->set_first_page(shape.first_page.value());
+  out->set_page_count(shape.page_count);
+}
+
+template <class Wire>
+absl::StatusOr<quorum::PgShape> ShapeFromWire(const Wire& wire) {
+  const uint64_t end = uint64_t{wire.first_page()} + wire.page_count();
+  if (!quorum::IsValidPageSize(wire.page_size()) || wire.page_count() == 0 ||
+      end > uint64_t{UINT32_MAX} + 1) {
+    return absl::InvalidArgumentError(absl::StrCat("a PG of ", wire.page_count(), " pages of ",
+                                                   wire.page_size(), " bytes from page ",
+                                                   wire.first_page()));
+  }
+  return quorum::PgShape{wire.page_size(), PageNo(wire.first_page()), wire.page_count()};
+}
+
+void SegmentToWire(const quorum::SegmentReport& segment, v1::PgReport* out) {
+  out->set_membership(EncodeMembership(segment.membership));
+  ShapeToWire(segment.shape, out);
+  out->set_timelines(segment.timelines);
+  out->set_bytes(segment.bytes);
+  if (!segment.fill.has_value()) return;
+  v1::FillProgress* fill = out->mutable_fill();
+  fill->set_pages(segment.fill->pages);
+  fill->set_pages_left(segment.fill->pages_left);
+  fill->set_bytes(segment.fill->bytes);
+  fill->set_running_ms(static_cast<uint64_t>(segment.fill->running.millis()));
+  fill->set_caught_up(segment.fill->caught_up);
+  fill->set_trouble(segment.fill->trouble);
+}
+
+absl::StatusOr<quorum::SegmentReport> SegmentFromWire(const v1::PgReport& wire) {
+  auto membership = DecodeMembership(wire.membership());
+  if (!membership.ok()) return membership.status();
+  const auto shape = ShapeFromWire(wire);
+  if (!shape.ok()) return shape.status();
+  quorum::SegmentReport segment{*std::move(membership), *shape, wire.timelines(), std::nullopt,
+                                wire.bytes()};
+  if (!wire.has_fill()) return segment;
+  const v1::FillProgress& fill = wire.fill();
+  segment.fill = {fill.pages(),     std::min(fill.pages_left(), fill.pages()),
+                  fill.bytes(),     MillisFromWire(fill.running_ms()),
+                  fill.caught_up(), fill.trouble()};
+  return segment;
+}
+
+}  // namespace
+
+std::string EncodeMembership(const quorum::Membership& membership) {
+  v1::Membership wire;
+  ToWire(membership, &wire);
+  return wire.SerializeAsString();
+}
+
+absl::StatusOr<quorum::Membership> DecodeMembership(const std::string& bytes) {
+  v1::Membership wire;
+  if (!wire.ParseFromString(bytes)) return absl::InvalidArgumentError("not a membership");
+  return FromWire(wire);
+}
+
+void ToWire(const std::vector<quorum::Voter>& voters, WireVoters* out) {
+  for (const quorum::Voter& voter : voters) {
+    v1::Voter* wire = out->Add();
+    wire->set_node(voter.node.value());
+    wire->set_incarnation(voter.incarnation.value());
+    wire->set_healing(voter.healing);
+  }
+}
+
+void ToWire(const quorum::DiskReport& report, v1::NodeDescription* out) {
+  out->set_node(report.node.value());
+  out->set_az(report.az.value());
+  out->set_incarnation(report.incarnation.value());
+  out->set_cluster(report.cluster.value());
+  for (const quorum::RosterNode& node : report.roster) ToWire(node, out->add_roster());
+  out->set_can_repair(report.can_repair);
+  out->set_abstains(!report.votes);
+  ToWire(report.voters, out->mutable_voters());
+  out->set_disk_full(report.disk_full);
+  if (report.free_bytes.has_value()) out->set_free_bytes(std::max<uint64_t>(*report.free_bytes, 1));
+  for (const quorum::SilentPeer& peer : report.silent) {
+    v1::SilentPeer* wire = out->add_silent();
+    wire->set_node(peer.node.value());
+    wire->set_silent_ms(static_cast<uint64_t>(peer.silent.millis()));
+  }
+  for (const quorum::SegmentReport& segment : report.segments)
+    SegmentToWire(segment, out->add_pgs());
+}
+
+void ToWire(const quorum::InstallMembership& order, v1::InstallMembershipRequest* out) {
+  out->set_cluster(order.cluster.value());
+  out->set_membership(EncodeMembership(order.membership));
+  ShapeToWire(order.shape, out);
+  out->set_let_go(order.let_go);
+  out->set_fill_from(order.fill_from);
+}
+
+void ToWire(const quorum::RaiseFloor& order, v1::RaiseFloorRequest* out) {
+  out->set_cluster(order.cluster.value());
+  out->set_healing(order.healing);
+  ToWire(order.voters, out->mutable_voters());
+  out->set_admit(order.admit);
+}
+
+void ToWire(const quorum::Reform& order, v1::ReformRequest* out) {
+  out->set_from(order.from.value());
+  out->set_to(order.to.value());
+  for (const quorum::RosterNode& node : order.roster) ToWire(node, out->add_roster());
+}
+
+absl::StatusOr<std::vector<quorum::Voter>> FromWire(const WireVoters& wire) {
+  if (wire.size() > kMaxRosterNodes) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(wire.size(), " voters; at most ", kMaxRosterNodes));
+  }
+  std::vector<quorum::Voter> voters;
+  for (const v1::Voter& voter : wire) {
+    if (auto status = CheckName("a voter's node", voter.node()); !status.ok()) return status;
+    quorum::MergeVoters(
+        voters, {{NodeId(voter.node()), Incarnation(voter.incarnation()), voter.healing()}});
+  }
+  return voters;
+}
+
+absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
+  if (auto status = CheckName("a node's id", wire.node()); !status.ok()) return status;
+  if (auto status = CheckName("a node's AZ", wire.az()); !status.ok()) return status;
+  quorum::DiskReport report;
+  report.node = NodeId(wire.node());
+  report.az = AzId(wire.az());
+  report.incarnation = Incarnation(wire.incarnation());
+  report.cluster = ClusterId(wire.cluster());
+  if (!wire.roster().empty()) {
+    auto roster = RosterFromWire(wire.roster());
+    if (!roster.ok()) return roster.status();
+    report.roster = *std::move(roster);
+  }
+  report.can_repair = wire.can_repair();
+  report.votes = !wire.abstains();
+  auto voters = FromWire(wire.voters());
+  if (!voters.ok()) return voters.status();
+  report.voters = *std::move(voters);
+  report.disk_full = wire.disk_full();
+  if (wire.free_bytes() != 0) report.free_bytes = wire.free_bytes();
+  for (const v1::SilentPeer& peer : wire.silent()) {
+    report.silent.push_back({NodeId(peer.node()), MillisFromWire(peer.silent_ms())});
+  }
+  for (const v1::PgReport& pg : wire.pgs()) {
+    auto segment = SegmentFromWire(pg);
+    if (!segment.ok()) return segment.status();
+    report.segments.push_back(*std::move(segment));
+  }
+  return report;
+}
+
+absl::StatusOr<quorum::InstallMembership> FromWire(const v1::InstallMembershipRequest& wire) {
+  auto membership = DecodeMembership(wire.membership());
+  if (!membership.ok()) return membership.status();
+  const auto shape = ShapeFromWire(wire);
+  if (!shape.ok()) return shape.status();
+  if (wire.fill_from() >= membership->copies() && wire.fill_from() != 0) {
+    return absl::InvalidArgumentError("a fill from more members than the PG has");
+  }
+  return quorum::InstallMembership{ClusterId(wire.cluster()), *std::move(membership), *shape,
+                                   wire.let_go(), wire.fill_from()};
+}
+
+absl::StatusOr<quorum::RaiseFloor> FromWire(const v1::RaiseFloorRequest& wire) {
+  auto voters = FromWire(wire.voters());
+  if (!voters.ok()) return voters.status();
+  return quorum::RaiseFloor{ClusterId(wire.cluster()), wire.healing(), *std::move(voters),
+                            wire.admit()};
+}
+
+absl::StatusOr<quorum::Reform> FromWire(const v1::ReformRequest& wire) {
+  auto roster = RosterFromWire(wire.roster());
+  if (!roster.ok()) return roster.status();
+  return quorum::Reform{ClusterId(wire.from()), ClusterId(wire.to()), *std::move(roster)};
+}
+
+}  // namespace hexad::proto

@@ -1,0 +1,89 @@
+// What a joining disk asks of a PG's members, and what they give (docs/repair.md, "Filling").
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "quorum/messages.h"
+
+namespace hexad::quorum {
+
+inline constexpr uint32_t kMaxFillPages = 256;
+// A part ends with the version or boxcar that fills it.
+inline constexpr size_t kFillPartBytes = size_t{1} << 20;
+
+// "Which timelines do you hold, and how far?"
+struct AskSurvey {};
+
+// The versions at or below `coalesced` that one timeline has of some pages: by page, newest first.
+// Refused by a member whose page store lacks some of them, or that has merged above `floor`.
+struct AskVersions {
+  Lsn coalesced;
+  Lsn floor;
+  bool dropped = false;  // only what clones see is needed
+  PageNo first_page;
+  uint32_t page_count = 0;  // at most kMaxFillPages
+  Lsn up_to;                // of the first page only these: the others came with earlier parts
+};
+
+// What some pages are at `at`, a record of the newest history. `floor` as above.
+struct AskDigests {
+  Lsn at;
+  Lsn floor;
+  PageNo first_page;
+  uint32_t page_count = 0;
+};
+
+// The boxcars with a record of `history` in (after, up_to]. With an empty history: all boxcars that
+// begin there, from a member that has coalesced up to `coalesced`.
+struct AskLog {
+  PgPath history;
+  Lsn after;
+  Lsn up_to;
+  Lsn coalesced;
+};
+
+struct FillAsk {
+  Envelope to;            // to.epoch means nothing
+  Membership membership;  // the asker's, for a member that is behind
+  std::variant<AskSurvey, AskVersions, AskDigests, AskLog> what;
+};
+
+// One timeline at one member, as far as it is durable there.
+struct TimelineSurvey {
+  TimelineId timeline;
+  EpochId promised;
+  PgPath begun;
+  std::optional<Manifest> manifest;
+  std::string mark;  // its CoalescedMark, as stored (storage-node/log/segment_state.h)
+  Lsn scl;
+  Lsn whole_to;  // it needs no log at or below this, for any branch
+  Lsn vdl_heard;
+  Lsn newest;  // the last record of its hot log, on whichever history
+  bool dropped = false;
+  bool damaged = false;
+};
+
+struct FilledVersion {
+  PageNo page;
+  StoredVersion version;
+};
+
+// The answer to each question; what was not asked for is empty.
+struct FillPart {
+  Envelope from;
+  Incarnation disk;  // that answers
+  std::vector<TimelineSurvey> timelines;
+  std::vector<FilledVersion> versions;
+  Lsn floor;  // of the page store that gave the versions
+  std::vector<PageDigest> digests;
+  std::vector<BytesRef> boxcars;
+  bool more = false;  // ask again behind the last version or boxcar
+};
+
+using FillAnswer = std::variant<FillPart, Refused>;
+
+}  // namespace hexad::quorum

@@ -1,0 +1,98 @@
+// What a repair asks of a storage node as a whole, and what the node reports (docs/repair.md), as
+// plain structs. proto/repair_codec.h turns them into bytes; the simulator passes them as they are.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "quorum/base/instant.h"
+#include "quorum/sets/membership.h"
+#include "quorum/sets/register.h"
+
+namespace hexad::quorum {
+
+// The pages of a PG.
+struct PgShape {
+  uint32_t page_size = 0;
+  PageNo first_page;
+  uint32_t page_count = 0;
+  friend bool operator==(const PgShape&, const PgShape&) = default;
+};
+
+// --- reports -------------------------------------------------------------------------------------
+
+struct FillProgress {
+  uint64_t pages = 0;  // of all timelines, as far as they are known yet
+  uint64_t pages_left = 0;
+  uint64_t bytes = 0;      // copied by this process
+  Duration running;        // since it began with that
+  bool caught_up = false;  // it lacks less than a second of log
+  std::string trouble;     // why it does not get on; empty if it does
+};
+
+// One segment. Its disk is out if `membership` does not list it.
+struct SegmentReport {
+  Membership membership;  // durable there
+  PgShape shape;
+  uint32_t timelines = 0;  // none at a disk that has let go, or that missed the PG's creation
+  std::optional<FillProgress> fill;  // while it is not whole
+  uint64_t bytes = 0;                // on the disk, roughly
+};
+
+// A peer that has not answered this node's gossip for so long.
+struct SilentPeer {
+  NodeId node;
+  Duration silent;
+};
+
+struct DiskReport {
+  NodeId node;
+  AzId az;
+  Incarnation incarnation;
+  ClusterId cluster;               // 0: fresh
+  std::vector<RosterNode> roster;  // the founders, with the disks that they had then
+  bool can_repair = false;         // false: a program that knows no changes of membership
+  bool votes = true;               // false: it joined later, and was not healed or is no founder
+  std::vector<Voter> voters;       // founders that vote with another disk by now
+  bool disk_full = false;
+  std::optional<uint64_t> free_bytes;
+  std::vector<SilentPeer> silent;
+  std::vector<SegmentReport> segments;  // if they were asked for
+};
+
+// --- orders --------------------------------------------------------------------------------------
+
+// A membership that was decided. A member or joining disk without a segment of the PG makes one. The
+// answer comes at once; the node's reports show when the membership is durable.
+struct InstallMembership {
+  ClusterId cluster;
+  Membership membership;
+  PgShape shape;
+  // The membership is in force: a disk that is out gives its data up. It keeps the membership, and
+  // tells it to whoever still asks.
+  bool let_go = false;
+  // Not 0, after a lost quorum: this member has no segment yet. It is silent until it holds all that
+  // so many whole members hold.
+  uint32_t fill_from = 0;
+};
+
+// Promise BallotFloor(healing) for every register, and remember these voters. Answered when that is
+// durable. A disk that does not vote refuses, unless `admit` is set and `voters` names it: then it votes.
+struct RaiseFloor {
+  ClusterId cluster;
+  uint32_t healing = 0;
+  std::vector<Voter> voters;
+  bool admit = false;
+};
+
+// After a lost quorum: the node leaves cluster `from` for `to`, with all that it holds. `roster`
+// names the voters of `to`. Idempotent.
+struct Reform {
+  ClusterId from;
+  ClusterId to;
+  std::vector<RosterNode> roster;
+};
+
+}  // namespace hexad::quorum
