@@ -1,20 +1,24 @@
 # Ring 0: the node's core. Nothing below it may be linked here.
-file(GLOB core_sources CONFIGURE_DEPENDS core/*.cc)
+file(GLOB core_sources CONFIGURE_DEPENDS log/*.cc core/*.cc)
 hexad_files_with_bugs(single_sources "^test: ")
 hexad_library(hexad_storage_node_core SOURCES ${core_sources} LINK hexad_backtrack
               APART ${single_sources})
 
 # Ring 1: the disk's twin in memory, and the plans carried out on either: all that a simulated node
 # needs besides its core.
-hexad_library(hexad_storage_node_memory SOURCES store/memory_segment_store.cc store/plan_runner.cc
-                                                 store/scrub_runner.cc
+file(GLOB work_sources CONFIGURE_DEPENDS work/*.cc)
+hexad_library(hexad_storage_node_memory SOURCES store/memory_segment_store.cc ${work_sources}
               LINK hexad_storage_node_core absl::synchronization)
 
 # Ring 1: the disk, behind its port. RocksDB as a shared library: Debian builds it with RTTI (so that
 # its listeners can be subclassed), and six nodes share one copy of its code in memory.
 file(GLOB store_sources CONFIGURE_DEPENDS store/store_*.cc store/rocksdb_*.cc store/wal_*.cc)
 hexad_library(hexad_storage_node_store SOURCES ${store_sources}
-              LINK hexad_storage_node_memory RocksDB::rocksdb-shared Threads::Threads)
+              LINK hexad_storage_node_memory RocksDB::rocksdb-shared PkgConfig::isal Threads::Threads)
+# Only RocksDB calls the function of store/rocksdb_crc.cc, so the linker is told to keep it and to show it.
+set(crc_extend _ZN7rocksdb6crc32c6ExtendEjPKcm)
+target_link_options(hexad_storage_node_store INTERFACE LINKER:--undefined=${crc_extend}
+                    LINKER:--export-dynamic-symbol=${crc_extend})
 
 # Ring 1: everything else that touches the outside.
 file(GLOB io_sources CONFIGURE_DEPENDS io/*.cc)

@@ -34,6 +34,7 @@ struct Flags {
   std::string log_level = "info";
   bool direct_log = true;
   uint32_t scrub_pages = hexad::quorum::kMaxScrubPages;
+  double fill_rate = 100;  // MB/s
 };
 
 int Fail(int code, const absl::Status& status) {
@@ -91,6 +92,10 @@ void Declare(CLI::App& app, Flags& flags) {
                  "pages checked against peers in each turn of the scrub; 0 = no scrub")
       ->check(CLI::Range(uint32_t{0}, hexad::quorum::kMaxScrubPages))
       ->capture_default_str();
+  app.add_option("--fill-rate", flags.fill_rate,
+                 "MB/s that this node copies at most when it joins PGs")
+      ->check(CLI::Range(0.001, 100'000.0))
+      ->capture_default_str();
   app.add_flag("--direct-log,!--no-direct-log", flags.direct_log,
                "write the log past the page cache into prepared blocks: one disk flush a commit "
                "where a journaling file system needs two (the default)");
@@ -119,6 +124,8 @@ absl::StatusOr<NodeHostOptions> OptionsFrom(const Flags& flags) {
   options.data_dir = flags.data;
   options.metrics_address = flags.metrics;
   options.cluster = topology->nodes;
+  options.cluster_file = topology->file;
+  options.fill_bytes_per_second = static_cast<uint64_t>(flags.fill_rate * 1e6);
   options.scrub_pages = flags.scrub_pages;
   options.store.direct_log = flags.direct_log;
   for (const auto& [what, address] :

@@ -7,8 +7,9 @@
 #include "quorum/base/check.h"
 #include "quorum/base/core.h"
 #include "quorum/base/marks.h"
+#include "storage-node/core/node_outlet.h"
 #include "storage-node/core/segment.h"
-#include "storage-node/core/segment_state.h"
+#include "storage-node/log/segment_state.h"
 
 namespace hexad::storage_node {
 
@@ -26,33 +27,14 @@ constexpr size_t kLookAgainBytes = 64 << 10;
 
 }  // namespace
 
-// What segments of this node write and send through during one step.
-class NodeCore::Outlet : public SegmentOutlet {
- public:
-  Outlet(NodeCore& node, Effects& out) : node_(node), out_(out) {}
-
-  void Persist(PgId pg, StoreBatch batch, Continuation then) override {
-    node_.PersistFor(SegmentWait{pg, std::make_unique<Continuation>(std::move(then))},
-                     std::move(batch), out_);
-  }
-  void Emit(NodeEffect effect) override { out_.push_back(std::move(effect)); }
-  bool MayTake(bool closes_gap, size_t taken_bytes) const override {
-    const size_t limit = node_.options_.hot_log_limit_bytes * (closes_gap ? 2 : 1);
-    return node_.hot_bytes_ + taken_bytes < limit && !BUGGIFY(segment_takes_nothing_now);
-  }
-
- private:
-  NodeCore& node_;
-  Effects& out_;
-};
-
 void NodeCore::Step(const Input& in, Instant now, Effects& out) {
   std::visit([&](const auto& i) { On(i, now, out); }, in);
+  if (!changing_.empty()) AdvanceChanges(now, out);
   MaybeCoalesce(out);
 }
 
 Instant NodeCore::NextDeadline() const {
-  return segments_.empty() ? Instant::Never() : gossip_due_;
+  return segments_.empty() ? Instant::Never() : std::min(gossip_due_, NextDeadlineOfChanges());
 }
 
 bool NodeCore::overloaded() const { return hot_bytes_ >= options_.hot_log_limit_bytes / 4 * 3; }
@@ -65,14 +47,6 @@ Segment* NodeCore::Find(PgId pg) const {
 bool NodeCore::MayServe(const ReadPlan& plan) const {
   const Segment* segment = Find(plan.envelope.pg);
   return segment != nullptr && segment->MayServe(plan);
-}
-
-template <class Act>
-void NodeCore::WithSegment(Segment& segment, Effects& out, Act act) {
-  Outlet outlet(*this, out);
-  const size_t before = segment.hot_bytes();
-  act(segment, outlet);
-  hot_bytes_ = hot_bytes_ - before + segment.hot_bytes();
 }
 
 // --- tickets -------------------------------------------------------------------------------------
@@ -104,7 +78,10 @@ void NodeCore::Finish(SegmentWait& wait, bool persisted, Effects& out) {
   const auto segment = segments_.find(wait.pg);
   if (segment == segments_.end()) return;  // dropped meanwhile: its volume is gone
   // What a peer gave may be what the coalescer waits for.
-  if (std::holds_alternative<AfterGossip>(wait.then->then)) idle_at_bytes_.reset();
+  if (std::holds_alternative<AfterGossip>(wait.then->then) ||
+      std::holds_alternative<AfterRepair>(wait.then->then)) {
+    idle_at_bytes_.reset();
+  }
   WithSegment(*segment->second, out, [&](Segment& s, SegmentOutlet& outlet) {
     if (persisted) {
       s.OnPersisted(*wait.then, outlet);
@@ -125,7 +102,8 @@ void NodeCore::Finish(CreateWait& wait, bool persisted, Effects& out) {
   // Two requests may have created it at once: the first one stands, with the same shape.
   auto& segment = segments_[pg];
   if (segment == nullptr) segment = std::move(wait.segment);
-  segment->OnPersisted(*wait.then, outlet);
+  WithSegment(*segment, out,
+              [&](Segment& s, SegmentOutlet&) { s.OnPersisted(*wait.then, outlet); });
 }
 
 // --- requests ------------------------------------------------------------------------------------
@@ -143,6 +121,7 @@ Refused NodeCore::RefuseRequest(const Envelope& to, RefusalReason reason,
 void NodeCore::On(const RequestReceived& received, Instant now, Effects& out) {
   const Envelope& to =
       std::visit([](const auto& r) -> const Envelope& { return r.to; }, received.request);
+  if (std::holds_alternative<quorum::Install>(received.request) && Find(to.pg) == nullptr) return;
   if (!IsFormed()) {
     out.push_back(Reply{received.conn, RefuseRequest(to, RefusalReason::kAmnesiac,
                                                      "this node belongs to no cluster")});
@@ -175,20 +154,30 @@ void NodeCore::Create(ConnId conn, const quorum::CreateSegment& request, Effects
       config.membership.pg != request.to.pg) {
     return refuse(RefusalReason::kBadRequest, "page size, page count or PG is wrong");
   }
-  const auto self = config.membership.IndexOf(options_.node);
-  if (!self.has_value()) return refuse(RefusalReason::kBadRequest, "this node is no member");
-  const Incarnation admitted = config.membership.members[*self].incarnation;
-  if (admitted != Incarnation() && admitted != options_.incarnation) {
+  if (!config.membership.IndexOf(options_.node).has_value()) {
+    return refuse(RefusalReason::kBadRequest, "this node is no member");
+  }
+  const auto self = config.membership.IndexOf(options_.node, options_.incarnation);
+  if (!self.has_value()) {
     return refuse(RefusalReason::kAmnesiac, "the membership admitted another disk of this node");
+  }
+  if (config.membership.Joining(*self) != nullptr) {
+    CreateEmpty(std::move(config), /*fill_from=*/0, out);
+    return refuse(RefusalReason::kFilling, "this disk is not whole yet");
   }
   for (const Pending& pending : pending_) {
     const auto* other = std::get_if<CreateWait>(&pending.wait);
     if (other == nullptr || other->segment->config().membership.pg != request.to.pg) continue;
     if (!(other->segment->config() == config)) {
-      return refuse(RefusalReason::kBadRequest, "this PG is being created with another shape");
+      const bool same_epoch = other->segment->config().membership.epoch == config.membership.epoch;
+      return refuse(same_epoch ? RefusalReason::kBadRequest : RefusalReason::kOverloaded,
+                    "this PG is being created with another shape");
+    }
+    if (other->segment->membership().fill() != nullptr) {
+      return refuse(RefusalReason::kFilling, "this disk is not whole yet");
     }
   }
-  auto segment = std::make_unique<Segment>(options_.node, std::move(config));
+  auto segment = std::make_unique<Segment>(options_.node, std::move(config), options_.incarnation);
   CreateWait wait;
   StoreBatch batch;
   segment->PlanCreate(conn, request.to, batch, wait.then);
@@ -196,8 +185,9 @@ void NodeCore::Create(ConnId conn, const quorum::CreateSegment& request, Effects
   PersistFor(std::move(wait), std::move(batch), out);
 }
 
-void NodeCore::On(const StreamClosed&, Instant, Effects&) {
-  // Answers to a closed stream are dropped by the host; a segment keeps no state per stream.
+// Answers to a closed stream are dropped by the host.
+void NodeCore::On(const StreamClosed& closed, Instant, Effects&) {
+  for (auto& [pg, segment] : segments_) segment->StreamClosed(closed.conn);
 }
 
 void NodeCore::On(const ReadAsked& asked, Instant, Effects& out) {
@@ -218,8 +208,8 @@ void NodeCore::On(const Tick&, Instant now, Effects& out) {
   TickScrub(now, out);
   if (now < gossip_due_) return;
   gossip_due_ = now + options_.gossip_every;
-  has_long_path_ = std::any_of(segments_.begin(), segments_.end(), [](const auto& entry) {
-    return entry.second->coalescing().HasLongPath();
+  has_urgent_ = std::any_of(segments_.begin(), segments_.end(), [](const auto& entry) {
+    return entry.second->coalescing().IsUrgent();
   });
   may_sweep_ = true;
   Outlet outlet(*this, out);
@@ -236,6 +226,7 @@ void NodeCore::On(const Tick&, Instant now, Effects& out) {
 }
 
 void NodeCore::On(const GossipAsked& asked, Instant, Effects& out) {
+  silent_since_.erase(asked.ask.asker);
   Segment* segment = Find(asked.ask.to.pg);
   if (segment == nullptr) {
     out.push_back(CallRefused{
@@ -244,16 +235,28 @@ void NodeCore::On(const GossipAsked& asked, Instant, Effects& out) {
     return;
   }
   Outlet outlet(*this, out);
+  if (asked.ask.membership.has_value())
+    segment->membership().Install(*asked.ask.membership, outlet);
   segment->gossip().Answer(asked.call, asked.ask, outlet);
 }
 
-void NodeCore::On(const PeerAnswered& answered, Instant, Effects& out) {
+void NodeCore::On(const PeerAnswered& answered, Instant now, Effects& out) {
+  if (answered.fill.has_value() || answered.refused.has_value()) {
+    silent_since_.erase(answered.peer);
+  } else {
+    silent_since_.try_emplace(answered.peer, now);
+  }
   const auto segment = segments_.find(answered.pg);
   if (segment == segments_.end()) return;
   PeerAnswered taken = answered;
-  if (dropping_.contains(answered.pg)) taken.fill.reset();  // as if the peer had not answered
-  WithSegment(*segment->second, out,
-              [&](Segment& s, SegmentOutlet& outlet) { s.gossip().Take(taken, outlet); });
+  const bool goes = dropping_.contains(answered.pg);
+  // As if the peer had not answered: a membership that is on its way may void what the disk holds.
+  if (goes || segment->second->membership().is_installing()) taken.fill.reset();
+  WithSegment(*segment->second, out, [&](Segment& s, SegmentOutlet& outlet) {
+    s.gossip().Take(taken, outlet);
+    if (goes || !taken.refused.has_value() || !taken.refused->membership.has_value()) return;
+    s.membership().Install(*taken.refused->membership, outlet);
+  });
 }
 
 void NodeCore::StartCoalescing(CoalescePlan plan, Effects& out) {
@@ -283,7 +286,7 @@ void NodeCore::MaybeCoalesce(Effects& out) {
   const bool early = BUGGIFY(coalescing_starts_early);
   // A first coalescing comes earlier (SegmentCoalescing::DueAt), but with as many members not before this.
   const size_t first = options_.coalesce_at_bytes / quorum::kMaxMembers;
-  if (hot_bytes_ < first && !early && !has_long_path_) return;
+  if (hot_bytes_ < first && !early && !has_urgent_) return;
   // Looking costs a walk over all segments: after one that found nothing, wait for news.
   const size_t news = std::min(kLookAgainBytes, options_.coalesce_at_bytes / 2);
   if (idle_at_bytes_.has_value() && hot_bytes_ < *idle_at_bytes_ + news) return;
@@ -293,7 +296,7 @@ void NodeCore::MaybeCoalesce(Effects& out) {
   const size_t due = pressed || early ? 1 : options_.coalesce_at_bytes;
   std::vector<std::pair<size_t, PgId>> by_size;
   for (const auto& [pg, segment] : segments_) {
-    const bool wanted = segment->coalescing().IsDue(due) || segment->coalescing().HasLongPath();
+    const bool wanted = segment->coalescing().IsDue(due) || segment->coalescing().IsUrgent();
     if (wanted && !dropping_.contains(pg)) by_size.emplace_back(segment->hot_bytes(), pg);
   }
   std::sort(by_size.rbegin(), by_size.rend());
@@ -305,7 +308,7 @@ void NodeCore::MaybeCoalesce(Effects& out) {
     return StartCoalescing(*std::move(plan), out);
   }
   idle_at_bytes_ = hot_bytes_;
-  has_long_path_ = false;
+  has_urgent_ = false;
 }
 
 void NodeCore::On(const Coalesced& coalesced, Instant now, Effects& out) {

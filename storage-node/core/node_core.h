@@ -23,7 +23,9 @@
 #include "quorum/base/prng.h"
 #include "quorum/messages.h"
 #include "quorum/sets/register.h"
+#include "storage-node/core/fill_share.h"
 #include "storage-node/core/node_messages.h"
+#include "storage-node/log/segment_state.h"
 
 namespace hexad::storage_node {
 
@@ -43,6 +45,7 @@ struct NodeOptions {
   // Scrub: so many pages are checked every so often (0 = none), at most quorum::kMaxScrubPages.
   Duration scrub_every = Duration::Millis(200);
   uint32_t scrub_pages = quorum::kMaxScrubPages;
+  FillOptions fill = {};
 };
 
 // What the scrub has done since the node started.
@@ -118,11 +121,18 @@ class NodeCore {
   // below its read point may have been merged away meanwhile; refuse it with kOutOfRange.
   bool MayServe(const ReadPlan& plan) const;
   bool MayServe(const ScrubPlan& plan) const;
+  bool MayServe(const FillPlan& plan) const;
   Instant NextDeadline() const;
   void CheckInvariants() const;
 
-  ClusterId cluster() const { return cluster_; }
-  const std::vector<quorum::RosterNode>& roster() const { return roster_; }
+  Incarnation incarnation() const { return options_.incarnation; }
+  ClusterId cluster() const { return identity_.cluster; }
+  const std::vector<quorum::RosterNode>& roster() const { return identity_.roster; }
+  const std::vector<quorum::Voter>& voters() const { return identity_.voters; }
+  // FAILED_PRECONDITION unless this disk votes in that cluster: then its registers prove nothing.
+  absl::Status CheckVoter(ClusterId cluster) const;
+  // Without what only the disk knows: bytes, free bytes, whether it is full.
+  quorum::DiskReport Report(Instant now, bool with_segments) const;
   std::vector<SegmentDescription> Describe(Instant now) const;
   const ScrubProgress& scrub() const;
   // Registers whose key starts with `prefix`, in the order of their keys: the first `most` behind
@@ -146,10 +156,11 @@ class NodeCore {
     std::unique_ptr<Segment> segment;
     std::unique_ptr<Continuation> then;
   };
-  struct FormWait {
+  struct IdentityWait {
     CallId call;
-    ClusterId cluster;
-    std::vector<quorum::RosterNode> roster;
+    NodeIdentity identity;
+    bool forms = false;
+    absl::Status then;  // what is answered once it is durable
   };
   struct RegisterWait {
     CallId call;
@@ -162,7 +173,7 @@ class NodeCore {
     std::vector<PgId> whole;
     std::vector<std::pair<PgId, TimelineDrop>> parts;
   };
-  using Wait = std::variant<SegmentWait, CreateWait, FormWait, RegisterWait, DropWait>;
+  using Wait = std::variant<SegmentWait, CreateWait, IdentityWait, RegisterWait, DropWait>;
   struct Pending {
     Ticket ticket;
     Wait wait;
@@ -184,10 +195,23 @@ class NodeCore {
   void On(const FormAsked& asked, Instant now, Effects& out);
   void On(const RegisterAsked& asked, Instant now, Effects& out);
   void On(const DropSegmentsAsked& asked, Instant now, Effects& out);
+  void On(const FloorAsked& asked, Instant now, Effects& out);
+  void On(const ReformAsked& asked, Instant now, Effects& out);
+  void PersistIdentity(IdentityWait wait, Effects& out);
+
+  // --- repair (node_repair.cc)
+  void On(const FillAsked& asked, Instant now, Effects& out);
+  void On(const FillAnswered& answered, Instant now, Effects& out);
+  void On(const InstallAsked& asked, Instant now, Effects& out);
+  // Makes a segment without timelines, unless one of that PG is on its way.
+  void CreateEmpty(SegmentConfig config, uint32_t fill_from, Effects& out);
+  // Lets each segment that fills, or gives its data up, do what it can do now.
+  void AdvanceChanges(Instant now, Effects& out);
+  Instant NextDeadlineOfChanges() const;
 
   void Finish(SegmentWait& wait, bool persisted, Effects& out);
   void Finish(CreateWait& wait, bool persisted, Effects& out);
-  void Finish(FormWait& wait, bool persisted, Effects& out);
+  void Finish(IdentityWait& wait, bool persisted, Effects& out);
   void Finish(RegisterWait& wait, bool persisted, Effects& out);
   void Finish(DropWait& wait, bool persisted, Effects& out);
 
@@ -208,7 +232,7 @@ class NodeCore {
   void Create(ConnId conn, const quorum::CreateSegment& request, Effects& out);
   quorum::Refused RefuseRequest(const quorum::Envelope& to, quorum::RefusalReason reason,
                                 std::string message) const;
-  bool IsFormed() const { return cluster_ != ClusterId(); }
+  bool IsFormed() const { return identity_.cluster != ClusterId(); }
   absl::Status LoadRegister(const std::string& name, std::string_view key, std::string_view value);
   absl::Status CheckCluster(ClusterId cluster) const;
   // The segment, with its share of hot_bytes_ kept right around what `act` does to it.
@@ -216,8 +240,8 @@ class NodeCore {
   void WithSegment(Segment& segment, Effects& out, Act act);
 
   NodeOptions options_;
-  ClusterId cluster_;
-  std::vector<quorum::RosterNode> roster_;
+  NodeIdentity identity_;         // durable
+  NodeIdentity latest_identity_;  // with what is on its way to the disk
   std::map<PgId, std::unique_ptr<Segment>> segments_;
   struct Register {
     quorum::RegisterState latest;   // what the next ballot is judged against
@@ -235,8 +259,8 @@ class NodeCore {
   size_t hot_bytes_ = 0;  // over all segments, after each step
   // After an attempt that found nothing to coalesce: what hot_bytes_ was then.
   std::optional<size_t> idle_at_bytes_;
-  bool has_long_path_ = false;  // as of the last tick: a little hot log is coalesced for it, too
-  bool may_sweep_ = false;      // once for each round of gossip, so that log is coalesced meanwhile
+  bool has_urgent_ = false;  // as of the last tick: a little hot log is coalesced for it, too
+  bool may_sweep_ = false;   // once for each round of gossip, so that log is coalesced meanwhile
   PgId swept_last_;
   std::unique_ptr<Scrub> scrub_;
   bool reserved_ = false;                         // by the scrub: no coalescing starts
@@ -245,6 +269,9 @@ class NodeCore {
   std::optional<ClusterId> forming_;  // asked for, not yet durable
   Instant gossip_due_;
   PgId gossiped_last_;
+  std::map<NodeId, Instant> silent_since_;  // peers that did not answer the last gossip
+  std::set<PgId> changing_;                 // segments that fill, or give their data up
+  FillShare fill_share_;
 };
 
 }  // namespace hexad::storage_node

@@ -8,10 +8,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "quorum/fill_messages.h"
 #include "quorum/messages.h"
+#include "quorum/node_messages.h"
 #include "quorum/sets/register.h"
-#include "storage-node/core/plans.h"
-#include "storage-node/core/store_batch.h"
+#include "storage-node/log/plans.h"
+#include "storage-node/log/store_batch.h"
 
 namespace hexad::storage_node {
 
@@ -53,12 +55,13 @@ struct GossipAsked {
   quorum::GossipAsk ask;
 };
 
-// What a peer answered to AskPeer; nothing if it did not.
+// What a peer answered to AskPeer; neither of the two if it did not.
 struct PeerAnswered {
   NodeId peer;
   PgId pg;
   TimelineId timeline;
   std::optional<quorum::GossipFill> fill;
+  std::optional<quorum::Refused> refused = std::nullopt;
 };
 
 // A CoalescePlan was carried out (or not: then the hot log stays and it is tried again).
@@ -90,7 +93,30 @@ struct FormAsked {
   CallId call;
   ClusterId cluster;
   std::vector<quorum::RosterNode> roster;
+  bool joins = false;  // a disk that the roster does not list is taken, and does not vote
 };
+
+// A joining disk asks.
+struct FillAsked {
+  CallId call;
+  quorum::FillAsk ask;
+};
+
+// What came of AskFill or CheckFill; nothing if it could not be read, or got lost.
+struct FillAnswered {
+  uint64_t question = 0;
+  std::optional<quorum::FillAnswer> answer;
+};
+
+// The orders of a repair; each ends with OrderDone.
+template <class Order>
+struct OrderAsked {
+  CallId call;
+  Order order;
+};
+using InstallAsked = OrderAsked<quorum::InstallMembership>;
+using FloorAsked = OrderAsked<quorum::RaiseFloor>;
+using ReformAsked = OrderAsked<quorum::Reform>;
 
 struct RegisterAsked {
   CallId call;
@@ -110,7 +136,8 @@ struct DropSegmentsAsked {
 
 using NodeInput = std::variant<Tick, RequestReceived, StreamClosed, Persisted, NotPersisted,
                                ReadAsked, GossipAsked, PeerAnswered, Coalesced, ScrubAsked,
-                               Scrubbed, Repaired, FormAsked, RegisterAsked, DropSegmentsAsked>;
+                               Scrubbed, Repaired, FormAsked, RegisterAsked, DropSegmentsAsked,
+                               FillAsked, FillAnswered, InstallAsked, FloorAsked, ReformAsked>;
 
 // ---- effects ------------------------------------------------------------------------------------
 
@@ -186,6 +213,26 @@ struct Repair {
   StoreBatch batch;
 };
 
+// Give back what the peer answers as FillAnswered, in any case.
+struct AskFill {
+  uint64_t question = 0;
+  NodeId peer;
+  quorum::FillAsk ask;
+};
+
+// Carry out with RunFill (work/fill_runner.h) in the background, then answer the call with the
+// FillPart, if MayServe(plan) still holds ...
+struct ServeFill {
+  CallId call;
+  FillPlan plan;
+};
+
+// ... or give it back as FillAnswered. MayServe need not be asked.
+struct CheckFill {
+  uint64_t question = 0;
+  FillPlan plan;
+};
+
 // The end of a unary call that needs no plan.
 struct CallRefused {
   CallId call;
@@ -209,8 +256,14 @@ struct DropSegmentsDone {
   absl::Status status;
 };
 
-using NodeEffect = std::variant<Persist, Reply, ServeRead, ServeGossip, ServeFetch, ServeFind,
-                                AskPeer, Coalesce, ServeScrub, ScrubOwn, ScrubPeer, Repair,
-                                CallRefused, FormDone, RegisterDone, DropSegmentsDone>;
+struct OrderDone {
+  CallId call;
+  absl::Status status;
+};
+
+using NodeEffect =
+    std::variant<Persist, Reply, ServeRead, ServeGossip, ServeFetch, ServeFind, AskPeer, Coalesce,
+                 ServeScrub, ScrubOwn, ScrubPeer, Repair, CallRefused, FormDone, RegisterDone,
+                 DropSegmentsDone, AskFill, ServeFill, CheckFill, OrderDone>;
 
 }  // namespace hexad::storage_node

@@ -6,12 +6,13 @@
 #include "storage-node/core/node_core.h"
 #include "storage-node/core/scrub.h"
 #include "storage-node/core/segment.h"
-#include "storage-node/core/segment_state.h"
+#include "storage-node/log/segment_state.h"
 
 namespace hexad::storage_node {
 
 struct NodeCore::Loading {
   std::map<PgId, SegmentConfig> configs;
+  std::map<PgId, FillRecord> fills;
   struct TimelineParts {
     EpochId promise;
     std::optional<quorum::PgPath> path;
@@ -26,7 +27,8 @@ NodeCore::NodeCore(NodeOptions options)
     : options_(std::move(options)),
       loading_(std::make_unique<Loading>()),
       prng_(options_.seed),
-      scrub_(std::make_unique<Scrub>(options_.scrub_every, options_.scrub_pages, prng_.Next())) {}
+      scrub_(std::make_unique<Scrub>(options_.scrub_every, options_.scrub_pages, prng_.Next())),
+      fill_share_(options_.fill) {}
 
 NodeCore::~NodeCore() = default;
 
@@ -71,12 +73,12 @@ absl::Status NodeCore::LoadMeta(std::string_view key, std::string_view value) {
     case MetaKind::kRegister:
       return LoadRegister(name->register_key, key, value);
     case MetaKind::kIdentity: {
-      NodeIdentity identity;
-      if (auto status = Keep(DecodeIdentity(value), key, identity); !status.ok()) return status;
-      cluster_ = identity.cluster;
-      roster_ = std::move(identity.roster);
-      return absl::OkStatus();
+      absl::Status status = Keep(DecodeIdentity(value), key, identity_);
+      latest_identity_ = identity_;
+      return status;
     }
+    case MetaKind::kFill:
+      return Keep(DecodeFill(value), key, loading_->fills[name->pg]);
   }
   INVARIANT(false);
 }
@@ -92,7 +94,12 @@ absl::Status NodeCore::LoadRegister(const std::string& name, std::string_view ke
 absl::StatusOr<std::vector<NodeCore::LogToLoad>> NodeCore::LogsToLoad() {
   INVARIANT(loading_ != nullptr);
   for (auto& [pg, config] : loading_->configs) {
-    segments_[pg] = std::make_unique<Segment>(options_.node, std::move(config));
+    segments_[pg] =
+        std::make_unique<Segment>(options_.node, std::move(config), options_.incarnation);
+    const auto fill = loading_->fills.find(pg);
+    if (fill == loading_->fills.end()) continue;
+    segments_[pg]->membership().StartFill(std::move(fill->second));
+    changing_.insert(pg);
   }
   for (auto& [key, parts] : loading_->timelines) {
     const auto segment = segments_.find(key.first);
@@ -138,10 +145,16 @@ absl::Status NodeCore::CheckCluster(ClusterId cluster) const {
         options_.node.value(),
         " belongs to no cluster: it is new, or its data is gone; it counts for no quorum"));
   }
-  if (cluster == cluster_) return absl::OkStatus();
+  if (cluster == identity_.cluster) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(options_.node.value(), " belongs to cluster ",
-                                                    absl::Hex(cluster_.value()), ", not to ",
-                                                    absl::Hex(cluster.value())));
+                                                    absl::Hex(identity_.cluster.value()),
+                                                    ", not to ", absl::Hex(cluster.value())));
+}
+
+absl::Status NodeCore::CheckVoter(ClusterId cluster) const {
+  if (auto status = CheckCluster(cluster); !status.ok() || identity_.votes) return status;
+  return absl::FailedPreconditionError(
+      absl::StrCat(options_.node.value(), " does not vote: its disk has joined the cluster later"));
 }
 
 void NodeCore::On(const FormAsked& asked, Instant, Effects& out) {
@@ -152,7 +165,7 @@ void NodeCore::On(const FormAsked& asked, Instant, Effects& out) {
   const quorum::RosterNode self{options_.node, options_.az, options_.incarnation};
   const bool listed =
       std::find(asked.roster.begin(), asked.roster.end(), self) != asked.roster.end();
-  if (asked.cluster == ClusterId() || !listed) {
+  if (asked.cluster == ClusterId() || (!listed && !asked.joins)) {
     return done(absl::InvalidArgumentError(absl::StrCat(
         "the roster does not list ", options_.node.value(), " of AZ ", options_.az.value(),
         " with this disk's incarnation ", absl::Hex(options_.incarnation.value()))));
@@ -162,21 +175,71 @@ void NodeCore::On(const FormAsked& asked, Instant, Effects& out) {
         options_.node.value(), " is joining cluster ", absl::Hex(forming_->value()), " already")));
   }
   forming_ = asked.cluster;
-  StoreBatch batch;
-  batch.ops.push_back(
-      PutMeta{std::string(kIdentityKey), Encode(NodeIdentity{asked.cluster, asked.roster})});
-  PersistFor(FormWait{asked.call, asked.cluster, asked.roster}, std::move(batch), out);
+  latest_identity_ = NodeIdentity{asked.cluster, asked.roster, /*votes=*/listed};
+  PersistIdentity({asked.call, {}, /*forms=*/true, absl::OkStatus()}, out);
 }
 
-void NodeCore::Finish(FormWait& wait, bool persisted, Effects& out) {
-  forming_.reset();
-  if (!persisted) {
-    out.push_back(FormDone{wait.call, absl::ResourceExhaustedError("disk full")});
+void NodeCore::On(const FloorAsked& asked, Instant, Effects& out) {
+  const quorum::RaiseFloor& order = asked.order;
+  NodeIdentity next = latest_identity_;
+  quorum::MergeVoters(next.voters, order.voters);
+  const bool superseded = quorum::IsSuperseded(next.voters, options_.node, options_.incarnation);
+  const bool named =
+      !superseded && std::ranges::count(next.voters, options_.node, &quorum::Voter::node) > 0;
+  absl::Status status =
+      order.admit && named ? CheckCluster(order.cluster) : CheckVoter(order.cluster);
+  if (status.ok() && (order.healing > quorum::kMaxHealing || next.cluster != order.cluster)) {
+    status = absl::InvalidArgumentError("a healing that none could follow, or of another cluster");
+  }
+  if (!status.ok()) {
+    out.push_back(OrderDone{asked.call, std::move(status)});
     return;
   }
-  cluster_ = wait.cluster;
-  roster_ = std::move(wait.roster);
-  out.push_back(FormDone{wait.call, absl::OkStatus()});
+  next.healing = std::max(next.healing, order.healing);
+  next.votes = !superseded;
+  latest_identity_ = std::move(next);
+  if (superseded) {
+    status = absl::FailedPreconditionError(
+        absl::StrCat("another disk votes for ", options_.node.value(), " by now"));
+  }
+  PersistIdentity({asked.call, {}, /*forms=*/false, std::move(status)}, out);
+}
+
+// The ballot floor stays: the registers here keep their ballots.
+void NodeCore::On(const ReformAsked& asked, Instant, Effects& out) {
+  const quorum::Reform& order = asked.order;
+  absl::Status status = CheckCluster(identity_.cluster == order.to ? order.to : order.from);
+  if (order.to == ClusterId()) status = absl::InvalidArgumentError("cluster 0 is none");
+  if (!status.ok() || identity_.cluster == order.to) {
+    out.push_back(OrderDone{asked.call, std::move(status)});
+    return;
+  }
+  const quorum::RosterNode self{options_.node, options_.az, options_.incarnation};
+  latest_identity_ = NodeIdentity{
+      order.to, order.roster, std::ranges::count(order.roster, self) > 0, latest_identity_.healing};
+  PersistIdentity({asked.call, {}, /*forms=*/false, absl::OkStatus()}, out);
+}
+
+void NodeCore::PersistIdentity(IdentityWait wait, Effects& out) {
+  wait.identity = latest_identity_;
+  StoreBatch batch;
+  batch.ops.push_back(PutMeta{std::string(kIdentityKey), Encode(wait.identity)});
+  PersistFor(std::move(wait), std::move(batch), out);
+}
+
+void NodeCore::Finish(IdentityWait& wait, bool persisted, Effects& out) {
+  if (persisted) {
+    identity_ = std::move(wait.identity);
+  } else {
+    wait.then = absl::ResourceExhaustedError("disk full");
+    if (latest_identity_.cluster != identity_.cluster) latest_identity_ = identity_;
+  }
+  if (wait.forms) {
+    forming_.reset();
+    out.push_back(FormDone{wait.call, std::move(wait.then)});
+  } else {
+    out.push_back(OrderDone{wait.call, std::move(wait.then)});
+  }
 }
 
 // --- registers -----------------------------------------------------------------------------------
@@ -185,7 +248,7 @@ void NodeCore::On(const RegisterAsked& asked, Instant, Effects& out) {
   const auto fail = [&](absl::Status status) {
     out.push_back(RegisterDone{asked.call, std::move(status), false, {}});
   };
-  if (auto status = CheckCluster(asked.cluster); !status.ok()) return fail(std::move(status));
+  if (auto status = CheckVoter(asked.cluster); !status.ok()) return fail(std::move(status));
   if (asked.key.empty() || asked.key.size() > quorum::kMaxRegisterKeyBytes ||
       (asked.accept.has_value() && asked.accept->size() > quorum::kMaxRegisterValueBytes)) {
     return fail(absl::InvalidArgumentError("register key or value: wrong length"));
@@ -194,10 +257,16 @@ void NodeCore::On(const RegisterAsked& asked, Instant, Effects& out) {
     return fail(absl::InvalidArgumentError("a ballot that none could follow"));
   }
   Register& reg = registers_[asked.key];
+  // A healing's floor is a promise for every register, known or not.
+  reg.latest.promised =
+      std::max(reg.latest.promised, quorum::BallotFloor(latest_identity_.healing));
   auto next = asked.accept.has_value() ? quorum::OnAccept(reg.latest, asked.ballot, *asked.accept)
                                        : quorum::OnPrepare(reg.latest, asked.ballot);
   if (!next.has_value()) {
-    out.push_back(RegisterDone{asked.call, absl::OkStatus(), false, reg.durable});
+    // The proposer must beat the latest promise, also one that a full disk has not stored.
+    quorum::RegisterState told = reg.durable;
+    told.promised = reg.latest.promised;
+    out.push_back(RegisterDone{asked.call, absl::OkStatus(), false, std::move(told)});
     return;
   }
   // The next ballot is judged against it at once; it is told only when it is durable. If the disk
@@ -231,13 +300,26 @@ std::vector<std::pair<std::string, quorum::RegisterState>> NodeCore::Registers(
 
 // --- dropping ------------------------------------------------------------------------------------
 
+namespace {
+
+// A fill drops its timelines itself. A segment without any keeps its membership, so that nobody can
+// make the PG here again under an older one.
+bool IsLeftAlone(const Segment& segment) {
+  return segment.membership().has_work() || segment.timelines().empty();
+}
+
+}  // namespace
+
 void NodeCore::On(const DropSegmentsAsked& asked, Instant now, Effects& out) {
   if (auto status = CheckCluster(asked.cluster); !status.ok()) {
     out.push_back(DropSegmentsDone{asked.call, std::move(status)});
     return;
   }
   for (const PgId pg : asked.pgs) {
-    if (Segment* segment = Find(pg)) segment->clones().StartDrop(asked.timeline);
+    Segment* segment = Find(pg);
+    if (segment == nullptr) continue;
+    if (Fill* fill = segment->membership().fill()) fill->Strike(asked.timeline);
+    if (!IsLeftAlone(*segment)) segment->clones().StartDrop(asked.timeline);
   }
   if (MustWait(asked, now, out)) {
     waiting_drops_.push_back(asked);
@@ -271,6 +353,7 @@ void NodeCore::StartDrop(const DropSegmentsAsked& asked, Effects& out) {
   DropWait wait{asked.call, asked.timeline, {}, {}};
   for (const PgId pg : asked.pgs) {
     Segment* segment = Find(pg);
+    if (segment != nullptr && IsLeftAlone(*segment)) continue;
     if (segment == nullptr || segment->clones().IsLast(asked.timeline)) {
       batch.ops.push_back(DropSegment{pg});
       dropping_.insert(pg);

@@ -18,6 +18,10 @@ namespace {
 
 constexpr char kCoalescerBehind[] = "the coalescer is behind";
 
+const Envelope& EnvelopeOf(const quorum::SegmentRequest& request) {
+  return std::visit([](const auto& r) -> const Envelope& { return r.to; }, request);
+}
+
 }  // namespace
 
 absl::Status Segment::LoadBoxcar(TimelineId timeline, Lsn first_lsn, BytesRef bytes) {
@@ -38,15 +42,48 @@ absl::Status Segment::LoadBoxcar(TimelineId timeline, Lsn first_lsn, BytesRef by
   return absl::OkStatus();
 }
 
+bool Segment::PassesMembership(ConnId conn, const quorum::SegmentRequest& request, Instant now,
+                               SegmentOutlet& out) {
+  const auto* install = std::get_if<quorum::Install>(&request);
+  if (install != nullptr && !membership_.is_installing()) {
+    membership_.Install(install->membership, out);
+    return false;
+  }
+  if (const auto* create = std::get_if<quorum::CreateSegment>(&request)) {
+    membership_.Install(create->membership, out);
+  }
+  if (membership_.is_installing()) {
+    membership_.Defer({conn, request, now});
+    return false;
+  }
+  auto refused = timelines_.RefuseMembership(EnvelopeOf(request));
+  if (refused.has_value()) out.Emit(Reply{conn, *std::move(refused)});
+  return !refused.has_value();
+}
+
+void Segment::Done(AfterRepair& then, SegmentOutlet& out) {
+  then.then(/*stored=*/true);
+  while (const auto waited = membership_.TakeDeferred()) {
+    Handle(waited->conn, waited->request, waited->came, out);
+  }
+}
+
+void Segment::StreamClosed(ConnId conn) {
+  for (auto& [id, timeline] : timelines_) {
+    if (timeline.writer_conn == conn) timeline.writer_conn.reset();
+  }
+}
+
 void Segment::Handle(ConnId conn, const quorum::SegmentRequest& request, Instant now,
                      SegmentOutlet& out) {
+  if (!PassesMembership(conn, request, now, out)) return;
   std::visit(
       [&](const auto& r) {
         if constexpr (requires { openings_.On(conn, r, now, out); }) {
           openings_.On(conn, r, now, out);
         } else if constexpr (requires { clones_.On(conn, r, now, out); }) {
           clones_.On(conn, r, now, out);
-        } else {
+        } else if constexpr (requires { On(conn, r, now, out); }) {
           On(conn, r, now, out);
         }
       },
@@ -70,6 +107,15 @@ void Segment::OnPersisted(Continuation& then, SegmentOutlet& out) {
 }
 
 void Segment::OnNotPersisted(const Continuation& then, SegmentOutlet& out) {
+  if (const auto* repair = std::get_if<AfterRepair>(&then.then)) {
+    repair->then(/*stored=*/false);
+    while (const auto waited = membership_.TakeDeferred()) {
+      if (std::holds_alternative<quorum::Install>(waited->request)) continue;
+      out.Emit(Reply{waited->conn, timelines_.Refusal(EnvelopeOf(waited->request),
+                                                      RefusalReason::kDiskFull, "disk full")});
+    }
+    return;
+  }
   const auto give_back = [&](TimelineId timeline, const std::vector<Lsn>& taken) {
     for (const Lsn first : taken) timelines_.At(timeline).log.Cancel(first);
   };
@@ -151,6 +197,7 @@ void Segment::On(ConnId conn, const quorum::Append& request, Instant now, Segmen
     return;
   }
   timeline->writer_heard = now;
+  timeline->writer_conn = conn;
   timeline->in_use = request.to.epoch;
   log.HearVdl(request.to.epoch, request.vdl);
   log.HearPgmrpl(request.pgmrpl);
@@ -208,6 +255,9 @@ void Segment::Done(AfterAppend& then, SegmentOutlet& out) {
 // --- reading -------------------------------------------------------------------------------------
 
 void Segment::Read(CallId call, const quorum::ReadPage& read, SegmentOutlet& out) {
+  if (auto refused = timelines_.RefuseMembership(read.to)) {
+    return out.Emit(CallRefused{call, *std::move(refused)});
+  }
   Refused refusal;
   const SegmentTimeline* timeline = timelines_.Admit(read.to, refusal);
   if (timeline == nullptr) return out.Emit(CallRefused{call, std::move(refusal)});
@@ -280,7 +330,7 @@ std::optional<Refused> Segment::RefuseRead(const quorum::ReadPage& read, const T
 
 bool Segment::MayServe(const ReadPlan& plan) const {
   const SegmentTimeline* timeline = timelines_.Alive(plan.envelope.timeline);
-  return timeline != nullptr && plan.read_point >= timeline->log.gc_floor();
+  return timeline != nullptr && timelines_.serves() && plan.read_point >= timeline->log.gc_floor();
 }
 
 // --- state ---------------------------------------------------------------------------------------
@@ -300,6 +350,7 @@ std::vector<NodeCore::LogToLoad> Segment::LogsToLoad() const {
 }
 
 void Segment::Describe(Instant now, std::vector<SegmentDescription>& out) const {
+  if (!timelines_.serves()) return;  // what it holds proves nothing; its report tells of it
   for (const auto& [id, timeline] : timelines_) {
     SegmentDescription d;
     d.pg = timelines_.pg();

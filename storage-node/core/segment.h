@@ -15,8 +15,8 @@
 // older is refused, so that no ack of an old epoch can follow an inventory that does not list its
 // record.
 //
-// The segment itself writes and reads; openings, clones, gossip, coalescing and the scrub are parts
-// with names of their own, which share its timelines.
+// The segment itself writes and reads; openings, clones, gossip, coalescing, the scrub and changes of
+// membership are parts with names of their own, which share its timelines.
 #pragma once
 
 #include <memory>
@@ -31,6 +31,7 @@
 #include "storage-node/core/segment_clones.h"
 #include "storage-node/core/segment_coalescing.h"
 #include "storage-node/core/segment_gossip.h"
+#include "storage-node/core/segment_membership.h"
 #include "storage-node/core/segment_openings.h"
 #include "storage-node/core/segment_outlet.h"
 #include "storage-node/core/segment_scrub.h"
@@ -40,7 +41,9 @@ namespace hexad::storage_node {
 
 class Segment {
  public:
-  Segment(NodeId self, SegmentConfig config) : timelines_(std::move(self), std::move(config)) {}
+  // `disk`: this one; 0 stands for any disk of the node.
+  Segment(NodeId self, SegmentConfig config, Incarnation disk = Incarnation())
+      : timelines_(std::move(self), std::move(config), disk) {}
   Segment(const Segment&) = delete;  // its parts point to its timelines
   Segment& operator=(const Segment&) = delete;
 
@@ -62,10 +65,16 @@ class Segment {
   // The disk was full: nothing was stored. Undoes what was only in memory and says so.
   void OnNotPersisted(const Continuation& then, SegmentOutlet& out);
 
+  void StreamClosed(ConnId conn);
+
   void Read(CallId call, const quorum::ReadPage& read, SegmentOutlet& out);
   // After the page's versions were read: has nothing been merged away above them meanwhile?
   bool MayServe(const ReadPlan& plan) const;
 
+  SegmentMembership& membership() { return membership_; }
+  const SegmentMembership& membership() const { return membership_; }
+  SegmentTimelines& timelines() { return timelines_; }
+  const SegmentTimelines& timelines() const { return timelines_; }
   SegmentClones& clones() { return clones_; }
   SegmentGossip& gossip() { return gossip_; }
   SegmentCoalescing& coalescing() { return coalescing_; }
@@ -84,6 +93,10 @@ class Segment {
   void TakeAppend(ConnId conn, const quorum::Append& request, SegmentTimeline& timeline,
                   SegmentOutlet& out);
   void Done(AfterAppend& then, SegmentOutlet& out);
+  void Done(AfterRepair& then, SegmentOutlet& out);
+  // False: it waits for a membership, or was one, or is refused for its own.
+  bool PassesMembership(ConnId conn, const quorum::SegmentRequest& request, Instant now,
+                        SegmentOutlet& out);
 
   // The history that a read is served along; nullptr if its epoch has not begun here.
   static const quorum::PgPath* HistoryOfRead(const quorum::ReadPage& read,
@@ -98,6 +111,7 @@ class Segment {
   SegmentGossip gossip_{timelines_};
   SegmentCoalescing coalescing_{timelines_};
   SegmentScrub scrub_{timelines_};
+  SegmentMembership membership_{timelines_, clones_};
 };
 
 }  // namespace hexad::storage_node

@@ -40,9 +40,6 @@ std::optional<Refused> SegmentClones::RefuseClone(const quorum::CreateTimeline& 
   const auto refuse = [&](RefusalReason reason, std::string why) {
     return timelines_.Refusal(request.to, reason, std::move(why));
   };
-  if (request.to.membership_epoch != timelines_.config().membership.epoch) {
-    return refuse(RefusalReason::kStaleMembership, "another membership epoch");
-  }
   if (auto status = CheckClone(request); !status.ok()) {
     return refuse(RefusalReason::kBadRequest, status.ToString());
   }

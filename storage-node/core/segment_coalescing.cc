@@ -19,6 +19,12 @@ bool SegmentCoalescing::HasLongPath() const {
   });
 }
 
+bool SegmentCoalescing::IsUrgent() const {
+  return HasLongPath() || std::ranges::any_of(timelines_, [](const auto& entry) {
+           return entry.second.log.coalesced() < entry.second.awaited;
+         });
+}
+
 // Six members with the same log would all coalesce it at the same time, and every write quorum
 // would have to wait for them. So the first time of each timeline comes earlier, at another place
 // for each member, and from then on they keep that distance.
@@ -88,6 +94,8 @@ void SegmentCoalescing::Complete(TimelineId id, SegmentTimeline& timeline, Coale
     const auto peer = timeline.peer_scl.find(member.node);
     needed = std::min(needed, peer == timeline.peer_scl.end() ? Lsn::None() : peer->second);
   }
+  // A joining disk tells no SCL, and needs the log of dropped timelines as well.
+  if (!timelines_.config().membership.replacing.empty()) needed = Lsn::None();
   if (!needed.IsNone()) plan.finish.ops.push_back(DropLog{plan.pg, id, needed});
   timeline.log.CoalesceStarted(plan);
   timeline.coalescing = true;

@@ -4,8 +4,8 @@
 
 #include <optional>
 
-#include "storage-node/core/plans.h"
 #include "storage-node/core/segment_timelines.h"
+#include "storage-node/log/plans.h"
 
 namespace hexad::storage_node {
 
@@ -16,6 +16,8 @@ class SegmentCoalescing {
   // Has a timeline been opened so often that its history should be told more shortly, which waits
   // for what lies before the newest opening to be coalesced here (docs/fork.md, Short paths)?
   bool HasLongPath() const;
+  // That, or a joining disk waits for pages that are still log here.
+  bool IsUrgent() const;
   // Has a timeline the hot log that a coalescing waits for: `bytes`, and less for its first one.
   bool IsDue(size_t bytes) const;
   // The timeline with the most hot log, if it is due and some of it may leave.
@@ -27,7 +29,7 @@ class SegmentCoalescing {
 
  private:
   static bool IsBusy(const SegmentTimeline& timeline) {
-    return timeline.coalescing || timeline.dropping || timeline.adopting > 0;
+    return timeline.coalescing || timeline.dropping || timeline.adopting > 0 || timeline.held;
   }
   // How much hot log a coalescing of it waits for: less for its first one.
   size_t DueAt(const TimelineLog& log, size_t bytes) const;

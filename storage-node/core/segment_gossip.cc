@@ -25,6 +25,7 @@ void SegmentGossip::Ask(TimelineId id, SegmentTimeline& timeline, const NodeId& 
   ask.asker = timelines_.self();
   ask.scl = timeline.log.scl();
   ask.history = timeline.log.history_checksum();
+  if (ask.to.membership_epoch > MembershipEpoch(1)) ask.membership = timelines_.config().membership;
   // A branch that is not whole holds the coalescer up: it comes first.
   if (const quorum::Branch* branch = timeline.log.BranchToFill()) {
     SOMETIMES(gossip_about_a_branch);
@@ -38,7 +39,7 @@ void SegmentGossip::Ask(TimelineId id, SegmentTimeline& timeline, const NodeId& 
 
 int SegmentGossip::AskPeers(Instant now, Duration every, Prng& prng, SegmentOutlet& out) {
   const auto& members = timelines_.config().membership.members;
-  if (members.size() < 2) return 0;
+  if (members.size() < 2 || !timelines_.serves()) return 0;
   int asked = 0;
   for (auto& [id, timeline] : timelines_) {
     if (timeline.asking || timeline.dropping || now < timeline.gossip_due) continue;
@@ -51,7 +52,8 @@ int SegmentGossip::AskPeers(Instant now, Duration every, Prng& prng, SegmentOutl
     timeline.scl_at_last_gossip = log.scl();
     timeline.gossip_due = now + every * (behind && !moving ? 1 : kQuietFactor);
     size_t pick = prng.Below(members.size() - 1);
-    if (members[pick].node == timelines_.self()) pick = members.size() - 1;
+    if (static_cast<int>(pick) == timelines_.place()) pick = members.size() - 1;
+    if (members[pick].node == timelines_.self()) continue;  // this node's other disk
     Ask(id, timeline, members[pick].node, out);
     ++asked;
   }
@@ -63,10 +65,10 @@ void SegmentGossip::Answer(CallId call, const quorum::GossipAsk& ask, SegmentOut
   const auto refuse = [&](RefusalReason reason, std::string why) {
     out.Emit(CallRefused{call, timelines_.Refusal(ask.to, reason, std::move(why))});
   };
-  if (found == nullptr) return refuse(RefusalReason::kUnknownSegment, "no such timeline");
-  if (ask.to.membership_epoch != timelines_.config().membership.epoch) {
-    return refuse(RefusalReason::kStaleMembership, "another membership epoch");
+  if (auto refused = timelines_.RefuseMembership(ask.to)) {
+    return out.Emit(CallRefused{call, *std::move(refused)});
   }
+  if (found == nullptr) return refuse(RefusalReason::kUnknownSegment, "no such timeline");
   SegmentTimeline& timeline = *found;
   const PgPath& begun = timeline.log.begun();
   // Sealed: until the opening is over, what this segment holds is the opening's alone to read.
@@ -137,7 +139,7 @@ void SegmentGossip::Take(const PeerAnswered& answered, SegmentOutlet& out) {
   if (found == nullptr) return;
   SegmentTimeline& timeline = *found;
   timeline.asking = false;
-  if (!answered.fill.has_value()) return;
+  if (!answered.fill.has_value() || timelines_.RefuseMembership(answered.fill->from)) return;
   quorum::GossipFill fill = *answered.fill;
   // An epoch has one history: if this one has begun here since, the answer comes too late.
   const PgPath& ours = timeline.log.begun();
@@ -283,6 +285,7 @@ void SegmentGossip::Done(AfterGossip& then, SegmentOutlet& out) {
 // What the coalescer waits for comes boxcar by boxcar then, each of which would otherwise take a
 // period.
 void SegmentGossip::GoOn(SegmentOutlet& out) {
+  if (!timelines_.serves()) return;
   for (auto& [id, timeline] : timelines_) {
     if (timeline.asking || timeline.dropping || !timeline.more_at.has_value()) continue;
     const auto [peer, rest] = *timeline.more_at;

@@ -47,6 +47,7 @@ void SegmentOpenings::On(ConnId conn, const quorum::Poll& request, Instant now,
   polled.damaged = timeline.log.is_damaged();
   if (timeline.writer_heard != Instant::Never()) {
     polled.writer_silent_ms = (now - timeline.writer_heard).millis();
+    polled.writer_left = !timeline.writer_conn.has_value();
   }
   out.Emit(Reply{conn, std::move(polled)});
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <variant>
 #include <vector>
@@ -60,9 +61,13 @@ struct AfterGossip {
   bool more = false;
   GossipRest rest = GossipRest::kWithRoom;  // if there is more
 };
+// Of a membership, a fill or a letting go: called with whether the batch was stored.
+struct AfterRepair {
+  std::function<void(bool stored)> then;
+};
 struct Continuation {
   std::variant<AfterCreate, AfterPromise, AfterLearn, AfterRefill, AfterBegin, AfterAppend,
-               AfterGossip>
+               AfterGossip, AfterRepair>
       then;
 };
 

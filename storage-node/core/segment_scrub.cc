@@ -5,40 +5,17 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/log/boxcar.h"
 #include "storage-node/core/scrub.h"
+#include "storage-node/log/foreign_version.h"
 
 namespace hexad::storage_node {
 namespace {
 
-absl::Status CheckRun(const quorum::StoredVersion& run, PageNo page, uint32_t page_size) {
-  std::string_view rest = run.bytes.view();
-  Lsn last = run.lsn.Prev();
-  while (!rest.empty()) {
-    const auto decoded = quorum::DecodeRecord(rest);
-    if (!decoded.ok()) return decoded.status();
-    const quorum::RecordView& record = decoded->record;
-    const bool is_first = last < run.lsn;
-    if (record.page != page || record.lsn <= last || (is_first && record.lsn != run.lsn)) {
-      return absl::InvalidArgumentError("a run with records that are not its own");
-    }
-    if (auto status = quorum::CheckPayload(record, page_size); !status.ok()) return status;
-    last = record.lsn;
-    rest.remove_prefix(decoded->size);
-  }
-  return absl::OkStatus();
-}
-
-// Of bytes from outside: what is stored must be what a coalescing could have written.
 absl::Status CheckVersions(const quorum::ScrubFill& fill, PageNo page, uint32_t page_size) {
   Lsn last;
   for (const quorum::StoredVersion& version : fill.versions) {
     if (version.lsn <= last) return absl::InvalidArgumentError("versions out of order");
     last = version.lsn;
-    if (version.is_image) {
-      if (version.bytes.empty() || version.bytes.size() == page_size) continue;
-      return absl::InvalidArgumentError("an image of another size");
-    }
-    if (version.bytes.empty()) return absl::InvalidArgumentError("a run without records");
-    if (auto status = CheckRun(version, page, page_size); !status.ok()) return status;
+    if (auto status = CheckVersion(version, page, page_size); !status.ok()) return status;
   }
   return absl::OkStatus();
 }
@@ -46,6 +23,7 @@ absl::Status CheckVersions(const quorum::ScrubFill& fill, PageNo page, uint32_t 
 }  // namespace
 
 std::optional<ScrubRange> SegmentScrub::After(const std::optional<ScrubRange>& after) const {
+  if (!timelines_.serves()) return std::nullopt;
   const uint64_t end =
       uint64_t{timelines_.config().first_page.value()} + timelines_.config().page_count;
   for (const auto& [id, timeline] : timelines_) {
@@ -65,7 +43,8 @@ std::optional<ScrubRange> SegmentScrub::After(const std::optional<ScrubRange>& a
 
 std::optional<quorum::ScrubAsk> SegmentScrub::Question(const ScrubRange& range) const {
   const SegmentTimeline* timeline = timelines_.Find(range.timeline);
-  if (timeline == nullptr || timeline->log.is_damaged()) return std::nullopt;
+  if (timeline == nullptr || timeline->log.is_damaged() || !timelines_.serves())
+    return std::nullopt;
   const TimelineLog& log = timeline->log;
   quorum::ScrubAsk ask;
   ask.to = {range.timeline, timelines_.pg(), log.begun().path.epoch(),
@@ -83,8 +62,7 @@ absl::StatusOr<ScrubPlan> SegmentScrub::Plan(const quorum::ScrubAsk& ask) const 
   if (timeline == nullptr) return absl::NotFoundError("no such timeline");
   const TimelineLog& log = timeline->log;
   const quorum::PgPath& begun = log.begun();
-  if (ask.to.epoch != begun.path.epoch() ||
-      ask.to.membership_epoch != timelines_.config().membership.epoch) {
+  if (ask.to.epoch != begun.path.epoch() || timelines_.RefuseMembership(ask.to)) {
     return absl::OutOfRangeError("another epoch");
   }
   const uint64_t first = ask.first_page.value();
@@ -121,7 +99,7 @@ absl::StatusOr<ScrubPlan> SegmentScrub::Plan(const quorum::ScrubAsk& ask) const 
 
 bool SegmentScrub::MayServe(const ScrubPlan& plan) const {
   const SegmentTimeline* timeline = timelines_.Alive(plan.envelope.timeline);
-  if (timeline == nullptr) return false;
+  if (timeline == nullptr || !timelines_.serves()) return false;
   const Lsn floor = timeline->log.gc_floor();
   // What was merged meanwhile below a floor that rose would be told under the old one.
   return plan.with_versions ? floor == plan.gc_floor : floor <= plan.pages.front().read_point;
@@ -131,6 +109,7 @@ std::optional<StoreBatch> SegmentScrub::PlanRepair(const quorum::ScrubAsk& ask,
                                                    const quorum::ScrubFill& fill) {
   SegmentTimeline* const timeline = timelines_.Alive(ask.to.timeline);
   if (timeline == nullptr || timeline->coalescing || timeline->adopting > 0) return std::nullopt;
+  if (timelines_.RefuseMembership(ask.to)) return std::nullopt;
   TimelineLog& log = timeline->log;
   // On the same history, a store that holds more is as right; one that holds less is not.
   if (log.begun().path.epoch() != ask.to.epoch || fill.coalesced < log.coalesced()) {

@@ -5,8 +5,8 @@
 
 #include "absl/status/statusor.h"
 #include "quorum/messages.h"
-#include "storage-node/core/plans.h"
 #include "storage-node/core/segment_timelines.h"
+#include "storage-node/log/plans.h"
 
 namespace hexad::storage_node {
 

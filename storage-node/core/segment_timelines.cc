@@ -28,7 +28,35 @@ SegmentTimeline::SegmentTimeline(TimelineId id, TimelineState state)
 }
 
 void SegmentTimelines::Add(TimelineId id, TimelineState&& state) {
-  timelines_.try_emplace(id, id, std::move(state));
+  Hold(timelines_.try_emplace(id, id, std::move(state)).first->second);
+}
+
+void SegmentTimelines::Hold(SegmentTimeline& timeline) const {
+  timeline.held = !serves();
+  timeline.log.HoldFloor(!config_.membership.replacing.empty());
+}
+
+void SegmentTimelines::Become(quorum::Membership membership, bool filling) {
+  config_.membership = std::move(membership);
+  place_ = FindPlace();
+  filling_ = filling;
+  for (auto& [id, timeline] : timelines_) {
+    Hold(timeline);
+    // What a node's old disk has told would let this one drop log that its new disk needs.
+    timeline.peer_scl.clear();
+  }
+}
+
+std::optional<Refused> SegmentTimelines::RefuseMembership(const Envelope& envelope) const {
+  const MembershipEpoch epoch = config_.membership.epoch;
+  if (envelope.membership_epoch != epoch || !place_.has_value()) {
+    return Refusal(
+        envelope, RefusalReason::kStaleMembership,
+        absl::StrCat("membership epoch ", envelope.membership_epoch.value(), ", current is ",
+                     epoch.value(), place_.has_value() ? "" : ", without this disk"));
+  }
+  if (!filling_) return std::nullopt;
+  return Refusal(envelope, RefusalReason::kFilling, "this disk is not whole yet");
 }
 
 SegmentTimeline& SegmentTimelines::At(TimelineId id) {
@@ -72,6 +100,7 @@ Refused SegmentTimelines::Refusal(const Envelope& envelope, RefusalReason reason
   refused.from = envelope;
   refused.reason = reason;
   refused.membership_epoch = config_.membership.epoch;
+  if (reason == RefusalReason::kStaleMembership) refused.membership = config_.membership;
   const auto timeline = timelines_.find(envelope.timeline);
   // Only what survives a crash is told: a writer that hears of a higher promise stops for ever.
   if (timeline != timelines_.end()) refused.promised = timeline->second.promised_durably;
@@ -85,12 +114,6 @@ SegmentTimeline* SegmentTimelines::Admit(const Envelope& envelope, Refused& refu
   if (found == nullptr) {
     refusal = Refusal(envelope, RefusalReason::kUnknownSegment,
                       absl::StrCat("no timeline ", absl::Hex(envelope.timeline.value())));
-    return nullptr;
-  }
-  if (envelope.membership_epoch != config_.membership.epoch) {
-    refusal = Refusal(envelope, RefusalReason::kStaleMembership,
-                      absl::StrCat("membership epoch ", envelope.membership_epoch.value(),
-                                   ", current is ", config_.membership.epoch.value()));
     return nullptr;
   }
   SegmentTimeline& timeline = *found;

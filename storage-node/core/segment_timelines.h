@@ -12,8 +12,8 @@
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
 #include "storage-node/core/segment_outlet.h"
-#include "storage-node/core/segment_state.h"
-#include "storage-node/core/timeline_log.h"
+#include "storage-node/log/segment_state.h"
+#include "storage-node/log/timeline_log.h"
 
 namespace hexad::storage_node {
 
@@ -49,7 +49,10 @@ struct SegmentTimeline {
   Lsn retained;           // the highest R that was accepted, durable or on its way
   bool dropping = false;  // asked for, not yet durable
   bool dropped = false;
-  int adopting = 0;  // histories that are being written: no coalescing starts meanwhile
+  int adopting = 0;   // histories that are being written: no coalescing starts meanwhile
+  bool held = false;  // by a fill, or as this disk is out: no coalescing starts either
+  Lsn awaited;        // a joining disk waits until the page store here holds everything up to it
+  std::optional<ConnId> writer_conn;  // the stream on which the writer was heard, while that lasts
 };
 
 // A history that came from outside: not empty, of this timeline, and whole in itself.
@@ -57,12 +60,23 @@ absl::Status CheckHistory(const quorum::PgPath& path, TimelineId timeline);
 
 class SegmentTimelines {
  public:
-  SegmentTimelines(NodeId self, SegmentConfig config)
-      : self_(std::move(self)), config_(std::move(config)) {}
+  SegmentTimelines(NodeId self, SegmentConfig config, Incarnation disk)
+      : self_(std::move(self)), disk_(disk), config_(std::move(config)), place_(FindPlace()) {}
 
   const NodeId& self() const { return self_; }
+  Incarnation disk() const { return disk_; }
   const SegmentConfig& config() const { return config_; }
   PgId pg() const { return config_.membership.pg; }
+
+  // --- this disk in the membership
+  // Its index; nothing if it is out.
+  std::optional<int> place() const { return place_; }
+  // It is a member and whole: it answers, gossips and scrubs.
+  bool serves() const { return place_.has_value() && !filling_; }
+  // REQUIRES: both are durable.
+  void Become(quorum::Membership membership, bool filling);
+  // Nothing if this disk serves, under the envelope's membership.
+  std::optional<quorum::Refused> RefuseMembership(const quorum::Envelope& envelope) const;
 
   // --- the timelines, by id
   auto begin() { return timelines_.begin(); }
@@ -83,6 +97,7 @@ class SegmentTimelines {
 
   // --- admission
   // The timeline if the envelope may act on it; otherwise nullptr, and `refusal` says why.
+  // REQUIRES: RefuseMembership has let it pass.
   SegmentTimeline* Admit(const quorum::Envelope& envelope, quorum::Refused& refusal);
   // The same for recovery's messages, which need the promise of exactly this epoch.
   SegmentTimeline* AdmitPromised(const quorum::Envelope& envelope, quorum::Refused& refusal);
@@ -110,8 +125,14 @@ class SegmentTimelines {
   uint64_t PagesSeen(const TimelineLog& log) const;
 
  private:
+  std::optional<int> FindPlace() const { return config_.membership.IndexOf(self_, disk_); }
+  void Hold(SegmentTimeline& timeline) const;
+
   NodeId self_;
+  Incarnation disk_;
   SegmentConfig config_;
+  std::optional<int> place_;
+  bool filling_ = false;
   std::map<TimelineId, SegmentTimeline> timelines_;
 };
 

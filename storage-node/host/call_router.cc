@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "proto/node_codec.h"
 #include "proto/parts_codec.h"
+#include "proto/repair_codec.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -54,6 +55,10 @@ const std::map<std::string, CallRouter::Method>& CallRouter::Methods() {
       {"/hexad.v1.NodeService/AcceptRegister", &CallRouter::AcceptRegister},
       {"/hexad.v1.NodeService/ReadRegisters", &CallRouter::ReadRegisters},
       {"/hexad.v1.NodeService/DropSegments", &CallRouter::DropSegments},
+      {"/hexad.v1.SegmentService/Fill", &CallRouter::Fill},
+      {"/hexad.v1.NodeService/InstallMembership", &CallRouter::Order<v1::InstallMembershipRequest>},
+      {"/hexad.v1.NodeService/RaiseFloor", &CallRouter::Order<v1::RaiseFloorRequest>},
+      {"/hexad.v1.NodeService/Reform", &CallRouter::Order<v1::ReformRequest>},
   };
   return *methods;
 }
@@ -143,14 +148,39 @@ void CallRouter::Scrub(UnaryCall& call) {
   Ask(call, Kind::kScrub, ScrubAsked{{}, proto::FromWire(request)});
 }
 
+void CallRouter::Fill(UnaryCall& call) {
+  v1::FillAsk request;
+  if (!Parse(call, request)) return;
+  auto ask = proto::FromWire(request);
+  if (!ask.ok()) return call.Fail(ask.status());
+  Ask(call, Kind::kFill, FillAsked{{}, *std::move(ask)});
+}
+
+template <class Request>
+void CallRouter::Order(UnaryCall& call) {
+  Request request;
+  if (!Parse(call, request)) return;
+  auto order = proto::FromWire(request);
+  if (!order.ok()) return call.Fail(order.status());
+  Ask(call, Kind::kOrder, OrderAsked<typename decltype(order)::value_type>{{}, *std::move(order)});
+}
+
+template <class Wire>
+void CallRouter::Sign(Wire& answer) const {
+  driver_.Look([&](const NodeCore& core, Instant) {
+    answer.set_incarnation(core.incarnation().value());
+    proto::ToWire(core.voters(), answer.mutable_voters());
+  });
+}
+
 void CallRouter::DescribeNode(UnaryCall& call) {
   v1::DescribeRequest request;
   if (!Parse(call, request)) return;
-  AnswerDescription(call, request.with_segments());
+  AnswerDescription(call, request);
 }
 
-void CallRouter::AnswerDescription(UnaryCall& call, bool with_segments) {
-  describe_(with_segments, [&call](absl::StatusOr<v1::NodeDescription> description) {
+void CallRouter::AnswerDescription(UnaryCall& call, const v1::DescribeRequest& request) {
+  describe_(request, [&call](absl::StatusOr<v1::NodeDescription> description) {
     if (description.ok()) {
       call.Answer(*description);
     } else {
@@ -165,7 +195,8 @@ void CallRouter::Form(UnaryCall& call) {
   auto roster = proto::RosterFromWire(request.roster());
   if (!roster.ok()) return call.Fail(roster.status());
   if (request.cluster() == 0) return call.Fail(absl::InvalidArgumentError("cluster 0 is none"));
-  Ask(call, Kind::kForm, FormAsked{{}, ClusterId(request.cluster()), *std::move(roster)});
+  Ask(call, Kind::kForm,
+      FormAsked{{}, ClusterId(request.cluster()), *std::move(roster), request.joins()});
 }
 
 void CallRouter::PrepareRegister(UnaryCall& call) {
@@ -200,18 +231,15 @@ void CallRouter::ReadRegisters(UnaryCall& call) {
   if (!Parse(call, request)) return;
   const bool paged = request.most() != 0;
   const size_t most = paged ? request.most() : std::numeric_limits<size_t>::max() - 1;
-  ClusterId cluster;
+  absl::Status votes;
   std::vector<std::pair<std::string, quorum::RegisterState>> registers;
   driver_.Look([&](const NodeCore& core, Instant) {
-    cluster = core.cluster();
+    votes = core.CheckVoter(ClusterId(request.cluster()));
     registers = core.Registers(request.prefix(), request.after(), most + 1);
   });
-  if (cluster == ClusterId() || cluster != ClusterId(request.cluster())) {
-    return call.Fail(absl::FailedPreconditionError(
-        cluster == ClusterId() ? "this node belongs to no cluster: it is new, or its data is gone"
-                               : "this node belongs to another cluster"));
-  }
+  if (!votes.ok()) return call.Fail(votes);
   v1::ReadRegistersAnswer answer;
+  Sign(answer);
   size_t bytes = 0;
   for (const auto& [key, state] : registers) {
     bytes += key.size() + state.value.size() + kRegisterOverheadBytes;
@@ -276,12 +304,18 @@ void CallRouter::Answer(CallId call, const proto::ScrubAnswer& answer) {
   AnswerAs<v1::ScrubFill>(call, answer);
 }
 
+void CallRouter::Answer(CallId call, const quorum::FillAnswer& answer) {
+  AnswerAs<v1::FillPart>(call, answer);
+}
+
 void CallRouter::Refuse(const CallRefused& refused) {
   switch (KindOf(refused.call)) {
     case Kind::kGossip:
       return Answer(refused.call, proto::GossipAnswer(refused.refused));
     case Kind::kScrub:
       return Answer(refused.call, proto::ScrubAnswer(refused.refused));
+    case Kind::kFill:
+      return Answer(refused.call, quorum::FillAnswer(refused.refused));
     default:
       return Answer(refused.call, proto::ReadAnswer(refused.refused));
   }
@@ -290,7 +324,7 @@ void CallRouter::Refuse(const CallRefused& refused) {
 void CallRouter::Done(const FormDone& done) {
   if (!done.status.ok()) return Fail(done.call, done.status);
   const Waiting waiting = Take(done.call);
-  if (waiting.call != nullptr) AnswerDescription(*waiting.call, /*with_segments=*/false);
+  if (waiting.call != nullptr) AnswerDescription(*waiting.call, v1::DescribeRequest());
 }
 
 void CallRouter::Done(const RegisterDone& done) {
@@ -298,6 +332,7 @@ void CallRouter::Done(const RegisterDone& done) {
   const Waiting waiting = Take(done.call);
   if (waiting.call == nullptr) return;
   v1::RegisterAnswer wire;
+  Sign(wire);
   wire.set_granted(done.granted);
   proto::ToWire(done.state, wire.mutable_state());
   waiting.call->Answer(wire);
@@ -307,6 +342,12 @@ void CallRouter::Done(const DropSegmentsDone& done) {
   if (!done.status.ok()) return Fail(done.call, done.status);
   const Waiting waiting = Take(done.call);
   if (waiting.call != nullptr) waiting.call->Answer(v1::DropSegmentsAnswer());
+}
+
+void CallRouter::Done(const OrderDone& done) {
+  if (!done.status.ok()) return Fail(done.call, done.status);
+  const Waiting waiting = Take(done.call);
+  if (waiting.call != nullptr) waiting.call->Answer(v1::OrderTaken());
 }
 
 void CallRouter::Fail(CallId call, const absl::Status& status) {

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "proto/fill_codec.h"
 #include "proto/node.pb.h"
 #include "proto/read_codec.h"
 #include "proto/scrub_codec.h"
@@ -25,7 +26,7 @@ class CallRouter {
  public:
   // Makes the answer of Describe, on whichever thread it likes, and hands it over.
   using Described = std::function<void(absl::StatusOr<v1::NodeDescription>)>;
-  using Describe = std::function<void(bool with_segments, Described)>;
+  using Describe = std::function<void(const v1::DescribeRequest& request, Described)>;
 
   CallRouter(NodeDriver& driver, Describe describe);
 
@@ -38,10 +39,12 @@ class CallRouter {
   void Answer(CallId call, const proto::ReadAnswer& answer);
   void Answer(CallId call, const proto::GossipAnswer& answer);
   void Answer(CallId call, const proto::ScrubAnswer& answer);
+  void Answer(CallId call, const quorum::FillAnswer& answer);
   void Refuse(const CallRefused& refused);
   void Done(const FormDone& done);
   void Done(const RegisterDone& done);
   void Done(const DropSegmentsDone& done);
+  void Done(const OrderDone& done);
   void Fail(CallId call, const absl::Status& status);
   // No call stays without an answer at the end of the process.
   void FailAll(const absl::Status& status);
@@ -55,15 +58,21 @@ class CallRouter {
   void Gossip(UnaryCall& call);
   void Scrub(UnaryCall& call);
   void DescribeNode(UnaryCall& call);
-  void AnswerDescription(UnaryCall& call, bool with_segments);
+  void AnswerDescription(UnaryCall& call, const v1::DescribeRequest& request);
   void Form(UnaryCall& call);
   void PrepareRegister(UnaryCall& call);
   void AcceptRegister(UnaryCall& call);
   void ReadRegisters(UnaryCall& call);
   void DropSegments(UnaryCall& call);
+  void Fill(UnaryCall& call);
+  template <class Request>
+  void Order(UnaryCall& call);
+  // Who answers about registers, and whom it knows to vote.
+  template <class Wire>
+  void Sign(Wire& answer) const;
 
   // What the answer to a waiting call looks like.
-  enum class Kind { kRead, kGossip, kScrub, kForm, kRegister, kDrop };
+  enum class Kind { kRead, kGossip, kScrub, kFill, kForm, kRegister, kDrop, kOrder };
   // A call that reads many pages, until the last one is answered. Each page waits by itself.
   struct ManyPages;
   struct Waiting {

@@ -15,11 +15,14 @@ namespace {
 constexpr size_t kInlineBytes = 64 * 1024;
 // Received and not yet on the disk: above this, streams are held back.
 constexpr size_t kMaxQueuedBytes = 8 << 20;
+// Larger writes, such as a fill's, take long on any disk: they would make it look slow.
+constexpr size_t kTimedBytes = 256 * 1024;
 
 size_t BytesOf(const StoreBatch& batch) {
   size_t bytes = 0;
   for (const StoreOp& op : batch.ops) {
     if (const auto* put = std::get_if<PutBoxcar>(&op)) bytes += put->bytes.size();
+    if (const auto* version = std::get_if<PutVersion>(&op)) bytes += version->bytes.size();
     if (const auto* meta = std::get_if<PutMeta>(&op)) bytes += meta->value.size();
   }
   return bytes;
@@ -44,9 +47,11 @@ Instant NodeDriver::Now() {
 // ---- stepping -----------------------------------------------------------------------------------
 
 void NodeDriver::StepLocked(const NodeInput& input, Later& later) {
-  core_.Step(input, Now(), effects_);
+  const Instant now = Now();
+  core_.Step(input, now, effects_);
   for (NodeEffect& effect : effects_) {
     if (auto* persist = std::get_if<Persist>(&effect)) {
+      if (std::holds_alternative<RequestReceived>(input)) log_came_at_ = now;
       queued_.bytes += BytesOf(persist->batch);
       queued_.persists.push_back(std::move(*persist));
     } else if (auto* reply = std::get_if<Reply>(&effect)) {
@@ -168,6 +173,7 @@ void NodeDriver::WriteGroup() {
     writing_ = true;
     group = std::exchange(queued_, {});
     writing_bytes_ = group.bytes;
+    if (group.bytes <= kTimedBytes) recent_.Began(Now());
   }
   const Instant began = Now();
   const std::vector<absl::Status> stored = WriteToDisk(group);
@@ -176,6 +182,7 @@ void NodeDriver::WriteGroup() {
   {
     absl::MutexLock lock(&mutex_);
     NoteWrite(Now() - began);
+    if (group.bytes <= kTimedBytes) recent_.Ended(Now());
     for (size_t i = 0; i < stored.size(); ++i) {
       const auto& [ticket, batch] = group.persists[i];
       NoteVerdict(batch, stored[i].ok());
@@ -252,6 +259,16 @@ Duration NodeDriver::UntilTick() const {
 void NodeDriver::Look(const std::function<void(const NodeCore&, Instant)>& look) const {
   absl::MutexLock lock(&mutex_);
   look(core_, Now());
+}
+
+RecentWrites::Summary NodeDriver::recent_writes() const {
+  absl::MutexLock lock(&mutex_);
+  return recent_.Summarise(Now());
+}
+
+bool NodeDriver::takes_commits() const {
+  absl::MutexLock lock(&mutex_);
+  return Now() - log_came_at_ < Duration::Seconds(1);
 }
 
 size_t NodeDriver::queued_bytes() const {

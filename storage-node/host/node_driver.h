@@ -25,6 +25,7 @@
 #include "process/cond_var.h"
 #include "storage-node/core/node_core.h"
 #include "storage-node/host/node_metrics.h"
+#include "storage-node/host/recent_writes.h"
 #include "storage-node/store/segment_store.h"
 
 namespace hexad::storage_node {
@@ -72,6 +73,9 @@ class NodeDriver {
   // Calls `look` under the lock. For descriptions; must be short.
   void Look(const std::function<void(const NodeCore&, Instant now)>& look) const;
   size_t queued_bytes() const;
+  RecentWrites::Summary recent_writes() const;
+  // Has a writer sent log within the last second?
+  bool takes_commits() const;
   // False from a write that the disk refused until it takes log again. While nobody writes, the disk
   // is asked so often.
   bool takes_log() const;
@@ -117,6 +121,8 @@ class NodeDriver {
   Instant ask_disk_at_ ABSL_GUARDED_BY(mutex_) = Instant::Never();  // while it refuses log
   bool held_back_ ABSL_GUARDED_BY(mutex_) = false;  // some stream waits for ReadOn()
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  RecentWrites recent_ ABSL_GUARDED_BY(mutex_);
+  Instant log_came_at_ ABSL_GUARDED_BY(mutex_);
   Instant disk_slow_until_ ABSL_GUARDED_BY(mutex_);
   NodeCore::Effects effects_ ABSL_GUARDED_BY(mutex_);  // of the step under way; kept for its memory
   std::thread writer_;

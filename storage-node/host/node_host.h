@@ -6,6 +6,7 @@
 //   work threads     page reads, gossip answers, log for an opening, descriptions
 //   coalescer        one thread, at low priority
 //   scrub            one thread, behind everything else that wants the processor
+//   fills            one thread that gives pages to joining disks, one that checks this disk's copies
 //   metrics          an HTTP server, if an address is given
 #pragma once
 
@@ -33,6 +34,8 @@ struct NodeHostOptions {
   size_t coalesce_at_bytes = 0;         // 0: the core's default
   size_t hot_log_limit_bytes = 0;       // 0: the core's default
   std::optional<uint32_t> scrub_pages;  // in each turn of the scrub; 0 = none; default: the core's
+  uint64_t fill_bytes_per_second = 0;   // 0: the core's default
+  std::string cluster_file;             // read again for peers that were added or moved; "" = never
 };
 
 class NodeHost {

@@ -42,13 +42,17 @@ NodeMetrics::NodeMetrics(metrics::MetricsServer& server)
                          "Times that a stream was not read on, to hold its writer back")),
       damaged(server.Counter("hexad_node_damaged_total",
                              "Times that bytes on the disk failed their checksum")),
+      fill_bytes(server.Counter("hexad_node_fill_bytes_total",
+                                "Bytes copied from the members of PGs that this disk joins")),
       disk_full_(
           server.Gauge("hexad_node_disk_full", "1 while writes are refused for lack of space")),
       disk_bytes_(server.Gauge("hexad_node_disk_bytes", "Bytes in the data folder")),
       persist_queue_bytes_(
           server.Gauge("hexad_node_persist_queue_bytes", "Bytes received and not yet on the disk")),
       work_queue_(
-          server.Gauge("hexad_node_work_queue", "Reads and gossip answers waiting for a thread")) {
+          server.Gauge("hexad_node_work_queue", "Reads and gossip answers waiting for a thread")),
+      fill_pages_left_(
+          server.Gauge("hexad_node_fill_pages_left", "Pages that this disk has yet to copy")) {
   const auto add = [&](const char* name, const char* help,
                        double (*value)(const SegmentDescription&)) {
     per_segment_.push_back({server.GaugeFamily(name, help), value});
@@ -85,6 +89,7 @@ void NodeMetrics::Show(const State& state) {
   disk_bytes_.Set(static_cast<double>(state.disk_bytes));
   persist_queue_bytes_.Set(static_cast<double>(state.persist_queue_bytes));
   work_queue_.Set(static_cast<double>(state.work_queue));
+  fill_pages_left_.Set(static_cast<double>(state.fill_pages_left));
   std::set<metrics::Labels> here;
   for (const SegmentDescription& segment : state.segments) {
     const metrics::Labels labels = LabelsOf(segment);

@@ -25,6 +25,7 @@ class NodeMetrics {
   prometheus::Counter& coalesced_bytes;         // written into the page store
   prometheus::Counter& parked_streams;          // times that a stream was not read on
   prometheus::Counter& damaged;                 // bytes found that fail their checksum
+  prometheus::Counter& fill_bytes;              // copied from members of PGs that this disk joins
 
   // What is looked up when somebody asks.
   struct State {
@@ -34,6 +35,7 @@ class NodeMetrics {
     uint64_t disk_bytes = 0;
     size_t persist_queue_bytes = 0;
     size_t work_queue = 0;
+    uint64_t fill_pages_left = 0;
   };
   // One thread at a time.
   void Show(const State& state);
@@ -56,6 +58,7 @@ class NodeMetrics {
   prometheus::Gauge& disk_bytes_;
   prometheus::Gauge& persist_queue_bytes_;
   prometheus::Gauge& work_queue_;
+  prometheus::Gauge& fill_pages_left_;
 };
 
 }  // namespace hexad::storage_node

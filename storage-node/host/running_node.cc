@@ -22,6 +22,9 @@ constexpr int kCoalescerNice = 10;
 constexpr int kMaxDrainEvents = 256;
 // The loop looks up at least this often, so that a stream held back is read now and then.
 constexpr Duration kMaxWait = Duration::Millis(500);
+// A drain that took longer has waited for an event. A loop without one for kBehind has a backlog.
+constexpr std::chrono::microseconds kIdle{500};
+constexpr std::chrono::milliseconds kBehind{3};
 // For so long after a page read the loop thread leaves synced writes to the writer thread.
 constexpr std::chrono::milliseconds kReadsLinger{20};
 
@@ -43,7 +46,40 @@ NodeOptions CoreOptions(const NodeHostOptions& options, Incarnation incarnation)
   if (options.coalesce_at_bytes != 0) core.coalesce_at_bytes = options.coalesce_at_bytes;
   if (options.hot_log_limit_bytes != 0) core.hot_log_limit_bytes = options.hot_log_limit_bytes;
   core.scrub_pages = options.scrub_pages.value_or(core.scrub_pages);
+  if (options.fill_bytes_per_second != 0)
+    core.fill.bytes_per_second = options.fill_bytes_per_second;
   return core;
+}
+
+PeerClient::Addresses PeersOf(const NodeId& self,
+                              const std::vector<topology::TopologyNode>& nodes) {
+  PeerClient::Addresses peers;
+  for (const topology::TopologyNode& node : nodes) {
+    if (node.id != self && !node.address.empty()) peers[node.id] = node.address;
+  }
+  return peers;
+}
+
+// A file that is being edited, or is gone, leaves the addresses as they are.
+PeerClient::Addresses ReadPeers(const NodeHostOptions& options) {
+  if (options.cluster_file.empty()) return {};
+  const auto topology = topology::LoadTopology(options.cluster_file);
+  if (topology.ok()) return PeersOf(options.node, topology->nodes);
+  spdlog::debug("{}: {}", options.node.value(), topology.status().ToString());
+  return {};
+}
+
+void CountBytes(const NodeInput& answer, NodeMetrics& metrics) {
+  const auto* gossip = std::get_if<PeerAnswered>(&answer);
+  if (gossip != nullptr && gossip->fill.has_value() && !gossip->fill->boxcars.empty()) {
+    metrics.gossip_fills.Increment();
+    metrics.gossip_boxcars.Increment(static_cast<double>(gossip->fill->boxcars.size()));
+  }
+  const auto* fill = std::get_if<FillAnswered>(&answer);
+  if (fill == nullptr || !fill->answer.has_value()) return;
+  if (const auto* part = std::get_if<quorum::FillPart>(&*fill->answer)) {
+    metrics.fill_bytes.Increment(static_cast<double>(CopiedBytes(*part)));
+  }
 }
 
 }  // namespace
@@ -101,12 +137,18 @@ absl::Status RunningNode::Serve() {
   NodeDriver::Outside& outside = *this;
   driver_ = std::make_unique<NodeDriver>(*core_, *store_, metrics_, outside);
   router_ = std::make_unique<CallRouter>(
-      *driver_, [this](bool with_segments, CallRouter::Described described) {
-        Describe(with_segments, std::move(described));
+      *driver_, [this](const v1::DescribeRequest& request, CallRouter::Described described) {
+        Describe(request, std::move(described));
       });
-  scrub_ = std::make_unique<ScrubWork>(
-      ScrubWork::Site{options_.node.value(), *store_, *driver_, *router_, metrics_, stopping_,
-                      [this](const absl::Status& status) { FailStop(status); }});
+  const ScrubWork::Site site{options_.node.value(),
+                             *store_,
+                             *driver_,
+                             *router_,
+                             metrics_,
+                             stopping_,
+                             [this](const absl::Status& status) { FailStop(status); }};
+  scrub_ = std::make_unique<ScrubWork>(site);
+  fills_ = std::make_unique<FillWork>(site);
   RpcServer::Handler& handler = *this;
   auto server = RpcServer::Listen(server_options, handler);
   if (!server.ok()) {
@@ -114,19 +156,13 @@ absl::Status RunningNode::Serve() {
     return server.status();
   }
   server_ = *std::move(server);
-  std::map<NodeId, std::string> peers;
-  for (const topology::TopologyNode& node : options_.cluster) {
-    if (node.id != options_.node && !node.address.empty()) peers[node.id] = node.address;
-  }
-  peers_ =
-      std::make_unique<PeerClient>(std::move(peers), server_->queue(), [this](NodeInput answer) {
-        const auto* answered = std::get_if<PeerAnswered>(&answer);
-        if (answered != nullptr && answered->fill.has_value() && !answered->fill->boxcars.empty()) {
-          metrics_.gossip_fills.Increment();
-          metrics_.gossip_boxcars.Increment(static_cast<double>(answered->fill->boxcars.size()));
-        }
+  peers_ = std::make_unique<PeerClient>(
+      PeersOf(options_.node, options_.cluster), server_->queue(),
+      [this](const NodeInput& answer) {
+        CountBytes(answer, metrics_);
         if (!stopping_) driver_->Step(answer);
-      });
+      },
+      [this] { return ReadPeers(options_); });
   metrics_server_->OnScrape([this] {
     ShowMetrics();
     return metrics::MetricsServer::Families();
@@ -162,6 +198,7 @@ void RunningNode::Stop() {
   if (router_ != nullptr) router_->FailAll(Stopping());
   if (coalescer_ != nullptr) coalescer_->Stop();
   if (scrub_ != nullptr) scrub_->Stop();
+  if (fills_ != nullptr) fills_->Stop();
   if (work_ != nullptr) work_->Stop();
   if (driver_ != nullptr) driver_->Stop();
   if (!loop_.joinable()) return;
@@ -175,12 +212,27 @@ void RunningNode::Stop() {
 
 // ---- the loop thread ----------------------------------------------------------------------------
 
+// A stream's next frame is read after the write of its last one, which saves a packet
+// (RpcServer::ReadNext). A node whose disk is slower than the write quorum would so sync once for
+// each frame and fall ever further behind. So a loop that is never idle takes all frames that wait.
+bool RunningNode::Receive(Duration wait) {
+  const auto began = std::chrono::steady_clock::now();
+  if (!server_->Drain(wait, kMaxDrainEvents)) return false;
+  const auto now = std::chrono::steady_clock::now();
+  if (now - began > kIdle) last_idle_ = now;
+  if (now - last_idle_ < kBehind) return true;
+  for (int frames = 0; frames < kMaxDrainEvents && server_->ReadNext(); ++frames) {
+    if (!server_->Drain(Duration(), kMaxDrainEvents)) return false;
+  }
+  return true;
+}
+
 void RunningNode::RunLoop() {
   DescribeThread("hexad-loop", 0);
   for (;;) {
     const Duration until_tick = stopping_ ? kMaxWait : driver_->UntilTick();
     const Duration wait = std::clamp(until_tick, Duration(), kMaxWait);
-    if (!server_->Drain(wait, kMaxDrainEvents)) return;
+    if (!Receive(wait)) return;
     loop_turned_ = true;
     if (stopping_) {
       router_->FailAll(Stopping());  // a call may have come to the router after Stop() was there

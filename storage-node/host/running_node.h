@@ -12,6 +12,7 @@
 #include "proto/node.pb.h"
 #include "storage-node/core/node_core.h"
 #include "storage-node/host/call_router.h"
+#include "storage-node/host/fill_work.h"
 #include "storage-node/host/node_driver.h"
 #include "storage-node/host/node_host.h"
 #include "storage-node/host/node_metrics.h"
@@ -40,6 +41,7 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
  private:
   // Loop thread.
   void RunLoop();
+  bool Receive(Duration wait);  // false: the server has shut down
   void WatchListener();
   bool OnFrame(ConnId conn, std::vector<quorum::SegmentRequest> requests, size_t bytes) override;
   void OnStreamClosed(ConnId conn) override;
@@ -61,10 +63,9 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   void On(AskPeer ask);
   void On(Coalesce coalesce);
   void On(ScrubPeer ask);
+  void On(const AskFill& ask);
   void On(const CallRefused& refused) { router_->Refuse(refused); }
   void On(const FormDone& done);
-  void On(const RegisterDone& done) { router_->Done(done); }
-  void On(const DropSegmentsDone& done) { router_->Done(done); }
   [[noreturn]] void On(const Persist&);
   [[noreturn]] void On(const Reply&);
 
@@ -75,7 +76,7 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   void CarryOutGossip(const ServeGossip& serve);
   void CarryOutCoalesce(const Coalesce& coalesce);
   absl::StatusOr<quorum::LogPart> ReadLog(const LogPlan& plan);
-  void Describe(bool with_segments, CallRouter::Described described);
+  void Describe(const v1::DescribeRequest& request, CallRouter::Described described);
   void ShowMetrics();
 
   const NodeHostOptions options_;
@@ -91,10 +92,12 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   std::unique_ptr<WorkThreads> work_;
   std::unique_ptr<WorkThreads> coalescer_;
   std::unique_ptr<ScrubWork> scrub_;
+  std::unique_ptr<FillWork> fills_;
   std::unique_ptr<ListenerWatch> listener_watch_;
   std::atomic<bool> stopping_{false};
   std::atomic<bool> loop_turned_{false};               // since the listener's watch last asked
   std::chrono::steady_clock::time_point last_read_{};  // of the loop thread
+  std::chrono::steady_clock::time_point last_idle_{};  // of the loop thread
   std::thread loop_;
 };
 

@@ -1,16 +1,18 @@
 // What the core wants done, and the work threads that do it.
 #include <chrono>
 #include <cstdio>
+#include <filesystem>
 #include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "process/freed_memory.h"
-#include "proto/node_codec.h"
+#include "proto/repair_codec.h"
 #include "quorum/base/check.h"
 #include "spdlog/spdlog.h"
+#include "storage-node/host/refusals.h"
 #include "storage-node/host/running_node.h"
-#include "storage-node/store/plan_runner.h"
+#include "storage-node/work/plan_runner.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -19,25 +21,8 @@ constexpr int kExitFailStop = 70;
 // A coalescing that failed is planned again at once; so long it waits first.
 constexpr std::chrono::seconds kCoalesceBackOff{1};
 
-quorum::Refused Refusal(const quorum::Envelope& from, quorum::RefusalReason reason,
-                        std::string message) {
-  quorum::Refused refused;
-  refused.from = from;
-  refused.reason = reason;
-  refused.message = std::move(message);
-  return refused;
-}
-
 quorum::Refused Busy(const quorum::Envelope& from) {
   return Refusal(from, quorum::RefusalReason::kOverloaded, "too many reads wait; ask again");
-}
-
-// What a plan that failed tells the one who asked: ask another segment, or ask again.
-quorum::Refused CannotServe(const quorum::Envelope& from, const absl::Status& status) {
-  return Refusal(
-      from,
-      IsPassing(status) ? quorum::RefusalReason::kOverloaded : quorum::RefusalReason::kDamaged,
-      status.ToString());
 }
 
 void Describe(const SegmentDescription& segment, v1::SegmentDescription* out) {
@@ -85,6 +70,30 @@ void Describe(const ScrubProgress& scrub, v1::ScrubProgress* out) {
   out->set_unrepaired(scrub.unrepaired);
 }
 
+void Describe(const RecentWrites::Summary& writes, v1::RecentWrites* out) {
+  out->set_count(static_cast<uint32_t>(writes.count));
+  out->set_p50_us(static_cast<uint64_t>(writes.median.micros()));
+  out->set_max_us(static_cast<uint64_t>(writes.longest.micros()));
+  out->set_waiting_us(static_cast<uint64_t>(writes.waiting.micros()));
+}
+
+// What the core does not know of the disk.
+void AddSizes(const SegmentStore& store, const std::string& folder,
+              const std::vector<SegmentDescription>& timelines, quorum::DiskReport& report) {
+  std::map<PgId, quorum::SegmentReport*> of;
+  for (quorum::SegmentReport& segment : report.segments) of[segment.membership.pg] = &segment;
+  for (const SegmentDescription& timeline : timelines) {
+    const auto segment = of.find(timeline.pg);
+    if (segment == of.end()) continue;
+    // The store's figure includes the hot log, but may miss what was written last.
+    segment->second->bytes += std::max<uint64_t>(
+        store.ApproximateBytes(timeline.pg, timeline.timeline), timeline.hot_log_bytes);
+  }
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(folder, error);
+  if (!error) report.free_bytes = space.available;
+}
+
 }  // namespace
 
 void RunningNode::QueueReply(Reply reply) { server_->Queue(reply.conn, std::move(reply.answer)); }
@@ -119,8 +128,12 @@ void RunningNode::CarryOut(NodeEffect effect) {
       [this](auto&& wanted) {
         if constexpr (requires { scrub_->On(std::move(wanted)); }) {
           scrub_->On(std::move(wanted));
-        } else {
+        } else if constexpr (requires { fills_->On(std::move(wanted)); }) {
+          fills_->On(std::move(wanted));
+        } else if constexpr (requires { this->On(std::move(wanted)); }) {
           On(std::move(wanted));
+        } else {
+          router_->Done(wanted);
         }
       },
       std::move(effect));
@@ -246,6 +259,11 @@ void RunningNode::On(ScrubPeer ask) {
   driver_->Step(Scrubbed{ask.question, ask.peer, std::nullopt});
 }
 
+void RunningNode::On(const AskFill& ask) {
+  if (stopping_ || peers_->Ask(ask)) return;
+  driver_->Step(FillAnswered{ask.question, std::nullopt});
+}
+
 // ---- background ---------------------------------------------------------------------------------
 
 void RunningNode::On(Coalesce coalesce) {
@@ -277,26 +295,27 @@ void RunningNode::CarryOutCoalesce(const Coalesce& coalesce) {
 
 // ---- descriptions -------------------------------------------------------------------------------
 
-void RunningNode::Describe(bool with_segments, CallRouter::Described described) {
-  const auto describe = [this, with_segments, described] {
+void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Described described) {
+  const auto describe = [this, request, described] {
     v1::NodeDescription out;
-    out.set_node(options_.node.value());
-    out.set_az(options_.az.value());
     out.set_version(HEXAD_VERSION);
-    out.set_incarnation(incarnation_.value());
+    quorum::DiskReport report;
     std::vector<SegmentDescription> segments;
     driver_->Look([&](const NodeCore& core, Instant now) {
-      out.set_cluster(core.cluster().value());
-      for (const quorum::RosterNode& node : core.roster()) proto::ToWire(node, out.add_roster());
+      report = core.Report(now, request.with_pgs());
       storage_node::Describe(core.scrub(), out.mutable_scrub());
-      if (with_segments) segments = core.Describe(now);
+      if (request.with_segments() || request.with_pgs()) segments = core.Describe(now);
     });
+    report.disk_full = !driver_->takes_log();
+    AddSizes(*store_, options_.data_dir, segments, report);
+    proto::ToWire(report, &out);
+    if (!request.with_segments()) segments.clear();
     for (const SegmentDescription& segment : segments) {
       v1::SegmentDescription* described_segment = out.add_segments();
       storage_node::Describe(segment, described_segment);
       DescribeBytes(segment, *store_, described_segment);
     }
-    out.set_disk_full(!driver_->takes_log());
+    storage_node::Describe(driver_->recent_writes(), out.mutable_recent_writes());
     out.set_disk_bytes(store_->ApproximateBytes());
     out.set_resident_bytes(process::ResidentBytes());
     described(std::move(out));
@@ -309,6 +328,9 @@ void RunningNode::ShowMetrics() {
   driver_->Look([&](const NodeCore& core, Instant now) {
     state.segments = core.Describe(now);
     state.scrub = core.scrub();
+    for (const quorum::SegmentReport& segment : core.Report(now, /*with_segments=*/true).segments) {
+      if (segment.fill.has_value()) state.fill_pages_left += segment.fill->pages_left;
+    }
   });
   state.disk_full = !driver_->takes_log();
   state.disk_bytes = store_->ApproximateBytes();

@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "spdlog/spdlog.h"
-#include "storage-node/store/scrub_runner.h"
+#include "storage-node/host/refusals.h"
+#include "storage-node/work/scrub_runner.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -12,15 +13,6 @@ namespace {
 // This node's own questions, and those of its peers: each asks one thing at a time.
 constexpr size_t kScrubQueue = 64;
 constexpr int kScrubberNice = 19;
-
-quorum::Refused Refusal(const quorum::Envelope& from, quorum::RefusalReason reason,
-                        const absl::Status& status) {
-  quorum::Refused refused;
-  refused.from = from;
-  refused.reason = reason;
-  refused.message = std::string(status.message());
-  return refused;
-}
 
 }  // namespace
 
@@ -42,8 +34,8 @@ void ScrubWork::On(ServeScrub serve) {
   const quorum::Envelope envelope = serve.plan.envelope;
   auto shared = std::make_shared<ServeScrub>(std::move(serve));
   if (thread_.Post([this, shared] { CarryOut(*shared); })) return;
-  site_.router.Answer(call, proto::ScrubAnswer(Refusal(envelope, quorum::RefusalReason::kOverloaded,
-                                                       absl::UnavailableError("busy"))));
+  site_.router.Answer(
+      call, proto::ScrubAnswer(Refusal(envelope, quorum::RefusalReason::kOverloaded, "busy")));
 }
 
 void ScrubWork::CarryOut(const ServeScrub& serve) {
@@ -52,9 +44,9 @@ void ScrubWork::CarryOut(const ServeScrub& serve) {
   if (fill.ok()) {
     site_.router.Answer(serve.call, proto::ScrubAnswer(*std::move(fill)));
   } else {
-    site_.router.Answer(
-        serve.call, proto::ScrubAnswer(Refusal(serve.plan.envelope,
-                                               quorum::RefusalReason::kOverloaded, fill.status())));
+    site_.router.Answer(serve.call, proto::ScrubAnswer(Refusal(
+                                        serve.plan.envelope, quorum::RefusalReason::kOverloaded,
+                                        std::string(fill.status().message()))));
   }
 }
 

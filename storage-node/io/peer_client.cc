@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "proto/channel.h"
+#include "proto/fill_codec.h"
 #include "proto/read_codec.h"
 #include "proto/scrub_codec.h"
 #include "quorum/base/check.h"
@@ -12,12 +13,15 @@ namespace hexad::storage_node {
 
 class PeerClient::Call {
  public:
-  Call(PeerClient& client, NodeId peer) : client_(client), peer_(std::move(peer)) {
-    context_.set_deadline(std::chrono::system_clock::now() + kPeerDeadline);
+  Call(PeerClient& client, NodeId peer, std::chrono::seconds patience = kPeerDeadline)
+      : client_(client), peer_(std::move(peer)) {
+    context_.set_deadline(std::chrono::system_clock::now() + patience);
   }
   virtual ~Call() = default;
 
   virtual void Start(v1::SegmentService::Stub& stub) = 0;
+  virtual bool is_limited() const { return true; }  // by kMaxAsksPerPeer
+  bool arrived() const { return status_.ok(); }
   void Cancel() { context_.TryCancel(); }
   const NodeId& peer() const { return peer_; }
 
@@ -51,6 +55,8 @@ class PeerClient::GossipCall : public Call {
     auto answer = proto::FromWire(std::move(fill_));
     if (!answer.ok()) return answered;
     if (auto* fill = std::get_if<quorum::GossipFill>(&*answer)) answered.fill = std::move(*fill);
+    if (auto* refused = std::get_if<quorum::Refused>(&*answer))
+      answered.refused = std::move(*refused);
     return answered;
   }
 
@@ -85,10 +91,57 @@ class PeerClient::ScrubCall : public Call {
   std::unique_ptr<grpc::ClientAsyncResponseReader<v1::ScrubFill>> reader_;
 };
 
-PeerClient::PeerClient(std::map<NodeId, std::string> addresses, grpc::CompletionQueue& queue,
-                       Answered answered)
-    : queue_(queue), answered_(std::move(answered)) {
-  for (auto& [node, address] : addresses) peers_[node].address = std::move(address);
+class PeerClient::FillCall : public Call {
+ public:
+  FillCall(PeerClient& client, const AskFill& ask)
+      : Call(client, ask.peer, kFillDeadline), question_(ask.question) {
+    proto::ToWire(ask.ask, &request_);
+  }
+
+  void Start(v1::SegmentService::Stub& stub) override {
+    reader_ = stub.AsyncFill(&context_, request_, &client_.queue_);
+    reader_->Finish(&part_, &status_, &finished_);
+  }
+  bool is_limited() const override { return false; }
+
+ private:
+  NodeInput TakeAnswer(bool arrived) override {
+    FillAnswered answered{question_, std::nullopt};
+    if (!arrived) return answered;
+    auto answer = proto::FromWire(std::move(part_));
+    if (answer.ok()) answered.answer = *std::move(answer);
+    return answered;
+  }
+
+  const uint64_t question_;
+  v1::FillAsk request_;
+  v1::FillPart part_;
+  std::unique_ptr<grpc::ClientAsyncResponseReader<v1::FillPart>> reader_;
+};
+
+PeerClient::PeerClient(Addresses addresses, grpc::CompletionQueue& queue, Answered answered,
+                       ReadAddresses read_again)
+    : queue_(queue), answered_(std::move(answered)), read_again_(std::move(read_again)) {
+  absl::MutexLock lock(&mutex_);
+  TakeAddresses(std::move(addresses));
+}
+
+// A call that is under way keeps the channel of its stub alive.
+void PeerClient::TakeAddresses(Addresses addresses) {
+  for (auto& [node, address] : addresses) {
+    Peer& peer = peers_[node];
+    if (peer.address != address) peer.stub.reset();
+    peer.address = std::move(address);
+  }
+}
+
+void PeerClient::LookUp(const NodeId& peer) {
+  const auto known = peers_.find(peer);
+  if (read_again_ == nullptr || (known != peers_.end() && !known->second.silent)) return;
+  const auto now = std::chrono::steady_clock::now();
+  if (now - read_at_ < std::chrono::seconds(1)) return;
+  read_at_ = now;
+  TakeAddresses(read_again_());
 }
 
 PeerClient::~PeerClient() {
@@ -104,17 +157,23 @@ bool PeerClient::Ask(const ScrubPeer& ask) {
   return Start(ask.peer, std::make_unique<ScrubCall>(*this, ask));
 }
 
+bool PeerClient::Ask(const AskFill& ask) {
+  return Start(ask.peer, std::make_unique<FillCall>(*this, ask));
+}
+
 bool PeerClient::Start(const NodeId& peer_id, std::unique_ptr<Call> call) {
   absl::MutexLock lock(&mutex_);
+  LookUp(peer_id);
   const auto found = peers_.find(peer_id);
-  if (found == peers_.end() || found->second.asks == kMaxAsksPerPeer) return false;
+  if (found == peers_.end()) return false;
   Peer& peer = found->second;
+  if (call->is_limited() && peer.asks == kMaxAsksPerPeer) return false;
   if (peer.stub == nullptr) {
     peer.stub = v1::SegmentService::NewStub(proto::Connect(peer.address));
   }
   Call& started = *call;
   calls_.emplace(&started, std::move(call));
-  ++peer.asks;
+  if (started.is_limited()) ++peer.asks;
   started.Start(*peer.stub);
   return true;
 }
@@ -122,7 +181,9 @@ bool PeerClient::Start(const NodeId& peer_id, std::unique_ptr<Call> call) {
 void PeerClient::Ended(Call* call, NodeInput answered) {
   {
     absl::MutexLock lock(&mutex_);
-    --peers_.at(call->peer()).asks;
+    Peer& peer = peers_.at(call->peer());
+    if (call->is_limited()) --peer.asks;
+    peer.silent = !call->arrived();
     calls_.erase(call);
   }
   answered_(std::move(answered));

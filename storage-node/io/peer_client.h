@@ -1,4 +1,4 @@
-// Asks other storage nodes: the client's side of gossip and of the scrub.
+// Asks other storage nodes: the client's side of gossip, of the scrub and of a fill.
 #pragma once
 
 #include <grpcpp/completion_queue.h>
@@ -20,7 +20,8 @@
 namespace hexad::storage_node {
 
 inline constexpr std::chrono::seconds kPeerDeadline{2};
-inline constexpr int kMaxAsksPerPeer = 4;
+inline constexpr std::chrono::seconds kFillDeadline{5};  // its source may rest, and serve others
+inline constexpr int kMaxAsksPerPeer = 4;  // of gossip and scrub; fills bound their own
 
 // Thread-safe. Connections are made when they are first needed.
 class PeerClient {
@@ -28,14 +29,19 @@ class PeerClient {
   // Called on the loop thread, once for each question, never from inside Ask.
   using Answered = std::function<void(NodeInput)>;
 
-  // `addresses`: where each node of the cluster file listens.
-  PeerClient(std::map<NodeId, std::string> addresses, grpc::CompletionQueue& queue,
-             Answered answered);
+  // Where each node of the cluster file listens now; empty if that cannot be told.
+  using Addresses = std::map<NodeId, std::string>;
+  using ReadAddresses = std::function<Addresses()>;
+
+  // `read_again` is called, once a second at most, for a peer that is unknown or does not answer.
+  PeerClient(Addresses addresses, grpc::CompletionQueue& queue, Answered answered,
+             ReadAddresses read_again = nullptr);
   ~PeerClient();
 
   // False, and no answer follows, if the peer is unknown or has kMaxAsksPerPeer unanswered.
   bool Ask(const AskPeer& ask);
   bool Ask(const ScrubPeer& ask);
+  bool Ask(const AskFill& ask);
   // Every Ask that is under way ends soon, without a fill. No more may follow.
   void CancelAll();
 
@@ -43,17 +49,23 @@ class PeerClient {
   class Call;
   class GossipCall;
   class ScrubCall;
+  class FillCall;
   struct Peer {
     std::string address;
     std::unique_ptr<v1::SegmentService::Stub> stub;
     int asks = 0;
+    bool silent = false;  // to the last question
   };
   bool Start(const NodeId& peer, std::unique_ptr<Call> call);
   void Ended(Call* call, NodeInput answered);
+  void TakeAddresses(Addresses addresses) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void LookUp(const NodeId& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   grpc::CompletionQueue& queue_;
   const Answered answered_;
+  const ReadAddresses read_again_;
   absl::Mutex mutex_;
+  std::chrono::steady_clock::time_point read_at_ ABSL_GUARDED_BY(mutex_);
   std::map<NodeId, Peer> peers_ ABSL_GUARDED_BY(mutex_);
   std::map<Call*, std::unique_ptr<Call>> calls_ ABSL_GUARDED_BY(mutex_);
 };

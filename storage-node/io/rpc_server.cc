@@ -126,8 +126,8 @@ void RpcServer::OnFrame(ConnId id, std::vector<quorum::SegmentRequest> requests,
   if (handler_.OnFrame(id, std::move(requests), bytes)) read_next_.push_back(id);
 }
 
-void RpcServer::ReadNext() {
-  if (read_next_.empty()) return;
+bool RpcServer::ReadNext() {
+  if (read_next_.empty()) return false;
   absl::MutexLock lock(&mutex_);
   for (ConnId conn : read_next_) {
     if (const auto stream = streams_.find(conn); stream != streams_.end()) {
@@ -135,6 +135,7 @@ void RpcServer::ReadNext() {
     }
   }
   read_next_.clear();
+  return true;
 }
 
 void RpcServer::OnGone(ConnId id) {

@@ -64,8 +64,8 @@ class RpcServer : private LogStream::Owner {
   // that are ready. False once the server has shut down and nothing is left.
   bool Drain(Duration wait, int max_events);
 
-  // Loop thread: the streams that were drained, and may read on, do so.
-  void ReadNext();
+  // Loop thread: the streams that were drained, and may read on, do so. False: there are none.
+  bool ReadNext();
 
   // Any thread: an answer for a stream's outbox (dropped if the stream is gone), and sending them.
   void Queue(ConnId conn, quorum::SegmentAnswer answer);

@@ -185,6 +185,31 @@ SegmentStore::Versions MemorySegmentStore::VersionsOf(PgId pg, PageNo page,
   return newest_first;
 }
 
+absl::Status MemorySegmentStore::ScanVersions(const PageSpan& span,
+                                              const VersionVisitor& visit) const {
+  std::vector<std::pair<VersionPlace, Version>> found;
+  {
+    absl::MutexLock lock(&mutex_);
+    for (auto it = seen_.versions.lower_bound({span.pg, span.first, TimelineId(), Lsn::None()});
+         it != seen_.versions.end() && it->first.pg == span.pg && it->first.page <= span.last;
+         ++it) {
+      const bool too_new = it->first.page == span.first && it->first.lsn > span.up_to;
+      if (it->first.timeline == span.timeline && !too_new) found.emplace_back(*it);
+    }
+  }
+  std::ranges::sort(found, [](const auto& a, const auto& b) {
+    return std::pair(a.first.page, b.first.lsn) < std::pair(b.first.page, a.first.lsn);
+  });
+  for (const auto& [place, version] : found) {
+    if (version.damaged) {
+      return absl::DataLossError(absl::StrCat("page ", place.page.value(), " of PG ",
+                                              span.pg.value(), ": a version fails its checksum"));
+    }
+    if (!visit(place.page, {place.timeline, place.lsn, version.kind, version.bytes})) break;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status MemorySegmentStore::ScanMeta(std::string_view prefix, const MetaVisitor& visit) const {
   absl::MutexLock lock(&mutex_);
   for (auto it = seen_.meta.lower_bound(prefix); it != seen_.meta.end(); ++it) {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "rocksdb/write_batch.h"
-#include "storage-node/core/store_batch.h"
+#include "storage-node/log/store_batch.h"
 #include "storage-node/store/rocksdb_database.h"
 
 namespace hexad::storage_node {

@@ -207,6 +207,32 @@ std::vector<SegmentStore::Versions> RocksDbSegmentStore::ReadVersions(
   return read;
 }
 
+absl::Status RocksDbSegmentStore::ScanVersions(const PageSpan& span,
+                                               const VersionVisitor& visit) const {
+  absl::ReaderMutexLock use(&database_mutex_);
+  if (database_ == nullptr) return Closed();
+  const KeyRange keys{VersionKey(span.pg, span.first, span.timeline, span.up_to),
+                      VersionKey(span.pg, span.last, span.timeline, Lsn::None()) + '\0'};
+  Bounds bounds(keys);
+  bounds.options().total_order_seek = true;  // across pages, each of which is a prefix
+  bounds.options().fill_cache = false;
+  const auto what = [&] {
+    return absl::StrCat("pages ", span.first.value(), " to ", span.last.value(), " of PG ",
+                        span.pg.value(), ", timeline ", span.timeline.value());
+  };
+  WholeIterator it(*database_, kPagesFamily, bounds.options(), {keys});
+  for (it.Seek(keys); it.Valid(); it.Next()) {
+    const auto version = OpenVersion(it.key(), it.value());
+    if (it.key().size() != kVersionKeyBytes || !version) {
+      return absl::DataLossError(absl::StrCat(what(), ": a version fails its checksum"));
+    }
+    PageVersion found{span.timeline, LsnOfVersionKey(it.key()), version->kind,
+                      BytesRef::Own(std::string(version->bytes))};
+    if (!visit(PageOfVersionKey(it.key()), std::move(found))) return absl::OkStatus();
+  }
+  return it.status().ok() ? absl::OkStatus() : it.Error(what());
+}
+
 absl::Status RocksDbSegmentStore::ScanMeta(std::string_view prefix,
                                            const MetaVisitor& visit) const {
   absl::ReaderMutexLock use(&database_mutex_);

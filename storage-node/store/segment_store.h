@@ -19,7 +19,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "storage-node/core/store_batch.h"
+#include "storage-node/log/store_batch.h"
 
 namespace hexad::storage_node {
 
@@ -56,6 +56,18 @@ class SegmentStore {
   // kept in a cache if there are several: whoever reads so many is about to replace them.
   virtual std::vector<Versions> ReadVersions(PgId pg, std::span<const PageNo> pages,
                                              const std::vector<LsnRange>& visible) const = 0;
+
+  // Every version that one timeline has of some pages, by page and newest first, until the visitor
+  // says false. They are not kept in a cache.
+  struct PageSpan {
+    PgId pg;
+    TimelineId timeline;
+    PageNo first;
+    Lsn up_to;  // of the first page only the versions at or below this
+    PageNo last;
+  };
+  using VersionVisitor = std::function<bool(PageNo page, PageVersion version)>;
+  virtual absl::Status ScanVersions(const PageSpan& span, const VersionVisitor& visit) const = 0;
 
   // Meta entries whose key starts with `prefix`, by key.
   using MetaVisitor = std::function<void(std::string_view key, std::string_view value)>;

@@ -62,6 +62,10 @@ std::string VersionKey(PgId pg, PageNo page, TimelineId timeline, Lsn lsn) {
   return key;
 }
 
+PageNo PageOfVersionKey(std::string_view key) {
+  return PageNo(__builtin_bswap32(LoadLe<uint32_t>(key.data() + kLogPrefixBytes)));
+}
+
 Lsn LsnOfVersionKey(std::string_view key) {
   INVARIANT(key.size() == kVersionKeyBytes);
   return Lsn(~LoadBe64(key.substr(kVersionPrefixBytes)));

@@ -17,7 +17,7 @@
 #include <string>
 #include <string_view>
 
-#include "storage-node/core/store_batch.h"
+#include "storage-node/log/store_batch.h"
 
 namespace hexad::storage_node {
 
@@ -33,6 +33,7 @@ Lsn LsnOfLogKey(std::string_view key);
 std::string VersionKey(PgId pg, PageNo page, TimelineId timeline, Lsn lsn);
 // REQUIRES: a key of kVersionKeyBytes.
 Lsn LsnOfVersionKey(std::string_view key);
+PageNo PageOfVersionKey(std::string_view key);
 
 // Every log and every version key of a PG starts with this.
 std::string PgPrefix(PgId pg);

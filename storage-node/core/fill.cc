@@ -1,0 +1,202 @@
+#include "storage-node/core/fill.h"
+
+#include <algorithm>
+
+#include "quorum/sets/membership_change.h"
+#include "storage-node/core/fill_log.h"
+#include "storage-node/core/fill_pages.h"
+#include "storage-node/core/fill_timelines.h"
+
+namespace hexad::storage_node {
+
+void Fill::Advance(FillTurn& turn) {
+  site_.Enter(turn);
+  Work(turn.now);
+  site_.Leave();
+}
+
+void Fill::Work(Instant now) {
+  while (step_ != nullptr || StartStep(now)) {
+    const absl::StatusOr<bool> done = step_->Advance(site_);
+    if (done.ok() && !*done) return;
+    step_.reset();
+    if (!done.ok()) EndRound(now, done.status());
+  }
+  if (phase_ == Phase::kResting && resume_at_ > now) site_.WakeAt(resume_at_);
+}
+
+bool Fill::StartStep(Instant now) {
+  switch (phase_) {
+    case Phase::kResting:
+      return StartRound(now);
+    case Phase::kSurveying: {
+      std::optional<TimelineId> hopeless;
+      if (stall_.has_value() && now - stall_->since >= kPatience) {
+        hopeless = stall_->timeline;
+        stall_.reset();
+      }
+      phase_ = Phase::kMatching;
+      step_ = std::make_unique<MatchTimelines>(survey_, rules_, hopeless, wanted_);
+      return true;
+    }
+    case Phase::kMatching:
+    case Phase::kCopying:
+      return StartOnTimeline(now);
+    case Phase::kCatchingUp:
+      if (MakesWhole()) {
+        phase_ = Phase::kTails;
+        step_ = std::make_unique<CopyTails>(wanted_[at_]);
+        return true;
+      }
+      [[fallthrough]];
+    case Phase::kTails:
+      ++at_;
+      return StartOnTimeline(now);
+    case Phase::kEnding:
+      if (!site_.is_writing())
+        EndRound(now, absl::ResourceExhaustedError("the joining disk is full"));
+      return false;
+  }
+  return false;
+}
+
+bool Fill::StartRound(Instant now) {
+  if (now < resume_at_ || site_.is_writing()) return false;
+  site_.ForgetTasks();
+  if (site_.record().stale) {
+    step_ = std::make_unique<ForgetStale>();
+    return true;
+  }
+  const SegmentTimelines& timelines = site_.timelines();
+  rules_.tellers.reset();
+  if (site_.record().fill_from == 0) {
+    rules_.tellers =
+        quorum::TellersOfTarget(timelines.config().membership, timelines.place().value_or(0));
+  }
+  round_began_ = now;
+  survey_ = Survey();
+  wanted_.clear();
+  at_ = 0;
+  struck_since_ = false;
+  phase_ = Phase::kSurveying;
+  step_ = std::make_unique<TakeSurvey>(rules_, survey_);
+  return true;
+}
+
+bool Fill::StartOnTimeline(Instant now) {
+  phase_ = Phase::kCopying;
+  if (at_ == wanted_.size()) {
+    if (!MakesWhole() || struck_since_) {
+      EndRound(now, absl::OkStatus());
+      return false;
+    }
+    phase_ = Phase::kEnding;
+    site_.Write({{DropMeta{FillKey(site_.timelines().pg())}}},
+                [this](bool stored) { whole_ = stored; });
+    return false;
+  }
+  const WantedTimeline& wanted = wanted_[at_];
+  if (wanted.holders.empty()) {
+    EndRound(now,
+             absl::UnavailableError("no member that answers has all clones of a dropped volume"));
+    return false;
+  }
+  const auto copy = site_.record().unfinished.find(wanted.id);
+  if (copy == site_.record().unfinished.end()) {
+    phase_ = Phase::kCatchingUp;
+    step_ = std::make_unique<CopyLog>(wanted);
+    return true;
+  }
+  caught_up_ = false;
+  if (!copying_ && !site_.turn().may_copy) {
+    // By the time that it is this segment's turn, the survey would be old.
+    EndRound(now, absl::OkStatus());
+    return false;
+  }
+  copying_ = true;
+  if (!began_.has_value()) began_ = now;
+  switch (copy->second.stage) {
+    case TimelineCopy::Stage::kNothing:
+      step_ = std::make_unique<TakeMark>(wanted, failed_rounds_);
+      break;
+    case TimelineCopy::Stage::kPages:
+      step_ = std::make_unique<CopyPages>(wanted);
+      break;
+    case TimelineCopy::Stage::kOldLog:
+      step_ = std::make_unique<CopyOldLog>(wanted);
+      break;
+  }
+  trouble_.clear();
+  return true;
+}
+
+bool Fill::MakesWhole() const {
+  const SegmentTimelines& timelines = site_.timelines();
+  return timelines.config().membership.Counts(timelines.place().value_or(0));
+}
+
+void Fill::EndRound(Instant now, const absl::Status& how) {
+  orphan_ = phase_ == Phase::kSurveying && absl::IsNotFound(how);
+  NoteStall(now, how);
+  caught_up_ = how.ok() && at_ == wanted_.size() && now - round_began_ < kShortRound;
+  failed_rounds_ = how.ok() ? 0 : failed_rounds_ + 1;
+  trouble_ = std::string(how.message());
+  // A long round is followed at once: the log that came meanwhile only grows.
+  resume_at_ =
+      how.ok() && now - round_began_ >= kShortRound ? now + Duration::Millis(1) : now + kPause;
+  copying_ = false;
+  phase_ = Phase::kResting;
+}
+
+void Fill::NoteStall(Instant now, const absl::Status& why) {
+  if (!absl::IsOutOfRange(why) || at_ >= wanted_.size()) {
+    // Members that do not answer prove nothing either way.
+    if (why.ok()) stall_.reset();
+    return;
+  }
+  const TimelineId timeline = wanted_[at_].id;
+  const auto copy = site_.record().unfinished.find(timeline);
+  const uint64_t reached = copy != site_.record().unfinished.end()
+                               ? copy->second.next
+                               : site_.timelines().At(timeline).log.coalesced().value();
+  if (stall_.has_value() && stall_->timeline == timeline && stall_->reached == reached) return;
+  stall_ = Stall{timeline, now, reached};
+}
+
+void Fill::MembershipChanged() {
+  step_.reset();
+  copying_ = false;
+  phase_ = Phase::kResting;
+  resume_at_ = Instant();
+}
+
+void Fill::Strike(TimelineId timeline) {
+  rules_.struck.insert(timeline);
+  struck_since_ = true;
+}
+
+quorum::FillProgress Fill::Progress(Instant now) const {
+  const SegmentTimelines& timelines = site_.timelines();
+  const uint64_t first = timelines.config().first_page.value();
+  quorum::FillProgress progress;
+  for (const auto& [id, timeline] : timelines) {
+    uint64_t end = EndOfPages(timelines, timeline.log);
+    const auto wanted = std::ranges::find(wanted_, id, &WantedTimeline::id);
+    if (wanted != wanted_.end() && !wanted->holders.empty()) {
+      end = std::max(end, wanted->holders.front().mark.pages_seen);
+    }
+    progress.pages += end - first;
+    const auto copy = site_.record().unfinished.find(id);
+    if (copy == site_.record().unfinished.end()) continue;
+    if (copy->second.stage == TimelineCopy::Stage::kOldLog) continue;
+    progress.pages_left += end - std::clamp(copy->second.next, first, end);
+  }
+  if (site_.record().stale) progress.pages_left = progress.pages;
+  progress.bytes = site_.bytes();
+  progress.running = now - began_.value_or(now);
+  progress.caught_up = caught_up_;
+  progress.trouble = trouble_;
+  return progress;
+}
+
+}  // namespace hexad::storage_node

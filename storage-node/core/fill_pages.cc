@@ -1,0 +1,366 @@
+#include "storage-node/core/fill_pages.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "quorum/base/marks.h"
+#include "storage-node/core/fill_source.h"
+#include "storage-node/core/fill_timelines.h"
+#include "storage-node/log/chain_index.h"
+#include "storage-node/log/cleared_pages.h"
+#include "storage-node/log/foreign_version.h"
+
+namespace hexad::storage_node {
+namespace {
+
+using quorum::PageDigest;
+using Stage = TimelineCopy::Stage;
+
+constexpr size_t kSourcesAtOnce = 3;
+constexpr Duration kRestAfterRefusal = Duration::Seconds(1);
+constexpr Duration kRestAfterSilence = Duration::Seconds(30);  // each try costs a timeout
+static_assert(kChainPage.value() == kClearedPages.value() + 1);
+
+PageNo AsPage(uint64_t number) { return PageNo(static_cast<uint32_t>(number)); }
+bool IsIndex(uint64_t page) { return page >= kClearedPages.value(); }
+
+// Of the members that are not left out, one of the best that do not rest; else one that does.
+std::optional<NodeId> Choose(const Stretch::Copy& copy, const std::set<NodeId>& left_out,
+                             size_t turn) {
+  std::vector<NodeId> ready;
+  std::optional<NodeId> any;
+  for (const NodeId& member : copy.members) {
+    if (left_out.contains(member)) continue;
+    if (!any.has_value()) any = member;
+    const auto rests = copy.resting.find(member);
+    if (rests == copy.resting.end() || rests->second <= copy.site.turn().now)
+      ready.push_back(member);
+  }
+  if (ready.empty()) return any;
+  return ready[turn % std::min(ready.size(), kSourcesAtOnce)];
+}
+
+void Rest(const Stretch::Copy& copy, const NodeId& member, const absl::Status& why) {
+  const Duration rest = absl::IsDeadlineExceeded(why) ? kRestAfterSilence : kRestAfterRefusal;
+  copy.resting[member] = copy.site.turn().now + rest;
+}
+
+void DropPages(const FillSite& site, TimelineId timeline, std::pair<uint64_t, uint64_t> pages,
+               StoreBatch& batch) {
+  for (uint64_t page = pages.first; page < pages.second; ++page) {
+    batch.ops.emplace_back(DropPage{site.timelines().pg(), AsPage(page), timeline});
+  }
+}
+
+FillRecord RecordWith(const FillSite& site, TimelineId timeline, std::optional<TimelineCopy> copy) {
+  FillRecord record = site.record();
+  record.unfinished.erase(timeline);
+  if (copy.has_value()) record.unfinished[timeline] = *copy;
+  return record;
+}
+
+}  // namespace
+
+uint64_t EndOfPages(const SegmentTimelines& timelines, const TimelineLog& log) {
+  const uint64_t first = timelines.config().first_page.value();
+  return std::clamp(log.pages_seen(), first, first + timelines.config().page_count);
+}
+
+// --- one stretch ---------------------------------------------------------------------------------
+
+absl::StatusOr<bool> Stretch::Advance(Copy& copy) {
+  if (phase_ != Phase::kWaiting && phase_ != Phase::kDone) {
+    auto ended = copy.site.Take(task_);
+    if (!ended.has_value()) return false;
+    if (auto status = Take(copy, *std::move(ended)); !status.ok()) return status;
+  }
+  if (phase_ == Phase::kWaiting && copy.site.MayFetch()) {
+    if (auto status = Fetch(copy); !status.ok()) return status;
+  }
+  return phase_ == Phase::kDone;
+}
+
+absl::Status Stretch::Fetch(Copy& copy) {
+  if (!source_.has_value()) source_ = Choose(copy, failed_, turn_);
+  if (!source_.has_value()) return failures_;
+  const TimelineLog& log = copy.site.timelines().At(copy.wanted.id).log;
+  const quorum::AskVersions ask{log.coalesced(),
+                                log.gc_floor(),
+                                copy.wanted.dropped,
+                                AsPage(page_),
+                                static_cast<uint32_t>(end() - page_),
+                                up_to_};
+  task_ = copy.site.Ask(*source_, copy.wanted.id, ask);
+  phase_ = Phase::kFetching;
+  return absl::OkStatus();
+}
+
+absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
+  if (phase_ == Phase::kComparing) {
+    Compare(copy, ended);
+    return AskWitness(copy);
+  }
+  if (phase_ == Phase::kFetching) {
+    const absl::Status status = ended.ok() ? CheckPart(copy, *ended) : ended.status();
+    if (status.ok()) {
+      Write(copy, *ended);
+    } else {
+      SourceFailed(copy, status);
+    }
+    return absl::OkStatus();
+  }
+  if (!ended.ok()) return absl::UnavailableError(ended.status().message());  // this disk's fault
+  if (phase_ == Phase::kWriting) {
+    phase_ = Phase::kWaiting;
+    if (!more_) Build(copy);
+    return absl::OkStatus();
+  }
+  const bool whole = std::ranges::all_of(
+      ended->digests, [](const PageDigest& own) { return own.state == PageDigest::State::kWhole; });
+  if (!whole) {
+    SourceFailed(copy, absl::DataLossError("its versions make no whole page"));
+    return absl::OkStatus();
+  }
+  unconfirmed_.assign(ended->digests.begin(), ended->digests.end());
+  contradicted_.assign(count_, false);
+  return AskWitness(copy);
+}
+
+absl::Status Stretch::CheckPart(const Copy& copy, const quorum::FillPart& part) const {
+  const SegmentTimelines& timelines = copy.site.timelines();
+  const TimelineLog& log = timelines.Find(copy.wanted.id)->log;
+  if (part.floor > log.gc_floor() || part.floor != floor_.value_or(part.floor)) {
+    return absl::UnavailableError("its GC floor has moved");
+  }
+  if (part.more && part.versions.empty()) return absl::InvalidArgumentError("an empty part");
+  uint64_t page = page_;
+  Lsn up_to = up_to_;
+  for (const auto& [number, version] : part.versions) {
+    if (number.value() > page) up_to = Lsn::Max();
+    if (number.value() < page || number.value() >= end() || version.lsn.IsNone() ||
+        version.lsn > std::min(up_to, log.coalesced())) {
+      return absl::InvalidArgumentError("versions out of order, or not asked for");
+    }
+    page = number.value();
+    up_to = version.lsn.Prev();
+    if (IsIndex(page) && version.is_image) continue;  // whoever reads an entry checks it
+    if (auto status = CheckVersion(version, number, timelines.config().page_size); !status.ok()) {
+      return status;
+    }
+  }
+  return absl::OkStatus();
+}
+
+// The record that goes with the versions says which pages are checked, and which may be wrong.
+void Stretch::Write(Copy& copy, const quorum::FillPart& part) {
+  const bool is_first = !floor_.has_value();
+  floor_ = part.floor;
+  more_ = part.more;
+  if (part.versions.empty() && !(is_first && written_)) return Build(copy);
+  StoreBatch batch;
+  if (is_first && written_) DropPages(copy.site, copy.wanted.id, {first_, end()}, batch);
+  for (const auto& [page, version] : part.versions) {
+    const VersionKind kind = version.is_image ? VersionKind::kImage : VersionKind::kRun;
+    batch.ops.emplace_back(PutVersion{copy.site.timelines().pg(), page, copy.wanted.id, version.lsn,
+                                      kind, std::string(version.bytes.view())});
+    page_ = page.value();
+    up_to_ = version.lsn.Prev();
+  }
+  if (more_) SOMETIMES(fill_gets_pages_in_parts);
+  written_ = true;
+  copy.progress.touched = std::max(copy.progress.touched, end());
+  task_ =
+      copy.site.WriteRecord(std::move(batch), RecordWith(copy.site, copy.wanted.id, copy.progress));
+  phase_ = Phase::kWriting;
+}
+
+// Nobody can build a dropped timeline's pages; and those that a clone only inherits were checked with
+// its ancestors.
+void Stretch::Build(Copy& copy) {
+  const SegmentTimelines& timelines = copy.site.timelines();
+  const TimelineLog& log = timelines.Find(copy.wanted.id)->log;
+  phase_ = Phase::kDone;
+  if (IsIndex(first_) || copy.wanted.dropped || (!written_ && !log.InheritedUpTo().IsNone()))
+    return;
+  FillPlan plan;
+  plan.envelope = {copy.wanted.id, timelines.pg(), EpochId::Root(), MembershipEpoch()};
+  plan.work =
+      PlanPages(timelines, plan.envelope, {log.scl(), log.gc_floor(), AsPage(first_), count_});
+  task_ = copy.site.Check(std::move(plan));
+  phase_ = Phase::kBuilding;
+}
+
+void Stretch::Compare(Copy& copy, const FillSite::Ended& theirs) {
+  if (!theirs.ok()) {
+    Rest(copy, witness_, theirs.status());
+    if (!absl::IsOutOfRange(theirs.status()))
+      unsure_ = absl::UnavailableError(theirs.status().message());
+    return;
+  }
+  for (size_t i = 0; i < std::min(theirs->digests.size(), unconfirmed_.size()); ++i) {
+    const PageDigest& digest = theirs->digests[i];
+    if (digest.state != PageDigest::State::kWhole || !unconfirmed_[i].has_value()) continue;
+    contradicted_[i] = unconfirmed_[i] != digest;
+    if (!contradicted_[i]) unconfirmed_[i].reset();
+  }
+}
+
+// A page is right if two members agree on it, or if no second one can ever say.
+absl::Status Stretch::AskWitness(Copy& copy) {
+  phase_ = Phase::kDone;
+  if (std::ranges::none_of(unconfirmed_, &std::optional<PageDigest>::has_value)) {
+    return absl::OkStatus();
+  }
+  witnesses_.insert(source_.value_or(NodeId()));
+  if (const auto witness = Choose(copy, witnesses_, turn_)) {
+    const TimelineLog& log = copy.site.timelines().At(copy.wanted.id).log;
+    witnesses_.insert(witness_ = *witness);
+    task_ = copy.site.Ask(witness_, copy.wanted.id,
+                          quorum::AskDigests{log.scl(), log.gc_floor(), AsPage(first_), count_});
+    phase_ = Phase::kComparing;
+    return absl::OkStatus();
+  }
+  const auto wrong = std::find(contradicted_.begin(), contradicted_.end(), true);
+  if (wrong == contradicted_.end()) return unsure_;
+  SOMETIMES(fill_finds_a_source_wrong);
+  const uint64_t page = first_ + static_cast<uint64_t>(wrong - contradicted_.begin());
+  SourceFailed(copy, absl::DataLossError(absl::StrCat("other members contradict its page ", page)));
+  return absl::OkStatus();
+}
+
+void Stretch::SourceFailed(Copy& copy, const absl::Status& why) {
+  const NodeId source = std::exchange(source_, std::nullopt).value_or(NodeId());
+  Rest(copy, source, why);
+  failed_.insert(source);
+  NoteFailure(failures_,
+              absl::Status(why.code(), absl::StrCat("pages from ", first_, " at ", source.value(),
+                                                    ": ", why.message())));
+  floor_.reset();
+  page_ = first_;
+  up_to_ = Lsn::Max();
+  witnesses_.clear();
+  unsure_ = absl::OkStatus();
+  phase_ = Phase::kWaiting;
+}
+
+// --- all pages -----------------------------------------------------------------------------------
+
+CopyPages::CopyPages(const WantedTimeline& wanted) : wanted_(wanted) {
+  for (const Holder& holder : wanted.holders) members_.push_back(holder.node);
+}
+
+void CopyPages::Resume(FillSite& site) {
+  TimelineCopy progress = site.record().unfinished.at(wanted_.id);
+  next_ = progress.next;
+  const uint64_t touched = std::exchange(progress.touched, next_);
+  progress_ = progress;
+  if (touched <= next_) return;
+  SOMETIMES(fill_resumes_among_pages);
+  StoreBatch batch;
+  DropPages(site, wanted_.id, {next_, touched}, batch);
+  write_ = site.WriteRecord(std::move(batch), RecordWith(site, wanted_.id, progress));
+}
+
+FillSite::Task CopyPages::Finish(FillSite& site) const {
+  std::optional<TimelineCopy> rest;
+  if (!wanted_.dropped && wanted_.lacked_after < site.timelines().At(wanted_.id).log.coalesced()) {
+    rest = TimelineCopy{Stage::kOldLog, wanted_.lacked_after.value(), 0};
+  }
+  return site.WriteRecord({}, RecordWith(site, wanted_.id, rest));
+}
+
+absl::StatusOr<bool> CopyPages::Advance(FillSite& site) {
+  if (!progress_.has_value()) Resume(site);
+  if (write_.has_value()) {
+    auto written = HasEnded(site, *write_);
+    if (!written.ok() || !*written || finished_) return written;
+    write_.reset();
+  }
+  Stretch::Copy copy{site, wanted_, members_, resting_, progress_.value()};
+  const uint64_t end = EndOfPages(site.timelines(), site.timelines().At(wanted_.id).log);
+  for (auto open = stretches_.begin();;) {
+    if (open == stretches_.end()) {
+      if (next_ >= end || stretches_.size() == kStretchesAtOnce) break;
+      const uint64_t count =
+          std::min<uint64_t>(site.turn().share.options().pages_at_once, end - next_);
+      open = stretches_.try_emplace(next_, next_, static_cast<uint32_t>(count), started_++).first;
+      next_ += count;
+    }
+    const auto done = open->second.Advance(copy);
+    if (!done.ok()) return done.status();
+    if (!*done || open != stretches_.begin()) {
+      ++open;
+      continue;
+    }
+    copy.progress.next = open->second.end();
+    open = stretches_.erase(open);
+  }
+  if (!stretches_.empty()) return false;
+  finished_ = true;
+  write_ = Finish(site);
+  return false;
+}
+
+// --- the mark ------------------------------------------------------------------------------------
+
+// The highest mark lies at or above every member's floor, so each of them can be a source or a witness.
+absl::Status TakeMark::Choose(FillSite& site) {
+  std::vector<const Holder*> fit;
+  for (const Holder& holder : wanted_.holders) {
+    // A floor above the mark belongs to a coalescing that is under way.
+    if (holder.mark.gc_floor <= holder.mark.up_to) fit.push_back(&holder);
+  }
+  if (fit.empty()) return absl::UnavailableError("every member is in the middle of a coalescing");
+  const Holder& base = *fit[attempt_ % fit.size()];
+  TimelineState state{wanted_.promised, wanted_.path, wanted_.manifest, base.mark, wanted_.dropped};
+  for (const Holder& holder : wanted_.holders) {
+    if (holder.mark.gc_floor > base.mark.up_to) continue;
+    state.coalesced.gc_floor = std::max(state.coalesced.gc_floor, holder.mark.gc_floor);
+  }
+  const TimelineLog theirs(wanted_.id, base.told.begun, state.coalesced);
+  if (base.told.begun.path.epoch() < wanted_.path.path.epoch() && !theirs.CanAdopt(wanted_.path)) {
+    return absl::UnavailableError(
+        absl::StrCat(base.node.value(), " has coalesced another history"));
+  }
+  base_ = {base.node};
+  if (base.mark.up_to > theirs.InheritedUpTo()) indexes_.emplace(kClearedPages.value(), 2, 0);
+  const PgId pg = site.timelines().pg();
+  StoreBatch batch;
+  if (site.record().unfinished.at(wanted_.id).touched != 0) {
+    batch.ops.emplace_back(DropTimeline{pg, wanted_.id});
+  }
+  PutTimeline(pg, wanted_.id, state, batch);
+  std::optional<TimelineCopy> rest;
+  if (indexes_.has_value()) rest = TimelineCopy();
+  write_ = site.WriteRecord(std::move(batch), RecordWith(site, wanted_.id, rest),
+                            [&site, id = wanted_.id, state] {
+                              site.timelines().Erase(id);
+                              site.timelines().Add(id, TimelineState(state));
+                              site.clones().KeepForClones();
+                            });
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> TakeMark::Advance(FillSite& site) {
+  if (base_.empty()) {
+    if (auto status = Choose(site); !status.ok()) return status;
+  }
+  if (write_.has_value()) {
+    auto written = HasEnded(site, *write_);
+    if (!written.ok() || !*written || !indexes_.has_value()) return written;
+    write_.reset();
+  }
+  TimelineCopy progress;
+  Stretch::Copy copy{site, wanted_, base_, resting_, progress};
+  auto done = indexes_.value().Advance(copy);
+  if (!done.ok() || !*done) return done;
+  indexes_.reset();
+  const uint64_t first = site.timelines().config().first_page.value();
+  write_ =
+      site.WriteRecord({}, RecordWith(site, wanted_.id, TimelineCopy{Stage::kPages, first, first}));
+  return false;
+}
+
+}  // namespace hexad::storage_node

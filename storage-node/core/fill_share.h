@@ -1,0 +1,55 @@
+// What all fills of one node share: the rate at which they copy, and the numbers of their questions.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "quorum/base/instant.h"
+#include "quorum/fill_messages.h"
+
+namespace hexad::storage_node {
+
+struct FillOptions {
+  uint64_t bytes_per_second = 100'000'000;         // over all PGs; not 0
+  uint32_t pages_at_once = quorum::kMaxFillPages;  // of one question
+  size_t part_bytes = quorum::kFillPartBytes;      // of one answer that this node gives
+};
+
+// A node copies the pages of so many PGs at a time.
+inline constexpr int kFillsAtOnce = 2;
+
+// The bytes of a part that count against the rate.
+inline size_t CopiedBytes(const quorum::FillPart& part) {
+  size_t bytes = 0;
+  for (const quorum::FilledVersion& filled : part.versions) bytes += filled.version.bytes.size();
+  for (const BytesRef& boxcar : part.boxcars) bytes += boxcar.size();
+  return bytes;
+}
+
+class FillShare {
+ public:
+  explicit FillShare(FillOptions options) : options_(options) {}
+
+  const FillOptions& options() const { return options_; }
+  uint64_t NextQuestion() { return ++last_question_; }
+
+  // Time that went unused counts for kCredit at most, so that a fill never comes in long bursts.
+  void Spend(size_t bytes, Instant now) {
+    const auto nanos = static_cast<int64_t>(bytes * kNanosPerSecond / options_.bytes_per_second);
+    const Instant earliest(now.nanos() - kCredit.nanos());
+    paid_at_ = std::max(paid_at_, earliest) + Duration::Nanos(nanos);
+  }
+  // Nothing more is asked for before this.
+  Instant paid_at() const { return paid_at_; }
+
+ private:
+  static constexpr uint64_t kNanosPerSecond = 1'000'000'000;
+  static constexpr Duration kCredit = Duration::Millis(50);
+
+  FillOptions options_;
+  uint64_t last_question_ = 0;
+  Instant paid_at_;
+};
+
+}  // namespace hexad::storage_node

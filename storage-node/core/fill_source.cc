@@ -1,0 +1,153 @@
+#include "storage-node/core/fill_source.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "storage-node/log/cleared_pages.h"
+
+namespace hexad::storage_node {
+namespace {
+
+std::vector<quorum::TimelineSurvey> SurveyOf(const SegmentTimelines& timelines) {
+  std::vector<quorum::TimelineSurvey> all;
+  for (const auto& [id, timeline] : timelines) {
+    const TimelineLog& log = timeline.log;
+    all.push_back({.timeline = id,
+                   .promised = timeline.promised_durably,
+                   .begun = log.begun(),
+                   .manifest = timeline.manifest,
+                   .mark = Encode(log.Mark()),
+                   .scl = log.scl(),
+                   .whole_to = std::min(log.scl(), log.BranchesWholeTo()),
+                   .vdl_heard = log.vdl_heard(),
+                   .newest = log.newest(),
+                   .dropped = timeline.dropped,
+                   .damaged = log.is_damaged()});
+  }
+  return all;
+}
+
+// Plans the answer to a question about one timeline. OUT_OF_RANGE and UNAVAILABLE become refusals of
+// their kind, all other errors a bad request.
+class SourcePlanner {
+ public:
+  SourcePlanner(const SegmentTimelines& timelines, SegmentTimeline& timeline, FillPlan& plan)
+      : timelines_(timelines), timeline_(timeline), plan_(plan) {}
+
+  absl::Status operator()(const quorum::AskSurvey&) const { return absl::OkStatus(); }
+
+  absl::Status operator()(const quorum::AskVersions& ask) {
+    const uint64_t end = uint64_t{ask.first_page.value()} + ask.page_count;
+    const bool indexes =
+        ask.first_page >= kClearedPages && ask.page_count > 0 && end <= uint64_t{1} << 32;
+    if (!indexes && !AreOwnPages(ask.first_page, ask.page_count)) return NotOwnPages();
+    if (timeline_.dropped && !ask.dropped) return absl::UnavailableError("it was dropped");
+    if (auto status = CheckFloor(ask.floor); !status.ok()) return status;
+    plan_.work = ask;
+    return AwaitCoalesced(ask.coalesced);
+  }
+
+  absl::Status operator()(const quorum::AskDigests& ask) {
+    const TimelineLog& log = timeline_.log;
+    if (!AreOwnPages(ask.first_page, ask.page_count)) return NotOwnPages();
+    if (timeline_.dropped) return absl::OutOfRangeError("it was dropped");
+    if (auto status = CheckFloor(ask.floor); !status.ok()) return status;
+    if (!log.begun().path.CanForkAt(ask.at) || log.scl() < ask.at || log.is_damaged() ||
+        !timelines_.CheckAncestors(log.begun()).ok()) {
+      return absl::OutOfRangeError(absl::StrCat("LSN ", ask.at.value(), " cannot be read here"));
+    }
+    plan_.work = PlanPages(timelines_, plan_.envelope, ask);
+    return absl::OkStatus();
+  }
+
+  absl::Status operator()(const quorum::AskLog& ask) {
+    if (!ask.history.path.empty()) {
+      if (auto status = CheckHistory(ask.history, plan_.envelope.timeline); !status.ok())
+        return status;
+    }
+    LogPlan log;
+    log.envelope = plan_.envelope;
+    log.path = ask.history;
+    log.after = ask.after;
+    log.up_to = ask.up_to;
+    plan_.work = std::move(log);
+    return AwaitCoalesced(ask.coalesced);
+  }
+
+ private:
+  bool AreOwnPages(PageNo first, uint32_t count) const {
+    const SegmentConfig& config = timelines_.config();
+    return count > 0 && count <= quorum::kMaxFillPages && first >= config.first_page &&
+           uint64_t{first.value() - config.first_page.value()} + count <= config.page_count;
+  }
+  static absl::Status NotOwnPages() { return absl::InvalidArgumentError("not this PG's pages"); }
+
+  absl::Status CheckFloor(Lsn floor) const {
+    if (timeline_.log.gc_floor() <= floor) return absl::OkStatus();
+    return absl::OutOfRangeError(
+        absl::StrCat("versions are merged up to LSN ", timeline_.log.gc_floor().value()));
+  }
+
+  absl::Status AwaitCoalesced(Lsn up_to) {
+    if (timeline_.log.coalesced() >= up_to) return absl::OkStatus();
+    // No more than is here: nobody makes this segment coalesce each boxcar by itself for ever.
+    timeline_.awaited = std::min(up_to, timeline_.log.newest());
+    return absl::OutOfRangeError(
+        absl::StrCat("it has coalesced up to LSN ", timeline_.log.coalesced().value(), " only"));
+  }
+
+  const SegmentTimelines& timelines_;
+  SegmentTimeline& timeline_;
+  FillPlan& plan_;
+};
+
+}  // namespace
+
+std::vector<ReadPlan> PlanPages(const SegmentTimelines& timelines, const quorum::Envelope& to,
+                                const quorum::AskDigests& ask) {
+  const TimelineLog& log = timelines.Find(to.timeline)->log;
+  const TimelineLog::Ancestors ancestors = timelines.AncestorsOf(log.begun().path);
+  std::vector<ReadPlan> pages(ask.page_count);
+  for (uint32_t i = 0; i < ask.page_count; ++i) {
+    pages[i].envelope = to;
+    pages[i].page = PageNo(ask.first_page.value() + i);
+    pages[i].page_size = timelines.config().page_size;
+    pages[i].read_point = ask.at;
+    log.PlanRead(log.begun().path, ask.at, pages[i], ancestors);
+  }
+  return pages;
+}
+
+std::variant<FillPlan, quorum::Refused> PlanFill(SegmentTimelines& timelines,
+                                                 const quorum::FillAsk& ask) {
+  using quorum::RefusalReason;
+  FillPlan plan;
+  plan.envelope = ask.to;
+  plan.disk = timelines.disk();
+  if (std::holds_alternative<quorum::AskSurvey>(ask.what)) {
+    plan.work = SurveyOf(timelines);
+    return plan;
+  }
+  SegmentTimeline* const timeline = timelines.Here(ask.to.timeline);
+  if (timeline == nullptr) {
+    return timelines.Refusal(ask.to, RefusalReason::kOutOfRange, "no such timeline");
+  }
+  plan.floor = timeline->log.gc_floor();
+  const absl::Status status = std::visit(SourcePlanner(timelines, *timeline, plan), ask.what);
+  if (status.ok()) return plan;
+  RefusalReason reason = RefusalReason::kBadRequest;
+  if (absl::IsOutOfRange(status)) reason = RefusalReason::kOutOfRange;
+  if (absl::IsUnavailable(status)) reason = RefusalReason::kOverloaded;
+  return timelines.Refusal(ask.to, reason, std::string(status.message()));
+}
+
+bool MayServeFill(const SegmentTimelines& timelines, const FillPlan& plan) {
+  if (std::holds_alternative<std::vector<quorum::TimelineSurvey>>(plan.work)) return true;
+  const SegmentTimeline* timeline = timelines.Find(plan.envelope.timeline);
+  if (timeline == nullptr || timeline->dropping || timelines.RefuseMembership(plan.envelope))
+    return false;
+  return std::holds_alternative<LogPlan>(plan.work) || timeline->log.gc_floor() == plan.floor;
+}
+
+}  // namespace hexad::storage_node

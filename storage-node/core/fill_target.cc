@@ -1,0 +1,171 @@
+#include "storage-node/core/fill_target.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "quorum/base/marks.h"
+
+namespace hexad::storage_node {
+namespace {
+
+using quorum::Inherited;
+using quorum::MemberSet;
+using WantedById = std::map<TimelineId, WantedTimeline>;
+
+void TakeNewestManifest(const std::optional<quorum::Manifest>& told,
+                        std::optional<quorum::Manifest>& newest) {
+  if (!told.has_value()) return;
+  const Lsn retained =
+      std::max(told->retained_from, newest.has_value() ? newest->retained_from : Lsn::None());
+  if (!newest.has_value() || told->IsNewerThan(*newest)) newest = told;
+  newest->retained_from = retained;
+}
+
+// The leaving disk needs nothing once this one has its place, and other joining disks copy pages.
+Lsn LackedAfter(const WantedTimeline& wanted, const SegmentTimelines& here) {
+  const quorum::Membership& membership = here.config().membership;
+  const int self = here.place().value_or(-1);
+  const quorum::Replacement* change = membership.Joining(self);
+  Lsn lowest = Lsn::Max();
+  for (int member = 0; member < static_cast<int>(membership.copies()); ++member) {
+    if (member == self || (change != nullptr && member == change->leaving)) continue;
+    const auto holder = std::ranges::find(wanted.holders, member, &Holder::member);
+    const bool known = holder != wanted.holders.end() &&
+                       holder->told.begun.path.epoch() == wanted.path.path.epoch();
+    lowest = std::min(lowest, known ? holder->told.whole_to : Lsn::None());
+  }
+  return lowest;
+}
+
+WantedTimeline Merge(TimelineId id, const std::vector<Holder>& holders,
+                     const SegmentTimelines& here, const TargetRules& rules) {
+  WantedTimeline wanted;
+  wanted.id = id;
+  wanted.holders = holders;
+  std::ranges::stable_sort(wanted.holders, std::greater<>(),
+                           [](const Holder& holder) { return holder.mark.up_to; });
+  wanted.path = holders.front().told.begun;
+  if (const SegmentTimeline* own = here.Find(id)) {
+    if (own->log.begun().path.epoch() >= wanted.path.path.epoch()) wanted.path = own->log.begun();
+    wanted.promised = own->promised;
+    wanted.manifest = own->manifest;
+    wanted.dropped = own->dropped;
+  }
+  for (const Holder& holder : holders) {
+    const quorum::TimelineSurvey& told = holder.told;
+    if (told.begun.path.epoch() > wanted.path.path.epoch()) wanted.path = told.begun;
+    wanted.promised = std::max(wanted.promised, told.promised);
+    TakeNewestManifest(told.manifest, wanted.manifest);
+    wanted.dropped = wanted.dropped || told.dropped;
+  }
+  wanted.promised = std::max(wanted.promised, wanted.path.path.epoch());
+  // What lies below a fork was brought to a write quorum before anybody began there. After a lost
+  // quorum the disks that had it may be gone.
+  if (rules.tellers.has_value()) wanted.scl = wanted.path.fork_tail();
+  for (const Holder& holder : holders) {
+    wanted.scl = std::max(wanted.scl, wanted.path.SclFrom(holder.told.begun, holder.told.scl));
+    if (holder.told.begun.path.epoch() != wanted.path.path.epoch()) continue;
+    wanted.vdl = std::max(wanted.vdl, holder.told.vdl_heard);
+  }
+  wanted.lacked_after = LackedAfter(wanted, here);
+  return wanted;
+}
+
+bool HasWhatItInherits(const WantedTimeline& clone, const WantedById& all,
+                       const SegmentTimelines& here) {
+  return std::ranges::all_of(quorum::InheritedBy(clone.path), [&](const Inherited& from) {
+    const auto ancestor = all.find(from.timeline());
+    // A PG that the clone grew by itself holds nothing of its ancestors.
+    if (ancestor == all.end()) return from.end.tail.IsNone();
+    const SegmentTimeline* own = here.Find(from.timeline());
+    if (own != nullptr && own->log.gc_floor() > from.end.at) return false;
+    return std::ranges::all_of(ancestor->second.holders, [&](const Holder& holder) {
+      return holder.mark.gc_floor <= from.end.at;
+    });
+  });
+}
+
+void TellAncestors(const WantedTimeline& clone, WantedById& all) {
+  for (const Inherited& from : quorum::InheritedBy(clone.path)) {
+    const auto ancestor = all.find(from.timeline());
+    if (ancestor == all.end()) continue;
+    WantedTimeline& parent = ancestor->second;
+    if (std::ranges::find(parent.clones, from) == parent.clones.end())
+      parent.clones.push_back(from);
+    // A pin holds R back, also at a disk that takes both from different members.
+    if (!parent.manifest.has_value()) continue;
+    parent.manifest->retained_from = std::min(parent.manifest->retained_from, from.end.at);
+  }
+}
+
+// A member keeps of a dropped timeline only what the clones need that it knows of.
+void KeepHoldersThatKnow(const WantedTimeline& clone, WantedById& all) {
+  for (const Inherited& from : quorum::InheritedBy(clone.path)) {
+    const auto ancestor = all.find(from.timeline());
+    if (ancestor == all.end()) continue;
+    std::erase_if(ancestor->second.holders, [&](const Holder& holder) {
+      return holder.told.dropped && std::ranges::find(clone.holders, holder.member,
+                                                      &Holder::member) == clone.holders.end();
+    });
+  }
+}
+
+}  // namespace
+
+absl::Status Survey::Add(int member, const NodeId& node,
+                         std::vector<quorum::TimelineSurvey> timelines) {
+  std::map<TimelineId, Holder> added;
+  bool damaged = false;
+  for (quorum::TimelineSurvey& told : timelines) {
+    const TimelineId id = told.timeline;
+    if (auto status = CheckHistory(told.begun, id); !status.ok()) return status;
+    auto mark = DecodeCoalesced(told.mark);
+    if (!mark.ok()) return absl::InvalidArgumentError(mark.status().message());
+    if (told.manifest.has_value() &&
+        (told.manifest->timeline != id || !told.manifest->Check().ok())) {
+      return absl::InvalidArgumentError("a survey with a manifest that is none of its timeline");
+    }
+    damaged = damaged || told.damaged;
+    added.insert_or_assign(id, Holder{member, node, std::move(told), *std::move(mark)});
+  }
+  for (auto& [id, holder] : added) holders[id].push_back(std::move(holder));
+  answered.Add(member);
+  if (!damaged) undamaged.Add(member);
+  return absl::OkStatus();
+}
+
+std::vector<WantedTimeline> WantedBy(const Survey& survey, const SegmentTimelines& here,
+                                     const TargetRules& rules) {
+  WantedById all;
+  for (const auto& [id, holders] : survey.holders) {
+    MemberSet without = survey.answered;
+    for (const Holder& holder : holders) without.Remove(holder.member);
+    if (rules.tellers.has_value() && rules.tellers->SatisfiedBy(without)) {
+      SOMETIMES(fill_leaves_out_what_no_quorum_holds);
+      continue;
+    }
+    WantedTimeline& wanted = all[id] = Merge(id, holders, here, rules);
+    wanted.dropped = wanted.dropped || rules.struck.contains(id);
+  }
+  // A clone's history names all its ancestors, so one pass decides.
+  std::set<TimelineId> broken;
+  for (const auto& [id, wanted] : all) {
+    if (!HasWhatItInherits(wanted, all, here)) broken.insert(id);
+  }
+  for (const TimelineId id : broken) all.erase(id);
+  for (const auto& [id, wanted] : all) {
+    if (wanted.dropped) continue;
+    TellAncestors(wanted, all);
+    KeepHoldersThatKnow(wanted, all);
+  }
+  std::vector<WantedTimeline> ordered;
+  for (auto& [id, wanted] : all) {
+    if (!wanted.dropped || !wanted.clones.empty()) ordered.push_back(std::move(wanted));
+  }
+  std::ranges::stable_sort(ordered, {}, [](const WantedTimeline& wanted) {
+    return quorum::InheritedBy(wanted.path).size();
+  });
+  return ordered;
+}
+
+}  // namespace hexad::storage_node

@@ -1,0 +1,59 @@
+// What a joining disk must hold, from what the members told of themselves. Under the dual membership
+// this is the target; under the one before it is a head start.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "quorum/fill_messages.h"
+#include "storage-node/core/segment_timelines.h"
+
+namespace hexad::storage_node {
+
+// A member that has a timeline.
+struct Holder {
+  int member = 0;
+  NodeId node;
+  quorum::TimelineSurvey told;
+  CoalescedMark mark;
+};
+
+// The answers of one round.
+struct Survey {
+  quorum::MemberSet answered;
+  quorum::MemberSet undamaged;  // of those: only their SCLs say all that they have acknowledged
+  std::map<TimelineId, std::vector<Holder>> holders;
+
+  // INVALID_ARGUMENT, and nothing is added, if no member could have told that.
+  absl::Status Add(int member, const NodeId& node, std::vector<quorum::TimelineSurvey> timelines);
+};
+
+struct WantedTimeline {
+  TimelineId id;
+  quorum::PgPath path;  // the newest
+  EpochId promised;     // the highest
+  std::optional<quorum::Manifest> manifest;
+  bool dropped = false;
+  Lsn scl;  // along `path`
+  Lsn vdl;
+  // Some member that stays may need the log above this, which the joining disk must be able to give.
+  Lsn lacked_after;
+  std::vector<quorum::Inherited> clones;  // what they see of it
+  std::vector<Holder> holders;            // most coalesced first; a dropped one may have none
+};
+
+struct TargetRules {
+  // Every write quorum has a member in each set that satisfies this. Nothing after a lost quorum.
+  std::optional<quorum::QuorumExpr> tellers;
+  std::set<TimelineId> struck;  // dropped, whatever members say
+};
+
+// Ancestors before their clones. Left out are timelines that no write quorum holds, clones whose fork
+// a GC floor has passed (they were never pinned), and dropped timelines that no clone continues.
+std::vector<WantedTimeline> WantedBy(const Survey& survey, const SegmentTimelines& here,
+                                     const TargetRules& rules);
+
+}  // namespace hexad::storage_node

@@ -1,0 +1,190 @@
+#include "storage-node/core/fill_timelines.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace hexad::storage_node {
+namespace {
+
+// What one write changes of a segment's timelines.
+struct Matching {
+  std::set<TimelineId> erased;                // also those that start anew
+  std::map<TimelineId, TimelineState> added;  // likewise
+  std::map<TimelineId, TimelineState> updated;
+  bool only_promises = true;  // and manifests: the coalescer may go on meanwhile
+};
+
+TimelineState StateOf(const WantedTimeline& wanted) {
+  return {wanted.promised, wanted.path, wanted.manifest, CoalescedMark(), wanted.dropped};
+}
+
+void PutAllButMark(PgId pg, TimelineId id, const TimelineState& state, StoreBatch& batch) {
+  batch.ops.emplace_back(PutMeta{PromiseKey(pg, id), Encode(state.promise)});
+  batch.ops.emplace_back(PutMeta{PathKey(pg, id), Encode(state.path)});
+  if (state.manifest.has_value()) {
+    batch.ops.emplace_back(PutMeta{ManifestKey(pg, id), Encode(*state.manifest)});
+  }
+  if (state.dropped) batch.ops.emplace_back(PutMeta{DroppedKey(pg, id), ""});
+}
+
+void Update(SegmentTimeline& timeline, const TimelineState& state) {
+  timeline.promised = timeline.promised_durably = state.promise;
+  if (state.path.path.epoch() > timeline.log.begun().path.epoch()) timeline.log.Adopt(state.path);
+  timeline.dropped = state.dropped;
+  if (!state.manifest.has_value()) return;
+  timeline.manifest = state.manifest;
+  timeline.manifest_epoch = state.manifest->written_in;
+  timeline.manifest_geometry = state.manifest->geometry_epoch;
+  timeline.retained = state.manifest->retained_from;
+}
+
+void Apply(const Matching& matching, SegmentTimelines& timelines, SegmentClones& clones) {
+  for (const TimelineId id : matching.erased) timelines.Erase(id);
+  for (const auto& [id, state] : matching.added) timelines.Add(id, TimelineState(state));
+  for (const auto& [id, state] : matching.updated) Update(timelines.At(id), state);
+  clones.KeepForClones();
+  for (const auto& [id, state] : matching.updated) {
+    if (state.dropped) timelines.At(id).log.Retire();
+  }
+}
+
+FillSite::Task Write(Matching matching, FillSite& site) {
+  const PgId pg = site.timelines().pg();
+  FillRecord record = site.record();
+  StoreBatch batch;
+  for (const TimelineId id : matching.erased) {
+    batch.ops.emplace_back(DropTimeline{pg, id});
+    record.unfinished.erase(id);
+  }
+  for (const auto& [id, state] : matching.added) {
+    PutTimeline(pg, id, state, batch);
+    record.unfinished[id] = TimelineCopy();
+  }
+  for (const auto& [id, state] : matching.updated) PutAllButMark(pg, id, state, batch);
+  return site.WriteRecord(std::move(batch), std::move(record),
+                          [&site, matching = std::move(matching)] {
+                            Apply(matching, site.timelines(), site.clones());
+                          });
+}
+
+}  // namespace
+
+void PutTimeline(PgId pg, TimelineId id, const TimelineState& state, StoreBatch& batch) {
+  PutAllButMark(pg, id, state, batch);
+  batch.ops.emplace_back(PutMeta{CoalescedKey(pg, id), Encode(state.coalesced)});
+}
+
+absl::StatusOr<bool> HasEnded(FillSite& site, FillSite::Task write) {
+  const auto ended = site.Take(write);
+  if (!ended.has_value()) return false;
+  if (!ended->ok()) return ended->status();
+  return true;
+}
+
+absl::StatusOr<bool> ForgetStale::Advance(FillSite& site) {
+  if (write_.has_value()) return HasEnded(site, *write_);
+  if (!site.turn().is_at_rest()) return false;
+  write_ = site.WriteRecord(AllButConfigGoes(site.timelines().config()),
+                            {.fill_from = site.record().fill_from},
+                            [&site] { EraseAll(site.timelines()); });
+  return false;
+}
+
+// --- the survey ----------------------------------------------------------------------------------
+
+void TakeSurvey::AskAll(FillSite& site) {
+  asked_ = true;
+  const quorum::Membership& membership = site.timelines().config().membership;
+  for (int i = 0; i < static_cast<int>(membership.members.size()); ++i) {
+    const NodeId& node = membership.members[i].node;
+    if (node == site.timelines().self() || !membership.Counts(i) || open_.contains(node)) continue;
+    open_[node] = site.Ask(node, TimelineId(), quorum::AskSurvey{});
+  }
+}
+
+void TakeSurvey::Take(const NodeId& node, FillSite::Ended ended,
+                      const quorum::Membership& membership) {
+  if (!ended.ok()) {
+    trouble_ = ended.status();
+    if (absl::IsNotFound(trouble_)) without_segment_.Add(membership.IndexOf(node).value_or(0));
+    return;
+  }
+  const auto member = membership.IndexOf(node, ended->disk);
+  if (!member.has_value() || ended->from.membership_epoch != membership.epoch) return;
+  const absl::Status added = survey_.Add(*member, node, std::move(ended->timelines));
+  if (!added.ok()) trouble_ = added;
+}
+
+absl::StatusOr<bool> TakeSurvey::Advance(FillSite& site) {
+  if (!asked_) AskAll(site);
+  std::erase_if(open_, [&](const auto& asked) {
+    auto ended = site.Take(asked.second);
+    if (!ended.has_value()) return false;
+    Take(asked.first, *std::move(ended), site.timelines().config().membership);
+    return true;
+  });
+  const bool enough = rules_.tellers.has_value()
+                          ? rules_.tellers->SatisfiedBy(survey_.undamaged)
+                          : survey_.answered.size() >= static_cast<int>(site.record().fill_from);
+  if (enough) {
+    const Instant now = site.turn().now;
+    if (!enough_since_.has_value()) enough_since_ = now;
+    if (open_.empty() || now >= *enough_since_ + kGrace) return true;
+    site.WakeAt(*enough_since_ + kGrace);
+  }
+  if (!open_.empty()) return false;
+  if (rules_.tellers.has_value() &&
+      !rules_.tellers->SatisfiedBy(rules_.tellers->members() - without_segment_)) {
+    return absl::NotFoundError("the PG was dropped");
+  }
+  return absl::UnavailableError(absl::StrCat("only ", survey_.undamaged.size(),
+                                             " whole members answer", trouble_.ok() ? "" : ": ",
+                                             trouble_.message()));
+}
+
+// --- the timelines -------------------------------------------------------------------------------
+
+bool MatchTimelines::StartsAnew(const WantedTimeline& wanted, const SegmentTimelines& here) const {
+  const SegmentTimeline& own = *here.Find(wanted.id);
+  if (hopeless_ == wanted.id) return true;
+  const bool is_newer = wanted.path.path.epoch() > own.log.begun().path.epoch();
+  if (is_newer && !own.log.CanAdopt(wanted.path)) return true;
+  // A dropped timeline has kept nothing for a clone that it did not know.
+  return own.dropped && std::ranges::any_of(wanted_, [&](const WantedTimeline& other) {
+           return here.Find(other.id) == nullptr && other.path.path.Crosses(wanted.id);
+         });
+}
+
+absl::StatusOr<bool> MatchTimelines::Advance(FillSite& site) {
+  if (write_.has_value()) return HasEnded(site, *write_);
+  SegmentTimelines& here = site.timelines();
+  wanted_ = WantedBy(survey_, here, rules_);
+  Matching matching;
+  for (const auto& [id, timeline] : here) matching.erased.insert(id);
+  for (const WantedTimeline& wanted : wanted_) {
+    const SegmentTimeline* own = here.Find(wanted.id);
+    if (own == nullptr || StartsAnew(wanted, here)) {
+      matching.added.emplace(wanted.id, StateOf(wanted));
+      continue;
+    }
+    matching.erased.erase(wanted.id);
+    const bool same_log =
+        own->log.begun().path.epoch() == wanted.path.path.epoch() && own->dropped == wanted.dropped;
+    if (same_log && own->promised == wanted.promised && own->manifest == wanted.manifest) continue;
+    matching.updated.emplace(wanted.id, StateOf(wanted));
+    matching.only_promises = matching.only_promises && same_log;
+  }
+  if (!matching.only_promises || !matching.added.empty() || !matching.erased.empty()) {
+    for (auto& [id, timeline] : here) timeline.held = true;
+    if (!site.turn().is_at_rest()) return false;
+  } else if (matching.updated.empty()) {
+    return true;
+  }
+  write_ = Write(std::move(matching), site);
+  return false;
+}
+
+}  // namespace hexad::storage_node

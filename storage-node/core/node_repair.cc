@@ -1,0 +1,170 @@
+// The node during a repair: memberships that are installed, segments that fill, and what it reports.
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "storage-node/core/fill_source.h"
+#include "storage-node/core/node_core.h"
+#include "storage-node/core/node_outlet.h"
+#include "storage-node/core/segment.h"
+
+namespace hexad::storage_node {
+
+void NodeCore::On(const InstallAsked& asked, Instant /*now*/, Effects& out) {
+  const quorum::InstallMembership& order = asked.order;
+  const quorum::Membership& membership = order.membership;
+  absl::Status status = CheckCluster(order.cluster);
+  if (status.ok()) status = membership.Check();
+  if (status.ok() &&
+      (!quorum::IsValidPageSize(order.shape.page_size) || order.shape.page_count == 0)) {
+    status = absl::InvalidArgumentError("page size or page count is wrong");
+  }
+  out.emplace_back(OrderDone{asked.call, status});
+  if (!status.ok() || dropping_.contains(membership.pg)) return;
+  if (Segment* segment = Find(membership.pg)) {
+    WithSegment(*segment, out, [&](Segment& s, SegmentOutlet& outlet) {
+      s.membership().Install(membership, outlet, order.fill_from);
+      if (order.let_go) s.membership().LetGo(membership.epoch);
+    });
+  } else if (membership.IndexOf(options_.node, options_.incarnation).has_value()) {
+    CreateEmpty({membership, order.shape.page_size, order.shape.first_page, order.shape.page_count},
+                order.fill_from, out);
+  }
+}
+
+// A member that missed the PG's creation has promised nothing, and needs no fill: it gets its timelines
+// from writers, and their log from its peers.
+void NodeCore::CreateEmpty(SegmentConfig config, uint32_t fill_from, Effects& out) {
+  const PgId pg = config.membership.pg;
+  const bool is_coming = std::ranges::any_of(pending_, [&](const Pending& pending) {
+    const auto* other = std::get_if<CreateWait>(&pending.wait);
+    return other != nullptr && other->segment->config().membership.pg == pg;
+  });
+  if (is_coming) return;
+  StoreBatch batch;
+  batch.ops.emplace_back(PutMeta{ConfigKey(pg), Encode(config)});
+  CreateWait wait;
+  wait.segment = std::make_unique<Segment>(options_.node, std::move(config), options_.incarnation);
+  const int self = wait.segment->timelines().place().value_or(0);
+  if (fill_from != 0 || wait.segment->config().membership.Joining(self) != nullptr) {
+    const FillRecord record{.fill_from = fill_from};
+    batch.ops.emplace_back(PutMeta{FillKey(pg), Encode(record)});
+    wait.segment->membership().StartFill(record);
+  }
+  wait.then = std::make_unique<Continuation>(Continuation{AfterRepair{[](bool /*stored*/) {}}});
+  PersistFor(std::move(wait), std::move(batch), out);
+}
+
+// --- as a source ---------------------------------------------------------------------------------
+
+void NodeCore::On(const FillAsked& asked, Instant /*now*/, Effects& out) {
+  using quorum::RefusalReason;
+  const quorum::Envelope& to = asked.ask.to;
+  const auto refuse = [&](quorum::Refused refused) {
+    out.emplace_back(CallRefused{asked.call, std::move(refused)});
+  };
+  Segment* segment = Find(to.pg);
+  if (segment == nullptr) {
+    // A fresh disk does not know that the PG is gone.
+    const auto reason = IsFormed() ? RefusalReason::kUnknownSegment : RefusalReason::kAmnesiac;
+    return refuse(RefuseRequest(to, reason, "no such segment"));
+  }
+  Outlet outlet(*this, out);
+  segment->membership().Install(asked.ask.membership, outlet);
+  if (auto refused = segment->timelines().RefuseMembership(to)) return refuse(*std::move(refused));
+  if (overloaded() && !std::holds_alternative<quorum::AskSurvey>(asked.ask.what)) {
+    return refuse(RefuseRequest(to, RefusalReason::kOverloaded, "the coalescer is behind"));
+  }
+  auto planned = PlanFill(segment->timelines(), asked.ask);
+  if (auto* plan = std::get_if<FillPlan>(&planned)) {
+    plan->part_bytes = options_.fill.part_bytes;
+    out.emplace_back(ServeFill{asked.call, std::move(*plan)});
+  } else {
+    refuse(std::get<quorum::Refused>(std::move(planned)));
+  }
+}
+
+bool NodeCore::MayServe(const FillPlan& plan) const {
+  const Segment* segment = Find(plan.envelope.pg);
+  return segment != nullptr && MayServeFill(segment->timelines(), plan);
+}
+
+// --- as a joining disk ---------------------------------------------------------------------------
+
+void NodeCore::On(const FillAnswered& answered, Instant now, Effects& out) {
+  for (const PgId pg : changing_) {
+    Segment* segment = Find(pg);
+    Fill* fill = segment == nullptr ? nullptr : segment->membership().fill();
+    if (fill != nullptr) fill->Answered(answered, now, fill_share_);
+  }
+  const auto* refused =
+      answered.answer.has_value() ? std::get_if<quorum::Refused>(&*answered.answer) : nullptr;
+  if (refused == nullptr || !refused->membership.has_value()) return;
+  Outlet outlet(*this, out);
+  if (Segment* segment = Find(refused->membership->pg)) {
+    segment->membership().Install(*refused->membership, outlet);
+  }
+}
+
+void NodeCore::AdvanceChanges(Instant now, Effects& out) {
+  const auto is_copying = [&](PgId pg) {
+    const Segment* segment = Find(pg);
+    const Fill* fill = segment == nullptr ? nullptr : segment->membership().fill();
+    return fill != nullptr && fill->is_copying();
+  };
+  const bool pressed = coalescing_.has_value() && hot_bytes_ >= options_.hot_log_limit_bytes / 2;
+  for (auto next = changing_.begin(); next != changing_.end();) {
+    const PgId pg = *next++;
+    Segment* segment = Find(pg);
+    if (segment == nullptr || !segment->membership().has_work()) {
+      if (!dropping_.contains(pg)) changing_.erase(pg);
+      continue;
+    }
+    const auto is_at_rest = [&] {
+      return !MustWait({.call = {}, .cluster = {}, .timeline = {}, .pgs = {pg}}, now, out);
+    };
+    const bool may_copy = std::ranges::count_if(changing_, is_copying) < kFillsAtOnce;
+    WithSegment(*segment, out, [&](Segment& s, SegmentOutlet& outlet) {
+      FillTurn turn{now, outlet, fill_share_, may_copy, pressed, is_at_rest};
+      s.membership().Advance(turn);
+    });
+    Fill* fill = segment->membership().fill();
+    if (fill == nullptr || !fill->TakeOrphaned() || !is_at_rest()) continue;
+    dropping_.insert(pg);
+    PersistFor(DropWait{CallId(), TimelineId(), {pg}, {}}, {{DropSegment{pg}}}, out);
+  }
+}
+
+Instant NodeCore::NextDeadlineOfChanges() const {
+  Instant next = Instant::Never();
+  for (const PgId pg : changing_) {
+    const Segment* segment = Find(pg);
+    // A segment that writes a membership is advanced when that is done.
+    if (segment == nullptr || segment->membership().is_installing()) continue;
+    if (const Fill* fill = segment->membership().fill())
+      next = std::min(next, fill->NextDeadline());
+  }
+  return next;
+}
+
+// --- reports -------------------------------------------------------------------------------------
+
+quorum::DiskReport NodeCore::Report(Instant now, bool with_segments) const {
+  quorum::DiskReport report;
+  report.node = options_.node;
+  report.az = options_.az;
+  report.incarnation = options_.incarnation;
+  report.cluster = identity_.cluster;
+  report.roster = identity_.roster;
+  report.can_repair = true;
+  report.votes = identity_.votes;
+  report.voters = identity_.voters;
+  for (const auto& [peer, since] : silent_since_) report.silent.push_back({peer, now - since});
+  if (!with_segments) return report;
+  for (const auto& [pg, segment] : segments_) {
+    if (!dropping_.contains(pg)) report.segments.push_back(segment->membership().Report(now));
+  }
+  return report;
+}
+
+}  // namespace hexad::storage_node

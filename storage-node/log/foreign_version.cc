@@ -1,0 +1,39 @@
+#include "storage-node/log/foreign_version.h"
+
+#include <string_view>
+
+#include "quorum/log/boxcar.h"
+
+namespace hexad::storage_node {
+namespace {
+
+absl::Status CheckRun(const quorum::StoredVersion& run, PageNo page, uint32_t page_size) {
+  std::string_view rest = run.bytes.view();
+  Lsn last = run.lsn.Prev();
+  while (!rest.empty()) {
+    const auto decoded = quorum::DecodeRecord(rest);
+    if (!decoded.ok()) return decoded.status();
+    const quorum::RecordView& record = decoded->record;
+    const bool is_first = last < run.lsn;
+    if (record.page != page || record.lsn <= last || (is_first && record.lsn != run.lsn)) {
+      return absl::InvalidArgumentError("a run with records that are not its own");
+    }
+    if (auto status = quorum::CheckPayload(record, page_size); !status.ok()) return status;
+    last = record.lsn;
+    rest.remove_prefix(decoded->size);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status CheckVersion(const quorum::StoredVersion& version, PageNo page, uint32_t page_size) {
+  if (version.is_image) {
+    if (version.bytes.empty() || version.bytes.size() == page_size) return absl::OkStatus();
+    return absl::InvalidArgumentError("an image of another size");
+  }
+  if (version.bytes.empty()) return absl::InvalidArgumentError("a run without records");
+  return CheckRun(version, page, page_size);
+}
+
+}  // namespace hexad::storage_node

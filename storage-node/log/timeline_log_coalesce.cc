@@ -1,0 +1,198 @@
+// What of a timeline's log may be folded into the page store, up to where it may be merged, and
+// what is remembered of that.
+#include <algorithm>
+
+#include "quorum/base/check.h"
+#include "quorum/base/marks.h"
+#include "storage-node/log/timeline_log.h"
+
+namespace hexad::storage_node {
+
+using quorum::Branch;
+
+// What is merged at or below the floor is one history: where a kept branch leaves it, it may not go
+// on.
+Lsn TimelineLog::LowestBranching(Lsn floor) const {
+  Lsn lowest = Lsn::Max();
+  for (size_t i = 0; i < left_at_.size(); ++i) {
+    if (!IsOver(begun_.branches[i], floor)) lowest = std::min(lowest, left_at_[i]);
+  }
+  return lowest;
+}
+
+// A log that lacks a branch is no source, and may need a higher floor to be done with that branch.
+Lsn TimelineLog::FloorAt(Lsn up_to) const {
+  if (floor_held_ && BranchesWholeTo(mark_.gc_floor) == Lsn::Max()) return mark_.gc_floor;
+  Lsn floor = std::min({pgmrpl_, up_to, LowestFork()});
+  // A branch that one floor lets go of, a lower one does not.
+  for (Lsn lowest = LowestBranching(floor); lowest < floor; lowest = LowestBranching(floor)) {
+    floor = lowest;
+  }
+  return std::max(mark_.gc_floor, floor);
+}
+
+std::optional<CoalescedMark> TimelineLog::RaiseFloor(Lsn floor) {
+  if (floor > FloorAt(mark_.up_to)) return std::nullopt;
+  mark_.gc_floor = std::max(mark_.gc_floor, floor);
+  return MarkAt(mark_.up_to, mark_.gc_floor);
+}
+
+void TimelineLog::TakeUpTo(Lsn limit, const KeptLog& kept, CoalescePlan& plan) const {
+  plan.boxcars.clear();
+  uint64_t cleared = 0;
+  for (const auto& [first, hot] : hot_) {
+    if (!hot.durable || hot.boxcar.header.last_lsn > limit || cleared >= kPagesOfStep) break;
+    const auto last = kept.LastOf(hot.boxcar);
+    if (!last.has_value()) {
+      SOMETIMES(coalescer_drops_a_dead_branch);
+      continue;  // dropped with the rest, never folded
+    }
+    // The mark lies inside it, and all that is kept of it is in the page store: a fork was there.
+    if (*last <= mark_.up_to) continue;
+    plan.boxcars.push_back(hot.boxcar);
+    plan.up_to = *last;
+    cleared += clears_.Of(first);
+  }
+}
+
+// What lies below the newest epoch's first LSN is in hot logs of the past alone: once the head is
+// whole up to its fork, branches need not wait for the head to write something in this PG, too.
+Lsn TimelineLog::CoalesceLimit() const {
+  if (retired_) return whole_below();  // what clones see was whole here when they were made
+  const Lsn durable = std::min(scl(), begun_vdl_);
+  if (begun_.branches.empty() || scl() < begun_.fork_tail()) return durable;
+  return std::max(durable, begun_.path.newest().first_lsn.Prev());
+}
+
+std::optional<CoalescePlan> TimelineLog::PlanCoalesce(const Ancestors& ancestors) const {
+  CoalescePlan plan;
+  const KeptLog kept(Histories());
+  TakeUpTo(CoalesceLimit(), kept, plan);
+  // A branch that is over at the floor that comes with this need not be whole: peers that raised
+  // theirs before have nothing of it to give.
+  const auto branches_whole_to = [&] {
+    return retired_ ? Lsn::Max() : BranchesWholeTo(FloorAt(plan.up_to));
+  };
+  for (Lsn whole = branches_whole_to(); whole < plan.up_to && !plan.boxcars.empty();
+       whole = branches_whole_to()) {
+    TakeUpTo(whole, kept, plan);
+  }
+  if (plan.boxcars.empty()) return std::nullopt;
+  plan.timeline = timeline_;
+  plan.floor = FloorAt(plan.up_to);
+  // What a branch alone sees goes with it: the floor merges one history, not two.
+  const std::vector<Kept> histories = HistoriesAt(plan.floor);
+  const KeptLog seen(histories);
+  plan.visible = seen.RangesUpTo(plan.up_to);
+  if (!retired_) plan.head = RangesUpTo(begun_.path, plan.up_to);
+  plan.only_head = !retired_ && histories.size() == 1;
+  for (const TimelineLog* ancestor : ancestors) {
+    ancestor->AddBoxcars(begun_.path, InheritedUpTo(), plan.inherited);
+    ancestor->AddTruncates(begun_.path, InheritedUpTo(), plan.truncates);
+  }
+  for (const TruncateMark& truncate : mark_.truncates) {
+    if (truncate.lsn > plan.up_to || !seen.Sees(timeline_, truncate.lsn)) continue;
+    plan.truncates.push_back(truncate);
+  }
+  plan.cleared = clears_.Above(plan.floor, plan.boxcars);
+  return plan;
+}
+
+// A retired log is read by clones alone, whose forks hold its floor: there it stays.
+std::optional<CoalescePlan> TimelineLog::PlanSweep() const {
+  if (retired_ || mark_.cleared.empty()) return std::nullopt;
+  CoalescePlan plan;
+  plan.floor = FloorAt(mark_.up_to);
+  plan.passed = PassedBy(plan.floor, mark_.cleared);
+  if (plan.passed.empty()) return std::nullopt;
+  plan.timeline = timeline_;
+  plan.up_to = mark_.up_to;
+  plan.head = RangesUpTo(begun_.path, plan.up_to);
+  return plan;
+}
+
+bool TimelineLog::HidesCleared(uint32_t page_size) const {
+  const uint64_t pages = hot_bytes_ / page_size;
+  if (retired_ || !clears_.HasMoreThan(pages, Lsn::Max())) return false;
+  return clears_.HasMoreThan(pages, FloorAt(CoalesceLimit()));
+}
+
+// A VDL at or above what is coalesced: the head's, or, while the head has written nothing, the end
+// of a branch. A retired log is coalesced up to its clones' forks: each of them was a VDL or a
+// commit below.
+Lsn TimelineLog::VdlAbove(Lsn up_to) const {
+  if (begun_vdl_ >= up_to) return begun_vdl_;
+  if (retired_) return up_to;
+  Lsn lowest = Lsn::Max();
+  for (const Branch& branch : begun_.branches) {
+    const bool holds = branch.end.at >= up_to && branch.path.Visible(timeline_, up_to);
+    if (holds) lowest = std::min(lowest, branch.end.at);
+  }
+  return lowest == Lsn::Max() ? begun_vdl_ : lowest;
+}
+
+// A truncate at or below the floor is not needed once a later one, also at or below it, takes at
+// least the same pages: every read point that is served lies behind both. One that no history sees
+// goes now, as its record does: once steps of the history are told as one, its LSN would lie in it.
+CoalescedMark TimelineLog::MarkAt(Lsn up_to, Lsn floor) const {
+  CoalescedMark mark{up_to, floor, {}, mark_.pages_seen, VdlAbove(up_to), mark_.cleared};
+  if (mark_.truncates.empty()) return mark;
+  const KeptLog seen(HistoriesAt(floor));
+  std::optional<PageNo> covered_from;  // by a truncate between this one and the floor
+  for (auto at = mark_.truncates.rbegin(); at != mark_.truncates.rend(); ++at) {
+    if (at->lsn > up_to || !seen.Sees(timeline_, at->lsn)) continue;
+    if (at->lsn <= floor) {
+      if (covered_from.has_value() && *covered_from <= at->from_page) continue;
+      if (begun_.path.Visible(timeline_, at->lsn)) covered_from = at->from_page;
+    }
+    mark.truncates.push_back(*at);
+  }
+  std::reverse(mark.truncates.begin(), mark.truncates.end());
+  return mark;
+}
+
+CoalescedMark TimelineLog::MarkBefore(const CoalescePlan& plan) const {
+  return MarkAt(mark_.up_to, plan.floor);
+}
+
+CoalescedMark TimelineLog::MarkAfter(const CoalescePlan& plan) const {
+  CoalescedMark mark = MarkAt(plan.up_to, plan.floor);
+  mark.cleared = ClearedAfter(plan);
+  return mark;
+}
+
+std::vector<ClearedStretch> TimelineLog::ClearedAfter(const CoalescePlan& plan) const {
+  const auto passed = static_cast<ptrdiff_t>(plan.passed.size());
+  std::vector<ClearedStretch> waiting(mark_.cleared.begin() + passed, mark_.cleared.end());
+  waiting.insert(waiting.end(), plan.cleared.begin(), plan.cleared.end());
+  return waiting;
+}
+
+void TimelineLog::CoalesceStarted(const CoalescePlan& plan) {
+  coalescing_clears_ = ClearedAfter(plan);
+  mark_.gc_floor = plan.floor;
+  coalescing_to_ = plan.up_to;
+}
+
+void TimelineLog::CoalesceDone(Lsn up_to) {
+  INVARIANT(up_to >= mark_.up_to);
+  mark_.up_to = up_to;
+  mark_.cleared = std::move(coalescing_clears_);
+  std::vector<TruncateMark> kept = MarkAt(up_to, mark_.gc_floor).truncates;
+  for (const TruncateMark& truncate : mark_.truncates) {
+    if (truncate.lsn > up_to) kept.push_back(truncate);
+  }
+  mark_.truncates = std::move(kept);
+  // Entries of boxcars that stay are kept; those that go are at or below up_to, or on a dead
+  // branch. What is on its way to the disk is still asked for: MarkDurable lets go of it.
+  for (auto hot = hot_.begin(); hot != hot_.end() && hot->first <= up_to;) {
+    if (!hot->second.durable) {
+      ++hot;
+      continue;
+    }
+    hot = Forget(hot);
+  }
+  index_.DropUpTo(up_to);
+}
+
+}  // namespace hexad::storage_node

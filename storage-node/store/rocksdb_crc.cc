@@ -1,0 +1,28 @@
+// The CRC-32C of RocksDB's log, computed by ISA-L.
+//
+// Debian builds RocksDB for any processor, so its own function walks tables, which takes 8 % of the
+// machine under bulk writes. RocksDB calls that function through the dynamic linker, which finds the
+// program's first. The values are the same (contract.rocksdb_crc_test). A RocksDB that names or binds
+// it differently goes on with its own.
+#include <isa-l/crc.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+namespace rocksdb::crc32c {
+
+uint32_t Extend(uint32_t crc, const char* data, size_t size) {
+  constexpr size_t kMostAtOnce = size_t{1} << 30;                          // ISA-L takes an int
+  auto* next = reinterpret_cast<unsigned char*>(const_cast<char*>(data));  // it only reads
+  uint32_t state = ~crc;
+  while (size > 0) {
+    const size_t part = std::min(size, kMostAtOnce);
+    state = crc32_iscsi(next, static_cast<int>(part), state);
+    next += part;
+    size -= part;
+  }
+  return ~state;
+}
+
+}  // namespace rocksdb::crc32c
