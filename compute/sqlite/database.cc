@@ -167,7 +167,7 @@ absl::Status Database::Commit(const void* who, const WriteWindow& window, Snapsh
     if (snapshot.lineage != lineage_) return LineageEnded();
     if (mtr.empty()) return absl::OkStatus();
     committing_ = true;
-    mtr.set_behind(waiters_.size());
+    mtr.set_behind(expected_->Behind(waiters_.size()));
   }
   const absl::StatusOr<Lsn> commit = volume_->CommitAfter(snapshot.read_point, std::move(mtr));
   const absl::MutexLock lock(&mutex_);

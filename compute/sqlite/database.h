@@ -24,6 +24,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "compute/engine.h"
+#include "compute/sqlite/expected_writers.h"
 #include "compute/sqlite/pending_pages.h"
 #include "compute/sqlite/write_window.h"
 
@@ -76,6 +77,7 @@ class Database {
   bool HasWriterPlace(const void* who) const;
   // It has the place, and somebody waits for it.
   bool HoldsOthersUp(const void* who) const;
+  const std::shared_ptr<ExpectedWriters>& expected_writers() const { return expected_; }
 
   // Orders what the window has, and makes `snapshot` the result: its read point is the commit. Does
   // not wait for durability. The errors of Volume::CommitAfter. REQUIRES: `who` has the writer's
@@ -91,6 +93,7 @@ class Database {
 
   const std::shared_ptr<Volume> volume_;
   const uint32_t page_size_;
+  const std::shared_ptr<ExpectedWriters> expected_ = std::make_shared<ExpectedWriters>(volume_);
   std::shared_ptr<const ReadView> fixed_;  // AsOf: the one snapshot that there is
 
   mutable absl::Mutex mutex_;

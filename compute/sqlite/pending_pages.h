@@ -2,7 +2,8 @@
 //
 // Storage answers for what is durable only, and the volume's cache has the newest version only. A
 // transaction that began at a commit in between finds its versions here; once the VDL has passed a
-// commit, storage has them.
+// commit, storage has them. Each page's durable version stays as well while a commit in here has
+// changed it, or every reader beside a writer would fetch the first page from a storage node.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +24,7 @@ class PendingPages {
 
   // REQUIRES: commits come in LSN order.
   void Add(Lsn commit, const WriteWindow& window);
-  // The page as of `read_point`, if a commit in here changed it last; nullptr: storage has it.
+  // The page as of `read_point`; nullptr: storage has it.
   // Valid until the next non-const call.
   const std::string* Find(PageNo page, Lsn read_point) const;
   // Forgets what lies at or below the VDL.
@@ -46,7 +47,10 @@ class PendingPages {
     PageNo from;
   };
 
+  void ForgetDurableVersions(PageNo page, size_t keep);
+
   const std::string zeros_;
+  Lsn durable_;  // every commit above it is in here; None(): not known yet
   std::deque<Commit> commits_;
   std::unordered_map<PageNo, std::deque<Version>> versions_;  // by LSN; looked up only
   std::deque<Cut> cuts_;                                      // truncates, by LSN

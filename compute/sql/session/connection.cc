@@ -14,6 +14,8 @@
 namespace hexad::compute::sql {
 namespace {
 
+// Of the runner's queue: one for the answer, one for the request, and two for the client.
+constexpr int kPassesToComeBack = 4;
 constexpr size_t kReadBytes = 64 << 10;
 constexpr size_t kWriteBytes = 64 << 10;
 constexpr size_t kIdleBytes = 4 << 10;  // a buffer larger than this is given back
@@ -150,6 +152,7 @@ void Connection::AwaitBytes() {
                             if (self->closed_) return;
                             if (error) return self->Close();
                             self->EndTurn();
+                            self->expected_.reset();
                             self->in_.append(self->first_bytes_.data(), count);
                             if (count == self->first_bytes_.size()) return self->ReadRest();
                             self->Work();
@@ -299,19 +302,36 @@ bool Connection::Send(bool last) {
   if (session_->file().HasWriterPlace()) session_->volume().LineStands();
   // The guard keeps the pool there for the answer. The connection goes with it: its end is not for
   // the thread that tells of commits.
-  session_->volume().OnDurable(after, [self = shared_from_this(), last,
-                                       guard = asio::make_work_guard(socket_.get_executor())](
-                                          const absl::Status& told) mutable {
-    const auto executor = self->socket_.get_executor();
-    asio::post(executor, [self = std::move(self), last, told] {
-      if (self->closed_) return;
-      if (!told.ok()) self->session_->NotDurable(told);
-      std::string bytes = self->session_->out();
-      self->session_->Sent();
-      if (self->Write(std::move(bytes), last || self->session_->ended())) self->Work();
-    });
-  });
+  session_->volume().OnDurable(
+      after,
+      [self = shared_from_this(), last, writers = session_->file().database().expected_writers(),
+       guard = asio::make_work_guard(socket_.get_executor())](const absl::Status& told) mutable {
+        const auto executor = self->socket_.get_executor();
+        asio::post(executor,
+                   [self = std::move(self), last, told, ticket = writers->Expect()]() mutable {
+                     if (self->closed_) return;
+                     self->expected_ = std::move(ticket);
+                     self->ExpectBack(kPassesToComeBack);
+                     self->SendHeldBack(told, last);
+                   });
+      });
   return false;
+}
+
+void Connection::SendHeldBack(const absl::Status& told, bool last) {
+  if (!told.ok()) session_->NotDurable(told);
+  std::string bytes = session_->out();
+  session_->Sent();
+  if (Write(std::move(bytes), last || session_->ended())) Work();
+}
+
+// Between two passes of its queue the runner reads all sockets that are ready. So the passes take
+// long only if it is busy, and a client that needs longer than they do is not waiting for it.
+void Connection::ExpectBack(int passes) {
+  if (passes == 0) expected_.reset();
+  if (expected_ == nullptr) return;
+  asio::post(socket_.get_executor(),
+             [self = shared_from_this(), passes] { self->ExpectBack(passes - 1); });
 }
 
 // True: all of it has left, as nearly always, and the caller goes on with Work(). To be told of

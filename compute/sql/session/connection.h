@@ -66,6 +66,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void AwaitPlace();
   void GoOnIfWaiting();
   bool Send(bool last);
+  void SendHeldBack(const absl::Status& told, bool last);
+  void ExpectBack(int passes);
   bool Write(std::string bytes, bool last);
   void WriteRest(size_t left, bool last);
   void Post(void (Connection::*next)());
@@ -101,6 +103,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::unique_ptr<Login> login_;  // until the session is there, if passwords are asked for
   absl::Mutex session_mutex_;     // its coming; Cancel looks from another thread
   std::unique_ptr<Session> session_;
+  ExpectedWriters::Ticket expected_;  // from a commit's answer to the next bytes, or ExpectBack
   bool awaits_place_ = false;
   uint64_t place_wait_ = 0;  // counts them
   uint64_t turn_ = 0;        // counts beginnings and ends

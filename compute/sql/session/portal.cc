@@ -6,9 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "compute/sql/language/result_name.h"
 #include "compute/sql/values/encoding.h"
-#include "compute/sql/values/pg_types.h"
 #include "compute/sql/values/sql_state.h"
 #include "quorum/base/check.h"
 
@@ -36,44 +34,30 @@ void SetType(Column& column, uint32_t type) {
   column.type_bytes = BytesOf(static_cast<Oid>(type));
 }
 
-std::vector<Oid> DeclaredTypesOf(sqlite3_stmt* statement) {
+std::vector<Oid> TypesOf(const std::vector<DeclaredColumn>& columns) {
   std::vector<Oid> types;
-  for (int i = 0; i < sqlite3_column_count(statement); ++i) {
-    types.push_back(TypeOfDeclared(sqlite3_column_decltype(statement, i)));
-  }
+  for (const DeclaredColumn& column : columns) types.push_back(column.type);
   return types;
 }
 
-std::vector<uint32_t> TypesOf(const std::vector<Column>& columns) {
-  std::vector<uint32_t> types;
-  for (const Column& column : columns) types.push_back(column.type);
-  return types;
+void NoteTold(PreparedStatement& prepared, const std::vector<Column>& columns) {
+  if (!prepared.told.has_value()) prepared.told.emplace();
+  prepared.told->clear();
+  for (const Column& column : columns) prepared.told->push_back(column.type);
 }
 
 // kUnspecified where only the value can tell.
-std::vector<Column> ColumnsOf(const PreparedStatement& prepared, sqlite3_stmt* statement) {
-  std::vector<Column> columns;
-  for (int i = 0; i < sqlite3_column_count(statement); ++i) {
-    const char* const name = sqlite3_column_name(statement, i);
-    const char* const declared = sqlite3_column_decltype(statement, i);
-    Column& column = columns.emplace_back();
-    column.name = name == nullptr ? "" : ResultName(name);
-    const auto at = static_cast<size_t>(i);
-    const bool inferred = declared == nullptr && at < prepared.result_types.size();
-    SetType(column, inferred              ? prepared.result_types[at]
-                    : declared != nullptr ? uint32_t{TypeOfDeclared(declared)}
-                                          : uint32_t{kUnspecified});
+std::vector<Column> ColumnsOf(const PreparedStatement& prepared,
+                              const std::vector<DeclaredColumn>& declared) {
+  std::vector<Column> columns(declared.size());
+  for (size_t i = 0; i < declared.size(); ++i) {
+    columns[i].name = declared[i].result_name;
+    const bool inferred = i < prepared.result_types.size();
+    SetType(columns[i], declared[i].declared.has_value() ? uint32_t{declared[i].type}
+                        : inferred                       ? prepared.result_types[i]
+                                                         : uint32_t{kUnspecified});
   }
   return columns;
-}
-
-// Of a column that was declared as char(5): 5.
-size_t RoomOf(sqlite3_stmt* statement, int i) {
-  const char* const declared = sqlite3_column_decltype(statement, i);
-  const PgType* const type = declared == nullptr ? nullptr : FindPgType(declared);
-  if (type == nullptr || type->name != "bpchar") return 0;
-  constexpr int kHeader = 4;
-  return static_cast<size_t>(std::max(PgTypeOfDeclared(declared).modifier - kHeader, 1));
 }
 
 // With the blanks that fill it up; nothing: there is no room for any.
@@ -146,10 +130,9 @@ absl::Status Portal::BindValues(const Bind& bind) {
 }
 
 bool Portal::GivesWhatWasTold() {
-  std::vector<Oid> types = DeclaredTypesOf(statement());
-  if (prepared_->gives.has_value()) return types == *prepared_->gives;
-  prepared_->gives = std::move(types);
-  return true;
+  const std::vector<DeclaredColumn>& declared = prepared_->declared.Of(statement());
+  if (!prepared_->gives.has_value()) prepared_->gives = TypesOf(declared);
+  return std::ranges::equal(declared, *prepared_->gives, {}, &DeclaredColumn::type);
 }
 
 int Portal::Step(SqlConnection& connection) {
@@ -172,11 +155,12 @@ int Portal::Step(SqlConnection& connection) {
 
 const std::vector<Column>& Portal::Columns() {
   if (described_ || statement_ == nullptr) return columns_;
-  columns_ = ColumnsOf(*prepared_, statement());
+  const std::vector<DeclaredColumn>& declared = prepared_->declared.Of(statement());
+  columns_ = ColumnsOf(*prepared_, declared);
   for (size_t i = 0; i < columns_.size(); ++i) {
     Column& column = columns_[i];
     column.format = FormatOf(result_formats_, i);
-    rooms_.push_back(RoomOf(statement(), static_cast<int>(i)));
+    rooms_.push_back(declared[i].room);
     if (column.type != kUnspecified) continue;
     const bool known = prepared_->told.has_value() && i < prepared_->told->size();
     const Oid of_value =
@@ -190,7 +174,7 @@ const std::vector<Column>& Portal::Columns() {
 void Portal::Describe(Answers& answers) {
   if (!described_) prepared_->told.reset();
   const std::vector<Column>& columns = Columns();
-  prepared_->told = TypesOf(columns);
+  NoteTold(*prepared_, columns);
   answers.RowDescription(columns);
 }
 
@@ -241,12 +225,13 @@ absl::Status Portal::GiveRow(Answers& answers) {
 }
 
 void DescribeColumns(PreparedStatement& prepared, sqlite3_stmt* statement, Answers& answers) {
-  std::vector<Column> columns = ColumnsOf(prepared, statement);
+  const std::vector<DeclaredColumn>& declared = prepared.declared.Of(statement);
+  std::vector<Column> columns = ColumnsOf(prepared, declared);
   for (Column& column : columns) {
     if (column.type == kUnspecified) SetType(column, kText);
   }
-  prepared.gives = DeclaredTypesOf(statement);
-  prepared.told = TypesOf(columns);
+  prepared.gives = TypesOf(declared);
+  NoteTold(prepared, columns);
   answers.RowDescription(columns);
 }
 

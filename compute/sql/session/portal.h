@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "compute/sql/catalogue/sql_connection.h"
 #include "compute/sql/language/statement_words.h"
+#include "compute/sql/session/declared_columns.h"
 #include "compute/sql/values/types.h"
 #include "compute/sql/values/wire.h"
 #include "compute/sql/wire/copy.h"
@@ -33,6 +34,7 @@ struct PreparedStatement {
   std::optional<std::vector<Oid>> gives = {};
   // Of what types its client takes the columns to be, whichever portal runs it.
   std::optional<std::vector<uint32_t>> told = {};
+  DeclaredColumns declared = {};
 
   bool ForSqlite() const { return words.kind == StatementKind::kSqlite || copy.has_value(); }
   // It may be taken back with what comes after it.

@@ -65,6 +65,7 @@ class AsioServer : public Server {
 
   int port() const override { return acceptor_.local_endpoint().port(); }
   size_t connections() const override { return connections_.size(); }
+  void EndSessions() override { connections_.CloseAll(); }
   void Tidy() override { databases_.Tidy(); }
 
  private:

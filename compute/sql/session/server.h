@@ -49,6 +49,8 @@ class Server {
 
   virtual int port() const = 0;
   virtual size_t connections() const = 0;
+  // Closes every connection, so that clients look for the new writer. It goes on listening.
+  virtual void EndSessions() = 0;
   // Gives back what sessions that have ended have left. To be called now and then.
   virtual void Tidy() = 0;
 };

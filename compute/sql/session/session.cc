@@ -19,6 +19,9 @@ Session::Session(OpenConnection open, std::unique_ptr<SqlConnection> connection,
       connection_(std::move(connection)),
       granted_(std::move(granted)),
       settings_(connection_->file().database().read_only()) {
+  if (connection_->file().database().volume().Status().mode != VolumeMode::kReadWrite) {
+    settings_.SayNoWriter();
+  }
   TellFacts();
 }
 

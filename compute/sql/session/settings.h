@@ -31,6 +31,9 @@ class Settings {
   // What the client asked for when it connected: "application_name", "options=-c x=y" ...
   // INVALID_ARGUMENT, UNIMPLEMENTED: a value that cannot be.
   absl::Status Start(const StartupMessage& startup);
+  // The volume takes no writes as the session begins: a client that looks for the writer
+  // (target_session_attrs) passes on. A client that stays may write once the volume can.
+  void SayNoWriter() { values_["in_hot_standby"] = at_start_["in_hot_standby"] = "on"; }
   // Those that a client is told at start, and whenever they change.
   void TellAll(Answers& answers) const;
 
