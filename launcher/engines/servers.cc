@@ -13,6 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "launcher/admin_client.h"
 #include "launcher/engines/knock.h"
 #include "launcher/engines/serve_script.h"
 #include "launcher/machine/explain.h"
@@ -152,7 +153,7 @@ absl::Status AwaitClients(Launcher& launcher, const Engine& engine, const Server
       });
 }
 
-// The command that a mount runs is its only child.
+// A mount's only child: the keeper of its command, which hands signals on.
 std::optional<ProcessIdentity> ServerIn(const Mount& mount) {
   std::error_code error;
   const std::string tasks = absl::StrCat("/proc/", mount.process.pid, "/task");
@@ -315,6 +316,10 @@ absl::Status StartServer(Launcher& launcher, const ServerRecord& server, LastWri
   if (absl::Status free = CheckPortFree(server); !free.ok()) return free;
   auto mount = MountOf(launcher, *engine, server);
   if (!mount.ok()) return mount.status();
+  if (absl::Status put = launcher.dir().PutBeside(server.volume, launcher.client().Writer().id);
+      !put.ok()) {
+    return put;
+  }
   mount->force = last == LastWriter::kHasLeft;
   std::error_code no_log;
   const auto log_size = fs::file_size(launcher.dir().log_file(server.volume), no_log);

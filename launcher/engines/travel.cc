@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
-#include "launcher/micros_since.h"
+#include "launcher/machine/micros_since.h"
 #include "launcher/mounts.h"
 #include "launcher/time_travel.h"
 

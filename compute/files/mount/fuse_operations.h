@@ -5,10 +5,7 @@
 // itself, too.
 #pragma once
 
-#define FUSE_USE_VERSION 312
-#include <fuse3/fuse_lowlevel.h>
-
-#include "compute/files/mount/mounted_files.h"
+#include "compute/files/mount/fuse_request.h"
 
 namespace hexad::compute::files {
 

@@ -5,7 +5,6 @@
 #include <pwd.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
@@ -19,7 +18,6 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
 #include "process/read_file.h"
 
 namespace hexad::compute::files {
@@ -27,7 +25,6 @@ namespace {
 
 constexpr int kCannotRun = 126;
 constexpr int kNotFound = 127;
-constexpr int kSignalled = 128;
 constexpr std::chrono::milliseconds kPause{5};
 
 struct User {
@@ -62,9 +59,8 @@ void ResetSignals() {
   sigprocmask(SIG_SETMASK, &none, nullptr);
 }
 
-// The child: waits for the folder's name, and is the command from then on.
+// The keeper's child: waits for the folder's name, and is the command from then on.
 [[noreturn]] void Run(std::vector<std::string> words, const User& user, int go, pid_t parent) {
-  setpgid(0, 0);
   std::array<char, PATH_MAX> folder{};
   ssize_t length = 0;
   do {
@@ -74,7 +70,7 @@ void ResetSignals() {
   close(go);
   ResetSignals();
   Become(user);
-  // A change of user clears this. It ends with the mount, however that ends.
+  // A change of user clears this. The command ends with its keeper.
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != parent) _exit(0);
   if (chdir(folder.data()) != 0) Fail(folder.data(), kCannotRun);
@@ -104,25 +100,6 @@ absl::StatusOr<User> FindUser(const std::string& name) {
   return user;
 }
 
-std::vector<pid_t> Children() {
-  std::vector<pid_t> children;
-  const std::string parent = absl::StrCat(getpid());
-  std::error_code error;
-  for (std::filesystem::directory_iterator all("/proc", error), end; !error && all != end;
-       all.increment(error)) {
-    pid_t pid = 0;
-    if (!absl::SimpleAtoi(all->path().filename().string(), &pid)) continue;
-    const std::string stat = process::ReadFile(all->path() / "stat").value_or("");
-    // "41021 (any text, even with parentheses) S 1 ...": the parent is the second behind the name.
-    const size_t name_end = stat.rfind(')');
-    if (name_end == std::string::npos) continue;
-    const std::vector<std::string> fields =
-        absl::StrSplit(stat.substr(name_end + 1), ' ', absl::SkipEmpty());
-    if (fields.size() > 1 && fields[1] == parent) children.push_back(pid);
-  }
-  return children;
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<OwnedCommand>> OwnedCommand::Prepare(std::vector<std::string> words,
@@ -133,19 +110,17 @@ absl::StatusOr<std::unique_ptr<OwnedCommand>> OwnedCommand::Prepare(std::vector<
   command->user_ = as->id;
   command->group_ = as->group;
   if (words.empty()) return command;
-  // Who loses its parent becomes a child of this process, which can find and end it.
-  prctl(PR_SET_CHILD_SUBREAPER, 1);
   std::array<int, 2> pipe{};
   if (pipe2(pipe.data(), O_CLOEXEC) != 0) return absl::ErrnoToStatus(errno, "pipe");
-  const pid_t parent = getpid();
-  command->pid_ = fork();
-  if (command->pid_ == 0) {
+  auto keeper = Keeper::Start([&](pid_t parent) {
     close(pipe[1]);
     Run(std::move(words), *as, pipe[0], parent);
-  }
+  });
   close(pipe[0]);
   command->go_ = pipe[1];
-  if (command->pid_ < 0) return absl::ErrnoToStatus(errno, "fork");
+  if (!keeper.ok()) return keeper.status();
+  command->keeper_ = *std::move(keeper);
+  command->pid_ = command->keeper_->command();
   return command;
 }
 
@@ -156,7 +131,6 @@ OwnedCommand::~OwnedCommand() {
 
 void OwnedCommand::Start(const std::string& folder) {
   if (pid_ <= 0) return;
-  setpgid(pid_, pid_);
   has_terminal_ = isatty(STDIN_FILENO) != 0 && tcgetpgrp(STDIN_FILENO) == getpgrp();
   if (has_terminal_) {
     signal(SIGTTOU, SIG_IGN);
@@ -171,17 +145,10 @@ void OwnedCommand::Signal(int signal) const {
 }
 
 std::optional<int> OwnedCommand::Ended() {
-  int status = 0;
-  for (pid_t ended = 0; (ended = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0;) {
-    if (ended != pid_) continue;
-    if (WIFSTOPPED(status)) {
-      // Ctrl-Z: the shell knows this process alone, and would wait for ever.
-      kill(-pid_, SIGCONT);
-      continue;
-    }
-    code_ = WIFEXITED(status) ? WEXITSTATUS(status) : kSignalled + WTERMSIG(status);
-    TakeTerminalBack();
-  }
+  if (pid_ <= 0) return std::nullopt;
+  const bool was_running = !code_.has_value();
+  code_ = keeper_->CommandEnded();
+  if (was_running && code_.has_value()) TakeTerminalBack();
   return code_;
 }
 
@@ -214,14 +181,10 @@ void OwnedCommand::KillAll(std::chrono::milliseconds patience) {
   Signal(SIGKILL);
   TakeTerminalBack();
   const auto give_up = std::chrono::steady_clock::now() + patience;
-  // Each that ends may leave children of its own.
-  while (std::chrono::steady_clock::now() < give_up) {
-    const std::vector<pid_t> children = Children();
-    for (const pid_t child : children) kill(child, SIGKILL);
-    Ended();
-    if (children.empty()) return;
+  while (keeper_->KillDescendants() && std::chrono::steady_clock::now() < give_up) {
     std::this_thread::sleep_for(kPause);
   }
+  Ended();
 }
 
 }  // namespace hexad::compute::files

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "compute/files/mount/keeper.h"
 
 namespace hexad::compute::files {
 
@@ -43,8 +44,9 @@ class OwnedCommand {
 
   void TakeTerminalBack() const;
 
-  pid_t pid_ = 0;
-  int go_ = -1;  // a pipe: the folder's name starts it
+  std::unique_ptr<Keeper> keeper_;  // null without a command
+  pid_t pid_ = 0;                   // the command's, and its process group's
+  int go_ = -1;                     // a pipe: the folder's name starts it
   bool has_terminal_ = false;
   uid_t user_ = 0;
   gid_t group_ = 0;

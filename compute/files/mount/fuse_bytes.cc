@@ -1,0 +1,113 @@
+#include "compute/files/mount/fuse_bytes.h"
+
+#include <fcntl.h>
+#include <linux/falloc.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "compute/files/mount/write_calls.h"
+
+namespace hexad::compute::files {
+namespace {
+
+void ReadBytes(fuse_req_t request, fuse_ino_t file, size_t size, off_t offset, fuse_file_info*) {
+  // Of a thread that is in the midst of a write(), what it writes may be read from here.
+  FilesOf(request).Read([file = Ino(file), offset = static_cast<uint64_t>(offset),
+                         size](MountState& state) { return state.files.Read(file, offset, size); },
+                        [request](const Answer<std::string>& bytes) {
+                          if (!bytes.ok()) return (void)fuse_reply_err(request, bytes.error);
+                          fuse_reply_buf(request, bytes.value.data(), bytes.value.size());
+                        });
+}
+
+// The bytes lie in the request's buffer, which is used again once the handler has returned.
+struct WriteAttempt {
+  WritePart part;
+  std::string_view bytes;
+  FileTime now;
+  std::shared_ptr<const std::string> kept = nullptr;
+
+  void Keep() {
+    if (kept != nullptr) return;
+    kept = std::make_shared<const std::string>(bytes);
+    bytes = *kept;
+  }
+  Answer<Done> operator()(MountState& state) const {
+    return state.files.Write(part.file, part.offset, bytes, now);
+  }
+};
+
+void WriteBytes(fuse_req_t request, fuse_ino_t file, const char* bytes, size_t size, off_t offset,
+                fuse_file_info* info) {
+  WritePart part{.thread = fuse_req_ctx(request)->pid,
+                 .file = Ino(file),
+                 .offset = static_cast<uint64_t>(offset),
+                 .size = size,
+                 .is_whole = info->writepage != 0 || (info->flags & O_DIRECT) != 0};
+  // Before the answer: until then the thread cannot leave its call.
+  if (part.MayHaveRest()) part.calls = WriteCallsOf(part.thread);
+  FilesOf(request).Change(WriteAttempt{part, {bytes, size}, Now()},
+                          [request, size](const Answer<Done>& written) {
+                            if (!written.ok()) return (void)fuse_reply_err(request, written.error);
+                            fuse_reply_write(request, size);
+                          });
+}
+
+void Sync(fuse_req_t request, fuse_ino_t, int, fuse_file_info*) {
+  Asked(request).Sync([request](int error) { fuse_reply_err(request, error); });
+}
+
+// Each close(), that of a process which ends as well: its write() calls have returned.
+void Close(fuse_req_t request, fuse_ino_t, fuse_file_info*) {
+  Asked(request);
+  fuse_reply_err(request, 0);
+}
+
+void Allocate(fuse_req_t request, fuse_ino_t file, int mode, off_t offset, off_t length,
+              fuse_file_info*) {
+  const bool keeps_size = (mode & FALLOC_FL_KEEP_SIZE) != 0;
+  const int rest = mode & ~FALLOC_FL_KEEP_SIZE;
+  const bool clears = rest == FALLOC_FL_PUNCH_HOLE || rest == FALLOC_FL_ZERO_RANGE;
+  if (rest != 0 && !clears) return (void)fuse_reply_err(request, EOPNOTSUPP);
+  const auto from = static_cast<uint64_t>(offset);
+  const auto size = static_cast<uint64_t>(length);
+  Asked(request).Change(
+      [=, file = Ino(file), now = Now()](MountState& state) {
+        Answer<Done> answer;
+        if (!keeps_size) answer = state.files.Reserve(file, from + size, now);
+        if (answer.ok() && clears) answer = state.files.Punch(file, from, size, now);
+        return answer;
+      },
+      ReplyDone(request));
+}
+
+void Seek(fuse_req_t request, fuse_ino_t file, off_t offset, int whence, fuse_file_info*) {
+  if (whence != SEEK_DATA && whence != SEEK_HOLE) return (void)fuse_reply_err(request, EINVAL);
+  Asked(request).Read(
+      [file = Ino(file), from = static_cast<uint64_t>(offset), whence](MountState& state) {
+        return whence == SEEK_DATA ? state.files.NextData(file, from)
+                                   : state.files.NextHole(file, from);
+      },
+      [request](const Answer<uint64_t>& found) {
+        if (!found.ok()) return (void)fuse_reply_err(request, found.error);
+        fuse_reply_lseek(request, static_cast<off_t>(found.value));
+      });
+}
+
+}  // namespace
+
+void AddByteOperations(fuse_lowlevel_ops& ops) {
+  ops.read = ReadBytes;
+  ops.write = WriteBytes;
+  ops.flush = Close;
+  ops.fsync = Sync;
+  ops.fsyncdir = Sync;
+  ops.fallocate = Allocate;
+  ops.lseek = Seek;
+}
+
+}  // namespace hexad::compute::files

@@ -1,0 +1,11 @@
+// The kernel's requests about names: look up, forget, make, link, remove, rename.
+#pragma once
+
+#include "compute/files/mount/fuse_request.h"
+
+namespace hexad::compute::files {
+
+// Sets the handlers of these requests in `ops`.
+void AddNameOperations(fuse_lowlevel_ops& ops);
+
+}  // namespace hexad::compute::files
