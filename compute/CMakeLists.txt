@@ -5,9 +5,17 @@ hexad_library(hexad_compute_core SOURCES ${core_sources} LINK hexad_quorum hexad
 # What an engine needs: compute/engine.h, and the texts that go with it.
 hexad_library(hexad_compute_engine SOURCES engine.cc place_text.cc LINK hexad_compute_core absl::time)
 
+# Registers and repairs reach the nodes through compute/io/node_calls.h alone: the simulator links them too.
+file(GLOB repair_core_sources CONFIGURE_DEPENDS repair/core/*.cc)
+hexad_library(hexad_repair_core SOURCES ${repair_core_sources} LINK hexad_quorum)
+hexad_library(hexad_registers SOURCES io/register_client.cc LINK hexad_repair_core absl::synchronization)
+file(GLOB repair_sources CONFIGURE_DEPENDS repair/*.cc)
+hexad_library(hexad_repair SOURCES ${repair_sources} LINK hexad_registers hexad_proto)
+
 file(GLOB io_sources CONFIGURE_DEPENDS io/*.cc)
+list(FILTER io_sources EXCLUDE REGEX "/register_client\\.cc$")
 hexad_library(hexad_compute_io SOURCES ${io_sources}
-              LINK hexad_compute_core hexad_proto hexad_topology gRPC::grpc++ Threads::Threads)
+              LINK hexad_compute_core hexad_registers hexad_proto hexad_topology gRPC::grpc++ Threads::Threads)
 
 # An engine's calls over a core that somebody drives: a process, or the simulator.
 hexad_library(hexad_blocking_volume SOURCES host/blocking_volume.cc LINK hexad_compute_engine)
@@ -15,7 +23,7 @@ hexad_library(hexad_blocking_volume SOURCES host/blocking_volume.cc LINK hexad_c
 file(GLOB host_sources CONFIGURE_DEPENDS host/*.cc)
 list(FILTER host_sources EXCLUDE REGEX "/blocking_volume\\.cc$")
 hexad_library(hexad_compute_host SOURCES ${host_sources}
-              LINK hexad_compute_io hexad_blocking_volume hexad_compute_engine hexad_metrics)
+              LINK hexad_compute_io hexad_repair hexad_blocking_volume hexad_compute_engine hexad_metrics)
 target_compile_definitions(hexad_compute_host PUBLIC HEXAD_VERSION="${PROJECT_VERSION}")
 
 # What programs of others link: compute/engine.h, and all that is behind it.
@@ -71,5 +79,9 @@ hexad_library(hexad_files_mount SOURCES ${mount_sources}
 add_executable(hexad-mount files/mount/main.cc)
 target_link_libraries(hexad-mount PRIVATE hexad_files_mount hexad_compute_host hexad_process CLI11::CLI11)
 
+# hexad-compute alone needs these. They write a log, and the engine does not.
+file(GLOB server_sources CONFIGURE_DEPENDS server/*.cc)
+hexad_library(hexad_compute_server SOURCES ${server_sources} LINK hexad_compute_host hexad_process spdlog::spdlog)
+
 add_executable(hexad-compute main.cc)
-target_link_libraries(hexad-compute PRIVATE hexad_compute_host hexad_compute_sql hexad_process CLI11::CLI11)
+target_link_libraries(hexad-compute PRIVATE hexad_compute_server hexad_compute_sql hexad_process CLI11::CLI11)

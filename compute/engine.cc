@@ -19,6 +19,7 @@ std::string_view NameOf(VolumeMode mode) {
 std::string_view StateOf(const quorum::PgDescription::MemberState& segment) {
   if (!segment.up) return "down";
   if (!segment.trusted) return "untrusted";
+  if (segment.joining) return "joining";
   return segment.lagging ? "lagging" : "up";
 }
 

@@ -208,6 +208,12 @@ class Volume {
   virtual std::vector<CommitReceipt> ReceiptsAfter(Lsn /*commit*/, size_t /*most*/) const {
     return {};
   }
+  // For benches: calls `listener` for every ack of a segment from now on, on the same thread and in
+  // the same order as OnDurable's callbacks. It replaces the last listener; nullptr ends it, but acks
+  // that came before may still be told. An ack says nothing about durability. False: this volume
+  // cannot tell its acks.
+  using AckListener = std::function<void(const quorum::AckTimed&)>;
+  virtual bool ListenToAcks(const AckListener& /*listener*/) { return false; }
 };
 
 struct CreateOptions {

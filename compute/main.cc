@@ -17,11 +17,14 @@
 #include <utility>
 #include <vector>
 
+#include "compute/host/cluster_client.h"
 #include "compute/host/compute_metrics.h"
-#include "compute/host/compute_service.h"
-#include "compute/host/open_volumes.h"
 #include "compute/io/call_thread.h"
 #include "compute/io/clocks.h"
+#include "compute/server/compute_service.h"
+#include "compute/server/open_volumes.h"
+#include "compute/server/repair_thread.h"
+#include "compute/server/succession.h"
 #include "compute/sql/session/server.h"
 #include "metrics/metrics_server.h"
 #include "process/freed_memory.h"
@@ -50,6 +53,10 @@ struct Flags {
   std::string password_file;
   std::string log_level = "info";
   std::vector<std::string> volumes;
+  uint32_t repair_after_ms = static_cast<uint32_t>(RepairOptions().repair_after.millis());
+  bool no_repair = false;
+  std::string computes;
+  bool standby = false;
 };
 
 int Fail(const absl::Status& status) {
@@ -94,6 +101,7 @@ class Sweep {
     std::unique_lock lock(mutex_);
     while (!changed_.wait_for(lock, stop, kSweepEvery, [] { return false; })) {
       if (stop.stop_requested()) return;
+      if (volumes.is_standby()) continue;
       if (const int closed = volumes.CloseDropped(); closed > 0) {
         spdlog::info("{} volume(s) closed that were dropped", closed);
       }
@@ -150,21 +158,35 @@ absl::StatusOr<std::unique_ptr<sql::Server>> StartSql(const Flags& flags, OpenVo
   return server;
 }
 
+std::unique_ptr<RepairThread> StartRepair(const Flags& flags,
+                                          const std::shared_ptr<const ClusterNodes>& nodes,
+                                          metrics::MetricsServer& server) {
+  if (flags.no_repair) return nullptr;
+  const RepairOptions options{.repair_after = Duration::Millis(flags.repair_after_ms)};
+  return std::make_unique<RepairThread>(nodes, options, RepairMetrics(server));
+}
+
 int Run(const Flags& flags, const sigset_t& signals) {
   process::RaiseFileLimit();
   const process::FreedMemory freed_memory(process::FreedMemory::kLittle);
   const auto topology = topology::LoadTopology(flags.topology);
   if (!topology.ok()) return Fail(topology.status());
+  if (!flags.computes.empty()) {
+    if (const auto listed = ReadComputes(flags.computes); !listed.ok())
+      return Fail(listed.status());
+  }
   auto metrics_server = metrics::MetricsServer::Start(flags.metrics);
   if (!metrics_server.ok()) return Fail(metrics_server.status());
   grpc::ServerBuilder builder;
   ServeWithCallThread(builder.AddCompletionQueue());
-  auto cluster = Cluster::Connect(*topology, kConnectTimeout);
-  if (!cluster.ok()) return Fail(cluster.status());
+  const auto nodes = ConnectNodes(*topology, kConnectTimeout);
+  if (!nodes.ok()) return Fail(nodes.status());
 
-  OpenVolumes volumes(*std::move(cluster));
+  OpenVolumes volumes(std::make_unique<ClusterClient>(*nodes));
   ComputeMetrics metrics(**metrics_server, [&volumes] { return volumes.All(); });
-  ComputeService service(volumes);
+  if (flags.standby) volumes.StandBy();
+  Succession succession({flags.id, flags.computes, flags.volumes}, volumes);
+  ComputeService service(volumes, &succession);
   grpc::ResourceQuota quota("compute");
   quota.SetMaxThreads(kMaxThreads);
   int port = 0;
@@ -179,13 +201,18 @@ int Run(const Flags& flags, const sigset_t& signals) {
   }
   spdlog::info("{} serves on port {}, metrics on port {}, cluster {:x}", flags.id, port,
                (*metrics_server)->port(), volumes.cluster().value());
+  auto repair = StartRepair(flags, *nodes, **metrics_server);
   auto sql = StartSql(flags, volumes);
   if (!sql.ok()) return Fail(sql.status());
-  if (const absl::Status status = volumes.StartAll(flags.volumes); !status.ok()) {
-    return Fail(status);
-  }
+  const absl::Status started = flags.standby ? absl::OkStatus() : volumes.StartAll(flags.volumes);
+  if (!started.ok()) return Fail(started);
+  succession.Start([sessions = sql->get()] {
+    if (sessions != nullptr) sessions->EndSessions();
+  });
   auto sweep = std::make_unique<Sweep>(volumes);
   const absl::Status ended = Watch(signals, volumes, service, sql->get());
+  repair.reset();
+  succession.Stop();
   sweep.reset();
   // First: calls that wait for storage end, and the servers need not wait for them.
   volumes.CloseAll();
@@ -209,6 +236,19 @@ int main(int argc, char** argv) {
   app.add_option("--password-file", flags.password_file,
                  "who may log in to SQL, a line user:password each; empty: whoever reaches it");
   app.add_option("--volume", flags.volumes, "volumes to open at start, by comma")->delimiter(',');
+  const std::map<std::string, uint32_t> millis = {
+      {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"min", 60'000}, {"h", 3'600'000}};
+  app.add_option("--repair-after", flags.repair_after_ms,
+                 "a silent node loses its segments after so long, such as 90s; default 10m")
+      ->transform(CLI::AsNumberWithUnit(millis, CLI::AsNumberWithUnit::UNIT_REQUIRED))
+      ->check(CLI::PositiveNumber)
+      ->option_text("DURATION");
+  app.add_flag("--no-repair", flags.no_repair, "leave repairs to other processes");
+  CLI::Option* computes =
+      app.add_option("--computes", flags.computes,
+                     "a file that lists the writer and its standbys, a line ID HOST:PORT each");
+  app.add_flag("--standby", flags.standby, "open no volume until the writer is lost")
+      ->needs(computes);
   app.add_option("--log-level", flags.log_level, "trace, debug, info, warn, error, off")
       ->check(CLI::IsMember(hexad::process::LogLevels()))
       ->capture_default_str();

@@ -3,7 +3,7 @@
 //
 // Within an epoch commit times rise, each by a microsecond at least. So a time names one commit, and
 // segments find it by halving. From one epoch to the next they may fall: a look-up by time goes
-// through the epochs, newest first (storage-node/core/chain_index.h).
+// through the epochs, newest first (storage-node/log/chain_index.h).
 //
 // A clock that jumps ahead is followed at once: machines sleep. One that jumps back is followed when
 // it returns to where it was before it jumped ahead, or has gone on from there for kMoment; until

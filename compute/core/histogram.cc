@@ -69,4 +69,14 @@ std::vector<uint64_t> Histogram::CountsBetween(std::span<const uint64_t> bounds)
   return counts;
 }
 
+std::vector<Histogram::Bucket> Histogram::Buckets() const {
+  std::vector<Bucket> filled;
+  for (int bucket = 0; bucket < kBuckets; ++bucket) {
+    const uint64_t count = buckets_[static_cast<size_t>(bucket)];
+    if (count == 0) continue;
+    filled.push_back({bucket == kBuckets - 1 ? max_ : std::min(EndOf(bucket), max_), count});
+  }
+  return filled;
+}
+
 }  // namespace hexad::compute

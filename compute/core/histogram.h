@@ -27,6 +27,12 @@ class Histogram {
   // How many samples fall at or below each of `bounds` (rising) and above the one before; one more
   // entry for those above the last. A sample counts where its bucket ends.
   std::vector<uint64_t> CountsBetween(std::span<const uint64_t> bounds) const;
+  // The buckets that hold samples, rising. None ends above max().
+  struct Bucket {
+    uint64_t at_most = 0;
+    uint64_t count = 0;
+  };
+  std::vector<Bucket> Buckets() const;
 
  private:
   static constexpr int kExact = 64;

@@ -16,14 +16,21 @@ struct Run {
   size_t length = 0;
 };
 
+// The first of the longest runs of equal bytes, if it is longer than kShiftCosts. A run that beats the
+// best one so far must cover the next probe, so most bytes that differ are never looked at.
 Run LongestEqual(std::string_view a, std::string_view b) {
   const size_t size = std::min(a.size(), b.size());
   Run longest;
-  for (size_t at = 0; at + longest.length < size; ++at) {
-    const auto differ = std::mismatch(a.begin() + at, a.begin() + size, b.begin() + at).first;
-    const auto end = static_cast<size_t>(differ - a.begin());
-    if (end - at > longest.length) longest = {at, end - at};
-    at = end;
+  size_t to_beat = kShiftCosts;
+  for (size_t probe = to_beat; probe < size; probe += to_beat + 1) {
+    if (a[probe] != b[probe]) continue;
+    size_t first = probe;
+    while (first > 0 && a[first - 1] == b[first - 1]) --first;
+    const auto differ = std::mismatch(a.begin() + probe, a.begin() + size, b.begin() + probe).first;
+    probe = static_cast<size_t>(differ - a.begin());
+    if (probe - first <= to_beat) continue;
+    longest = {first, probe - first};
+    to_beat = longest.length;
   }
   return longest;
 }
@@ -40,7 +47,7 @@ std::optional<quorum::Shift> FindMovedBytes(std::string_view page, uint32_t offs
   const Run up = LongestEqual(bytes.substr(skipped), page.substr(up_from));
   const auto down_from = std::min<uint32_t>(offset + kPointerBytes, page.size());
   const Run down = LongestEqual(bytes, page.substr(down_from));
-  if (std::max(up.length, down.length) <= kShiftCosts) return std::nullopt;
+  if (std::max(up.length, down.length) == 0) return std::nullopt;
 
   const bool is_up = up.length >= down.length;
   const Run& run = is_up ? up : down;

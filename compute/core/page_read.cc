@@ -68,7 +68,7 @@ void PageReadCore::AskMore(bool hedges, Instant now, Effects& out) {
 std::optional<int> PageReadCore::Choose(PageSources::Pg& pg) const {
   if (stale_.empty()) return pg.selector.Pick(question_.complete_to, tried_);
   for (int i = 0; i < static_cast<int>(pg.membership.members.size()); ++i) {
-    if (!tried_.Has(i)) return i;
+    if (!tried_.Has(i) && pg.askable.Has(i)) return i;
   }
   return std::nullopt;
 }
@@ -78,7 +78,7 @@ void PageReadCore::EndRound(const PageSources::Pg& pg, Instant now, Effects& out
   const std::string what =
       absl::StrCat("page ", question_.page.value(), " at ", question_.read_point.value(),
                    " from PG ", absl::Hex(question_.to.pg.value()));
-  const int members = static_cast<int>(pg.membership.members.size());
+  const int members = pg.membership.Quorums().read.members().size();
   // One that is down or behind may have a copy that is sound.
   if (damaged_ > 0 && damaged_ + out_of_range_ == members) {
     return End(absl::DataLossError(
@@ -131,8 +131,11 @@ void PageReadCore::Note(PageSources::Pg& pg, const SegmentAnswered& answered, Ef
   if (refused == nullptr) return;
   out_of_range_ += refused->reason == RefusalReason::kOutOfRange ? 1 : 0;
   damaged_ += refused->reason == RefusalReason::kDamaged ? 1 : 0;
-  if (refused->reason != RefusalReason::kStaleEpoch) return;
-  stale_.Add(answered.member);
+  if (refused->reason == RefusalReason::kStaleEpoch) {
+    stale_.Add(answered.member);
+  } else if (!refused->membership || refused->membership->epoch == question_.to.membership_epoch) {
+    return;
+  }
   ReadRefused stale{node, *refused};
   stale.refused.from = question_.to;
   out.emplace_back(std::move(stale));

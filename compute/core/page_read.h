@@ -50,7 +50,7 @@ struct AskSegment {
   NodeId node;
   bool hedges = false;  // another one was asked before, and is late
 };
-// A segment refused a page read because it promised something higher.
+// A segment refused a page read because it promised something higher, or has another membership.
 struct ReadRefused {
   NodeId node;
   quorum::Refused refused;

@@ -11,9 +11,20 @@ void PageSources::AddPg(const quorum::Membership& membership) {
   const int members = static_cast<int>(membership.members.size());
   index_of_[membership.pg] = pgs_.size();
   pgs_.push_back(Pg{membership, quorum::SegmentSelector(members, prng_.Next())});
-  for (int i = 0; i < members; ++i) {
-    const auto up = up_.find(membership.members[static_cast<size_t>(i)].node);
-    pgs_.back().selector.SetUp(i, up != up_.end() && up->second);
+  Connect(pgs_.back());
+}
+
+void PageSources::Connect(Pg& pg) const {
+  const std::vector<quorum::Member>& members = pg.membership.members;
+  pg.askable = quorum::MemberSet();
+  for (int i = 0; i < static_cast<int>(members.size()); ++i) {
+    const NodeId& node = members[i].node;
+    const auto up = up_.find(node);
+    const bool is_its_disk = up == up_.end()
+                                 ? std::ranges::count(members, node, &quorum::Member::node) == 1
+                                 : pg.membership.IndexOf(node, up->second) == i;
+    if (is_its_disk && pg.membership.Counts(i)) pg.askable.Add(i);
+    pg.selector.SetUp(i, up != up_.end() && pg.askable.Has(i));
   }
 }
 
@@ -37,19 +48,39 @@ void PageSources::Grown(const quorum::Manifest& manifest) {
   manifest_ = manifest;
 }
 
-void PageSources::SetUp(const NodeId& node, bool up) {
-  up_[node] = up;
-  for (Pg& pg : pgs_) {
-    const auto member = pg.membership.IndexOf(node);
-    if (member.has_value()) pg.selector.SetUp(*member, up);
+void PageSources::Adopt(const quorum::Membership& membership, bool has_writer) {
+  Pg* pg = Find(membership.pg);
+  if (pg == nullptr || membership.epoch <= pg->membership.epoch) return;
+  std::vector<std::optional<int>> before;
+  before.reserve(membership.members.size());
+  for (const quorum::Member& member : membership.members) {
+    before.push_back(pg->membership.IndexOf(member.node, member.incarnation));
   }
+  pg->membership = membership;
+  pg->selector.Renumber(before);
+  Connect(*pg);
+  if (has_writer) return;
+  for (int i = 0; i < static_cast<int>(before.size()); ++i) {
+    if (pg->selector.scl(i).IsNone()) pg->selector.SetScl(i, Lsn::Max());
+  }
+}
+
+void PageSources::NodeUp(const NodeId& node, Incarnation disk) {
+  up_[node] = disk;
+  for (Pg& pg : pgs_) Connect(pg);
+}
+
+void PageSources::NodeDown(const NodeId& node) {
+  up_.erase(node);
+  for (Pg& pg : pgs_) Connect(pg);
 }
 
 void PageSources::Heard(const NodeId& node, const quorum::SegmentAnswer& answer) {
   const auto learn = [&](const quorum::Envelope& from, Lsn scl) {
     Pg* pg = from.epoch == claim_.epoch ? Find(from.pg) : nullptr;
-    if (pg == nullptr) return;
-    const auto member = pg->membership.IndexOf(node);
+    const auto up = up_.find(node);
+    if (pg == nullptr || up == up_.end()) return;
+    const auto member = pg->membership.IndexOf(node, up->second);
     if (member.has_value()) pg->selector.SetScl(*member, scl);
   };
   if (const auto* ack = std::get_if<quorum::Ack>(&answer)) learn(ack->from, ack->scl);

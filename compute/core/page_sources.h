@@ -23,6 +23,8 @@ class PageSources {
   struct Pg {
     quorum::Membership membership;
     quorum::SegmentSelector selector;
+    // The members that count, without those whose node has, or may have, another disk.
+    quorum::MemberSet askable = {};
   };
   // Per PG and member: the SCL that it told along the epoch's path.
   using Scls = std::vector<std::vector<std::optional<Lsn>>>;
@@ -38,7 +40,12 @@ class PageSources {
   void Begin(Claim claim, const quorum::Manifest& manifest, const Scls& scls);
   // The volume has more PGs. REQUIRES: Begin before.
   void Grown(const quorum::Manifest& manifest);
-  void SetUp(const NodeId& node, bool up);
+  // The PG has a newer membership: its members are numbered anew. `has_writer`: the SCLs of new
+  // members will be heard; otherwise they are tried, and refuse if they are not complete. REQUIRES:
+  // no read of the PG goes on.
+  void Adopt(const quorum::Membership& membership, bool has_writer);
+  void NodeUp(const NodeId& node, Incarnation disk);
+  void NodeDown(const NodeId& node);
   // An answer on a writer's stream may tell the segment's SCL.
   void Heard(const NodeId& node, const quorum::SegmentAnswer& answer);
 
@@ -52,13 +59,14 @@ class PageSources {
 
  private:
   void AddPg(const quorum::Membership& membership);
+  void Connect(Pg& pg) const;  // by `up_`
 
   Prng prng_;
   Claim claim_;
   quorum::Manifest manifest_;  // empty until Begin
   std::vector<Pg> pgs_;
   std::map<PgId, size_t> index_of_;
-  std::map<NodeId, bool> up_;
+  std::map<NodeId, Incarnation> up_;  // the connected nodes, and their disks
 };
 
 }  // namespace hexad::compute

@@ -104,7 +104,7 @@ absl::Status PagedVolume::WhyNoCommit(Instant now) const {
 
 std::optional<absl::StatusOr<Lsn>> PagedVolume::TryCommit(const Mtr& mtr, const Terms& terms,
                                                           Instant now, Effects& out) {
-  if (const absl::Status status = CheckMtr(mtr); !status.ok()) return status;
+  if (absl::Status status = CheckMtr(mtr); !status.ok()) return status;
   Held held;
   const Attempt attempt = AttemptCommit(mtr, PagesOf(mtr), terms, held, now, out);
   Release(held);

@@ -6,10 +6,57 @@
 #include "absl/strings/str_cat.h"
 #include "compute/core/user_error.h"
 #include "quorum/base/check.h"
+#include "quorum/sets/placed_pg_id.h"
+#include "quorum/told_membership.h"
 
 namespace hexad::compute {
 
 using backtrack::OpenMode;
+
+namespace {
+
+// The node's disk by the manifest. A disk that is not the roster's has come later; of several the one
+// in the membership that changed most often is taken.
+Incarnation NewestDiskOf(const quorum::RosterNode& node, const quorum::Manifest& manifest) {
+  Incarnation disk = node.incarnation;
+  MembershipEpoch newest(0);
+  for (const quorum::Membership& pg : manifest.pgs) {
+    const std::optional<int> member = pg.IndexOf(node.node);
+    if (!member.has_value() || pg.epoch < newest) continue;
+    const Incarnation admitted = pg.members[*member].incarnation;
+    if (admitted == node.incarnation || admitted == Incarnation()) continue;
+    disk = admitted;
+    newest = pg.epoch;
+  }
+  return disk;
+}
+
+// The nodes that can take a new PG, with the disks that they have now. The roster names no disk for
+// a node that was added to the cluster: it is used only while it is connected.
+std::vector<quorum::RosterNode> DisksNow(const std::vector<quorum::RosterNode>& roster,
+                                         const std::map<NodeId, Incarnation>& connected,
+                                         const quorum::Manifest& manifest) {
+  std::vector<quorum::RosterNode> disks;
+  for (const quorum::RosterNode& node : roster) {
+    if (const auto up = connected.find(node.node); up != connected.end()) {
+      disks.push_back({node.node, node.az, up->second});
+    } else if (node.incarnation != Incarnation()) {
+      disks.push_back({node.node, node.az, NewestDiskOf(node, manifest)});
+    }
+  }
+  return disks;
+}
+
+// The id of a new PG, which has MakePgId's so far.
+PgId IdOfPlaced(const quorum::Membership& added, std::vector<quorum::RosterNode> roster) {
+  std::erase_if(roster, [](const auto& node) { return node.incarnation == Incarnation(); });
+  const auto founders =
+      quorum::PlaceSegments(added.pg.value(), roster, static_cast<int>(added.copies()));
+  if (founders.ok() && *founders == added.members) return added.pg;
+  return quorum::PlacedPgId(added.pg, added.members);
+}
+
+}  // namespace
 
 VolumeCore::VolumeCore(VolumeCoreOptions options)
     : options_(std::move(options)), prng_(options_.seed), marks_(options_.mark_every) {}
@@ -70,6 +117,9 @@ void VolumeCore::On(const quorum::NodeUp& up, Instant now, Effects& out) {
   FeedEither(up, now, out);
   if (search_.has_value()) AskFor(*search_, up.node, out);
   if (going_back_.has_value()) AskFor(going_back_->lookup, up.node, out);
+  // A PG may have waited for a place.
+  const auto listed = std::ranges::find(options_.roster, up.node, &quorum::RosterNode::node);
+  if (listed != options_.roster.end() && listed->incarnation == Incarnation()) GrowOn(now, out);
 }
 
 void VolumeCore::On(const quorum::NodeDown& down, Instant now, Effects& out) {
@@ -85,6 +135,7 @@ void VolumeCore::On(const quorum::NodeAnswered& answered, Instant now, Effects& 
     mode_ = OpenMode::kAutomatic;
     StartOpening(now, out);
   }
+  if (refused != nullptr && writer_ == nullptr) LearnFrom(*refused, now, out);
   const auto* found = std::get_if<quorum::CommitFound>(&answered.answer);
   if (found == nullptr || opening_ != nullptr) return FeedEither(answered, now, out);
   if (search_.has_value()) {
@@ -100,8 +151,27 @@ void VolumeCore::On(const quorum::NodeAnswered& answered, Instant now, Effects& 
 }
 
 void VolumeCore::On(const ReadRefused& read, Instant now, Effects& out) {
-  if (writer_ == nullptr || phase_ == Phase::kFenced || read.refused.from.epoch != epoch_) return;
-  Feed(quorum::NodeAnswered{read.node, read.refused}, now, out);
+  if (phase_ == Phase::kFenced || read.refused.from.epoch != epoch_) return;
+  if (writer_ != nullptr) return Feed(quorum::NodeAnswered{read.node, read.refused}, now, out);
+  LearnFrom(read.refused, now, out);
+  const quorum::Membership* told = quorum::ToldMembership(read.refused);
+  if (told == nullptr || !connected_.contains(read.node)) return;
+  // A segment that is behind would refuse the next round of the read, too.
+  for (const quorum::Membership& pg : manifest_.pgs) {
+    if (pg.pg != told->pg || pg.epoch <= told->epoch) continue;
+    out.emplace_back(quorum::Send{read.node, quorum::Install{read.refused.from, pg}});
+  }
+}
+
+void VolumeCore::LearnFrom(const quorum::Refused& refused, Instant now, Effects& out) {
+  const quorum::Membership* told = quorum::ToldMembership(refused);
+  if (told == nullptr || phase_ == Phase::kFenced) return;
+  const auto known = std::ranges::find(manifest_.pgs, told->pg, &quorum::Membership::pg);
+  if (known == manifest_.pgs.end() || known->epoch >= told->epoch) return;
+  quorum::MembershipChanged changed{*told};
+  Got(changed, now, out);
+  // An opening takes a newer membership from anybody.
+  if (opening_ != nullptr) FeedOpening(quorum::NodeAnswered{NodeId(), refused}, now, out);
 }
 
 void VolumeCore::On(const quorum::LineStands& stands, Instant now, Effects& out) {
@@ -138,13 +208,15 @@ void VolumeCore::GrowOn(Instant now, Effects& out) {
   quorum::Membership added;
   added.pg = quorum::MakePgId(manifest_.timeline, static_cast<uint32_t>(manifest_.pgs.size()));
   added.write = first.write;
-  auto members = quorum::PlaceSegments(added.pg.value(), options_.roster,
-                                       static_cast<int>(first.members.size()));
+  auto members =
+      quorum::PlaceSegments(added.pg.value(), DisksNow(options_.roster, connected_, manifest_),
+                            static_cast<int>(first.copies()));
   if (!members.ok()) {
     reason_ = std::string(members.status().message());
     return;
   }
   added.members = *std::move(members);
+  added.pg = IdOfPlaced(added, options_.roster);
   growing_ = true;
   Feed(quorum::Grow{std::move(added)}, now, out);
 }
@@ -336,6 +408,22 @@ void VolumeCore::Got(quorum::AckTimed& acked, Instant, Effects& out) {
   out.emplace_back(std::move(acked));
 }
 
+// The next opening starts with the memberships of `manifest_`.
+void VolumeCore::Got(quorum::MembershipChanged& changed, Instant, Effects& out) {
+  const quorum::Membership& membership = changed.membership;
+  const auto listed = std::ranges::find(manifest_.pgs, membership.pg, &quorum::Membership::pg);
+  INVARIANT(listed != manifest_.pgs.end());
+  *listed = membership;
+  out.emplace_back(changed);
+  const auto ask_again = [&](backtrack::CommitLookup& lookup) {
+    lookup.Adopt(membership);
+    for (const auto& [node, incarnation] : connected_) AskFor(lookup, node, out);
+  };
+  if (search_.has_value()) ask_again(*search_);
+  if (going_back_.has_value()) ask_again(going_back_->lookup);
+  out.emplace_back(Changed{});
+}
+
 // ---- pictures
 
 Lsn VolumeCore::CompleteTo(size_t pg_index, Lsn read_point) const {
@@ -373,6 +461,8 @@ std::vector<quorum::PgDescription> VolumeCore::Describe() const {
     pg.membership_epoch = membership.epoch;
     for (const quorum::Member& member : membership.members) {
       quorum::PgDescription::MemberState state;
+      state.incarnation = member.incarnation;
+      state.joining = pg.members.size() >= membership.copies();
       state.node = member.node;
       state.az = member.az;
       const auto connected = connected_.find(member.node);

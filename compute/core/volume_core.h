@@ -156,7 +156,8 @@ struct BecameFenced {};
 using VolumeEffect =
     std::variant<quorum::Send, OpeningSend, quorum::MtrIssued, quorum::MtrBlocked, quorum::VdlMoved,
                  quorum::Grown, quorum::AckTimed, TenureBegan, ReadsRestart, CommitsEnded,
-                 OpenEnded, OpeningGaveUp, BacktrackEnded, Located, Changed, BecameFenced>;
+                 OpenEnded, OpeningGaveUp, BacktrackEnded, Located, Changed, BecameFenced,
+                 quorum::MembershipChanged>;
 
 // ---- the core -----------------------------------------------------------------------------------
 
@@ -270,6 +271,7 @@ class VolumeCore {
   static void AskFor(const backtrack::CommitLookup& lookup, const NodeId& node, Effects& out);
   backtrack::CommitLookup LookUp(const backtrack::ForkTarget& target,
                                  std::optional<size_t> branch) const;
+  void LearnFrom(const quorum::Refused& refused, Instant now, Effects& out);  // without a writer
   void GrowOn(Instant now, Effects& out);
   void PinsMoved(Instant now, Effects& out);
   void RetainMore(Instant now, Effects& out);
@@ -285,6 +287,7 @@ class VolumeCore {
   void Got(quorum::Outbid& outbid, Instant now, Effects& out);
   void Got(quorum::Fenced& fenced, Instant now, Effects& out);
   void Got(quorum::AckTimed& acked, Instant now, Effects& out);
+  void Got(quorum::MembershipChanged& changed, Instant now, Effects& out);
 
   // --- tenures (volume_core_tenures.cc)
   void Got(backtrack::Opened& opened, Instant now, Effects& out);

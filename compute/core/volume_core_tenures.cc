@@ -19,6 +19,7 @@ void VolumeCore::StartOpening(Instant now, Effects& out) {
   opening.mode = mode_;
   opening.backtrack = backtrack_;
   opening.named = options_.named;
+  opening.known = manifest_.pgs;
   opening.claimant = prng_.Next();
   opening.seed = prng_.Next();
   opening.lal = options_.lal;

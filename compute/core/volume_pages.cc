@@ -41,9 +41,9 @@ void VolumePages::Step(const VolumeInput& in, Instant now, Effects& out) {
 // What reads learn from an input, before the core does.
 void VolumePages::LearnFrom(const VolumeInput& in) {
   if (const auto* up = std::get_if<quorum::NodeUp>(&in)) {
-    storage_.sources().SetUp(up->node, true);
+    storage_.sources().NodeUp(up->node, up->incarnation);
   } else if (const auto* down = std::get_if<quorum::NodeDown>(&in)) {
-    storage_.sources().SetUp(down->node, false);
+    storage_.sources().NodeDown(down->node);
   } else if (const auto* answered = std::get_if<quorum::NodeAnswered>(&in)) {
     storage_.sources().Heard(answered->node, answered->answer);
   }
@@ -68,6 +68,10 @@ void VolumePages::Follow(size_t first, Instant now, Effects& out) {
       cache_->Grown(grown->manifest.FirstPageOf(grown->manifest.pgs.size() - 1));
     } else if (const auto* restart = std::get_if<ReadsRestart>(&effect)) {
       On(ReadsRestart(*restart), now, out);  // a copy: `out` grows
+    } else if (const auto* newer = std::get_if<quorum::MembershipChanged>(&effect)) {
+      storage_.sources().Adopt(newer->membership, /*has_writer=*/core_.writer() != nullptr);
+      DropFetches(now, out);
+      fetched_ = true;
     } else if (std::holds_alternative<BecameFenced>(effect)) {
       DropFetches(now, out);
     } else if (std::holds_alternative<Changed>(effect)) {
@@ -177,7 +181,7 @@ absl::Status VolumePages::CheckRead(PageNo page, Lsn read_point) const {
 
 std::optional<absl::StatusOr<PageSnapshot>> VolumePages::TryRead(PageNo page, Lsn read_point,
                                                                  Instant now, Effects& out) {
-  if (const absl::Status status = CheckRead(page, read_point); !status.ok()) return status;
+  if (absl::Status status = CheckRead(page, read_point); !status.ok()) return status;
   std::optional<absl::StatusOr<PageSnapshot>> snapshot;
   const KeptPage* cached = FindOrFetch(page, now, out);
   if (cached != nullptr && cached->page_lsn <= read_point) {
@@ -329,7 +333,7 @@ void VolumePages::Fetched(uint64_t read, const absl::StatusOr<quorum::PageRead>&
   fetched_ = true;
 }
 
-// What was read under an earlier epoch is asked again for those who wait for it.
+// What was read under an earlier epoch or membership is asked again for those who wait for it.
 void VolumePages::DropFetches(Instant now, Effects& out) {
   storage_.Forget();
   newest_.clear();

@@ -11,9 +11,9 @@ void CallbackLane::Push(std::function<void()> callback) {
 
 void CallbackLane::Drain() {
   const absl::MutexLock lock(&mutex_);
-  if (draining_) return;
+  if (draining_ || callbacks_.empty()) return;
   draining_ = true;
-  std::deque<std::function<void()>> batch;
+  std::vector<std::function<void()>> batch;
   while (!callbacks_.empty()) {
     batch.swap(callbacks_);
     mutex_.Unlock();

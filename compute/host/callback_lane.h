@@ -2,8 +2,8 @@
 // drains runs what is there, and a second drainer leaves it to the first.
 #pragma once
 
-#include <deque>
 #include <functional>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
@@ -18,7 +18,7 @@ class CallbackLane {
 
  private:
   absl::Mutex mutex_;
-  std::deque<std::function<void()>> callbacks_ ABSL_GUARDED_BY(mutex_);
+  std::vector<std::function<void()>> callbacks_ ABSL_GUARDED_BY(mutex_);
   bool draining_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

@@ -1,6 +1,5 @@
 #include "compute/host/clone_run.h"
 
-#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -8,7 +7,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
-#include "compute/io/storage_link.h"
+#include "compute/io/storage_links.h"
 
 namespace hexad::compute {
 namespace {
@@ -21,16 +20,12 @@ class CloneRun : public LinkListener, public std::enable_shared_from_this<CloneR
       : nodes_(std::move(nodes)), core_(std::move(options)), ended_(nodes_->port->NewEvent()) {}
 
   void Start() {
-    for (const auto& [id, channel] : nodes_->channels) {
-      links_[id] =
-          std::make_shared<StorageLink>(channel, nodes_->id, nodes_->timer, weak_from_this());
-    }
     Step(backtrack::CloneStart{});
-    for (const auto& [id, link] : links_) link->Start();
+    links_->Start(weak_from_this());
   }
   CloneOutcome WaitUntil(Instant deadline) {
     ended_->WaitUntil(deadline);
-    for (const auto& [id, link] : links_) link->Stop([] {});
+    links_->Stop([] {});
     const absl::MutexLock lock(&mutex_);
     stopped_ = true;
     if (outcome_.has_value()) return *std::move(outcome_);
@@ -64,10 +59,10 @@ class CloneRun : public LinkListener, public std::enable_shared_from_this<CloneR
   void Take(backtrack::CloneEffect& effect, std::set<StorageLink*>& to_flush)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     if (auto* send = std::get_if<quorum::Send>(&effect)) {
-      const auto link = links_.find(send->node);
-      if (link == links_.end()) return;  // not in the topology: as good as down
-      link->second->Enqueue(std::move(send->request));
-      to_flush.insert(link->second.get());
+      StorageLink* link = links_->To(send->node);
+      if (link == nullptr) return;  // as good as down
+      link->Enqueue(std::move(send->request));
+      to_flush.insert(link);
     } else if (auto* cloned = std::get_if<backtrack::Cloned>(&effect)) {
       outcome_ = CloneOutcome{absl::OkStatus(), std::move(*cloned), std::nullopt};
       ended_->Set();
@@ -94,7 +89,7 @@ class CloneRun : public LinkListener, public std::enable_shared_from_this<CloneR
   }
 
   const std::shared_ptr<const ClusterNodes> nodes_;
-  std::map<NodeId, std::shared_ptr<StorageLink>> links_;  // made before the first of them starts
+  const std::shared_ptr<StorageLinks> links_ = std::make_shared<StorageLinks>(nodes_);
   absl::Mutex mutex_;
   backtrack::Clone core_ ABSL_GUARDED_BY(mutex_);
   Instant armed_ ABSL_GUARDED_BY(mutex_) = Instant::Never();
@@ -108,6 +103,7 @@ class CloneRun : public LinkListener, public std::enable_shared_from_this<CloneR
 CloneOutcome RunClone(const std::shared_ptr<const ClusterNodes>& nodes,
                       backtrack::CloneOptions options) {
   const Instant deadline = nodes->port->Now() + options.give_up_after + kPatience;
+  nodes->directory->Refresh();
   const auto run = std::make_shared<CloneRun>(nodes, std::move(options));
   run->Start();
   return run->WaitUntil(deadline);

@@ -8,11 +8,15 @@
 #include "absl/strings/str_join.h"
 #include "compute/host/clone_places.h"
 #include "compute/host/clone_run.h"
+#include "compute/host/placement.h"
 #include "compute/host/volume_host.h"
 #include "compute/host/volume_names.h"
 #include "compute/io/clocks.h"
 #include "compute/io/gather.h"
+#include "compute/io/grpc_node_calls.h"
 #include "compute/io/segment_creation.h"
+#include "compute/repair/repair_registers.h"
+#include "proto/repair_codec.h"
 #include "quorum/log/record.h"
 
 namespace hexad::compute {
@@ -24,6 +28,7 @@ constexpr Duration kNameTimeout = Duration::Seconds(5);
 constexpr Duration kCreateTimeout = Duration::Seconds(5);
 constexpr Duration kCreateGrace = Duration::Seconds(1);
 constexpr Duration kDescribeTimeout = Duration::Seconds(2);
+constexpr Duration kDisksTimeout = Duration::Millis(300);
 constexpr int64_t kWriterSilenceMs = 3000;
 
 absl::Status CheckOptions(const CreateOptions& options) {
@@ -37,6 +42,27 @@ absl::Status CheckOptions(const CreateOptions& options) {
   return quorums.status();
 }
 
+// A membership that cannot be decoded tells nothing.
+quorum::Membership NewestMembership(quorum::Membership pg,
+                                    const std::vector<v1::NodeDescription>& nodes) {
+  for (const v1::NodeDescription& node : nodes) {
+    for (const v1::PgReport& report : node.pgs()) {
+      auto told = proto::DecodeMembership(report.membership());
+      if (told.ok() && told->pg == pg.pg && told->epoch > pg.epoch) pg = *std::move(told);
+    }
+  }
+  return pg;
+}
+
+// A disk that fills hears no writer, so its silence proves nothing.
+bool HearsWriter(const v1::NodeDescription& node, const quorum::Membership& pg) {
+  return std::ranges::none_of(node.pgs(), [&](const v1::PgReport& report) {
+    if (!report.has_fill()) return false;
+    const auto told = proto::DecodeMembership(report.membership());
+    return !told.ok() || told->pg == pg.pg;
+  });
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Connect(const topology::Topology& topology,
@@ -47,7 +73,24 @@ absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Connect(const topology::Topolo
 }
 
 ClusterClient::ClusterClient(std::shared_ptr<const ClusterNodes> nodes)
-    : nodes_(std::move(nodes)), registers_(nodes_) {}
+    : nodes_(std::move(nodes)), registers_(std::make_shared<GrpcNodeCalls>(nodes_)) {}
+
+absl::StatusOr<ClusterView> ClusterClient::ViewForPlacing(size_t copies, bool disks) {
+  ClusterView view{nodes_->id, nodes_->roster, {}, {}, NodeOrders(), {}};
+  for (const auto& [id, channel] : nodes_->directory->Known()) view.nodes[id] = channel->az();
+  if (view.nodes.size() > copies) {  // otherwise there is no choice
+    // No volume waits for orders that cannot be read: a repair moves what lands on a drained node.
+    view.orders = ReadOrders(registers_, kDisksTimeout).value_or(NodeOrders());
+    for (const auto& [id, order] : *view.orders) disks = disks || order.drained;
+  }
+  if (!disks) return view;
+  for (const v1::NodeDescription& node : DescribeNodes(false, kDisksTimeout)) {
+    auto report = proto::FromWire(node);
+    if (!report.ok()) return report.status();
+    view.reports[NodeId(node.node())] = *std::move(report);
+  }
+  return view;
+}
 
 // The segments first, then the name: a name never points to nothing. What is left of an attempt
 // that died in between is six empty segments that nobody knows.
@@ -66,8 +109,12 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
   entry.retention = options.retention;
   entry.first_pg.pg = quorum::MakePgId(entry.timeline, 0);
   entry.first_pg.write = options.write;
-  auto members = quorum::PlaceSegments(entry.first_pg.pg.value(), nodes_->roster,
-                                       static_cast<int>(options.of));
+  nodes_->directory->Refresh();
+  const auto view = ViewForPlacing(options.of, true);
+  if (!view.ok()) return view.status();
+  const int copies = static_cast<int>(options.of);
+  auto members =
+      quorum::PlaceSegments(entry.first_pg.pg.value(), DisksForNewPg(*view, copies), copies);
   if (!members.ok()) return members.status();
   entry.first_pg.members = *std::move(members);
 
@@ -175,19 +222,25 @@ absl::StatusOr<std::vector<VolumeEntry>> ClusterClient::List() {
   return entries;
 }
 
-std::vector<v1::NodeDescription> ClusterClient::DescribeNodes() {
+std::vector<v1::NodeDescription> ClusterClient::DescribeNodes(bool with_segments,
+                                                              Duration patience) {
   using Descriptions = Gather<v1::NodeDescription>;
-  auto gather = std::make_shared<Descriptions>(nodes_->channels.size(), nodes_->port->NewEvent(),
+  const NodeDirectory::Channels channels = nodes_->directory->Refresh();
+  auto gather = std::make_shared<Descriptions>(channels.size(), nodes_->port->NewEvent(),
                                                [](const auto&) { return false; });
+  v1::DescribeRequest ask;
+  ask.set_with_segments(with_segments);
+  ask.set_with_pgs(with_segments);
   size_t i = 0;
-  for (const auto& [id, channel] : nodes_->channels) {
-    channel->Describe(true, kDescribeTimeout,
+  for (const auto& [id, channel] : channels) {
+    channel->Describe(ask, patience,
                       [gather, i](auto answer) { gather->Add(i, std::move(answer)); });
     ++i;
   }
   std::vector<v1::NodeDescription> described;
-  for (auto& answer : gather->WaitUntil(nodes_->port->Now() + kDescribeTimeout)) {
-    if (answer.has_value() && answer->ok()) described.push_back(**std::move(answer));
+  for (auto& answer : gather->WaitUntil(nodes_->port->Now() + patience)) {
+    if (!answer.has_value() || !answer->ok()) continue;
+    if (ClusterId((*answer)->cluster()) == nodes_->id) described.push_back(**std::move(answer));
   }
   return described;
 }
@@ -195,14 +248,13 @@ std::vector<v1::NodeDescription> ClusterClient::DescribeNodes() {
 ClusterClient::Segments ClusterClient::FindSegments(const VolumeEntry& entry) {
   std::set<PgId> pgs;
   Segments segments;
-  const std::vector<v1::NodeDescription> nodes = DescribeNodes();
+  const std::vector<v1::NodeDescription> nodes = DescribeNodes(true, kDescribeTimeout);
+  segments.first_pg = NewestMembership(entry.first_pg, nodes);
   segments.clones_not_everywhere = ClonesNotEverywhere(nodes, entry.timeline);
   for (const v1::NodeDescription& node : nodes) {
-    const auto member = entry.first_pg.IndexOf(NodeId(node.node()));
-    if (member.has_value() && entry.first_pg.members[static_cast<size_t>(*member)].incarnation ==
-                                  Incarnation(node.incarnation())) {
-      segments.answered.Add(*member);
-    }
+    const auto member =
+        segments.first_pg.IndexOf(NodeId(node.node()), Incarnation(node.incarnation()));
+    if (member.has_value() && HearsWriter(node, segments.first_pg)) segments.answered.Add(*member);
     for (const auto& segment : node.segments()) {
       if (TimelineId(segment.timeline()) != entry.timeline) continue;
       pgs.insert(PgId(segment.pg()));
@@ -219,7 +271,7 @@ ClusterClient::Segments ClusterClient::FindSegments(const VolumeEntry& entry) {
 absl::StatusOr<int> ClusterClient::DropOrphanClones() {
   const absl::MutexLock one_at_a_time(&orphans_mutex_);
   std::map<TimelineId, FoundClone> clones;
-  for (const v1::NodeDescription& node : DescribeNodes()) {
+  for (const v1::NodeDescription& node : DescribeNodes(true, kDescribeTimeout)) {
     for (const auto& segment : node.segments()) {
       if (segment.ancestors().empty() || segment.dropped()) continue;
       FoundClone& clone = clones[TimelineId(segment.timeline())];
@@ -268,23 +320,23 @@ absl::Status ClusterClient::CheckNoWriter(const VolumeEntry& entry,
                                                       " has a writer, heard ", silent,
                                                       " ms ago; stop it, or use --force"));
   }
-  if (entry.first_pg.Quorums().CanRead(segments.answered)) return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat("volume ", entry.name, " may have a writer: only ", segments.answered.size(),
-                   " of the ", entry.first_pg.members.size(),
-                   " nodes that would have heard it answer; use --force to insist"));
+  if (segments.first_pg.Quorums().CanRead(segments.answered)) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat(
+      "volume ", entry.name, " may have a writer: only ", segments.answered.size(), " of the ",
+      segments.first_pg.copies(), " nodes that would have heard it answer; use --force to insist"));
 }
 
 absl::Status ClusterClient::DropSegments(TimelineId timeline, const std::vector<PgId>& pgs) {
   using Drops = Gather<v1::DropSegmentsAnswer>;
-  auto gather = std::make_shared<Drops>(nodes_->channels.size(), nodes_->port->NewEvent(),
+  const NodeDirectory::Channels channels = nodes_->directory->Known();
+  auto gather = std::make_shared<Drops>(channels.size(), nodes_->port->NewEvent(),
                                         [](const auto&) { return false; });
   v1::DropSegmentsRequest ask;
   ask.set_cluster(nodes_->id.value());
   ask.set_timeline(timeline.value());
   for (const PgId pg : pgs) ask.add_pgs(pg.value());
   size_t i = 0;
-  for (const auto& [id, channel] : nodes_->channels) {
+  for (const auto& [id, channel] : channels) {
     channel->DropSegments(ask, kDescribeTimeout,
                           [gather, i](auto answer) { gather->Add(i, std::move(answer)); });
     ++i;
@@ -292,7 +344,7 @@ absl::Status ClusterClient::DropSegments(TimelineId timeline, const std::vector<
   const auto answers = gather->WaitUntil(nodes_->port->Now() + kDescribeTimeout);
   std::vector<std::string> kept;
   i = 0;
-  for (const auto& [id, channel] : nodes_->channels) {
+  for (const auto& [id, channel] : channels) {
     const auto& answer = answers[i++];
     if (!answer.has_value() || !answer->ok()) kept.push_back(id.value());
   }
@@ -335,7 +387,16 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   }
   auto entry = Find(name);
   if (!entry.ok()) return entry.status();
-  const auto host = std::make_shared<VolumeHost>(nodes_, *std::move(entry), options);
+  nodes_->directory->Refresh();
+  std::vector<quorum::RosterNode> roster = nodes_->roster;
+  if (!options.read_only) {
+    const size_t copies = entry->first_pg.copies();
+    const auto view = ViewForPlacing(copies, false);
+    if (!view.ok()) return view.status();
+    roster = DisksForGrowth(*view, static_cast<int>(copies));
+  }
+  const auto host =
+      std::make_shared<VolumeHost>(nodes_, *std::move(entry), options, std::move(roster));
   if (const absl::Status status = host->Open(); !status.ok()) return status;
   // The user's handle closes the host: its streams and timers hold it only while they run.
   return std::shared_ptr<Volume>(host.get(), [host](Volume*) { host->Close(); });

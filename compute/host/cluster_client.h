@@ -11,6 +11,7 @@
 #include "compute/host/orphan_clones.h"
 #include "compute/io/cluster_nodes.h"
 #include "compute/io/register_client.h"
+#include "compute/repair/core/health.h"
 
 namespace hexad::compute {
 
@@ -34,10 +35,11 @@ class ClusterClient final : public Cluster {
   absl::StatusOr<std::string> ReadFreeName(const std::string& name);
   absl::Status ChangeName(const std::string& name, const quorum::RegisterProposer::Change& change);
   // What the nodes say of a volume's segments: its PGs, how long ago the writer was heard (-1: by
-  // nobody), and which members of the first PG said so, each with the disk that was admitted.
+  // nobody), and which whole members of the first PG's newest membership said so.
   struct Segments {
     std::vector<PgId> pgs;
     int64_t writer_silent_ms = -1;
+    quorum::Membership first_pg;
     quorum::MemberSet answered;
     std::vector<std::string> clones_not_everywhere;  // of this volume: clone_places.h
   };
@@ -50,8 +52,11 @@ class ClusterClient final : public Cluster {
   // Asks every node to forget these PGs. UNAVAILABLE names those that did not.
   absl::Status DropSegments(TimelineId timeline, const std::vector<PgId>& pgs);
 
-  // What every node that answers says of itself.
-  std::vector<v1::NodeDescription> DescribeNodes();
+  // What the cluster's nodes say of themselves within `patience`.
+  std::vector<v1::NodeDescription> DescribeNodes(bool with_segments, Duration patience);
+  // What a placement of `copies` segments needs to know (placement.h). With `disks`, or if a node is
+  // drained, it asks the nodes for their disks.
+  absl::StatusOr<ClusterView> ViewForPlacing(size_t copies, bool disks);
 
   const std::shared_ptr<const ClusterNodes> nodes_;
   absl::Mutex orphans_mutex_;

@@ -163,4 +163,15 @@ ComputeMetrics::ComputeMetrics(metrics::MetricsServer& server, std::function<Vol
 
 ComputeMetrics::~ComputeMetrics() { server_.StopRefreshing(); }
 
+RepairMetrics::RepairMetrics(metrics::MetricsServer& server)
+    : pgs_not_whole_(server.Gauge("hexad_compute_pgs_not_whole",
+                                  "PGs with a change under way, or a member that is not whole")),
+      waits_(server.Gauge("hexad_compute_repair_waits",
+                          "Repairs that wait for something other than a copy")) {}
+
+void RepairMetrics::Set(size_t pgs_not_whole, size_t waits) {
+  pgs_not_whole_.Set(static_cast<double>(pgs_not_whole));
+  waits_.Set(static_cast<double>(waits));
+}
+
 }  // namespace hexad::compute

@@ -27,4 +27,15 @@ class ComputeMetrics {
   metrics::MetricsServer& server_;
 };
 
+// What the repairer saw at its last turn. The server must outlive this.
+class RepairMetrics {
+ public:
+  explicit RepairMetrics(metrics::MetricsServer& server);
+  void Set(size_t pgs_not_whole, size_t waits);
+
+ private:
+  prometheus::Gauge& pgs_not_whole_;
+  prometheus::Gauge& waits_;
+};
+
 }  // namespace hexad::compute

@@ -23,12 +23,21 @@ std::optional<uint64_t> LackingRecords(const VolumeStatus& volume, const quorum:
   return RecordsBetween(volume.history->path, segment.scl, pg.last_lsn);
 }
 
+bool IsSuperseded(const quorum::PgDescription& pg,
+                  const quorum::PgDescription::MemberState& member) {
+  return !member.joining && std::ranges::any_of(pg.members, [&](const auto& other) {
+    return other.joining && other.node == member.node;
+  });
+}
+
 // A segment whose process hangs keeps its stream for a while: it is away as well.
 void Refills::Follow(const quorum::Path& history, Lsn last,
                      const quorum::PgDescription::MemberState& now_is, Instant now, int64_t wall_ms,
                      Segment& segment) {
   const bool linked = now_is.up && now_is.begun;
   const bool linked_again = linked && !segment.linked;
+  // What it acknowledged between the last look and the end of its stream is not missing.
+  if (segment.linked && !linked) segment.scl = std::max(segment.scl, now_is.scl);
   segment.linked = linked;
   if (!linked) return;
   const bool got_more = now_is.scl > segment.scl;
@@ -52,9 +61,12 @@ void Refills::Look(const VolumeStatus& volume, Instant now, int64_t wall_ms) {
   if (!volume.history.has_value() || volume.mode == VolumeMode::kOpening) return;
   for (const quorum::PgDescription& pg : volume.pgs) {
     for (const auto& member : pg.members) {
-      const auto [found, is_new] =
-          segments_.try_emplace({pg.pg, member.node}, Segment{.scl = member.scl, .served = now});
-      Follow(volume.history->path, pg.last_lsn, member, now, wall_ms, found->second);
+      if (IsSuperseded(pg, member)) continue;
+      // A new disk has missed nothing: it copies the whole PG, and its node reports how far it is.
+      const Segment fresh{.disk = member.incarnation, .scl = member.scl, .served = now};
+      Segment& segment = segments_.try_emplace({pg.pg, member.node}, fresh).first->second;
+      if (member.joining || segment.disk != member.incarnation) segment = fresh;
+      Follow(volume.history->path, pg.last_lsn, member, now, wall_ms, segment);
     }
   }
 }

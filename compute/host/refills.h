@@ -20,6 +20,10 @@ uint64_t RecordsBetween(const quorum::Path& history, Lsn after, Lsn last);
 std::optional<uint64_t> LackingRecords(const VolumeStatus& volume, const quorum::PgDescription& pg,
                                        const quorum::PgDescription::MemberState& segment);
 
+// Is this member a node's old disk, while the same node's new disk joins the PG?
+bool IsSuperseded(const quorum::PgDescription& pg,
+                  const quorum::PgDescription::MemberState& member);
+
 struct Refill {
   uint64_t records = 0;  // that it lacked when it came back
   uint64_t left = 0;     // of them
@@ -40,6 +44,7 @@ class Refills {
 
  private:
   struct Segment {
+    Incarnation disk;
     Lsn scl;
     bool linked = true;
     Instant served;  // when it last had a stream, and everything or more than before

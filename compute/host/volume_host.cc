@@ -8,7 +8,7 @@
 namespace hexad::compute {
 namespace {
 
-VolumeCoreOptions CoreOptions(const ClusterNodes& nodes, const VolumeEntry& entry,
+VolumeCoreOptions CoreOptions(std::vector<quorum::RosterNode> roster, const VolumeEntry& entry,
                               const OpenOptions& options) {
   VolumeCoreOptions core;
   core.named.timeline = entry.timeline;
@@ -17,7 +17,7 @@ VolumeCoreOptions CoreOptions(const ClusterNodes& nodes, const VolumeEntry& entr
   core.named.pages_per_pg = entry.pages_per_pg;
   core.named.retention = entry.retention;
   core.named.pgs = {entry.first_pg};
-  core.roster = nodes.roster;
+  core.roster = std::move(roster);
   core.writer = options.writer;
   core.commit_timeout = options.commit_timeout;
   core.seed = RandomNumber();
@@ -27,12 +27,12 @@ VolumeCoreOptions CoreOptions(const ClusterNodes& nodes, const VolumeEntry& entr
 }  // namespace
 
 VolumeHost::VolumeHost(std::shared_ptr<const ClusterNodes> nodes, VolumeEntry entry,
-                       OpenOptions options)
+                       OpenOptions options, std::vector<quorum::RosterNode> roster)
     : BlockingVolume(nodes->port),
       nodes_(std::move(nodes)),
       entry_(std::move(entry)),
       options_(std::move(options)),
-      volume_(CoreOptions(*nodes_, entry_, options_), options_.cache_bytes) {}
+      volume_(CoreOptions(std::move(roster), entry_, options_), options_.cache_bytes) {}
 
 VolumeHost::~VolumeHost() = default;
 
@@ -53,6 +53,12 @@ bool VolumeHost::Look(absl::FunctionRef<void(const PagedVolume&)> looker) const 
 }
 
 CommitTime VolumeHost::WallClock() const { return WallClockNow(); }
+
+bool VolumeHost::ListenToAcks(const AckListener& listener) {
+  const absl::MutexLock lock(&mutex_);
+  ack_listener_ = listener ? std::make_shared<const AckListener>(listener) : nullptr;
+  return true;
+}
 
 void VolumeHost::OnLinkUp(StorageLink& link, Incarnation incarnation) {
   Turn turn(*this);

@@ -17,14 +17,16 @@
 #include "compute/host/blocking_volume.h"
 #include "compute/host/callback_lane.h"
 #include "compute/io/cluster_nodes.h"
-#include "compute/io/storage_link.h"
+#include "compute/io/storage_links.h"
 
 namespace hexad::compute {
 
 // Thread-safe. Held by shared_ptr; Close() before the last one goes.
 class VolumeHost final : public BlockingVolume, public LinkListener {
  public:
-  VolumeHost(std::shared_ptr<const ClusterNodes> nodes, VolumeEntry entry, OpenOptions options);
+  // `roster`: where further PGs may be placed (VolumeCoreOptions::roster).
+  VolumeHost(std::shared_ptr<const ClusterNodes> nodes, VolumeEntry entry, OpenOptions options,
+             std::vector<quorum::RosterNode> roster);
   ~VolumeHost() override;
 
   // Blocks until the volume can be written, or at least read, or it is told to stop. UNAVAILABLE
@@ -38,6 +40,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   uint32_t page_size() const override { return entry_.page_size; }
   VolumeStatus Status() const override;
   VolumeStatistics Statistics() const override;
+  bool ListenToAcks(const AckListener& listener) override;
 
   void OnLinkUp(StorageLink& link, Incarnation incarnation) override;
   void OnLinkDown(StorageLink& link) override;
@@ -56,8 +59,8 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   const std::shared_ptr<const ClusterNodes> nodes_;
   const VolumeEntry entry_;
   const OpenOptions options_;
-  std::map<NodeId, std::shared_ptr<StorageLink>> links_;  // fixed after Open
-  std::shared_ptr<Event> open_event_;                     // likewise
+  const std::shared_ptr<StorageLinks> links_ = std::make_shared<StorageLinks>(nodes_);
+  std::shared_ptr<Event> open_event_;  // fixed after Open
   CallbackLane callbacks_;
 
   mutable absl::Mutex mutex_;
@@ -79,7 +82,8 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   // comes too early arms nothing that is there already.
   std::set<Instant> armed_ ABSL_GUARDED_BY(mutex_);
   VolumeStatistics statistics_ ABSL_GUARDED_BY(mutex_);
-  const char* last_boxcar_ ABSL_GUARDED_BY(mutex_) = nullptr;  // compared, never read
+  std::shared_ptr<const AckListener> ack_listener_ ABSL_GUARDED_BY(mutex_);
+  std::map<PgId, Lsn> counted_up_to_ ABSL_GUARDED_BY(mutex_);  // boxcars in statistics_
 };
 
 }  // namespace hexad::compute

@@ -1,5 +1,4 @@
 // A volume's life in this process: opened, gone back, closed.
-#include <atomic>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -24,15 +23,12 @@ absl::Status VolumeHost::Open() {
   OpenVolume open{OpenMode::kOperator, options_.backtrack};
   if (options_.automatic) open.mode = OpenMode::kAutomatic;
   if (options_.read_only) open.mode = OpenMode::kSnapshot;
-  for (const auto& [id, channel] : nodes_->channels) {
-    links_[id] = std::make_shared<StorageLink>(channel, nodes_->id, nodes_->timer, Weak());
-  }
   open_event_ = nodes_->port->NewEvent();
   {
     Turn turn(*this);
     turn.Step(open);
   }
-  for (const auto& [id, link] : links_) link->Start();
+  links_->Start(Weak());
   const std::stop_callback wake(options_.stop, [event = open_event_] { event->Set(); });
   open_event_->WaitUntil(nodes_->port->Now() + options_.open_timeout);
   absl::Status status;
@@ -111,23 +107,16 @@ void VolumeHost::LetLastVdlBeTold() {
 
 void VolumeHost::Close() {
   LetLastVdlBeTold();
-  std::vector<std::shared_ptr<StorageLink>> links;
   {
     Turn turn(*this);
     if (volume_.closed()) return;
     volume_.Close(turn.now(), turn.out());
     turn.out().volume.emplace_back(
         BacktrackEnded{absl::CancelledError("the volume was closed"), {}, {}});
-    for (const auto& [id, link] : links_) links.push_back(link);
   }
   const auto all_ended = nodes_->port->NewEvent();
-  const auto left = std::make_shared<std::atomic<size_t>>(links.size());
-  for (const auto& link : links) {
-    link->Stop([left, all_ended] {
-      if (left->fetch_sub(1) == 1) all_ended->Set();
-    });
-  }
-  if (!links.empty()) all_ended->WaitUntil(nodes_->port->Now() + kCloseTimeout);
+  links_->Stop([all_ended] { all_ended->Set(); });
+  all_ended->WaitUntil(nodes_->port->Now() + kCloseTimeout);
 }
 
 }  // namespace hexad::compute

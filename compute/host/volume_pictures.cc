@@ -66,12 +66,10 @@ VolumeStatistics VolumeHost::Statistics() const {
   statistics.cache_bytes = pages.cache() == nullptr ? 0 : pages.cache()->size_bytes();
   statistics.hedged_reads = pages.hedged_reads();
   statistics.commits_waiting = volume_.core().commits_waiting();
-  for (const auto& [id, link] : links_) {
-    const StorageLink::Counters counters = link->counters();
-    statistics.log_bytes_sent += counters.bytes_sent;
-    statistics.log_bytes_received += counters.bytes_received;
-    statistics.unsent_bytes += counters.unsent_bytes;
-  }
+  const StorageLink::Counters counters = links_->counters();
+  statistics.log_bytes_sent = counters.bytes_sent;
+  statistics.log_bytes_received = counters.bytes_received;
+  statistics.unsent_bytes = counters.unsent_bytes;
   return statistics;
 }
 

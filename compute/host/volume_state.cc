@@ -21,6 +21,7 @@ void Tell(const VolumeStatus& status, const quorum::PgDescription& pg, uint32_t 
     v1::SegmentState* segment = out->add_segments();
     segment->set_node(member.node.value());
     segment->set_az(member.az.value());
+    segment->set_incarnation(member.incarnation.value());
     segment->set_scl(member.scl.value());
     segment->set_lag_lsns(member.lag_lsns);
     segment->set_state(std::string(StateOf(member)));

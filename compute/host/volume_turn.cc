@@ -50,24 +50,28 @@ void VolumeHost::Turn::AskForPages() {
 }
 
 void VolumeHost::Turn::On(quorum::Send& send) {
-  const auto link = host_.links_.find(send.node);
-  if (link == host_.links_.end()) return;  // not in the topology: the same as a node that is down
+  StorageLink* to = host_.links_->To(send.node);
+  if (to == nullptr) return;  // the same as a node that is down
   CountBoxcar(send.request);
-  link->second->Enqueue(std::move(send.request));
-  StorageLink* to = link->second.get();
+  to->Enqueue(std::move(send.request));
   if (std::ranges::find(flush_, to) == flush_.end()) flush_.push_back(to);
 }
 
-// A boxcar goes to six nodes, one after the other: it counts when its bytes are met first.
+// A boxcar goes to six nodes, and again to those that are slow to answer: it counts the first time.
 void VolumeHost::Turn::CountBoxcar(const quorum::SegmentRequest& request) {
   const auto* append = std::get_if<quorum::Append>(&request);
   if (append == nullptr || append->boxcar.empty()) return;
-  const char* bytes = append->boxcar.view().data();
-  if (std::exchange(host_.last_boxcar_, bytes) == bytes) return;
+  const quorum::BoxcarHeader header = quorum::HeaderOf(append->boxcar.view());
+  Lsn& counted = host_.counted_up_to_[header.pg];
+  if (header.last_lsn <= counted) return;
+  counted = header.last_lsn;
   host_.statistics_.boxcar_bytes.Add(append->boxcar.size());
 }
 
 void VolumeHost::Turn::On(const quorum::AckTimed& acked) {
+  if (host_.ack_listener_ != nullptr) {
+    host_.callbacks_.Push([listener = host_.ack_listener_, acked] { (*listener)(acked); });
+  }
   VolumeStatistics& statistics = host_.statistics_;
   if (acked.rank < 1 || acked.rank > static_cast<int>(statistics.ack_us.size())) return;
   const auto micros = static_cast<uint64_t>(std::max<int64_t>(acked.after.micros(), 0));
@@ -106,9 +110,11 @@ void VolumeHost::Turn::On(const Located& located) {
 }
 
 void VolumeHost::Turn::On(const BecameFenced&) {
-  for (const auto& [id, link] : host_.links_) {
-    out_.told.push_back([link = link] { link->Stop([] {}); });  // Clang 14 wants it named
-  }
+  out_.told.push_back([links = host_.links_] { links->Stop([] {}); });
+}
+
+void VolumeHost::Turn::On(const quorum::MembershipChanged& changed) {
+  for (const quorum::Member& member : changed.membership.members) host_.links_->Want(member.node);
 }
 
 }  // namespace hexad::compute

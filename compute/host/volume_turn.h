@@ -33,6 +33,7 @@ class ABSL_SCOPED_LOCKABLE VolumeHost::Turn {
   void On(const BacktrackEnded& ended) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void On(const Located& located) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void On(const BecameFenced& fenced);
+  void On(const quorum::MembershipChanged& changed);
   template <class Other>
   void On(const Other&) {}  // the core has done all that follows from it
 

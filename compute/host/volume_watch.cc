@@ -20,9 +20,11 @@ void VolumeWatch::LookAt(const std::shared_ptr<Volume>& volume, Instant now, int
     watched.due = now;
     watched.seconds.Restart();
     watched.refills = {};
+    watched.ack_times = {};
   }
   watched.seen = now;
   watched.refills.Look(status, now, wall_ms);
+  watched.ack_times.Look(status, now);
   if (status.mode == VolumeMode::kReadWrite && !status.sealed) {
     watched.epochs.try_emplace(status.epoch.number, wall_ms);
     if (watched.epochs.size() > kMostEpochs) watched.epochs.erase(watched.epochs.begin());
@@ -56,6 +58,10 @@ void VolumeWatch::AddTo(v1::VolumeState& described) const {
   if (watched == volumes_.end()) return;
   for (v1::PgState& pg : *described.mutable_pgs()) {
     for (v1::SegmentState& segment : *pg.mutable_segments()) {
+      if (const auto acks = watched->second.ack_times.Of(PgId(pg.pg()), NodeId(segment.node()))) {
+        segment.set_fastest_ack_us(static_cast<uint64_t>(acks->fastest.micros()));
+        segment.set_median_ack_us(static_cast<uint64_t>(acks->median.micros()));
+      }
       const auto refill = watched->second.refills.Of(PgId(pg.pg()), NodeId(segment.node()));
       if (!refill.has_value()) continue;
       v1::SegmentRefill* told = segment.mutable_refill();

@@ -10,6 +10,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "compute/engine.h"
+#include "compute/host/ack_times.h"
 #include "compute/host/commit_seconds.h"
 #include "compute/host/refills.h"
 #include "proto/compute.pb.h"
@@ -34,6 +35,7 @@ class VolumeWatch {
     Instant counted;  // when the last second was added,
     Instant due;      // and when the next one will be
     CommitSeconds seconds;
+    AckTimes ack_times;
     Refills refills;
     std::map<uint32_t, int64_t> epochs;  // by number: when they began, in Unix time
   };

@@ -1,6 +1,7 @@
 #include "compute/io/cluster_nodes.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -17,26 +18,36 @@ constexpr Duration kRound = Duration::Seconds(1);
 constexpr Duration kMoment = Duration::Millis(300);  // for the rest, once somebody has answered
 constexpr Duration kPause = Duration::Millis(50);
 
-int CountFormed(const Descriptions::Answers& answers) {
-  return static_cast<int>(std::count_if(answers.begin(), answers.end(), [](const auto& answer) {
-    return answer.has_value() && answer->ok() && (*answer)->cluster() != 0;
-  }));
+// How many nodes belong to each cluster.
+std::map<ClusterId, size_t> CountFormed(const Descriptions::Answers& answers) {
+  std::map<ClusterId, size_t> formed;
+  for (const auto& answer : answers) {
+    if (!answer.has_value() || !answer->ok() || (*answer)->cluster() == 0) continue;
+    ++formed[ClusterId((*answer)->cluster())];
+  }
+  return formed;
+}
+
+std::optional<ClusterId> OfMajority(const Descriptions::Answers& answers) {
+  for (const auto& [cluster, count] : CountFormed(answers)) {
+    if (count > answers.size() / 2) return cluster;
+  }
+  return std::nullopt;
 }
 
 Descriptions::Answers DescribeAll(const ClusterNodes& nodes, Instant deadline) {
-  const size_t all = nodes.channels.size();
-  auto gather = std::make_shared<Descriptions>(
-      all, nodes.port->NewEvent(),
-      [all](const auto& some) { return CountFormed(some) > static_cast<int>(all / 2); });
+  const NodeDirectory::Channels channels = nodes.directory->Known();
+  auto gather =
+      std::make_shared<Descriptions>(channels.size(), nodes.port->NewEvent(),
+                                     [](const auto& some) { return OfMajority(some).has_value(); });
   size_t i = 0;
-  for (const auto& [id, channel] : nodes.channels) {
-    channel->Describe(false, kRound,
-                      [gather, i](auto answer) { gather->Add(i, std::move(answer)); });
+  for (const auto& [id, channel] : channels) {
+    channel->Describe({}, kRound, [gather, i](auto answer) { gather->Add(i, std::move(answer)); });
     ++i;
   }
   const Instant moment = std::min(deadline, nodes.port->Now() + kMoment);
   auto answers = gather->WaitUntil(moment);
-  return CountFormed(answers) > 0 ? answers : gather->WaitUntil(deadline);
+  return CountFormed(answers).size() == 1 ? answers : gather->WaitUntil(deadline);
 }
 
 // Takes id and roster from what was answered. UNAVAILABLE if it is worth asking again.
@@ -45,6 +56,7 @@ absl::Status Agree(const Descriptions::Answers& answers, ClusterNodes& nodes) {
   bool somebody_is_fresh = false;
   bool somebody_failed = false;
   std::optional<std::string> formed_by;
+  const std::optional<ClusterId> majority = OfMajority(answers);
   for (const auto& answer : answers) {
     if (!answer.has_value() || !answer->ok()) {
       somebody_failed = true;
@@ -57,6 +69,7 @@ absl::Status Agree(const Descriptions::Answers& answers, ClusterNodes& nodes) {
       somebody_is_fresh = true;
       continue;
     }
+    if (majority.has_value() && ClusterId(description.cluster()) != *majority) continue;
     if (formed_by.has_value() && ClusterId(description.cluster()) != nodes.id) {
       return absl::FailedPreconditionError(
           absl::StrCat("nodes ", *formed_by, " and ", description.node(),
@@ -78,22 +91,15 @@ absl::Status Agree(const Descriptions::Answers& answers, ClusterNodes& nodes) {
 
 }  // namespace
 
-absl::StatusOr<std::shared_ptr<NodeChannel>> ClusterNodes::ChannelOf(const NodeId& node) const {
-  const auto at = channels.find(node);
-  if (at != channels.end()) return at->second;
-  return absl::NotFoundError(absl::StrCat("node ", node.value(), " holds segments, but the ",
-                                          "topology does not say where it is"));
-}
+ClusterNodes::ClusterNodes(const topology::Topology& topology)
+    : directory(std::make_shared<NodeDirectory>(topology)),
+      timer(std::make_shared<TimerThread>()),
+      port(NewThreadBlockingPort()) {}
 
 absl::StatusOr<std::shared_ptr<const ClusterNodes>> ConnectNodes(const topology::Topology& topology,
                                                                  Duration timeout) {
-  auto nodes = std::make_shared<ClusterNodes>();
-  nodes->timer = std::make_shared<TimerThread>();
-  nodes->port = NewThreadBlockingPort();
-  for (const topology::TopologyNode& node : topology.nodes) {
-    nodes->channels[node.id] = std::make_shared<NodeChannel>(node.id, node.az, node.address);
-  }
-  if (nodes->channels.empty()) return absl::InvalidArgumentError("the topology lists no nodes");
+  if (topology.nodes.empty()) return absl::InvalidArgumentError("the topology lists no nodes");
+  auto nodes = std::make_shared<ClusterNodes>(topology);
   const Instant deadline = nodes->port->Now() + timeout;
   for (;;) {
     const Instant round = std::min(deadline, nodes->port->Now() + kRound);

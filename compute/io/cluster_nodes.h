@@ -2,34 +2,40 @@
 // its id and its roster. Volumes and the name registers share it.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "compute/io/blocking_port.h"
-#include "compute/io/node_channel.h"
+#include "compute/io/node_directory.h"
 #include "compute/io/timer_thread.h"
 #include "quorum/sets/membership.h"
 #include "topology/topology.h"
 
 namespace hexad::compute {
 
-// Immutable once made: share freely between threads.
+// Immutable once made, but for the directory: share freely between threads. A copy with another id
+// and roster shares the channels.
 struct ClusterNodes {
+  // Asks nobody: the caller sets `id` and `roster`.
+  explicit ClusterNodes(const topology::Topology& topology);
+
   ClusterId id;
-  std::vector<quorum::RosterNode> roster;
-  std::map<NodeId, std::shared_ptr<NodeChannel>> channels;  // of every node in the topology
+  std::vector<quorum::RosterNode> roster;  // the founders
+  std::shared_ptr<NodeDirectory> directory;
   std::shared_ptr<TimerThread> timer;
   std::shared_ptr<BlockingPort> port;
 
   // NOT_FOUND if the topology does not list the node.
-  absl::StatusOr<std::shared_ptr<NodeChannel>> ChannelOf(const NodeId& node) const;
+  absl::StatusOr<std::shared_ptr<NodeChannel>> ChannelOf(const NodeId& node) const {
+    return directory->Find(node);
+  }
 };
 
 // Asks every node of the topology who it is, until one that belongs to a cluster has answered and
-// the rest had a moment to contradict it. UNAVAILABLE if none answers in time; FAILED_PRECONDITION
-// if all that answer are fresh, or if they belong to different clusters.
+// the rest had a moment to contradict it. If they belong to different clusters, the cluster of a
+// majority of the topology's nodes counts. UNAVAILABLE if none answers in time; FAILED_PRECONDITION
+// if all that answer are fresh, or if they differ and no cluster has that majority.
 absl::StatusOr<std::shared_ptr<const ClusterNodes>> ConnectNodes(const topology::Topology& topology,
                                                                  Duration timeout);
 

@@ -59,11 +59,38 @@ NodeChannel::NodeChannel(NodeId node, AzId az, const std::string& address)
       nodes_(v1::NodeService::NewStub(call_channel_)),
       segments_(v1::SegmentService::NewStub(call_channel_)) {}
 
-void NodeChannel::Describe(bool with_segments, Duration timeout, Done<v1::NodeDescription> done) {
-  v1::DescribeRequest ask;
-  ask.set_with_segments(with_segments);
+void NodeChannel::Describe(const v1::DescribeRequest& ask, Duration timeout,
+                           Done<v1::NodeDescription> done) {
   Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
     return nodes_->AsyncDescribe(context, ask, queue);
+  });
+}
+
+void NodeChannel::Form(const v1::FormRequest& ask, Duration timeout,
+                       Done<v1::NodeDescription> done) {
+  Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+    return nodes_->AsyncForm(context, ask, queue);
+  });
+}
+
+void NodeChannel::Install(const v1::InstallMembershipRequest& ask, Duration timeout,
+                          Done<v1::OrderTaken> done) {
+  Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+    return nodes_->AsyncInstallMembership(context, ask, queue);
+  });
+}
+
+void NodeChannel::RaiseFloor(const v1::RaiseFloorRequest& ask, Duration timeout,
+                             Done<v1::OrderTaken> done) {
+  Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+    return nodes_->AsyncRaiseFloor(context, ask, queue);
+  });
+}
+
+void NodeChannel::Reform(const v1::ReformRequest& ask, Duration timeout,
+                         Done<v1::OrderTaken> done) {
+  Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+    return nodes_->AsyncReform(context, ask, queue);
   });
 }
 

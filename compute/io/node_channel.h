@@ -32,7 +32,12 @@ class NodeChannel {
   template <class Answer>
   using Done = std::function<void(absl::StatusOr<Answer>)>;
 
-  void Describe(bool with_segments, Duration timeout, Done<v1::NodeDescription> done);
+  void Describe(const v1::DescribeRequest& ask, Duration timeout, Done<v1::NodeDescription> done);
+  void Form(const v1::FormRequest& ask, Duration timeout, Done<v1::NodeDescription> done);
+  void Install(const v1::InstallMembershipRequest& ask, Duration timeout,
+               Done<v1::OrderTaken> done);
+  void RaiseFloor(const v1::RaiseFloorRequest& ask, Duration timeout, Done<v1::OrderTaken> done);
+  void Reform(const v1::ReformRequest& ask, Duration timeout, Done<v1::OrderTaken> done);
   void Prepare(const v1::PrepareRegisterRequest& ask, Duration timeout,
                Done<v1::RegisterAnswer> done);
   void Accept(const v1::AcceptRegisterRequest& ask, Duration timeout,

@@ -6,6 +6,7 @@
 namespace hexad::compute {
 
 void OwedAnswers::Sent(const quorum::SegmentRequest& request) {
+  if (std::holds_alternative<quorum::Install>(request)) return;  // it has no answer
   const auto* append = std::get_if<quorum::Append>(&request);
   if (append == nullptr) {
     is_asking_ = true;

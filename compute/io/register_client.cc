@@ -1,189 +1,164 @@
 #include "compute/io/register_client.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "compute/io/clocks.h"
 #include "compute/io/gather.h"
-#include "proto/node_codec.h"
+#include "compute/repair/core/voters.h"
 #include "quorum/base/checksum.h"
-#include "quorum/base/prng.h"
 
 namespace hexad::compute {
 namespace {
 
-using quorum::Ballot;
-using quorum::MemberSet;
-using quorum::QuorumExpr;
 using quorum::RegisterProposer;
 using quorum::RegisterState;
 
-using Votes = Gather<v1::RegisterAnswer>;
 constexpr uint32_t kRegistersPerPage = 5000;  // below a megabyte
 constexpr Duration kVoteRound = Duration::Seconds(1);
 
-// Six acceptors where there are enough nodes; a development cluster has fewer.
-constexpr int kCopies[] = {6, 3, 1};
-int WriteOf(int copies) { return copies / 2 + 1; }
-int ReadOf(int copies) { return copies - WriteOf(copies) + 1; }
+// The answers that count, by the place in `asked`; nullptr for the others.
+template <class Answer>
+std::vector<const Answer*> Counting(
+    const std::vector<NodeId>& asked,
+    const std::vector<std::optional<absl::StatusOr<Answer>>>& answers) {
+  std::vector<const Answer*> counting;
+  std::vector<quorum::Voter> known;
+  for (const auto& answer : answers) {
+    counting.push_back(answer.has_value() && answer->ok() ? &**answer : nullptr);
+    if (counting.back() != nullptr) quorum::MergeVoters(known, counting.back()->voters);
+  }
+  for (size_t i = 0; i < counting.size(); ++i) {
+    const Answer*& answer = counting[i];
+    if (answer != nullptr && !VoteCounts(known, asked[i], answer->disk, answer->voters)) {
+      answer = nullptr;
+    }
+  }
+  return counting;
+}
+
+int CountPages(const std::vector<const RegisterPage*>& pages) {
+  return static_cast<int>(pages.size()) - static_cast<int>(std::ranges::count(pages, nullptr));
+}
 
 // Enough for one round: a write quorum granted, or none can.
-bool Settled(const Votes::Answers& votes) {
+bool Settled(const std::vector<NodeId>& asked, const Gather<RegisterVote>::Answers& votes) {
   const int copies = static_cast<int>(votes.size());
+  const std::vector<const RegisterVote*> counting = Counting(asked, votes);
   int granted = 0;
   int lost = 0;
-  for (const auto& vote : votes) {
-    if (!vote.has_value()) continue;
-    ++(vote->ok() && (*vote)->granted() ? granted : lost);
-  }
-  return granted >= WriteOf(copies) || lost > copies - WriteOf(copies);
-}
-
-// Hands each well-formed vote to the proposer.
-template <class Take>
-void ForEachVote(const Votes::Answers& votes, Take take) {
   for (size_t i = 0; i < votes.size(); ++i) {
-    if (!votes[i].has_value() || !votes[i]->ok()) continue;
-    const auto state = proto::FromWire((*votes[i])->state());
-    if (state.ok()) take(static_cast<int>(i), (*votes[i])->granted(), *state);
+    if (!votes[i].has_value()) continue;
+    ++(counting[i] != nullptr && counting[i]->granted ? granted : lost);
   }
+  return granted >= RegisterWriteQuorum(copies) || lost > copies - RegisterWriteQuorum(copies);
 }
 
-// The newest accepted state of `key` in one node's view; nothing accepted if it has none.
-RegisterState FindIn(const v1::ReadRegistersAnswer& view, const std::string& key) {
-  for (const auto& entry : view.entries()) {
-    if (entry.key() != key) continue;
-    const auto state = proto::FromWire(entry.state());
-    if (state.ok()) return *state;
+// One page of each node's registers. Waits for all nodes, or for `enough` pages that count.
+Gather<RegisterPage>::Answers ReadPages(NodeCalls& calls, const std::vector<NodeId>& from,
+                                        const RegistersAsk& ask,
+                                        std::pair<int, Instant> enough_by) {
+  const auto gather = std::make_shared<Gather<RegisterPage>>(
+      from.size(), calls.port().NewEvent(), [from, enough = enough_by.first](const auto& pages) {
+        return CountPages(Counting(from, pages)) >= enough;
+      });
+  for (size_t i = 0; i < from.size(); ++i) {
+    calls.ReadRegisters(from[i], ask, enough_by.second - calls.port().Now(),
+                        [gather, i](auto page) { gather->Add(i, std::move(page)); });
   }
-  return RegisterState{};
-}
-
-void KeepNewest(const v1::ReadRegistersAnswer& view, const std::string& prefix,
-                std::map<std::string, RegisterState>& newest) {
-  for (const auto& entry : view.entries()) {
-    const auto state = proto::FromWire(entry.state());
-    if (!state.ok() || !entry.key().starts_with(prefix)) continue;
-    RegisterState& known = newest[entry.key()];
-    if (state->accepted > known.accepted) known = *state;
-  }
+  return gather->WaitUntil(enough_by.second);
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::shared_ptr<NodeChannel>>> RegisterClient::Place(
-    const std::string& key) const {
-  absl::Status status;
-  for (const int copies : kCopies) {
-    const auto members = quorum::PlaceSegments(Checksum(key), nodes_->roster, copies);
-    if (!members.ok()) {
-      status = members.status();
-      continue;
-    }
-    std::vector<std::shared_ptr<NodeChannel>> channels;
-    for (const quorum::Member& member : *members) {
-      auto channel = nodes_->ChannelOf(member.node);
-      if (!channel.ok()) return channel.status();
-      channels.push_back(*std::move(channel));
-    }
-    return channels;
-  }
-  return status;
+absl::StatusOr<std::vector<NodeId>> RegisterClient::Place(const std::string& key) const {
+  const auto& founders = calls_->founders();
+  const auto members = quorum::PlaceSegments(Checksum(key), founders, RegisterCopies(founders));
+  if (!members.ok()) return members.status();
+  std::vector<NodeId> acceptors;
+  for (const quorum::Member& member : *members) acceptors.push_back(member.node);
+  return acceptors;
 }
 
-absl::Status RegisterClient::Attempt(const std::string& key,
-                                     const std::vector<std::shared_ptr<NodeChannel>>& acceptors,
-                                     RegisterProposer& proposer, Ballot ballot) {
-  const auto ask = [&](auto send) {
-    auto gather = std::make_shared<Votes>(acceptors.size(), nodes_->port->NewEvent(), Settled);
-    for (size_t i = 0; i < acceptors.size(); ++i) {
-      send(*acceptors[i], [gather, i](auto vote) { gather->Add(i, std::move(vote)); });
-    }
-    return gather->WaitUntil(nodes_->port->Now() + kVoteRound);
-  };
-  v1::PrepareRegisterRequest prepare;
-  prepare.set_cluster(nodes_->id.value());
-  prepare.set_key(key);
-  proto::ToWire(ballot, prepare.mutable_ballot());
-  ForEachVote(ask([&](NodeChannel& node, auto done) { node.Prepare(prepare, kVoteRound, done); }),
-              [&](int member, bool granted, const RegisterState& state) {
-                proposer.Prepared(member, granted, state);
-              });
-  if (proposer.phase() == RegisterProposer::Phase::kAccepting) {
-    v1::AcceptRegisterRequest accept;
-    accept.set_cluster(nodes_->id.value());
-    accept.set_key(key);
-    proto::ToWire(ballot, accept.mutable_ballot());
-    accept.set_value(proposer.proposal());
-    ForEachVote(ask([&](NodeChannel& node, auto done) { node.Accept(accept, kVoteRound, done); }),
-                [&](int member, bool granted, const RegisterState& state) {
-                  proposer.Accepted(member, granted, state);
-                });
+void RegisterClient::Round(const std::vector<NodeId>& acceptors, const BallotAsk& ask,
+                           RegisterProposer& proposer) {
+  const auto gather = std::make_shared<Gather<RegisterVote>>(
+      acceptors.size(), calls_->port().NewEvent(),
+      [acceptors](const auto& votes) { return Settled(acceptors, votes); });
+  for (size_t i = 0; i < acceptors.size(); ++i) {
+    calls_->Vote(acceptors[i], ask, kVoteRound,
+                 [gather, i](auto vote) { gather->Add(i, std::move(vote)); });
   }
-  switch (proposer.phase()) {
-    case RegisterProposer::Phase::kDone:
-      return absl::OkStatus();
-    case RegisterProposer::Phase::kOutrun:
-      return absl::UnavailableError(absl::StrCat("register ", key, ": outrun by another proposer"));
-    default:
-      return absl::UnavailableError(absl::StrCat("register ", key, ": fewer than ",
-                                                 WriteOf(static_cast<int>(acceptors.size())),
-                                                 " of ", acceptors.size(), " nodes answer"));
+  const auto answers = gather->WaitUntil(calls_->port().Now() + kVoteRound);
+  const std::vector<const RegisterVote*> votes = Counting(acceptors, answers);
+  for (int i = 0; i < static_cast<int>(votes.size()); ++i) {
+    if (votes[i] == nullptr) continue;
+    if (ask.value.has_value()) {
+      proposer.Accepted(i, votes[i]->granted, votes[i]->state);
+    } else {
+      proposer.Prepared(i, votes[i]->granted, votes[i]->state);
+    }
   }
 }
 
 absl::StatusOr<std::string> RegisterClient::Change(const std::string& key, Duration timeout,
                                                    const RegisterProposer::Change& change) {
+  using Phase = RegisterProposer::Phase;
   const auto acceptors = Place(key);
   if (!acceptors.ok()) return acceptors.status();
   const int copies = static_cast<int>(acceptors->size());
-  const QuorumExpr write = QuorumExpr::KOf(WriteOf(copies), MemberSet::FirstN(copies));
-  const Instant deadline = nodes_->port->Now() + timeout;
-  Prng pause(RandomNumber());
+  const int write = RegisterWriteQuorum(copies);
+  BlockingPort& port = calls_->port();
+  const Instant deadline = port.Now() + timeout;
   uint64_t number = 1;
-  for (bool first = true;; first = false) {
-    const Ballot ballot{number, RandomNumber()};
-    RegisterProposer proposer(write, ballot, change);
-    const absl::Status attempt = Attempt(key, *acceptors, proposer, ballot);
-    if (attempt.ok()) return proposer.outcome();
+  for (bool first = true; !calls_->stopped(); first = false) {
+    const quorum::Ballot ballot{number, calls_->Random()};
+    RegisterProposer proposer(quorum::QuorumExpr::KOf(write, quorum::MemberSet::FirstN(copies)),
+                              ballot, change);
+    Round(*acceptors, {key, ballot}, proposer);
+    if (proposer.phase() == Phase::kAccepting) {
+      Round(*acceptors, {key, ballot, proposer.proposal()}, proposer);
+    }
+    if (proposer.phase() == Phase::kDone) return proposer.outcome();
+    // Most often by a ballot of long ago: the key had a value once, or a healing has set a floor.
+    const bool refused = proposer.NextNumber() > number + 1 || proposer.phase() == Phase::kOutrun;
     number = proposer.NextNumber();
-    // Most often by a ballot of long ago: the key had a value once.
-    const bool outrun = proposer.phase() == RegisterProposer::Phase::kOutrun;
-    if (first && outrun) continue;
-    const auto millis = static_cast<int64_t>(10 + pause.Below(90));
-    const Instant next = nodes_->port->Now() + Duration::Millis(millis);
-    if (next >= deadline) return attempt;
-    nodes_->port->NewEvent()->WaitUntil(next);
+    if (first && refused) continue;
+    const auto millis = static_cast<int64_t>(10 + calls_->Random() % 90);
+    const Instant next = port.Now() + Duration::Millis(millis);
+    if (next < deadline) {
+      port.NewEvent()->WaitUntil(next);
+    } else if (proposer.phase() == Phase::kOutrun) {
+      return absl::UnavailableError(absl::StrCat("register ", key, ": outrun by another proposer"));
+    } else {
+      return absl::UnavailableError(
+          absl::StrCat("register ", key, ": fewer than ", write, " of ", copies, " nodes answer"));
+    }
   }
+  return absl::UnavailableError(absl::StrCat("register ", key, ": this process stops"));
 }
 
 absl::StatusOr<std::string> RegisterClient::Read(const std::string& key, Duration timeout) {
   const auto acceptors = Place(key);
   if (!acceptors.ok()) return acceptors.status();
   const int copies = static_cast<int>(acceptors->size());
-  auto gather = std::make_shared<Views>(
-      acceptors->size(), nodes_->port->NewEvent(),
-      [copies](const auto& views) { return CountOk(views) >= WriteOf(copies); });
-  v1::ReadRegistersRequest ask;
-  ask.set_cluster(nodes_->id.value());
-  ask.set_prefix(key);
-  ask.set_most(1);  // the key itself is the first that begins with it
-  for (size_t i = 0; i < acceptors->size(); ++i) {
-    (*acceptors)[i]->ReadRegisters(ask, timeout,
-                                   [gather, i](auto view) { gather->Add(i, std::move(view)); });
-  }
-  const auto views = gather->WaitUntil(nodes_->port->Now() + timeout);
-  if (CountOk(views) < ReadOf(copies)) {
-    return absl::UnavailableError(absl::StrCat("register ", key, ": ", CountOk(views), " of ",
-                                               copies, " nodes answer, but ", ReadOf(copies),
-                                               " must"));
+  const int write = RegisterWriteQuorum(copies);
+  // The key itself is the first that begins with it.
+  const auto answers =
+      ReadPages(*calls_, *acceptors, {key, "", 1}, {write, calls_->port().Now() + timeout});
+  const std::vector<const RegisterPage*> pages = Counting(*acceptors, answers);
+  if (CountPages(pages) < RegisterReadQuorum(copies)) {
+    return absl::UnavailableError(absl::StrCat("register ", key, ": ", CountPages(pages), " of ",
+                                               copies, " nodes answer, but ",
+                                               RegisterReadQuorum(copies), " must"));
   }
   RegisterState best;
   int holders = 0;
-  for (const auto& view : views) {
-    if (!view.has_value() || !view->ok()) continue;
-    const RegisterState state = FindIn(**view, key);
+  for (const RegisterPage* page : pages) {
+    if (page == nullptr) continue;
+    const RegisterState state =
+        page->entries.contains(key) ? page->entries.at(key) : RegisterState{};
     if (state.accepted > best.accepted) {
       best = state;
       holders = 0;
@@ -193,66 +168,64 @@ absl::StatusOr<std::string> RegisterClient::Read(const std::string& key, Duratio
   // Seen at fewer than a write quorum it may not be decided: somebody's change is under way, or
   // died half-way. Deciding it is what any next proposer would do. With three nodes left that
   // cannot be done, and the value, which no one can change meanwhile, is the answer.
-  if (holders < WriteOf(copies) && CountOk(views) >= WriteOf(copies)) {
+  if (holders < write && CountPages(pages) >= write) {
     return Change(key, timeout, [](const std::string& current) { return current; });
   }
   return best.value;
 }
 
-absl::StatusOr<std::map<std::string, std::string>> RegisterClient::ReadAll(
-    const std::string& prefix, Duration timeout) {
-  const Instant deadline = nodes_->port->Now() + timeout;
-  const int all = static_cast<int>(nodes_->channels.size());
-  const int copies = all >= 6 ? 6 : all >= 3 ? 3 : 1;
-  std::vector<std::shared_ptr<NodeChannel>> unread;  // who has more
-  for (const auto& [id, channel] : nodes_->channels) unread.push_back(channel);
-  v1::ReadRegistersRequest ask;
-  ask.set_cluster(nodes_->id.value());
-  ask.set_prefix(prefix);
-  ask.set_most(kRegistersPerPage);
-  int silent = 0;
-  std::map<std::string, RegisterState> best;
-  while (!unread.empty()) {
-    const auto views = ReadPages(unread, ask, deadline);
-    std::vector<std::shared_ptr<NodeChannel>> more;
+RegisterClient::Listing RegisterClient::List(std::vector<NodeId> from, const std::string& prefix,
+                                             Duration timeout) {
+  const Instant deadline = calls_->port().Now() + timeout;
+  RegistersAsk ask{prefix, "", kRegistersPerPage};
+  Listing listing;
+  std::map<NodeId, Incarnation> disks;
+  while (!from.empty()) {
+    const auto answers = ReadPages(*calls_, from, ask, {static_cast<int>(from.size()), deadline});
+    const std::vector<const RegisterPage*> pages = Counting(from, answers);
+    std::vector<NodeId> unread;
     // All go on behind the lowest end of a page: what some show twice changes nothing.
-    std::string after;
-    for (size_t i = 0; i < views.size(); ++i) {
-      if (!views[i].has_value() || !views[i]->ok()) {
-        ++silent;
+    ask.after.clear();
+    for (size_t i = 0; i < pages.size(); ++i) {
+      const RegisterPage* page = pages[i];
+      if (page == nullptr || disks.emplace(from[i], page->disk).first->second != page->disk) {
+        listing.told.erase(from[i]);
         continue;
       }
-      const v1::ReadRegistersAnswer& view = **views[i];
-      KeepNewest(view, prefix, best);
-      if (!view.more() || view.entries().empty()) continue;
-      more.push_back(unread[i]);
-      const std::string& last = view.entries().rbegin()->key();
-      if (after.empty() || last < after) after = last;
+      listing.told.emplace(from[i], page->voters);
+      for (const auto& [key, state] : page->entries) {
+        if (!key.starts_with(prefix)) continue;
+        RegisterState& known = listing.registers[key];
+        if (state.accepted > known.accepted) known = state;
+      }
+      if (!page->more || page->entries.empty()) continue;
+      unread.push_back(from[i]);
+      const std::string& last = page->entries.rbegin()->first;
+      if (ask.after.empty() || last < ask.after) ask.after = last;
     }
-    unread = std::move(more);
-    ask.set_after(after);
+    from = std::move(unread);
   }
-  if (silent > copies - ReadOf(copies)) {
-    return absl::UnavailableError(
-        absl::StrCat(silent, " of ", all, " nodes do not answer: a name ", "may be missed"));
+  return listing;
+}
+
+absl::StatusOr<std::map<std::string, std::string>> RegisterClient::ReadAll(
+    const std::string& prefix, Duration timeout) {
+  const auto& founders = calls_->founders();
+  std::vector<NodeId> all;
+  all.reserve(founders.size());
+  for (const quorum::RosterNode& founder : founders) all.push_back(founder.node);
+  const Listing listing = List(all, prefix, timeout);
+  std::set<NodeId> told;
+  for (const auto& [node, voters] : listing.told) told.insert(node);
+  if (FewestAcceptors(founders, told) < RegisterReadQuorum(RegisterCopies(founders))) {
+    return absl::UnavailableError(absl::StrCat(all.size() - told.size(), " of ", all.size(),
+                                               " nodes do not answer: a name may be missed"));
   }
   std::map<std::string, std::string> values;
-  for (const auto& [key, state] : best) {
+  for (const auto& [key, state] : listing.registers) {
     if (!state.value.empty()) values[key] = state.value;
   }
   return values;
-}
-
-RegisterClient::Views::Answers RegisterClient::ReadPages(
-    const std::vector<std::shared_ptr<NodeChannel>>& from, const v1::ReadRegistersRequest& ask,
-    Instant deadline) {
-  auto gather = std::make_shared<Views>(from.size(), nodes_->port->NewEvent(),
-                                        [](const auto&) { return false; });
-  for (size_t i = 0; i < from.size(); ++i) {
-    from[i]->ReadRegisters(ask, deadline - nodes_->port->Now(),
-                           [gather, i](auto view) { gather->Add(i, std::move(view)); });
-  }
-  return gather->WaitUntil(deadline);
 }
 
 }  // namespace hexad::compute

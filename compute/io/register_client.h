@@ -1,7 +1,7 @@
-// Names: registers that are decided by ballots over the six nodes that rendezvous hashing of the
-// key picks (docs/protocol.md, "Names"; quorum/sets/register.h). Any three answers find what a write
-// quorum has accepted. A node that belongs to no cluster may have lost its disk: it refuses, and
-// counts for nothing here.
+// Registers hold names, memberships and orders. Ballots over the six founders that rendezvous hashing
+// of the key picks decide them (docs/protocol.md, "Names"; quorum/sets/register.h). Any three answers
+// find what a write quorum has accepted. A fresh disk refuses, and the answers of a superseded disk
+// are discarded (docs/repair.md, "Registers").
 //
 // Blocking; thread-safe.
 #pragma once
@@ -9,18 +9,18 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "compute/io/cluster_nodes.h"
-#include "compute/io/gather.h"
+#include "compute/io/node_calls.h"
 #include "quorum/sets/register.h"
 
 namespace hexad::compute {
 
 class RegisterClient {
  public:
-  explicit RegisterClient(std::shared_ptr<const ClusterNodes> nodes) : nodes_(std::move(nodes)) {}
+  explicit RegisterClient(std::shared_ptr<NodeCalls> calls) : calls_(std::move(calls)) {}
 
   // Proposes `change` until it is decided; outrun attempts are repeated after a random pause.
   // `change` may be given its own value (an attempt that was decided although its answer was lost).
@@ -31,23 +31,25 @@ class RegisterClient {
   // "" if nothing is registered. UNAVAILABLE without three answers.
   absl::StatusOr<std::string> Read(const std::string& key, Duration timeout);
   // Every register whose key starts with `prefix` and whose value is not empty. UNAVAILABLE if so
-  // many nodes are silent that a register could be missed.
+  // many founders are silent that a register could be missed.
   absl::StatusOr<std::map<std::string, std::string>> ReadAll(const std::string& prefix,
                                                              Duration timeout);
 
+  // The newest accepted state of each register with this prefix at the nodes `from`.
+  struct Listing {
+    std::map<std::string, quorum::RegisterState> registers;
+    // The nodes that told all of theirs with a disk that votes, and the voters that each knew first.
+    std::map<NodeId, std::vector<quorum::Voter>> told;
+  };
+  Listing List(std::vector<NodeId> from, const std::string& prefix, Duration timeout);
+
  private:
-  absl::StatusOr<std::vector<std::shared_ptr<NodeChannel>>> Place(const std::string& key) const;
-  // Both rounds of one ballot. OK if it was decided; UNAVAILABLE if it was outrun or got no quorum.
-  absl::Status Attempt(const std::string& key,
-                       const std::vector<std::shared_ptr<NodeChannel>>& acceptors,
-                       quorum::RegisterProposer& proposer, quorum::Ballot ballot);
+  absl::StatusOr<std::vector<NodeId>> Place(const std::string& key) const;
+  // One round of a ballot. Hands the votes that count to the proposer.
+  void Round(const std::vector<NodeId>& acceptors, const BallotAsk& ask,
+             quorum::RegisterProposer& proposer);
 
-  // One page of each node's registers, by the place in `from`.
-  using Views = Gather<v1::ReadRegistersAnswer>;
-  Views::Answers ReadPages(const std::vector<std::shared_ptr<NodeChannel>>& from,
-                           const v1::ReadRegistersRequest& ask, Instant deadline);
-
-  std::shared_ptr<const ClusterNodes> nodes_;
+  std::shared_ptr<NodeCalls> calls_;
 };
 
 }  // namespace hexad::compute

@@ -186,7 +186,7 @@ void StorageLink::DropUnsent() {
 }
 
 void StorageLink::Connect() {
-  channel_->Describe(false, kDescribeTimeout, [weak = weak_from_this()](auto description) {
+  channel_->Describe({}, kDescribeTimeout, [weak = weak_from_this()](auto description) {
     if (const auto link = weak.lock()) link->Described(std::move(description));
   });
 }

@@ -12,7 +12,7 @@ absl::StatusOr<std::string> WriteAndRead(compute::Volume& volume, const std::str
   if (absl::Status written = mtr.Write(PageNo(0), 0, name); !written.ok()) return written;
   const absl::StatusOr<Lsn> commit = volume.Commit(std::move(mtr));
   if (!commit.ok()) return commit.status();
-  const absl::Status durable = volume.WaitDurable(*commit, Duration::Seconds(5));
+  absl::Status durable = volume.WaitDurable(*commit, Duration::Seconds(5));
   if (!durable.ok()) return durable;
   const absl::StatusOr<compute::PageSnapshot> page = volume.ReadPage(PageNo(0), *commit);
   if (!page.ok()) return page.status();
@@ -24,7 +24,7 @@ absl::StatusOr<std::string> Run(const std::string& cluster_file, const std::stri
   if (!topology.ok()) return topology.status();
   const auto cluster = compute::Cluster::Connect(*topology, Duration::Seconds(5));
   if (!cluster.ok()) return cluster.status();
-  const absl::Status created = (*cluster)->Create("guests", {});
+  absl::Status created = (*cluster)->Create("guests", {});
   if (!created.ok() && !absl::IsAlreadyExists(created)) return created;
   const auto volume = (*cluster)->Open("guests", {});
   if (!volume.ok()) return volume.status();

@@ -8,8 +8,9 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "compute/host/open_volumes.h"
 #include "compute/host/volume_watch.h"
+#include "compute/server/open_volumes.h"
+#include "compute/server/succession.h"
 #include "proto/compute.grpc.pb.h"
 
 namespace hexad::compute {
@@ -27,7 +28,9 @@ class ComputeService final : public v1::ComputeService::Service {
   static constexpr int kMaxWaiting = 40;
   static constexpr Duration kOpenTimeout = Duration::Seconds(20);
 
-  explicit ComputeService(OpenVolumes& volumes) : volumes_(volumes) {}
+  // Without a succession it does not answer Role.
+  explicit ComputeService(OpenVolumes& volumes, Succession* succession = nullptr)
+      : volumes_(volumes), succession_(succession) {}
 
   // Lets go of leases whose time is over. To be called now and then.
   void ReleaseEndedLeases();
@@ -48,6 +51,8 @@ class ComputeService final : public v1::ComputeService::Service {
                             v1::PinReadPointAnswer* answer) override;
   grpc::Status RecentCommits(grpc::ServerContext* context, const v1::RecentCommitsRequest* ask,
                              v1::RecentCommitsAnswer* answer) override;
+  grpc::Status Role(grpc::ServerContext* context, const v1::RoleRequest* ask,
+                    v1::ComputeRole* answer) override;
   // In time_travel_service.cc.
   grpc::Status Locate(grpc::ServerContext* context, const v1::LocateRequest* ask,
                       v1::LocateAnswer* answer) override;
@@ -83,6 +88,7 @@ class ComputeService final : public v1::ComputeService::Service {
   void TellLeases(v1::ComputeDescription& description);
 
   OpenVolumes& volumes_;
+  Succession* const succession_;
   VolumeWatch watch_;
   std::atomic<int> waiting_ = 0;
   absl::Mutex mutex_;

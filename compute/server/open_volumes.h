@@ -6,6 +6,8 @@
 // uses are closed for others, the one that was asked for longest ago first, and opened again when
 // somebody asks for them (Serve). Kept ones, which the command line expects to be open, are closed
 // only when there is no room at all.
+//
+// A standby (succession.h) has no volume open, and opens none for its clients.
 #pragma once
 
 #include <map>
@@ -18,9 +20,19 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "compute/engine.h"
+#include "compute/server/volume_checks.h"
 #include "process/cond_var.h"
 
 namespace hexad::compute {
+
+// A volume that a compute has opened for writing, or is opening.
+struct ServedVolume {
+  std::string name;
+  TimelineId timeline = {};  // none: it is not open yet
+  uint32_t epoch = 0;
+  bool kept = true;
+  bool fenced = false;
+};
 
 // Thread-safe.
 class OpenVolumes {
@@ -72,6 +84,26 @@ class OpenVolumes {
   // The first of Start's openings that failed for good (no such volume), if any.
   absl::Status Failure();
 
+  // Closes every volume. From now on each request for one gets UNAVAILABLE.
+  void StandBy();
+  bool is_standby();
+  // NOT_FOUND if the volume was dropped, even if another one has its name now.
+  absl::Status CheckExists(const ServedVolume& volume) {
+    return checks_.CheckExists(volume.name, volume.timeline);
+  }
+  // Ends standing by, unless the segments of the first volume still hear its writer (UNAVAILABLE).
+  // The other volumes open in the background, each only if it has no writer.
+  absl::Status TakeOver(const std::vector<ServedVolume>& volumes, const std::stop_token& stop);
+  // Forgets the volumes that TakeOver could not open. Returns the reasons.
+  std::vector<absl::Status> ForgetUninherited();
+  struct Served {
+    bool standby = false;
+    uint64_t changes = 0;
+    std::vector<ServedVolume> volumes;  // by name, as Describe saw them last
+  };
+  // Waits until `deadline` while Served::changes equals `known`. UNAVAILABLE after CloseAll.
+  absl::StatusOr<Served> AwaitServed(uint64_t known, Instant deadline);
+
  private:
   struct Entry {
     OpenOptions options;
@@ -79,10 +111,13 @@ class OpenVolumes {
     // As Describe saw it last.
     VolumeMode mode = VolumeMode::kReadWrite;
     bool lost_segments = false;
+    TimelineId timeline;
+    uint32_t epoch = 0;
     absl::Status trouble;  // the last attempt's
     bool failed = false;   // for good
     bool kept = false;
     bool asked = false;  // by Open: nobody depends on it
+    bool inherited = false;
     bool closing = false;
     int awaited = 0;        // by so many calls of Open
     uint64_t used = 0;      // when it was asked for last, as asked_for_ counts
@@ -90,33 +125,28 @@ class OpenVolumes {
     std::thread opener;
   };
   using Entries = std::vector<std::shared_ptr<Entry>>;
-  // A volume that this process has closed, and whose segments may still call it heard.
-  struct Left {
-    EpochId epoch;
-    Instant at;
-  };
 
   absl::Status StartLocked(const std::string& name, const OpenOptions& options, bool asked)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void NoteChange() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Entries TakeIdle() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   std::map<std::string, std::shared_ptr<Entry>>::iterator LongestIdle(bool kept)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void NoteLeft(const std::string& name, const Volume& volume)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ForgetIfFailed(const std::string& name, const std::shared_ptr<Entry>& entry);
   void KeepOpening(const std::string& name, const std::shared_ptr<Entry>& entry);
   absl::StatusOr<std::shared_ptr<Volume>> TakeBack(const std::string& name);
   static bool IsIdle(const Entry& entry);
-  bool IsDropped(const std::string& name, const Volume& volume);
-  OpenOptions ForClient(const std::string& name);
+  bool IsDropped(const std::string& name, const Volume& volume) ABSL_LOCKS_EXCLUDED(mutex_);
 
   const std::unique_ptr<Cluster> cluster_;
+  VolumeChecks checks_{*cluster_};
   absl::Mutex taking_back_ ABSL_ACQUIRED_BEFORE(mutex_);  // one at a time
   absl::Mutex mutex_;
   process::CondVar changed_;
   std::map<std::string, std::shared_ptr<Entry>> entries_ ABSL_GUARDED_BY(mutex_);
-  std::map<std::string, Left> left_ ABSL_GUARDED_BY(mutex_);
   uint64_t asked_for_ ABSL_GUARDED_BY(mutex_) = 0;
+  uint64_t changes_ ABSL_GUARDED_BY(mutex_) = 1;
+  bool standby_ ABSL_GUARDED_BY(mutex_) = false;
   bool all_started_ ABSL_GUARDED_BY(mutex_) = false;
   bool closing_ ABSL_GUARDED_BY(mutex_) = false;
 };

@@ -1,8 +1,8 @@
 // The page-level service's time travel: looking for commits, going back, how much is retained.
 #include "compute/core/user_error.h"
-#include "compute/host/compute_service.h"
 #include "compute/host/volume_state.h"
 #include "compute/io/clocks.h"
+#include "compute/server/compute_service.h"
 #include "proto/status.h"
 
 namespace hexad::compute {

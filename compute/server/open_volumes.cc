@@ -1,4 +1,4 @@
-#include "compute/host/open_volumes.h"
+#include "compute/server/open_volumes.h"
 
 #include <algorithm>
 #include <chrono>
@@ -12,28 +12,6 @@ namespace hexad::compute {
 namespace {
 
 constexpr std::chrono::milliseconds kRetryAfter(500);
-// Segments call a writer heard for three seconds after its last word. Whoever is heard for longer
-// lives.
-constexpr Duration kLastWord = Duration::Seconds(4);
-constexpr Duration kLookTimeout = Duration::Seconds(1);
-
-// How the first page of a file system begins (compute/files).
-constexpr std::string_view kFiles = "HEXADFS";
-
-// To open a volume for writing takes it from its mount, and no client of a compute can use files.
-// What cannot be looked at now is left to the opening, which will say why.
-absl::Status CheckHoldsNoFiles(Cluster& cluster, const std::string& name) {
-  OpenOptions look;
-  look.read_only = true;
-  look.open_timeout = kLookTimeout;
-  const auto seen = cluster.Open(name, look);
-  if (!seen.ok()) return absl::OkStatus();
-  const auto first = (*seen)->ReadPage(PageNo(0), (*seen)->vdl());
-  if (!first.ok() || !first->page.starts_with(kFiles)) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("volume ", name, " holds files, and no SQL database: hexad mount ", name,
-                   " FOLDER, or use the server that works on them"));
-}
 
 // What another attempt may change. An automatic opening gives up when it has met a living writer.
 bool IsWorthRetrying(const absl::Status& status, const OpenOptions& options, Instant since) {
@@ -49,6 +27,12 @@ bool HasLostSegments(const VolumeStatus& status) {
          std::ranges::any_of(status.pgs, [&lost](const quorum::PgDescription& pg) {
            return std::ranges::any_of(pg.members, lost);
          });
+}
+
+absl::Status StandsBy() {
+  return absl::UnavailableError(
+      "this compute is a standby, and serves only once the writer is lost; connect to the writer, "
+      "or name every address as hexad status prints them");
 }
 
 }  // namespace
@@ -83,6 +67,7 @@ absl::Status OpenVolumes::Start(const std::string& name, const OpenOptions& opti
 absl::Status OpenVolumes::StartLocked(const std::string& name, const OpenOptions& options,
                                       bool asked) {
   if (closing_) return absl::UnavailableError("this compute is stopping");
+  if (standby_) return StandsBy();
   const auto known = entries_.find(name);
   if (known != entries_.end() && !known->second->failed) {
     if (known->second->options.read_only == options.read_only) return absl::OkStatus();
@@ -108,7 +93,13 @@ absl::Status OpenVolumes::StartLocked(const std::string& name, const OpenOptions
     for (const auto& closed : idle) closed->opener.join();  // then they go, and their volumes close
   });
   entries_[name] = entry;
+  NoteChange();
   return absl::OkStatus();
+}
+
+void OpenVolumes::NoteChange() {
+  ++changes_;
+  changed_.SignalAll();
 }
 
 // Nobody has it but this list, and its last commit is durable or somebody else's to tell.
@@ -138,17 +129,11 @@ OpenVolumes::Entries OpenVolumes::TakeIdle() {
       longest = LongestIdle(/*kept=*/true);
     }
     if (longest == entries_.end()) break;
-    NoteLeft(longest->first, *longest->second->volume);
+    checks_.NoteLeft(longest->first, longest->second->volume->Status().epoch);
     idle.push_back(std::move(longest->second));
     entries_.erase(longest);
   }
   return idle;
-}
-
-void OpenVolumes::NoteLeft(const std::string& name, const Volume& volume) {
-  const Instant now = MonotonicNow();
-  std::erase_if(left_, [now](const auto& left) { return now - left.second.at > kLastWord; });
-  left_[name] = {volume.Status().epoch, now};
 }
 
 void OpenVolumes::KeepOpening(const std::string& name, const std::shared_ptr<Entry>& entry) {
@@ -157,7 +142,7 @@ void OpenVolumes::KeepOpening(const std::string& name, const std::shared_ptr<Ent
   const bool may_hold_files = entry->asked && !entry->options.read_only;
   while (!entry->stop.stop_requested()) {
     const absl::Status no_files =
-        may_hold_files ? CheckHoldsNoFiles(*cluster_, name) : absl::OkStatus();
+        may_hold_files ? checks_.CheckHoldsNoFiles(name) : absl::OkStatus();
     auto volume = no_files.ok() ? cluster_->Open(name, entry->options)
                                 : absl::StatusOr<std::shared_ptr<Volume>>(no_files);
     // Closed without the lock if it is too late.
@@ -202,11 +187,8 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenVolumes::Open(const std::string& nam
   return trouble;
 }
 
-// Without the lock: to look at a name takes its time.
 bool OpenVolumes::IsDropped(const std::string& name, const Volume& volume) {
-  const auto entry = cluster_->Find(name);
-  if (!entry.ok()) return absl::IsNotFound(entry.status());
-  return entry->timeline != volume.Status().manifest.timeline;
+  return absl::IsNotFound(checks_.CheckExists(name, volume.Status().manifest.timeline));
 }
 
 int OpenVolumes::CloseDropped() {
@@ -218,33 +200,12 @@ int OpenVolumes::CloseDropped() {
   return closed;
 }
 
-// Whoever writes to a volume keeps it. Of one that this process has just closed, segments say that
-// its writer lives: unless somebody else has begun an epoch since, that was this process.
-OpenOptions OpenVolumes::ForClient(const std::string& name) {
-  OpenOptions options;
-  options.automatic = true;
-  EpochId own;
-  {
-    const absl::MutexLock lock(&mutex_);
-    const auto left = left_.find(name);
-    if (left == left_.end() || MonotonicNow() - left->second.at > kLastWord) return options;
-    own = left->second.epoch;
-  }
-  process::PassBaton();
-  OpenOptions look;
-  look.read_only = true;
-  look.open_timeout = kLookTimeout;
-  const auto seen = cluster_->Open(name, look);
-  options.automatic = !seen.ok() || (*seen)->Status().epoch != own;
-  return options;
-}
-
 // Another writer has taken the volume, and may have left it since. Sessions that have the old handle
 // keep it, and are told that it is fenced.
 absl::StatusOr<std::shared_ptr<Volume>> OpenVolumes::TakeBack(const std::string& name) {
   process::PassBaton();
   const absl::MutexLock one_at_a_time(&taking_back_);
-  OpenOptions options = ForClient(name);
+  OpenOptions options = checks_.ForClient(name);
   {
     const absl::MutexLock lock(&mutex_);
     const auto known = entries_.find(name);
@@ -271,6 +232,7 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenVolumes::Serve(const std::string& na
   std::shared_ptr<Volume> volume;
   {
     const absl::MutexLock lock(&mutex_);
+    if (standby_) return StandsBy();
     if (!all_started_) return absl::UnavailableError("this compute is starting");
     const auto known = entries_.find(name);
     if (known != entries_.end()) {
@@ -283,11 +245,11 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenVolumes::Serve(const std::string& na
     }
   }
   if (fenced) return TakeBack(name);
-  if (volume == nullptr) return Open(name, ForClient(name), deadline);
+  if (volume == nullptr) return Open(name, checks_.ForClient(name), deadline);
   if (!lost_segments || !IsDropped(name, *volume)) return volume;
   volume.reset();
   Close(name).IgnoreError();  // NOT_FOUND: somebody else has found out as well
-  return Open(name, ForClient(name), deadline);
+  return Open(name, checks_.ForClient(name), deadline);
 }
 
 absl::StatusOr<ClonedVolume> OpenVolumes::CloneAndOpen(const CloneSpec& spec,
@@ -309,12 +271,14 @@ void OpenVolumes::ForgetIfFailed(const std::string& name, const std::shared_ptr<
     if (known == entries_.end() || known->second != entry) return;
     if (!entry->failed || !entry->asked) return;
     entries_.erase(known);
+    NoteChange();
   }
   entry->opener.join();
 }
 
 absl::StatusOr<std::shared_ptr<Volume>> OpenVolumes::Find(const std::string& name) {
   const absl::MutexLock lock(&mutex_);
+  if (standby_) return StandsBy();
   const auto known = entries_.find(name);
   if (known == entries_.end()) {
     return absl::NotFoundError(absl::StrCat("volume ", name, " is not open at this compute"));
@@ -333,11 +297,11 @@ absl::Status OpenVolumes::Close(const std::string& name) {
       return absl::NotFoundError(absl::StrCat("volume ", name, " is not open at this compute"));
     }
     entry = known->second;
-    if (entry->volume != nullptr) NoteLeft(name, *entry->volume);
+    if (entry->volume != nullptr) checks_.NoteLeft(name, entry->volume->Status().epoch);
     entry->closing = true;
     entry->stop.request_stop();
     entries_.erase(known);
-    changed_.SignalAll();
+    NoteChange();
   }
   entry->opener.join();
   if (entry->volume != nullptr) entry->volume->Close();
@@ -364,8 +328,12 @@ std::vector<VolumeStatus> OpenVolumes::Describe() {
     const absl::MutexLock lock(&mutex_);
     const auto known = entries_.find(name);
     if (known == entries_.end() || known->second->volume != volume) continue;
-    known->second->mode = status.mode;
-    known->second->lost_segments = HasLostSegments(status);
+    Entry& entry = *known->second;
+    if (entry.mode != status.mode || entry.epoch != status.epoch.number) NoteChange();
+    entry.mode = status.mode;
+    entry.lost_segments = HasLostSegments(status);
+    entry.timeline = status.manifest.timeline;
+    entry.epoch = status.epoch.number;
   }
   return statuses;
 }
@@ -383,6 +351,7 @@ absl::Status OpenVolumes::StartAll(const std::vector<std::string>& names) {
 void OpenVolumes::Keep(const std::string& name) {
   const absl::MutexLock lock(&mutex_);
   if (const auto known = entries_.find(name); known != entries_.end()) known->second->kept = true;
+  NoteChange();
 }
 
 std::map<std::string, std::shared_ptr<Volume>> OpenVolumes::All() {
@@ -400,6 +369,88 @@ absl::Status OpenVolumes::Failure() {
     if (entry->failed && !entry->asked) return entry->trouble;
   }
   return absl::OkStatus();
+}
+
+void OpenVolumes::StandBy() {
+  std::vector<std::thread> closers;
+  {
+    const absl::MutexLock lock(&mutex_);
+    standby_ = all_started_ = true;
+    for (auto& [name, entry] : std::exchange(entries_, {})) {
+      entry->closing = true;
+      entry->stop.request_stop();
+      closers.emplace_back([closed = entry, volume = entry->volume] {
+        closed->opener.join();
+        if (volume != nullptr) volume->Close();
+      });
+    }
+    NoteChange();
+  }
+  for (std::thread& closer : closers) closer.join();
+}
+
+bool OpenVolumes::is_standby() {
+  const absl::MutexLock lock(&mutex_);
+  return standby_;
+}
+
+absl::Status OpenVolumes::TakeOver(const std::vector<ServedVolume>& volumes,
+                                   const std::stop_token& stop) {
+  OpenOptions options;
+  options.automatic = true;
+  options.stop = stop;
+  const auto first = std::make_shared<Entry>();  // closes its volume after the lock
+  if (!volumes.empty()) {
+    auto opened = cluster_->Open(volumes.front().name, options);
+    if (!opened.ok()) return opened.status();
+    first->volume = *std::move(opened);
+  }
+  const absl::MutexLock lock(&mutex_);
+  if (closing_) return absl::UnavailableError("this compute is stopping");
+  standby_ = false;
+  if (!volumes.empty()) {
+    first->asked = true;
+    first->opener = std::thread([] {});  // every entry has an opener to join
+    entries_[volumes.front().name] = first;
+  }
+  for (const ServedVolume& volume : volumes) {
+    // Without room it is opened when a client asks for it.
+    if (!StartLocked(volume.name, options, /*asked=*/true).ok()) continue;
+    Entry& entry = *entries_.at(volume.name);
+    entry.kept = volume.kept;
+    entry.inherited = true;
+  }
+  NoteChange();
+  return absl::OkStatus();
+}
+
+std::vector<absl::Status> OpenVolumes::ForgetUninherited() {
+  std::map<std::string, std::shared_ptr<Entry>> failed;
+  std::vector<absl::Status> reasons;
+  {
+    const absl::MutexLock lock(&mutex_);
+    for (const auto& [name, entry] : entries_) {
+      if (!entry->inherited || !entry->failed) continue;
+      failed[name] = entry;
+      reasons.push_back(entry->trouble);
+    }
+  }
+  for (const auto& [name, entry] : failed) ForgetIfFailed(name, entry);
+  return reasons;
+}
+
+absl::StatusOr<OpenVolumes::Served> OpenVolumes::AwaitServed(uint64_t known, Instant deadline) {
+  const absl::MutexLock lock(&mutex_);
+  while (changes_ == known && !closing_ && changed_.WaitUntil(&mutex_, SteadyTime(deadline))) {
+  }
+  if (closing_) return absl::UnavailableError("this compute is stopping");
+  Served served{standby_, changes_, {}};
+  for (const auto& [name, entry] : entries_) {
+    if (entry->failed || entry->options.read_only) continue;
+    served.volumes.push_back(
+        {name, entry->timeline, entry->epoch, entry->kept, entry->mode == VolumeMode::kFenced});
+  }
+  return served;
 }
 
 }  // namespace hexad::compute

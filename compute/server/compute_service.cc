@@ -1,4 +1,4 @@
-#include "compute/host/compute_service.h"
+#include "compute/server/compute_service.h"
 
 #include <algorithm>
 #include <utility>
@@ -55,6 +55,7 @@ grpc::Status ComputeService::Describe(grpc::ServerContext*, const v1::ComputeDes
                                       v1::ComputeDescription* answer) {
   answer->set_version(HEXAD_VERSION);
   answer->set_cluster(volumes_.cluster().value());
+  answer->set_standby(volumes_.is_standby());
   for (const VolumeStatus& status : volumes_.Describe()) {
     v1::VolumeState* volume = answer->add_volumes();
     Tell(status, volume);
@@ -62,6 +63,15 @@ grpc::Status ComputeService::Describe(grpc::ServerContext*, const v1::ComputeDes
     watch_.AddTo(*volume);
   }
   TellLeases(*answer);
+  return grpc::Status::OK;
+}
+
+grpc::Status ComputeService::Role(grpc::ServerContext*, const v1::RoleRequest* ask,
+                                  v1::ComputeRole* answer) {
+  if (succession_ == nullptr) return {grpc::StatusCode::UNIMPLEMENTED, "this compute has no role"};
+  auto role = succession_->Tell(*ask);
+  if (!role.ok()) return proto::ToGrpc(role.status());
+  *answer = *std::move(role);
   return grpc::Status::OK;
 }
 

@@ -1,0 +1,192 @@
+#include "compute/repair/core/health.h"
+
+#include <algorithm>
+#include <functional>
+#include <set>
+
+#include "compute/repair/core/voters.h"
+
+namespace hexad::compute {
+namespace {
+
+using quorum::DiskReport;
+using quorum::Membership;
+using quorum::SegmentReport;
+
+// The reports of this cluster's nodes, and their segments of one PG.
+using OwnReports = std::map<NodeId, const DiskReport*>;
+using SegmentsOfPg = std::map<NodeId, const SegmentReport*>;
+
+bool HoldsData(const SegmentReport& segment) {
+  return segment.timelines > 0 || segment.fill.has_value();
+}
+
+MemberHealth AssessMember(const Membership& pg, int index, const DiskReport& disk,
+                          const SegmentReport* segment) {
+  MemberHealth member;
+  member.state = MemberState::kOtherDisk;
+  if (pg.IndexOf(disk.node, disk.incarnation) != index) return member;
+  member.state = MemberState::kEmpty;
+  if (segment == nullptr) return member;
+  member.installed = segment->membership.epoch == pg.epoch;
+  // A disk may have been a member before. Its data of that time is void.
+  const quorum::Replacement* change = pg.Joining(index);
+  if (change != nullptr && segment->membership.epoch < change->since) return member;
+  if (!segment->membership.IndexOf(disk.node, disk.incarnation).has_value()) return member;
+  if (segment->fill.has_value()) {
+    member.state = MemberState::kFilling;
+    member.fill = *segment->fill;
+  } else if (segment->timelines > 0) {
+    member.state = MemberState::kWhole;
+  }
+  return member;
+}
+
+std::optional<Duration> SilenceOf(const NodeId& node, const PgHealth& pg, const OwnReports& own) {
+  std::vector<Duration> missed;
+  for (size_t i = 0; i < pg.members.size(); ++i) {
+    if (!pg.up.Has(static_cast<int>(i))) continue;
+    const auto& silent = own.at(pg.membership.members[i].node)->silent;
+    const auto peer = std::ranges::find(silent, node, &quorum::SilentPeer::node);
+    if (peer != silent.end()) missed.push_back(peer->silent);
+  }
+  const size_t witnesses = std::min<size_t>(pg.membership.write, pg.membership.copies() - 1);
+  if (witnesses == 0 || missed.size() < witnesses) return std::nullopt;
+  std::ranges::sort(missed, std::greater());
+  return missed[witnesses - 1];
+}
+
+// A joining disk that is not whole has acknowledged nothing, so the old set can be read without it.
+bool IsLost(const PgHealth& pg) {
+  Membership readable = pg.membership;
+  for (quorum::Replacement& change : readable.replacing) {
+    change.both = change.both && pg.whole.Has(change.joining);
+  }
+  return !readable.Quorums().CanRead(pg.whole);
+}
+
+// A write quorum holds every PG that is in use. So a read quorum without it shows that its volume was
+// dropped, or that its creation has not ended.
+bool IsLeftover(const PgHealth& pg) {
+  const size_t copies = pg.membership.copies();
+  size_t lacking = 0;
+  for (size_t i = 0; i < copies; ++i) lacking += pg.members[i].state == MemberState::kEmpty ? 1 : 0;
+  return lacking > copies - pg.membership.write;
+}
+
+PgHealth AssessPg(const SegmentsOfPg& segments, const OwnReports& own) {
+  PgHealth pg;
+  const SegmentReport* newest = segments.begin()->second;
+  for (const auto& [node, segment] : segments) {
+    if (segment->membership.epoch > newest->membership.epoch) newest = segment;
+    pg.bytes = std::max(pg.bytes, segment->bytes);
+  }
+  pg.membership = newest->membership;
+  pg.shape = newest->shape;
+  pg.members.resize(pg.membership.members.size());
+  quorum::MemberSet installed;
+  for (int i = 0; i < static_cast<int>(pg.members.size()); ++i) {
+    const NodeId& node = pg.membership.members[i].node;
+    if (!own.contains(node)) continue;
+    const SegmentReport* segment = segments.contains(node) ? segments.at(node) : nullptr;
+    const MemberHealth& member = pg.members[i] =
+        AssessMember(pg.membership, i, *own.at(node), segment);
+    if (member.state != MemberState::kOtherDisk) pg.up.Add(i);
+    if (member.state == MemberState::kWhole) pg.whole.Add(i);
+    if (member.installed) installed.Add(i);
+  }
+  for (const auto& [node, segment] : segments) {
+    if (pg.membership.IndexOf(node, own.at(node)->incarnation).has_value()) continue;
+    pg.out.push_back({node, segment->membership.epoch == pg.membership.epoch, HoldsData(*segment)});
+  }
+  pg.in_force = pg.membership.epoch.value() == 1 || pg.membership.Quorums().CanWrite(installed);
+  pg.lost = IsLost(pg);
+  return pg;
+}
+
+// A node that answers is not silent: a fresh disk is another disk.
+void AssessAbsentMembers(const ClusterHealth& health, const OwnReports& own, PgHealth& pg) {
+  for (size_t i = 0; i < pg.members.size(); ++i) {
+    if (pg.members[i].state != MemberState::kSilent) continue;
+    const quorum::Member& member = pg.membership.members[i];
+    const auto node = health.nodes.find(member.node);
+    if (node != health.nodes.end() && node->second.state == NodeState::kFresh &&
+        node->second.disk != member.incarnation) {
+      pg.members[i].state = MemberState::kOtherDisk;
+    } else {
+      pg.members[i].silent = SilenceOf(member.node, pg, own);
+    }
+  }
+}
+
+NodeState StateOf(const ClusterView& view, const NodeId& node, const AzId& az) {
+  const auto found = view.reports.find(node);
+  if (found == view.reports.end()) return NodeState::kSilent;
+  const DiskReport& report = found->second;
+  if (report.cluster == ClusterId()) {
+    return report.node == node && report.az == az ? NodeState::kFresh : NodeState::kMisplaced;
+  }
+  return report.cluster == view.cluster && report.node == node ? NodeState::kUp
+                                                               : NodeState::kForeign;
+}
+
+void AssessNodes(const ClusterView& view, ClusterHealth& health) {
+  std::map<NodeId, AzId> az_of = view.nodes;
+  for (const PgHealth& pg : health.pgs) {
+    for (const quorum::Member& member : pg.membership.members) az_of[member.node] = member.az;
+  }
+  for (const quorum::RosterNode& founder : view.founders) az_of[founder.node] = founder.az;
+  std::set<AzId> heard;
+  for (const auto& [id, listed_az] : view.nodes) {
+    NodeHealth& node = health.nodes[id];
+    node.az = az_of.at(id);
+    node.state = StateOf(view, id, node.az);
+    node.founder = std::ranges::count(view.founders, id, &quorum::RosterNode::node) > 0;
+    if (view.orders.has_value() && view.orders->contains(id)) node.order = view.orders->at(id);
+    if (node.order.held_until > view.time) {
+      node.held = Duration::Micros(node.order.held_until.value() - view.time.value());
+    }
+    if (node.state == NodeState::kSilent) continue;
+    const DiskReport& report = view.reports.at(id);
+    heard.insert(node.az);
+    node.disk = report.incarnation;
+    node.votes = node.state == NodeState::kUp && node.founder && report.votes &&
+                 VoteCounts(health.voters, id, node.disk, report.voters);
+  }
+  for (auto& [id, node] : health.nodes) node.az_silent = !heard.contains(node.az);
+}
+
+}  // namespace
+
+bool PgHealth::IsWhole() const {
+  return membership.replacing.empty() && whole.size() == static_cast<int>(members.size());
+}
+
+size_t ClusterHealth::PgsNotWhole() const {
+  return pgs.size() - static_cast<size_t>(std::ranges::count_if(pgs, &PgHealth::IsWhole));
+}
+
+ClusterHealth AssessHealth(const ClusterView& view) {
+  ClusterHealth health;
+  OwnReports own;
+  std::map<PgId, SegmentsOfPg> segments;
+  for (const auto& [node, report] : view.reports) {
+    if (report.cluster != view.cluster || report.node != node) continue;
+    own[node] = &report;
+    quorum::MergeVoters(health.voters, report.voters);
+    for (const SegmentReport& segment : report.segments) {
+      segments[segment.membership.pg][node] = &segment;
+    }
+  }
+  for (const auto& [id, of_pg] : segments) {
+    // Disks that have let go keep a membership for ever, also after its volume was dropped.
+    if (std::ranges::none_of(of_pg, [](const auto& at) { return HoldsData(*at.second); })) continue;
+    PgHealth pg = AssessPg(of_pg, own);
+    if (!IsLeftover(pg)) health.pgs.push_back(std::move(pg));
+  }
+  AssessNodes(view, health);
+  for (PgHealth& pg : health.pgs) AssessAbsentMembers(health, own, pg);
+  return health;
+}
+
+}  // namespace hexad::compute

@@ -1,0 +1,101 @@
+// The health of every node and PG, from the nodes' reports and people's orders (docs/repair.md). A
+// pure function: `status`, `doctor` and the deciders all see the same.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "quorum/node_messages.h"
+
+namespace hexad::compute {
+
+// What people have said about a node. The register "orders" holds these.
+struct NodeOrder {
+  CommitTime held_until = {};  // its silence starts no repair before
+  bool drained = false;        // it gives its segments away, and gets none
+  Incarnation replaced = {};   // not 0: this disk of it gives its segments away
+  NodeId by = {};              // to this node, if one is named
+  friend bool operator==(const NodeOrder&, const NodeOrder&) = default;
+};
+using NodeOrders = std::map<NodeId, NodeOrder>;
+
+// What one look at the cluster has found.
+struct ClusterView {
+  ClusterId cluster;
+  std::vector<quorum::RosterNode> founders;
+  std::map<NodeId, AzId> nodes;                  // of the topology
+  std::map<NodeId, quorum::DiskReport> reports;  // by the node that was asked; absent: no answer
+  std::optional<NodeOrders> orders;              // absent: their register cannot be read
+  CommitTime time;                               // of the wall clock
+};
+
+enum class NodeState : uint8_t {
+  kUp,
+  kSilent,     // it does not answer this process
+  kFresh,      // its disk belongs to no cluster yet
+  kMisplaced,  // a fresh disk whose id or AZ contradicts the topology, the roster or a membership
+  kForeign,    // it belongs to another cluster, or answers under another id
+};
+
+struct NodeHealth {
+  NodeState state = NodeState::kSilent;
+  AzId az;           // by the roster, else by a membership, else by the topology
+  Incarnation disk;  // 0 while it is silent
+  bool founder = false;
+  bool votes = false;      // it is up, and its votes count
+  bool az_silent = false;  // no node of its AZ answers
+  NodeOrder order;
+  Duration held;  // what is left of a hold
+};
+
+enum class MemberState : uint8_t {
+  kWhole,      // it answers with all that it was given; gossip brings what it has missed
+  kFilling,    // it copies, and answers nobody
+  kEmpty,      // its disk is up, and has nothing of the PG
+  kSilent,     // its node does not answer, or belongs to another cluster
+  kOtherDisk,  // its node answers with another disk
+};
+
+struct MemberHealth {
+  MemberState state = MemberState::kSilent;
+  bool installed = false;     // the newest membership is durable there
+  quorum::FillProgress fill;  // kFilling
+  // kSilent: min(write, copies - 1) other members have not heard it for so long. Absent: fewer miss it.
+  std::optional<Duration> silent;
+};
+
+// A disk with a segment of the PG, which the newest membership does not list.
+struct OutDisk {
+  NodeId node;
+  bool installed = false;
+  bool holds_data = false;
+};
+
+struct PgHealth {
+  quorum::Membership membership;  // the newest that a node reports
+  quorum::PgShape shape;
+  uint64_t bytes = 0;                 // of the largest segment
+  std::vector<MemberHealth> members;  // as in `membership`
+  std::vector<OutDisk> out;
+  quorum::MemberSet up;     // whole, filling or empty
+  quorum::MemberSet whole;  // joining disks too
+  bool in_force = false;    // a write quorum has installed it, or it is the first
+  bool lost = false;        // the whole members make no read quorum
+
+  // No change is under way, and every member is whole.
+  bool IsWhole() const;
+};
+
+struct ClusterHealth {
+  std::map<NodeId, NodeHealth> nodes;  // of the topology
+  std::vector<PgHealth> pgs;           // by id; without the leftovers of dropped volumes
+  std::vector<quorum::Voter> voters;   // all that the nodes know
+
+  size_t PgsNotWhole() const;
+};
+
+ClusterHealth AssessHealth(const ClusterView& view);
+
+}  // namespace hexad::compute

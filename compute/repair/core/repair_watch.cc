@@ -1,0 +1,112 @@
+#include "compute/repair/core/repair_watch.h"
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+#include "compute/repair/core/pg_planner.h"
+#include "compute/repair/core/voters.h"
+
+namespace hexad::compute {
+namespace {
+
+int CountNodes(const ClusterHealth& health, NodeState state) {
+  return static_cast<int>(std::ranges::count_if(
+      health.nodes, [state](const auto& node) { return node.second.state == state; }));
+}
+
+void PlanJoins(Planning& all) {
+  // After `hexad recover` a process of the old cluster must not take the new cluster's fresh disks.
+  const bool ours =
+      CountNodes(all.health, NodeState::kUp) > CountNodes(all.health, NodeState::kForeign);
+  for (const auto& [id, node] : all.health.nodes) {
+    if (node.state == NodeState::kFresh && ours) all.plan.steps.emplace_back(JoinStep{id});
+    if (node.state != NodeState::kMisplaced && node.state != NodeState::kForeign) continue;
+    all.plan.waits.push_back({.reason = node.state == NodeState::kForeign
+                                            ? RepairWait::Reason::kForeign
+                                            : RepairWait::Reason::kMisplaced,
+                              .node = id,
+                              .other = all.view.reports.at(id).node,
+                              .az = node.az});
+  }
+}
+
+void PlanHealings(Planning& all) {
+  std::set<NodeId> voting;
+  for (const auto& [id, node] : all.health.nodes) {
+    if (node.votes && all.view.reports.at(id).can_repair) voting.insert(id);
+  }
+  const int have = FewestAcceptors(all.view.founders, voting);
+  const int need = RegisterWriteQuorum(RegisterCopies(all.view.founders));
+  for (const auto& [id, node] : all.health.nodes) {
+    if (node.state != NodeState::kUp || !node.founder || node.votes) continue;
+    if (have < need) {
+      all.plan.waits.push_back(
+          {.reason = RepairWait::Reason::kNoVoters, .node = id, .have = have, .need = need});
+      continue;
+    }
+    const quorum::Voter* begun = FindVoter(all.health.voters, id);
+    const bool resumes = begun != nullptr && begun->incarnation == node.disk;
+    all.plan.steps.emplace_back(HealStep{{id, node.disk, resumes ? begun->healing : 0}});
+  }
+}
+
+bool Concerns(const PgHealth& pg, const NodeId& node, Incarnation disk) {
+  return pg.membership.IndexOf(node, disk).has_value() ||
+         std::ranges::any_of(
+             pg.out, [&](const OutDisk& out) { return out.node == node && out.holds_data; });
+}
+
+void PlanFinishedOrders(Planning& all, const NodeOrders& orders) {
+  // Silent nodes could hide a PG that lists the disk.
+  const int silent = CountNodes(all.health, NodeState::kSilent);
+  if (silent >= RegisterWriteQuorum(RegisterCopies(all.view.founders))) return;
+  for (const auto& entry : orders) {
+    const Incarnation disk = entry.second.replaced;
+    const auto concerns = [&](const PgHealth& pg) { return Concerns(pg, entry.first, disk); };
+    if (disk == Incarnation() || std::ranges::any_of(all.health.pgs, concerns)) continue;
+    all.plan.steps.emplace_back(FinishOrderStep{entry.first, disk});
+  }
+}
+
+void CountLoad(const PgHealth& pg, Planning& all) {
+  for (const quorum::Replacement& change : pg.membership.replacing) {
+    if (pg.lost || !pg.up.Has(change.joining)) continue;
+    JoiningLoad& load = all.load[pg.membership.members[change.joining].node];
+    ++load.changes;
+    load.bytes += pg.bytes - std::min(pg.bytes, pg.members[change.joining].fill.bytes);
+  }
+}
+
+}  // namespace
+
+RepairPlan RepairWatch::Plan(const ClusterView& view, const ClusterHealth& health, Instant now) {
+  Planning all{view, health, options_.repair_after};
+  PlanJoins(all);
+  std::vector<const PgHealth*> by_need;
+  for (const PgHealth& pg : health.pgs) {
+    CountLoad(pg, all);
+    by_need.push_back(&pg);
+  }
+  std::ranges::stable_sort(by_need, {}, [](const PgHealth* pg) { return pg->whole.size(); });
+  const auto before = std::exchange(whole_since_, {});
+  for (const PgHealth* pg : by_need) {
+    quorum::MemberSet returned;
+    for (const quorum::Replacement& change : pg->membership.replacing) {
+      if (!pg->whole.Has(change.leaving)) continue;
+      const auto key = std::pair(pg->membership.pg, change.since);
+      const Instant since = whole_since_[key] = before.contains(key) ? before.at(key) : now;
+      if (now - since >= options_.take_back_after) returned.Add(change.leaving);
+    }
+    PgPlanner(all, *pg, returned).Run();
+  }
+  PlanHealings(all);
+  if (view.orders.has_value()) {
+    PlanFinishedOrders(all, *view.orders);
+  } else {
+    all.plan.waits.push_back({.reason = RepairWait::Reason::kNoOrders});
+  }
+  return std::move(all.plan);
+}
+
+}  // namespace hexad::compute

@@ -1,0 +1,37 @@
+// Decides which repairs begin, go on, or are taken back (docs/repair.md, "Who decides"). The reports
+// and the orders hold all that it needs, so any number of watches may run, and any may die. A watch
+// remembers one thing: since when it has seen a leaving disk whole.
+#pragma once
+
+#include <map>
+#include <utility>
+
+#include "compute/repair/core/health.h"
+#include "compute/repair/core/repair_plan.h"
+
+namespace hexad::compute {
+
+struct RepairOptions {
+  // A silent member loses its place after so long; after kSilentAzFactor times that if its AZ is silent.
+  Duration repair_after = Duration::Seconds(600);
+  // A change is taken back if its leaving disk has been whole for so long, and no order moves it.
+  Duration take_back_after = Duration::Seconds(60);
+};
+inline constexpr int kSilentAzFactor = 6;
+inline constexpr int kMaxChangesPerDisk = 4;  // unfinished ones, of one joining disk
+
+// A value: plan with a copy to leave the original as it is.
+class RepairWatch {
+ public:
+  explicit RepairWatch(RepairOptions options = {}) : options_(options) {}
+
+  // At most one decision for each PG. REQUIRES: `health` is AssessHealth(view).
+  RepairPlan Plan(const ClusterView& view, const ClusterHealth& health, Instant now);
+
+ private:
+  RepairOptions options_;
+  // By PG and Replacement::since.
+  std::map<std::pair<PgId, MembershipEpoch>, Instant> whole_since_;
+};
+
+}  // namespace hexad::compute

@@ -1,0 +1,22 @@
+// The keys and values of the registers that repairs use.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "compute/io/register_client.h"
+#include "compute/repair/core/health.h"
+
+namespace hexad::compute {
+
+inline constexpr char kOrdersKey[] = "orders";
+inline constexpr char kHealingKey[] = "healing";  // the number of the last healing, in decimal
+inline constexpr char kMembersPrefix[] = "members/";
+// "members/" and the PG's id in 16 hex digits. The value is proto::EncodeMembership's.
+std::string MembersKey(PgId pg);
+
+std::string EncodeOrders(const NodeOrders& orders);
+absl::StatusOr<NodeOrders> DecodeOrders(const std::string& value);  // DATA_LOSS
+absl::StatusOr<NodeOrders> ReadOrders(RegisterClient& registers, Duration timeout);
+
+}  // namespace hexad::compute

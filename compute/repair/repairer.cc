@@ -1,0 +1,257 @@
+#include "compute/repair/repairer.h"
+
+#include <algorithm>
+#include <atomic>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/synchronization/mutex.h"
+#include "compute/io/gather.h"
+#include "compute/repair/core/voters.h"
+#include "compute/repair/give_orders.h"
+#include "compute/repair/healing.h"
+#include "compute/repair/repair_registers.h"
+#include "proto/repair_codec.h"
+
+namespace hexad::compute {
+namespace {
+
+constexpr Duration kReportTimeout = Duration::Seconds(1);
+constexpr Duration kLaggardsMoment = Duration::Millis(20);
+constexpr Duration kOrderTimeout = Duration::Seconds(2);
+constexpr Duration kDecideTimeout = Duration::Seconds(3);
+constexpr Duration kPauseAfterActing = Duration::Millis(20);
+constexpr Duration kPauseWhileBusy = Duration::Millis(250);
+constexpr Duration kPauseAtRest = Duration::Seconds(2);
+constexpr Duration kLongestHold = Duration::Seconds(int64_t{24} * 60 * 60);
+
+RepairState Assess(ClusterView view, RepairWatch& watch, Instant now) {
+  RepairState state{std::move(view), {}, {}};
+  state.health = AssessHealth(state.view);
+  state.plan = watch.Plan(state.view, state.health, now);
+  return state;
+}
+
+// Too few founders for any register to be read: asking them would only take time.
+bool TooFewFounders(const ClusterView& view) {
+  const auto answering = std::ranges::count_if(
+      view.founders, [&](const auto& founder) { return view.reports.contains(founder.node); });
+  return answering < RegisterReadQuorum(RegisterCopies(view.founders));
+}
+
+// Joins and installs wait for no other step, so they all go at once.
+void TakeOrderSteps(NodeCalls& calls, RepairTurn& turn) {
+  AddressedOrders orders;
+  for (const RepairStep& step : turn.state.plan.steps) {
+    if (const auto* join = std::get_if<JoinStep>(&step)) {
+      orders.emplace_back(join->node, JoinCluster{calls.cluster(), calls.founders()});
+    } else if (const auto* install = std::get_if<InstallStep>(&step)) {
+      orders.emplace_back(install->node, install->order);
+    } else {
+      continue;
+    }
+    turn.taken.push_back({step, absl::OkStatus()});
+  }
+  const std::vector<absl::Status> answers = GiveOrders(calls, orders, kOrderTimeout);
+  for (size_t i = 0; i < answers.size(); ++i) turn.taken[i].status = answers[i];
+}
+
+}  // namespace
+
+// The nodes that did not answer in time when they were last asked. A late report takes a node off the
+// list, so a slow node is waited for again, and a node that hangs is not.
+class Repairer::Laggards {
+ public:
+  void Set(const NodeId& node, bool lags) {
+    const absl::MutexLock lock(&mutex_);
+    lags_[node] = lags;
+  }
+  bool Has(const NodeId& node) {
+    const absl::MutexLock lock(&mutex_);
+    return lags_[node];
+  }
+
+ private:
+  absl::Mutex mutex_;
+  std::map<NodeId, bool> lags_ ABSL_GUARDED_BY(mutex_);
+};
+
+bool RepairState::AllIsWell() const {
+  return health.PgsNotWhole() == 0 && plan.steps.empty() &&
+         std::ranges::all_of(plan.waits, [](const RepairWait& wait) {
+           return wait.reason == RepairWait::Reason::kForeign;
+         });
+}
+
+Repairer::Repairer(std::shared_ptr<NodeCalls> calls, RepairOptions options)
+    : calls_(std::move(calls)),
+      registers_(calls_),
+      watch_(options),
+      laggards_(std::make_shared<Laggards>()) {}
+
+std::map<NodeId, quorum::DiskReport> Repairer::AskForReports(const std::map<NodeId, AzId>& nodes) {
+  using Reports = Gather<quorum::DiskReport>;
+  std::vector<NodeId> asked;
+  std::vector<size_t> prompt;
+  for (const auto& [node, az] : nodes) {
+    if (!laggards_->Has(node)) prompt.push_back(asked.size());
+    asked.push_back(node);
+  }
+  BlockingPort& port = calls_->port();
+  const std::shared_ptr<Event> prompt_done = port.NewEvent();
+  const auto gather =
+      std::make_shared<Reports>(asked.size(), port.NewEvent(), [](const auto&) { return false; });
+  const auto awaited = std::make_shared<std::atomic<size_t>>(prompt.size());
+  const Instant deadline = port.Now() + kReportTimeout;
+  for (size_t i = 0; i < asked.size(); ++i) {
+    const bool is_prompt = std::ranges::binary_search(prompt, i);
+    calls_->Report(asked[i], kReportTimeout,
+                   [=, node = asked[i], laggards = laggards_](auto report) {
+                     // A refused connection costs no time, and the node may be back at the next look.
+                     if (report.ok()) laggards->Set(node, false);
+                     gather->Add(i, std::move(report));
+                     if (is_prompt && awaited->fetch_sub(1) == 1) prompt_done->Set();
+                   });
+  }
+  const Instant start = port.Now();
+  if (!prompt.empty()) prompt_done->WaitUntil(deadline);
+  auto answers = gather->WaitUntil(prompt.empty() ? deadline : port.Now() + kLaggardsMoment);
+  const bool slow = port.Now() - start >= kReportTimeout / 2;
+  std::map<NodeId, quorum::DiskReport> reports;
+  for (size_t i = 0; i < asked.size(); ++i) {
+    auto& answer = answers[i];
+    if (answer.has_value() && answer->ok()) {
+      reports[asked[i]] = **std::move(answer);
+    } else if (slow) {
+      laggards_->Set(asked[i], true);
+    }
+  }
+  return reports;
+}
+
+RepairState Repairer::Look() {
+  ClusterView view{calls_->cluster(), calls_->founders(), calls_->Nodes(), {}, {}, {}};
+  view.reports = AskForReports(view.nodes);
+  if (!TooFewFounders(view)) {
+    // The plan tells of orders that cannot be read.
+    if (auto orders = ReadOrders(registers_, kReportTimeout); orders.ok()) {
+      view.orders = *std::move(orders);
+    }
+  }
+  view.time = calls_->WallClock();
+  return Assess(std::move(view), watch_, calls_->port().Now());
+}
+
+RepairState Repairer::Suppose(ClusterView view, NodeOrders orders) const {
+  view.orders = std::move(orders);
+  RepairWatch copy = watch_;
+  return Assess(std::move(view), copy, calls_->port().Now());
+}
+
+RepairTurn Repairer::Turn() {
+  RepairTurn turn{Look(), {}, {}};
+  if (calls_->stopped()) return turn;
+  TakeOrderSteps(*calls_, turn);
+  for (const RepairStep& step : turn.state.plan.steps) {
+    if (const auto* decide = std::get_if<DecideStep>(&step)) {
+      turn.taken.push_back({step, Decide(*decide)});
+    } else if (const auto* heal = std::get_if<HealStep>(&step)) {
+      turn.taken.push_back({step, HealVoter(calls_, turn.state.health, heal->voter)});
+    } else if (const auto* finish = std::get_if<FinishOrderStep>(&step)) {
+      turn.taken.push_back({step, Finish(*finish)});
+    } else {
+      continue;
+    }
+    // The remaining steps would each wait as long, and then act on old reports.
+    if (absl::IsUnavailable(turn.taken.back().status)) break;
+  }
+  turn.pause = PauseAfter(turn);
+  return turn;
+}
+
+absl::Status Repairer::Decide(const DecideStep& step) {
+  const std::string key = MembersKey(step.next.pg);
+  const std::string next = proto::EncodeMembership(step.next);
+  const uint32_t from = step.next.epoch.value() - 1;
+  const auto advance = [&](const std::string& now) -> absl::StatusOr<std::string> {
+    uint32_t epoch = 1;
+    if (!now.empty()) {
+      const auto held = proto::DecodeMembership(now);
+      if (!held.ok()) return held.status();
+      epoch = held->epoch.value();
+    }
+    if (epoch >= from) return epoch == from ? next : now;
+    return absl::DataLossError(absl::StrCat("register ", key, " holds epoch ", epoch,
+                                            ", but segments hold ", from, "; run hexad recover"));
+  };
+  const auto value = registers_.Change(key, kDecideTimeout, advance);
+  if (!value.ok()) return value.status();
+  const auto decided = proto::DecodeMembership(*value);
+  if (!decided.ok()) return decided.status();
+  AddressedOrders orders;
+  for (const NodeId& node : step.tell) {
+    if (*decided != step.next && !decided->IndexOf(node).has_value()) continue;
+    orders.emplace_back(node, quorum::InstallMembership{calls_->cluster(), *decided, step.shape});
+  }
+  // The next plan repeats an install that fails here, and its turn tells the error.
+  GiveOrders(*calls_, orders, kOrderTimeout);
+  if (*decided == step.next) return absl::OkStatus();
+  return absl::AbortedError(
+      absl::StrCat("another process has decided membership ", decided->epoch.value()));
+}
+
+absl::Status Repairer::Finish(const FinishOrderStep& step) {
+  const auto remove = [&step](NodeOrders& orders) {
+    NodeOrder& order = orders[step.node];
+    if (order.replaced == step.disk) {
+      order.replaced = {};
+      if (!order.drained) order.by = {};
+    }
+    return absl::OkStatus();
+  };
+  return ChangeOrders(remove).status();
+}
+
+absl::StatusOr<NodeOrders> Repairer::ChangeOrders(
+    const std::function<absl::Status(NodeOrders&)>& edit) {
+  const auto change = [&](const std::string& value) -> absl::StatusOr<std::string> {
+    auto orders = DecodeOrders(value);
+    if (!orders.ok()) return orders.status();
+    const NodeOrders before = *orders;
+    if (absl::Status status = edit(*orders); !status.ok()) return status;
+    const CommitTime now = calls_->WallClock();
+    for (auto& [node, order] : *orders) {
+      if (order.held_until <= now) order.held_until = {};
+      const bool is_new = !before.contains(node) || before.at(node).held_until != order.held_until;
+      if (is_new && order.held_until.value() - now.value() > kLongestHold.micros()) {
+        return absl::InvalidArgumentError("a hold lasts 24 h at most; renew it in time");
+      }
+    }
+    std::erase_if(*orders, [](const auto& order) { return order.second == NodeOrder{}; });
+    return EncodeOrders(*orders);
+  };
+  const auto value = registers_.Change(kOrdersKey, kDecideTimeout, change);
+  if (!value.ok()) return value.status();
+  return DecodeOrders(*value);
+}
+
+Duration Repairer::PauseAfter(const RepairTurn& turn) {
+  std::vector<std::string> steps;
+  for (const TakenStep& taken : turn.taken) {
+    if (taken.status.ok() || absl::IsAborted(taken.status)) steps.push_back(Describe(taken.step));
+  }
+  // Steps that a node accepts and never carries out must not keep this process busy.
+  const bool got_on = !steps.empty() && steps != last_steps_;
+  last_steps_ = std::move(steps);
+  if (got_on) return kPauseAfterActing;
+  Duration pause = turn.taken.empty() ? kPauseAtRest : kPauseWhileBusy;
+  for (const RepairWait& wait : turn.state.plan.waits) {
+    using Reason = RepairWait::Reason;
+    if (wait.reason == Reason::kFilling) pause = kPauseWhileBusy;
+    if (wait.reason == Reason::kSilent) pause = std::clamp(wait.left, kPauseWhileBusy, pause);
+  }
+  return pause;
+}
+
+}  // namespace hexad::compute

@@ -1,0 +1,71 @@
+// Looks at the cluster, and carries out the plans of a RepairWatch (docs/repair.md). Every
+// hexad-compute runs one, and so do the verbs that repair. Many may run at once, and any may die at any
+// point: each step may be repeated, and registers decide between them.
+//
+// Blocking; one caller at a time. It uses nothing but its NodeCalls.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "compute/io/node_calls.h"
+#include "compute/io/register_client.h"
+#include "compute/repair/core/repair_watch.h"
+
+namespace hexad::compute {
+
+struct RepairState {
+  ClusterView view;
+  ClusterHealth health;
+  RepairPlan plan;
+
+  // Every PG is whole, no step is due, and nothing waits but for nodes of other clusters.
+  bool AllIsWell() const;
+};
+
+struct TakenStep {
+  RepairStep step;
+  // ABORTED: another decider was first, and its membership was installed instead.
+  absl::Status status;
+};
+
+struct RepairTurn {
+  RepairState state;  // before the steps
+  std::vector<TakenStep> taken;
+  Duration pause;  // until the next turn is due
+};
+
+class Repairer {
+ public:
+  explicit Repairer(std::shared_ptr<NodeCalls> calls, RepairOptions options = {});
+
+  // Changes nothing. It waits a second at most for a node's report, and only a moment for a node
+  // that did not answer the last time.
+  RepairState Look();
+  // The state if the orders were these; they are not stored. For --dry-run, which may also edit `view`.
+  RepairState Suppose(ClusterView view, NodeOrders orders) const;
+  // Looks, and carries out one plan.
+  RepairTurn Turn();
+
+  // Stores what `edit` makes of the orders, and returns it; or the error of `edit`, or UNAVAILABLE.
+  // `edit` may run more than once, also on its own result. Empty orders and past holds are dropped.
+  absl::StatusOr<NodeOrders> ChangeOrders(const std::function<absl::Status(NodeOrders&)>& edit);
+
+ private:
+  class Laggards;
+
+  std::map<NodeId, quorum::DiskReport> AskForReports(const std::map<NodeId, AzId>& nodes);
+  absl::Status Decide(const DecideStep& step);
+  absl::Status Finish(const FinishOrderStep& step);
+  Duration PauseAfter(const RepairTurn& turn);
+
+  const std::shared_ptr<NodeCalls> calls_;
+  RegisterClient registers_;
+  RepairWatch watch_;
+  const std::shared_ptr<Laggards> laggards_;
+  std::vector<std::string> last_steps_;  // of the last turn, described
+};
+
+}  // namespace hexad::compute

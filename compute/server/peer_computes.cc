@@ -1,0 +1,86 @@
+#include "compute/server/peer_computes.h"
+
+#include <spdlog/spdlog.h>
+
+#include <chrono>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "process/read_file.h"
+#include "proto/channel.h"
+#include "proto/status.h"
+
+namespace hexad::compute {
+namespace {
+
+constexpr Duration kPeerAnswers = Duration::Millis(250);
+constexpr Duration kPeerWaits = Duration::Seconds(1);
+
+}  // namespace
+
+absl::StatusOr<std::map<std::string, std::string>> ReadComputes(const std::string& file) {
+  const auto text = process::ReadFile(file);
+  if (!text.ok()) return text.status();
+  std::map<std::string, std::string> addresses;
+  for (const absl::string_view line : absl::StrSplit(*text, '\n', absl::SkipWhitespace())) {
+    const std::vector<std::string> words = absl::StrSplit(line, ' ', absl::SkipEmpty());
+    if (words.size() != 2 || words[1].find(':') == std::string::npos ||
+        !addresses.emplace(words[0], words[1]).second) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          file, ": cannot use the line '", line, "'; write each compute once, as ID HOST:PORT"));
+    }
+  }
+  return addresses;
+}
+
+void PeerComputes::ReadFileAgain() {
+  auto addresses = ReadComputes(file_);
+  if (std::exchange(file_trouble_, addresses.status()) != addresses.status() && !addresses.ok()) {
+    spdlog::warn("the list of computes stays as it was: {}", addresses.status().ToString());
+  }
+  if (!addresses.ok()) return;
+  addresses->erase(own_id_);
+  std::erase_if(peers_, [&](const auto& peer) {
+    const auto listed = addresses->find(peer.first);
+    return listed == addresses->end() || listed->second != peer.second.address;
+  });
+  for (const auto& [id, address] : *addresses) peers_[id].address = address;
+}
+
+absl::StatusOr<v1::ComputeRole> PeerComputes::Ask(Peer& peer, const v1::RoleRequest& request,
+                                                  Duration timeout, const std::stop_token& stop) {
+  if (peer.stub == nullptr) peer.stub = v1::ComputeService::NewStub(proto::Connect(peer.address));
+  grpc::ClientContext context;
+  context.set_deadline(std::chrono::system_clock::now() +
+                       std::chrono::milliseconds(timeout.millis()));
+  const std::stop_callback cancel(stop, [&context] { context.TryCancel(); });
+  v1::ComputeRole role;
+  if (const grpc::Status status = peer.stub->Role(&context, request, &role); !status.ok()) {
+    peer.stub = nullptr;  // its channel would go on trying to connect
+    return proto::FromGrpc(status);
+  }
+  if (ClusterId(role.cluster()) == cluster_) return role;
+  return absl::FailedPreconditionError(absl::StrCat(peer.address, " belongs to another cluster"));
+}
+
+PeerRoles PeerComputes::AskAll(const std::stop_token& stop) {
+  ReadFileAgain();
+  PeerRoles roles;
+  for (auto& [id, peer] : peers_) {
+    if (auto role = Ask(peer, {}, kPeerAnswers, stop); role.ok()) roles[id] = *std::move(role);
+  }
+  return roles;
+}
+
+absl::StatusOr<v1::ComputeRole> PeerComputes::Watch(const std::string& id, uint64_t known,
+                                                    const std::stop_token& stop) {
+  const auto peer = peers_.find(id);
+  if (peer == peers_.end()) return absl::NotFoundError(absl::StrCat(file_, " does not list ", id));
+  v1::RoleRequest request;
+  request.set_changes(known);
+  request.set_wait_ms(static_cast<uint32_t>(kPeerWaits.millis()));
+  return Ask(peer->second, request, kPeerWaits * 2, stop);
+}
+
+}  // namespace hexad::compute

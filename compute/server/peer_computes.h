@@ -1,0 +1,52 @@
+// The other computes of a cluster. A file lists all computes, a line "ID HOST:PORT" each. It is read
+// before every round of questions, so computes may come and go.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <stop_token>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "proto/compute.grpc.pb.h"
+#include "quorum/base/instant.h"
+#include "quorum/base/types.h"
+
+namespace hexad::compute {
+
+using PeerRoles = std::map<std::string, v1::ComputeRole>;  // by id
+
+// Addresses by id. INVALID_ARGUMENT names the line that is wrong.
+absl::StatusOr<std::map<std::string, std::string>> ReadComputes(const std::string& file);
+
+// Blocking; one thread at a time.
+class PeerComputes {
+ public:
+  PeerComputes(std::string own_id, std::string file, ClusterId cluster)
+      : own_id_(std::move(own_id)), file_(std::move(file)), cluster_(cluster) {}
+
+  // The roles of the peers that answer at once.
+  PeerRoles AskAll(const std::stop_token& stop);
+  // Returns when the peer's role differs from `known`, after a second, or when the peer is lost.
+  absl::StatusOr<v1::ComputeRole> Watch(const std::string& id, uint64_t known,
+                                        const std::stop_token& stop);
+
+ private:
+  struct Peer {
+    std::string address;
+    std::unique_ptr<v1::ComputeService::Stub> stub;  // none after a call that failed
+  };
+
+  void ReadFileAgain();
+  absl::StatusOr<v1::ComputeRole> Ask(Peer& peer, const v1::RoleRequest& request, Duration timeout,
+                                      const std::stop_token& stop);
+
+  const std::string own_id_;
+  const std::string file_;
+  const ClusterId cluster_;
+  std::map<std::string, Peer> peers_;
+  absl::Status file_trouble_;  // logged when it changes
+};
+
+}  // namespace hexad::compute

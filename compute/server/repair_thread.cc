@@ -1,0 +1,65 @@
+#include "compute/server/repair_thread.h"
+
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace hexad::compute {
+
+RepairThread::RepairThread(std::shared_ptr<const ClusterNodes> nodes, RepairOptions options,
+                           RepairMetrics metrics)
+    : calls_(std::make_shared<GrpcNodeCalls>(std::move(nodes))),
+      repairer_(calls_, options),
+      metrics_(metrics),
+      thread_([this] { Run(); }) {}
+
+RepairThread::~RepairThread() {
+  calls_->Stop();
+  thread_.join();
+}
+
+void RepairThread::Run() {
+  while (!calls_->stopped()) {
+    const RepairTurn turn = repairer_.Turn();
+    if (calls_->stopped()) return;
+    Log(turn);
+    const auto waits = std::ranges::count_if(turn.state.plan.waits, [](const RepairWait& wait) {
+      return wait.reason != RepairWait::Reason::kFilling;
+    });
+    metrics_.Set(turn.state.health.PgsNotWhole(), static_cast<size_t>(waits));
+    calls_->port().NewEvent()->WaitUntil(calls_->port().Now() + turn.pause);
+  }
+}
+
+void RepairThread::Log(const RepairTurn& turn) {
+  const std::set<std::string> known = std::exchange(troubles_, {});
+  const auto is_new = [&](const std::string& key) {
+    return troubles_.insert(key).second && !known.contains(key);
+  };
+  for (const TakenStep& taken : turn.taken) {
+    const std::string what = Describe(taken.step);
+    if (absl::IsAborted(taken.status) ||
+        (taken.status.ok() && std::holds_alternative<InstallStep>(taken.step))) {
+      spdlog::debug("repair: {}: {}", what, taken.status.ToString());
+    } else if (taken.status.ok()) {
+      spdlog::info("repair: {}", what);
+    } else if (is_new(what)) {
+      spdlog::warn("repair: failed, and is tried again: {}: {}", what, taken.status.ToString());
+    }
+  }
+  // One line for all PGs that wait for the same node and reason.
+  for (const RepairWait& wait : turn.state.plan.waits) {
+    using Reason = RepairWait::Reason;
+    const bool passes = wait.reason == Reason::kQueued || wait.reason == Reason::kNotInForce ||
+                        wait.reason == Reason::kUnconfirmed ||
+                        (wait.reason == Reason::kFilling && wait.fill.trouble.empty());
+    if (!passes && is_new(absl::StrCat(static_cast<int>(wait.reason), wait.node.value()))) {
+      spdlog::info("repair waits: {}", Describe(wait));
+    }
+  }
+}
+
+}  // namespace hexad::compute

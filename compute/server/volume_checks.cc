@@ -1,0 +1,67 @@
+#include "compute/server/volume_checks.h"
+
+#include "absl/strings/str_cat.h"
+#include "compute/io/clocks.h"
+#include "process/baton.h"
+
+namespace hexad::compute {
+namespace {
+
+constexpr Duration kLookTimeout = Duration::Seconds(1);
+
+// How the first page of a file system begins (compute/files).
+constexpr std::string_view kFiles = "HEXADFS";
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<Volume>> VolumeChecks::Look(const std::string& name) {
+  OpenOptions look;
+  look.read_only = true;
+  look.open_timeout = kLookTimeout;
+  return cluster_.Open(name, look);
+}
+
+absl::Status VolumeChecks::CheckHoldsNoFiles(const std::string& name) {
+  const auto seen = Look(name);
+  if (!seen.ok()) return absl::OkStatus();
+  const auto first = (*seen)->ReadPage(PageNo(0), (*seen)->vdl());
+  if (!first.ok() || !first->page.starts_with(kFiles)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("volume ", name, " holds files, and no SQL database: hexad mount ", name,
+                   " FOLDER, or use the server that works on them"));
+}
+
+absl::Status VolumeChecks::CheckExists(const std::string& name, TimelineId timeline) {
+  const auto entry = cluster_.Find(name);
+  if (!entry.ok()) return entry.status();
+  if (timeline == TimelineId()) return CheckHoldsNoFiles(name);
+  if (entry->timeline == timeline) return absl::OkStatus();
+  return absl::NotFoundError(absl::StrCat("volume ", name, " was dropped and made anew"));
+}
+
+void VolumeChecks::NoteLeft(const std::string& name, EpochId epoch) {
+  const Instant now = MonotonicNow();
+  const absl::MutexLock lock(&mutex_);
+  std::erase_if(left_, [now](const auto& left) { return now - left.second.at > kLastWord; });
+  left_[name] = {epoch, now};
+}
+
+// Of a volume that this process has just closed, segments say that its writer lives: unless somebody
+// else has begun an epoch since, that was this process.
+OpenOptions VolumeChecks::ForClient(const std::string& name) {
+  OpenOptions options;
+  options.automatic = true;
+  EpochId own;
+  {
+    const absl::MutexLock lock(&mutex_);
+    const auto left = left_.find(name);
+    if (left == left_.end() || MonotonicNow() - left->second.at > kLastWord) return options;
+    own = left->second.epoch;
+  }
+  process::PassBaton();
+  const auto seen = Look(name);
+  options.automatic = !seen.ok() || (*seen)->Status().epoch != own;
+  return options;
+}
+
+}  // namespace hexad::compute
