@@ -1,8 +1,16 @@
 # Runs a cluster on this machine: for the command line, and for tests/cluster.
-file(GLOB launcher_sources CONFIGURE_DEPENDS *.cc machine/*.cc)
+file(GLOB launcher_sources CONFIGURE_DEPENDS *.cc machine/*.cc look/*.cc)
 hexad_library(hexad_launcher SOURCES ${launcher_sources}
               LINK hexad_process hexad_proto hexad_topology hexad_compute_host hexad_faults nlohmann_json::nlohmann_json)
 target_compile_definitions(hexad_launcher PUBLIC HEXAD_VERSION="${PROJECT_VERSION}")
+
+# Repairs that a person orders: wipe, replace, hold, and nodes that come and go.
+file(GLOB repair_sources CONFIGURE_DEPENDS repair/*.cc)
+hexad_library(hexad_launcher_repair SOURCES ${repair_sources} LINK hexad_launcher)
+
+# `hexad recover`: after a lost quorum.
+file(GLOB recovery_sources CONFIGURE_DEPENDS recovery/*.cc)
+hexad_library(hexad_recovery SOURCES ${recovery_sources} LINK hexad_launcher_repair hexad_storage_node_core)
 
 # Database servers on the files of volumes.
 file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc)

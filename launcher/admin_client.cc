@@ -15,7 +15,9 @@ AdminClient::AdminClient(const ClusterDir& dir) : dir_(dir) {
   for (const NodeRecord& node : dir.record().nodes) {
     nodes_.push_back({node.id, v1::NodeService::NewStub(proto::Connect(node.address))});
   }
-  compute_ = v1::ComputeService::NewStub(proto::Connect(dir.record().compute_address));
+  for (const ComputeRecord& compute : dir.record().Computes()) {
+    computes_[compute.id] = v1::ComputeService::NewStub(proto::Connect(compute.address));
+  }
 }
 
 AdminClient::~AdminClient() = default;
@@ -34,6 +36,7 @@ AdminClient::Descriptions AdminClient::DescribeNodes(const std::vector<bool>& as
                                                      bool with_segments, Millis timeout) {
   v1::DescribeRequest request;
   request.set_with_segments(with_segments);
+  request.set_with_pgs(with_segments);
   return AskAll<v1::DescribeRequest, v1::NodeDescription>(
       nodes_.size(), Running(asked), request, timeout,
       [this](size_t i, auto* context, auto* ask, auto* answer, auto done) {
@@ -69,20 +72,54 @@ AdminClient::Names AdminClient::ListNames(uint64_t cluster, const std::vector<bo
                                           Millis timeout) {
   const std::vector<bool> running = Running(asked);
   std::vector<v1::NodeService::Stub*> nodes;
+  nodes.reserve(nodes_.size());
   for (size_t i = 0; i < nodes_.size(); ++i) {
     nodes.push_back(running[i] ? nodes_[i].stub.get() : nullptr);
   }
   return ReadNames(nodes, cluster, timeout);
 }
 
-// One call to the compute process.
+absl::StatusOr<v1::ComputeRole> AdminClient::RoleOf(const std::string& compute, Millis timeout) {
+  if (absl::Status runs = CheckRuns(compute); !runs.ok()) return runs;
+  grpc::ClientContext context;
+  context.set_deadline(std::chrono::system_clock::now() + timeout);
+  v1::ComputeRole role;
+  const grpc::Status status = computes_.at(compute)->Role(&context, {}, &role);
+  if (!status.ok()) return proto::FromGrpc(status);
+  return role;
+}
+
+ComputeRecord AdminClient::Writer() {
+  enum Claim { kIsDown, kStandsBy, kIsSilent, kWrites };
+  constexpr Millis kRoleTimeout{1'000};
+  const std::vector<ComputeRecord> computes = dir_.record().Computes();
+  ComputeRecord writer = computes.front();
+  if (computes.size() == 1) return writer;
+  Claim best = kIsDown;
+  for (const ComputeRecord& compute : computes) {
+    const ProcessState state = dir_.StateOf(compute.id);
+    Claim claim = state == ProcessState::kDown ? kIsDown : kIsSilent;
+    if (state == ProcessState::kUp) {
+      const auto role = RoleOf(compute.id, kRoleTimeout);
+      if (role.ok() && role->well()) return compute;
+      if (role.ok()) claim = role->standby() ? kStandsBy : kWrites;
+    }
+    if (claim <= best) continue;
+    best = claim;
+    writer = compute;
+  }
+  return writer;
+}
+
+// One call to the compute that writes.
 template <class Answer, class Request, class Method>
 absl::StatusOr<Answer> AdminClient::Ask(Method method, const Request& request, Millis timeout) {
-  if (absl::Status runs = CheckRuns(kCompute); !runs.ok()) return runs;
+  const std::string writer = Writer().id;
+  if (absl::Status runs = CheckRuns(writer); !runs.ok()) return runs;
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + timeout);
   Answer answer;
-  const grpc::Status status = (compute_.get()->*method)(&context, request, &answer);
+  const grpc::Status status = (computes_.at(writer).get()->*method)(&context, request, &answer);
   if (!status.ok()) return proto::FromGrpc(status);
   return answer;
 }
@@ -151,10 +188,11 @@ absl::Status AdminClient::SetRetention(const v1::SetRetentionRequest& request, M
 
 absl::StatusOr<v1::ReadPagesAnswer> AdminClient::ReadPage(const v1::ReadPagesRequest& request,
                                                           Millis timeout) {
-  if (absl::Status runs = CheckRuns(kCompute); !runs.ok()) return runs;
+  const std::string writer = Writer().id;
+  if (absl::Status runs = CheckRuns(writer); !runs.ok()) return runs;
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + timeout);
-  const auto reader = compute_->ReadPages(&context, request);
+  const auto reader = computes_.at(writer)->ReadPages(&context, request);
   v1::ReadPagesAnswer page;
   const bool read = reader->Read(&page);
   if (const grpc::Status status = reader->Finish(); !status.ok()) return proto::FromGrpc(status);

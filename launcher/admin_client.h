@@ -5,6 +5,7 @@
 // Thread-safety: one thread at a time.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -35,8 +36,13 @@ class AdminClient {
   struct Names {
     std::vector<std::pair<std::string, v1::NameValue>> values;
     std::vector<bool> answered;  // by node
+    std::string orders;          // the value of that register
   };
   Names ListNames(uint64_t cluster, const std::vector<bool>& asked, Millis timeout);
+  // What the compute with this id says of itself.
+  absl::StatusOr<v1::ComputeRole> RoleOf(const std::string& compute, Millis timeout);
+  // The compute that writes now, which gets all calls below. During a takeover it is one that runs.
+  ComputeRecord Writer();
   // `history_of`: the volume whose histories are wanted, step by step.
   absl::StatusOr<v1::ComputeDescription> DescribeCompute(Millis timeout,
                                                          const std::string& history_of = "");
@@ -75,7 +81,7 @@ class AdminClient {
   };
   const ClusterDir dir_;
   std::vector<NodeStub> nodes_;
-  std::unique_ptr<v1::ComputeService::Stub> compute_;
+  std::map<std::string, std::unique_ptr<v1::ComputeService::Stub>> computes_;  // by id
 };
 
 }  // namespace hexad::launcher

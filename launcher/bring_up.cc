@@ -1,8 +1,9 @@
 #include "launcher/bring_up.h"
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
+#include "launcher/faults.h"
 #include "launcher/machine/explain.h"
+#include "launcher/record_json.h"
 #include "launcher/serving.h"
 #include "launcher/taken_ports.h"
 #include "launcher/volumes.h"
@@ -29,11 +30,22 @@ absl::StatusOr<ClusterDir> OpenOrCreate(const std::string& folder, const Cluster
   return made;
 }
 
-// Unlike nodes and ports this may change: a node's folder opens with either kind of log.
-absl::Status ChooseLog(Launcher& launcher, const ClusterRequest& request) {
-  ClusterRecord record = launcher.record();
+// Unlike ports these may change. They hold for the processes that start from now on.
+absl::Status KeepSettings(Launcher& launcher, const ClusterRequest& request) {
+  const ClusterRecord& before = launcher.record();
+  ClusterRecord record = before;
   record.direct_log = request.direct_log.value_or(record.direct_log);
-  if (record.direct_log == launcher.record().direct_log) return absl::OkStatus();
+  record.repair_after_ms = request.repair_after_ms.value_or(record.repair_after_ms);
+  record.fill_rate = request.fill_rate.value_or(record.fill_rate);
+  if (record.repair_after_ms != before.repair_after_ms &&
+      launcher.WriterState() != ProcessState::kDown) {
+    launcher.options().say(absl::StrCat("--repair-after holds from the compute's next start: ",
+                                        Command({"restart", kCompute})));
+  }
+  if (record.fill_rate != before.fill_rate && !launcher.InState(ProcessState::kUp).empty()) {
+    launcher.options().say("--fill-rate holds for each node from its next start");
+  }
+  if (EncodeRecord(record) == EncodeRecord(before)) return absl::OkStatus();
   return launcher.dir().Save(record);
 }
 
@@ -65,10 +77,40 @@ absl::Status PrepareVolumes(Launcher& launcher) {
   return made.ok() ? ForgetDroppedClones(launcher, **cluster) : made;
 }
 
+// A standby that is removed may be the writer: one of the computes that stay then takes over.
+absl::Status KeepStandbys(Launcher& launcher, const ClusterRequest& request) {
+  ClusterRecord record = launcher.record();
+  const size_t before = record.standbys.size();
+  if (request.standbys.value_or(before) == static_cast<int>(before)) return absl::OkStatus();
+  auto standbys = PlanStandbys(record, *request.standbys);
+  if (!standbys.ok()) return standbys.status();
+  ProcessNames removed;
+  for (size_t i = standbys->size(); i < before; ++i) removed.push_back(record.standbys[i].id);
+  if (absl::Status stopped = launcher.Stop(removed); !stopped.ok()) return stopped;
+  record.standbys = *std::move(standbys);
+  absl::Status done = launcher.Save(record);
+  if (done.ok()) done = launcher.dir().WriteComputesFile();
+  if (done.ok() && launcher.StateOf(kRelay) != ProcessState::kDown) done = RenewLinks(launcher);
+  if (done.ok() && before == 0 && launcher.StateOf(kCompute) != ProcessState::kDown) {
+    done = StartKeeper(launcher, kCompute);
+  }
+  return done;
+}
+
+// After the writer: a standby that finds none would take over.
+absl::Status StartStandbys(Launcher& launcher) {
+  if (launcher.WriterState() == ProcessState::kDown) return absl::OkStatus();
+  ProcessNames down;
+  for (const ComputeRecord& compute : launcher.record().Computes()) {
+    if (launcher.StateOf(compute.id) == ProcessState::kDown) down.push_back(compute.id);
+  }
+  return down.empty() ? absl::OkStatus() : launcher.StartEach(down);
+}
+
 absl::Status StartCompute(Launcher& launcher) {
-  if (launcher.StateOf(kCompute) != ProcessState::kDown) {
+  if (launcher.WriterState() != ProcessState::kDown) {
     if (absl::Status relayed = launcher.EnsureRelay(); !relayed.ok()) return relayed;
-    const absl::Status open = AwaitVolumes(launcher, {});
+    absl::Status open = AwaitVolumes(launcher, {});
     if (absl::IsCancelled(open)) return open;
     if (!open.ok()) launcher.Add(open);
     return absl::OkStatus();
@@ -83,15 +125,9 @@ absl::Status StartCompute(Launcher& launcher) {
 absl::Status StartNodes(Launcher& launcher) {
   const ProcessNames down = NodesIn(launcher, ProcessState::kDown);
   const bool formed = launcher.record().forming == Forming::kFormed;
-  const absl::Status started = formed ? launcher.StartEach(down) : launcher.Start(down);
+  absl::Status started = formed ? launcher.StartEach(down) : launcher.Start(down);
   if (!started.ok()) return started;
-  const auto amnesiac = launcher.EnsureFormed();
-  if (!amnesiac.ok()) return amnesiac.status();
-  if (amnesiac->empty()) return absl::OkStatus();
-  launcher.options().say(
-      absl::StrCat(absl::StrJoin(*amnesiac, ", "),
-                   " lost its data and counts for no quorum.  More: ", Command({"doctor"})));
-  return absl::OkStatus();
+  return launcher.EnsureFormed().status();
 }
 
 absl::Status StartWhatIsDown(Launcher& launcher) {
@@ -101,7 +137,8 @@ absl::Status StartWhatIsDown(Launcher& launcher) {
   }
   if (absl::Status settled = LeaveTakenPorts(launcher); !settled.ok()) return settled;
   if (absl::Status started = StartNodes(launcher); !started.ok()) return started;
-  return StartCompute(launcher);
+  if (absl::Status started = StartCompute(launcher); !started.ok()) return started;
+  return StartStandbys(launcher);
 }
 
 }  // namespace
@@ -113,13 +150,16 @@ absl::StatusOr<Launcher> BringUp(const std::string& folder, const ClusterRequest
   Launcher launcher(*std::move(dir), options);
   auto lock = launcher.Lock();
   if (!lock.ok()) return lock.status();
-  if (absl::Status chosen = ChooseLog(launcher, request); !chosen.ok()) return chosen;
+  if (absl::Status idle = launcher.dir().CheckNotRecovering(); !idle.ok()) return idle;
+  if (absl::Status agrees = launcher.dir().CheckTopologyFile(); !agrees.ok()) return agrees;
+  if (absl::Status kept = KeepSettings(launcher, request); !kept.ok()) return kept;
+  if (absl::Status kept = KeepStandbys(launcher, request); !kept.ok()) return kept;
 
-  const absl::Status up = StartWhatIsDown(launcher);
+  absl::Status up = StartWhatIsDown(launcher);
   if (up.ok()) return launcher;
   if (absl::IsCancelled(up) && !launcher.started().empty()) {
     launcher.options().say("interrupted: stopping what was started");
-    const absl::Status stopped = launcher.Stop(launcher.started());
+    absl::Status stopped = launcher.Stop(launcher.started());
     if (!stopped.ok()) return stopped;
   }
   return up;

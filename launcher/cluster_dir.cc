@@ -33,6 +33,8 @@ constexpr const char* kTemporaryFolder = "temporary";
 
 // Loopback, whole, is 127.0.0.0/8: addresses of it cost nothing and need no setting up.
 constexpr const char* kRelayNetwork = "127.7.0.";
+constexpr int kFirstAddedHost = 100;  // in that network; adding a node moves no other process
+constexpr int kFirstStandbyHost = 90;
 
 constexpr auto kLockTimeout = std::chrono::seconds(30);
 
@@ -70,12 +72,13 @@ bool EmptyOrHalfMade(const fs::path& folder) {
   return !error;
 }
 
-// Ports may change while a command waits for another one.
+// Ports may change, and nodes may be added, while a command waits for another one.
 bool IsSameCluster(const ClusterRecord& a, const ClusterRecord& b) {
   return (a.cluster == b.cluster || a.cluster == 0 || b.cluster == 0) &&
-         std::ranges::equal(a.nodes, b.nodes, [](const NodeRecord& one, const NodeRecord& other) {
-           return one.id == other.id && one.az == other.az;
-         });
+         std::ranges::equal(a.Founders().nodes, b.Founders().nodes,
+                            [](const NodeRecord& one, const NodeRecord& other) {
+                              return one.id == other.id && one.az == other.az;
+                            });
 }
 
 // A folder may become a cluster's if it does not exist yet, or has nothing in it.
@@ -113,6 +116,20 @@ const NodeRecord* ClusterRecord::FindNode(const std::string& id) const {
   return found == nodes.end() ? nullptr : &*found;
 }
 
+std::vector<ComputeRecord> ClusterRecord::Computes() const {
+  std::vector<ComputeRecord> computes = {{kCompute, standbys.empty() ? "" : nodes.front().az,
+                                          compute_address, compute_metrics, compute_sql}};
+  computes.insert(computes.end(), standbys.begin(), standbys.end());
+  return computes;
+}
+
+std::optional<ComputeRecord> ClusterRecord::FindCompute(const std::string& id) const {
+  for (const ComputeRecord& compute : Computes()) {
+    if (compute.id == id) return compute;
+  }
+  return std::nullopt;
+}
+
 const ServerRecord* ClusterRecord::FindServer(const std::string& volume) const {
   const auto found = std::ranges::find(servers, volume, &ServerRecord::volume);
   return found == servers.end() ? nullptr : &*found;
@@ -126,6 +143,12 @@ std::vector<std::string> ClusterRecord::Azs() const {
   return azs;
 }
 
+ClusterRecord ClusterRecord::Founders() const {
+  ClusterRecord founders = *this;
+  std::erase_if(founders.nodes, [](const NodeRecord& node) { return node.added != 0; });
+  return founders;
+}
+
 topology::Topology ClusterRecord::Topology() const {
   topology::Topology topology;
   for (const NodeRecord& node : nodes) {
@@ -137,10 +160,19 @@ topology::Topology ClusterRecord::Topology() const {
 topology::Topology ClusterRecord::TopologyOf(const std::string& process) const {
   topology::Topology topology = Topology();
   if (!faults) return topology;
-  const std::vector<std::string> processes = AllProcesses(*this);
+  ClusterRecord first = Founders();
+  first.standbys.clear();
+  const std::vector<std::string> processes = AllProcesses(first);
   // A mount has the links of the bench, which is last: there are mounts of any name.
-  const auto index =
+  auto index =
       std::min(std::ranges::find(processes, process), processes.end() - 1) - processes.begin();
+  if (const NodeRecord* own = FindNode(process); own != nullptr && own->added != 0) {
+    index = kFirstAddedHost + own->added;
+  }
+  if (const auto own = std::ranges::find(standbys, process, &ComputeRecord::id);
+      own != standbys.end()) {
+    index = kFirstStandbyHost + (own - standbys.begin());
+  }
   for (topology::TopologyNode& node : topology.nodes) {
     if (node.id.value() == process) continue;
     // HOST:PORT was checked when the cluster was planned.
@@ -148,6 +180,22 @@ topology::Topology ClusterRecord::TopologyOf(const std::string& process) const {
     node.address = absl::StrCat(kRelayNetwork, index + 1, node.address.substr(colon));
   }
   return topology;
+}
+
+absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::string& file,
+                               const ClusterRecord& record) {
+  for (const NodeRecord& node : record.nodes) {
+    const topology::TopologyNode* listed = topology.Find(NodeId(node.id));
+    if (listed != nullptr && listed->az.value() == node.az) continue;
+    return Refused(
+        {absl::StrCat(file, " contradicts the cluster's segments"),
+         listed == nullptr
+             ? absl::StrCat("it lacks ", node.id, ", a member in AZ ", node.az)
+             : absl::StrCat("it has ", node.id, " in AZ ", listed->az.value(),
+                            ", and the segments were placed with ", node.id, " in AZ ", node.az),
+         absl::StrCat("undo the edit; nodes come and go with: ", Command({"node", "--help"}))});
+  }
+  return absl::OkStatus();
 }
 
 DirLock::~DirLock() {
@@ -168,7 +216,7 @@ ClusterDir::ClusterDir(std::string folder, std::string shown, ClusterRecord reco
 absl::StatusOr<ClusterDir> ClusterDir::Open(const std::string& shown) {
   const std::string folder = Absolute(shown);
   if (!fs::exists(RecordFile(folder))) {
-    const absl::Status usable = CheckUsable(folder, shown);
+    absl::Status usable = CheckUsable(folder, shown);
     if (usable.ok()) {
       return Failed(absl::StatusCode::kNotFound, {absl::StrCat("no cluster in ", shown), "",
                                                   absl::StrCat("start one: ", Command({"up"}))});
@@ -190,7 +238,7 @@ absl::StatusOr<ClusterDir> ClusterDir::Open(const std::string& shown) {
 absl::StatusOr<ClusterDir> ClusterDir::Create(const std::string& shown, ClusterRecord record,
                                               bool choose_ports) {
   const std::string folder = Absolute(shown);
-  if (const absl::Status usable = CheckUsable(folder, shown); !usable.ok()) return usable;
+  if (absl::Status usable = CheckUsable(folder, shown); !usable.ok()) return usable;
   std::error_code error;
   fs::create_directories(folder, error);
   if (error) return CannotMake(shown, error.message());
@@ -198,7 +246,7 @@ absl::StatusOr<ClusterDir> ClusterDir::Create(const std::string& shown, ClusterR
   ClusterDir dir(folder, shown, {});
   const auto lock = dir.Lock();
   if (!lock.ok()) return lock.status();
-  if (const absl::Status usable = CheckUsable(folder, shown); !usable.ok()) return usable;
+  if (absl::Status usable = CheckUsable(folder, shown); !usable.ok()) return usable;
   auto block = ClaimPortBlock(folder);
   if (!block.ok()) return block.status();
   ChoosePorts(*block, choose_ports, record);
@@ -214,6 +262,14 @@ absl::StatusOr<ClusterDir> ClusterDir::Create(const std::string& shown, ClusterR
   if (written.ok()) written = dir.Save(record);
   if (!written.ok()) return written;
   return dir;
+}
+
+absl::Status ClusterDir::CheckNotRecovering() const {
+  std::error_code error;
+  if (!fs::exists(recovery_file(), error)) return absl::OkStatus();
+  return Failed(absl::StatusCode::kFailedPrecondition,
+                {absl::StrCat("the recovery of ", shown_, " is not finished"),
+                 "a volume that is opened now could show half a commit", Command({"recover"})});
 }
 
 absl::Status ClusterDir::Reload() {
@@ -250,6 +306,34 @@ absl::Status ClusterDir::EnsureTopologyFile() const {
     return absl::OkStatus();
   }
   return WriteFileAtomically(topology_file(), wanted);
+}
+
+absl::Status ClusterDir::CheckTopologyFile() const {
+  // A file that is lost or unreadable says nothing, and EnsureTopologyFile writes it anew.
+  const auto written = topology::LoadTopology(topology_file());
+  if (!written.ok() || record_.forming != Forming::kFormed) return absl::OkStatus();
+  return CheckKeepsMembers(*written, shown_ + "/topology.toml", record_);
+}
+
+absl::Status ClusterDir::WriteComputesFile() const {
+  std::string lines;
+  for (const ComputeRecord& compute : record_.Computes()) {
+    absl::StrAppend(&lines, compute.id, " ", compute.address, "\n");
+  }
+  if (hexad::process::ReadFile(computes_file()).value_or("") == lines) return absl::OkStatus();
+  return WriteFileAtomically(computes_file(), lines);
+}
+
+std::string ClusterDir::ComputeBeside(const std::string& server) const {
+  if (record_.standbys.empty()) return "";
+  std::string compute =
+      hexad::process::ReadFile(absl::StrCat(folder_, "/pids/", server, ".beside")).value_or("");
+  if (record_.FindCompute(compute)) return compute;
+  return record_.FindServer(server) == nullptr ? "" : kCompute;
+}
+
+absl::Status ClusterDir::PutBeside(const std::string& server, const std::string& compute) const {
+  return WriteFileAtomically(absl::StrCat(folder_, "/pids/", server, ".beside"), compute);
 }
 
 std::optional<ProcessIdentity> ClusterDir::Remembered(const std::string& process) const {
@@ -313,7 +397,14 @@ absl::StatusOr<DirLock> ClusterDir::Lock() const {
 absl::Status ClusterDir::WipeData(const std::string& node) const {
   if (absl::Status unused = CheckNobodyUses(data_folder(node)); !unused.ok()) return unused;
   std::error_code error;
-  fs::remove_all(data_folder(node), error);
+  if (!fs::is_directory(data_folder(node), error)) {
+    fs::remove(data_folder(node), error);
+  } else {
+    const std::vector<fs::path> parts(fs::directory_iterator(data_folder(node), error), {});
+    for (const fs::path& part : parts) {
+      if (!error && part.filename() != "lost+found") fs::remove_all(part, error);
+    }
+  }
   if (!error) return absl::OkStatus();
   return Failed(absl::StatusCode::kInternal,
                 {absl::StrCat("cannot delete ", data_folder(node)), error.message(),
@@ -341,7 +432,7 @@ absl::Status ClusterDir::Wipe() {
   fs::remove(folder_ + "/mounts", error);
   // Ours only, so that a file that somebody put beside them survives. cluster.json goes last.
   for (const char* part : {"pids", "data", "logs", kFloorFolder, kFaultsFolder, kTemporaryFolder,
-                           "faults.jsonl", "topology.toml", "lock", "cluster.json"}) {
+                           "faults.jsonl", "recovery", "topology.toml", "lock", "cluster.json"}) {
     fs::remove_all(fs::path(folder_) / part, error);
     if (error) {
       return Failed(absl::StatusCode::kInternal,

@@ -6,10 +6,12 @@
 //   pids/NAME.json   who was started as NAME (process.h says how it is recognised). It counts only
 //                    while that process works in this very folder (folder_processes.h): copies of
 //                    the folder have copies of these files
+//   pids/computes    where the computes find each other (compute/server/peer_computes.h)
 //   data/NODE/       a storage node's disk
 //   logs/NAME.log    what a process said
 //   faults/          of a test cluster: its links, and what they and the disks suffer (faults.h)
 //   faults.jsonl     who was hurt when, by which command (fault_journal.h)
+//   recovery/        the plan of a `hexad recover` that has not ended, and reports of earlier ones
 //   mounts/NAME/     where a volume is mounted if nobody names another folder (mounts.h)
 //   temporary/NAME/  what a database server needs while it runs, and its volume does not
 //   floor/           the bare floor's databases, while a bench measures it
@@ -39,7 +41,10 @@ struct NodeRecord {
   std::string az;
   std::string address = {};  // HOST:PORT of its gRPC services
   std::string metrics = {};  // HOST:PORT of its Prometheus endpoint
-  uint64_t incarnation = 0;  // of the disk that was admitted when the cluster was formed
+  uint64_t incarnation =
+      0;  // of the disk that formed the cluster; the node may have another by now
+  // 0: a founder, which votes for registers. Else `hexad node add` gave it this number, from 1.
+  int added = 0;
 };
 
 // A database server that runs on a volume's files (engines/servers.h). `hexad up` starts it again.
@@ -49,6 +54,15 @@ struct ServerRecord {
   std::string address;                    // HOST:PORT
   std::vector<std::string> options = {};  // the user's, for the server
   bool retired = false;                   // the user stopped it: `hexad up` leaves it down
+};
+
+// A compute process. Any of them may be the writer: AdminClient::Writer says which one is.
+struct ComputeRecord {
+  std::string id;
+  std::string az;  // empty: the compute of a cluster without standbys lies in no AZ
+  std::string address = {};
+  std::string metrics = {};
+  std::string sql = {};
 };
 
 // Forming gives every fresh node the cluster's id and roster, once. kForming is written before the
@@ -70,14 +84,24 @@ struct ClusterRecord {
   bool faults = false;      // a test cluster: its links and disks can be hurt (faults.h)
   bool direct_log = false;  // of its nodes
   std::vector<ServerRecord> servers;
+  std::vector<ComputeRecord> standbys;  // the computes beyond the first
+  int64_t repair_after_ms = 0;  // a node that is silent for so long is replaced; 0: the default
+  uint32_t fill_rate = 0;       // MB/s that a node copies at most; 0: the default
 
   const NodeRecord* FindNode(const std::string& id) const;
+  std::vector<ComputeRecord> Computes() const;  // "compute", then the standbys
+  std::optional<ComputeRecord> FindCompute(const std::string& id) const;
   const ServerRecord* FindServer(const std::string& volume) const;
   std::vector<std::string> Azs() const;  // each once, in the order of the nodes
+  ClusterRecord Founders() const;        // without the nodes that were added
   topology::Topology Topology() const;
   // The nodes as one process reaches them: through the relay in a test cluster.
   topology::Topology TopologyOf(const std::string& process) const;
 };
+
+// Refuses `topology` (read from `file`) if it lacks a node of the record, or has one in another AZ.
+absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::string& file,
+                               const ClusterRecord& record);
 
 // The names of processes besides the nodes' ids.
 inline constexpr char kCompute[] = "compute";
@@ -113,9 +137,21 @@ class ClusterDir {
   std::string topology_file() const { return folder_ + "/topology.toml"; }
   // Writes the cluster file anew if it does not say what the record says.
   absl::Status EnsureTopologyFile() const;
+  // Refuses a cluster file in which a person has moved a node to another AZ, or left one out.
+  absl::Status CheckTopologyFile() const;
+  std::string computes_file() const { return folder_ + "/pids/computes"; }
+  absl::Status WriteComputesFile() const;
+  // The compute beside which a database server runs, or ran last: the server shares its AZ and its
+  // links. Empty: none.
+  std::string ComputeBeside(const std::string& server) const;
+  absl::Status PutBeside(const std::string& server, const std::string& compute) const;
   std::string data_folder(const std::string& node) const { return folder_ + "/data/" + node; }
   std::string log_file(const std::string& process) const;
   std::string fault_journal() const { return folder_ + "/faults.jsonl"; }
+  std::string recovery_folder() const { return folder_ + "/recovery"; }
+  std::string recovery_file() const { return recovery_folder() + "/unfinished.json"; }
+  // Fails while that file exists: no volume may be opened before the recovery has ended.
+  absl::Status CheckNotRecovering() const;
   std::string temporary_folder(const std::string& server) const;
   std::string floor_folder() const;  // of `hexad bench write --with-floor`, while it runs
 
@@ -140,7 +176,7 @@ class ClusterDir {
   // Deletes all of it, and gives the ports back; nothing while a process works in it
   // (FAILED_PRECONDITION).
   absl::Status Wipe();
-  // Deletes a node's data, on the same condition.
+  // Empties a node's folder, on the same condition. The folder stays: it may be a disk of its own.
   absl::Status WipeData(const std::string& node) const;
 
  private:

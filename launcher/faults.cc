@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
+#include "launcher/mounts.h"
 #include "launcher/record_json.h"
 #include "launcher/targets.h"
 #include "process/read_file.h"
@@ -154,8 +155,24 @@ absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name) {
   }
   const auto block = FaultsOfProcess(dir, name);
   if (!block.ok()) return block.status();
-  return WriteFileAtomically(TopologyFileOf(dir, name),
-                             topology::FormatTopology(dir.record().TopologyOf(name)));
+  const std::string beside = dir.ComputeBeside(name);
+  return WriteFileAtomically(
+      TopologyFileOf(dir, name),
+      topology::FormatTopology(dir.record().TopologyOf(beside.empty() ? name : beside)));
+}
+
+absl::Status RenewLinks(Launcher& launcher) {
+  const ClusterDir& dir = launcher.dir();
+  if (!dir.record().faults) return absl::OkStatus();
+  absl::Status done =
+      WriteFileAtomically(FaultsFolder(dir) + "/links", faults::FormatLinks(LinksOf(dir.record())));
+  if (done.ok()) done = SetLinkRules(launcher, RulesIn(dir));
+  for (const ProcessNames& names : {AllProcesses(dir.record()), MountNames(dir)}) {
+    for (const std::string& name : names) {
+      if (done.ok()) done = PrepareFaults(dir, name);
+    }
+  }
+  return done;
 }
 
 std::vector<std::string> EnvironmentOf(const Launcher& launcher, const std::string& name) {

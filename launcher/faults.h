@@ -61,6 +61,9 @@ absl::Status HealFaults(Launcher& launcher);
 
 // Writes the files that `name` is started with. REQUIRES: a test cluster.
 absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name);
+// After nodes were added or removed: writes every process's cluster file anew, and returns when the
+// relay listens for the new links. OK for any cluster.
+absl::Status RenewLinks(Launcher& launcher);
 std::string TopologyFileOf(const ClusterDir& dir, const std::string& name);
 // KEY=VALUE that `name` is started with, beyond what is inherited.
 std::vector<std::string> EnvironmentOf(const Launcher& launcher, const std::string& name);

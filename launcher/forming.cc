@@ -4,7 +4,8 @@
 //   kForming --Form accepted by all-->                               kFormed
 //
 // A node proves by its incarnation that its disk is the one that was noted. A fresh disk in a
-// formed cluster may have held acknowledged records: it is never formed again silently.
+// formed cluster may have held acknowledged records: it joins under its own incarnation, and
+// counts nowhere until a repair has filled it (docs/repair.md).
 #include <random>
 
 #include "absl/strings/str_cat.h"
@@ -32,21 +33,44 @@ absl::Status BelongsElsewhere(const std::string& node, const ClusterDir& dir) {
                  absl::StrCat("move that folder away, then: ", Command({"up"}))});
 }
 
-}  // namespace
-
-absl::Status Launcher::CompleteForming(const std::vector<bool>& fresh) {
+v1::FormRequest FoundersOf(const ClusterRecord& record) {
   v1::FormRequest request;
-  request.set_cluster(record().cluster);
-  std::vector<size_t> to;
-  for (size_t i = 0; i < record().nodes.size(); ++i) {
-    const NodeRecord& node = record().nodes[i];
+  request.set_cluster(record.cluster);
+  for (const NodeRecord& node : record.nodes) {
+    if (node.added != 0) continue;
     v1::RosterNode* member = request.add_roster();
     member->set_node(node.id);
     member->set_az(node.az);
     member->set_incarnation(node.incarnation);
-    if (fresh[i]) to.push_back(i);
   }
-  if (absl::Status formed = client_->Form(request, to, kFormTimeout); !formed.ok()) return formed;
+  return request;
+}
+
+std::vector<size_t> IndicesOf(const std::vector<bool>& chosen) {
+  std::vector<size_t> indices;
+  for (size_t i = 0; i < chosen.size(); ++i) {
+    if (chosen[i]) indices.push_back(i);
+  }
+  return indices;
+}
+
+}  // namespace
+
+absl::StatusOr<ProcessNames> Launcher::Join(const std::vector<bool>& fresh) {
+  v1::FormRequest request = FoundersOf(record());
+  request.set_joins(true);
+  ProcessNames joined;
+  for (const size_t i : IndicesOf(fresh)) {
+    if (absl::Status taken = client_->Form(request, {i}, kFormTimeout); !taken.ok()) return taken;
+    joined.push_back(record().nodes[i].id);
+    options_.say(joined.back() + " joined with an empty disk, and counts once it is filled");
+  }
+  return joined;
+}
+
+absl::Status Launcher::CompleteForming(const std::vector<bool>& fresh) {
+  const absl::Status formed = client_->Form(FoundersOf(record()), IndicesOf(fresh), kFormTimeout);
+  if (!formed.ok()) return formed;
   ClusterRecord done = record();
   done.forming = Forming::kFormed;
   options_.say(absl::StrCat("cluster formed, id ", absl::Hex(done.cluster, absl::kZeroPad16)));
@@ -54,19 +78,19 @@ absl::Status Launcher::CompleteForming(const std::vector<bool>& fresh) {
 }
 
 absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
+  // During a recovery the nodes belong to two clusters.
+  if (absl::Status idle = dir_.CheckNotRecovering(); !idle.ok()) return idle;
   const size_t count = record().nodes.size();
   const auto described =
       client_->DescribeNodes(std::vector<bool>(count, true), false, kFormTimeout);
   std::vector<bool> fresh(count, false);
-  ProcessNames fresh_names;
   ClusterRecord next = record();
   for (size_t i = 0; i < count; ++i) {
     NodeRecord& node = next.nodes[i];
     if (!described[i].ok()) continue;  // down: a formed cluster works without it
     fresh[i] = described[i]->cluster() == 0;
-    if (fresh[i]) {
-      fresh_names.push_back(node.id);
-    } else if (record().forming == Forming::kFresh || described[i]->cluster() != next.cluster) {
+    if (!fresh[i] &&
+        (record().forming == Forming::kFresh || described[i]->cluster() != next.cluster)) {
       absl::Status foreign = BelongsElsewhere(node.id, dir_);
       if (record().forming != Forming::kFormed) return foreign;
       // Beside the others it would make every client doubt which cluster this is.
@@ -81,7 +105,7 @@ absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
     }
     if (record().forming == Forming::kFresh) node.incarnation = described[i]->incarnation();
   }
-  if (record().forming == Forming::kFormed) return fresh_names;
+  if (record().forming == Forming::kFormed) return Join(fresh);
 
   for (size_t i = 0; i < count; ++i) {
     if (described[i].ok()) continue;

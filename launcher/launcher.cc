@@ -29,9 +29,71 @@ constexpr Millis kAtLeast{5'000};        // and for each of them
 constexpr Millis kAskTimeout{200};
 constexpr int kStopTimeoutMs = 10'000;
 constexpr int kKillTimeoutMs = 5'000;
-constexpr size_t kLogTailBytes = 16 * 1024;
+constexpr size_t kLogTailBytes = size_t{16} << 10;
 
 std::string Pid(const ProcessIdentity& identity) { return absl::StrCat("pid ", identity.pid); }
+
+std::string AddressOf(const Launcher& launcher, const std::string& name) {
+  if (const auto compute = launcher.record().FindCompute(name)) return compute->address;
+  const NodeRecord* node = launcher.record().FindNode(name);
+  return node == nullptr ? "" : node->address;
+}
+
+// Only a compute that starts alone opens its volumes at once: it would fence any other.
+std::vector<std::string> CommandLine(const Launcher& launcher, const ComputeRecord& compute) {
+  std::vector<std::string> command = {launcher.options().bin_dir + "/hexad-compute",
+                                      "--id",
+                                      compute.id,
+                                      "--topology",
+                                      TopologyFileOf(launcher.dir(), compute.id),
+                                      "--listen",
+                                      compute.address,
+                                      "--metrics",
+                                      compute.metrics,
+                                      "--sql",
+                                      compute.sql,
+                                      "--volume",
+                                      absl::StrJoin(VolumesToOpen(launcher.record()), ","),
+                                      "--computes",
+                                      launcher.dir().computes_file()};
+  if (launcher.record().repair_after_ms != 0) {
+    command.insert(command.end(),
+                   {"--repair-after", absl::StrCat(launcher.record().repair_after_ms, "ms")});
+  }
+  if (launcher.WriterState() != ProcessState::kDown) command.emplace_back("--standby");
+  return command;
+}
+
+std::vector<std::string> CommandLine(const Launcher& launcher, const std::string& name) {
+  if (name == kRelay) {
+    const std::string folder = launcher.dir().folder() + "/faults";
+    return {launcher.options().bin_dir + "/hexad-relay", folder + "/links", folder + "/rules"};
+  }
+  if (const auto compute = launcher.record().FindCompute(name))
+    return CommandLine(launcher, *compute);
+  const NodeRecord* node = launcher.record().FindNode(name);
+  std::vector<std::string> command = {launcher.options().bin_dir + "/hexad-storage-node",
+                                      "--id",
+                                      node->id,
+                                      "--az",
+                                      node->az,
+                                      "--listen",
+                                      node->address,
+                                      "--data",
+                                      launcher.dir().data_folder(node->id),
+                                      "--topology",
+                                      TopologyFileOf(launcher.dir(), name),
+                                      "--metrics",
+                                      node->metrics,
+                                      "--log-level",
+                                      launcher.options().log_level};
+  if (!launcher.record().direct_log) command.emplace_back("--no-direct-log");
+  if (launcher.record().fill_rate != 0) {
+    command.insert(command.end(), {"--fill-rate", absl::StrCat(launcher.record().fill_rate)});
+  }
+  if (!launcher.options().scrub) command.insert(command.end(), {"--scrub-pages", "0"});
+  return command;
+}
 
 }  // namespace
 
@@ -53,12 +115,14 @@ absl::StatusOr<DirLock> Launcher::Lock() {
 }
 
 absl::Status Launcher::Save(const ClusterRecord& record) {
-  const absl::Status saved = dir_.Save(record);
+  absl::Status saved = dir_.Save(record);
   client_ = std::make_unique<AdminClient>(dir_);
   return saved;
 }
 
 ProcessState Launcher::StateOf(const std::string& name) const { return dir_.StateOf(name); }
+
+ProcessState Launcher::WriterState() const { return StateOf(client_->Writer().id); }
 
 ProcessNames Launcher::InState(ProcessState state) const {
   ProcessNames names = AllProcesses(record());
@@ -75,55 +139,8 @@ std::string Launcher::BenchVolume() const {
   return lives ? identity->writes_to : "";
 }
 
-std::string Launcher::AddressOf(const std::string& name) const {
-  if (name == kCompute) return record().compute_address;
-  const NodeRecord* node = record().FindNode(name);
-  return node == nullptr ? "" : node->address;
-}
-
-std::vector<std::string> Launcher::CommandLine(const std::string& name) const {
-  if (name == kRelay) {
-    const std::string folder = dir_.folder() + "/faults";
-    return {options_.bin_dir + "/hexad-relay", folder + "/links", folder + "/rules"};
-  }
-  if (name == kCompute) {
-    return {options_.bin_dir + "/hexad-compute",
-            "--id",
-            kCompute,
-            "--topology",
-            TopologyFileOf(dir_, name),
-            "--listen",
-            record().compute_address,
-            "--metrics",
-            record().compute_metrics,
-            "--sql",
-            record().compute_sql,
-            "--volume",
-            absl::StrJoin(VolumesToOpen(record()), ",")};
-  }
-  const NodeRecord* node = record().FindNode(name);
-  std::vector<std::string> command = {options_.bin_dir + "/hexad-storage-node",
-                                      "--id",
-                                      node->id,
-                                      "--az",
-                                      node->az,
-                                      "--listen",
-                                      node->address,
-                                      "--data",
-                                      dir_.data_folder(node->id),
-                                      "--topology",
-                                      TopologyFileOf(dir_, name),
-                                      "--metrics",
-                                      node->metrics,
-                                      "--log-level",
-                                      options_.log_level};
-  if (!record().direct_log) command.emplace_back("--no-direct-log");
-  if (!options_.scrub) command.insert(command.end(), {"--scrub-pages", "0"});
-  return command;
-}
-
 std::optional<Story> Launcher::TakenPortOf(const std::string& name) const {
-  const auto address = ParseAddress(AddressOf(name));
+  const auto address = ParseAddress(AddressOf(*this, name));
   if (StateOf(name) != ProcessState::kDown || !address || PortIsFree(address->port)) {
     return std::nullopt;
   }
@@ -150,11 +167,14 @@ absl::Status Launcher::CheckPortFree(const std::string& name) const {
 }
 
 absl::Status Launcher::StartOne(const std::string& name) {
+  if (name != kRelay && record().FindNode(name) == nullptr) {
+    if (absl::Status idle = dir_.CheckNotRecovering(); !idle.ok()) return idle;
+  }
   if (record().faults) {
     if (absl::Status prepared = PrepareFaults(dir_, name); !prepared.ok()) return prepared;
   }
-  auto identity =
-      Spawn({CommandLine(name), dir_.log_file(name), EnvironmentOf(*this, name), dir_.folder()});
+  const std::vector<std::string> command = CommandLine(*this, name);
+  auto identity = Spawn({command, dir_.log_file(name), EnvironmentOf(*this, name), dir_.folder()});
   if (!identity.ok()) return identity.status();
   if (absl::Status kept = dir_.Remember(name, *identity); !kept.ok()) {
     // Nobody would find it again, and it holds ports and data.
@@ -162,7 +182,18 @@ absl::Status Launcher::StartOne(const std::string& name) {
     return kept;
   }
   started_.push_back(name);
-  return absl::OkStatus();
+  return record().FindCompute(name) ? StartKeeper(*this, name) : absl::OkStatus();
+}
+
+absl::Status StartKeeper(const Launcher& launcher, const std::string& compute) {
+  const auto identity = launcher.dir().Remembered(compute);
+  if (launcher.record().standbys.empty() || !identity) return absl::OkStatus();
+  return Spawn({{launcher.options().bin_dir + "/hexad", "--dir", launcher.dir().folder(),
+                 "keep-servers", compute, absl::StrCat(identity->pid)},
+                launcher.dir().log_file(compute),
+                {},
+                "/"})
+      .status();
 }
 
 absl::Status Launcher::EnsureRelay() {
@@ -171,7 +202,7 @@ absl::Status Launcher::EnsureRelay() {
   std::error_code error;
   std::filesystem::remove(applied, error);
   if (absl::Status begun = StartOne(kRelay); !begun.ok()) return begun;
-  const absl::Status serving = WaitUntil(
+  absl::Status serving = WaitUntil(
       {"the relay to listen", kServeTimeout, Command({"logs", "relay"}), options_.interrupted},
       [&]() -> absl::StatusOr<bool> {
         if (StateOf(kRelay) == ProcessState::kDown) {
@@ -193,7 +224,7 @@ absl::Status Launcher::Start(const ProcessNames& names) {
     if (name == kBench) {
       return WrongUsage({"bench is started by its own command", "", Command({"bench", "write"})});
     }
-    if (const absl::Status free = CheckPortFree(name); !free.ok()) return free;
+    if (absl::Status free = CheckPortFree(name); !free.ok()) return free;
   }
   const size_t before = troubles_.size();
   if (absl::Status started = StartEach(names); !started.ok()) return started;
@@ -206,6 +237,7 @@ absl::Status Launcher::Start(const ProcessNames& names) {
 absl::Status Launcher::StartEach(const ProcessNames& names) {
   if (absl::Status relayed = EnsureRelay(); !relayed.ok()) return relayed;
   if (absl::Status written = dir_.EnsureTopologyFile(); !written.ok()) return written;
+  if (absl::Status written = dir_.WriteComputesFile(); !written.ok()) return written;
   // What starts now may store what an older hexad cannot read.
   if (record().format != kRecordFormat) {
     if (absl::Status renewed = dir_.Save(record()); !renewed.ok()) return renewed;
@@ -233,7 +265,7 @@ absl::StatusOr<bool> Launcher::Answers(const std::string& name) {
                   {absl::StrCat(name, " ended right after its start"),
                    absl::StrCat("its log says: ", LastLogLines(name, 3)), Command({"logs", name})});
   }
-  if (name == kCompute) return client_->DescribeCompute(kAskTimeout).ok();
+  if (record().FindCompute(name)) return client_->RoleOf(name, kAskTimeout).ok();
   const NodeRecord* node = record().FindNode(name);
   return client_->DescribeNode(node - record().nodes.data(), kAskTimeout).ok();
 }
@@ -241,13 +273,14 @@ absl::StatusOr<bool> Launcher::Answers(const std::string& name) {
 // A node serves when it says who it is; a compute when its volumes are open.
 absl::Status Launcher::WaitUntilServing(const std::string& name, Clock::time_point until) {
   const auto left = std::chrono::duration_cast<Millis>(until - Clock::now());
-  const absl::Status answers = WaitUntil({absl::StrCat(name, " to answer at ", AddressOf(name)),
-                                          left, Command({"logs", name}), options_.interrupted},
-                                         [&] { return Answers(name); });
+  absl::Status answers = WaitUntil({absl::StrCat(name, " to answer at ", AddressOf(*this, name)),
+                                    left, Command({"logs", name}), options_.interrupted},
+                                   [&] { return Answers(name); });
   if (!answers.ok()) return answers;
   const auto identity = dir_.Remembered(name);
   options_.say(absl::StrCat(name, " started", identity ? ", " + Pid(*identity) : ""));
-  return name == kCompute ? AwaitVolumes(*this, VolumesToOpen(record())) : absl::OkStatus();
+  return record().FindCompute(name) ? AwaitVolumes(*this, VolumesToOpen(record()))
+                                    : absl::OkStatus();
 }
 
 absl::StatusOr<ProcessIdentity> Launcher::Running(const std::string& name) const {
@@ -275,12 +308,11 @@ absl::Status Launcher::End(const std::vector<FolderProcess>& processes, int sign
     Signal(identity, SIGCONT).IgnoreError();
   }
   for (const auto& [name, identity] : processes) {
-    const absl::Status ended =
-        WaitUntil({absl::StrCat(name, " (", Pid(identity), ") to end"), Millis(timeout_ms),
-                   Command({"doctor"})},
-                  [&identity = identity]() -> absl::StatusOr<bool> {
-                    return launcher::StateOf(identity) == ProcessState::kDown;
-                  });
+    absl::Status ended = WaitUntil({absl::StrCat(name, " (", Pid(identity), ") to end"),
+                                    Millis(timeout_ms), Command({"doctor"})},
+                                   [&identity = identity]() -> absl::StatusOr<bool> {
+                                     return launcher::StateOf(identity) == ProcessState::kDown;
+                                   });
     if (!ended.ok()) return ended;
   }
   return absl::OkStatus();
@@ -321,7 +353,10 @@ absl::Status Launcher::Kill(const ProcessNames& names) {
     }
   }
   if (absl::Status ended = EndAll(names, SIGKILL, kKillTimeoutMs); !ended.ok()) return ended;
-  for (const std::string& name : names) dir_.Forget(name);
+  for (const std::string& name : names) {
+    // A keeper tells a killed server from a stopped one by the identity that is left.
+    if (dir_.ComputeBeside(name).empty()) dir_.Forget(name);
+  }
   for (const std::string& line : lines) options_.say(line);
   return absl::OkStatus();
 }
@@ -331,7 +366,7 @@ absl::Status Launcher::Pause(const ProcessNames& names) {
     const auto identity = Running(name);
     if (!identity.ok()) return identity.status();
     if (absl::Status sent = Signal(*identity, SIGSTOP); !sent.ok()) return sent;
-    const absl::Status stopped =
+    absl::Status stopped =
         WaitUntil({name + " to stop", Millis(2'000), Command({"doctor"})},
                   [&]() -> absl::StatusOr<bool> { return StateOf(name) != ProcessState::kUp; });
     if (!stopped.ok()) return stopped;
@@ -367,11 +402,7 @@ absl::Status Launcher::Wipe(const ProcessNames& nodes) {
     options_.say(node + " killed, and its data deleted");
   }
   if (absl::Status started = Start(nodes); !started.ok()) return started;
-  const auto amnesiac = EnsureFormed();
-  if (!amnesiac.ok()) return amnesiac.status();
-  options_.say(absl::StrCat(absl::StrJoin(*amnesiac, ", "),
-                            " came back empty: amnesiac, counts for no quorum"));
-  return absl::OkStatus();
+  return EnsureFormed().status();
 }
 
 std::string Launcher::LastLogLines(const std::string& name, size_t lines) const {

@@ -59,7 +59,9 @@ class Launcher {
   const LauncherOptions& options() const { return options_; }
 
   ProcessState StateOf(const std::string& name) const;
-  // Of the nodes, compute and bench, and of the mounts that live.
+  // Of the compute that writes, or else of one that will: kDown only if no compute runs.
+  ProcessState WriterState() const;
+  // Of the nodes, computes and bench, and of the mounts that live.
   ProcessNames InState(ProcessState state) const;
   // The volume that a bench of this folder writes to (or would, were it not paused); empty if none.
   std::string BenchVolume() const;
@@ -93,8 +95,8 @@ class Launcher {
   absl::Status StopStrays();
 
   // Gives fresh nodes the cluster's id and roster, if this cluster was not formed yet. A fresh node
-  // of a formed cluster has lost its disk and stays as it is; its name is returned. One with the
-  // disk of another cluster is stopped again.
+  // of a formed cluster joins it, and counts nowhere until a repair has filled it; its name is
+  // returned. One with the disk of another cluster is stopped again.
   absl::StatusOr<ProcessNames> EnsureFormed();
 
   // If a process is down and somebody else listens on its port: who, and what to do about it.
@@ -105,8 +107,6 @@ class Launcher {
   std::string LastLogLines(const std::string& name, size_t lines) const;
 
  private:
-  std::vector<std::string> CommandLine(const std::string& name) const;
-  std::string AddressOf(const std::string& name) const;
   absl::Status StartOne(const std::string& name);
   absl::Status CheckPortFree(const std::string& name) const;
   absl::Status WaitUntilServing(const std::string& name, std::chrono::steady_clock::time_point);
@@ -115,6 +115,7 @@ class Launcher {
   static absl::Status End(const std::vector<FolderProcess>& processes, int signal, int timeout_ms);
   absl::StatusOr<ProcessIdentity> Running(const std::string& name) const;
   absl::Status CompleteForming(const std::vector<bool>& fresh);
+  absl::StatusOr<ProcessNames> Join(const std::vector<bool>& fresh);
 
   ClusterDir dir_;
   LauncherOptions options_;
@@ -122,5 +123,8 @@ class Launcher {
   ProcessNames started_;
   std::vector<absl::Status> troubles_;
 };
+
+// Starts the keeper of a running compute (engines/keeper.h), if the cluster has standbys.
+absl::Status StartKeeper(const Launcher& launcher, const std::string& compute);
 
 }  // namespace hexad::launcher

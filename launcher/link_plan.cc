@@ -21,8 +21,9 @@ absl::Status CheckRelayed(const Launcher& launcher) {
 absl::StatusOr<ProcessNames> ResolveAll(const ClusterRecord& record, const std::string& by_comma) {
   ProcessNames all;
   for (const std::string& one : std::vector<std::string>(absl::StrSplit(by_comma, ','))) {
-    const auto names = ResolveTarget(record, one);
+    auto names = ResolveTarget(record, one);
     if (!names.ok()) return names.status();
+    for (const std::string& compute : ComputesIn(record, one)) names->push_back(compute);
     for (const std::string& name : *names) {
       if (std::ranges::find(all, name) == all.end()) all.push_back(name);
     }
@@ -85,6 +86,7 @@ void PlanNetDelay(const ClusterRecord& record, uint64_t delay_us, LinkPlan& plan
 
 absl::Status PlanDiskDelay(const ClusterRecord& record, uint64_t delay_us, LinkPlan& plan) {
   for (const std::string& target : plan.hurt) {
+    if (std::ranges::count(ComputesIn(record, plan.command.back()), target) != 0) continue;
     if (record.FindNode(target) == nullptr) {
       return WrongUsage({target + " has no disk", "only storage nodes keep anything", ""});
     }

@@ -24,6 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr char kMountsFolder[] = "mounts";
+constexpr char kNoLastWords[] = "it was killed";
 constexpr char kMountedAs[] = " - fuse.hexad ";
 constexpr Millis kServeTimeout{25'000};  // an opening may wait for a writer that has just ended
 constexpr Millis kKillTimeout{5'000};
@@ -85,7 +86,7 @@ std::string EndFile(const ClusterDir& dir, const std::string& name) {
 // Empty: all that was written is durable.
 std::string TroubleAtTheEnd(const ClusterDir& dir, const Mount& mount) {
   const std::string lines = hexad::process::ReadFile(EndFile(dir, mount.name)).value_or("");
-  std::string trouble = "it was killed";
+  std::string trouble = kNoLastWords;
   for (absl::string_view line : absl::StrSplit(lines, '\n')) {
     if (absl::ConsumePrefix(&line, absl::StrCat(mount.process.pid, ":")))
       trouble = std::string(line);
@@ -151,7 +152,7 @@ std::string NameOf(const MountSpec& spec) {
 }
 
 absl::StatusOr<std::string> MountFolder(const ClusterDir& dir, const std::string& name) {
-  const std::string folder = absl::StrCat(dir.folder(), "/", kMountsFolder, "/", name);
+  std::string folder = absl::StrCat(dir.folder(), "/", kMountsFolder, "/", name);
   std::error_code error;
   fs::create_directories(folder, error);
   // What a killed mount leaves is there and cannot be looked at; hexad-mount clears it away.
@@ -161,6 +162,7 @@ absl::StatusOr<std::string> MountFolder(const ClusterDir& dir, const std::string
 }
 
 absl::Status CheckMayMount(const Launcher& launcher, const MountSpec& spec) {
+  if (absl::Status idle = launcher.dir().CheckNotRecovering(); !idle.ok()) return idle;
   const ClusterRecord& record = launcher.record();
   const ProcessNames others = AllProcesses(record);
   if (std::ranges::count(others, spec.volume) != 0 || spec.volume == kRelay) {
@@ -181,8 +183,8 @@ absl::Status CheckMayMount(const Launcher& launcher, const MountSpec& spec) {
   }
   if (spec.at || spec.force) return absl::OkStatus();
   const std::vector<std::string> opened = VolumesToOpen(record);
-  const bool by_compute = std::ranges::count(opened, spec.volume) != 0 &&
-                          launcher.StateOf(kCompute) != ProcessState::kDown;
+  const bool by_compute =
+      std::ranges::count(opened, spec.volume) != 0 && launcher.WriterState() != ProcessState::kDown;
   if (!by_compute && launcher.BenchVolume() != spec.volume) return absl::OkStatus();
   return Refused(
       {absl::StrCat("volume ", spec.volume, " has a writer, the ", by_compute ? kCompute : kBench),
@@ -247,7 +249,7 @@ absl::StatusOr<Mount> StartMount(Launcher& launcher, const MountSpec& spec) {
     Signal(mount.process, SIGKILL).IgnoreError();  // nobody would find it again
     return kept;
   }
-  const absl::Status serving =
+  absl::Status serving =
       WaitUntil({absl::StrCat("volume ", name, " to be mounted at ", spec.folder), kServeTimeout,
                  Command({"logs", name}), launcher.options().interrupted},
                 [&]() -> absl::StatusOr<bool> {
@@ -288,6 +290,12 @@ ProcessNames MountNames(const ClusterDir& dir) {
   }
   std::ranges::sort(names);
   return names;
+}
+
+bool WasKilled(const ClusterDir& dir, const std::string& name) {
+  const auto identity = dir.Remembered(name);
+  return identity && StateOf(*identity) == ProcessState::kDown &&
+         TroubleAtTheEnd(dir, {.name = name, .folder = {}, .process = *identity}) == kNoLastWords;
 }
 
 std::vector<Mount> MountsOf(const ClusterDir& dir) {

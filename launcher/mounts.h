@@ -57,6 +57,8 @@ absl::StatusOr<Mount> StartMount(Launcher& launcher, const MountSpec& spec);
 
 // Those that run or are paused.
 std::vector<Mount> MountsOf(const ClusterDir& dir);
+// It is down, and neither a command stopped it nor did it end by itself.
+bool WasKilled(const ClusterDir& dir, const std::string& name);
 // By name, or by folder.
 std::optional<Mount> FindMount(const ClusterDir& dir, const std::string& name_or_folder);
 

@@ -7,6 +7,9 @@
 #include "absl/strings/str_join.h"
 #include "compute/engine.h"
 #include "launcher/admin_client.h"
+#include "launcher/look/node_answers.h"
+#include "launcher/look/repair_picture.h"
+#include "launcher/look/slow_nodes.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "quorum/base/types.h"
@@ -17,12 +20,14 @@ namespace {
 // A name is at four of its six keepers, and any nodes may be those: with four silent it may be
 // missed.
 constexpr size_t kMostSilent = 3;
+constexpr char kLost[] = "lost";
 
 NodePicture LookAtProcess(const Launcher& launcher, const NodeRecord& node) {
   NodePicture picture{
       .id = node.id, .az = node.az, .address = node.address, .metrics = node.metrics};
   const auto identity = launcher.dir().Remembered(node.id);
-  switch (launcher.StateOf(node.id)) {
+  picture.founder = node.added == 0;
+  switch (identity ? StateOf(*identity) : ProcessState::kDown) {
     case ProcessState::kUp:
       picture.state = NodeState::kSilent;
       break;
@@ -39,9 +44,10 @@ NodePicture LookAtProcess(const Launcher& launcher, const NodeRecord& node) {
 }
 
 void AddDescription(const v1::NodeDescription& said, const ClusterRecord& record,
-                    const NodeRecord& node, NodePicture& picture) {
+                    NodePicture& picture) {
   const bool formed = record.forming == Forming::kFormed;
-  const bool admitted = said.cluster() == record.cluster && said.incarnation() == node.incarnation;
+  const bool admitted = said.cluster() == record.cluster;
+  if (formed && !admitted) picture.other_cluster = said.cluster();
   picture.state = !formed || admitted ? NodeState::kUp : NodeState::kAmnesiac;
   picture.incarnation = said.incarnation();
   picture.disk_bytes = said.disk_bytes();
@@ -54,16 +60,19 @@ void AddDescription(const v1::NodeDescription& said, const ClusterRecord& record
 
 struct SegmentOfNode {
   std::string node;
+  uint64_t disk;
   const v1::SegmentDescription* said;
 };
 
-// The membership of a PG beyond the first is known from who holds it.
+// For a PG whose membership no node reports: they are all down, or run an older program. The members
+// of a PG beyond the first are the nodes that hold it.
 quorum::Membership MembershipOf(const v1::NameValue& name, uint64_t pg,
                                 const std::vector<SegmentOfNode>& held,
                                 const ClusterRecord& record) {
   quorum::Membership membership;
   membership.pg = PgId(pg);
   membership.write = name.write();
+  if (!held.empty()) membership.epoch = MembershipEpoch(held.front().said->membership_epoch());
   if (pg == name.first_pg()) {
     for (const auto& member : name.members()) {
       membership.members.push_back(
@@ -73,23 +82,32 @@ quorum::Membership MembershipOf(const v1::NameValue& name, uint64_t pg,
   }
   for (const SegmentOfNode& segment : held) {
     const NodeRecord* node = record.FindNode(segment.node);
-    membership.members.push_back(
-        {NodeId(node->id), AzId(node->az), Incarnation(node->incarnation)});
+    membership.members.push_back({NodeId(node->id), AzId(node->az), Incarnation(segment.disk)});
   }
   return membership;
 }
 
-std::string SegmentStateOf(const std::vector<NodePicture>& nodes, const std::string& id) {
-  const auto node = std::ranges::find(nodes, id, &NodePicture::id);
-  return node == nodes.end() ? "down" : NameOf(node->state);
+std::string SegmentStateOf(const std::vector<NodePicture>& nodes, const quorum::Member& member) {
+  const auto node = std::ranges::find(nodes, member.node.value(), &NodePicture::id);
+  if (node == nodes.end()) return "down";
+  const uint64_t admitted = member.incarnation.value();
+  const bool other_disk = admitted != 0 && admitted != node->incarnation;
+  return node->state == NodeState::kUp && other_disk ? kLost : NameOf(node->state);
 }
 
-// The k-th highest SCL of the segments.
-uint64_t KthHighestScl(const std::vector<SegmentPicture>& segments, uint32_t k) {
-  std::vector<uint64_t> scls;
-  for (const SegmentPicture& segment : segments) scls.push_back(segment.scl);
-  std::ranges::sort(scls, std::greater<>());
-  return k == 0 || k > scls.size() ? 0 : scls[k - 1];
+// The highest SCL that a write quorum of whole segments has.
+uint64_t PgclOf(const PgPicture& pg) {
+  if (!pg.membership.Check().ok()) return 0;
+  const quorum::QuorumSet quorums = pg.membership.Quorums();
+  uint64_t pgcl = 0;
+  for (const SegmentPicture& candidate : pg.segments) {
+    quorum::MemberSet have;
+    for (size_t i = 0; i < pg.segments.size(); ++i) {
+      if (pg.segments[i].scl >= candidate.scl) have.Add(static_cast<int>(i));
+    }
+    if (quorums.CanWrite(have)) pgcl = std::max(pgcl, candidate.scl);
+  }
+  return pgcl;
 }
 
 // Between the LSNs of one epoch and those of the next lie as many as an epoch may issue beyond its
@@ -99,31 +117,36 @@ uint64_t EstimatedLag(uint64_t scl, uint64_t highest) {
 }
 
 PgPicture PgFromSegments(quorum::Membership membership, const std::vector<SegmentOfNode>& held,
-                         const std::vector<NodePicture>& nodes) {
+                         const std::vector<NodePicture>& nodes, const RepairPicture& repairs) {
   PgPicture pg{.membership = std::move(membership)};
-  uint64_t highest = 0;
   for (const quorum::Member& member : pg.membership.members) {
-    SegmentPicture segment{.node = member.node.value(),
-                           .state = SegmentStateOf(nodes, member.node.value())};
-    const auto found = std::ranges::find(held, member.node.value(), &SegmentOfNode::node);
-    if (found != held.end()) {
-      segment.scl = found->said->scl();
-      pg.membership.epoch = MembershipEpoch(found->said->membership_epoch());
-    }
-    highest = std::max(highest, segment.scl);
-    pg.segments.push_back(std::move(segment));
+    pg.segments.push_back({.node = member.node.value(), .state = SegmentStateOf(nodes, member)});
+    pg.segments.back().whole = pg.segments.back().state != kLost;
   }
+  repairs.AddTo(pg);
+  uint64_t highest = 0;
+  std::vector<SegmentPicture*> heard;
   for (const SegmentOfNode& segment : held) {
-    const auto picture = std::ranges::find(pg.segments, segment.node, &SegmentPicture::node);
-    if (picture != pg.segments.end()) picture->lag_records = EstimatedLag(picture->scl, highest);
+    const auto member = pg.membership.IndexOf(NodeId(segment.node), Incarnation(segment.disk));
+    if (!member || !pg.segments[*member].whole) continue;
+    heard.push_back(&pg.segments[*member]);
+    heard.back()->scl = segment.said->scl();
+    highest = std::max(highest, heard.back()->scl);
   }
-  pg.pgcl = KthHighestScl(pg.segments, pg.membership.write);
+  for (SegmentPicture* segment : heard) segment->lag_records = EstimatedLag(segment->scl, highest);
+  pg.pgcl = PgclOf(pg);
   return pg;
 }
 
+struct Sources {
+  const ClusterRecord& record;
+  const AdminClient::Descriptions& said;
+  const RepairPicture& repairs;
+};
+
 VolumePicture VolumeFromSegments(const std::string& name, const v1::NameValue& value,
-                                 const AdminClient::Descriptions& said,
-                                 const ClusterPicture& picture, const ClusterRecord& record) {
+                                 const Sources& from, const ClusterPicture& picture) {
+  const auto& [record, said, repairs] = from;
   VolumePicture volume{.name = name,
                        .timeline = value.timeline(),
                        .page_size = value.page_size(),
@@ -133,12 +156,12 @@ VolumePicture VolumeFromSegments(const std::string& name, const v1::NameValue& v
   std::map<uint32_t, std::pair<uint64_t, std::vector<SegmentOfNode>>> by_first_page;
   by_first_page[0].first = value.first_pg();
   for (size_t i = 0; i < said.size(); ++i) {
-    if (!said[i].ok()) continue;
+    if (!said[i].ok() || picture.nodes[i].state != NodeState::kUp) continue;
     for (const v1::SegmentDescription& segment : said[i]->segments()) {
       if (segment.timeline() != value.timeline()) continue;
       auto& [pg, held] = by_first_page[segment.first_page()];
       pg = segment.pg();
-      held.push_back({record.nodes[i].id, &segment});
+      held.push_back({record.nodes[i].id, said[i]->incarnation(), &segment});
       volume.epoch = std::max(volume.epoch, segment.epoch_number());
       volume.vdl = std::max<uint64_t>(volume.vdl, segment.vdl_heard());
       volume.pages_seen = std::max<uint64_t>(volume.pages_seen, segment.pages_seen());
@@ -152,8 +175,10 @@ VolumePicture VolumeFromSegments(const std::string& name, const v1::NameValue& v
   volume.vcl = volume.vdl;
   for (const auto& [first_page, pg] : by_first_page) {
     const auto& [id, held] = pg;
+    const quorum::Membership* newest = repairs.MembershipOf(id);
     volume.pgs.push_back(
-        PgFromSegments(MembershipOf(value, id, held, record), held, picture.nodes));
+        PgFromSegments(newest != nullptr ? *newest : MembershipOf(value, id, held, record), held,
+                       picture.nodes, repairs));
   }
   return volume;
 }
@@ -163,7 +188,9 @@ void SetWriter(const Launcher& launcher, const std::string& process, VolumePictu
   volume.writer = process;
   volume.writer_pid = identity ? identity->pid : 0;
   if (process == kBench) volume.writer_metrics = launcher.record().bench_metrics;
-  if (process == kCompute) volume.writer_metrics = launcher.record().compute_metrics;
+  if (const auto compute = launcher.record().FindCompute(process)) {
+    volume.writer_metrics = compute->metrics;
+  }
 }
 
 // What a writer has never heard of a segment is known from the segment itself, if at all.
@@ -197,17 +224,51 @@ void AddComputeView(const v1::VolumeState& said, VolumePicture& volume) {
     for (PgPicture& pg : volume.pgs) {
       if (pg.membership.pg.value() != pg_said.pg()) continue;
       pg.pgcl = pg_said.pgcl();
-      pg.membership.epoch = MembershipEpoch(pg_said.membership_epoch());
       for (const v1::SegmentState& segment_said : pg_said.segments()) {
-        const auto segment =
-            std::ranges::find(pg.segments, segment_said.node(), &SegmentPicture::node);
-        if (segment != pg.segments.end()) AddSegmentView(segment_said, *segment);
+        const auto member = pg.membership.IndexOf(NodeId(segment_said.node()),
+                                                  Incarnation(segment_said.incarnation()));
+        if (member && pg.segments[*member].whole)
+          AddSegmentView(segment_said, pg.segments[*member]);
       }
     }
   }
 }
 
-void AddWriters(Launcher& launcher, Millis patience, ClusterPicture& picture) {
+// Of a node's segments the fastest counts: a busy volume does not make its nodes slow.
+void AddAckTimes(const v1::VolumeState& said, const ClusterPicture& picture,
+                 std::vector<NodeTimes>& times) {
+  for (const v1::PgState& pg : said.pgs()) {
+    for (const v1::SegmentState& segment : pg.segments()) {
+      const auto node = std::ranges::find(picture.nodes, segment.node(), &NodePicture::id);
+      if (node == picture.nodes.end() || segment.median_ack_us() == 0) continue;
+      NodeTimes& known = times[node - picture.nodes.begin()];
+      if (known.median_ack_us != 0 && known.median_ack_us <= segment.median_ack_us()) continue;
+      known.fastest_ack_us = segment.fastest_ack_us();
+      known.median_ack_us = segment.median_ack_us();
+    }
+  }
+}
+
+// A disk that is being filled writes much more than its peers, and is not compared with them.
+void MarkSlowNodes(const AdminClient::Descriptions& said, std::vector<NodeTimes> times,
+                   ClusterPicture& picture) {
+  for (size_t i = 0; i < said.size(); ++i) {
+    if (picture.nodes[i].state != NodeState::kUp || picture.nodes[i].filling) {
+      times[i] = {};
+      continue;
+    }
+    const v1::RecentWrites& writes = said[i]->recent_writes();
+    times[i].writes = writes.count();
+    times[i].median_write_us = writes.p50_us();
+    times[i].longest_write_us = writes.max_us();
+    times[i].waiting_us = writes.waiting_us();
+  }
+  const auto slow = FindSlowNodes(times);
+  for (size_t i = 0; i < slow.size(); ++i) picture.nodes[i].slow = slow[i];
+}
+
+void AddWriters(Launcher& launcher, Millis patience, ClusterPicture& picture,
+                std::vector<NodeTimes>& times) {
   const std::string of_bench = launcher.BenchVolume();
   const std::vector<Mount> mounts = MountsOf(launcher.dir());
   for (VolumePicture& volume : picture.volumes) {
@@ -225,7 +286,7 @@ void AddWriters(Launcher& launcher, Millis patience, ClusterPicture& picture) {
   }
   if (picture.compute != ProcessState::kUp) return;
   const auto compute = launcher.client().DescribeCompute(patience);
-  if (!compute.ok()) return;
+  if (!compute.ok() || compute->standby()) return;
   picture.compute_answers = true;
   for (const v1::VolumeState& said : compute->volumes()) {
     const auto volume = std::ranges::find(picture.volumes, said.name(), &VolumePicture::name);
@@ -233,10 +294,33 @@ void AddWriters(Launcher& launcher, Millis patience, ClusterPicture& picture) {
     // segments.
     if (volume == picture.volumes.end() || volume->name == of_bench) continue;
     if (!volume->mounted_at.empty()) continue;
-    SetWriter(launcher, kCompute, *volume);
+    SetWriter(launcher, picture.writer, *volume);
     AddComputeView(said, *volume);
-    if (said.mode() != "opening") volume->sql = launcher.record().compute_sql;
+    AddAckTimes(said, picture, times);
+    if (said.mode() != "opening") volume->sql = launcher.record().FindCompute(picture.writer)->sql;
   }
+}
+
+void AddComputes(Launcher& launcher, Millis patience, ClusterPicture& picture) {
+  picture.writer = launcher.client().Writer().id;
+  picture.compute = launcher.StateOf(picture.writer);
+  if (launcher.record().standbys.empty()) return;
+  std::vector<std::string> addresses;
+  for (const ComputeRecord& compute : launcher.record().Computes()) {
+    addresses.push_back(compute.sql);
+    ComputePicture& seen = picture.computes.emplace_back(ComputePicture{compute, 0, "down"});
+    const auto identity = launcher.dir().Remembered(compute.id);
+    const ProcessState state = identity ? StateOf(*identity) : ProcessState::kDown;
+    if (state == ProcessState::kDown) continue;
+    seen.pid = identity->pid;
+    seen.role = state == ProcessState::kPaused ? "paused" : "silent";
+    if (state == ProcessState::kPaused) continue;
+    const auto role = launcher.client().RoleOf(compute.id, patience);
+    if (role.ok()) seen.role = role->standby() ? "standby" : "writer";
+  }
+  picture.connect =
+      absl::StrCat("postgresql://", absl::StrJoin(addresses, ","), "/", launcher.record().volume,
+                   "?target_session_attrs=read-write&connect_timeout=2");
 }
 
 void NameParents(ClusterPicture& picture) {
@@ -277,12 +361,17 @@ std::vector<std::string> ClusterPicture::UpNodes() const {
 }
 
 absl::Status CheckVolumesKnown(const ClusterPicture& cluster) {
-  if (cluster.silent.size() <= kMostSilent) return absl::OkStatus();
-  return Failed(
-      absl::StatusCode::kUnavailable,
-      {absl::StrCat(cluster.silent.size(), " of ", cluster.nodes.size(),
-                    " nodes do not answer: a volume may be missed"),
-       absl::StrCat("silent: ", absl::StrJoin(cluster.silent, ", ")), Command({"doctor"})});
+  std::vector<std::string> unheard;
+  for (const NodePicture& node : cluster.nodes) {
+    const bool silent = std::ranges::count(cluster.silent, node.id) != 0;
+    if (node.founder && (silent || node.abstains))
+      unheard.push_back(silent ? node.id : node.id + " (a new disk)");
+  }
+  if (unheard.size() <= kMostSilent) return absl::OkStatus();
+  return Failed(absl::StatusCode::kUnavailable,
+                {absl::StrCat(unheard.size(), " of ", cluster.nodes.size(),
+                              " nodes do not answer: a volume may be missed"),
+                 absl::StrCat("silent: ", absl::StrJoin(unheard, ", ")), Command({"doctor"})});
 }
 
 absl::Status CheckSegmentsHeard(const ClusterPicture& cluster, const VolumePicture& volume) {
@@ -293,14 +382,14 @@ absl::Status CheckSegmentsHeard(const ClusterPicture& cluster, const VolumePictu
       const auto found = std::ranges::find(cluster.nodes, node, &NodePicture::id);
       const bool silent = std::ranges::find(cluster.silent, node) != cluster.silent.end();
       const bool up = found != cluster.nodes.end() && found->state == NodeState::kUp;
-      if (up && !silent) heard.Add(static_cast<int>(i));
+      const bool whole = i >= pg.segments.size() || pg.segments[i].whole;
+      if (up && whole && !silent) heard.Add(static_cast<int>(i));
     }
     if (pg.membership.Check().ok() && pg.membership.Quorums().CanRead(heard)) continue;
     return Failed(
         absl::StatusCode::kUnavailable,
-        {absl::StrCat("only ", heard.size(), " of ", pg.membership.members.size(),
-                      " segments of volume ", volume.name,
-                      " answer: what was written to it cannot be told"),
+        {absl::StrCat("only ", heard.size(), " of ", pg.membership.copies(), " segments of volume ",
+                      volume.name, " answer: what was written to it cannot be told"),
          absl::StrCat("silent: ", absl::StrJoin(cluster.silent, ", ")), Command({"doctor"})});
   }
   return absl::OkStatus();
@@ -312,28 +401,30 @@ ClusterPicture Look(Launcher& launcher, const LookOptions& options) {
   ClusterPicture picture;
   picture.faults = FaultsOf(launcher.dir());
   picture.test_cluster = record.faults;
-  std::vector<bool> asked;
-  for (const NodeRecord& node : record.nodes) {
+  for (const NodeRecord& node : record.nodes)
     picture.nodes.push_back(LookAtProcess(launcher, node));
-    asked.push_back(picture.nodes.back().state == NodeState::kSilent);
-  }
-  const auto said = launcher.client().DescribeNodes(asked, true, options.patience);
+  NodeAnswers fresh;
+  NodeAnswers& answers = options.kept != nullptr ? *options.kept : fresh;
+  answers.Update(launcher, picture.nodes, options.patience);
+  const AdminClient::Descriptions& said = answers.said;
+  const RepairPicture repairs(record, answers);
   for (size_t i = 0; i < said.size(); ++i) {
-    if (said[i].ok()) AddDescription(*said[i], record, record.nodes[i], picture.nodes[i]);
-    asked[i] = said[i].ok();  // who did not answer once is not waited for again
+    NodePicture& node = picture.nodes[i];
+    if (said[i].ok()) AddDescription(*said[i], record, node);
+    repairs.AddTo(node);
+    const bool keeps_names = node.founder && !node.abstains;
+    if (!said[i].ok() || (keeps_names && !answers.names.answered[i]))
+      picture.silent.push_back(node.id);
   }
-  picture.compute = launcher.StateOf(kCompute);
-
-  const AdminClient::Names names =
-      launcher.client().ListNames(record.cluster, asked, options.patience);
-  for (size_t i = 0; i < said.size(); ++i) {
-    if (!said[i].ok() || !names.answered[i]) picture.silent.push_back(record.nodes[i].id);
-  }
-  for (const auto& [name, value] : names.values) {
-    picture.volumes.push_back(VolumeFromSegments(name, value, said, picture, record));
+  AddComputes(launcher, options.patience, picture);
+  for (const auto& [name, value] : answers.names.values) {
+    picture.volumes.push_back(VolumeFromSegments(name, value, {record, said, repairs}, picture));
   }
   NameParents(picture);
-  AddWriters(launcher, options.patience, picture);
+  std::vector<NodeTimes> times(said.size());
+  AddWriters(launcher, options.patience, picture, times);
+  MarkSlowNodes(said, std::move(times), picture);
+  picture.waits = repairs.Waits(picture);
   return picture;
 }
 

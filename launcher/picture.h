@@ -25,7 +25,7 @@ enum class NodeState {
   kDown,
   kPaused,
   kSilent,    // its process runs, but it did not answer in time
-  kAmnesiac,  // it answers, but not with the disk that was admitted: it counts for no quorum
+  kAmnesiac,  // it answers with a disk that has not joined this cluster: it counts for no quorum
 };
 // "up", ...; a silent node is "down" to programs.
 const char* NameOf(NodeState state);
@@ -38,6 +38,25 @@ struct ScrubPicture {
   uint64_t different = 0;
   uint64_t repaired = 0;
   uint64_t unrepaired = 0;
+};
+
+// How far a new disk has copied one PG, or all PGs that it is to hold.
+struct FillPicture {
+  int percent = 0;  // of the bytes; at most 99 until it is whole
+  uint64_t bytes_per_s = 0;
+  std::optional<uint64_t> left_s = {};  // nothing: it has no rate yet
+  std::string trouble = {};             // why it does not get on; empty if it does
+};
+
+// A node that takes much longer than its peers (launcher/look/slow_nodes.h).
+struct Slowness {
+  enum class Of {
+    kDisk,  // its synced writes
+    kAcks,  // only the writer's time to its acks: the process, or the link to it
+  };
+  Of of = Of::kDisk;
+  uint64_t us = 0;
+  uint64_t peers_us = 0;
 };
 
 struct NodePicture {
@@ -53,6 +72,19 @@ struct NodePicture {
   bool disk_full = false;
   ScrubPicture scrub = {};
   bool ended_by_itself = false;  // the folder remembers a process that nobody stopped
+  uint64_t other_cluster = 0;    // an amnesiac node's disk belongs to this one; 0: to none
+  bool founder = true;           // only founders keep names and memberships
+  bool abstains = false;         // a founder's disk that has no vote for them yet
+  std::optional<Slowness> slow = {};
+
+  // It is to hold `pgs` PGs, and is not whole in `pgs_to_fill` of them.
+  uint32_t pgs = 0;
+  uint32_t pgs_to_fill = 0;
+  std::optional<FillPicture> filling = {};
+  uint64_t silent_ms = 0;  // its peers have not heard it for so long; 0: they hear it
+  std::optional<uint64_t> replaced_in_ms = {};  // if it stays silent
+  uint64_t held_for_ms = 0;                     // hexad hold: its silence starts no repair
+  bool drained = false;                         // it gives its segments away, and gets none
 };
 
 // As v1::SegmentRefill: a segment came back without what was written meanwhile.
@@ -72,13 +104,39 @@ struct SegmentPicture {
   std::optional<uint64_t> lag_records = {};
   std::optional<RefillPicture> refill = {};  // the newest, as long as the compute remembers it
   uint64_t last_ack_us = 0;                  // 0: unknown
-  std::string state = {};                    // up, down, lagging, amnesiac, ...
+  // up, lagging, untrusted, filling; lost: the node has another disk now; or the node's state.
+  std::string state = {};
+  bool whole = true;  // false: it counts for no quorum, even if its node is up
+};
+
+// One place of a PG goes to another disk, which may be the same node's.
+struct ReplacingPicture {
+  std::string leaving;
+  std::string joining;
+  bool both = false;  // quorums count in the old and in the new set
+  FillPicture fill = {};
 };
 
 struct PgPicture {
   quorum::Membership membership = {};
   uint64_t pgcl = 0;
   std::vector<SegmentPicture> segments = {};  // in the membership's order
+  std::vector<ReplacingPicture> replacing = {};
+};
+
+// A PG that lacks a whole member, and for which no disk is being filled.
+struct RepairWait {
+  enum class For {
+    kDisk,     // no node can take the place
+    kQuorum,   // too few whole members are up to decide anything
+    kRecover,  // too many disks are gone for good: only hexad recover helps
+    kOther,
+  };
+  uint64_t pg = 0;
+  std::string name = {};  // as people count them: main/0; empty if the wait concerns no single PG
+  std::string node = {};  // the member that is to be replaced; may be empty
+  For what = For::kOther;
+  std::string why = {};
 };
 
 struct LeasePicture {
@@ -124,21 +182,31 @@ struct VolumePicture {
   std::vector<PgPicture> pgs = {};
 };
 
+struct ComputePicture {
+  ComputeRecord record;
+  pid_t pid = 0;
+  std::string role;  // writer, standby, silent, paused, down
+};
+
 struct ClusterPicture {
   std::vector<NodePicture> nodes;
   std::vector<VolumePicture> volumes;
-  ProcessState compute = ProcessState::kDown;
+  ProcessState compute = ProcessState::kDown;  // of `writer`
   bool compute_answers = false;
+  std::string writer = kCompute;              // AdminClient::Writer
+  std::vector<ComputePicture> computes = {};  // empty in a cluster without standbys
+  std::string connect = {};                   // with standbys: libpq's URI that finds the writer
   // Nodes whose description or names are missing here: down, paused, or too slow to answer.
   std::vector<std::string> silent = {};
   // Of a test cluster: its links and disks that suffer now.
   FaultsInForce faults = {};
   bool test_cluster = false;  // made with --faults: its links and disks can be hurt
+  std::vector<RepairWait> waits = {};
 
   std::vector<std::string> UpNodes() const;
 };
 
-// OK if so few nodes are silent that every volume's name must have been seen; else UNAVAILABLE, in
+// OK if so few founders are silent or abstain that every volume's name must have been seen; else UNAVAILABLE, in
 // the user's words.
 absl::Status CheckVolumesKnown(const ClusterPicture& cluster);
 
@@ -146,12 +214,16 @@ absl::Status CheckVolumesKnown(const ClusterPicture& cluster);
 // acknowledged is in the picture.
 absl::Status CheckSegmentsHeard(const ClusterPicture& cluster, const VolumePicture& volume);
 
+struct NodeAnswers;
+
 struct LookOptions {
   // For each answer. A node whose disk is busy may take a second or two; one that takes longer is as
   // good as gone for whoever looks.
   Millis patience{3'000};
   // Also finds processes whose files in pids/ are lost. It looks at every process of the machine.
   bool search_processes = true;
+  // The answers to the last look, for a process that looks often (launcher/look/node_answers.h).
+  NodeAnswers* kept = nullptr;
 };
 ClusterPicture Look(Launcher& launcher, const LookOptions& options = {});
 

@@ -48,21 +48,21 @@ std::set<std::string> NodesLost(const Launcher& launcher, const Plan& plan) {
   return lost;
 }
 
-// Who is down or silent comes back with its copy; a copy that is wiped does not come back.
-ClusterPicture WithEveryCopy(ClusterPicture cluster) {
-  for (NodePicture& node : cluster.nodes) {
-    if (node.state != NodeState::kAmnesiac) node.state = NodeState::kUp;
+// An AZ holds computes besides its nodes, and the database servers beside those computes.
+void AddZoneMates(const ClusterDir& dir, const Plan& plan, ProcessNames& names) {
+  if (plan.action == Action::kWipe) return;
+  for (const std::string& compute : ComputesIn(dir.record(), plan.target)) {
+    names.push_back(compute);
+    if (plan.action == Action::kRestart) continue;  // no plan restarts a mount
+    for (const Mount& mount : MountsOf(dir)) {
+      if (!mount.serves.empty() && dir.ComputeBeside(mount.name) == compute) {
+        names.push_back(mount.name);
+      }
+    }
   }
-  return cluster;
 }
 
 void AddRemarks(const ClusterPicture& cluster, Plan& plan) {
-  if (plan.action == Action::kWipe) {
-    plan.remarks.push_back(
-        absl::StrCat("the copies of ", absl::StrJoin(plan.Names(), ", "),
-                     " are deleted for good; it comes back empty and amnesiac, counts for no "
-                     "quorum, and is not filled again: this version replaces no disk"));
-  }
   for (const PlannedProcess& process : plan.processes) {
     if (process.state == ProcessState::kDown) continue;
     for (const VolumePicture& volume : cluster.volumes) {
@@ -73,6 +73,14 @@ void AddRemarks(const ClusterPicture& cluster, Plan& plan) {
           " loses its writer: commits that were not acknowledged become unknown, nothing "
           "acknowledged is lost"));
     }
+  }
+  const ProcessNames hurt = plan.Names();
+  const auto heir = std::ranges::find_if(cluster.computes, [&](const ComputePicture& compute) {
+    return compute.role == "standby" && std::ranges::count(hurt, compute.record.id) == 0;
+  });
+  if (plan.ends_a_writer && heir != cluster.computes.end() &&
+      std::ranges::count(hurt, cluster.writer) != 0) {
+    plan.remarks.push_back(absl::StrCat(heir->record.id, " takes over from ", cluster.writer));
   }
   for (const VolumeCost& cost : plan.costs.volumes) {
     const auto volume = std::ranges::find(cluster.volumes, cost.after.volume, &VolumePicture::name);
@@ -120,12 +128,13 @@ ProcessNames Plan::Running() const {
 }
 
 bool Costs::BreakAPromise() const {
-  return std::ranges::any_of(
-      volumes, [](const VolumeCost& cost) { return cost.BreaksWrite() || cost.BreaksRead(); });
+  return std::ranges::any_of(volumes, [](const VolumeCost& cost) {
+    return cost.BreaksWrite() || cost.BreaksRead() || cost.BreaksVotes();
+  });
 }
 
 absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target) {
-  const auto names = ResolveTarget(launcher.dir(), target);
+  auto names = ResolveTarget(launcher.dir(), target);
   if (!names.ok()) return names.status();
   if (action == Action::kRestart && target == kBench) {
     return WrongUsage(
@@ -142,6 +151,7 @@ absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::stri
          absl::StrCat(Command({"umount", target}), " && ", Command({"mount", target, "FOLDER"}))});
   }
   Plan plan{.action = action, .target = target, .processes = {}, .costs = {}, .remarks = {}};
+  AddZoneMates(launcher.dir(), plan, *names);
   for (const std::string& name : *names) {
     PlannedProcess process{.name = name, .pid = 0, .state = launcher.StateOf(name)};
     if (!MayActOn(action, process.state)) continue;
@@ -151,8 +161,7 @@ absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::stri
   if (plan.processes.empty()) return NothingToDo(launcher, action, target, *names);
   const ClusterPicture cluster = Look(launcher);
   const std::set<std::string> lost = NodesLost(launcher, plan);
-  plan.costs.volumes =
-      CostOfLosing(action == Action::kWipe ? WithEveryCopy(cluster) : cluster, lost);
+  plan.costs.volumes = CostOfLosing(cluster, lost);
   if (!lost.empty()) plan.costs.known = CheckVolumesKnown(cluster);
   AddRemarks(cluster, plan);
   return plan;
@@ -172,6 +181,10 @@ absl::Status CheckCosts(const std::vector<std::string>& command, const Costs& co
     if (cost.BreaksWrite()) {
       broken.push_back(absl::StrCat("volume ", after.volume, " would keep ", after.up, " of ",
                                     after.of, " copies and needs ", after.write_need, " to write"));
+    }
+    if (cost.BreaksVotes() && !cost.BreaksWrite()) {
+      broken.push_back(absl::StrCat("a new disk has no vote yet, and too few others would keep ",
+                                    after.volume, "'s name or decide a repair"));
     }
     if (cost.BreaksRead()) {
       broken.push_back(absl::StrCat("volume ", after.volume, " needs ", after.read_need,

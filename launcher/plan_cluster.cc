@@ -1,5 +1,6 @@
 #include "launcher/plan_cluster.h"
 
+#include <algorithm>
 #include <set>
 
 #include "absl/strings/match.h"
@@ -105,6 +106,33 @@ absl::Status CheckVolumeName(const std::string& name) {
       {absl::StrCat("a volume cannot be called '", name, "'"), std::string(named.message()), ""});
 }
 
+absl::StatusOr<std::vector<ComputeRecord>> PlanStandbys(const ClusterRecord& record, int count) {
+  const std::vector<std::string> azs = record.Azs();
+  const int most = std::min(static_cast<int>(std::min<size_t>(azs.size(), kMaxAzs)) - 1,
+                            (kMaxLocalNodes - static_cast<int>(record.nodes.size())) / 2);
+  if (count < 0 || count > most) {
+    return WrongUsage({absl::StrCat("--standbys ", count, " cannot be"),
+                       absl::StrCat("each compute needs an AZ and ports of its own: this cluster "
+                                    "has room for 0 to ",
+                                    most, " standbys"),
+                       Command({"up", "--standbys", absl::StrCat(most)})});
+  }
+  std::vector<ComputeRecord> standbys = record.standbys;
+  standbys.resize(std::min(standbys.size(), static_cast<size_t>(count)));
+  const auto at = [](int port) { return absl::StrCat("127.0.0.1:", port); };
+  const int block = record.port_block;
+  for (int i = static_cast<int>(standbys.size()); i < count; ++i) {
+    const std::string id = absl::StrCat("standby-", i + 1);
+    if (record.FindNode(id) != nullptr || record.FindServer(id) != nullptr) {
+      return WrongUsage({absl::StrCat("a standby cannot be called ", id),
+                         "a node or a server of this cluster has that name", ""});
+    }
+    standbys.push_back({id, azs[i + 1], at(StandbyPort(block, i)), at(StandbyMetricsPort(block, i)),
+                        at(StandbySqlPort(block, i))});
+  }
+  return standbys;
+}
+
 absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
   ClusterRecord record;
   record.volume = request.volume.value_or("main");
@@ -128,6 +156,10 @@ absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
     return WrongUsage({"six copies of a volume do not fit on these nodes",
                        std::string(placed.message()), "two nodes in each of three AZs do"});
   }
+  // They are added once the cluster has its ports.
+  if (const auto fit = PlanStandbys(record, request.standbys.value_or(0)); !fit.ok()) {
+    return fit.status();
+  }
   record.faults = request.faults;
   record.direct_log = request.direct_log.value_or(true);
   if (absl::Status possible = CheckRelayable(record); !possible.ok()) return possible;
@@ -141,7 +173,9 @@ absl::Status CheckSameCluster(const ClusterRequest& request, const ClusterRecord
   };
   const int nodes = static_cast<int>(record.nodes.size());
   const int azs = static_cast<int>(record.Azs().size());
-  if (request.nodes && *request.nodes != nodes) {
+  // The command that made the cluster still starts it after nodes were added.
+  const ClusterRecord founders = record.Founders();
+  if (request.nodes && *request.nodes != nodes && *request.nodes != std::ssize(founders.nodes)) {
     return differs(absl::StrCat("this cluster has ", nodes, " nodes, not ", *request.nodes));
   }
   if (request.azs && *request.azs != azs) {
@@ -155,9 +189,14 @@ absl::Status CheckSameCluster(const ClusterRequest& request, const ClusterRecord
     return differs("this cluster was made without --faults");
   }
   if (!request.topology_file) return absl::OkStatus();
+  if (const auto listed = topology::LoadTopology(*request.topology_file);
+      listed.ok() && record.forming == Forming::kFormed) {
+    const absl::Status kept = CheckKeepsMembers(*listed, *request.topology_file, founders);
+    if (!kept.ok()) return kept;
+  }
   auto wanted = PlanCluster(request);
   if (!wanted.ok()) return wanted.status();
-  if (!(wanted->Topology() == record.Topology())) {
+  if (wanted->Topology() != record.Topology() && wanted->Topology() != founders.Topology()) {
     return differs("this cluster has other nodes than " + *request.topology_file);
   }
   return absl::OkStatus();

@@ -17,11 +17,17 @@ inline constexpr int kCopies = 6;  // of every PG; 4 of them make a write durabl
 struct ClusterRequest {
   std::optional<int> nodes;
   std::optional<int> azs;
-  std::optional<std::string> topology_file;  // excludes nodes and azs
-  std::optional<std::string> volume;         // default "main"
-  bool faults = false;                       // a test cluster (faults.h)
-  std::optional<bool> direct_log;            // default: as it is, at first true
+  std::optional<std::string> topology_file;     // excludes nodes and azs
+  std::optional<std::string> volume;            // default "main"
+  bool faults = false;                          // a test cluster (faults.h)
+  std::optional<bool> direct_log;               // default: as it is, at first true
+  std::optional<int64_t> repair_after_ms = {};  // default: as it is
+  std::optional<uint32_t> fill_rate = {};       // MB/s; default: as it is
+  std::optional<int> standbys = {};             // default: as it is, at first none
 };
+
+// `count` standbys for this cluster, each in an AZ of its own; those that it has stay as they are.
+absl::StatusOr<std::vector<ComputeRecord>> PlanStandbys(const ClusterRecord& record, int count);
 
 // Wrong usage unless a volume can be called so (quorum/sets/membership.h).
 absl::Status CheckVolumeName(const std::string& name);

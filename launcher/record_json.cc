@@ -52,7 +52,8 @@ json ToJson(const NodeRecord& node) {
           {"az", node.az},
           {"address", node.address},
           {"metrics", node.metrics},
-          {"incarnation", Hex(node.incarnation)}};
+          {"incarnation", Hex(node.incarnation)},
+          {"added", node.added}};
 }
 
 NodeRecord NodeFromJson(const json& from) {
@@ -60,7 +61,8 @@ NodeRecord NodeFromJson(const json& from) {
           .az = from.at("az"),
           .address = from.at("address"),
           .metrics = from.at("metrics"),
-          .incarnation = FromHex(from.at("incarnation"))};
+          .incarnation = FromHex(from.at("incarnation")),
+          .added = from.value("added", 0)};
 }
 
 json ToJson(const ServerRecord& server) {
@@ -95,8 +97,14 @@ ClusterRecord RecordFromJson(const json& from) {
   record.faults = from.at("faults");
   // Younger than the format. An older "direct_log" says only that the log was an option then.
   record.direct_log = !from.value("ordinary_log", false);
+  record.repair_after_ms = from.value("repair_after_ms", int64_t{0});
+  record.fill_rate = from.value("fill_rate", uint32_t{0});
   for (const json& server : from.value("servers", json::array())) {
     record.servers.push_back(ServerFromJson(server));
+  }
+  for (const json& standby : from.value("standbys", json::array())) {
+    record.standbys.push_back({standby.at("id"), standby.at("az"), standby.at("address"),
+                               standby.at("metrics"), standby.at("sql")});
   }
   return record;
 }
@@ -119,9 +127,18 @@ std::string EncodeRecord(const ClusterRecord& record) {
               {"bench", {{"metrics", record.bench_metrics}}},
               {"faults", record.faults},
               {"ordinary_log", !record.direct_log},
+              {"repair_after_ms", record.repair_after_ms},
+              {"fill_rate", record.fill_rate},
               {"servers", json::array()}};
   for (const NodeRecord& node : record.nodes) out["nodes"].push_back(ToJson(node));
   for (const ServerRecord& server : record.servers) out["servers"].push_back(ToJson(server));
+  for (const ComputeRecord& standby : record.standbys) {
+    out["standbys"].push_back({{"id", standby.id},
+                               {"az", standby.az},
+                               {"address", standby.address},
+                               {"metrics", standby.metrics},
+                               {"sql", standby.sql}});
+  }
   return out.dump(2) + "\n";
 }
 

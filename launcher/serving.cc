@@ -31,7 +31,7 @@ class Opening {
 
   // True: nothing is left that is worth waiting for.
   absl::StatusOr<bool> IsOver() {
-    if (launcher_.StateOf(kCompute) == ProcessState::kDown) {
+    if (launcher_.WriterState() == ProcessState::kDown) {
       return Failed(absl::StatusCode::kAborted,
                     {"compute ended while it opened its volumes",
                      absl::StrCat("its log says: ", launcher_.LastLogLines(kCompute, 3)),
@@ -65,6 +65,7 @@ class Opening {
     if (Clock::now() - begun_ < kListedWithin) {
       for (const std::string& volume : volumes_) why_[volume] = "the compute has just started";
     }
+    if (compute.standby()) why_[launcher_.record().volume] = "no standby has taken over yet";
     for (const v1::VolumeState& volume : compute.volumes()) {
       // A writer that lost its quorum goes on as soon as enough nodes answer it again.
       const bool only_read = volume.mode() == "read-only";

@@ -16,13 +16,16 @@ struct VolumeSlack {
   int write_need = 0;
   int read_need = 0;
   int of = 0;
-  int up = 0;    // fewest members up of any PG
+  int up = 0;    // fewest whole members up of any PG; during a change, of its worse set
   int full = 0;  // most of those that are up with a full disk: they are read, and store nothing
   bool can_write = false;
   bool can_read = false;
+  // While a founder abstains, `write` is also limited by the votes for the volume's name.
   quorum::Slack write;
   quorum::Slack read;
-  int copies_missing = 0;  // most members down of any PG
+  int copies_missing = 0;  // most members of any PG that are down or not whole
+  // A keeper of its name abstains, and the others are too few to decide a name or a repair.
+  bool lacks_votes = false;
 };
 
 // `lost`: nodes to count as gone although they are up.
@@ -46,6 +49,7 @@ struct VolumeCost {
   VolumeSlack after;
   bool BreaksWrite() const { return before.can_write && !after.can_write; }
   bool BreaksRead() const { return before.can_read && !after.can_read; }
+  bool BreaksVotes() const { return !before.lacks_votes && after.lacks_votes; }
 };
 std::vector<VolumeCost> CostOfLosing(const ClusterPicture& cluster,
                                      const std::set<std::string>& lost);

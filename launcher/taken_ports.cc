@@ -31,6 +31,11 @@ std::vector<Door> DoorsOf(ClusterRecord& record) {
   doors.push_back({kCompute, "the compute", &record.compute_address});
   doors.push_back({kCompute, "the metrics of the compute", &record.compute_metrics});
   doors.push_back({kCompute, "SQL", &record.compute_sql});
+  for (ComputeRecord& standby : record.standbys) {
+    doors.push_back({standby.id, standby.id, &standby.address});
+    doors.push_back({standby.id, absl::StrCat("the metrics of ", standby.id), &standby.metrics});
+    doors.push_back({standby.id, absl::StrCat("SQL of ", standby.id), &standby.sql});
+  }
   doors.push_back({kBench, "the metrics of the bench", &record.bench_metrics});
   for (ServerRecord& server : record.servers) {
     doors.push_back({server.volume, server.volume, &server.address});

@@ -17,7 +17,7 @@ std::string EveryTarget(const ClusterRecord& record) {
   std::vector<std::string> targets;
   for (const NodeRecord& node : record.nodes) targets.push_back(node.id);
   for (const std::string& az : record.Azs()) targets.push_back(absl::StrCat(kAzPrefix, az));
-  targets.push_back(kCompute);
+  for (const ComputeRecord& compute : record.Computes()) targets.push_back(compute.id);
   targets.push_back(kBench);
   return absl::StrJoin(targets, ", ");
 }
@@ -26,7 +26,7 @@ std::string EveryTarget(const ClusterRecord& record) {
 
 absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterRecord& record,
                                                        const std::string& text) {
-  if (text == kCompute || text == kBench) return std::vector<std::string>{text};
+  if (record.FindCompute(text) || text == kBench) return std::vector<std::string>{text};
   std::vector<std::string> named;
   absl::string_view az = text;
   if (absl::ConsumePrefix(&az, kAzPrefix)) {
@@ -48,10 +48,18 @@ absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterDir& dir,
   return ResolveTarget(dir.record(), text);
 }
 
+std::vector<std::string> ComputesIn(const ClusterRecord& record, const std::string& text) {
+  std::vector<std::string> names;
+  for (const ComputeRecord& compute : record.Computes()) {
+    if (!compute.az.empty() && text == kAzPrefix + compute.az) names.push_back(compute.id);
+  }
+  return names;
+}
+
 std::vector<std::string> AllProcesses(const ClusterRecord& record) {
   std::vector<std::string> names;
   for (const NodeRecord& node : record.nodes) names.push_back(node.id);
-  names.push_back(kCompute);
+  for (const ComputeRecord& compute : record.Computes()) names.push_back(compute.id);
   names.push_back(kBench);
   return names;
 }

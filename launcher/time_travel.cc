@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/explain.h"
-#include "launcher/micros_since.h"
+#include "launcher/machine/micros_since.h"
 #include "launcher/mounts.h"
 #include "launcher/volume_view.h"
 #include "launcher/volumes.h"
@@ -93,7 +93,7 @@ absl::StatusOr<v1::VolumeState> OpenInCompute(Launcher& launcher, const std::str
   AdminClient client(launcher.dir());
   const auto compute =
       client.DescribeCompute(kDescribe, histories == Histories::kTell ? volume : "");
-  if (!compute.ok() && launcher.StateOf(kCompute) != ProcessState::kDown) {
+  if (!compute.ok() && launcher.WriterState() != ProcessState::kDown) {
     return Failed(absl::StatusCode::kUnavailable,
                   {absl::StrCat("the compute does not say whether it has volume ", volume, " open"),
                    std::string(compute.status().message()), Command({"status"})});
@@ -173,7 +173,7 @@ absl::StatusOr<v1::CloneVolumeAnswer> CloneVolume(Launcher& launcher,
                                                   const v1::CloneVolumeRequest& request) {
   // Where nobody can tell, cloning says why.
   const bool has_files = HoldsFiles(launcher, request.volume()).value_or(false);
-  const bool by_compute = !has_files && launcher.StateOf(kCompute) == ProcessState::kUp;
+  const bool by_compute = !has_files && launcher.WriterState() == ProcessState::kUp;
   auto answer =
       by_compute ? launcher.client().CloneVolume(request, kClone) : CloneHere(launcher, request);
   if (!answer.ok() || has_files) return answer;
@@ -182,7 +182,7 @@ absl::StatusOr<v1::CloneVolumeAnswer> CloneVolume(Launcher& launcher,
 }
 
 absl::Status ForgetClone(Launcher& launcher, const std::string& clone) {
-  if (launcher.StateOf(kCompute) == ProcessState::kUp) {
+  if (launcher.WriterState() == ProcessState::kUp) {
     absl::Status closed = launcher.client().CloseVolume(clone, kClose);
     if (!closed.ok() && !absl::IsNotFound(closed)) return closed;
   }

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "launcher/admin_client.h"
+#include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
@@ -14,6 +16,7 @@ constexpr Duration kConnectTimeout = Duration::Seconds(5);
 
 absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectToNodes(const ClusterDir& dir,
                                                                  const std::string& as) {
+  if (absl::Status idle = dir.CheckNotRecovering(); !idle.ok()) return idle;
   const ClusterRecord& record = dir.record();
   if (std::ranges::all_of(record.nodes, [&](const NodeRecord& node) {
         return dir.StateOf(node.id) == ProcessState::kDown;
@@ -21,8 +24,10 @@ absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectToNodes(const ClusterDi
     return Failed(absl::StatusCode::kUnavailable,
                   {absl::StrCat("the cluster in ", dir.shown(), " is down"), "", Command({"up"})});
   }
-  auto cluster = compute::Cluster::Connect(as.empty() ? record.Topology() : record.TopologyOf(as),
-                                           kConnectTimeout);
+  topology::Topology nodes = as.empty() ? record.Topology() : record.TopologyOf(as);
+  // A long run, such as the bench, finds nodes that are added meanwhile in this file.
+  nodes.file = as.empty() ? dir.topology_file() : TopologyFileOf(dir, as);
+  auto cluster = compute::Cluster::Connect(nodes, kConnectTimeout);
   if (cluster.ok()) return cluster;
   return Failed(cluster.status().code(),
                 {"cannot reach the cluster's storage nodes",
@@ -30,7 +35,8 @@ absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectToNodes(const ClusterDi
 }
 
 absl::StatusOr<std::string> SqlAddressOf(const ClusterDir& dir) {
-  if (dir.StateOf(kCompute) != ProcessState::kDown) return dir.record().compute_sql;
+  const ComputeRecord writer = AdminClient(dir).Writer();
+  if (dir.StateOf(writer.id) != ProcessState::kDown) return writer.sql;
   return Failed(absl::StatusCode::kUnavailable,
                 {absl::StrCat("there is no SQL: the compute of ", dir.shown(), " is down"), "",
                  Command({"up"})});
@@ -38,7 +44,7 @@ absl::StatusOr<std::string> SqlAddressOf(const ClusterDir& dir) {
 
 absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
                           const std::string& name, const compute::CreateOptions& options) {
-  const absl::Status found = cluster.Find(name).status();
+  absl::Status found = cluster.Find(name).status();
   if (found.ok()) return found;
   if (!absl::IsNotFound(found)) {
     return Failed(found.code(), {absl::StrCat("cannot find out whether volume ", name, " exists"),

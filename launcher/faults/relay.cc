@@ -4,14 +4,17 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <limits>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -20,6 +23,7 @@ namespace hexad::faults {
 namespace {
 
 constexpr int kBacklog = 128;
+constexpr int kEventsPerStep = 256;
 constexpr uint64_t kLongestWaitUs = 1'000'000;
 
 uint64_t NowUs() {
@@ -81,61 +85,102 @@ absl::StatusOr<int> ListenAt(const std::string& where) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Relay>> Relay::Listen(const std::vector<Link>& links) {
-  auto relay = std::unique_ptr<Relay>(new Relay());
+  const int epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+  if (epoll_fd < 0) return absl::ErrnoToStatus(errno, "cannot make an epoll set");
+  auto relay = std::unique_ptr<Relay>(new Relay(epoll_fd));
+  if (absl::Status listening = relay->Add(links); !listening.ok()) return listening;
+  return relay;
+}
+
+absl::Status Relay::Add(const std::vector<Link>& links) {
   for (const Link& link : links) {
     if (!AddressOf(link.target)) {
       return absl::InvalidArgumentError(absl::StrCat("not IPv4:PORT: ", link.target));
     }
+    const auto known = std::ranges::find_if(
+        listeners_, [&](const Listener& listener) { return listener.link.listen == link.listen; });
+    if (known != listeners_.end()) {
+      known->link = link;
+      continue;
+    }
     const auto fd = ListenAt(link.listen);
     if (!fd.ok()) return fd.status();
-    relay->listeners_.push_back({link, *fd});
+    listeners_.push_back({link, {.fd = *fd}});
+    if (!Watch(listeners_.back().socket, EPOLLIN)) {
+      return absl::ErrnoToStatus(errno, absl::StrCat("cannot watch ", link.listen));
+    }
   }
-  return relay;
+  for (Connection& connection : connections_) CopyRules(connection);
+  return absl::OkStatus();
+}
+
+void Relay::Apply(LinkRules rules) {
+  rules_ = std::move(rules);
+  for (Connection& connection : connections_) CopyRules(connection);
+}
+
+void Relay::CopyRules(Connection& c) const {
+  c.out_rule = rules_.Of(c.link->from, c.link->to);
+  c.back_rule = rules_.Of(c.link->to, c.link->from);
+}
+
+// A socket without an interest leaves the set: epoll reports hang-ups unasked.
+bool Relay::Watch(Socket& socket, uint32_t events) const {
+  if (events == socket.watched) return true;
+  int change = EPOLL_CTL_MOD;
+  if (socket.watched == 0) change = EPOLL_CTL_ADD;
+  if (events == 0) change = EPOLL_CTL_DEL;
+  epoll_event event{.events = events, .data = {.ptr = &socket}};
+  if (epoll_ctl(epoll_fd_, change, socket.fd, &event) != 0) return false;
+  socket.watched = events;
+  return true;
 }
 
 Relay::~Relay() {
   for (Connection& connection : connections_) {
-    Reset(connection.near);
-    Reset(connection.far);
+    Reset(connection.near.fd);
+    Reset(connection.far.fd);
   }
-  for (const Listener& listener : listeners_) close(listener.fd);
+  for (const Listener& listener : listeners_) close(listener.socket.fd);
+  close(epoll_fd_);
 }
 
 void Relay::Accept(const Listener& listener) {
   for (;;) {
-    const int fd = accept4(listener.fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    const int fd = accept4(listener.socket.fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0) return;
     SendAtOnce(fd);
-    connections_.push_back({.link = &listener.link, .near = fd});
+    connections_.push_back({.link = &listener.link, .near = {.fd = fd}});
+    CopyRules(connections_.back());
   }
 }
 
 // Begins to connect to the far end. False if that is refused at once.
 bool Relay::Dial(Connection& connection) {
   const auto address = AddressOf(connection.link->target);
-  connection.far = NewSocket();
-  if (connection.far < 0) return false;
-  SendAtOnce(connection.far);
+  connection.far.fd = NewSocket();
+  if (connection.far.fd < 0) return false;
+  SendAtOnce(connection.far.fd);
   connection.connecting = true;
-  return connect(connection.far, reinterpret_cast<const sockaddr*>(&*address), sizeof *address) ==
-             0 ||
+  return connect(connection.far.fd, reinterpret_cast<const sockaddr*>(&*address),
+                 sizeof *address) == 0 ||
          errno == EINPROGRESS;
 }
 
-std::pair<short, short> Relay::Interests(const Connection& c, uint64_t now_us) const {
+std::pair<uint32_t, uint32_t> Relay::Interests(const Connection& c, uint64_t now_us) {
   // Not made yet: only whether who connected gave up.
-  if (c.far < 0) return {POLLRDHUP, 0};
-  if (c.connecting) return {0, POLLOUT};
+  if (c.far.fd < 0) return {EPOLLRDHUP, 0};
+  if (c.connecting) return {0, EPOLLOUT};
   if (c.broken) return {0, 0};
-  short near = 0;
-  short far = 0;
-  if (!OutCut(c)) {
-    if (c.out.wants_read()) near |= POLLIN;
-    if (c.out.wants_write(now_us)) far |= POLLOUT;
+  uint32_t near = 0;
+  uint32_t far = 0;
+  if (!c.out_rule.cut) {
+    if (c.out.wants_read()) near |= EPOLLIN;
+    if (c.out.wants_write(now_us)) far |= EPOLLOUT;
   }
-  if (!BackCut(c)) {
-    if (c.back.wants_read()) far |= POLLIN;
-    if (c.back.wants_write(now_us)) near |= POLLOUT;
+  if (!c.back_rule.cut) {
+    if (c.back.wants_read()) far |= EPOLLIN;
+    if (c.back.wants_write(now_us)) near |= EPOLLOUT;
   }
   return {near, far};
 }
@@ -143,8 +188,9 @@ std::pair<short, short> Relay::Interests(const Connection& c, uint64_t now_us) c
 uint64_t Relay::NextDue(uint64_t now_us) const {
   uint64_t next = now_us + kLongestWaitUs;
   for (const Connection& c : connections_) {
-    // What is due already waits for its socket, which poll watches.
-    for (const auto& [pipe, cut] : {std::pair(&c.out, OutCut(c)), std::pair(&c.back, BackCut(c))}) {
+    // What is due already waits for its socket, which epoll watches.
+    for (const auto& [pipe, cut] :
+         {std::pair(&c.out, c.out_rule.cut), std::pair(&c.back, c.back_rule.cut)}) {
       if (!cut && pipe->due_us() > now_us) next = std::min(next, pipe->due_us());
     }
   }
@@ -154,63 +200,68 @@ uint64_t Relay::NextDue(uint64_t now_us) const {
 // Over: both ends learn it, unless a cut stands between them.
 bool Relay::Finish(Connection& c) {
   c.broken = true;
-  if (c.far >= 0 && Held(c)) return true;
-  Reset(c.near);
-  Reset(c.far);
+  if (c.far.fd >= 0 && Held(c)) return true;
+  Reset(c.near.fd);
+  Reset(c.far.fd);
   return false;
 }
 
 bool Relay::Move(Connection& c, uint64_t now_us) {
   if (c.broken) return Finish(c);
-  if (c.far < 0) {
-    if (PeerHasGone(c.near)) return Finish(c);
+  if (c.far.fd < 0) {
+    if (PeerHasGone(c.near.fd)) return Finish(c);
     if (Held(c)) return true;
     if (!Dial(c)) return Finish(c);
   }
   if (c.connecting) {
-    pollfd ask{.fd = c.far, .events = POLLOUT, .revents = 0};
+    pollfd ask{.fd = c.far.fd, .events = POLLOUT, .revents = 0};
     if (poll(&ask, 1, 0) == 0) return true;
     int error = 0;
     socklen_t size = sizeof error;
-    getsockopt(c.far, SOL_SOCKET, SO_ERROR, &error, &size);
+    getsockopt(c.far.fd, SOL_SOCKET, SO_ERROR, &error, &size);
     if (error != 0) return Finish(c);
     c.connecting = false;
   }
-  const LinkRule out = rules_.Of(c.link->from, c.link->to);
-  const LinkRule back = rules_.Of(c.link->to, c.link->from);
-  for (const auto& [pipe, rule, from, to] :
-       {std::tuple(&c.out, out, c.near, c.far), std::tuple(&c.back, back, c.far, c.near)}) {
+  for (const auto& [pipe, rule, from, to] : {std::tuple(&c.out, c.out_rule, &c.near, &c.far),
+                                             std::tuple(&c.back, c.back_rule, &c.far, &c.near)}) {
+    const bool ready = std::exchange(from->ready, false);
     if (rule.cut) continue;
-    if (pipe->ReadFrom(from, now_us, rule.delay_us) == PipeState::kBroken) return Finish(c);
-    if (pipe->WriteTo(to, now_us) == PipeState::kBroken) return Finish(c);
+    if (ready && pipe->ReadFrom(from->fd, now_us, rule.delay_us) == PipeState::kBroken) {
+      return Finish(c);
+    }
+    if (pipe->WriteTo(to->fd, now_us) == PipeState::kBroken) return Finish(c);
   }
   if (!c.out.done() || !c.back.done()) return true;
-  close(c.near);
-  close(c.far);
+  close(c.near.fd);
+  close(c.far.fd);
   return false;
 }
 
-void Relay::Step(int wake_fd) {
+void Relay::MarkReadySockets() const {
+  std::array<epoll_event, kEventsPerStep> events;
+  const int count = epoll_wait(epoll_fd_, events.data(), kEventsPerStep, 0);
+  for (int i = 0; i < count; ++i) static_cast<Socket*>(events[i].data.ptr)->ready = true;
+}
+
+bool Relay::Step(int wake_fd) {
   const uint64_t now_us = NowUs();
-  std::vector<pollfd> polled = {{.fd = wake_fd, .events = POLLIN, .revents = 0}};
-  for (const Listener& listener : listeners_) {
-    polled.push_back({.fd = listener.fd, .events = POLLIN, .revents = 0});
-  }
-  for (const Connection& connection : connections_) {
-    const auto [near, far] = Interests(connection, now_us);
-    // A socket without an interest is left out: poll reports hang-ups unasked.
-    if (near != 0) polled.push_back({.fd = connection.near, .events = near, .revents = 0});
-    if (far != 0) polled.push_back({.fd = connection.far, .events = far, .revents = 0});
-  }
+  std::erase_if(connections_, [&](Connection& c) {
+    const auto [near, far] = Interests(c, now_us);
+    return !(Watch(c.near, near) && Watch(c.far, far)) && !Finish(c);
+  });
+  // epoll_wait counts in milliseconds, so ppoll does the waiting.
+  std::array<pollfd, 2> polled = {{{wake_fd, POLLIN, 0}, {epoll_fd_, POLLIN, 0}}};
   const uint64_t wait_us = NextDue(now_us) - now_us;
   const timespec wait{static_cast<time_t>(wait_us / 1'000'000),
                       static_cast<long>(wait_us % 1'000'000) * 1'000};
   ppoll(polled.data(), polled.size(), &wait, nullptr);
-  for (size_t i = 0; i < listeners_.size(); ++i) {
-    if (polled[1 + i].revents != 0) Accept(listeners_[i]);
+  if (polled[1].revents != 0) MarkReadySockets();
+  for (Listener& listener : listeners_) {
+    if (std::exchange(listener.socket.ready, false)) Accept(listener);
   }
   const uint64_t after_us = NowUs();
   std::erase_if(connections_, [&](Connection& c) { return !Move(c, after_us); });
+  return polled[0].revents != 0;
 }
 
 }  // namespace hexad::faults

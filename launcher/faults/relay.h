@@ -9,10 +9,12 @@
 // (Over a real network a one-way cut also loses the acknowledgements of the other direction, which
 // TCP then stalls; here the other direction goes on, which is the harder case.)
 //
-// One thread, one poll loop. It copies bytes and understands none of them.
+// One thread, one epoll set. It copies bytes and understands none of them. Benches run through it
+// on the cores that they measure, so an idle connection costs no system call.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <list>
 #include <memory>
 #include <string>
@@ -22,8 +24,6 @@
 #include "absl/status/statusor.h"
 #include "launcher/faults/link_rules.h"
 #include "launcher/faults/pipe.h"
-
-struct pollfd;
 
 namespace hexad::faults {
 
@@ -35,44 +35,58 @@ class Relay {
   Relay(const Relay&) = delete;
   Relay& operator=(const Relay&) = delete;
 
-  void Apply(LinkRules rules) { rules_ = std::move(rules); }
+  // Listens for those of `links` that are new. A known address leads where `links` says from now on.
+  absl::Status Add(const std::vector<Link>& links);
+  void Apply(LinkRules rules);
   const LinkRules& rules() const { return rules_; }
   size_t connections() const { return connections_.size(); }
 
-  // Moves what can be moved, or waits until something can or `wake_fd` is readable.
-  void Step(int wake_fd);
+  // Moves what can be moved, or waits until something can or `wake_fd` is readable. True if
+  // `wake_fd` is readable.
+  bool Step(int wake_fd);
 
  private:
+  // The epoll set points at these, so they never move.
+  struct Socket {
+    int fd = -1;
+    uint32_t watched = 0;  // epoll events; 0: it is not in the set
+    bool ready = false;    // an event came in this step
+  };
   struct Listener {
     Link link;
-    int fd;
+    Socket socket;
   };
-  // `near` is the end of who connected, `far` the end of who was connected to (-1: not yet).
+  // `near` is the end of who connected, `far` the end of who was connected to (fd -1: not yet).
   struct Connection {
     const Link* link;
-    int near = -1;
-    int far = -1;
+    Socket near = {};
+    Socket far = {};
+    LinkRule out_rule = {};  // copies of rules_, to save a look-up in each step
+    LinkRule back_rule = {};
     bool connecting = false;
     bool broken = false;
     Pipe out = {};   // near -> far
     Pipe back = {};  // far -> near
   };
 
-  Relay() = default;
-  bool OutCut(const Connection& c) const { return rules_.Of(c.link->from, c.link->to).cut; }
-  bool BackCut(const Connection& c) const { return rules_.Of(c.link->to, c.link->from).cut; }
-  bool Held(const Connection& c) const { return OutCut(c) || BackCut(c); }
+  explicit Relay(int epoll_fd) : epoll_fd_(epoll_fd) {}
+  static bool Held(const Connection& c) { return c.out_rule.cut || c.back_rule.cut; }
+  void CopyRules(Connection& connection) const;
+  // False if the kernel refuses.
+  bool Watch(Socket& socket, uint32_t events) const;
+  void MarkReadySockets() const;
   void Accept(const Listener& listener);
   static bool Dial(Connection& connection);
-  // What each of its two sockets waits for, as poll(2) events; 0: leave it alone.
-  std::pair<short, short> Interests(const Connection& connection, uint64_t now_us) const;
+  // What each of its two sockets waits for, as epoll events; 0: leave it alone.
+  static std::pair<uint32_t, uint32_t> Interests(const Connection& connection, uint64_t now_us);
   uint64_t NextDue(uint64_t now_us) const;
   // False once it is over.
-  bool Move(Connection& connection, uint64_t now_us);
-  bool Finish(Connection& connection);
+  static bool Move(Connection& connection, uint64_t now_us);
+  static bool Finish(Connection& connection);
 
+  int epoll_fd_;
   LinkRules rules_;
-  std::vector<Listener> listeners_;
+  std::deque<Listener> listeners_;  // connections point at their links
   std::list<Connection> connections_;
 };
 

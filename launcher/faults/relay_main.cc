@@ -1,7 +1,8 @@
 // hexad-relay: the network between the processes of a test cluster (relay.h). Started by the
-// launcher; reads its rules again at each SIGHUP, and says which it obeys in RULES.applied.
+// launcher; reads links and rules again at each SIGHUP, and says which it obeys in RULES.applied.
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <unistd.h>
 
@@ -25,6 +26,12 @@ constexpr int kWrongUsage = 2;
 int Fail(const absl::Status& status) {
   std::fprintf(stderr, "hexad-relay: %s\n", std::string(status.message()).c_str());
   return kFailed;
+}
+
+absl::StatusOr<std::vector<Link>> ReadLinks(const std::string& file) {
+  const auto text = process::ReadFile(file);
+  if (!text.ok()) return text.status();
+  return ParseLinks(*text);
 }
 
 absl::Status Obey(const std::string& file, Relay& relay) {
@@ -51,20 +58,23 @@ int Run(const std::string& links_file, const std::string& rules_file) {
   const int wake = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
   // One connection is two descriptors; reconnects pile up while links are cut.
   process::RaiseFileLimit();
-  const auto text = process::ReadFile(links_file);
-  if (!text.ok()) return Fail(text.status());
-  const auto links = ParseLinks(*text);
+  // By default the kernel may end a wait 50 us late, a tenth of a distance between zones.
+  prctl(PR_SET_TIMERSLACK, 1);
+  const auto links = ReadLinks(links_file);
   if (!links.ok()) return Fail(links.status());
   const auto relay = Relay::Listen(*links);
   if (!relay.ok()) return Fail(relay.status());
   if (absl::Status obeyed = Obey(rules_file, **relay); !obeyed.ok()) return Fail(obeyed);
   for (;;) {
-    (*relay)->Step(wake);
+    if (!(*relay)->Step(wake)) continue;
     signalfd_siginfo signal{};
     if (read(wake, &signal, sizeof signal) != sizeof signal) continue;
     if (signal.ssi_signo != SIGHUP) return 0;
     // Rules that make no sense leave the old ones in force; the log says why.
-    if (absl::Status obeyed = Obey(rules_file, **relay); !obeyed.ok()) Fail(obeyed);
+    const auto now = ReadLinks(links_file);
+    absl::Status obeyed = now.ok() ? (*relay)->Add(*now) : now.status();
+    if (obeyed.ok()) obeyed = Obey(rules_file, **relay);
+    if (!obeyed.ok()) Fail(obeyed);
   }
 }
 

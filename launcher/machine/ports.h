@@ -31,6 +31,14 @@ inline constexpr int kServerPorts = 9;  // of database servers on volumes
 constexpr int ServerPort(int block, int index) { return block + 81 + index; }
 inline constexpr int kConsolePorts = 6;  // of consoles that are open at the same time
 constexpr int ConsolePort(int block, int index) { return block + 94 + index; }
+// Each standby takes the ports of two nodes, from the last node's down.
+constexpr int StandbyPort(int block, int index) {
+  return NodePort(block, kMaxLocalNodes - 1 - 2 * index);
+}
+constexpr int StandbySqlPort(int block, int index) { return StandbyPort(block, index) - 1; }
+constexpr int StandbyMetricsPort(int block, int index) {
+  return NodeMetricsPort(block, kMaxLocalNodes - 1 - 2 * index);
+}
 constexpr bool IsInBlock(int port, int block) {
   return port >= block && port < block + kPortsPerBlock;
 }

@@ -27,7 +27,9 @@ namespace {
 std::string ReadAll(const std::string& path) { return hexad::process::ReadFile(path).value_or(""); }
 
 std::string BootId() {
-  return std::string(absl::StripAsciiWhitespace(ReadAll("/proc/sys/kernel/random/boot_id")));
+  static const std::string id(
+      absl::StripAsciiWhitespace(ReadAll("/proc/sys/kernel/random/boot_id")));
+  return id;
 }
 
 std::string ReadLink(const std::string& path) {

@@ -1,0 +1,102 @@
+#include "cli/repair_text.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/format.h"
+
+namespace hexad::cli {
+namespace {
+
+const char* AwaitedThing(launcher::RepairWait::For what) {
+  switch (what) {
+    case launcher::RepairWait::For::kDisk:
+      return " for a disk";
+    case launcher::RepairWait::For::kQuorum:
+      return " for a write quorum";
+    case launcher::RepairWait::For::kRecover:
+      return " for hexad recover";
+    case launcher::RepairWait::For::kOther:
+      return "";
+  }
+  return "";
+}
+
+}  // namespace
+
+std::string Roughly(uint64_t ms) {
+  const uint64_t seconds = (ms + 500) / 1'000;
+  if (seconds < 90) return absl::StrCat(seconds, " s");
+  const uint64_t minutes = (seconds + 30) / 60;
+  return minutes < 120 ? absl::StrCat(minutes, " min") : absl::StrCat((minutes + 30) / 60, " h");
+}
+
+std::string FillText(const launcher::NodePicture& node) {
+  const launcher::FillPicture& fill = *node.filling;
+  std::string text = absl::StrCat(node.id, " gets ", node.pgs_to_fill, " of ",
+                                  Count(node.pgs, "PG"), ", ", fill.percent, " %");
+  if (!fill.trouble.empty()) return absl::StrCat(text, ", and does not get on: ", fill.trouble);
+  if (fill.bytes_per_s != 0) absl::StrAppend(&text, ", ", Bytes(fill.bytes_per_s), "/s");
+  if (fill.left_s) absl::StrAppend(&text, ", ", Roughly(*fill.left_s * 1'000), " left");
+  return text;
+}
+
+std::vector<WaitText> WaitsInWords(const launcher::ClusterPicture& cluster) {
+  std::vector<WaitText> texts;
+  for (const launcher::RepairWait& wait : cluster.waits) {
+    const auto alike = [&wait](const launcher::RepairWait& other) {
+      return other.what == wait.what && other.node == wait.node && other.why == wait.why;
+    };
+    if (std::ranges::any_of(texts, alike, &WaitText::first)) continue;
+    const auto count = std::ranges::count_if(cluster.waits, alike);
+    std::string who =
+        count == 1 ? absl::StrCat("PG ", wait.name, " waits") : absl::StrCat(count, " PGs wait");
+    if (wait.name.empty()) who = "Repairs wait";
+    texts.push_back({wait, who + AwaitedThing(wait.what)});
+  }
+  return texts;
+}
+
+std::string RepairText(const launcher::ClusterPicture& cluster) {
+  std::vector<std::string> sentences;
+  for (const launcher::NodePicture& node : cluster.nodes) {
+    if (node.filling) sentences.push_back(FillText(node) + ".");
+  }
+  for (const WaitText& wait : WaitsInWords(cluster)) {
+    sentences.push_back(absl::StrCat(wait.what, ": ", wait.first.why, "."));
+  }
+  std::vector<std::string> abstaining;
+  std::vector<std::string> silent;
+  const launcher::NodePicture* next = nullptr;
+  for (const launcher::NodePicture& node : cluster.nodes) {
+    if (node.abstains) abstaining.push_back(node.id);
+    if (!node.replaced_in_ms) continue;
+    silent.push_back(node.id);
+    if (next == nullptr || *node.replaced_in_ms < *next->replaced_in_ms) next = &node;
+  }
+  if (!abstaining.empty()) {
+    sentences.push_back(absl::StrCat(absl::StrJoin(abstaining, ", "),
+                                     abstaining.size() == 1 ? " has" : " have",
+                                     " no vote for names yet."));
+  }
+  if (next != nullptr) {
+    sentences.push_back(absl::StrCat(
+        absl::StrJoin(silent, ", "), silent.size() == 1 ? " is" : " are", " silent for ",
+        Roughly(next->silent_ms), "; a repair is due in ", Roughly(*next->replaced_in_ms), "."));
+  }
+  return absl::StrJoin(sentences, " ");
+}
+
+SlowText SlowInWords(const launcher::NodePicture& node) {
+  const std::string own = Micros(node.slow->us);
+  const std::string peers = Micros(node.slow->peers_us);
+  if (node.slow->of == launcher::Slowness::Of::kDisk) {
+    return {"disk", node.id + " has a slow disk",
+            absl::StrCat("a synced write takes ", own, ", on its peers ", peers)};
+  }
+  return {"acks", node.id + " or its link is slow",
+          absl::StrCat("its acks reach the writer after ", own, ", its peers' after ", peers)};
+}
+
+}  // namespace hexad::cli

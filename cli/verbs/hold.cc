@@ -1,0 +1,84 @@
+// hexad hold NODE --for 1h | --cancel: planned work on a node starts no repair.
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "cli/target.h"
+#include "cli/verbs/repairs.h"
+#include "cli/verbs/verbs.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::cli {
+namespace {
+
+struct HoldOptions {
+  std::string node;
+  std::string length;
+  bool cancel = false;
+  bool dry_run = false;
+};
+
+// 0 ends a hold.
+absl::StatusOr<int64_t> HoldMillis(const HoldOptions& options) {
+  if (options.cancel) return 0;
+  const std::string example = launcher::Command({"hold", options.node, "--for", "1h"});
+  if (options.length.empty()) return launcher::WrongUsage({"hold it for how long?", "", example});
+  auto ms = ParseWindow(options.length);
+  if (!ms.ok() || (*ms > 0 && *ms <= launcher::kLongestHold.millis())) return ms;
+  return launcher::WrongUsage({absl::StrCat("a hold cannot last ", options.length),
+                               "it lasts 24h at most, so that a forgotten one ends", example});
+}
+
+absl::Status RunHold(const Session& session, const HoldOptions& options) {
+  const auto ms = HoldMillis(options);
+  if (!ms.ok()) return ms.status();
+  const auto cluster = LockCluster(session);
+  if (!cluster.ok()) return cluster.status();
+  const std::string& node = options.node;
+  if (absl::Status known = launcher::CheckIsNode(cluster->launcher->record(), node); !known.ok()) {
+    return known;
+  }
+  auto repairs = launcher::Repairs::Connect(*cluster->launcher);
+  if (!repairs.ok()) return repairs.status();
+  const auto now = launcher::LookForOrders(*repairs);
+  if (!now.ok()) return now.status();
+  if (options.cancel && now->health.nodes.at(NodeId(node)).held <= Duration()) {
+    return launcher::Failed(absl::StatusCode::kNotFound,
+                            {absl::StrCat("nothing to cancel: ", node, " is not held"), "",
+                             launcher::Command({"status"})});
+  }
+  const CommitTime until(options.cancel ? 0 : now->view.time.value() + *ms * 1'000);
+  if (!options.dry_run) {
+    if (absl::Status held = launcher::Hold(*repairs, node, until); !held.ok()) return held;
+  }
+  nlohmann::ordered_json json = {
+      {"action", "hold"}, {"node", node}, {"held_until", nullptr}, {"dry_run", options.dry_run}};
+  const char* is = options.dry_run ? " would be" : " is";
+  if (options.cancel) {
+    session.Say(absl::StrCat(node, is, " held no more: if it is silent, it loses its places"));
+  } else {
+    json["held_until"] = TimeText(until.value());
+    session.Say(absl::StrCat(node, is, " held until ", TimeText(until.value()),
+                             ": while it is down, its PGs stay one copy short"));
+    session.Say("End it sooner:  " + launcher::Command({"hold", node, "--cancel"}));
+  }
+  if (session.json) session.Print(json);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddHold(CLI::App& app, Session& session) {
+  CLI::App* verb = app.add_subcommand("hold", "Planned work: a node's silence starts no repair");
+  auto options = std::make_shared<HoldOptions>();
+  verb->add_option("NODE", options->node, "The node")->required();
+  CLI::Option* length =
+      verb->add_option("--for", options->length, "How long: 30m, 1h; 24h at most");
+  verb->add_flag("--cancel", options->cancel, "End the hold now")->excludes(length);
+  verb->add_flag("--dry-run", options->dry_run, "Only say what it would do");
+  verb->callback([&session, options] {
+    session.run = [&session, options] { return RunHold(session, *options); };
+  });
+}
+
+}  // namespace hexad::cli

@@ -1,0 +1,104 @@
+// hexad node add ID --az AZ | drain ID | remove ID: a cluster gets and loses storage nodes.
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "cli/fault_marks.h"
+#include "cli/verbs/repairs.h"
+#include "cli/verbs/verbs.h"
+#include "launcher/machine/explain.h"
+#include "launcher/repair/added_nodes.h"
+
+namespace hexad::cli {
+namespace {
+
+struct NodeOptions {
+  std::string id;
+  std::string az;
+  RepairFlags flags;
+};
+
+void PrintNode(const Session& session, const char* action, const launcher::NodeRecord& node,
+               bool dry_run) {
+  if (!session.json) return;
+  session.Print({{"action", action},
+                 {"node", node.id},
+                 {"az", node.az},
+                 {"address", node.address},
+                 {"dry_run", dry_run}});
+}
+
+absl::Status RunNodeAdd(const Session& session, const NodeOptions& options) {
+  const auto cluster = LockCluster(session);
+  if (!cluster.ok()) return cluster.status();
+  launcher::Launcher& launcher = *cluster->launcher;
+  const auto node = launcher::PlanNode(launcher, options.id, options.az);
+  if (!node.ok()) return node.status();
+  if (const auto up = launcher::Repairs::Connect(launcher); !up.ok()) return up.status();
+  if (!options.flags.dry_run) {
+    if (absl::Status added = launcher::AddNode(launcher, *node); !added.ok()) return added;
+  }
+  PrintNode(session, "add", *node, options.flags.dry_run);
+  session.Say(absl::StrCat(options.flags.dry_run ? "would add " : "added ", node->id, " in AZ ",
+                           node->az, " at ", node->address,
+                           ": nothing is copied until a node of that AZ is lost or drained"));
+  return absl::OkStatus();
+}
+
+absl::Status RunNodeDrain(const Session& session, const NodeOptions& options) {
+  return RunMove(session, {.kind = launcher::Move::Kind::kDrain, .node = options.id},
+                 options.flags);
+}
+
+absl::Status RunNodeRemove(const Session& session, const NodeOptions& options) {
+  const auto cluster = LockCluster(session);
+  if (!cluster.ok()) return cluster.status();
+  launcher::Launcher& launcher = *cluster->launcher;
+  if (absl::Status known = launcher::CheckIsNode(launcher.record(), options.id); !known.ok()) {
+    return known;
+  }
+  const launcher::NodeRecord node = *launcher.record().FindNode(options.id);
+  auto repairs = launcher::Repairs::Connect(launcher);
+  if (!repairs.ok()) return repairs.status();
+  const auto now = launcher::LookForOrders(*repairs);
+  if (!now.ok()) return now.status();
+  if (absl::Status free = launcher::CheckRemovable(*now, node); !free.ok()) return free;
+  PrintNode(session, "remove", node, options.flags.dry_run);
+  if (options.flags.dry_run) {
+    session.Say(
+        absl::StrCat("would stop ", node.id, " and delete its folder: it holds no segments"));
+    return absl::OkStatus();
+  }
+  if (absl::Status removed = launcher::RemoveNode(launcher, node.id); !removed.ok()) return removed;
+  NoteRemoved(session, launcher, node.id);
+  session.Say(absl::StrCat("removed ", node.id, ", and deleted its folder"));
+  // A later node of this id would be drained from its start.
+  return launcher::ForgetOrders(*repairs, node.id);
+}
+
+}  // namespace
+
+void AddNode(CLI::App& app, Session& session) {
+  CLI::App* node = app.add_subcommand("node", "Add, drain and remove storage nodes");
+  node->require_subcommand(1);
+  auto options = std::make_shared<NodeOptions>();
+  const auto verb = [&](const char* name, const char* description, auto run) {
+    CLI::App* added = node->add_subcommand(name, description);
+    added->add_option("ID", options->id, "The node")->required();
+    added->callback([&session, options, run] {
+      session.run = [&session, options, run] { return run(session, *options); };
+    });
+    return added;
+  };
+  CLI::App* add = verb("add", "Start another node; repairs may move segments to it", RunNodeAdd);
+  add->add_option("--az", options->az, "One of the cluster's availability zones")->required();
+  CLI::App* drain = verb("drain", "Move a node's segments away, and give it no more", RunNodeDrain);
+  drain->add_flag("--cancel", options->flags.cancel, "Let it take segments again");
+  AddRepairFlags(*drain, options->flags, "Even if a volume lacks a quorum");
+  CLI::App* remove = verb("remove", "Stop a drained node, and delete its folder", RunNodeRemove);
+  for (CLI::App* other : {add, remove}) {
+    other->add_flag("--dry-run", options->flags.dry_run, "Only say what it would do");
+  }
+}
+
+}  // namespace hexad::cli

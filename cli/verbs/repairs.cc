@@ -1,0 +1,88 @@
+#include "cli/verbs/repairs.h"
+
+#include <chrono>
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "cli/format.h"
+#include "cli/progress.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::cli {
+
+void AddRepairFlags(CLI::App& verb, RepairFlags& flags, const std::string& force_means) {
+  verb.add_flag("--dry-run", flags.dry_run, "Only say what it would do and cost");
+  verb.add_flag("--force", flags.force, force_means);
+  verb.add_flag("--no-wait", flags.no_wait, "Return at once; the compute goes on with the repair");
+}
+
+absl::StatusOr<LockedCluster> LockCluster(const Session& session) {
+  auto opened = session.OpenCluster();
+  if (!opened.ok()) return opened.status();
+  auto launcher = std::make_unique<launcher::Launcher>(*std::move(opened));
+  auto lock = launcher->Lock();
+  if (!lock.ok()) return lock.status();
+  if (absl::Status agrees = launcher->dir().CheckTopologyFile(); !agrees.ok()) return agrees;
+  return LockedCluster{std::move(launcher), *std::move(lock)};
+}
+
+std::string CopyText(const launcher::RepairCost& cost, const launcher::ClusterRecord& record) {
+  return absl::StrCat(Bytes(cost.bytes), " of ", Count(cost.pgs, "PG"), ", about ",
+                      Seconds(static_cast<double>(cost.ExpectedMs(record)) / 1'000));
+}
+
+nlohmann::ordered_json RepairJson(const launcher::RepairCost& cost,
+                                  const launcher::ClusterRecord& record) {
+  nlohmann::ordered_json json = {
+      {"copy",
+       {{"pgs", cost.pgs}, {"bytes", cost.bytes}, {"expected_ms", cost.ExpectedMs(record)}}},
+      {"refused", nullptr}};
+  if (const absl::Status refusal = cost.Check(false); !refusal.ok()) {
+    const launcher::Story story = launcher::StoryOf(refusal);
+    json["refused"] = {
+        {"what", story.what}, {"why", story.why}, {"can_be_forced", cost.impossible.ok()}};
+  }
+  return json;
+}
+
+void PrintRefusal(const launcher::RepairCost& cost) {
+  const absl::Status refusal = cost.Check(false);
+  if (refusal.ok()) return;
+  std::cout << "it would be refused" << (cost.impossible.ok() ? " without --force: " : ": ")
+            << refusal.message() << "\n";
+}
+
+absl::Status AwaitRepair(const Session& session, launcher::Repairs& repairs,
+                         const launcher::RepairGoal& goal, const std::string& done) {
+  const auto begin = std::chrono::steady_clock::now();
+  absl::Status ended;
+  {
+    Progress progress("copying", "kB", session.progress);
+    ended = repairs.RunUntil(goal, [&progress](uint64_t copied, uint64_t of) {
+      progress.SetShare(copied, of, copied / 1'000);
+    });
+  }
+  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
+  if (session.json) {
+    session.Add("finished", ended.ok());
+    session.Add("took_ms", static_cast<int64_t>(took.count() * 1'000));
+  }
+  if (ended.ok()) session.Say(absl::StrCat(done, ", after ", Seconds(took.count())));
+  return ended;
+}
+
+void LeaveRepair(const Session& session, const launcher::Launcher& launcher,
+                 const launcher::RepairCost& cost) {
+  if (session.json) session.Add("finished", false);
+  if (cost.stuck) {
+    session.Say("the repair waits for a quorum.  More: " + launcher::Command({"doctor"}));
+  } else if (launcher.WriterState() == launcher::ProcessState::kUp) {
+    session.Say("the repair goes on by itself.  Watch it: " +
+                launcher::Command({"status", "--watch"}));
+  } else {
+    session.Say("no compute runs: the repair goes on with the next " + launcher::Command({"up"}));
+  }
+}
+
+}  // namespace hexad::cli

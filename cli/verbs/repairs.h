@@ -1,0 +1,55 @@
+// What the verbs that repair share: wipe (faults.cc), replace, hold and node.
+#pragma once
+
+#include <CLI/App.hpp>
+#include <memory>
+#include <nlohmann/json_fwd.hpp>
+#include <optional>
+#include <string>
+
+#include "cli/session.h"
+#include "launcher/repair/orders.h"
+
+namespace hexad::cli {
+
+struct RepairFlags {
+  bool dry_run = false;
+  bool force = false;
+  bool no_wait = false;
+  bool cancel = false;
+};
+// --dry-run, --force and --no-wait.
+void AddRepairFlags(CLI::App& verb, RepairFlags& flags, const std::string& force_means);
+
+// An open cluster with its lock, which a verb releases before it waits.
+struct LockedCluster {
+  std::unique_ptr<launcher::Launcher> launcher;
+  std::optional<launcher::DirLock> lock;
+};
+// Refuses a cluster file that was edited by hand.
+absl::StatusOr<LockedCluster> LockCluster(const Session& session);
+
+// "1.2 GB of 3 PGs, about 25 s".
+std::string CopyText(const launcher::RepairCost& cost, const launcher::ClusterRecord& record);
+// The fields "copy" and "refused".
+nlohmann::ordered_json RepairJson(const launcher::RepairCost& cost,
+                                  const launcher::ClusterRecord& record);
+// The last line of a dry run, if the verb would be refused.
+void PrintRefusal(const launcher::RepairCost& cost);
+
+// Waits for the goal with progress, says `done`, and adds "finished" and "took_ms" to the JSON.
+absl::Status AwaitRepair(const Session& session, launcher::Repairs& repairs,
+                         const launcher::RepairGoal& goal, const std::string& done);
+// Says who goes on with a repair that the verb does not wait for, and adds "finished" to the JSON.
+void LeaveRepair(const Session& session, const launcher::Launcher& launcher,
+                 const launcher::RepairCost& cost);
+
+// hexad replace, and hexad node drain.
+absl::Status RunMove(const Session& session, const launcher::Move& move, const RepairFlags& flags);
+
+// For hexad up: orders the replacement of each node whose store has stopped for good, if another
+// node can take its segments; else says what to do. Returns an entry for each such node.
+nlohmann::ordered_json ReplaceStoppedStores(const Session& session,
+                                            const launcher::Launcher& launcher);
+
+}  // namespace hexad::cli

@@ -1,0 +1,164 @@
+// hexad replace NODE [--by NODE] [--cancel] [--force]: other nodes of its AZ take a node's segments.
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/data_folders.h"
+#include "cli/verbs/costs.h"
+#include "cli/verbs/repairs.h"
+#include "cli/verbs/verbs.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::cli {
+namespace {
+
+using launcher::Move;
+
+const char* VerbOfMove(const Move& move) {
+  return move.kind == Move::Kind::kDrain ? "drain" : "replace";
+}
+
+std::string MoveText(const Move& move, const launcher::RepairCost& cost,
+                     const launcher::ClusterRecord& record) {
+  if (cost.pgs == 0) return move.node + " holds no segments";
+  return absl::StrCat(cost.to.empty() ? "another node" : absl::StrJoin(cost.to, " or "), " copies ",
+                      CopyText(cost, record));
+}
+
+// A move takes no copy away, so each volume can lose as much meanwhile as it can now.
+void DescribeMove(const Session& session, launcher::Launcher& launcher, const Move& move,
+                  const launcher::RepairCost& cost) {
+  const launcher::Costs costs{.volumes = launcher::CostOfLosing(launcher::Look(launcher), {})};
+  if (session.json) {
+    session.Add("volumes_after", CostsJson(costs).at("volumes_after"));
+    return;
+  }
+  std::cout << "would " << VerbOfMove(move) << " " << move.node << ": "
+            << MoveText(move, cost, launcher.record()) << "\n";
+  PrintCosts(costs, {"no copy is given up before its successor is whole"});
+  PrintRefusal(cost);
+}
+
+absl::Status RunCancel(const Session& session, LockedCluster& cluster, const Move& move,
+                       const RepairFlags& flags) {
+  auto repairs = launcher::Repairs::Connect(*cluster.launcher, {.take_back_after = Duration()});
+  if (!repairs.ok()) return repairs.status();
+  const auto now = launcher::LookForOrders(*repairs);
+  if (!now.ok()) return now.status();
+  const std::string order = absl::StrCat("order to ", VerbOfMove(move), " ", move.node);
+  if (!launcher::IsOrdered(*now, move)) {
+    return launcher::Failed(absl::StatusCode::kNotFound,
+                            {"nothing to cancel: there is no " + order,
+                             "a replacement that began by itself ends if the node comes back",
+                             launcher::Command({"status"})});
+  }
+  if (session.json) session.Add("cancel", true);
+  if (flags.dry_run) {
+    session.Say(absl::StrCat("would cancel the ", order, "; segments that have moved stay there"));
+    return absl::OkStatus();
+  }
+  const auto goal = launcher::CancelMove(*repairs, move);
+  if (!goal.ok()) return goal.status();
+  cluster.lock.reset();
+  session.Say(absl::StrCat("the ", order, " is cancelled; segments that have moved stay there"));
+  if (launcher::ProcessState::kUp != cluster.launcher->StateOf(move.node)) {
+    session.Say(move.node + " is not up: copies that are under way go on until it is back");
+    return absl::OkStatus();
+  }
+  if (flags.no_wait) return absl::OkStatus();
+  return AwaitRepair(session, *repairs, *goal, move.node + " keeps its other segments");
+}
+
+absl::Status OrderReplacement(const launcher::Launcher& launcher, const std::string& node) {
+  auto repairs = launcher::Repairs::Connect(launcher);
+  if (!repairs.ok()) return repairs.status();
+  const auto now = launcher::LookForOrders(*repairs);
+  if (!now.ok()) return now.status();
+  const Move move{.node = node};
+  const launcher::RepairCost cost = launcher::PlanMove(*repairs, *now, move);
+  if (absl::Status allowed = cost.Check(false); !allowed.ok()) return allowed;
+  if (cost.pgs == 0) return absl::NotFoundError("it holds no segments");
+  return launcher::OrderMove(*repairs, *now, move).status();
+}
+
+}  // namespace
+
+absl::Status RunMove(const Session& session, const Move& move, const RepairFlags& flags) {
+  auto cluster = LockCluster(session);
+  if (!cluster.ok()) return cluster.status();
+  launcher::Launcher& launcher = *cluster->launcher;
+  absl::Status known = launcher::CheckIsNode(launcher.record(), move.node);
+  if (known.ok() && !move.by.empty()) known = launcher::CheckIsNode(launcher.record(), move.by);
+  if (!known.ok()) return known;
+  if (session.json) {
+    session.Print({{"action", VerbOfMove(move)}, {"node", move.node}, {"dry_run", flags.dry_run}});
+  }
+  if (flags.cancel) return RunCancel(session, *cluster, move, flags);
+
+  auto repairs = launcher::Repairs::Connect(launcher);
+  if (!repairs.ok()) return repairs.status();
+  const auto now = launcher::LookForOrders(*repairs);
+  if (!now.ok()) return now.status();
+  const launcher::RepairCost cost = launcher::PlanMove(*repairs, *now, move);
+  if (session.json) {
+    const nlohmann::ordered_json fields = RepairJson(cost, launcher.record());
+    for (const auto& [field, value] : fields.items()) session.Add(field, value);
+    session.Add("to", cost.to);
+  }
+  if (flags.dry_run) {
+    DescribeMove(session, launcher, move, cost);
+    return absl::OkStatus();
+  }
+  if (absl::Status allowed = cost.Check(flags.force); !allowed.ok()) return allowed;
+  session.Say(MoveText(move, cost, launcher.record()));
+  if (cost.pgs == 0 && move.kind == Move::Kind::kReplace) {
+    if (session.json) session.Add("finished", true);
+    return absl::OkStatus();
+  }
+  const auto goal = launcher::OrderMove(*repairs, *now, move);
+  if (!goal.ok()) return goal.status();
+  cluster->lock.reset();
+  if (flags.no_wait || cost.stuck) {
+    LeaveRepair(session, launcher, cost);
+    return absl::OkStatus();
+  }
+  return AwaitRepair(
+      session, *repairs, *goal,
+      move.node + (move.kind == Move::Kind::kDrain ? " is drained" : " is replaced"));
+}
+
+nlohmann::ordered_json ReplaceStoppedStores(const Session& session,
+                                            const launcher::Launcher& launcher) {
+  nlohmann::ordered_json stopped = nlohmann::ordered_json::array();
+  for (const launcher::NodeRecord& node : launcher.record().nodes) {
+    if (launcher.StateOf(node.id) != launcher::ProcessState::kDown) continue;
+    if (WhyRefused(launcher, node.id).empty()) continue;
+    const absl::Status ordered = OrderReplacement(launcher, node.id);
+    const std::string next =
+        absl::StrCat("verify its folder: ", launcher::Command({"doctor", "--accept", node.id}),
+                     "; or fill it anew: ", launcher::Command({"wipe", node.id}));
+    session.Say(absl::StrCat(
+        node.id, "'s store has stopped for good, and ",
+        ordered.ok() ? "other nodes take its segments" : launcher::StoryOf(ordered).what,
+        ".  Next: ", next));
+    stopped.push_back({{"node", node.id}, {"replaced", ordered.ok()}, {"next", next}});
+  }
+  return stopped;
+}
+
+void AddReplace(CLI::App& app, Session& session) {
+  CLI::App* verb = app.add_subcommand("replace", "Move a lost node's segments to others of its AZ");
+  auto move = std::make_shared<Move>();
+  auto flags = std::make_shared<RepairFlags>();
+  verb->add_option("NODE", move->node, "The node that gives its segments away")->required();
+  CLI::Option* by = verb->add_option("--by", move->by, "The node that takes them (any of its AZ)");
+  verb->add_flag("--cancel", flags->cancel, "Take the order back")->excludes(by);
+  AddRepairFlags(*verb, *flags, "Even if it is healthy, or a volume lacks a quorum");
+  verb->callback([&session, move, flags] {
+    session.run = [&session, move, flags] { return RunMove(session, *move, *flags); };
+  });
+}
+
+}  // namespace hexad::cli

@@ -1,0 +1,37 @@
+// The repairs in a picture. The judge is the one that the deciders use (compute/repair/core): it is
+// asked what it would do with the nodes' answers, and nothing is carried out.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "compute/repair/core/repair_watch.h"
+#include "launcher/look/node_answers.h"
+#include "launcher/picture.h"
+
+namespace hexad::launcher {
+
+class RepairPicture {
+ public:
+  RepairPicture(const ClusterRecord& record, const NodeAnswers& answers);
+
+  // The newest membership that a node reports; nullptr if none reports the PG.
+  const quorum::Membership* MembershipOf(uint64_t pg) const;
+  // Marks the segments that are not whole, and lists the changes.
+  void AddTo(PgPicture& pg) const;
+  void AddTo(NodePicture& node) const;
+  // REQUIRES: the cluster's volumes and compute are filled in.
+  std::vector<RepairWait> Waits(const ClusterPicture& cluster) const;
+
+ private:
+  const compute::PgHealth* Find(PgId pg) const;
+  // The PGs whose filling at this node has not begun yet.
+  std::vector<PgId> AheadOf(const NodeId& node) const;
+  void AddFilling(NodePicture& node) const;
+
+  compute::ClusterHealth health_;
+  compute::RepairPlan plan_;
+  std::vector<std::string> unreadable_;  // what is wrong with reports and orders
+};
+
+}  // namespace hexad::launcher

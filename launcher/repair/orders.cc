@@ -1,0 +1,138 @@
+#include "launcher/repair/orders.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "compute/repair/core/voters.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::launcher {
+namespace {
+
+absl::Status EditOrder(Repairs& repairs, const std::string& node,
+                       const std::function<void(compute::NodeOrder&)>& edit) {
+  const auto stored = repairs.repairer().ChangeOrders([&](compute::NodeOrders& orders) {
+    edit(orders[NodeId(node)]);
+    return absl::OkStatus();
+  });
+  if (stored.ok()) return absl::OkStatus();
+  return Failed(stored.status().code(),
+                {absl::StrCat("the order about ", node, " may not have been stored"),
+                 std::string(stored.status().message()),
+                 absl::StrCat(Command({"doctor"}), ", then run the command again")});
+}
+
+void AddMove(const Move& move, Incarnation disk, compute::NodeOrder& order) {
+  if (move.kind == Move::Kind::kDrain) {
+    order.drained = true;
+  } else {
+    order.replaced = disk;
+    order.by = NodeId(move.by);
+  }
+}
+
+}  // namespace
+
+absl::Status CheckIsNode(const ClusterRecord& record, const std::string& id) {
+  if (record.FindNode(id) != nullptr) return absl::OkStatus();
+  const std::string all = absl::StrJoin(
+      record.nodes, ", ", [](std::string* out, const NodeRecord& node) { *out += node.id; });
+  return WrongUsage({absl::StrCat("there is no node '", id, "' here"), "", "one of " + all});
+}
+
+absl::StatusOr<compute::RepairState> LookForOrders(Repairs& repairs) {
+  compute::RepairState now = repairs.repairer().Look();
+  std::set<NodeId> voters;
+  ProcessNames absent;
+  for (const auto& [id, node] : now.health.nodes) {
+    if (node.votes) voters.insert(id);
+    if (node.founder && !node.votes) absent.push_back(id.value());
+  }
+  // Fewer voters can read the orders than can store one.
+  const int need = compute::RegisterWriteQuorum(compute::RegisterCopies(now.view.founders));
+  if (now.view.orders && compute::FewestAcceptors(now.view.founders, voters) >= need) return now;
+  return Refused({"the registers of orders and memberships lack a quorum",
+                  absl::StrCat("no vote from ", absl::StrJoin(absent, ", ")),
+                  absl::StrCat("bring nodes back: ", Command({"up"}),
+                               "; if their disks are gone: ", Command({"recover"}))});
+}
+
+RepairCost PlanMove(Repairs& repairs, const compute::RepairState& now, const Move& move) {
+  RepairCost cost = CostOfMove(now, move);
+  if (!cost.impossible.ok()) return cost;
+  compute::NodeOrders orders = now.view.orders.value_or(compute::NodeOrders());
+  AddMove(move, DiskOf(now.health, move.node), orders[NodeId(move.node)]);
+  for (const compute::RepairWait& wait : repairs.repairer().Suppose(now.view, orders).plan.waits) {
+    if (wait.reason != compute::RepairWait::Reason::kNoDisk || wait.node.value() != move.node) {
+      continue;
+    }
+    cost.impossible = Refused(
+        {"no node can take the segments of " + move.node, compute::Describe(wait),
+         "make space, or add one: " + Command({"node", "add", "ID", "--az", wait.az.value()})});
+  }
+  return cost;
+}
+
+bool IsOrdered(const compute::RepairState& now, const Move& move) {
+  if (!now.view.orders) return false;
+  const auto order = now.view.orders->find(NodeId(move.node));
+  if (order == now.view.orders->end()) return false;
+  return move.kind == Move::Kind::kDrain ? order->second.drained
+                                         : order->second.replaced != Incarnation();
+}
+
+absl::StatusOr<RepairGoal> OrderMove(Repairs& repairs, const compute::RepairState& now,
+                                     const Move& move) {
+  const Incarnation disk = DiskOf(now.health, move.node);
+  absl::Status stored =
+      EditOrder(repairs, move.node, [&](compute::NodeOrder& order) { AddMove(move, disk, order); });
+  if (!stored.ok()) return stored;
+  // An incarnation of 0 stands for any disk of the node.
+  const Incarnation leaves = move.kind == Move::Kind::kDrain ? Incarnation() : disk;
+  const auto has_left = [node = NodeId(move.node), leaves](const compute::PgHealth& pg) {
+    return !pg.membership.IndexOf(node, leaves).has_value();
+  };
+  // One look may pair older reports with newer orders, so a cancellation must be seen twice.
+  auto still_ordered = [move, has_left, missed = 0](
+                           const compute::RepairState& state) mutable -> absl::StatusOr<bool> {
+    const bool gone = state.view.orders && !IsOrdered(state, move) &&
+                      !std::ranges::all_of(state.health.pgs, has_left);
+    missed = gone ? missed + 1 : 0;
+    if (missed < 2) return true;
+    return Failed(absl::StatusCode::kAborted,
+                  {absl::StrCat(move.node, " keeps segments"),
+                   "another command has cancelled the order", Command({"status"})});
+  };
+  return RepairGoal{"the segments of " + move.node + " to move", has_left, still_ordered};
+}
+
+absl::StatusOr<RepairGoal> CancelMove(Repairs& repairs, const Move& move) {
+  absl::Status stored = EditOrder(repairs, move.node, [&](compute::NodeOrder& order) {
+    if (move.kind == Move::Kind::kDrain) {
+      order.drained = false;
+    } else {
+      order.replaced = {};
+      order.by = {};
+    }
+  });
+  if (!stored.ok()) return stored;
+  const auto stays = [node = NodeId(move.node)](const compute::PgHealth& pg) {
+    return std::ranges::none_of(pg.membership.replacing, [&](const quorum::Replacement& change) {
+      return pg.membership.members[change.leaving].node == node && pg.whole.Has(change.leaving);
+    });
+  };
+  return RepairGoal{"the changes of " + move.node + " to be taken back", stays,
+                    [](const compute::RepairState&) { return true; }};
+}
+
+absl::Status Hold(Repairs& repairs, const std::string& node, CommitTime until) {
+  return EditOrder(repairs, node, [until](compute::NodeOrder& order) { order.held_until = until; });
+}
+
+absl::Status ForgetOrders(Repairs& repairs, const std::string& node) {
+  return EditOrder(repairs, node, [](compute::NodeOrder& order) { order = {}; });
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,183 @@
+#include "launcher/repair/repair_cost.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "compute/repair/core/voters.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::launcher {
+namespace {
+
+constexpr uint64_t kUsualMegabytesPerSecond = 50;  // of six nodes on one machine
+constexpr int64_t kDecisionsMs = 1'000;
+
+quorum::MemberSet MembersOn(const compute::PgHealth& pg, const ProcessNames& nodes) {
+  quorum::MemberSet members;
+  for (int i = 0; i < std::ssize(pg.membership.members); ++i) {
+    if (std::ranges::count(nodes, pg.membership.members[i].node.value()) != 0) members.Add(i);
+  }
+  return members;
+}
+
+// Empty if the whole members without `lost` make a write quorum.
+std::string LackOfCopies(const compute::PgHealth& pg, quorum::MemberSet lost) {
+  const quorum::MemberSet left = pg.whole - lost;
+  if (pg.membership.Quorums().CanWrite(left)) return "";
+  const int places = static_cast<int>(pg.membership.copies());
+  return absl::StrCat("PG ", absl::Hex(pg.membership.pg.value()), " would have ",
+                      (left & quorum::MemberSet::FirstN(places)).size(), " of ", places,
+                      " copies whole and up, and needs ", pg.membership.write, " to write");
+}
+
+// Empty if every register keeps a write quorum without the votes of `lost`.
+std::string LackOfVoters(const compute::RepairState& now, const ProcessNames& lost) {
+  std::set<NodeId> voters;
+  for (const auto& [id, node] : now.health.nodes) {
+    if (node.votes && std::ranges::count(lost, id.value()) == 0) voters.insert(id);
+  }
+  const int have = compute::FewestAcceptors(now.view.founders, voters);
+  const int need = compute::RegisterWriteQuorum(compute::RegisterCopies(now.view.founders));
+  if (have >= need) return "";
+  return absl::StrCat("the registers of names and memberships would have ", have,
+                      " voters up, and need ", need);
+}
+
+// Counts the PGs of `nodes`, and checks their quorums as if the nodes `lost` were gone.
+RepairCost CostOfCopying(const compute::RepairState& now, const ProcessNames& nodes,
+                         const ProcessNames& lost, std::vector<std::string> command) {
+  RepairCost cost;
+  std::string lack;
+  for (const compute::PgHealth& pg : now.health.pgs) {
+    std::set<NodeId> holders;  // two disks of one node are one copy
+    for (const quorum::Member& member : pg.membership.members) {
+      if (std::ranges::count(nodes, member.node.value()) != 0) holders.insert(member.node);
+    }
+    if (holders.empty()) continue;
+    ++cost.pgs;
+    cost.bytes += pg.bytes * holders.size();
+    if (lack.empty()) lack = LackOfCopies(pg, MembersOn(pg, lost));
+  }
+  if (const std::string votes = LackOfVoters(now, lost); !votes.empty()) {
+    absl::StrAppend(&lack, lack.empty() ? "" : "; ", votes);
+  }
+  if (lack.empty()) return cost;
+  const std::string what = absl::StrCat(absl::StrJoin(command, " "), " would ",
+                                        lost.empty() ? "lack" : "break", " a quorum");
+  command.emplace_back("--force");
+  cost.stuck = true;
+  cost.unwise = Refused({what, lack,
+                         absl::StrCat("bring nodes back, and let repairs end: ", Command({"up"}),
+                                      "; or insist: ", Command(command))});
+  return cost;
+}
+
+// Why `id` cannot take a place of the moving node; empty if it can.
+std::string WhyUnfit(const compute::ClusterHealth& health, const NodeId& id, const Move& move) {
+  const compute::NodeHealth& from = health.nodes.at(NodeId(move.node));
+  const compute::NodeHealth& to = health.nodes.at(id);
+  if (id.value() == move.node) return "a node does not replace itself";
+  if (to.az != from.az) {
+    return absl::StrCat(id.value(), " is in AZ ", to.az.value(), ", and the copies of ", move.node,
+                        " must stay in AZ ", from.az.value());
+  }
+  if (to.state != compute::NodeState::kUp) return id.value() + " is not up";
+  if (to.order.drained || to.order.replaced == to.disk) {
+    return id.value() + " gives its own segments away";
+  }
+  return "";
+}
+
+// It holds no place of the PG, or is already filled for the moving node.
+bool IsFreeFor(const compute::PgHealth& pg, const NodeId& id, const Move& move) {
+  const auto index = pg.membership.IndexOf(id);
+  if (!index) return true;
+  const quorum::Replacement* change = pg.membership.Joining(*index);
+  return change != nullptr && pg.membership.members[change->leaving].node.value() == move.node;
+}
+
+bool HoldsPlace(const compute::PgHealth& pg, const std::string& node) {
+  const auto places = quorum::MemberSet::FirstN(static_cast<int>(pg.membership.copies()));
+  return !(MembersOn(pg, {node}) & places).empty();
+}
+
+absl::Status FindTakers(const compute::ClusterHealth& health, const Move& move,
+                        std::set<std::string>& takers) {
+  const std::string& az = health.nodes.at(NodeId(move.node)).az.value();
+  Story none{absl::StrCat("no node can take the segments of ", move.node),
+             move.by.empty() ? "" : WhyUnfit(health, NodeId(move.by), move),
+             absl::StrCat("add one: ", Command({"node", "add", "ID", "--az", az}))};
+  if (move.kind == Move::Kind::kReplace) {
+    absl::StrAppend(&none.next, "; or fill its own disk anew: ", Command({"wipe", move.node}));
+  }
+  if (!none.why.empty()) return Refused(none);
+  for (const compute::PgHealth& pg : health.pgs) {
+    if (!HoldsPlace(pg, move.node)) continue;
+    bool found = false;
+    for (const auto& [id, node] : health.nodes) {
+      if (!move.by.empty() && id.value() != move.by) continue;
+      if (!WhyUnfit(health, id, move).empty() || !IsFreeFor(pg, id, move)) continue;
+      takers.insert(id.value());
+      found = true;
+    }
+    if (found) continue;
+    const std::string of_pg = absl::StrCat(" copy of PG ", absl::Hex(pg.membership.pg.value()));
+    none.why = move.by.empty()
+                   ? absl::StrCat("AZ ", az, " has no other node that is up and has no", of_pg)
+                   : absl::StrCat(move.by, " already has a", of_pg);
+    return Refused(none);
+  }
+  return absl::OkStatus();
+}
+
+bool IsHealthy(const compute::RepairState& now, const std::string& node) {
+  const auto report = now.view.reports.find(NodeId(node));
+  if (report == now.view.reports.end() || report->second.disk_full) return false;
+  return std::ranges::all_of(now.health.pgs, [&](const compute::PgHealth& pg) {
+    return (MembersOn(pg, {node}) - pg.whole).empty();
+  });
+}
+
+}  // namespace
+
+int64_t RepairCost::ExpectedMs(const ClusterRecord& record) const {
+  const uint64_t rate = record.fill_rate == 0
+                            ? kUsualMegabytesPerSecond
+                            : std::min<uint64_t>(record.fill_rate, kUsualMegabytesPerSecond);
+  return kDecisionsMs + static_cast<int64_t>(bytes / (rate * 1'000));
+}
+
+RepairCost CostOfWipe(const compute::RepairState& now, const ProcessNames& nodes,
+                      const std::string& target) {
+  return CostOfCopying(now, nodes, nodes, {"wipe", target});
+}
+
+RepairCost CostOfMove(const compute::RepairState& now, const Move& move) {
+  const bool replace = move.kind == Move::Kind::kReplace;
+  // The leaving disk counts until the joining one is whole, so a move takes no copy away.
+  RepairCost cost = CostOfCopying(now, {move.node}, {},
+                                  replace ? std::vector<std::string>{"replace", move.node}
+                                          : std::vector<std::string>{"node", "drain", move.node});
+  const compute::NodeHealth& node = now.health.nodes.at(NodeId(move.node));
+  const bool ordered_before = node.order.replaced == node.disk;
+  if (replace && cost.unwise.ok() && cost.pgs > 0 && !ordered_before && IsHealthy(now, move.node)) {
+    cost.unwise =
+        Refused({move.node + " is healthy", "it is up, and all its copies are whole",
+                 absl::StrCat("to retire it: ", Command({"node", "drain", move.node}),
+                              "; or insist: ", Command({"replace", move.node, "--force"}))});
+  }
+  cost.impossible = FindTakers(now.health, move, cost.to);
+  return cost;
+}
+
+Incarnation DiskOf(const compute::ClusterHealth& health, const std::string& node) {
+  Incarnation disk = health.nodes.at(NodeId(node)).disk;
+  for (const compute::PgHealth& pg : health.pgs) {
+    const auto index = pg.membership.IndexOf(NodeId(node));
+    if (disk == Incarnation() && index) disk = pg.membership.members[*index].incarnation;
+  }
+  return disk;
+}
+
+}  // namespace hexad::launcher

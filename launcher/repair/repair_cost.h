@@ -1,0 +1,47 @@
+// What a wipe, a replacement or a drain would copy, and why it would be refused. Pure functions of
+// one look at the cluster; --dry-run prints their result.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "absl/status/status.h"
+#include "compute/repair/repairer.h"
+#include "launcher/launcher.h"
+
+namespace hexad::launcher {
+
+struct RepairCost {
+  size_t pgs = 0;
+  uint64_t bytes = 0;
+  std::set<std::string> to = {};  // nodes that may take the segments of a replacement or a drain
+  absl::Status impossible = {};   // refused, also with --force
+  absl::Status unwise = {};       // refused without --force
+  bool stuck = false;             // a quorum is lacking: a forced repair cannot end for now
+
+  absl::Status Check(bool force) const { return !impossible.ok() || force ? impossible : unwise; }
+  // A rough figure, for people.
+  int64_t ExpectedMs(const ClusterRecord& record) const;
+};
+
+// Unwise unless every PG of these nodes keeps a write quorum of whole copies that are up, and every
+// register a write quorum of voters. `target` is as the user wrote it.
+RepairCost CostOfWipe(const compute::RepairState& now, const ProcessNames& nodes,
+                      const std::string& target);
+
+// A node gives its segments to other nodes of its AZ.
+struct Move {
+  enum class Kind { kReplace, kDrain };
+  Kind kind = Kind::kReplace;
+  std::string node = {};
+  std::string by = {};  // empty: each PG chooses
+};
+// Impossible if a PG has no node to go to. Unwise if a PG lacks a write quorum, or to replace a
+// healthy node. REQUIRES: `now` knows the node.
+RepairCost CostOfMove(const compute::RepairState& now, const Move& move);
+
+// The disk that the node has; while it is down, the one that memberships name. 0: none is known.
+Incarnation DiskOf(const compute::ClusterHealth& health, const std::string& node);
+
+}  // namespace hexad::launcher

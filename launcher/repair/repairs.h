@@ -1,0 +1,53 @@
+// Runs the cluster's repairs in this process, until a goal is reached (docs/repair.md). A compute
+// may run the same repairs at the same time, and goes on if this process ends.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "compute/repair/repairer.h"
+#include "launcher/launcher.h"
+
+namespace hexad::launcher {
+
+// Hears how many bytes of all unfinished PGs are copied. It is called several times a second.
+using HearCopied = std::function<void(uint64_t done, uint64_t of)>;
+
+struct RepairGoal {
+  std::string what_for;  // "n4 to be whole"
+  std::function<bool(const compute::PgHealth&)> pg_is_done;
+  // What must hold besides. An error ends the wait.
+  std::function<absl::StatusOr<bool>(const compute::RepairState&)> rest_is_done;
+};
+
+// These nodes are up, founders among them vote, and no PG lacks a copy because of them.
+RepairGoal NodesAreWhole(const ProcessNames& nodes);
+
+class Repairs {
+ public:
+  // With the record's --repair-after. UNAVAILABLE if no node of the cluster answers.
+  static absl::StatusOr<Repairs> Connect(const Launcher& launcher,
+                                         compute::RepairOptions options = {});
+
+  compute::Repairer& repairer() { return *repairer_; }
+
+  // Needs no lock of the folder. CANCELLED when interrupted; DEADLINE_EXCEEDED, with the reasons,
+  // after a minute without progress.
+  absl::Status RunUntil(const RepairGoal& goal, const HearCopied& hear = {});
+
+ private:
+  Repairs(const Launcher& launcher, std::unique_ptr<compute::Repairer> repairer)
+      : launcher_(&launcher), repairer_(std::move(repairer)) {}
+
+  const Launcher* launcher_;
+  std::unique_ptr<compute::Repairer> repairer_;
+};
+
+// Runs the repairs until every node that runs is whole. Errors as above.
+absl::Status RepairAll(const Launcher& launcher, const HearCopied& hear = {});
+
+}  // namespace hexad::launcher
