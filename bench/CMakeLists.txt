@@ -1,4 +1,5 @@
 add_subdirectory(floor)
+add_subdirectory(peers/programs)
 add_subdirectory(workload)
 
 # The volume writer alone, without wires.

@@ -20,8 +20,8 @@
 
 #include "quorum/base/check.h"
 #include "quorum/base/prng.h"
-#include "storage-node/store/plan_runner.h"
 #include "storage-node/store/rocksdb_segment_store.h"
+#include "storage-node/work/plan_runner.h"
 
 namespace hexad::storage_node {
 namespace {

@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <ctime>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -16,13 +17,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "bench/floor/floor_client.h"
+#include "quorum/base/check.h"
 
 extern char** environ;
 
 namespace hexad::floor {
 namespace {
-
-constexpr int kNodes = 6;
 
 std::string BinaryBeside() {
   std::error_code error;
@@ -36,6 +36,18 @@ std::string ReadLine(int fd) {
   char c = 0;
   while (line.size() < 16 && read(fd, &c, 1) == 1 && c != '\n') line.push_back(c);
   return line;
+}
+
+// Children that were not waited for have their clocks, also when they have ended.
+double ProcessorMicros(const std::vector<pid_t>& children) {
+  double micros = 0;
+  for (const pid_t pid : children) {
+    clockid_t clock = 0;
+    timespec used{};
+    INVARIANT(clock_getcpuclockid(pid, &clock) == 0 && clock_gettime(clock, &used) == 0);
+    micros += static_cast<double>(used.tv_sec) * 1e6 + static_cast<double>(used.tv_nsec) / 1e3;
+  }
+  return micros;
 }
 
 }  // namespace
@@ -53,7 +65,7 @@ absl::StatusOr<std::unique_ptr<Floor>> Floor::Start(const FloorOptions& options)
   }
   if (error) return absl::FailedPreconditionError(absl::StrCat(folder, ": ", error.message()));
   floor->folder_ = folder;
-  for (int i = 0; i < kNodes; ++i) {
+  for (int i = 0; i < options.nodes; ++i) {
     if (auto status = floor->StartNode(options, i); !status.ok()) return status;
   }
   return floor;
@@ -101,7 +113,12 @@ Floor::~Floor() {
 }
 
 absl::StatusOr<FloorResult> Floor::Run(const FloorLoad& load) {
-  return DriveFloor(addresses_, load);
+  const double before = ProcessorMicros(pids_);
+  auto result = DriveFloor(addresses_, load);
+  if (!result.ok() || result->boxcars == 0) return result;
+  result->node_cpu_us =
+      (ProcessorMicros(pids_) - before) / static_cast<double>(pids_.size() * result->boxcars);
+  return result;
 }
 
 }  // namespace hexad::floor

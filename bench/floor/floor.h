@@ -27,6 +27,7 @@ struct FloorOptions {
   std::string node_binary;  // hexad-bench-floor; empty: the one beside the running program
   std::string folder;       // for the six databases; made, and removed at the end
   bool fsync = true;        // false: what the disk costs
+  int nodes = 6;            // 1: a plain copy between two processes
 };
 
 struct FloorLoad {
@@ -44,6 +45,7 @@ struct FloorResult {
   double p95_us = 0;
   double p99_us = 0;
   double max_us = 0;
+  double node_cpu_us = 0;  // processor time of a node for a boxcar
 };
 
 // Six running processes. Not thread-safe. They end with this object, or with this process.

@@ -108,7 +108,7 @@ class FloorClient {
     for (size_t i = 0; i < streams_.size(); ++i) durable[i] = streams_[i]->durable();
     std::sort(durable.begin(), durable.end(), std::greater<>());
     const auto now = Clock::now();
-    while (durable_ < durable[kWriteQuorum - 1]) {
+    while (durable_ < durable[std::min(kWriteQuorum, streams_.size()) - 1]) {
       const auto issued_at = issued_at_[++durable_ % issued_at_.size()];
       latencies_us_.push_back(std::chrono::duration<float, std::micro>(now - issued_at).count());
     }

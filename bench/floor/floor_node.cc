@@ -31,6 +31,10 @@ class FloorNode {
   // The same log as a storage node's: see StoreOptions::direct_log.
   absl::Status Open(const std::string& folder) {
     constexpr size_t kMemoryBytes = 96 << 20;
+    // The first log can be made ahead only in a folder that exists.
+    if (const auto made = env_->CreateDirIfMissing(folder); !made.ok()) {
+      return absl::InternalError(made.ToString());
+    }
     wal_->Prepare(rocksdb::FileSystem::Default(),
                   {.directory = folder,
                    .file_bytes = storage_node::WalBytes(kMemoryBytes),

@@ -43,6 +43,32 @@ int PrintFloor(const hexad::floor::FloorOptions& options, double seconds) {
   return 0;
 }
 
+// One load, after a moment of the same to warm up, as JSON.
+int PrintLoad(const hexad::floor::FloorOptions& options, FloorLoad load, double seconds) {
+  auto floor = hexad::floor::Floor::Start(options);
+  if (!floor.ok()) return Fail(floor.status());
+  load.duration = std::chrono::milliseconds(200);
+  auto result = (*floor)->Run(load);
+  load.duration = std::chrono::milliseconds(static_cast<int>(seconds * 1000));
+  if (result.ok()) result = (*floor)->Run(load);
+  if (!result.ok()) return Fail(result.status());
+  std::printf("{\"p50_us\":%.0f,\"p99_us\":%.0f,\"bytes_per_s\":%.0f,\"node_cpu_us\":%.1f}\n",
+              result->p50_us, result->p99_us, result->bytes_per_s, result->node_cpu_us);
+  return 0;
+}
+
+// What filling a disk is compared with: the same stream and store, to one process.
+int PrintCopy(hexad::floor::FloorOptions options, double seconds) {
+  options.nodes = 1;
+  auto floor = hexad::floor::Floor::Start(options);
+  if (!floor.ok()) return Fail(floor.status());
+  const auto duration = std::chrono::milliseconds(static_cast<int>(seconds * 1000));
+  const auto result = (*floor)->Run(FloorLoad{16384, 256, duration});
+  if (!result.ok()) return Fail(result.status());
+  std::printf("%.1f MB/s\n", result->bytes_per_s / 1e6);
+  return 0;
+}
+
 int PrintSockets(double seconds) {
   std::string folder = (std::filesystem::temp_directory_path() / "hexad-sockets-XXXXXX").string();
   if (mkdtemp(folder.data()) == nullptr) {
@@ -83,6 +109,13 @@ int main(int argc, char** argv) {
   CLI::App* sockets = app.add_subcommand(
       "sockets", "what processes that append and sync cost over plain TCP, by their number");
   sockets->add_option("--seconds", seconds, "per line")->check(CLI::Range(0.1, 3600.0));
+  CLI::App* copy = app.add_subcommand("copy", "the same stream to one process: a plain copy");
+  copy->add_option("--seconds", seconds, "how long")->check(CLI::Range(0.1, 3600.0));
+  CLI::App* one = app.add_subcommand("load", "one size of boxcar at one depth, as JSON");
+  FloorLoad load;
+  one->add_option("--boxcar-bytes", load.boxcar_bytes)->capture_default_str();
+  one->add_option("--depth", load.depth, "boxcars in flight")->capture_default_str();
+  one->add_option("--seconds", seconds, "how long")->check(CLI::Range(0.1, 3600.0));
   CLI::App* node = app.add_subcommand("node", "one of the six processes");
   hexad::floor::FloorNodeOptions node_options;
   node->add_option("--folder", node_options.folder)->required();
@@ -93,6 +126,8 @@ int main(int argc, char** argv) {
     return app.exit(error) == 0 ? 0 : 2;
   }
   if (sockets->parsed()) return PrintSockets(seconds);
+  if (one->parsed()) return PrintLoad(options, load, seconds);
+  if (copy->parsed()) return PrintCopy(options, seconds);
   if (!node->parsed()) return PrintFloor(options, seconds);
   prctl(PR_SET_PDEATHSIG, SIGKILL);  // never outlives the one that started it
   return Fail(hexad::floor::ServeFloorNode(node_options));

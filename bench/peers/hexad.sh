@@ -1,26 +1,46 @@
 # Hexad, six storage nodes and a compute; a commit is answered when its log is on four nodes' disks. Sourced by run.
-hexad=$here/../../build/bin/hexad
 
-hexad_missing() {
-  [[ -x $hexad ]] || echo "(build/bin/hexad: cluster-scripts/build)"
-}
+hexad_do() { "$programs/hexad" --dir "$work/hexad" "$@"; }
+
+hexad_missing() { missing_programs hexad; }
 
 hexad_start() {
   if [[ -e $work/hexad ]]; then return; fi # for another system
-  "$hexad" --dir "$work/hexad" up >"$work/hexad.up" || fail "hexad up: $(cat "$work/hexad.up")"
+  hexad_do up ${delayed:+--faults} >"$work/hexad.up" 2>&1 || fail "hexad up: $(cat "$work/hexad.up")"
   hexad_sql=$(hexad_says sql)
   hexad_metrics=$(hexad_says writer_metrics)
+  if [[ -n $delayed ]]; then relay_pids[hexad]=$(sed -n 's/.*"pid": *\([0-9]*\).*/\1/p' "$work/hexad/pids/relay.json"); fi
 }
+
+# Prints NODE ZONE for each node.
+hexad_zones() { hexad_do status --json | awk -F '"' '$2 == "id" { id = $4 } $2 == "az" && id ~ /^n[0-9]+$/ { print id, $4; id = "" }'; }
+
+# `hexad slow` delays all links of a process, those in its zone too; so this writes the test cluster's own files
+# (launcher/faults.h). The writers are in zone a: the compute, and mounts, which use the links of the bench.
+hexad_delay() {
+  local folder=$work/hexad/faults zones node
+  zones=$(hexad_zones)
+  set_rules "$folder" "${relay_pids[hexad]}" "$(between_zones "$2" "compute a bench a $(xargs <<<"$zones")" <"$folder/links")"
+  for node in $(cut -d ' ' -f 1 <<<"$zones"); do set_sync_delay "$folder/$node.block" "$3"; done
+}
+
+hexad_describe() {
+  echo "promise: a commit is on the disks of 4 of 6 nodes; writes go on without any 2 nodes, or without one zone"
+  echo "zones: the writer in a; $(hexad_zones | awk '{ printf "%s%s in %s", (NR > 1 ? ", " : ""), $1, $2 }')"
+}
+
+# The writer has no disk of its own.
+hexad_waits() { echo 1 1; }
 
 # ENGINE OPTION...: a server on a volume of this cluster, which is started if nobody did.
 hexad_engine() {
   hexad_start
-  "$hexad" --dir "$work/hexad" "$@" >"$work/hexad.$1" 2>&1 || fail "hexad $1: $(cat "$work/hexad.$1")"
+  hexad_do "$@" >"$work/hexad.$1" 2>&1 || fail "hexad $1: $(cat "$work/hexad.$1")"
 }
 
-hexad_says() { "$hexad" --dir "$work/hexad" status --json | sed -n "s/.*\"$1\": *\"\([^\"]*\)\".*/\1/p" | head -1; }
+hexad_says() { hexad_do status --json | sed -n "s/.*\"$1\": *\"\([^\"]*\)\".*/\1/p" | head -1; }
 
-hexad_version() { "$hexad" --version | head -1; }
+hexad_version() { "$programs/hexad" --version | head -1 | sed "s/^hexad //"; }
 
 hexad_sysbench() {
   echo --db-driver=pgsql --pgsql-host="${hexad_sql%:*}" --pgsql-port="${hexad_sql##*:}" --pgsql-user=bench --pgsql-db=main
@@ -31,17 +51,17 @@ hexad_address() { echo "${hexad_sql%:*} ${hexad_sql##*:}"; }
 # Every segment has every record. Pages are made of the log later; that is a second's work in the background.
 hexad_settle() {
   wait_until "Hexad's segments to catch up" \
-    '! "$hexad" --dir "$work/hexad" status --json | grep -q "\"lag_records\": [1-9]"'
+    '! hexad_do status --json | grep -q "\"lag_records\": [1-9]"'
   sleep 0.3
 }
 
 # The sum of a counter of the volume's writer; 0, and curl's complaint, if there is no answer: what the table
 # of bytes then says is that they were not measured.
 hexad_counter() {
-  { curl -sS --max-time 5 "http://$hexad_metrics/metrics" || true; } |
+  { curl -sS --noproxy '*' --max-time 5 "http://$hexad_metrics/metrics" || true; } |
     awk -v name="hexad_compute_$1" '{ split($1, series, "{") } series[1] == name { sum += $2 } END { printf "%.0f", sum }'
 }
 
 hexad_stop() {
-  if [[ -e $work/hexad ]]; then "$hexad" --dir "$work/hexad" down --wipe >/dev/null || true; fi
+  if [[ -e $work/hexad ]]; then hexad_do down --wipe >/dev/null || echo "peers: Hexad did not stop cleanly" >&2; fi
 }

@@ -1,5 +1,5 @@
-# The loads and their clients: sysbench for all three, pgbench for the two that speak PostgreSQL's protocol.
-# Sourced by run.
+# The loads and their clients: sysbench for Hexad, PostgreSQL and MariaDB, pgbench for the two that speak PostgreSQL's
+# protocol, and hexad-bench-peers (programs/) for the upserts of etcd and dqlite. Sourced by run.
 rows=10000
 hexad_page_size=4096
 
@@ -9,9 +9,12 @@ rotated() {
   echo "$@" "$shift_first"
 }
 
+has_own_client() { [[ $1 == etcd || $1 == dqlite ]]; }
+
 systems_of() {
   local system
   for system in $systems; do
+    if has_own_client "$system" && [[ $1 != upsert ]]; then continue; fi
     if [[ $1 != pgbench-* || $system != mariadb* ]]; then echo "$system"; fi
   done
 }
@@ -21,6 +24,16 @@ script_of() {
     upsert | pgbench-*) echo "$here/upsert.lua" ;;
     *) echo "$1" ;;
   esac
+}
+
+check_loads() {
+  local load
+  for load in $loads; do
+    case $load in
+      upsert | pgbench-simple | pgbench-extended | pgbench-prepared) ;;
+      *) [[ $load != pgbench-* ]] && sysbench "$load" help >/dev/null 2>&1 || refuse "unknown load $load" "bench/peers/run --help" ;;
+    esac
+  done
 }
 
 # SYSTEM LOAD COMMAND OPTION...
@@ -33,19 +46,37 @@ sysbench_on() {
 }
 
 load_prepare() {
-  sysbench_on "$1" "$2" prepare >/dev/null
+  if has_own_client "$1"; then on "$1" prepare; else sysbench_on "$1" "$2" prepare >/dev/null; fi
   on "$1" settle
 }
-load_clean() { sysbench_on "$1" "$2" cleanup >/dev/null; }
+load_clean() { if has_own_client "$1"; then on "$1" clean; else sysbench_on "$1" "$2" cleanup >/dev/null; fi; }
+
+# SYSTEM LOAD: a second with the most clients, not counted.
+load_warm_up() {
+  seconds=1 load_cell "$1" "$2" "$(printf '%s\n' $clients | sort -n | tail -n 1)" >/dev/null
+  on "$1" settle
+}
+
+# SYSTEM LOAD CLIENTS: prints tps p50 p99 errors/s. A transaction that failed is in none of the first three.
+load_cell() {
+  if has_own_client "$1"; then
+    own_client_cell "$@"
+  elif [[ $2 == pgbench-* ]]; then
+    pgbench_cell "$@"
+  else
+    sysbench_cell "$@"
+  fi || fail "$2 with $3 clients on $1 gave no result"
+}
+
+own_client_cell() { "$programs/hexad-bench-peers" upsert "$1" "$(on "$1" address)" "$rows" "$3" "$seconds" | sed 's/$/ 0/'; }
 
 # SYSTEM LOAD CLIENTS: one cell, as load clients system tps p50 p99 errors/s.
 load_measure() {
-  local system=$1 load=$2 count=$3 figures
+  local system=$1 load=$2 count=$3 figures before
   if [[ -n $bytes && $system == hexad ]]; then hexad_bytes_before; fi
-  case $load in
-    pgbench-*) figures=$(pgbench_cell "$@") ;;
-    *) figures=$(sysbench_cell "$@") ;;
-  esac
+  before=$(costs_now "$system")
+  figures=$(load_cell "$@")
+  costs_note "$system" "$count" "$before"
   if [[ -n $bytes && $system == hexad ]]; then hexad_bytes_after "$load" "$count" "$figures"; fi
   echo "$load $count $system $figures"
   on "$system" settle
@@ -70,9 +101,9 @@ pgbench_cell() {
   said=$(cd "$work" && PGSSLMODE=disable pgbench -n -M "$mode" -c "$count" -j 1 -T "$seconds" -l -f "$here/upsert.pgbench" \
     -h "${address[0]}" -p "${address[1]}" -U bench main 2>&1) || fail "pgbench on $system: $said"
   printf '%s ' "$(sed -n 's/^tps = \([0-9.]*\).*/\1/p' <<<"$said")"  # one line with what follows
-  cut -d ' ' -f 3 "$work"/pgbench_log.* | sort -n | awk '
-    { us[NR] = $1 }
-    END { print us[int((NR + 1) / 2)] / 1000, us[int(NR * 0.99 + 0.5)] / 1000, 0 }'
+  cut -d ' ' -f 3 "$work"/pgbench_log.* | sort -n | awk -v seconds="$seconds" '
+    /^[0-9]+$/ { us[++done] = $1 } # the others say how they failed
+    END { if (!done) exit 1; print us[int((done + 1) / 2)] / 1000, us[int(done * 0.99 + 0.5)] / 1000, (NR - done) / seconds }'
 }
 
 hexad_bytes_before() {

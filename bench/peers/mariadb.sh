@@ -4,7 +4,7 @@
 my_port=${HEXAD_PEERS_MARIADB_PORT:-17306}
 my_hexad_port=17310
 my_user=$(server_user mysql)
-declare -A my_pids=()
+my_replicas=([1]=b2 [2]=c3) # as delays.sh names them; the master is a1
 
 mariadb_missing() {
   command -v mariadbd >/dev/null || [[ -x /usr/sbin/mariadbd ]] || echo mariadb-server
@@ -14,13 +14,13 @@ mariadb_missing() {
 mariadb_launch() {
   local home=$work/mariadb/$1 number=$2
   shift 2
-  setsid "$(PATH=$PATH:/usr/sbin command -v mariadbd)" --no-defaults --user="$my_user" --datadir="$home" \
-    --socket="$home/socket" --pid-file="$home/pid" --log-error="$home.log" --server-id=$((number + 1)) \
+  spawn mariadb "$home.log" env $(preloaded mariadb) "$(PATH=$PATH:/usr/sbin command -v mariadbd)" \
+    --no-defaults --user="$my_user" --datadir="$home" \
+    --socket="$home/socket" --pid-file="$home/pid" --server-id=$((number + 1)) \
     --bind-address=127.0.0.1 --port=$((my_port + number)) --skip-name-resolve --max-connections=200 \
     --innodb-buffer-pool-size=512M --innodb-log-file-size=1G --innodb-flush-log-at-trx-commit=1 \
-    --sync-binlog=1 "$@" </dev/null >/dev/null 2>&1 &
-  my_pids[$number]=$!
-  wait_until "MariaDB on port $((my_port + number))" "my_sql $number 'SELECT 1'"
+    --sync-binlog=1 "$@"
+  wait_until "MariaDB on port $((my_port + number))" "my_sql $number 'SELECT 1'" mariadb
 }
 
 # NUMBER STATEMENT [USER]
@@ -32,10 +32,13 @@ my_number() { if [[ $1 == *-hexad ]]; then echo $((my_hexad_port - my_port)); el
 mariadb_start() {
   local home=$work/mariadb number
   if [[ $1 == *-hexad ]]; then
+    need_ports "$my_hexad_port" 1
     hexad_engine mariadb --port "$my_hexad_port" -- --max-connections=200 --innodb-buffer-pool-size=512M --innodb-log-file-size=1G
     my_sql "$(my_number "$1")" "CREATE USER bench@'127.0.0.1'; GRANT ALL ON *.* TO bench@'127.0.0.1'; CREATE DATABASE main" root
     return
   fi
+  need_ports "$my_port" 3
+  delays_start mariadb "$my_user" < <(for number in 1 2; do link_line "${my_replicas[number]}" a1 "$my_port"; done)
   server_folder "$home" "$my_user"
   cat >"$home/init.sql" <<SQL
 FLUSH PRIVILEGES;
@@ -54,7 +57,7 @@ SQL
   mariadb_launch master 0 --log-bin=binlog --binlog-format=ROW --rpl-semi-sync-master-enabled=1 \
     --rpl-semi-sync-master-timeout=600000 --rpl-semi-sync-master-wait-point=AFTER_SYNC
   for number in 1 2; do
-    my_sql "$number" "CHANGE MASTER TO MASTER_HOST='127.0.0.1', MASTER_PORT=$my_port, MASTER_USER='bench',
+    my_sql "$number" "CHANGE MASTER TO MASTER_HOST='$(via "${my_replicas[number]}")', MASTER_PORT=$my_port, MASTER_USER='bench',
       MASTER_USE_GTID=slave_pos; START SLAVE"
   done
   wait_until "MariaDB's replicas" '[[ $(my_status Rpl_semi_sync_master_clients) == 2 ]]'
@@ -63,6 +66,23 @@ SQL
 my_status() { my_sql 0 "SHOW GLOBAL STATUS LIKE '$1'" | cut -f 2; }
 
 mariadb_version() { my_sql "$(my_number "$1")" "SELECT version()"; }
+
+mariadb_describe() {
+  if [[ $1 == *-hexad ]]; then
+    hexad_describe
+  else
+    echo "promise: a commit is on the master's disk and in the memory of 1 of 2 replicas; no failover is set up"
+    echo "zones: the master in a; replicas in b c"
+  fi
+  my_sql "$(my_number "$1")" "SELECT concat('settings: ', group_concat(lower(variable_name), '=', variable_value ORDER BY variable_name SEPARATOR ', '))
+    FROM information_schema.global_variables WHERE variable_name IN ('innodb_flush_log_at_trx_commit', 'innodb_flush_method',
+      'innodb_buffer_pool_size', 'log_bin', 'sync_binlog', 'rpl_semi_sync_master_enabled', 'rpl_semi_sync_master_wait_point')"
+}
+
+mariadb_delay() { if [[ $1 == *-hexad ]]; then hexad_delay "$@"; else delays_set "$@"; fi; }
+
+# The master syncs its redo log, then its binary log, then waits for a replica.
+mariadb_waits() { if [[ $1 == *-hexad ]]; then hexad_waits; else echo 2 1; fi; }
 
 mariadb_sysbench() {
   echo --db-driver=mysql --mysql-host=127.0.0.1 --mysql-port="$((my_port + $(my_number "$1")))" --mysql-user=bench --mysql-db=main
@@ -83,7 +103,6 @@ mariadb_settle() {
 }
 
 mariadb_stop() {
-  local pid
   if [[ $1 == *-hexad ]]; then return; fi # it ends with its cluster
-  for pid in "${my_pids[@]}"; do kill -9 "$pid" 2>/dev/null && wait "$pid" 2>/dev/null || true; done
+  end_spawned mariadb
 }

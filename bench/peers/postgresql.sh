@@ -4,6 +4,8 @@
 pg_bin=/usr/lib/postgresql/15/bin
 declare -A pg_ports=([postgresql]=17432 [postgresql-4of6]=17440 [postgresql-alone]=17450 [postgresql-hexad]=17460)
 declare -A pg_standbys=([postgresql]=2 [postgresql-4of6]=5 [postgresql-alone]=0 [postgresql-hexad]=0)
+# The zones of the standbys; the primary is in a.
+declare -A pg_zones=([postgresql]=bc [postgresql-4of6]=abbcc)
 pg_user=$(server_user postgres)
 pg_settings=(shared_buffers=512MB max_connections=200 max_wal_size=4GB)
 
@@ -13,25 +15,33 @@ postgresql_missing() {
 
 # SYSTEM SERVER PORT: of what initdb or pg_basebackup left in its folder.
 pg_launch() {
-  as_server "$pg_user" "$pg_bin/pg_ctl" -D "$work/$1/$2" -l "$work/$1/$2.log" -w -s \
+  as_server "$pg_user" env $(preloaded "$1") "$pg_bin/pg_ctl" -D "$work/$1/$2" -l "$work/$1/$2.log" -w -s \
     -o "-p $3 -c cluster_name=$2" start
 }
 
+# SYSTEM STANDBY: its name as delays.sh wants it.
+pg_member() { echo "${pg_zones[$1]:$2-1:1}$(($2 + 1))"; }
+
 postgresql_start() {
   local home=$work/$1 port=${pg_ports[$1]} standbys=${pg_standbys[$1]} standby names=()
+  need_ports "$port" $((standbys + 1))
   if [[ $1 == *-hexad ]]; then
     hexad_engine postgres --port "$port" -- "${pg_settings[@]/#/--}"
     pg_sql "$1" "CREATE ROLE bench SUPERUSER LOGIN" postgres >/dev/null
   else
+    delays_start "$1" "$pg_user" < <(for ((standby = 1; standby <= standbys; ++standby)); do
+      link_line "$(pg_member "$1" "$standby")" a1 "$port"
+    done)
     server_folder "$home" "$pg_user"
-    as_server "$pg_user" "$pg_bin/initdb" -D "$home/primary" -U bench --auth=trust --no-locale -E UTF8 >"$home.initdb" 2>&1
+    as_server "$pg_user" "$pg_bin/initdb" -D "$home/primary" -U bench --auth=trust --no-locale -E UTF8 >"$home.initdb" 2>&1 ||
+      fail "initdb: $(tail -n 5 "$home.initdb")"
     printf '%s\n' "listen_addresses = '127.0.0.1'" "unix_socket_directories = ''" "${pg_settings[@]}" |
       as_server "$pg_user" tee -a "$home/primary/postgresql.conf" >/dev/null
     pg_launch "$1" primary "$port"
   fi
   for ((standby = 1; standby <= standbys; ++standby)); do
     as_server "$pg_user" "$pg_bin/pg_basebackup" -D "$home/s$standby" -R -c fast \
-      -d "host=127.0.0.1 port=$port user=bench application_name=s$standby"
+      -d "host=$(via "$(pg_member "$1" "$standby")") port=$port user=bench application_name=s$standby"
     pg_launch "$1" "s$standby" $((port + standby))
     names+=("s$standby")
   done
@@ -49,6 +59,32 @@ postgresql_start() {
 pg_sql() { psql -XqAt "host=127.0.0.1 port=${pg_ports[$1]} user=${3:-bench} dbname=postgres" -c "$2"; }
 
 postgresql_version() { pg_sql "$1" "SHOW server_version"; }
+
+postgresql_describe() {
+  local standbys=${pg_standbys[$1]}
+  if [[ $1 == *-hexad ]]; then
+    hexad_describe
+  elif ((standbys == 0)); then
+    echo "promise: a commit is on one disk"
+  else
+    echo "promise: a commit is on the disks of $(((standbys + 1) / 2 + 1)) of $((standbys + 1)) servers, the primary's among them; no failover is set up"
+    echo "zones: the primary in a; standbys in$(sed 's/./ &/g' <<<"${pg_zones[$1]}")"
+  fi
+  pg_sql "$1" "SELECT 'settings: ' || string_agg(name || '=' || current_setting(name), ', ' ORDER BY name) FROM pg_settings
+    WHERE name IN ('fsync', 'wal_sync_method', 'synchronous_commit', 'synchronous_standby_names', 'commit_delay',
+                   'full_page_writes', 'shared_buffers', 'max_wal_size') AND setting <> ''"
+}
+
+postgresql_delay() { if [[ $1 == *-hexad ]]; then hexad_delay "$@"; else delays_set "$@"; fi; }
+
+# The primary syncs its log before it sends it, and a standby before it answers.
+postgresql_waits() {
+  case $1 in
+    *-hexad) hexad_waits ;;
+    *-alone) echo 1 0 ;;
+    *) echo 2 1 ;;
+  esac
+}
 
 postgresql_sysbench() {
   echo --db-driver=pgsql --pgsql-host=127.0.0.1 --pgsql-port="${pg_ports[$1]}" --pgsql-user=bench --pgsql-db=main

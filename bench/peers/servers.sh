@@ -1,4 +1,6 @@
 # What every server here needs. Sourced by run.
+programs=$here/../../build/bin
+declare -A spawned=() spawned_logs=() # by group
 
 # PostgreSQL does not run as root, and MariaDB should not: as their own users then, or as nobody; else as who calls.
 server_user() { if [[ $(id -u) -ne 0 ]]; then id -un; else id -un "$1" 2>/dev/null || echo nobody; fi; }
@@ -21,37 +23,57 @@ on() {
   "${system%%-*}_$verb" "$system" "$@"
 }
 
-# WHAT CONDITION
+# WHAT CONDITION [GROUP]: gives up at once if a process of that group has ended.
 wait_until() {
-  local deadline=$((SECONDS + 60))
-  until eval "$2" >/dev/null 2>&1; do
-    ((SECONDS < deadline)) || fail "waited a minute for $1"
+  local deadline=$((SECONDS + 60)) said
+  until said=$(eval "$2" 2>&1); do
+    if (($# > 2)); then check_spawned "$3"; fi
+    ((SECONDS < deadline)) || fail "waited a minute for $1${said:+: $said}"
     sleep 0.05
   done
 }
 
-# What is missing is said, or installed. A cluster that Debian's package starts by itself is stopped.
-check_packages() {
-  local missing=() system
-  command -v sysbench >/dev/null || missing+=(sysbench)
-  command -v curl >/dev/null || missing+=(curl)
-  command -v pgbench >/dev/null || missing+=(postgresql-15)
-  command -v psql >/dev/null || missing+=(postgresql-client-15)
-  for system in $systems; do missing+=($(on "$system" missing || true)); done
-  if ((${#missing[@]} == 0)); then return; fi
-  if [[ -z $install || ${missing[*]} == *"("* ]]; then
-    echo "peers: missing: ${missing[*]}" >&2
-    echo "  next: apt-get install --no-install-recommends ${missing[*]%%(*}, or --install" >&2
-    exit 1
-  fi
-  local as_root=()
-  if [[ $(id -u) -ne 0 ]]; then as_root=(sudo); fi
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends "${missing[@]}" ||
-    fail "apt-get failed (its message is above)"
-  if [[ " ${missing[*]} " == *" postgresql-15 "* ]]; then
-    "${as_root[@]}" pg_ctlcluster 15 main stop 2>/dev/null || true
-  fi
-  if [[ " ${missing[*]} " == *" mariadb-server "* && -d /run/systemd/system ]]; then
-    "${as_root[@]}" systemctl stop mariadb
-  fi
+# GROUP LOG COMMAND...: in the background and in a session of its own, where a terminal's Ctrl-C does not reach it.
+spawn() {
+  setsid "${@:3}" </dev/null >>"$2" 2>&1 &
+  spawned[$1]+=" $!"
+  spawned_logs[$1]=$2
+}
+
+# GROUP
+check_spawned() {
+  local pid
+  for pid in ${spawned[$1]}; do
+    [[ -e /proc/$pid ]] || fail "a process of $1 has ended. Its log ends with:
+$(tail -n 8 "${spawned_logs[$1]}")"
+  done
+}
+
+# GROUP...: kills those processes and their children. Some may have ended already.
+end_spawned() {
+  local group pid
+  for group in "$@"; do
+    for pid in ${spawned[$group]:-}; do
+      kill -9 -- "-$pid" "$pid" || true
+      wait "$pid" || true
+    done 2>/dev/null
+    spawned[$group]=
+  done
+}
+
+# FIRST COUNT: prints those of these ports on which something listens.
+ports_taken() {
+  local port listening
+  listening=$(awk '$4 == "0A" { print $2 }' /proc/net/tcp)
+  for ((port = $1; port < $1 + $2; ++port)); do
+    if [[ $listening == *:$(printf %04X "$port")* ]]; then echo "$port"; fi
+  done
+}
+
+# FIRST COUNT: without this check the load could go to a server that this run did not start.
+need_ports() {
+  local taken
+  taken=$(ports_taken "$@" | xargs)
+  [[ -z $taken ]] || fail "something listens on port $taken already, perhaps another run of this bench
+  next: wait for its end; ss -ltnp names the process"
 }

@@ -4,9 +4,32 @@
 #include "bench/workload/write_workload.h"
 
 namespace hexad::workload {
+namespace {
+
+using nlohmann::ordered_json;
+
+// [[at most, how many], ...]
+ordered_json BucketsJson(const compute::Histogram& histogram) {
+  ordered_json buckets = ordered_json::array();
+  for (const auto& [at_most, count] : histogram.Buckets()) buckets.push_back({at_most, count});
+  return buckets;
+}
+
+ordered_json RateJson(const WriteResult& result) {
+  if (!result.offered.has_value()) return nullptr;
+  return {{"planned_per_s", result.offered->planned_per_s},
+          {"offered_per_s", result.offered->offered_per_s},
+          {"never_started", result.offered->never_started},
+          {"held", result.offered->held},
+          {"start_lag_us",
+           {{"p50", result.start_lag_us.Percentile(5'000)},
+            {"p99", result.start_lag_us.Percentile(9'900)},
+            {"max", result.start_lag_us.max()}}}};
+}
+
+}  // namespace
 
 std::string FormatJson(const WriteResult& result) {
-  using nlohmann::ordered_json;
   const double seconds = static_cast<double>(std::max<int64_t>(result.elapsed.nanos(), 1)) / 1e9;
   const auto per_s = [&](uint64_t count) { return static_cast<double>(count) / seconds; };
   ordered_json json;
@@ -37,6 +60,12 @@ std::string FormatJson(const WriteResult& result) {
   json["acked"] = result.acked;
   json["failed"] = result.failed;
   json["unknown"] = result.unknown;
+  json["count_at"] = result.count_at;
+  json["unsafe"] = result.unsafe();
+  json["rate"] = RateJson(result);
+  ordered_json acks = ordered_json::array();
+  for (const compute::Histogram& ack : result.ack_us) acks.push_back(BucketsJson(ack));
+  json["histograms"] = {{"commit_us", BucketsJson(result.commit_us)}, {"ack_us", acks}};
   return json.dump();
 }
 

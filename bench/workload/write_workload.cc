@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -13,98 +11,71 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/workload/ack_log.h"
+#include "bench/workload/tally.h"
 #include "bench/workload/workload_record.h"
 
 namespace hexad::workload {
 namespace {
 
-using compute::UserError;
-using compute::UserErrorOf;
 using std::chrono::steady_clock;
 
-constexpr auto kLook = std::chrono::milliseconds(20);    // how often the driver looks at the time
-constexpr auto kLastAnswers = std::chrono::seconds(15);  // after the end, for what is in flight
 constexpr size_t kWarmThreads = 8;
-
-Duration Since(steady_clock::time_point start) {
-  return Duration::Nanos(
-      std::chrono::duration_cast<std::chrono::nanoseconds>(steady_clock::now() - start).count());
-}
-
-// What completions change and the driver reads. Completions come on the volume's threads, some of
-// them after the run has given up waiting: they hold it by shared_ptr.
-struct Tally {
-  std::mutex mutex;
-  std::condition_variable changed;
-  uint64_t in_flight = 0;
-  uint64_t acked = 0;
-  uint64_t failed = 0;
-  uint64_t unknown = 0;
-  compute::Histogram commit_us;
-  compute::Histogram interval_us;
-  absl::Status ended;
-  std::vector<AckLine> acks;  // not yet in the log
-  bool keep_acks = false;
-  bool driver_waits = false;
-  // One MTR in flight, and nothing to do between two: the completion submits the next one itself,
-  // so that no other thread has to wake up for it. It keeps the place in flight meanwhile.
-  bool hand_on = false;
-  bool handing_on = false;
-};
-
-// True: submit the next MTR.
-bool Complete(Tally& tally, const absl::Status& status, steady_clock::time_point start,
-              const AckLine& line) {
-  const auto micros = static_cast<uint64_t>(Since(start).micros());
-  std::unique_lock lock(tally.mutex);
-  if (status.ok()) {
-    ++tally.acked;
-    tally.commit_us.Add(micros);
-    tally.interval_us.Add(micros);
-    if (tally.keep_acks) tally.acks.push_back(line);
-    if (tally.hand_on && tally.ended.ok()) return tally.handing_on = true;
-  } else {
-    ++tally.unknown;
-    if (tally.ended.ok()) tally.ended = status;
-  }
-  --tally.in_flight;
-  const bool wake = tally.driver_waits;
-  lock.unlock();
-  if (wake) tally.changed.notify_one();
-  return false;
-}
 
 class WriteRun {
  public:
-  WriteRun(compute::Volume& volume, const WriteOptions& options)
+  WriteRun(compute::Volume& volume, const WriteOptions& options, uint32_t write_quorum)
       : volume_(volume),
         options_(options),
+        write_quorum_(write_quorum),
+        count_at_(options.count_at == 0 ? write_quorum : options.count_at),
         groups_(options.pages / options.records_per_mtr),
         slots_(volume.page_size() / options.record_bytes),
         base_(static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(
                                         std::chrono::system_clock::now().time_since_epoch())
-                                        .count())) {}
+                                        .count())),
+        tally_(std::make_shared<Tally>(Tally::Rules{
+            .depth = options.depth,
+            .count_at = counts_acks() ? count_at_ : 0,
+            .ack_timeout = options.ack_timeout,
+            .keeps_acks = !options.ack_log.empty(),
+            // The driver writes the ack log, and keeps the schedule.
+            .hands_on = options.depth == 1 && options.ack_log.empty() && options.rate == 0})) {}
 
   absl::StatusOr<WriteResult> Run() {
     if (!options_.ack_log.empty()) {
       auto log = AckLogWriter::Open(options_.ack_log);
       if (!log.ok()) return log.status();
       ack_log_ = *std::move(log);
-      tally_->keep_acks = true;
     }
-    tally_->hand_on = options_.depth == 1 && ack_log_ == nullptr;  // the driver writes the ack log
+    if (options_.rate > 0) schedule_.emplace(options_.rate, options_.duration, options_.count);
+    if (absl::Status heard = ListenToAcks(); !heard.ok()) return heard;
     Warm();
     const compute::VolumeStatistics before = volume_.Statistics();
     start_ = last_progress_ = steady_clock::now();
-    while (WaitForRoom(next_)) {
+    while (WaitForPlannedTime(next_) && WaitForRoom(next_)) {
       if (!Submit()) break;
     }
+    stopped_ = Since(start_);
     const absl::Status log_status = WaitForLastAnswers();
+    if (counts_acks()) volume_.ListenToAcks(nullptr);
     if (!log_status.ok()) return log_status;
     return Summarize(before);
   }
 
  private:
+  bool counts_acks() const { return count_at_ != write_quorum_; }
+
+  absl::Status ListenToAcks() {
+    if (!counts_acks()) return absl::OkStatus();
+    const PgId pg = volume_.Status().manifest.pgs.front().pg;
+    const bool heard =
+        volume_.ListenToAcks([tally = tally_, run = this, pg](const quorum::AckTimed& ack) {
+          if (ack.pg == pg && tally->Acked(ack.node, ack.up_to)) run->HandOn();
+        });
+    return heard ? absl::OkStatus()
+                 : absl::InvalidArgumentError("count at: this volume does not tell its acks");
+  }
+
   // Reads the working set into the cache: a record names its page's last LSN.
   void Warm() {
     std::atomic<uint32_t> next{0};
@@ -122,34 +93,39 @@ class WriteRun {
 
   bool IsOver(uint64_t n) const {
     if (options_.interrupted()) return true;
+    if (schedule_.has_value()) return schedule_->IsOver(n, Since(start_));
     if (options_.count > 0) return n >= options_.count;
     return Since(start_) >= options_.duration;
   }
 
+  steady_clock::time_point PlannedTime(const RateSchedule& schedule, uint64_t n) const {
+    return start_ + std::chrono::nanoseconds(schedule.StartOf(n).nanos());
+  }
+
+  // False if the run is over.
+  bool WaitForPlannedTime(uint64_t n) {
+    if (!schedule_.has_value()) return true;
+    const auto planned = PlannedTime(*schedule_, n);
+    while (!IsOver(n)) {
+      const auto now = steady_clock::now();
+      if (now >= planned) return true;
+      std::this_thread::sleep_until(std::min(planned, now + kLook));
+      MaybeProgress();
+    }
+    return false;
+  }
+
   // False if the run is over.
   bool WaitForRoom(uint64_t n) {
-    for (;;) {
-      // Time is looked at now and then: a run is much longer than its MTRs.
-      if ((n % 64 == 0 || options_.count > 0 || in_flight_guess_ >= options_.depth) && IsOver(n)) {
-        return false;
-      }
-      std::unique_lock lock(tally_->mutex);
-      if (tally_->in_flight >= options_.depth && tally_->ended.ok()) {
-        tally_->driver_waits = true;
-        tally_->changed.wait_for(
-            lock, kLook, [&] { return tally_->in_flight < options_.depth || !tally_->ended.ok(); });
-        tally_->driver_waits = false;
-      }
-      if (!tally_->ended.ok()) return false;
-      in_flight_guess_ = tally_->in_flight;
-      const bool room = tally_->in_flight < options_.depth;
-      std::vector<AckLine> acks;
-      if (tally_->acks.size() >= kAckBatch || !room) acks.swap(tally_->acks);
-      lock.unlock();
-      Log(acks);
+    // Time is looked at now and then: a run is much longer than its MTRs.
+    for (bool looks = n % 64 == 0 || options_.count > 0; !looks || !IsOver(n); looks = true) {
+      const Tally::Room room = tally_->AwaitRoom();
+      if (room.ended) return false;
+      Log(room.acks);
       MaybeProgress();
-      if (room) return true;
+      if (room.is_free) return true;
     }
+    return false;
   }
 
   absl::StatusOr<compute::Mtr> NextMtr(AckLine& line) {
@@ -175,17 +151,20 @@ class WriteRun {
   bool Submit() {
     AckLine line;
     absl::StatusOr<compute::Mtr> mtr = NextMtr(line);
-    if (!mtr.ok()) return Refused(mtr.status());
-    {
-      const std::lock_guard lock(tally_->mutex);
-      ++tally_->in_flight;
+    if (!mtr.ok()) {
+      tally_->Refused(mtr.status(), /*had_place=*/false);
+      return false;
     }
-    const auto start = steady_clock::now();
+    tally_->TakePlace();
+    auto start = steady_clock::now();
+    if (schedule_.has_value()) {
+      start = PlannedTime(*schedule_, next_);
+      start_lag_us_.Add(static_cast<uint64_t>(Since(start).micros()));
+    }
     const absl::StatusOr<Lsn> lsn = volume_.Commit(*std::move(mtr));
     if (!lsn.ok()) {
-      const std::lock_guard lock(tally_->mutex);
-      --tally_->in_flight;
-      return RefusedLocked(lsn.status());
+      tally_->Refused(lsn.status(), /*had_place=*/true);
+      return false;
     }
     AwaitDurable(*lsn, start, line);
     return true;
@@ -203,48 +182,31 @@ class WriteRun {
       if (submitted.ok()) lsn = *submitted;
     }
     if (lsn.has_value()) AwaitDurable(*lsn, start, line);
-    const std::lock_guard lock(tally_->mutex);
-    tally_->handing_on = false;
-    if (!lsn.has_value()) --tally_->in_flight;
-    if (!lsn.has_value() || !tally_->hand_on) tally_->changed.notify_one();
+    tally_->HandedOn(lsn.has_value());
   }
 
   void AwaitDurable(Lsn lsn, steady_clock::time_point start, AckLine line) {
     ++next_;
     line.lsn = lsn;
-    volume_.OnDurable(lsn, [tally = tally_, run = this, start, line](const absl::Status& status) {
-      if (Complete(*tally, status, start, line)) run->HandOn();
-    });
-  }
-
-  bool Refused(const absl::Status& status) {
-    const std::lock_guard lock(tally_->mutex);
-    return RefusedLocked(status);
-  }
-  bool RefusedLocked(const absl::Status& status) {
-    ++tally_->failed;
-    if (tally_->ended.ok()) tally_->ended = status;
-    return false;
+    if (!counts_acks()) {
+      volume_.OnDurable(lsn, [tally = tally_, run = this, start, line](const absl::Status& status) {
+        if (tally->Completed(status, start, line)) run->HandOn();
+      });
+    } else if (tally_->Ordered(line, start)) {
+      volume_.OnDurable(
+          lsn, [tally = tally_, lsn](const absl::Status& status) { tally->Durable(lsn, status); });
+    }
   }
 
   void Log(const std::vector<AckLine>& acks) {
     if (ack_log_ == nullptr || acks.empty()) return;
     for (const AckLine& line : acks) ack_log_->Add(line);
     const absl::Status status = ack_log_->Flush();
-    if (!status.ok()) Refused(status);
+    if (!status.ok()) tally_->Refused(status, /*had_place=*/false);
   }
 
   absl::Status WaitForLastAnswers() {
-    std::vector<AckLine> acks;
-    {
-      std::unique_lock lock(tally_->mutex);
-      tally_->driver_waits = true;
-      tally_->hand_on = false;
-      tally_->changed.wait_for(lock, kLastAnswers, [&] { return tally_->in_flight == 0; });
-      tally_->changed.wait(lock, [&] { return !tally_->handing_on; });  // it uses this run
-      tally_->unknown += std::exchange(tally_->in_flight, 0);           // never answered at all
-      acks.swap(tally_->acks);
-    }
+    const std::vector<AckLine> acks = tally_->AwaitLastAnswers();
     elapsed_ = Since(start_);
     Log(acks);
     return ack_log_ == nullptr ? absl::OkStatus() : ack_log_->Flush();
@@ -258,14 +220,7 @@ class WriteRun {
     progress.elapsed = Since(start_);
     progress.interval = interval;
     progress.vdl = volume_.vdl();
-    {
-      const std::lock_guard lock(tally_->mutex);
-      progress.acked = tally_->acked;
-      progress.failed = tally_->failed;
-      progress.unknown = tally_->unknown;
-      progress.interval_commit_us = std::exchange(tally_->interval_us, {});
-    }
-    progress.interval_acked = progress.interval_commit_us.count();
+    tally_->Fill(progress);
     last_progress_ = steady_clock::now();
     options_.progress(progress);
   }
@@ -273,16 +228,24 @@ class WriteRun {
   WriteResult Summarize(const compute::VolumeStatistics& before) {
     const compute::VolumeStatistics after = volume_.Statistics();
     WriteResult result;
+    result.write_quorum = write_quorum_;
+    result.count_at = count_at_;
     result.elapsed = elapsed_;
-    const std::lock_guard lock(tally_->mutex);
-    result.acked = tally_->acked;
-    result.failed = tally_->failed;
-    result.unknown = tally_->unknown;
-    result.ended = tally_->ended;
-    result.commit_us = tally_->commit_us;
+    if (schedule_.has_value()) {
+      result.offered = schedule_->Offered(next_, stopped_, options_.interrupted());
+      result.start_lag_us = start_lag_us_;
+      result.elapsed = std::max(elapsed_, schedule_->StartOf(next_));  // the last MTR's share
+    }
+    tally_->Fill(result);
     result.records = result.acked * options_.records_per_mtr;
-    result.boxcars = after.boxcar_bytes.count() - before.boxcar_bytes.count();
-    result.log_bytes = after.boxcar_bytes.sum() - before.boxcar_bytes.sum();
+    const auto of_acked = [&result](uint64_t sent) {  // all MTRs of a run are of one size
+      if (result.unknown == 0) return sent;
+      return static_cast<uint64_t>(static_cast<double>(sent) * static_cast<double>(result.acked) /
+                                   static_cast<double>(result.acked + result.unknown));
+    };
+    result.boxcars = of_acked(after.boxcar_bytes.count() - before.boxcar_bytes.count());
+    result.log_bytes = of_acked(after.boxcar_bytes.sum() - before.boxcar_bytes.sum());
+    result.sent_bytes = of_acked(after.log_bytes_sent - before.log_bytes_sent);
     for (size_t i = 0; i < result.ack_us.size(); ++i) {
       result.ack_us[i] = after.ack_us[i].Since(before.ack_us[i]);
     }
@@ -294,22 +257,41 @@ class WriteRun {
     return result;
   }
 
-  static constexpr size_t kAckBatch = 64;
-
   compute::Volume& volume_;
   const WriteOptions& options_;
+  const uint32_t write_quorum_;
+  const uint32_t count_at_;
   const uint64_t groups_;  // of neighbouring pages that one MTR writes
   const uint64_t slots_;   // records that fit a page
   const uint64_t base_;    // the first sequence: above those of every earlier run
-  const std::shared_ptr<Tally> tally_ = std::make_shared<Tally>();
+  const std::shared_ptr<Tally> tally_;
   std::unique_ptr<AckLogWriter> ack_log_;
   std::atomic<uint64_t> next_{0};  // the next MTR's number; the driver may look at it any time
   std::string bytes_;              // of whoever submits: the driver, or a completion that hands on
-  uint64_t in_flight_guess_ = 0;
   steady_clock::time_point start_;
   steady_clock::time_point last_progress_;
+  Duration stopped_;  // no MTR was started after it
   Duration elapsed_;
+  std::optional<RateSchedule> schedule_;
+  compute::Histogram start_lag_us_;
 };
+
+absl::Status CheckCountAt(const quorum::Manifest& manifest, const WriteOptions& options) {
+  if (options.count_at == 0) return absl::OkStatus();
+  const auto refuse = [&options](auto&&... parts) {
+    return absl::InvalidArgumentError(absl::StrCat("count at ", options.count_at, ": ", parts...));
+  };
+  if (manifest.pgs.empty()) return refuse("the volume has no segments");
+  const quorum::Membership& pg = manifest.pgs.front();
+  if (options.count_at > pg.copies()) return refuse("the volume has ", pg.copies(), " copies");
+  if (options.count_at < pg.write && !options.ack_log.empty()) {
+    return refuse("below the write quorum, ", pg.write, ", there is no promise for an ack log");
+  }
+  if (options.count_at != pg.write && options.pages > manifest.pages_per_pg) {
+    return refuse("acks are counted in one PG, which has ", manifest.pages_per_pg, " pages");
+  }
+  return absl::OkStatus();
+}
 
 absl::Status Check(const compute::Volume& volume, const WriteOptions& options) {
   const auto refuse = [](auto&&... parts) {
@@ -332,7 +314,11 @@ absl::Status Check(const compute::Volume& volume, const WriteOptions& options) {
 
 absl::StatusOr<WriteResult> RunWriteWorkload(compute::Volume& volume, const WriteOptions& options) {
   if (const absl::Status status = Check(volume, options); !status.ok()) return status;
-  return WriteRun(volume, options).Run();
+  const quorum::Manifest manifest = volume.Status().manifest;
+  if (const absl::Status status = CheckCountAt(manifest, options); !status.ok()) return status;
+  const uint32_t write_quorum =
+      manifest.pgs.empty() ? quorum::Membership().write : manifest.pgs.front().write;
+  return WriteRun(volume, options, write_quorum).Run();
 }
 
 }  // namespace hexad::workload

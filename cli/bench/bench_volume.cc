@@ -23,7 +23,7 @@ absl::Status CheckNobodyWrites(launcher::Launcher& launcher, const std::string& 
                       launcher.dir().Remembered(launcher::kBench)->pid),
          "", absl::StrCat("wait for it, or: ", launcher::Command({"kill", "bench"}))});
   }
-  const bool compute_runs = launcher.StateOf(launcher::kCompute) != launcher::ProcessState::kDown;
+  const bool compute_runs = launcher.WriterState() != launcher::ProcessState::kDown;
   if (name == launcher.record().volume && compute_runs && !force) {
     return launcher::Refused({absl::StrCat("volume ", name, " has a writer, the compute"),
                               "a second writer would fence it for good",
@@ -45,8 +45,8 @@ absl::Status CannotWrite(const std::string& name, const absl::Status& why) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<BenchVolume>> BenchVolume::Open(launcher::Launcher& launcher,
-                                                               const std::string& name,
-                                                               bool force) {
+                                                               const std::string& name, bool force,
+                                                               uint32_t pace_at_ack) {
   auto bench = std::unique_ptr<BenchVolume>(new BenchVolume(launcher));
   if (absl::Status alone = bench->BeTheOnlyOne(name, force); !alone.ok()) return alone;
   // Before the volume: a port that is taken must not cost another writer its volume.
@@ -59,6 +59,7 @@ absl::StatusOr<std::unique_ptr<BenchVolume>> BenchVolume::Open(launcher::Launche
   }
   compute::OpenOptions options;
   options.open_timeout = kOpenTimeout;
+  options.writer.pace_at_ack = pace_at_ack;
   const auto begin = std::chrono::steady_clock::now();
   auto volume = bench->cluster_->Open(name, options);
   if (!volume.ok()) return CannotWrite(name, volume.status());

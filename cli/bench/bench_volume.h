@@ -18,9 +18,10 @@ class BenchVolume {
  public:
   // Creates the volume on first use. Refused for the volume that the running compute writes to (it
   // would be fenced), unless `force`. FAILED_PRECONDITION while another bench runs here.
-  // UNAVAILABLE if the port of its metrics is in use.
+  // UNAVAILABLE if the port of its metrics is in use. `pace_at_ack`: as in WriterOptions.
   static absl::StatusOr<std::unique_ptr<BenchVolume>> Open(launcher::Launcher& launcher,
-                                                           const std::string& name, bool force);
+                                                           const std::string& name, bool force,
+                                                           uint32_t pace_at_ack = 0);
   ~BenchVolume();  // closes the volume and is forgotten
 
   compute::Volume& volume() { return *volume_; }

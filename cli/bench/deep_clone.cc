@@ -11,9 +11,9 @@
 #include "cli/bench/median.h"
 #include "cli/interrupt.h"
 #include "launcher/admin_client.h"
+#include "launcher/machine/micros_since.h"
 #include "launcher/machine/paste.h"
 #include "launcher/machine/wait.h"
-#include "launcher/micros_since.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {

@@ -21,7 +21,7 @@
 #include "cli/interrupt.h"
 #include "launcher/admin_client.h"
 #include "launcher/machine/explain.h"
-#include "launcher/micros_since.h"
+#include "launcher/machine/micros_since.h"
 #include "launcher/picture.h"
 #include "launcher/volumes.h"
 

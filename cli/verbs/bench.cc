@@ -37,6 +37,8 @@ struct BenchOptions {
 };
 
 constexpr Duration kTraceEvery = Duration::Millis(250);
+constexpr uint32_t kWriteQuorum = 4;  // of a volume that the bench creates
+constexpr uint32_t kOpenLoopDepth = 4'096;
 constexpr uint64_t kP50 = 5'000;  // of 10,000
 constexpr uint64_t kP99 = 9'900;
 
@@ -69,8 +71,17 @@ absl::Status WriteHtml(const Session& session, const std::string& file,
                .seconds = static_cast<double>(result.elapsed.millis()) / 1'000,
                .unit = "MTRs",
                .samples = std::move(samples)};
-  page.figures = MediansOf(page);
+  for (const std::string& warning : WarningsOf(result)) {
+    absl::StrAppend(&page.verdict, "; ", warning);
+    page.good = false;
+  }
+  if (result.acked > 0) page.figures = MediansOf(page);
+  if (result.count_at != result.write_quorum) {
+    page.figures.emplace_back(absl::StrCat("ack ", result.count_at),
+                              result.unsafe() ? "counts a commit: unsafe" : "counts a commit");
+  }
   for (size_t i = 0; i < result.ack_us.size(); ++i) {
+    if (result.ack_us[i].count() == 0) continue;
     page.figures.emplace_back(Micros(result.ack_us[i].Percentile(kP50)),
                               absl::StrCat("ack ", i + 1, " of ", result.ack_us.size()));
   }
@@ -111,11 +122,24 @@ absl::Status RunOnce(const Session& session, launcher::Launcher& launcher, Bench
   return result->ended.ok() ? told : EndedEarly(result->ended);
 }
 
+// Before the volume is opened, which fences its writer.
+absl::Status CheckAckLogIsAPromise(const workload::WriteOptions& write) {
+  if (write.ack_log.empty() || write.count_at == 0 || write.count_at >= kWriteQuorum) {
+    return absl::OkStatus();
+  }
+  return launcher::WrongUsage(
+      {absl::StrCat("--count-at ", write.count_at, " is unsafe, and cannot go with --ack-log"),
+       absl::StrCat("an ack log lists promises, and a commit is durable only at ack ",
+                    kWriteQuorum),
+       absl::StrCat("leave out --ack-log, or count at ", kWriteQuorum, " or more")});
+}
+
 absl::Status RunBenchWrite(const Session& session, const BenchOptions& options) {
+  if (absl::Status safe = CheckAckLogIsAPromise(options.write); !safe.ok()) return safe;
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto bench = BenchVolume::Open(*launcher, options.volume, options.force);
+  auto bench = BenchVolume::Open(*launcher, options.volume, options.force, options.write.count_at);
   if (!bench.ok()) return bench.status();
   session.Say(absl::StrCat("volume ", options.volume, " open for writing after ",
                            Micros(static_cast<uint64_t>((*bench)->opening().micros())), ", epoch ",
@@ -203,6 +227,7 @@ void AddScrub(CLI::App& bench, Session& session) {
 void AddBench(CLI::App& app, Session& session) {
   CLI::App* bench = app.add_subcommand("bench", "Measure");
   bench->require_subcommand(1);
+  AddBenchSweep(*bench, session);
   AddTimeTravel(*bench, session);
   AddOverwrites(*bench, session);
   AddScrub(*bench, session);
@@ -215,9 +240,18 @@ void AddBench(CLI::App& app, Session& session) {
   verb->add_option("--record-bytes", options->write.record_bytes, "Bytes that a record writes")
       ->check(number)
       ->capture_default_str();
-  verb->add_option("--depth", options->write.depth, "MTRs in flight")
-      ->check(number)
-      ->capture_default_str();
+  CLI::Option* depth = verb->add_option("--depth", options->write.depth,
+                                        "MTRs in flight; with --rate at most (4096)")
+                           ->check(number)
+                           ->capture_default_str();
+  CLI::Option* rate =
+      verb->add_option("--rate", options->write.rate,
+                       "Plan this many MTRs a second; each latency counts from its planned start")
+          ->check(CLI::Range(uint64_t{1}, uint64_t{10'000'000}));
+  CLI::Option* count_at =
+      verb->add_option("--count-at", options->write.count_at,
+                       "Count a commit at this ack, not when it is durable; below 4 is unsafe")
+          ->check(CLI::Range(1, launcher::kCopies));
   verb->add_option("--records-per-mtr", options->write.records_per_mtr, "Each on its own page")
       ->check(number)
       ->capture_default_str();
@@ -229,9 +263,10 @@ void AddBench(CLI::App& app, Session& session) {
   CLI::Option* html = AddHtml(*verb, options->html);
   verb->add_flag("--with-floor", options->with_floor,
                  "Alternate with the bare six-way stream and fsync, and print the ratios")
-      ->excludes(html);
+      ->excludes(html, rate, count_at);
   verb->add_flag("--force", options->force, "Even if it fences the compute");
-  verb->callback([&session, options] {
+  verb->callback([&session, options, depth, rate] {
+    if (rate->count() > 0 && depth->count() == 0) options->write.depth = kOpenLoopDepth;
     session.run = [&session, options] { return RunBenchWrite(session, *options); };
   });
 }

@@ -1,0 +1,114 @@
+# The options of run: their defaults, the help, and the refusals. Sourced by run.
+known_systems="hexad postgresql postgresql-4of6 postgresql-alone postgresql-hexad mariadb mariadb-hexad etcd dqlite"
+systems="hexad postgresql mariadb"
+loads="upsert pgbench-prepared oltp_insert oltp_update_non_index oltp_write_only oltp_point_select"
+clients="1 16 64"
+seconds=2
+rounds=2
+install=
+keep=
+bytes=
+
+usage() {
+  cat <<TEXT
+bench/peers/run [OPTIONS]: Hexad and other replicated databases side by side; about five minutes
+  --loads "LOAD ..."      of: upsert pgbench-simple pgbench-extended pgbench-prepared oltp_insert
+                          oltp_update_non_index oltp_update_index oltp_write_only oltp_read_write
+                          oltp_point_select, or another of sysbench's ($loads)
+  --clients "N ..."       connections at once ($clients)
+  --systems "SYSTEM ..."  ($systems), also postgresql-4of6 (five standbys, three of which must have a commit),
+                          etcd and dqlite (five members; they run upsert only),
+                          postgresql-alone, postgresql-hexad and mariadb-hexad (on volumes of Hexad)
+  --distance TIME         added to every link between zones, each way: 0.5ms, 500us; at most 100ms
+  --disk TIME             added to every fsync: 1ms. With either option every system runs through a relay,
+                          and the run measures what each waits for; 0ms shows what the delaying itself costs
+  --seconds N             of each cell ($seconds)
+  --rounds N              of all systems; a cell's figures are the medians ($rounds)
+  --long                  10 seconds, 5 rounds
+  --bytes                 log bytes for each of Hexad's MTRs, from the compute's /metrics (see hexad.sh)
+  --programs FOLDER       Hexad's programs (build/bin)
+  --install               installs the Debian packages that are missing (root or sudo)
+  --keep FILE             every single cell: load clients system tps p50 p99 errors/s
+TEXT
+}
+
+# WHAT NEXT
+refuse() {
+  printf 'peers: %s\n  next: %s\n' "$1" "$2" >&2
+  exit 2
+}
+
+# OPTION VALUE
+check_count() {
+  [[ $2 =~ ^[1-9][0-9]{0,5}$ ]] || refuse "$1 $2 is not a whole number from 1 to 999999" "$1 16"
+}
+
+# OPTION WORD...
+check_list() {
+  local option=$1 twice
+  shift
+  (($#)) || refuse "$option is empty" "bench/peers/run --help"
+  twice=$(printf '%s\n' "$@" | sort | uniq -d | head -n 1)
+  [[ -z $twice ]] || refuse "$option names $twice twice" "name it once"
+}
+
+# OPTION TIME: prints microseconds. The limit keeps a round trip well below the peers' election timeouts.
+microseconds() {
+  local fraction us=
+  if [[ $2 =~ ^([0-9]{1,6})(\.([0-9]{1,3}))?ms$ ]]; then
+    fraction=${BASH_REMATCH[3]}000
+    us=$((10#${BASH_REMATCH[1]} * 1000 + 10#${fraction:0:3}))
+  elif [[ $2 =~ ^([0-9]{1,9})us$ ]]; then
+    us=$((10#${BASH_REMATCH[1]}))
+  fi
+  [[ -n $us && $us -le 100000 ]] || refuse "$1 $2 is not a time from 0ms to 100ms, in whole microseconds" "$1 0.5ms, or $1 500us"
+  echo "$us"
+}
+
+# OPTION VALUE
+take_value() {
+  case $1 in
+    --loads) loads=$2 ;;
+    --clients) clients=$2 ;;
+    --systems) systems=$2 ;;
+    --seconds) check_count "$@"; seconds=$2 ;;
+    --rounds) check_count "$@"; rounds=$2 ;;
+    --distance) distance_us=$(microseconds "$@"); delayed=1 ;;
+    --disk) disk_us=$(microseconds "$@"); delayed=1 ;;
+    --programs)
+      [[ -d $2 ]] || refuse "--programs $2 is not a folder" "--programs build/bin"
+      programs=$(realpath -- "$2") ;;
+    --keep)
+      [[ -f $2 && -w $2 || ! -e $2 && -d $(dirname -- "$2") && -w $(dirname -- "$2") ]] ||
+        refuse "--keep $2 cannot be written" "name a file in a folder that exists"
+      keep=$(realpath -- "$2") ;;
+  esac
+}
+
+read_options() {
+  local word
+  while (($#)); do
+    case $1 in
+      --loads | --clients | --systems | --seconds | --rounds | --distance | --disk | --programs | --keep)
+        [[ $# -gt 1 && -n $2 && $2 != --* ]] || refuse "$1 needs a value" "bench/peers/run --help"
+        take_value "$1" "$2"
+        shift ;;
+      --long) seconds=10 rounds=5 ;;
+      --bytes) bytes=1 ;;
+      --install) install=1 ;;
+      --help) usage; exit 0 ;;
+      *) refuse "unknown option $1" "bench/peers/run --help" ;;
+    esac
+    shift
+  done
+  check_list --systems $systems
+  check_list --loads $loads
+  check_list --clients $clients
+  for word in $clients; do check_count --clients "$word"; done
+  for word in $systems; do
+    [[ " $known_systems " == *" $word "* ]] || refuse "unknown system $word" "choose of: $known_systems"
+    [[ -n $(for load in $loads; do systems_of "$load" | grep -xF "$word"; done) ]] ||
+      refuse "$word runs none of the loads $loads" "--loads upsert"
+  done
+  [[ -z $bytes || " $systems " == *" hexad "* ]] || refuse "--bytes counts the log of the system hexad" "add hexad to --systems"
+}

@@ -1,0 +1,125 @@
+#include "cli/bench/sweep/sweep_writer.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "launcher/faults.h"
+#include "launcher/machine/wait.h"
+#include "launcher/volumes.h"
+
+namespace hexad::sweep {
+namespace {
+
+constexpr launcher::Millis kCatchUpTimeout{60'000};
+constexpr uint64_t kWarmUpCommits = uint64_t{8} * kFaultDepth;
+
+}  // namespace
+
+workload::WriteOptions SweepWriter::Load(uint32_t depth, Duration duration) const {
+  return {.depth = depth,
+          .record_bytes = kRecordBytes,
+          .pages = kPages,
+          .duration = duration,
+          .interrupted = launcher_.options().interrupted};
+}
+
+void SweepWriter::Close() {
+  volume_.reset();
+  cluster_.reset();
+}
+
+absl::StatusOr<Duration> SweepWriter::Open(uint32_t pace_at_ack) {
+  Close();
+  auto cluster = launcher::ConnectToNodes(launcher_.dir(), launcher::kBench);
+  if (!cluster.ok()) return cluster.status();
+  cluster_ = *std::move(cluster);
+  absl::Status made =
+      launcher::EnsureVolume(launcher_, *cluster_, kVolume, {.page_size = kPageBytes});
+  if (!made.ok()) return made;
+  compute::OpenOptions options;
+  options.writer.pace_at_ack = pace_at_ack_ = pace_at_ack;
+  const auto begin = std::chrono::steady_clock::now();
+  auto volume = cluster_->Open(kVolume, options);
+  const std::chrono::nanoseconds took = std::chrono::steady_clock::now() - begin;
+  if (!volume.ok()) return volume.status();
+  volume_ = *std::move(volume);
+  return Duration::Nanos(took.count());
+}
+
+// The first commits after an opening wait for its streams, and belong in no slice.
+absl::Status SweepWriter::WarmUp() {
+  workload::WriteOptions load = Load(kFaultDepth, Duration());
+  load.count = kWarmUpCommits;
+  return Run(load).status();
+}
+
+absl::Status SweepWriter::PaceFor(uint32_t count_at) {
+  const uint32_t pace_at_ack = count_at < kWriteQuorum ? count_at : 0;
+  if (volume_ != nullptr && pace_at_ack == pace_at_ack_) return absl::OkStatus();
+  absl::Status opened = Open(pace_at_ack).status();
+  return opened.ok() ? WarmUp() : opened;
+}
+
+// A node keeps up if it has reached what was durable at the last look.
+absl::Status SweepWriter::AwaitCatchUp(const std::function<absl::Status()>& between_looks) {
+  Lsn durable = Lsn::Max();
+  return launcher::WaitUntil({"all six nodes to keep up with the writer", kCatchUpTimeout, "",
+                              launcher_.options().interrupted},
+                             [&]() -> absl::StatusOr<bool> {
+                               if (absl::Status done = between_looks(); !done.ok()) return done;
+                               const compute::VolumeStatus status = volume_->Status();
+                               const Lsn before = std::exchange(durable, status.vdl);
+                               return std::ranges::all_of(
+                                   status.pgs.front().members, [before](const auto& member) {
+                                     return member.begun && !member.lagging && member.scl >= before;
+                                   });
+                             });
+}
+
+absl::Status SweepWriter::AwaitAllNodes() {
+  if (absl::Status opened = Open().status(); !opened.ok()) return opened;
+  return AwaitCatchUp([this] { return WarmUp(); });
+}
+
+absl::Status SweepWriter::AwaitAllNodesBesideALoad() {
+  return AwaitCatchUp([] { return absl::OkStatus(); });
+}
+
+absl::StatusOr<uint64_t> SweepWriter::Fsyncs() const {
+  uint64_t fsyncs = 0;
+  for (const launcher::NodeRecord& node : launcher_.record().nodes) {
+    auto block = launcher::FaultsOfProcess(launcher_.dir(), node.id);
+    if (!block.ok()) return block.status();
+    fsyncs += (*block)->syncs;
+  }
+  return fsyncs;
+}
+
+absl::StatusOr<workload::WriteResult> SweepWriter::Run(const workload::WriteOptions& load) {
+  auto run = workload::RunWriteWorkload(*volume_, load);
+  if (run.ok() && !run->ended.ok()) return run->ended;
+  return run;
+}
+
+absl::StatusOr<Slice> SweepWriter::Attempt(const workload::WriteOptions& load) {
+  if (absl::Status paced = PaceFor(load.count_at); !paced.ok()) return paced;
+  const auto before = Fsyncs();
+  if (!before.ok()) return before.status();
+  auto run = workload::RunWriteWorkload(*volume_, load);
+  if (!run.ok()) return run.status();
+  if (load.interrupted()) return absl::CancelledError("interrupted");
+  if (run->failed > 0) return run->ended;
+  const auto after = Fsyncs();
+  if (!after.ok()) return after.status();
+  commits_ += run->acked;
+  return Slice{*std::move(run), *after - *before};
+}
+
+absl::StatusOr<Slice> SweepWriter::Measure(const workload::WriteOptions& load) {
+  auto slice = Attempt(load);
+  if (slice.ok() && !slice->run.ended.ok()) return slice->run.ended;
+  return slice;
+}
+
+}  // namespace hexad::sweep
