@@ -1,26 +1,33 @@
 # The hexad command.
 file(GLOB cli_sources CONFIGURE_DEPENDS *.cc verbs/*.cc verify/*.cc bench/*.cc demo/*.cc console/*.cc)
 list(FILTER cli_sources EXCLUDE REGEX "/main\\.cc$")
+file(GLOB sweep_sources CONFIGURE_DEPENDS bench/sweep/*.cc)
 
-# The page of hexad console, as a source file.
+# The files of a page as the library hexad_NAME_page, in namespace hexad::NAME.
+function(hexad_page name folder header)
+  set(source ${CMAKE_CURRENT_BINARY_DIR}/${name}_page_files.cc)
+  file(GLOB files CONFIGURE_DEPENDS ${folder}/*)
+  add_custom_command(
+    OUTPUT ${source}
+    COMMAND ${CMAKE_COMMAND} -D FOLDER=${folder} -D HEADER=${header} -D SPACE=hexad::${name} -D OUTPUT=${source}
+            -P ${PROJECT_SOURCE_DIR}/cmake/EmbedPage.cmake
+    DEPENDS ${files} ${PROJECT_SOURCE_DIR}/cmake/EmbedPage.cmake
+    VERBATIM)
+  add_library(hexad_${name}_page STATIC ${source})
+  target_link_libraries(hexad_${name}_page PRIVATE hexad_flags)
+endfunction()
+
 set(page_folder ${CMAKE_CURRENT_SOURCE_DIR}/console/page)
 if(NOT EXISTS ${page_folder}/index.html)
   set(page_folder ${CMAKE_CURRENT_BINARY_DIR}/page)
   file(WRITE ${page_folder}/index.html "<!doctype html><title>Hexad</title><p>The page of hexad console is not built in.")
 endif()
-file(GLOB page_files CONFIGURE_DEPENDS ${page_folder}/*)
-add_custom_command(
-  OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc
-  COMMAND ${CMAKE_COMMAND} -D FOLDER=${page_folder} -D OUTPUT=${CMAKE_CURRENT_BINARY_DIR}/page_files.cc
-          -P ${PROJECT_SOURCE_DIR}/cmake/EmbedPage.cmake
-  DEPENDS ${page_files} ${PROJECT_SOURCE_DIR}/cmake/EmbedPage.cmake
-  VERBATIM)
-add_library(hexad_console_page STATIC ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
-target_link_libraries(hexad_console_page PRIVATE hexad_flags)
+hexad_page(console ${page_folder} cli/console/page_files.h)
+hexad_page(sweep ${CMAKE_CURRENT_SOURCE_DIR}/bench/sweep/page cli/bench/sweep/page_files.h)
 
-hexad_library(hexad_cli SOURCES ${cli_sources} sqlite/file_server.cc sqlite/read_lease.cc
-              LINK hexad_engines hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11
-                   PkgConfig::libpq civetweb::civetweb hexad_console_page
+hexad_library(hexad_cli SOURCES ${cli_sources} sqlite/file_server.cc sqlite/read_lease.cc ${sweep_sources}
+              LINK hexad_engines hexad_recovery hexad_launcher_repair hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11
+                   PkgConfig::libpq civetweb::civetweb hexad_console_page hexad_sweep_page absl::str_format
               APART bench/deep_clone.cc bench/floor_rounds.cc bench/overwrites_bench.cc bench/scrub_bench.cc
                     bench/time_travel_bench.cc)
 

@@ -65,12 +65,6 @@ FolderAnswer Ask(const launcher::Launcher& launcher, std::string question, std::
   return answer;
 }
 
-// Empty if the folder is not refused.
-std::string WhyRefused(const launcher::Launcher& launcher, const std::string& node) {
-  const FolderAnswer reason = Ask(launcher, "--why-stopped", launcher.dir().data_folder(node));
-  return reason.ok ? reason.text : "";
-}
-
 absl::StatusOr<ProcessNames> NodesOf(const launcher::Launcher& launcher,
                                      const std::vector<std::string>& targets) {
   const bool all = targets == std::vector<std::string>{"all"};
@@ -91,6 +85,11 @@ absl::StatusOr<ProcessNames> NodesOf(const launcher::Launcher& launcher,
 
 }  // namespace
 
+std::string WhyRefused(const launcher::Launcher& launcher, const std::string& node) {
+  const FolderAnswer reason = Ask(launcher, "--why-stopped", launcher.dir().data_folder(node));
+  return reason.ok ? reason.text : "";
+}
+
 ProcessNames CheckDataFolders(const launcher::Launcher& launcher,
                               const launcher::ClusterPicture& cluster, Findings& findings) {
   ProcessNames refused;
@@ -99,12 +98,14 @@ ProcessNames CheckDataFolders(const launcher::Launcher& launcher,
     const std::string reason = WhyRefused(launcher, node.id);
     if (reason.empty()) continue;
     refused.push_back(node.id);
-    findings.push_back({Severity::kProblem, node.id + " refuses its data folder",
-                        absl::StrCat("it stopped after a failed write (", reason,
-                                     "), and what the disk holds was not verified since"),
-                        absl::StrCat(launcher::Command({"doctor", "--accept", node.id}),
-                                     " (reads all of the folder, and gives it back if nothing that "
-                                     "was confirmed is missing)")});
+    findings.push_back(
+        {Severity::kProblem, node.id + " refuses its data folder",
+         absl::StrCat("it stopped after a failed write (", reason,
+                      "), and what the disk holds was not verified since"),
+         absl::StrCat(launcher::Command({"doctor", "--accept", node.id}),
+                      " (reads all of the folder, and gives it back if nothing that "
+                      "was confirmed is missing), or ",
+                      launcher::Command({"wipe", node.id}), " (its peers fill it again)")});
   }
   return refused;
 }
@@ -133,7 +134,7 @@ absl::Status AcceptDataFolders(const Session& session, const launcher::Launcher&
        "a folder is given back only if it was read whole, and nothing that was "
        "confirmed is missing",
        absl::StrCat("if the folder is damaged: ", launcher::Command({"wipe", lost.front()}),
-                    " (it comes back amnesiac)")});
+                    " (its peers fill it again)")});
 }
 
 }  // namespace hexad::cli

@@ -12,6 +12,9 @@
 
 namespace hexad::cli {
 
+// The failed write after which the node's store stopped; empty if the folder is not refused.
+std::string WhyRefused(const launcher::Launcher& launcher, const std::string& node);
+
 // Adds a finding for each node that is down and refuses its folder. Returns these nodes.
 launcher::ProcessNames CheckDataFolders(const launcher::Launcher& launcher,
                                         const launcher::ClusterPicture& cluster,

@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/data_folders.h"
 #include "cli/format.h"
+#include "cli/repair_text.h"
 #include "launcher/machine/paste.h"
 #include "launcher/machine/ports.h"
 #include "launcher/slack.h"
@@ -29,8 +31,91 @@ Finding Problem(std::string what, std::string why, std::string next) {
   return {Severity::kProblem, std::move(what), std::move(why), std::move(next)};
 }
 
+Finding AmnesiaOf(const launcher::Launcher& launcher, const launcher::NodePicture& node) {
+  const std::string folder = launcher.dir().data_folder(node.id);
+  if (node.other_cluster != 0) {
+    return Problem(
+        node.id + " is amnesiac: its disk belongs to another cluster",
+        absl::StrCat(folder, " is of cluster ", absl::Hex(node.other_cluster, absl::kZeroPad16),
+                     ", or was left behind by hexad recover; it counts for no quorum"),
+        absl::StrCat("move that folder away if you need it, then: ",
+                     launcher::Command({"wipe", node.id})));
+  }
+  return Problem(node.id + " is amnesiac",
+                 absl::StrCat(folder,
+                              " was deleted or replaced, and the empty disk has not joined "
+                              "the cluster; it counts for no quorum"),
+                 absl::StrCat(launcher::Command({"up"}), " lets it join, and its peers fill it"));
+}
+
+Finding FindingOf(const WaitText& wait) {
+  using For = launcher::RepairWait::For;
+  const launcher::RepairWait& first = wait.first;
+  switch (first.what) {
+    case For::kDisk:
+      return Problem(
+          wait.what, first.why,
+          absl::StrCat(launcher::Command({"up"}), ", or ", launcher::Command({"wipe", first.node}),
+                       ", or ", launcher::Command({"node", "add", "--help"})));
+    case For::kQuorum:
+      return Problem(wait.what, first.why,
+                     absl::StrCat("bring nodes back: ", launcher::Command({"up"}),
+                                  "; if they are gone for good: ", launcher::Command({"recover"})));
+    case For::kRecover:
+      return Problem(wait.what, first.why, launcher::Command({"recover"}));
+    case For::kOther:
+      break;
+  }
+  return {Severity::kNote, wait.what, first.why, launcher::Command({"status", "--watch"})};
+}
+
+void CheckRepairOf(const launcher::NodePicture& node, Findings& findings) {
+  const std::string watch = launcher::Command({"status", "--watch"});
+  if (node.filling && !node.filling->trouble.empty()) {
+    findings.push_back(Problem(
+        absl::StrCat("the filling of ", node.id, " stands at ", node.filling->percent, " %"),
+        node.filling->trouble, launcher::Command({"logs", node.id})));
+  } else if (node.filling) {
+    findings.push_back(
+        {Severity::kNote, FillText(node), "it counts for a PG once it has all of it", watch});
+  }
+  if (node.abstains) {
+    findings.push_back({Severity::kNote, node.id + " has no vote for names yet",
+                        "its disk is new; it votes once four other founders have decided every "
+                        "name anew",
+                        watch});
+  }
+  if (node.replaced_in_ms) {
+    findings.push_back(
+        {Severity::kNote, absl::StrCat(node.id, " is silent for ", Roughly(node.silent_ms)),
+         absl::StrCat("in ", Roughly(*node.replaced_in_ms),
+                      " another disk takes its place, if its AZ has one"),
+         absl::StrCat(
+             launcher::Command({node.state == NodeState::kPaused ? "resume" : "restart", node.id}),
+             ", or ", launcher::Command({"hold", node.id, "--for", "1h"}))});
+  }
+  if (node.held_for_ms != 0) {
+    findings.push_back({Severity::kNote,
+                        absl::StrCat(node.id, " is held for another ", Roughly(node.held_for_ms)),
+                        "its silence starts no repair until then",
+                        launcher::Command({"hold", node.id, "--cancel"})});
+  }
+  if (node.drained && node.pgs != 0) {
+    findings.push_back({Severity::kNote, node.id + " is being drained",
+                        absl::StrCat("it still holds ", Count(node.pgs, "PG")), watch});
+  }
+}
+
 void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& node,
                Findings& findings) {
+  if (node.ended_by_itself &&
+      absl::StrContains(launcher.LastLogLines(node.id, 2), "lost synced writes")) {
+    findings.push_back(
+        Problem(node.id + " ended by itself: its store has stopped for good",
+                "its log ends with: " + launcher.LastLogLines(node.id, 2),
+                launcher::Command({"wipe", node.id}) + " (its peers fill it again)"));
+    return;
+  }
   switch (node.state) {
     case NodeState::kUp:
       if (!node.disk_full) return;
@@ -58,14 +143,7 @@ void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& 
                                               launcher::Command({"restart", node.id}))));
       return;
     case NodeState::kAmnesiac:
-      findings.push_back(Problem(
-          node.id + " is amnesiac",
-          absl::StrCat("its disk is not the one that was admitted when the cluster was formed: ",
-                       launcher.dir().data_folder(node.id),
-                       " was deleted or replaced. What it says proves nothing, so it counts for "
-                       "no quorum"),
-          absl::StrCat("put the old folder back, then: ",
-                       launcher::Command({"restart", node.id}))));
+      findings.push_back(AmnesiaOf(launcher, node));
       return;
   }
 }
@@ -132,8 +210,15 @@ void CheckProcesses(const launcher::Launcher& launcher, const launcher::ClusterP
                                launcher::Command({"restart", "compute"})));
   }
   if (cluster.compute == ProcessState::kPaused) {
+    findings.push_back(Problem(cluster.writer + " is paused", "SIGSTOP",
+                               launcher::Command({"resume", cluster.writer})));
+  }
+  for (const launcher::ComputePicture& compute : cluster.computes) {
+    const std::string& id = compute.record.id;
+    if (id == cluster.writer || compute.role == "writer" || compute.role == "standby") continue;
     findings.push_back(
-        Problem("compute is paused", "SIGSTOP", launcher::Command({"resume", "compute"})));
+        Problem(absl::StrCat(id, " is ", compute.role), "it cannot take over from a lost writer",
+                launcher::Command({compute.role == "paused" ? "resume" : "restart", id})));
   }
 }
 
@@ -176,13 +261,32 @@ void CheckPorts(const launcher::Launcher& launcher, Findings& findings) {
 // What brings a write quorum back. To start what runs already would change nothing.
 std::string WayToAQuorum(const launcher::VolumeSlack& slack,
                          const launcher::ClusterPicture& cluster) {
+  if (std::ranges::count(cluster.waits, launcher::RepairWait::For::kRecover,
+                         &launcher::RepairWait::what) > 0) {
+    return launcher::Command({"recover"});
+  }
   if (slack.full != 0) return "make space on their disks; writing goes on by itself";
   const bool some_can_start =
       std::ranges::any_of(cluster.nodes, [](const launcher::NodePicture& node) {
         return node.state == NodeState::kDown || node.state == NodeState::kPaused;
       });
-  return some_can_start ? absl::StrCat("bring nodes back: ", launcher::Command({"up"}))
-                        : "see what is said of its nodes above; writing goes on by itself";
+  return some_can_start
+             ? absl::StrCat("bring nodes back: ", launcher::Command({"up"}),
+                            "; if they are gone for good: ", launcher::Command({"recover"}))
+             : "see what is said of its nodes above; writing goes on by itself";
+}
+
+void CheckRepairs(const launcher::ClusterPicture& cluster, Findings& findings) {
+  for (const launcher::NodePicture& node : cluster.nodes) CheckRepairOf(node, findings);
+  for (const WaitText& wait : WaitsInWords(cluster)) findings.push_back(FindingOf(wait));
+  for (const launcher::NodePicture& node : cluster.nodes) {
+    if (!node.slow) continue;
+    const SlowText slow = SlowInWords(node);
+    findings.push_back(
+        {Severity::kNote, slow.what, slow.figure,
+         absl::StrCat("commits do not wait for it while four others are fast; if it stays slow: ",
+                      launcher::Command({"replace", node.id, "--dry-run"}))});
+  }
 }
 
 void CheckVolumes(const launcher::ClusterPicture& cluster, Findings& findings) {
@@ -203,13 +307,18 @@ void CheckVolumes(const launcher::ClusterPicture& cluster, Findings& findings) {
       findings.push_back(Problem(
           absl::StrCat("volume ", volume.name, " is ", volume.mode, " at ", volume.writer),
           volume.reason,
-          volume.mode == "fenced" ? launcher::Command({"restart", "compute"})
+          volume.mode == "fenced" ? launcher::Command({"restart", cluster.writer})
                                   : "writing goes on by itself once enough nodes store it"));
     }
   }
 }
 
 Findings Examine(launcher::Launcher& launcher) {
+  if (const absl::Status idle = launcher.dir().CheckNotRecovering(); !idle.ok()) {
+    // Every other finding would follow from it, and advise a command that is refused.
+    const launcher::Story story = launcher::StoryOf(idle);
+    return {Problem(story.what, story.why, story.next)};
+  }
   Findings findings;
   const launcher::ClusterPicture cluster = launcher::Look(launcher);
   CheckPrograms(launcher, findings);
@@ -218,7 +327,9 @@ Findings Examine(launcher::Launcher& launcher) {
   CheckFaults(launcher, cluster, findings);
   CheckStrays(launcher, findings);
   CheckPorts(launcher, findings);
-  if (!cluster.UpNodes().empty()) CheckVolumes(cluster, findings);
+  if (cluster.UpNodes().empty()) return findings;
+  CheckRepairs(cluster, findings);
+  CheckVolumes(cluster, findings);
   return findings;
 }
 

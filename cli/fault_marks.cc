@@ -48,9 +48,9 @@ bool SlowLasts(const FaultEntry& fault, const SufferedNow& now) {
           }));
 }
 
-// A restart is over when the command ends. A bench that was killed does not come back.
+// A restart or a wipe is over when the node runs again. A bench that was killed does not come back.
 bool IsOverAtOnce(const FaultEntry& fault) {
-  return fault.what == "restart" ||
+  return fault.what == "restart" || fault.what == "wipe" ||
          (fault.what == "kill" && Has(fault.processes, launcher::kBench));
 }
 
@@ -104,7 +104,7 @@ bool Lasts(const FaultEntry& fault, const SufferedNow& now) {
   if (fault.what == "pause") return AnyIs(ProcessState::kPaused, fault, now);
   if (fault.what == "cut") return CutLasts(fault, now);
   if (fault.what == "slow") return SlowLasts(fault, now);
-  return fault.what == "wipe";  // the copy is gone for good
+  return false;
 }
 
 void NoteFaults(const Session& session, const launcher::Launcher& launcher,
@@ -126,7 +126,13 @@ void NoteFaults(const Session& session, const launcher::Launcher& launcher,
 }
 
 void NoteDown(const Session& session, const launcher::Launcher& launcher) {
-  EndThoseThat([](const FaultEntry& fault) { return fault.what != "wipe"; }, session, launcher);
+  EndThoseThat([](const FaultEntry&) { return true; }, session, launcher);
+}
+
+void NoteRemoved(const Session& session, const launcher::Launcher& launcher,
+                 const std::string& node) {
+  EndThoseThat([&](const FaultEntry& fault) { return fault.processes == std::vector{node}; },
+               session, launcher);
 }
 
 }  // namespace hexad::cli

@@ -23,8 +23,11 @@ launcher::FaultEntry FaultNow(const Session& session, const launcher::LinkPlan& 
 // any more, and begins `begun` if it has taken place.
 void NoteFaults(const Session& session, const launcher::Launcher& launcher,
                 const std::optional<launcher::FaultEntry>& begun = {});
-// Everything was stopped on purpose: only data that is lost stays lost.
+// Everything was stopped on purpose, so every fault ends.
 void NoteDown(const Session& session, const launcher::Launcher& launcher);
+// The faults of a node end with the node.
+void NoteRemoved(const Session& session, const launcher::Launcher& launcher,
+                 const std::string& node);
 
 // What a fault is compared with to tell whether it lasts.
 struct SufferedNow {

@@ -10,6 +10,9 @@
 #include <thread>
 #include <utility>
 
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+
 namespace hexad::cli {
 namespace {
 
@@ -20,6 +23,14 @@ std::atomic<bool> interrupted{false};
 static_assert(std::atomic<bool>::is_always_lock_free, "set from a signal handler");
 
 int noted = -1;  // an eventfd: the thread that waits for a signal sleeps on it
+
+ABSL_CONST_INIT absl::Mutex last_clean_up_mutex(absl::kConstInit);
+const std::function<void()>* last_clean_up ABSL_GUARDED_BY(last_clean_up_mutex) = nullptr;
+
+void RunLastCleanUp() {
+  const absl::MutexLock lock(&last_clean_up_mutex);
+  if (last_clean_up != nullptr) (*last_clean_up)();
+}
 
 void Note(int) {
   interrupted = true;
@@ -50,9 +61,20 @@ void EndWhenInterrupted(std::function<void()> end) {
     while (eventfd_read(noted, &signals) != 0) {
     }
     std::this_thread::sleep_for(kPatience);
+    RunLastCleanUp();
     end();
   }).detach();
   Watch(0);
+}
+
+BeforeForcedEnd::BeforeForcedEnd(std::function<void()> clean_up) : clean_up_(std::move(clean_up)) {
+  const absl::MutexLock lock(&last_clean_up_mutex);
+  last_clean_up = &clean_up_;
+}
+
+BeforeForcedEnd::~BeforeForcedEnd() {
+  const absl::MutexLock lock(&last_clean_up_mutex);
+  last_clean_up = nullptr;
 }
 
 }  // namespace hexad::cli

@@ -15,4 +15,17 @@ bool Interrupted();
 // its own, which must not return.
 void EndWhenInterrupted(std::function<void()> end);
 
+// While it lives, `clean_up` is called before that `end`, on the same thread. The verb's own thread
+// still runs then. REQUIRES: one at a time.
+class BeforeForcedEnd {
+ public:
+  explicit BeforeForcedEnd(std::function<void()> clean_up);
+  ~BeforeForcedEnd();  // waits for a call that is under way
+  BeforeForcedEnd(const BeforeForcedEnd&) = delete;
+  BeforeForcedEnd& operator=(const BeforeForcedEnd&) = delete;
+
+ private:
+  const std::function<void()> clean_up_;
+};
+
 }  // namespace hexad::cli

@@ -51,7 +51,8 @@ std::vector<std::string> FlagsOf(const CLI::App* app) {
 
 std::vector<std::string> VerbsOf(const CLI::App* app) {
   std::vector<std::string> verbs;
-  for (const CLI::App* verb : app->get_subcommands([](const CLI::App*) { return true; })) {
+  for (const CLI::App* verb :
+       app->get_subcommands([](const CLI::App* one) { return !one->get_group().empty(); })) {
     verbs.push_back(verb->get_name());
   }
   return verbs;

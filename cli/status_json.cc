@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "cli/repair_text.h"
 #include "cli/status_view.h"
 #include "cli/target.h"
 
@@ -25,6 +26,66 @@ Json ToJson(const std::optional<launcher::RefillPicture>& refill) {
           {"ended_ms", refill->ended_ms == 0 ? Json(nullptr) : Json(refill->ended_ms)}};
 }
 
+Json NumberOrNull(const std::optional<uint64_t>& number) {
+  return number ? Json(*number) : Json(nullptr);
+}
+
+Json ToJson(const launcher::FillPicture& fill) {
+  return {{"percent", fill.percent},
+          {"bytes_per_s", fill.bytes_per_s},
+          {"left_s", NumberOrNull(fill.left_s)},
+          {"trouble", TextOrNull(fill.trouble)}};
+}
+
+Json ToJson(const std::vector<launcher::ReplacingPicture>& changes) {
+  Json list = Json::array();
+  for (const launcher::ReplacingPicture& change : changes) {
+    list.push_back(
+        {{"leaving", change.leaving}, {"joining", change.joining}, {"both", change.both}});
+    list.back().update(ToJson(change.fill));
+  }
+  return list;
+}
+
+Json ToJson(const launcher::NodePicture& node) {
+  Json filling = nullptr;
+  if (node.filling) {
+    filling = ToJson(*node.filling);
+    filling["pgs"] = node.pgs_to_fill;
+  }
+  Json slow = nullptr;
+  if (node.slow) {
+    slow = {
+        {"what", SlowInWords(node).part}, {"us", node.slow->us}, {"peers_us", node.slow->peers_us}};
+  }
+  return {{"id", node.id},
+          {"az", node.az},
+          {"address", node.address},
+          {"metrics", node.metrics},
+          {"pid", node.pid == 0 ? Json(nullptr) : Json(node.pid)},
+          {"state", launcher::NameOf(node.state)},
+          {"disk_bytes", node.disk_bytes == 0 ? Json(nullptr) : Json(node.disk_bytes)},
+          {"incarnation", node.incarnation == 0 ? Json(nullptr) : Json(Hex(node.incarnation))},
+          {"pgs", node.pgs},
+          {"filling", filling},
+          {"slow", slow},
+          {"abstains", node.abstains},
+          {"silent_ms", node.silent_ms == 0 ? Json(nullptr) : Json(node.silent_ms)},
+          {"replaced_in_ms", NumberOrNull(node.replaced_in_ms)},
+          {"held_for_ms", node.held_for_ms == 0 ? Json(nullptr) : Json(node.held_for_ms)},
+          {"drained", node.drained}};
+}
+
+Json ToJson(const std::vector<launcher::RepairWait>& waits) {
+  Json list = Json::array();
+  for (const launcher::RepairWait& wait : waits) {
+    list.push_back({{"pg", wait.pg == 0 ? Json(nullptr) : Json(Hex(wait.pg))},
+                    {"node", TextOrNull(wait.node)},
+                    {"why", wait.why}});
+  }
+  return list;
+}
+
 // A volume's name for its PGs, as people count them: main/0, main/1.
 Json ToJson(const launcher::PgPicture& pg) {
   Json segments = Json::array();
@@ -32,7 +93,7 @@ Json ToJson(const launcher::PgPicture& pg) {
     segments.push_back(
         {{"node", segment.node},
          {"scl", segment.scl},
-         {"lag_records", segment.lag_records ? Json(*segment.lag_records) : Json(nullptr)},
+         {"lag_records", NumberOrNull(segment.lag_records)},
          {"state", segment.state},
          {"last_ack_us", segment.last_ack_us == 0 ? Json(nullptr) : Json(segment.last_ack_us)},
          {"refill", ToJson(segment.refill)}});
@@ -40,7 +101,8 @@ Json ToJson(const launcher::PgPicture& pg) {
   return {{"id", Hex(pg.membership.pg.value())},
           {"membership_epoch", pg.membership.epoch.value()},
           {"pgcl", pg.pgcl},
-          {"segments", segments}};
+          {"segments", segments},
+          {"replacing", ToJson(pg.replacing)}};
 }
 
 Json ServerJson(const launcher::VolumePicture& volume) {
@@ -111,25 +173,26 @@ Json ToJson(const quorum::Slack& slack) {
 
 Json StatusJson(const launcher::ClusterPicture& cluster) {
   Json nodes = Json::array();
-  for (const launcher::NodePicture& node : cluster.nodes) {
-    nodes.push_back(
-        {{"id", node.id},
-         {"az", node.az},
-         {"address", node.address},
-         {"metrics", node.metrics},
-         {"pid", node.pid == 0 ? Json(nullptr) : Json(node.pid)},
-         {"state", launcher::NameOf(node.state)},
-         {"disk_bytes", node.disk_bytes == 0 ? Json(nullptr) : Json(node.disk_bytes)},
-         {"incarnation", node.incarnation == 0 ? Json(nullptr) : Json(Hex(node.incarnation))}});
-  }
+  for (const launcher::NodePicture& node : cluster.nodes) nodes.push_back(ToJson(node));
   Json volumes = Json::array();
   for (const launcher::VolumePicture& volume : cluster.volumes) {
     volumes.push_back(ToJson(volume, cluster));
+  }
+  Json computes = Json::array();
+  for (const launcher::ComputePicture& compute : cluster.computes) {
+    computes.push_back({{"id", compute.record.id},
+                        {"az", compute.record.az},
+                        {"role", compute.role},
+                        {"pid", compute.pid == 0 ? Json(nullptr) : Json(compute.pid)},
+                        {"sql", compute.record.sql}});
   }
   const launcher::ClusterSlack slack = launcher::SlackOf(cluster);
   return {{"nodes", nodes},
           {"volumes", volumes},
           {"can_lose", {{"write", ToJson(slack.write)}, {"read", ToJson(slack.read)}}},
+          {"repair_waits", ToJson(cluster.waits)},
+          {"computes", computes},
+          {"connect", TextOrNull(cluster.connect)},
           {"test_cluster", cluster.test_cluster},
           {"faults", ToJson(cluster.faults)}};
 }

@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
+#include "cli/repair_text.h"
 #include "cli/status_view.h"
 #include "cli/table.h"
 #include "cli/target.h"
@@ -13,10 +14,10 @@ namespace {
 
 using launcher::NodeState;
 
-Colour ColourOf(NodeState state) {
-  switch (state) {
+Colour ColourOf(const launcher::NodePicture& node) {
+  switch (node.state) {
     case NodeState::kUp:
-      return Colour::kGood;
+      return node.filling || node.slow ? Colour::kWarning : Colour::kGood;
     case NodeState::kPaused:
     case NodeState::kSilent:
       return Colour::kWarning;
@@ -28,10 +29,19 @@ Colour ColourOf(NodeState state) {
 }
 
 // People want to know why a running process counts as down.
-std::string Shown(const launcher::NodePicture& node) {
+std::string ConditionOf(const launcher::NodePicture& node) {
   if (node.state == NodeState::kSilent) return "silent";
-  if (node.state == NodeState::kUp && node.disk_full) return "disk full";
-  return launcher::NameOf(node.state);
+  if (node.state != NodeState::kUp) return launcher::NameOf(node.state);
+  if (node.disk_full) return "disk full";
+  if (node.filling) return absl::StrCat("filling ", node.filling->percent, " %");
+  return node.slow ? absl::StrCat("slow ", SlowInWords(node).part) : "up";
+}
+
+std::string Shown(const launcher::NodePicture& node) {
+  std::string shown = ConditionOf(node);
+  if (node.held_for_ms != 0) absl::StrAppend(&shown, ", held for ", Roughly(node.held_for_ms));
+  if (node.drained) absl::StrAppend(&shown, node.pgs == 0 ? ", drained" : ", draining");
+  return shown;
 }
 
 // A node's segments over all volumes: the highest SCL, what it lacks, and its slowest last ack.
@@ -46,7 +56,7 @@ NodeTotals TotalsOf(const launcher::ClusterPicture& cluster, const std::string& 
   for (const launcher::VolumePicture& volume : cluster.volumes) {
     for (const launcher::PgPicture& pg : volume.pgs) {
       for (const launcher::SegmentPicture& segment : pg.segments) {
-        if (segment.node != node) continue;
+        if (segment.node != node || !segment.whole) continue;
         totals.scl = std::max(totals.scl, segment.scl);
         totals.lag_records += segment.lag_records.value_or(0);
         totals.last_ack_us = std::max(totals.last_ack_us, segment.last_ack_us);
@@ -72,13 +82,14 @@ void PrintNodes(const launcher::ClusterPicture& cluster, bool colour, std::ostre
     const auto known = [&](bool is_known, const std::string& text) {
       return is_known ? text : std::string("-");
     };
+    const bool has_log = answers && (!node.filling || node.pgs_to_fill < node.pgs);
     table.AddRow({node.id,
                   node.az,
-                  {Shown(node), ColourOf(node.state)},
+                  {Shown(node), ColourOf(node)},
                   known(node.pid != 0, absl::StrCat(node.pid)),
                   node.address,
-                  known(answers, Thousands(totals.scl)),
-                  known(answers, Thousands(totals.lag_records)),
+                  known(has_log, Thousands(totals.scl)),
+                  known(has_log, Thousands(totals.lag_records)),
                   known(answers, Bytes(node.disk_bytes)),
                   known(answers && totals.last_ack_us != 0, Micros(totals.last_ack_us))});
   }
@@ -115,6 +126,27 @@ std::string WriteVerdict(const launcher::VolumePicture& volume, const launcher::
   return Paint("without a writer", Colour::kWarning, colour);
 }
 
+// Does a quorum of the PG count on a disk of this node that cannot serve?
+bool LacksCopy(const launcher::PgPicture& pg, const launcher::NodePicture& node) {
+  for (size_t i = 0; i < pg.segments.size(); ++i) {
+    if (pg.segments[i].node != node.id || !pg.membership.Counts(static_cast<int>(i))) continue;
+    if (node.state != NodeState::kUp || !pg.segments[i].whole) return true;
+  }
+  return false;
+}
+
+void PrintRepairs(const launcher::ClusterPicture& cluster, bool colour, std::ostream& out) {
+  if (const std::string repair = RepairText(cluster); !repair.empty()) {
+    out << "  " << Paint("Repair:", Colour::kWarning, colour) << " " << repair << "\n";
+  }
+  for (const launcher::NodePicture& node : cluster.nodes) {
+    if (!node.slow) continue;
+    const SlowText slow = SlowInWords(node);
+    out << "  " << Paint("Slow:", Colour::kWarning, colour) << " " << slow.what << ": "
+        << slow.figure << ".\n";
+  }
+}
+
 void PrintVolume(const launcher::VolumePicture& volume, const launcher::ClusterPicture& cluster,
                  bool colour, std::ostream& out) {
   const launcher::VolumeSlack slack = launcher::SlackOf(volume, cluster);
@@ -130,14 +162,27 @@ void PrintVolume(const launcher::VolumePicture& volume, const launcher::ClusterP
       << Verdict(slack.can_read, colour) << "   copies below " << slack.of << ": ";
   std::vector<std::string> missing;
   for (const launcher::NodePicture& node : cluster.nodes) {
-    const bool holds = std::ranges::any_of(volume.pgs, [&](const launcher::PgPicture& pg) {
-      return pg.membership.IndexOf(NodeId(node.id)).has_value();
-    });
-    if (holds && node.state != NodeState::kUp) missing.push_back(node.id);
+    const auto lacks = [&](const launcher::PgPicture& pg) { return LacksCopy(pg, node); };
+    if (std::ranges::any_of(volume.pgs, lacks)) missing.push_back(node.id);
   }
   out << (missing.empty() ? "none" : absl::StrCat("on ", absl::StrJoin(missing, ", "))) << "\n";
   out << "  Can lose now: " << CanLoseInWords(slack.write, slack.read) << ".\n";
   PrintPast(volume, out);
+}
+
+void PrintComputes(const launcher::ClusterPicture& cluster, bool colour, std::ostream& out) {
+  if (cluster.computes.empty()) return;
+  Table table({{"COMPUTE"}, {"AZ"}, {"ROLE"}, {"PID", Align::kRight}, {"SQL"}});
+  for (const launcher::ComputePicture& compute : cluster.computes) {
+    const bool good = compute.role == "writer" || compute.role == "standby";
+    table.AddRow({compute.record.id,
+                  compute.record.az,
+                  {compute.role, good ? Colour::kGood : Colour::kBad},
+                  compute.pid == 0 ? std::string("-") : absl::StrCat(compute.pid),
+                  compute.record.sql});
+  }
+  table.Print(out, colour);
+  out << "Connect:  psql '" << cluster.connect << "'\n";
 }
 
 // A cut of a whole AZ is many links: said in a few lines, the rest counted.
@@ -163,8 +208,10 @@ std::string Suggestions(const launcher::ClusterPicture& cluster) {
       std::ranges::find(cluster.nodes, NodeState::kPaused, &launcher::NodePicture::state);
   const bool healthy = std::ranges::all_of(cluster.nodes,
                                            [](const launcher::NodePicture& node) {
-                                             return node.state == NodeState::kUp && !node.disk_full;
+                                             return node.state == NodeState::kUp &&
+                                                    !node.disk_full && !node.filling && !node.slow;
                                            }) &&
+                       cluster.waits.empty() &&
                        std::ranges::all_of(cluster.volumes,
                                            [&](const launcher::VolumePicture& volume) {
                                              return launcher::TakesWrites(volume, cluster);
@@ -174,7 +221,12 @@ std::string Suggestions(const launcher::ClusterPicture& cluster) {
   if (!healthy) suggest({"doctor"});
   if (paused != cluster.nodes.end()) suggest({"resume", paused->id});
   if (down != cluster.nodes.end()) suggest({"restart", down->id});
-  if (cluster.compute == launcher::ProcessState::kPaused) suggest({"resume", "compute"});
+  if (cluster.compute == launcher::ProcessState::kPaused) suggest({"resume", cluster.writer});
+  for (const launcher::ComputePicture& compute : cluster.computes) {
+    if (compute.record.id == cluster.writer) continue;
+    if (compute.role == "down") suggest({"restart", compute.record.id});
+    if (compute.role == "paused") suggest({"resume", compute.record.id});
+  }
   const bool compute_down = cluster.compute == launcher::ProcessState::kDown;
   if (compute_down) suggest({"up"});
   if (healthy && !cluster.nodes.empty()) suggest({"kill", "az:" + cluster.nodes.back().az});
@@ -249,6 +301,8 @@ void PrintStatus(const launcher::ClusterPicture& cluster, const StatusText& how,
   out << "Cluster " << how.folder << "   " << Count(cluster.nodes.size(), "node") << ", "
       << Count(azs.size(), "AZ") << "   hexad " << HEXAD_VERSION << "\n";
   PrintNodes(cluster, how.colour, out);
+  PrintRepairs(cluster, how.colour, out);
+  PrintComputes(cluster, how.colour, out);
   for (const launcher::VolumePicture& volume : cluster.volumes) {
     PrintVolume(volume, cluster, how.colour, out);
   }

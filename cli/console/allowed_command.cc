@@ -27,11 +27,12 @@ struct Rule {
   bool can_be_forced;
   bool can_run_dry;
 };
-constexpr std::array<Rule, 11> kRules{{
+constexpr std::array<Rule, 12> kRules{{
     {"kill", 1, {}, "", true, true},
     {"pause", 1, {}, "", true, true},
     {"resume", 1, {}, "", true, true},
     {"restart", 1, {}, "", true, true},
+    {"wipe", 1, {}, "", false, true},  // never forced: the peers must be able to fill it again
     {"slow", 1, {"--disk", "--net"}, "", true, true},
     {"cut", 2, {}, "--one-way", true, true},
     {"heal", 0, {}, "", false, true},
@@ -112,7 +113,8 @@ class Reader {
       command_.words.push_back(word);
       return absl::OkStatus();
     }
-    if (++at_ == argv_.size() || !IsPlain(argv_[at_])) {
+    ++at_;
+    if (at_ == argv_.size() || !IsPlain(argv_[at_])) {
       return launcher::WrongUsage({absl::StrCat(option, " needs a value"), "", ""});
     }
     command_.words.push_back(absl::StrCat(option, "=", argv_[at_]));

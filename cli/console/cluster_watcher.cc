@@ -8,6 +8,7 @@
 #include "cli/console/history_event.h"
 #include "cli/console/state_event.h"
 #include "launcher/record_json.h"
+#include "process/read_file.h"
 
 namespace hexad::console {
 namespace {
@@ -17,7 +18,7 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds kLookEvery{330};  // a kill is on the page within half a second
 constexpr milliseconds kSecond{1'000};
-constexpr milliseconds kSearchEvery{5'000};
+constexpr milliseconds kSearchEvery{30'000};  // it reads every process of the machine
 constexpr milliseconds kLookPatience{1'000};
 
 Json GreetedNodes(const launcher::ClusterPicture& cluster) {
@@ -59,11 +60,14 @@ bool ClusterWatcher::IsDue(Clock::time_point& next, milliseconds every) {
 }
 
 void ClusterWatcher::FollowRecord() {
+  // To reload the folder searches all processes, so only a changed file is worth it.
+  const auto text = process::ReadFile(launcher_.dir().folder() + "/cluster.json");
+  if (!text.ok() || std::exchange(record_text_, *text) == *text) return;
   launcher::ClusterDir dir = launcher_.dir();
   if (!dir.Reload().ok()) return;  // the cluster was wiped: the console is about to end
   if (launcher::EncodeRecord(dir.record()) == launcher::EncodeRecord(launcher_.record())) return;
   launcher_ = launcher::Launcher(std::move(dir), launcher_.options());
-  prober_.MoveTo(launcher_.record().compute_sql);
+  answers_ = {};
 }
 
 Writer ClusterWatcher::WriterNow() const {
@@ -75,7 +79,9 @@ void ClusterWatcher::LookOnce() {
   const bool each_second = IsDue(next_second_, kSecond) || !newcomers.empty();
   if (each_second) FollowRecord();
   cluster_ = launcher::Look(launcher_, {.patience = kLookPatience,
-                                        .search_processes = IsDue(next_search_, kSearchEvery)});
+                                        .search_processes = IsDue(next_search_, kSearchEvery),
+                                        .kept = &answers_});
+  prober_.MoveTo(launcher_.record().FindCompute(cluster_.writer)->sql);
   const int64_t now = NowMillis();
   TellFaults(now);
   if (each_second) {

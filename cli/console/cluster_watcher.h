@@ -1,4 +1,5 @@
 // Looks at the cluster three times a second while a page is open, and tells all pages what it sees.
+// Each look sees the processes and asks the compute; the nodes are asked once a second.
 #pragma once
 
 #include <chrono>
@@ -11,6 +12,7 @@
 #include "cli/console/row_counter.h"
 #include "cli/console/writer.h"
 #include "launcher/launcher.h"
+#include "launcher/look/node_answers.h"
 #include "launcher/picture.h"
 
 namespace hexad::console {
@@ -51,7 +53,9 @@ class ClusterWatcher {
   RowCounter& rows_;
   EventHub& hub_;
   FaultFeed faults_;
+  launcher::NodeAnswers answers_;
   launcher::ClusterPicture cluster_;
+  std::string record_text_;  // of cluster.json, when it was last followed
   Clock::time_point next_search_ = {};
   Clock::time_point next_second_ = {};
   std::string history_mark_;  // of what was told

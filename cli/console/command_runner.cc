@@ -25,9 +25,10 @@ std::string OnThePage(const std::vector<std::string>& words) {
 
 absl::Status CommandRunner::CheckConsent(const AllowedCommand& command, Clock::time_point now) {
   std::erase_if(told_, [now](const auto& told) { return now - told.second > kConsent; });
-  if (!command.force || told_.contains(command.words)) return absl::OkStatus();
+  const bool needs_consent = command.force || command.words[0] == "wipe";
+  if (!needs_consent || told_.contains(command.words)) return absl::OkStatus();
   return launcher::Refused(
-      {absl::StrCat(command.words[0], " --force was not run"),
+      {absl::StrCat(command.words[0], command.force ? " --force" : "", " was not run"),
        absl::StrCat("what it costs was not asked within the last ", kConsent.count(), " s"),
        absl::StrCat("ask first: ", OnThePage(With(command.words, "--dry-run")))});
 }
@@ -77,11 +78,14 @@ absl::StatusOr<nlohmann::ordered_json> CommandRunner::Run(const std::vector<std:
   VerbEnd end;
   if (!dry_run) {
     const bool drops = command->words[0] == "volume";
-    const absl::Status may = drops ? CheckDrop(*command) : CheckConsent(*command, now);
+    absl::Status may = drops ? CheckDrop(*command) : CheckConsent(*command, now);
     if (!may.ok()) return may;
     // A clone that this console made is open in the compute, which counts as a writer.
     const bool force = command->force || drops;
-    end = RunNow(force ? With(command->words, "--force") : command->words);
+    std::vector<std::string> words = force ? With(command->words, "--force") : command->words;
+    // The page shows the filling, and takes other commands meanwhile.
+    if (words[0] == "wipe") words.emplace_back("--no-wait");
+    end = RunNow(words);
   } else if (command->can_run_dry) {
     end = run_(With(command->words, "--dry-run"));
   }

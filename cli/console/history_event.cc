@@ -95,7 +95,7 @@ absl::StatusOr<Json> HistoryOf(launcher::Launcher& launcher,
                                const launcher::ClusterPicture& cluster, const std::string& volume) {
   std::vector<Json> epochs;
   for (const launcher::VolumePicture* member : FamilyOf(cluster, volume)) {
-    const absl::Status added = AddVolume(launcher, *member, epochs);
+    absl::Status added = AddVolume(launcher, *member, epochs);
     if (!added.ok() && member->name == volume) return added;
   }
   return Json{{"volume", volume}, {"epochs", epochs}};

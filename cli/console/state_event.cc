@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/console/json_values.h"
+#include "cli/repair_text.h"
 #include "launcher/link_plan.h"
 #include "launcher/slack.h"
 
@@ -40,7 +41,9 @@ struct Copy {
 Copy CopyOn(const std::string& node, const VolumePicture& volume) {
   Copy copy{.scl = volume.vdl};
   for (const launcher::PgPicture& pg : volume.pgs) {
-    const auto segment = std::ranges::find(pg.segments, node, &launcher::SegmentPicture::node);
+    const auto segment = std::ranges::find_if(pg.segments, [&](const auto& candidate) {
+      return candidate.node == node && candidate.whole;
+    });
     if (segment == pg.segments.end()) continue;
     copy.known = true;
     copy.last_ack_us = std::max(copy.last_ack_us, segment->last_ack_us);
@@ -79,13 +82,30 @@ Json RepairedJson(const ClusterPicture& cluster, const VolumePicture* volume) {
   return repaired;
 }
 
-uint64_t SlownessMs(const launcher::FaultsInForce& faults, const std::string& node) {
+// Of the whole cluster: a disk is filled with all volumes.
+Json RepairJson(const ClusterPicture& cluster) {
+  const std::string text = cli::RepairText(cluster);
+  if (text.empty()) return nullptr;
+  std::optional<int> lowest;
+  for (const launcher::NodePicture& node : cluster.nodes) {
+    if (node.filling) lowest = std::min(lowest.value_or(100), node.filling->percent);
+  }
+  return {{"text", text}, {"percent", NullIfNone(lowest)}};
+}
+
+Json SlowJson(const launcher::NodePicture& node) {
+  if (!node.slow) return nullptr;
+  const cli::SlowText slow = cli::SlowInWords(node);
+  return {{"what", slow.part}, {"text", slow.what + ": " + slow.figure}};
+}
+
+uint64_t SlownessMs(const ClusterPicture& cluster, const std::string& node) {
+  const launcher::FaultsInForce& faults = cluster.faults;
   uint64_t us = 0;
   for (const launcher::DiskFault& disk : faults.disks) {
     if (disk.node == node) us = std::max(us, disk.sync_delay_us);
   }
-  for (const auto& way :
-       {faults::Direction(launcher::kCompute, node), {node, launcher::kCompute}}) {
+  for (const auto& way : {faults::Direction(cluster.writer, node), {node, cluster.writer}}) {
     us = std::max(us, faults.links.Of(way.first, way.second).delay_us);
   }
   return us / 1'000;
@@ -93,7 +113,7 @@ uint64_t SlownessMs(const launcher::FaultsInForce& faults, const std::string& no
 
 Json NodesJson(const ClusterPicture& cluster, const launcher::ClusterRecord& record,
                const VolumePicture* volume) {
-  const auto cut_off = launcher::CutOffFrom(record, cluster.faults.links, launcher::kCompute);
+  const auto cut_off = launcher::CutOffFrom(record, cluster.faults.links, cluster.writer);
   Json nodes = Json::array();
   for (const launcher::NodePicture& node : cluster.nodes) {
     const Copy copy = volume == nullptr ? Copy{} : CopyOn(node.id, *volume);
@@ -102,13 +122,15 @@ Json NodesJson(const ClusterPicture& cluster, const launcher::ClusterRecord& rec
                  {"address", node.address},
                  {"state", launcher::NameOf(node.state)},
                  {"pid", NullIfZero(static_cast<uint64_t>(node.pid))},
-                 {"slow_ms", SlownessMs(cluster.faults, node.id)},
+                 {"slow_ms", SlownessMs(cluster, node.id)},
                  {"cut", std::ranges::find(cut_off, node.id) != cut_off.end()},
                  {"scl", copy.known ? Json(copy.scl) : Json(nullptr)},
                  {"lag", copy.known ? NullIfNone(copy.lag) : Json(nullptr)},
                  {"last_ack_us", NullIfZero(copy.last_ack_us)},
                  {"disk", NullIfZero(node.disk_bytes)},
-                 {"refill", RefillJson(copy)}};
+                 {"refill", RefillJson(copy)},
+                 {"filling", node.filling ? Json(node.filling->percent) : Json(nullptr)},
+                 {"slow", SlowJson(node)}};
     nodes.push_back(std::move(json));
   }
   return nodes;
@@ -149,6 +171,7 @@ Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& recor
   return {{"volume", VolumeJson(seen, volume, course)},
           {"nodes", NodesJson(cluster, record, seen)},
           {"fourth", course.fourth},
+          {"repair", RepairJson(cluster)},
           {"repaired", RepairedJson(cluster, seen)},
           {"can_lose", CanLoseJson(cluster, seen)}};
 }

@@ -39,7 +39,7 @@ Writer WriterOf(const launcher::ClusterPicture& cluster, const launcher::Cluster
                 const std::string& volume) {
   const auto seen = std::ranges::find(cluster.volumes, volume, &launcher::VolumePicture::name);
   const std::string process = seen == cluster.volumes.end() ? "" : seen->writer;
-  if (!process.empty() && process != launcher::kCompute) {
+  if (!process.empty() && !dir.record().FindCompute(process)) {
     return {.state = WriterStateOf(dir.StateOf(process), /*answers=*/true)};
   }
   const launcher::ClusterRecord& record = dir.record();

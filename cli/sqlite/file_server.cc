@@ -13,6 +13,7 @@
 #include "cli/sqlite/frames.h"
 #include "cli/sqlite/read_lease.h"
 #include "compute/sqlite/database_file.h"
+#include "launcher/admin_client.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
 #include "launcher/volume_view.h"
@@ -94,7 +95,7 @@ absl::StatusOr<Lsn> FindReadPoint(launcher::Launcher& launcher, const std::strin
 }
 
 absl::Status ServeFile(launcher::Launcher& launcher, const std::string& volume, Lsn read_point) {
-  ReadLease lease(launcher.record().compute_address, volume, read_point);
+  ReadLease lease(launcher.client().Writer().address, volume, read_point);
   lease.Keep();
   const auto past = Open(launcher.dir(), volume, read_point);
   const absl::StatusOr<uint64_t> size = past.ok() ? past->file->Size() : past.status();

@@ -11,6 +11,7 @@
 #include "cli/status_view.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "launcher/admin_client.h"
 #include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
 #include "launcher/picture.h"
@@ -65,9 +66,9 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
               << launcher::Command({"up"}) << "\n";
     return;
   }
-  std::cout << "its writer: compute at " << launcher.record().compute_address << ", epoch "
-            << made.volume().epoch_number() << ", open after another " << Micros(made.opening_us())
-            << "\n";
+  std::cout << "its writer: compute at " << launcher::AdminClient(launcher.dir()).Writer().address
+            << ", epoch " << made.volume().epoch_number() << ", open after another "
+            << Micros(made.opening_us()) << "\n";
 }
 
 absl::Status InheritServer(launcher::Launcher& launcher, const CloneOptions& options) {
@@ -113,7 +114,7 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
   if (made->forked_at().time_us() != 0) json["time"] = TimeText(made->forked_at().time_us());
   if (copied.has_value()) json["copied_bytes"] = *copied;
   if (made->has_volume()) {
-    json["compute"] = launcher->record().compute_address;
+    json["compute"] = launcher->client().Writer().address;
     json["opening_us"] = made->opening_us();
   }
   session.Print(json);

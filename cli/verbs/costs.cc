@@ -42,6 +42,11 @@ CostInShort OfQuorums(const launcher::Costs& costs) {
   if (worst == nullptr) return {.text = "no volume is touched"};
   const launcher::VolumeSlack& after = worst->after;
   const std::string remain = absl::StrCat(after.up, " of ", after.of, " remain");
+  if (after.can_write && std::ranges::any_of(costs.volumes, &launcher::VolumeCost::BreaksVotes)) {
+    return {.text = "too few votes remain for a new writer or a repair: a new disk has none yet",
+            .bad = true,
+            .breaks = "writes"};
+  }
   if (after.can_write) {
     const bool spare = after.up > after.write_need;
     return {.text = absl::StrCat("writes go on: ", remain, spare ? "" : ", none to spare"),
@@ -74,7 +79,8 @@ CostInShort InShort(const launcher::Plan& plan) {
   }
   CostInShort cost = OfQuorums(plan.costs);
   if (plan.action == Action::kWipe) {
-    absl::StrAppend(&cost.text, "; what is deleted does not come back");
+    absl::StrAppend(&cost.text, cost.bad ? "; too few peers may remain to fill it again"
+                                         : "; its peers fill it again");
     cost.bad = true;
   }
   return cost;
@@ -111,6 +117,9 @@ void PrintCosts(const launcher::Costs& costs, const std::vector<std::string>& re
               << ", "
               << QuorumAfter("read", cost.before.can_read, after.can_read, after.read_need, after)
               << "\n  could lose then: " << CanLoseInWords(after.write, after.read) << "\n";
+    if (after.lacks_votes) {
+      std::cout << "  too few votes remain for its name and for repairs: a new disk has none yet\n";
+    }
   }
   for (const std::string& remark : remarks) std::cout << remark << "\n";
   if (!costs.known.ok()) std::cout << costs.known.message() << "\n";
@@ -126,6 +135,7 @@ nlohmann::ordered_json CostsJson(const launcher::Costs& costs) {
          {"up", cost.after.up},
          {"can_write", cost.after.can_write},
          {"can_read", cost.after.can_read},
+         {"lacks_votes", cost.after.lacks_votes},
          {"can_lose", {{"write", ToJson(cost.after.write)}, {"read", ToJson(cost.after.read)}}}});
   }
   return {{"volumes_after", volumes},

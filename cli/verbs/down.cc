@@ -8,6 +8,7 @@
 #include "cli/fault_marks.h"
 #include "cli/format.h"
 #include "cli/verbs/verbs.h"
+#include "launcher/admin_client.h"
 #include "launcher/engines/servers.h"
 #include "launcher/faults.h"
 #include "launcher/machine/paste.h"
@@ -26,6 +27,13 @@ absl::Status StopEverything(launcher::Launcher& launcher) {
   const absl::Status unmounted = launcher::StopMounts(launcher);
   if (!unmounted.ok() && !absl::IsDataLoss(unmounted)) return unmounted;
   if (!unmounted.ok()) launcher.options().say(std::string(unmounted.message()));
+  // A standby would take over from a writer that stops before it.
+  launcher::ProcessNames standbys;
+  const std::string writer = launcher.client().Writer().id;
+  for (const launcher::ComputeRecord& compute : launcher.record().Computes()) {
+    if (compute.id != writer) standbys.push_back(compute.id);
+  }
+  if (absl::Status stopped = launcher.Stop(standbys); !stopped.ok()) return stopped;
   launcher::ProcessNames writers;
   launcher::ProcessNames nodes;
   for (const std::string& name : launcher::AllProcesses(launcher.record())) {

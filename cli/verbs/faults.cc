@@ -5,8 +5,10 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/fault_marks.h"
 #include "cli/verbs/costs.h"
+#include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/engines/servers.h"
 #include "launcher/plan.h"
@@ -91,10 +93,68 @@ absl::Status RunFault(const Session& session, Action action, const FaultOptions&
   return absl::OkStatus();
 }
 
+// While no node answers, nobody can tell whether other copies exist.
+launcher::RepairCost WipeCost(absl::StatusOr<launcher::Repairs>& repairs, const Plan& plan) {
+  if (!repairs.ok()) return {.unwise = repairs.status(), .stuck = true};
+  return launcher::CostOfWipe(repairs->repairer().Look(), plan.Names(), plan.target);
+}
+
+absl::Status RunWipe(const Session& session, const std::string& target, const RepairFlags& flags) {
+  auto cluster = LockCluster(session);
+  if (!cluster.ok()) return cluster.status();
+  launcher::Launcher& launcher = *cluster->launcher;
+  auto plan = launcher::MakePlan(launcher, Action::kWipe, target);
+  if (!plan.ok()) return plan.status();
+  auto repairs = launcher::Repairs::Connect(launcher);
+  const launcher::RepairCost cost = WipeCost(repairs, *plan);
+  const std::string copying = "its peers copy " + CopyText(cost, launcher.record());
+  if (!cost.stuck) plan->remarks.insert(plan->remarks.begin(), copying);
+  nlohmann::ordered_json json = PlanJson(*plan, flags.dry_run);
+  json.update(RepairJson(cost, launcher.record()));
+  if (flags.dry_run) {
+    if (session.json) {
+      session.Print(json);
+    } else {
+      PrintPlan(*plan);
+      if (launcher::CheckAllowed(*plan, false).ok()) PrintRefusal(cost);
+    }
+    return absl::OkStatus();
+  }
+  absl::Status done = cost.Check(flags.force);
+  if (done.ok()) done = launcher::CheckAllowed(*plan, flags.force);
+  if (!done.ok()) return done;
+  const launcher::FaultEntry fault = FaultNow(session, "wipe", target, plan->Names());
+  done = launcher::Execute(launcher, *plan);
+  NoteFaults(session, launcher, fault);
+  if (!done.ok()) return done;
+  cluster->lock.reset();
+  if (session.json) session.Print(json);
+  if (!cost.stuck) session.Say(copying);
+  if (flags.no_wait || cost.stuck) {
+    LeaveRepair(session, launcher, cost);
+    return absl::OkStatus();
+  }
+  return AwaitRepair(
+      session, *repairs, launcher::NodesAreWhole(plan->Names()),
+      absl::StrCat("every copy and vote of ", absl::StrJoin(plan->Names(), ", "), " is restored"));
+}
+
+void AddWipe(CLI::App& app, Session& session) {
+  CLI::App* verb =
+      app.add_subcommand("wipe", "Kill a node, delete its data, and fill it again from its peers");
+  auto target = std::make_shared<std::string>();
+  auto flags = std::make_shared<RepairFlags>();
+  verb->add_option("TARGET", *target, "n3 or az:b")->required();
+  AddRepairFlags(*verb, *flags, "Even if a volume or the registers lose a quorum");
+  verb->callback([&session, target, flags] {
+    session.run = [&session, target, flags] { return RunWipe(session, *target, *flags); };
+  });
+}
+
 void AddFault(CLI::App& app, Session& session, Action action, const char* description) {
   CLI::App* verb = app.add_subcommand(launcher::NameOf(action), description);
   auto options = std::make_shared<FaultOptions>();
-  verb->add_option("TARGET", options->target, "n3, az:b, compute or bench")->required();
+  verb->add_option("TARGET", options->target, "n3, az:b, compute, standby-1 or bench")->required();
   verb->add_flag("--dry-run", options->dry_run, "Only say what it would do and cost");
   verb->add_flag("--force", options->force, "Even if a volume loses a quorum");
   verb->callback([&session, action, options] {
@@ -109,7 +169,7 @@ void AddFaults(CLI::App& app, Session& session) {
   AddFault(app, session, Action::kPause, "SIGSTOP: it hangs, and its connections stay open");
   AddFault(app, session, Action::kResume, "SIGCONT what was paused");
   AddFault(app, session, Action::kRestart, "Stop what runs and start it again");
-  AddFault(app, session, Action::kWipe, "Kill a node, delete its data, start it empty");
+  AddWipe(app, session);
 }
 
 }  // namespace hexad::cli

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/verbs/verbs.h"
+#include "launcher/engines/keeper.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 
@@ -97,9 +98,26 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
   });
 }
 
+// The launcher starts this verb beside each compute; --help does not show it.
+void AddKeeper(CLI::App& app, Session& session) {
+  CLI::App* verb = app.add_subcommand("keep-servers", "Move database servers to the writer");
+  verb->group("");
+  auto compute = std::make_shared<std::pair<std::string, pid_t>>();
+  verb->add_option("COMPUTE", compute->first)->required();
+  verb->add_option("PID", compute->second)->required();
+  verb->callback([&session, compute] {
+    session.run = [&session, compute] {
+      auto launcher = session.OpenCluster();
+      if (!launcher.ok()) return launcher.status();
+      return launcher::KeepServers(*launcher, compute->first, compute->second);
+    };
+  });
+}
+
 }  // namespace
 
 void AddServers(CLI::App& app, Session& session) {
+  AddKeeper(app, session);
   for (const launcher::Engine& engine : launcher::AllEngines()) AddServer(app, session, engine);
 }
 

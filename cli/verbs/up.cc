@@ -11,6 +11,8 @@
 #include "cli/fault_marks.h"
 #include "cli/format.h"
 #include "cli/status_view.h"
+#include "cli/target.h"
+#include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/bring_up.h"
 #include "launcher/engines/servers.h"
@@ -22,6 +24,8 @@
 
 namespace hexad::cli {
 namespace {
+
+constexpr int64_t kLongestRepairAfterMs = int64_t{720} * 60 * 60 * 1'000;
 
 std::string WhatStarted(const launcher::Launcher& launcher, size_t servers, double seconds) {
   const size_t started = launcher.started().size() + servers;
@@ -97,6 +101,20 @@ absl::StatusOr<size_t> ServeAgain(launcher::Launcher& launcher) {
   return launcher::StartServers(launcher);
 }
 
+absl::Status SetRepairAfter(const std::optional<std::string>& text,
+                            launcher::ClusterRequest& request) {
+  if (!text) return absl::OkStatus();
+  const auto ms = ParseWindow(*text);
+  if (!ms.ok()) return ms.status();
+  if (*ms < 1'000 || *ms > kLongestRepairAfterMs) {
+    return launcher::WrongUsage({absl::StrCat("--repair-after cannot be ", *text),
+                                 "it is a second at least, and 720h at most",
+                                 launcher::Command({"up", "--repair-after", "10m"})});
+  }
+  request.repair_after_ms = *ms;
+  return absl::OkStatus();
+}
+
 absl::Status RunUp(const Session& session, const launcher::ClusterRequest& request) {
   const auto begin = std::chrono::steady_clock::now();
   auto launcher = launcher::BringUp(session.dir, request, session.LauncherOptions());
@@ -110,9 +128,11 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
   NoteFaults(session, *launcher);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
   session.Say(WhatStarted(*launcher, *servers, took.count()));
+  const nlohmann::ordered_json stopped_stores = ReplaceStoppedStores(session, *launcher);
   const launcher::ClusterPicture cluster = LookOnceDisksWereAsked(session, *launcher);
   if (session.json) {
     nlohmann::ordered_json status = StatusJson(cluster);
+    status["stopped_stores"] = stopped_stores;
     status["troubles"] = nlohmann::ordered_json::array();
     for (const absl::Status& trouble : launcher->troubles()) {
       const launcher::Story story = launcher::StoryOf(trouble);
@@ -140,6 +160,8 @@ void AddUp(CLI::App& app, Session& session) {
   verb->add_option("--azs", request->azs, "Availability zones of a new cluster (3)");
   verb->add_option("--topology", request->topology_file, "A cluster file instead of those two");
   verb->add_option("--volume", request->volume, "The volume that the compute opens (main)");
+  verb->add_option("--standbys", request->standbys,
+                   "Further computes, each in another AZ, that take over from a lost writer (0)");
   verb->add_flag("--faults", request->faults,
                  "A new test cluster: cut, slow and heal work on its links and disks");
   verb->add_flag_function(
@@ -147,8 +169,17 @@ void AddUp(CLI::App& app, Session& session) {
       [request](int64_t chosen) { request->direct_log = chosen > 0; },
       "Nodes that start from now on write their log past the page cache: one disk flush a commit, "
       "not two (the default)");
-  verb->callback([&session, request] {
-    session.run = [&session, request] { return RunUp(session, *request); };
+  auto repair_after = std::make_shared<std::optional<std::string>>();
+  verb->add_option("--repair-after", *repair_after,
+                   "Replace a node that is silent for so long: 90s, 1h (10m); it is kept");
+  verb->add_option("--fill-rate", request->fill_rate,
+                   "MB/s that a node copies at most to fill its disk (100); it is kept")
+      ->check(CLI::Range(1, 100'000));
+  verb->callback([&session, request, repair_after] {
+    session.run = [&session, request, repair_after] {
+      const absl::Status understood = SetRepairAfter(*repair_after, *request);
+      return understood.ok() ? RunUp(session, *request) : understood;
+    };
   });
 }
 

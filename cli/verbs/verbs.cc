@@ -10,6 +10,10 @@ void AddAllVerbs(CLI::App& app, Session& session) {
   AddDoctor(app, session);
   AddLogs(app, session);
   AddFaults(app, session);
+  AddReplace(app, session);
+  AddHold(app, session);
+  AddNode(app, session);
+  AddRecover(app, session);
   AddLinks(app, session);
   AddVolume(app, session);
   AddBacktrack(app, session);

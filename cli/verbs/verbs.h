@@ -15,6 +15,10 @@ void AddDoctor(CLI::App& app, Session& session);
 void AddLogs(CLI::App& app, Session& session);
 void AddFaults(CLI::App& app, Session& session);  // kill, pause, resume, restart, wipe
 void AddLinks(CLI::App& app, Session& session);   // cut, slow, heal
+void AddReplace(CLI::App& app, Session& session);
+void AddHold(CLI::App& app, Session& session);
+void AddNode(CLI::App& app, Session& session);
+void AddRecover(CLI::App& app, Session& session);
 void AddVolume(CLI::App& app, Session& session);
 void AddBacktrack(CLI::App& app, Session& session);
 void AddClone(CLI::App& app, Session& session);
@@ -27,6 +31,7 @@ void AddServers(CLI::App& app, Session& session);  // postgres, mariadb, redis
 void AddMount(CLI::App& app, Session& session);    // and umount
 void AddRun(CLI::App& app, Session& session);
 void AddBench(CLI::App& app, Session& session);
+void AddBenchSweep(CLI::App& bench, Session& session);  // below bench
 void AddDemo(CLI::App& app, Session& session);
 void AddConsole(CLI::App& app, Session& session);
 

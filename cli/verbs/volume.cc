@@ -156,6 +156,11 @@ void PrintPg(size_t index, const launcher::PgPicture& pg, uint32_t pages_per_pg,
                   segment.lag_records ? Thousands(*segment.lag_records) : "-"});
   }
   table.Print(std::cout, colour);
+  for (const launcher::ReplacingPicture& change : pg.replacing) {
+    std::cout << "  " << (change.joining == change.leaving ? "a new disk" : change.joining)
+              << " takes the place of " << change.leaving << ": " << change.fill.percent << " %"
+              << (change.both ? "; quorums count in both sets" : "") << "\n";
+  }
 }
 
 absl::Status RunShow(const Session& session, const std::string& name) {
@@ -220,8 +225,7 @@ std::string WriterHere(const launcher::Launcher& launcher, const std::string& vo
   if (launcher::FindMount(launcher.dir(), volume)) return "its mount";
   const launcher::ClusterRecord& record = launcher.record();
   const bool opened = volume == record.volume || std::ranges::count(record.clones, volume) > 0;
-  const bool compute =
-      opened && launcher.StateOf(launcher::kCompute) != launcher::ProcessState::kDown;
+  const bool compute = opened && launcher.WriterState() != launcher::ProcessState::kDown;
   return compute ? launcher::kCompute : "";
 }
 

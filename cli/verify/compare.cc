@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <thread>
 
 #include "absl/cleanup/cleanup.h"
@@ -17,7 +18,8 @@ constexpr std::chrono::milliseconds kAskAgainEvery{100};
 // Collects what the reader's threads report.
 class Tally {
  public:
-  explicit Tally(const CompareHooks& hooks) : hooks_(hooks) {}
+  Tally(const quorum::Manifest& manifest, const CompareHooks& hooks)
+      : manifest_(manifest), hooks_(hooks) {}
 
   void Take(PageNo page, const std::vector<SegmentCopy>& copies) {
     const std::string difference = DifferenceOf(copies);
@@ -27,6 +29,13 @@ class Tally {
       return;
     }
     ++equal_;
+    size_t compared = 0;
+    for (const SegmentCopy& copy : copies) {
+      if (copy.excused) in_repair_.insert(copy.node);
+      compared += copy.excused ? 0 : 1;
+    }
+    size_t& fewest = compared_.try_emplace(manifest_.PgIndexOf(page), compared).first->second;
+    fewest = std::min(fewest, compared);
     const SegmentCopy& one = *std::ranges::find(copies, true, &SegmentCopy::answered);
     if (!one.page_lsn.IsNone()) ++written_;
     hooks_.seen(page, one.page.view());
@@ -42,13 +51,26 @@ class Tally {
     return equal_;
   }
   uint64_t written() const { return written_; }
+  const std::set<std::string>& in_repair() const { return in_repair_; }
+  // The segments on which all equal pages of their PG were seen.
+  uint64_t segments() const {
+    uint64_t segments = 0;
+    for (size_t i = 0; i < manifest_.pgs.size(); ++i) {
+      const auto compared = compared_.find(i);
+      segments += compared == compared_.end() ? manifest_.pgs[i].copies() : compared->second;
+    }
+    return segments;
+  }
 
  private:
+  const quorum::Manifest& manifest_;
   const CompareHooks& hooks_;
   mutable std::mutex mutex_;
   uint64_t equal_ = 0;
   uint64_t written_ = 0;
   std::vector<PageDifference> unequal_;
+  std::map<size_t, size_t> compared_;  // by the index of the PG
+  std::set<std::string> in_repair_;
 };
 
 uint64_t PagesOfPgs(const quorum::Manifest& manifest) {
@@ -64,7 +86,7 @@ absl::Status ComparingInterrupted() {
 std::string DifferenceOf(const std::vector<SegmentCopy>& copies) {
   const SegmentCopy* first = nullptr;
   for (const SegmentCopy& copy : copies) {
-    if (copy.left_out) continue;
+    if (copy.left_out || copy.excused) continue;
     if (!copy.answered) return absl::StrCat(copy.node, ": ", copy.trouble);
     if (first == nullptr) first = &copy;
     if (copy.page_lsn != first->page_lsn) {
@@ -83,7 +105,7 @@ absl::StatusOr<Comparison> CompareSegments(SegmentReader& reader, uint64_t page_
                                            const CompareHooks& hooks) {
   const quorum::Manifest& manifest = reader.read_point().manifest;
   const uint64_t pages = std::min(page_count, PagesOfPgs(manifest));
-  Tally tally(hooks);
+  Tally tally(manifest, hooks);
   // What is in flight adds to the tally, also of a comparison that is broken off.
   const auto answered = absl::MakeCleanup([&reader] { reader.WaitForAll(); });
   const auto take = [&tally](PageNo page, const std::vector<SegmentCopy>& copies) {
@@ -116,7 +138,8 @@ absl::StatusOr<Comparison> CompareSegments(SegmentReader& reader, uint64_t page_
   }
 
   Comparison comparison{.pages = tally.equal(), .pages_written = tally.written()};
-  for (const quorum::Membership& pg : manifest.pgs) comparison.segments += pg.members.size();
+  comparison.segments = tally.segments();
+  comparison.in_repair = tally.in_repair();
   comparison.different_pages = unequal.size();
   comparison.left_out = reader.LeftOut();
   std::ranges::sort(unequal, {}, &PageDifference::page);

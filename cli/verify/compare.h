@@ -23,10 +23,11 @@ struct PageDifference {
 struct Comparison {
   uint64_t pages = 0;                            // compared, equal on all segments
   uint64_t pages_written = 0;                    // of them, those that hold anything
-  uint64_t segments = 0;                         // of all PGs
+  uint64_t segments = 0;                         // of all PGs, without those in repair
   std::vector<PageDifference> differences = {};  // the first kMaxDifferences
   uint64_t different_pages = 0;
-  std::set<std::string> left_out = {};  // nodes that hang: their segments were not compared
+  std::set<std::string> left_out = {};   // nodes that hang: their segments were not compared
+  std::set<std::string> in_repair = {};  // nodes with a disk that is being filled or replaced
 };
 inline constexpr size_t kMaxDifferences = 10;
 
@@ -42,7 +43,7 @@ struct CompareHooks {
 absl::StatusOr<Comparison> CompareSegments(SegmentReader& reader, uint64_t page_count,
                                            const CompareHooks& hooks);
 
-// What is unequal among the copies of one page, but for those that were left out; empty if nothing
+// What is unequal among the copies of one page, but for those that were left out or excused; empty if nothing
 // is.
 std::string DifferenceOf(const std::vector<SegmentCopy>& copies);
 

@@ -19,19 +19,6 @@ std::string Describe(const quorum::Refused& refused) {
              : refused.message;
 }
 
-void Take(absl::StatusOr<proto::ReadAnswer> answer, SegmentCopy& copy) {
-  if (!answer.ok()) {
-    copy.trouble = std::string(answer.status().message());
-  } else if (const auto* refused = std::get_if<quorum::Refused>(&*answer)) {
-    copy.trouble = Describe(*refused);
-  } else {
-    auto& read = std::get<quorum::PageRead>(*answer);
-    copy.answered = true;
-    copy.page_lsn = read.page_lsn;
-    copy.page = std::move(read.page);
-  }
-}
-
 // One segment's call; lives until its answer came.
 struct SegmentCall {
   grpc::ClientContext context;
@@ -43,7 +30,7 @@ struct SegmentCall {
 
 struct SegmentReader::PageInFlight {
   PageNo page;
-  const quorum::Membership* pg;
+  std::shared_ptr<const quorum::Membership> pg;
   Done done;
   std::vector<SegmentCopy> copies;
   std::atomic<size_t> missing;
@@ -54,21 +41,55 @@ SegmentReader::SegmentReader(const topology::Topology& topology, ReadPoint read_
   for (const topology::TopologyNode& node : topology.nodes) {
     stubs_[node.id.value()] = v1::SegmentService::NewStub(proto::Connect(node.address));
   }
+  for (const quorum::Membership& pg : read_point_.manifest.pgs) {
+    pgs_.push_back(std::make_shared<const quorum::Membership>(pg));
+  }
+}
+
+void SegmentReader::Learn(const quorum::Membership& membership) {
+  const std::lock_guard lock(mutex_);
+  for (auto& known : pgs_) {
+    if (known->pg != membership.pg || known->epoch >= membership.epoch || !membership.Check().ok())
+      continue;
+    known = std::make_shared<const quorum::Membership>(membership);
+  }
+}
+
+bool SegmentReader::IsExcused(const quorum::Membership& pg, int member) const {
+  const quorum::Replacement* change = pg.Leaving(member);
+  if (change == nullptr) return !pg.Counts(member);
+  const NodeId& node = pg.members[change->leaving].node;
+  return node == pg.members[change->joining].node || down_.contains(node.value());
+}
+
+void SegmentReader::Take(absl::StatusOr<proto::ReadAnswer> answer, SegmentCopy& copy) {
+  if (!answer.ok()) {
+    copy.trouble = std::string(answer.status().message());
+  } else if (const auto* refused = std::get_if<quorum::Refused>(&*answer)) {
+    copy.trouble = Describe(*refused);
+    copy.excused = refused->reason == quorum::RefusalReason::kFilling;
+    if (refused->membership.has_value()) Learn(*refused->membership);
+  } else {
+    auto& read = std::get<quorum::PageRead>(*answer);
+    copy.answered = true;
+    copy.page_lsn = read.page_lsn;
+    copy.page = std::move(read.page);
+  }
 }
 
 SegmentReader::~SegmentReader() { WaitForAll(); }
 
 void SegmentReader::Read(PageNo page, Done done) {
+  const size_t pg_index = read_point_.manifest.PgIndexOf(page);
+  INVARIANT(pg_index < read_point_.manifest.pgs.size());
+  auto in_flight = std::make_shared<PageInFlight>();
   {
     std::unique_lock lock(mutex_);
     changed_.wait(lock, [this] { return pages_in_flight_ < kMaxPagesInFlight; });
     ++pages_in_flight_;
+    in_flight->pg = pgs_[pg_index];
   }
-  const size_t pg_index = read_point_.manifest.PgIndexOf(page);
-  INVARIANT(pg_index < read_point_.manifest.pgs.size());
-  auto in_flight = std::make_shared<PageInFlight>();
   in_flight->page = page;
-  in_flight->pg = &read_point_.manifest.pgs[pg_index];
   in_flight->done = std::move(done);
   in_flight->copies.resize(in_flight->pg->members.size());
   in_flight->missing = in_flight->copies.size();
@@ -80,6 +101,11 @@ void SegmentReader::Read(PageNo page, Done done) {
 void SegmentReader::AskSegment(const std::shared_ptr<PageInFlight>& page, size_t member) {
   SegmentCopy& copy = page->copies[member];
   copy.node = page->pg->members[member].node.value();
+  if (IsExcused(*page->pg, static_cast<int>(member))) {
+    copy.excused = true;
+    if (--page->missing == 0) Finished(*page);
+    return;
+  }
   const auto stub = stubs_.find(copy.node);
   if (stub == stubs_.end()) {
     copy.trouble = "it is not in the cluster file";

@@ -27,6 +27,7 @@ struct SegmentCopy {
   std::string node;
   bool answered = false;
   bool left_out = false;  // not asked any more: it let too many reads time out, one after another
+  bool excused = false;   // a repair still fills this disk, or replaces it because it is gone
   std::string trouble;    // why not: a refusal's message, or an error of the connection
   Lsn page_lsn;
   BytesRef page;
@@ -50,6 +51,11 @@ class SegmentReader {
 
   const ReadPoint& read_point() const { return read_point_; }
 
+  // Takes the membership for its PG if it is newer. Segments that refuse a read tell theirs, too.
+  void Learn(const quorum::Membership& membership);
+  // The node is not asked for a PG that it is leaving.
+  void NoteDown(const std::string& node) { down_.insert(node); }
+
   // Blocks while too many reads are in flight. `done` is called once, on some thread.
   // REQUIRES: the page lies in a PG of the manifest.
   void Read(PageNo page, Done done);
@@ -63,12 +69,17 @@ class SegmentReader {
   struct PageInFlight;
   bool IsLeftOut(const std::string& node) const;
   void Note(const std::string& node, bool timed_out);
+  bool IsExcused(const quorum::Membership& pg, int member) const;
+  void Take(absl::StatusOr<proto::ReadAnswer> answer, SegmentCopy& copy);
   void AskSegment(const std::shared_ptr<PageInFlight>& page, size_t member);
   void Finished(PageInFlight& page);
 
   ReadPoint read_point_;
   std::map<std::string, std::unique_ptr<v1::SegmentService::Stub>> stubs_;  // by node
+  std::set<std::string> down_;
   mutable std::mutex mutex_;
+  std::vector<std::shared_ptr<const quorum::Membership>>
+      pgs_;                              // the newest known, as in the manifest
   std::map<std::string, int> timeouts_;  // in a row, by node; kMaxTimeouts stays
   std::condition_variable changed_;
   int pages_in_flight_ = 0;

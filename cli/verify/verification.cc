@@ -59,6 +59,16 @@ void SettleAcks(PinnedVolume& pinned, workload::AckCheck& acks) {
   pinned.read_point.lsn = std::max(pinned.read_point.lsn, acks.HighestAcked());
 }
 
+// A manifest only says where to ask first.
+void TellMembers(const launcher::ClusterPicture& cluster, SegmentReader& reader) {
+  for (const launcher::VolumePicture& volume : cluster.volumes) {
+    for (const launcher::PgPicture& pg : volume.pgs) reader.Learn(pg.membership);
+  }
+  for (const launcher::NodePicture& node : cluster.nodes) {
+    if (node.state != launcher::NodeState::kUp) reader.NoteDown(node.id);
+  }
+}
+
 launcher::ScrubPicture ScrubOf(const launcher::ClusterPicture& cluster) {
   launcher::ScrubPicture all;
   bool first = true;
@@ -100,6 +110,7 @@ absl::StatusOr<Verification> Verify(launcher::Launcher& launcher, const VerifyRe
   const launcher::ClusterPicture cluster = launcher::Look(launcher);
   const auto pages = PagesToCompare(cluster, request.volume, acks ? &*acks : nullptr);
   if (!pages.ok()) return pages.status();
+  TellMembers(cluster, reader);
   auto comparison = CompareSegments(reader, *pages, hooks);
   if (!comparison.ok()) return comparison.status();
 
@@ -176,6 +187,10 @@ void PrintVerification(const Verification& verification, std::ostream& out) {
         << acks.missing << " missing, " << acks.partial_mtrs << " partly there";
   }
   out << "   (" << Seconds(verification.seconds) << ")\n";
+  if (!comparison.in_repair.empty()) {
+    out << "not compared where a repair fills or replaces them: "
+        << absl::StrJoin(comparison.in_repair, ", ") << "\n";
+  }
   const launcher::ScrubPicture& scrub = verification.scrub;
   out << "scrub since the nodes started: " << Count(scrub.rounds, "round") << ", "
       << Thousands(scrub.pages) << " pages checked, " << scrub.damaged << " damaged, "
@@ -198,6 +213,7 @@ nlohmann::ordered_json VerificationJson(const Verification& verification) {
                                  {"pages_different", comparison.different_pages},
                                  {"differences", differences},
                                  {"left_out", comparison.left_out},
+                                 {"in_repair", comparison.in_repair},
                                  {"scrub",
                                   {{"rounds", verification.scrub.rounds},
                                    {"pages", verification.scrub.pages},

@@ -14,15 +14,16 @@ export const laneOf = node => rows.get(node)?.lane;
 function condition(node) {
   if (node.state !== 'up') return node.state;
   if (node.cut) return 'cut';
-  return node.slow_ms ? 'slow' : 'up';
+  if (isKnown(node.filling)) return 'filling';
+  return node.slow_ms || node.slow ? 'slow' : 'up';
 }
 
-export const isBehind = node => node.lag > (condition(node) === 'down' ? 0 : ON_ITS_WAY);
+export const isBehind = node => !isKnown(node.filling) && node.lag > (condition(node) === 'down' ? 0 : ON_ITS_WAY);
 
 function conditionText(node) {
   if (node.refill) return 'refilling';
   const how = condition(node);
-  return {cut: 'cut off', slow: `+${node.slow_ms} ms`}[how] ?? how;
+  return {cut: 'cut off', slow: node.slow_ms ? `+${node.slow_ms} ms` : 'slow'}[how] ?? how;
 }
 
 function targetButton(target, name, kind) {
@@ -47,7 +48,7 @@ function makeRow({id}) {
 }
 
 function build() {
-  const nodes = model.hello.nodes;
+  const nodes = (model.state ?? model.hello).nodes;
   rows.clear();
   const names = new Set(nodes.map(node => node.az));
   zones = [...names].map(az => ({az, ...targetButton(`az:${az}`, `zone ${az}`, 'zone-button')}));
@@ -64,8 +65,13 @@ function updateRow(node, {mostMissing, commits, fourth}) {
   const wanted = `node-grid node ${condition(node)}${behind ? ' behind' : ''}`;
   if (row.row.className !== wanted) row.row.className = wanted;
   setText(row.state, conditionText(node));
-  row.held.style.width = isKnown(node.lag) ? `${100 * (1 - node.lag / mostMissing * 0.92)}%` : '0';
-  setText(row.missing, behind ? `−${number(node.lag)}` : isKnown(node.lag) ? '' : DASH);
+  if (isKnown(node.filling)) {
+    row.held.style.width = `${node.filling}%`;
+    setText(row.missing, `${node.filling} %`);
+  } else {
+    row.held.style.width = isKnown(node.lag) ? `${100 * (1 - node.lag / mostMissing * 0.92)}%` : '0';
+    setText(row.missing, behind ? `−${number(node.lag)}` : isKnown(node.lag) ? '' : DASH);
+  }
   setText(row.fourth, commits ? `${number(100 * (fourth[node.id] ?? 0) / commits)}%` : DASH);
   const answers = node.state === 'up' && !node.cut && isKnown(node.last_ack_us);
   setText(row.ack, answers ? `${milliseconds(node.last_ack_us)} ms` : DASH);
@@ -75,18 +81,23 @@ function updateRow(node, {mostMissing, commits, fourth}) {
 function update() {
   const {nodes, fourth} = model.state;
   const scale = {
-    mostMissing: Math.max(2000, ...nodes.map(node => node.lag ?? 0)),
+    mostMissing: Math.max(2000, ...nodes.filter(isBehind).map(node => node.lag)),
     commits: Object.values(fourth ?? {}).reduce((sum, count) => sum + count, 0),
     fourth: fourth ?? {},
   };
   for (const node of nodes) updateRow(node, scale);
   for (const {az, state} of zones) {
     const own = nodes.filter(node => node.az === az);
-    const up = own.filter(node => node.state === 'up' && !node.cut).length;
+    const up = own.filter(node => node.state === 'up' && !node.cut && !isKnown(node.filling)).length;
     setText(state, `${up} of ${own.length}`);
     setClass(state, 'bad', up < own.length);
   }
 }
 
 drawOn(['hello'], build);
-drawOn(['hello', 'state'], () => model.state && update());
+drawOn(['hello', 'state'], () => {
+  if (!model.state) return;
+  const {nodes} = model.state;
+  if (nodes.length !== rows.size || nodes.some(node => !rows.has(node.id))) build();  // one was added or removed
+  update();
+});

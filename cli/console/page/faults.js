@@ -4,7 +4,8 @@ import {model} from './model.js';
 const NEEDS_TEST_CLUSTER = 'Only in a test cluster: hexad up --faults';
 const DISK_DELAY = '50ms';
 
-// {key, name, argv, known: what it does if that needs no asking, reason: why it cannot be done}
+// {key, name, argv, known: what it does if that needs no asking, reason: why it cannot be done,
+//  deletes: it is asked twice, and never forced}
 const action = (key, name, argv, more = {}) => ({key, name, argv, known: null, reason: null, ...more});
 
 // The writer is the compute, a bench or a mount.
@@ -34,6 +35,7 @@ function nodeActions(target, nodes) {
                  action('l', 'Slow', ['slow', target, '--disk', DISK_DELAY], testOnly),
                  action('x', 'Cut', ['cut', target, [...others, 'compute'].join(',')], testOnly));
   }
+  if (!target.startsWith('az:')) actions.push(action('e', 'Wipe', ['wipe', target], {deletes: true}));
   return actions;
 }
 

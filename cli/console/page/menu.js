@@ -1,5 +1,5 @@
 // The menu of a node, a zone or the writer: each fault with its cost, which the server's dry run tells. A fault cannot
-// be chosen before its cost is there, and one that stops writes asks twice.
+// be chosen before its cost is there, and one that stops writes or deletes data asks twice.
 import {LOOKS_ONLY, act, showCommand} from './commands.js';
 import {byId, make, setClass, setText} from './dom.js';
 import {targetName} from './format.js';
@@ -21,7 +21,7 @@ export function closeMenu() {
   showCommand(null);
 }
 
-const argvOf = ({action, cost}) => (cost?.breaks ? [...action.argv, '--force'] : action.argv);
+const argvOf = ({action, cost}) => (cost?.breaks && !action.deletes ? [...action.argv, '--force'] : action.argv);
 
 function point(item) {
   showCommand(argvOf(item));
@@ -31,9 +31,10 @@ function point(item) {
 function choose(item) {
   item.button.focus();
   if (!item.cost || item.action.reason) return;
-  if (item.cost.breaks && !item.isSure) {
+  if ((item.cost.breaks || item.action.deletes) && !item.isSure) {
     item.isSure = true;
-    setText(item.button.lastChild, `${item.cost.text.split(':')[0]}. Press again to do it.`);
+    const warning = item.action.deletes ? `Its disk is erased; ${item.cost.text}` : item.cost.text.split(':')[0];
+    setText(item.button.lastChild, `${warning}. Press again to do it.`);
     return;
   }
   const argv = argvOf(item);
@@ -54,6 +55,11 @@ async function askCost(item) {
   try {
     const {rc, says, cost} = await run(action.argv, {dryRun: true});
     if (rc !== 0) action.reason = says;
+    if (cost?.breaks && action.deletes) {
+      action.reason = `Not from this page: ${cost.text}`;
+      item.button.setAttribute('aria-disabled', 'true');
+      return showCost(item, {...cost, text: action.reason});
+    }
     return showCost(item, cost ?? {text: says || 'what it costs is not known', bad: rc !== 0, breaks: false});
   } catch (error) {
     action.reason = error.message;

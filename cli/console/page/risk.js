@@ -38,7 +38,8 @@ function showTable(losses) {
 
 const names = nodes => (nodes.length > 4 ? `${nodes.length} nodes` : nodes.map(node => node.id).join(', '));
 
-function repairText({nodes, repaired}) {
+function repairText({nodes, repaired, repair}) {
+  if (isKnown(repair?.percent)) return '';
   const filling = nodes.filter(node => node.refill);
   const missing = nodes.filter(node => !node.refill && isBehind(node));
   if (filling.length) {
@@ -62,10 +63,12 @@ drawOn(['state'], () => {
   setText(byId('verdict'), text);
   setClass(byId('verdict'), 'bad', isBad);
   showTable(state.can_lose?.if ?? []);
-  setText(byId('repair'), repairText(state));
+  const slow = state.nodes.filter(node => node.slow).map(node => `${node.slow.text}.`);
+  setText(byId('repair'), [...slow, repairText(state), state.repair?.text].filter(Boolean).join(' '));
   const filling = state.nodes.filter(node => node.refill);
   const left = filling.reduce((sum, node) => sum + node.refill.left, 0);
   const all = filling.reduce((sum, node) => sum + node.refill.records, 0);
-  byId('repair-bar').hidden = !filling.length;
-  setAttribute(byId('repair-bar'), 'value', all ? 1 - left / all : 1);
+  const percent = state.repair?.percent;
+  byId('repair-bar').hidden = !filling.length && !isKnown(percent);
+  setAttribute(byId('repair-bar'), 'value', isKnown(percent) ? percent / 100 : all ? 1 - left / all : 1);
 });
