@@ -57,6 +57,8 @@ class Campaign {
     files_changed_ += result.verdict.files_changed;
     files_synced_ += result.verdict.files_synced;
     files_looks_ += result.verdict.files_looks;
+    fills_ += result.verdict.fills;
+    names_told_ += result.verdict.names_told;
     clones_ += result.verdict.clones;
     clone_acked_ += result.verdict.clone_mtrs_acked;
     for (const auto& [mark, count] : result.marks) marks_[mark] += count;
@@ -115,6 +117,10 @@ class Campaign {
           "twin's\n",
           files_changed_, files_synced_, files_looks_);
     }
+    if (names_told_ > 0) {
+      std::printf("%lu segments filled and compared, %lu names changed or read\n", fills_,
+                  names_told_);
+    }
     std::printf("%lu clones made, %lu MTRs acknowledged on them\n", clones_, clone_acked_);
     for (const auto& [mark, count] : marks_) std::printf("  %12lu  %s\n", count, mark.c_str());
     if (options_.twice) std::printf("%lu seeds run twice\n", compared_);
@@ -126,7 +132,7 @@ class Campaign {
     if (failed_.has_value()) {
       std::printf("FAILED seed %lu: %s\n", failed_->seed, failed_->message.c_str());
       const SimOptions options = options_.draw(failed_->seed);
-      PrintShortest(options, *failed_, DrawFaults(options));
+      if (options_.minimize) PrintShortest(options, *failed_, DrawFaults(options));
     }
     for (const std::string& mark : Missed()) std::printf("never reached: %s\n", mark.c_str());
     std::printf("%lu passed, %lu failed\n", runs_ - failures_,
@@ -166,6 +172,8 @@ class Campaign {
   uint64_t files_changed_ = 0;
   uint64_t files_synced_ = 0;
   uint64_t files_looks_ = 0;
+  uint64_t fills_ = 0;
+  uint64_t names_told_ = 0;
   uint64_t clones_ = 0;
   uint64_t clone_acked_ = 0;
   MarkCounts marks_;

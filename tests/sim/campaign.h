@@ -21,6 +21,7 @@ struct CampaignOptions {
   bool twice = false;                               // each seed a second time: equal traces?
   std::optional<std::chrono::minutes> minutes;      // stop after so long
   bool marks = false;                               // fail if a mark was never reached
+  bool minimize = true;                             // the fault plan of the first failure
   std::string traces_file;  // "SEED TRACE" a line, to be compared between builds
 };
 

@@ -19,7 +19,10 @@ const TimelineId kItsClone(0xC1001);
 class Clones : public ::testing::Test {
  protected:
   // Epoch 1 of process 1 has committed [101,103] and [104,105], both on page 3.
-  Clones() : h_([](auto) { return std::make_unique<ClonesChecker>(4096, 1000); }) {
+  Clones()
+      : h_([](auto disks) {
+          return std::make_unique<ClonesChecker>(4096, 1000, disks->memberships());
+        }) {
     h_.StartFirstEpoch();
     h_.Tell(Wrote(101, 103, "first"));
     h_.Tell(Wrote(104, 105, "second"));

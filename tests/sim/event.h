@@ -16,13 +16,16 @@
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
 #include "quorum/writer/volume_writer.h"
-#include "storage-node/core/store_batch.h"
+#include "storage-node/log/store_batch.h"
 #include "storage-node/store/segment_store.h"
 
 namespace hexad::sim {
 
-// A storage node, by its place in the roster.
+// A storage node, by its place in the roster. In events it names a disk: a node's first disk has the
+// node's number, and in runs with repairs each further disk has the next free one.
 using NodeIndex = size_t;
+inline constexpr size_t kMostDisks = 64;
+inline constexpr uint64_t kFirstIncarnation = 100;  // of disk 0; the other disks follow
 // One compute process from its start to its end; never reused.
 using ProcessId = uint64_t;
 
@@ -280,15 +283,49 @@ struct FilesSeen {
   const std::string* problem = nullptr;          // why they cannot be seen; empty: they can
 };
 
+// A decider tells a node of this membership, as one that was decided.
+struct MembershipTold {
+  const quorum::Membership* membership = nullptr;
+};
+
+// The disk joins the PG: all that it held of it is void. Told before the write that says so.
+struct FillBegan {
+  NodeIndex node = 0;
+  PgId pg;
+};
+
+// The disk fills no more, durably: it is whole, or it is out. Told after the write that says so.
+struct FillEnded {
+  NodeIndex node = 0;
+  PgId pg;
+  bool whole = false;
+};
+
+// A process begins to read or change a name; it has one call at a time.
+struct NameAsked {
+  ProcessId process = 0;
+  const std::string* key = nullptr;
+};
+
+// Its call has ended well, with this value.
+struct NameTold {
+  ProcessId process = 0;
+  const std::string* key = nullptr;
+  const std::string* value = nullptr;
+};
+
 struct Event
     : std::variant<MtrIssued, MtrAcked, MtrUnknown, VdlMoved, EpochOpened, ReadPointOffered,
                    OpeningGivenUp, WriterFenced, PageAnswered, SegmentReplied, BatchPersisted,
                    NodeStarted, NodeStopped, DiskHarmed, Healed, ReadPointsHeld, PageRefused,
                    OpeningAsked, OpeningHeard, OpeningBegins, BacktrackAsked, BacktrackEnded,
                    CloneMade, CloneFailed, CloneDropped, OfClone, SqlBegun, SqlEnded, SqlAnswered,
-                   SqlDatabaseSeen, FileDone, FilesSynced, FileRead, FilesSeen> {
+                   SqlDatabaseSeen, FileDone, FilesSynced, FileRead, FilesSeen, MembershipTold,
+                   FillBegan, FillEnded, NameAsked, NameTold> {
   using variant::variant;
 };
+
+inline constexpr ClusterId kClusterId(7);
 
 // The volume that the checkers know; other timelines are clones of it.
 inline constexpr TimelineId kVolume(0xA11CE);

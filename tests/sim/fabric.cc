@@ -31,9 +31,15 @@ Fabric::Fabric(Scheduler& scheduler, std::vector<storage_node::NodeOptions> node
 
 // ---- nodes --------------------------------------------------------------------------------------
 
+NodeIndex Fabric::IndexOf(const NodeId& node) const {
+  NodeIndex index = 0;
+  while (index < nodes_.size() && nodes_[index]->options().node != node) ++index;
+  return index;
+}
+
 bool Fabric::StartNode(NodeIndex index) {
   if (!nodes_[index]->Start().ok()) return false;
-  tell_(NodeStarted{index, &nodes_[index]->disk()});
+  tell_(NodeStarted{nodes_[index]->disk_number(), &nodes_[index]->disk()});
   return true;
 }
 
@@ -47,16 +53,16 @@ void Fabric::StopNode(NodeIndex index, bool power) {
     if (stream->second.to == index) Ended(stream);
     stream = next;
   }
-  tell_(NodeStopped{index});
+  tell_(NodeStopped{nodes_[index]->disk_number()});
 }
 
 void Fabric::OnFailStop(NodeIndex index) {
-  tell_(DiskHarmed{index});
+  tell_(DiskHarmed{nodes_[index]->disk_number()});
   StopNode(index, /*power=*/false);
 }
 
 void Fabric::OnPersisted(NodeIndex index, const storage_node::StoreBatch& batch) {
-  tell_(BatchPersisted{index, &batch});
+  tell_(BatchPersisted{nodes_[index]->disk_number(), &batch});
 }
 
 // ---- streams ------------------------------------------------------------------------------------
@@ -170,7 +176,7 @@ void Fabric::Send(Endpoint from, NodeIndex to, quorum::SegmentRequest request) {
   if (at == streams_.end()) return;  // as a link that is down does: the writer hears of it soon
   if (!Passes(from, StepKind::kSend)) return;
   const ConnId conn = at->first;
-  if (options_.encode_one_in > 0 && prng_.OneIn(options_.encode_one_in)) {
+  if (Encodes()) {
     request = ThroughTheWire(std::move(request));
   }
   const auto later = [&] {
@@ -195,10 +201,10 @@ void Fabric::Deliver(NodeIndex to, ConnId conn, quorum::SegmentRequest request) 
 
 void Fabric::OnReply(NodeIndex node, storage_node::Reply reply) {
   if (!Passes(node, StepKind::kSend)) return;
-  tell_(SegmentReplied{node, &reply.answer});
+  tell_(SegmentReplied{nodes_[node]->disk_number(), &reply.answer});
   const auto at = streams_.find(reply.conn);
   if (at == streams_.end()) return;
-  if (options_.encode_one_in > 0 && prng_.OneIn(options_.encode_one_in)) {
+  if (Encodes()) {
     reply.answer = ThroughTheWire(std::move(reply.answer));
   }
   // Delivered once, as all that a stream carries: moved from hand to hand.
@@ -251,8 +257,7 @@ void Fabric::AskNode(NodeIndex asker, PeerQuestion<Outcome> question) {
   };
   const uint64_t life = from.process().life();
   from.process().After(kPeerDeadline, [end] { end(nullptr); });
-  NodeIndex to = 0;
-  while (to < nodes_.size() && nodes_[to]->options().node != question.peer) ++to;
+  const NodeIndex to = IndexOf(question.peer);
   if (to == nodes_.size()) return;
   network_.Send(asker, to, [this, asker, to, life, question = std::move(question), end] {
     if (nodes_[to]->core() == nullptr) return;
@@ -279,7 +284,7 @@ void Fabric::OnOutcome(NodeIndex node, CallId call, std::function<void(Outcome)>
 
 void Fabric::OnPage(NodeIndex node, CallId call, PageOutcome outcome) {
   if (const auto* refused = std::get_if<quorum::Refused>(&outcome)) {
-    tell_(PageRefused{node, refused});
+    tell_(PageRefused{nodes_[node]->disk_number(), refused});
   }
   OnOutcome(node, call, &Call::page, std::move(outcome));
 }
@@ -290,6 +295,8 @@ void Fabric::OnAskPeer(NodeIndex asker, storage_node::AskPeer ask) {
     storage_node::PeerAnswered answered{peer, to.pg, to.timeline, std::nullopt};
     const auto* fill = outcome == nullptr ? nullptr : std::get_if<quorum::GossipFill>(outcome);
     if (fill != nullptr) answered.fill = *fill;
+    if (outcome != nullptr && fill == nullptr)
+      answered.refused = std::get<quorum::Refused>(*outcome);
     from.Give(std::move(answered));
   };
   const auto asked = [ask = std::move(ask.ask)](CallId call) {
@@ -308,6 +315,29 @@ void Fabric::OnScrubPeer(NodeIndex asker, storage_node::ScrubPeer ask) {
   };
   const auto asked = [ask = ask.ask](CallId call) { return storage_node::ScrubAsked{call, ask}; };
   AskNode<ScrubOutcome>(asker, {ask.peer, &Call::scrub, asked, end});
+}
+
+void Fabric::OnAskFill(NodeIndex asker, storage_node::AskFill ask) {
+  if (Encodes()) ask.ask = ThroughTheWire(ask.ask);
+  SimNode& from = *nodes_[asker];
+  const auto end = [&from, question = ask.question](const quorum::FillAnswer* answer) {
+    storage_node::FillAnswered answered{question, std::nullopt};
+    if (answer != nullptr) answered.answer = *answer;
+    from.Give(std::move(answered));
+  };
+  const auto asked = [ask = std::move(ask.ask)](CallId call) {
+    return storage_node::FillAsked{call, ask};
+  };
+  AskNode<quorum::FillAnswer>(asker, {ask.peer, &Call::fill, asked, end});
+}
+
+void Fabric::OnFill(NodeIndex node, CallId call, quorum::FillAnswer answer) {
+  const auto waits = calls_.find({node, call});
+  if (waits == calls_.end() || waits->second.fill == nullptr) return;
+  if (Encodes()) answer = ThroughTheWire(answer);
+  auto* part = std::get_if<quorum::FillPart>(&answer);
+  if (part != nullptr && Draw(options_.garbled_per_mille)) Garble(*part, prng_.Next());
+  OnOutcome(node, call, &Call::fill, std::move(answer));
 }
 
 void Fabric::OnGossip(NodeIndex node, CallId call, GossipOutcome outcome) {

@@ -36,6 +36,8 @@ struct FabricOptions {
   uint32_t repeated_per_mille = 0;
   uint32_t reordered_per_mille = 0;
   uint32_t corrupted_per_mille = 0;
+  // Of a fill's parts, in each thousand: with a bit turned over in a page's newest image.
+  uint32_t garbled_per_mille = 0;
   // One in so many messages goes through its wire format and back; 0: none.
   uint32_t encode_one_in = 8;
 };
@@ -61,6 +63,7 @@ class Fabric : public NodeSurroundings {
   size_t nodes() const { return nodes_.size(); }
   SimNode& node(NodeIndex index) { return *nodes_[index]; }
   const SimNode& node(NodeIndex index) const { return *nodes_[index]; }
+  NodeIndex IndexOf(const NodeId& node) const;  // nodes() if there is none
   // Of compute machine `slot`; a node's endpoint is its index.
   Endpoint EndpointOf(size_t slot) const { return nodes_.size() + slot; }
 
@@ -89,6 +92,8 @@ class Fabric : public NodeSurroundings {
   void OnScrub(NodeIndex node, storage_node::CallId call, ScrubOutcome outcome) override;
   void OnAskPeer(NodeIndex node, storage_node::AskPeer ask) override;
   void OnScrubPeer(NodeIndex node, storage_node::ScrubPeer ask) override;
+  void OnFill(NodeIndex node, storage_node::CallId call, quorum::FillAnswer answer) override;
+  void OnAskFill(NodeIndex node, storage_node::AskFill ask) override;
   void OnWritten(NodeIndex node) override { Passes(node, StepKind::kWrite); }
   void OnPersisted(NodeIndex node, const storage_node::StoreBatch& batch) override;
   void OnFailStop(NodeIndex node) override;
@@ -111,6 +116,7 @@ class Fabric : public NodeSurroundings {
     std::function<void(PageOutcome)> page;  // one of these is set
     std::function<void(GossipOutcome)> gossip;
     std::function<void(ScrubOutcome)> scrub;
+    std::function<void(quorum::FillAnswer)> fill;
   };
   // A node's question to another node: `asked` makes the input there, `end` hears the outcome once,
   // nothing if there was none in time.
@@ -134,6 +140,7 @@ class Fabric : public NodeSurroundings {
   void Deliver(NodeIndex to, storage_node::ConnId conn, quorum::SegmentRequest request);
   std::map<storage_node::ConnId, Stream>::iterator Find(Endpoint from, NodeIndex to);
   bool Passes(Endpoint who, StepKind step) { return tripwire_ == nullptr || tripwire_(who, step); }
+  bool Encodes() { return options_.encode_one_in > 0 && prng_.OneIn(options_.encode_one_in); }
   bool Draw(uint32_t per_mille) { return per_mille > 0 && prng_.Below(1000) < per_mille; }
 
   Scheduler& scheduler_;

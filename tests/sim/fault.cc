@@ -50,6 +50,12 @@ constexpr std::array<KindRow, kFaultKinds> kRows = {{
     {FaultKind::kRotVersion, "rot-version", 0, 0},
     {FaultKind::kMisplace, "misplace", 0, 0},
     {FaultKind::kRefusingDisks, "refusing-disks", 50, 4000},
+    {FaultKind::kSuspectNode, "suspect-node", 100, 3000},
+    {FaultKind::kReplaceNode, "replace-node", 4000, 20'000},
+    {FaultKind::kReturnDisk, "return-disk", 20, 2000},
+    {FaultKind::kWipeInTurn, "wipe-in-turn", 15'000, 30'000},
+    {FaultKind::kTwoDeciders, "two-deciders", 2000, 20'000},
+    {FaultKind::kKillDecider, "kill-decider", 1000, 6000},
 }};
 
 const KindRow& RowOf(FaultKind kind) { return kRows[static_cast<size_t>(kind)]; }
@@ -79,6 +85,9 @@ TargetKind TargetOf(FaultKind kind) {
     case FaultKind::kSwizzle:
     case FaultKind::kLossyLinks:
     case FaultKind::kRefusingDisks:
+    case FaultKind::kWipeInTurn:
+    case FaultKind::kTwoDeciders:
+    case FaultKind::kKillDecider:
       return TargetKind::kNothing;
     default:
       return TargetKind::kNode;
@@ -160,6 +169,8 @@ bool IsHarm(FaultKind kind) {
   return kind >= FaultKind::kFailWrite && kind <= FaultKind::kMisplace;
 }
 
+bool HitsANode(FaultKind kind) { return TargetOf(kind) == TargetKind::kNode; }
+
 std::string Fault::Describe() const {
   return absl::StrCat("at ", Seconds(at.nanos()), " ", std::string(NameOf(kind)), " ",
                       TargetName(kind, target), " for ", Seconds(lasts.nanos()), " draw ", draw);
@@ -204,7 +215,7 @@ FaultPlan DrawFaults(const SimOptions& options) {
       case TargetKind::kNothing:
         break;
     }
-    if (IsHarm(fault.kind)) {
+    if (IsHarm(fault.kind) && !options.repair.on) {
       if (fragile.empty()) continue;
       fault.target = fragile[target % fragile.size()];
     }

@@ -49,6 +49,14 @@ enum class FaultKind : uint8_t {
   kMisplace,    // a boxcar lies where another one belongs
   // No harm, and drawn from a stream of its own (options.cc).
   kRefusingDisks,  // some nodes or all cannot read or write for a while; nothing is lost
+  // In runs with repairs alone. There a wiped node is filled again, and harm has another limit
+  // (sim_repairs.h).
+  kSuspectNode,  // a person orders its replacement, and soon takes that back
+  kReplaceNode,  // the same for so long that the change can end
+  kReturnDisk,   // a node gets the disk back that it had before
+  kWipeInTurn,   // one node after the other, each as soon as all are whole
+  kTwoDeciders,
+  kKillDecider,  // or it sleeps; after some more messages
   kCount,
 };
 inline constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::kCount);
@@ -56,6 +64,8 @@ inline constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::kCount);
 // "kill-node"
 std::string_view NameOf(FaultKind kind);
 bool IsHarm(FaultKind kind);
+bool HitsANode(FaultKind kind);  // its target is one node
+inline bool IsOfRepairs(FaultKind kind) { return kind >= FaultKind::kSuspectNode; }
 
 struct Fault {
   Instant at;

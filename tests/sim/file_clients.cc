@@ -74,7 +74,7 @@ void FileClients::KeepHouse(Mount& mount) {
 }
 
 template <class Operation>
-auto FileClients::Ask(MountedFiles& files, Operation operation, bool changes) {
+auto FileClients::Ask(MountedFiles& files, const Operation& operation, bool changes) {
   using Answered = std::invoke_result_t<Operation&, FileSystem&>;
   struct Waiting {
     std::shared_ptr<compute::Event> event;

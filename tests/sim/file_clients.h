@@ -50,7 +50,7 @@ class FileClients {
   compute::files::MountOptions OptionsAt(Lsn read_point);
   // Gives way until there is an answer.
   template <class Operation>
-  auto Ask(MountedFiles& files, Operation operation, bool changes);
+  auto Ask(MountedFiles& files, const Operation& operation, bool changes);
 
   void Write();
   void KeepHouse(Mount& mount);

@@ -12,7 +12,7 @@
 
 #include "quorum/base/check.h"
 #include "quorum/log/boxcar.h"
-#include "storage-node/core/segment_state.h"
+#include "storage-node/log/segment_state.h"
 #include "storage-node/store/memory_segment_store.h"
 #include "tests/sim/checker.h"
 #include "tests/sim/checkers/disk_model.h"
@@ -22,6 +22,7 @@ namespace hexad::sim {
 inline constexpr TimelineId kTimeline = kVolume;
 inline constexpr PgId kPg{70};
 inline constexpr NodeIndex kNodes = 6;
+inline constexpr NodeIndex kDisks = kNodes + 1;  // the last one is empty, and may join
 
 inline EpochId Epoch(uint32_t number) { return {number, number == 0 ? 0 : uint64_t{9}}; }
 
@@ -192,7 +193,7 @@ class History : public WorldView {
 
   // ---- what a checker may look at ---------------------------------------------------------------
   Instant now() const override { return Instant() + Duration::Seconds(1); }
-  size_t nodes() const override { return kNodes; }
+  size_t nodes() const override { return kDisks; }
   const NodeId& node_id(NodeIndex node) const override { return names_[node]; }
   const storage_node::NodeCore* core(NodeIndex node) const override { return cores_[node]; }
   const storage_node::SegmentStore& disk(NodeIndex node) const override { return *stores_[node]; }
@@ -207,11 +208,12 @@ class History : public WorldView {
   const std::shared_ptr<DiskModel> disks_;
   const std::unique_ptr<Checker> checker_;
   std::vector<quorum::PgPath> paths_;
-  const std::array<NodeId, kNodes> names_ = {NameOfNode(0), NameOfNode(1), NameOfNode(2),
-                                             NameOfNode(3), NameOfNode(4), NameOfNode(5)};
-  std::array<std::unique_ptr<storage_node::MemorySegmentStore>, kNodes> stores_;
-  std::array<storage_node::NodeCore*, kNodes> cores_ = {};
-  std::array<bool, kNodes> harmed_ = {};
+  const std::array<NodeId, kDisks> names_ = {NameOfNode(0), NameOfNode(1), NameOfNode(2),
+                                             NameOfNode(3), NameOfNode(4), NameOfNode(5),
+                                             NameOfNode(6)};
+  std::array<std::unique_ptr<storage_node::MemorySegmentStore>, kDisks> stores_;
+  std::array<storage_node::NodeCore*, kDisks> cores_ = {};
+  std::array<bool, kDisks> harmed_ = {};
 };
 
 }  // namespace hexad::sim

@@ -11,20 +11,27 @@ using backtrack::OpenMode;
 void Injector::Schedule(const FaultPlan& plan) {
   for (const Fault& fault : plan) {
     world_.fabric().scheduler().At(fault.at, [this, fault] {
-      if (ended_) return;
-      world_.Say(absl::StrCat("FAULT ", fault.Describe()));
-      Undo undo = Begin(fault);
-      if (undo == nullptr) return;
-      const uint64_t id = next_++;
-      std::vector<NodeIndex> nodes;
-      for (NodeIndex n = 0; n < world_.nodes(); ++n) {
-        const std::string name = absl::StrCat("n", n + 1, " ");
-        if (fault.Describe().find(" " + name) != std::string::npos) nodes.push_back(n);
+      SimRepairs* repairs = world_.repairs();
+      if (repairs == nullptr || !repairs->Aim(fault, [this](const Fault& aimed) { Fall(aimed); })) {
+        Fall(fault);
       }
-      active_[id] = Active{std::move(nodes), std::move(undo)};
-      world_.fabric().scheduler().After(fault.lasts, [this, id] { End(id); });
     });
   }
+}
+
+void Injector::Fall(const Fault& fault) {
+  if (ended_) return;
+  world_.Say(absl::StrCat("FAULT ", fault.Describe()));
+  Undo undo = Begin(fault);
+  if (undo == nullptr) return;
+  const uint64_t id = next_++;
+  std::vector<NodeIndex> nodes;
+  for (NodeIndex n = 0; n < world_.nodes(); ++n) {
+    const std::string name = absl::StrCat("n", n + 1, " ");
+    if (fault.Describe().find(" " + name) != std::string::npos) nodes.push_back(n);
+  }
+  active_[id] = Active{std::move(nodes), std::move(undo)};
+  world_.fabric().scheduler().After(fault.lasts, [this, id] { End(id); });
 }
 
 void Injector::End(uint64_t id) {
@@ -46,6 +53,10 @@ void Injector::Heal(const std::vector<NodeIndex>& stay_broken) {
 }
 
 Injector::Undo Injector::Begin(const Fault& fault) {
+  if (SimRepairs* repairs = world_.repairs(); repairs != nullptr) {
+    if (IsOfRepairs(fault.kind) || fault.kind == FaultKind::kWipe) return repairs->Begin(fault);
+    if (IsHarm(fault.kind) && !repairs->MayHurt(fault.target)) return nullptr;
+  }
   switch (fault.kind) {
     case FaultKind::kKillNode:
     case FaultKind::kKillAz:
@@ -108,11 +119,29 @@ Injector::Undo Injector::BeginOnNode(const Fault& fault) {
   };
 }
 
+// An opening that dies or sleeps leaves promises, which a joining disk must get.
+Injector::Undo Injector::StopHalfWay(const Fault& fault) {
+  SimCompute& compute = world_.compute(fault.target);
+  Prng prng(fault.draw);
+  const auto after = Duration::Micros(static_cast<int64_t>(2000 + prng.Below(8000)));
+  const auto sleeps = Duration::Millis(static_cast<int64_t>(100 + prng.Below(900)));
+  const bool dies = prng.OneIn(3);
+  compute.process().After(after, [this, &compute, sleeps, dies] {
+    if (dies) return compute.Stop();
+    compute.process().Pause();
+    world_.fabric().scheduler().After(sleeps, [&compute, life = compute.process().life()] {
+      if (compute.process().life() == life) compute.process().Resume();
+    });
+  });
+  return nullptr;
+}
+
 Injector::Undo Injector::BeginOnWriter(const Fault& fault) {
   SimCompute& compute = world_.compute(fault.target);
   const bool down = compute.down();
   if (fault.kind == FaultKind::kContender) {
     if (down) world_.StartCompute(fault.target, OpenMode::kOperator);
+    if (down && world_.repairs() != nullptr && fault.draw / 2 % 3 != 0) return StopHalfWay(fault);
     // Sometimes both at one instant: neither has anything to go by that the other has not.
     const size_t other = (fault.target + 1) % World::kWriters;
     if (!down || fault.draw % 2 == 0) return nullptr;

@@ -22,10 +22,12 @@ class Injector {
 
  private:
   using Undo = std::function<void()>;
+  void Fall(const Fault& fault);
   // What ends it; nullptr: it was over at once, or could not be done now.
   Undo Begin(const Fault& fault);
   Undo BeginOnNode(const Fault& fault);
   Undo BeginOnWriter(const Fault& fault);
+  Undo StopHalfWay(const Fault& fault);
   Undo BeginOnNetwork(const Fault& fault);
   Undo BeginOnDisk(const Fault& fault);
   Undo RefuseOnDisks(const Fault& fault);

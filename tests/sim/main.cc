@@ -31,8 +31,9 @@ constexpr char kExplanation[] =
   hexad-sim --scenario FILE           a fault plan from a file: "seed N", then one fault a line
   hexad-sim --sql --seeds 1..200      the same under SQL: stock SQLite on the real VFS
   hexad-sim --files --seeds 1..200    the same under a mounted file system
+  hexad-sim --repair --seeds 1..200   the usual load, while disks are lost and replaced
   hexad-sim --sweep --seed 7          a crash at each send and write of each process, in turn
-  hexad-sim --campaign standard       2,000 seeds with every mark, and the speed
+  hexad-sim --campaign standard       2,400 seeds (400 with repairs) with every mark, and the speed
 
 Exit codes: 0 all held; 2 wrong usage; 10 safety, 11 liveness, 12 convergence, 13 time stood still,
 14 a core's invariant, 15 a crash or no end, 16 one seed gave two traces, 17 a mark was never reached.
@@ -40,6 +41,7 @@ docs/testing.md says what is checked and how to go on from a failure.)";
 
 constexpr int kExitUsage = 2;
 constexpr uint64_t kStandardSeeds = 2000;
+constexpr uint64_t kStandardRepairSeeds = 400;  // they follow the others
 
 struct Arguments {
   uint64_t seed = 0;
@@ -51,6 +53,7 @@ struct Arguments {
   std::string traces;
   bool sql = false;
   bool files = false;
+  bool repair = false;
   bool sweep = false;
   uint64_t points = 0;
   uint64_t point = 0;
@@ -65,6 +68,7 @@ int Wrong(const std::string& what) {
 }
 
 SimOptions OptionsOf(uint64_t seed, const Arguments& arguments) {
+  if (arguments.repair) return DrawRepairOptions(seed);
   if (arguments.files) return DrawFileOptions(seed);
   return arguments.sql ? DrawSqlOptions(seed) : DrawOptions(seed);
 }
@@ -97,6 +101,9 @@ int RunOne(uint64_t seed, const std::optional<FaultPlan>& given, const Arguments
       std::printf("%lu operations on files, %lu syncs answered, looked at everything %lu times\n",
                   v.files_changed, v.files_synced, v.files_looks);
     }
+    if (v.names_told > 0) {
+      std::printf("%lu segments filled, %lu names changed or read\n", v.fills, v.names_told);
+    }
     std::printf("replay: hexad-sim %s\n", options.Arguments().c_str());
     return 0;
   }
@@ -127,16 +134,23 @@ bool ParseRange(const std::string& text, uint64_t& first, uint64_t& last) {
 int RunMany(const Arguments& arguments) {
   CampaignOptions options;
   options.jobs = arguments.jobs;
+  options.minimize = !arguments.no_minimize;
   options.twice = arguments.twice;
   options.traces_file = arguments.traces;
   if (arguments.sql) options.draw = DrawSqlOptions;
   if (arguments.files) options.draw = DrawFileOptions;
+  if (arguments.repair) options.draw = DrawRepairOptions;
   if (!arguments.campaign.empty()) {
     const bool speed = arguments.campaign == "speed";
     if (!speed && arguments.campaign != "standard") {
       return Wrong("the campaigns are \"standard\" and \"speed\"");
     }
-    options.last = kStandardSeeds;
+    options.last = kStandardSeeds + kStandardRepairSeeds;
+    if (options.draw == DrawOptions) {
+      options.draw = [](uint64_t seed) {
+        return seed > kStandardSeeds ? DrawRepairOptions(seed) : DrawOptions(seed);
+      };
+    }
     options.marks = true;
     if (const int code = MeasureSpeed(); code != 0 || speed) return code;
   } else if (!arguments.seeds.empty()) {
@@ -167,6 +181,8 @@ int Main(int argc, char** argv) {
   app.add_flag("--sql", arguments.sql, "SQL clients instead of those that write pages");
   app.add_flag("--files", arguments.files, "clients of a mounted file system instead")
       ->excludes("--sql");
+  app.add_flag("--repair", arguments.repair, "disks are lost and replaced under the usual load")
+      ->excludes("--sql", "--files");
   app.add_flag("--sweep", arguments.sweep,
                "a short run of --seed, with a crash at each step of each process in turn");
   app.add_option("--points", arguments.points, "of a sweep: so many of the steps (default: all)");

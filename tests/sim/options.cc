@@ -1,6 +1,7 @@
 #include "tests/sim/options.h"
 
 #include <algorithm>
+#include <numeric>
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/prng.h"
@@ -214,7 +215,65 @@ SimOptions DrawFileOptions(uint64_t seed) {
   return options;
 }
 
+namespace {
+
+// Roughly.
+uint64_t LogBytesPerSecond(const LoadOptions& load) {
+  const uint64_t record = 200 + uint64_t{4} * load.images_per_mille;
+  const auto mtrs = static_cast<uint64_t>(load.clients * int64_t{1000} / load.think.millis());
+  return mtrs * load.largest_mtr / 2 * record;
+}
+
+// Every run loses or moves disks in some way, and about every second fault concerns a repair.
+void DrawRepairFaults(Draws& draws, SimOptions& options) {
+  std::vector<uint32_t>& weights = options.fault_weights;
+  const uint64_t others = std::accumulate(weights.begin(), weights.end(), uint64_t{8});
+  const auto weigh = [&](FaultKind kind) {
+    weights[static_cast<size_t>(kind)] =
+        static_cast<uint32_t>(draws.Between(others / 8, others / 3));
+  };
+  for (const FaultKind kind : {FaultKind::kWipe, FaultKind::kReturnDisk, FaultKind::kTwoDeciders,
+                               FaultKind::kKillDecider, FaultKind::kContender}) {
+    if (draws.OneIn(2)) weigh(kind);
+  }
+  const bool spares = options.nodes > 6;
+  if (spares) weigh(draws.OneIn(2) ? FaultKind::kSuspectNode : FaultKind::kReplaceNode);
+  if (!spares || draws.OneIn(2)) weigh(draws.OneIn(2) ? FaultKind::kWipe : FaultKind::kWipeInTurn);
+  options.fault_every = draws.Micros(200'000, 1'500'000);
+}
+
+}  // namespace
+
+SimOptions DrawRepairOptions(uint64_t seed) {
+  SimOptions options = DrawOptions(seed);
+  Draws draws(seed ^ 0x726570616972ULL);
+  RepairLoad& repair = options.repair;
+  repair.on = true;
+  options.nodes = draws.OneIn(2) ? 6 : 9;
+  repair.added_nodes = options.nodes == 9 && !draws.OneIn(3);
+  repair.lost_at_once = draws.Between(1, 2);
+  repair.watch.repair_after = draws.Micros(300'000, 6'000'000);
+  repair.watch.take_back_after = draws.Micros(0, 800'000);
+  const uint64_t rates[] = {400'000, 2'000'000, 100'000'000};
+  options.load.think = std::max(options.load.think, Duration::Millis(40));
+  // A fill that is slower than the writer never ends.
+  repair.fill.bytes_per_second = std::max(draws.Of(rates), 4 * LogBytesPerSecond(options.load));
+  repair.fill.pages_at_once = static_cast<uint32_t>(draws.Between(1, 12));
+  repair.fill.part_bytes = draws.Between(2 << 10, 32 << 10);
+  repair.name_every = draws.Micros(300'000, 4'000'000);
+  DrawRepairFaults(draws, options);
+  repair.aimed = !draws.OneIn(3);
+  if (!draws.OneIn(8)) return options;
+  // Digests prove the newest history alone. So parts are garbled only where there is no other.
+  options.fabric.garbled_per_mille = static_cast<uint32_t>(draws.Between(20, 150));
+  options.load.backtrack_every = Duration();
+  options.load.truncates_per_mille = 0;
+  options.clones = CloneLoad();
+  return options;
+}
+
 std::string SimOptions::LoadArgument() const {
+  if (repair.on) return "--repair ";
   return sql.clients > 0 ? "--sql " : files.clients > 0 ? "--files " : "";
 }
 
@@ -252,6 +311,14 @@ std::string SimOptions::Describe() const {
                     "/1000 most_pages=", files.most_pages, " cached=", files.cache_pages,
                     " flush=", files.flush_bytes, "/", files.flush_after.millis(),
                     "ms most_bytes=", files.most_bytes, "\n");
+  }
+  if (repair.on) {
+    absl::StrAppend(
+        &text, "repair: added_nodes=", repair.added_nodes, " lost_at_once=", repair.lost_at_once,
+        " aimed=", repair.aimed, " after=", repair.watch.repair_after.millis(),
+        "ms take_back=", repair.watch.take_back_after.millis(),
+        "ms rate=", repair.fill.bytes_per_second, " pages=", repair.fill.pages_at_once,
+        " part=", repair.fill.part_bytes, " garbled=", fabric.garbled_per_mille, "/1000\n");
   }
   absl::StrAppend(&text, "faults every ", fault_every.millis(), " ms, fragile nodes: ", fragile,
                   ", of:");

@@ -12,6 +12,7 @@
 #include "tests/sim/network.h"
 #include "tests/sim/sim_cloner.h"
 #include "tests/sim/sim_compute.h"
+#include "tests/sim/sim_decider.h"
 #include "tests/sim/sim_node.h"
 
 namespace hexad::sim {
@@ -38,6 +39,7 @@ struct SimOptions {
   FileLoad files;  // the same
   size_t cache_pages = 16;
   CloneLoad clones;
+  RepairLoad repair;
   quorum::Retention retention;
   Duration mark_every = Duration::Millis(100);
 
@@ -48,7 +50,7 @@ struct SimOptions {
 
   // What runs this seed again: "--seed 7".
   std::string Arguments() const;
-  std::string LoadArgument() const;  // "--sql ", "--files " or ""
+  std::string LoadArgument() const;  // "--sql ", "--files ", "--repair " or ""
   // "nodes=6 pages_per_pg=8 ...": for people, and for the trace.
   std::string Describe() const;
 };
@@ -59,5 +61,7 @@ SimOptions DrawOptions(uint64_t seed);
 SimOptions DrawSqlOptions(uint64_t seed);
 // The same under a mounted file system.
 SimOptions DrawFileOptions(uint64_t seed);
+// The usual load, with deciders that replace disks, and with the faults of repairs.
+SimOptions DrawRepairOptions(uint64_t seed);
 
 }  // namespace hexad::sim

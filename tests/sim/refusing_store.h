@@ -28,6 +28,10 @@ class RefusingStore : public storage_node::SegmentStore {
       const std::vector<storage_node::LsnRange>& /*visible*/) const override {
     return {pages.size(), Refusal()};
   }
+  absl::Status ScanVersions(const PageSpan& /*span*/,
+                            const VersionVisitor& /*visit*/) const override {
+    return Refusal();
+  }
   absl::Status ScanMeta(std::string_view /*prefix*/, const MetaVisitor& /*visit*/) const override {
     return Refusal();
   }

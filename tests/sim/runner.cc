@@ -39,7 +39,7 @@ std::string ToJson(const RunResult& result) {
               {"counts",
                {v.mtrs_acked, v.mtrs_unknown, v.openings, v.fenced, v.pages_read, v.restarts,
                 v.events, v.sql_committed, v.sql_looks, v.clones, v.clone_mtrs_acked,
-                v.files_changed, v.files_synced, v.files_looks}},
+                v.files_changed, v.files_synced, v.files_looks, v.fills, v.names_told}},
               {"marks", result.marks},
               {"cpu_micros", result.cpu_micros}}
              .dump() +
@@ -74,6 +74,8 @@ RunResult FromJson(const std::string& line) {
   v.files_changed = counts.at(11);
   v.files_synced = counts.at(12);
   v.files_looks = counts.at(13);
+  v.fills = counts.at(14);
+  v.names_told = counts.at(15);
   return result;
 }
 

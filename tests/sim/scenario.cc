@@ -65,6 +65,11 @@ absl::Status CheckPlan(const FaultPlan& plan, const SimOptions& options) {
                                                      "\": there is no ", target, ", seed ",
                                                      options.seed, " has ", count, " of them"));
     }
+    if (options.repair.on) continue;  // such a run leaves out what nothing could survive
+    if (IsOfRepairs(fault.kind)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("fault \"", fault.Describe(), "\" needs --repair"));
+    }
     if (IsHarm(fault.kind)) harmed.insert(fault.target);
   }
   if (harmed.size() <= kMostHarmed) return absl::OkStatus();

@@ -40,6 +40,10 @@ TEST(Scenario, ThatNothingCouldSurviveIsRefused) {
   EXPECT_THAT(WhyNot(two + "at 2s rot-boxcar n3 for 0s draw 1\n"), HasSubstr("3 nodes lose"));
 }
 
+TEST(Scenario, WithFaultsOfRepairsNeedsRepairs) {
+  EXPECT_THAT(WhyNot("seed 7\nat 1s return-disk n1 for 1s draw 1\n"), HasSubstr("needs --repair"));
+}
+
 TEST(Scenario, OneSeedIsNeeded) {
   EXPECT_THAT(WhyNot(""), HasSubstr("seed N"));
   EXPECT_THAT(WhyNot("seed 0\n"), HasSubstr("seed N"));

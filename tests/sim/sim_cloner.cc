@@ -19,7 +19,6 @@ constexpr uint64_t kFirstTimeline = 0xC1000;
 constexpr Duration kOrphanAge = Duration::Seconds(3);
 constexpr Duration kDropSpread = Duration::Millis(400);
 constexpr storage_node::CallId kNoCall(0);
-constexpr ClusterId kCluster(7);
 constexpr size_t kOwnMachines = 2;
 
 }  // namespace
@@ -202,7 +201,7 @@ void SimCloner::Drop(TimelineId timeline, const std::vector<quorum::Membership>&
   tell_(CloneDropped{timeline});
   std::erase_if(clones_, [&](const LiveClone& clone) { return clone.named.timeline == timeline; });
   for (NodeIndex node = 0; node < fabric_.nodes(); ++node) {
-    storage_node::DropSegmentsAsked drop{kNoCall, kCluster, timeline, {}};
+    storage_node::DropSegmentsAsked drop{kNoCall, kClusterId, timeline, {}};
     for (const quorum::Membership& pg : pgs) drop.pgs.push_back(pg.pg);
     fabric_.scheduler().After(Around(kDropSpread), [this, node, drop]() mutable {
       const storage_node::NodeCore* core = fabric_.node(node).core();

@@ -155,11 +155,12 @@ void SimCompute::TellOpening(const quorum::Send& send) {
     const std::vector<backtrack::OpeningCount> counts = core().opening()->Count();
     tell_(OpeningBegins{id_, begins_, &counts});
   }
-  tell_(OpeningAsked{id_, IndexOf(send.node), &send.request});
+  tell_(OpeningAsked{id_, DiskOf(send.node), &send.request});
 }
 
 void SimCompute::OnUp(NodeIndex node, Incarnation incarnation) {
   if (Is(Phase::kFenced)) return;
+  disks_[fabric_.node(node).options().node] = fabric_.node(node).disk_number();
   Step(quorum::NodeUp{fabric_.node(node).options().node, incarnation});
 }
 
@@ -169,15 +170,8 @@ void SimCompute::OnDown(NodeIndex node) {
 
 void SimCompute::OnAnswer(NodeIndex node, quorum::SegmentAnswer answer) {
   const NodeId& id = fabric_.node(node).options().node;
-  if (core().opening() != nullptr) tell_(OpeningHeard{id_, node, &answer});
+  if (core().opening() != nullptr) tell_(OpeningHeard{id_, DiskOf(id), &answer});
   Step(quorum::NodeAnswered{id, std::move(answer)});
-}
-
-NodeIndex SimCompute::IndexOf(const NodeId& node) const {
-  for (NodeIndex i = 0; i < fabric_.nodes(); ++i) {
-    if (fabric_.node(i).options().node == node) return i;
-  }
-  return fabric_.nodes();
 }
 
 // ---- time ---------------------------------------------------------------------------------------
@@ -197,7 +191,7 @@ void SimCompute::ArmTick() {
 // ---- effects ------------------------------------------------------------------------------------
 
 void SimCompute::On(const quorum::Send& send) {
-  const NodeIndex node = IndexOf(send.node);
+  const NodeIndex node = fabric_.IndexOf(send.node);
   if (node < fabric_.nodes()) fabric_.Send(self_, node, send.request);
 }
 

@@ -119,7 +119,7 @@ class SimCompute : public StreamOwner {
   template <class Other>
   void On(const Other&) {}  // the core has done all that follows from it
   void ArmTick();
-  NodeIndex IndexOf(const NodeId& node) const;
+  NodeIndex DiskOf(const NodeId& node) const { return disks_.at(node); }
 
   // --- what its clients write (sim_load.cc)
   void StartClients(backtrack::OpenMode mode);
@@ -146,7 +146,8 @@ class SimCompute : public StreamOwner {
 
   std::unique_ptr<compute::PagedVolume> volume_;  // nullptr: the process is down
   Lsn held_;                                      // the lowest read point that was told
-  EpochId begins_;  // the last epoch that an opening asked a segment to begin
+  EpochId begins_;                     // the last epoch that an opening asked a segment to begin
+  std::map<NodeId, NodeIndex> disks_;  // as its streams found them last: a node may have another
   uint64_t steps_ = 0;
   Instant tick_at_ = Instant::Never();
 

@@ -3,8 +3,9 @@
 #include <utility>
 
 #include "quorum/base/check.h"
-#include "storage-node/store/plan_runner.h"
-#include "storage-node/store/scrub_runner.h"
+#include "storage-node/work/fill_runner.h"
+#include "storage-node/work/plan_runner.h"
+#include "storage-node/work/scrub_runner.h"
 
 namespace hexad::sim {
 
@@ -40,6 +41,9 @@ class WriteCollector : public SegmentStore {
   std::vector<Versions> ReadVersions(PgId pg, std::span<const PageNo> pages,
                                      const std::vector<LsnRange>& visible) const override {
     return store_.ReadVersions(pg, pages, visible);
+  }
+  absl::Status ScanVersions(const PageSpan& span, const VersionVisitor& visit) const override {
+    return store_.ScanVersions(span, visit);
   }
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override {
     return store_.ScanMeta(prefix, visit);
@@ -91,7 +95,7 @@ absl::Status SimNode::Start() {
   if (absl::Status status = disk_->Restart(); !status.ok()) return status;
   options_.seed = prng_.Next();
   auto core = std::make_unique<NodeCore>(options_);
-  if (absl::Status status = Load(*core); !status.ok()) return status;
+  if (absl::Status status = LoadCore(Readable(), *core); !status.ok()) return status;
   core->CheckInvariants();
   core_ = std::move(core);
   process_.Start();
@@ -99,8 +103,7 @@ absl::Status SimNode::Start() {
   return absl::OkStatus();
 }
 
-absl::Status SimNode::Load(NodeCore& core) const {
-  const SegmentStore& disk = Readable();
+absl::Status LoadCore(const SegmentStore& disk, NodeCore& core) {
   absl::Status loaded;
   absl::Status status = disk.ScanMeta("", [&](std::string_view key, std::string_view value) {
     if (loaded.ok()) loaded = core.LoadMeta(key, value);
@@ -128,6 +131,7 @@ void SimNode::Stop(bool power) {
   core_.reset();
   waiting_.clear();
   writing_.clear();
+  expected_.clear();
   coalescing_.reset();
   tick_at_ = Instant::Never();
   if (power) disk_->CutPower();
@@ -138,6 +142,18 @@ void SimNode::Wipe(Incarnation incarnation) {
   options_.incarnation = incarnation;
   disk_ =
       std::make_unique<MemorySegmentStore>(MemoryStoreOptions{.survivors_seed = prng_.Next() | 1});
+}
+
+void SimNode::Insert(Incarnation incarnation) {
+  disk_->SetFull(false);
+  shelf_[options_.incarnation] = std::move(disk_);
+  Wipe(incarnation);
+  if (auto kept = shelf_.extract(incarnation); !kept.empty()) disk_ = std::move(kept.mapped());
+}
+
+NodeIndex SimNode::disk_number() const {
+  const uint64_t number = options_.incarnation.value() - kFirstIncarnation;
+  return number < kMostDisks ? number : index_;
 }
 
 void SimNode::JumpAhead(Duration by) {
@@ -219,11 +235,9 @@ void SimNode::EndWrite(const absl::Status& status) {
   }
   if (status.ok() && !speed_.lies) disk_->Sync();
   const std::vector<Persist> done = std::exchange(writing_, {});
-  if (status.ok()) {
-    for (const Persist& persist : done) around_.OnPersisted(index_, persist.batch);
-  }
   for (const Persist& persist : done) {
     if (status.ok()) {
+      around_.OnPersisted(index_, persist.batch);
       Step(Persisted{persist.ticket});
     } else {
       Step(NotPersisted{persist.ticket});
@@ -302,10 +316,50 @@ void SimNode::Carry(CallRefused refused) {
   // The core does not say which kind of call it was; only one of them is waited for.
   around_.OnPage(index_, refused.call, refused.refused);
   around_.OnGossip(index_, refused.call, refused.refused);
+  around_.OnFill(index_, refused.call, refused.refused);
   around_.OnScrub(index_, refused.call, std::move(refused.refused));
 }
 
-void SimNode::Carry(const FormDone& done) { INVARIANT(done.status.ok()); }
+// ---- ballots, orders and fills ------------------------------------------------------------------
+
+CallId SimNode::Expect(std::function<void(const CallEnd&)> then) {
+  const CallId call(next_call_++);
+  expected_.emplace(call, std::move(then));
+  return call;
+}
+
+// Nobody waits while the cluster is formed, and nothing fails then.
+void SimNode::EndCall(CallId call, const CallEnd& end) {
+  const auto expected = expected_.extract(call);
+  INVARIANT(!expected.empty() || end.status.ok());
+  if (!expected.empty()) expected.mapped()(end);
+}
+
+void SimNode::Carry(const FormDone& done) { EndCall(done.call, {done.status}); }
+
+void SimNode::Carry(const RegisterDone& done) {
+  EndCall(done.call, {done.status, done.granted, done.state});
+}
+
+void SimNode::Carry(ServeFill serve) {
+  auto shared = std::make_shared<ServeFill>(std::move(serve));
+  process_.After(Jittered(speed_.read), [this, shared] {
+    auto part = RunFill(Readable(), shared->plan);
+    if (part.ok() && !core_->MayServe(shared->plan)) part = absl::UnavailableError("merged by now");
+    if (part.ok()) return around_.OnFill(index_, shared->call, *std::move(part));
+    around_.OnFill(index_, shared->call, CannotServe(shared->plan.envelope, part.status()));
+  });
+}
+
+void SimNode::Carry(CheckFill check) {
+  auto shared = std::make_shared<CheckFill>(std::move(check));
+  process_.After(Jittered(speed_.read), [this, shared] {
+    FillAnswered answered{shared->question, std::nullopt};
+    if (auto part = RunFill(Readable(), shared->plan); part.ok())
+      answered.answer = *std::move(part);
+    Step(answered);
+  });
+}
 
 // ---- scrub --------------------------------------------------------------------------------------
 

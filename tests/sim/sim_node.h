@@ -4,6 +4,8 @@
 #pragma once
 
 #include <deque>
+#include <functional>
+#include <map>
 #include <memory>
 #include <variant>
 #include <vector>
@@ -40,6 +42,8 @@ class NodeSurroundings {
   virtual void OnAskPeer(NodeIndex node, storage_node::AskPeer ask) = 0;
   virtual void OnScrub(NodeIndex node, storage_node::CallId call, ScrubOutcome outcome) = 0;
   virtual void OnScrubPeer(NodeIndex node, storage_node::ScrubPeer ask) = 0;
+  virtual void OnFill(NodeIndex node, storage_node::CallId call, quorum::FillAnswer answer) = 0;
+  virtual void OnAskFill(NodeIndex node, storage_node::AskFill ask) = 0;
   // The disk has a write that is not fsynced yet.
   virtual void OnWritten(NodeIndex node) = 0;
   virtual void OnPersisted(NodeIndex node, const storage_node::StoreBatch& batch) = 0;
@@ -47,13 +51,24 @@ class NodeSurroundings {
   virtual void OnFailStop(NodeIndex node) = 0;
 };
 
+// Gives a new core what the disk holds.
+absl::Status LoadCore(const storage_node::SegmentStore& disk, storage_node::NodeCore& core);
+
 class SimNode {
  public:
+  // How a ballot or an order has ended.
+  struct CallEnd {
+    absl::Status status;
+    bool granted = false;
+    quorum::RegisterState state = {};
+  };
+
   SimNode(Scheduler& scheduler, NodeSurroundings& around, NodeIndex index,
           storage_node::NodeOptions options);
   ~SimNode();
 
   NodeIndex index() const { return index_; }
+  NodeIndex disk_number() const;  // as events name it
   const storage_node::NodeOptions& options() const { return options_; }
   Process& process() { return process_; }
   storage_node::MemorySegmentStore& disk() { return *disk_; }
@@ -69,13 +84,19 @@ class SimNode {
   void Stop(bool power);
   // The machine comes back with an empty disk, under the old name. REQUIRES: stopped.
   void Wipe(Incarnation incarnation);
+  // The same with that disk, an empty one if it never had it; the last one is kept on a shelf.
+  void Insert(Incarnation incarnation);
+  const storage_node::MemorySegmentStore& shelved(Incarnation disk) const {
+    return *shelf_.at(disk);
+  }
   void JumpAhead(Duration by);
 
   // An input from outside, at once.
   void Give(storage_node::NodeInput input);
+  // The number for a ballot or an order, whose end `then` hears unless the process stops.
+  storage_node::CallId Expect(std::function<void(const CallEnd&)> then);
 
  private:
-  absl::Status Load(storage_node::NodeCore& core) const;
   void Step(const storage_node::NodeInput& input);
   void ArmTick();
   void StartWrite();
@@ -98,9 +119,14 @@ class SimNode {
   void Carry(storage_node::Coalesce coalesce);
   void Carry(storage_node::CallRefused refused);
   void Carry(const storage_node::FormDone& done);
-  void Carry(const storage_node::RegisterDone&) {}
+  void Carry(const storage_node::RegisterDone& done);
+  void Carry(const storage_node::OrderDone& done) { EndCall(done.call, {done.status}); }
+  void Carry(storage_node::AskFill ask) { around_.OnAskFill(index_, std::move(ask)); }
+  void Carry(storage_node::ServeFill serve);
+  void Carry(storage_node::CheckFill check);
   void Carry(const storage_node::DropSegmentsDone&) {}
 
+  void EndCall(storage_node::CallId call, const CallEnd& end);
   void FinishRead(const storage_node::ServeRead& serve);
   void WriteOnCoalescing();
   void EndCoalescing(const absl::Status& status);
@@ -114,11 +140,14 @@ class SimNode {
   Process process_;
   DiskSpeed speed_;
   std::unique_ptr<storage_node::MemorySegmentStore> disk_;
+  std::map<Incarnation, std::unique_ptr<storage_node::MemorySegmentStore>> shelf_;
   RefusingStore refusing_;
   bool refuses_reads_ = false;
   bool refuses_writes_ = false;
   std::unique_ptr<storage_node::NodeCore> core_;
   uint64_t steps_ = 0;
+  std::map<storage_node::CallId, std::function<void(const CallEnd&)>> expected_;
+  uint64_t next_call_ = uint64_t{1} << 62;     // beyond those of the fabric
   std::deque<storage_node::Persist> waiting_;  // not yet given to the disk
   std::vector<storage_node::Persist> writing_;
   Instant tick_at_ = Instant::Never();

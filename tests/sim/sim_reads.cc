@@ -53,7 +53,7 @@ void SimCompute::ReadSomething() {
 
 void SimCompute::Ask(const compute::PageReads::Ask& ask) {
   fabric_.Read(
-      self_, IndexOf(ask.node), ask.question,
+      self_, fabric_.IndexOf(ask.node), ask.question,
       [this, ask](std::optional<PageOutcome> outcome) { Answered(ask, std::move(outcome)); });
 }
 
@@ -63,7 +63,7 @@ void SimCompute::Answered(const compute::PageReads::Ask& ask, std::optional<Page
   Visit([&](compute::PagedVolume& volume, Instant now, compute::PagedVolume::Effects& out) {
     if (!volume.Answered(ask.read, answered, now, out)) return;
     const auto& page = std::get<quorum::PageRead>(*answered.answer);
-    tell_(PageAnswered{id_, IndexOf(ask.node), ask.question.page, ask.question.read_point,
+    tell_(PageAnswered{id_, fabric_.IndexOf(ask.node), ask.question.page, ask.question.read_point,
                        page.page_lsn, page.page.view(), &core().history()->path});
   });
 }

@@ -17,7 +17,7 @@ using compute::UserError;
 namespace {
 
 constexpr char kVfs[] = "hexad-sim";
-constexpr Duration kAgain = Duration::Millis(100);
+constexpr Duration kSqlAgain = Duration::Millis(100);
 constexpr Duration kAnswerTimeout = Duration::Seconds(6);
 constexpr Duration kPlaceTimeout = Duration::Seconds(2);
 
@@ -90,7 +90,7 @@ void SqlClients::LookOnceMore() {
 
 void SqlClients::LookUntilTold() {
   Client visitor;
-  while (!(Connect(visitor) && Look(visitor)) && port_.Pause(kAgain)) {
+  while (!(Connect(visitor) && Look(visitor)) && port_.Pause(kSqlAgain)) {
   }
 }
 

@@ -48,6 +48,7 @@ World::World(SimOptions options, Checkers checkers, Narrate narrate)
 // Before anything that they tell of what they were at.
 World::~World() {
   for (const auto& compute : computes_) compute->Stop();
+  repairs_.reset();
 }
 
 void World::MakeCluster() {
@@ -56,20 +57,24 @@ void World::MakeCluster() {
     storage_node::NodeOptions node;
     node.node = NodeId(absl::StrCat("n", i + 1));
     node.az = AzId(std::string(1, static_cast<char>('a' + AzOf(i))));
-    node.incarnation = Incarnation(100 + i);
+    node.incarnation = Incarnation(kFirstIncarnation + i);
     node.seed = prng_.Next();
     node.coalesce_at_bytes = options_.coalesce_at_bytes;
     node.hot_log_limit_bytes = options_.hot_log_limit_bytes;
     node.gossip_every = options_.gossip_every;
     node.scrub_every = options_.scrub_every;
     node.scrub_pages = options_.scrub_pages;
-    roster_.push_back({node.node, node.az, node.incarnation});
+    node.fill = options_.repair.fill;
+    const bool founder = !options_.repair.added_nodes || i % 3 != 2;
+    if (founder) roster_.push_back({node.node, node.az, node.incarnation});
+    listed_.push_back({node.node, node.az, founder ? node.incarnation : Incarnation()});
     nodes.push_back(std::move(node));
   }
   const auto tell = [this](const Event& event) { Tell(event); };
-  fabric_ = std::make_unique<Fabric>(scheduler_, std::move(nodes),
-                                     kComputes + SimCloner::Machines(options_.clones),
-                                     options_.fabric, tell);
+  const size_t machines = kComputes + SimCloner::Machines(options_.clones) +
+                          (options_.repair.on ? SimRepairs::kMachines : 0);
+  fabric_ = std::make_unique<Fabric>(scheduler_, std::move(nodes), machines, options_.fabric, tell);
+  disks_ = std::make_unique<SimDisks>(*fabric_);
   for (Endpoint a = 0; a < fabric_->network().endpoints(); ++a) {
     for (Endpoint b = 0; b < fabric_->network().endpoints(); ++b) {
       fabric_->network().link(a, b) = options_.link;
@@ -93,7 +98,7 @@ void World::MakeCluster() {
   for (size_t slot = 0; slot < kComputes; ++slot) {
     ComputeOptions compute;
     compute.named = named_;
-    compute.roster = roster_;
+    compute.roster = listed_;
     compute.writer = options_.writer;
     compute.load = options_.load;
     compute.sql = options_.sql;
@@ -110,7 +115,7 @@ void World::MakeCluster() {
 void World::MakeCloner() {
   ComputeOptions parent;
   parent.named = named_;
-  parent.roster = roster_;
+  parent.roster = listed_;
   parent.writer = options_.writer;
   parent.load = options_.load;
   parent.cache_bytes = options_.cache_pages * named_.page_size;
@@ -131,8 +136,8 @@ void World::MakeCloner() {
 void World::Form() {
   for (NodeIndex node = 0; node < options_.nodes; ++node) {
     INVARIANT(fabric_->StartNode(node));
-    fabric_->node(node).Give(
-        storage_node::FormAsked{storage_node::CallId(0), ClusterId(7), roster_});
+    if (std::ranges::count(roster_, node_id(node), &quorum::RosterNode::node) == 0) continue;
+    fabric_->node(node).Give(storage_node::FormAsked{storage_node::CallId(0), kClusterId, roster_});
   }
   RunUntil(scheduler_.now() + Duration::Millis(60));
   const quorum::Membership& first = named_.pgs.front();
@@ -158,7 +163,7 @@ void World::ReleaseNode(NodeIndex node) {
   if (fabric_->StartNode(node)) ++verdict_.restarts;
 }
 
-void World::Harm(NodeIndex node) { Tell(DiskHarmed{node}); }
+void World::Harm(NodeIndex node) { Tell(DiskHarmed{fabric_->node(node).disk_number()}); }
 
 void World::WipeNode(NodeIndex node) { fabric_->node(node).Wipe(Incarnation(next_incarnation_++)); }
 
@@ -232,7 +237,10 @@ void World::Tell(const Event& event) {
   if (const TimelineId timeline = TimelineOf(event); timeline != kVolume) {
     return Show(OfClone{timeline, &event});
   }
-  if (const auto* harm = std::get_if<DiskHarmed>(&event)) harmed_.insert(harm->node);
+  disks_->Tell(event, [this](const Event& each) { TellOfVolume(each); });
+}
+
+void World::TellOfVolume(const Event& event) {
   Show(event);
   if (const auto* moved = std::get_if<VdlMoved>(&event)) scheduler_.Trace(moved->vdl.value());
   Count(event);
@@ -251,6 +259,8 @@ void World::Count(const Event& event) {
   v.pages_read += std::holds_alternative<PageAnswered>(event) ? 1 : 0;
   v.backtracks += std::holds_alternative<BacktrackEnded>(event) ? 1 : 0;
   v.clones += std::holds_alternative<CloneMade>(event) ? 1 : 0;
+  v.names_told += std::holds_alternative<NameTold>(event) ? 1 : 0;
+  if (const auto* ended = std::get_if<FillEnded>(&event)) v.fills += ended->whole ? 1 : 0;
   if (const auto* own = std::get_if<OfClone>(&event)) {
     v.clone_mtrs_acked += std::holds_alternative<MtrAcked>(*own->event) ? 1 : 0;
     v.clone_pages_read += std::holds_alternative<PageAnswered>(*own->event) ? 1 : 0;
@@ -289,7 +299,7 @@ void World::TellOfFiles(const Event& event) {
 void World::LookAround() {
   scheduler_.After(kLookEvery, [this] { LookAround(); });
   for (const auto& checker : checkers_) {
-    checker->Look(*this);
+    checker->Look(*disks_);
     if (checker->failure().has_value()) {
       Fail(FailureClass::kSafety, absl::StrCat(checker->name(), ": ", *checker->failure()));
     }

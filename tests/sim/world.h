@@ -5,7 +5,7 @@
 //   liveness     a core of nodes is healed, everything else stays broken as it is: a fresh writer
 //                must open the volume and acknowledge within kLivenessBound
 //   convergence  everything is healed and nobody writes: all segments must agree within
-//                kConvergenceBound
+//                kConvergenceBound, after all repairs have ended within kRepairBound
 #pragma once
 
 #include <map>
@@ -21,6 +21,8 @@
 #include "tests/sim/options.h"
 #include "tests/sim/sim_cloner.h"
 #include "tests/sim/sim_compute.h"
+#include "tests/sim/sim_disks.h"
+#include "tests/sim/sim_repairs.h"
 
 namespace hexad::sim {
 
@@ -52,18 +54,21 @@ struct Verdict {
   uint64_t files_changed = 0;  // operations
   uint64_t files_synced = 0;
   uint64_t files_looks = 0;  // at all files
+  uint64_t fills = 0;        // that made a disk whole
+  uint64_t names_told = 0;
   uint64_t fenced = 0;
   uint64_t pages_read = 0;
   uint64_t restarts = 0;  // of nodes
   uint64_t events = 0;
 };
 
-class World : public WorldView {
+class World {
  public:
   static constexpr Duration kLivenessBound = Duration::Seconds(20);
   // A segment whose hot log holds less than a boxcar catches up by a few of them in each period of
   // gossip: seed 5 takes 58 s.
   static constexpr Duration kConvergenceBound = Duration::Seconds(30);
+  static constexpr Duration kRepairBound = Duration::Seconds(60);
   static constexpr size_t kWriters = 2;
   static constexpr size_t kComputes = kWriters + 1;  // the last one only takes snapshots
 
@@ -72,7 +77,7 @@ class World : public WorldView {
   using Narrate = std::function<void(const std::string&)>;
 
   World(SimOptions options, Checkers checkers, Narrate narrate = nullptr);
-  ~World() override;
+  ~World();
 
   Verdict Run(const FaultPlan& plan);
   // The same, with processes that die at these steps (and start again). Counts the steps.
@@ -95,21 +100,14 @@ class World : public WorldView {
   // In each zone two nodes of six, three of nine.
   size_t AzOf(NodeIndex node) const { return node * 3 / options_.nodes; }
 
-  Instant now() const override { return scheduler_.now(); }
-  size_t nodes() const override { return options_.nodes; }
-  const NodeId& node_id(NodeIndex node) const override {
-    return fabric_->node(node).options().node;
-  }
-  const storage_node::NodeCore* core(NodeIndex node) const override {
-    return fabric_->node(node).core();
-  }
-  const storage_node::SegmentStore& disk(NodeIndex node) const override {
-    return fabric_->node(node).disk();
-  }
-  std::unique_ptr<storage_node::SegmentStore> after_power_cut(NodeIndex node) const override {
-    return fabric_->node(node).disk().AfterPowerCut();
-  }
-  bool harmed(NodeIndex node) const override { return harmed_.contains(node); }
+  SimDisks& disks() { return *disks_; }
+  SimRepairs* repairs() { return repairs_.get(); }  // nullptr: this run has none
+
+  // --- of each node, with the disk that it has now
+  size_t nodes() const { return options_.nodes; }
+  const NodeId& node_id(NodeIndex node) const { return fabric_->node(node).options().node; }
+  const storage_node::NodeCore* core(NodeIndex node) const { return fabric_->node(node).core(); }
+  bool harmed(NodeIndex node) const { return disks_->harmed(fabric_->node(node).disk_number()); }
 
  private:
   void MakeCluster();
@@ -120,6 +118,7 @@ class World : public WorldView {
   bool Pass(Endpoint who, StepKind step);
   void Crash(const CrashPoint& point);
   void Tell(const Event& event);
+  void TellOfVolume(const Event& event);
   void TellOfSql(const Event& event);
   void TellOfFiles(const Event& event);
   void Show(const Event& event);  // to the checkers
@@ -127,9 +126,11 @@ class World : public WorldView {
   bool RunUntil(Instant end);
   template <class Done>
   bool RunUntilDone(Duration bound, Done done);
-  void Heal(bool everywhere);
+  std::vector<NodeIndex> WhoStaysBroken();
   void CheckLiveness();
   void CheckConvergence();
+  void CheckRepairs();
+  void CheckNames();
   void CheckClones();
   void CheckSql();
   void CheckFiles();
@@ -151,12 +152,14 @@ class World : public WorldView {
   Prng prng_;
   Scheduler scheduler_;
   std::unique_ptr<Fabric> fabric_;
+  std::unique_ptr<SimDisks> disks_;
+  std::unique_ptr<SimRepairs> repairs_;
   std::vector<std::unique_ptr<SimCompute>> computes_;
   std::unique_ptr<SimCloner> cloner_;  // nullptr: nobody makes clones in this run
   quorum::Manifest named_;
-  std::vector<quorum::RosterNode> roster_;
-  std::map<NodeIndex, int> held_;  // faults that keep a node down
-  std::set<NodeIndex> harmed_;
+  std::vector<quorum::RosterNode> roster_;  // the founders
+  std::vector<quorum::RosterNode> listed_;  // with the added nodes, whose disks no file names
+  std::map<NodeIndex, int> held_;           // faults that keep a node down
   ProcessId next_process_ = 1;
   uint64_t next_incarnation_ = 1000;
   bool formed_ = false;  // the cluster and its volume: nothing fails before

@@ -46,6 +46,10 @@ bool World::RunUntilDone(Duration bound, Done done) {
 Verdict World::Run(const FaultPlan& plan) {
   Form();
   formed_ = true;
+  if (options_.repair.on) {
+    repairs_ =
+        std::make_unique<SimRepairs>(*this, roster_, [this](const Event& event) { Tell(event); });
+  }
   Injector injector(*this);
   injector.Schedule(plan);
   LookAround();
@@ -55,21 +59,17 @@ Verdict World::Run(const FaultPlan& plan) {
   RunUntil(Instant() + options_.safety);
   if (cloner_ != nullptr) cloner_->Quiesce();
 
-  // Who is broken may stay so, as long as every PG keeps four healthy members.
-  std::vector<NodeIndex> broken(harmed_.begin(), harmed_.end());
-  for (NodeIndex node = 0; node < options_.nodes && broken.size() < 2; ++node) {
-    const bool down = core(node) == nullptr || fabric_->node(node).process().paused();
-    if (down && !harmed_.contains(node)) broken.push_back(node);
-  }
   Say("LIVENESS: a core is healed");
-  injector.Heal(broken);
+  injector.Heal(WhoStaysBroken());
   Tell(Healed{false});
   CheckLiveness();
 
   Say("CONVERGENCE: everything is healed");
   injector.Heal({});
   Tell(Healed{true});
+  CheckRepairs();
   CheckConvergence();
+  CheckNames();
   CheckClones();
   CheckSql();
   CheckFiles();
@@ -77,6 +77,19 @@ Verdict World::Run(const FaultPlan& plan) {
   verdict_.trace = scheduler_.trace();
   if (!failed()) verdict_.at = scheduler_.now();
   return verdict_;
+}
+
+// Who is broken may stay so, as long as every PG keeps four healthy members.
+std::vector<NodeIndex> World::WhoStaysBroken() {
+  std::set<NodeIndex> broken;
+  if (repairs_ != nullptr) broken = repairs_->Hurt();
+  for (NodeIndex node = 0; node < options_.nodes; ++node) {
+    if (harmed(node)) broken.insert(node);
+  }
+  for (NodeIndex node = 0; node < options_.nodes && broken.size() < 2; ++node) {
+    if (core(node) == nullptr || fabric_->node(node).process().paused()) broken.insert(node);
+  }
+  return {broken.begin(), broken.end()};
 }
 
 void World::CheckLiveness() {
@@ -102,6 +115,27 @@ void World::CheckLiveness() {
   }
 }
 
+// The writer of the last phase still writes.
+void World::CheckRepairs() {
+  if (failed() || repairs_ == nullptr) return;
+  std::string left;
+  const bool whole = RunUntilDone(kRepairBound, [&] {
+    repairs_->Settle();
+    left = repairs_->WhatIsLeft();
+    return left.empty();
+  });
+  if (whole) return;
+  Fail(FailureClass::kConvergence,
+       absl::StrCat("after ", kRepairBound.millis(), " ms of repairs: ", left, "; ", Picture()));
+}
+
+void World::CheckNames() {
+  if (failed() || repairs_ == nullptr) return;
+  repairs_->person().ReadEveryName();
+  if (RunUntilDone(kConvergenceBound, [&] { return repairs_->person().idle(); })) return;
+  Fail(FailureClass::kConvergence, absl::StrCat("nobody could read the names; ", Picture()));
+}
+
 void World::CheckConvergence() {
   if (failed()) return;
   std::string differs;
@@ -118,7 +152,9 @@ void World::CheckConvergence() {
                                      [](const auto& compute) { return !compute->down(); });
       if (!tries) StartCompute(0, OpenMode::kOperator);
     }
-    differs = WhatDiffers();
+    if (repairs_ != nullptr) repairs_->Settle();
+    differs = repairs_ != nullptr ? repairs_->WhatIsLeft() : "";
+    if (differs.empty()) differs = WhatDiffers();
     return differs.empty();
   });
   if (!agree) {
@@ -130,7 +166,7 @@ void World::CheckConvergence() {
 // Four disks had it when it was made, and nobody writes to it, who would bring it to all six: two
 // nodes that lost their disks may have had half of it.
 bool World::StillReadable(const LiveClone& clone) const {
-  const quorum::Membership& pg = clone.named.pgs.front();
+  const quorum::Membership pg = disks_->NewestMemberships().at(clone.named.pgs.front().pg);
   quorum::MemberSet have;
   for (NodeIndex node = 0; node < options_.nodes; ++node) {
     const auto member = pg.IndexOf(node_id(node));
@@ -223,12 +259,7 @@ std::string World::WhatDiffers() const {
     return "MTRs wait";
   for (const quorum::PgDescription& pg : leader->core().Describe()) {
     for (const auto& member : pg.members) {
-      const NodeIndex node = [&] {
-        for (NodeIndex i = 0; i < options_.nodes; ++i) {
-          if (node_id(i) == member.node) return i;
-        }
-        return options_.nodes;
-      }();
+      const NodeIndex node = fabric_->IndexOf(member.node);
       if (harmed(node)) continue;
       if (!member.begun || member.scl != pg.last_lsn) {
         return absl::StrCat(member.node.value(), " has SCL ", member.scl.value(), " of PG ",

@@ -64,6 +64,10 @@ std::string World::Describe(const Event& event) {
   if (const auto* dropped = std::get_if<CloneDropped>(&event)) {
     return absl::StrCat("clone ", absl::Hex(dropped->timeline.value()), " is dropped");
   }
+  if (const auto* ended = std::get_if<FillEnded>(&event)) {
+    return absl::StrCat("n", ended->node + 1, ended->whole ? " is whole for" : " stops filling",
+                        " PG ", ended->pg.value());
+  }
   if (const auto* stopped = std::get_if<NodeStopped>(&event)) {
     return absl::StrCat("n", stopped->node + 1, " stops");
   }

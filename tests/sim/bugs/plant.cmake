@@ -8,7 +8,7 @@
 #   what: one sentence: what is wrong
 #   from: where it comes from: a paper's section, another project's issue
 #   seed: 17
-#   load: sql                     (hexad-sim --sql; also files; without this line the usual one)
+#   load: sql                     (hexad-sim --sql; also files, repair; without this line the usual one)
 #   caught by: I1 durability
 #
 # or, where the simulator meets it once in thousands of seeds, instead of a seed

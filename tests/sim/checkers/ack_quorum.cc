@@ -76,9 +76,10 @@ void AckQuorumChecker::ExpectDurable(Lsn commit, Mtr& mtr, const char* says) {
     const SeenBoxcar* boxcar = disks_->Holding(lsn);
     if (boxcar != nullptr && boxcar == last) continue;
     last = boxcar;
-    const bool durable = boxcar != nullptr && disks_->IsWriteQuorum(boxcar->pg, boxcar->written);
+    const bool durable =
+        boxcar != nullptr && disks_->memberships()->IsWriteQuorum(boxcar->pg, boxcar->written);
     Expect(durable, says, " calls LSN ", commit.value(), " durable, and LSN ", lsn.value(),
-           " was fsynced on ", boxcar == nullptr ? 0 : std::popcount(boxcar->written),
+           " was fsynced on ", boxcar == nullptr ? 0 : std::popcount(boxcar->written.all()),
            " nodes: no write quorum");
     if (!durable) return;
   }

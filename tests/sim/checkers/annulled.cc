@@ -37,6 +37,7 @@ void AnnulledChecker::OnPersisted(const BatchPersisted& persisted) {
   for (const storage_node::StoreOp& op : persisted.batch->ops) {
     const auto* put = std::get_if<storage_node::PutBoxcar>(&op);
     if (put == nullptr || put->timeline != disks_->root().timeline) continue;
+    if (disks_->memberships()->Fills(persisted.node, put->pg)) continue;
     // A boxcar whose beginning is cut off is cut off as a whole.
     const EpochId cut_by = CutBy(put->first_lsn);
     const SeenSegment* segment = disks_->Segment(persisted.node, put->pg);

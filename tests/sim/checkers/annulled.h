@@ -1,5 +1,6 @@
 // I2: what an opened epoch has cut off is never again stored, or told in an inventory, by a segment
 // that knows of that epoch: not from gossip, not from a refill, not from a late message.
+// A disk that fills copies its sources' disks as they are.
 // (That no history and no page ever holds it again is durability.h's and pages.h's business.)
 #pragma once
 

@@ -3,7 +3,7 @@
 #include <bit>
 
 #include "absl/strings/str_cat.h"
-#include "storage-node/core/segment_state.h"
+#include "storage-node/log/segment_state.h"
 #include "tests/sim/checkers/volume_meta.h"
 
 namespace hexad::sim {
@@ -27,8 +27,9 @@ void BeginQuorumChecker::OnPersisted(const BatchPersisted& persisted) {
       if (!name.has_value() || name->kind != storage_node::MetaKind::kManifest) continue;
       const auto manifest = storage_node::DecodeManifest(meta->value);
       if (!manifest.ok()) continue;
+      const MembershipEpoch under = disks_->memberships()->InstalledAt(persisted.node, name->pg);
       for (const quorum::Membership& pg : manifest->pgs) {
-        listed_[{manifest->written_in, pg.pg}] |= NodeBits{1} << persisted.node;
+        listed_[{manifest->written_in, pg.pg}].Add(persisted.node, under);
       }
     } else if (const auto* put = std::get_if<storage_node::PutBoxcar>(&op)) {
       if (put->timeline != disks_->root().timeline) continue;
@@ -40,13 +41,13 @@ void BeginQuorumChecker::OnPersisted(const BatchPersisted& persisted) {
 
 void BeginQuorumChecker::ExpectBegun(PgId pg, EpochId epoch, const char* why) {
   if (!begun_[epoch].insert(pg).second) return;
-  const NodeBits nodes = disks_->Begun(pg, epoch);
-  Expect(disks_->IsWriteQuorum(pg, nodes), "epoch ", epoch.number, " ", why,
-         " and has begun durably on ", std::popcount(nodes), " segments of PG ", pg.value(),
+  const Witnesses nodes = disks_->Begun(pg, epoch);
+  Expect(disks_->memberships()->IsWriteQuorum(pg, nodes), "epoch ", epoch.number, " ", why,
+         " and has begun durably on ", std::popcount(nodes.all()), " segments of PG ", pg.value(),
          ": no write quorum");
-  const NodeBits lists = listed_[{epoch, pg}];
-  Expect(disks_->IsWriteQuorum(first_pg_, lists), "epoch ", epoch.number, " ", why,
-         ", and its manifest with PG ", pg.value(), " is on ", std::popcount(lists),
+  const Witnesses& lists = listed_[{epoch, pg}];
+  Expect(disks_->memberships()->IsWriteQuorum(first_pg_, lists), "epoch ", epoch.number, " ", why,
+         ", and its manifest with PG ", pg.value(), " is on ", std::popcount(lists.all()),
          " segments of the first PG: no write quorum");
 }
 

@@ -26,8 +26,8 @@ class BeginQuorumChecker : public Checker {
 
   const std::shared_ptr<const DiskModel> disks_;
   PgId first_pg_;
-  std::map<EpochId, std::set<PgId>> begun_;              // found so
-  std::map<std::pair<EpochId, PgId>, NodeBits> listed_;  // whose manifest of that epoch has the PG
+  std::map<EpochId, std::set<PgId>> begun_;               // found so
+  std::map<std::pair<EpochId, PgId>, Witnesses> listed_;  // whose manifest of that epoch has the PG
 };
 
 }  // namespace hexad::sim

@@ -13,10 +13,13 @@
 #include "tests/sim/checkers/durability.h"
 #include "tests/sim/checkers/fence.h"
 #include "tests/sim/checkers/files.h"
+#include "tests/sim/checkers/fill.h"
 #include "tests/sim/checkers/freshness.h"
 #include "tests/sim/checkers/gave_up.h"
 #include "tests/sim/checkers/gc_floor.h"
 #include "tests/sim/checkers/manifest.h"
+#include "tests/sim/checkers/membership.h"
+#include "tests/sim/checkers/names.h"
 #include "tests/sim/checkers/one_writer.h"
 #include "tests/sim/checkers/opening_quorum.h"
 #include "tests/sim/checkers/pages.h"
@@ -32,6 +35,13 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
   std::vector<std::unique_ptr<Checker>> all;
   const auto disks = std::make_shared<DiskModel>();
   all.push_back(std::make_unique<DiskModelChecker>(disks));
+  auto clones = std::make_unique<ClonesChecker>(4096, options.lal, disks->memberships());
+  if (options.repair.on) {
+    all.push_back(std::make_unique<NamesChecker>());
+    all.push_back(std::make_unique<MembershipChecker>(disks->memberships()));
+    all.push_back(std::make_unique<FillChecker>(
+        disks, [of = clones.get()](TimelineId timeline) { return of->ReferenceOf(timeline); }));
+  }
   all.push_back(std::make_unique<FenceChecker>(disks));
   all.push_back(std::make_unique<ClaimsChecker>(disks));
   all.push_back(std::make_unique<OpeningQuorumChecker>(disks));
@@ -48,7 +58,7 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
   all.push_back(std::make_unique<ReadQuorumChecker>(disks));
   all.push_back(std::make_unique<FreshnessChecker>(disks));
   all.push_back(std::make_unique<PageChecker>(std::make_shared<ReferenceVolume>(4096)));
-  all.push_back(std::make_unique<ClonesChecker>(4096, options.lal));
+  all.push_back(std::move(clones));
   all.push_back(std::make_unique<GcFloorChecker>());
   all.push_back(std::make_unique<GaveUpChecker>());
   all.push_back(std::make_unique<BoundsChecker>(options.hot_log_limit_bytes));

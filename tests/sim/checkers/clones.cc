@@ -1,9 +1,10 @@
 #include "tests/sim/checkers/clones.h"
 
+#include <bit>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "storage-node/core/segment_state.h"
+#include "storage-node/log/segment_state.h"
 #include "tests/sim/checkers/ack_quorum.h"
 #include "tests/sim/checkers/allocation.h"
 #include "tests/sim/checkers/annulled.h"
@@ -16,6 +17,7 @@
 #include "tests/sim/checkers/gc_floor.h"
 #include "tests/sim/checkers/one_writer.h"
 #include "tests/sim/checkers/pages.h"
+#include "tests/sim/checkers/volume_meta.h"
 
 namespace hexad::sim {
 namespace {
@@ -23,13 +25,21 @@ namespace {
 // What concerns every timeline: the nodes' lives, and what their disks keep.
 bool IsOfNodes(const Event& event) {
   return std::holds_alternative<BatchPersisted>(event) ||
-         std::holds_alternative<NodeStarted>(event) || std::holds_alternative<DiskHarmed>(event);
+         std::holds_alternative<NodeStarted>(event) || std::holds_alternative<DiskHarmed>(event) ||
+         std::holds_alternative<FillBegan>(event);
 }
 
 }  // namespace
 
-ClonesChecker::ClonesChecker(uint32_t page_size, uint64_t lal) : lal_(lal) {
+ClonesChecker::ClonesChecker(uint32_t page_size, uint64_t lal,
+                             std::shared_ptr<const MembershipModel> memberships)
+    : lal_(lal), memberships_(std::move(memberships)) {
   references_[kVolume] = std::make_shared<ReferenceVolume>(page_size);
+}
+
+const ReferenceVolume* ClonesChecker::ReferenceOf(TimelineId timeline) const {
+  const bool lives = timeline == kVolume || clones_.contains(timeline);
+  return lives ? references_.at(timeline).get() : nullptr;
 }
 
 // Those that follow a chain of records back to its beginning are missing (SCLs, read quorums): a
@@ -37,7 +47,7 @@ ClonesChecker::ClonesChecker(uint32_t page_size, uint64_t lal) : lal_(lal) {
 ClonesChecker::Checkers ClonesChecker::CheckersOf(
     const TimelineRoot& root, std::shared_ptr<ReferenceVolume> reference) const {
   Checkers all;
-  const auto disks = std::make_shared<DiskModel>(root);
+  const auto disks = std::make_shared<DiskModel>(root, memberships_);
   all.push_back(std::make_unique<DiskModelChecker>(disks));
   all.push_back(std::make_unique<FenceChecker>(disks));
   all.push_back(std::make_unique<AckQuorumChecker>(disks));
@@ -57,18 +67,8 @@ ClonesChecker::Checkers ClonesChecker::CheckersOf(
 
 void ClonesChecker::See(const Event& event) {
   references_[kVolume]->See(event);
-  if (const auto* persisted = std::get_if<BatchPersisted>(&event)) {
-    for (const storage_node::StoreOp& op : persisted->batch->ops) {
-      const auto* meta = std::get_if<storage_node::PutMeta>(&op);
-      if (meta != nullptr) OnMeta(persisted->node, meta->key);
-    }
-  }
-  // What a process finds as it starts is durable, too: its last life may not have seen that.
-  if (const auto* started = std::get_if<NodeStarted>(&event);
-      started != nullptr && started->disk != nullptr) {
-    (void)started->disk->ScanMeta(
-        "", [&](std::string_view key, std::string_view) { OnMeta(started->node, key); });
-  }
+  ForEachMeta(
+      event, [this](NodeIndex node, std::string_view key, std::string_view) { OnMeta(node, key); });
   if (const auto* made = std::get_if<CloneMade>(&event)) On(*made);
   if (const auto* dropped = std::get_if<CloneDropped>(&event)) clones_.erase(dropped->timeline);
   if (const auto* own = std::get_if<OfClone>(&event)) Tell(own->timeline, *own->event);
@@ -106,19 +106,16 @@ void ClonesChecker::OnMeta(NodeIndex node, std::string_view key) {
   const auto name = storage_node::ParseMetaKey(key);
   if (!name.ok() || name->kind != storage_node::MetaKind::kPath || name->timeline == kVolume)
     return;
-  kept_[{name->timeline, name->pg}].insert(NameOfNode(node));
+  kept_[{name->timeline, name->pg}].Add(node, memberships_->InstalledAt(node, name->pg));
 }
 
 // It begins at a commit of its parent, or where the parent itself began.
 void ClonesChecker::On(const CloneMade& made) {
   for (const quorum::Membership& pg : made.manifest->pgs) {
-    quorum::MemberSet members;
-    for (const NodeId& node : kept_[{made.timeline, pg.pg}]) {
-      const auto index = pg.IndexOf(node);
-      if (index.has_value()) members.Add(static_cast<int>(*index));
-    }
-    Expect(pg.Quorums().CanWrite(members), "a clone of ", made.forked_at.value(),
-           " is made, and only ", members.size(), " disks have it in PG ", pg.pg.value());
+    const Witnesses& kept = kept_[{made.timeline, pg.pg}];
+    Expect(memberships_->IsWriteQuorum(pg.pg, kept), "a clone of ", made.forked_at.value(),
+           " is made, and only ", std::popcount(kept.all()), " disks have it in PG ",
+           pg.pg.value());
   }
   const std::shared_ptr<ReferenceVolume> parent = references_.at(made.parent);
   if (made.forked_at != parent->begins_at()) {

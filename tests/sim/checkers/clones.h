@@ -10,10 +10,10 @@
 
 #include <map>
 #include <memory>
-#include <set>
 #include <vector>
 
 #include "tests/sim/checker.h"
+#include "tests/sim/checkers/membership_model.h"
 #include "tests/sim/reference.h"
 
 namespace hexad::sim {
@@ -21,7 +21,11 @@ namespace hexad::sim {
 class ClonesChecker : public Checker {
  public:
   // `lal`: as all openings assume it.
-  ClonesChecker(uint32_t page_size, uint64_t lal);
+  ClonesChecker(uint32_t page_size, uint64_t lal,
+                std::shared_ptr<const MembershipModel> memberships);
+
+  // The pages of the volume or of a clone; nullptr: nobody has made it, or it was dropped.
+  const ReferenceVolume* ReferenceOf(TimelineId timeline) const;
 
   std::string name() const override { return "I9 clone"; }
   void See(const Event& event) override;
@@ -36,11 +40,12 @@ class ClonesChecker : public Checker {
   void Adopt(TimelineId clone, const Checker& checker);
 
   const uint64_t lal_;
+  const std::shared_ptr<const MembershipModel> memberships_;
   // Of the volume and of each clone that was made, also when it is dropped: its clones live on.
   std::map<TimelineId, std::shared_ptr<ReferenceVolume>> references_;
   std::map<TimelineId, Checkers> clones_;  // that live
   // Whose disk has had a clone's history in a PG.
-  std::map<std::pair<TimelineId, PgId>, std::set<NodeId>> kept_;
+  std::map<std::pair<TimelineId, PgId>, Witnesses> kept_;
 };
 
 }  // namespace hexad::sim

@@ -1,11 +1,10 @@
 #include "tests/sim/checkers/disk_model.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "absl/strings/str_cat.h"
 #include "quorum/log/boxcar.h"
-#include "storage-node/core/segment_state.h"
+#include "storage-node/log/segment_state.h"
 #include "storage-node/store/segment_store.h"
 #include "tests/sim/checkers/volume_meta.h"
 
@@ -13,11 +12,10 @@ namespace hexad::sim {
 
 using storage_node::MetaKind;
 
-NodeId NameOfNode(NodeIndex node) { return NodeId(absl::StrCat("n", node + 1)); }
-
 // ---- events -------------------------------------------------------------------------------------
 
 void DiskModel::See(const Event& event) {
+  if (fed_ != nullptr) fed_->See(event);
   if (const auto* persisted = std::get_if<BatchPersisted>(&event)) {
     for (const storage_node::StoreOp& op : persisted->batch->ops) {
       if (const auto* put = std::get_if<storage_node::PutBoxcar>(&op)) {
@@ -25,14 +23,16 @@ void DiskModel::See(const Event& event) {
         OnPut(persisted->node, put->pg, put->first_lsn, put->bytes);
       } else if (const auto* meta = std::get_if<storage_node::PutMeta>(&op)) {
         OnMeta(persisted->node, meta->key, meta->value);
+      } else if (const auto* drop = std::get_if<storage_node::DropTimeline>(&op)) {
+        const bool anew =
+            drop->timeline == root_.timeline && memberships_->Fills(persisted->node, drop->pg);
+        if (anew) Forget(persisted->node, drop->pg);
       }
     }
   } else if (const auto* started = std::get_if<NodeStarted>(&event)) {
     if (started->disk != nullptr) Read(started->node, *started->disk);
-  } else if (const auto* opened = std::get_if<EpochOpened>(&event)) {
-    for (const quorum::Membership& membership : opened->start->manifest.pgs) {
-      Learn(membership);
-    }
+  } else if (const auto* began = std::get_if<FillBegan>(&event)) {
+    Forget(began->node, began->pg);
   }
 }
 
@@ -46,12 +46,14 @@ void DiskModel::OnPut(NodeIndex node, PgId pg, Lsn first, const BytesRef& bytes)
       contradiction_ = absl::StrCat("n", node + 1, " stored another boxcar at LSN ", first.value(),
                                     " of PG ", pg.value());
     }
-    known->second.written |= NodeBits{1} << node;
+    known->second.written.Add(node, memberships_->InstalledAt(node, pg));
+    known->second.kept |= Bit(node);
     return;
   }
   const auto boxcar = quorum::DecodeBoxcar(bytes);
   if (!boxcar.ok() || boxcar->header.pg != pg || boxcar->header.first_lsn != first) return;
-  SeenBoxcar seen{pg, boxcar->header.epoch, boxcar->header.pg_prev, {}, bytes, NodeBits{1} << node};
+  SeenBoxcar seen{pg, boxcar->header.epoch, boxcar->header.pg_prev, {}, bytes, {}, Bit(node)};
+  seen.written.Add(node, memberships_->InstalledAt(node, pg));
   quorum::RecordCursor cursor(*boxcar);
   for (quorum::RecordView record; cursor.Next(record);) {
     seen.records.push_back({record.lsn, record.pg_prev});
@@ -72,10 +74,10 @@ void DiskModel::OnMeta(NodeIndex node, std::string_view key, std::string_view va
   if (!name.has_value()) return;
   SeenSegment& segment = segments_[{node, name->pg}];
   if (name->kind == MetaKind::kConfig) {
-    const auto config = storage_node::DecodeConfig(value);
-    if (!config.ok()) return;
     segment.created = true;
-    Learn(config->membership);
+  } else if (name->kind == MetaKind::kCoalesced) {
+    const auto mark = storage_node::DecodeCoalesced(value);
+    if (mark.ok() && memberships_->Fills(node, name->pg)) segment.copied_to = mark->up_to;
   } else if (name->kind == MetaKind::kPromise) {
     const auto promise = storage_node::DecodePromise(value);
     if (promise.ok()) segment.promise = *promise;
@@ -87,7 +89,7 @@ void DiskModel::OnMeta(NodeIndex node, std::string_view key, std::string_view va
     for (const quorum::Branch& branch : path->branches) {
       highest_fork_ = std::max(highest_fork_, branch.end.at);
     }
-    begun_[{name->pg, path->path.epoch()}] |= NodeBits{1} << node;
+    begun_[{name->pg, path->path.epoch()}].Add(node, memberships_->InstalledAt(node, name->pg));
   } else if (name->kind == MetaKind::kManifest) {
     const auto manifest = storage_node::DecodeManifest(value);
     if (!manifest.ok()) return;
@@ -96,13 +98,9 @@ void DiskModel::OnMeta(NodeIndex node, std::string_view key, std::string_view va
   }
 }
 
-void DiskModel::Learn(const quorum::Membership& membership) {
-  if (memberships_.contains(membership.pg)) return;
-  Members members{membership, 0};
-  for (NodeIndex node = 0; node < 32; ++node) {
-    if (membership.IndexOf(NameOfNode(node)).has_value()) members.nodes |= NodeBits{1} << node;
-  }
-  memberships_.emplace(membership.pg, std::move(members));
+void DiskModel::Forget(NodeIndex node, PgId pg) {
+  segments_.erase({node, pg});
+  for (auto& [first, boxcar] : logs_[pg].by_first) boxcar.kept &= ~Bit(node);
 }
 
 // What a process finds as it starts is more than what it was told to be durable: a batch that the
@@ -143,7 +141,10 @@ const SeenBoxcar* DiskModel::StartingAt(PgId pg, Lsn first) const {
 
 bool DiskModel::Wrote(NodeIndex node, PgId pg, Lsn record) const {
   const SeenBoxcar* boxcar = Holding(record);
-  return boxcar != nullptr && boxcar->pg == pg && Has(boxcar->written, node);
+  if (boxcar == nullptr || boxcar->pg != pg) return false;
+  if (Has(boxcar->kept, node)) return true;
+  const SeenSegment* segment = Segment(node, pg);
+  return segment != nullptr && record <= segment->copied_to;
 }
 
 const SeenSegment* DiskModel::Segment(NodeIndex node, PgId pg) const {
@@ -151,26 +152,9 @@ const SeenSegment* DiskModel::Segment(NodeIndex node, PgId pg) const {
   return found == segments_.end() ? nullptr : &found->second;
 }
 
-const quorum::Membership* DiskModel::MembershipOf(PgId pg) const {
-  const auto found = memberships_.find(pg);
-  return found == memberships_.end() ? nullptr : &found->second.membership;
-}
-
-NodeBits DiskModel::MembersOf(PgId pg) const {
-  const auto found = memberships_.find(pg);
-  return found == memberships_.end() ? 0 : found->second.nodes;
-}
-
-// Memberships are a plain "k of n" (quorum/sets/membership.h).
-bool DiskModel::IsWriteQuorum(PgId pg, NodeBits nodes) const {
-  const auto found = memberships_.find(pg);
-  return found != memberships_.end() && std::popcount(nodes & found->second.nodes) >=
-                                            static_cast<int>(found->second.membership.write);
-}
-
-NodeBits DiskModel::Begun(PgId pg, EpochId epoch) const {
+Witnesses DiskModel::Begun(PgId pg, EpochId epoch) const {
   const auto found = begun_.find({pg, epoch});
-  return found == begun_.end() ? 0 : found->second;
+  return found == begun_.end() ? Witnesses() : found->second;
 }
 
 Lsn DiskModel::TailOf(PgId pg, const quorum::Path& path, Lsn lsn) const {
@@ -190,14 +174,20 @@ Lsn DiskModel::TailOf(PgId pg, const quorum::Path& path, Lsn lsn) const {
 Lsn DiskModel::SclOf(NodeIndex node, PgId pg, const quorum::Path& path, Lsn from) const {
   const auto log = logs_.find(pg);
   if (log == logs_.end()) return from;
-  Lsn scl = from;
+  const SeenSegment* segment = Segment(node, pg);
+  const Lsn copied = segment == nullptr ? Lsn::None() : TailOf(pg, path, segment->copied_to);
+  Lsn scl = std::max(from, copied);
+  // The copy may end inside a boxcar.
+  if (const SeenBoxcar* cut = Holding(copied); cut != nullptr && Has(cut->kept, node)) {
+    scl = std::max(scl, TailOf(pg, path, cut->records.back().lsn));
+  }
   for (bool moved = true; moved;) {
     moved = false;
     // A cut-off boxcar and the one that took its place attach to the same record.
     const auto [first, last] = log->second.by_prev.equal_range(scl);
     for (auto at = first; at != last && !moved; ++at) {
       const SeenBoxcar& boxcar = *at->second;
-      if (!Has(boxcar.written, node) || !path.Visible(path.timeline(), boxcar.first())) continue;
+      if (!Has(boxcar.kept, node) || !path.Visible(path.timeline(), boxcar.first())) continue;
       // Of a later epoch that this history does not know of yet: gossip may bring it first.
       if (path.Find(path.timeline(), boxcar.epoch) == nullptr) continue;
       for (const SeenRecord& record : boxcar.records) {

@@ -2,7 +2,7 @@
 // with the nodes that fsynced it, and each segment's durable promise, history and manifest. The
 // dumb twin that several checkers compare the product with.
 //
-// Nothing is ever taken away here: a boxcar that was coalesced and dropped is in the page store,
+// Only a fill that begins takes something away here: a boxcar that was coalesced and dropped is in the page store,
 // and what harm takes is the harmed node's alone. Who asks what a disk holds *now* leaves harmed
 // nodes out; who asks what was once durable does not care.
 #pragma once
@@ -19,16 +19,11 @@
 #include "quorum/log/pg_path.h"
 #include "quorum/sets/membership.h"
 #include "tests/sim/checker.h"
+#include "tests/sim/checkers/membership_model.h"
 #include "tests/sim/event.h"
 #include "tests/sim/full_histories.h"
 
 namespace hexad::sim {
-
-// Nodes by their index: bit i is node i.
-using NodeBits = uint32_t;
-constexpr bool Has(NodeBits nodes, NodeIndex node) { return ((nodes >> node) & 1) != 0; }
-// The simulated cluster's names: node 0 is "n1".
-NodeId NameOfNode(NodeIndex node);
 
 struct SeenRecord {
   Lsn lsn;
@@ -41,7 +36,8 @@ struct SeenBoxcar {
   Lsn pg_prev;
   std::vector<SeenRecord> records;  // by LSN, never empty
   BytesRef bytes;
-  NodeBits written = 0;  // who has ever fsynced it
+  Witnesses written;  // who has ever fsynced it
+  NodeBits kept = 0;  // of these, who has not begun to fill anew since
 
   Lsn first() const { return records.front().lsn; }
 };
@@ -51,11 +47,15 @@ struct SeenSegment {
   EpochId promise;                     // of a Seal or a Begin
   std::optional<quorum::PgPath> path;  // at full length, without tails
   std::optional<quorum::Manifest> manifest;
+  Lsn copied_to;  // it joined, and has the records up to here as pages
 };
 
 class DiskModel {
  public:
-  explicit DiskModel(TimelineRoot root = {}) : root_(root) {}
+  // The volume's model, which feeds the memberships.
+  DiskModel() : fed_(std::make_shared<MembershipModel>()), memberships_(fed_) {}
+  DiskModel(TimelineRoot root, std::shared_ptr<const MembershipModel> memberships)
+      : root_(root), memberships_(std::move(memberships)) {}
 
   const TimelineRoot& root() const { return root_; }
   void See(const Event& event);
@@ -66,14 +66,9 @@ class DiskModel {
   const SeenBoxcar* StartingAt(PgId pg, Lsn first) const;
   bool Wrote(NodeIndex node, PgId pg, Lsn record) const;
   const SeenSegment* Segment(NodeIndex node, PgId pg) const;
-  // nullptr: nobody has told of this PG yet.
-  const quorum::Membership* MembershipOf(PgId pg) const;
-  // The members among `nodes` that make a write quorum of the PG?
-  bool IsWriteQuorum(PgId pg, NodeBits nodes) const;
-  // Its members; nobody while its membership is unknown.
-  NodeBits MembersOf(PgId pg) const;
+  const std::shared_ptr<const MembershipModel>& memberships() const { return memberships_; }
   // The nodes that have ever had exactly this epoch as their newest, durably.
-  NodeBits Begun(PgId pg, EpochId epoch) const;
+  Witnesses Begun(PgId pg, EpochId epoch) const;
   // The PG's last record at or below `lsn` on that history; None() if it has none.
   Lsn TailOf(PgId pg, const quorum::Path& path, Lsn lsn) const;
   // How far the PG's chain on that history is whole in what `node` wrote, from `from` on.
@@ -93,20 +88,17 @@ class DiskModel {
   };
   void OnPut(NodeIndex node, PgId pg, Lsn first, const BytesRef& bytes);
   void OnMeta(NodeIndex node, std::string_view key, std::string_view value);
-  void Learn(const quorum::Membership& membership);
+  void Forget(NodeIndex node, PgId pg);
   void Read(NodeIndex node, const storage_node::SegmentStore& disk);
 
   const TimelineRoot root_;
+  const std::shared_ptr<MembershipModel> fed_;
+  const std::shared_ptr<const MembershipModel> memberships_;
   FullHistories histories_;
   std::map<PgId, PgLog> logs_;
   std::unordered_map<uint64_t, const SeenBoxcar*> holding_;  // by record
   std::map<std::pair<NodeIndex, PgId>, SeenSegment> segments_;
-  struct Members {
-    quorum::Membership membership;
-    NodeBits nodes = 0;
-  };
-  std::map<PgId, Members> memberships_;
-  std::map<std::pair<PgId, EpochId>, NodeBits> begun_;
+  std::map<std::pair<PgId, EpochId>, Witnesses> begun_;
   Lsn highest_fork_;
   Lsn retained_from_;
   std::string contradiction_;

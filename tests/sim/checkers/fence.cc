@@ -18,6 +18,9 @@ void FenceChecker::See(const Event& event) {
     if (of_segments && !harmed_.contains(persisted->node)) ExpectKept(persisted->node, "writes");
   } else if (const auto* started = std::get_if<NodeStarted>(&event)) {
     if (!harmed_.contains(started->node)) ExpectKept(started->node, "starts");
+  } else if (const auto* began = std::get_if<FillBegan>(&event)) {
+    told_.erase({began->node, began->pg});
+    begun_.erase({began->node, began->pg});
   }
 }
 

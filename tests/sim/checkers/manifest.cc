@@ -1,13 +1,14 @@
 #include "tests/sim/checkers/manifest.h"
 
 #include "absl/strings/str_cat.h"
-#include "storage-node/core/segment_state.h"
+#include "storage-node/log/segment_state.h"
 #include "tests/sim/checkers/volume_meta.h"
 
 namespace hexad::sim {
 
 void ManifestChecker::See(const Event& event) {
   if (const auto* harm = std::get_if<DiskHarmed>(&event)) harmed_.insert(harm->node);
+  if (const auto* began = std::get_if<FillBegan>(&event)) newest_.erase({began->node, began->pg});
   const auto* persisted = std::get_if<BatchPersisted>(&event);
   if (persisted == nullptr || harmed_.contains(persisted->node)) return;
   for (const storage_node::StoreOp& op : persisted->batch->ops) {

@@ -1,5 +1,7 @@
 #include "tests/sim/checkers/opening_quorum.h"
 
+#include <bit>
+
 #include "absl/strings/str_cat.h"
 
 namespace hexad::sim {
@@ -12,6 +14,7 @@ void OpeningQuorumChecker::See(const Event& event) {
 
 void OpeningQuorumChecker::OnAsked(const OpeningAsked& asked) {
   if (std::holds_alternative<quorum::Poll>(*asked.request)) return;  // of no epoch yet
+  if (std::holds_alternative<quorum::Install>(*asked.request)) return;
   const quorum::Envelope& to =
       std::visit([](const auto& r) -> const quorum::Envelope& { return r.to; }, *asked.request);
   const auto [at, is_new] = attempts_.try_emplace(to.epoch);
@@ -30,40 +33,34 @@ void OpeningQuorumChecker::OnHeard(const OpeningHeard& heard) {
       std::visit([](const auto& a) -> const quorum::Envelope& { return a.from; }, *heard.answer);
   const auto attempt = attempts_.find(from.epoch);
   if (attempt == attempts_.end() || attempt->second.opener != heard.opener) return;
-  Heard& of_pg = attempt->second.pgs[from.pg];
-  (promises ? of_pg.promised : of_pg.listed) |= NodeBits{1} << heard.node;
+  Heard& of_pg = attempt->second.pgs[{from.pg, from.membership_epoch}];
+  (promises ? of_pg.promised : of_pg.listed) |= Bit(heard.node);
 }
 
 void OpeningQuorumChecker::OnBegins(const OpeningBegins& begins) {
   Attempt& attempt = attempts_[begins.epoch];
   for (const backtrack::OpeningCount& count : *begins.counts) {
-    const quorum::Membership* membership = disks_->MembershipOf(count.pg);
-    if (membership == nullptr) {
+    const quorum::Membership* pg = disks_->memberships()->At(count.pg, count.membership.epoch);
+    if (pg == nullptr) {
       return Fail(absl::StrCat("epoch ", begins.epoch.number, " begins with PG ", count.pg.value(),
                                ", which no disk knows"));
     }
-    const int read = static_cast<int>(membership->members.size() - membership->write + 1);
-    Expect(count.promised.size() >= read && count.listed.size() >= read, "epoch ",
-           begins.epoch.number, " begins, and of PG ", count.pg.value(), " ", count.promised.size(),
+    const NodeBits promised = DisksOf(*pg, count.promised);
+    const NodeBits listed = DisksOf(*pg, count.listed);
+    Expect(CanRead(*pg, promised) && CanRead(*pg, listed), "epoch ", begins.epoch.number,
+           " begins, and of PG ", count.pg.value(), " ", count.promised.size(),
            " segments have promised it and ", count.listed.size(),
            " have listed what they hold: no read quorum");
-    ExpectSaid(begins.epoch, count, attempt.pgs[count.pg]);
+    const Heard& heard = attempt.pgs[{count.pg, pg->epoch}];
+    ExpectSaid(begins.epoch, "a promise", count.pg, promised & ~heard.promised);
+    ExpectSaid(begins.epoch, "an inventory", count.pg, listed & ~heard.listed);
   }
 }
 
-void OpeningQuorumChecker::ExpectSaid(EpochId epoch, const backtrack::OpeningCount& count,
-                                      const Heard& heard) {
-  const quorum::Membership& membership = *disks_->MembershipOf(count.pg);
-  for (NodeIndex node = 0; node < 32; ++node) {
-    const auto member = membership.IndexOf(NameOfNode(node));
-    if (!member.has_value()) continue;
-    Expect(!count.promised.Has(*member) || Has(heard.promised, node), "epoch ", epoch.number,
-           " begins with a promise of n", node + 1, " for PG ", count.pg.value(),
-           ", which never gave it");
-    Expect(!count.listed.Has(*member) || Has(heard.listed, node), "epoch ", epoch.number,
-           " begins with an inventory of n", node + 1, " for PG ", count.pg.value(),
-           ", which never gave it");
-  }
+void OpeningQuorumChecker::ExpectSaid(EpochId epoch, const char* what, PgId pg, NodeBits unsaid) {
+  Expect(unsaid == 0, "epoch ", epoch.number, " begins with ", what, " of n",
+         std::countr_zero(unsaid) + 1, " for PG ", pg.value(),
+         ", which never gave it under that membership");
 }
 
 }  // namespace hexad::sim

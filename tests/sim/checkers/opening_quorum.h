@@ -3,8 +3,8 @@
 //   - An epoch is one process's: no two openings ask under the same one.
 //   - When it asks the first segment to begin its epoch, a read quorum of every PG counts as having
 //     promised that epoch, and a read quorum as having listed what it holds; and what counts was
-//     said: each of them has sent it a promise and an inventory of that epoch. A refusal is
-//     neither.
+//     said: each of them has sent it a promise and an inventory of that epoch, all under
+//     one membership. A refusal is neither.
 //
 // Who begins, and what was refilled before, is begin_quorum.h's and ack_quorum.h's business.
 #pragma once
@@ -32,12 +32,12 @@ class OpeningQuorumChecker : public Checker {
   };
   struct Attempt {
     ProcessId opener = 0;
-    std::map<PgId, Heard> pgs;
+    std::map<std::pair<PgId, MembershipEpoch>, Heard> pgs;
   };
   void OnAsked(const OpeningAsked& asked);
   void OnHeard(const OpeningHeard& heard);
   void OnBegins(const OpeningBegins& begins);
-  void ExpectSaid(EpochId epoch, const backtrack::OpeningCount& count, const Heard& heard);
+  void ExpectSaid(EpochId epoch, const char* what, PgId pg, NodeBits unsaid);
 
   const std::shared_ptr<const DiskModel> disks_;
   std::map<EpochId, Attempt> attempts_;

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "quorum/log/boxcar.h"
-#include "storage-node/core/segment_state.h"
+#include "storage-node/log/segment_state.h"
 #include "tests/sim/checkers/volume_meta.h"
 
 namespace hexad::sim {
@@ -19,7 +19,7 @@ std::optional<Lsn> SclOnDisk(const DiskModel& disks, const storage_node::Segment
                       [&](std::string_view key, std::string_view value) {
                         const auto name = NameIn(history.timeline(), key);
                         if (!name.has_value()) return;
-                        knows = knows || name->kind == storage_node::MetaKind::kConfig;
+                        knows = knows || name->kind == storage_node::MetaKind::kPath;
                         if (name->kind != storage_node::MetaKind::kCoalesced) return;
                         const auto mark = storage_node::DecodeCoalesced(value);
                         if (mark.ok()) scl = mark->up_to;
@@ -65,26 +65,22 @@ void ReadQuorumChecker::See(const Event& event) {
 
 void ReadQuorumChecker::Look(const WorldView& world) {
   if (!history_.has_value() || (++looks_ % kOneIn != 0 && !healed_)) return;
-  std::map<PgId, std::vector<Lsn>> scls;
+  std::map<PgId, NodeBits> behind;
   for (NodeIndex node = 0; node < world.nodes(); ++node) {
     if (world.harmed(node)) continue;
     const auto disk = world.after_power_cut(node);
     for (const PgId pg : pgs_) {
-      if (!Has(disks_->MembersOf(pg), node)) continue;
+      if (disks_->memberships()->Fills(node, pg)) continue;
       const auto scl = SclOnDisk(*disks_, *disk, pg, *history_);
-      if (scl.has_value()) scls[pg].push_back(*scl);
+      if (scl.has_value() && *scl < disks_->TailOf(pg, *history_, vdl_)) behind[pg] |= Bit(node);
     }
   }
-  for (auto& [pg, of_pg] : scls) {
-    const quorum::Membership& membership = *disks_->MembershipOf(pg);
-    const size_t read = membership.members.size() - membership.write + 1;
-    if (of_pg.size() < read) continue;
-    std::sort(of_pg.begin(), of_pg.end());
-    const Lsn tail = disks_->TailOf(pg, *history_, vdl_);
-    Expect(of_pg[read - 1] >= tail, "of PG ", pg.value(), ", ", read,
-           " segments together have it whole up to ", of_pg[read - 1].value(),
-           " after a power cut; VDL ", vdl_.value(), " of epoch ", epoch_.number, " needs LSN ",
-           tail.value());
+  for (const auto& [pg, disks] : behind) {
+    const quorum::Membership& membership = *disks_->memberships()->InForce(pg);
+    Expect(!CanRead(membership, disks), "of PG ", pg.value(),
+           ", a read quorum of membership epoch ", membership.epoch.value(),
+           " is not whole after a power cut; VDL ", vdl_.value(), " of epoch ", epoch_.number,
+           " needs LSN ", disks_->TailOf(pg, *history_, vdl_).value());
   }
 }
 

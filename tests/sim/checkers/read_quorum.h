@@ -1,11 +1,10 @@
 // I1, from every read quorum: whichever three segments of each PG were left, with nothing but what
 // a power cut would leave on their disks, an opening would find the whole history up to the VDL.
 //
-// An opening takes the highest SCL of a PG's answers. So the worst read quorum is the one with the
-// lowest SCLs, and of a PG with V answering members and write quorum Vw the question is one
-// comparison: the (V' - Vw + 1)th lowest SCL, of those that can answer, reaches the PG's last
-// record at or below the VDL. SCLs are recomputed from the disks' bytes. A harmed disk, or one that
-// was never told of the PG, is no answer.
+// An opening takes the highest SCL of a PG's answers. So the segments that lack the PG's last record
+// at or below the VDL must be no read quorum of the newest membership in force. SCLs are recomputed
+// from the disks' bytes. A harmed disk, one that fills, or one that was never told of the PG, is no
+// answer.
 //
 // It copies and decodes whole disks: done at every 32nd look, and at the last one of a run.
 #pragma once

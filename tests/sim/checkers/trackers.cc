@@ -14,6 +14,8 @@ void TrackersChecker::See(const Event& event) {
     OnAnswer(replied->node, *replied->answer);
   } else if (const auto* moved = std::get_if<VdlMoved>(&event)) {
     OnVdl(*moved);
+  } else if (const auto* began = std::get_if<FillBegan>(&event)) {
+    walked_.erase({began->node, began->pg});
   }
 }
 
@@ -21,7 +23,7 @@ void TrackersChecker::See(const Event& event) {
 
 void TrackersChecker::OnAnswer(NodeIndex node, const quorum::SegmentAnswer& answer) {
   const auto learn = [&](const quorum::Envelope& from, Lsn scl) {
-    Lsn& told = told_[{from.epoch, from.pg, node}];
+    Lsn& told = told_[{from.epoch, from.pg}][{node, from.membership_epoch}];
     told = std::max(told, scl);
   };
   if (const auto* ack = std::get_if<quorum::Ack>(&answer)) learn(ack->from, ack->scl);
@@ -42,15 +44,12 @@ void TrackersChecker::OnVdl(const VdlMoved& moved) {
   }
   before = std::max(before, moved.vdl);
   for (const auto& [pg, lsn] : last) {
-    NodeBits whole = 0;
-    const NodeBits members = disks_->MembersOf(pg);
-    for (NodeIndex node = 0; node < 32; ++node) {
-      if (!Has(members, node)) continue;
-      const auto told = told_.find({moved.epoch, pg, node});
-      if (told != told_.end() && told->second >= lsn) whole |= NodeBits{1} << node;
+    Witnesses whole;
+    for (const auto& [who, scl] : told_[{moved.epoch, pg}]) {
+      if (scl >= lsn) whole.Add(who.first, who.second);
     }
-    Expect(disks_->IsWriteQuorum(pg, whole), "VDL ", moved.vdl.value(), " of epoch ",
-           moved.epoch.number, " is told, and ", std::popcount(whole), " segments of PG ",
+    Expect(disks_->memberships()->IsWriteQuorum(pg, whole), "VDL ", moved.vdl.value(), " of epoch ",
+           moved.epoch.number, " is told, and ", std::popcount(whole.all()), " segments of PG ",
            pg.value(), " have acknowledged its LSN ", lsn.value(), ": no write quorum");
   }
 }
@@ -65,7 +64,7 @@ void TrackersChecker::LookAt(const WorldView& world, NodeIndex node) {
   const storage_node::NodeCore* core = world.core(node);
   if (core == nullptr || world.harmed(node)) return;
   for (const storage_node::SegmentDescription& d : core->Describe(world.now())) {
-    if (d.timeline != disks_->root().timeline) continue;
+    if (d.timeline != disks_->root().timeline || disks_->memberships()->Fills(node, d.pg)) continue;
     const SeenSegment* segment = disks_->Segment(node, d.pg);
     if (segment == nullptr || !segment->path.has_value()) {
       Fail(absl::StrCat("n", node + 1, " has PG ", d.pg.value(), ", and its disk does not"));

@@ -13,7 +13,6 @@
 #include <map>
 #include <memory>
 #include <set>
-#include <tuple>
 #include <utility>
 
 #include "tests/sim/checker.h"
@@ -34,8 +33,9 @@ class TrackersChecker : public Checker {
   void LookAt(const WorldView& world, NodeIndex node);
 
   const std::shared_ptr<const DiskModel> disks_;
-  std::map<Lsn, std::pair<EpochId, Lsn>> mtrs_;               // by commit LSN: epoch, first LSN
-  std::map<std::tuple<EpochId, PgId, NodeIndex>, Lsn> told_;  // the highest SCL
+  std::map<Lsn, std::pair<EpochId, Lsn>> mtrs_;  // by commit LSN: epoch, first LSN
+  // The highest SCL that each disk has told under each membership.
+  std::map<std::pair<EpochId, PgId>, std::map<std::pair<NodeIndex, MembershipEpoch>, Lsn>> told_;
   std::map<EpochId, Lsn> vdl_;
   // Where the last walk ended, and on which epoch's history: what was written stays, so the next
   // one goes on from there.

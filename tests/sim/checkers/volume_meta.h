@@ -7,7 +7,7 @@
 #include <string_view>
 #include <variant>
 
-#include "storage-node/core/segment_state.h"
+#include "storage-node/log/segment_state.h"
 #include "storage-node/store/segment_store.h"
 #include "tests/sim/event.h"
 
@@ -20,6 +20,31 @@ inline std::optional<storage_node::MetaName> NameIn(TimelineId timeline, std::st
   const bool of_pg = name->kind == storage_node::MetaKind::kConfig;
   if (!of_pg && name->timeline != timeline) return std::nullopt;
   return *name;
+}
+
+// Nothing: the key is not that of a segment's config.
+inline std::optional<storage_node::SegmentConfig> ConfigIn(std::string_view key,
+                                                           std::string_view value) {
+  if (!key.starts_with("pg/") || !key.ends_with("/config")) return std::nullopt;
+  auto config = storage_node::DecodeConfig(value);
+  if (!config.ok()) return std::nullopt;
+  return *std::move(config);
+}
+
+// Calls visit(node, key, value) for each meta value that the event shows to be durable.
+template <class Visit>
+void ForEachMeta(const Event& event, const Visit& visit) {
+  if (const auto* persisted = std::get_if<BatchPersisted>(&event)) {
+    for (const storage_node::StoreOp& op : persisted->batch->ops) {
+      const auto* meta = std::get_if<storage_node::PutMeta>(&op);
+      if (meta != nullptr) visit(persisted->node, meta->key, meta->value);
+    }
+  } else if (const auto* started = std::get_if<NodeStarted>(&event)) {
+    if (started->disk == nullptr) return;
+    (void)started->disk->ScanMeta("", [&](std::string_view key, std::string_view value) {
+      visit(started->node, key, value);
+    });
+  }
 }
 
 // The highest R of any manifest that a disk has kept.
