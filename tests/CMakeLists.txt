@@ -8,7 +8,7 @@ if(HEXAD_SANITIZE STREQUAL thread)
   target_link_libraries(hexad_tsan_order PRIVATE hexad_flags absl::synchronization gRPC::grpc)
 endif()
 
-foreach(folder unit paper contract sim cluster fuzz compat console install)
+foreach(folder unit paper contract sim cluster fuzz compat console install bench)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

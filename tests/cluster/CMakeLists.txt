@@ -1,6 +1,6 @@
-# Tests against real processes. One at a time: they share two cores with the processes that they start.
+# Tests against real processes. They share two cores with the processes that they start, so most run alone.
 hexad_library(hexad_cluster_testing SOURCES guardian.cc hexad_command.cc scratch_cluster.cc
-              LINK hexad_launcher GTest::gtest)
+              LINK hexad_launcher hexad_launcher_repair GTest::gtest)
 target_compile_definitions(hexad_cluster_testing
                            PUBLIC HEXAD_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 # Under TSan only the engine's test is run, which needs no program.
@@ -21,6 +21,9 @@ foreach(test cycles crash_points file_errors)
   hexad_test_needs(cluster_${test}_test LINK hexad_steady_load)
 endforeach()
 
+hexad_test_needs(cluster_repair_cycles_test LINK hexad_steady_load)
+set_tests_properties(cluster.repair_cycles_test PROPERTIES TIMEOUT ${many_cycles})  # HEXAD_LONG
+
 # Tests of the engine run storage nodes in their own process.
 hexad_library(hexad_local_cluster SOURCES local_cluster.cc
               LINK hexad_compute_host hexad_storage_node_host GTest::gtest)
@@ -28,8 +31,9 @@ target_compile_definitions(hexad_local_cluster PUBLIC HEXAD_SLOWNESS=${HEXAD_SLO
 hexad_test_needs(cluster_engine_test LINK hexad_local_cluster hexad_workload)
 hexad_test_needs(cluster_engine_fencing_test LINK hexad_local_cluster)
 hexad_test_needs(cluster_engine_pages_test LINK hexad_local_cluster)
+hexad_test_needs(cluster_engine_repair_test LINK hexad_local_cluster hexad_compute_server)
 hexad_test_needs(cluster_restarts_test LINK hexad_local_cluster)
-hexad_test_needs(cluster_many_clones_test LINK hexad_local_cluster)
+hexad_test_needs(cluster_many_clones_test LINK hexad_local_cluster hexad_compute_server)
 hexad_test_needs(cluster_backtracks_test LINK hexad_local_cluster)
 hexad_test_needs(cluster_volume_drop_test LINK hexad_local_cluster)
 
@@ -37,7 +41,7 @@ hexad_test_needs(cluster_volume_drop_test LINK hexad_local_cluster)
 hexad_library(hexad_cluster_clients SOURCES background_load.cc compute_client.cc modelled_writer.cc
               LINK hexad_cluster_testing hexad_workload)
 foreach(test links suffering_disk quorum_loss zombie bad_input bad_boxcar damaged_disk writer_killed
-             time_travel)
+             time_travel repair_status)
   if(TARGET cluster_${test}_test)
     hexad_test_needs(cluster_${test}_test LINK hexad_cluster_clients)
   endif()
@@ -52,17 +56,21 @@ set_tests_properties(cluster.mount_test cluster.mount_faults_test PROPERTIES TIM
 
 # Clients of the SQL endpoint.
 hexad_library(hexad_sql_load SOURCES sql_load.cc LINK absl::strings Threads::Threads PkgConfig::libpq)
-foreach(test sql_killed sql_connections compute_memory pgbench sqlite_shell sysbench)
+foreach(test sql_killed standby sql_connections compute_memory pgbench sqlite_shell sysbench)
   hexad_test_needs(cluster_${test}_test LINK hexad_sql_load)
 endforeach()
 hexad_test_needs(cluster_sql_connections_test LINK hexad_process)
 # HEXAD_SQL_KILLS may be high.
 set_tests_properties(cluster.sql_killed_test PROPERTIES TIMEOUT ${many_cycles})
+# HEXAD_LONG makes it take an hour.
+math(EXPR standby_hour "4500 * ${HEXAD_PATIENCE}")
+set_tests_properties(cluster.standby_test PROPERTIES TIMEOUT ${standby_hour})
 
 # The story that quickstart tells, with psql as it is.
 add_test(NAME cluster.demo_sql
          COMMAND ${PROJECT_SOURCE_DIR}/cluster-scripts/demo-sql ${CMAKE_CURRENT_BINARY_DIR}/demo-sql.tmp)
-set_tests_properties(cluster.demo_sql PROPERTIES LABELS cluster TIMEOUT 300 RESOURCE_LOCK cluster)
+set_tests_properties(cluster.demo_sql PROPERTIES TIMEOUT 300)
+hexad_runs_alone(cluster.demo_sql)
 
 # HEXAD_ENGINE_KILLS may be high.
 foreach(test engines django servers)
@@ -76,4 +84,18 @@ add_executable(hexad-chaos ${chaos_sources})
 target_link_libraries(hexad-chaos PRIVATE hexad_steady_load CLI11::CLI11)
 add_test(NAME cluster.chaos COMMAND hexad-chaos --seed 1 --minutes 1 --html chaos.html
          WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
-set_tests_properties(cluster.chaos PROPERTIES LABELS cluster TIMEOUT 300 RESOURCE_LOCK cluster)
+set_tests_properties(cluster.chaos PROPERTIES TIMEOUT 300)
+hexad_runs_alone(cluster.chaos)
+
+# A loss of speed against the floor. Instrumented code is slow on purpose.
+if(NOT HEXAD_SANITIZE AND NOT HEXAD_COVERAGE)
+  add_test(NAME cluster.ratios COMMAND ${PROJECT_SOURCE_DIR}/bench/ratios --guard --programs ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  set_tests_properties(cluster.ratios PROPERTIES TIMEOUT 300)
+  hexad_runs_alone(cluster.ratios)
+endif()
+
+hexad_runs_in_pairs(left cluster.cli_test cluster.damaged_disk_test cluster.operations_test cluster.partial_start_test
+                    cluster.refused_folder_test cluster.commands_test cluster.folders_test cluster.bad_input_test)
+hexad_runs_in_pairs(right cluster.crash_points_test cluster.links_test cluster.cli_lifecycle_test cluster.quorum_loss_test
+                    cluster.time_travel_input_test cluster.recover_test cluster.repair_verbs_test cluster.file_errors_test
+                    cluster.sqlite_shell_test)

@@ -41,20 +41,20 @@ TEST(CliLifecycle, InterruptedUpStopsWhatItStarted) {
   EXPECT_EQ(folder.Run({"up"}).exit_code, 0) << "and the next up goes on from there";
 }
 
-TEST(CliLifecycle, ANodeThatLostItsDiskIsNeverTakenBackSilently) {
+TEST(CliLifecycle, ANodeThatLostItsDiskJoinsAndIsFilled) {
   ScratchCluster cluster;
   ASSERT_EQ(cluster.Run({"kill", "n4"}).exit_code, 0);
   fs::remove_all(cluster.launcher().dir().data_folder("n4"));
   const Outcome up = cluster.Run({"up"});
   EXPECT_EQ(up.exit_code, 0) << up.Said();
-  EXPECT_THAT(up.out, HasSubstr("n4 lost its data"));
+  EXPECT_THAT(up.out, HasSubstr("n4 joined with an empty disk"));
+  cluster.AwaitWhole();
   const nlohmann::json status = cluster.Run({"status", "--json"}).Json();
-  EXPECT_EQ(status.at("nodes").at(3).at("state"), "amnesiac");
-  EXPECT_EQ(status.at("volumes").at(0).at("write_quorum").at("up"), 5);
-  const Outcome doctor = cluster.Run({"doctor"});
-  EXPECT_EQ(doctor.exit_code, kFailed);
-  EXPECT_THAT(doctor.out, HasSubstr("amnesiac"));
-  EXPECT_EQ(cluster.Run({"kill", "az:a"}).exit_code, kRefused) << "only three would count";
+  EXPECT_EQ(status.at("nodes").at(3).at("state"), "up");
+  const nlohmann::json& volume = status.at("volumes").at(0);
+  EXPECT_EQ(volume.at("write_quorum").at("up"), 6);
+  EXPECT_GT(volume.at("pgs").at(0).at("membership_epoch"), 1) << "it is a new member";
+  EXPECT_EQ(cluster.Run({"kill", "az:a"}).exit_code, 0) << "four count";
 }
 
 TEST(CliLifecycle, TwoUpsAtOnceMakeOneCluster) {

@@ -81,12 +81,12 @@ TEST_P(DamagedFolder, IsSaidAndTheVolumeGoesOn) {
   EXPECT_EQ(client.Write("main", 1, "written").error_message(), "");
   EXPECT_EQ(client.Text("main", 1, 7), "written");
 
-  // As it was told: the node comes back with an empty folder, and counts for nothing.
+  // As it was told: the node comes back with an empty folder, and is filled.
   fs::rename(folder, folder.string() + ".away");
   const Outcome up = cluster.Run({"restart", "n4"});
   EXPECT_EQ(up.exit_code, 0) << up.Said();
-  const nlohmann::json status = cluster.Run({"status", "--json"}).Json();
-  EXPECT_EQ(status.at("nodes").at(3).at("state"), "amnesiac");
+  cluster.AwaitWhole();
+  EXPECT_GT(cluster.ProveAcknowledged(acks), 0u);
   EXPECT_EQ(client.Write("main", 1, "again").error_message(), "");
 }
 

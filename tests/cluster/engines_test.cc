@@ -196,12 +196,16 @@ class Engines : public testing::TestWithParam<std::string> {
     EXPECT_TRUE(mount.has_value());
     return mount.value_or(launcher::ProcessIdentity());
   }
-  static int ServerOf(const launcher::ProcessIdentity& mount) {
+  static int FirstChildOf(int parent) {
     const Outcome found =
-        RunProgram({"/bin/sh", "-c", absl::StrCat("cat /proc/", mount.pid, "/task/*/children")});
-    int server = 0;
-    EXPECT_TRUE(absl::SimpleAtoi(found.out.substr(0, found.out.find(' ')), &server)) << found.out;
-    return server;
+        RunProgram({"/bin/sh", "-c", absl::StrCat("cat /proc/", parent, "/task/*/children")});
+    int child = 0;
+    EXPECT_TRUE(absl::SimpleAtoi(found.out.substr(0, found.out.find(' ')), &child)) << found.out;
+    return child;
+  }
+  // The mount's keeper stands between the two.
+  static int ServerOf(const launcher::ProcessIdentity& mount) {
+    return FirstChildOf(FirstChildOf(mount.pid));
   }
   void AwaitEndOf(const launcher::ProcessIdentity& mount, int server) const {
     const absl::Status gone =

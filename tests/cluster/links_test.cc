@@ -237,27 +237,26 @@ TEST_F(Links, ARelayThatWasKilledIsMissedAndStartedAgain) {
   ExpectNothingFails({});
 }
 
-// Last: what is wiped does not come back.
-TEST_F(Links, ZzAWipedNodeComesBackEmptyAndCountsForNothing) {
+// Last: it leaves nodes down.
+TEST_F(Links, ZzAWipedNodeIsFilledAgainAndCostsNoCommit) {
   uint64_t acked = 0;
   {
     BackgroundLoad load(**volume_, AckLog());
     ASSERT_TRUE(load.AwaitMore(kManyMtrs));
     Do({"wipe", "n4"});
-    EXPECT_TRUE(load.AwaitMore(kManyMtrs)) << "five are enough";
+    EXPECT_TRUE(load.AwaitMore(kManyMtrs));
     const workload::WriteResult result = load.End();
     EXPECT_TRUE(result.ended.ok()) << result.ended;
     EXPECT_EQ(result.failed + result.unknown, 0u);
     acked = result.acked;
   }
-  EXPECT_EQ(cluster_->Look().nodes[3].state, launcher::NodeState::kAmnesiac);
+  EXPECT_EQ(cluster_->Look().nodes[3].state, launcher::NodeState::kUp);
   const workload::AckVerdict kept = CheckAcks(**volume_, AckLog());
   EXPECT_TRUE(kept.ok()) << Complaint(kept);
   EXPECT_EQ(kept.present, acked);
-  // Down nodes come back with their copies; wiped ones do not, and a third copy is not given away.
-  Do({"wipe", "n1"});
-  Do({"kill", "n2", "--force"});
-  const Outcome refused = cluster_->Run({"wipe", "n2"});
+  // The new disk counts, or a zone could not go. A third copy is not given away.
+  Do({"kill", "az:a"});
+  const Outcome refused = cluster_->Run({"wipe", "n3"});
   EXPECT_EQ(refused.exit_code, kRefused) << refused.Said();
 }
 

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "compute/host/open_volumes.h"
 #include "compute/io/clocks.h"
+#include "compute/server/open_volumes.h"
 #include "tests/cluster/engine_fixture.h"
 
 namespace hexad::compute {

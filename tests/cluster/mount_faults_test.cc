@@ -11,6 +11,7 @@
 #include <deque>
 #include <fstream>
 #include <future>
+#include <sstream>
 #include <thread>
 
 #include "launcher/machine/wait.h"
@@ -162,6 +163,72 @@ TEST_F(MountFaults, DownKeepsWhatNobodySynced) {
   EXPECT_EQ(Run({"up"}).exit_code, 0);
   Mount("kept");
   EXPECT_EQ(Text(at + "/a"), "not synced");
+}
+
+// A command with a descendant two levels down, in a session of its own.
+class MountWithDescendant : public MountedCluster {
+ protected:
+  void SetUp() override {
+    MountedCluster::SetUp();
+    const std::string volume = absl::StrCat("family", ++volumes_);
+    const std::string pids = absl::StrCat(cluster->folder().root(), "/", volume);
+    const std::string script = R"(setsid sh -c 'sleep 300 & echo $1 $! > "$0"; wait' "$0" \
+                                    "$PPID $$" > /dev/null 2>&1 & wait)";
+    run_ = std::async(std::launch::async, [=] {
+      return Run({"run", volume, "--", "sh", "-c", script, pids});
+    });
+    ASSERT_TRUE(Comes([&] { return Text(pids).ends_with("\n"); }));
+    pid_t descendant = 0;
+    std::istringstream(Text(pids)) >> keeper_ >> command_ >> descendant;
+    ASSERT_TRUE(keeper_ > 0 && command_ > 0 && descendant > 0) << Text(pids);
+    // A process's identity includes its program.
+    ASSERT_TRUE(Comes([&] {
+      if (const auto running = launcher::Inspect(descendant)) descendant_ = running->identity;
+      return descendant_.exe.ends_with("/sleep");
+    }));
+    mount_ = Find(volume)->process;
+  }
+  void TearDown() override {
+    launcher::Signal(descendant_, SIGKILL).IgnoreError();  // it is left only if the test failed
+    MountedCluster::TearDown();
+  }
+
+  static inline int volumes_ = 0;
+  std::future<Outcome> run_;
+  launcher::ProcessIdentity mount_;
+  launcher::ProcessIdentity descendant_;
+  pid_t keeper_ = 0;
+  pid_t command_ = 0;
+};
+
+TEST_F(MountWithDescendant, AKilledMountLeavesNoProcess) {
+  ASSERT_EQ(kill(mount_.pid, SIGKILL), 0);
+  EXPECT_TRUE(Ends(descendant_));
+  EXPECT_TRUE(Comes([&] { return !launcher::Inspect(keeper_) && !launcher::Inspect(command_); }));
+  EXPECT_NE(run_.get().exit_code, 0);
+}
+
+// The mount is paused, so it cannot act on the command's end before it is killed.
+TEST_F(MountWithDescendant, AMountThatIsKilledAfterItsCommandLeavesNoProcess) {
+  ASSERT_EQ(kill(mount_.pid, SIGSTOP), 0);
+  EXPECT_EQ(kill(command_, SIGKILL), 0);
+  EXPECT_TRUE(Comes([&] { return !launcher::Inspect(command_); }));
+  ASSERT_EQ(kill(mount_.pid, SIGKILL), 0);
+  EXPECT_TRUE(Ends(descendant_));
+  EXPECT_NE(run_.get().exit_code, 0);
+}
+
+TEST_F(MountWithDescendant, AKilledKeeperLeavesNoProcess) {
+  ASSERT_EQ(kill(keeper_, SIGKILL), 0);
+  EXPECT_EQ(run_.get().exit_code, 128 + SIGKILL);
+  EXPECT_TRUE(Ends(descendant_));
+}
+
+// The launcher stops a server in this way.
+TEST_F(MountWithDescendant, TheKeeperPassesASignalOn) {
+  ASSERT_EQ(kill(keeper_, SIGTERM), 0);
+  EXPECT_EQ(run_.get().exit_code, 128 + SIGTERM);
+  EXPECT_TRUE(Ends(descendant_));
 }
 
 }  // namespace

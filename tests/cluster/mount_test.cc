@@ -221,7 +221,7 @@ TEST_F(MountTest, RunsACommandThatAloneSeesTheFiles) {
 }
 
 TEST_F(MountTest, SaysWhatIsWrong) {
-  const std::string at = Mount("taken");
+  Mount("taken");
   const auto refused = [](const std::vector<std::string>& words, const std::string& why) {
     const Outcome outcome = Run(words);
     EXPECT_NE(outcome.exit_code, 0) << outcome.Said();

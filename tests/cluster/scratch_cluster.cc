@@ -3,6 +3,10 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/repair/repairs.h"
 
 namespace hexad::cluster_test {
 namespace {
@@ -56,6 +60,28 @@ ScratchCluster::ScratchCluster(const launcher::ClusterRequest& request)
 int ScratchCluster::sql_port() const {
   const std::string& address = launcher_->record().compute_sql;
   return std::atoi(address.substr(address.rfind(':') + 1).c_str());
+}
+
+void ScratchCluster::AwaitWhole() {
+  auto repairs = launcher::Repairs::Connect(*launcher_);
+  ASSERT_TRUE(repairs.ok()) << repairs.status();
+  compute::RepairState now;
+  const absl::Status whole = launcher::WaitUntil(
+      {"all to be whole", launcher::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
+        now = repairs->repairer().Look();
+        const bool all_count = std::ranges::all_of(now.health.nodes, [](const auto& entry) {
+          const compute::NodeHealth& node = entry.second;
+          return node.state == compute::NodeState::kUp && (node.votes || !node.founder);
+        });
+        if (all_count && now.AllIsWell()) return true;
+        std::this_thread::sleep_for(std::chrono::milliseconds(40));  // a look costs every node
+        return false;
+      });
+  if (whole.ok()) return;
+  std::string open;
+  for (const auto& step : now.plan.steps) absl::StrAppend(&open, compute::Describe(step), "\n");
+  for (const auto& wait : now.plan.waits) absl::StrAppend(&open, compute::Describe(wait), "\n");
+  ADD_FAILURE() << whole << "\n" << open << Run({"status"}).out;
 }
 
 uint64_t ScratchCluster::ProveAcknowledged(const std::string& ack_log) const {

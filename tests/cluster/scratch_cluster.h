@@ -50,6 +50,9 @@ class ScratchCluster {
   }
   int sql_port() const;  // of the SQL endpoint, on loopback
   launcher::ClusterPicture Look() { return launcher::Look(*launcher_); }
+  // Expects every node to be up and to vote if it is a founder, and every PG to be whole, within a
+  // minute. It only looks: a verb or the compute must do the repairs.
+  void AwaitWhole();
   // Expects `hexad verify` to find every MTR of the ack log, none partly there, on volume bench,
   // whose six segments are equal. How many MTRs there were; 0 if it could not be told.
   uint64_t ProveAcknowledged(const std::string& ack_log) const;

@@ -130,6 +130,19 @@ TEST_F(Servers, RefuseDataOfAnotherMajorVersion) {
   }
 }
 
+TEST_F(Servers, OneComesBackWithItsDataAfterALostQuorum) {
+  Expect({"up", "--standbys", "1"});
+  ASSERT_TRUE(cluster->launcher().Lock().ok());  // learns of the standby
+  const int port = Serve("lasts");
+  EXPECT_EQ(Ask(port, "set a 1"), "OK\n");
+  for (const char* node : {"n1", "n3", "n5"}) Expect({"kill", node, "--force"});
+  Expect({"recover", "--yes"});
+  EXPECT_EQ(Ask(port, "get a"), "1\n");
+  EXPECT_EQ(Ask(port, "set b 2"), "OK\n");
+  EXPECT_EQ(cluster->launcher().StateOf("standby-1"), launcher::ProcessState::kUp);
+  Expect({"redis", "lasts", "--stop"});
+}
+
 TEST_F(Servers, OneThatDoesNotStopIsKilled) {
   if (!IsLong()) GTEST_SKIP() << "HEXAD_LONG=1: it is given 30 s";
   const int port = Serve("deaf");

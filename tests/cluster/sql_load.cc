@@ -1,5 +1,6 @@
 #include "tests/cluster/sql_load.h"
 
+#include <chrono>
 #include <cstdlib>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,7 @@ using unit::PqClient;
 constexpr char kCommitUnknown[] = "08007";
 constexpr char kTryAgain[] = "40001";
 constexpr char kLost[] = "lost";
+constexpr std::chrono::milliseconds kConnectAgainAfter(20);
 
 // What a transfer moves follows from its id.
 struct Move {
@@ -66,7 +68,7 @@ std::string CompareAccounts(PqClient& client, const std::set<TransferId>& there)
 }  // namespace
 
 std::string SqlLoad::CreateTables() const {
-  PqClient client(port_, "main");
+  PqClient client(port_, "main", hosts_);
   if (!client.connected()) return kLost;
   const std::vector<std::string> statements = {
       "create table account (id integer primary key, balance integer not null)",
@@ -83,7 +85,11 @@ std::string SqlLoad::CreateTables() const {
 void SqlLoad::Start() {
   stopping_ = false;
   for (int client = 0; client < kClients; ++client) {
-    clients_.emplace_back([this, client] { Run(client); });
+    clients_.emplace_back([this, client] {
+      for (Run(client); !hosts_.empty() && !stopping_; Run(client)) {
+        std::this_thread::sleep_for(kConnectAgainAfter);
+      }
+    });
   }
 }
 
@@ -98,7 +104,7 @@ void SqlLoad::Await() {
 }
 
 void SqlLoad::Run(int client) {
-  PqClient connection(port_, "main");
+  PqClient connection(port_, "main", hosts_);
   if (!connection.connected()) return;
   int64_t& sequence = next_[static_cast<size_t>(client)];
   while (!stopping_ && Transfer(connection, client, sequence)) ++sequence;
@@ -123,6 +129,7 @@ bool SqlLoad::Transfer(PqClient& connection, int client, int64_t sequence) {
   if (!answer.ok()) return Trouble(connection, id, answer.sqlstate, /*asked_to_commit=*/true);
   const std::lock_guard lock(mutex_);
   outcomes_.committed.insert(id);
+  last_port_ = std::atoi(PQport(connection.raw()));
   ++commits_;
   return true;
 }

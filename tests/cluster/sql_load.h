@@ -34,6 +34,8 @@ class SqlLoad {
   static constexpr int64_t kBalance = 1'000;
 
   explicit SqlLoad(int port) : port_(port) {}
+  // Clients that connect again after any trouble. `hosts`: libpq's words for several addresses.
+  explicit SqlLoad(std::string hosts) : port_(0), hosts_(std::move(hosts)) {}
   ~SqlLoad() { Stop(); }
 
   // The tables, full of money. The SQLSTATE of what went wrong; empty: nothing.
@@ -44,6 +46,7 @@ class SqlLoad {
   void Stop();
   void Await();
   uint64_t commits() const { return commits_; }
+  int last_port() const { return last_port_; }     // that confirmed the newest commit
   uint64_t troubles() const { return troubles_; }  // transactions refused or in doubt
   // REQUIRES: stopped.
   const SqlOutcomes& outcomes() const { return outcomes_; }
@@ -57,6 +60,8 @@ class SqlLoad {
                bool asked_to_commit);
 
   const int port_;
+  const std::string hosts_;
+  std::atomic<int> last_port_ = 0;
   std::atomic<bool> stopping_ = false;
   std::atomic<uint64_t> commits_ = 0;
   std::atomic<uint64_t> troubles_ = 0;

@@ -69,14 +69,28 @@ TEST_F(SufferingDisk, NodesWhoseFsyncFailsStopForGoodAndCostNoCommit) {
     const Outcome wipe = cluster_.Run({"wipe", node});
     EXPECT_EQ(wipe.exit_code, 0) << wipe.Said();
   }
-  AwaitNodes(2, [](const NodePicture& node) { return node.state == NodeState::kAmnesiac; });
+  cluster_.AwaitWhole();
   EXPECT_TRUE(load.AwaitMore(kManyMtrs));
   const workload::WriteResult result = load.End();
   EXPECT_TRUE(result.ended.ok()) << result.ended;
   EXPECT_EQ(result.failed + result.unknown, 0u);
-  const workload::AckVerdict kept = CheckAcks(*volume_, Acks());
-  EXPECT_TRUE(kept.ok()) << Complaint(kept);
-  EXPECT_EQ(kept.present, result.acked);
+  Prove(result.acked);
+}
+
+// With one sync for each boxcar its acks would come later and later.
+TEST_F(SufferingDisk, ANodeWithASlowDiskSyncsItsBacklogAtOnce) {
+  ASSERT_TRUE(volume_.ok());
+  constexpr uint64_t kSyncMicros = 30'000;
+  Of("n1")->sync_delay_us = kSyncMicros;
+  workload::WriteOptions options;
+  options.depth = 1;
+  options.pages = 16;
+  options.duration = Duration::Seconds(3);
+  const auto result = workload::RunWriteWorkload(*volume_, options);
+  ASSERT_TRUE(result.ok()) << result.status();
+  const compute::Histogram& sixth = result->ack_us[5];
+  EXPECT_GE(sixth.Percentile(5'000), kSyncMicros);
+  EXPECT_LT(sixth.Percentile(9'000), 8 * kSyncMicros);
 }
 
 TEST_F(SufferingDisk, TwoFullDisksCostNoCommitAndGoOnWithoutARestart) {

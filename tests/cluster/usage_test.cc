@@ -35,8 +35,9 @@ std::string TopologyText(int nodes, const std::string& azs = "aabbcc") {
 TEST(Usage, HelpAndVersionSucceed) {
   const Outcome help = Hexad({"--help"});
   EXPECT_EQ(help.exit_code, 0) << help.Said();
-  for (const char* verb : {"up", "down", "status", "doctor", "logs", "kill", "pause", "resume",
-                           "restart", "wipe", "cut", "slow", "heal", "volume", "verify", "bench"}) {
+  for (const char* verb :
+       {"up", "down", "status", "doctor", "logs", "kill", "pause", "resume", "restart", "wipe",
+        "replace", "hold", "node", "cut", "slow", "heal", "volume", "verify", "bench"}) {
     EXPECT_THAT(help.out, HasSubstr(verb));
   }
   EXPECT_EQ(Hexad({"--version"}).exit_code, 0);

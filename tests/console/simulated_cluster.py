@@ -14,6 +14,7 @@ EPOCH_GAP = 10_000_000  # LSNs that a new epoch leaves out
 RECORDS_PER_COMMIT = 3
 WRITE_QUORUM = 4
 READ_QUORUM = 3
+FILLED_PER_TICK = 12  # percent
 
 
 @dataclasses.dataclass
@@ -27,12 +28,13 @@ class Node:
     cut: bool = False
     has: int = 0  # records
     refill: dict | None = None  # while its peers give it what it missed
+    filling: int | None = None  # percent, while a new disk copies the volume
     disk: int = 4_000_000
     last_ack_us: int | None = None
 
     @property
     def answers(self):
-        return self.state == "up" and not self.cut
+        return self.state == "up" and not self.cut and self.filling is None
 
 
 @dataclasses.dataclass
@@ -168,6 +170,8 @@ class SimulatedCluster:
         return {"t": self.now, "lsn": self.lsn, "epoch": self.epoch["epoch"], "durable_us": acks[3][1], "acks": acks}
 
     def fill(self, node, done):
+        if node.filling is not None and node.state == "up":
+            node.filling = node.filling + FILLED_PER_TICK if node.filling + FILLED_PER_TICK < 100 else None
         if not node.answers:
             return
         node.disk += round(done * 330)
@@ -211,15 +215,21 @@ class SimulatedCluster:
         is_up = self.writer == "up"
         mode = "read-write" if is_up and lose["now"]["writes"] else "read-only"
         return {"t": self.now, "fourth": {name: round(n) for name, n in self.fourth.items()}, "can_lose": lose,
-                "repaired": self.repaired, "nodes": [self.node_state(n) for n in self.nodes],
+                "repair": self.repair(), "repaired": self.repaired, "nodes": [self.node_state(n) for n in self.nodes],
                 "volume": {"name": self.options.volume, "epoch": self.epoch["epoch"], "vdl": self.lsn, "mode": mode,
                            "writer": self.writer, "writer_name": "compute" if is_up else None,
                            "rows": round(self.rows) if is_up else None}}
 
+    def repair(self):
+        node = next((n for n in self.nodes if n.filling is not None), None)
+        return node and {"text": f"{node.id} gets 1 of 1 PG, {node.filling} %.", "percent": node.filling}
+
     def node_state(self, node):
+        slow = {"what": "disk", "text": f"{node.id} has a slow disk: a synced write takes {node.slow_ms} ms"}
         lag = self.records - node.has
         refill = {"records": node.refill["records"], "left": lag} if node.refill else None
         return {"id": node.id, "az": node.az, "state": node.state, "slow_ms": node.slow_ms, "cut": node.cut,
                 "address": node.address, "pid": None if node.state == "down" else node.pid,
                 "scl": self.lsn - lag, "lag": lag, "refill": refill, "disk": node.disk,
+                "filling": node.filling, "slow": slow if node.slow_ms else None,
                 "last_ack_us": node.last_ack_us if node.answers else None}

@@ -25,7 +25,7 @@ class Commands:
         self.cluster = cluster
         self.verbs = {"kill": self.stop, "pause": self.stop, "slow": self.slow, "cut": self.cut, "heal": self.heal,
                       "up": self.up, "resume": self.resume, "clone": self.clone, "backtrack": self.backtrack,
-                      "volume": self.drop}
+                      "volume": self.drop, "wipe": self.wipe}
 
     def run(self, argv, dry_run):
         answer = {"rc": 0, "argv": argv, "says": "", "cost": None, "undo": None}
@@ -77,6 +77,15 @@ class Commands:
             self.cluster.begin_fault(word, target)
         return {"says": f"{target} {word}; {loss['text']}", "cost": loss,
                 "undo": ["up"] if verb == "kill" else ["resume", target]}
+
+    def wipe(self, argv, dry_run, _force):
+        nodes = self.targets(argv[1])
+        loss = self.cost_of_losing(nodes)
+        self.refuse_what_breaks(loss, dry_run, force=False)
+        if not dry_run:
+            for node in nodes:
+                node.state, node.filling = "up", 0
+        return {"says": f"{argv[1]} wiped; {loss['text']}", "cost": loss}
 
     def slow(self, argv, dry_run, _force):
         target, delay = argv[1], int((option(argv, "--disk") or "50ms").removesuffix("ms"))

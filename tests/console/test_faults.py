@@ -3,6 +3,8 @@ import browser
 import page_case
 import simulated_cluster
 
+WIPE = "#menu-items button:last-child span"
+
 
 class Faults(page_case.PageCase):
     def state(self, target):
@@ -34,6 +36,30 @@ class Faults(page_case.PageCase):
         self.page.expect("#verdict", "Any two nodes or a whole zone can fail")
         self.page.expect("#repair", "The last repair")
         self.page.expect_hidden("#undo")
+
+    def test_wipes_a_node_after_asking_twice_and_shows_how_it_fills(self):
+        server = self.open_shared()
+        self.page.press("6")
+        self.page.expect(WIPE, "writes go on: 5 of 6 nodes remain")
+        self.page.press("e")
+        self.page.expect(WIPE, "Its disk is erased")
+        self.assertIsNone(server.cluster.node("n6").filling)
+        self.page.press("e")
+        self.page.expect('[data-target="n6"] span', "filling")
+        self.page.expect(".node.filling .log span", "%")
+        self.page.expect("#repair", "n6 gets 1 of 1 PG")
+        self.page.expect("#repair", "All copies are complete")
+
+    def test_names_a_slow_node_and_never_forces_a_wipe(self):
+        server = self.open_shared()
+        with server.lock:
+            server.commands.run(["slow", "n3"], dry_run=False)
+            server.commands.run(["kill", "az:a"], dry_run=False)
+        self.page.expect("#repair", "n3 has a slow disk")
+        self.page.press("6")
+        self.page.expect(WIPE, "Not from this page: writes stop")
+        self.page.press("e", "e")
+        self.assertIsNone(server.cluster.node("n6").filling)
 
     def test_a_held_key_is_one_press(self):
         server = self.open_shared()

@@ -21,7 +21,7 @@ target_link_libraries(contract_power_cut PRIVATE contract_store GTest::gmock GTe
 target_compile_definitions(contract_power_cut PRIVATE ${STORE_WRITER})
 add_dependencies(contract_power_cut contract_store_writer)
 add_test(NAME contract.power_cut COMMAND contract_power_cut)
-set_tests_properties(contract.power_cut PROPERTIES LABELS cluster TIMEOUT 180 RESOURCE_LOCK cluster)
+set_tests_properties(contract.power_cut PROPERTIES TIMEOUT 180)
 
 # Once more on logs that are written as any other file, which they are where direct writes are not
 # possible: what a crash, a failed write and a power cut leave of them.
@@ -31,4 +31,5 @@ foreach(test crash failure)
                        "HEXAD_ORDINARY_LOG=1;LSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp")
 endforeach()
 add_test(NAME contract.ordinary_log_power_cut COMMAND contract_power_cut)
-set_tests_properties(contract.ordinary_log_power_cut PROPERTIES LABELS cluster TIMEOUT 180 RESOURCE_LOCK cluster ENVIRONMENT HEXAD_ORDINARY_LOG=1)
+set_tests_properties(contract.ordinary_log_power_cut PROPERTIES TIMEOUT 180 ENVIRONMENT HEXAD_ORDINARY_LOG=1)
+hexad_runs_in_pairs(right contract.power_cut contract.ordinary_log_power_cut)

@@ -3,9 +3,9 @@
 
 #include <string>
 
-#include "storage-node/core/timeline_log.h"
-#include "storage-node/store/plan_runner.h"
+#include "storage-node/log/timeline_log.h"
 #include "storage-node/store/rocksdb_tuning.h"
+#include "storage-node/work/plan_runner.h"
 #include "tests/contract/directory_watch.h"
 #include "tests/contract/tested_store.h"
 

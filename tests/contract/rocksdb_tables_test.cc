@@ -119,6 +119,7 @@ class RocksDbTables : public testing::Test {
   }
   std::vector<absl::Status> ReadEverything() {
     std::vector<PageNo> pages;
+    pages.reserve(kPages);
     for (uint32_t page = 0; page < kPages; ++page) pages.push_back(PageNo(page));
     std::vector<absl::Status> all = {ScanLog(), ReadPages(pages), FindFloors(), ScanMeta()};
     for (const PageNo& page : pages) all.push_back(ReadPages({&page, 1}));

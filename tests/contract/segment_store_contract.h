@@ -334,4 +334,28 @@ TEST_P(SegmentStoreContract, OwnBytesAreCountedPerTimeline) {
   EXPECT_EQ(store().ApproximateBytes(kOther, kMain), 0u);
 }
 
+TEST_P(SegmentStoreContract, ScansOneTimelinesVersionsByPageAndNewestFirst) {
+  const PageNo last(0xffffffff);
+  for (const PageNo page : {PageNo(2), kPage, kNext, last}) {
+    for (const Lsn lsn : {Lsn(1), Lsn(5), Lsn(9)}) {
+      Write({PutVersion{kPg, page, kMain, lsn, VersionKind::kImage, "x"},
+             PutVersion{kPg, page, kClone, lsn.Next(), VersionKind::kRun, "y"},
+             PutVersion{kOther, page, kMain, lsn.Next(), VersionKind::kRun, "z"}});
+    }
+  }
+  const auto scan = [&](PageNo first, Lsn up_to, PageNo end, int most = 100) {
+    std::string seen;
+    const auto visit = [&](PageNo page, const PageVersion& version) {
+      absl::StrAppend(&seen, page.value(), "@", version.lsn.value(),
+                      std::string(version.bytes.view()), " ");
+      return --most > 0;
+    };
+    EXPECT_EQ(store().ScanVersions({kPg, kMain, first, up_to, end}, visit), absl::OkStatus());
+    return seen;
+  };
+  EXPECT_EQ(scan(kPage, Lsn(5), kNext), "3@5x 3@1x 4@9x 4@5x 4@1x ");
+  EXPECT_EQ(scan(kPage, Lsn::None(), kNext, 2), "4@9x 4@5x ");
+  EXPECT_EQ(scan(PageNo(5), Lsn::Max(), last), "4294967295@9x 4294967295@5x 4294967295@1x ");
+}
+
 }  // namespace hexad::storage_node

@@ -8,7 +8,7 @@
 
 #include <cstdint>
 
-#include "storage-node/core/store_batch.h"
+#include "storage-node/log/store_batch.h"
 #include "tests/contract/store_model.h"
 
 namespace hexad::storage_node {

@@ -7,9 +7,11 @@
 #include <vector>
 
 #include "proto/answer_codec.h"
+#include "proto/fill_codec.h"
 #include "proto/frame_codec.h"
 #include "proto/node_codec.h"
 #include "proto/read_codec.h"
+#include "proto/repair_codec.h"
 #include "proto/request_codec.h"
 #include "proto/scrub_codec.h"
 
@@ -65,5 +67,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   DecodeOne<v1::ScrubFill>(bytes);
   DecodeOne<v1::ScrubAsk>(bytes);
   DecodeOne<v1::RegisterState>(bytes);
+  DecodeOne<v1::FillAsk>(bytes);
+  DecodeOne<v1::FillPart>(bytes);
+  DecodeOne<v1::NodeDescription>(bytes);
+  DecodeOne<v1::InstallMembershipRequest>(bytes);
+  DecodeOne<v1::RaiseFloorRequest>(bytes);
+  DecodeOne<v1::ReformRequest>(bytes);
   return 0;
 }

@@ -47,6 +47,11 @@ class FakeSegment {
     std::erase_if(boxcars_, [scl](const auto& entry) { return entry.first > scl; });
   }
 
+  // From now on it refuses requests under another membership. An older one is ignored.
+  void Install(const quorum::Membership& membership) {
+    if (!membership_ || membership.epoch > membership_->epoch) membership_ = membership;
+  }
+
   Lsn pinned_at = Lsn::Max();  // a clone forks there
 
  private:
@@ -98,6 +103,14 @@ class FakeSegment {
 
   std::optional<quorum::SegmentAnswer> FindRefusal(const quorum::Envelope& to) const {
     if (!exists_) return Refuse(to, quorum::RefusalReason::kUnknownSegment);
+    if (membership_ && to.membership_epoch != membership_->epoch) {
+      return quorum::Refused{to,
+                             quorum::RefusalReason::kStaleMembership,
+                             promised_,
+                             membership_->epoch,
+                             "by the fake",
+                             membership_};
+    }
     if (to.epoch < promised_) return Refuse(to, quorum::RefusalReason::kStaleEpoch);
     if (refuse_with_) return Refuse(to, *refuse_with_);
     return std::nullopt;
@@ -108,6 +121,7 @@ class FakeSegment {
   }
 
   bool exists_ = false;
+  std::optional<quorum::Membership> membership_;
   EpochId promised_;
   quorum::PgPath begun_;
   std::optional<quorum::Manifest> manifest_;

@@ -143,6 +143,9 @@ class WriterWorld {
     const quorum::SegmentRequest request = node.requests[i];
     if (!keep) node.requests.erase(node.requests.begin() + static_cast<long>(i));
     const PgId pg = std::visit([](const auto& r) { return r.to.pg; }, request);
+    if (const auto* install = std::get_if<quorum::Install>(&request)) {
+      return node.segments.at(pg).Install(install->membership);
+    }
     node.answers.push_back(node.segments.at(pg).Handle(request));
   }
   // The writer hears answer `i` of those that wait.

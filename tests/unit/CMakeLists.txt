@@ -4,15 +4,17 @@ hexad_tests(LABELS fast LINK hexad_backtrack rapidcheck)
 foreach(pair
         memory_limit:hexad_process cond_var:hexad_process read_file:hexad_process
         topology:hexad_topology codec:hexad_proto codec_hostile:hexad_proto
+        repair_codec:hexad_proto opening_membership:hexad_storage_node_core
         channel:hexad_proto register_pages:hexad_launcher metrics_server:hexad_metrics
         page_cache:hexad_compute_core page_read:hexad_compute_core read_ahead:hexad_compute_core page_calls:hexad_compute_io owed_answers:hexad_compute_io commit_receipts:hexad_compute_core redo_generator:hexad_compute_core
         moved_bytes:hexad_compute_core
         commit_queue:hexad_compute_core volume_core:hexad_compute_core compute_parts:hexad_compute_core
-        compute_service:hexad_compute_host open_volumes:hexad_compute_host compute_metrics:hexad_compute_host
+        compute_service:hexad_compute_server open_volumes:hexad_compute_server compute_metrics:hexad_compute_host
         volume_watch:hexad_compute_host orphan_clones:hexad_compute_host retention_marks:hexad_compute_core clone_places:hexad_compute_host
-        volume_names:hexad_compute_host
+        volume_names:hexad_compute_host succession:hexad_compute_server
+        placement:hexad_compute_host repair_watch:hexad_repair_core repairer:hexad_repair repairer:hexad_storage_node_core
         file_tree:hexad_files_core file_system_size:hexad_files_core file_system_log:hexad_files_core file_system:hexad_files_core file_system_random:hexad_files_core mounted_files:hexad_files_mount
-        sqlite_vfs:hexad_compute_vfs database:hexad_compute_vfs
+        sqlite_vfs:hexad_compute_vfs database:hexad_compute_vfs pending_pages:hexad_compute_vfs expected_writers:hexad_compute_vfs
         sql_wire:hexad_compute_sql
         sql_dialect:hexad_compute_sql sql_catalog:hexad_compute_sql
         sql_server:hexad_compute_sql sql_durable:hexad_compute_sql sql_statement_words:hexad_compute_sql
@@ -30,7 +32,7 @@ foreach(pair
         segment:hexad_storage_node_store segment_gossip:hexad_storage_node_store
         segment_clone:hexad_storage_node_store segment_clone_drop:hexad_storage_node_store
         segment_damage:hexad_storage_node_store
-        scrub:hexad_storage_node_store
+        scrub:hexad_storage_node_store fill:hexad_storage_node_store
         segment_state:hexad_storage_node_store timeline_log:hexad_storage_node_store
         timeline_log_branches:hexad_storage_node_store chain_index:hexad_storage_node_core
         opening:hexad_storage_node_core opening_fold:hexad_storage_node_core opening_manifest:hexad_storage_node_core
@@ -39,7 +41,8 @@ foreach(pair
         node_host:hexad_storage_node_host rpc_server:hexad_storage_node_io node_driver:hexad_storage_node_host
         place_text:hexad_compute_engine undone:hexad_cli sql_rows:hexad_cli
         console_commands:hexad_cli console_events:hexad_cli console_server:hexad_cli console_faults:hexad_cli
-        cli_text:hexad_cli launcher:hexad_launcher engines:hexad_engines fault_journal:hexad_launcher fault_marks:hexad_cli run_page:hexad_cli paste:hexad_launcher relay:hexad_faults workload:hexad_workload)
+        cli_text:hexad_cli repair_text:hexad_cli launcher:hexad_launcher recovery_plan:hexad_recovery engines:hexad_engines fault_journal:hexad_launcher fault_marks:hexad_cli run_page:hexad_cli paste:hexad_launcher relay:hexad_faults workload:hexad_workload
+        write_loop:hexad_workload sweep_report:hexad_cli)
   string(REPLACE ":" ";" pair ${pair})
   list(GET pair 0 test)
   list(GET pair 1 library)
@@ -53,13 +56,13 @@ hexad_test_needs(unit_sql_load_test LINK hexad_sql_load)
 foreach(test sql_session sql_types)
   hexad_test_needs(unit_${test}_test DEFINE HEXAD_SLOWNESS=${HEXAD_SLOWNESS})
 endforeach()
-foreach(test volume_core paged_volume)
+foreach(test volume_core paged_volume volume_membership)
   hexad_test_needs(unit_${test}_test LINK hexad_compute_core hexad_storage_node_core)
 endforeach()
 
 # The archives of ring 0, whose undefined symbols are read.
 set(ring0_archives)
-foreach(core hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_files_core)
+foreach(core hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_repair_core hexad_files_core)
   get_target_property(kind ${core} TYPE)
   if(kind STREQUAL "STATIC_LIBRARY")
     list(APPEND ring0_archives $<TARGET_FILE:${core}>)

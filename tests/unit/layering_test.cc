@@ -57,8 +57,9 @@ const std::vector<Row>& Matrix() {
   return kMatrix;
 }
 
-const std::vector<std::string> kRing0 = {"quorum", "backtrack", "storage-node/core", "compute/core",
-                                         "compute/files/core"};
+const std::vector<std::string> kRing0 = {"quorum",           "backtrack",
+                                         "storage-node/log", "storage-node/core",
+                                         "compute/core",     "compute/files/core"};
 
 const Row* RowOf(const std::string& path) {
   const Row* longest = nullptr;
@@ -196,7 +197,7 @@ TEST(LayeringCheckers, CatchAPlantedInclude) {
   EXPECT_THAT(WrongIncludes("quorum/log/path.cc", "#include \"proto/wire.h\"\n"), SizeIs(1));
   EXPECT_THAT(WrongIncludes("quorum/base/bytes.h", "#include \"quorum/log/path.h\"\n"), SizeIs(1));
   EXPECT_THAT(WrongIncludes("storage-node/io/x.cc", "#include \"compute/engine.h\"\n"), SizeIs(1));
-  EXPECT_THAT(WrongIncludes("compute/host/x.cc", "#include \"storage-node/core/plans.h\"\n"),
+  EXPECT_THAT(WrongIncludes("compute/host/x.cc", "#include \"storage-node/log/plans.h\"\n"),
               SizeIs(1));
   EXPECT_THAT(WrongIncludes("cli/x.cc", "#include \"compute/host/engine.h\"\n"), SizeIs(1));
   EXPECT_THAT(WrongIncludes("compute/io/x.cc", "#include \"tests/sim/world.h\"\n"), SizeIs(1));

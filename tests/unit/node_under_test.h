@@ -15,10 +15,10 @@
 #include "gtest/gtest.h"
 #include "quorum/log/boxcar.h"
 #include "storage-node/core/node_core.h"
-#include "storage-node/core/page_builder.h"
-#include "storage-node/core/segment_state.h"
+#include "storage-node/log/page_builder.h"
+#include "storage-node/log/segment_state.h"
 #include "storage-node/store/memory_segment_store.h"
-#include "storage-node/store/plan_runner.h"
+#include "storage-node/work/plan_runner.h"
 
 namespace hexad::storage_node {
 

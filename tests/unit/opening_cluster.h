@@ -16,9 +16,9 @@
 
 #include "backtrack/opening.h"
 #include "quorum/log/boxcar.h"
-#include "storage-node/core/chain_index.h"
 #include "storage-node/core/node_core.h"
-#include "storage-node/core/timeline_log.h"
+#include "storage-node/log/chain_index.h"
+#include "storage-node/log/timeline_log.h"
 
 namespace hexad::backtrack {
 

@@ -16,6 +16,7 @@
 #include "launcher/bring_up.h"
 #include "launcher/machine/wait.h"
 #include "launcher/picture.h"
+#include "launcher/repair/repairs.h"
 #include "tests/cluster/chaos/history.h"
 #include "tests/cluster/chaos/inflict.h"
 
@@ -279,7 +280,11 @@ absl::Status ChaosRun::Play(int number, const Episode& episode) {
   }
   told.good = violations_.empty();
   Tell(told);
-  if (const absl::Status filled = AwaitCaughtUp(); !filled.ok()) {
+  // A disk that was lost and found may have been replaced meanwhile, and must be filled anew.
+  absl::Status filled = launcher::RepairAll(*launcher_);
+  if (absl::IsCancelled(filled)) return absl::OkStatus();
+  if (filled.ok()) filled = AwaitCaughtUp();
+  if (!filled.ok()) {
     Violated(absl::StrCat("after episode ", number, ": ", filled.message()));
   }
   Pause(episode.calm_s);

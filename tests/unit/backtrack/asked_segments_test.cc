@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "quorum/sets/membership_change.h"
+
 namespace hexad::backtrack {
 namespace {
 
@@ -31,6 +33,11 @@ quorum::Membership FourMembers(uint64_t pg) {
   return membership;
 }
 
+// Epoch 2: a disk of `node` fills for n4.
+quorum::Membership Filling(uint64_t pg = 1, int node = 5) {
+  return *StartFilling(FourMembers(pg), 3, {N(node), AzId("a"), Incarnation(5)});
+}
+
 bool HasAnswered(const Answer& member) { return member.has_answered; }
 
 class Asked : public ::testing::Test {
@@ -53,9 +60,30 @@ class Asked : public ::testing::Test {
     for (const quorum::Send& send : out) nodes.push_back(send.node.value());
     return nodes;
   }
-  void Hear(int node) {
+  static quorum::Envelope Under(uint32_t membership_epoch) {
+    return {TimelineId(1), PgId(1), EpochId(), MembershipEpoch(membership_epoch)};
+  }
+  static quorum::Refused Refusal(const quorum::Membership& told, uint32_t asked) {
+    quorum::Envelope from = Under(asked);
+    from.pg = told.pg;
+    return {from, quorum::RefusalReason::kStaleMembership, EpochId(), told.epoch, "", told};
+  }
+  std::vector<std::string> PollStrangers() {
+    std::vector<quorum::Send> out;
+    pgs.PollStrangers(TimelineId(1), now, out);
+    std::vector<std::string> nodes;
+    for (const quorum::Send& send : out) {
+      EXPECT_TRUE(std::get<quorum::Poll>(send.request).brief);
+      nodes.push_back(send.node.value());
+    }
+    return nodes;
+  }
+  void Refuse(int node, const quorum::Refused& refused) {
+    pgs.Answered({N(node), refused}, [](Pg&, int, const auto&) {});
+  }
+  void Hear(int node, uint32_t membership_epoch = 1) {
     quorum::Promised promised;
-    promised.from.pg = PgId(1);
+    promised.from = Under(membership_epoch);
     pgs.Answered({N(node), promised}, [](Pg& pg, int member, const auto&) {
       pg.members[member].waiting = false;
       pg.members[member].has_answered = true;
@@ -140,6 +168,84 @@ TEST_F(Asked, ADescriptionSaysWhoAnsweredAndWhoCannot) {
             "PG 0: 1 of 2 answers (n2), down or another disk: n3 n4");
   EXPECT_EQ(pgs.Describe(pgs[0], /*writing=*/true, HasAnswered),
             "PG 0: 1 of 3 answers (n2), down or another disk: n3 n4");
+}
+
+// --- memberships
+
+TEST_F(Asked, ANewerMembershipVoidsTheAnswersUnderTheOneBefore) {
+  pgs.StartWith(FourMembers(1));
+  for (const int node : {1, 2, 5}) Up(node);
+  Hear(1);
+  EXPECT_TRUE(pgs.Learn(Refusal(Filling(), 1)));
+  EXPECT_FALSE(pgs.Learn(Refusal(Filling(), 1)));
+  EXPECT_FALSE(pgs.Learn(Refusal(FourMembers(1), 2)));
+  Hear(2);
+  EXPECT_THAT(Ask(), ElementsAre("n1", "n2")) << "n5 does not count";
+  Hear(2, 2);
+  EXPECT_EQ(pgs.Describe(pgs[0], /*writing=*/false, HasAnswered),
+            "PG 0: 1 of 2 answers (n2), down or another disk: n3 n4");
+}
+
+TEST_F(Asked, TheNewestMembershipIsRememberedAlsoOfAPgThatIsNotListed) {
+  pgs.StartWith(FourMembers(1));
+  pgs.Learn(Refusal(Filling(1), 1));
+  EXPECT_FALSE(pgs.Learn(Refusal(Filling(2), 1)));
+  pgs.StartWith(FourMembers(1));
+  EXPECT_TRUE(pgs.AreFirstOf({FourMembers(1), FourMembers(2)}));
+  EXPECT_FALSE(pgs.AreFirstOf({FourMembers(2)}));
+  pgs.Grow({FourMembers(1), FourMembers(2)});
+  EXPECT_EQ(pgs[0].membership, Filling(1));
+  EXPECT_EQ(pgs[1].membership, Filling(2));
+  const quorum::Membership dual = CountBoth(Filling(2), 3);
+  EXPECT_TRUE(pgs.Grow({FourMembers(1), dual})) << "a manifest may tell it, too";
+  EXPECT_EQ(pgs[1].membership, dual);
+}
+
+TEST_F(Asked, AMemberThatIsBehindIsAskedAgainAtOnceButOnlyOnce) {
+  pgs.StartWith(Filling());
+  Up(1);
+  Ask();
+  Refuse(1, Refusal(FourMembers(1), 2));
+  EXPECT_THAT(Ask(), ElementsAre("n1", "n1")) << "Install, and the question";
+  Refuse(1, Refusal(FourMembers(1), 2));
+  EXPECT_THAT(Ask(), IsEmpty());
+}
+
+TEST_F(Asked, AnAnswerBelongsToTheDiskThatIsConnected) {
+  pgs.StartWith(CountBoth(Filling(1, 4), 3));
+  Up(4);
+  Hear(4, 3);
+  EXPECT_EQ(pgs.Those(pgs[0], HasAnswered), MemberSet(0b01000));
+  pgs.NodeUp({N(4), Incarnation(5)});
+  EXPECT_THAT(Ask(), ElementsAre("n4"));
+  Hear(4, 3);
+  EXPECT_EQ(pgs.Those(pgs[0], HasAnswered), MemberSet(0b10000));
+}
+
+TEST_F(Asked, NobodyWaitsForADiskThatFills) {
+  pgs.StartWith(CountBoth(Filling(), 3));
+  for (const int node : {1, 2, 5}) Up(node);
+  Hear(1, 3);
+  Hear(2, 3);
+  EXPECT_FALSE(pgs.ReadQuorums(HasAnswered, now));
+  Refuse(5, {Under(3), quorum::RefusalReason::kFilling, EpochId(), MembershipEpoch(3), ""});
+  EXPECT_TRUE(pgs.ReadQuorums(HasAnswered, now));
+}
+
+TEST_F(Asked, StrangersArePolledWhileTheMembersAreNoWriteQuorum) {
+  pgs.StartWith(FourMembers(1));
+  for (const int node : {1, 2, 9}) Up(node);
+  pgs.NodeUp({N(4), Incarnation(5)});
+  EXPECT_THAT(PollStrangers(), IsEmpty()) << "n3 may just be connecting";
+  for (const int wait_ms : {30, 400}) {
+    now = now + Duration::Millis(wait_ms);
+    EXPECT_EQ(pgs.NextDeadline(), now);
+    EXPECT_THAT(PollStrangers(), ElementsAre("n4", "n9"));
+    EXPECT_THAT(PollStrangers(), IsEmpty());
+  }
+  Up(3);
+  EXPECT_THAT(PollStrangers(), IsEmpty());
+  EXPECT_EQ(pgs.NextDeadline(), Instant::Never());
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 // (docs/fork.md, Short paths), and only then.
 #include <gmock/gmock.h>
 
+#include "quorum/sets/membership_change.h"
 #include "tests/unit/opening_cluster.h"
 
 namespace hexad::backtrack {
@@ -49,8 +50,8 @@ class OpeningFold : public ::testing::Test {
               const std::vector<int>& up = kAll) {
     OpeningDrive drive(cluster, cluster.Options(claimant));
     drive.Through([&](const quorum::Send& send) -> std::optional<Answers> {
-      if (!std::holds_alternative<quorum::Seal>(send.request)) return std::nullopt;
-      Answers answers = cluster.Ask(send.node, send.request);
+      // A seventh member is a whole copy of n6.
+      Answers answers = cluster.Ask(std::min(send.node, OpeningCluster::N(6)), send.request);
       for (auto& answer : answers) {
         auto* promised = std::get_if<Promised>(&answer);
         if (promised == nullptr) continue;
@@ -105,6 +106,16 @@ TEST_F(OpeningFold, TheOneThatIsLeastDoneDecides) {
 
 TEST_F(OpeningFold, ASegmentThatHasNotPromisedMayKnowLess) {
   EXPECT_EQ(Steps(Open(9, {epochs[3]}, nullptr, {1, 2, 3, 4, 5})), 6u);
+}
+
+TEST_F(OpeningFold, NothingIsFoldedWhileAMemberIsReplaced) {
+  const quorum::Member n7{OpeningCluster::N(7), AzId("c"), Incarnation(106)};
+  cluster.roster.push_back({n7.node, n7.az, n7.incarnation});
+  const quorum::Membership dual = CountBoth(*StartFilling(cluster.named.pgs[0], 5, n7), 5);
+  quorum::Envelope to = cluster.To(0, EpochId::Root());
+  to.membership_epoch = dual.epoch;
+  for (const int node : kAll) cluster.Ask(node, quorum::Install{to, dual});
+  EXPECT_EQ(Steps(Open(9, {epochs[3]}, nullptr, {1, 2, 3, 4, 5, 6, 7})), 6u);
 }
 
 TEST_F(OpeningFold, WhatIsRetainedSomewhereStaysAsItWas) {

@@ -132,6 +132,77 @@ TEST(Opening, ASupervisorsOpeningKeepsOffAWriterThatIsHeard) {
   EXPECT_TRUE(later.opened.has_value());
 }
 
+// A volume whose writer has just been heard by every segment.
+class AutomaticOpening : public testing::Test {
+ protected:
+  AutomaticOpening() {
+    Write(OpenWith(cluster_, 1, kAll));
+    options_.mode = OpenMode::kAutomatic;
+  }
+  void Write(const Opened& opened) {
+    const quorum::Append heartbeat{cluster_.To(0, opened.start.epoch), Lsn(), Lsn(), {}};
+    for (const int node : kAll) cluster_.Ask(node, heartbeat);
+  }
+  // The streams of the writer to the first `*nodes` nodes have ended.
+  OpeningCluster::Between Left(const int* nodes) {
+    return [this, nodes](const quorum::Send& send) -> std::optional<Answers> {
+      Answers answers = cluster_.Ask(send.node, send.request);
+      for (auto& answer : answers) {
+        auto* polled = std::get_if<quorum::Polled>(&answer);
+        for (int node = 1; polled != nullptr && node <= *nodes; ++node) {
+          polled->writer_left |= send.node == cluster_.N(node);
+        }
+      }
+      return answers;
+    };
+  }
+
+  OpeningCluster cluster_;
+  OpeningOptions options_ = cluster_.Options(2);
+};
+
+TEST_F(AutomaticOpening, TakesOverAtOnceFromAWriterThatHasLeft) {
+  const int left = 6;
+  const Instant start = cluster_.now;
+  OpeningDrive drive(cluster_, options_);
+  drive.Through(Left(&left)).Up(kAll).Run();
+  EXPECT_TRUE(drive.opened.has_value());
+  EXPECT_LT(cluster_.now - start, Duration::Millis(200));
+}
+
+TEST_F(AutomaticOpening, KeepsOffWhileOneAnsweringSegmentStillHasTheWritersStream) {
+  for (int left = 1; left <= 5; ++left) {
+    OpeningDrive drive(cluster_, options_);
+    drive.Through(Left(&left)).Up(kAll).Run();
+    ASSERT_TRUE(drive.failed.has_value()) << left << " streams have ended";
+    EXPECT_EQ(Count<quorum::Seal>(drive), 0);
+  }
+}
+
+TEST_F(AutomaticOpening, DoesNotWaitForSegmentsThatDiedWithTheWriter) {
+  const int left = 4;
+  OpeningDrive drive(cluster_, options_);
+  drive.Through(Left(&left)).Up({1, 2, 3, 4}).Run();
+  EXPECT_TRUE(drive.opened.has_value());
+}
+
+// Both have polled before either began. The loser polls again, and hears the winner.
+TEST_F(AutomaticOpening, ThatWasOutbidKeepsOffTheWinner) {
+  int left = 6;
+  OpeningDrive loser(cluster_, options_);
+  loser.Through([&, polls = Left(&left)](const quorum::Send& send) {
+    if (std::holds_alternative<quorum::TakeInventory>(send.request) && left != 0) {
+      left = 0;
+      Write(OpenWith(cluster_, 3, kAll));
+    }
+    return polls(send);
+  });
+  loser.Up(kAll).Run();
+  ASSERT_TRUE(loser.failed.has_value());
+  EXPECT_THAT(std::string(loser.failed->message()), HasSubstr("another writer holds"));
+  EXPECT_EQ(Count<quorum::Begin>(loser), 0);
+}
+
 // The grace for the fourth to sixth answer counts from a read quorum that is there.
 TEST(Opening, AReadQuorumThatIsLostWithinTheGraceStartsItAnew) {
   OpeningCluster cluster;

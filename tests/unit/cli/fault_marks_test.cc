@@ -55,9 +55,9 @@ TEST(FaultMarks, ASlownessLastsUntilItIsChanged) {
   EXPECT_TRUE(Lasts(slow, Now({}, faults)));
 }
 
-TEST(FaultMarks, ARestartIsOverAndAWipeIsNot) {
+TEST(FaultMarks, ARestartAndAWipeAreOverAtOnce) {
   EXPECT_FALSE(Lasts({.what = "restart", .processes = {"n1"}}, Now({})));
-  EXPECT_TRUE(Lasts({.what = "wipe", .processes = {"n1"}}, Now({})));
+  EXPECT_FALSE(Lasts({.what = "wipe", .processes = {"n1"}}, Now({})));
 }
 
 }  // namespace

@@ -182,7 +182,8 @@ TEST(WriteJson, HasTheFieldsThatTheCommandLinePromises) {
             R"("max":50},"ack_us":[{"rank":1,"p50":0,"p99":0},{"rank":2,"p50":0,"p99":0},)"
             R"({"rank":3,"p50":0,"p99":0},{"rank":4,"p50":0,"p99":0},{"rank":5,"p50":0,"p99":0},)"
             R"({"rank":6,"p50":0,"p99":0}],"fourth_ack_node":{"n1":0.25,"n2":0.75},"acked":10,)"
-            R"("failed":0,"unknown":0})");
+            R"("failed":0,"unknown":0,"count_at":4,"unsafe":false,"rate":null,)"
+            R"("histograms":{"commit_us":[[50,1]],"ack_us":[[],[],[],[],[],[]]}})");
 }
 
 // --- the ack log's file --------------------------------------------------------------------------

@@ -1,6 +1,6 @@
 // The compute's service and its set of volumes over volumes that hang: what waits for storage takes
 // neither the service's threads nor its end with it.
-#include "compute/host/compute_service.h"
+#include "compute/server/compute_service.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

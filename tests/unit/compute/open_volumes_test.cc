@@ -1,6 +1,6 @@
 // Which volumes a compute process keeps open: whose clients come back, who is in use, what was
 // dropped or taken by somebody else meanwhile.
-#include "compute/host/open_volumes.h"
+#include "compute/server/open_volumes.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -71,7 +71,7 @@ class NamedCluster final : public Cluster {
     return absl::OkStatus();
   }
   absl::StatusOr<ClonedVolume> Clone(const CloneSpec& spec) override {
-    const absl::Status made = Create(spec.name, {});
+    absl::Status made = Create(spec.name, {});
     if (!made.ok()) return made;
     return ClonedVolume{};
   }

@@ -29,7 +29,7 @@ class PageReadTest : public ::testing::Test {
     manifest_.page_size = 4096;
     manifest_.pages_per_pg = 64;
     manifest_.pgs = {pg};
-    for (const auto& member : pg.members) sources_.SetUp(member.node, true);
+    for (const auto& member : pg.members) sources_.NodeUp(member.node, member.incarnation);
     const std::vector<std::optional<Lsn>> scls(kMembers, kReadPoint);
     sources_.Begin({EpochId{1, 5}}, manifest_, {scls});
   }
@@ -147,7 +147,7 @@ TEST_F(PageReadTest, LostOnlyIfEverySegmentHasItDamaged) {
 }
 
 TEST_F(PageReadTest, OneThatIsDownMayHaveASoundCopy) {
-  sources_.SetUp(manifest_.pgs[0].members[0].node, false);
+  sources_.NodeDown(manifest_.pgs[0].members[0].node);
   Start();
   const Instant began = now_;
   int questions = 0;

@@ -172,6 +172,20 @@ TEST_F(Watch, ASegmentThatCameBackIsFilledAgain) {
   EXPECT_EQ(N1().ended_ms(), 1'600);
 }
 
+TEST_F(Watch, ASegmentThatGotItsFirstRecordsAndLeftBetweenTwoLooksIsFilledAgain) {
+  volume_->n1().scl = Lsn::None();
+  Look(0);
+  volume_->n1().scl = Lsn(10'000'901);
+  volume_->n1().up = volume_->n1().begun = false;
+  Look(200);
+  volume_->Write(10'000'911);
+  volume_->n1().up = volume_->n1().begun = true;
+  volume_->n1().scl = Lsn(10'000'911);
+  Look(1'400);
+  EXPECT_EQ(N1().records(), 10u);
+  EXPECT_EQ(N1().ended_ms(), 1'400);
+}
+
 TEST_F(Watch, AProcessThatHungIsFilledAsWell) {
   Look(0);
   volume_->Write(10'000'951);

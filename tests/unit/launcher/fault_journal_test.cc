@@ -30,6 +30,7 @@ class FaultJournal : public testing::Test {
   }
   static std::vector<uint64_t> Ids(const FaultsRead& read) {
     std::vector<uint64_t> ids;
+    ids.reserve(read.entries.size());
     for (const FaultEntry& entry : read.entries) ids.push_back(entry.id);
     return ids;
   }
@@ -129,6 +130,7 @@ TEST_F(FaultJournal, ALineLargerThanTheJournalIsKeptUntilTheNext) {
 TEST_F(FaultJournal, ManyWritersLoseNoLine) {
   constexpr uint64_t kEach = 50;
   std::vector<std::thread> writers;
+  writers.reserve(4);
   for (uint64_t writer = 0; writer < 4; ++writer) {
     writers.emplace_back([&, writer] {
       for (uint64_t i = 0; i < kEach; ++i) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "compute/io/grpc_node_calls.h"
 #include "compute/io/register_client.h"
 #include "launcher/name_list.h"
 #include "proto/channel.h"
@@ -98,15 +99,16 @@ TEST_F(RegisterPagesTest, TheCommandLineReadsAllNames) {
 }
 
 TEST_F(RegisterPagesTest, TheComputeReadsAllNames) {
-  auto nodes = std::make_shared<compute::ClusterNodes>();
-  nodes->timer = std::make_shared<compute::TimerThread>();
-  nodes->port = compute::NewThreadBlockingPort();
-  for (int i = 0; i < kNodes; ++i) {
-    const NodeId id("n" + std::to_string(i + 1));
-    nodes->channels[id] =
-        std::make_shared<compute::NodeChannel>(id, AzId("a"), addresses_[static_cast<size_t>(i)]);
+  topology::Topology topology;
+  std::vector<quorum::RosterNode> roster;
+  for (const std::string& address : addresses_) {
+    const std::string name = "n" + std::to_string(roster.size() + 1);
+    topology.nodes.push_back({NodeId(name), AzId(name), address});
+    roster.push_back({NodeId(name), AzId(name), Incarnation(1)});
   }
-  compute::RegisterClient client(nodes);
+  auto nodes = std::make_shared<compute::ClusterNodes>(topology);
+  nodes->roster = roster;
+  compute::RegisterClient client(std::make_shared<compute::GrpcNodeCalls>(nodes));
   const auto names = client.ReadAll("name/", Duration::Seconds(10));
   ASSERT_TRUE(names.ok()) << names.status();
   EXPECT_EQ(names->size(), static_cast<size_t>(kNames));

@@ -167,13 +167,22 @@ TEST(ClosedLoop, ThoseWhoWriteInTurnTravelTogether) {
   const auto run = [](Duration longest_wait) {
     ClosedLoop loop(longest_wait,
                     {.count = 16, .think = Duration::Micros(50), .turn = Duration::Micros(300)});
-    const int durable = loop.Run(Duration::Millis(300));
+    const int durable = loop.Run(Duration::Seconds(1));  // the last boxcar's 16 count for little
     return std::pair(durable, loop.boxcars());
   };
   const auto [durable_without, boxcars_without] = run(Duration());
   const auto [durable, boxcars] = run(Duration::Millis(10));
   EXPECT_GE(durable, durable_without * 98 / 100);
   EXPECT_LT(2 * boxcars, boxcars_without);
+}
+
+// A round of 1 ms needs 20 of them to keep the writer busy: all others can travel together.
+TEST(ClosedLoop, ThoseWhoAreAnsweredAreCountedInALineThatHasJustEnded) {
+  ClosedLoop loop(Duration::Millis(10),
+                  {.count = 64, .think = Duration::Micros(10), .turn = Duration::Micros(50)});
+  const int durable = loop.Run(Duration::Millis(300));
+  EXPECT_GE(durable, 300 * 20 * 95 / 100);
+  EXPECT_GE(durable / loop.boxcars(), 38);
 }
 
 // Who has read the newest rows waits in its turn until they are durable, and with it all others.

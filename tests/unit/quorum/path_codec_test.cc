@@ -76,6 +76,7 @@ TEST(PathCodec, PathsThatAreToldAsAWholeShareTheirStepsAllTheSame) {
   PathReader reader;
   const auto read = [&reader](const Path& path) {
     std::vector<Lsn> tails;
+    tails.reserve(path.closed().size());
     for (size_t i = 0; i < path.closed().size(); ++i) tails.push_back(path.closed()[i].tail);
     return *reader.Read(0, 0, path.steps(), tails);
   };

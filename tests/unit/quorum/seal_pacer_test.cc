@@ -127,7 +127,7 @@ TEST(CommitLine, EndsWhenTheLastInItHasCommittedAtItsPace) {
   line.Committed(/*behind=*/3, At(5200));
   EXPECT_EQ(line.ends(), At(5800));
   line.Committed(/*behind=*/2, At(5800));
-  EXPECT_EQ(line.ends(), At(6400)) << "a quarter of each new gap counts";
+  EXPECT_EQ(line.ends(), At(6225)) << "a 32nd of each new gap counts";
   line.Committed(/*behind=*/0, At(6000));
   EXPECT_EQ(line.ends(), At(6000));
 }

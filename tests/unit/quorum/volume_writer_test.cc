@@ -104,6 +104,24 @@ TEST(VolumeWriter, BoxcarLeavesAtOnceWhenIdleAndFillsWhileOneIsInFlight) {
   EXPECT_EQ(moved->vdl, Lsn(1901));
 }
 
+TEST(VolumeWriter, PacedAtTheSecondAckSendsSoonerAndIsDurableAtTheFourth) {
+  WriterOptions options;
+  options.pace_at_ack = 2;
+  options.longest_wait = Duration();
+  WriterWorld world(options);
+  world.BeginAll();
+  const Lsn before = world.writer.vdl();
+  EXPECT_THAT(Boxcars(world.Touch({1})), SizeIs(6));
+  EXPECT_THAT(Boxcars(world.Touch({2})), IsEmpty());
+  EXPECT_THAT(Boxcars(world.Deliver("n1")), IsEmpty());
+  world.Handle("n2");
+  EXPECT_THAT(Boxcars(world.Hear("n2")), SizeIs(6));
+  world.Deliver("n3");
+  EXPECT_EQ(world.writer.vdl(), before);
+  world.Deliver("n4");
+  EXPECT_GE(world.writer.vdl(), Lsn(1901));
+}
+
 TEST(VolumeWriter, FullBoxcarLeavesEvenWhileAnotherIsInFlight) {
   WriterOptions options;
   options.boxcar_target_bytes = 400;

@@ -1,6 +1,6 @@
 // The chain index against a list of every record: commits around any LSN and any time, tails, on
 // any history, however the records are spread over the page store and the hot log.
-#include "storage-node/core/chain_index.h"
+#include "storage-node/log/chain_index.h"
 
 #include <rapidcheck.h>
 

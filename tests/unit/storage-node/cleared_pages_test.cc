@@ -1,12 +1,12 @@
 // What cleared pages held is given back: not before the GC floor has passed their clear, and then
 // without anybody writing them again.
-#include "storage-node/core/cleared_pages.h"
+#include "storage-node/log/cleared_pages.h"
 
 #include <rapidcheck.h>
 
 #include <set>
 
-#include "storage-node/core/timeline_log.h"
+#include "storage-node/log/timeline_log.h"
 #include "tests/unit/node_under_test.h"
 
 namespace hexad::storage_node {

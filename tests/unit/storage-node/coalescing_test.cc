@@ -2,7 +2,7 @@
 // and which segment is taken next.
 #include <algorithm>
 
-#include "storage-node/core/chain_index.h"
+#include "storage-node/log/chain_index.h"
 #include "tests/unit/node_under_test.h"
 
 namespace hexad::storage_node {

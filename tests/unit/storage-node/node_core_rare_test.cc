@@ -82,6 +82,16 @@ TEST(Register, ABallotThatNoneCouldFollowIsRefused) {
   EXPECT_TRUE(absl::IsInvalidArgument(std::get<RegisterDone>(sent[0]).status));
 }
 
+TEST(Register, ARefusalTellsAFloorThatAFullDiskHasNotStored) {
+  NodeUnderTest node;
+  node.Form();
+  const auto raised = node.Step(FloorAsked{CallId(1), {node.cluster, 1, {}}});
+  node.Do(NotPersisted{std::get<Persist>(raised.at(0)).ticket});
+  const auto sent = node.Do(RegisterAsked{CallId(2), node.cluster, "v/a", {1, 1}, std::nullopt});
+  EXPECT_FALSE(std::get<RegisterDone>(sent.at(0)).granted);
+  EXPECT_EQ(std::get<RegisterDone>(sent.at(0)).state.promised, quorum::BallotFloor(1));
+}
+
 // More segments than a round has questions, all of them behind, and peers that answer none.
 TEST(Gossip, ComesToEverySegmentInTurn) {
   constexpr uint32_t kSegments = 3 * kGossipAsksPerRound;

@@ -1,6 +1,6 @@
 // Pages from a page store and a hot log, against a dumb twin that applies every record from the
 // first on: any floors, any truncates, coalescings cut short at any write.
-#include "storage-node/core/page_builder.h"
+#include "storage-node/log/page_builder.h"
 
 #include <rapidcheck.h>
 
@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
-#include "storage-node/core/timeline_log.h"
+#include "storage-node/log/timeline_log.h"
 #include "storage-node/store/memory_segment_store.h"
 
 namespace hexad::storage_node {

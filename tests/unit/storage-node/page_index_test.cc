@@ -1,5 +1,5 @@
 // The index of the hot log against a dumb twin: a list of everything that was added.
-#include "storage-node/core/page_index.h"
+#include "storage-node/log/page_index.h"
 
 #include <rapidcheck.h>
 

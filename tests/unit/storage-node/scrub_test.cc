@@ -4,7 +4,7 @@
 
 #include <array>
 
-#include "storage-node/store/scrub_runner.h"
+#include "storage-node/work/scrub_runner.h"
 #include "tests/unit/node_under_test.h"
 
 namespace hexad::storage_node {

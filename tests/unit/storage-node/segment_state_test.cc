@@ -1,6 +1,6 @@
 // What a segment keeps beside its log: every value comes back as it was, and no shortened or
 // lengthened one is taken for whole.
-#include "storage-node/core/segment_state.h"
+#include "storage-node/log/segment_state.h"
 
 #include <string>
 
@@ -40,7 +40,7 @@ void RoundTrip(const T& value, Decode decode) {
   }
   EXPECT_FALSE(decode(bytes + "x").ok());
   std::string newer = bytes;
-  ++newer[0];
+  newer[0] = 5;
   EXPECT_TRUE(absl::IsDataLoss(decode(newer).status())) << "a newer format is refused by name";
 }
 

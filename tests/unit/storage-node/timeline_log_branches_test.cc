@@ -4,7 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "quorum/base/prng.h"
-#include "storage-node/core/timeline_log.h"
+#include "storage-node/log/timeline_log.h"
 
 namespace hexad::storage_node {
 namespace {

@@ -1,6 +1,6 @@
 // One timeline's log on one segment: chains with gaps, forks inside boxcars, inventories, what may
 // leave for the page store, and what a restart must not forget.
-#include "storage-node/core/timeline_log.h"
+#include "storage-node/log/timeline_log.h"
 
 #include <rapidcheck.h>
 

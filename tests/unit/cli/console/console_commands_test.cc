@@ -42,7 +42,7 @@ TEST(AllowedCommandTest, AllElseIsDenied) {
   for (const Words& words : std::vector<Words>{{},
                                                {""},
                                                {"down"},
-                                               {"wipe", "n3"},
+                                               {"wipe", "n3", "--force"},
                                                {"sql", "-c", "drop table orders"},
                                                {"--dir", "/elsewhere", "kill", "n3"},
                                                {"kill", "n3", "--dir", "/elsewhere"},
@@ -118,6 +118,14 @@ TEST_F(CommandRunnerTest, ForceWorksOnlyForAMinuteAfterADryRunOfTheSameCommand) 
   EXPECT_THAT(ran_, ElementsAre(ElementsAre("kill", "az:a", "--dry-run"),
                                 ElementsAre("kill", "az:b", "--dry-run"),
                                 ElementsAre("kill", "az:b", "--force")));
+}
+
+TEST_F(CommandRunnerTest, AWipeNeedsItsDryRunAndDoesNotWaitForTheFilling) {
+  EXPECT_THAT(Run({"wipe", "n3"}).dump(), HasSubstr("was not asked"));
+  Run({"wipe", "n3"}, /*dry_run=*/true);
+  EXPECT_EQ(Run({"wipe", "n3"})["rc"], 0);
+  EXPECT_THAT(ran_, ElementsAre(ElementsAre("wipe", "n3", "--dry-run"),
+                                ElementsAre("wipe", "n3", "--no-wait")));
 }
 
 TEST_F(CommandRunnerTest, ADryRunThatFailedIsNoConsent) {

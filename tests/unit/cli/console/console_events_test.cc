@@ -70,6 +70,7 @@ TEST_F(EventHubTest, APageThatDoesNotReadIsDroppedAndTheOthersGoOn) {
 
 TEST_F(EventHubTest, TheNinthPageIsToldWhy) {
   std::vector<EventHub::PagePtr> pages;
+  pages.reserve(EventHub::kMostPages);
   for (size_t i = 0; i < EventHub::kMostPages; ++i) pages.push_back(Open());
   const auto refused = hub_.Join(0);
   EXPECT_TRUE(absl::IsResourceExhausted(refused.status())) << refused.status();

@@ -36,7 +36,7 @@ std::vector<std::string> Comparable(const std::vector<Entry>& entries) {
 }
 int Comparable(Done) { return 0; }
 int Comparable(bool) { return 0; }  // what is left to free is no business of the twin's
-const std::string& Comparable(const std::string& bytes) { return bytes; }
+std::string Comparable(const std::string& bytes) { return bytes; }
 
 struct Taken {
   Mtr mtr;
@@ -157,7 +157,7 @@ class World {
   }
   // Now, or when its pages have come.
   template <class Operation>
-  void Start(Operation operation) {
+  void Start(const Operation& operation) {
     const auto attempt = [this, operation] {
       const auto answer = operation(*files_);
       if (answer.error == kWantsPages) {

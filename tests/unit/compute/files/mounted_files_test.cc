@@ -231,7 +231,7 @@ TEST_F(MountedFilesTest, ReadsNoPageBackBeforeItIsDurable) {
   for (int i = 0; i < 2; ++i) EXPECT_EQ(Read("a").substr(0, 4), "newo");
 }
 
-// Requests of write() calls, as fuse_operations.cc makes them.
+// Requests of write() calls, as fuse_bytes.cc makes them.
 class WritePartsTest : public MountedFilesTest {
  protected:
   struct Piece {

@@ -23,6 +23,7 @@ TEST(SqlTableConstraints, HaveThePostgresNames) {
   EXPECT_EQ(table.name, "T");
   EXPECT_THAT(table.columns, ElementsAre("a", "b", "c", "d"));
   std::vector<std::string> names;
+  names.reserve(table.constraints.size());
   for (const TableConstraint& one : table.constraints) names.push_back(one.name);
   EXPECT_THAT(names, ElementsAre("T_pkey", "T_b_key", "T_b_check", "T_b_check1", "C key",
                                  "T_a_b_key", "T_check", "small", "T_a_d_fkey"));

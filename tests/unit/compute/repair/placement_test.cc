@@ -1,0 +1,59 @@
+#include "compute/host/placement.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "absl/strings/str_cat.h"
+
+namespace hexad::compute {
+namespace {
+
+// Founders n1 to n6 with the disks 1 to 6, and the added node n7 in the AZ of n5 and n6.
+class PlacementTest : public ::testing::Test {
+ protected:
+  PlacementTest() {
+    view_.cluster = ClusterId(9);
+    for (uint64_t n = 1; n <= 7; ++n) {
+      const NodeId node(absl::StrCat("n", n));
+      quorum::DiskReport& disk = view_.reports[node];
+      disk.node = node;
+      disk.az = view_.nodes[node] = AzId(n <= 2 ? "a" : n <= 4 ? "b" : "c");
+      disk.incarnation = Incarnation(n);
+      disk.cluster = view_.cluster;
+      if (n <= 6) view_.founders.push_back({node, disk.az, disk.incarnation});
+    }
+  }
+  static std::string Disks(const std::vector<quorum::RosterNode>& disks) {
+    std::string text;
+    for (const auto& disk : disks) absl::StrAppend(&text, disk.incarnation.value());
+    return text;
+  }
+
+  ClusterView view_;
+};
+
+TEST_F(PlacementTest, NodesCountWithTheDisksThatTheyHaveNow) {
+  view_.reports[NodeId("n1")].incarnation = Incarnation(8);
+  view_.reports[NodeId("n1")].voters = {{NodeId("n2"), Incarnation(9), 1}};
+  view_.reports.erase(NodeId("n2"));
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "8934567");
+}
+
+TEST_F(PlacementTest, ASilentNodeIsLeftOutWhileTheOthersAreEnough) {
+  view_.reports.erase(NodeId("n6"));
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123457");
+  view_.reports.erase(NodeId("n7"));
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123456");
+  EXPECT_EQ(Disks(DisksForGrowth(view_, 6)), "1234560");
+}
+
+TEST_F(PlacementTest, ADrainedNodeIsLeftOutWhileTheOthersAreEnough) {
+  view_.orders = {{NodeId("n6"), {.drained = true}}};
+  EXPECT_EQ(Disks(DisksForGrowth(view_, 6)), "123457");
+  view_.reports.erase(NodeId("n7"));
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123456");
+}
+
+}  // namespace
+}  // namespace hexad::compute

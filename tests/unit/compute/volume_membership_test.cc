@@ -1,0 +1,256 @@
+// A volume, its page reads and its growth while members are replaced (docs/repair.md). Six real node
+// cores take the log; the test answers the page reads.
+#include <gmock/gmock.h>
+
+#include <deque>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "compute/core/paged_volume.h"
+#include "quorum/sets/membership_change.h"
+#include "quorum/sets/placed_pg_id.h"
+#include "tests/unit/opening_cluster.h"
+
+namespace hexad::compute {
+namespace {
+
+using backtrack::OpeningCluster;
+using backtrack::OpenMode;
+using quorum::Membership;
+using ::testing::ElementsAre;
+
+class VolumeMembership : public ::testing::Test {
+ protected:
+  VolumeMembership() {
+    Open(OpenMode::kOperator);
+    Commit();
+  }
+
+  void Open(OpenMode mode, const std::vector<quorum::RosterNode>& added = {}) {
+    VolumeCoreOptions options;
+    options.named = cluster_.named;
+    options.roster = cluster_.roster;
+    options.roster.insert(options.roster.end(), added.begin(), added.end());
+    options.lal = options.writer.lal = backtrack::kLal;
+    options.seed = ++opened_;
+    volume_ = std::make_unique<PagedVolume>(options, size_t{64} * options.named.page_size);
+    Step(OpenVolume{mode});
+    for (const auto& node : cluster_.roster) Step(quorum::NodeUp{node.node, node.incarnation});
+  }
+  void Step(const VolumeInput& in) {
+    Visit([&](PagedVolume::Effects& out) { volume_->Step(in, cluster_.now, out); });
+  }
+  // With everything that the segments answer to it. Nodes beyond n6 answer nothing.
+  void Visit(const std::function<void(PagedVolume::Effects&)>& visitor) {
+    PagedVolume::Effects out;
+    visitor(out);
+    volume_->CheckInvariants();
+    for (auto& effect : out.volume) {
+      if (const auto* located = std::get_if<Located>(&effect)) located_ = located->around;
+      const quorum::Send* send = std::get_if<quorum::Send>(&effect);
+      if (auto* opening = std::get_if<OpeningSend>(&effect)) send = &opening->send;
+      if (send == nullptr) continue;
+      sent_.push_back(*send);
+      if (send->node > OpeningCluster::N(6)) continue;
+      for (auto& answer : cluster_.Ask(send->node, send->request)) {
+        answers_.push_back({send->node, std::move(answer)});
+      }
+    }
+    for (auto& ask : out.asks) asks_.push_back(std::move(ask));
+    for (const auto& tell : out.told) tell();
+    if (answers_.empty()) return;
+    const quorum::NodeAnswered next = std::move(answers_.front());
+    answers_.pop_front();
+    Step(next);
+  }
+  void RunFor(Duration time) {
+    const Instant end = cluster_.now + time;
+    while (volume_->NextDeadline(cluster_.now) <= end) {
+      cluster_.now = std::max(cluster_.now, volume_->NextDeadline(cluster_.now));
+      Step(VolumeTick{});
+    }
+    cluster_.now = end;
+  }
+  void Commit() {
+    const Lsn before = core().vdl();
+    Mtr mtr(cluster_.named.page_size);
+    ASSERT_TRUE(mtr.Write(PageNo(0), 7, std::to_string(++written_)).ok());
+    Visit([&](PagedVolume::Effects& out) {
+      volume_->Commit(
+          std::move(mtr), {CommitTime(written_), std::nullopt}, cluster_.now,
+          [](const auto& lsn) { EXPECT_EQ(lsn.status(), absl::OkStatus()); }, out);
+    });
+    RunFor(Duration::Millis(9));
+    EXPECT_GT(core().vdl(), before);
+  }
+
+  void InstallEverywhere(const Membership& membership) {
+    quorum::Envelope to = cluster_.To(0, EpochId::Root());
+    to.membership_epoch = membership.epoch;
+    for (int node = 1; node <= 6; ++node) cluster_.Ask(node, quorum::Install{to, membership});
+  }
+  void Read() {
+    Visit([&](PagedVolume::Effects& out) {
+      volume_->pages().Read(
+          PageNo(2), core().vdl(), cluster_.now,
+          [this](const auto& page) { read_ = page.status(); }, out);
+    });
+  }
+  void Answer(absl::StatusOr<std::variant<quorum::PageRead, quorum::Refused>> answer) {
+    ASSERT_EQ(asks_.size(), 1u);
+    const PageReads::Ask ask = std::exchange(asks_, {}).front();
+    Visit([&](PagedVolume::Effects& out) {
+      volume_->Answered(ask.read, {ask.member, std::move(answer)}, cluster_.now, out);
+    });
+    Step(VolumeTick{});
+  }
+  void RefuseWith(const Membership& told) {
+    Answer(quorum::Refused{asks_.at(0).question.to, quorum::RefusalReason::kStaleMembership,
+                           EpochId(), told.epoch, "", told});
+    // The read that was given up has asked one more segment; nobody waits for that answer.
+    std::erase_if(asks_,
+                  [&](const auto& ask) { return ask.question.to.membership_epoch < told.epoch; });
+  }
+  void ExpectReadUnder(const Membership& membership) {
+    EXPECT_EQ(core().manifest().pgs[0], membership);
+    EXPECT_EQ(asks_.at(0).question.to.membership_epoch, membership.epoch);
+    const std::string page(cluster_.named.page_size, 'x');
+    Answer(quorum::PageRead{core().vdl(), core().vdl(), BytesRef::Own(page), 0});
+    EXPECT_EQ(read_, absl::OkStatus());
+  }
+  // The nodes that one round of the read asks if none of them answers.
+  std::multiset<std::string> AskedInVain() {
+    std::multiset<std::string> nodes;
+    while (asks_.size() == 1) {
+      nodes.insert(asks_[0].node.value());
+      Answer(absl::UnavailableError("no"));
+    }
+    return nodes;
+  }
+  // The disks of the PG that is added.
+  std::set<uint64_t> Grow() {
+    const size_t pgs = core().manifest().pgs.size() + 1;
+    Step(GrowTo{pgs});
+    std::set<uint64_t> disks;
+    for (const auto& member : core().manifest().pgs.at(pgs - 1).members) {
+      disks.insert(member.incarnation.value());
+    }
+    return disks;
+  }
+  const VolumeCore& core() const { return volume_->core(); }
+
+  OpeningCluster cluster_;
+  const quorum::Member n7_{OpeningCluster::N(7), AzId("c"), Incarnation(106)};
+  const Membership filling_ = *StartFilling(cluster_.Pg(0), 5, n7_);
+  std::unique_ptr<PagedVolume> volume_;
+  std::deque<quorum::NodeAnswered> answers_;
+  std::vector<quorum::Send> sent_;
+  std::vector<PageReads::Ask> asks_;
+  std::optional<backtrack::CommitsAround> located_;
+  absl::Status read_ = absl::UnknownError("not yet");
+  uint64_t opened_ = 0;
+  int written_ = 0;
+};
+
+TEST_F(VolumeMembership, ACommitDuringAnInstallWaitsForNoTimer) {
+  InstallEverywhere(filling_);
+  Commit();
+  EXPECT_EQ(core().manifest().pgs[0], filling_);
+}
+
+TEST_F(VolumeMembership, TheNextOpeningStartsWithTheNewestMembership) {
+  const Lsn first = core().vdl();
+  InstallEverywhere(filling_);
+  Commit();
+  sent_.clear();
+  Step(Backtrack{first});
+  EXPECT_EQ(core().vdl(), first);
+  for (const quorum::Send& send : sent_) {
+    EXPECT_EQ(std::visit([](const auto& r) { return r.to.membership_epoch; }, send.request),
+              filling_.epoch);
+  }
+}
+
+TEST_F(VolumeMembership, APageReadTeachesTheWriter) {
+  Read();
+  RefuseWith(filling_);
+  EXPECT_EQ(core().writer()->manifest().pgs[0], filling_);
+  ExpectReadUnder(filling_);
+}
+
+TEST_F(VolumeMembership, APageReadTeachesASnapshotWhichTeachesSegmentsThatAreBehind) {
+  Open(OpenMode::kSnapshot);
+  Read();
+  RefuseWith(filling_);
+  sent_.clear();
+  const NodeId behind = asks_.at(0).node;
+  RefuseWith(cluster_.Pg(0));
+  ASSERT_EQ(sent_.size(), 1u);
+  EXPECT_EQ(sent_[0].node, behind);
+  EXPECT_EQ(std::get<quorum::Install>(sent_[0].request).membership, filling_);
+  ExpectReadUnder(filling_);
+}
+
+TEST_F(VolumeMembership, ALookUpIsRepeatedWithAndWithoutAWriter) {
+  const Lsn commit = core().vdl();
+  for (const Membership& membership : {filling_, TakeBack(filling_, 5)}) {
+    InstallEverywhere(membership);
+    located_.reset();
+    Step(Locate{commit});
+    EXPECT_EQ(located_.value().before.value().lsn, commit);
+    Open(OpenMode::kSnapshot);
+  }
+}
+
+TEST_F(VolumeMembership, ASnapshotTriesANewMemberOnlyWhenItCounts) {
+  Open(OpenMode::kSnapshot);
+  Step(quorum::NodeUp{n7_.node, n7_.incarnation});
+  Read();
+  RefuseWith(filling_);
+  EXPECT_THAT(AskedInVain(), ElementsAre("n1", "n2", "n3", "n4", "n5", "n6"));
+  cluster_.now = cluster_.now + PageReadCore::kRetryPause;
+  Step(VolumeTick{});
+  RefuseWith(HandOver(CountBoth(filling_, 5), 5));
+  EXPECT_THAT(AskedInVain(), ElementsAre("n1", "n2", "n3", "n4", "n5", "n7"));
+}
+
+TEST_F(VolumeMembership, ANodeWithTwoMembersIsAskedForTheDiskThatIsConnected) {
+  Open(OpenMode::kSnapshot);
+  Step(quorum::NodeUp{OpeningCluster::N(1), Incarnation(9)});
+  Read();
+  RefuseWith(CountBoth(
+      *StartFilling(cluster_.Pg(0), 5, {OpeningCluster::N(6), AzId("c"), Incarnation(8)}), 5));
+  EXPECT_THAT(AskedInVain(), ElementsAre("n2", "n3", "n4", "n5", "n6"));
+}
+
+TEST_F(VolumeMembership, ANewPgTakesTheDiskThatANodeHasNow) {
+  Step(quorum::NodeUp{OpeningCluster::N(6), Incarnation(999)});
+  EXPECT_THAT(Grow(), ElementsAre(100, 101, 102, 103, 104, 999));
+  Step(quorum::NodeDown{OpeningCluster::N(6)});
+  Step(quorum::NodeDown{OpeningCluster::N(5)});
+  EXPECT_THAT(Grow(), ElementsAre(100, 101, 102, 103, 104, 999)) << "by manifest and roster";
+}
+
+TEST_F(VolumeMembership, APgThatADeadWriterHalfAddedIsNotInTheWayOfOtherDisks) {
+  for (int node = 1; node <= 6; ++node) cluster_.Create(1, node);
+  Step(quorum::NodeUp{OpeningCluster::N(6), Incarnation(999)});
+  EXPECT_THAT(Grow(), ElementsAre(100, 101, 102, 103, 104, 999));
+  const PgId added = core().manifest().pgs[1].pg;
+  EXPECT_TRUE(quorum::IsOwnPg(added, cluster_.named.timeline, 1));
+  EXPECT_FALSE(quorum::IsOwnPg(added, TimelineId(0xB), 1));
+}
+
+TEST_F(VolumeMembership, AnAddedNodeGetsPgsOnlyWhileItIsConnected) {
+  Open(OpenMode::kOperator, {{n7_.node, n7_.az, Incarnation()}});
+  for (int i = 0; i < 5; ++i) EXPECT_THAT(Grow(), ElementsAre(100, 101, 102, 103, 104, 105));
+  Step(quorum::NodeUp{n7_.node, n7_.incarnation});
+  size_t with_n7 = 0;
+  for (int i = 0; i < 5; ++i) with_n7 += Grow().count(106);
+  EXPECT_GT(with_n7, 0u);
+}
+
+}  // namespace
+}  // namespace hexad::compute

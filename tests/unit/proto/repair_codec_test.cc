@@ -1,0 +1,149 @@
+// Memberships, reports and orders as bytes, and the bytes that are refused.
+#include "proto/repair_codec.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "proto/parts_codec.h"
+#include "quorum/sets/membership_change.h"
+
+namespace hexad::proto {
+namespace {
+
+using quorum::Membership;
+
+constexpr quorum::PgShape kShape{4096, PageNo(64), 32};
+
+Membership Stable() {
+  return {PgId(7), MembershipEpoch(1), 1, {{NodeId("n1"), AzId("a"), Incarnation(5)}}};
+}
+Membership Dual() {
+  return CountBoth(*StartFilling(Stable(), 0, {NodeId("n2"), AzId("a"), Incarnation(6)}), 0);
+}
+std::vector<quorum::Voter> Voters() { return {{NodeId("n1"), Incarnation(9), 3}}; }
+std::vector<quorum::RosterNode> Roster() { return {{NodeId("n1"), AzId("a"), Incarnation(5)}}; }
+
+template <class Wire, class Value>
+Wire WireOf(const Value& value) {
+  Wire wire;
+  ToWire(value, &wire);
+  return wire;
+}
+
+template <class Wire, class Damage>
+bool IsRefused(Wire wire, Damage damage) {
+  EXPECT_EQ(FromWire(wire).status(), absl::OkStatus());
+  damage(wire);
+  return absl::IsInvalidArgument(FromWire(wire).status());
+}
+
+quorum::DiskReport Report() {
+  quorum::DiskReport report;
+  report.node = NodeId("n2");
+  report.az = AzId("a");
+  report.incarnation = Incarnation(6);
+  report.cluster = ClusterId(4);
+  report.roster = Roster();
+  report.can_repair = report.disk_full = true;
+  report.votes = false;
+  report.voters = Voters();
+  report.free_bytes = 1000;
+  report.silent = {{NodeId("n1"), Duration::Seconds(3)}};
+  const quorum::FillProgress fill{10, 4, 99, Duration::Millis(8), true, "slow"};
+  report.segments = {{Dual(), kShape, 2, fill, 77}, {Stable(), kShape, 1, std::nullopt, 0}};
+  return report;
+}
+
+TEST(RepairCodec, AStableMembershipHasTheBytesOfOlderPrograms) {
+  EXPECT_EQ(absl::BytesToHexString(EncodeMembership(Stable())),
+            "090700000000000000"                      // PG
+            "1001"                                    // epoch
+            "1801"                                    // write
+            "22100a026e31120161190500000000000000");  // member
+  EXPECT_EQ(DecodeMembership(EncodeMembership(Stable())).value(), Stable());
+}
+
+TEST(RepairCodec, AProgramThatKnowsNoChangesRefusesAMembershipWithOne) {
+  EXPECT_EQ(DecodeMembership(EncodeMembership(Dual())).value(), Dual());
+  const auto wire = WireOf<v1::Membership>(Dual());
+  EXPECT_EQ(wire.write(), 0u);
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.clear_replacing(); }));
+}
+
+TEST(RepairCodec, AMembershipThatCannotBeIsRefused) {
+  const auto wire = WireOf<v1::Membership>(Dual());
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.mutable_replacing(0)->set_joining(256 + 1); }));
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.mutable_replacing(0)->set_leaving(1); }));
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.clear_write_during_change(); }));
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.clear_members(); }));
+  EXPECT_FALSE(DecodeMembership("\xff").ok());
+  EXPECT_FALSE(DecodeMembership("").ok());
+}
+
+TEST(RepairCodec, AReportComesBack) {
+  const quorum::DiskReport sent = Report();
+  const quorum::DiskReport got = FromWire(WireOf<v1::NodeDescription>(sent)).value();
+  const auto plain = [](const quorum::DiskReport& r) {
+    return std::tie(r.node, r.az, r.incarnation, r.cluster, r.roster, r.can_repair, r.votes,
+                    r.voters, r.disk_full, r.free_bytes, r.silent.at(0).node,
+                    r.silent.at(0).silent);
+  };
+  const auto filling = [](const quorum::SegmentReport& s) {
+    const quorum::FillProgress& f = s.fill.value();
+    return std::tie(s.membership, s.shape, s.timelines, s.bytes, f.pages, f.pages_left, f.bytes,
+                    f.running, f.caught_up, f.trouble);
+  };
+  EXPECT_TRUE(plain(got) == plain(sent));
+  ASSERT_EQ(got.segments.size(), 2u);
+  EXPECT_TRUE(filling(got.segments[0]) == filling(sent.segments[0]));
+  EXPECT_FALSE(got.segments[1].fill.has_value());
+}
+
+TEST(RepairCodec, AReportThatCannotBeIsRefused) {
+  const auto wire = WireOf<v1::NodeDescription>(Report());
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.clear_node(); }));
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.mutable_voters(0)->clear_node(); }));
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.mutable_pgs(0)->clear_membership(); }));
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.mutable_pgs(0)->set_page_size(5); }));
+}
+
+TEST(RepairCodec, OrdersComeBack) {
+  const auto install = FromWire(WireOf<v1::InstallMembershipRequest>(
+                                    quorum::InstallMembership{ClusterId(4), Dual(), kShape, true}))
+                           .value();
+  EXPECT_EQ(install.cluster, ClusterId(4));
+  EXPECT_EQ(install.membership, Dual());
+  EXPECT_EQ(install.shape, kShape);
+  EXPECT_TRUE(install.let_go);
+
+  const auto floor =
+      FromWire(WireOf<v1::RaiseFloorRequest>(quorum::RaiseFloor{ClusterId(4), 3, Voters(), true}))
+          .value();
+  EXPECT_EQ(floor.cluster, ClusterId(4));
+  EXPECT_EQ(floor.healing, 3u);
+  EXPECT_EQ(floor.voters, Voters());
+  EXPECT_TRUE(floor.admit);
+
+  const auto reform =
+      FromWire(WireOf<v1::ReformRequest>(quorum::Reform{ClusterId(4), ClusterId(5), Roster()}))
+          .value();
+  EXPECT_EQ(reform.from, ClusterId(4));
+  EXPECT_EQ(reform.to, ClusterId(5));
+  EXPECT_EQ(reform.roster, Roster());
+}
+
+TEST(RepairCodec, AnInstallThatCannotBeIsRefused) {
+  const auto wire =
+      WireOf<v1::InstallMembershipRequest>(quorum::InstallMembership{ClusterId(4), Dual(), kShape});
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.set_fill_from(1); }));
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.set_page_count(0); }));
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.set_first_page(UINT32_MAX); }));
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.clear_membership(); }));
+}
+
+}  // namespace
+}  // namespace hexad::proto

@@ -1,0 +1,479 @@
+// A PG of six nodes that gets a seventh: memberships at a segment, and the fill from end to end.
+#include <gmock/gmock.h>
+
+#include <deque>
+#include <functional>
+#include <set>
+
+#include "quorum/base/prng.h"
+#include "quorum/sets/membership_change.h"
+#include "storage-node/log/chain_index.h"
+#include "storage-node/work/fill_runner.h"
+#include "tests/unit/node_under_test.h"
+
+namespace hexad::storage_node {
+namespace {
+
+using quorum::Membership;
+using quorum::RefusalReason;
+
+constexpr uint32_t kPages = 12;
+constexpr int kRecordsOfPage = 10;
+constexpr int kLeaving = 5;
+constexpr int kJoining = 6;
+const Lsn kCoalesced(uint64_t{kPages} * kRecordsOfPage);
+const Lsn kFloor(30);
+const TimelineId kClone(0xB);
+const TimelineId kEarlier(0xC);
+
+// Six members with pages and some log above them, and a seventh node that has joined the cluster.
+class FillTest : public testing::Test {
+ protected:
+  FillTest() {
+    for (int i = 0; i <= kJoining; ++i) AddNode(i);
+    membership_ = node(0).Members();
+    for (uint32_t page = 0; page < kPages; ++page) Write(PageNo(page), kRecordsOfPage);
+    for (int i = 0; i < kJoining; ++i) {
+      node(i).Ask(node(i).Tell(Epoch(1), last_, kFloor));
+      node(i).Tick();
+      while (!node(i).coalesces.empty()) node(i).RunCoalesce();
+      node(i).options.coalesce_at_bytes = 1 << 20;
+      EXPECT_TRUE(node(i).Start().ok());
+    }
+    Write(PageNo(3), 5);
+  }
+
+  NodeUnderTest& node(int i) { return *nodes_[static_cast<size_t>(i)]; }
+  NodeUnderTest& joining() { return node(kJoining); }
+
+  void AddNode(int i) {
+    NodeUnderTest& added = *nodes_.emplace_back(std::make_unique<NodeUnderTest>());
+    added.options.node = NodeId("n" + std::to_string(i + 1));
+    added.options.az = added.roster[static_cast<size_t>(std::min(i, kLeaving))].az;
+    added.options.incarnation = Incarnation(static_cast<uint64_t>(100 + i));
+    added.options.fill = {.pages_at_once = 2, .part_bytes = 1};
+    ASSERT_TRUE(added.Start().ok());
+    if (i < kJoining) return added.Open();
+    added.Do(FormAsked{CallId(1), added.cluster, added.roster, /*joins=*/true});
+  }
+
+  quorum::Envelope To(EpochId epoch = Epoch(1)) {
+    return {node(0).timeline, node(0).pg, epoch, membership_.epoch};
+  }
+  void Write(PageNo page, int records) {
+    const quorum::Boxcar boxcar = node(0).Box(Epoch(1), last_.Next(), records, last_, page);
+    last_ = boxcar.header.last_lsn;
+    for (int i = 0; i < kJoining; ++i) {
+      if (!away_.contains(i)) node(i).Ask(quorum::Append{To(), last_, kFloor, boxcar.bytes});
+    }
+  }
+
+  void Install(Membership next, bool let_go = false) {
+    membership_ = std::move(next);
+    for (int i = 0; i <= kJoining; ++i) {
+      if (away_.contains(i)) continue;
+      const quorum::PgShape shape{kTestPageSize, PageNo(0), 16};
+      Queue(node(i).Do(InstallAsked{CallId(2), {node(i).cluster, membership_, shape, let_go}}));
+    }
+  }
+  void StartFilling() {
+    const NodeOptions& g = joining().options;
+    Install(quorum::StartFilling(membership_, kLeaving, {g.node, g.az, g.incarnation}).value());
+  }
+  void CountBoth() { Install(quorum::CountBoth(membership_, kLeaving)); }
+
+  // As `hexad recover` does when n1 alone is left.
+  void FillFromOneSurvivor() {
+    away_ = {1, 2, 3, 4, 5};
+    const NodeOptions& g = joining().options;
+    membership_ = node(0).Members();
+    membership_.epoch = MembershipEpoch(1000);
+    membership_.members[kLeaving] = {g.node, g.az, g.incarnation};
+    quorum::InstallMembership order{node(0).cluster, membership_, {kTestPageSize, PageNo(0), 16}};
+    node(0).Do(InstallAsked{CallId(2), order});
+    order.fill_from = 1;
+    Queue(joining().Do(InstallAsked{CallId(2), order}));
+    ASSERT_TRUE(Progress().has_value());
+    ASSERT_TRUE(BecomeWhole()) << Progress()->trouble;
+    EXPECT_EQ(joining().core->Describe(joining().now).at(0).scl, last_);
+  }
+  void BeginAtSurvivor(const quorum::PgPath& path) {
+    ASSERT_TRUE(std::holds_alternative<quorum::Begun>(
+        node(0).Ask(quorum::Begin{To(Epoch(2)), path, std::nullopt})));
+  }
+
+  void Queue(std::vector<NodeEffect> effects) {
+    for (NodeEffect& effect : effects) waiting_.push_back(std::move(effect));
+  }
+  std::optional<quorum::FillAnswer> AnswerOf(const AskFill& ask) {
+    const int peer = ask.peer.value().back() - '1';
+    if (away_.contains(peer)) return std::nullopt;
+    const NodeEffect effect = node(peer).Do(FillAsked{CallId(3), ask.ask}).back();
+    if (const auto* refused = std::get_if<CallRefused>(&effect)) return refused->refused;
+    auto part = RunFill(node(peer).store, std::get<ServeFill>(effect).plan);
+    if (!part.ok()) return std::nullopt;
+    if (!part->versions.empty()) sources_.insert(peer);
+    forge_(peer, *part);
+    return *std::move(part);
+  }
+  // Carries out one effect of the joining node, or lets time pass.
+  void Turn() {
+    for (const Coalesce& job : std::exchange(joining().coalesces, {})) {
+      const absl::Status ran = RunCoalesce(joining().store, job.plan).status();
+      Queue(joining().Do(Coalesced{job.ticket, ran}));
+    }
+    if (waiting_.empty()) {
+      joining().now = joining().now + Duration::Millis(100);
+      return Queue(joining().Do(Tick{}));
+    }
+    const NodeEffect effect = std::move(waiting_.front());
+    waiting_.pop_front();
+    if (const auto* ask = std::get_if<AskFill>(&effect)) {
+      Queue(joining().Do(FillAnswered{ask->question, AnswerOf(*ask)}));
+    } else if (const auto* check = std::get_if<CheckFill>(&effect)) {
+      Queue(joining().Do(
+          FillAnswered{check->question, RunFill(joining().store, check->plan).value()}));
+    }
+  }
+  bool RunUntil(const std::function<bool()>& done, int turns = 2000) {
+    for (; turns > 0 && !done(); --turns) Turn();
+    return done();
+  }
+  std::optional<quorum::FillProgress> Progress() {
+    return joining().core->Report(joining().now, true).segments.at(0).fill;
+  }
+  bool CatchUp() {
+    return RunUntil([&] { return Progress().value_or(quorum::FillProgress()).caught_up; });
+  }
+  bool BecomeWhole() {
+    return RunUntil([&] { return !Progress().has_value(); });
+  }
+  void Replace() {
+    StartFilling();
+    ASSERT_TRUE(CatchUp());
+    CountBoth();
+    ASSERT_TRUE(BecomeWhole());
+  }
+
+  // The clone forks at the volume's end, above the members' marks. Then the volume is dropped.
+  void CloneAndDropTheParent(int i, bool with_clone = true) {
+    if (with_clone) {
+      quorum::CreateTimeline create{
+          ToClone(), node(i).First().TryClone(kClone, {last_, last_}).value(), quorum::Manifest()};
+      create.manifest.emplace().timeline = kClone;
+      create.manifest->name = "clone";
+      create.manifest->retained_from = last_;
+      create.manifest->pgs.push_back(membership_);
+      ASSERT_TRUE(std::holds_alternative<quorum::Created>(node(i).Ask(create)));
+    } else {
+      quorum::CreateTimeline other{
+          ToClone(), node(i).First().TryClone(kEarlier, {kFloor, kFloor}).value(), std::nullopt};
+      other.to.timeline = kEarlier;
+      ASSERT_TRUE(std::holds_alternative<quorum::Created>(node(i).Ask(other)));
+    }
+    node(i).Do(DropSegmentsAsked{CallId(4), node(i).cluster, node(i).timeline, {node(i).pg}});
+  }
+  quorum::Envelope ToClone() { return {kClone, node(0).pg, EpochId::Root(), membership_.epoch}; }
+  void ExpectSameClone(int reference) {
+    for (uint32_t page = 0; page < kPages; ++page) {
+      const quorum::ReadPage read{ToClone(), PageNo(page), last_, last_};
+      const auto copied = joining().Read(read);
+      ASSERT_TRUE(copied.ok()) << copied.status();
+      EXPECT_EQ(copied->page.view(), node(reference).Read(read).value().page.view()) << page;
+    }
+  }
+
+  absl::StatusOr<std::string> Page(int i, uint32_t page, Lsn at) {
+    const auto read = node(i).Read({To(), PageNo(page), at, at});
+    if (!read.ok()) return read.status();
+    return std::string(read->page.view());
+  }
+  // At every read point that is retained.
+  void ExpectSamePages(int reference = 0) {
+    for (uint32_t page = 0; page < kPages; ++page) {
+      for (Lsn at = kFloor; at <= last_; at = at.Plus(at.Plus(7) < last_ ? 7 : 1)) {
+        ASSERT_EQ(Page(kJoining, page, at).value_or("refused"), Page(reference, page, at).value())
+            << page << " " << at;
+      }
+    }
+  }
+
+  Membership membership_;
+  Lsn last_;
+  std::set<int> away_;
+  std::set<int> sources_;
+  std::deque<NodeEffect> waiting_;
+  std::function<void(int, quorum::FillPart&)> forge_ = [](int, quorum::FillPart&) {};
+
+ private:
+  std::vector<std::unique_ptr<NodeUnderTest>> nodes_;
+};
+
+TEST_F(FillTest, CopiesPagesLogAndTheChainIndexFromSeveralMembers) {
+  joining().options.coalesce_at_bytes = 1 << 20;
+  ASSERT_TRUE(joining().Start().ok());
+  Replace();
+  ExpectSamePages();
+  EXPECT_EQ(sources_.size(), 3u);
+  EXPECT_EQ(joining().core->Describe(joining().now).at(0).coalesced, kCoalesced);
+  EXPECT_EQ(joining().store.VersionPlaces(), node(0).store.VersionPlaces());
+  EXPECT_THAT(joining().store.VersionPlaces(),
+              testing::Contains(testing::Field(&VersionPlace::page, kChainPage)));
+}
+
+TEST_F(FillTest, IsSilentUntilARoundUnderTheDualMembershipHasEnded) {
+  StartFilling();
+  ASSERT_TRUE(CatchUp());
+  EXPECT_FALSE(RunUntil([&] { return !Progress().has_value(); }, 100));
+  Write(PageNo(4), 3);
+  node(1).Ask(quorum::Seal{To(Epoch(7))});
+  CountBoth();
+  EXPECT_EQ(Reason(joining().Ask(quorum::Poll{To()})), RefusalReason::kFilling);
+  ASSERT_TRUE(BecomeWhole());
+  ASSERT_TRUE(joining().Start().ok());
+  const auto polled = std::get<quorum::Polled>(joining().Ask(quorum::Poll{To()}));
+  EXPECT_EQ(polled.scl, last_);
+  EXPECT_EQ(polled.from.epoch, Epoch(7))
+      << "one member's promise keeps the old writer out here, too";
+}
+
+TEST_F(FillTest, NeedsAReadQuorumOfTheOldMembers) {
+  away_ = {2, 3, 4, 5};
+  StartFilling();
+  CountBoth();
+  EXPECT_FALSE(RunUntil([&] { return !Progress().has_value(); }, 200));
+  EXPECT_THAT(Progress().value_or(quorum::FillProgress()).trouble, testing::HasSubstr("only 2"));
+  away_.erase(2);  // it learns the membership from the question
+  EXPECT_TRUE(BecomeWhole());
+}
+
+TEST_F(FillTest, GoesOnAfterACrashAtEveryPoint) {
+  StartFilling();
+  CountBoth();
+  int crashes = 0;
+  for (int turns = 1; !RunUntil([&] { return !Progress().has_value(); }, turns); ++turns) {
+    ASSERT_LT(++crashes, 200);
+    waiting_.clear();
+    joining().store.CutPower();
+    ASSERT_TRUE(joining().Start().ok());
+  }
+  EXPECT_GT(crashes, 10);
+  ExpectSamePages();
+}
+
+TEST_F(FillTest, TakesAnotherSourceWhenDigestsDiffer) {
+  int forged = 0;
+  forge_ = [&](int source, quorum::FillPart& part) {
+    for (quorum::FilledVersion& filled : part.versions) {
+      if (source != 0 || filled.page == kChainPage || filled.version.bytes.empty()) continue;
+      std::string bytes(filled.version.bytes.view());
+      bytes.back() ^= 1;
+      filled.version.bytes = BytesRef::Own(std::move(bytes));
+      ++forged;
+    }
+  };
+  Replace();
+  EXPECT_GT(forged, 0);
+  ExpectSamePages(1);
+}
+
+TEST_F(FillTest, SurvivesPartsThatMakeNoSense) {
+  Prng prng(25);
+  const auto any = [&] { return Lsn(prng.OneIn(4) ? prng.Next() : prng.Below(200)); };
+  forge_ = [&](int source, quorum::FillPart& part) {
+    if (source != 1) return;
+    part.more = prng.OneIn(2);
+    part.floor = prng.OneIn(4) ? any() : part.floor;
+    for (quorum::FilledVersion& filled : part.versions) {
+      filled.page = PageNo(static_cast<uint32_t>(any().value()));
+      filled.version.lsn = any();
+    }
+    part.digests.resize(prng.Below(5));
+    if (!part.boxcars.empty()) part.boxcars.front() = part.boxcars.front().Part(0, prng.Below(90));
+    for (quorum::TimelineSurvey& told : part.timelines) {
+      if (prng.OneIn(2)) told.mark.resize(prng.Below(told.mark.size()));
+    }
+  };
+  Replace();
+  ExpectSamePages();
+}
+
+TEST_F(FillTest, CopiesTheLogThatAMemberWhichIsAwayMayLack) {
+  away_ = {4};
+  Replace();
+  EXPECT_EQ(joining().store.LogPlaces(), node(0).store.LogPlaces());
+}
+
+TEST_F(FillTest, LeavesOutTheLogThatOnlyTheLeavingDiskLacks) {
+  away_ = {kLeaving};
+  Replace();
+  EXPECT_EQ(joining().store.LogPlaces().size(), 1u);
+}
+
+TEST_F(FillTest, KeepsToItsRate) {
+  joining().options.fill.bytes_per_second = 1000;
+  ASSERT_TRUE(joining().Start().ok());
+  StartFilling();
+  ASSERT_TRUE(CatchUp());
+  const quorum::FillProgress progress = Progress().value_or(quorum::FillProgress());
+  EXPECT_GT(progress.bytes, 4000u);
+  EXPECT_GT(progress.running.millis(), static_cast<int64_t>(progress.bytes) / 2);
+}
+
+TEST_F(FillTest, MembersHoldTheirFloorAndTheirLogDuringAChange) {
+  node(0).options.coalesce_at_bytes = 100;
+  ASSERT_TRUE(node(0).Start().ok());
+  StartFilling();
+  const auto coalesce = [&] {
+    Write(PageNo(1), 5);
+    node(0).Ask(quorum::Append{To(), last_, last_, {}});
+    node(0).Tick();
+    while (!node(0).coalesces.empty()) node(0).RunCoalesce();
+    return node(0).core->Describe(node(0).now).at(0);
+  };
+  const SegmentDescription during = coalesce();
+  EXPECT_EQ(during.coalesced, last_);
+  EXPECT_EQ(during.gc_floor, kFloor);
+  Install(quorum::TakeBack(membership_, kLeaving));
+  EXPECT_GT(coalesce().gc_floor, kCoalesced);
+}
+
+TEST_F(FillTest, MembersKeepTheirLogUntilANodesNewDiskHasToldItsScl) {
+  node(0).options.coalesce_at_bytes = 100;
+  ASSERT_TRUE(node(0).Start().ok());
+  const auto hear = [&](int last_peer) {
+    for (int i = 1; i <= last_peer; ++i) {
+      node(0).Do(GossipAsked{CallId(4), {To(), node(i).options.node, last_}});
+    }
+  };
+  const auto boxcars_after_coalescing = [&] {
+    node(0).Tick();
+    while (!node(0).coalesces.empty()) node(0).RunCoalesce();
+    node(0).store.Sync();
+    return node(0).store.LogPlaces().size();
+  };
+  hear(kLeaving);
+  const size_t before = node(0).store.LogPlaces().size();
+  quorum::Member fresh = membership_.members[kLeaving];
+  fresh.incarnation = Incarnation(999);
+  const Membership filling = quorum::StartFilling(membership_, kLeaving, fresh).value();
+  Install(quorum::HandOver(quorum::CountBoth(filling, kLeaving), kLeaving));
+  away_ = {kLeaving};
+  hear(kLeaving - 1);
+  Write(PageNo(1), 5);
+  EXPECT_EQ(boxcars_after_coalescing(), before + 1);
+  hear(kLeaving);
+  Write(PageNo(1), 5);
+  EXPECT_LT(boxcars_after_coalescing(), before);
+}
+
+TEST_F(FillTest, ADiskThatIsOutKeepsItsDataUntilItLetsGoAndTheMembershipForEver) {
+  const quorum::CreateSegment stale = node(kLeaving).Create();
+  Replace();
+  Install(quorum::HandOver(membership_, kLeaving));
+  NodeUnderTest& out = node(kLeaving);
+  EXPECT_FALSE(out.store.VersionPlaces().empty());
+  EXPECT_EQ(Reason(out.Ask(quorum::Poll{To()})), RefusalReason::kStaleMembership);
+  Install(membership_, /*let_go=*/true);
+  EXPECT_TRUE(out.store.VersionPlaces().empty());
+  EXPECT_TRUE(out.store.LogPlaces().empty());
+  ExpectSamePages();
+  out.Do(DropSegmentsAsked{CallId(4), out.cluster, TimelineId(0xC), {out.pg}});  // of a clone
+  ASSERT_TRUE(out.Start().ok());
+  EXPECT_EQ(std::get<quorum::Refused>(out.Ask(stale)).membership, membership_);
+}
+
+TEST_F(FillTest, ADiskThatJoinsAgainStartsFromNothing) {
+  Replace();
+  away_ = {kJoining};
+  Install(quorum::TakeBack(membership_, kLeaving));
+  Write(PageNo(2), 4);
+  away_.clear();
+  StartFilling();
+  ASSERT_TRUE(Progress().has_value()) << "it was whole in another change";
+  CountBoth();
+  ASSERT_TRUE(BecomeWhole());
+  ExpectSamePages();
+}
+
+TEST_F(FillTest, AfterALostQuorumAHalfFilledDiskStartsAnewFromADamagedSurvivor) {
+  StartFilling();
+  ASSERT_TRUE(CatchUp());
+  Write(PageNo(2), 4);
+  forge_ = [](int, quorum::FillPart& part) {
+    for (quorum::TimelineSurvey& timeline : part.timelines) timeline.damaged = true;
+  };
+  FillFromOneSurvivor();
+  ExpectSamePages();
+}
+
+TEST_F(FillTest, AfterALostQuorumDoesWithoutLogBelowAForkThatNoSurvivorHas) {
+  BeginAtSurvivor(node(0).First().Fork(Epoch(2), last_.Plus(9), last_.Plus(99), last_.Plus(9)));
+  FillFromOneSurvivor();
+}
+
+TEST_F(FillTest, AfterALostQuorumDoesWithoutABranchThatNoSurvivorHas) {
+  const quorum::PgPath first = node(0).First();
+  const quorum::ForkPoint end{last_.Plus(9), last_.Plus(9)};
+  BeginAtSurvivor(first.TryBacktrack(first, Epoch(2), {last_, last_}, last_.Plus(99), end).value());
+  FillFromOneSurvivor();
+}
+
+TEST_F(FillTest, GivesUpWhenThePgIsDropped) {
+  StartFilling();
+  ASSERT_TRUE(CatchUp());
+  for (int i = 0; i < kJoining; ++i) {
+    node(i).Do(DropSegmentsAsked{CallId(4), node(i).cluster, node(i).timeline, {node(i).pg}});
+  }
+  EXPECT_TRUE(
+      RunUntil([&] { return joining().core->Report(joining().now, true).segments.empty(); }));
+  EXPECT_TRUE(joining().store.VersionPlaces().empty());
+}
+
+TEST_F(FillTest, DoesNotCoalesceADroppedParentBeforeItHasWhatTheCloneSees) {
+  for (uint32_t page = 0; page < kPages; ++page) Write(PageNo(page), 2);
+  for (int i = 0; i < kJoining; ++i) CloneAndDropTheParent(i);
+  joining().options.coalesce_at_bytes = 1;
+  ASSERT_TRUE(joining().Start().ok());
+  forge_ = [this](int, quorum::FillPart&) { Queue(joining().Do(Tick{})); };
+  Replace();
+  ExpectSameClone(0);
+}
+
+TEST_F(FillTest, TakesADroppedParentOnlyFromMembersThatKnowItsClone) {
+  for (int i = 0; i < kJoining; ++i) CloneAndDropTheParent(i, /*with_clone=*/i > 1);
+  Replace();
+  ExpectSameClone(2);
+  EXPECT_FALSE(sources_.contains(0) || sources_.contains(1));
+}
+
+TEST_F(FillTest, RequestsWaitUntilAMembershipIsDurable) {
+  const quorum::Envelope before = To();
+  const NodeOptions& g = joining().options;
+  membership_ = quorum::StartFilling(membership_, kLeaving, {g.node, g.az, g.incarnation}).value();
+  NodeUnderTest& member = node(0);
+  auto writing = member.Step(RequestReceived{kConn, quorum::Install{To(), membership_}});
+  EXPECT_TRUE(member.Step(RequestReceived{kConn, quorum::Poll{before}}).empty());
+  EXPECT_TRUE(member.Step(RequestReceived{kConn, quorum::Poll{To()}}).empty());
+  const auto sent = member.CarryOut(std::move(writing));
+  ASSERT_EQ(sent.size(), 2u);
+  EXPECT_EQ(std::get<quorum::Refused>(std::get<Reply>(sent[0]).answer).membership, membership_);
+  EXPECT_EQ(Reason(std::get<Reply>(sent[1]).answer), std::nullopt);
+}
+
+// An older program reads format 3, and refuses format 4 by name.
+TEST_F(FillTest, OnlyWhatARepairHasTouchedIsStoredInTheNewFormat) {
+  const auto config = [&] { return SegmentConfig{membership_, kTestPageSize, PageNo(0), 16}; };
+  EXPECT_EQ(Encode(config()).front(), 3);
+  StartFilling();
+  EXPECT_EQ(Encode(config()).front(), 4);
+  EXPECT_EQ(DecodeConfig(Encode(config())).value(), config());
+  NodeIdentity identity{ClusterId(7), node(0).roster};
+  EXPECT_EQ(Encode(identity).front(), 3);
+  identity.voters = {{NodeId("n2"), Incarnation(9), 1}};
+  EXPECT_EQ(Encode(identity).front(), 4);
+  EXPECT_EQ(DecodeIdentity(Encode(identity)).value(), identity);
+}
+
+}  // namespace
+}  // namespace hexad::storage_node
