@@ -1,5 +1,6 @@
-# cmake -D FOLDER=... -D OUTPUT=... -P EmbedPage.cmake: makes a C++ source of the files in a folder, for
-# cli/console/page_files.h. Indentation and comments are left out. A comment of a script has a line of its own, or stands
+# cmake -D FOLDER=... -D HEADER=... -D SPACE=... -D OUTPUT=... -P EmbedPage.cmake: makes a C++ source of the files in a
+# folder, for a header like cli/console/page_files.h in namespace SPACE.
+# Indentation and comments are left out. A comment of a script has a line of its own, or stands
 # behind two spaces.
 set(types html=text/html css=text/css js=text/javascript svg=image/svg+xml)
 set(entries)
@@ -22,9 +23,9 @@ foreach(type ${types})
     string(APPEND entries "    {\"/${name}\", \"${content}; charset=utf-8\", R\"HEXAD_PAGE(${text})HEXAD_PAGE\"},\n")
   endforeach()
 endforeach()
-file(WRITE ${OUTPUT}.new "#include \"cli/console/page_files.h\"
+file(WRITE ${OUTPUT}.new "#include \"${HEADER}\"
 
-namespace hexad::console {
+namespace ${SPACE} {
 namespace {
 
 constexpr PageFile kFiles[] = {
@@ -34,6 +35,6 @@ ${entries}};
 
 std::span<const PageFile> PageFiles() { return kFiles; }
 
-}  // namespace hexad::console
+}  // namespace ${SPACE}
 ")
 file(RENAME ${OUTPUT}.new ${OUTPUT})

@@ -70,3 +70,13 @@ function(hexad_files_with_bugs out line)
   endforeach()
   set(${out} ${sources} PARENT_SCOPE)
 endfunction()
+
+# hexad_optimise_less(TARGET...): code that no request waits for (the command line, the launcher, mains) compiles in
+# two thirds of the time.
+function(hexad_optimise_less)
+  if(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND NOT HEXAD_SANITIZE)
+    foreach(target ${ARGN})
+      target_compile_options(${target} PRIVATE -O1)
+    endforeach()
+  endif()
+endfunction()

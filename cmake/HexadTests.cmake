@@ -5,12 +5,21 @@
 # tests of a folder are compiled as one source into one program. Their names in bin/ are links to it, and it
 # runs the tests of the name that it was called by (tests/together_main.cc).
 
-# The order of `ctest -j2`: fast tests first, two at a time; then those of real processes, one at a time. They wait
-# much, and the simulator runs beside them on what they leave of the processors.
+# The order of `ctest -j3`. The simulator takes one place, and what the others leave of the processors. Fast tests
+# come first in the other two. A test of real processes takes both, unless it is one of a pair.
+set(hexad_turn_sim COST 3000 RESOURCE_LOCK sim)
 set(hexad_turn_fast COST 1000)
-set(hexad_turn_sim COST 100 RESOURCE_LOCK sim)
-set(hexad_turn_cluster RESOURCE_LOCK cluster)
 set(hexad_when_idle chrt --idle 0)
+
+# hexad_runs_alone(TEST...)
+function(hexad_runs_alone)
+  set_tests_properties(${ARGN} PROPERTIES LABELS cluster RESOURCE_LOCK "left;right")
+endfunction()
+
+# hexad_runs_in_pairs(left|right TEST...): tests that mostly wait, and judge no speed. One of each side runs at a time.
+function(hexad_runs_in_pairs side)
+  set_tests_properties(${ARGN} PROPERTIES LABELS cluster RESOURCE_LOCK ${side} COST 500)
+endfunction()
 
 # hexad_tests(LABELS ... TIMEOUT ... LINK ... APART ...): every *_test.cc of this folder and below. Those with one
 # label are one target: ninja fast_tests, ninja cluster_tests. The stems in APART get programs of their own.
@@ -42,6 +51,9 @@ function(hexad_tests)
              WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
     set_tests_properties(${folder}.${stem} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT}
                                                       ${hexad_turn_${ARG_LABELS}})
+    if(ARG_LABELS STREQUAL cluster)
+      hexad_runs_alone(${folder}.${stem})
+    endif()
   endforeach()
 endfunction()
 
