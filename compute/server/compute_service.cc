@@ -1,0 +1,224 @@
+#include "compute/server/compute_service.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "compute/core/user_error.h"
+#include "compute/host/volume_state.h"
+#include "compute/io/clocks.h"
+#include "proto/status.h"
+
+namespace hexad::compute {
+namespace {
+
+constexpr Duration kDurableTimeout = Duration::Seconds(12);
+
+uint64_t MicrosSince(Instant start) {
+  return static_cast<uint64_t>((MonotonicNow() - start).micros());
+}
+
+void Tell(const CommitReceipt& receipt, CommitTime ordered, v1::CommitReceipt* out) {
+  out->set_lsn(receipt.lsn.value());
+  out->set_epoch_number(receipt.epoch.number);
+  out->set_time_us(ordered.value());
+  if (receipt.durable_after.has_value()) {
+    out->set_durable_us(static_cast<uint64_t>(receipt.durable_after->micros()));
+  }
+  for (const CommitReceipt::Ack& ack : receipt.acks) {
+    v1::CommitReceipt::Ack* told = out->add_acks();
+    told->set_node(ack.node.value());
+    told->set_after_us(static_cast<uint64_t>(ack.after.micros()));
+    told->set_pg(ack.pg.value());
+  }
+}
+
+void Tell(const CommitSecond& second, v1::CommitSecond* out) {
+  out->set_t_ms(second.t_ms);
+  out->set_commits(second.commits);
+  out->set_p50_us(second.p50_us);
+  out->set_p99_us(second.p99_us);
+  for (const uint64_t rank : second.rank_us) out->add_rank_us(rank);
+  out->set_epoch_number(second.epoch);
+  out->set_vdl(second.vdl.value());
+}
+
+}  // namespace
+
+grpc::Status ComputeService::WaitingCall::Admit() const {
+  if (rank_ <= kMaxWaiting) return grpc::Status::OK;
+  return proto::ToGrpc(MakeUserError(UserError::kRetry,
+                                     absl::StrCat(kMaxWaiting, " calls wait for storage already")));
+}
+
+grpc::Status ComputeService::Describe(grpc::ServerContext*, const v1::ComputeDescribeRequest* ask,
+                                      v1::ComputeDescription* answer) {
+  answer->set_version(HEXAD_VERSION);
+  answer->set_cluster(volumes_.cluster().value());
+  answer->set_standby(volumes_.is_standby());
+  for (const VolumeStatus& status : volumes_.Describe()) {
+    v1::VolumeState* volume = answer->add_volumes();
+    Tell(status, volume);
+    if (status.name == ask->history_of()) TellSteps(status, volume->mutable_history());
+    watch_.AddTo(*volume);
+  }
+  TellLeases(*answer);
+  return grpc::Status::OK;
+}
+
+grpc::Status ComputeService::Role(grpc::ServerContext*, const v1::RoleRequest* ask,
+                                  v1::ComputeRole* answer) {
+  if (succession_ == nullptr) return {grpc::StatusCode::UNIMPLEMENTED, "this compute has no role"};
+  auto role = succession_->Tell(*ask);
+  if (!role.ok()) return proto::ToGrpc(role.status());
+  *answer = *std::move(role);
+  return grpc::Status::OK;
+}
+
+grpc::Status ComputeService::OpenVolume(grpc::ServerContext*, const v1::OpenVolumeRequest* ask,
+                                        v1::OpenVolumeAnswer* answer) {
+  const WaitingCall call(*this);
+  if (grpc::Status refused = call.Admit(); !refused.ok()) return refused;
+  const Instant start = MonotonicNow();
+  OpenOptions options;
+  options.read_only = ask->read_only();
+  const auto volume = volumes_.Open(ask->name(), options, start + kOpenTimeout);
+  if (!volume.ok()) return proto::ToGrpc(volume.status());
+  volumes_.Keep(ask->name());
+  Tell((*volume)->Status(), answer->mutable_volume());
+  answer->set_opening_us(MicrosSince(start));
+  return grpc::Status::OK;
+}
+
+grpc::Status ComputeService::CloseVolume(grpc::ServerContext*, const v1::CloseVolumeRequest* ask,
+                                         v1::CloseVolumeAnswer*) {
+  const WaitingCall call(*this);
+  if (grpc::Status refused = call.Admit(); !refused.ok()) return refused;
+  return proto::ToGrpc(volumes_.Close(ask->name()));
+}
+
+grpc::Status ComputeService::WritePages(grpc::ServerContext*, const v1::WritePagesRequest* ask,
+                                        v1::WritePagesAnswer* answer) {
+  const WaitingCall call(*this);
+  if (grpc::Status refused = call.Admit(); !refused.ok()) return refused;
+  const Instant start = MonotonicNow();
+  if (ask->ranges_size() > kMaxRanges) {
+    return proto::ToGrpc(absl::InvalidArgumentError(
+        absl::StrCat(ask->ranges_size(), " ranges in one MTR; at most ", kMaxRanges)));
+  }
+  const auto volume = volumes_.Find(ask->volume());
+  if (!volume.ok()) return proto::ToGrpc(volume.status());
+  Mtr mtr = (*volume)->BeginMtr();
+  for (const v1::PageRange& range : ask->ranges()) {
+    const absl::Status status = mtr.Write(PageNo(range.page()), range.offset(), range.data());
+    if (!status.ok()) return proto::ToGrpc(status);
+  }
+  const auto lsn = (*volume)->Commit(std::move(mtr));
+  if (!lsn.ok()) return proto::ToGrpc(lsn.status());
+  answer->set_commit_lsn(lsn->value());
+  const absl::Status durable = (*volume)->WaitDurable(*lsn, kDurableTimeout);
+  answer->set_commit_us(MicrosSince(start));
+  return proto::ToGrpc(durable);
+}
+
+grpc::Status ComputeService::ReadPages(grpc::ServerContext* context,
+                                       const v1::ReadPagesRequest* ask,
+                                       grpc::ServerWriter<v1::ReadPagesAnswer>* writer) {
+  const WaitingCall call(*this);
+  if (grpc::Status refused = call.Admit(); !refused.ok()) return refused;
+  const auto volume = volumes_.Find(ask->volume());
+  if (!volume.ok()) return proto::ToGrpc(volume.status());
+  const auto view = (*volume)->PinReadPoint();
+  const Lsn read_point = ask->read_point() == 0 ? view->read_point() : Lsn(ask->read_point());
+  for (uint64_t i = 0; i < ask->page_count(); ++i) {
+    const uint64_t number = ask->first_page() + i;
+    if (number > UINT32_MAX) {
+      return proto::ToGrpc(absl::OutOfRangeError(absl::StrCat("there is no page ", number)));
+    }
+    const auto page = (*volume)->ReadPage(PageNo(static_cast<uint32_t>(number)), read_point);
+    if (!page.ok()) return proto::ToGrpc(page.status());
+    v1::ReadPagesAnswer answer;
+    answer.set_page(static_cast<uint32_t>(number));
+    answer.set_page_lsn(page->page_lsn.value());
+    answer.set_read_point(read_point.value());
+    answer.set_data(page->page);
+    if (context->IsCancelled() || !writer->Write(answer)) return grpc::Status::CANCELLED;
+  }
+  return grpc::Status::OK;
+}
+
+grpc::Status ComputeService::PinReadPoint(grpc::ServerContext*, const v1::PinReadPointRequest* ask,
+                                          v1::PinReadPointAnswer* answer) {
+  const WaitingCall call(*this);
+  if (grpc::Status refused = call.Admit(); !refused.ok()) return refused;
+  const auto volume = volumes_.Find(ask->volume());
+  if (!volume.ok()) return proto::ToGrpc(volume.status());
+  ReleaseEndedLeases();
+  auto view = (*volume)->PinReadPoint();
+  if (ask->read_point() != 0) {
+    auto at = (*volume)->PinReadPointAt(Lsn(ask->read_point()));
+    if (!at.ok()) return proto::ToGrpc(at.status());
+    view = *std::move(at);
+  }
+  answer->set_read_point(view->read_point().value());
+  const auto ttl_ms = static_cast<int64_t>(std::min(ask->ttl_ms(), kMaxLeaseMs));
+  const absl::MutexLock lock(&mutex_);
+  if (leases_.size() >= kMaxLeases) {
+    return proto::ToGrpc(absl::ResourceExhaustedError("too many leases of read points"));
+  }
+  leases_.push_back(
+      Lease{ask->volume(), MonotonicNow() + Duration::Millis(ttl_ms), std::move(view)});
+  return grpc::Status::OK;
+}
+
+void ComputeService::LookAtVolumes() {
+  watch_.Look(volumes_.All(), MonotonicNow(), WallClockNow());
+}
+
+grpc::Status ComputeService::RecentCommits(grpc::ServerContext*,
+                                           const v1::RecentCommitsRequest* ask,
+                                           v1::RecentCommitsAnswer* answer) {
+  const auto volume = volumes_.Find(ask->volume());
+  if (!volume.ok()) return proto::ToGrpc(volume.status());
+  const size_t most = std::min(ask->receipts(), kMaxReceipts);
+  const Instant now = MonotonicNow();
+  const CommitTime wall = WallClockNow();
+  if (most > 0) {
+    for (const CommitReceipt& receipt : (*volume)->ReceiptsAfter(Lsn(ask->after_lsn()), most)) {
+      Tell(receipt, CommitTime(wall.value() - (now - receipt.ordered).micros()),
+           answer->add_receipts());
+    }
+  }
+  for (const CommitSecond& second : watch_.SecondsAfter(ask->volume(), ask->after_ms())) {
+    Tell(second, answer->add_seconds());
+  }
+  const VolumeStatistics statistics = (*volume)->Statistics();
+  answer->mutable_fourth_ack()->insert(statistics.fourth_ack.begin(), statistics.fourth_ack.end());
+  return grpc::Status::OK;
+}
+
+void ComputeService::TellLeases(v1::ComputeDescription& description) {
+  const Instant now = MonotonicNow();
+  const absl::MutexLock lock(&mutex_);
+  for (v1::VolumeState& volume : *description.mutable_volumes()) {
+    for (const Lease& lease : leases_) {
+      if (lease.volume != volume.name() || lease.until <= now) continue;
+      v1::Lease* told = volume.add_leases();
+      told->set_read_point(lease.view->read_point().value());
+      told->set_ends_in_ms(static_cast<uint64_t>((lease.until - now).millis()));
+    }
+  }
+}
+
+void ComputeService::ReleaseEndedLeases() {
+  std::list<Lease> ended;  // released without the lock
+  const Instant now = MonotonicNow();
+  const absl::MutexLock lock(&mutex_);
+  for (auto lease = leases_.begin(); lease != leases_.end();) {
+    const auto next = std::next(lease);
+    if (lease->until <= now) ended.splice(ended.end(), leases_, lease);
+    lease = next;
+  }
+}
+
+}  // namespace hexad::compute
