@@ -82,6 +82,7 @@ struct VolumeStatus {
   std::optional<quorum::PgPath> history;  // of `epoch`, as the first PG has it
   quorum::Manifest manifest;
   std::vector<quorum::PgDescription> pgs;
+  std::optional<CommitTime> epoch_began;  // if this process began it: before its first commit
 };
 
 // Counted since the volume was opened by this process.

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -81,6 +82,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   // When the timer will call. Each one armed is earlier than all before it, so they are few: what
   // comes too early arms nothing that is there already.
   std::set<Instant> armed_ ABSL_GUARDED_BY(mutex_);
+  std::pair<EpochId, CommitTime> begun_ ABSL_GUARDED_BY(mutex_);  // the last epoch, and when
   VolumeStatistics statistics_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<const AckListener> ack_listener_ ABSL_GUARDED_BY(mutex_);
   std::map<PgId, Lsn> counted_up_to_ ABSL_GUARDED_BY(mutex_);  // boxcars in statistics_

@@ -31,6 +31,7 @@ VolumeStatus VolumeHost::Status() const {
   status.name = entry_.name;
   status.epoch = core.epoch();
   status.sealed = core.sealed();
+  if (begun_.first.number != 0 && begun_.first == status.epoch) status.epoch_began = begun_.second;
   status.vdl = status.vcl = status.last_issued = core.vdl();
   status.manifest = core.manifest();
   status.history = core.history();

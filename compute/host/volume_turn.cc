@@ -18,12 +18,20 @@ VolumeHost::Turn::~Turn() {
   for (auto& effect : out_.volume) {
     std::visit([this](auto& e) ABSL_NO_THREAD_SAFETY_ANALYSIS { On(e); }, effect);
   }
+  NoteNewEpoch();
   ArmTimer();
   host_.mutex_.Unlock();
   for (StorageLink* link : flush_) link->Flush();
   if (!out_.asks.empty()) AskForPages();
   for (const auto& tell : out_.told) tell();
   host_.callbacks_.Drain();
+}
+
+void VolumeHost::Turn::NoteNewEpoch() {
+  const VolumeCore& core = host_.volume_.core();
+  if (core.epoch() == host_.begun_.first) return;
+  if (core.phase() != VolumeCore::Phase::kWriting || core.sealed()) return;
+  host_.begun_ = {core.epoch(), WallClockNow()};
 }
 
 void VolumeHost::Turn::ArmTimer() {

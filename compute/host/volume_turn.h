@@ -39,6 +39,7 @@ class ABSL_SCOPED_LOCKABLE VolumeHost::Turn {
 
   void CountBoxcar(const quorum::SegmentRequest& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
+  void NoteNewEpoch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void ArmTimer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void AskForPages();
 

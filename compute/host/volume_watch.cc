@@ -11,6 +11,12 @@ constexpr size_t kMostEpochs = 1'024;
 
 }  // namespace
 
+void VolumeWatch::NoteEpoch(const VolumeStatus& status, Watched& watched) {
+  if (!status.epoch_began.has_value()) return;
+  watched.epochs[status.epoch.number] = status.epoch_began->value() / 1'000;
+  if (watched.epochs.size() > kMostEpochs) watched.epochs.erase(watched.epochs.begin());
+}
+
 void VolumeWatch::LookAt(const std::shared_ptr<Volume>& volume, Instant now, int64_t wall_ms,
                          Watched& watched) {
   const VolumeStatus status = volume->Status();
@@ -25,10 +31,7 @@ void VolumeWatch::LookAt(const std::shared_ptr<Volume>& volume, Instant now, int
   watched.seen = now;
   watched.refills.Look(status, now, wall_ms);
   watched.ack_times.Look(status, now);
-  if (status.mode == VolumeMode::kReadWrite && !status.sealed) {
-    watched.epochs.try_emplace(status.epoch.number, wall_ms);
-    if (watched.epochs.size() > kMostEpochs) watched.epochs.erase(watched.epochs.begin());
-  }
+  NoteEpoch(status, watched);
   if (now < watched.due) return;
   watched.seconds.Add(volume->Statistics(), {.t_ms = wall_ms,
                                              .passed = now - watched.counted,
@@ -52,17 +55,17 @@ std::vector<CommitSecond> VolumeWatch::SecondsAfter(const std::string& volume, i
                                    : watched->second.seconds.After(t_ms);
 }
 
-void VolumeWatch::AddTo(v1::VolumeState& described) const {
+void VolumeWatch::AddTo(const VolumeStatus& status, v1::VolumeState& described) {
   const absl::MutexLock lock(&mutex_);
-  const auto watched = volumes_.find(described.name());
-  if (watched == volumes_.end()) return;
+  Watched& watched = volumes_[status.name];
+  NoteEpoch(status, watched);  // it may have begun since the last look
   for (v1::PgState& pg : *described.mutable_pgs()) {
     for (v1::SegmentState& segment : *pg.mutable_segments()) {
-      if (const auto acks = watched->second.ack_times.Of(PgId(pg.pg()), NodeId(segment.node()))) {
+      if (const auto acks = watched.ack_times.Of(PgId(pg.pg()), NodeId(segment.node()))) {
         segment.set_fastest_ack_us(static_cast<uint64_t>(acks->fastest.micros()));
         segment.set_median_ack_us(static_cast<uint64_t>(acks->median.micros()));
       }
-      const auto refill = watched->second.refills.Of(PgId(pg.pg()), NodeId(segment.node()));
+      const auto refill = watched.refills.Of(PgId(pg.pg()), NodeId(segment.node()));
       if (!refill.has_value()) continue;
       v1::SegmentRefill* told = segment.mutable_refill();
       told->set_records(refill->records);
@@ -73,9 +76,9 @@ void VolumeWatch::AddTo(v1::VolumeState& described) const {
   }
   const auto add_times = [&](auto* steps) {
     for (v1::HistoryStep& step : *steps) {
-      const auto began = watched->second.epochs.find(step.epoch_number());
+      const auto began = watched.epochs.find(step.epoch_number());
       const bool own = step.timeline() == described.timeline();
-      if (own && began != watched->second.epochs.end()) step.set_began_ms(began->second);
+      if (own && began != watched.epochs.end()) step.set_began_ms(began->second);
     }
   };
   add_times(described.mutable_history()->mutable_steps());

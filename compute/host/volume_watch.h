@@ -25,8 +25,8 @@ class VolumeWatch {
 
   // Seconds that ended after this Unix time, the newest last.
   std::vector<CommitSecond> SecondsAfter(const std::string& volume, int64_t t_ms) const;
-  // Adds to a description what only time tells: refills, and when epochs began.
-  void AddTo(v1::VolumeState& described) const;
+  // Adds to the description of `status` what only time tells: refills, and when epochs began.
+  void AddTo(const VolumeStatus& status, v1::VolumeState& described);
 
  private:
   struct Watched {
@@ -39,6 +39,7 @@ class VolumeWatch {
     Refills refills;
     std::map<uint32_t, int64_t> epochs;  // by number: when they began, in Unix time
   };
+  static void NoteEpoch(const VolumeStatus& status, Watched& watched);
   static void LookAt(const std::shared_ptr<Volume>& volume, Instant now, int64_t wall_ms,
                      Watched& watched);
 

@@ -60,7 +60,7 @@ grpc::Status ComputeService::Describe(grpc::ServerContext*, const v1::ComputeDes
     v1::VolumeState* volume = answer->add_volumes();
     Tell(status, volume);
     if (status.name == ask->history_of()) TellSteps(status, volume->mutable_history());
-    watch_.AddTo(*volume);
+    watch_.AddTo(status, *volume);
   }
   TellLeases(*answer);
   return grpc::Status::OK;

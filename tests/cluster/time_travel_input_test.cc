@@ -86,6 +86,13 @@ TEST_F(TimeTravelInput, WhatLiesBeforeTheFirstCommitOrIsYetToCome) {
   RefusesPlace("2099-01-31T12:00:00Z", kFailed, absl::StrCat("is yet to come; ", kRange));
 }
 
+TEST_F(TimeTravelInput, WhenAnEpochBeganItsFirstCommitWasYetToCome) {
+  nlohmann::json epoch = cluster_->Run({"history", "main", "--json"}).Json()["tree"];
+  while (!epoch["children"].empty()) epoch = nlohmann::json(epoch["children"].back());
+  const Outcome page = cluster_->Run({"page", "main", "0", "--at", epoch["began_time"]});
+  EXPECT_THAT(page.out, HasSubstr("text 4")) << epoch << page.Said();
+}
+
 TEST_F(TimeTravelInput, LsnsThatNoHistoryHas) {
   const auto none = absl::StrCat("is in none of its histories; ", kRange);
   RefusesPlace("7", kFailed, none);            // after the branch's end

@@ -66,7 +66,7 @@ class WatchedVolume : public unit::IdleVolume {
 class Watch : public testing::Test {
  protected:
   void Look(int64_t ms) { watch_.Look({{"main", volume_}}, At(ms), Wall(ms)); }
-  v1::VolumeState Described() const {
+  v1::VolumeState Described() {
     v1::VolumeState described;
     described.set_name("main");
     described.set_timeline(kTimeline.value());
@@ -78,10 +78,10 @@ class Watch : public testing::Test {
       step->set_epoch_number(epoch);
       step->set_timeline(kTimeline.value());
     }
-    watch_.AddTo(described);
+    watch_.AddTo(volume_->status_, described);
     return described;
   }
-  v1::SegmentRefill N1() const { return Described().pgs(0).segments(0).refill(); }
+  v1::SegmentRefill N1() { return Described().pgs(0).segments(0).refill(); }
 
   std::shared_ptr<WatchedVolume> volume_ = std::make_shared<WatchedVolume>();
   VolumeWatch watch_;
@@ -209,12 +209,21 @@ TEST_F(Watch, ASegmentThatIsAMomentBehindWasNotAway) {
 }
 
 TEST_F(Watch, EpochsHaveTheirBeginning) {
+  volume_->status_.epoch_began = Wall(650);
   Look(700);
   volume_->status_.epoch.number = 3;
+  volume_->status_.epoch_began = Wall(850);
   Look(900);
   const v1::VolumeState described = Described();
   EXPECT_EQ(described.history().steps(0).began_ms(), 0) << "it began before this process";
-  EXPECT_EQ(described.history().steps(1).began_ms(), 700);
+  EXPECT_EQ(described.history().steps(1).began_ms(), 650);
+}
+
+TEST_F(Watch, AnEpochHasTheSameBeginningBeforeAndAfterTheNextLook) {
+  volume_->status_.epoch_began = Wall(650);
+  EXPECT_EQ(Described().history().steps(1).began_ms(), 650);
+  Look(700);
+  EXPECT_EQ(Described().history().steps(1).began_ms(), 650);
 }
 
 }  // namespace
