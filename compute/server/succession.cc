@@ -17,6 +17,8 @@ constexpr Duration kFirstTakeoverPause = Duration::Millis(10);
 constexpr Duration kLongestTakeoverPause = Duration::Millis(250);
 // When nodes come back, a living writer gets this long to reach them before a standby asks them.
 constexpr Duration kTimeToRecover = Duration::Seconds(2);
+// A standby that goes first may reach enough nodes to read a name, and too few to write.
+constexpr Duration kLongestYield = Duration::Seconds(10);
 constexpr Duration kPulseEvery = Duration::Millis(500);
 constexpr Duration kHeartbeatsMissed = Duration::Millis(2500);
 constexpr Duration kCommitStuck = Duration::Millis(1500);
@@ -37,7 +39,8 @@ bool IsReplacedBy(const std::vector<ServedVolume>& own, const v1::ComputeRole& p
   return false;
 }
 
-bool YieldsTo(const std::string& id, const PeerRoles& peers) {
+bool YieldsTo(const std::string& id, const PeerRoles& peers, Duration waited) {
+  if (waited >= kLongestYield) return false;
   return std::ranges::any_of(peers, [&id](const auto& peer) {
     const auto& [other, role] = peer;
     return role.standby() && (role.taking_over() || (other < id && role.reaches_nodes()));
@@ -103,11 +106,9 @@ void Succession::Follow(const std::string& id, const v1::ComputeRole& role) {
     inheritance_.push_back(
         {volume.name(), TimelineId(volume.timeline()), volume.epoch_number(), volume.kept()});
   }
-  // The cluster's own volume opens first.
-  std::stable_partition(
-      inheritance_.begin(), inheritance_.end(), [this](const ServedVolume& volume) {
-        return !options_.volumes.empty() && volume.name == options_.volumes.front();
-      });
+  if (role.well() || first_.empty())
+    first_ = options_.volumes.empty() ? "" : options_.volumes.front();
+  std::ranges::rotate(inheritance_, std::ranges::find(inheritance_, first_, &ServedVolume::name));
   if (!role.well()) return;
   unwell_since_.reset();
   pause_ = kFirstTakeoverPause;
@@ -140,8 +141,9 @@ Duration Succession::StandByOnce(const std::stop_token& stop) {
     return kLongestTakeoverPause;
   }
   if (!unwell_since_.has_value()) unwell_since_ = MonotonicNow();
-  const bool may_recover = writer_answers_ && MonotonicNow() - *unwell_since_ < kTimeToRecover;
-  if (!may_recover && !YieldsTo(options_.id, roles)) TakeOver(stop);
+  const Duration waited = MonotonicNow() - *unwell_since_;
+  const bool may_recover = writer_answers_ && waited < kTimeToRecover;
+  if (!may_recover && !YieldsTo(options_.id, roles, waited)) TakeOver(stop);
   return std::exchange(pause_, std::min(pause_ * 2, kLongestTakeoverPause));
 }
 
@@ -167,7 +169,13 @@ void Succession::TakeOver(const std::stop_token& stop) {
   taking_over_ = false;
   if (!taken.ok()) {
     const std::string why(taken.message());
-    return SayOnce(absl::StrCat("no takeover yet: ", why.substr(0, why.find(": it was heard"))));
+    const size_t heard = why.find(": it was heard");
+    // One volume that cannot open must not keep the others closed.
+    if (heard == std::string::npos && inheritance_.size() > 1) {
+      std::ranges::rotate(inheritance_, std::next(inheritance_.begin()));
+      first_ = inheritance_.front().name;
+    }
+    return SayOnce(absl::StrCat("no takeover yet: ", why.substr(0, heard)));
   }
   pulse_ = {.received = 0, .received_at = MonotonicNow(), .vdl = {}, .durable_at = MonotonicNow()};
   SayOnce(absl::StrCat(options_.id, " is the writer now", writer_.empty() ? "" : ", after ",

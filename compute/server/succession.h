@@ -29,8 +29,8 @@ namespace hexad::compute {
 // Whether `peer` has taken the place of the writer that serves `own`. Of two writers with a volume
 // in common, at most one is replaced by the other.
 bool IsReplacedBy(const std::vector<ServedVolume>& own, const v1::ComputeRole& peer);
-// Whether the standby `id` leaves the takeover to one of these peers.
-bool YieldsTo(const std::string& id, const PeerRoles& peers);
+// Whether the standby `id` leaves the takeover to one of these peers, after so long without a writer.
+bool YieldsTo(const std::string& id, const PeerRoles& peers, Duration waited);
 
 struct SuccessionOptions {
   std::string id;
@@ -73,6 +73,7 @@ class Succession {
   bool writer_answers_ = false;
   uint64_t writer_changes_ = 0;
   std::vector<ServedVolume> inheritance_;
+  std::string first_;  // of those to open: the cluster's own volume, unless that has failed
   std::optional<Instant> unwell_since_;  // the writer, while this standby reaches the nodes
   Duration pause_;
   std::string said_;

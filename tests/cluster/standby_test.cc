@@ -12,6 +12,8 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
+#include <iterator>
+#include <set>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
@@ -19,6 +21,7 @@
 #include "launcher/admin_client.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/wait.h"
+#include "launcher/picture.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/cluster/sql_load.h"
 
@@ -180,6 +183,30 @@ TEST_F(Standby, OneOfTwoTakesEveryVolumeThatTheWriterServedAndNoOther) {
   ExpectNothingLost();
   Do({"down"});
   EXPECT_THAT(launcher().LastLogLines("compute", 100), testing::Not(HasSubstr("the writer now")));
+}
+
+TEST_F(Standby, AVolumeWithoutAWriteQuorumDoesNotKeepTheOthersClosed) {
+  if (!IsLong()) GTEST_SKIP() << "it waits for an opening to time out: HEXAD_LONG=1";
+  launcher::ClusterRequest request;
+  request.nodes = 12;
+  request.standbys = 1;
+  cluster_.emplace(request);
+  const auto nodes_of = [&](const std::string& name) {
+    const launcher::ClusterPicture cluster = launcher::Look(launcher());
+    const auto volume = std::ranges::find(cluster.volumes, name, &launcher::VolumePicture::name);
+    std::set<std::string> nodes;
+    for (const auto& segment : volume->pgs.at(0).segments) nodes.insert(segment.node);
+    return nodes;
+  };
+  Do({"volume", "create", "other"});
+  Do({"sql", "other", "-c", "create table t (a integer)"});
+  std::vector<std::string> lost;
+  std::ranges::set_difference(nodes_of("main"), nodes_of("other"), std::back_inserter(lost));
+  ASSERT_GE(lost.size(), 3u) << "a new volume goes to the emptiest nodes";
+  for (size_t i = 0; i < 3; ++i) Do({"kill", lost[i]});
+  Do({"kill", "compute"});
+  ASSERT_NO_FATAL_FAILURE(Await("volume other", [&] { return EpochOf("other") != 0; }));
+  Do({"sql", "other", "-c", "insert into t values (1)"});
 }
 
 TEST_F(Standby, NobodyTakesOverFromAWriterUnderFullLoad) {
