@@ -149,11 +149,24 @@ RepairState Repairer::Suppose(ClusterView view, NodeOrders orders) const {
   return Assess(std::move(view), copy, calls_->port().Now());
 }
 
+// Registers lie on different nodes: one that cannot be reached must not keep the others waiting.
+std::vector<RepairStep> Repairer::StuckOnesLast(std::vector<RepairStep> steps) {
+  std::vector<std::string> still_stuck;
+  for (std::string& stuck : stuck_) {
+    const auto step = std::ranges::find(steps, stuck, [](const auto& s) { return Describe(s); });
+    if (step == steps.end()) continue;
+    std::rotate(step, std::next(step), steps.end());
+    still_stuck.push_back(std::move(stuck));
+  }
+  stuck_ = std::move(still_stuck);
+  return steps;
+}
+
 RepairTurn Repairer::Turn() {
   RepairTurn turn{Look(), {}, {}};
   if (calls_->stopped()) return turn;
   TakeOrderSteps(*calls_, turn);
-  for (const RepairStep& step : turn.state.plan.steps) {
+  for (const RepairStep& step : StuckOnesLast(turn.state.plan.steps)) {
     if (const auto* decide = std::get_if<DecideStep>(&step)) {
       turn.taken.push_back({step, Decide(*decide)});
     } else if (const auto* heal = std::get_if<HealStep>(&step)) {
@@ -164,7 +177,10 @@ RepairTurn Repairer::Turn() {
       continue;
     }
     // The remaining steps would each wait as long, and then act on old reports.
-    if (absl::IsUnavailable(turn.taken.back().status)) break;
+    if (!absl::IsUnavailable(turn.taken.back().status)) continue;
+    std::erase(stuck_, Describe(step));
+    stuck_.push_back(Describe(step));
+    break;
   }
   turn.pause = PauseAfter(turn);
   return turn;

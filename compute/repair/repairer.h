@@ -57,6 +57,7 @@ class Repairer {
   class Laggards;
 
   std::map<NodeId, quorum::DiskReport> AskForReports(const std::map<NodeId, AzId>& nodes);
+  std::vector<RepairStep> StuckOnesLast(std::vector<RepairStep> steps);
   absl::Status Decide(const DecideStep& step);
   absl::Status Finish(const FinishOrderStep& step);
   Duration PauseAfter(const RepairTurn& turn);
@@ -66,6 +67,7 @@ class Repairer {
   RepairWatch watch_;
   const std::shared_ptr<Laggards> laggards_;
   std::vector<std::string> last_steps_;  // of the last turn, described
+  std::vector<std::string> stuck_;       // steps that ended a turn, described; the latest last
 };
 
 }  // namespace hexad::compute

@@ -37,6 +37,15 @@ Lsn LackedAfter(const WantedTimeline& wanted, const SegmentTimelines& here) {
   return lowest;
 }
 
+MemberSet UndamagedAndBegun(const WantedTimeline& wanted) {
+  MemberSet members;
+  for (const Holder& holder : wanted.holders) {
+    const bool has_begun = holder.told.begun.path.epoch() == wanted.path.path.epoch();
+    if (has_begun && !holder.told.damaged) members.Add(holder.member);
+  }
+  return members;
+}
+
 WantedTimeline Merge(TimelineId id, const std::vector<Holder>& holders,
                      const SegmentTimelines& here, const TargetRules& rules) {
   WantedTimeline wanted;
@@ -60,8 +69,10 @@ WantedTimeline Merge(TimelineId id, const std::vector<Holder>& holders,
   }
   wanted.promised = std::max(wanted.promised, wanted.path.path.epoch());
   // What lies below a fork was brought to a write quorum before anybody began there. After a lost
-  // quorum the disks that had it may be gone.
-  if (rules.tellers.has_value()) wanted.scl = wanted.path.fork_tail();
+  // quorum the disks that had it may be gone, which later fills learn from those that have begun.
+  if (rules.tellers.has_value() && !rules.tellers->SatisfiedBy(UndamagedAndBegun(wanted))) {
+    wanted.scl = wanted.path.fork_tail();
+  }
   for (const Holder& holder : holders) {
     wanted.scl = std::max(wanted.scl, wanted.path.SclFrom(holder.told.begun, holder.told.scl));
     if (holder.told.begun.path.epoch() != wanted.path.path.epoch()) continue;

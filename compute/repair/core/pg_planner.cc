@@ -101,6 +101,10 @@ void PgPlanner::Begin(int place, Cause cause) {
     Wait(Reason::kThirdChange, now_.members[place].node);
     return;
   }
+  if (now_.members.size() == quorum::kMaxMembers) {
+    Wait(Reason::kMostMembers, now_.members[place].node);
+    return;
+  }
   const auto disk = FindDisk(place);
   if (!disk.has_value() || !MayDecide()) return;
   auto next = quorum::StartFilling(now_, place, *disk);

@@ -106,6 +106,9 @@ std::string WaitText(const RepairWait& wait) {
       return StrCat(other, " fills for ", node, " after one of its ", wait.have, " changes");
     case Reason::kThirdChange:
       return StrCat(node, " is replaced after one of the two changes that are under way");
+    case Reason::kMostMembers:
+      return StrCat(node, " cannot be replaced while its PG has ", quorum::kMaxMembers,
+                    " members, joining disks included");
     case Reason::kFilling:
       return StrCat(other, " fills, ", wait.fill.pages_left, " of ", wait.fill.pages,
                     " pages are left", wait.fill.trouble.empty() ? "" : "; ", wait.fill.trouble);

@@ -70,6 +70,7 @@ struct RepairWait {
     kNoDisk,  // `az` has no other node with `bytes` free; or `other`, which an order names, is unfit
     kQueued,       // the joining node `other` has `have` unfinished changes
     kThirdChange,  // two other places of the PG are changing
+    kMostMembers,  // a joining disk would be one too many
     kFilling,      // `other` copies: `fill`. A member that fills after a lost quorum is both nodes
     kEmpty,        // it missed the PG's creation; the next opening of the volume makes its segment
     // No `pg`.

@@ -412,6 +412,24 @@ TEST_F(FillTest, AfterALostQuorumDoesWithoutLogBelowAForkThatNoSurvivorHas) {
   FillFromOneSurvivor();
 }
 
+// As `hexad recover --unsafe` leaves a volume that is gone.
+TEST_F(FillTest, ALaterFillDoesWithoutLogBelowAForkThatNoMemberHas) {
+  const auto path = node(0).First().Fork(Epoch(2), last_.Plus(9), last_.Plus(99), last_.Plus(9));
+  for (int i = 0; i < kJoining; ++i) node(i).Ask(quorum::Begin{To(Epoch(2)), path, std::nullopt});
+  StartFilling();
+  ASSERT_TRUE(CatchUp()) << Progress()->trouble;
+  CountBoth();
+  ASSERT_TRUE(BecomeWhole()) << Progress()->trouble;
+  EXPECT_EQ(joining().core->Describe(joining().now).at(0).scl, last_);
+}
+
+TEST_F(FillTest, WaitsForLogBelowAForkThatOneMemberHasBegun) {
+  BeginAtSurvivor(node(0).First().Fork(Epoch(2), last_.Plus(9), last_.Plus(99), last_.Plus(9)));
+  StartFilling();
+  CountBoth();
+  EXPECT_FALSE(BecomeWhole());
+}
+
 TEST_F(FillTest, AfterALostQuorumDoesWithoutABranchThatNoSurvivorHas) {
   const quorum::PgPath first = node(0).First();
   const quorum::ForkPoint end{last_.Plus(9), last_.Plus(9)};

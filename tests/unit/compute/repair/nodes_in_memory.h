@@ -51,6 +51,7 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
   std::function<void(const NodeId&, const BallotAsk&)> before_vote;
   std::function<void(const NodeId&, const DiskOrder&)> before_order;
   std::function<void(quorum::DiskReport&)> edit_report;
+  std::string unreachable_key;  // no vote on it is answered
 
   Instant Now() const override { return now_; }
   std::shared_ptr<Event> NewEvent() override { return std::make_shared<Flag>(now_); }
@@ -70,7 +71,7 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
   }
   void Vote(const NodeId& node, const BallotAsk& ask, Duration, Done<RegisterVote> done) override {
     if (before_vote) before_vote(node, ask);
-    if (hanging_.contains(node)) return;
+    if (hanging_.contains(node) || ask.key == unreachable_key) return;
     const auto vote = Ask<storage_node::RegisterDone>(
         node, storage_node::RegisterAsked{{}, cluster(), ask.key, ask.ballot, ask.value});
     if (!vote.status.ok()) return done(vote.status);

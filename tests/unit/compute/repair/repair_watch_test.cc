@@ -389,6 +389,18 @@ TEST_F(RepairWatchTest, TwoPlacesChangeOneAfterTheOtherAndAThirdWaits) {
   ExpectOnlyWaiting(Reason::kThirdChange);
 }
 
+TEST_F(RepairWatchTest, FifteenCopiesChangeOneAtATime) {
+  for (int n = 7; n <= 15; ++n) {
+    AddNode(n, std::string(1, static_cast<char>('a' + n % 3)));
+    first_.members.push_back(MemberOf(n));
+  }
+  first_.write = 10;
+  Install(first_);
+  for (const int n : {5, 6}) Wipe(n);
+  Install(Decision().next);
+  ExpectOnlyWaiting(Reason::kMostMembers);
+}
+
 TEST_F(RepairWatchTest, ADiskJoinsFourPgsAtOnceAndTheWeakestFirst) {
   for (uint64_t id = 2; id <= 6; ++id) {
     first_.pg = PgId(id);

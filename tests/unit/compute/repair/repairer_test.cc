@@ -162,6 +162,22 @@ TEST_F(RepairerTest, AMembershipThatADeadDeciderLeftIsInstalledInstead) {
   EXPECT_EQ(Get(MembersKey(first.pg)), proto::EncodeMembership(left));
 }
 
+TEST_F(RepairerTest, ARegisterThatCannotBeReachedDoesNotHoldUpTheNextPg) {
+  const quorum::Membership first = PretendPg();
+  nodes_->edit_report = [with_first = nodes_->edit_report](quorum::DiskReport& disk) {
+    with_first(disk);
+    if (disk.segments.size() != 1) return;
+    disk.segments.push_back(disk.segments.front());
+    disk.segments.back().membership.pg = PgId(2);
+  };
+  nodes_->Swap(6, nullptr);
+  nodes_->unreachable_key = MembersKey(first.pg);
+  Repairer repairer(nodes_);
+  for (int turn = 0; turn < 4; ++turn) repairer.Turn();
+  EXPECT_EQ(Get(MembersKey(first.pg)), "");
+  EXPECT_TRUE(proto::DecodeMembership(Get(MembersKey(PgId(2)))).ok());
+}
+
 TEST_F(RepairerTest, LookingAndSupposingChangeNothing) {
   PretendPg();
   Repairer repairer(nodes_);
