@@ -223,6 +223,7 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const Launcher& launcher,
                    {"--epoch-file", absl::StrCat(dir.folder(), "/pids/", name, ".epoch")});
   }
   if (spec.hidden) command.emplace_back("--private");
+  if (spec.pauses_syncs) command.emplace_back("--pause-syncs");
   if (spec.force) command.emplace_back("--force");
   if (!spec.user.empty()) command.insert(command.end(), {"--as", spec.user});
   if (!spec.command.empty()) {

@@ -43,6 +43,8 @@ struct Engine {
   bool checks_files = false;
   // A clone overrides these, where its parent's options name them.
   std::vector<Setting> in_a_clone = {};
+  // Its commits share syncs, but it cannot wait for more of them: its mount does.
+  bool pauses_syncs = false;
 
   bool IsInstalled() const;
   std::vector<std::string> OptionsOfClone(const std::vector<std::string>& of_parent) const;

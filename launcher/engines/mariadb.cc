@@ -71,6 +71,7 @@ Engine Mariadb() {
         return {"mariadb-check", "--no-defaults", "--host=127.0.0.1", absl::StrCat("--port=", port),
                 "--user=root",   "--check",       "--extended",       "--all-databases"};
       },
+      .pauses_syncs = true,
   };
 }
 

@@ -95,7 +95,8 @@ absl::StatusOr<MountSpec> MountOf(const Launcher& launcher, const Engine& engine
                                                       .temporary = temporary,
                                                       .port = PortOf(server),
                                                       .options = server.options}),
-                   .serves = engine.name};
+                   .serves = engine.name,
+                   .pauses_syncs = engine.pauses_syncs};
 }
 
 // What the script refuses, in its own words since its start, which began at this byte of the log:

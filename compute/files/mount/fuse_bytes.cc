@@ -58,7 +58,8 @@ void WriteBytes(fuse_req_t request, fuse_ino_t file, const char* bytes, size_t s
 }
 
 void Sync(fuse_req_t request, fuse_ino_t, int, fuse_file_info*) {
-  Asked(request).Sync([request](int error) { fuse_reply_err(request, error); });
+  Asked(request).Sync([request](int error) { fuse_reply_err(request, error); },
+                      fuse_req_ctx(request)->pid);
 }
 
 // Each close(), that of a process which ends as well: its write() calls have returned.

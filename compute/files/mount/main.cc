@@ -25,6 +25,7 @@
 #include "compute/files/mount/opened_volume.h"
 #include "compute/files/mount/owned_command.h"
 #include "compute/files/mount/serving.h"
+#include "compute/files/mount/sync_pause.h"
 #include "compute/files/mount/write_calls.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
@@ -39,6 +40,7 @@ struct Flags {
   uint64_t at = 0;
   std::string folder;
   bool is_private = false;
+  bool pauses_syncs = false;
   std::string user;
   uint64_t most_pages = MountOptions().most_pages;
   std::string end_file;
@@ -90,6 +92,10 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   MountOptions options;
   options.most_pages = flags.most_pages;
   options.write_calls = WriteCallsOf;
+  if (flags.pauses_syncs) {
+    options.before_sync = [pause = std::make_shared<SyncPause>(SyncPause::ThisMachine())](
+                              pid_t thread) { pause->Before(thread); };
+  }
   if (opened->view != nullptr) options.read_point = opened->view->read_point();
   auto* files = new MountedFiles(opened->volume, options, [events](const absl::Status& why) {
     {
@@ -171,6 +177,8 @@ int main(int argc, char** argv) {
   const CLI::Option* at =
       app.add_option("--at", flags.at, "show the files as of this LSN, to read only");
   app.add_flag("--private", flags.is_private, "only the command sees the files");
+  app.add_flag("--pause-syncs", flags.pauses_syncs,
+               "while the processors are crowded, a sync waits up to 10 ms");
   app.add_option("--as", flags.user, "the user that the command runs as");
   app.add_flag("--force", flags.open.force, "take the volume away from another writer");
   app.add_option("--epoch-file", flags.open.epoch_file,

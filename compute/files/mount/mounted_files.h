@@ -57,6 +57,8 @@ struct MountOptions {
   std::function<Instant()> clock = SteadyNow;  // the simulator has its own
   // As write_calls.h, for parts that come with a count.
   std::function<std::optional<uint64_t>(pid_t thread)> write_calls;
+  // As sync_pause.h. It alone may make a thread wait, and gets no lock with it.
+  std::function<void(pid_t thread)> before_sync;
 };
 
 // What operations work on, under one mutex.
@@ -93,7 +95,7 @@ class MountedFiles {
 
   // Told 0 when everything that was answered before this call is durable, or EIO.
   using Synced = std::function<void(int error)>;
-  void Sync(Synced done);
+  void Sync(Synced done, pid_t thread = 0);
   // This thread asks for something else than to write: see write_parts.h.
   void Heard(pid_t thread);
 

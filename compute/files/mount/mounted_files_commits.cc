@@ -117,7 +117,8 @@ void MountedFiles::Heard(pid_t thread) {
   if (order) OrderNext();
 }
 
-void MountedFiles::Sync(Synced done) {
+void MountedFiles::Sync(Synced done, pid_t thread) {
+  if (options_.before_sync) options_.before_sync(thread);
   CountCalls();
   absl::ReleasableMutexLock lock(&mutex_);
   if (!is_over_ && state_.files.changed_bytes() > 0) {
