@@ -75,8 +75,9 @@ absl::Status Floor::StartNode(const FloorOptions& options, int index) {
   const std::string binary = options.node_binary.empty() ? BinaryBeside() : options.node_binary;
   const std::string folder = absl::StrCat(folder_, "/", index);
   const std::string fsync = options.fsync ? "--fsync" : "--no-fsync";
-  const char* arguments[] = {binary.c_str(), "node",        "--folder",
-                             folder.c_str(), fsync.c_str(), nullptr};
+  const char* pages = options.pages ? "--pages" : "--no-pages";
+  const char* arguments[] = {binary.c_str(), "node", "--folder", folder.c_str(),
+                             fsync.c_str(),  pages,  nullptr};
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) {
     return absl::ResourceExhaustedError(absl::StrCat("pipe: ", std::strerror(errno)));

@@ -27,6 +27,7 @@ struct FloorOptions {
   std::string node_binary;  // hexad-bench-floor; empty: the one beside the running program
   std::string folder;       // for the six databases; made, and removed at the end
   bool fsync = true;        // false: what the disk costs
+  bool pages = false;       // true: what keeping each byte under its page costs at the least
   int nodes = 6;            // 1: a plain copy between two processes
 };
 

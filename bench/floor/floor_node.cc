@@ -17,16 +17,20 @@
 #include "rocksdb/file_system.h"
 #include "rocksdb/write_batch.h"
 #include "storage-node/store/rocksdb_tuning.h"
+#include "storage-node/store/store_format.h"
 #include "storage-node/store/wal_file_system.h"
 
 namespace hexad::floor {
 namespace {
 
 constexpr int kMaxMessageBytes = 8 * 1024 * 1024;
+constexpr uint64_t kPages = 4096;  // as `hexad bench write` has
 
 class FloorNode {
  public:
-  explicit FloorNode(const FloorNodeOptions& options) { write_options_.sync = options.fsync; }
+  explicit FloorNode(const FloorNodeOptions& options) : keeps_pages_(options.pages) {
+    write_options_.sync = options.fsync;
+  }
 
   // The same log as a storage node's: see StoreOptions::direct_log.
   absl::Status Open(const std::string& folder) {
@@ -49,6 +53,7 @@ class FloorNode {
     if (!status.ok()) return absl::InternalError(status.ToString());
     db_.reset(db);
     log_ = families[storage_node::kLogFamily];
+    pages_ = families[storage_node::kPagesFamily];
     return absl::OkStatus();
   }
 
@@ -145,9 +150,17 @@ class FloorNode {
       const uint64_t key[3] = {0, 0, __builtin_bswap64(sequence)};
       batch_.Put(log_, rocksdb::Slice(reinterpret_cast<const char*>(key), sizeof key),
                  rocksdb::Slice(bytes.data(), bytes.size()));
+      if (keeps_pages_) PutAsPage(sequence, bytes);
       stream.durable = sequence;
     }
     touched_.push_back(&stream);
+  }
+
+  // As a coalescing writes them, page after page; but nothing is read, applied or checked.
+  void PutAsPage(uint64_t sequence, std::string_view bytes) {
+    const PageNo page(static_cast<uint32_t>(sequence % kPages));
+    batch_.Put(pages_, storage_node::VersionKey(PgId(1), page, TimelineId(1), Lsn(sequence)),
+               rocksdb::Slice(bytes.data(), bytes.size()));
   }
 
   void Answer(Stream& stream) {
@@ -158,12 +171,14 @@ class FloorNode {
     stream.io.Write(grpc::ByteBuffer(&slice, 1), &stream.write);
   }
 
+  const bool keeps_pages_;
   const std::shared_ptr<storage_node::WalFileSystem> wal_ =
       std::make_shared<storage_node::WalFileSystem>(rocksdb::FileSystem::Default());
   const std::unique_ptr<rocksdb::Env> env_ = rocksdb::NewCompositeEnv(wal_);
   rocksdb::WriteOptions write_options_;
   std::unique_ptr<rocksdb::DB> db_;
   rocksdb::ColumnFamilyHandle* log_ = nullptr;
+  rocksdb::ColumnFamilyHandle* pages_ = nullptr;
   rocksdb::WriteBatch batch_;
   std::vector<Stream*> touched_;
   std::vector<std::unique_ptr<Stream>> streams_;

@@ -10,6 +10,7 @@ namespace hexad::floor {
 struct FloorNodeOptions {
   std::string folder;
   bool fsync = true;
+  bool pages = false;
 };
 
 // Listens on a free port of 127.0.0.1, writes it to stdout as a decimal line, and serves until the

@@ -115,11 +115,13 @@ int main(int argc, char** argv) {
   FloorLoad load;
   one->add_option("--boxcar-bytes", load.boxcar_bytes)->capture_default_str();
   one->add_option("--depth", load.depth, "boxcars in flight")->capture_default_str();
+  one->add_flag("--pages", options.pages, "write each boxcar a second time, as a page's version");
   one->add_option("--seconds", seconds, "how long")->check(CLI::Range(0.1, 3600.0));
   CLI::App* node = app.add_subcommand("node", "one of the six processes");
   hexad::floor::FloorNodeOptions node_options;
   node->add_option("--folder", node_options.folder)->required();
   node->add_flag("--fsync,!--no-fsync", node_options.fsync);
+  node->add_flag("--pages,!--no-pages", node_options.pages);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
