@@ -196,7 +196,7 @@ Fold PlanFold(const CoalescePlan& plan, const PageWork& work, const StoredPage& 
   fold.inherited = {uncut, work.inherited.end()};
   fold.begin = std::find_if(work.records.begin(), end, above(std::max(cut, covered.value_or(cut))));
   fold.split = std::find_if(fold.begin, end, above(merge_to));
-  Prefetch(fold.begin, fold.split);
+  Prefetch(fold.begin, end);
   bool begins = fold.base.empty() && fold.inherited.empty();
   for (auto record = fold.begin; record != fold.split; ++record) {
     fold.mergeable_bytes += record->bytes.size();
