@@ -27,7 +27,8 @@ add_subdirectory(cli)
 add_subdirectory(tests)
 add_subdirectory(bench)
 
-hexad_optimise_less(hexad_launcher hexad_engines hexad_cli hexad-compute hexad-mount hexad-storage-node)
+hexad_optimise_less(hexad_launcher hexad_launcher_repair hexad_recovery hexad_engines hexad_cli hexad-compute hexad-mount
+                    hexad-storage-node hexad_sim_main)
 
 # What people run; cluster-scripts/build makes this unless it is told more.
 add_custom_target(programs DEPENDS hexad hexad-storage-node hexad-compute hexad-mount hexad-sim

@@ -8,7 +8,7 @@ function(hexad_library name)
   hexad_compile_together(${name} APART ${ARG_APART} OWN_NAMES ${ARG_OWN_NAMES})
 endfunction()
 
-# hexad_compile_together(NAME APART ... OWN_NAMES ...): a target's sources are compiled a dozen at a time (HEXAD_TOGETHER),
+# hexad_compile_together(NAME APART ... OWN_NAMES ...): a target's sources are compiled two dozen at a time (HEXAD_TOGETHER),
 # which reads the headers once for all of them: 0.4 of the work. Those named by APART are not: their objects
 # are needed singly, or a name in their anonymous namespace is another source's as well ("redefinition of ..."
 # means that one is missing here). OWN_NAMES are names that many sources have for something of their own: each
@@ -44,9 +44,9 @@ function(hexad_compile_together name)
     return()
   endif()
   math(EXPR last "${count} - 1")
-  foreach(first RANGE 0 ${last} 12)
-    list(SUBLIST includes ${first} 12 dozen)
-    list(JOIN dozen "\n" text)
+  foreach(first RANGE 0 ${last} 24)
+    list(SUBLIST includes ${first} 24 group)
+    list(JOIN group "\n" text)
     set(together ${CMAKE_CURRENT_BINARY_DIR}/together/${name}_${first}.cc)
     file(CONFIGURE OUTPUT ${together} CONTENT "${text}\n" @ONLY)
     target_sources(${name} PRIVATE ${together})

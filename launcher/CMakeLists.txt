@@ -1,7 +1,8 @@
 # Runs a cluster on this machine: for the command line, and for tests/cluster.
 file(GLOB launcher_sources CONFIGURE_DEPENDS *.cc machine/*.cc look/*.cc)
 hexad_library(hexad_launcher SOURCES ${launcher_sources}
-              LINK hexad_process hexad_proto hexad_topology hexad_compute_host hexad_faults nlohmann_json::nlohmann_json)
+              LINK hexad_process hexad_proto hexad_topology hexad_compute_host hexad_faults nlohmann_json::nlohmann_json
+              OWN_NAMES Absolute kServeTimeout)
 target_compile_definitions(hexad_launcher PUBLIC HEXAD_VERSION="${PROJECT_VERSION}")
 
 # Repairs that a person orders: wipe, replace, hold, and nodes that come and go.

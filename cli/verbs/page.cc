@@ -88,7 +88,7 @@ absl::Status RunWrite(const Session& session, const PageOptions& options) {
   return absl::OkStatus();
 }
 
-absl::Status RunPage(const Session& session, const PageOptions& options) {
+absl::Status RunRead(const Session& session, const PageOptions& options) {
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
@@ -133,7 +133,7 @@ void AddPage(CLI::App& app, Session& session) {
       ->excludes("--at");
   verb->callback([&session, options] {
     session.run = [&session, options] {
-      return options->text.empty() ? RunPage(session, *options) : RunWrite(session, *options);
+      return options->text.empty() ? RunRead(session, *options) : RunWrite(session, *options);
     };
   });
 }

@@ -11,8 +11,12 @@ file(GLOB sim_core_sources CONFIGURE_DEPENDS
 add_library(hexad_sim_cores OBJECT ${sim_core_sources})
 target_link_libraries(hexad_sim_cores PRIVATE hexad_compute_vfs hexad_mounted_files hexad_repair hexad_storage_node_core)
 target_compile_definitions(hexad_sim_cores PRIVATE HEXAD_SIM)
-hexad_files_with_bugs(single_sources "^--- file ")
-hexad_compile_together(hexad_sim_cores APART ${single_sources})
+hexad_compile_together(hexad_sim_cores)
+if(HEXAD_BUGS)
+  # A planted bug's program has a source's functions twice, and the linker takes the first. That holds for callers
+  # in the same object only if the compiler expects it, as it does for a shared library.
+  target_compile_options(hexad_sim_cores PRIVATE -fPIC)
+endif()
 
 file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc)
 list(FILTER sim_sources EXCLUDE REGEX "(_test|/main|/heap)\\.cc$")

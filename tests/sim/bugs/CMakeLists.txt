@@ -1,6 +1,6 @@
 # The bug bank: hexad-sim with one planted bug each (docs/testing.md). A bug is a text file; its
-# program is hexad-sim's objects, but for one source, which comes from a changed copy. Nobody pays
-# for them who does not ask: ninja sim_bugs.
+# program is hexad-sim's objects behind a changed copy of one source, whose functions take the place of
+# theirs. Nobody pays for them who does not ask: ninja sim_bugs.
 add_executable(bug_bank bug_bank.cc)
 target_link_libraries(bug_bank PRIVATE hexad_flags Threads::Threads)
 
@@ -13,7 +13,6 @@ foreach(bug ${bugs})
   list(TRANSFORM files REPLACE "^--- file " "")
   list(REMOVE_DUPLICATES files)
   set(copies)
-  set(changed)
   foreach(file ${files})
     set(copy ${CMAKE_CURRENT_BINARY_DIR}/${name}/${file})
     add_custom_command(
@@ -22,10 +21,7 @@ foreach(bug ${bugs})
               -DOUT=${copy} -P ${CMAKE_CURRENT_SOURCE_DIR}/plant.cmake
       DEPENDS ${bug} ${PROJECT_SOURCE_DIR}/${file} plant.cmake)
     list(APPEND copies ${copy})
-    string(REPLACE "." "\\." object "/${file}.o")
-    list(APPEND changed "${object}")
   endforeach()
-  list(JOIN changed "|" changed)
   file(STRINGS ${bug} test REGEX "^test: ")
   if(test)  # a unit test's program, which finds the changed file before the library's
     string(REGEX REPLACE "^test: unit_([^ ]+) .*" "\\1" test "${test}")
@@ -40,13 +36,11 @@ foreach(bug ${bugs})
   add_library(bug-${name} OBJECT EXCLUDE_FROM_ALL ${copies})
   target_link_libraries(bug-${name} PRIVATE hexad_compute_vfs hexad_mounted_files hexad_repair hexad_storage_node_core)
   target_compile_definitions(bug-${name} PRIVATE HEXAD_SIM)
-  # It runs for a few seeds. It is linked last, so that inline functions come from the optimised objects.
-  target_compile_options(bug-${name} PRIVATE -O0 -g0)
+  target_compile_options(bug-${name} PRIVATE -O0 -g0) # it runs for a few seeds
   add_executable(hexad-sim-bug-${name} EXCLUDE_FROM_ALL
-                 $<TARGET_OBJECTS:hexad_sim_main> "$<FILTER:$<TARGET_OBJECTS:hexad_sim_cores>,EXCLUDE,${changed}>"
-                 $<TARGET_OBJECTS:bug-${name}>)
+                 $<TARGET_OBJECTS:hexad_sim_main> $<TARGET_OBJECTS:bug-${name}> $<TARGET_OBJECTS:hexad_sim_cores>)
   target_link_libraries(hexad-sim-bug-${name} PRIVATE hexad_sim_world CLI11::CLI11)
-  target_link_options(hexad-sim-bug-${name} PRIVATE -s)
+  target_link_options(hexad-sim-bug-${name} PRIVATE -s LINKER:--allow-multiple-definition)
   add_dependencies(sim_bugs hexad-sim-bug-${name})
 endforeach()
 
