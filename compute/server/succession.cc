@@ -17,8 +17,6 @@ constexpr Duration kFirstTakeoverPause = Duration::Millis(10);
 constexpr Duration kLongestTakeoverPause = Duration::Millis(250);
 // When nodes come back, a living writer gets this long to reach them before a standby asks them.
 constexpr Duration kTimeToRecover = Duration::Seconds(2);
-// A standby that goes first may reach enough nodes to read a name, and too few to write.
-constexpr Duration kLongestYield = Duration::Seconds(10);
 constexpr Duration kPulseEvery = Duration::Millis(500);
 constexpr Duration kHeartbeatsMissed = Duration::Millis(2500);
 constexpr Duration kCommitStuck = Duration::Millis(1500);
@@ -39,8 +37,7 @@ bool IsReplacedBy(const std::vector<ServedVolume>& own, const v1::ComputeRole& p
   return false;
 }
 
-bool YieldsTo(const std::string& id, const PeerRoles& peers, Duration waited) {
-  if (waited >= kLongestYield) return false;
+bool YieldsTo(const std::string& id, const PeerRoles& peers) {
   return std::ranges::any_of(peers, [&id](const auto& peer) {
     const auto& [other, role] = peer;
     return role.standby() && (role.taking_over() || (other < id && role.reaches_nodes()));
@@ -106,11 +103,14 @@ void Succession::Follow(const std::string& id, const v1::ComputeRole& role) {
     inheritance_.push_back(
         {volume.name(), TimelineId(volume.timeline()), volume.epoch_number(), volume.kept()});
   }
-  if (role.well() || first_.empty())
-    first_ = options_.volumes.empty() ? "" : options_.volumes.front();
-  std::ranges::rotate(inheritance_, std::ranges::find(inheritance_, first_, &ServedVolume::name));
+  // The cluster's own volume opens first.
+  std::stable_partition(
+      inheritance_.begin(), inheritance_.end(), [this](const ServedVolume& volume) {
+        return !options_.volumes.empty() && volume.name == options_.volumes.front();
+      });
   if (!role.well()) return;
   unwell_since_.reset();
+  unopened_.clear();
   pause_ = kFirstTakeoverPause;
   reaches_nodes_ = true;  // until a question to them fails
   SayOnce(absl::StrCat(options_.id, " is a standby of ", id));
@@ -133,47 +133,70 @@ Duration Succession::StandByOnce(const std::stop_token& stop) {
     if (role.well()) return Duration();
   }
   if (stop.stop_requested() || (writer_answers_ && inheritance_.empty())) return kPulseEvery;
-  const absl::Status found = FindFirstVolume();
-  reaches_nodes_ = found.ok();
-  if (!found.ok()) {
+  const absl::StatusOr<size_t> first = FindFirstVolume();
+  reaches_nodes_ = first.ok();
+  if (!first.ok()) {
     unwell_since_.reset();
     SayOnce("no writer is well, and too few nodes answer to take over");
     return kLongestTakeoverPause;
   }
   if (!unwell_since_.has_value()) unwell_since_ = MonotonicNow();
-  const Duration waited = MonotonicNow() - *unwell_since_;
-  const bool may_recover = writer_answers_ && waited < kTimeToRecover;
-  if (!may_recover && !YieldsTo(options_.id, roles, waited)) TakeOver(stop);
+  const bool may_recover = writer_answers_ && MonotonicNow() - *unwell_since_ < kTimeToRecover;
+  if (!may_recover && !YieldsTo(options_.id, roles)) TakeOver(*first, stop);
   return std::exchange(pause_, std::min(pause_ * 2, kLongestTakeoverPause));
 }
 
-// Leaves out volumes at the front that were dropped, or hold files by now.
-absl::Status Succession::FindFirstVolume() {
+// The first volume before `end` whose name can be read and whose opening has not failed. Leaves out
+// those on the way that were dropped, or hold files by now. 0 if nothing is left.
+absl::StatusOr<size_t> Succession::FindVolumeBefore(size_t end) {
+  absl::Status unread;
+  for (size_t at = 0; at < end;) {
+    const ServedVolume& volume = inheritance_[at];
+    const absl::Status found = unopened_.contains(volume.name)
+                                   ? absl::AbortedError("its opening has failed")
+                                   : volumes_.CheckExists(volume);
+    if (found.ok()) return at;
+    if (absl::IsNotFound(found) || absl::IsFailedPrecondition(found)) {
+      spdlog::info("not taken over: {}", std::string(found.message()));
+      inheritance_.erase(inheritance_.begin() + static_cast<ptrdiff_t>(at));
+      --end;
+    } else {
+      unread = found;
+      ++at;
+    }
+  }
+  return unread.ok() ? absl::StatusOr<size_t>(0) : unread;
+}
+
+// One volume that cannot open must not keep the others closed. But all standbys should contend for the
+// same one, so those before it are looked at again: their nodes may have come back meanwhile.
+absl::StatusOr<size_t> Succession::FindFirstVolume() {
   if (inheritance_.empty()) {
     for (const std::string& name : options_.volumes) inheritance_.push_back({name});
   }
-  while (!inheritance_.empty()) {
-    absl::Status found = volumes_.CheckExists(inheritance_.front());
-    if (!absl::IsNotFound(found) && !absl::IsFailedPrecondition(found)) return found;
-    spdlog::info("not taken over: {}", std::string(found.message()));
-    inheritance_.erase(inheritance_.begin());
-  }
-  return absl::OkStatus();
+  const absl::StatusOr<size_t> first = FindVolumeBefore(inheritance_.size());
+  if (!first.ok()) unopened_.clear();
+  if (!first.ok() || *first == 0) return first;
+  const size_t from_end = inheritance_.size() - *first;
+  const absl::StatusOr<size_t> earlier = FindVolumeBefore(*first);
+  return earlier.value_or(inheritance_.size() - from_end);
 }
 
-void Succession::TakeOver(const std::stop_token& stop) {
+void Succession::TakeOver(size_t first, const std::stop_token& stop) {
+  std::vector<ServedVolume> volumes = inheritance_;
+  std::ranges::rotate(volumes, volumes.begin() + static_cast<ptrdiff_t>(first));
   const Instant began = MonotonicNow();
   taking_over_ = true;
   well_until_ = Instant::Never();  // until its first pulse, should it become the writer
-  const absl::Status taken = volumes_.TakeOver(inheritance_, stop);
+  const absl::Status taken = volumes_.TakeOver(volumes, stop);
   taking_over_ = false;
   if (!taken.ok()) {
     const std::string why(taken.message());
     const size_t heard = why.find(": it was heard");
-    // One volume that cannot open must not keep the others closed.
-    if (heard == std::string::npos && inheritance_.size() > 1) {
-      std::ranges::rotate(inheritance_, std::next(inheritance_.begin()));
-      first_ = inheritance_.front().name;
+    if (heard == std::string::npos && volumes.size() > 1) {
+      unopened_.insert(volumes.front().name);
+    } else {
+      unopened_.clear();  // the writer may live: no other volume is tried behind its back
     }
     return SayOnce(absl::StrCat("no takeover yet: ", why.substr(0, heard)));
   }
@@ -185,6 +208,7 @@ void Succession::TakeOver(const std::stop_token& stop) {
   writer_answers_ = false;
   unwell_since_.reset();
   inheritance_.clear();
+  unopened_.clear();
 }
 
 // --- the writer ----------------------------------------------------------------------------------

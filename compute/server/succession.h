@@ -16,6 +16,7 @@
 #include <atomic>
 #include <functional>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <thread>
@@ -29,8 +30,8 @@ namespace hexad::compute {
 // Whether `peer` has taken the place of the writer that serves `own`. Of two writers with a volume
 // in common, at most one is replaced by the other.
 bool IsReplacedBy(const std::vector<ServedVolume>& own, const v1::ComputeRole& peer);
-// Whether the standby `id` leaves the takeover to one of these peers, after so long without a writer.
-bool YieldsTo(const std::string& id, const PeerRoles& peers, Duration waited);
+// Whether the standby `id` leaves the takeover to one of these peers.
+bool YieldsTo(const std::string& id, const PeerRoles& peers);
 
 struct SuccessionOptions {
   std::string id;
@@ -55,8 +56,10 @@ class Succession {
 
   bool FollowsWellWriter(const std::stop_token& stop);
   void Follow(const std::string& id, const v1::ComputeRole& role);
-  absl::Status FindFirstVolume();
-  void TakeOver(const std::stop_token& stop);
+  // Places in inheritance_.
+  absl::StatusOr<size_t> FindVolumeBefore(size_t end);
+  absl::StatusOr<size_t> FindFirstVolume();
+  void TakeOver(size_t first, const std::stop_token& stop);
   void SayOnce(const std::string& line);
   void FeelPulse();
 
@@ -73,7 +76,7 @@ class Succession {
   bool writer_answers_ = false;
   uint64_t writer_changes_ = 0;
   std::vector<ServedVolume> inheritance_;
-  std::string first_;  // of those to open: the cluster's own volume, unless that has failed
+  std::set<std::string> unopened_;  // of those: their opening has failed, and the next one is tried
   std::optional<Instant> unwell_since_;  // the writer, while this standby reaches the nodes
   Duration pause_;
   std::string said_;

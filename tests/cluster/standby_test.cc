@@ -185,7 +185,7 @@ TEST_F(Standby, OneOfTwoTakesEveryVolumeThatTheWriterServedAndNoOther) {
   EXPECT_THAT(launcher().LastLogLines("compute", 100), testing::Not(HasSubstr("the writer now")));
 }
 
-TEST_F(Standby, AVolumeWithoutAWriteQuorumDoesNotKeepTheOthersClosed) {
+TEST_F(Standby, AVolumeWithoutAReadQuorumDoesNotKeepTheOthersClosed) {
   if (!IsLong()) GTEST_SKIP() << "it waits for an opening to time out: HEXAD_LONG=1";
   launcher::ClusterRequest request;
   request.nodes = 12;
@@ -202,8 +202,8 @@ TEST_F(Standby, AVolumeWithoutAWriteQuorumDoesNotKeepTheOthersClosed) {
   Do({"sql", "other", "-c", "create table t (a integer)"});
   std::vector<std::string> lost;
   std::ranges::set_difference(nodes_of("main"), nodes_of("other"), std::back_inserter(lost));
-  ASSERT_GE(lost.size(), 3u) << "a new volume goes to the emptiest nodes";
-  for (size_t i = 0; i < 3; ++i) Do({"kill", lost[i]});
+  ASSERT_GE(lost.size(), 4u) << "a new volume goes to the emptiest nodes";
+  for (size_t i = 0; i < 4; ++i) Do({"kill", lost[i]});
   Do({"kill", "compute"});
   ASSERT_NO_FATAL_FAILURE(Await("volume other", [&] { return EpochOf("other") != 0; }));
   Do({"sql", "other", "-c", "insert into t values (1)"});

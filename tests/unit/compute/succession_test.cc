@@ -44,13 +44,12 @@ TEST(Succession, TheLowestStandbyThatReachesTheNodesGoesFirst) {
   v1::ComputeRole standby;
   standby.set_standby(true);
   standby.set_reaches_nodes(true);
-  EXPECT_TRUE(YieldsTo("b", {{"a", standby}}, Duration()));
-  EXPECT_FALSE(YieldsTo("a", {{"b", standby}}, Duration()));
+  EXPECT_TRUE(YieldsTo("b", {{"a", standby}}));
+  EXPECT_FALSE(YieldsTo("a", {{"b", standby}}));
   standby.set_reaches_nodes(false);
-  EXPECT_FALSE(YieldsTo("b", {{"a", standby}}, Duration()));
+  EXPECT_FALSE(YieldsTo("b", {{"a", standby}}));
   standby.set_taking_over(true);
-  EXPECT_TRUE(YieldsTo("a", {{"b", standby}}, Duration())) << "an opening under way is not outbid";
-  EXPECT_FALSE(YieldsTo("a", {{"b", standby}}, Duration::Seconds(10))) << "but it may never end";
+  EXPECT_TRUE(YieldsTo("a", {{"b", standby}})) << "an opening under way is not outbid";
 }
 
 TEST(Succession, AListOfComputesWithAWrongLineIsRefused) {
