@@ -1,5 +1,5 @@
-// Ctrl-C (SIGINT) and SIGTERM as a question that long waits ask, and as a deadline for a verb that
-// does not ask.
+// Ctrl-C (SIGINT), SIGTERM and a terminal that closes (SIGHUP) as a question that long waits ask, and
+// as a deadline for a verb that does not ask.
 #pragma once
 
 #include <functional>

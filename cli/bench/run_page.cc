@@ -1,7 +1,10 @@
 #include "cli/bench/run_page.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cmath>
+#include <filesystem>
+#include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
@@ -102,7 +105,17 @@ std::string FormatPage(const RunPage& page) {
 }
 
 absl::Status WritePage(const RunPage& page, const std::string& file) {
-  return launcher::WriteFileAtomically(file, FormatPage(page));
+  return WriteReportFile(file, FormatPage(page));
+}
+
+absl::Status WriteReportFile(const std::string& file, const std::string& html) {
+  std::error_code absent;
+  const auto there = std::filesystem::symlink_status(file, absent);
+  if (!exists(there) || is_regular_file(there)) return launcher::WriteFileAtomically(file, html);
+  std::ofstream out(file);
+  out << html;
+  out.close();
+  return out ? absl::OkStatus() : absl::ErrnoToStatus(errno, "cannot write " + file);
 }
 
 }  // namespace hexad::cli

@@ -79,6 +79,8 @@ std::vector<std::pair<std::string, std::string>> MediansOf(const RunPage& page);
 
 std::string FormatPage(const RunPage& page);
 absl::Status WritePage(const RunPage& page, const std::string& file);
+// Replaces a file in one step. A link or a device is written to, and stays what it is.
+absl::Status WriteReportFile(const std::string& file, const std::string& html);
 
 // The page with a place for the data (run_page_html.cc).
 extern const char kRunPageHtml[];

@@ -50,8 +50,9 @@ TEST(BenchWrite, KeepsARateAndCountsAtAnyAck) {
   EXPECT_EQ(sixth.Json().at("records_per_boxcar"), 1) << sixth.Said();
 
   const std::string page = cluster.folder().root() + "/write.html";
+  fs::create_symlink(page, page + ".link");
   const Outcome behind =
-      write({"--rate", "5000", "--depth", "2", "--count-at", "3", "--html", page});
+      write({"--rate", "5000", "--depth", "2", "--count-at", "3", "--html", page + ".link"});
   EXPECT_THAT(behind.out, AllOf(HasSubstr("unsafe: "), HasSubstr("rate could not be offered")));
   EXPECT_THAT(process::ReadFile(page).value_or(""), HasSubstr("unsafe: "));
 
@@ -111,7 +112,8 @@ TEST_F(Sweep, MeasuresEveryCellAtADistanceAndLeavesNothing) {
   ASSERT_EQ(swept.exit_code, 0) << swept.Said();
   EXPECT_TRUE(fs::is_empty(temporary_));
   EXPECT_FALSE(fs::exists(folder_.cluster())) << "--dir is not the sweep's";
-  EXPECT_THAT(process::ReadFile(page).value_or(""), HasSubstr(R"("fault":"dead_zone")"));
+  const Outcome shown = RunProgram({"tests/console/sweep_page.py", page}, 120);
+  EXPECT_EQ(shown.exit_code, 0) << shown.Said();
 
   const nlohmann::json json = swept.Json();
   ASSERT_EQ(json.at("cells").size(), 6u * 3 + 4 * 4);
@@ -134,7 +136,11 @@ TEST_F(Sweep, MeasuresEveryCellAtADistanceAndLeavesNothing) {
   EXPECT_EQ(json.at("recovery").size(), 3u);
 }
 
-TEST_F(Sweep, RemovesItsClusterWhenItIsInterrupted) {
+class InterruptedSweep : public Sweep, public testing::WithParamInterface<int> {};
+
+INSTANTIATE_TEST_SUITE_P(Signals, InterruptedSweep, testing::Values(SIGINT, SIGHUP));
+
+TEST_P(InterruptedSweep, RemovesItsCluster) {
   const BackgroundHexad sweep({"bench", "sweep"}, folder_.root() + "/sweep.log");
   std::vector<launcher::FolderProcess> processes;
   const auto await = [](const std::string& what, const std::function<bool()>& holds) {
@@ -148,7 +154,7 @@ TEST_F(Sweep, RemovesItsClusterWhenItIsInterrupted) {
   for (const launcher::FolderProcess& process : processes) {
     ASSERT_EQ(launcher::Signal(process.identity, SIGSTOP), absl::OkStatus());
   }
-  sweep.Signal(SIGINT);
+  sweep.Signal(GetParam());
   ASSERT_EQ(await("the sweep to end", [&] { return !sweep.running(); }), absl::OkStatus());
   EXPECT_TRUE(fs::is_empty(temporary_));
   for (const launcher::FolderProcess& process : processes) {

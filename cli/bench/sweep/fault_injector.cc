@@ -145,7 +145,11 @@ std::string FaultInjector::Describe(Fault fault) const {
       return absl::StrCat("zone ", dead_zone_, " (", absl::StrJoin(NodesOfDeadZone(), ", "),
                           ") is killed");
     case Fault::kRefill:
-      return absl::StrCat(node, " has lost its disk and copies at up to ", FillRate(), " MB/s");
+      return absl::StrCat(
+          node, " has lost its disk and copies at up to ", FillRate(), " MB/s",
+          FillRate() == kDefaultFillRate
+              ? ""
+              : absl::StrCat(" (", kDefaultFillRate, " at first, which ended too soon)"));
   }
   return "all six nodes serve";
 }

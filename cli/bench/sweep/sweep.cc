@@ -14,12 +14,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "cli/bench/run_page.h"
 #include "cli/bench/sweep/own_cluster.h"
 #include "cli/bench/sweep/phases.h"
 #include "cli/bench/sweep/sweep_report.h"
 #include "cli/progress.h"
 #include "launcher/machine/explain.h"
-#include "launcher/record_json.h"
 
 namespace hexad::sweep {
 namespace {
@@ -113,7 +113,7 @@ absl::Status Publish(const cli::Session& session, const SweepResult& result,
     PrintSweep(result, session.colour, std::cout);
   }
   if (html.empty()) return absl::OkStatus();
-  const absl::Status written = launcher::WriteFileAtomically(html, SweepPage(result));
+  const absl::Status written = cli::WriteReportFile(html, SweepPage(result));
   if (!written.ok()) return CannotWriteReport(html, std::string(written.message()));
   session.Say("report: " + html);
   return absl::OkStatus();
