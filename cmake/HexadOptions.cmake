@@ -54,11 +54,11 @@ elseif(HEXAD_SANITIZE)
   message(FATAL_ERROR "HEXAD_SANITIZE is '${HEXAD_SANITIZE}': address, thread or empty")
 endif()
 
-# GCC compiles in nine tenths of the time if it seldom collects its garbage, and takes a third more memory.
+# GCC compiles large sources in nine tenths of the time if it seldom collects its garbage, and takes a third more memory.
 cmake_host_system_information(RESULT machine QUERY TOTAL_PHYSICAL_MEMORY NUMBER_OF_LOGICAL_CORES)
 list(JOIN machine " / " mib_of_core)
 math(EXPR mib_of_core "${mib_of_core}")
-if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND mib_of_core GREATER 6000)
+if(PROJECT_IS_TOP_LEVEL AND HEXAD_TOGETHER AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND mib_of_core GREATER 6000)
   add_compile_options(--param=ggc-min-heapsize=1048576)
 endif()
 
