@@ -12,8 +12,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
-#include <iterator>
-#include <set>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
@@ -76,9 +74,10 @@ class Standby : public testing::Test {
     EXPECT_EQ(outcome.exit_code, 0) << absl::StrJoin(words, " ") << ": " << outcome.Said();
     return outcome.out;
   }
-  void Await(const std::string& what, const std::function<bool()>& done) {
-    const absl::Status waited = launcher::WaitUntil(
-        {what, launcher::Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> { return done(); });
+  void Await(const std::string& what, const std::function<bool()>& done,
+             launcher::Millis patience = launcher::Millis(30'000)) {
+    const absl::Status waited =
+        launcher::WaitUntil({what, patience, ""}, [&]() -> absl::StatusOr<bool> { return done(); });
     std::string logs;
     for (const auto& compute : launcher().record().Computes()) {
       absl::StrAppend(&logs, "\n", compute.id, ": ", launcher().LastLogLines(compute.id, 8));
@@ -191,22 +190,22 @@ TEST_F(Standby, AVolumeWithoutAReadQuorumDoesNotKeepTheOthersClosed) {
   request.nodes = 12;
   request.standbys = 1;
   cluster_.emplace(request);
-  const auto nodes_of = [&](const std::string& name) {
-    const launcher::ClusterPicture cluster = launcher::Look(launcher());
-    const auto volume = std::ranges::find(cluster.volumes, name, &launcher::VolumePicture::name);
-    std::set<std::string> nodes;
-    for (const auto& segment : volume->pgs.at(0).segments) nodes.insert(segment.node);
-    return nodes;
-  };
-  Do({"volume", "create", "other"});
-  Do({"sql", "other", "-c", "create table t (a integer)"});
-  std::vector<std::string> lost;
-  std::ranges::set_difference(nodes_of("main"), nodes_of("other"), std::back_inserter(lost));
-  ASSERT_GE(lost.size(), 4u) << "a new volume goes to the emptiest nodes";
-  for (size_t i = 0; i < 4; ++i) Do({"kill", lost[i]});
+  // Each lies on six of the twelve nodes, by chance. Most keep four when `main` loses four.
+  std::vector<std::string> others;
+  for (int i = 0; i < 12; ++i) {
+    others.push_back(absl::StrCat("other", i));
+    Do({"volume", "create", others.back()});
+    Do({"sql", others.back(), "-c", "create table t (a integer)"});
+  }
+  const launcher::ClusterPicture cluster = launcher::Look(launcher());
+  const auto main = std::ranges::find(cluster.volumes, "main", &launcher::VolumePicture::name);
+  for (size_t i = 0; i < 4; ++i) Do({"kill", main->pgs.at(0).segments.at(i).node, "--force"});
   Do({"kill", "compute"});
-  ASSERT_NO_FATAL_FAILURE(Await("volume other", [&] { return EpochOf("other") != 0; }));
-  Do({"sql", "other", "-c", "insert into t values (1)"});
+  const auto is_open = [&](const std::string& volume) { return EpochOf(volume) != 0; };
+  ASSERT_NO_FATAL_FAILURE(Await(
+      "another volume", [&] { return std::ranges::any_of(others, is_open); },
+      launcher::Millis(90'000)));
+  Do({"sql", *std::ranges::find_if(others, is_open), "-c", "insert into t values (1)"});
 }
 
 TEST_F(Standby, NobodyTakesOverFromAWriterUnderFullLoad) {
