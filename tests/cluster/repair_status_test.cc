@@ -77,7 +77,8 @@ void ExpectFilling(const nlohmann::json& status) {
 
 TEST_F(RepairStatus, EqualsWhatTheNewDiskSaysAtEachStageOfAWipe) {
   ComputeClient compute(cluster_);
-  for (uint32_t page = 0; page < 700; ++page) {
+  // Log is copied in parts of 2 MiB. With three of them, two percents stand for two seconds each.
+  for (uint32_t page = 0; page < 1'200; ++page) {
     ASSERT_TRUE(
         compute.Write("main", page, std::string(4096, static_cast<char>('a' + page % 26))).ok());
   }
@@ -118,7 +119,7 @@ TEST_F(RepairStatus, EqualsWhatTheNewDiskSaysAtEachStageOfAWipe) {
   EXPECT_TRUE(whole["volumes"][0]["pgs"][0]["replacing"].empty());
   EXPECT_TRUE(whole["nodes"][5]["filling"].is_null());
   EXPECT_EQ(whole["can_lose"]["write"]["nodes"], 2);
-  EXPECT_THAT(Say({"verify", "main"}), HasSubstr("700 of 700 pages equal on all 6 segments"));
+  EXPECT_THAT(Say({"verify", "main"}), HasSubstr("1,200 of 1,200 pages equal on all 6 segments"));
   EXPECT_THAT(Say({"volume", "show", "main"}), testing::Not(HasSubstr("lost")));
 }
 
