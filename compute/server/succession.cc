@@ -104,10 +104,10 @@ void Succession::Follow(const std::string& id, const v1::ComputeRole& role) {
         {volume.name(), TimelineId(volume.timeline()), volume.epoch_number(), volume.kept()});
   }
   // The cluster's own volume opens first.
-  std::stable_partition(
-      inheritance_.begin(), inheritance_.end(), [this](const ServedVolume& volume) {
-        return !options_.volumes.empty() && volume.name == options_.volumes.front();
-      });
+  if (!options_.volumes.empty()) {
+    const auto own = std::ranges::find(inheritance_, options_.volumes.front(), &ServedVolume::name);
+    std::ranges::rotate(inheritance_, own);
+  }
   if (!role.well()) return;
   unwell_since_.reset();
   unopened_.clear();
@@ -174,7 +174,7 @@ absl::StatusOr<size_t> Succession::FindFirstVolume() {
   if (inheritance_.empty()) {
     for (const std::string& name : options_.volumes) inheritance_.push_back({name});
   }
-  const absl::StatusOr<size_t> first = FindVolumeBefore(inheritance_.size());
+  absl::StatusOr<size_t> first = FindVolumeBefore(inheritance_.size());
   if (!first.ok()) unopened_.clear();
   if (!first.ok() || *first == 0) return first;
   const size_t from_end = inheritance_.size() - *first;
