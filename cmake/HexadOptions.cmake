@@ -9,7 +9,7 @@ set(HEXAD_SANITIZE "" CACHE STRING "address (with undefined), thread, or empty")
 set(HEXAD_PATIENCE 1 CACHE STRING "Tests may take so many times as long (cluster-scripts/test --long)")
 option(HEXAD_COVERAGE "Count the lines that hexad-sim runs in the cores (cluster-scripts/coverage)" OFF)
 option(HEXAD_TOGETHER "Compile libraries two dozen sources at a time: sooner from nothing, later after an edit" ON)
-option(HEXAD_BUGS "The bug bank of tests/sim/bugs, for which the simulator's cores are compiled to be replaceable" ON)
+option(HEXAD_BUGS "The bug bank of tests/sim/bugs, which compiles the simulator's cores once more" ON)
 option(HEXAD_FUZZERS "Build the libFuzzer targets (Clang only)" OFF)
 
 if(NOT CMAKE_BUILD_TYPE)

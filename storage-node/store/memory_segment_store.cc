@@ -160,8 +160,9 @@ std::vector<SegmentStore::Versions> MemorySegmentStore::ReadVersions(
   return read;
 }
 
-SegmentStore::Versions MemorySegmentStore::VersionsOf(PgId pg, PageNo page,
-                                                      const std::vector<LsnRange>& visible) const {
+// The simulator's hottest function. GCC would call each comparison.
+[[gnu::flatten]] SegmentStore::Versions MemorySegmentStore::VersionsOf(
+    PgId pg, PageNo page, const std::vector<LsnRange>& visible) const {
   std::vector<PageVersion> newest_first;
   bool at_image = false;
   const auto& all = seen_.versions;

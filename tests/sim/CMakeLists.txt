@@ -9,13 +9,18 @@ file(GLOB sim_core_sources CONFIGURE_DEPENDS
      ${PROJECT_SOURCE_DIR}/compute/io/register_client.cc
      ${PROJECT_SOURCE_DIR}/compute/files/core/*.cc ${PROJECT_SOURCE_DIR}/compute/files/mount/mounted_files*.cc)
 add_library(hexad_sim_cores OBJECT ${sim_core_sources})
-target_link_libraries(hexad_sim_cores PRIVATE hexad_compute_vfs hexad_mounted_files hexad_repair hexad_storage_node_core)
+set(sim_core_libraries hexad_compute_vfs hexad_mounted_files hexad_repair hexad_storage_node_core)
+target_link_libraries(hexad_sim_cores PRIVATE ${sim_core_libraries})
 target_compile_definitions(hexad_sim_cores PRIVATE HEXAD_SIM)
 hexad_compile_together(hexad_sim_cores)
 if(HEXAD_BUGS)
   # A planted bug's program has a source's functions twice, and the linker takes the first. That holds for callers
-  # in the same object only if the compiler expects it, as it does for a shared library.
-  target_compile_options(hexad_sim_cores PRIVATE -fPIC)
+  # in the same object only if the compiler expects it, as for a shared library. hexad-sim would lose a seventh by it.
+  get_target_property(sources hexad_sim_cores SOURCES)
+  add_library(hexad_replaceable_cores OBJECT EXCLUDE_FROM_ALL ${sources})
+  target_link_libraries(hexad_replaceable_cores PRIVATE ${sim_core_libraries})
+  target_compile_definitions(hexad_replaceable_cores PRIVATE HEXAD_SIM)
+  target_compile_options(hexad_replaceable_cores PRIVATE -fPIC)
 endif()
 
 file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc)

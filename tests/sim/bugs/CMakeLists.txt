@@ -34,11 +34,11 @@ foreach(bug ${bugs})
     continue()
   endif()
   add_library(bug-${name} OBJECT EXCLUDE_FROM_ALL ${copies})
-  target_link_libraries(bug-${name} PRIVATE hexad_compute_vfs hexad_mounted_files hexad_repair hexad_storage_node_core)
+  target_link_libraries(bug-${name} PRIVATE ${sim_core_libraries})
   target_compile_definitions(bug-${name} PRIVATE HEXAD_SIM)
   target_compile_options(bug-${name} PRIVATE -O0 -g0) # it runs for a few seeds
   add_executable(hexad-sim-bug-${name} EXCLUDE_FROM_ALL
-                 $<TARGET_OBJECTS:hexad_sim_main> $<TARGET_OBJECTS:bug-${name}> $<TARGET_OBJECTS:hexad_sim_cores>)
+                 $<TARGET_OBJECTS:hexad_sim_main> $<TARGET_OBJECTS:bug-${name}> $<TARGET_OBJECTS:hexad_replaceable_cores>)
   target_link_libraries(hexad-sim-bug-${name} PRIVATE hexad_sim_world CLI11::CLI11)
   target_link_options(hexad-sim-bug-${name} PRIVATE -s LINKER:--allow-multiple-definition)
   add_dependencies(sim_bugs hexad-sim-bug-${name})
