@@ -10,15 +10,18 @@ file(GLOB work_sources CONFIGURE_DEPENDS work/*.cc)
 hexad_library(hexad_storage_node_memory SOURCES store/memory_segment_store.cc ${work_sources}
               LINK hexad_storage_node_core absl::synchronization)
 
-# Ring 1: the disk, behind its port. RocksDB as a shared library: Debian builds it with RTTI (so that
-# its listeners can be subclassed), and six nodes share one copy of its code in memory.
+# Ring 1: the disk, behind its port. Debian builds RocksDB with RTTI, so its listeners can be subclassed.
 file(GLOB store_sources CONFIGURE_DEPENDS store/store_*.cc store/rocksdb_*.cc store/wal_*.cc)
 hexad_library(hexad_storage_node_store SOURCES ${store_sources}
-              LINK hexad_storage_node_memory RocksDB::rocksdb-shared PkgConfig::isal Threads::Threads)
-# Only RocksDB calls the function of store/rocksdb_crc.cc, so the linker is told to keep it and to show it.
+              LINK hexad_storage_node_memory hexad::rocksdb PkgConfig::isal Threads::Threads)
+# The function of store/rocksdb_crc.cc takes the place of RocksDB's own.
 set(crc_extend _ZN7rocksdb6crc32c6ExtendEjPKcm)
-target_link_options(hexad_storage_node_store INTERFACE LINKER:--undefined=${crc_extend}
-                    LINKER:--export-dynamic-symbol=${crc_extend})
+if(HEXAD_ARCHIVES)
+  set(in_its_place --wrap=${crc_extend},--defsym=__wrap_${crc_extend}=HexadExtendCrc)
+else()
+  set(in_its_place --export-dynamic-symbol=${crc_extend},--defsym=${crc_extend}=HexadExtendCrc)
+endif()
+target_link_options(hexad_storage_node_store INTERFACE LINKER:--undefined=HexadExtendCrc,${in_its_place})
 
 # Ring 1: everything else that touches the outside.
 file(GLOB io_sources CONFIGURE_DEPENDS io/*.cc)

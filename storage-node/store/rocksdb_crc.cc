@@ -1,8 +1,7 @@
 // The CRC-32C of RocksDB's log, computed by ISA-L.
 //
 // Debian builds RocksDB for any processor, so its own function walks tables, which takes 8 % of the
-// machine under bulk writes. RocksDB calls that function through the dynamic linker, which finds the
-// program's first. The values are the same (contract.rocksdb_crc_test). A RocksDB that names or binds
+// machine under bulk writes. The linker leads RocksDB's calls here (storage-node/CMakeLists.txt). The values are the same (contract.rocksdb_crc_test). A RocksDB that names or binds
 // it differently goes on with its own.
 #include <isa-l/crc.h>
 
@@ -10,9 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace rocksdb::crc32c {
-
-uint32_t Extend(uint32_t crc, const char* data, size_t size) {
+extern "C" uint32_t HexadExtendCrc(uint32_t crc, const char* data, size_t size) {
   constexpr size_t kMostAtOnce = size_t{1} << 30;                          // ISA-L takes an int
   auto* next = reinterpret_cast<unsigned char*>(const_cast<char*>(data));  // it only reads
   uint32_t state = ~crc;
@@ -24,5 +21,3 @@ uint32_t Extend(uint32_t crc, const char* data, size_t size) {
   }
   return ~state;
 }
-
-}  // namespace rocksdb::crc32c

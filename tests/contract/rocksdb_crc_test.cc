@@ -8,6 +8,12 @@
 
 #include "quorum/base/prng.h"
 
+// RocksDB's function as its callers get it, and its own code if that is linked in.
+extern "C" uint32_t CalledExtend(uint32_t, const char*,
+                                 size_t) asm("_ZN7rocksdb6crc32c6ExtendEjPKcm");
+extern "C" [[gnu::weak]] uint32_t LinkedInExtend(uint32_t, const char*, size_t) asm(
+    "__real__ZN7rocksdb6crc32c6ExtendEjPKcm");
+
 namespace hexad::storage_node {
 namespace {
 
@@ -18,8 +24,9 @@ Extend FindExtend(void* where) {
 }
 
 TEST(RocksDbCrc, TheProgramsFunctionComesFirstAndAgreesWithTheLibrarys) {
-  const Extend ours = FindExtend(RTLD_DEFAULT);
-  const Extend theirs = FindExtend(RTLD_NEXT);
+  const bool is_shared = FindExtend(RTLD_NEXT) != nullptr;
+  const Extend ours = is_shared ? FindExtend(RTLD_DEFAULT) : CalledExtend;
+  const Extend theirs = is_shared ? FindExtend(RTLD_NEXT) : LinkedInExtend;
   ASSERT_NE(theirs, nullptr) << "this RocksDB has another function";
   ASSERT_NE(ours, theirs) << "the linker left ours out";
   EXPECT_EQ(ours(0, "123456789", 9), 0xe3069283U);  // the check value of CRC-32C
