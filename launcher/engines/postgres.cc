@@ -86,8 +86,8 @@ Engine Postgres() {
            {"wal_recycle", "off",
             "a fresh file is cheaper than one whose old bytes have to be written over"},
            {"commit_delay", "700",
-            "with five others at work, a commit waits so many microseconds for company: each costs "
-            "six nodes a sync"},
+            "a commit waits so many microseconds for company: each sync costs six nodes one"},
+           {"commit_siblings", "1", "but only if somebody else is writing"},
            {"checkpoint_timeout", "1min",
             "a start after a crash, a clone or a backtrack replays what came since a checkpoint"},
            {"max_wal_size", "1GB", "the same: a checkpoint comes sooner if so much was written"},
