@@ -22,9 +22,6 @@ constexpr int kCoalescerNice = 10;
 constexpr int kMaxDrainEvents = 256;
 // The loop looks up at least this often, so that a stream held back is read now and then.
 constexpr Duration kMaxWait = Duration::Millis(500);
-// A drain that took longer has waited for an event. A loop without one for kBehind has a backlog.
-constexpr std::chrono::microseconds kIdle{500};
-constexpr std::chrono::milliseconds kBehind{3};
 // For so long after a page read the loop thread leaves synced writes to the writer thread.
 constexpr std::chrono::milliseconds kReadsLinger{20};
 
@@ -214,13 +211,12 @@ void RunningNode::Stop() {
 
 // A stream's next frame is read after the write of its last one, which saves a packet
 // (RpcServer::ReadNext). A node whose disk is slower than the write quorum would so sync once for
-// each frame and fall ever further behind. So a loop that is never idle takes all frames that wait.
+// each frame and fall ever further behind. The turn after a write begins at once, with the end of
+// sending its ack. If it finds a frame, that one has waited, and the turn takes all that wait.
 bool RunningNode::Receive(Duration wait) {
-  const auto began = std::chrono::steady_clock::now();
   if (!server_->Drain(wait, kMaxDrainEvents)) return false;
-  const auto now = std::chrono::steady_clock::now();
-  if (now - began > kIdle) last_idle_ = now;
-  if (now - last_idle_ < kBehind) return true;
+  const bool follows_frames = std::exchange(turn_has_frames_, server_->may_read_next());
+  if (!follows_frames) return true;
   for (int frames = 0; frames < kMaxDrainEvents && server_->ReadNext(); ++frames) {
     if (!server_->Drain(Duration(), kMaxDrainEvents)) return false;
   }

@@ -97,7 +97,7 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   std::atomic<bool> stopping_{false};
   std::atomic<bool> loop_turned_{false};               // since the listener's watch last asked
   std::chrono::steady_clock::time_point last_read_{};  // of the loop thread
-  std::chrono::steady_clock::time_point last_idle_{};  // of the loop thread
+  bool turn_has_frames_ = false;                       // of the loop thread
   std::thread loop_;
 };
 

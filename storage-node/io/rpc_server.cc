@@ -18,6 +18,13 @@ constexpr char kGossipMethod[] = "/hexad.v1.SegmentService/Gossip";
 
 absl::Status Stopping() { return absl::UnavailableError("this node is stopping"); }
 
+// gRPC rounds a deadline up to the next millisecond, so "now" would be a sleep.
+gpr_timespec DeadlineAfter(Duration wait) {
+  if (wait <= Duration()) return gpr_time_0(GPR_CLOCK_MONOTONIC);
+  return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
+                      gpr_time_from_nanos(wait.nanos(), GPR_TIMESPAN));
+}
+
 absl::Status CheckCaller(const grpc::GenericServerContext& context) {
   const auto& metadata = context.client_metadata();
   const auto agent = metadata.find("user-agent");
@@ -58,15 +65,13 @@ absl::StatusOr<std::unique_ptr<RpcServer>> RpcServer::Listen(const RpcServerOpti
 }
 
 bool RpcServer::Drain(Duration wait, int max_events) {
-  const gpr_timespec deadline =
-      gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(wait.nanos(), GPR_TIMESPAN));
   void* tag = nullptr;
   bool ok = false;
-  auto status = queue_->AsyncNext(&tag, &ok, deadline);
+  auto status = queue_->AsyncNext(&tag, &ok, DeadlineAfter(wait));
   for (int events = 0; status == grpc::CompletionQueue::GOT_EVENT;) {
     static_cast<process::Completion*>(tag)->Complete(ok);
     if (++events == max_events) return true;
-    status = queue_->AsyncNext(&tag, &ok, gpr_time_0(GPR_CLOCK_MONOTONIC));
+    status = queue_->AsyncNext(&tag, &ok, DeadlineAfter(Duration()));
   }
   return status != grpc::CompletionQueue::SHUTDOWN;
 }

@@ -66,6 +66,7 @@ class RpcServer : private LogStream::Owner {
 
   // Loop thread: the streams that were drained, and may read on, do so. False: there are none.
   bool ReadNext();
+  bool may_read_next() const { return !read_next_.empty(); }
 
   // Any thread: an answer for a stream's outbox (dropped if the stream is gone), and sending them.
   void Queue(ConnId conn, quorum::SegmentAnswer answer);

@@ -1,7 +1,8 @@
-// The node's gRPC server on its way out.
+// The node's gRPC server: its drains, and its way out.
 #include "storage-node/io/rpc_server.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <future>
 #include <thread>
@@ -29,6 +30,28 @@ grpc::StatusCode Ask(int port) {
   context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(60));
   v1::NodeDescription description;
   return stub->Describe(&context, {}, &description).error_code();
+}
+
+int64_t SleepsOfThisThread() {
+  rusage usage{};
+  getrusage(RUSAGE_THREAD, &usage);
+  return usage.ru_nvcsw;
+}
+
+TEST(RpcServer, ADrainWithoutAWaitDoesNotSleep) {
+  constexpr int kDrains = 200;
+  Silent handler;
+  auto server = RpcServer::Listen({}, handler);
+  ASSERT_TRUE(server.ok()) << server.status();
+  const int64_t before = SleepsOfThisThread();
+  for (int drain = 0; drain < kDrains; ++drain) (*server)->Drain(Duration(), 1);
+  EXPECT_LT(SleepsOfThisThread() - before, kDrains / 4);
+
+  const std::jthread stopping([&] {
+    (*server)->Shutdown();
+    (*server)->Quit();
+  });
+  while ((*server)->Drain(Duration::Millis(10), 1)) continue;
 }
 
 TEST(RpcServer, DrainsUntilTheLastCallIsAnswered) {
