@@ -32,6 +32,11 @@ foreach(folder site-functions vendor-completions) # where zsh looks under /usr/l
   install(FILES cli/completion/_hexad DESTINATION share/zsh/${folder})
 endforeach()
 install(FILES cmake/copyright DESTINATION share/doc/hexad)
+if(HEXAD_ARCHIVES)
+  foreach(package libgrpc-dev libabsl-dev librocksdb-dev libprotobuf-dev) # OPTIONAL: a system may keep no docs
+    install(FILES /usr/share/doc/${package}/copyright DESTINATION share/doc/hexad RENAME copyright.${package} OPTIONAL)
+  endforeach()
+endif()
 
 install(TARGETS hexad_flags hexad_base hexad_quorum hexad_backtrack hexad_proto_generated hexad_proto hexad_topology
                 hexad_metrics hexad_compute_core hexad_compute_engine hexad_compute_io
