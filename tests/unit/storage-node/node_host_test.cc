@@ -14,7 +14,6 @@
 #include <filesystem>
 #include <functional>
 #include <mutex>
-#include <thread>
 
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
@@ -353,31 +352,36 @@ TEST_F(NodeHostTest, AFullDiskRefusesTheLogButStillPromises) {
   EXPECT_TRUE(client.Describe().segments(0).promised_number() == 2);
 }
 
+// A write takes as long as somebody holds `stall`.
 class SlowStore : public MemorySegmentStore {
  public:
   absl::Status Write(const std::vector<const StoreBatch*>& batches,
                      Durability durability) override {
     ++writes;
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    const std::lock_guard lock(stall);
     return MemorySegmentStore::Write(batches, durability);
   }
   std::atomic<int> writes{0};
+  std::mutex stall;
 };
 
 TEST_F(NodeHostTest, ASlowDiskSyncsOnceForAllFramesThatWait) {
   constexpr int kFrames = 100;
   auto store = std::make_unique<SlowStore>();
-  std::atomic<int>& writes = store->writes;
+  SlowStore& disk = *store;
   const auto node = NodeHost::StartOn(options_, std::move(store));
   ASSERT_TRUE(node.ok()) << node.status();
   NodeClient client((*node)->port());
   ASSERT_TRUE(client.Form(RosterOf(**node)).ok());
   ASSERT_TRUE(client.OpenVolume(RosterOf(**node)));
-  writes = 0;
+  disk.writes = 0;
   LogMaker log;
-  for (int frame = 0; frame < kFrames; ++frame) client.Send({log.Nop()});
+  {
+    const std::lock_guard stalled(disk.stall);
+    for (int frame = 0; frame < kFrames; ++frame) client.Send({log.Nop()});
+  }
   ASSERT_TRUE(client.AwaitAck(Lsn(kFrames)));
-  EXPECT_LT(writes, kFrames / 2);
+  EXPECT_LT(disk.writes, kFrames / 2);
 }
 
 // The process ends with the code of a fail-stop, and no ack has left it.
