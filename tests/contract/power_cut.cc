@@ -83,11 +83,11 @@ class RealDisk : public testing::Test {
 const char* RealDisk::missing_ = nullptr;
 
 std::vector<std::string> WriterCommand(const Machine& machine, uint64_t seed, uint64_t first,
-                                       const char* option) {
+                                       const std::string& option) {
   std::vector<std::string> command = {STORE_WRITER,           machine.store(),
                                       std::to_string(seed),   std::to_string(first),
                                       std::to_string(kBytes), std::to_string(2 << 20)};
-  if (*option != '\0') command.emplace_back(option);
+  if (!option.empty()) command.push_back(option);
   return command;
 }
 
@@ -109,8 +109,14 @@ TEST_F(RealDisk, APowerCutTakesNoSyncedWriteAndLeavesAWholePrefix) {
   uint64_t lost = 0;  // ordered writes that a cut took: the cuts are real
   for (int round = 0; round < 25; ++round) {
     ASSERT_TRUE(machine.TurnOn());
-    WriterProcess writer(WriterCommand(machine, kSeed, reached + 1, ""));
-    ASSERT_TRUE(writer.WaitForWrites(1 + prng.Below(150))) << writer.Kill().failure;
+    uint64_t last = reached + 1 + prng.Below(150);
+    // A running writer is nearly always inside a synced write, which takes the ordered ones along.
+    // So some cuts meet one that rests behind an ordered write.
+    const bool rests = round % 3 == 0;
+    while (rests && MakeWrite(kSeed, last, kBytes).durability != Durability::kOrdered) ++last;
+    const std::string option = rests ? "last=" + std::to_string(last) : "";
+    WriterProcess writer(WriterCommand(machine, kSeed, reached + 1, option));
+    ASSERT_TRUE(writer.WaitForWrites(last - reached)) << writer.Kill().failure;
     ASSERT_TRUE(machine.CutPower());
     const WriterReport report = writer.Kill();
     ASSERT_TRUE(machine.TurnOff());

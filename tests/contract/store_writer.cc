@@ -1,12 +1,15 @@
 // Writes the pattern (store_pattern.h) into a store and prints one line per write that returned, so
 // that a test can kill it, or cut its power, and then check what it had been promised:
 //
-//   store_writer DIRECTORY SEED FIRST BYTES MEMORY_BYTES [synced|lying]
+//   store_writer DIRECTORY SEED FIRST BYTES MEMORY_BYTES [synced|lying|last=N]
 //
 // synced: every write is. lying: no fsync does anything (the negative control of power cuts).
+// last=N: write N is the last, then it waits to be ended.
 //
 // Lines: "open", then "synced N" or "ordered N", or "failed MESSAGE" and the end. It never ends by
 // itself otherwise: the test ends it.
+#include <unistd.h>
+
 #include <cstdio>
 #include <cstdlib>
 #include <string>
@@ -51,5 +54,6 @@ int main(int argc, char** argv) {
     std::printf("%s %llu\n", write.durability == Durability::kSynced ? "synced" : "ordered",
                 static_cast<unsigned long long>(n));
     std::fflush(stdout);
+    if (variant == "last=" + std::to_string(n)) pause();
   }
 }
