@@ -85,11 +85,12 @@ bool IsSameCluster(const ClusterRecord& a, const ClusterRecord& b) {
 absl::Status CheckUsable(const std::string& folder, const std::string& shown) {
   std::error_code error;
   if (!fs::exists(folder, error)) return absl::OkStatus();
+  // In this order: another command may finish making the cluster while the folder is listed.
+  if (fs::is_directory(folder, error) && EmptyOrHalfMade(folder)) return absl::OkStatus();
   if (fs::exists(RecordFile(folder), error)) {
     return Failed(absl::StatusCode::kAlreadyExists,
                   {absl::StrCat(shown, " already holds a cluster"), "", Command({"up"})});
   }
-  if (fs::is_directory(folder, error) && EmptyOrHalfMade(folder)) return absl::OkStatus();
   return Failed(absl::StatusCode::kFailedPrecondition,
                 {absl::StrCat(shown, " is not a Hexad cluster and not empty"),
                  "it has no cluster.json, so it belongs to something else and stays as it is",
