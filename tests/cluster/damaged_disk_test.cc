@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "launcher/machine/wait.h"
+#include "process/read_file.h"
 #include "tests/cluster/background_load.h"
 #include "tests/cluster/compute_client.h"
 
@@ -42,14 +43,20 @@ struct Damage {
 };
 void PrintTo(const Damage& damage, std::ostream* out) { *out << damage.name; }
 
-// The newest file of the folder whose name ends so.
-fs::path Newest(const fs::path& folder, const std::string& end) {
+// Without the zeros that follow the records of a log that was not closed.
+size_t LogBytes(const fs::path& log) {
+  const auto bytes = process::ReadFile(log);
+  EXPECT_TRUE(bytes.ok()) << bytes.status();
+  return bytes.ok() ? bytes->find_last_not_of('\0') + 1 : 0;
+}
+
+fs::path NewestLog(const fs::path& folder) {
   fs::path newest;
   for (const auto& entry : fs::directory_iterator(folder)) {
-    const std::string name = entry.path().filename();
-    if (name.ends_with(end) && entry.file_size() > 0 && name > newest.filename()) newest = entry;
+    const fs::path& file = entry.path();
+    if (file.extension() == ".log" && file > newest && LogBytes(file) > 0) newest = file;
   }
-  EXPECT_FALSE(newest.empty()) << "no " << end << " in " << folder;
+  EXPECT_FALSE(newest.empty()) << "no log in " << folder;
   return newest;
 }
 
@@ -92,25 +99,23 @@ TEST_P(DamagedFolder, IsSaidAndTheVolumeGoesOn) {
 
 INSTANTIATE_TEST_SUITE_P(
     Cluster, DamagedFolder,
-    testing::Values(Damage{"LogCutShort",
-                           [](const fs::path& folder) {
-                             const fs::path log = Newest(folder, ".log");
-                             fs::resize_file(log, fs::file_size(log) / 2);
-                           },
-                           "log is cut short"},
-                    Damage{"LogDeleted",
-                           [](const fs::path& folder) { fs::remove(Newest(folder, ".log")); },
-                           "n4"},
-                    Damage{"CurrentDeleted",
-                           [](const fs::path& folder) { fs::remove(folder / "CURRENT"); },
-                           "CURRENT"},
-                    Damage{"EverythingEmptied",
-                           [](const fs::path& folder) {
-                             for (const auto& entry : fs::directory_iterator(folder)) {
-                               if (entry.is_regular_file()) fs::resize_file(entry, 0);
-                             }
-                           },
-                           "n4"}),
+    testing::Values(
+        Damage{"LogCutShort",
+               [](const fs::path& folder) {
+                 const fs::path log = NewestLog(folder);
+                 fs::resize_file(log, LogBytes(log) / 2);
+               },
+               "log is cut short"},
+        Damage{"LogDeleted", [](const fs::path& folder) { fs::remove(NewestLog(folder)); }, "n4"},
+        Damage{"CurrentDeleted", [](const fs::path& folder) { fs::remove(folder / "CURRENT"); },
+               "CURRENT"},
+        Damage{"EverythingEmptied",
+               [](const fs::path& folder) {
+                 for (const auto& entry : fs::directory_iterator(folder)) {
+                   if (entry.is_regular_file()) fs::resize_file(entry, 0);
+                 }
+               },
+               "n4"}),
     [](const auto& info) { return info.param.name; });
 
 // ---- a flipped bit -------------------------------------------------------------------------------

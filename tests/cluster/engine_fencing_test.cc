@@ -1,5 +1,6 @@
 // Who may write: one handle fences another for ever, and only then. A contender that dies half-way
 // costs a writer an epoch, and no more.
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -43,6 +44,11 @@ TEST_F(EngineTest, AZombieLearnsFromAReadThatItIsFenced) {
   const auto elsewhere = nodes_.Connect();
   auto second = OpenTestVolume(*elsewhere);
   ASSERT_NE(second, nullptr);
+  // An opening needs four nodes, and the read may go to any.
+  ASSERT_TRUE(Eventually([&] {
+    return std::ranges::all_of(second->Status().pgs.at(0).members,
+                               &quorum::PgDescription::MemberState::begun);
+  }));
   const auto read = first->ReadNewest(PageNo(0));
   EXPECT_EQ(UserErrorOf(read.status()), UserError::kFenced) << read.status();
 }

@@ -232,6 +232,11 @@ TEST_F(Links, ARelayThatWasKilledIsMissedAndStartedAgain) {
   const auto relay = cluster_->launcher().dir().Remembered(launcher::kRelay);
   ASSERT_TRUE(relay);
   ASSERT_TRUE(launcher::Signal(*relay, SIGKILL).ok());
+  const absl::Status ended = launcher::WaitUntil(
+      {"the relay to end", launcher::Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
+        return launcher::StateOf(*relay) == launcher::ProcessState::kDown;
+      });
+  ASSERT_TRUE(ended.ok()) << ended;
   EXPECT_THAT(cluster_->Run({"doctor"}).out, HasSubstr("relay"));
   Do({"up"});
   ExpectNothingFails({});

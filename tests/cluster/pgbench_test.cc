@@ -81,7 +81,7 @@ TEST_F(Pgbench, WhatItWasToldIsThereAfterKillMinusNine) {
   ASSERT_TRUE(pgbench.ok()) << pgbench.status();
   const absl::Status under_way =
       launcher::WaitUntil({"upserts", launcher::Millis(30'000), log},
-                          [&]() -> absl::StatusOr<bool> { return Upserted() >= 200; });
+                          [&]() -> absl::StatusOr<bool> { return Upserted() >= 200 + kClients; });
   ASSERT_TRUE(under_way.ok()) << under_way;
   const auto compute = cluster_->launcher().dir().Remembered("compute");
   ASSERT_TRUE(compute.has_value());

@@ -44,6 +44,7 @@ class RepairCycles : public testing::Test {
   void Cycle(int number);
   void Prove();
   void ProveNamesAndRows();
+  std::vector<std::string> NotHappened() const;
   void Report(int cycles) const;
   bool AllWereReplaced() { return replaced_.size() == cluster_.launcher().record().nodes.size(); }
   void StartLoad() {
@@ -314,11 +315,19 @@ void RepairCycles::ProveNamesAndRows() {
   }
   EXPECT_EQ(cluster_.Look().volumes.size(), rows_.size() + 1);
   cluster_.AwaitWhole();
-  for (const char* what :
-       {"kills of the filling node", "kills of a source", "kills of all deciders", "clones",
-        "backtracks", "replacements", "old disks put back"}) {
-    EXPECT_TRUE(happened_.contains(what)) << what;
-  }
+}
+
+// A repair that is over too soon is not disturbed, so the number of cycles that this takes varies.
+std::vector<std::string> RepairCycles::NotHappened() const {
+  std::vector<std::string> kinds = {"kills of the filling node",
+                                    "kills of a source",
+                                    "kills of all deciders",
+                                    "clones",
+                                    "backtracks",
+                                    "replacements",
+                                    "old disks put back"};
+  std::erase_if(kinds, [this](const std::string& kind) { return happened_.contains(kind); });
+  return kinds;
 }
 
 void RepairCycles::Report(int cycles) const {
@@ -331,9 +340,11 @@ void RepairCycles::Report(int cycles) const {
 TEST_F(RepairCycles, LoseNothingWhileEveryNodeIsReplaced) {
   StartLoad();
   int cycles = 0;
-  while (!HasFailure() && (!AllWereReplaced() || (long_ && cycles < kLongCycles))) {
+  while (!HasFailure() &&
+         (!AllWereReplaced() || !NotHappened().empty() || (long_ && cycles < kLongCycles))) {
     Cycle(++cycles);
-    ASSERT_LT(cycles, 2 * kLongCycles) << "some node never holds a segment";
+    ASSERT_LT(cycles, 2 * kLongCycles) << "some node never holds a segment, or these never happen: "
+                                       << absl::StrJoin(NotHappened(), ", ");
     if (HasFailure() || cycles % kProveEvery != 0) continue;
     Prove();
     std::cout << "proved after " << cycles << " cycles" << std::endl;

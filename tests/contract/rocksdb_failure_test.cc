@@ -358,8 +358,13 @@ TEST_F(RocksDbFailure, WithoutSpaceForTablesItRefusesInsteadOfBlockingAndGoesOnL
 // A full node can still be fenced: promises are stored while background work has no room, and no
 // write ever waits for it.
 TEST_F(RocksDbFailure, WithoutSpaceForCompactionsPromisesGoOn) {
+  // The compaction fails in a quiet store: behind a writer at full speed no memtable may be left.
+  WriteMany(50);
+  ASSERT_EQ(store_->Flush(), absl::OkStatus());
+  WriteMany(50);
   faults_->Arm(Fault::kCompactionNoSpace, ".sst");
-  const absl::Status status = WriteUntilFailure();
+  EXPECT_FALSE(store_->Compact().ok());
+  const absl::Status status = WriteNext();
   EXPECT_TRUE(absl::IsResourceExhausted(status)) << status;
   int promises = 0;
   absl::Status last;

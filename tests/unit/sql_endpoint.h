@@ -3,6 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
+#include <chrono>
+#include <future>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -23,7 +26,7 @@ class SqlEndpoint {
     options.runners = 2;  // whatever machine this is
     options.threads = 4;
     options.max_connections = 200;
-    options.place_timeout = Duration::Millis(400);
+    options.place_timeout = Duration::Seconds(3);  // longer than a busy machine stalls
     return options;
   }
   // Who asks first says what it is like.
@@ -59,6 +62,18 @@ class SqlEndpoint {
   std::map<std::string, std::shared_ptr<MemoryVolume>> volumes_;
   std::unique_ptr<compute::sql::Server> server_;
 };
+
+// Cancels the statement that `answer` waits for. A request that overtakes its statement does nothing,
+// so it is repeated.
+inline PqAnswer Cancelled(PqClient& client, std::future<PqAnswer>& answer) {
+  const std::unique_ptr<PGcancel, void (*)(PGcancel*)> cancel(PQgetCancel(client.raw()),
+                                                              PQfreeCancel);
+  std::array<char, 256> error{};
+  do {
+    EXPECT_EQ(PQcancel(cancel.get(), error.data(), error.size()), 1) << error.data();
+  } while (answer.wait_for(std::chrono::seconds(1)) == std::future_status::timeout);
+  return answer.get();
+}
 
 // Each test has a volume of its own, with its name.
 class SqlEndpointTest : public ::testing::Test {

@@ -13,6 +13,7 @@
 #include "tests/unit/memory_volume.h"
 #include "tests/unit/pq_client.h"
 #include "tests/unit/psql_queries.h"
+#include "tests/unit/sql_endpoint.h"
 
 namespace hexad::compute::sql {
 namespace {
@@ -255,12 +256,9 @@ TEST_F(SqlCatalogTest, OperatorsAndFunctionsOfPostgresWork) {
 TEST_F(SqlCatalogTest, ASleepIsCancelled) {
   auto answer = std::async(std::launch::async, [&] { return Ask("select pg_sleep(60)"); });
   EXPECT_EQ(answer.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
-  const std::unique_ptr<PGcancel, void (*)(PGcancel*)> cancel(PQgetCancel(client_->raw()),
-                                                              PQfreeCancel);
-  char error[256];
-  EXPECT_EQ(PQcancel(cancel.get(), error, sizeof error), 1) << error;
-  EXPECT_EQ(answer.wait_for(std::chrono::seconds(20)), std::future_status::ready);
-  EXPECT_EQ(answer.get().sqlstate, "57014");
+  const auto began = std::chrono::steady_clock::now();
+  EXPECT_EQ(unit::Cancelled(*client_, answer).sqlstate, "57014");
+  EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(20));
 }
 
 TEST_F(SqlCatalogTest, ParametersHaveTheTypesOfTheirColumns) {

@@ -21,11 +21,7 @@ class SqlPlaceTest : public unit::SqlEndpointTest {
     auto answer =
         std::async(std::launch::async, [&] { return client.Ask("insert into t values (2)"); });
     EXPECT_EQ(answer.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
-    const std::unique_ptr<PGcancel, void (*)(PGcancel*)> cancel(PQgetCancel(client.raw()),
-                                                                PQfreeCancel);
-    char error[256];
-    EXPECT_EQ(PQcancel(cancel.get(), error, sizeof error), 1) << error;
-    return answer.get();
+    return unit::Cancelled(client, answer);
   }
 };
 
@@ -64,7 +60,7 @@ TEST_F(SqlPlaceTest, AFailureAfterAWriteKeepsThePlace) {
   writer->Ask("begin; insert into t values (1)");
   writer->Ask("savepoint s");
   EXPECT_EQ(writer->Ask("insert into t values (1)").sqlstate, "23505");
-  EXPECT_EQ(Client()->Ask("insert into t values (3)").sqlstate, "55P03");
+  EXPECT_EQ(Client()->Ask("set lock_timeout = 50; insert into t values (3)").sqlstate, "55P03");
   EXPECT_EQ(writer->Ask("rollback to savepoint s").tag, "ROLLBACK");
   EXPECT_EQ(writer->Ask("commit").tag, "COMMIT");
   EXPECT_EQ(writer->Ask("select id from t").Text(), "1");
@@ -73,6 +69,7 @@ TEST_F(SqlPlaceTest, AFailureAfterAWriteKeepsThePlace) {
 TEST_F(SqlPlaceTest, RowsAreLockedUntilTheirTransactionEnds) {
   const auto first = Client();
   const auto second = Client();
+  second->Ask("set lock_timeout = 50");
   first->Ask("insert into t values (1), (2)");
   EXPECT_EQ(first->Ask("begin; select id from t where id = 1 for update").Text(), "1");
   EXPECT_EQ(second->Ask("select id from t for update nowait").sqlstate, "55P03");

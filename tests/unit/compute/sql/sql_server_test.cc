@@ -255,11 +255,7 @@ TEST_F(SqlServerTest, ARunningStatementIsCancelled) {
         "with recursive n(i) as (select 1 union all select i + 1 from n) select max(i) from n");
   });
   EXPECT_EQ(answer.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
-  const std::unique_ptr<PGcancel, void (*)(PGcancel*)> cancel(PQgetCancel(client->raw()),
-                                                              PQfreeCancel);
-  char error[256];
-  EXPECT_EQ(PQcancel(cancel.get(), error, sizeof error), 1) << error;
-  EXPECT_EQ(answer.get().sqlstate, "57014");
+  EXPECT_EQ(unit::Cancelled(*client, answer).sqlstate, "57014");
   EXPECT_EQ(client->Ask("select 1").Text(), "1");
 }
 

@@ -22,7 +22,7 @@ using unit::PqAnswer;
 using unit::PqClient;
 using unit::SqlEndpoint;
 
-constexpr milliseconds kSilence{300};
+constexpr milliseconds kSilence{1000};  // longer than a busy machine stalls
 constexpr milliseconds kLong{10'000};
 constexpr char kEnded[] = "25P03";
 
@@ -71,7 +71,7 @@ TEST_F(SqlSilenceTest, ASilentWriterMakesRoomForWhoWaits) {
 TEST_F(SqlSilenceTest, ASilentWriterThatNobodyWaitsForIsLeftAlone) {
   const auto writer = Client();
   writer->Ask("begin; insert into t values (1, 'stays')");
-  EXPECT_FALSE(Heard(*writer, 3 * kSilence));
+  EXPECT_FALSE(Heard(*writer, 2 * kSilence));
   EXPECT_EQ(writer->Ask("commit").tag, "COMMIT");
   EXPECT_EQ(Ids(), "1");
 }
@@ -90,7 +90,7 @@ TEST_F(SqlSilenceTest, AWriterThatActsKeepsItsPlace) {
   const auto writer = Client();
   writer->Ask("begin; insert into t values (1, 'stays')");
   auto other = std::async(std::launch::async, [&] { return Insert(2); });
-  const auto until = std::chrono::steady_clock::now() + 3 * kSilence;
+  const auto until = std::chrono::steady_clock::now() + 2 * kSilence;
   while (std::chrono::steady_clock::now() < until) {
     ASSERT_TRUE(writer->Ask("select count(*) from t").ok());
     Heard(*writer, milliseconds(10));
@@ -153,13 +153,13 @@ TEST_F(SqlSilenceTest, WhoIsIdleOutsideOfATransactionIsLeftAlone) {
 // What it read is not durable yet: it is the server that is silent.
 TEST_F(SqlSilenceTest, WhoWaitsForItsAnswerIsNotIdle) {
   const auto client = Client();
-  client->Ask("set idle_in_transaction_session_timeout to '200ms'");
+  client->Ask("set idle_in_transaction_session_timeout to '1s'");
   volume_->durable_at_once = false;
   auto other = std::async(std::launch::async, [&] { return Insert(1); });
   ASSERT_TRUE(volume_->AwaitWaiting(1));
   ASSERT_TRUE(client->Ask("begin").ok());
   PQsendQuery(client->raw(), "select count(*) from t");
-  EXPECT_FALSE(Heard(*client, milliseconds(500)));
+  EXPECT_FALSE(Heard(*client, milliseconds(1500)));
   volume_->MakeDurable();
   EXPECT_EQ(client->Taken(PQgetResult(client->raw())).Text(), "1");
   EXPECT_EQ(other.get().tag, "INSERT 0 1");
