@@ -6,6 +6,7 @@
 #include "storage-node/core/fill_log.h"
 #include "storage-node/core/fill_pages.h"
 #include "storage-node/core/fill_timelines.h"
+#include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
 

@@ -2,6 +2,8 @@
 
 #include <variant>
 
+#include "storage-node/log/meta_keys.h"
+
 namespace hexad::storage_node {
 namespace {
 

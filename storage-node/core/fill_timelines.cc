@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
 namespace {

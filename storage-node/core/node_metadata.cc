@@ -6,6 +6,7 @@
 #include "storage-node/core/node_core.h"
 #include "storage-node/core/scrub.h"
 #include "storage-node/core/segment.h"
+#include "storage-node/log/meta_keys.h"
 #include "storage-node/log/segment_state.h"
 
 namespace hexad::storage_node {

@@ -7,6 +7,7 @@
 #include "storage-node/core/node_core.h"
 #include "storage-node/core/node_outlet.h"
 #include "storage-node/core/segment.h"
+#include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
 

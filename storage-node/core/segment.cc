@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
+#include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
 

@@ -4,6 +4,7 @@
 
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
 

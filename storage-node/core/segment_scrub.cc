@@ -6,6 +6,7 @@
 #include "quorum/log/boxcar.h"
 #include "storage-node/core/scrub.h"
 #include "storage-node/log/foreign_version.h"
+#include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
 namespace {

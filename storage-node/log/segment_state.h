@@ -1,16 +1,4 @@
-// What a segment keeps durable beside its log: small values under keys of their own, each written
-// by one owner, so that no write undoes another.
-//
-//   pg/<pg>/config                  SegmentConfig    when the segment is created, and with each membership
-//   pg/<pg>/fill                    FillRecord       from the first membership that lists a joining disk
-//                                                    until it is whole
-//   pg/<pg>/t/<timeline>/promise    EpochId          before Promised and Begun are answered
-//   pg/<pg>/t/<timeline>/path       PgPath           before Begun is answered
-//   pg/<pg>/t/<timeline>/manifest   Manifest         with the path, at a timeline's first PG
-//   pg/<pg>/t/<timeline>/coalesced  CoalescedMark    last write of each coalescing
-//   pg/<pg>/t/<timeline>/dropped    nothing          it was dropped, and clones continue it
-//   n/identity                     NodeIdentity     when the node joins its cluster, and with each healing
-//   r/<key>                        RegisterState    before a register's answer
+// What a segment keeps durable beside its log: small values, each under a key of meta_keys.h.
 //
 // Encodings are little-endian, with a format number first; a newer one is refused by name.
 #pragma once
@@ -77,36 +65,6 @@ struct FillRecord {
   std::map<TimelineId, TimelineCopy> unfinished = {};
   friend bool operator==(const FillRecord&, const FillRecord&) = default;
 };
-
-std::string ConfigKey(PgId pg);
-std::string FillKey(PgId pg);
-std::string PromiseKey(PgId pg, TimelineId timeline);
-std::string PathKey(PgId pg, TimelineId timeline);
-std::string ManifestKey(PgId pg, TimelineId timeline);
-std::string CoalescedKey(PgId pg, TimelineId timeline);
-std::string DroppedKey(PgId pg, TimelineId timeline);
-inline constexpr std::string_view kIdentityKey = "n/identity";
-std::string RegisterKey(std::string_view key);
-
-// What a key names. INVALID_ARGUMENT for a key that this version does not know.
-enum class MetaKind : uint8_t {
-  kConfig,
-  kPromise,
-  kPath,
-  kManifest,
-  kCoalesced,
-  kDropped,
-  kIdentity,
-  kRegister,
-  kFill
-};
-struct MetaName {
-  MetaKind kind = MetaKind::kConfig;
-  PgId pg;
-  TimelineId timeline;
-  std::string register_key;
-};
-absl::StatusOr<MetaName> ParseMetaKey(std::string_view key);
 
 std::string Encode(const SegmentConfig& config);
 std::string Encode(EpochId promise);

@@ -78,7 +78,7 @@ inline std::string TimelineMetaPrefix(PgId pg, TimelineId timeline) {
                       "/");
 }
 
-// Small state, under a key that its owner chooses (see segment_state.h). Checksummed by the store.
+// Small state, under a key that its owner chooses (see meta_keys.h). Checksummed by the store.
 struct PutMeta {
   std::string key;
   std::string value;

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "storage-node/log/meta_keys.h"
 #include "tests/sim/checkers/ack_quorum.h"
 #include "tests/sim/checkers/annulled.h"
 #include "tests/sim/checkers/backtracks.h"

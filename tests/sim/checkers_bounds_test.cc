@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "storage-node/log/meta_keys.h"
 #include "tests/sim/checkers/allocation.h"
 #include "tests/sim/checkers/gc_floor.h"
 #include "tests/sim/checkers/manifest.h"

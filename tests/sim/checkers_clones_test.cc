@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "storage-node/log/meta_keys.h"
 #include "tests/sim/checkers/clones.h"
 #include "tests/sim/history.h"
 

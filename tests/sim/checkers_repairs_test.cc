@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "quorum/sets/membership_change.h"
+#include "storage-node/log/meta_keys.h"
 #include "tests/sim/checkers/ack_quorum.h"
 #include "tests/sim/checkers/fill.h"
 #include "tests/sim/checkers/membership.h"

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "storage-node/log/meta_keys.h"
 #include "tests/sim/checkers/ack_quorum.h"
 #include "tests/sim/checkers/annulled.h"
 #include "tests/sim/checkers/begin_quorum.h"

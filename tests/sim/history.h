@@ -12,6 +12,7 @@
 
 #include "quorum/base/check.h"
 #include "quorum/log/boxcar.h"
+#include "storage-node/log/meta_keys.h"
 #include "storage-node/log/segment_state.h"
 #include "storage-node/store/memory_segment_store.h"
 #include "tests/sim/checker.h"

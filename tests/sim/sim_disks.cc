@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
+#include "storage-node/log/meta_keys.h"
 #include "tests/sim/checkers/membership_model.h"
 #include "tests/sim/checkers/volume_meta.h"
 

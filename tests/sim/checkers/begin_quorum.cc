@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "absl/strings/str_cat.h"
+#include "storage-node/log/meta_keys.h"
 #include "storage-node/log/segment_state.h"
 #include "tests/sim/checkers/volume_meta.h"
 

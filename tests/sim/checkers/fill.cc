@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "quorum/base/check.h"
+#include "storage-node/log/meta_keys.h"
 #include "storage-node/work/plan_runner.h"
 #include "tests/sim/checkers/volume_meta.h"
 #include "tests/sim/sim_node.h"

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "quorum/log/boxcar.h"
+#include "storage-node/log/meta_keys.h"
 #include "storage-node/log/segment_state.h"
 #include "tests/sim/checkers/volume_meta.h"
 

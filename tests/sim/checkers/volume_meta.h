@@ -7,6 +7,7 @@
 #include <string_view>
 #include <variant>
 
+#include "storage-node/log/meta_keys.h"
 #include "storage-node/log/segment_state.h"
 #include "storage-node/store/segment_store.h"
 #include "tests/sim/event.h"

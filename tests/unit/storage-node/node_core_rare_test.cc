@@ -2,6 +2,7 @@
 // messages that no honest writer sends.
 #include <set>
 
+#include "storage-node/log/meta_keys.h"
 #include "tests/unit/node_under_test.h"
 
 namespace hexad::storage_node {

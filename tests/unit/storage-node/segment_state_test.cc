@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "gtest/gtest.h"
+#include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
 namespace {
