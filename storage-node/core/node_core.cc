@@ -8,6 +8,7 @@
 #include "quorum/base/core.h"
 #include "quorum/base/marks.h"
 #include "storage-node/core/node_outlet.h"
+#include "storage-node/core/scrub.h"
 #include "storage-node/core/segment.h"
 #include "storage-node/log/segment_state.h"
 
@@ -128,6 +129,7 @@ void NodeCore::On(const RequestReceived& received, Instant now, Effects& out) {
     SOMETIMES(amnesiac_node_is_asked);
     return;
   }
+  scrub_->Saw(received.request);
   const auto* create = std::get_if<quorum::CreateSegment>(&received.request);
   if (Segment* segment = Find(to.pg)) {
     WithSegment(*segment, out, [&](Segment& s, SegmentOutlet& outlet) {

@@ -28,7 +28,7 @@ NodeCore::NodeCore(NodeOptions options)
     : options_(std::move(options)),
       loading_(std::make_unique<Loading>()),
       prng_(options_.seed),
-      scrub_(std::make_unique<Scrub>(options_.scrub_every, options_.scrub_pages, prng_.Next())),
+      scrub_(std::make_unique<Scrub>(options_, prng_.Next())),
       fill_share_(options_.fill) {}
 
 NodeCore::~NodeCore() = default;

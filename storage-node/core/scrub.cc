@@ -22,9 +22,17 @@ constexpr Duration kLongestRest = Duration::Seconds(60);
 
 }  // namespace
 
-Scrub::Scrub(Duration every, uint32_t pages_at_once, uint64_t seed)
-    : every_(every), pages_at_once_(pages_at_once), prng_(seed) {
+Scrub::Scrub(const NodeOptions& options, uint64_t seed)
+    : every_(options.scrub_every),
+      pages_at_once_(options.scrub_pages),
+      rest_under_load_(options.scrub_rest_under_load),
+      prng_(seed) {
   INVARIANT(pages_at_once_ <= quorum::kMaxScrubPages);
+}
+
+void Scrub::Saw(const quorum::SegmentRequest& request) {
+  const auto* append = std::get_if<quorum::Append>(&request);
+  if (append != nullptr && !append->boxcar.empty()) saw_log_ = true;
 }
 
 // ---- a range ------------------------------------------------------------------------------------
@@ -203,7 +211,8 @@ bool Scrub::Leave(PgId pg, Instant now, ScrubSite& site) {
 void Scrub::Rest(Instant now, ScrubSite& site) {
   if (std::exchange(reserved_, false)) site.Release();
   phase_ = Phase::kResting;
-  due_ = now + std::max(every_, std::min(kLongestRest, (now - started_) * kRestPerWork));
+  const int rest_per_work = std::exchange(saw_log_, false) ? rest_under_load_ : kRestPerWork;
+  due_ = now + std::max(every_, std::min(kLongestRest, (now - started_) * rest_per_work));
 }
 
 // ---- questions ----------------------------------------------------------------------------------

@@ -55,8 +55,10 @@ class ScrubSite {
 
 class Scrub {
  public:
-  Scrub(Duration every, uint32_t pages_at_once, uint64_t seed);
+  Scrub(const NodeOptions& options, uint64_t seed);
 
+  // The rest after the next turn is longer if the request brings log.
+  void Saw(const quorum::SegmentRequest& request);
   void OnTick(Instant now, ScrubSite& site);
   void On(const Scrubbed& scrubbed, Instant now, ScrubSite& site);
   void On(const Repaired& repaired, Instant now, ScrubSite& site);
@@ -99,12 +101,14 @@ class Scrub {
 
   const Duration every_;
   const uint32_t pages_at_once_;
+  const int rest_under_load_;
   Prng prng_;
   ScrubProgress progress_;
 
   Phase phase_ = Phase::kResting;
   Instant started_;  // the range under way
   Instant due_;
+  bool saw_log_ = false;             // since the last turn ended
   uint64_t question_ = 0;            // the one that an answer is waited for
   std::optional<ScrubRange> range_;  // the one under way, or the last
   // Of the range under way:

@@ -145,6 +145,33 @@ TEST(Scrub, RestsLongAfterALongTurn) {
   EXPECT_EQ(cluster.progress().rounds, 2u) << "an hour was no work, but a wait";
 }
 
+TEST(Scrub, RestsLongerWhileLogArrives) {
+  Cluster cluster(6);
+  Member& node = cluster.scrubbing();
+  // A turn of 100 ms, then the time until the next one begins.
+  const auto rest_after = [&](const quorum::SegmentRequest& request) {
+    node.now = node.now + Duration::Seconds(10);
+    uint64_t question = 0;
+    for (const NodeEffect& effect : node.Step(storage_node::Tick{})) {
+      if (const auto* own = std::get_if<ScrubOwn>(&effect)) question = own->question;
+    }
+    EXPECT_NE(question, 0u);
+    node.Ask(request);
+    node.now = node.now + Duration::Millis(100);
+    node.Step(Scrubbed{question, {}, std::nullopt});
+    const Instant ended = node.now;
+    for (const uint64_t rounds = cluster.progress().rounds; cluster.progress().rounds == rounds;) {
+      node.now = node.now + Duration::Millis(100);
+      node.Step(storage_node::Tick{});
+    }
+    return node.now - ended;
+  };
+  EXPECT_EQ(rest_after(node.Append(node.Box(Epoch(1), Lsn(kRecords + 1), 1, Lsn(kRecords), kPage))),
+            Duration::Millis(4'900));
+  EXPECT_EQ(rest_after(node.Tell(Epoch(1), Lsn(kRecords), Lsn(20))), Duration::Millis(900))
+      << "a heartbeat is no load";
+}
+
 TEST(Scrub, PutsAPeersVersionsInThePlaceOfDamagedOnes) {
   Cluster cluster(6);
   Member& node = cluster.scrubbing();
