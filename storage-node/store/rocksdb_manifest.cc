@@ -64,7 +64,8 @@ absl::StatusOr<ManifestSize> CurrentManifest(const std::string& directory) {
 }
 
 void ManifestListener::OnFileSyncFinish(const rocksdb::FileOperationInfo& info) {
-  if (!info.status.ok()) return;
+  // Every sync of the log comes here as well, and shall not pay for parsing a path.
+  if (!info.status.ok() || info.path.ends_with(".log")) return;
   if (const auto size = SizeOf(info.path); size.ok()) on_synced_(*size);
 }
 
