@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <thread>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -171,8 +172,11 @@ absl::StatusOr<bool> HoldsFiles(Launcher& launcher, const std::string& volume) {
 
 absl::StatusOr<v1::CloneVolumeAnswer> CloneVolume(Launcher& launcher,
                                                   const v1::CloneVolumeRequest& request) {
+  // A mount tells the nodes of its last sync within 15 ms. The clone must contain that sync.
+  const auto told = std::chrono::steady_clock::now() + Millis(20);
   // Where nobody can tell, cloning says why.
   const bool has_files = HoldsFiles(launcher, request.volume()).value_or(false);
+  if (has_files) std::this_thread::sleep_until(told);
   const bool by_compute = !has_files && launcher.WriterState() == ProcessState::kUp;
   auto answer =
       by_compute ? launcher.client().CloneVolume(request, kClone) : CloneHere(launcher, request);

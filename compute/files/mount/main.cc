@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -40,7 +41,6 @@ struct Flags {
   uint64_t at = 0;
   std::string folder;
   bool is_private = false;
-  bool pauses_syncs = false;
   std::string user;
   uint64_t most_pages = MountOptions().most_pages;
   std::string end_file;
@@ -92,9 +92,9 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   MountOptions options;
   options.most_pages = flags.most_pages;
   options.write_calls = WriteCallsOf;
-  if (flags.pauses_syncs) {
-    options.before_sync = [pause = std::make_shared<SyncPause>(SyncPause::ThisMachine())](
-                              pid_t thread) { pause->Before(thread); };
+  if (flags.open.pauses_syncs) {
+    options.run_sync =
+        std::bind_front(&SyncPause::Run, std::make_shared<SyncPause>(SyncPause::ThisMachine()));
   }
   if (opened->view != nullptr) options.read_point = opened->view->read_point();
   auto* files = new MountedFiles(opened->volume, options, [events](const absl::Status& why) {
@@ -177,8 +177,8 @@ int main(int argc, char** argv) {
   const CLI::Option* at =
       app.add_option("--at", flags.at, "show the files as of this LSN, to read only");
   app.add_flag("--private", flags.is_private, "only the command sees the files");
-  app.add_flag("--pause-syncs", flags.pauses_syncs,
-               "while the processors are crowded, a sync waits up to 10 ms");
+  app.add_flag("--pause-syncs", flags.open.pauses_syncs,
+               "while the processors are crowded, a sync is answered up to 10 ms later");
   app.add_option("--as", flags.user, "the user that the command runs as");
   app.add_flag("--force", flags.open.force, "take the volume away from another writer");
   app.add_option("--epoch-file", flags.open.epoch_file,

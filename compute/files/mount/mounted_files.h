@@ -39,6 +39,7 @@
 #include "compute/engine.h"
 #include "compute/files/core/file_system.h"
 #include "compute/files/mount/lookups.h"
+#include "compute/files/mount/sync_pause.h"
 #include "compute/files/mount/write_parts.h"
 #include "quorum/base/instant.h"
 
@@ -57,8 +58,8 @@ struct MountOptions {
   std::function<Instant()> clock = SteadyNow;  // the simulator has its own
   // As write_calls.h, for parts that come with a count.
   std::function<std::optional<uint64_t>(pid_t thread)> write_calls;
-  // As sync_pause.h. It alone may make a thread wait, and gets no lock with it.
-  std::function<void(pid_t thread)> before_sync;
+  // As SyncPause::Run. It alone may make a thread wait, and gets no lock with it.
+  std::function<void(pid_t thread, const SyncPause::Sync& sync, SyncPause::Synced answer)> run_sync;
 };
 
 // What operations work on, under one mutex.
@@ -188,6 +189,7 @@ class MountedFiles {
     reply(std::move(answer));
   }
 
+  void StartSync(Synced done);
   void Fetch(std::vector<WantedPage> wanted);
   void Fetched(const std::vector<WantedPage>& wanted,
                std::vector<absl::StatusOr<PageSnapshot>> read);

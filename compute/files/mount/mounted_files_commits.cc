@@ -118,7 +118,12 @@ void MountedFiles::Heard(pid_t thread) {
 }
 
 void MountedFiles::Sync(Synced done, pid_t thread) {
-  if (options_.before_sync) options_.before_sync(thread);
+  if (!options_.run_sync) return StartSync(std::move(done));
+  options_.run_sync(
+      thread, [this](Synced synced) { StartSync(std::move(synced)); }, std::move(done));
+}
+
+void MountedFiles::StartSync(Synced done) {
   CountCalls();
   absl::ReleasableMutexLock lock(&mutex_);
   if (!is_over_ && state_.files.changed_bytes() > 0) {

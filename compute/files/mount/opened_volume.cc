@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/files/core/superblock.h"
+#include "compute/files/mount/sync_pause.h"
 #include "topology/topology.h"
 
 namespace hexad::compute::files {
@@ -87,6 +88,9 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenForWriting(Cluster& cluster, const O
   }
   OpenOptions options;
   options.automatic = !spec.force;
+  // The boxcar after a pause tells the nodes the VDL: no message of its own is needed during one.
+  if (spec.pauses_syncs)
+    options.writer.announce_after = options.writer.announce_after + SyncPause::kLongest;
   const Clock::time_point give_up = Clock::now() + kListenFor;
   for (;;) {
     auto opened = cluster.Open(spec.volume, options);

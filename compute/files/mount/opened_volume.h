@@ -13,9 +13,10 @@ namespace hexad::compute::files {
 struct OpenSpec {
   std::string topology;  // the cluster file
   std::string volume;
-  std::optional<Lsn> at;   // read-only, as of then
-  std::string epoch_file;  // remembers which epoch was written by whom; may be empty
-  bool force = false;      // whoever else writes is fenced
+  std::optional<Lsn> at;      // read-only, as of then
+  std::string epoch_file;     // remembers which epoch was written by whom; may be empty
+  bool force = false;         // whoever else writes is fenced
+  bool pauses_syncs = false;  // sync_pause.h
 };
 
 struct OpenedVolume {

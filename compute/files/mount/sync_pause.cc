@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <chrono>
 #include <fstream>
+#include <future>
+#include <memory>
 #include <string>
 #include <thread>
 
@@ -13,7 +15,7 @@
 namespace hexad::compute::files {
 namespace {
 
-// With fewer, the processors run dry before the sync is done.
+// With fewer, the processors run dry before the released threads have work again.
 constexpr int kRunnablePerProcessor = 3;
 constexpr Duration kLookAtMachineEvery = Duration::Micros(500);
 
@@ -38,14 +40,21 @@ SyncPause::Machine SyncPause::ThisMachine() {
           }};
 }
 
-void SyncPause::Before(pid_t thread) {
-  if (last_thread_.exchange(thread) == thread || is_pausing_.exchange(true)) return;
-  const Instant until = machine_.now() + kLongest;
-  while (machine_.now() < until &&
-         machine_.runnable() > kRunnablePerProcessor * machine_.processors) {
-    machine_.sleep(kLookAtMachineEvery);
+bool SyncPause::IsCrowded() const {
+  return machine_.runnable() > kRunnablePerProcessor * machine_.processors;
+}
+
+void SyncPause::Run(pid_t thread, const Sync& sync, Synced answer) {
+  if (last_thread_.exchange(thread) == thread || is_pausing_.exchange(true)) {
+    return sync(std::move(answer));
   }
+  const auto outcome = std::make_shared<std::promise<int>>();
+  sync([outcome](int error) { outcome->set_value(error); });
+  const int error = outcome->get_future().get();
+  const Instant until = machine_.now() + kLongest;
+  while (machine_.now() < until && IsCrowded()) machine_.sleep(kLookAtMachineEvery);
   is_pausing_ = false;
+  answer(error);
 }
 
 }  // namespace hexad::compute::files

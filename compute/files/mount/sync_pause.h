@@ -1,6 +1,7 @@
-// Lets a sync wait while many threads wait for a processor. Each sync costs six nodes a message and a
-// flush; a server that shares syncs among its commits gathers a larger group meanwhile, and no
-// processor is idle for it. For servers that have no such pause of their own (docs/engines.md).
+// Holds the answer to a sync back while many threads wait for a processor. Each sync costs six nodes a
+// message and a flush; a server that shares syncs among its commits gathers a larger group meanwhile.
+// The pause follows the sync, so that the threads which it releases can run as soon as the processors
+// have room. For servers that have no such pause of their own (docs/engines.md).
 #pragma once
 
 #include <sys/types.h>
@@ -28,10 +29,15 @@ class SyncPause {
 
   explicit SyncPause(Machine machine) : machine_(std::move(machine)) {}
 
-  // Blocks. A thread that syncs alone has nobody to wait for, and only one sync waits at a time.
-  void Before(pid_t thread);
+  using Synced = std::function<void(int error)>;
+  using Sync = std::function<void(Synced)>;
+  // Starts `sync` and passes its outcome to `answer`. Blocks until then, unless the thread syncs
+  // alone or another caller is blocked here: those syncs get no pause.
+  void Run(pid_t thread, const Sync& sync, Synced answer);
 
  private:
+  bool IsCrowded() const;
+
   const Machine machine_;
   std::atomic<pid_t> last_thread_ = 0;
   std::atomic<bool> is_pausing_ = false;

@@ -3,7 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <cerrno>
+#include <chrono>
 #include <functional>
+#include <future>
 #include <utility>
 
 namespace hexad::compute::files {
@@ -12,10 +15,19 @@ namespace {
 // Two processors, with 20 threads for them until `busy_until_`.
 class SyncPauseTest : public testing::Test {
  protected:
-  Duration PauseOf(pid_t thread) {
+  // From the end of a sync to its answer.
+  Duration PauseOf(pid_t thread, int error = 0) {
     const Instant before = now_;
-    pause_.Before(thread);
-    return now_ - before;
+    Instant answered = Instant::Never();
+    const auto sync = [&](const SyncPause::Synced& synced) {
+      EXPECT_EQ(now_, before) << "the sync itself does not wait";
+      synced(error);
+    };
+    pause_.Run(thread, sync, [&](int told) {
+      EXPECT_EQ(told, error);
+      answered = now_;
+    });
+    return answered - before;
   }
 
   Instant now_;
@@ -49,6 +61,24 @@ TEST_F(SyncPauseTest, HoldsOneThreadAtATime) {
   while_asleep_ = [&] { second = PauseOf(2); };
   PauseOf(1);
   EXPECT_EQ(second, Duration());
+}
+
+TEST_F(SyncPauseTest, PassesAnErrorOn) { EXPECT_EQ(PauseOf(1, EIO), SyncPause::kLongest); }
+
+TEST_F(SyncPauseTest, AnswersOnlyOnceTheSyncHasEnded) {
+  busy_until_ = now_;
+  std::promise<SyncPause::Synced> started;
+  auto answered = std::async(std::launch::async, [&] {
+    int told = -1;
+    pause_.Run(
+        1, [&](SyncPause::Synced synced) { started.set_value(std::move(synced)); },
+        [&](int error) { told = error; });
+    return told;
+  });
+  const SyncPause::Synced synced = started.get_future().get();
+  EXPECT_EQ(answered.wait_for(std::chrono::milliseconds(50)), std::future_status::timeout);
+  synced(0);
+  EXPECT_EQ(answered.get(), 0);
 }
 
 TEST(ThisMachine, CountsTheThreadThatAsks) { EXPECT_GE(SyncPause::ThisMachine().runnable(), 1); }
