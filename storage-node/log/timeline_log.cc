@@ -256,12 +256,15 @@ bool TimelineLog::Overlaps(const Boxcar& boxcar) const {
 TimelineLog::Fit TimelineLog::Take(const Boxcar& boxcar) {
   const auto& header = boxcar.header;
   INVARIANT(header.timeline == timeline_);
-  const auto here = hot_.find(header.first_lsn);
+  // Nearly every boxcar follows the last one, and then the tree is not searched.
+  const bool is_last =
+      hot_.empty() || hot_.rbegin()->second.boxcar.header.last_lsn < header.first_lsn;
+  const auto here = is_last ? hot_.end() : hot_.find(header.first_lsn);
   if (here != hot_.end()) {
     return here->second.boxcar.bytes == boxcar.bytes ? Fit::kDuplicate : Fit::kConflict;
   }
   if (header.last_lsn <= mark_.up_to) return Fit::kDuplicate;
-  if (Overlaps(boxcar)) return Fit::kConflict;
+  if (!is_last && Overlaps(boxcar)) return Fit::kConflict;
   // Seen whole by the history that SCL is about, it must attach at or above SCL, or hold it: what
   // else follows there is known, and is something else.
   const auto run = VisibleIn(boxcar, begun_.path);
@@ -269,13 +272,14 @@ TimelineLog::Fit TimelineLog::Take(const Boxcar& boxcar) {
       !PartAbove(boxcar, *run, scl()).has_value()) {
     return Fit::kConflict;
   }
-  hot_.emplace(header.first_lsn, Hot{boxcar, false});
+  hot_.emplace_hint(hot_.end(), header.first_lsn, Hot{boxcar, false});
   hot_bytes_ += boxcar.size();
   return Fit::kNew;
 }
 
 void TimelineLog::MarkDurable(Lsn first_lsn) {
-  const auto here = hot_.find(first_lsn);
+  const bool is_last = !hot_.empty() && hot_.rbegin()->first == first_lsn;
+  const auto here = is_last ? std::prev(hot_.end()) : hot_.find(first_lsn);
   INVARIANT(here != hot_.end());
   INVARIANT(!here->second.durable);
   here->second.durable = true;
