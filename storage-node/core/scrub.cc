@@ -54,6 +54,7 @@ void Scrub::Start(Instant now, ScrubSite& site) {
     return Rest(now, site);
   }
   range_->count = std::min(range_->count, pages_at_once_);
+  range_->stored_only = saw_log_;
   const auto ask = site.Question(*range_);
   if (!ask.has_value()) return Rest(now, site);
   ask_ = *ask;

@@ -32,6 +32,7 @@ struct ScrubRange {
   TimelineId timeline;
   PageNo first;
   uint32_t count = 0;
+  bool stored_only = false;  // compare them as they are stored, without the hot log
 };
 
 // How the scrub reaches its node during one step.
@@ -57,7 +58,7 @@ class Scrub {
  public:
   Scrub(const NodeOptions& options, uint64_t seed);
 
-  // The rest after the next turn is longer if the request brings log.
+  // If the request brings log, the next turn leaves the hot log out, and a longer rest follows it.
   void Saw(const quorum::SegmentRequest& request);
   void OnTick(Instant now, ScrubSite& site);
   void On(const Scrubbed& scrubbed, Instant now, ScrubSite& site);

@@ -53,6 +53,12 @@ std::optional<quorum::ScrubAsk> SegmentScrub::Question(const ScrubRange& range) 
   ask.first_page = range.first;
   ask.page_count = range.count;
   ask.at = std::min(log.scl(), log.vdl_heard());
+  if (range.stored_only) {
+    // A peer's GC floor may have risen up to the PGMRPL.
+    const Lsn stored = std::max({log.coalesced(), log.InheritedUpTo(), log.pgmrpl()});
+    const Lsn at = log.begun().path.NewestAtOrBelow(stored);
+    if (at >= log.gc_floor()) ask.at = std::min(ask.at, at);
+  }
   ask.coalesced = log.coalesced();
   if (ask.at < log.gc_floor() || !log.begun().path.CanForkAt(ask.at)) return std::nullopt;
   return ask;

@@ -58,6 +58,7 @@ class TimelineLog {
   bool has_gap() const { return chain_.has_gap(); }
   Lsn coalesced() const { return mark_.up_to; }
   Lsn gc_floor() const { return mark_.gc_floor; }
+  Lsn pgmrpl() const { return pgmrpl_; }
   Lsn vdl_heard() const { return begun_vdl_; }
   // One more than the highest page that any durable record named, coalesced or not.
   uint64_t pages_seen() const { return mark_.pages_seen; }

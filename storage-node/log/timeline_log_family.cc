@@ -113,6 +113,7 @@ Lsn TimelineLog::InheritedUpTo() const {
 }
 
 void TimelineLog::AddHot(const Path& path, Lsn above, Lsn read_point, ReadPlan& plan) const {
+  if (read_point <= mark_.up_to) return;
   for (const PageIndex::Place& place : index_.Find(plan.page)) {
     if (place.lsn > read_point || place.lsn <= above || place.lsn <= mark_.up_to) continue;
     if (!path.Visible(timeline_, place.lsn)) continue;

@@ -172,6 +172,33 @@ TEST(Scrub, RestsLongerWhileLogArrives) {
       << "a heartbeat is no load";
 }
 
+TEST(Scrub, LeavesTheHotLogOutWhileLogArrives) {
+  Cluster cluster(6);
+  Member& node = cluster.scrubbing();
+  const auto hot_records_of_a_round = [&] {
+    node.now = node.now + Duration::Seconds(1);
+    std::vector<NodeEffect> effects = node.Step(storage_node::Tick{});
+    std::optional<size_t> records;
+    for (const NodeEffect& effect : effects) {
+      const auto* own = std::get_if<ScrubOwn>(&effect);
+      if (own != nullptr) records = own->plan.pages.at(kPage.value()).hot.size();
+    }
+    cluster.CarryOut(std::move(effects));
+    cluster.Turn();  // finds no more pages
+    return records;
+  };
+  for (const auto& member : cluster.nodes) {
+    member->options.coalesce_at_bytes = 1 << 20;  // what follows stays hot
+    member->Scrubs(Lsn(20));
+    member->Ask(member->Append(member->Box(Epoch(1), Lsn(kRecords + 1), 3, Lsn(kRecords), kPage)));
+    member->Ask(member->Tell(Epoch(1), Lsn(kRecords + 3), Lsn(20)));
+  }
+  cluster.DamageEverything(node);
+  EXPECT_EQ(hot_records_of_a_round(), 0u);
+  EXPECT_EQ(cluster.progress().repaired, 1u) << "what is stored is checked all the same";
+  EXPECT_EQ(hot_records_of_a_round(), 3u) << "at rest";
+}
+
 TEST(Scrub, PutsAPeersVersionsInThePlaceOfDamagedOnes) {
   Cluster cluster(6);
   Member& node = cluster.scrubbing();
