@@ -45,7 +45,7 @@ bool SyncPause::IsCrowded() const {
 }
 
 void SyncPause::Run(pid_t thread, const Sync& sync, Synced answer) {
-  if (last_thread_.exchange(thread) == thread || is_pausing_.exchange(true)) {
+  if (thread == 0 || last_thread_.exchange(thread) == thread || is_pausing_.exchange(true)) {
     return sync(std::move(answer));
   }
   const auto outcome = std::make_shared<std::promise<int>>();

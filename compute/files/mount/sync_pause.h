@@ -32,7 +32,8 @@ class SyncPause {
   using Synced = std::function<void(int error)>;
   using Sync = std::function<void(Synced)>;
   // Starts `sync` and passes its outcome to `answer`. Blocks until then, unless the thread syncs
-  // alone or another caller is blocked here: those syncs get no pause.
+  // alone or another caller is blocked here: those syncs get no pause. Neither does thread 0,
+  // the mount itself, which must be able to give up waiting.
   void Run(pid_t thread, const Sync& sync, Synced answer);
 
  private:

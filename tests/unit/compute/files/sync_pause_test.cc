@@ -81,6 +81,11 @@ TEST_F(SyncPauseTest, AnswersOnlyOnceTheSyncHasEnded) {
   EXPECT_EQ(answered.get(), 0);
 }
 
+TEST_F(SyncPauseTest, NeverBlocksTheMountItself) {
+  PauseOf(1);
+  EXPECT_EQ(PauseOf(0), Duration());
+}
+
 TEST(ThisMachine, CountsTheThreadThatAsks) { EXPECT_GE(SyncPause::ThisMachine().runnable(), 1); }
 
 }  // namespace
