@@ -55,6 +55,10 @@ void Scrub::Start(Instant now, ScrubSite& site) {
   }
   range_->count = std::min(range_->count, pages_at_once_);
   range_->stored_only = saw_log_;
+  Check(now, site);
+}
+
+void Scrub::Check(Instant now, ScrubSite& site) {
   const auto ask = site.Question(*range_);
   if (!ask.has_value()) return Rest(now, site);
   ask_ = *ask;
@@ -82,7 +86,13 @@ void Scrub::On(const Scrubbed& scrubbed, Instant now, ScrubSite& site) {
     if (right) theirs_[scrubbed.peer] = scrubbed.fill->digests;
     if (right && AllEqual()) return Rest(now, site);
   }
-  if (!AskNextPeer(site)) Judge(now, site);
+  if (AskNextPeer(site)) return;
+  if (!std::exchange(range_->stored_only, false)) return Judge(now, site);
+  // Pages are judged at the VDL: a peer gives versions above this node's mark as well, and they must
+  // have had a vote. Peers that refused the lower LSN answer there.
+  progress_.pages -= own_.size();
+  progress_.pages_this_round -= own_.size();
+  Check(now, site);
 }
 
 bool Scrub::AskNextPeer(ScrubSite& site) {

@@ -82,7 +82,7 @@ class Scrub {
   using Digests = std::vector<quorum::PageDigest>;
 
   void Start(Instant now, ScrubSite& site);
-  void Compare(ScrubSite& site);
+  void Check(Instant now, ScrubSite& site);
   // Asks the next peer that has not been asked about the range. False: there is none left.
   bool AskNextPeer(ScrubSite& site);
   bool AllEqual() const;

@@ -50,6 +50,7 @@ struct Member : NodeUnderTest {
 struct Cluster {
   std::vector<std::unique_ptr<Member>> nodes;
   std::map<NodeId, int> asked;
+  std::vector<Lsn> asked_at;
   std::function<void(quorum::ScrubFill&)> forge = [](quorum::ScrubFill&) {};
 
   explicit Cluster(size_t count, Lsn floor = Lsn(20)) {
@@ -79,6 +80,7 @@ struct Cluster {
         CarryOut(scrubbing().Step(scrubbed));
       } else if (const auto* ask = std::get_if<ScrubPeer>(&effect)) {
         ++asked[ask->peer];
+        asked_at.push_back(ask->ask.at);
         CarryOut(scrubbing().Step(Answer(*ask)));
       } else if (const auto* repair = std::get_if<Repair>(&effect)) {
         CarryOut(scrubbing().Step(
@@ -196,6 +198,7 @@ TEST(Scrub, LeavesTheHotLogOutWhileLogArrives) {
   cluster.DamageEverything(node);
   EXPECT_EQ(hot_records_of_a_round(), 0u);
   EXPECT_EQ(cluster.progress().repaired, 1u) << "what is stored is checked all the same";
+  EXPECT_EQ(cluster.asked_at.back(), Lsn(kRecords + 3)) << "but judged and mended at the VDL";
   EXPECT_EQ(hot_records_of_a_round(), 3u) << "at rest";
 }
 
