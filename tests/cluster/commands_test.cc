@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <csignal>
 #include <memory>
 #include <string>
 #include <vector>
@@ -147,8 +148,8 @@ TEST_F(Commands, CtrlCEndsEveryVerbWithOneLine) {
                                                      {{"status", "--watch"}},
                                                      {{"sql", "-c", "select pg_sleep(60)"}}}) {
     Outcome ended = Interrupted(endless.command, endless.after);
-    // A verb that is slow to end is so each time; a machine that stalls is not.
-    if (ended.seconds >= 1.0 || ended.err.empty())
+    // A verb that is slow to begin or to end is so each time; a machine that stalls is not.
+    if (ended.seconds >= 1.0 || ended.exit_code == 128 + SIGINT)
       ended = Interrupted(endless.command, endless.after);
     const std::string said = absl::StrCat(endless.command[0], ": ", ended.Said());
     EXPECT_EQ(ended.exit_code, kFailed) << said;
