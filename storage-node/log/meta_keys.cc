@@ -23,7 +23,7 @@ std::string RegisterKey(std::string_view key) { return "r/" + std::string(key); 
 
 absl::StatusOr<MetaName> ParseMetaKey(std::string_view key) {
   MetaName name;
-  const auto unknown = absl::InvalidArgumentError("unknown meta key '" + std::string(key) + "'");
+  auto unknown = absl::InvalidArgumentError("unknown meta key '" + std::string(key) + "'");
   const auto hex = [&](size_t at, uint64_t& value) {
     return key.size() >= at + 16 && absl::SimpleHexAtoi(std::string(key.substr(at, 16)), &value);
   };
