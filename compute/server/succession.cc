@@ -15,6 +15,9 @@ namespace {
 // Segments may learn of a writer's death a moment after the standby does.
 constexpr Duration kFirstTakeoverPause = Duration::Millis(10);
 constexpr Duration kLongestTakeoverPause = Duration::Millis(250);
+// While a writer answers, a standby waits in its call there. In a pause it would miss the volumes
+// that the writer opens or closes before it dies.
+constexpr Duration kWatchAgain = Duration::Millis(1);
 // When nodes come back, a living writer gets this long to reach them before a standby asks them.
 constexpr Duration kTimeToRecover = Duration::Seconds(2);
 constexpr Duration kPulseEvery = Duration::Millis(500);
@@ -76,7 +79,8 @@ absl::StatusOr<v1::ComputeRole> Succession::Tell(const v1::RoleRequest& request)
   role.set_reaches_nodes(reaches_nodes_);
   role.set_taking_over(taking_over);
   role.set_changes(served->changes);
-  for (const ServedVolume& volume : served->volumes) {
+  const absl::MutexLock lock(&mutex_);
+  for (const ServedVolume& volume : served->standby ? heard_of_ : served->volumes) {
     v1::ServedVolume* told = role.add_volumes();
     told->set_name(volume.name);
     told->set_timeline(volume.timeline.value());
@@ -102,6 +106,10 @@ void Succession::Follow(const std::string& id, const v1::ComputeRole& role) {
     if (volume.fenced()) continue;
     inheritance_.push_back(
         {volume.name(), TimelineId(volume.timeline()), volume.epoch_number(), volume.kept()});
+  }
+  {
+    const absl::MutexLock lock(&mutex_);
+    heard_of_ = inheritance_;
   }
   // The cluster's own volume opens first.
   if (!options_.volumes.empty()) {
@@ -132,17 +140,18 @@ Duration Succession::StandByOnce(const std::stop_token& stop) {
     Follow(id, role);
     if (role.well()) return Duration();
   }
-  if (stop.stop_requested() || (writer_answers_ && inheritance_.empty())) return kPulseEvery;
+  if (stop.stop_requested() || (writer_answers_ && inheritance_.empty())) return kWatchAgain;
   const absl::StatusOr<size_t> first = FindFirstVolume();
   reaches_nodes_ = first.ok();
   if (!first.ok()) {
     unwell_since_.reset();
     SayOnce("no writer is well, and too few nodes answer to take over");
-    return kLongestTakeoverPause;
+    return writer_answers_ ? kWatchAgain : kLongestTakeoverPause;
   }
   if (!unwell_since_.has_value()) unwell_since_ = MonotonicNow();
   const bool may_recover = writer_answers_ && MonotonicNow() - *unwell_since_ < kTimeToRecover;
   if (!may_recover && !YieldsTo(options_.id, roles)) TakeOver(*first, stop);
+  if (writer_answers_) return kWatchAgain;
   return std::exchange(pause_, std::min(pause_ * 2, kLongestTakeoverPause));
 }
 

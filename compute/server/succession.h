@@ -22,6 +22,8 @@
 #include <thread>
 #include <vector>
 
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
 #include "compute/server/open_volumes.h"
 #include "compute/server/peer_computes.h"
 
@@ -69,6 +71,8 @@ class Succession {
   std::atomic<Instant> well_until_{Instant()};
   std::atomic<bool> reaches_nodes_ = true;
   std::atomic<bool> taking_over_ = false;
+  absl::Mutex mutex_;
+  std::vector<ServedVolume> heard_of_ ABSL_GUARDED_BY(mutex_);  // the writer's, by name
 
   // The rest belongs to the thread.
   PeerComputes peers_;

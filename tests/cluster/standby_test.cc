@@ -69,6 +69,17 @@ class Standby : public testing::Test {
     }
     return 0;
   }
+  std::vector<std::string> VolumesListedBy(const std::string& compute) {
+    std::vector<std::string> names;
+    const auto role = launcher().client().RoleOf(compute, launcher::Millis(1'000));
+    if (!role.ok()) return names;
+    for (const v1::ServedVolume& volume : role->volumes()) names.push_back(volume.name());
+    return names;
+  }
+  // A standby hears of its writer's volumes a moment later.
+  void AwaitHeard(const std::string& standby, const std::vector<std::string>& volumes) {
+    Await(standby + " to hear of the volumes", [&] { return VolumesListedBy(standby) == volumes; });
+  }
   std::string Do(const std::vector<std::string>& words) {
     const Outcome outcome = cluster_->Run(words);
     EXPECT_EQ(outcome.exit_code, 0) << absl::StrJoin(words, " ") << ": " << outcome.Said();
@@ -155,7 +166,10 @@ TEST_F(Standby, OneOfTwoTakesEveryVolumeThatTheWriterServedAndNoOther) {
   ASSERT_NO_FATAL_FAILURE(Up(2));
   for (const char* clone : {"dev", "closed"}) Do({"clone", "main", clone});
   Do({"volume", "create", "unused"});
+  const std::vector<std::string> standbys = {"standby-1", "standby-2"};
+  for (const std::string& standby : standbys) AwaitHeard(standby, {"closed", "dev", "main"});
   ASSERT_TRUE(launcher().client().CloseVolume("closed", launcher::Millis(5'000)).ok());
+  for (const std::string& standby : standbys) AwaitHeard(standby, {"dev", "main"});
   load_->Start();
   ASSERT_NO_FATAL_FAILURE(AwaitCommitsAt("compute"));
   EXPECT_THAT(unit::PqClient(PortOf("standby-1"), "main").error(), HasSubstr("is a standby"));

@@ -1,9 +1,16 @@
 // The rules by which computes give way to each other. tests/cluster/standby_test.cc has the rest.
 #include "compute/server/succession.h"
 
+#include <grpcpp/server_builder.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstdio>
 #include <fstream>
+
+#include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
+#include "compute/io/clocks.h"
 
 namespace hexad::compute {
 namespace {
@@ -50,6 +57,83 @@ TEST(Succession, TheLowestStandbyThatReachesTheNodesGoesFirst) {
   EXPECT_FALSE(YieldsTo("b", {{"a", standby}}));
   standby.set_taking_over(true);
   EXPECT_TRUE(YieldsTo("a", {{"b", standby}})) << "an opening under way is not outbid";
+}
+
+// Its one volume is never to be had: `found` is what its nodes say of it.
+class HeldCluster final : public Cluster {
+ public:
+  explicit HeldCluster(absl::StatusOr<VolumeEntry> found) : found_(std::move(found)) {}
+  ClusterId id() const override { return ClusterId(1); }
+  absl::StatusOr<VolumeEntry> Find(const std::string&) override { return found_; }
+  absl::Status Create(const std::string&, const CreateOptions&) override { return held_; }
+  absl::StatusOr<ClonedVolume> Clone(const CloneSpec&) override { return held_; }
+  absl::StatusOr<int> DropOrphanClones() override { return held_; }
+  absl::StatusOr<std::vector<VolumeEntry>> List() override { return held_; }
+  absl::Status Drop(const std::string&, bool) override { return held_; }
+  absl::StatusOr<std::shared_ptr<Volume>> Open(const std::string&, const OpenOptions&) override {
+    return held_;
+  }
+
+ private:
+  const absl::StatusOr<VolumeEntry> found_;
+  const absl::Status held_ = absl::UnavailableError("its writer lives: it was heard");
+};
+
+// Answers each call at once, as if its volumes changed all the time, and notes when it is watched.
+class UnwellWriter final : public v1::ComputeService::Service {
+ public:
+  grpc::Status Role(grpc::ServerContext*, const v1::RoleRequest* request,
+                    v1::ComputeRole* role) override {
+    *role = WriterOf({{"a", TimelineId(1), 1}});
+    role->set_cluster(1);
+    role->set_well(false);
+    if (request->wait_ms() == 0 || enough_.HasBeenNotified()) return grpc::Status::OK;
+    watched_.push_back(MonotonicNow());
+    if (watched_.size() == kWatches) enough_.Notify();
+    return grpc::Status::OK;
+  }
+
+  // The median; a minute if the standby has given up.
+  Duration AwaitTimeBetweenWatches() {
+    if (!enough_.WaitForNotificationWithTimeout(absl::Minutes(1))) return Duration::Seconds(60);
+    std::vector<Duration> gaps;
+    for (size_t i = 1; i < kWatches; ++i) gaps.push_back(watched_[i] - watched_[i - 1]);
+    std::sort(gaps.begin(), gaps.end());
+    return gaps[gaps.size() / 2];
+  }
+
+ private:
+  static constexpr size_t kWatches = 20;
+  std::vector<Instant> watched_;  // one watch at a time
+  absl::Notification enough_;
+};
+
+// Every writer is unwell in its first half second.
+TEST(Succession, AStandbyKeepsWatchingAWriterThatIsUnwell) {
+  VolumeEntry entry;
+  entry.timeline = TimelineId(1);
+  const absl::StatusOr<VolumeEntry> no_nodes = absl::UnavailableError("no node answers");
+  for (const absl::StatusOr<VolumeEntry>& found : {absl::StatusOr<VolumeEntry>(entry), no_nodes}) {
+    UnwellWriter writer;
+    int port = 0;
+    const auto server =
+        grpc::ServerBuilder()
+            .AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port)
+            .RegisterService(&writer)
+            .BuildAndStart();
+    const std::string file = absl::StrCat(testing::TempDir(), "/succession-writer-", port);
+    std::ofstream(file) << "writer 127.0.0.1:" << port << "\n";
+    OpenVolumes volumes(std::make_unique<HeldCluster>(found));
+    volumes.StandBy();
+    Succession standby({"standby", file, {}}, volumes);
+    standby.Start([] {});
+    EXPECT_LT(writer.AwaitTimeBetweenWatches().millis(), 200) << found.status();
+    const v1::ComputeRole told = standby.Tell({}).value();
+    EXPECT_TRUE(told.standby());
+    ASSERT_EQ(told.volumes_size(), 1);
+    EXPECT_EQ(told.volumes(0).name(), "a");
+    std::remove(file.c_str());
+  }
 }
 
 TEST(Succession, AListOfComputesWithAWrongLineIsRefused) {
