@@ -1,7 +1,8 @@
 # The floor that Hexad is measured against: a library for `hexad bench`, and a program of its own.
-hexad_library(hexad_floor SOURCES floor.cc floor_client.cc
-              LINK hexad_base gRPC::grpc++ absl::status absl::statusor absl::strings)
+hexad_library(hexad_floor SOURCES floor.cc floor_client.cc floor_streams.cc
+              LINK hexad_base gRPC::grpc++ absl::status absl::statusor absl::strings
+                   absl::synchronization)
 
-add_executable(hexad-bench-floor main.cc floor_node.cc floor_sockets.cc)
+add_executable(hexad-bench-floor main.cc floor_file.cc floor_node.cc floor_sockets.cc)
 target_link_libraries(hexad-bench-floor PRIVATE hexad_floor hexad_storage_node_store hexad_process
-                                                 CLI11::CLI11)
+                                                 CLI11::CLI11 PkgConfig::fuse3)

@@ -57,6 +57,7 @@ class Floor {
 
   // May be called many times, so that a program can alternate it with the real thing.
   absl::StatusOr<FloorResult> Run(const FloorLoad& load);
+  const std::vector<std::string>& addresses() const { return addresses_; }
 
  private:
   Floor() = default;

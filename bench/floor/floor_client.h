@@ -1,4 +1,4 @@
-// The floor's writer: six streams on the callback API, one run of boxcars.
+// One run of boxcars through the floor's streams.
 #pragma once
 
 #include <string>

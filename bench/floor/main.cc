@@ -12,6 +12,7 @@
 #include <tuple>
 
 #include "bench/floor/floor.h"
+#include "bench/floor/floor_file.h"
 #include "bench/floor/floor_node.h"
 #include "bench/floor/floor_sockets.h"
 #include "process/server_process.h"
@@ -69,6 +70,13 @@ int PrintCopy(hexad::floor::FloorOptions options, double seconds) {
   return 0;
 }
 
+int ServeFile(const hexad::floor::FloorOptions& options, const std::string& file) {
+  const auto floor = hexad::floor::Floor::Start(options);
+  if (!floor.ok()) return Fail(floor.status());
+  const absl::Status served = hexad::floor::ServeFloorFile((*floor)->addresses(), file);
+  return served.ok() ? 0 : Fail(served);
+}
+
 int PrintSockets(double seconds) {
   std::string folder = (std::filesystem::temp_directory_path() / "hexad-sockets-XXXXXX").string();
   if (mkdtemp(folder.data()) == nullptr) {
@@ -117,6 +125,10 @@ int main(int argc, char** argv) {
   one->add_option("--depth", load.depth, "boxcars in flight")->capture_default_str();
   one->add_flag("--pages", options.pages, "write each boxcar a second time, as a page's version");
   one->add_option("--seconds", seconds, "how long")->check(CLI::Range(0.1, 3600.0));
+  CLI::App* cover = app.add_subcommand(
+      "cover", "mounts on a server's log until Ctrl-C: each sync is a boxcar, and writes are lost");
+  std::string file;
+  cover->add_option("file", file, "a log that has its full size")->required();
   CLI::App* node = app.add_subcommand("node", "one of the six processes");
   hexad::floor::FloorNodeOptions node_options;
   node->add_option("--folder", node_options.folder)->required();
@@ -130,6 +142,7 @@ int main(int argc, char** argv) {
   if (sockets->parsed()) return PrintSockets(seconds);
   if (one->parsed()) return PrintLoad(options, load, seconds);
   if (copy->parsed()) return PrintCopy(options, seconds);
+  if (cover->parsed()) return ServeFile(options, file);
   if (!node->parsed()) return PrintFloor(options, seconds);
   prctl(PR_SET_PDEATHSIG, SIGKILL);  // never outlives the one that started it
   return Fail(hexad::floor::ServeFloorNode(node_options));

@@ -18,6 +18,7 @@ all_missing() {
   for system in $systems; do
     on "$system" missing
     if [[ $system == *-hexad ]]; then hexad_missing; fi
+    if [[ $system == *-floor ]]; then floor_missing; fi
   done
 }
 

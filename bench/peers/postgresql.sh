@@ -1,13 +1,16 @@
 # PostgreSQL. As `postgresql`, a primary and two standbys: a commit is answered when its log is on the primary's disk and
 # on one standby's (2 of 3 copies). As `postgresql-4of6` with five standbys, three of which must have it: what Hexad
-# promises. `postgresql-alone` promises its own disk, `postgresql-hexad` runs on a volume of Hexad. Sourced by run.
+# promises. `postgresql-alone` promises its own disk, `postgresql-hexad` runs on a volume of Hexad, `postgresql-floor` has its
+# log on the floor. Sourced by run.
 pg_bin=/usr/lib/postgresql/15/bin
-declare -A pg_ports=([postgresql]=17432 [postgresql-4of6]=17440 [postgresql-alone]=17450 [postgresql-hexad]=17460)
-declare -A pg_standbys=([postgresql]=2 [postgresql-4of6]=5 [postgresql-alone]=0 [postgresql-hexad]=0)
+declare -A pg_ports=([postgresql]=17432 [postgresql-4of6]=17440 [postgresql-alone]=17450 [postgresql-hexad]=17460 [postgresql-floor]=17470)
+declare -A pg_standbys=([postgresql]=2 [postgresql-4of6]=5 [postgresql-alone]=0 [postgresql-hexad]=0 [postgresql-floor]=0)
 # The zones of the standbys; the primary is in a.
 declare -A pg_zones=([postgresql]=bc [postgresql-4of6]=abbcc)
 pg_user=$(server_user postgres)
 pg_settings=(shared_buffers=512MB max_connections=200 max_wal_size=4GB)
+pg_floor_settings=(full_page_writes=off commit_delay=700 commit_siblings=1) # as `hexad postgres` has them
+pg_floor_log=000000010000000000000001 # the floor covers one file, so that one gets 1 GiB
 
 postgresql_missing() {
   [[ -x $pg_bin/postgres ]] || echo postgresql-15
@@ -23,7 +26,7 @@ pg_launch() {
 pg_member() { echo "${pg_zones[$1]:$2-1:1}$(($2 + 1))"; }
 
 postgresql_start() {
-  local home=$work/$1 port=${pg_ports[$1]} standbys=${pg_standbys[$1]} standby names=()
+  local home=$work/$1 port=${pg_ports[$1]} standbys=${pg_standbys[$1]} standby names=() large_log=
   need_ports "$port" $((standbys + 1))
   if [[ $1 == *-hexad ]]; then
     hexad_engine postgres --port "$port" -- "${pg_settings[@]/#/--}"
@@ -33,10 +36,15 @@ postgresql_start() {
       link_line "$(pg_member "$1" "$standby")" a1 "$port"
     done)
     server_folder "$home" "$pg_user"
-    as_server "$pg_user" "$pg_bin/initdb" -D "$home/primary" -U bench --auth=trust --no-locale -E UTF8 >"$home.initdb" 2>&1 ||
+    if [[ $1 == *-floor ]]; then large_log=--wal-segsize=1024; fi
+    as_server "$pg_user" "$pg_bin/initdb" -D "$home/primary" -U bench --auth=trust --no-locale -E UTF8 $large_log >"$home.initdb" 2>&1 ||
       fail "initdb: $(tail -n 5 "$home.initdb")"
     printf '%s\n' "listen_addresses = '127.0.0.1'" "unix_socket_directories = ''" "${pg_settings[@]}" |
       as_server "$pg_user" tee -a "$home/primary/postgresql.conf" >/dev/null
+    if [[ $1 == *-floor ]]; then
+      printf '%s\n' "${pg_floor_settings[@]}" >>"$home/primary/postgresql.conf"
+      floor_start "$1" "$home/primary/pg_wal/$pg_floor_log"
+    fi
     pg_launch "$1" primary "$port"
   fi
   for ((standby = 1; standby <= standbys; ++standby)); do
@@ -64,6 +72,8 @@ postgresql_describe() {
   local standbys=${pg_standbys[$1]}
   if [[ $1 == *-hexad ]]; then
     hexad_describe
+  elif [[ $1 == *-floor ]]; then
+    floor_describe
   elif ((standbys == 0)); then
     echo "promise: a commit is on one disk"
   else
@@ -95,6 +105,10 @@ postgresql_address() { echo "127.0.0.1 ${pg_ports[$1]}"; }
 # Nothing of the last round is left to do when another system's begins.
 postgresql_settle() {
   if [[ $1 == *-hexad ]]; then hexad_settle; fi
+  if [[ $1 == *-floor && $(pg_sql "$1" 'SELECT pg_walfile_name(pg_current_wal_lsn())') != "$pg_floor_log" ]]; then
+    fail "the log of $1 has outgrown the file that the floor covers
+  next: fewer --rounds, --seconds or --loads"
+  fi
   wait_until "PostgreSQL's standbys to catch up" \
     "[[ \$(pg_sql $1 'SELECT count(*) FROM pg_stat_replication WHERE replay_lsn >= pg_current_wal_lsn()') == ${pg_standbys[$1]} ]]"
 }
@@ -107,4 +121,5 @@ postgresql_stop() {
       as_server "$pg_user" "$pg_bin/pg_ctl" -D "$folder" -s -m immediate stop || true
     fi
   done
+  if [[ $1 == *-floor ]]; then floor_stop "$1"; fi
 }

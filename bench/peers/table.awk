@@ -23,7 +23,8 @@ function verdict(row, pair,   aim) {
 }
 BEGIN {
   pairs = split("hexad/postgresql-4of6 hexad/etcd hexad/dqlite hexad/postgresql hexad/mariadb " \
-                "postgresql-hexad/postgresql-4of6 postgresql-hexad/postgresql-alone mariadb-hexad/mariadb", pair, " ")
+                "postgresql-hexad/postgresql-4of6 postgresql-hexad/postgresql-alone " \
+                "postgresql-floor/postgresql-4of6 postgresql-hexad/postgresql-floor mariadb-hexad/mariadb", pair, " ")
   if (delays == "") aim_at(1, 2, 2.5)
   if (delays == "500/1000") aim_at(1.2, 1.3, 1.3)
 }
