@@ -34,6 +34,7 @@ struct Flags {
   std::string log_level = "info";
   bool direct_log = true;
   uint32_t scrub_pages = hexad::quorum::kMaxScrubPages;
+  int scrub_share = hexad::storage_node::NodeHostOptions().scrub_share;
   double fill_rate = 100;  // MB/s
 };
 
@@ -92,6 +93,10 @@ void Declare(CLI::App& app, Flags& flags) {
                  "pages checked against peers in each turn of the scrub; 0 = no scrub")
       ->check(CLI::Range(uint32_t{0}, hexad::quorum::kMaxScrubPages))
       ->capture_default_str();
+  app.add_option("--scrub-share", flags.scrub_share,
+                 "percent of its time that the scrub works at most; a quarter of it under load")
+      ->check(CLI::Range(1, 100))
+      ->capture_default_str();
   app.add_option("--fill-rate", flags.fill_rate,
                  "MB/s that this node copies at most when it joins PGs")
       ->check(CLI::Range(0.001, 100'000.0))
@@ -127,6 +132,7 @@ absl::StatusOr<NodeHostOptions> OptionsFrom(const Flags& flags) {
   options.cluster_file = topology->file;
   options.fill_bytes_per_second = static_cast<uint64_t>(flags.fill_rate * 1e6);
   options.scrub_pages = flags.scrub_pages;
+  options.scrub_share = flags.scrub_share;
   options.store.direct_log = flags.direct_log;
   for (const auto& [what, address] :
        {std::pair("--listen", options.listen), std::pair("--metrics", options.metrics_address)}) {

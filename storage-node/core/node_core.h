@@ -45,7 +45,9 @@ struct NodeOptions {
   // Scrub: so many pages are checked every so often (0 = none), at most quorum::kMaxScrubPages.
   Duration scrub_every = Duration::Millis(200);
   uint32_t scrub_pages = quorum::kMaxScrubPages;
-  int scrub_rest_under_load = 49;  // times as long as a turn took, while log arrives
+  // After a turn it rests so many times as long as the turn took.
+  int scrub_rest = 49;
+  int scrub_rest_under_load = 199;  // while log arrives
   FillOptions fill = {};
 };
 

@@ -15,9 +15,8 @@ using State = quorum::PageDigest::State;
 namespace {
 
 // A turn over busy pages, with a window of versions each, reads a hundred times what another one
-// does, and on a busy machine every turn takes longer. Foreground work gets the rest of the time.
-constexpr int kRestPerWork = 9;
-// But a turn that waited long (for a coalescing to end, while the disk was full) is no such work.
+// does, so the rest follows the turn's length. But a turn that waited long (for a coalescing to end,
+// while the disk was full) is no such work.
 constexpr Duration kLongestRest = Duration::Seconds(60);
 
 }  // namespace
@@ -25,6 +24,7 @@ constexpr Duration kLongestRest = Duration::Seconds(60);
 Scrub::Scrub(const NodeOptions& options, uint64_t seed)
     : every_(options.scrub_every),
       pages_at_once_(options.scrub_pages),
+      rest_(options.scrub_rest),
       rest_under_load_(options.scrub_rest_under_load),
       prng_(seed) {
   INVARIANT(pages_at_once_ <= quorum::kMaxScrubPages);
@@ -222,7 +222,7 @@ bool Scrub::Leave(PgId pg, Instant now, ScrubSite& site) {
 void Scrub::Rest(Instant now, ScrubSite& site) {
   if (std::exchange(reserved_, false)) site.Release();
   phase_ = Phase::kResting;
-  const int rest_per_work = std::exchange(saw_log_, false) ? rest_under_load_ : kRestPerWork;
+  const int rest_per_work = std::exchange(saw_log_, false) ? rest_under_load_ : rest_;
   due_ = now + std::max(every_, std::min(kLongestRest, (now - started_) * rest_per_work));
 }
 

@@ -102,6 +102,7 @@ class Scrub {
 
   const Duration every_;
   const uint32_t pages_at_once_;
+  const int rest_;
   const int rest_under_load_;
   Prng prng_;
   ScrubProgress progress_;

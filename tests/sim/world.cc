@@ -64,7 +64,7 @@ void World::MakeCluster() {
     node.gossip_every = options_.gossip_every;
     node.scrub_every = options_.scrub_every;
     node.scrub_pages = options_.scrub_pages;
-    node.scrub_rest_under_load = 9;  // more turns meet more faults
+    node.scrub_rest = node.scrub_rest_under_load = 9;  // more turns meet more faults
     node.fill = options_.repair.fill;
     const bool founder = !options_.repair.added_nodes || i % 3 != 2;
     if (founder) roster_.push_back({node.node, node.az, node.incarnation});

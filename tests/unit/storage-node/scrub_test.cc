@@ -131,10 +131,10 @@ TEST(Scrub, RestsLongAfterALongTurn) {
     if (const auto* own = std::get_if<ScrubOwn>(&effect)) question = own->question;
   }
   ASSERT_NE(question, 0u);
-  node.now = node.now + Duration::Millis(500);
+  node.now = node.now + Duration::Millis(100);
   node.Step(Scrubbed{question, {}, std::nullopt});
-  tick_after(Duration::Millis(4'400));
-  EXPECT_EQ(cluster.progress().rounds, 0u) << "it goes on before nine times the turn is over";
+  tick_after(Duration::Millis(4'800));
+  EXPECT_EQ(cluster.progress().rounds, 0u) << "it goes on before 49 times the turn is over";
   tick_after(Duration::Millis(200));
   EXPECT_EQ(cluster.progress().rounds, 1u) << "there were no more pages";
 
@@ -169,8 +169,8 @@ TEST(Scrub, RestsLongerWhileLogArrives) {
     return node.now - ended;
   };
   EXPECT_EQ(rest_after(node.Append(node.Box(Epoch(1), Lsn(kRecords + 1), 1, Lsn(kRecords), kPage))),
-            Duration::Millis(4'900));
-  EXPECT_EQ(rest_after(node.Tell(Epoch(1), Lsn(kRecords), Lsn(20))), Duration::Millis(900))
+            Duration::Millis(19'900));
+  EXPECT_EQ(rest_after(node.Tell(Epoch(1), Lsn(kRecords), Lsn(20))), Duration::Millis(4'900))
       << "a heartbeat is no load";
 }
 
