@@ -1,32 +1,46 @@
 # load clients system tps p50 p99 errors/s -> a row for each load and count of clients, medians over rounds.
+# A ratio is the median of the rounds' ratios: a machine that others share changes its speed from round to round.
 # `delays` is empty, or the run's distance and disk in us, as 500/1000; it chooses the aims.
-function median(cell, field,   list, n, i, j, swap) {
-  n = split(values[cell, field], list, " ")
+function sort(list, n,   i, j, swap) {
   for (i = 2; i <= n; ++i)
     for (j = i; j > 1 && list[j] + 0 < list[j - 1] + 0; --j) { swap = list[j]; list[j] = list[j - 1]; list[j - 1] = swap }
-  return n % 2 ? list[(n + 1) / 2] : (list[n / 2] + list[n / 2 + 1]) / 2
 }
-function ratio(row, pair,   of) {
+function middle(sorted, n) { return n % 2 ? sorted[(n + 1) / 2] : (sorted[n / 2] + sorted[n / 2 + 1]) / 2 }
+function median(cell, field,   list, n) {
+  n = split(values[cell, field], list, " ")
+  sort(list, n)
+  return middle(list, n)
+}
+# With the range of the middle half of the rounds, and the aim.
+function ratio(row, pair,   of, over, under, n, i, quarter, text) {
   split(pair, of, "/")
-  if (!((row, of[1]) in seen) || !((row, of[2]) in seen)) return "-"
-  return sprintf("%.2f", median(row SUBSEP of[1], 4) / median(row SUBSEP of[2], 4))
+  n = split(values[row SUBSEP of[1], 4], over, " ")
+  if (n == 0 || n != split(values[row SUBSEP of[2], 4], under, " ")) return "-"
+  for (i = 1; i <= n; ++i) over[i] /= under[i]
+  sort(over, n)
+  text = sprintf("%.2f", middle(over, n))
+  quarter = int(n / 4)
+  return sprintf("%s (%.2f to %.2f)%s", text, over[1 + quarter], over[n - quarter], verdict(row, pair, text + 0))
 }
-function aim_at(one, sixteen, sixty_four) {
-  aims["hexad/postgresql-4of6", "upsert", 1] = one
-  aims["hexad/postgresql-4of6", "upsert", 16] = sixteen
-  aims["hexad/postgresql-4of6", "upsert", 64] = sixty_four
-}
-function verdict(row, pair,   aim) {
+function verdict(row, pair, reached) {
   if (!((pair, row) in aims)) return ""
-  aim = aims[pair, row]
-  return "  aim " aim (ratio(row, pair) + 0 < aim ? ": missed" : "")
+  return "  aim " aims[pair, row] (reached < aims[pair, row] ? ": missed" : "")
+}
+function aim_at(pair, load, one, sixteen, sixty_four) {
+  if (one) aims[pair, load, 1] = one
+  aims[pair, load, 16] = sixteen
+  aims[pair, load, 64] = sixty_four
 }
 BEGIN {
   pairs = split("hexad/postgresql-4of6 hexad/etcd hexad/dqlite hexad/postgresql hexad/mariadb " \
                 "postgresql-hexad/postgresql-4of6 postgresql-hexad/postgresql-alone " \
                 "postgresql-floor/postgresql-4of6 postgresql-hexad/postgresql-floor mariadb-hexad/mariadb", pair, " ")
-  if (delays == "") aim_at(1, 2, 2.5)
-  if (delays == "500/1000") aim_at(1.2, 1.3, 1.3)
+  if (delays == "") {
+    aim_at("hexad/postgresql-4of6", "upsert", 1, 2, 2.5)
+    aim_at("postgresql-hexad/postgresql-4of6", "upsert", 0.9, 1.3, 1.3)
+    aim_at("mariadb-hexad/mariadb", "oltp_write_only", 0, 1.5, 1.5)
+  }
+  if (delays == "500/1000") aim_at("hexad/postgresql-4of6", "upsert", 1.2, 1.3, 1.3)
 }
 {
   row = $1 SUBSEP $2
@@ -60,10 +74,10 @@ END {
   for (p = 1; p <= pairs; ++p) {
     split(pair[p], of, "/")
     if (!(of[1] in known) || !(of[2] in known)) continue
-    printf "\ntps of %s over %s:\n", of[1], of[2]
+    printf "\ntps of %s over %s, round by round: median (middle half)\n", of[1], of[2]
     for (i = 1; i <= count; ++i) {
       split(order[i], names, SUBSEP)
-      printf "  %-22s %7s %s%s\n", names[1], names[2], ratio(order[i], pair[p]), verdict(order[i], pair[p])
+      printf "  %-22s %7s %s\n", names[1], names[2], ratio(order[i], pair[p])
     }
   }
 }
