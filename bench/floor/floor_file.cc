@@ -10,6 +10,8 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <csignal>
+#include <cstdio>
 #include <cstring>
 #include <deque>
 #include <memory>
@@ -34,11 +36,13 @@ class WaitingSyncs {
   }
 
   // Returns how many syncs there have been.
-  uint64_t AnswerUpTo(uint64_t durable) {
+  uint64_t Answer(const FloorProgress& progress) {
     const absl::MutexLock lock(&mutex_);
-    for (; answered_ < durable; ++answered_) {
-      fuse_reply_err(waiting_.front(), 0);
-      waiting_.pop_front();
+    for (; !waiting_.empty(); waiting_.pop_front(), ++answered_) {
+      const bool is_durable = answered_ < progress.durable;
+      if (!is_durable && progress.has_quorum) break;
+      if (!is_durable) std::fputs("floor: a sync fails: fewer than four nodes are left\n", stderr);
+      fuse_reply_err(waiting_.front(), is_durable ? 0 : EIO);
     }
     return answered_ + waiting_.size();
   }
@@ -112,6 +116,14 @@ fuse_lowlevel_ops FileOperations() {
   return ops;
 }
 
+// libfuse's loop ends only if a signal interrupts its own thread. gRPC's threads inherit this mask.
+void MaskStopSignals(int how) {
+  sigset_t signals;
+  sigemptyset(&signals);
+  for (const int signal : {SIGHUP, SIGINT, SIGTERM}) sigaddset(&signals, signal);
+  pthread_sigmask(how, &signals, nullptr);
+}
+
 using Session = std::unique_ptr<fuse_session, void (*)(fuse_session*)>;
 
 Session NewSession(CoveredFile& file) {
@@ -140,11 +152,13 @@ absl::Status ServeFloorFile(const std::vector<std::string>& addresses, const std
     fuse_session_unmount(session.get());
     fuse_remove_signal_handlers(session.get());
   };
-  FloorStreams streams(addresses, FloorLoad().boxcar_bytes, [&covered](const FloorProgress& now) {
-    return covered.syncs.AnswerUpTo(now.durable);
-  });
+  MaskStopSignals(SIG_BLOCK);
+  FloorStreams streams(addresses, FloorLoad().boxcar_bytes,
+                       [&covered](const FloorProgress& now) { return covered.syncs.Answer(now); });
   covered.streams = &streams;
-  if (absl::Status connected = streams.Connect(); !connected.ok()) return connected;
+  absl::Status connected = streams.Connect();
+  MaskStopSignals(SIG_UNBLOCK);
+  if (!connected.ok()) return connected;
   if (fuse_session_mount(session.get(), file.c_str()) != 0) {
     return absl::FailedPreconditionError(
         absl::StrCat("cannot mount on ", file, ": it needs /dev/fuse, and root or fusermount3"));

@@ -12,7 +12,8 @@
 
 namespace hexad::floor {
 
-// Serves `file`, which keeps its size, until SIGINT, SIGTERM or an unmount.
+// Serves `file`, which keeps its size, until SIGINT, SIGTERM or an unmount. Without four nodes a sync
+// fails with EIO.
 absl::Status ServeFloorFile(const std::vector<std::string>& addresses, const std::string& file);
 
 }  // namespace hexad::floor

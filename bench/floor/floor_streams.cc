@@ -71,6 +71,7 @@ class FloorStreams::Stream : public grpc::ClientBidiReactor<grpc::ByteBuffer, gr
 
   void Cancel() { context_.TryCancel(); }
   uint64_t durable() const { return durable_; }
+  bool ended() const { return ended_; }
 
   void Pump(uint64_t issued) {
     if (writing_ || ended_ || sent_ == issued) return;
@@ -105,6 +106,7 @@ class FloorStreams::Stream : public grpc::ClientBidiReactor<grpc::ByteBuffer, gr
     {
       const absl::MutexLock lock(&all_.mutex_);
       ended_ = true;
+      all_.SendLocked();
     }
     RemoveHold();
   }
@@ -156,8 +158,11 @@ void FloorStreams::SendLocked() {
   std::array<uint64_t, kMostNodes> durable{};
   std::ranges::transform(streams_, durable.begin(), &Stream::durable);
   std::ranges::sort(durable, std::greater<>());
-  issued_ = wanted_({.durable = durable[std::min(kWriteQuorum, streams_.size()) - 1],
-                     .everywhere = durable[streams_.size() - 1]});
+  const size_t quorum = std::min(kWriteQuorum, streams_.size());
+  const auto ended = static_cast<size_t>(std::ranges::count_if(streams_, &Stream::ended));
+  issued_ = wanted_({.durable = durable[quorum - 1],
+                     .everywhere = durable[streams_.size() - 1],
+                     .has_quorum = streams_.size() - ended >= quorum});
   for (const auto& stream : streams_) stream->Pump(issued_);
 }
 

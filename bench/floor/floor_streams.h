@@ -19,12 +19,14 @@ inline constexpr size_t kFullFrameBytes = 1 << 20;  // as in proto/frame_codec.c
 struct FloorProgress {
   uint64_t durable = 0;     // on four of six
   uint64_t everywhere = 0;  // on all
+  bool has_quorum = true;   // false: too many streams have ended
 };
 
 // Thread-safe.
 class FloorStreams {
  public:
-  // Returns the number of the last boxcar to send. Called for each answer, one call at a time.
+  // Returns the number of the last boxcar to send. Called for each answer and each stream that
+  // ends, one call at a time.
   using Wanted = std::function<uint64_t(const FloorProgress&)>;
 
   FloorStreams(const std::vector<std::string>& addresses, size_t boxcar_bytes, Wanted wanted);

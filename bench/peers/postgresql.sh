@@ -104,9 +104,11 @@ postgresql_address() { echo "127.0.0.1 ${pg_ports[$1]}"; }
 
 # Nothing of the last round is left to do when another system's begins.
 postgresql_settle() {
+  local log
   if [[ $1 == *-hexad ]]; then hexad_settle; fi
-  if [[ $1 == *-floor && $(pg_sql "$1" 'SELECT pg_walfile_name(pg_current_wal_lsn())') != "$pg_floor_log" ]]; then
-    fail "the log of $1 has outgrown the file that the floor covers
+  if [[ $1 == *-floor ]]; then
+    log=$(pg_sql "$1" 'SELECT pg_walfile_name(pg_current_wal_lsn())') || fail "$1 does not answer: $(tail -n 3 "$work/$1.floor.log")"
+    [[ $log == "$pg_floor_log" ]] || fail "the log of $1 has outgrown the file that the floor covers
   next: fewer --rounds, --seconds or --loads"
   fi
   wait_until "PostgreSQL's standbys to catch up" \
