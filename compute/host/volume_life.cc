@@ -14,6 +14,9 @@ using backtrack::OpenMode;
 namespace {
 
 constexpr Duration kCloseTimeout = Duration::Seconds(2);
+constexpr Duration kLastVdlPoll = Duration::Millis(10);
+constexpr Duration kLastVdlTimeout = Duration::Millis(250);
+constexpr int kNodesThatMayHang = 2;  // one AZ
 constexpr Duration kLocateTimeout = Duration::Seconds(5);
 constexpr Duration kBacktrackTimeout = Duration::Seconds(20);
 
@@ -101,8 +104,20 @@ void VolumeHost::LetLastVdlBeTold() {
     Turn turn(*this);
     if (volume_.core().phase() != VolumeCore::Phase::kWriting) return;
   }
-  const Duration announce = options_.writer.announce_after;
-  nodes_->port->NewEvent()->WaitUntil(nodes_->port->Now() + announce * 3);
+  const auto sleep = [this](Duration pause) {
+    nodes_->port->NewEvent()->WaitUntil(nodes_->port->Now() + pause);
+  };
+  sleep(options_.writer.announce_after);
+  {
+    Turn turn(*this);  // the timer's thread may be late
+    if (volume_.closed()) return;
+    turn.Step(VolumeTick{});
+  }
+  // A node drops what it has not read when its stream is cancelled.
+  const Instant until = nodes_->port->Now() + kLastVdlTimeout;
+  do {
+    sleep(kLastVdlPoll);
+  } while (links_->counters().unanswered > kNodesThatMayHang && nodes_->port->Now() < until);
 }
 
 void VolumeHost::Close() {

@@ -342,7 +342,9 @@ void StorageLink::WatchSilence(std::weak_ptr<Stream> watched) {
 
 StorageLink::Counters StorageLink::counters() const {
   const absl::MutexLock lock(&mutex_);
-  return counters_;
+  Counters counters = counters_;
+  counters.unanswered = stream_ != nullptr && (awaiting_ || !unsent_.empty()) ? 1 : 0;
+  return counters;
 }
 
 }  // namespace hexad::compute

@@ -74,6 +74,7 @@ class StorageLink : public std::enable_shared_from_this<StorageLink> {
     uint64_t bytes_sent = 0;
     uint64_t bytes_received = 0;
     size_t unsent_bytes = 0;
+    int unanswered = 0;  // links that have had no answer since they last sent
     bool up = false;
     std::string trouble;  // why it is not up, for people
   };

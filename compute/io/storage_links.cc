@@ -91,6 +91,7 @@ StorageLink::Counters StorageLinks::counters() const {
     sum.bytes_sent += counters.bytes_sent;
     sum.bytes_received += counters.bytes_received;
     sum.unsent_bytes += counters.unsent_bytes;
+    sum.unanswered += counters.unanswered;
   }
   return sum;
 }
