@@ -239,6 +239,10 @@ TEST_F(Links, ARelayThatWasKilledIsMissedAndStartedAgain) {
   ASSERT_TRUE(ended.ok()) << ended;
   EXPECT_THAT(cluster_->Run({"doctor"}).out, HasSubstr("relay"));
   Do({"up"});
+  const absl::Status connected = launcher::WaitUntil(
+      {"this test's own writer to connect again", launcher::Millis(20'000), ""},
+      [&]() -> absl::StatusOr<bool> { return PutDurably(**volume_, PageNo(300), "again").ok(); });
+  ASSERT_TRUE(connected.ok()) << connected;
   ExpectNothingFails({});
 }
 

@@ -144,6 +144,8 @@ TEST_F(MountTest, ShowsTheFilesOfSecondsAgo) {
 
 TEST_F(MountTest, ForceFencesNobodyForAVolumeWithADatabase) {
   ASSERT_EQ(Run({"sql", "-c", "create table t (n int)"}).exit_code, 0);
+  // Its boxcar tells the nodes that the first commit is durable.
+  ASSERT_EQ(Run({"sql", "-c", "insert into t values (0)"}).exit_code, 0);
   const Outcome forced = Run({"mount", "main", Folder("sql"), "--force"});
   EXPECT_NE(forced.exit_code, 0);
   EXPECT_THAT(forced.err, HasSubstr("holds an SQLite database"));

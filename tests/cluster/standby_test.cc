@@ -261,8 +261,10 @@ TEST_F(Standby, AServerMovesToTheNewWriterUnlessItWasStopped) {
   ASSERT_EQ(ask("set a 1"), "OK\n");
   Do({"redis", "stopped", "--stop"});
   EXPECT_THAT(Do({"kill", "az:a"}), HasSubstr("moves killed"));
-  ASSERT_NO_FATAL_FAILURE(Await("Redis on its port", [&] { return ask("get a") == "1\n"; }));
-  EXPECT_EQ(launcher().dir().ComputeBeside("moves"), "standby-1");
+  // The old server answers for a moment after its mount's death.
+  ASSERT_NO_FATAL_FAILURE(Await("Redis on its port, beside the new writer", [&] {
+    return launcher().dir().ComputeBeside("moves") == "standby-1" && ask("get a") == "1\n";
+  }));
   EXPECT_TRUE(launcher::PortIsFree(stopped));
   if (!IsLong()) return;
 

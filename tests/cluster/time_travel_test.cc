@@ -75,6 +75,7 @@ class TimeTravel : public testing::Test {
     spec.parent = kVolume;
     spec.name = name;
     spec.at = at;
+    spec.at_least = at;
     const auto cloned = nodes_->Clone(spec);
     ASSERT_TRUE(cloned.ok()) << cloned.status();
     EXPECT_EQ(cloned->forked_at.lsn, at);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <filesystem>
@@ -120,6 +121,9 @@ class PageCounters {
 
   static constexpr uint32_t kPages = 8;
   uint64_t acked(uint32_t page) const { return acked_[page]; }
+  bool AllPassed(uint64_t number) const {
+    return std::ranges::all_of(acked_, [number](uint64_t acked) { return acked > number; });
+  }
   const grpc::Status& ended(uint32_t page) const { return ended_[page]; }
 
   static std::string Digits(uint64_t number) {
@@ -146,7 +150,7 @@ class PageCounters {
 
 TEST_F(Zombie, AComputeThatWasReplacedIsFencedForEver) {
   PageCounters counters(*cluster_, "main");
-  ASSERT_NO_FATAL_FAILURE(WaitFor("the compute to write", [&] { return counters.acked(0) > 20; }));
+  ASSERT_NO_FATAL_FAILURE(WaitFor("the compute to write", [&] { return counters.AllPassed(20); }));
   launcher::Launcher& launcher = cluster_->launcher();
   ASSERT_TRUE(launcher.Pause({launcher::kCompute}).ok());
 
