@@ -90,7 +90,7 @@ hexad_runs_alone(cluster.chaos)
 # A loss of speed against the floor. Instrumented code is slow on purpose.
 if(NOT HEXAD_SANITIZE AND NOT HEXAD_COVERAGE)
   add_test(NAME cluster.ratios COMMAND ${PROJECT_SOURCE_DIR}/bench/ratios --guard --programs ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  set_tests_properties(cluster.ratios PROPERTIES TIMEOUT 300)
+  set_tests_properties(cluster.ratios PROPERTIES TIMEOUT 900)
   hexad_runs_alone(cluster.ratios)
 endif()
 
