@@ -78,9 +78,10 @@ void ExpectFilling(const nlohmann::json& status) {
 TEST_F(RepairStatus, EqualsWhatTheNewDiskSaysAtEachStageOfAWipe) {
   ComputeClient compute(cluster_);
   // Log is copied in parts of 2 MiB. With three of them, two percents stand for two seconds each.
-  for (uint32_t page = 0; page < 1'200; ++page) {
-    ASSERT_TRUE(
-        compute.Write("main", page, std::string(4096, static_cast<char>('a' + page % 26))).ok());
+  // The pages are few, because those that are only in the log count as copied from the start.
+  for (uint32_t write = 0; write < 1'200; ++write) {
+    const std::string bytes(4096, static_cast<char>('a' + write % 26));
+    ASSERT_TRUE(compute.Write("main", write % 300, bytes).ok());
   }
 
   // Nobody repairs while the compute is paused.
@@ -119,7 +120,7 @@ TEST_F(RepairStatus, EqualsWhatTheNewDiskSaysAtEachStageOfAWipe) {
   EXPECT_TRUE(whole["volumes"][0]["pgs"][0]["replacing"].empty());
   EXPECT_TRUE(whole["nodes"][5]["filling"].is_null());
   EXPECT_EQ(whole["can_lose"]["write"]["nodes"], 2);
-  EXPECT_THAT(Say({"verify", "main"}), HasSubstr("1,200 of 1,200 pages equal on all 6 segments"));
+  EXPECT_THAT(Say({"verify", "main"}), HasSubstr("300 of 300 pages equal on all 6 segments"));
   EXPECT_THAT(Say({"volume", "show", "main"}), testing::Not(HasSubstr("lost")));
 }
 
