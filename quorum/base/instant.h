@@ -41,7 +41,8 @@ class Instant {
 
   constexpr int64_t nanos() const { return nanos_; }
   constexpr Instant operator+(Duration d) const {
-    return nanos_ > Never().nanos_ - d.nanos() ? Never() : Instant(nanos_ + d.nanos());
+    const bool beyond = d.nanos() > 0 && nanos_ > Never().nanos_ - d.nanos();
+    return beyond || *this == Never() ? Never() : Instant(nanos_ + d.nanos());
   }
   constexpr Duration operator-(Instant other) const {
     return Duration::Nanos(nanos_ - other.nanos_);
