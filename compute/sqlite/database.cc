@@ -159,7 +159,7 @@ bool Database::HoldsOthersUp(const void* who) const {
   return writer_ == who && !waiters_.empty();
 }
 
-absl::Status Database::Commit(const void* who, const WriteWindow& window, Snapshot& snapshot) {
+absl::Status Database::Commit(const void* who, WriteWindow& window, Snapshot& snapshot) {
   Mtr mtr = window.Seal();
   {
     const absl::MutexLock lock(&mutex_);

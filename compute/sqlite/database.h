@@ -79,10 +79,10 @@ class Database {
   bool HoldsOthersUp(const void* who) const;
   const std::shared_ptr<ExpectedWriters>& expected_writers() const { return expected_; }
 
-  // Orders what the window has, and makes `snapshot` the result: its read point is the commit. Does
-  // not wait for durability. The errors of Volume::CommitAfter. REQUIRES: `who` has the writer's
+  // Orders what the window has, takes its pages, and makes `snapshot` the result: its read point is
+  // the commit. Does not wait for durability. The errors of Volume::CommitAfter. REQUIRES: `who` has the writer's
   // place.
-  absl::Status Commit(const void* who, const WriteWindow& window, Snapshot& snapshot);
+  absl::Status Commit(const void* who, WriteWindow& window, Snapshot& snapshot);
 
  private:
   // False if the volume is not as this database left it, and was not looked at since.

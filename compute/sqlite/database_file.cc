@@ -16,9 +16,6 @@ namespace {
 constexpr std::string_view kMagic("SQLite format 3\0", 16);
 constexpr size_t kPageSizeAt = 16;   // 2 bytes; 1 stands for 65,536
 constexpr size_t kPageCountAt = 28;  // 4 bytes
-// What SQLite compares to learn whether its pages are still right: change counter to page count.
-constexpr uint64_t kVersionAt = 24;
-constexpr size_t kVersionBytes = 16;
 
 uint64_t BigEndian(std::string_view bytes, size_t at, size_t count) {
   uint64_t value = 0;
@@ -73,8 +70,6 @@ absl::StatusOr<DatabaseFile::LockOutcome> DatabaseFile::Lock(FileLock lock) {
       return LockOutcome::kOldSchema;
     }
     schema_lineage_ = begun->lineage;
-    // SQLite compares versions from its second lock on: its first pages are of this lineage.
-    if (!lineage_.has_value()) lineage_ = begun->lineage;
     snapshot_ = *std::move(begun);
     of_snapshot_ = kind_ == SnapshotKind::kNewest ? snapshot_->read_point : Lsn::None();
     seen_ = std::max(seen_, of_snapshot_);
@@ -102,7 +97,11 @@ absl::StatusOr<DatabaseFile::LockOutcome> DatabaseFile::Lock(FileLock lock) {
 void DatabaseFile::Unlock(FileLock lock) {
   if (lock >= lock_) return;
   if (lock_ >= FileLock::kReserved) {
-    if (!window_.empty()) size_.reset();
+    if (!window_.empty()) {
+      size_.reset();
+      ForgetFoundPages();
+      counter_.Doubt();
+    }
     window_.Clear();
     if (!keeps_place_) LeaveWriterPlace();
   }
@@ -114,39 +113,39 @@ void DatabaseFile::Unlock(FileLock lock) {
 
 void DatabaseFile::ForgetSnapshot() {
   snapshot_.reset();
-  header_.reset();
+  ForgetFoundPages();
   size_.reset();
 }
 
-absl::StatusOr<std::string> DatabaseFile::PageNow(PageNo page) {
-  if (const std::string* written = window_.Find(page)) return *written;
-  if (window_.IsCutOff(page)) return std::string(page_size_, '\0');
-  return database_->Read(page, *snapshot_);
+void DatabaseFile::ForgetFoundPages() {
+  first_.reset();
+  last_.reset();
 }
 
-absl::StatusOr<const DatabaseFile::Header*> DatabaseFile::HeaderNow() {
-  const bool written = window_.Find(PageNo(0)) != nullptr || window_.IsCutOff(PageNo(0));
-  if (!written && header_.has_value() && header_->read_point == snapshot_->read_point) {
-    return &*header_;
-  }
-  const auto first = PageNow(PageNo(0));
-  if (!first.ok()) return first.status();
-  header_ = Header();
-  Header& header = *header_;
-  static_assert(sizeof(header.bytes) <= quorum::kMinPageSize);
-  std::copy_n(first->begin(), header.bytes.size(), header.bytes.begin());
-  header.file_size = SizeInHeader(*first);
-  if (!written) header.read_point = snapshot_->read_point;
-  return &header;
+absl::StatusOr<std::optional<DatabaseFile::FoundPage>*> DatabaseFile::Find(PageNo page) {
+  std::optional<FoundPage>& found = page == PageNo(0) ? first_ : last_;
+  if (found.has_value() && found->page == page) return &found;
+  auto read =
+      window_.IsCutOff(page) ? std::string(page_size_, '\0') : database_->Read(page, *snapshot_);
+  if (!read.ok()) return read.status();
+  found = FoundPage{page, *std::move(read)};
+  return &found;
+}
+
+absl::StatusOr<std::string_view> DatabaseFile::PageNow(PageNo page) {
+  if (const std::string* written = window_.Find(page)) return *written;
+  const auto found = Find(page);
+  if (!found.ok()) return found.status();
+  return (**found)->bytes;
 }
 
 absl::StatusOr<uint64_t> DatabaseFile::Size() {
   const Borrowed borrowed(*this);
   if (!borrowed.status().ok()) return borrowed.status();
   if (!size_.has_value()) {
-    const auto header = HeaderNow();
-    if (!header.ok()) return header.status();
-    size_ = (*header)->file_size;
+    const auto first = PageNow(PageNo(0));
+    if (!first.ok()) return first.status();
+    size_ = SizeInHeader(*first);
   }
   return *size_;
 }
@@ -158,14 +157,7 @@ absl::StatusOr<size_t> DatabaseFile::Read(uint64_t offset, std::span<char> out) 
   if (!size.ok()) return size.status();
   const size_t inside =
       offset >= *size ? 0 : static_cast<size_t>(std::min<uint64_t>(out.size(), *size - offset));
-  size_t done = 0;
-  if (offset + inside <= sizeof(Header::bytes)) {
-    const auto header = HeaderNow();
-    if (!header.ok()) return header.status();
-    std::memcpy(out.data(), (*header)->bytes.data() + offset, inside);
-    done = inside;
-  }
-  while (done < inside) {
+  for (size_t done = 0; done < inside;) {
     const uint64_t at = offset + done;
     const auto page = PageNow(PageNo(static_cast<uint32_t>(at / page_size_)));
     if (!page.ok()) return page.status();
@@ -175,13 +167,9 @@ absl::StatusOr<size_t> DatabaseFile::Read(uint64_t offset, std::span<char> out) 
     done += count;
   }
   std::fill(out.begin() + static_cast<std::ptrdiff_t>(inside), out.end(), '\0');
-  // The first look of a transaction. Of another lineage than the pages that SQLite holds, the same
-  // version may stand for other pages: it is made to differ, once.
-  if (offset == kVersionAt && out.size() == kVersionBytes) {
-    if (lineage_.has_value() && *lineage_ != snapshot_->lineage) {
-      for (char& byte : out) byte = static_cast<char>(~byte);
-    }
-    lineage_ = snapshot_->lineage;
+  if (offset == 0) counter_.Passed({out.data(), out.size()}, *snapshot_);
+  if (offset == ChangeCounter::kVersionAt && out.size() == ChangeCounter::kVersionBytes) {
+    counter_.Answer(out, *snapshot_);
   }
   return inside;
 }
@@ -191,14 +179,18 @@ absl::Status DatabaseFile::Overlay(uint64_t offset, std::string_view bytes) {
     const PageNo page(static_cast<uint32_t>(offset / page_size_));
     const auto in_page = static_cast<uint32_t>(offset % page_size_);
     const std::string_view part = bytes.substr(0, page_size_ - in_page);
-    if (window_.Find(page) == nullptr) {
-      auto before = PageNow(page);
-      if (!before.ok()) return before.status();
-      window_.Add(page, *std::move(before));
-    }
-    window_.Write(page, in_page, part);
+    const bool is_start = offset == 0;
     offset += part.size();
     bytes.remove_prefix(part.size());
+    if (window_.Find(page) == nullptr) {
+      const auto found = Find(page);
+      if (!found.ok()) return found.status();
+      std::string& before = (**found)->bytes;
+      if (is_start && ChangeCounter::OnlyCounts(before, part)) continue;
+      window_.Add(page, std::move(before));
+      (*found)->reset();
+    }
+    window_.Write(page, in_page, part);
   }
   return absl::OkStatus();
 }
@@ -214,6 +206,7 @@ absl::Status DatabaseFile::Write(uint64_t offset, std::string_view bytes) {
   }
   const size_t pages = window_.pages().size();
   if (const absl::Status written = Overlay(offset, bytes); !written.ok()) return written;
+  if (offset == 0) counter_.Passed(bytes, *snapshot_);
   size_ = std::max(*size, end);
   return CheckWindow(window_, pages, page_size_);
 }
@@ -222,6 +215,7 @@ absl::Status DatabaseFile::Truncate(uint64_t size) {
   if (lock_ < FileLock::kReserved) return absl::FailedPreconditionError("cut without a lock");
   const uint64_t whole = (size + page_size_ - 1) / page_size_;
   window_.Truncate(PageNo(static_cast<uint32_t>(whole)));
+  ForgetFoundPages();
   // The rest of a page that was cut in the middle.
   if (size % page_size_ != 0) {
     const std::string zeros(page_size_ - size % page_size_, '\0');
@@ -237,6 +231,8 @@ absl::Status DatabaseFile::Commit() {
   const absl::Status committed = database_->Commit(this, window_, *snapshot_);
   if (!committed.ok()) return committed;
   window_.Clear();
+  ForgetFoundPages();
+  counter_.Committed(before, snapshot_->read_point);
   of_snapshot_ = snapshot_->read_point;
   seen_ = std::max(seen_, of_snapshot_);
   if (snapshot_->read_point != before) committed_ = snapshot_->read_point;

@@ -11,7 +11,6 @@
 // here, so pending and exclusive are given to whoever has the writer's place.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -23,6 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "compute/sqlite/change_counter.h"
 #include "compute/sqlite/database.h"
 #include "compute/sqlite/write_window.h"
 
@@ -91,17 +91,16 @@ class DatabaseFile {
 
  private:
   class Borrowed;
-  // What SQLite looks at in every transaction. Each reads it from the volume, once: so who may not
-  // read it any more is told, though SQLite has all pages.
-  struct Header {
-    std::array<char, 100> bytes;    // SQLite's file format, section 1.3
-    uint64_t file_size = 0;         // as they tell
-    std::optional<Lsn> read_point;  // none: the transaction has written it
+  struct FoundPage {
+    PageNo page;
+    std::string bytes;
   };
   void ForgetSnapshot();
-  absl::StatusOr<std::string> PageNow(PageNo page);
+  void ForgetFoundPages();
+  // Both are valid until the next call. The first is the page without what the window has written to it.
+  absl::StatusOr<std::optional<FoundPage>*> Find(PageNo page);
+  absl::StatusOr<std::string_view> PageNow(PageNo page);
   absl::Status Overlay(uint64_t offset, std::string_view bytes);
-  absl::StatusOr<const Header*> HeaderNow();  // valid until the next call
 
   const std::shared_ptr<Database> database_;
   const uint32_t page_size_;
@@ -110,11 +109,14 @@ class DatabaseFile {
   bool keeps_place_ = false;          // the writer's, from before it was locked
   std::optional<Snapshot> snapshot_;  // while there is a lock
   WriteWindow window_;
-  std::optional<Header> header_;
-  std::optional<uint64_t> size_;     // as far as the transaction knows
-  std::optional<uint64_t> lineage_;  // of the pages that SQLite may hold
+  // The first page and the last other one, which is often written next. Each transaction reads the
+  // first from the volume: so who may not read it any more is told, though SQLite has all pages.
+  std::optional<FoundPage> first_;
+  std::optional<FoundPage> last_;
+  std::optional<uint64_t> size_;  // as far as the transaction knows
+  ChangeCounter counter_;
   bool guards_schema_ = false;
-  std::optional<uint64_t> schema_lineage_;  // of the schema that it may hold
+  std::optional<uint64_t> schema_lineage_;  // of the schema that SQLite may hold
   Lsn of_snapshot_;                         // what of it may not be durable yet
   Lsn seen_;
   Lsn committed_;

@@ -1,6 +1,8 @@
 #include "compute/sqlite/pending_pages.h"
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 
 #include "quorum/base/check.h"
 
@@ -12,28 +14,28 @@ constexpr size_t kMostPagesBefore = 64;
 
 }  // namespace
 
-void PendingPages::Add(Lsn commit, const WriteWindow& window) {
+void PendingPages::Add(Lsn commit, WriteWindow& window) {
   INVARIANT(commits_.empty() || commits_.back().lsn < commit);
   Commit& added = commits_.emplace_back(Commit{commit, {}});
   if (const auto from = window.truncated_to()) cuts_.push_back({commit, *from});
   const bool keeps_before =
       !durable_.IsNone() && cuts_.empty() && window.pages().size() <= kMostPagesBefore;
-  for (const auto& [page, changed] : window.pages()) {
+  for (auto& [page, changed] : window.TakePages()) {
     added.pages.push_back(page);
-    std::deque<Version>& versions = versions_[page];
+    std::vector<Version>& versions = versions_[page];
     if (versions.empty() && keeps_before) {
-      versions.push_back({durable_, changed.before.empty() ? zeros_ : changed.before});
+      if (changed.before.empty()) changed.before = zeros_;
+      versions.push_back({durable_, std::move(changed.before)});
     }
-    versions.push_back({commit, changed.now});
+    versions.push_back({commit, std::move(changed.now)});
   }
 }
 
 const std::string* PendingPages::Find(PageNo page, Lsn read_point) const {
   const Version* newest = nullptr;
   if (const auto at = versions_.find(page); at != versions_.end()) {
-    for (const Version& version : at->second) {
-      if (version.commit <= read_point) newest = &version;
-    }
+    const auto newer = std::ranges::upper_bound(at->second, read_point, {}, &Version::commit);
+    if (newer != at->second.begin()) newest = &*std::prev(newer);
   }
   const bool cut = std::ranges::any_of(cuts_, [&](const Cut& cut) {
     return cut.from <= page && cut.lsn <= read_point &&
@@ -57,15 +59,16 @@ void PendingPages::DurableUpTo(Lsn vdl) {
 }
 
 // Keeps none if no version is pending.
-void PendingPages::ForgetDurableVersions(PageNo page, size_t keep) {
+void PendingPages::ForgetDurableVersions(PageNo page, int keep) {
   const auto at = versions_.find(page);
   if (at == versions_.end()) return;
-  std::deque<Version>& versions = at->second;
+  std::vector<Version>& versions = at->second;
   if (versions.back().commit <= durable_) {
     versions_.erase(at);
     return;
   }
-  while (versions.size() > keep && versions[keep].commit <= durable_) versions.pop_front();
+  const auto pending = std::ranges::upper_bound(versions, durable_, {}, &Version::commit);
+  if (pending - versions.begin() > keep) versions.erase(versions.begin(), pending - keep);
 }
 
 void PendingPages::Clear() {

@@ -3,7 +3,7 @@
 // Storage answers for what is durable only, and the volume's cache has the newest version only. A
 // transaction that began at a commit in between finds its versions here; once the VDL has passed a
 // commit, storage has them. Each page's durable version stays as well while a commit in here has
-// changed it, or every reader beside a writer would fetch the first page from a storage node.
+// changed it, or every reader beside a writer would fetch a table's root from a storage node.
 #pragma once
 
 #include <cstdint>
@@ -22,8 +22,8 @@ class PendingPages {
  public:
   explicit PendingPages(uint32_t page_size) : zeros_(page_size, '\0') {}
 
-  // REQUIRES: commits come in LSN order.
-  void Add(Lsn commit, const WriteWindow& window);
+  // Takes the window's pages. REQUIRES: commits come in LSN order.
+  void Add(Lsn commit, WriteWindow& window);
   // The page as of `read_point`; nullptr: storage has it.
   // Valid until the next non-const call.
   const std::string* Find(PageNo page, Lsn read_point) const;
@@ -47,13 +47,13 @@ class PendingPages {
     PageNo from;
   };
 
-  void ForgetDurableVersions(PageNo page, size_t keep);
+  void ForgetDurableVersions(PageNo page, int keep);
 
   const std::string zeros_;
   Lsn durable_;  // every commit above it is in here; None(): not known yet
   std::deque<Commit> commits_;
-  std::unordered_map<PageNo, std::deque<Version>> versions_;  // by LSN; looked up only
-  std::deque<Cut> cuts_;                                      // truncates, by LSN
+  std::unordered_map<PageNo, std::vector<Version>> versions_;  // by LSN; looked up only
+  std::deque<Cut> cuts_;                                       // truncates, by LSN
 };
 
 }  // namespace hexad::compute

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "compute/core/mtr.h"
 
@@ -41,6 +42,7 @@ class WriteWindow {
   // What differs, as one MTR: empty if nothing does.
   Mtr Seal() const;
   const std::map<PageNo, Changed>& pages() const { return pages_; }
+  std::map<PageNo, Changed> TakePages() { return std::exchange(pages_, {}); }
   std::optional<PageNo> truncated_to() const { return truncated_to_; }
 
  private:

@@ -21,7 +21,7 @@ constexpr uint32_t kImageFraction = 4;
 
 // Above the floor an image comes wherever the records since the last one are longer than this many
 // pages. It costs one part in so many of the log again, and reads between two images apply half of
-// it: a busy page (SQLite counts every commit on its first) is most of a coalescing's bytes.
+// it: a busy page can be most of a coalescing's bytes.
 constexpr uint32_t kPagesOfChain = 4;
 
 // A run ends here at the latest: off the head no image ends it.
