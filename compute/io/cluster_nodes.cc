@@ -91,15 +91,17 @@ absl::Status Agree(const Descriptions::Answers& answers, ClusterNodes& nodes) {
 
 }  // namespace
 
-ClusterNodes::ClusterNodes(const topology::Topology& topology)
+ClusterNodes::ClusterNodes(const topology::Topology& topology, std::shared_ptr<TimerThread> started)
     : directory(std::make_shared<NodeDirectory>(topology)),
-      timer(std::make_shared<TimerThread>()),
+      timer(std::move(started)),
       port(NewThreadBlockingPort()) {}
 
 absl::StatusOr<std::shared_ptr<const ClusterNodes>> ConnectNodes(const topology::Topology& topology,
                                                                  Duration timeout) {
   if (topology.nodes.empty()) return absl::InvalidArgumentError("the topology lists no nodes");
-  auto nodes = std::make_shared<ClusterNodes>(topology);
+  auto timer = TimerThread::Start();
+  if (!timer.ok()) return timer.status();
+  auto nodes = std::make_shared<ClusterNodes>(topology, *std::move(timer));
   const Instant deadline = nodes->port->Now() + timeout;
   for (;;) {
     const Instant round = std::min(deadline, nodes->port->Now() + kRound);

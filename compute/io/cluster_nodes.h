@@ -18,7 +18,7 @@ namespace hexad::compute {
 // and roster shares the channels.
 struct ClusterNodes {
   // Asks nobody: the caller sets `id` and `roster`.
-  explicit ClusterNodes(const topology::Topology& topology);
+  ClusterNodes(const topology::Topology& topology, std::shared_ptr<TimerThread> started);
 
   ClusterId id;
   std::vector<quorum::RosterNode> roster;  // the founders

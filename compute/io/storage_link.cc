@@ -16,20 +16,20 @@ namespace hexad::compute {
 namespace {
 
 constexpr char kLogMethod[] = "/hexad.v1.SegmentService/Log";
-// A stream that has ended, or a refusal that nobody asked for, is seen so much later at most.
-constexpr Duration kLongestPause = Duration::Millis(20);
+// A stream that has ended, or a refusal that nobody asked for, is seen twice so much later at most.
+constexpr Duration kLookAtPause = Duration::Millis(20);
 
 }  // namespace
 
 // One attempt at the stream. Its completions come one at a time, on the process's gRPC thread; a
-// write may begin on any. It keeps itself alive until nothing is under way any more.
+// write may begin and end on any. It keeps itself alive until nothing is under way any more.
 //
 //   Start --> OnStarted --> reading, and writing whenever there is something to send
 //   a read fails --> Finish --> OnFinished, and the write that is under way has ended --> Gone
 //
 // A read that begins makes gRPC tell the node at once how much of the window is free: one more packet
 // for each ack, which wakes the node. So while the node owes no answer the next read waits for the next
-// write, whose packet tells that as well, and for kLongestPause at most.
+// write, whose packet tells that as well, or until LookAtPause ends that.
 class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
  public:
   explicit Stream(std::shared_ptr<StorageLink> link)
@@ -50,7 +50,17 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
     ReadOn();
   }
 
-  // REQUIRES: link_->writing_ is set, on behalf of this call; the link's mutex is not held.
+  // REQUIRES: link_->writing_ is set, on behalf of this call; the link's mutex is not held; the
+  // caller holds this stream.
+  void WriteFirst() {
+    if (!link_->NextFrame(sending_)) return GoIfOver();
+    const auto ended = EndsAtOnce(written_, [this] { io_->Write(sending_, &written_); });
+    ReadOn();
+    if (ended.has_value()) OnWritten(*ended);
+  }
+
+ private:
+  // What has collected meanwhile. The gRPC thread goes on after it: the caller has other links to write to.
   void WriteNext() {
     if (link_->NextFrame(sending_)) {
       const auto alive = shared_from_this();  // the write may end on another thread at once
@@ -60,8 +70,6 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
       GoIfOver();
     }
   }
-
- private:
   void OnStarted(bool ok) {
     if (ok) {
       io_->Read(&received_, &read_);
@@ -80,16 +88,23 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
   bool PauseReading() {
     const absl::MutexLock lock(&link_->mutex_);
     paused_ = !cancelled_ && link_->owed_.none();
-    if (paused_ && !std::exchange(pause_is_timed_, true)) {
-      link_->timer_->At(MonotonicNow() + kLongestPause, [weak = weak_from_this()] {
-        if (const auto stream = weak.lock()) stream->OnPauseOver();
-      });
-    }
+    pause_is_new_ = true;
+    if (paused_ && !std::exchange(pause_is_timed_, true)) LookAtPauseLater();
     return paused_;
   }
-  void OnPauseOver() {
+  // At the same instants for all links, so that they share the timer's wake-up.
+  void LookAtPauseLater() {
+    const int64_t period = kLookAtPause.nanos();
+    const Instant next((MonotonicNow().nanos() / period + 1) * period);
+    link_->timer_->At(next, [weak = weak_from_this()] {
+      if (const auto stream = weak.lock()) stream->LookAtPause();
+    });
+  }
+  // A pause ends at the second look: under load a write ends it before that.
+  void LookAtPause() {
     {
       const absl::MutexLock lock(&link_->mutex_);
+      if (paused_ && std::exchange(pause_is_new_, false)) return LookAtPauseLater();
       pause_is_timed_ = false;
     }
     ReadOn();
@@ -148,7 +163,8 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
   std::shared_ptr<Stream> self_;  // guarded by link_->mutex_ once started
   bool over_ ABSL_GUARDED_BY(link_->mutex_) = false;
   bool cancelled_ ABSL_GUARDED_BY(link_->mutex_) = false;
-  bool paused_ ABSL_GUARDED_BY(link_->mutex_) = false;  // no read is under way
+  bool paused_ ABSL_GUARDED_BY(link_->mutex_) = false;        // no read is under way
+  bool pause_is_new_ ABSL_GUARDED_BY(link_->mutex_) = false;  // nobody has looked at it yet
   bool pause_is_timed_ ABSL_GUARDED_BY(link_->mutex_) = false;
 };
 
@@ -269,7 +285,7 @@ void StorageLink::Flush() {
     writing_ = true;
     stream = stream_;
   }
-  stream->WriteNext();
+  stream->WriteFirst();
 }
 
 bool StorageLink::NextFrame(grpc::ByteBuffer& frame) {

@@ -1,14 +1,13 @@
-// The process's one timer: runs short tasks at or after their time, on its own thread.
+// The process's one timer: runs short tasks at or after their time, on its own thread. That sleeps on
+// a timerfd, so an earlier task is set without waking it: a commit often sets one.
 #pragma once
 
 #include <cstddef>
 #include <functional>
-#include <map>
+#include <memory>
 #include <thread>
 
-#include "absl/base/thread_annotations.h"
-#include "absl/synchronization/mutex.h"
-#include "process/cond_var.h"
+#include "absl/status/statusor.h"
 #include "quorum/base/instant.h"
 
 namespace hexad::compute {
@@ -16,7 +15,8 @@ namespace hexad::compute {
 // Thread-safe. Tasks that are still pending when it is destroyed never run.
 class TimerThread {
  public:
-  TimerThread();
+  // Fails if the process may open no more files.
+  static absl::StatusOr<std::shared_ptr<TimerThread>> Start();
   // May be called on the timer's own thread, by the last task that held it.
   ~TimerThread();
   TimerThread(const TimerThread&) = delete;
@@ -27,13 +27,8 @@ class TimerThread {
   size_t pending() const;
 
  private:
-  struct State {
-    absl::Mutex mutex;
-    process::CondVar changed;
-    std::multimap<Instant, std::function<void()>> tasks ABSL_GUARDED_BY(mutex);
-    bool stopped ABSL_GUARDED_BY(mutex) = false;
-  };
-  static void Run(const std::shared_ptr<State>& state);
+  class State;
+  explicit TimerThread(int timer);
 
   std::shared_ptr<State> state_;
   std::thread thread_;

@@ -52,8 +52,8 @@ class PageCallsTest : public ::testing::Test {
     builder.RegisterService(&service);
     const auto server = builder.BuildAndStart();
     ASSERT_NE(server, nullptr);
-    const ClusterNodes nodes(
-        {"", {{NodeId("n1"), AzId("a"), "127.0.0.1:" + std::to_string(port)}}});
+    const ClusterNodes nodes({"", {{NodeId("n1"), AzId("a"), "127.0.0.1:" + std::to_string(port)}}},
+                             TimerThread::Start().value());
     const auto all = nodes.port->NewEvent();
     std::vector<PageReads::Ask> asks;
     for (int i = 0; i < reads; ++i) {

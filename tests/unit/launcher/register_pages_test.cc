@@ -106,7 +106,8 @@ TEST_F(RegisterPagesTest, TheComputeReadsAllNames) {
     topology.nodes.push_back({NodeId(name), AzId(name), address});
     roster.push_back({NodeId(name), AzId(name), Incarnation(1)});
   }
-  auto nodes = std::make_shared<compute::ClusterNodes>(topology);
+  auto nodes =
+      std::make_shared<compute::ClusterNodes>(topology, compute::TimerThread::Start().value());
   nodes->roster = roster;
   compute::RegisterClient client(std::make_shared<compute::GrpcNodeCalls>(nodes));
   const auto names = client.ReadAll("name/", Duration::Seconds(10));
