@@ -25,10 +25,13 @@ uint64_t WordAt(std::string_view bytes, size_t at) {
   return word;
 }
 
-// Eight bytes at a time: most of a page is as it was.
+// Eight bytes at a time, and whole blocks where it can: most of a page is as it was.
 size_t NextDifference(std::string_view before, std::string_view after, size_t at) {
+  constexpr size_t kBlock = 256;
   while (at + sizeof(uint64_t) <= after.size() && WordAt(before, at) == WordAt(after, at)) {
-    at += sizeof(uint64_t);
+    const bool block_starts = at % kBlock < sizeof(uint64_t) && at + kBlock <= after.size();
+    const bool skips = block_starts && before.substr(at, kBlock) == after.substr(at, kBlock);
+    at += skips ? kBlock : sizeof(uint64_t);
   }
   while (at < after.size() && before[at] == after[at]) ++at;
   return at;

@@ -86,7 +86,7 @@ size_t Connections::size() const {
   return by_process_.size();
 }
 
-Connection::Connection(asio::ip::tcp::socket socket, Runners::Seat seat, Connections& all)
+Connection::Connection(Socket socket, Runners::Seat seat, Connections& all)
     : seat_(std::move(seat)),
       socket_(std::move(socket)),
       timer_(socket_.get_executor()),

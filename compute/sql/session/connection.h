@@ -45,7 +45,7 @@ class Connections {
 // Everything happens on its strand but for what is said to be thread-safe.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(asio::ip::tcp::socket socket, Runners::Seat seat, Connections& all);
+  Connection(Socket socket, Runners::Seat seat, Connections& all);
   ~Connection();
 
   void Start();
@@ -91,8 +91,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void EndSilent(const char* why);
 
   const Runners::Seat seat_;
-  asio::ip::tcp::socket socket_;
-  asio::steady_timer timer_;  // of the start, the wait for the place, or the turn: one at a time
+  Socket socket_;
+  Timer timer_;  // of the start, the wait for the place, or the turn: one at a time
   Connections& all_;
   uint32_t process_ = 0;
   uint32_t secret_ = 0;

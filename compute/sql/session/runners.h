@@ -20,6 +20,11 @@
 
 namespace hexad::compute::sql {
 
+// Named in full: asio's default executor hides its type, at the price of allocations for each handler.
+using Strand = asio::strand<asio::io_context::executor_type>;
+using Socket = asio::ip::tcp::socket::rebind_executor<Strand>::other;
+using Timer = asio::steady_timer::rebind_executor<Strand>::other;
+
 class Runners final : private process::Baton {
  public:
   explicit Runners(int threads);

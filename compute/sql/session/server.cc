@@ -85,7 +85,7 @@ class AsioServer : public Server {
         runners_, {}, [](const auto& runners) { return runners->seats_taken(); });
     acceptor_.async_accept(
         asio::make_strand(fewest.io()),
-        [this, seat = fewest.TakeSeat()](const asio::error_code& error, tcp::socket socket) {
+        [this, seat = fewest.TakeSeat()](const asio::error_code& error, Socket socket) {
           if (error == asio::error::operation_aborted) return;
           if (!acceptor_.is_open()) return;  // closed since: see Stop
           if (error) {

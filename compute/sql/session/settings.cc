@@ -66,7 +66,7 @@ absl::Status SetRole(std::string_view role, bool resets) {
 
 }  // namespace
 
-Settings::Settings(bool read_only) {
+Settings::Settings(bool read_only) : read_only_(read_only) {
   const std::string yes_if_read_only = read_only ? "on" : "off";
   values_ = {{"server_version", std::string(kServerVersion)},
              {"server_version_num", "150000"},
@@ -231,7 +231,6 @@ absl::StatusOr<Settings::Shown> Settings::Show(std::string_view statement) const
   return Shown{told == kTold.end() ? name : std::string(*told), found->second};
 }
 
-bool Settings::ReadOnly() const { return values_.at(kReadOnly) == "on"; }
 Duration Settings::IdleInTransaction() const { return TimeOf(kIdleInTransaction); }
 Duration Settings::ForPlace() const { return TimeOf(kLockTimeout); }
 
@@ -275,6 +274,7 @@ void Settings::Assign(const std::string& name, std::optional<std::string> value,
   const bool changes = is != *value;
   is = *std::move(value);
   if (name == kStatementTimeout) for_statement_ = TimeOf(kStatementTimeout);
+  if (name == kReadOnly) read_only_ = is == "on";
   for (const std::string_view told : kTold) {
     if (changes && Lower(told) == name) answers.ParameterStatus(told, is);
   }

@@ -60,7 +60,7 @@ class Settings {
   absl::StatusOr<Shown> Show(std::string_view statement) const;
 
   // Of the transaction, or of the next one if there is none.
-  bool ReadOnly() const;
+  bool ReadOnly() const { return read_only_; }
   // Zero: for ever.
   Duration IdleInTransaction() const;
   Duration ForPlace() const;
@@ -90,7 +90,9 @@ class Settings {
   std::map<std::string, std::string> at_start_;  // what RESET brings back
   std::vector<Earlier> changes_;                 // of the transaction
   std::vector<Mark> savepoints_;
-  Duration for_statement_;  // its own value: every statement asks
+  // Of values_, at hand: every statement asks.
+  Duration for_statement_;
+  bool read_only_;
 };
 
 }  // namespace hexad::compute::sql
