@@ -18,9 +18,10 @@ namespace {
 
 constexpr uint64_t kRecoveryBytes = 4 << 20;  // a new log, MANIFEST and OPTIONS beside the tables
 
-// A look at the free space costs every write two system calls. Far from the reserve an older one
-// will do: no disk takes so much in so short a time.
-constexpr std::chrono::milliseconds kLookEvery{20};
+// A look at the free space costs a write two system calls. Far from the reserve an older one will do,
+// the further the older: no disk takes so much in so short a time.
+constexpr std::chrono::milliseconds kLookEvery{20};  // for each kPlenty
+constexpr uint64_t kMostPlenties = 10;
 constexpr uint64_t kPlenty = 4;  // times the reserve
 
 template <class Op>
@@ -214,8 +215,10 @@ absl::Status RocksDbSegmentStore::CheckServing() {
 }
 
 bool RocksDbSegmentStore::SawPlentyLately() const {
-  return health_ == Health::kWell && free_bytes_ / kPlenty >= options_.reserve_bytes &&
-         std::chrono::steady_clock::now() - looked_at_ < kLookEvery;
+  const uint64_t plenties = std::min(
+      free_bytes_ / kPlenty / std::max<uint64_t>(options_.reserve_bytes, 1), kMostPlenties);
+  return health_ == Health::kWell &&
+         std::chrono::steady_clock::now() < looked_at_ + kLookEvery * static_cast<int>(plenties);
 }
 
 absl::Status RocksDbSegmentStore::CheckSpace(const std::vector<const StoreBatch*>& batches) {
