@@ -1,15 +1,16 @@
 #include "compute/files/mount/sync_pause.h"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
-#include <fstream>
 #include <future>
 #include <memory>
-#include <string>
 #include <thread>
 
+#include "absl/strings/numbers.h"
 #include "compute/files/mount/mounted_files.h"
 
 namespace hexad::compute::files {
@@ -21,11 +22,13 @@ constexpr Duration kLookAtMachineEvery = Duration::Micros(500);
 
 // "0.20 0.18 0.12 1/80 11206": one of 80 threads.
 int RunnableThreads() {
-  std::ifstream load("/proc/loadavg");
-  std::string average;
+  static const int file = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);  // each sync asks
+  std::array<char, 128> bytes{};
+  const ssize_t length = pread(file, bytes.data(), bytes.size(), 0);
+  absl::string_view text(bytes.data(), length < 0 ? 0 : static_cast<size_t>(length));
+  text = text.substr(0, text.find('/'));
   int runnable = 0;
-  load >> average >> average >> average >> runnable;
-  return runnable;
+  return absl::SimpleAtoi(text.substr(text.rfind(' ') + 1), &runnable) ? runnable : 0;
 }
 
 }  // namespace
