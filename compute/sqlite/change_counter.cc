@@ -10,7 +10,6 @@ namespace {
 constexpr size_t kCounterAt = 24;
 constexpr size_t kCopyOfCounterAt = 92;
 constexpr size_t kCounterBytes = 4;
-constexpr size_t kHeaderBytes = 100;
 
 }  // namespace
 

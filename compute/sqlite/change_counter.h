@@ -2,7 +2,7 @@
 //
 // SQLite counts every commit on its first page, only to learn at the next lock whether the pages that
 // it holds are still right. On a volume that would be one more record for each commit, all to one page.
-// So a write that only counts is not stored, and the look at the counter is answered from snapshots.
+// So the count is not stored where other pages tell of the commit, and the look at the counter is answered from snapshots.
 // Those also tell apart what a counter cannot: two histories with as many commits.
 #pragma once
 
@@ -20,6 +20,7 @@ namespace hexad::compute {
 // Of one connection. Not thread-safe.
 class ChangeCounter {
  public:
+  static constexpr size_t kHeaderBytes = 100;
   // What SQLite compares (pager.c, dbFileVers): the counter, and what follows it.
   static constexpr uint64_t kVersionAt = 24;
   static constexpr size_t kVersionBytes = 16;

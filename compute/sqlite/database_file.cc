@@ -103,6 +103,7 @@ void DatabaseFile::Unlock(FileLock lock) {
       counter_.Doubt();
     }
     window_.Clear();
+    count_.reset();
     if (!keeps_place_) LeaveWriterPlace();
   }
   lock_ = lock;
@@ -179,20 +180,29 @@ absl::Status DatabaseFile::Overlay(uint64_t offset, std::string_view bytes) {
     const PageNo page(static_cast<uint32_t>(offset / page_size_));
     const auto in_page = static_cast<uint32_t>(offset % page_size_);
     const std::string_view part = bytes.substr(0, page_size_ - in_page);
-    const bool is_start = offset == 0;
-    offset += part.size();
-    bytes.remove_prefix(part.size());
     if (window_.Find(page) == nullptr) {
       const auto found = Find(page);
       if (!found.ok()) return found.status();
-      std::string& before = (**found)->bytes;
-      if (is_start && ChangeCounter::OnlyCounts(before, part)) continue;
-      window_.Add(page, std::move(before));
+      window_.Add(page, std::move((**found)->bytes));
       (*found)->reset();
     }
     window_.Write(page, in_page, part);
+    offset += part.size();
+    bytes.remove_prefix(part.size());
   }
   return absl::OkStatus();
+}
+
+// Writes all of the file's start but for a change of the counter alone, which waits for the commit.
+absl::Status DatabaseFile::OverlayStart(std::string_view bytes) {
+  counter_.Passed(bytes, *snapshot_);
+  count_.reset();
+  const auto first = PageNow(PageNo(0));
+  if (!first.ok()) return first.status();
+  const std::string_view part = bytes.substr(0, page_size_);
+  if (!ChangeCounter::OnlyCounts(*first, part)) return Overlay(0, bytes);
+  part.copy(count_.emplace().data(), ChangeCounter::kHeaderBytes);
+  return Overlay(part.size(), bytes.substr(part.size()));
 }
 
 absl::Status DatabaseFile::Write(uint64_t offset, std::string_view bytes) {
@@ -205,8 +215,8 @@ absl::Status DatabaseFile::Write(uint64_t offset, std::string_view bytes) {
     return absl::ResourceExhaustedError(absl::StrCat("a database of ", end, " bytes is too large"));
   }
   const size_t pages = window_.pages().size();
-  if (const absl::Status written = Overlay(offset, bytes); !written.ok()) return written;
-  if (offset == 0) counter_.Passed(bytes, *snapshot_);
+  const absl::Status written = offset == 0 ? OverlayStart(bytes) : Overlay(offset, bytes);
+  if (!written.ok()) return written;
   size_ = std::max(*size, end);
   return CheckWindow(window_, pages, page_size_);
 }
@@ -226,6 +236,11 @@ absl::Status DatabaseFile::Truncate(uint64_t size) {
 }
 
 absl::Status DatabaseFile::Commit() {
+  // A write that changes nothing else stores its count: it is a commit, and fails where those do.
+  if (const auto count = std::exchange(count_, std::nullopt); count && !window_.Differs()) {
+    const absl::Status written = Overlay(0, {count->data(), count->size()});
+    if (!written.ok()) return written;
+  }
   if (window_.empty()) return absl::OkStatus();
   const Lsn before = snapshot_->read_point;
   const absl::Status committed = database_->Commit(this, window_, *snapshot_);

@@ -11,6 +11,7 @@
 // here, so pending and exclusive are given to whoever has the writer's place.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -101,6 +102,7 @@ class DatabaseFile {
   absl::StatusOr<std::optional<FoundPage>*> Find(PageNo page);
   absl::StatusOr<std::string_view> PageNow(PageNo page);
   absl::Status Overlay(uint64_t offset, std::string_view bytes);
+  absl::Status OverlayStart(std::string_view bytes);
 
   const std::shared_ptr<Database> database_;
   const uint32_t page_size_;
@@ -115,6 +117,7 @@ class DatabaseFile {
   std::optional<FoundPage> last_;
   std::optional<uint64_t> size_;  // as far as the transaction knows
   ChangeCounter counter_;
+  std::optional<std::array<char, ChangeCounter::kHeaderBytes>> count_;  // not in the window
   bool guards_schema_ = false;
   std::optional<uint64_t> schema_lineage_;  // of the schema that SQLite may hold
   Lsn of_snapshot_;                         // what of it may not be durable yet

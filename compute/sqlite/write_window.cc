@@ -8,6 +8,13 @@
 #include "quorum/base/check.h"
 
 namespace hexad::compute {
+
+bool WriteWindow::Differs() const {
+  return truncated_to_.has_value() || std::ranges::any_of(pages_, [](const auto& entry) {
+           return entry.second.now != PageBefore(entry.second);
+         });
+}
+
 const std::string* WriteWindow::Find(PageNo page) const {
   const auto at = pages_.find(page);
   return at == pages_.end() ? nullptr : &at->second.now;

@@ -26,6 +26,7 @@ class WriteWindow {
   explicit WriteWindow(uint32_t page_size) : page_size_(page_size) {}
 
   bool empty() const { return pages_.empty() && !truncated_to_.has_value(); }
+  bool Differs() const;  // from what the transaction found
   // nullptr: not written in this transaction.
   const std::string* Find(PageNo page) const;
   // Was everything from this page on cut off in this transaction? Then it reads as zeros, not as

@@ -40,7 +40,7 @@
 //
 // Below StoreOptions::reserve_bytes of free space boxcars are refused, below half of it page
 // versions too, so that promises (meta) and drops still find room: a full node can be fenced, and
-// can coalesce itself free. While there is much more than the reserve, the look at it may be 20 ms
+// can coalesce itself free. While there is much more than the reserve, the look at it may be 200 ms
 // old.
 //
 // The directory is held open, and its files are reached through it: a folder above it may be renamed

@@ -39,12 +39,17 @@ class SqlKilled : public testing::Test {
                             [&]() -> absl::StatusOr<bool> { return load.commits() >= count; });
     ASSERT_TRUE(waited.ok()) << waited << ", there are " << load.commits();
   }
-  // The compute finds nodes that are back within some hundred milliseconds.
+  // The compute finds nodes that are back within some hundred milliseconds. SQLite skips an
+  // update that changes no byte, so this one changes some and takes that back.
   void AwaitWrites() {
     unit::PqClient client(cluster_.sql_port(), "main");
     const absl::Status waited = launcher::WaitUntil(
         {"a write to be taken", launcher::Millis(10'000), ""}, [&]() -> absl::StatusOr<bool> {
-          return client.Ask("update account set balance = balance where id = 0").ok();
+          return client
+              .Ask(
+                  "update account set balance = balance + 1 where id = 0; "
+                  "update account set balance = balance - 1 where id = 0")
+              .ok();
         });
     ASSERT_TRUE(waited.ok()) << waited;
   }

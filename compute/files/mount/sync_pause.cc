@@ -22,7 +22,8 @@ constexpr Duration kLookAtMachineEvery = Duration::Micros(500);
 
 // "0.20 0.18 0.12 1/80 11206": one of 80 threads.
 int RunnableThreads() {
-  static const int file = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);  // each sync asks
+  static std::atomic<int> file = -1;  // stays open: each sync asks
+  if (file < 0) file = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
   std::array<char, 128> bytes{};
   const ssize_t length = pread(file, bytes.data(), bytes.size(), 0);
   absl::string_view text(bytes.data(), length < 0 ? 0 : static_cast<size_t>(length));

@@ -51,6 +51,18 @@ TEST_F(ChangeCounterTest, TheFirstPageIsWrittenOnlyForMoreThanTheCount) {
               ElementsAre("7", "ok"));
 }
 
+TEST_F(ChangeCounterTest, AWriteThatChangesNothingIsACommitAndMayBeRefused) {
+  Connection writer("counted");
+  writer.Ask("create table u(a integer primary key); insert into u values(1)");
+  for (int round = 0; round < 2; ++round) {
+    const Lsn before = volume_->newest();
+    writer.Ask("insert or replace into u values(1)");
+    EXPECT_GT(volume_->newest(), before);
+  }
+  volume_->RefuseNext(MakeUserError(UserError::kReadOnly, "no write quorum"));
+  EXPECT_NE(writer.Run("insert or replace into u values(1)"), SQLITE_OK);
+}
+
 TEST_F(ChangeCounterTest, PagesAreKeptUntilSomebodyElseCommits) {
   MakeTable();
   Connection one("counted");
