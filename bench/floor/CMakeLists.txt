@@ -5,4 +5,4 @@ hexad_library(hexad_floor SOURCES floor.cc floor_client.cc floor_streams.cc
 
 add_executable(hexad-bench-floor main.cc floor_file.cc floor_node.cc floor_sockets.cc)
 target_link_libraries(hexad-bench-floor PRIVATE hexad_floor hexad_storage_node_store hexad_process
-                                                 CLI11::CLI11 PkgConfig::fuse3)
+                                                 hexad_files_mount CLI11::CLI11 PkgConfig::fuse3)

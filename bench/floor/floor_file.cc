@@ -14,25 +14,30 @@
 #include <cstdio>
 #include <cstring>
 #include <deque>
+#include <iterator>
 #include <memory>
+#include <optional>
 #include <span>
+#include <utility>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
-#include "bench/floor/floor.h"
 #include "bench/floor/floor_streams.h"
+#include "compute/files/mount/sync_pause.h"
 
 namespace hexad::floor {
 namespace {
+
+using compute::files::SyncPause;
 
 constexpr double kAttributesHold = 1e9;  // seconds
 
 // Syncs that wait for their boxcars. Thread-safe.
 class WaitingSyncs {
  public:
-  void Add(fuse_req_t sync) {
+  void Add(SyncPause::Synced sync) {
     const absl::MutexLock lock(&mutex_);
-    waiting_.push_back(sync);
+    waiting_.push_back(std::move(sync));
   }
 
   // Returns how many syncs there have been.
@@ -42,22 +47,24 @@ class WaitingSyncs {
       const bool is_durable = answered_ < progress.durable;
       if (!is_durable && progress.has_quorum) break;
       if (!is_durable) std::fputs("floor: a sync fails: fewer than four nodes are left\n", stderr);
-      fuse_reply_err(waiting_.front(), is_durable ? 0 : EIO);
+      waiting_.front()(is_durable ? 0 : EIO);
     }
     return answered_ + waiting_.size();
   }
 
  private:
   absl::Mutex mutex_;
-  std::deque<fuse_req_t> waiting_ ABSL_GUARDED_BY(mutex_);
+  std::deque<SyncPause::Synced> waiting_ ABSL_GUARDED_BY(mutex_);
   uint64_t answered_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 struct CoveredFile {
   struct stat attributes {};
   std::span<char> bytes;  // a private mapping
+  size_t changed = 0;     // bytes, since the last sync
   WaitingSyncs syncs;
   FloorStreams* streams = nullptr;
+  std::optional<SyncPause> pause;
 
   static CoveredFile& Of(fuse_req_t request) {
     return *static_cast<CoveredFile*>(fuse_req_userdata(request));
@@ -85,6 +92,13 @@ absl::Status MapFile(const std::string& path, CoveredFile& file) {
   return absl::OkStatus();
 }
 
+// From the first byte that differs to the last: what a log has grown by, if its last page is written again.
+size_t ChangedSpan(std::span<const char> before, std::span<const char> after) {
+  const auto first = std::ranges::mismatch(after, before).in1;
+  const auto end = std::mismatch(after.rbegin(), std::reverse_iterator(first), before.rbegin());
+  return static_cast<size_t>(end.first.base() - first);
+}
+
 fuse_lowlevel_ops FileOperations() {
   fuse_lowlevel_ops ops{};
   // As a volume's mount: the kernel trusts what it has cached, and asks once about opening.
@@ -103,15 +117,23 @@ fuse_lowlevel_ops FileOperations() {
   };
   ops.write = [](fuse_req_t request, fuse_ino_t, const char* bytes, size_t size, off_t offset,
                  fuse_file_info*) {
-    const std::span<char> place = CoveredFile::Of(request).At(offset, size);
+    CoveredFile& file = CoveredFile::Of(request);
+    const std::span<char> place = file.At(offset, size);
     if (place.size() < size) return (void)fuse_reply_err(request, ENOSPC);
+    file.changed += ChangedSpan(place, {bytes, size});
     std::memcpy(place.data(), bytes, size);
     fuse_reply_write(request, size);
   };
   ops.fsync = [](fuse_req_t request, fuse_ino_t, int, fuse_file_info*) {
     CoveredFile& file = CoveredFile::Of(request);
-    file.syncs.Add(request);
-    file.streams->Send();
+    file.streams->SetBoxcarBytes(std::min(std::exchange(file.changed, 0), kFullFrameBytes));
+    const auto answer = [request](int error) { fuse_reply_err(request, error); };
+    const auto sync = [&file](SyncPause::Synced synced) {
+      file.syncs.Add(std::move(synced));
+      file.streams->Send();
+    };
+    if (!file.pause.has_value()) return sync(answer);
+    file.pause->Run(fuse_req_ctx(request)->pid, sync, answer);
   };
   return ops;
 }
@@ -140,8 +162,10 @@ Session NewSession(CoveredFile& file) {
 
 }  // namespace
 
-absl::Status ServeFloorFile(const std::vector<std::string>& addresses, const std::string& file) {
+absl::Status ServeFloorFile(const std::vector<std::string>& addresses, const std::string& file,
+                            bool pauses_syncs) {
   CoveredFile covered;
+  if (pauses_syncs) covered.pause.emplace(SyncPause::ThisMachine());
   if (absl::Status mapped = MapFile(file, covered); !mapped.ok()) return mapped;
   const absl::Cleanup unmapped = [&covered] { munmap(covered.bytes.data(), covered.bytes.size()); };
   const Session session = NewSession(covered);
@@ -153,7 +177,7 @@ absl::Status ServeFloorFile(const std::vector<std::string>& addresses, const std
     fuse_remove_signal_handlers(session.get());
   };
   MaskStopSignals(SIG_BLOCK);
-  FloorStreams streams(addresses, FloorLoad().boxcar_bytes,
+  FloorStreams streams(addresses, 0,
                        [&covered](const FloorProgress& now) { return covered.syncs.Answer(now); });
   covered.streams = &streams;
   absl::Status connected = streams.Connect();

@@ -125,7 +125,8 @@ class FloorStreams::Stream : public grpc::ClientBidiReactor<grpc::ByteBuffer, gr
 
 FloorStreams::FloorStreams(const std::vector<std::string>& addresses, size_t boxcar_bytes,
                            Wanted wanted)
-    : boxcar_(std::make_shared<const std::string>(boxcar_bytes, 'b')), wanted_(std::move(wanted)) {
+    : wanted_(std::move(wanted)) {
+  SetBoxcarBytes(boxcar_bytes);
   INVARIANT(!addresses.empty() && addresses.size() <= kMostNodes);
   for (const std::string& address : addresses) {
     streams_.push_back(std::make_unique<Stream>(*this, address, static_cast<int>(streams_.size())));
@@ -152,6 +153,11 @@ absl::Status FloorStreams::Connect() {
 void FloorStreams::Send() {
   const absl::MutexLock lock(&mutex_);
   SendLocked();
+}
+
+void FloorStreams::SetBoxcarBytes(size_t bytes) {
+  const absl::MutexLock lock(&mutex_);
+  boxcar_ = std::make_shared<const std::string>(bytes, 'b');
 }
 
 void FloorStreams::SendLocked() {

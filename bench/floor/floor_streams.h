@@ -1,4 +1,4 @@
-// The floor's writer: one stream to each node, on the callback API. All boxcars are alike.
+// The floor's writer: one stream to each node, on the callback API. Boxcars hold one letter, over and over.
 #pragma once
 
 #include <cstdint>
@@ -36,6 +36,8 @@ class FloorStreams {
   absl::Status Connect();
   // Calls `wanted`, and sends what is new. Only after Connect.
   void Send();
+  // For all that are sent from now on.
+  void SetBoxcarBytes(size_t bytes);
 
  private:
   class Stream;
@@ -43,10 +45,10 @@ class FloorStreams {
   void SendLocked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool HaveEnded() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) { return running_ == 0; }
 
-  const std::shared_ptr<const std::string> boxcar_;
   const Wanted wanted_;
   absl::Mutex mutex_;
   std::vector<std::unique_ptr<Stream>> streams_;  // their state is guarded by mutex_ as well
+  std::shared_ptr<const std::string> boxcar_;     // and so is this, which they read
   size_t running_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t issued_ ABSL_GUARDED_BY(mutex_) = 0;
 };

@@ -70,10 +70,12 @@ int PrintCopy(hexad::floor::FloorOptions options, double seconds) {
   return 0;
 }
 
-int ServeFile(const hexad::floor::FloorOptions& options, const std::string& file) {
+int ServeFile(const hexad::floor::FloorOptions& options, const std::string& file,
+              bool pauses_syncs) {
   const auto floor = hexad::floor::Floor::Start(options);
   if (!floor.ok()) return Fail(floor.status());
-  const absl::Status served = hexad::floor::ServeFloorFile((*floor)->addresses(), file);
+  const absl::Status served =
+      hexad::floor::ServeFloorFile((*floor)->addresses(), file, pauses_syncs);
   return served.ok() ? 0 : Fail(served);
 }
 
@@ -129,6 +131,8 @@ int main(int argc, char** argv) {
       "cover", "mounts on a server's log until Ctrl-C: each sync is a boxcar, and writes are lost");
   std::string file;
   cover->add_option("file", file, "a log that has its full size")->required();
+  bool pauses_syncs = false;
+  cover->add_flag("--pause-syncs", pauses_syncs, "as the mount of hexad mariadb");
   CLI::App* node = app.add_subcommand("node", "one of the six processes");
   hexad::floor::FloorNodeOptions node_options;
   node->add_option("--folder", node_options.folder)->required();
@@ -142,7 +146,7 @@ int main(int argc, char** argv) {
   if (sockets->parsed()) return PrintSockets(seconds);
   if (one->parsed()) return PrintLoad(options, load, seconds);
   if (copy->parsed()) return PrintCopy(options, seconds);
-  if (cover->parsed()) return ServeFile(options, file);
+  if (cover->parsed()) return ServeFile(options, file, pauses_syncs);
   if (!node->parsed()) return PrintFloor(options, seconds);
   prctl(PR_SET_PDEATHSIG, SIGKILL);  // never outlives the one that started it
   return Fail(hexad::floor::ServeFloorNode(node_options));

@@ -3,14 +3,14 @@ declare -A floor_files=()
 
 floor_missing() { missing_programs hexad-bench-floor; }
 
-# SYSTEM FILE
+# SYSTEM FILE OPTION...
 floor_start() {
   floor_files[$1]=$2
-  spawn "$1.floor" "$work/$1.floor.log" "$programs/hexad-bench-floor" --folder "$work/$1.floor" cover "$2"
+  spawn "$1.floor" "$work/$1.floor.log" "$programs/hexad-bench-floor" --folder "$work/$1.floor" cover "${@:2}"
   wait_until "the floor of $1" "mountpoint -q $2" "$1.floor"
 }
 
-floor_describe() { echo "promise: none. A sync of the log passes FUSE and waits for 300 bytes on 4 of 6 nodes of the floor"; }
+floor_describe() { echo "promise: none. A sync of the log passes FUSE and waits until 4 of 6 nodes of the floor have as many bytes as it has grown by"; }
 
 # SYSTEM
 floor_stop() {

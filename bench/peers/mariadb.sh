@@ -1,8 +1,12 @@
 # MariaDB. As `mariadb`, a master and two replicas; a commit is answered when it is on the master's disk (redo log and binary
 # log) and one replica has it in its relay log (by default that one is not synced before it answers, and it stays
-# so here). `mariadb-hexad` runs on a volume of Hexad, without a binary log. Sourced by run.
+# so here). `mariadb-hexad` runs on a volume of Hexad, without a binary log; `mariadb-floor` is the same server with its
+# redo log on the floor. Sourced by run.
 my_port=${HEXAD_PEERS_MARIADB_PORT:-17306}
 my_hexad_port=17310
+my_floor_port=17311
+my_settings=(--max-connections=200 --innodb-buffer-pool-size=512M --innodb-log-file-size=1G)
+my_floor_settings=(--innodb-doublewrite=OFF --innodb-flush-neighbors=0) # as `hexad mariadb` has them
 my_user=$(server_user mysql)
 my_replicas=([1]=b2 [2]=c3) # as delays.sh names them; the master is a1
 
@@ -10,35 +14,33 @@ mariadb_missing() {
   command -v mariadbd >/dev/null || [[ -x /usr/sbin/mariadbd ]] || echo mariadb-server
 }
 
-# NAME NUMBER OPTION...
+# SYSTEM NAME NUMBER OPTION...
 mariadb_launch() {
-  local home=$work/mariadb/$1 number=$2
-  shift 2
-  spawn mariadb "$home.log" env $(preloaded mariadb) "$(PATH=$PATH:/usr/sbin command -v mariadbd)" \
+  local system=$1 home=$work/$1/$2 number=$3
+  shift 3
+  spawn "$system" "$home.log" env $(preloaded "$system") "$(PATH=$PATH:/usr/sbin command -v mariadbd)" \
     --no-defaults --user="$my_user" --datadir="$home" \
     --socket="$home/socket" --pid-file="$home/pid" --server-id=$((number + 1)) \
-    --bind-address=127.0.0.1 --port=$((my_port + number)) --skip-name-resolve --max-connections=200 \
-    --innodb-buffer-pool-size=512M --innodb-log-file-size=1G --innodb-flush-log-at-trx-commit=1 \
-    --sync-binlog=1 "$@"
-  wait_until "MariaDB on port $((my_port + number))" "my_sql $number 'SELECT 1'" mariadb
+    --bind-address=127.0.0.1 --port=$((my_port + number)) --skip-name-resolve "${my_settings[@]}" \
+    --innodb-flush-log-at-trx-commit=1 --sync-binlog=1 "$@"
+  wait_until "MariaDB on port $((my_port + number))" "my_sql $number 'SELECT 1'" "$system"
 }
 
 # NUMBER STATEMENT [USER]
 my_sql() { mariadb --no-defaults -h 127.0.0.1 -P $((my_port + $1)) -u "${3:-bench}" -N -B -e "$2" 2>/dev/null; }
 
 # SYSTEM: its number as above.
-my_number() { if [[ $1 == *-hexad ]]; then echo $((my_hexad_port - my_port)); else echo 0; fi; }
+my_number() {
+  case $1 in
+    *-hexad) echo $((my_hexad_port - my_port)) ;;
+    *-floor) echo $((my_floor_port - my_port)) ;;
+    *) echo 0 ;;
+  esac
+}
 
-mariadb_start() {
-  local home=$work/mariadb number
-  if [[ $1 == *-hexad ]]; then
-    need_ports "$my_hexad_port" 1
-    hexad_engine mariadb --port "$my_hexad_port" -- --max-connections=200 --innodb-buffer-pool-size=512M --innodb-log-file-size=1G
-    my_sql "$(my_number "$1")" "CREATE USER bench@'127.0.0.1'; GRANT ALL ON *.* TO bench@'127.0.0.1'; CREATE DATABASE main" root
-    return
-  fi
-  need_ports "$my_port" 3
-  delays_start mariadb "$my_user" < <(for number in 1 2; do link_line "${my_replicas[number]}" a1 "$my_port"; done)
+# SYSTEM: makes the data of its master.
+my_install() {
+  local home=$work/$1
   server_folder "$home" "$my_user"
   cat >"$home/init.sql" <<SQL
 FLUSH PRIVILEGES;
@@ -46,15 +48,35 @@ CREATE USER bench@'127.0.0.1';
 GRANT ALL ON *.* TO bench@'127.0.0.1' WITH GRANT OPTION;
 CREATE DATABASE main;
 SQL
-  mariadb-install-db --no-defaults --user="$my_user" --datadir="$home/master" --skip-test-db \
+  mariadb-install-db --no-defaults --user="$my_user" --datadir="$home/master" --skip-test-db "${my_settings[@]}" \
     --auth-root-authentication-method=normal --extra-file="$home/init.sql" >"$home.install" 2>&1 ||
     fail "mariadb-install-db: $(tail -n 5 "$home.install")"
+}
+
+mariadb_start() {
+  local home=$work/$1 number
+  if [[ $1 == *-hexad ]]; then
+    need_ports "$my_hexad_port" 1
+    hexad_engine mariadb --port "$my_hexad_port" -- "${my_settings[@]}"
+    my_sql "$(my_number "$1")" "CREATE USER bench@'127.0.0.1'; GRANT ALL ON *.* TO bench@'127.0.0.1'; CREATE DATABASE main" root
+    return
+  fi
+  if [[ $1 == *-floor ]]; then
+    need_ports "$my_floor_port" 1
+    my_install "$1"
+    floor_start "$1" "$home/master/ib_logfile0" --pause-syncs
+    mariadb_launch "$1" master "$(my_number "$1")" "${my_floor_settings[@]}"
+    return
+  fi
+  need_ports "$my_port" 3
+  delays_start mariadb "$my_user" < <(for number in 1 2; do link_line "${my_replicas[number]}" a1 "$my_port"; done)
+  my_install "$1"
   for number in 1 2; do
     cp -a "$home/master" "$home/r$number"
-    mariadb_launch "r$number" "$number" --rpl-semi-sync-slave-enabled=1 --relay-log=relay
+    mariadb_launch "$1" "r$number" "$number" --rpl-semi-sync-slave-enabled=1 --relay-log=relay
   done
   # A timeout that does not come: it would make replication asynchronous, silently.
-  mariadb_launch master 0 --log-bin=binlog --binlog-format=ROW --rpl-semi-sync-master-enabled=1 \
+  mariadb_launch "$1" master 0 --log-bin=binlog --binlog-format=ROW --rpl-semi-sync-master-enabled=1 \
     --rpl-semi-sync-master-timeout=600000 --rpl-semi-sync-master-wait-point=AFTER_SYNC
   for number in 1 2; do
     my_sql "$number" "CHANGE MASTER TO MASTER_HOST='$(via "${my_replicas[number]}")', MASTER_PORT=$my_port, MASTER_USER='bench',
@@ -70,6 +92,8 @@ mariadb_version() { my_sql "$(my_number "$1")" "SELECT version()"; }
 mariadb_describe() {
   if [[ $1 == *-hexad ]]; then
     hexad_describe
+  elif [[ $1 == *-floor ]]; then
+    floor_describe
   else
     echo "promise: a commit is on the master's disk and in the memory of 1 of 2 replicas; no failover is set up"
     echo "zones: the master in a; replicas in b c"
@@ -90,10 +114,8 @@ mariadb_sysbench() {
 
 mariadb_settle() {
   local position number
-  if [[ $1 == *-hexad ]]; then
-    hexad_settle
-    return
-  fi
+  if [[ $1 == *-hexad ]]; then hexad_settle; fi
+  if [[ $1 != mariadb ]]; then return; fi
   position=$(my_sql 0 "SELECT @@gtid_binlog_pos")
   for number in 1 2; do
     [[ $(my_sql "$number" "SELECT MASTER_GTID_WAIT('$position', 60)") == 0 ]] ||
@@ -104,5 +126,6 @@ mariadb_settle() {
 
 mariadb_stop() {
   if [[ $1 == *-hexad ]]; then return; fi # it ends with its cluster
-  end_spawned mariadb
+  end_spawned "$1"
+  if [[ $1 == *-floor ]]; then floor_stop "$1"; fi
 }

@@ -1,5 +1,5 @@
 # The options of run: their defaults, the help, and the refusals. Sourced by run.
-known_systems="hexad postgresql postgresql-4of6 postgresql-alone postgresql-hexad postgresql-floor mariadb mariadb-hexad etcd dqlite"
+known_systems="hexad postgresql postgresql-4of6 postgresql-alone postgresql-hexad postgresql-floor mariadb mariadb-hexad mariadb-floor etcd dqlite"
 systems="hexad postgresql mariadb"
 loads="upsert pgbench-prepared oltp_insert oltp_update_non_index oltp_write_only oltp_point_select"
 clients="1 16 64"
@@ -19,7 +19,7 @@ bench/peers/run [OPTIONS]: Hexad and other replicated databases side by side; ab
   --systems "SYSTEM ..."  ($systems), also postgresql-4of6 (five standbys, three of which must have a commit),
                           etcd and dqlite (five members; they run upsert only),
                           postgresql-alone, postgresql-hexad and mariadb-hexad (on volumes of Hexad),
-                          postgresql-floor (the limit of postgresql-hexad: FUSE and six nodes without any logic)
+                          postgresql-floor and mariadb-floor (the limits of those two: FUSE and six nodes without any logic)
   --distance TIME         added to every link between zones, each way: 0.5ms, 500us; at most 100ms
   --disk TIME             added to every fsync: 1ms. With either option every system runs through a relay,
                           and the run measures what each waits for; 0ms shows what the delaying itself costs

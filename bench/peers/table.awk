@@ -34,7 +34,8 @@ function aim_at(pair, load, one, sixteen, sixty_four) {
 BEGIN {
   pairs = split("hexad/postgresql-4of6 hexad/etcd hexad/dqlite hexad/postgresql hexad/mariadb " \
                 "postgresql-hexad/postgresql-4of6 postgresql-hexad/postgresql-alone " \
-                "postgresql-floor/postgresql-4of6 postgresql-hexad/postgresql-floor mariadb-hexad/mariadb", pair, " ")
+                "postgresql-floor/postgresql-4of6 postgresql-hexad/postgresql-floor " \
+                "mariadb-hexad/mariadb mariadb-floor/mariadb mariadb-hexad/mariadb-floor", pair, " ")
   if (delays == "") {
     aim_at("hexad/postgresql-4of6", "upsert", 1, 2, 2.5)
     aim_at("postgresql-hexad/postgresql-4of6", "upsert", 0.9, 1.3, 1.3)
