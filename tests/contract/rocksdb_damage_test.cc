@@ -70,10 +70,8 @@ class RocksDbDamage : public testing::Test {
     std::ofstream(path() + "/HEXAD", std::ios::binary) << bytes;
   }
 
+  TemporaryDirectory directory_;  // outlives the store, which writes until it is closed
   std::unique_ptr<RocksDbSegmentStore> store_;
-
- private:
-  TemporaryDirectory directory_;
 };
 
 // ---- the newest log -----------------------------------------------------------------------------

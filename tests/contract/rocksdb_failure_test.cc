@@ -98,10 +98,10 @@ class RocksDbFailure : public testing::Test {
   const std::string& directory_path() const { return directory_.path(); }
 
   const std::shared_ptr<FaultFileSystem> faults_ = std::make_shared<FaultFileSystem>();
+  TemporaryDirectory directory_;  // outlives the store, which writes until it is closed
   std::unique_ptr<RocksDbSegmentStore> store_;
 
  private:
-  TemporaryDirectory directory_;
   uint64_t done_ = 0;
 };
 

@@ -128,11 +128,9 @@ class RocksDbTables : public testing::Test {
 
   const std::string& path() const { return directory_.path(); }
 
+  TemporaryDirectory directory_;  // outlives the store, which writes until it is closed
   std::unique_ptr<RocksDbSegmentStore> store_;
   uint64_t boxcars_seen_ = 0;
-
- private:
-  TemporaryDirectory directory_;
 };
 
 TEST_F(RocksDbTables, ABitFlippedInAnyBlockIsToldAndCostsLittle) {
