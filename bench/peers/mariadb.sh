@@ -20,7 +20,7 @@ mariadb_launch() {
   shift 3
   spawn "$system" "$home.log" env $(preloaded "$system") "$(PATH=$PATH:/usr/sbin command -v mariadbd)" \
     --no-defaults --user="$my_user" --datadir="$home" \
-    --socket="$home/socket" --pid-file="$home/pid" --server-id=$((number + 1)) \
+    --socket="$home/socket" --pid-file="$home/pid" --server-id=$((my_port + number)) \
     --bind-address=127.0.0.1 --port=$((my_port + number)) --skip-name-resolve "${my_settings[@]}" \
     --innodb-flush-log-at-trx-commit=1 --sync-binlog=1 "$@"
   wait_until "MariaDB on port $((my_port + number))" "my_sql $number 'SELECT 1'" "$system"
@@ -38,7 +38,7 @@ my_number() {
   esac
 }
 
-# SYSTEM: makes the data of its master.
+# SYSTEM OPTION...: makes the data of its master.
 my_install() {
   local home=$work/$1
   server_folder "$home" "$my_user"
@@ -48,7 +48,7 @@ CREATE USER bench@'127.0.0.1';
 GRANT ALL ON *.* TO bench@'127.0.0.1' WITH GRANT OPTION;
 CREATE DATABASE main;
 SQL
-  mariadb-install-db --no-defaults --user="$my_user" --datadir="$home/master" --skip-test-db "${my_settings[@]}" \
+  mariadb-install-db --no-defaults --user="$my_user" --datadir="$home/master" --skip-test-db "${@:2}" \
     --auth-root-authentication-method=normal --extra-file="$home/init.sql" >"$home.install" 2>&1 ||
     fail "mariadb-install-db: $(tail -n 5 "$home.install")"
 }
@@ -63,7 +63,7 @@ mariadb_start() {
   fi
   if [[ $1 == *-floor ]]; then
     need_ports "$my_floor_port" 1
-    my_install "$1"
+    my_install "$1" "${my_settings[@]}" # the floor covers a log that has its size
     floor_start "$1" "$home/master/ib_logfile0" --pause-syncs
     mariadb_launch "$1" master "$(my_number "$1")" "${my_floor_settings[@]}"
     return
