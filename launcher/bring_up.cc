@@ -159,8 +159,10 @@ absl::StatusOr<Launcher> BringUp(const std::string& folder, const ClusterRequest
   if (up.ok()) return launcher;
   if (absl::IsCancelled(up) && !launcher.started().empty()) {
     launcher.options().say("interrupted: stopping what was started");
-    absl::Status stopped = launcher.Stop(launcher.started());
-    if (!stopped.ok()) return stopped;
+    // An orderly stop takes up to 2 s, longer than a command may go on after Ctrl-C. The next `up`
+    // would take a node that is still ending for one that runs.
+    absl::Status killed = launcher.Kill(launcher.started());
+    if (!killed.ok() && !absl::IsNotFound(killed)) return killed;
   }
   return up;
 }
