@@ -166,15 +166,20 @@ absl::Status Launcher::CheckPortFree(const std::string& name) const {
   return taken ? Failed(absl::StatusCode::kFailedPrecondition, *taken) : absl::OkStatus();
 }
 
-absl::Status Launcher::StartOne(const std::string& name) {
+absl::StatusOr<SpawnOptions> Launcher::Prepare(const std::string& name) {
+  if (absl::Status free = CheckPortFree(name); !free.ok()) return free;
   if (name != kRelay && record().FindNode(name) == nullptr) {
     if (absl::Status idle = dir_.CheckNotRecovering(); !idle.ok()) return idle;
   }
   if (record().faults) {
     if (absl::Status prepared = PrepareFaults(dir_, name); !prepared.ok()) return prepared;
   }
-  const std::vector<std::string> command = CommandLine(*this, name);
-  auto identity = Spawn({command, dir_.log_file(name), EnvironmentOf(*this, name), dir_.folder()});
+  return SpawnOptions{CommandLine(*this, name), dir_.log_file(name), EnvironmentOf(*this, name),
+                      dir_.folder()};
+}
+
+absl::Status Launcher::Adopt(const std::string& name,
+                             const absl::StatusOr<ProcessIdentity>& identity) {
   if (!identity.ok()) return identity.status();
   if (absl::Status kept = dir_.Remember(name, *identity); !kept.ok()) {
     // Nobody would find it again, and it holds ports and data.
@@ -183,6 +188,34 @@ absl::Status Launcher::StartOne(const std::string& name) {
   }
   started_.push_back(name);
   return record().FindCompute(name) ? StartKeeper(*this, name) : absl::OkStatus();
+}
+
+absl::Status Launcher::StartOne(const std::string& name) {
+  const auto options = Prepare(name);
+  return options.ok() ? Adopt(name, Spawn(*options)) : options.status();
+}
+
+// In one session, a node's background work gives way to the others' answers (decision 0016).
+ProcessNames Launcher::StartNodes(const ProcessNames& nodes) {
+  ProcessNames prepared;
+  std::vector<SpawnOptions> all;
+  for (const std::string& node : nodes) {
+    auto options = Prepare(node);
+    if (!options.ok()) {
+      Add(options.status());
+      continue;
+    }
+    prepared.push_back(node);
+    all.push_back(*std::move(options));
+  }
+  const auto identities = SpawnTogether(all);
+  ProcessNames begun;
+  for (size_t i = 0; i < prepared.size(); ++i) {
+    absl::Status status = Adopt(prepared[i], identities[i]);
+    if (status.ok()) begun.push_back(prepared[i]);
+    if (!status.ok()) Add(std::move(status));
+  }
+  return begun;
 }
 
 absl::Status StartKeeper(const Launcher& launcher, const std::string& compute) {
@@ -242,10 +275,12 @@ absl::Status Launcher::StartEach(const ProcessNames& names) {
   if (record().format != kRecordFormat) {
     if (absl::Status renewed = dir_.Save(record()); !renewed.ok()) return renewed;
   }
-  ProcessNames begun;
-  for (const std::string& name : names) {
-    absl::Status status = CheckPortFree(name);
-    if (status.ok()) status = StartOne(name);
+  ProcessNames nodes;
+  ProcessNames others;
+  for (const std::string& name : names) (record().FindNode(name) ? nodes : others).push_back(name);
+  ProcessNames begun = StartNodes(nodes);
+  for (const std::string& name : others) {
+    absl::Status status = StartOne(name);
     if (status.ok()) begun.push_back(name);
     if (!status.ok()) Add(std::move(status));
   }

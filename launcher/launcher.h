@@ -107,7 +107,11 @@ class Launcher {
   std::string LastLogLines(const std::string& name, size_t lines) const;
 
  private:
+  absl::StatusOr<SpawnOptions> Prepare(const std::string& name);
+  absl::Status Adopt(const std::string& name, const absl::StatusOr<ProcessIdentity>& identity);
   absl::Status StartOne(const std::string& name);
+  // Returns the nodes that were started. Each other one adds a trouble.
+  ProcessNames StartNodes(const ProcessNames& nodes);
   absl::Status CheckPortFree(const std::string& name) const;
   absl::Status WaitUntilServing(const std::string& name, std::chrono::steady_clock::time_point);
   absl::StatusOr<bool> Answers(const std::string& name);

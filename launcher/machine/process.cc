@@ -7,8 +7,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <climits>
 #include <cstring>
+#include <deque>
 #include <fstream>
 #include <iterator>
 #include <sstream>
@@ -51,12 +53,30 @@ bool OtherThreadsLive(pid_t pid) {
   return threads > 1;
 }
 
-// File actions and attributes of posix_spawn, released on every path out.
+struct Spawned {
+  int error = 0;
+  pid_t pid = 0;
+};
+
+// All that posix_spawn needs, released on every path out. `options` must outlive it.
 class SpawnPlan {
  public:
-  SpawnPlan() {
+  enum class Apart : int16_t { kSession = POSIX_SPAWN_SETSID, kGroup = POSIX_SPAWN_SETPGROUP };
+
+  SpawnPlan(const SpawnOptions& options, Apart apart) {
     posix_spawn_file_actions_init(&actions_);
     posix_spawnattr_init(&attributes_);
+    SendOutputTo(options.log_file);
+    WorkIn(options.directory);
+    Detach(apart);
+    for (const std::string& word : options.argv) argv_.push_back(const_cast<char*>(word.c_str()));
+    argv_.push_back(nullptr);
+    // The first of two equal keys counts.
+    for (const std::string& pair : options.environment) {
+      environment_.push_back(const_cast<char*>(pair.c_str()));
+    }
+    for (char** pair = environ; *pair != nullptr; ++pair) environment_.push_back(*pair);
+    environment_.push_back(nullptr);
   }
   ~SpawnPlan() {
     posix_spawnattr_destroy(&attributes_);
@@ -65,6 +85,15 @@ class SpawnPlan {
   SpawnPlan(const SpawnPlan&) = delete;
   SpawnPlan& operator=(const SpawnPlan&) = delete;
 
+  // Allocates nothing, so it may follow a fork.
+  Spawned Run() const {
+    Spawned spawned;
+    spawned.error = posix_spawn(&spawned.pid, argv_[0], &actions_, &attributes_, argv_.data(),
+                                environment_.data());
+    return spawned;
+  }
+
+ private:
   void SendOutputTo(const std::string& log_file) {
     posix_spawn_file_actions_addopen(&actions_, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
     posix_spawn_file_actions_addopen(&actions_, STDOUT_FILENO, log_file.c_str(),
@@ -77,36 +106,60 @@ class SpawnPlan {
     if (!directory.empty()) posix_spawn_file_actions_addchdir_np(&actions_, directory.c_str());
   }
 
-  // Own session, and no signal disposition or mask inherited from whoever runs the launcher.
-  void Detach() {
+  // No signal disposition or mask is inherited from whoever runs the launcher.
+  void Detach(Apart apart) {
     sigset_t none;
     sigset_t every;
     sigemptyset(&none);
     sigfillset(&every);
     posix_spawnattr_setsigmask(&attributes_, &none);
     posix_spawnattr_setsigdefault(&attributes_, &every);
-    posix_spawnattr_setflags(&attributes_,
-                             POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    posix_spawnattr_setflags(
+        &attributes_, static_cast<int16_t>(apart) | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
   }
 
-  int Run(const SpawnOptions& options, pid_t& pid) {
-    std::vector<char*> argv;
-    for (const std::string& word : options.argv) argv.push_back(const_cast<char*>(word.c_str()));
-    argv.push_back(nullptr);
-    // The first of two equal keys counts.
-    std::vector<char*> environment;
-    for (const std::string& pair : options.environment) {
-      environment.push_back(const_cast<char*>(pair.c_str()));
-    }
-    for (char** pair = environ; *pair != nullptr; ++pair) environment.push_back(*pair);
-    environment.push_back(nullptr);
-    return posix_spawn(&pid, argv[0], &actions_, &attributes_, argv.data(), environment.data());
-  }
-
- private:
   posix_spawn_file_actions_t actions_;
   posix_spawnattr_t attributes_;
+  std::vector<char*> argv_;
+  std::vector<char*> environment_;
 };
+
+// A session can only be inherited. So a child of ours begins one, starts them all, writes each
+// result to a pipe, and ends.
+std::vector<Spawned> RunInOneSession(const std::deque<SpawnPlan>& plans) {
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0) return {plans.size(), Spawned{.error = errno}};
+  const pid_t leader = fork();
+  if (leader == 0) {
+    const int error = setsid() < 0 ? errno : 0;
+    for (const SpawnPlan& plan : plans) {
+      const Spawned spawned = error == 0 ? plan.Run() : Spawned{.error = error};
+      if (TEMP_FAILURE_RETRY(write(ends[1], &spawned, sizeof spawned)) < 0) break;
+    }
+    _exit(0);
+  }
+  std::vector<Spawned> all(plans.size(), Spawned{.error = leader < 0 ? errno : ECHILD});
+  close(ends[1]);
+  for (Spawned& spawned : all) {
+    if (TEMP_FAILURE_RETRY(read(ends[0], &spawned, sizeof spawned)) <= 0) break;
+  }
+  close(ends[0]);
+  if (leader > 0) TEMP_FAILURE_RETRY(waitpid(leader, nullptr, 0));
+  return all;
+}
+
+absl::StatusOr<ProcessIdentity> IdentityOf(const SpawnOptions& options, Spawned spawned) {
+  if (spawned.error != 0) {
+    return Failed(absl::StatusCode::kInternal,
+                  {absl::StrCat("cannot start ", options.argv[0]), std::strerror(spawned.error),
+                   "build Hexad (cluster-scripts/build), or install it again"});
+  }
+  // posix_spawn returned after the exec, so /proc shows the new program. A process that has ended
+  // already is known by its pid alone, and is down for every later question.
+  if (const auto process = Inspect(spawned.pid)) return process->identity;
+  return ProcessIdentity{
+      .pid = spawned.pid, .start_ticks = 0, .exe = options.argv[0], .boot_id = BootId()};
+}
 
 }  // namespace
 
@@ -150,20 +203,16 @@ absl::Status Signal(const ProcessIdentity& identity, int signal) {
 }
 
 absl::StatusOr<ProcessIdentity> Spawn(const SpawnOptions& options) {
-  SpawnPlan plan;
-  plan.SendOutputTo(options.log_file);
-  plan.WorkIn(options.directory);
-  plan.Detach();
-  pid_t pid = 0;
-  if (const int error = plan.Run(options, pid); error != 0) {
-    return Failed(absl::StatusCode::kInternal,
-                  {absl::StrCat("cannot start ", options.argv[0]), std::strerror(error),
-                   "build Hexad (cluster-scripts/build), or install it again"});
-  }
-  // posix_spawn returned after the exec, so /proc shows the new program. A process that has ended
-  // already is known by its pid alone, and is down for every later question.
-  if (const auto process = Inspect(pid)) return process->identity;
-  return ProcessIdentity{.pid = pid, .start_ticks = 0, .exe = options.argv[0], .boot_id = BootId()};
+  return IdentityOf(options, SpawnPlan(options, SpawnPlan::Apart::kSession).Run());
+}
+
+std::vector<absl::StatusOr<ProcessIdentity>> SpawnTogether(const std::vector<SpawnOptions>& all) {
+  if (all.empty()) return {};
+  std::deque<SpawnPlan> plans;
+  for (const SpawnOptions& options : all) plans.emplace_back(options, SpawnPlan::Apart::kGroup);
+  std::vector<absl::StatusOr<ProcessIdentity>> identities;
+  std::ranges::transform(all, RunInOneSession(plans), std::back_inserter(identities), IdentityOf);
+  return identities;
 }
 
 std::string OwnExecutable() { return ReadLink("/proc/self/exe"); }

@@ -4,7 +4,7 @@
 // process is remembered as (boot, pid, start time, executable), and a signal is sent only while all
 // four still match. The start time is field 22 of /proc/PID/stat, in clock ticks since boot.
 //
-// Started processes get their own session: they outlive the command that started them, and a Ctrl-C
+// Started processes get a new session: they outlive the command that started them, and a Ctrl-C
 // at the terminal does not reach them. Their output goes to a log file.
 #pragma once
 
@@ -57,6 +57,10 @@ struct SpawnOptions {
   std::string directory = {};                 // it works in; empty: ours
 };
 absl::StatusOr<ProcessIdentity> Spawn(const SpawnOptions& options);
+
+// Starts all in one new session; none is a child of this process. A kernel with "autogroup"
+// (sched(7)) divides the processors among sessions first: nice values count only within one.
+std::vector<absl::StatusOr<ProcessIdentity>> SpawnTogether(const std::vector<SpawnOptions>& all);
 
 // The executable's path of this very process.
 std::string OwnExecutable();

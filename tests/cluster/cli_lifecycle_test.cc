@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <future>
@@ -65,6 +66,20 @@ TEST(CliLifecycle, TwoUpsAtOnceMakeOneCluster) {
   const Outcome two = other.get();
   EXPECT_EQ(one.exit_code, 0) << one.Said();
   EXPECT_EQ(two.exit_code, 0) << two.Said();
+}
+
+// Otherwise their background work would not give way to each other's answers (decision 0016).
+TEST(CliLifecycle, TheNodesShareASession) {
+  ScratchCluster cluster;
+  const auto session_of = [&](const std::string& name) {
+    const auto identity = cluster.launcher().dir().Remembered(name);
+    return identity ? getsid(identity->pid) : -1;
+  };
+  ASSERT_GT(session_of("n1"), 0);
+  for (const char* node : {"n2", "n3", "n4", "n5", "n6"}) {
+    EXPECT_EQ(session_of(node), session_of("n1")) << node;
+  }
+  EXPECT_NE(session_of("compute"), session_of("n1"));
 }
 
 TEST(CliLifecycle, DownWipeLeavesNothing) {

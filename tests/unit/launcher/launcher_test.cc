@@ -204,6 +204,21 @@ TEST(ProcessTest, AProgramThatIsNotThereIsAnError) {
   EXPECT_THAT(std::string(none.status().message()), HasSubstr("cluster-scripts/build"));
 }
 
+TEST(ProcessTest, ThoseStartedTogetherShareANewSessionWhateverBecomesOfOne) {
+  const std::string log = testing::TempDir() + "/hexad-sleeper.log";
+  const auto all = SpawnTogether(
+      {{{"/bin/sleep", "100"}, log}, {{"/nonexistent/node"}, log}, {{"/bin/sleep", "101"}, log}});
+  ASSERT_EQ(all.size(), 3u);
+  ASSERT_TRUE(all[0].ok() && all[2].ok());
+  EXPECT_THAT(std::string(all[1].status().message()), HasSubstr("No such file"));
+  EXPECT_THAT(ArgumentsOf(all[2]->pid), ElementsAre("/bin/sleep", "101"));
+  EXPECT_EQ(getsid(all[0]->pid), getsid(all[2]->pid));
+  EXPECT_NE(getsid(all[0]->pid), getsid(0));
+  EXPECT_NE(getpgid(all[0]->pid), getpgid(all[2]->pid)) << "a signal to one group ends one";
+  EXPECT_TRUE(Signal(*all[0], SIGKILL).ok());
+  EXPECT_TRUE(Signal(*all[2], SIGKILL).ok());
+}
+
 TEST(WaitTest, SaysWhatItWaitedFor) {
   const absl::Status in_vain = WaitUntil({"n3 to answer", Millis(30), "hexad logs n3"},
                                          []() -> absl::StatusOr<bool> { return false; });
