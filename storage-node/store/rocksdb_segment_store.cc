@@ -75,6 +75,31 @@ StoreOptions TellingOnce(StoreOptions options) {
   return options;
 }
 
+// Does not wait for it: what fails there the next write finds.
+void FlushPages(const RocksDbDatabase& database) {
+  rocksdb::FlushOptions options;
+  options.wait = false;
+  options.allow_write_stall = true;  // rather than wait here until there is none
+  database.db().Flush(options, database.family(kPagesFamily)).PermitUncheckedError();
+}
+
+// The first key after all page versions with this prefix.
+std::string VersionsEnd(const std::string& prefix) {
+  // The prefix's end is empty for the last timeline of the last PG alone: nothing follows it.
+  std::string end = PrefixEnd(prefix);
+  return end.empty() ? std::string(kVersionKeyBytes, '\xff') : end;
+}
+
+// Tables of level 0 are not deleted with a drop. A compaction takes them once the drop is in a table.
+void FlushLargeDrop(const RocksDbDatabase& database, const std::string& prefix, uint64_t large) {
+  const std::string end = VersionsEnd(prefix);
+  const rocksdb::Range range(prefix, end);
+  uint64_t bytes = 0;
+  const rocksdb::Status known = database.db().GetApproximateSizes(
+      rocksdb::SizeApproximationOptions(), database.family(kPagesFamily), &range, 1, &bytes);
+  if (known.ok() && bytes >= large) FlushPages(database);
+}
+
 // An opening that failed, as an error of the write that wanted it: see IsPassing.
 absl::Status Refusal(const absl::Status& opened) {
   return IsPassing(opened) ? opened : absl::UnavailableError(opened.message());
@@ -135,7 +160,10 @@ absl::Status RocksDbSegmentStore::Write(const std::vector<const StoreBatch*>& ba
   const bool sync = durability == Durability::kSynced || !translated.dropped_prefixes().empty() ||
                     !reclaimed.empty();
   if (auto status = WriteToDatabase(translated, sync); !status.ok()) return status;
-  for (const std::string& prefix : translated.dropped_prefixes()) DeleteFilesOf(prefix);
+  for (const std::string& prefix : translated.dropped_prefixes()) {
+    DeleteFilesOf(prefix);
+    if (health_ == Health::kWell) FlushLargeDrop(*database_, prefix, options_.table_bytes);
+  }
   for (const DropLog& drop : reclaimed) {
     DeleteFiles(kLogFamily, LogKey(drop.pg, drop.timeline, Lsn::None()),
                 LogKey(drop.pg, drop.timeline, drop.below));
@@ -144,17 +172,12 @@ absl::Status RocksDbSegmentStore::Write(const std::vector<const StoreBatch*>& ba
   return absl::OkStatus();
 }
 
-// It goes on in the background, and what fails there the next write finds.
 void RocksDbSegmentStore::FlushManyDrops() {
   rocksdb::ColumnFamilyHandle* const pages = database_->family(kPagesFamily);
   uint64_t drops = 0;
   const bool known = database_->db().GetIntProperty(
       pages, rocksdb::DB::Properties::kNumDeletesActiveMemTable, &drops);
-  if (!known || drops < kManyDrops) return;
-  rocksdb::FlushOptions options;
-  options.wait = false;
-  options.allow_write_stall = true;  // rather than wait here until there is none
-  database_->db().Flush(options, pages).PermitUncheckedError();
+  if (known && drops >= kManyDrops) FlushPages(*database_);
 }
 
 // A range tombstone alone leaves what it hides in the lowest level until more log than that has
@@ -359,9 +382,7 @@ uint64_t RocksDbSegmentStore::ApproximateBytes(PgId pg, TimelineId timeline) con
   absl::ReaderMutexLock use(&database_mutex_);
   if (database_ == nullptr) return 0;
   const std::string begin = TimelinePrefix(pg, timeline);
-  // The prefix's end is empty for the last timeline of the last PG alone: nothing follows it.
-  std::string end = PrefixEnd(begin);
-  if (end.empty()) end = std::string(kVersionKeyBytes, '\xff');
+  const std::string end = VersionsEnd(begin);
   const rocksdb::Range range(begin, end);
   rocksdb::SizeApproximationOptions options;
   options.include_memtables = true;

@@ -27,6 +27,7 @@ class NoDiary : public rocksdb::Logger {
 
 // Asks for the compaction of a table that drops much and holds little: what it hides in lower levels
 // takes room until then. A table of an ordinary coalescing has an image for every few that it drops.
+// A table that drops a whole timeline or segment is always compacted.
 class DropsOfTable : public rocksdb::TablePropertiesCollector {
  public:
   rocksdb::Status AddUserKey(const rocksdb::Slice& key, const rocksdb::Slice& value,
@@ -34,6 +35,8 @@ class DropsOfTable : public rocksdb::TablePropertiesCollector {
                              uint64_t /*file_size*/) override {
     if (type == rocksdb::kEntryDelete) {
       ++drops_;
+    } else if (type == rocksdb::kEntryRangeDeletion) {
+      drops_timeline_ = drops_timeline_ || key.size() < kVersionPrefixBytes;
     } else {
       bytes_ += key.size() + value.size();
     }
@@ -46,10 +49,11 @@ class DropsOfTable : public rocksdb::TablePropertiesCollector {
   const char* Name() const override { return "hexad.DropsOfTable"; }
   bool NeedCompact() const override {
     constexpr uint64_t kBytesPerDrop = 256;
-    return drops_ >= kManyDrops && bytes_ < drops_ * kBytesPerDrop;
+    return drops_timeline_ || (drops_ >= kManyDrops && bytes_ < drops_ * kBytesPerDrop);
   }
 
  private:
+  bool drops_timeline_ = false;
   uint64_t drops_ = 0;
   uint64_t bytes_ = 0;  // of what is not dropped
 };
@@ -141,6 +145,12 @@ StoreTuning MakeTuning(size_t memory_bytes, uint64_t table_bytes) {
   pages_table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   rocksdb::ColumnFamilyOptions pages = Family(memory_bytes / 12, pages_table);
   pages.max_write_buffer_number = 3;
+  // A coalescing writes its pages in order, a dozen tables that hardly overlap. Compacted four at a
+  // time, they would have the level below rewritten three times. A stall holds commits up as well.
+  pages.level0_file_num_compaction_trigger = 16;
+  pages.level0_slowdown_writes_trigger = 48;
+  pages.level0_stop_writes_trigger = 64;
+  pages.max_bytes_for_level_base = 128 * kMiB;
   pages.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(kVersionPrefixBytes));
   pages.memtable_prefix_bloom_size_ratio = 0.02;
   pages.table_properties_collector_factories.push_back(std::make_shared<DropsOfTables>());

@@ -1,4 +1,4 @@
-// Dropped log gives its files back at once, and nothing that was dropped comes back with them.
+// Dropped log and pages give their files back, and nothing that was dropped comes back with them.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -118,6 +118,26 @@ TEST_F(RocksDbReclaim, WhatAnEarlierDropHidesStaysHidden) {
   EXPECT_LT(Tables(), tables);
   Open(422 * kBoxcarBytes);
   EXPECT_EQ(Log(), From(424));
+}
+
+// Tables of level 0 cannot just be deleted, and these are too few for a compaction.
+TEST_F(RocksDbReclaim, ThePagesOfADroppedTimelineGoWithoutFurtherWrites) {
+  Open(kMiB);
+  const std::string image(kBoxcarBytes, 'p');
+  constexpr TimelineId kClone{2};
+  Write({PutVersion{kPg, PageNo(0), kMain, Lsn(1), VersionKind::kImage, image}});
+  for (uint32_t page = 0; page < 640; ++page) {
+    Write({PutVersion{kPg, PageNo(page), kClone, Lsn(1), VersionKind::kImage, image}});
+  }
+  ASSERT_EQ(store_->Flush(), absl::OkStatus());
+  ASSERT_GE(store_->ApproximateBytes(kPg, kClone), 39 * kMiB);
+  DirectoryWatch watch(directory_.path());
+  Write({DropTimeline{kPg, kClone}});
+  while (Tables() > 3) ASSERT_TRUE(watch.AwaitChanges(1)) << Tables();
+  EXPECT_LT(store_->ApproximateBytes(kPg, kClone), kMiB);
+  const auto kept = store_->ReadVersions(kPg, PageNo(0), {{kMain, Lsn::First(), Lsn::Max()}});
+  ASSERT_TRUE(kept.ok()) << kept.status();
+  EXPECT_EQ(kept->size(), 1U);
 }
 
 }  // namespace
