@@ -18,7 +18,7 @@ mariadb_missing() {
 mariadb_launch() {
   local system=$1 home=$work/$1/$2 number=$3
   shift 3
-  spawn "$system" "$home.log" env $(preloaded "$system") "$(PATH=$PATH:/usr/sbin command -v mariadbd)" \
+  spawn "$system" "$home.log" env $(preloaded "$system") $(scheduled "$system") "$(PATH=$PATH:/usr/sbin command -v mariadbd)" \
     --no-defaults --user="$my_user" --datadir="$home" \
     --socket="$home/socket" --pid-file="$home/pid" --server-id=$((my_port + number)) \
     --bind-address=127.0.0.1 --port=$((my_port + number)) --skip-name-resolve "${my_settings[@]}" \

@@ -18,7 +18,7 @@ postgresql_missing() {
 
 # SYSTEM SERVER PORT: of what initdb or pg_basebackup left in its folder.
 pg_launch() {
-  as_server "$pg_user" env $(preloaded "$1") "$pg_bin/pg_ctl" -D "$work/$1/$2" -l "$work/$1/$2.log" -w -s \
+  as_server "$pg_user" env $(preloaded "$1") $(scheduled "$1") "$pg_bin/pg_ctl" -D "$work/$1/$2" -l "$work/$1/$2.log" -w -s \
     -o "-p $3 -c cluster_name=$2" start
 }
 

@@ -77,3 +77,8 @@ need_ports() {
   [[ -z $taken ]] || fail "something listens on port $taken already, perhaps another run of this bench
   next: wait for its end; ss -ltnp names the process"
 }
+
+# SYSTEM: what its server is started through. On the floor it has the policy that it has on a volume.
+scheduled() {
+  if [[ $1 == *-floor ]]; then echo chrt --batch 0; fi
+}

@@ -29,6 +29,7 @@ prepare() {
 serve() {
   # Its place is told from the data folder on.
   ln -sfn "$temporary" temporary
+  give_way
   become /usr/sbin/mariadbd --no-defaults --datadir="$PWD/data" --tmpdir="$temporary" \
          --pid-file="$temporary/pid" --innodb-temp-data-file-path=../temporary/ibtmp1:12M:autoextend "$@"
 }

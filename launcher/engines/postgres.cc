@@ -49,6 +49,7 @@ serve() {
     set -- "$@" -c full_page_writes=on
   fi
   if [ "${version%%.*}" -ge 14 ]; then set -- -c recovery_init_sync_method=syncfs "$@"; fi
+  give_way
   become "$programs/postgres" -D "$PWD/data" "$@"
 }
 )sh";

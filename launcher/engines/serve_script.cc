@@ -25,6 +25,10 @@ refuse() {
 as_user() {
   if [ -z "$user" ]; then "$@"; else setpriv --reuid="$user" --regid="$group" --init-groups "$@"; fi
 }
+# A thread of the server that wakes does not push the mount's aside, which all commits wait for.
+give_way() {
+  chrt --batch --pid 0 $$ || echo "hexad: the server keeps its scheduling policy, and commits less" >&2
+}
 become() {
   if [ -z "$user" ]; then exec "$@"; fi
   exec setpriv --reuid="$user" --regid="$group" --init-groups --pdeathsig keep "$@"

@@ -6,6 +6,7 @@
 //   HEXAD_ENGINE_KILLS=100 build/bin/cluster_engines_test
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sched.h>
 #include <signal.h>
 
 #include <algorithm>
@@ -297,6 +298,9 @@ TEST_P(Engines, KeepWhatTheyAcknowledged) {
   // The compute is not the server's writer. Without a quorum clients wait, and get no error.
   ASSERT_NO_FATAL_FAILURE(StartLoad());
   ASSERT_NO_FATAL_FAILURE(AwaitMore(50));
+  if (engine_.name != "redis") {
+    EXPECT_EQ(sched_getscheduler(ServerOf(MountProcess())), SCHED_BATCH);
+  }
   ASSERT_EQ(Run({"kill", "compute"}).exit_code, 0);
   ASSERT_NO_FATAL_FAILURE(AwaitMore(50));
   ASSERT_NO_FATAL_FAILURE(LoseQuorum());
