@@ -95,6 +95,77 @@ std::vector<std::string> CommandLine(const Launcher& launcher, const std::string
   return command;
 }
 
+// Starts processes and remembers them. It does not wait until they serve.
+class Starter {
+ public:
+  // The name of each process that is started is added to `started`.
+  Starter(Launcher& launcher, ProcessNames& started) : launcher_(launcher), started_(started) {}
+
+  absl::Status StartOne(const std::string& name);
+  // Returns the nodes that were started. Each other one adds a trouble to the launcher.
+  ProcessNames StartNodes(const ProcessNames& nodes);
+
+ private:
+  absl::StatusOr<SpawnOptions> Prepare(const std::string& name) const;
+  absl::Status Adopt(const std::string& name, const absl::StatusOr<ProcessIdentity>& identity);
+
+  Launcher& launcher_;
+  ProcessNames& started_;
+};
+
+absl::StatusOr<SpawnOptions> Starter::Prepare(const std::string& name) const {
+  if (absl::Status free = launcher_.CheckPortFree(name); !free.ok()) return free;
+  if (name != kRelay && launcher_.record().FindNode(name) == nullptr) {
+    if (absl::Status idle = launcher_.dir().CheckNotRecovering(); !idle.ok()) return idle;
+  }
+  if (launcher_.record().faults) {
+    if (absl::Status prepared = PrepareFaults(launcher_.dir(), name); !prepared.ok())
+      return prepared;
+  }
+  return SpawnOptions{CommandLine(launcher_, name), launcher_.dir().log_file(name),
+                      EnvironmentOf(launcher_, name), launcher_.dir().folder()};
+}
+
+absl::Status Starter::Adopt(const std::string& name,
+                            const absl::StatusOr<ProcessIdentity>& identity) {
+  if (!identity.ok()) return identity.status();
+  if (absl::Status kept = launcher_.dir().Remember(name, *identity); !kept.ok()) {
+    // Nobody would find it again, and it holds ports and data.
+    Signal(*identity, SIGKILL).IgnoreError();
+    return kept;
+  }
+  started_.push_back(name);
+  return launcher_.record().FindCompute(name) ? StartKeeper(launcher_, name) : absl::OkStatus();
+}
+
+absl::Status Starter::StartOne(const std::string& name) {
+  const auto options = Prepare(name);
+  return options.ok() ? Adopt(name, Spawn(*options)) : options.status();
+}
+
+// In one session, a node's background work gives way to the others' answers (decision 0016).
+ProcessNames Starter::StartNodes(const ProcessNames& nodes) {
+  ProcessNames prepared;
+  std::vector<SpawnOptions> all;
+  for (const std::string& node : nodes) {
+    auto options = Prepare(node);
+    if (!options.ok()) {
+      launcher_.Add(options.status());
+      continue;
+    }
+    prepared.push_back(node);
+    all.push_back(*std::move(options));
+  }
+  const auto identities = SpawnTogether(all);
+  ProcessNames begun;
+  for (size_t i = 0; i < prepared.size(); ++i) {
+    absl::Status status = Adopt(prepared[i], identities[i]);
+    if (status.ok()) begun.push_back(prepared[i]);
+    if (!status.ok()) launcher_.Add(std::move(status));
+  }
+  return begun;
+}
+
 }  // namespace
 
 Launcher::Launcher(ClusterDir dir, LauncherOptions options)
@@ -166,58 +237,6 @@ absl::Status Launcher::CheckPortFree(const std::string& name) const {
   return taken ? Failed(absl::StatusCode::kFailedPrecondition, *taken) : absl::OkStatus();
 }
 
-absl::StatusOr<SpawnOptions> Launcher::Prepare(const std::string& name) {
-  if (absl::Status free = CheckPortFree(name); !free.ok()) return free;
-  if (name != kRelay && record().FindNode(name) == nullptr) {
-    if (absl::Status idle = dir_.CheckNotRecovering(); !idle.ok()) return idle;
-  }
-  if (record().faults) {
-    if (absl::Status prepared = PrepareFaults(dir_, name); !prepared.ok()) return prepared;
-  }
-  return SpawnOptions{CommandLine(*this, name), dir_.log_file(name), EnvironmentOf(*this, name),
-                      dir_.folder()};
-}
-
-absl::Status Launcher::Adopt(const std::string& name,
-                             const absl::StatusOr<ProcessIdentity>& identity) {
-  if (!identity.ok()) return identity.status();
-  if (absl::Status kept = dir_.Remember(name, *identity); !kept.ok()) {
-    // Nobody would find it again, and it holds ports and data.
-    Signal(*identity, SIGKILL).IgnoreError();
-    return kept;
-  }
-  started_.push_back(name);
-  return record().FindCompute(name) ? StartKeeper(*this, name) : absl::OkStatus();
-}
-
-absl::Status Launcher::StartOne(const std::string& name) {
-  const auto options = Prepare(name);
-  return options.ok() ? Adopt(name, Spawn(*options)) : options.status();
-}
-
-// In one session, a node's background work gives way to the others' answers (decision 0016).
-ProcessNames Launcher::StartNodes(const ProcessNames& nodes) {
-  ProcessNames prepared;
-  std::vector<SpawnOptions> all;
-  for (const std::string& node : nodes) {
-    auto options = Prepare(node);
-    if (!options.ok()) {
-      Add(options.status());
-      continue;
-    }
-    prepared.push_back(node);
-    all.push_back(*std::move(options));
-  }
-  const auto identities = SpawnTogether(all);
-  ProcessNames begun;
-  for (size_t i = 0; i < prepared.size(); ++i) {
-    absl::Status status = Adopt(prepared[i], identities[i]);
-    if (status.ok()) begun.push_back(prepared[i]);
-    if (!status.ok()) Add(std::move(status));
-  }
-  return begun;
-}
-
 absl::Status StartKeeper(const Launcher& launcher, const std::string& compute) {
   const auto identity = launcher.dir().Remembered(compute);
   if (launcher.record().standbys.empty() || !identity) return absl::OkStatus();
@@ -234,7 +253,7 @@ absl::Status Launcher::EnsureRelay() {
   const std::string applied = dir_.folder() + "/faults/rules.applied";
   std::error_code error;
   std::filesystem::remove(applied, error);
-  if (absl::Status begun = StartOne(kRelay); !begun.ok()) return begun;
+  if (absl::Status begun = Starter(*this, started_).StartOne(kRelay); !begun.ok()) return begun;
   absl::Status serving = WaitUntil(
       {"the relay to listen", kServeTimeout, Command({"logs", "relay"}), options_.interrupted},
       [&]() -> absl::StatusOr<bool> {
@@ -278,9 +297,10 @@ absl::Status Launcher::StartEach(const ProcessNames& names) {
   ProcessNames nodes;
   ProcessNames others;
   for (const std::string& name : names) (record().FindNode(name) ? nodes : others).push_back(name);
-  ProcessNames begun = StartNodes(nodes);
+  Starter starter(*this, started_);
+  ProcessNames begun = starter.StartNodes(nodes);
   for (const std::string& name : others) {
-    absl::Status status = StartOne(name);
+    absl::Status status = starter.StartOne(name);
     if (status.ok()) begun.push_back(name);
     if (!status.ok()) Add(std::move(status));
   }

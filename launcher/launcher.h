@@ -102,17 +102,12 @@ class Launcher {
   // If a process is down and somebody else listens on its port: who, and what to do about it.
   // Nothing if `up` will see to it.
   std::optional<Story> TakenPortOf(const std::string& name) const;
+  absl::Status CheckPortFree(const std::string& name) const;
 
   // The last lines that a process wrote, for error messages.
   std::string LastLogLines(const std::string& name, size_t lines) const;
 
  private:
-  absl::StatusOr<SpawnOptions> Prepare(const std::string& name);
-  absl::Status Adopt(const std::string& name, const absl::StatusOr<ProcessIdentity>& identity);
-  absl::Status StartOne(const std::string& name);
-  // Returns the nodes that were started. Each other one adds a trouble.
-  ProcessNames StartNodes(const ProcessNames& nodes);
-  absl::Status CheckPortFree(const std::string& name) const;
   absl::Status WaitUntilServing(const std::string& name, std::chrono::steady_clock::time_point);
   absl::StatusOr<bool> Answers(const std::string& name);
   absl::Status EndAll(const ProcessNames& names, int signal, int timeout_ms);

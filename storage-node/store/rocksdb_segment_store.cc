@@ -90,7 +90,7 @@ std::string VersionsEnd(const std::string& prefix) {
   return end.empty() ? std::string(kVersionKeyBytes, '\xff') : end;
 }
 
-// Tables of level 0 are not deleted with a drop. A compaction takes them once the drop is in a table.
+// A drop deletes no tables of level 0. A compaction takes them once the drop is in a table.
 void FlushLargeDrop(const RocksDbDatabase& database, const std::string& prefix, uint64_t large) {
   const std::string end = VersionsEnd(prefix);
   const rocksdb::Range range(prefix, end);
