@@ -109,30 +109,30 @@ void RocksDbDatabase::PrepareWal(const StoreOptions& options) {
   wal_->Prepare(MachineOf(options), std::move(preparation));
 }
 
-absl::StatusOr<std::unique_ptr<RocksDbDatabase>> RocksDbDatabase::Recover(
-    const StoreDirectory& directory, const StoreOptions& options, StoreWitness& witness,
-    Access access) {
-  const std::string& path = directory.path();
-  if (auto status = CheckFiles(path, witness); !status.ok()) return directory.Named(status);
-  std::unique_ptr<RocksDbDatabase> database(new RocksDbDatabase(directory, options));
-  auto status = database->OpenRocksDb(options, witness, access);
-  if (status.ok()) status = CheckReached(path, database->db(), witness);
-  if (!status.ok()) return directory.Named(status);
-  return database;
+absl::Status RocksDbDatabase::Recover(const StoreOptions& options, StoreWitness& witness,
+                                      Access access) {
+  absl::Status status = CheckFiles(directory_.path(), witness);
+  if (status.ok()) status = OpenRocksDb(options, witness, access);
+  return status.ok() ? CheckReached(directory_.path(), *db_, witness) : status;
 }
 
 absl::StatusOr<std::unique_ptr<RocksDbDatabase>> RocksDbDatabase::Open(
-    const StoreDirectory& directory, const StoreOptions& options, StoreWitness& witness) {
-  auto database = Recover(directory, options, witness, Access::kReadWrite);
-  if (!database.ok()) return database;
-  const absl::Status noted = NoteOpened(directory.path(), (*database)->db(), witness);
-  if (!noted.ok()) return directory.Named(noted);
+    const StoreDirectory& directory, const StoreOptions& options, StoreWitness& witness,
+    std::shared_ptr<PostponedCompactions> postponed) {
+  std::unique_ptr<RocksDbDatabase> database(new RocksDbDatabase(directory, options));
+  database->postponed_ = std::move(postponed);
+  absl::Status status = database->Recover(options, witness, Access::kReadWrite);
+  if (status.ok()) status = NoteOpened(directory.path(), database->db(), witness);
+  if (!status.ok()) return directory.Named(status);
   return database;
 }
 
 absl::StatusOr<std::unique_ptr<RocksDbDatabase>> RocksDbDatabase::OpenToRead(
     const StoreDirectory& directory, const StoreOptions& options, StoreWitness& witness) {
-  return Recover(directory, options, witness, Access::kRead);
+  std::unique_ptr<RocksDbDatabase> database(new RocksDbDatabase(directory, options));
+  const absl::Status status = database->Recover(options, witness, Access::kRead);
+  if (!status.ok()) return directory.Named(status);
+  return database;
 }
 
 absl::Status RocksDbDatabase::OpenRocksDb(const StoreOptions& options, StoreWitness& witness,
@@ -148,7 +148,13 @@ absl::Status RocksDbDatabase::OpenRocksDb(const StoreOptions& options, StoreWitn
 
   // Debian's build (which has assertions) aborts when a reader leaves this work to another thread.
   if (access == Access::kRead) tuning.db.avoid_unnecessary_blocking_io = false;
-  if (access == Access::kReadWrite) PrepareWal(options);
+  if (access == Access::kReadWrite) {
+    PrepareWal(options);
+    tuning.db.listeners.push_back(postponed_);
+    for (auto& family : tuning.families) {
+      family.options.disable_auto_compactions = postponed_->Holds(family.name);
+    }
+  }
 
   WalOrder order;  // used only while the log is replayed
   tuning.db.wal_filter = &order;

@@ -15,6 +15,7 @@
 #include "rocksdb/env.h"
 #include "storage-node/store/rocksdb_errors.h"
 #include "storage-node/store/rocksdb_files.h"
+#include "storage-node/store/rocksdb_postponed_compactions.h"
 #include "storage-node/store/rocksdb_tuning.h"
 #include "storage-node/store/store_directory.h"
 #include "storage-node/store/store_witness.h"
@@ -54,9 +55,9 @@ class RocksDbDatabase {
   // state. What is recovered is on the disk when this returns. `fresh`: nothing was ever stored
   // here. DATA_LOSS, FAILED_PRECONDITION, RESOURCE_EXHAUSTED, UNAVAILABLE: see OpenError.
   // `directory` and `witness` must outlive it.
-  static absl::StatusOr<std::unique_ptr<RocksDbDatabase>> Open(const StoreDirectory& directory,
-                                                               const StoreOptions& options,
-                                                               StoreWitness& witness);
+  static absl::StatusOr<std::unique_ptr<RocksDbDatabase>> Open(
+      const StoreDirectory& directory, const StoreOptions& options, StoreWitness& witness,
+      std::shared_ptr<PostponedCompactions> postponed);
   // The same for somebody who only reads: nothing in the directory changes, nor does the witness.
   static absl::StatusOr<std::unique_ptr<RocksDbDatabase>> OpenToRead(
       const StoreDirectory& directory, const StoreOptions& options, StoreWitness& witness);
@@ -79,10 +80,7 @@ class RocksDbDatabase {
  private:
   RocksDbDatabase(const StoreDirectory& directory, const StoreOptions& options);
   enum class Access { kReadWrite, kRead };
-  static absl::StatusOr<std::unique_ptr<RocksDbDatabase>> Recover(const StoreDirectory& directory,
-                                                                  const StoreOptions& options,
-                                                                  StoreWitness& witness,
-                                                                  Access access);
+  absl::Status Recover(const StoreOptions& options, StoreWitness& witness, Access access);
   void PrepareWal(const StoreOptions& options);
   absl::Status OpenRocksDb(const StoreOptions& options, StoreWitness& witness, Access access);
 
@@ -91,6 +89,7 @@ class RocksDbDatabase {
   const std::shared_ptr<WalFileSystem> wal_;
   const std::unique_ptr<rocksdb::Env> env_;
   const std::shared_ptr<BackgroundErrors> background_errors_;
+  std::shared_ptr<PostponedCompactions> postponed_;  // none for who only reads
   std::unique_ptr<rocksdb::DB> db_;
   FamilyHandles families_;
   mutable absl::Mutex tables_mutex_;

@@ -91,13 +91,18 @@ std::string VersionsEnd(const std::string& prefix) {
 }
 
 // A drop deletes no tables of level 0. A compaction takes them once the drop is in a table.
-void FlushLargeDrop(const RocksDbDatabase& database, const std::string& prefix, uint64_t large) {
-  const std::string end = VersionsEnd(prefix);
-  const rocksdb::Range range(prefix, end);
-  uint64_t bytes = 0;
-  const rocksdb::Status known = database.db().GetApproximateSizes(
-      rocksdb::SizeApproximationOptions(), database.family(kPagesFamily), &range, 1, &bytes);
-  if (known.ok() && bytes >= large) FlushPages(database);
+void FlushLargeDrop(const RocksDbDatabase& database, const std::vector<std::string>& prefixes,
+                    uint64_t large) {
+  uint64_t sum = 0;
+  for (const std::string& prefix : prefixes) {
+    const std::string end = VersionsEnd(prefix);
+    const rocksdb::Range range(prefix, end);
+    uint64_t bytes = 0;
+    const rocksdb::Status known = database.db().GetApproximateSizes(
+        rocksdb::SizeApproximationOptions(), database.family(kPagesFamily), &range, 1, &bytes);
+    if (known.ok()) sum += bytes;
+  }
+  if (sum >= large) FlushPages(database);
 }
 
 // An opening that failed, as an error of the write that wanted it: see IsPassing.
@@ -128,7 +133,7 @@ absl::StatusOr<std::unique_ptr<RocksDbSegmentStore>> RocksDbSegmentStore::Open(
 absl::Status RocksDbSegmentStore::OpenDatabase() {
   absl::MutexLock lock(&database_mutex_);
   database_.reset();
-  auto opened = RocksDbDatabase::Open(*directory_, options_, *witness_);
+  auto opened = RocksDbDatabase::Open(*directory_, options_, *witness_, postponed_);
   if (!opened.ok()) return opened.status();
   database_ = *std::move(opened);
   return absl::OkStatus();
@@ -146,8 +151,21 @@ absl::Status RocksDbSegmentStore::Write(const std::vector<const StoreBatch*>& ba
   absl::MutexLock lock(&write_mutex_);
   if (auto status = CheckServing(); !status.ok()) return status;
   if (auto status = CheckSpace(batches); !status.ok()) return status;
+  if (postponed_->Release(free_bytes_) && health_ == Health::kWell) health_ = Health::kRests;
   if (auto status = Recover(batches); !status.ok()) return status;
   if (batches.empty()) return absl::OkStatus();
+  if (auto status = Store(batches, durability); !status.ok()) return status;
+  // Without what was dropped a compaction may fit, and only it gives that space back.
+  const bool has_dropped = Holds<DropTimeline>(batches) || Holds<DropSegment>(batches);
+  if (has_dropped && postponed_->Release(std::numeric_limits<uint64_t>::max())) {
+    health_ = Health::kRests;
+    Recover(batches).IgnoreError();  // this write is stored; the next one meets the failure
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RocksDbSegmentStore::Store(const std::vector<const StoreBatch*>& batches,
+                                        Durability durability) {
   absl::ReaderMutexLock use(&database_mutex_);
   INVARIANT(database_ != nullptr);
   const std::vector<DropLog> reclaimed = TakeReclaimable(batches);
@@ -160,15 +178,14 @@ absl::Status RocksDbSegmentStore::Write(const std::vector<const StoreBatch*>& ba
   const bool sync = durability == Durability::kSynced || !translated.dropped_prefixes().empty() ||
                     !reclaimed.empty();
   if (auto status = WriteToDatabase(translated, sync); !status.ok()) return status;
-  for (const std::string& prefix : translated.dropped_prefixes()) {
-    DeleteFilesOf(prefix);
-    if (health_ == Health::kWell) FlushLargeDrop(*database_, prefix, options_.table_bytes);
-  }
+  for (const std::string& prefix : translated.dropped_prefixes()) DeleteFilesOf(prefix);
   for (const DropLog& drop : reclaimed) {
     DeleteFiles(kLogFamily, LogKey(drop.pg, drop.timeline, Lsn::None()),
                 LogKey(drop.pg, drop.timeline, drop.below));
   }
-  if (health_ == Health::kWell && Holds<DropVersion>(batches)) FlushManyDrops();
+  if (health_ != Health::kWell) return absl::OkStatus();
+  FlushLargeDrop(*database_, translated.dropped_prefixes(), options_.table_bytes);
+  if (Holds<DropVersion>(batches)) FlushManyDrops();
   return absl::OkStatus();
 }
 

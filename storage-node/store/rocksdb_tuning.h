@@ -15,7 +15,7 @@
 // Measured with writes and reads as fast as they go: the process grew to 92 MiB (M = 96: 141 MiB),
 // of which 15 MiB are the program. Disk: the logs that recovery replays are at most M, and the next
 // one is made ahead (wal_preparer.h), of up to M/6. A compaction of pages holds its old and its new
-// tables at once, up to some 220 MiB more. Without that room it fails, and is tried again.
+// tables at once, up to some 220 MiB more. Without that room it is postponed.
 #pragma once
 
 #include <memory>

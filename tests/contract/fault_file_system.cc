@@ -160,7 +160,8 @@ IOStatus FaultFileSystem::ReopenWritableFile(const std::string& file,
 
 IOStatus FaultFileSystem::GetFreeSpace(const std::string& path, const IOOptions& options,
                                        uint64_t* bytes, IODebugContext* debug) {
-  if (fault_ == Fault::kAppendNoSpace || fault_ == Fault::kCompactionNoSpace) {
+  if (fault_ == Fault::kAppendNoSpace ||
+      (fault_ == Fault::kCompactionNoSpace && free_space_ == 0)) {
     *bytes = 0;
     return IOStatus::OK();
   }

@@ -54,7 +54,8 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus ReopenWritableFile(const std::string& file, const rocksdb::FileOptions& options,
                                        std::unique_ptr<rocksdb::FSWritableFile>* result,
                                        rocksdb::IODebugContext* debug) override;
-  // None while the disk plays full; otherwise what SetFreeSpace said, or the truth.
+  // None while the disk plays full; otherwise what SetFreeSpace said, or the truth. A disk that is
+  // full for compactions alone has what SetFreeSpace said.
   rocksdb::IOStatus GetFreeSpace(const std::string& path, const rocksdb::IOOptions& options,
                                  uint64_t* bytes, rocksdb::IODebugContext* debug) override;
   void SetFreeSpace(uint64_t bytes) { free_space_ = bytes; }

@@ -125,14 +125,20 @@ TEST_F(RocksDbReclaim, ThePagesOfADroppedTimelineGoWithoutFurtherWrites) {
   Open(kMiB);
   const std::string image(kBoxcarBytes, 'p');
   constexpr TimelineId kClone{2};
+  const std::vector<PgId> pgs = {kPg, PgId(8), PgId(9), PgId(10)};  // none has a table's worth
   Write({PutVersion{kPg, PageNo(0), kMain, Lsn(1), VersionKind::kImage, image}});
   for (uint32_t page = 0; page < 640; ++page) {
-    Write({PutVersion{kPg, PageNo(page), kClone, Lsn(1), VersionKind::kImage, image}});
+    Write({PutVersion{pgs[page % pgs.size()], PageNo(page), kClone, Lsn(1), VersionKind::kImage,
+                      image}});
   }
   ASSERT_EQ(store_->Flush(), absl::OkStatus());
-  ASSERT_GE(store_->ApproximateBytes(kPg, kClone), 39 * kMiB);
+  std::vector<StoreOp> drops;
+  for (const PgId pg : pgs) {
+    ASSERT_GE(store_->ApproximateBytes(pg, kClone), 9 * kMiB);
+    drops.emplace_back(DropTimeline{pg, kClone});
+  }
   DirectoryWatch watch(directory_.path());
-  Write({DropTimeline{kPg, kClone}});
+  Write(drops);
   while (Tables() > 3) ASSERT_TRUE(watch.AwaitChanges(1)) << Tables();
   EXPECT_LT(store_->ApproximateBytes(kPg, kClone), kMiB);
   const auto kept = store_->ReadVersions(kPg, PageNo(0), {{kMain, Lsn::First(), Lsn::Max()}});

@@ -1,0 +1,148 @@
+// RocksDbSegmentStore on a disk that is nearly full.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "tests/contract/directory_watch.h"
+#include "tests/contract/fault_file_system.h"
+#include "tests/contract/tested_store.h"
+
+namespace hexad::storage_node {
+namespace {
+
+// The reserve keeps room for promises, and for the coalescer to make room.
+TEST(RocksDbReserve, RefusesBoxcarsFirstThenVersionsAndNeverPromises) {
+  const StoreBatch boxcar{{PutBoxcar{PgId(1), TimelineId(1), Lsn(1), BytesRef::Own("b")}}};
+  const StoreBatch version{
+      {PutVersion{PgId(1), PageNo(0), TimelineId(1), Lsn(1), VersionKind::kImage, "p"}}};
+  const StoreBatch promise{{PutMeta{"k", "v"}, DropLog{PgId(1), TimelineId(1), Lsn(9)}}};
+  constexpr uint64_t kReserve = 1000;
+  const auto codes = [&](uint64_t free_bytes) {
+    TemporaryDirectory directory;
+    StoreOptions options = SmallStore();
+    options.reserve_bytes = kReserve;
+    const auto files = std::make_shared<FaultFileSystem>();
+    options.file_system = files;
+    auto store = RocksDbSegmentStore::Open(directory.path(), options);
+    EXPECT_EQ(store.status(), absl::OkStatus());
+    files->SetFreeSpace(free_bytes);
+    std::vector<absl::StatusCode> result;
+    for (const StoreBatch* batch : {&boxcar, &version, &promise}) {
+      result.push_back((*store)->Write({batch}, Durability::kSynced).code());
+    }
+    return result;
+  };
+  using enum absl::StatusCode;
+  EXPECT_THAT(codes(kReserve), testing::ElementsAre(kOk, kOk, kOk));
+  EXPECT_THAT(codes(kReserve - 1), testing::ElementsAre(kResourceExhausted, kOk, kOk));
+  EXPECT_THAT(codes(kReserve / 2 - 1),
+              testing::ElementsAre(kResourceExhausted, kResourceExhausted, kOk));
+}
+
+// Far from the reserve a look at the free space serves for a moment; near it every write looks.
+TEST(RocksDbReserve, IsSeenAtOnceWhenItIsNearAndSoonWhenItIsFar) {
+  constexpr uint64_t kReserve = 1000;
+  const StoreBatch boxcar{{PutBoxcar{PgId(1), TimelineId(1), Lsn(1), BytesRef::Own("b")}}};
+  for (const bool near : {true, false}) {
+    TemporaryDirectory directory;
+    StoreOptions options = SmallStore();
+    options.reserve_bytes = kReserve;
+    const auto files = std::make_shared<FaultFileSystem>();
+    options.file_system = files;
+    auto store = RocksDbSegmentStore::Open(directory.path(), options);
+    ASSERT_EQ(store.status(), absl::OkStatus());
+    files->SetFreeSpace(near ? kReserve : 4 * kReserve);
+    ASSERT_EQ((*store)->Write({&boxcar}, Durability::kSynced), absl::OkStatus());
+    files->SetFreeSpace(kReserve - 1);
+    absl::Status status = (*store)->Write({&boxcar}, Durability::kSynced);
+    if (near) {
+      EXPECT_TRUE(absl::IsResourceExhausted(status)) << status;
+    }
+    const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+    while (status.ok() && std::chrono::steady_clock::now() < give_up) {
+      status = (*store)->Write({&boxcar}, Durability::kOrdered);
+    }
+    EXPECT_TRUE(absl::IsResourceExhausted(status)) << status;
+  }
+}
+
+// The disk has room for a recovery, and too little for a compaction of the pages.
+class RocksDbPostponed : public testing::Test {
+ protected:
+  static constexpr uint64_t kMiB = 1 << 20;
+  static constexpr PgId kPg{7};
+  static constexpr TimelineId kMain{1};
+  static constexpr TimelineId kClone{2};
+  static constexpr uint32_t kPages = 16;  // a MiB
+  static constexpr size_t kStall = 64;    // tables of level 0 at which RocksDB stops writes
+
+  void SetUp() override {
+    StoreOptions options = SmallStore();
+    options.memory_bytes = 64 * kMiB;
+    options.reserve_bytes = 4 * kMiB;  // so near that each write looks at the free space
+    options.file_system = faults_;
+    auto opened = RocksDbSegmentStore::Open(directory_.path(), options);
+    ASSERT_EQ(opened.status(), absl::OkStatus());
+    store_ = *std::move(opened);
+    for (int table = 0; table < 12; ++table) ASSERT_EQ(AddTable(kPages), absl::OkStatus());
+    faults_->SetFreeSpace(8 * kMiB);
+    faults_->Arm(Fault::kCompactionNoSpace, ".sst");
+    ASSERT_FALSE(store_->Compact().ok());
+  }
+
+  absl::Status Write(StoreOp op) {
+    const StoreBatch batch{{std::move(op)}};
+    return store_->Write({&batch}, Durability::kSynced);
+  }
+  // All of them overlap.
+  absl::Status AddTable(uint32_t pages) {
+    const std::string image(kMiB / kPages, 'p');
+    const Lsn lsn(++tables_);
+    absl::Status status = Write(PutVersion{kPg, PageNo(0), kMain, lsn, VersionKind::kImage, "m"});
+    for (uint32_t page = 0; page < pages && status.ok(); ++page) {
+      status = Write(PutVersion{kPg, PageNo(page), kClone, lsn, VersionKind::kImage, image});
+    }
+    return status.ok() ? store_->Flush() : status;
+  }
+  void AddTablesUpTo(size_t count) {
+    while (tables_ < count) ASSERT_EQ(AddTable(1), absl::OkStatus()) << tables_;
+  }
+  size_t Tables() const { return FilesEnding(directory_.path(), ".sst").size(); }
+
+  const std::shared_ptr<FaultFileSystem> faults_ = std::make_shared<FaultFileSystem>();
+  TemporaryDirectory directory_;
+  std::unique_ptr<RocksDbSegmentStore> store_;
+
+ private:
+  uint64_t tables_ = 0;
+};
+
+TEST_F(RocksDbPostponed, WritesGoOnWithoutTheCompactionUntilItFits) {
+  AddTablesUpTo(kStall + 8);
+  EXPECT_EQ(Write(PutMeta{"promise", "1"}), absl::OkStatus());
+  EXPECT_GE(Tables(), kStall + 8);
+  faults_->Disarm();
+  faults_->SetFreeSpace(100 * kMiB);
+  DirectoryWatch watch(directory_.path());
+  EXPECT_EQ(Write(PutMeta{"promise", "2"}), absl::OkStatus());
+  while (Tables() > 8) ASSERT_TRUE(watch.AwaitChanges(1)) << Tables();
+}
+
+TEST_F(RocksDbPostponed, ADropGivesTheCompactionAnotherTry) {
+  AddTablesUpTo(20);
+  faults_->Disarm();  // what is left after the drop fits
+  DirectoryWatch watch(directory_.path());
+  ASSERT_EQ(Write(DropTimeline{kPg, kClone}), absl::OkStatus());
+  while (Tables() > 3) ASSERT_TRUE(watch.AwaitChanges(1)) << Tables();
+  EXPECT_LT(store_->ApproximateBytes(kPg, kClone), kMiB);
+  const auto kept = store_->ReadVersions(kPg, PageNo(0), {{kMain, Lsn::First(), Lsn::Max()}});
+  ASSERT_EQ(kept.status(), absl::OkStatus());
+  EXPECT_FALSE(kept->empty());
+}
+
+}  // namespace
+}  // namespace hexad::storage_node
