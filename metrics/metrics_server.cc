@@ -1,9 +1,11 @@
 #include "metrics/metrics_server.h"
 
 #include <exception>
+#include <future>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "metrics/knock.h"
 
 namespace hexad::metrics {
 
@@ -38,6 +40,14 @@ MetricsServer::MetricsServer()
     : registry_(std::make_shared<prometheus::Registry>()),
       refresher_(std::make_shared<Refresher>()) {}
 
+MetricsServer::~MetricsServer() {
+  if (exposer_ == nullptr) return;
+  const std::future<void> stopped = std::async(std::launch::async, [this] { exposer_.reset(); });
+  while (stopped.wait_for(kKnockEvery) != std::future_status::ready) {
+    Knock(host_, port_);
+  }
+}
+
 absl::StatusOr<std::unique_ptr<MetricsServer>> MetricsServer::Start(const std::string& address) {
   std::unique_ptr<MetricsServer> server(new MetricsServer());
   if (address.empty()) return server;
@@ -48,6 +58,7 @@ absl::StatusOr<std::unique_ptr<MetricsServer>> MetricsServer::Start(const std::s
                                                error.what(), "; is the port in use?"));
   }
   const auto ports = server->exposer_->GetListeningPorts();
+  server->host_ = address.substr(0, address.rfind(':'));
   server->port_ = ports.empty() ? 0 : ports.front();
   server->exposer_->RegisterCollectable(server->refresher_);
   server->exposer_->RegisterCollectable(server->registry_);

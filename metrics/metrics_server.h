@@ -30,6 +30,7 @@ class MetricsServer {
   // Serves /metrics on host:port (port 0: one that is free). "" serves nothing: the metrics exist
   // and count, and nobody can read them. UNAVAILABLE if the address cannot be had.
   static absl::StatusOr<std::unique_ptr<MetricsServer>> Start(const std::string& address);
+  ~MetricsServer();
 
   prometheus::Counter& Counter(const std::string& name, const std::string& help,
                                const Labels& labels = {});
@@ -59,6 +60,7 @@ class MetricsServer {
   std::shared_ptr<prometheus::Registry> registry_;
   std::shared_ptr<Refresher> refresher_;  // stands before the registry in the exposer's list
   std::unique_ptr<prometheus::Exposer> exposer_;
+  std::string host_;
   int port_ = 0;
 };
 

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
+#include "metrics/knock.h"
 
 namespace hexad::console {
 namespace {
@@ -78,18 +79,6 @@ int PortOf(int socket) {
   socklen_t size = sizeof address;
   if (getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size) != 0) return 0;
   return address.sin_family == AF_INET ? ntohs(address.sin_port) : 0;
-}
-
-// CivetWeb looks every two seconds whether it shall stop, and whenever somebody connects.
-void Knock(int port) {
-  const int client = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<uint16_t>(port));
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  const int begun = connect(client, reinterpret_cast<const sockaddr*>(&address), sizeof address);
-  static_cast<void>(begun);  // who does not answer has stopped
-  close(client);
 }
 
 // CivetWeb has no option for it. Sockets inherit it from the one that listens.
@@ -191,12 +180,12 @@ HttpServer::~HttpServer() {
     stopped->set_value();
   });
   const auto give_up = std::chrono::steady_clock::now() + kEnd;
-  while (end.wait_for(kKnockEvery) != std::future_status::ready) {
+  while (end.wait_for(metrics::kKnockEvery) != std::future_status::ready) {
     if (std::chrono::steady_clock::now() > give_up) {
       stopping.detach();
       return;
     }
-    Knock(port_);
+    metrics::Knock("127.0.0.1", port_);
   }
   stopping.join();
 }

@@ -62,7 +62,6 @@ class HttpServer {
 
  private:
   static constexpr std::chrono::milliseconds kEnd{300};
-  static constexpr std::chrono::milliseconds kKnockEvery{10};
   class Engine;
   HttpServer(std::shared_ptr<Engine> engine, int port);
 

@@ -36,5 +36,15 @@ TEST(MetricsServerTest, ASilentConnectionHoldsUpNobody) {
   EXPECT_LT(took, std::chrono::milliseconds(900)) << "it waited for the silent one's time-out";
 }
 
+TEST(MetricsServerTest, StopsAtOnce) {
+  auto server = MetricsServer::Start("127.0.0.1:0");
+  ASSERT_TRUE(server.ok()) << server.status();
+  // CivetWeb's two seconds begin anew with each connection.
+  EXPECT_FALSE(unit::HttpGet((*server)->port(), "/metrics").empty());
+  const auto began = std::chrono::steady_clock::now();
+  server->reset();
+  EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::milliseconds(1500));
+}
+
 }  // namespace
 }  // namespace hexad::metrics
