@@ -5,6 +5,7 @@
 #include "launcher/machine/explain.h"
 #include "launcher/record_json.h"
 #include "launcher/serving.h"
+#include "launcher/starter.h"
 #include "launcher/taken_ports.h"
 #include "launcher/volumes.h"
 
@@ -159,7 +160,7 @@ absl::StatusOr<Launcher> BringUp(const std::string& folder, const ClusterRequest
   if (up.ok()) return launcher;
   if (absl::IsCancelled(up) && !launcher.started().empty()) {
     launcher.options().say("interrupted: stopping what was started");
-    // An orderly stop takes up to 2 s, longer than a command may go on after Ctrl-C. The next `up`
+    // An orderly stop may take longer than a command may go on after Ctrl-C. The next `up`
     // would take a node that is still ending for one that runs.
     absl::Status killed = launcher.Kill(launcher.started());
     if (!killed.ok() && !absl::IsNotFound(killed)) return killed;

@@ -30,7 +30,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "launcher/folder_processes.h"
+#include "launcher/machine/folder_processes.h"
 #include "launcher/machine/process.h"
 #include "topology/topology.h"
 

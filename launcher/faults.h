@@ -26,9 +26,6 @@
 
 namespace hexad::launcher {
 
-// The name that the folder remembers the relay by.
-inline constexpr char kRelay[] = "relay";
-
 // Every link of a test cluster: from each process to each node.
 std::vector<faults::Link> LinksOf(const ClusterRecord& record);
 

@@ -16,6 +16,7 @@
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
 #include "launcher/serving.h"
+#include "launcher/starter.h"
 #include "launcher/targets.h"
 #include "process/read_file.h"
 
@@ -39,131 +40,33 @@ std::string AddressOf(const Launcher& launcher, const std::string& name) {
   return node == nullptr ? "" : node->address;
 }
 
-// Only a compute that starts alone opens its volumes at once: it would fence any other.
-std::vector<std::string> CommandLine(const Launcher& launcher, const ComputeRecord& compute) {
-  std::vector<std::string> command = {launcher.options().bin_dir + "/hexad-compute",
-                                      "--id",
-                                      compute.id,
-                                      "--topology",
-                                      TopologyFileOf(launcher.dir(), compute.id),
-                                      "--listen",
-                                      compute.address,
-                                      "--metrics",
-                                      compute.metrics,
-                                      "--sql",
-                                      compute.sql,
-                                      "--volume",
-                                      absl::StrJoin(VolumesToOpen(launcher.record()), ","),
-                                      "--computes",
-                                      launcher.dir().computes_file()};
-  if (launcher.record().repair_after_ms != 0) {
-    command.insert(command.end(),
-                   {"--repair-after", absl::StrCat(launcher.record().repair_after_ms, "ms")});
+// Of a process that is down, if somebody else listens there.
+std::optional<int> TakenPort(const Launcher& launcher, const std::string& name) {
+  const auto address = ParseAddress(AddressOf(launcher, name));
+  if (launcher.StateOf(name) != ProcessState::kDown || !address || PortIsFree(address->port)) {
+    return std::nullopt;
   }
-  if (launcher.WriterState() != ProcessState::kDown) command.emplace_back("--standby");
-  return command;
+  return address->port;
 }
 
-std::vector<std::string> CommandLine(const Launcher& launcher, const std::string& name) {
-  if (name == kRelay) {
-    const std::string folder = launcher.dir().folder() + "/faults";
-    return {launcher.options().bin_dir + "/hexad-relay", folder + "/links", folder + "/rules"};
-  }
-  if (const auto compute = launcher.record().FindCompute(name))
-    return CommandLine(launcher, *compute);
-  const NodeRecord* node = launcher.record().FindNode(name);
-  std::vector<std::string> command = {launcher.options().bin_dir + "/hexad-storage-node",
-                                      "--id",
-                                      node->id,
-                                      "--az",
-                                      node->az,
-                                      "--listen",
-                                      node->address,
-                                      "--data",
-                                      launcher.dir().data_folder(node->id),
-                                      "--topology",
-                                      TopologyFileOf(launcher.dir(), name),
-                                      "--metrics",
-                                      node->metrics,
-                                      "--log-level",
-                                      launcher.options().log_level};
-  if (!launcher.record().direct_log) command.emplace_back("--no-direct-log");
-  if (launcher.record().fill_rate != 0) {
-    command.insert(command.end(), {"--fill-rate", absl::StrCat(launcher.record().fill_rate)});
-  }
-  if (!launcher.options().scrub) command.insert(command.end(), {"--scrub-pages", "0"});
-  return command;
+bool UpChoosesAnother(const Launcher& launcher, int port) {
+  return IsInBlock(port, launcher.record().port_block) &&
+         launcher.InState(ProcessState::kUp).empty() &&
+         launcher.InState(ProcessState::kPaused).empty();
 }
 
-// Starts processes and remembers them. It does not wait until they serve.
-class Starter {
- public:
-  // The name of each process that is started is added to `started`.
-  Starter(Launcher& launcher, ProcessNames& started) : launcher_(launcher), started_(started) {}
-
-  absl::Status StartOne(const std::string& name);
-  // Returns the nodes that were started. Each other one adds a trouble to the launcher.
-  ProcessNames StartNodes(const ProcessNames& nodes);
-
- private:
-  absl::StatusOr<SpawnOptions> Prepare(const std::string& name) const;
-  absl::Status Adopt(const std::string& name, const absl::StatusOr<ProcessIdentity>& identity);
-
-  Launcher& launcher_;
-  ProcessNames& started_;
-};
-
-absl::StatusOr<SpawnOptions> Starter::Prepare(const std::string& name) const {
-  if (absl::Status free = launcher_.CheckPortFree(name); !free.ok()) return free;
-  if (name != kRelay && launcher_.record().FindNode(name) == nullptr) {
-    if (absl::Status idle = launcher_.dir().CheckNotRecovering(); !idle.ok()) return idle;
+Story TakenPortStory(const Launcher& launcher, const std::string& name, int port) {
+  const std::string what =
+      absl::StrCat("port ", port, " of ", name, " is in use by ", WhoListensOn(port));
+  const std::string up = Command({"up"});
+  if (!IsInBlock(port, launcher.record().port_block)) {
+    return {what, "that port was given when the cluster was made",
+            absl::StrCat("end that process, then: ", up)};
   }
-  if (launcher_.record().faults) {
-    if (absl::Status prepared = PrepareFaults(launcher_.dir(), name); !prepared.ok())
-      return prepared;
-  }
-  return SpawnOptions{CommandLine(launcher_, name), launcher_.dir().log_file(name),
-                      EnvironmentOf(launcher_, name), launcher_.dir().folder()};
-}
-
-absl::Status Starter::Adopt(const std::string& name,
-                            const absl::StatusOr<ProcessIdentity>& identity) {
-  if (!identity.ok()) return identity.status();
-  if (absl::Status kept = launcher_.dir().Remember(name, *identity); !kept.ok()) {
-    // Nobody would find it again, and it holds ports and data.
-    Signal(*identity, SIGKILL).IgnoreError();
-    return kept;
-  }
-  started_.push_back(name);
-  return launcher_.record().FindCompute(name) ? StartKeeper(launcher_, name) : absl::OkStatus();
-}
-
-absl::Status Starter::StartOne(const std::string& name) {
-  const auto options = Prepare(name);
-  return options.ok() ? Adopt(name, Spawn(*options)) : options.status();
-}
-
-// In one session, a node's background work gives way to the others' answers (decision 0016).
-ProcessNames Starter::StartNodes(const ProcessNames& nodes) {
-  ProcessNames prepared;
-  std::vector<SpawnOptions> all;
-  for (const std::string& node : nodes) {
-    auto options = Prepare(node);
-    if (!options.ok()) {
-      launcher_.Add(options.status());
-      continue;
-    }
-    prepared.push_back(node);
-    all.push_back(*std::move(options));
-  }
-  const auto identities = SpawnTogether(all);
-  ProcessNames begun;
-  for (size_t i = 0; i < prepared.size(); ++i) {
-    absl::Status status = Adopt(prepared[i], identities[i]);
-    if (status.ok()) begun.push_back(prepared[i]);
-    if (!status.ok()) launcher_.Add(std::move(status));
-  }
-  return begun;
+  const std::string choose = "let the cluster choose another one: ";
+  if (UpChoosesAnother(launcher, port)) return {what, "", choose + up};
+  return {what, "the other processes know it by that port as long as they run",
+          absl::StrCat(choose, Command({"down"}), " && ", up)};
 }
 
 }  // namespace
@@ -211,41 +114,15 @@ std::string Launcher::BenchVolume() const {
 }
 
 std::optional<Story> Launcher::TakenPortOf(const std::string& name) const {
-  const auto address = ParseAddress(AddressOf(*this, name));
-  if (StateOf(name) != ProcessState::kDown || !address || PortIsFree(address->port)) {
-    return std::nullopt;
-  }
-  const bool chosen = IsInBlock(address->port, record().port_block);
-  const bool all_down =
-      InState(ProcessState::kUp).empty() && InState(ProcessState::kPaused).empty();
-  if (chosen && all_down) return std::nullopt;  // the next `up` chooses another one
-  const std::string again = Command({"up"});
-  Story story{absl::StrCat("port ", address->port, " of ", name, " is in use by ",
-                           WhoListensOn(address->port)),
-              "that port was given when the cluster was made",
-              absl::StrCat("end that process, then: ", again)};
-  if (chosen) {
-    story.why = "the other processes know it by that port as long as they run";
-    story.next =
-        absl::StrCat("let the cluster choose another one: ", Command({"down"}), " && ", again);
-  }
-  return story;
+  const auto port = TakenPort(*this, name);
+  if (!port || UpChoosesAnother(*this, *port)) return std::nullopt;
+  return TakenPortStory(*this, name, *port);
 }
 
 absl::Status Launcher::CheckPortFree(const std::string& name) const {
-  const auto taken = TakenPortOf(name);
-  return taken ? Failed(absl::StatusCode::kFailedPrecondition, *taken) : absl::OkStatus();
-}
-
-absl::Status StartKeeper(const Launcher& launcher, const std::string& compute) {
-  const auto identity = launcher.dir().Remembered(compute);
-  if (launcher.record().standbys.empty() || !identity) return absl::OkStatus();
-  return Spawn({{launcher.options().bin_dir + "/hexad", "--dir", launcher.dir().folder(),
-                 "keep-servers", compute, absl::StrCat(identity->pid)},
-                launcher.dir().log_file(compute),
-                {},
-                "/"})
-      .status();
+  const auto port = TakenPort(*this, name);
+  if (!port) return absl::OkStatus();
+  return Failed(absl::StatusCode::kFailedPrecondition, TakenPortStory(*this, name, *port));
 }
 
 absl::Status Launcher::EnsureRelay() {

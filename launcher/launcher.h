@@ -123,7 +123,4 @@ class Launcher {
   std::vector<absl::Status> troubles_;
 };
 
-// Starts the keeper of a running compute (engines/keeper.h), if the cluster has standbys.
-absl::Status StartKeeper(const Launcher& launcher, const std::string& compute);
-
 }  // namespace hexad::launcher

@@ -3,8 +3,8 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/folder_processes.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/folder_processes.h"
 
 namespace hexad::launcher {
 

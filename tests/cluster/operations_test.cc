@@ -102,6 +102,10 @@ TEST_F(Operations, APortThatTheOthersKnowIsNotChangedWhileTheyRun) {
   EXPECT_THAT(up.err, AllOf(HasSubstr("of n3 is in use by pid"), HasSubstr("hexad down"),
                             HasSubstr("&& hexad up")));
   ASSERT_EQ(Run({"down"}).exit_code, 0);
+  const Outcome alone = Run({"restart", "n3"});
+  EXPECT_EQ(alone.exit_code, 1) << alone.Said();
+  EXPECT_THAT(alone.err,
+              AllOf(HasSubstr("of n3 is in use by pid"), HasSubstr("another one: hexad up")));
   const Outcome again = Run({"up"});
   EXPECT_EQ(again.exit_code, 0) << again.Said();
   EXPECT_THAT(again.out, HasSubstr("n3 has port"));

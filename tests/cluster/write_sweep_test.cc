@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "launcher/folder_processes.h"
+#include "launcher/machine/folder_processes.h"
 #include "launcher/machine/wait.h"
 #include "process/read_file.h"
 #include "tests/cluster/scratch_cluster.h"

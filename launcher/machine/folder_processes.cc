@@ -1,4 +1,4 @@
-#include "launcher/folder_processes.h"
+#include "launcher/machine/folder_processes.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -11,7 +11,6 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::launcher {

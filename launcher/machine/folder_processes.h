@@ -12,6 +12,9 @@
 
 namespace hexad::launcher {
 
+// The name that the folder remembers the relay by.
+inline constexpr char kRelay[] = "relay";
+
 // Its working directory is this folder, or something in it is open there. Both follow a folder that
 // is renamed, and neither is true for a copy of it, or for one that was put in its place.
 bool WorksIn(pid_t pid, const std::string& folder);

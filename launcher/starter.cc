@@ -1,0 +1,139 @@
+#include "launcher/starter.h"
+
+#include <csignal>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "launcher/faults.h"
+#include "launcher/serving.h"
+
+namespace hexad::launcher {
+namespace {
+
+// Only a compute that starts alone opens its volumes at once: it would fence any other.
+std::vector<std::string> CommandLine(const Launcher& launcher, const ComputeRecord& compute) {
+  std::vector<std::string> command = {launcher.options().bin_dir + "/hexad-compute",
+                                      "--id",
+                                      compute.id,
+                                      "--topology",
+                                      TopologyFileOf(launcher.dir(), compute.id),
+                                      "--listen",
+                                      compute.address,
+                                      "--metrics",
+                                      compute.metrics,
+                                      "--sql",
+                                      compute.sql,
+                                      "--volume",
+                                      absl::StrJoin(VolumesToOpen(launcher.record()), ","),
+                                      "--computes",
+                                      launcher.dir().computes_file()};
+  if (launcher.record().repair_after_ms != 0) {
+    command.insert(command.end(),
+                   {"--repair-after", absl::StrCat(launcher.record().repair_after_ms, "ms")});
+  }
+  if (launcher.WriterState() != ProcessState::kDown) command.emplace_back("--standby");
+  return command;
+}
+
+std::vector<std::string> CommandLine(const Launcher& launcher, const std::string& name) {
+  if (name == kRelay) {
+    const std::string folder = launcher.dir().folder() + "/faults";
+    return {launcher.options().bin_dir + "/hexad-relay", folder + "/links", folder + "/rules"};
+  }
+  if (const auto compute = launcher.record().FindCompute(name)) {
+    return CommandLine(launcher, *compute);
+  }
+  const NodeRecord* node = launcher.record().FindNode(name);
+  std::vector<std::string> command = {launcher.options().bin_dir + "/hexad-storage-node",
+                                      "--id",
+                                      node->id,
+                                      "--az",
+                                      node->az,
+                                      "--listen",
+                                      node->address,
+                                      "--data",
+                                      launcher.dir().data_folder(node->id),
+                                      "--topology",
+                                      TopologyFileOf(launcher.dir(), name),
+                                      "--metrics",
+                                      node->metrics,
+                                      "--log-level",
+                                      launcher.options().log_level};
+  if (!launcher.record().direct_log) command.emplace_back("--no-direct-log");
+  if (launcher.record().fill_rate != 0) {
+    command.insert(command.end(), {"--fill-rate", absl::StrCat(launcher.record().fill_rate)});
+  }
+  if (!launcher.options().scrub) command.insert(command.end(), {"--scrub-pages", "0"});
+  return command;
+}
+
+}  // namespace
+
+absl::StatusOr<SpawnOptions> Starter::Prepare(const std::string& name) const {
+  if (absl::Status free = launcher_.CheckPortFree(name); !free.ok()) return free;
+  if (name != kRelay && launcher_.record().FindNode(name) == nullptr) {
+    if (absl::Status idle = launcher_.dir().CheckNotRecovering(); !idle.ok()) return idle;
+  }
+  if (launcher_.record().faults) {
+    if (absl::Status prepared = PrepareFaults(launcher_.dir(), name); !prepared.ok()) {
+      return prepared;
+    }
+  }
+  return SpawnOptions{CommandLine(launcher_, name), launcher_.dir().log_file(name),
+                      EnvironmentOf(launcher_, name), launcher_.dir().folder()};
+}
+
+absl::Status Starter::Adopt(const std::string& name,
+                            const absl::StatusOr<ProcessIdentity>& identity) {
+  if (!identity.ok()) return identity.status();
+  if (absl::Status kept = launcher_.dir().Remember(name, *identity); !kept.ok()) {
+    // Nobody would find it again, and it holds ports and data.
+    Signal(*identity, SIGKILL).IgnoreError();
+    return kept;
+  }
+  started_.push_back(name);
+  return launcher_.record().FindCompute(name) ? StartKeeper(launcher_, name) : absl::OkStatus();
+}
+
+absl::Status Starter::StartOne(const std::string& name) {
+  const auto options = Prepare(name);
+  return options.ok() ? Adopt(name, Spawn(*options)) : options.status();
+}
+
+// In one session, a node's background work gives way to the others' answers (decision 0016).
+ProcessNames Starter::StartNodes(const ProcessNames& nodes) {
+  ProcessNames prepared;
+  std::vector<SpawnOptions> all;
+  for (const std::string& node : nodes) {
+    auto options = Prepare(node);
+    if (!options.ok()) {
+      launcher_.Add(options.status());
+      continue;
+    }
+    prepared.push_back(node);
+    all.push_back(*std::move(options));
+  }
+  const auto identities = SpawnTogether(all);
+  ProcessNames begun;
+  for (size_t i = 0; i < prepared.size(); ++i) {
+    absl::Status status = Adopt(prepared[i], identities[i]);
+    if (status.ok()) begun.push_back(prepared[i]);
+    if (!status.ok()) launcher_.Add(std::move(status));
+  }
+  return begun;
+}
+
+absl::Status StartKeeper(const Launcher& launcher, const std::string& compute) {
+  const auto identity = launcher.dir().Remembered(compute);
+  if (launcher.record().standbys.empty() || !identity) return absl::OkStatus();
+  return Spawn({{launcher.options().bin_dir + "/hexad", "--dir", launcher.dir().folder(),
+                 "keep-servers", compute, absl::StrCat(identity->pid)},
+                launcher.dir().log_file(compute),
+                {},
+                "/"})
+      .status();
+}
+
+}  // namespace hexad::launcher
