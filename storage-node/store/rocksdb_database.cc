@@ -8,7 +8,6 @@
 #include "rocksdb/metadata.h"
 #include "storage-node/store/rocksdb_manifest.h"
 #include "storage-node/store/store_directory.h"
-#include "storage-node/store/wal_order.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -156,8 +155,7 @@ absl::Status RocksDbDatabase::OpenRocksDb(const StoreOptions& options, StoreWitn
     }
   }
 
-  WalOrder order;  // used only while the log is replayed
-  tuning.db.wal_filter = &order;
+  tuning.db.wal_filter = &wal_order_;
   rocksdb::DB* db = nullptr;
   const std::string& path = directory_.path();
   const rocksdb::DBOptions db_options(tuning.db);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -20,6 +21,7 @@
 #include "storage-node/store/store_directory.h"
 #include "storage-node/store/store_witness.h"
 #include "storage-node/store/wal_file_system.h"
+#include "storage-node/store/wal_order.h"
 
 namespace hexad::storage_node {
 
@@ -37,6 +39,8 @@ struct StoreOptions {
   bool direct_log = true;
   // Gets one sentence if that is not possible here (wal_preparer.h).
   std::function<void(const std::string&)> tell_slow_log = nullptr;
+  // Tells when a compaction that found no space is tried again. Tests have a clock of their own.
+  std::function<PostponedCompactions::Time()> now = std::chrono::steady_clock::now;
 };
 
 std::shared_ptr<rocksdb::FileSystem> MachineOf(const StoreOptions& options);
@@ -90,6 +94,7 @@ class RocksDbDatabase {
   const std::unique_ptr<rocksdb::Env> env_;
   const std::shared_ptr<BackgroundErrors> background_errors_;
   std::shared_ptr<PostponedCompactions> postponed_;  // none for who only reads
+  WalOrder wal_order_;  // filters the replay, and is named in each file of options after it
   std::unique_ptr<rocksdb::DB> db_;
   FamilyHandles families_;
   mutable absl::Mutex tables_mutex_;

@@ -150,22 +150,10 @@ absl::Status RocksDbSegmentStore::Write(const std::vector<const StoreBatch*>& ba
                                         Durability durability) {
   absl::MutexLock lock(&write_mutex_);
   if (auto status = CheckServing(); !status.ok()) return status;
+  ResumeCompactions();  // also for a write that is refused: they may make the space
   if (auto status = CheckSpace(batches); !status.ok()) return status;
-  if (postponed_->Release(free_bytes_) && health_ == Health::kWell) health_ = Health::kRests;
   if (auto status = Recover(batches); !status.ok()) return status;
   if (batches.empty()) return absl::OkStatus();
-  if (auto status = Store(batches, durability); !status.ok()) return status;
-  // Without what was dropped a compaction may fit, and only it gives that space back.
-  const bool has_dropped = Holds<DropTimeline>(batches) || Holds<DropSegment>(batches);
-  if (has_dropped && postponed_->Release(std::numeric_limits<uint64_t>::max())) {
-    health_ = Health::kRests;
-    Recover(batches).IgnoreError();  // this write is stored; the next one meets the failure
-  }
-  return absl::OkStatus();
-}
-
-absl::Status RocksDbSegmentStore::Store(const std::vector<const StoreBatch*>& batches,
-                                        Durability durability) {
   absl::ReaderMutexLock use(&database_mutex_);
   INVARIANT(database_ != nullptr);
   const std::vector<DropLog> reclaimed = TakeReclaimable(batches);
@@ -187,6 +175,12 @@ absl::Status RocksDbSegmentStore::Store(const std::vector<const StoreBatch*>& ba
   FlushLargeDrop(*database_, translated.dropped_prefixes(), options_.table_bytes);
   if (Holds<DropVersion>(batches)) FlushManyDrops();
   return absl::OkStatus();
+}
+
+void RocksDbSegmentStore::ResumeCompactions() {
+  if (health_ != Health::kWell || postponed_->empty()) return;
+  absl::ReaderMutexLock use(&database_mutex_);
+  for (auto* family : database_->families()) postponed_->ResumeIfDue(database_->db(), family);
 }
 
 void RocksDbSegmentStore::FlushManyDrops() {

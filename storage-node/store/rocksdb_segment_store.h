@@ -92,7 +92,7 @@ class RocksDbSegmentStore : public SegmentStore {
  private:
   enum class Health : uint8_t {
     kWell,
-    // Flush or compaction failed or was postponed, and rests until the database is opened afresh. Small writes go on
+    // Flush or compaction failed, and rests until the database is opened afresh. Small writes go on
     // as long as memtables have room.
     kRests,
     // A write failed: RocksDB 7.8 must not be given another one before that.
@@ -114,8 +114,6 @@ class RocksDbSegmentStore : public SegmentStore {
   absl::Status Recover(const std::vector<const StoreBatch*>& batches)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   bool SawPlentyLately() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  absl::Status Store(const std::vector<const StoreBatch*>& batches, Durability durability)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status WriteToDatabase(RocksDbBatch& batch, bool sync)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_) ABSL_SHARED_LOCKS_REQUIRED(database_mutex_);
   absl::Status WriteFailed(const rocksdb::Status& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_)
@@ -123,6 +121,7 @@ class RocksDbSegmentStore : public SegmentStore {
   absl::Status Stop(const absl::Status& reason) ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   std::vector<DropLog> TakeReclaimable(const std::vector<const StoreBatch*>& batches)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_) ABSL_SHARED_LOCKS_REQUIRED(database_mutex_);
+  void ResumeCompactions() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   void FlushManyDrops() ABSL_SHARED_LOCKS_REQUIRED(database_mutex_);
   void DeleteFilesOf(const std::string& begin) ABSL_SHARED_LOCKS_REQUIRED(database_mutex_);
   void DeleteFiles(ColumnFamily family, const std::string& begin, const std::string& end)
@@ -132,7 +131,8 @@ class RocksDbSegmentStore : public SegmentStore {
   const std::unique_ptr<StoreDirectory> directory_;
   const StoreOptions options_;
   std::unique_ptr<StoreWitness> witness_;
-  const std::shared_ptr<PostponedCompactions> postponed_ = std::make_shared<PostponedCompactions>();
+  const std::shared_ptr<PostponedCompactions> postponed_ =
+      std::make_shared<PostponedCompactions>(options_.now);
 
   absl::Mutex write_mutex_;  // one Write at a time
   absl::Status stopped_ ABSL_GUARDED_BY(write_mutex_);

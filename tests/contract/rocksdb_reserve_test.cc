@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -84,6 +85,7 @@ class RocksDbPostponed : public testing::Test {
     StoreOptions options = SmallStore();
     options.memory_bytes = 64 * kMiB;
     options.reserve_bytes = 4 * kMiB;  // so near that each write looks at the free space
+    options.now = [this] { return now_.load(); };
     options.file_system = faults_;
     auto opened = RocksDbSegmentStore::Open(directory_.path(), options);
     ASSERT_EQ(opened.status(), absl::OkStatus());
@@ -111,8 +113,10 @@ class RocksDbPostponed : public testing::Test {
   void AddTablesUpTo(size_t count) {
     while (tables_ < count) ASSERT_EQ(AddTable(1), absl::OkStatus()) << tables_;
   }
+  void LetTimePass() { now_ = now_.load() + PostponedCompactions::kFor; }
   size_t Tables() const { return FilesEnding(directory_.path(), ".sst").size(); }
 
+  std::atomic<PostponedCompactions::Time> now_;
   const std::shared_ptr<FaultFileSystem> faults_ = std::make_shared<FaultFileSystem>();
   TemporaryDirectory directory_;
   std::unique_ptr<RocksDbSegmentStore> store_;
@@ -121,27 +125,54 @@ class RocksDbPostponed : public testing::Test {
   uint64_t tables_ = 0;
 };
 
-TEST_F(RocksDbPostponed, WritesGoOnWithoutTheCompactionUntilItFits) {
+TEST_F(RocksDbPostponed, WritesGoOnUntilATrySucceeds) {
   AddTablesUpTo(kStall + 8);
-  EXPECT_EQ(Write(PutMeta{"promise", "1"}), absl::OkStatus());
   EXPECT_GE(Tables(), kStall + 8);
-  faults_->Disarm();
-  faults_->SetFreeSpace(100 * kMiB);
   DirectoryWatch watch(directory_.path());
-  EXPECT_EQ(Write(PutMeta{"promise", "2"}), absl::OkStatus());
-  while (Tables() > 8) ASSERT_TRUE(watch.AwaitChanges(1)) << Tables();
+  faults_->Arm(Fault::kCompactionNoSpace, ".sst");  // counts anew
+  LetTimePass();
+  ASSERT_EQ(Write(PutMeta{"promise", "1"}), absl::OkStatus());
+  while (faults_->strikes() == 0) ASSERT_TRUE(watch.AwaitChanges(1));
+  faults_->Disarm();
+  // The store hears of that failure a moment later.
+  const auto give_up = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  while (Tables() >= kStall) {
+    ASSERT_LT(std::chrono::steady_clock::now(), give_up);
+    LetTimePass();
+    ASSERT_EQ(Write(PutMeta{"promise", "2"}), absl::OkStatus());
+  }
 }
 
-TEST_F(RocksDbPostponed, ADropGivesTheCompactionAnotherTry) {
+TEST_F(RocksDbPostponed, AStoreThatRefusesWritesTriesAgainToo) {
   AddTablesUpTo(20);
-  faults_->Disarm();  // what is left after the drop fits
-  DirectoryWatch watch(directory_.path());
   ASSERT_EQ(Write(DropTimeline{kPg, kClone}), absl::OkStatus());
+  ASSERT_EQ(store_->Flush(), absl::OkStatus());
+  faults_->Disarm();  // what is left after the drop fits
+  faults_->SetFreeSpace(kMiB);
+  DirectoryWatch watch(directory_.path());
+  LetTimePass();
+  EXPECT_TRUE(absl::IsResourceExhausted(store_->Write({}, Durability::kSynced)));
   while (Tables() > 3) ASSERT_TRUE(watch.AwaitChanges(1)) << Tables();
   EXPECT_LT(store_->ApproximateBytes(kPg, kClone), kMiB);
   const auto kept = store_->ReadVersions(kPg, PageNo(0), {{kMain, Lsn::First(), Lsn::Max()}});
   ASSERT_EQ(kept.status(), absl::OkStatus());
   EXPECT_FALSE(kept->empty());
+}
+
+// The try writes to the MANIFEST, and a file of options.
+TEST_F(RocksDbPostponed, TheDiskMayBecomeFullAtAnyAppendOfATry) {
+  AddTablesUpTo(20);
+  for (int passing = 0; passing < 30; passing += 1 + passing / 8) {
+    faults_->SetPassing(passing);
+    faults_->Arm(Fault::kNoSpaceSoon, "");
+    LetTimePass();
+    const absl::Status status = Write(PutMeta{"promise", "1"});
+    EXPECT_TRUE(status.ok() || IsPassing(status)) << passing << ": " << status;
+    faults_->Arm(Fault::kCompactionNoSpace, ".sst");
+    // Each failure, heard of late, may refuse one write.
+    const auto give_up = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+    while (!AddTable(0).ok()) ASSERT_LT(std::chrono::steady_clock::now(), give_up) << passing;
+  }
 }
 
 }  // namespace
