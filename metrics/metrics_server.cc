@@ -42,10 +42,10 @@ MetricsServer::MetricsServer()
 
 MetricsServer::~MetricsServer() {
   if (exposer_ == nullptr) return;
-  const std::future<void> stopped = std::async(std::launch::async, [this] { exposer_.reset(); });
-  while (stopped.wait_for(kKnockEvery) != std::future_status::ready) {
-    Knock(host_, port_);
-  }
+  // Without a thread to spare it is deferred, and takes its time in wait().
+  const std::future<void> stopped = std::async([this] { exposer_.reset(); });
+  while (stopped.wait_for(kKnockEvery) == std::future_status::timeout) Knock(host_, port_);
+  stopped.wait();
 }
 
 absl::StatusOr<std::unique_ptr<MetricsServer>> MetricsServer::Start(const std::string& address) {
