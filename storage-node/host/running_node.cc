@@ -17,7 +17,8 @@ namespace {
 
 constexpr int kExitDeaf = 71;
 constexpr int kWorkThreads = 2;
-constexpr int kCoalescerNice = 10;
+// With 10 it falls behind a writer at full speed, which then waits for it in jerks (decision 0016).
+constexpr int kCoalescerNice = 5;
 // Events handled before a write: bounds what the first of them waits for.
 constexpr int kMaxDrainEvents = 256;
 // The loop looks up at least this often, so that a stream held back is read now and then.
