@@ -242,7 +242,7 @@ absl::Status RocksDbSegmentStore::CheckServing() {
   absl::ReaderMutexLock use(&database_mutex_);
   if (database_ == nullptr) return absl::OkStatus();  // Recover opens it
   const absl::Status error = database_->background_errors().error();
-  if (error.ok()) return error;
+  if (error.ok()) return absl::OkStatus();
   if (!IsPassing(error)) return Stop(error);
   if (health_ == Health::kWell) health_ = Health::kRests;
   return absl::OkStatus();
@@ -306,7 +306,7 @@ absl::Status RocksDbSegmentStore::Recover(const std::vector<const StoreBatch*>& 
   const absl::Status opened = OpenDatabase();
   if (absl::IsDataLoss(opened)) return stopped_ = opened;  // the next opening finds it again
   health_ = opened.ok() ? Health::kWell : Health::kFailed;
-  if (opened.ok()) return opened;
+  if (opened.ok()) return absl::OkStatus();
   // Nothing was lost, and nothing of this write was stored. The next write tries again, and so does
   // the next start.
   OpenForReads();
@@ -319,7 +319,7 @@ absl::Status RocksDbSegmentStore::WriteFailed(const rocksdb::Status& error) {
         "memory is full, and cannot be written to tables since: ",
         std::string(directory_->Named(database_->background_errors().error()).message())));
   }
-  const absl::Status judged = directory_->Named(
+  absl::Status judged = directory_->Named(
       WriteError(error, database_->files(), absl::StrCat("write to ", directory_->name())));
   if (!IsPassing(judged)) return Stop(judged);
   health_ = Health::kFailed;
