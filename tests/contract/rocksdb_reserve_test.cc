@@ -15,20 +15,26 @@
 namespace hexad::storage_node {
 namespace {
 
+constexpr uint64_t kReserve = 1000;
+
+absl::StatusOr<std::unique_ptr<RocksDbSegmentStore>> OpenWithReserve(
+    const TemporaryDirectory& directory, const std::shared_ptr<FaultFileSystem>& files) {
+  StoreOptions options = SmallStore();
+  options.reserve_bytes = kReserve;
+  options.file_system = files;
+  return RocksDbSegmentStore::Open(directory.path(), options);
+}
+
 // The reserve keeps room for promises, and for the coalescer to make room.
 TEST(RocksDbReserve, RefusesBoxcarsFirstThenVersionsAndNeverPromises) {
   const StoreBatch boxcar{{PutBoxcar{PgId(1), TimelineId(1), Lsn(1), BytesRef::Own("b")}}};
   const StoreBatch version{
       {PutVersion{PgId(1), PageNo(0), TimelineId(1), Lsn(1), VersionKind::kImage, "p"}}};
   const StoreBatch promise{{PutMeta{"k", "v"}, DropLog{PgId(1), TimelineId(1), Lsn(9)}}};
-  constexpr uint64_t kReserve = 1000;
   const auto codes = [&](uint64_t free_bytes) {
     TemporaryDirectory directory;
-    StoreOptions options = SmallStore();
-    options.reserve_bytes = kReserve;
     const auto files = std::make_shared<FaultFileSystem>();
-    options.file_system = files;
-    auto store = RocksDbSegmentStore::Open(directory.path(), options);
+    auto store = OpenWithReserve(directory, files);
     EXPECT_EQ(store.status(), absl::OkStatus());
     files->SetFreeSpace(free_bytes);
     std::vector<absl::StatusCode> result;
@@ -46,15 +52,11 @@ TEST(RocksDbReserve, RefusesBoxcarsFirstThenVersionsAndNeverPromises) {
 
 // Far from the reserve a look at the free space serves for a moment; near it every write looks.
 TEST(RocksDbReserve, IsSeenAtOnceWhenItIsNearAndSoonWhenItIsFar) {
-  constexpr uint64_t kReserve = 1000;
   const StoreBatch boxcar{{PutBoxcar{PgId(1), TimelineId(1), Lsn(1), BytesRef::Own("b")}}};
   for (const bool near : {true, false}) {
     TemporaryDirectory directory;
-    StoreOptions options = SmallStore();
-    options.reserve_bytes = kReserve;
     const auto files = std::make_shared<FaultFileSystem>();
-    options.file_system = files;
-    auto store = RocksDbSegmentStore::Open(directory.path(), options);
+    auto store = OpenWithReserve(directory, files);
     ASSERT_EQ(store.status(), absl::OkStatus());
     files->SetFreeSpace(near ? kReserve : 4 * kReserve);
     ASSERT_EQ((*store)->Write({&boxcar}, Durability::kSynced), absl::OkStatus());
