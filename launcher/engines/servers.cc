@@ -32,6 +32,8 @@ using Clock = std::chrono::steady_clock;
 constexpr uint32_t kPageSize = 8192;       // PostgreSQL's; half of one of InnoDB's
 constexpr Millis kServerTimeout{600'000};  // it may have to replay its log
 constexpr Millis kSayEvery{5'000};
+// A server logs each client that comes too early, so knocks get rarer: a twentieth of the wait apart.
+constexpr int kPausesOfWait = 20;
 constexpr Millis kFirstPause{50};
 constexpr Millis kLongestPause{1'000};
 constexpr Millis kServerStops{30'000};
@@ -130,9 +132,9 @@ absl::Status EndedAtOnce(const Launcher& launcher, const Engine& engine, const S
 
 absl::Status AwaitClients(Launcher& launcher, const Engine& engine, const ServerRecord& server,
                           size_t log_begin) {
-  auto told = Clock::now();
-  auto knock_at = told;
-  Millis pause = kFirstPause;  // a server logs each client that comes too early
+  const auto began = Clock::now();
+  auto told = began;
+  auto knock_at = began;
   return WaitUntil(
       {absl::StrCat(engine.title, " to take clients at ", server.address), kServerTimeout,
        Command({"logs", server.volume}), launcher.options().interrupted},
@@ -142,7 +144,9 @@ absl::Status AwaitClients(Launcher& launcher, const Engine& engine, const Server
         }
         if (Clock::now() < knock_at) return false;
         if (Knock(engine, PortOf(server)) == Greeting::kServes) return true;
-        pause = std::min(2 * pause, kLongestPause);
+        const Millis pause =
+            std::clamp(std::chrono::duration_cast<Millis>(Clock::now() - began) / kPausesOfWait,
+                       kFirstPause, kLongestPause);
         knock_at = Clock::now() + pause;
         if (Clock::now() - told >= kSayEvery) {
           told = Clock::now();
