@@ -8,6 +8,7 @@
 //   1  each branch of a history is told with all its steps; callers do not name their version
 //   2  a branch is told by what it does not share (quorum/log/path_codec.h)
 //   3  records may begin a page anew (RecordKind::kNewPage)
+//   4  payloads may be compressed, and boxcars may have the short form
 #pragma once
 
 #include <string>
@@ -16,7 +17,7 @@
 
 namespace hexad::proto {
 
-inline constexpr int kProtocol = 3;
+inline constexpr int kProtocol = 4;
 
 // What this process calls itself.
 std::string UserAgent();

@@ -7,66 +7,21 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "quorum/base/checksum.h"
+#include "quorum/log/boxcar_layout.h"
 #include "quorum/log/record_layout.h"
+#include "quorum/log/short_boxcar.h"
 
 namespace hexad::quorum {
 namespace {
 
 namespace layout = record_layout;
 
-// Offsets in the boxcar header; docs/log-format.md is the prose.
-constexpr size_t kChecksum = 0;        // u64 over all that follows it
-constexpr size_t kMagic = 8;           // u32
-constexpr size_t kRecordCount = 12;    // u32
-constexpr size_t kTimeline = 16;       // u64
-constexpr size_t kPg = 24;             // u64
-constexpr size_t kFirstLsn = 32;       // u64
-constexpr size_t kLastLsn = 40;        // u64
-constexpr size_t kPgPrev = 48;         // u64
-constexpr size_t kEpochClaimant = 56;  // u64
-constexpr size_t kEpochNumber = 64;    // u32
-constexpr size_t kBodyBytes = 68;      // u32, all that follows the header
-constexpr size_t kVdl = 72;            // u64
-constexpr size_t kPgmrpl = 80;         // u64
-constexpr size_t kCovered = kMagic;    // where the checksum's cover begins
-static_assert(kPgmrpl + sizeof(uint64_t) == kBoxcarHeaderBytes);
 constexpr size_t kKeptBufferBytes = 131072;  // by a builder at rest: a volume may have thousands
 static_assert(kBoxcarHeaderBytes + kRecordHeaderBytes + kMaxPayloadBytes <= kMaxBoxcarBytes,
               "the largest record must fit a boxcar");
 
-uint64_t ChecksumOf(std::string_view boxcar) { return Checksum(boxcar.substr(kCovered)); }
-
-Lsn LoadLsnAt(const char* from) { return Lsn(LoadLe<uint64_t>(from)); }
-void StoreLsnAt(char* to, Lsn lsn) { StoreLe<uint64_t>(to, lsn.value()); }
-
-BoxcarHeader LoadHeader(const char* from) {
-  BoxcarHeader header;
-  header.timeline = TimelineId(LoadLe<uint64_t>(from + kTimeline));
-  header.pg = PgId(LoadLe<uint64_t>(from + kPg));
-  header.epoch.number = LoadLe<uint32_t>(from + kEpochNumber);
-  header.epoch.claimant = LoadLe<uint64_t>(from + kEpochClaimant);
-  header.first_lsn = LoadLsnAt(from + kFirstLsn);
-  header.last_lsn = LoadLsnAt(from + kLastLsn);
-  header.pg_prev = LoadLsnAt(from + kPgPrev);
-  header.vdl = LoadLsnAt(from + kVdl);
-  header.pgmrpl = LoadLsnAt(from + kPgmrpl);
-  header.record_count = LoadLe<uint32_t>(from + kRecordCount);
-  return header;
-}
-
-void StoreHeader(const BoxcarHeader& header, size_t body_bytes, char* to) {
-  StoreLe<uint32_t>(to + kMagic, kBoxcarMagic);
-  StoreLe<uint32_t>(to + kRecordCount, header.record_count);
-  StoreLe<uint64_t>(to + kTimeline, header.timeline.value());
-  StoreLe<uint64_t>(to + kPg, header.pg.value());
-  StoreLsnAt(to + kFirstLsn, header.first_lsn);
-  StoreLsnAt(to + kLastLsn, header.last_lsn);
-  StoreLsnAt(to + kPgPrev, header.pg_prev);
-  StoreLe<uint64_t>(to + kEpochClaimant, header.epoch.claimant);
-  StoreLe<uint32_t>(to + kEpochNumber, header.epoch.number);
-  StoreLe<uint32_t>(to + kBodyBytes, static_cast<uint32_t>(body_bytes));
-  StoreLsnAt(to + kVdl, header.vdl);
-  StoreLsnAt(to + kPgmrpl, header.pgmrpl);
+uint64_t ChecksumOf(std::string_view boxcar) {
+  return Checksum(boxcar.substr(boxcar_layout::kCovered));
 }
 
 std::string Name(const BoxcarHeader& header) {
@@ -79,8 +34,9 @@ std::string Name(const BoxcarHeader& header) {
 const char* FindEnvelopeFault(std::string_view bytes) {
   if (bytes.size() < kBoxcarHeaderBytes + kRecordHeaderBytes) return "too short";
   if (bytes.size() > kMaxBoxcarBytes) return "too long";
-  if (LoadLe<uint32_t>(bytes.data() + kMagic) != kBoxcarMagic) return "wrong magic";
-  if (LoadLe<uint32_t>(bytes.data() + kBodyBytes) != bytes.size() - kBoxcarHeaderBytes) {
+  if (LoadLe<uint32_t>(bytes.data() + boxcar_layout::kMagic) != kBoxcarMagic) return "wrong magic";
+  if (LoadLe<uint32_t>(bytes.data() + boxcar_layout::kBodyBytes) !=
+      bytes.size() - kBoxcarHeaderBytes) {
     return "body length does not match";
   }
   return nullptr;
@@ -114,17 +70,30 @@ RecordFault FindRecordFault(const BoxcarHeader& header, std::string_view records
 }  // namespace
 
 BoxcarHeader HeaderOf(std::string_view boxcar) {
+  if (IsShortBoxcar(boxcar)) {
+    const std::optional<BoxcarHeader> header = HeaderOfShort(boxcar);
+    INVARIANT(header.has_value());
+    return *header;
+  }
   INVARIANT(boxcar.size() >= kBoxcarHeaderBytes);
-  return LoadHeader(boxcar.data());
+  return boxcar_layout::LoadHeader(boxcar.data());
 }
 
 absl::StatusOr<Boxcar> DecodeBoxcar(BytesRef bytes) {
+  if (IsShortBoxcar(bytes.view())) {
+    std::optional<std::string> plain = PlainOfShort(bytes.view());
+    if (!plain.has_value()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("boxcar of ", bytes.size(), " bytes: malformed short form"));
+    }
+    bytes = BytesRef::Own(*std::move(plain));
+  }
   const std::string_view view = bytes.view();
   if (const char* fault = FindEnvelopeFault(view)) {
     return absl::InvalidArgumentError(absl::StrCat("boxcar of ", view.size(), " bytes: ", fault));
   }
-  BoxcarHeader header = LoadHeader(view.data());
-  if (ChecksumOf(view) != LoadLe<uint64_t>(view.data() + kChecksum)) {
+  BoxcarHeader header = boxcar_layout::LoadHeader(view.data());
+  if (ChecksumOf(view) != LoadLe<uint64_t>(view.data() + boxcar_layout::kChecksum)) {
     return absl::DataLossError(absl::StrCat(Name(header), ": checksum does not match"));
   }
   // The checksum guards against damage; what follows guards against a peer that is wrong.
@@ -200,8 +169,8 @@ Boxcar BoxcarBuilder::Seal(Lsn vdl, Lsn pgmrpl) {
                             .vdl = vdl,
                             .pgmrpl = pgmrpl,
                             .record_count = count_};
-  StoreHeader(header, buffer_.size() - kBoxcarHeaderBytes, buffer_.data());
-  StoreLe<uint64_t>(buffer_.data() + kChecksum, ChecksumOf(buffer_));
+  boxcar_layout::StoreHeader(header, buffer_.size() - kBoxcarHeaderBytes, buffer_.data());
+  StoreLe<uint64_t>(buffer_.data() + boxcar_layout::kChecksum, ChecksumOf(buffer_));
   // The one allocation of a boxcar: the buffer stays, at its size, for the next.
   const std::shared_ptr<char[]> bytes = std::make_shared_for_overwrite<char[]>(buffer_.size());
   std::memcpy(bytes.get(), buffer_.data(), buffer_.size());

@@ -35,7 +35,7 @@ struct BoxcarHeader {
 // A boxcar whose checksum and inner structure were verified once. Immutable and cheap to copy.
 struct Boxcar {
   BoxcarHeader header;
-  BytesRef bytes;  // the whole encoding, header included
+  BytesRef bytes;  // the plain form, header included
 
   size_t size() const { return bytes.size(); }
   std::string_view records() const { return bytes.view().substr(kBoxcarHeaderBytes); }
@@ -44,11 +44,11 @@ struct Boxcar {
 // Verifies bytes from outside: length, magic, checksum, record count, each record's header, rising
 // LSNs, each pg_prev equal to the record before, one epoch throughout, VDL below the first LSN
 // (what was not yet sent cannot be durable). INVALID_ARGUMENT or DATA_LOSS (checksum) says what is
-// wrong. No allocation but for a refusal's message. Payloads are checked against the page size by
-// CheckPayloads.
+// wrong. It allocates only for a refusal's message, and to turn the short form (short_boxcar.h) into
+// the plain one. Payloads are checked against the page size by CheckPayloads.
 absl::StatusOr<Boxcar> DecodeBoxcar(BytesRef bytes);
 
-// Nothing is verified. REQUIRES: this process has sealed or decoded these bytes.
+// Nothing is verified. REQUIRES: this process has sealed, shortened or decoded these bytes.
 BoxcarHeader HeaderOf(std::string_view boxcar);
 
 // CheckPayload for each record, and each page inside [first_page, first_page + page_count).

@@ -9,6 +9,7 @@
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
 #include "quorum/log/apply_record.h"
+#include "quorum/log/compressed_payload.h"
 #include "quorum/log/record_layout.h"
 
 namespace hexad::quorum {
@@ -61,6 +62,20 @@ void ApplyRanges(std::string_view payload, std::span<char> page) {
   INVARIANT(reader.ok());
 }
 
+absl::Status CheckCompressed(const RecordView& record, uint32_t page_size) {
+  PayloadBuffer buffer;
+  const std::optional<RecordView> plain = Expand(record, buffer);
+  if (!plain.has_value()) return Refuse(record, "compressed payload does not expand");
+  return CheckPayload(*plain, page_size);
+}
+
+void ApplyCompressed(const RecordView& record, std::span<char> page) {
+  PayloadBuffer buffer;
+  const std::optional<RecordView> plain = Expand(record, buffer);
+  INVARIANT(plain.has_value());
+  ApplyRecord(*plain, page);
+}
+
 }  // namespace
 
 void EncodeRecord(const RecordView& record, std::string& out) {
@@ -71,21 +86,7 @@ void EncodeRecord(const RecordView& record, std::string& out) {
   INVARIANT((record.flags & ~RecordFlags::kAll) == 0);
   INVARIANT(record.is_cpl() || record.commit_time == CommitTime());
   INVARIANT(record.payload.size() <= kMaxPayloadBytes);
-
-  char header[kRecordHeaderBytes];
-  StoreLe<uint64_t>(header + layout::kLsn, record.lsn.value());
-  StoreLe<uint64_t>(header + layout::kVolumePrev, record.volume_prev.value());
-  StoreLe<uint64_t>(header + layout::kPgPrev, record.pg_prev.value());
-  StoreLe<uint64_t>(header + layout::kPagePrev, record.page_prev.value());
-  StoreLe<uint32_t>(header + layout::kPage, record.page.value());
-  StoreLe<uint32_t>(header + layout::kEpoch, record.epoch_number);
-  StoreLe<uint32_t>(header + layout::kLength, static_cast<uint32_t>(record.payload.size()));
-  StoreLe<uint8_t>(header + layout::kKind, static_cast<uint8_t>(record.kind));
-  StoreLe<uint8_t>(header + layout::kFlags, record.flags);
-  StoreLe<uint16_t>(header + layout::kReserved, 0);
-  StoreLe<int64_t>(header + layout::kCommitTime, record.commit_time.value());
-  out.append(header, sizeof header);
-  out.append(record.payload);
+  layout::Append(record, out);
 }
 
 absl::StatusOr<DecodedRecord> DecodeRecord(std::string_view bytes) {
@@ -98,6 +99,7 @@ absl::StatusOr<DecodedRecord> DecodeRecord(std::string_view bytes) {
 
 absl::Status CheckPayload(const RecordView& record, uint32_t page_size) {
   INVARIANT(IsValidPageSize(page_size));
+  if (record.is_compressed) return CheckCompressed(record, page_size);
   switch (record.kind) {
     case RecordKind::kPageImage:
       if (record.payload.size() == page_size) return absl::OkStatus();
@@ -153,6 +155,7 @@ bool DeltaReader::Next(DeltaRange& range) {
 }
 
 void ApplyRecord(const RecordView& record, std::span<char> page) {
+  if (record.is_compressed) return ApplyCompressed(record, page);
   switch (record.kind) {
     case RecordKind::kPageImage:
       INVARIANT(record.payload.size() == page.size());

@@ -42,7 +42,8 @@ struct RecordView {
   uint32_t epoch_number = 0;
   RecordKind kind = RecordKind::kNop;
   uint8_t flags = 0;
-  CommitTime commit_time;  // zero unless is_cpl()
+  bool is_compressed = false;  // the payload is an LZ4 block (compressed_payload.h)
+  CommitTime commit_time;      // zero unless is_cpl()
   std::string_view payload;
 
   bool is_cpl() const { return (flags & RecordFlags::kCpl) != 0; }

@@ -5,6 +5,7 @@
 // compile to a dozen compares on one cache line, with no call, no allocation and no status.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "quorum/base/bytes.h"
@@ -12,18 +13,21 @@
 
 namespace hexad::quorum::record_layout {
 
-inline constexpr size_t kLsn = 0;          // u64
-inline constexpr size_t kVolumePrev = 8;   // u64
-inline constexpr size_t kPgPrev = 16;      // u64
-inline constexpr size_t kPagePrev = 24;    // u64
-inline constexpr size_t kPage = 32;        // u32
-inline constexpr size_t kEpoch = 36;       // u32
-inline constexpr size_t kLength = 40;      // u32, payload bytes
-inline constexpr size_t kKind = 44;        // u8
-inline constexpr size_t kFlags = 45;       // u8
-inline constexpr size_t kReserved = 46;    // u16, zero
-inline constexpr size_t kCommitTime = 48;  // i64, microseconds; zero unless CPL
+inline constexpr size_t kLsn = 0;           // u64
+inline constexpr size_t kVolumePrev = 8;    // u64
+inline constexpr size_t kPgPrev = 16;       // u64
+inline constexpr size_t kPagePrev = 24;     // u64
+inline constexpr size_t kPage = 32;         // u32
+inline constexpr size_t kEpoch = 36;        // u32
+inline constexpr size_t kLength = 40;       // u32, payload bytes
+inline constexpr size_t kKind = 44;         // u8
+inline constexpr size_t kFlags = 45;        // u8
+inline constexpr size_t kCompression = 46;  // u8: 0 or kLz4
+inline constexpr size_t kReserved = 47;     // u8, zero
+inline constexpr size_t kCommitTime = 48;   // i64, microseconds; zero unless CPL
 static_assert(kCommitTime + sizeof(int64_t) == kRecordHeaderBytes);
+
+inline constexpr uint8_t kLz4 = 1;
 
 // REQUIRES: kRecordHeaderBytes at `from`, here and below.
 inline Lsn LoadLsn(const char* from) { return Lsn(LoadLe<uint64_t>(from + kLsn)); }
@@ -55,7 +59,8 @@ inline const char* FindFault(std::string_view bytes) {
   if (kind > static_cast<uint8_t>(RecordKind::kNewPage)) return "unknown kind";
   const uint8_t flags = LoadLe<uint8_t>(from + kFlags);
   if ((flags & ~RecordFlags::kAll) != 0) return "unknown flags";
-  if (LoadLe<uint16_t>(from + kReserved) != 0) return "reserved bytes not zero";
+  if (LoadLe<uint8_t>(from + kCompression) > kLz4) return "unknown compression";
+  if (LoadLe<uint8_t>(from + kReserved) != 0) return "reserved bytes not zero";
   const bool is_cpl = (flags & RecordFlags::kCpl) != 0;
   if (!is_cpl && LoadLe<int64_t>(from + kCommitTime) != 0) return "commit time without CPL";
   return nullptr;
@@ -72,9 +77,29 @@ inline RecordView Load(const char* from) {
   record.epoch_number = LoadEpoch(from);
   record.kind = static_cast<RecordKind>(LoadLe<uint8_t>(from + kKind));
   record.flags = LoadLe<uint8_t>(from + kFlags);
+  record.is_compressed = LoadLe<uint8_t>(from + kCompression) == kLz4;
   record.commit_time = CommitTime(LoadLe<int64_t>(from + kCommitTime));
   record.payload = {from + kRecordHeaderBytes, LoadSize(from) - kRecordHeaderBytes};
   return record;
+}
+
+// Header and payload, unchecked.
+inline void Append(const RecordView& record, std::string& out) {
+  char header[kRecordHeaderBytes];
+  StoreLe<uint64_t>(header + kLsn, record.lsn.value());
+  StoreLe<uint64_t>(header + kVolumePrev, record.volume_prev.value());
+  StoreLe<uint64_t>(header + kPgPrev, record.pg_prev.value());
+  StoreLe<uint64_t>(header + kPagePrev, record.page_prev.value());
+  StoreLe<uint32_t>(header + kPage, record.page.value());
+  StoreLe<uint32_t>(header + kEpoch, record.epoch_number);
+  StoreLe<uint32_t>(header + kLength, static_cast<uint32_t>(record.payload.size()));
+  StoreLe<uint8_t>(header + kKind, static_cast<uint8_t>(record.kind));
+  StoreLe<uint8_t>(header + kFlags, record.flags);
+  StoreLe<uint8_t>(header + kCompression, record.is_compressed ? kLz4 : 0);
+  StoreLe<uint8_t>(header + kReserved, 0);
+  StoreLe<int64_t>(header + kCommitTime, record.commit_time.value());
+  out.append(header, sizeof header);
+  out.append(record.payload);
 }
 
 }  // namespace hexad::quorum::record_layout

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "quorum/log/short_boxcar.h"
+
 namespace hexad::quorum {
 
 void BoxcarQueue::Push(Boxcar boxcar, size_t mtrs, Instant now) {
@@ -17,8 +19,16 @@ void BoxcarQueue::Push(Boxcar boxcar, size_t mtrs, Instant now) {
   }
   const uint64_t bytes_before = bytes_ever_;
   bytes_ever_ += boxcar.size();
-  ring_[end_ & (ring_.size() - 1)] = Entry{std::move(boxcar), mtrs, now, bytes_before};
+  BytesRef sent = boxcar.bytes;
+  ring_[end_ & (ring_.size() - 1)] =
+      Entry{std::move(boxcar), mtrs, now, bytes_before, std::move(sent)};
   ++end_;
+}
+
+void BoxcarQueue::ShortenLast() {
+  INVARIANT(!empty());
+  Entry& last = ring_[(end_ - 1) & (ring_.size() - 1)];
+  last.sent = Shorten(last.boxcar);
 }
 
 void BoxcarQueue::MtrEnded() {

@@ -27,6 +27,7 @@ class BoxcarQueue {
     size_t mtrs = 0;  // whose last record in this PG it carries
     Instant sealed_at;
     uint64_t bytes_before = 0;  // of all boxcars with a lower number, dropped ones included
+    BytesRef sent;              // the boxcar's bytes, or their short form; limits count the former
 
     Lsn first_lsn() const { return boxcar.header.first_lsn; }
     Lsn last_lsn() const { return boxcar.header.last_lsn; }
@@ -49,6 +50,8 @@ class BoxcarQueue {
   void Push(Boxcar boxcar, size_t mtrs, Instant now);
   // One more MTR ends in the last boxcar. REQUIRES: not empty.
   void MtrEnded();
+  // The last boxcar travels in its short form, where that pays. REQUIRES: not empty.
+  void ShortenLast();
   // Boxcars up to `pgcl` have their write quorum.
   void PgclMoved(Lsn pgcl);
   // REQUIRES: front() < quorum().

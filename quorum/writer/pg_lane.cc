@@ -7,6 +7,7 @@
 
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "quorum/log/compressed_payload.h"
 
 namespace hexad::quorum {
 namespace {
@@ -42,6 +43,8 @@ PgLane::PgLane(const WriterOptions& options, LaneStart start)
 
 void PgLane::Add(RecordView record, LaneTurn& turn) {
   INVARIANT(record.lsn > last_lsn_);
+  PayloadBuffer compressed;
+  if (options_.packs_log) record = Compress(record, compressed);
   if (!open_.empty() && !open_.Fits(record.payload.size())) Seal(turn);
   record.pg_prev = last_lsn_;
   open_.Add(record);
@@ -62,6 +65,7 @@ void PgLane::MtrAdded() {
 void PgLane::Seal(LaneTurn& turn) {
   if (!queue_.in_flight()) resend_at_ = Instant::Never();
   queue_.Push(open_.Seal(turn.vdl, turn.pgmrpl), std::exchange(open_mtrs_, 0), turn.now);
+  if (options_.packs_log) queue_.ShortenLast();
   pacer_.Left();
   told_ = turn.vdl;
   announce_at_ = Instant::Never();
@@ -81,9 +85,8 @@ void PgLane::Pump(MemberStream& member, LaneTurn& turn) {
 
 void PgLane::SendNext(MemberStream& member, LaneTurn& turn) {
   INVARIANT(member.begun() && member.trusted() && !member.fenced());
-  const Boxcar& boxcar = queue_[member.next].boxcar;
-  turn.out.emplace_back(
-      Send{member.node, Append{start_.envelope, turn.vdl, turn.pgmrpl, boxcar.bytes}});
+  const BytesRef& boxcar = queue_[member.next].sent;
+  turn.out.emplace_back(Send{member.node, Append{start_.envelope, turn.vdl, turn.pgmrpl, boxcar}});
   ++member.next;
   resend_at_ = std::min(resend_at_, turn.now + options_.resend_after);
 }

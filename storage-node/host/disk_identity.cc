@@ -13,7 +13,11 @@ namespace hexad::storage_node {
 namespace {
 
 // format:1, incarnation:8, length:1 node, length:1 az
-constexpr uint8_t kFormat = 1;
+//
+// The format is that of the whole folder. Format 2 may hold compressed payloads and short boxcars, which
+// a program of format 1 would take for damage.
+constexpr uint8_t kFirstFormat = 1;
+constexpr uint8_t kFormat = 2;
 constexpr char kDiskKey[] = "h/disk";
 
 std::string Encode(const DiskIdentity& identity) {
@@ -30,7 +34,7 @@ std::string Encode(const DiskIdentity& identity) {
 absl::StatusOr<DiskIdentity> Decode(std::string_view bytes) {
   ByteReader reader(bytes);
   const auto format = reader.Int<uint8_t>();
-  if (reader.ok() && format != kFormat) {
+  if (reader.ok() && (format < kFirstFormat || format > kFormat)) {
     return absl::FailedPreconditionError(
         absl::StrCat("the data folder has format ", format, ", this program knows ", kFormat));
   }
@@ -42,6 +46,12 @@ absl::StatusOr<DiskIdentity> Decode(std::string_view bytes) {
     return absl::DataLossError("the data folder's identity is damaged");
   }
   return identity;
+}
+
+absl::Status WriteIdentity(SegmentStore& store, const DiskIdentity& identity) {
+  StoreBatch batch;
+  batch.ops.push_back(PutMeta{kDiskKey, Encode(identity)});
+  return store.Write({&batch}, Durability::kSynced);
 }
 
 }  // namespace
@@ -59,9 +69,7 @@ absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, 
   if (!found.has_value()) {
     if (anything) return absl::DataLossError("the data folder has lost its identity");
     DiskIdentity fresh{node, az, fresh_incarnation};
-    StoreBatch batch;
-    batch.ops.push_back(PutMeta{kDiskKey, Encode(fresh)});
-    if (auto written = store.Write({&batch}, Durability::kSynced); !written.ok()) return written;
+    if (auto written = WriteIdentity(store, fresh); !written.ok()) return written;
     return fresh;
   }
   auto identity = Decode(*found);
@@ -72,6 +80,8 @@ absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, 
                      identity->az.value(), ", not to ", node.value(), " of AZ ", az.value(),
                      "; name another --data folder"));
   }
+  if (*found == Encode(*identity)) return identity;
+  if (auto noted = WriteIdentity(store, *identity); !noted.ok()) return noted;
   return identity;
 }
 

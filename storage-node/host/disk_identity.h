@@ -21,7 +21,8 @@ struct DiskIdentity {
 
 // The identity on the disk; on a fresh one, it is made (`fresh_incarnation`, not 0) and synced
 // first. FAILED_PRECONDITION: the disk belongs to another node or AZ. DATA_LOSS: it holds segments
-// but no identity, or a damaged one.
+// but no identity, or a damaged one. A folder of an earlier format gets today's number, so that earlier
+// programs refuse it from now on.
 absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, const AzId& az,
                                        Incarnation fresh_incarnation);
 

@@ -8,6 +8,7 @@
 #include "quorum/base/check.h"
 #include "quorum/base/checksum.h"
 #include "quorum/log/boxcar.h"
+#include "quorum/log/short_boxcar.h"
 
 namespace hexad::quorum {
 namespace {
@@ -21,6 +22,7 @@ void Fuzz(std::string bytes) {
   RecordView record;
   while (cursor.Next(record)) builder.Add(record);
   INVARIANT(builder.Seal(header.vdl, header.pgmrpl).bytes == boxcar->bytes);
+  INVARIANT(DecodeBoxcar(Shorten(*boxcar)).value().bytes == boxcar->bytes);
 
   if (!CheckPayloads(*boxcar, kMinPageSize, PageNo(0), 1u << 20).ok()) return;
   std::string page(kMinPageSize, 'p');
@@ -30,6 +32,7 @@ void Fuzz(std::string bytes) {
 
 // Mends the outer fields, and each record's epoch and pg_prev, as far as the records' lengths lead.
 void Mend(std::string& bytes) {
+  if (IsShortBoxcar(bytes)) bytes = PlainOfShort(bytes).value_or("");
   if (bytes.size() < kBoxcarHeaderBytes + kRecordHeaderBytes) return;
   char* const base = bytes.data();
   uint32_t count = 0;

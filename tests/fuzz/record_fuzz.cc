@@ -38,6 +38,8 @@ void Fuzz(std::string_view bytes) {
     delta.kind = kind;
     ApplyIfSound(delta);
   }
+  delta.is_compressed = true;
+  if (bytes.size() <= kMaxPayloadBytes) ApplyIfSound(delta);
 
   DeltaReader reader(bytes);
   DeltaRange range;

@@ -88,6 +88,7 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenForWriting(Cluster& cluster, const O
   }
   OpenOptions options;
   options.automatic = !spec.force;
+  options.writer.packs_log = true;
   // The boxcar after a pause tells the nodes the VDL: no message of its own is needed during one.
   if (spec.pauses_syncs)
     options.writer.announce_after = options.writer.announce_after + SyncPause::kLongest;

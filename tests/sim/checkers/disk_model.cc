@@ -13,6 +13,18 @@ namespace hexad::sim {
 
 using storage_node::MetaKind;
 
+namespace {
+
+// One node may have the short form from the writer, and another the plain form from a peer.
+bool IsSameBoxcar(const BytesRef& a, const BytesRef& b) {
+  if (a.view().data() == b.view().data() || a == b) return true;
+  const auto plain_a = quorum::DecodeBoxcar(a);
+  const auto plain_b = quorum::DecodeBoxcar(b);
+  return plain_a.ok() && plain_b.ok() && plain_a->bytes == plain_b->bytes;
+}
+
+}  // namespace
+
 // ---- events -------------------------------------------------------------------------------------
 
 void DiskModel::See(const Event& event) {
@@ -41,9 +53,7 @@ void DiskModel::OnPut(NodeIndex node, PgId pg, Lsn first, const BytesRef& bytes)
   PgLog& log = logs_[pg];
   const auto known = log.by_first.find(first);
   if (known != log.by_first.end()) {
-    const std::string_view kept = known->second.bytes.view();
-    const bool same = kept.data() == bytes.view().data() || kept == bytes.view();
-    if (!same && contradiction_.empty()) {
+    if (!IsSameBoxcar(known->second.bytes, bytes) && contradiction_.empty()) {
       contradiction_ = absl::StrCat("n", node + 1, " stored another boxcar at LSN ", first.value(),
                                     " of PG ", pg.value());
     }

@@ -103,7 +103,7 @@ TEST(Record, RefusesAndNamesTheField) {
   EXPECT_EQ(Refusal(WithField<uint8_t>(good, 44, 0)), "record 40: unknown kind");
   EXPECT_EQ(Refusal(WithField<uint8_t>(good, 44, 7)), "record 40: unknown kind");
   EXPECT_EQ(Refusal(WithField<uint8_t>(good, 45, 4)), "record 40: unknown flags");
-  EXPECT_EQ(Refusal(WithField<uint8_t>(good, 46, 1)), "record 40: reserved bytes not zero");
+  EXPECT_EQ(Refusal(WithField<uint8_t>(good, 46, 2)), "record 40: unknown compression");
   EXPECT_EQ(Refusal(WithField<uint8_t>(good, 47, 1)), "record 40: reserved bytes not zero");
   EXPECT_EQ(Refusal(WithField<int64_t>(good, 48, 1)), "record 40: commit time without CPL");
   EXPECT_EQ(Refusal(WithField<uint8_t>(WithField<int64_t>(good, 48, 1), 45, RecordFlags::kCpl)),
