@@ -28,7 +28,7 @@ void PageCache::Insert(PageNo page, const CachedPage& read, Lsn read_at) {
   INVARIANT(read_at <= vdl_);
   const size_t index = Place(page, read.page_lsn);
   const std::span<char> image = images_.At(index);
-  std::ranges::copy(read.image, image.begin());
+  read.image.copy(image.data(), image.size());  // GCC 12's ranges::copy goes byte by byte
   Lsn& page_lsn = frames_[index].content.page_lsn;
   for (const PendingTruncate& truncate : truncates_) {
     if (truncate.lsn <= read_at || page < truncate.from) continue;
@@ -158,7 +158,7 @@ void PageCache::DropUnusedFrames() {
     const size_t to = free_.back();
     free_.pop_back();
     const std::span<char> image = images_.At(to);
-    std::ranges::copy(images_.At(from), image.begin());
+    frames_[from].content.image.copy(image.data(), image.size());
     frames_[to] = frames_[from];
     frames_[to].content.image = {image.data(), image.size()};
     frame_of_[frames_[to].page] = to;

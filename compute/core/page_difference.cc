@@ -1,5 +1,6 @@
 #include "compute/core/page_difference.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <cstring>
@@ -37,18 +38,22 @@ size_t NextDifference(std::string_view before, std::string_view after, size_t at
   return at;
 }
 
+// A range bridges equal bytes that are no more than a range's header. So it goes on if the byte behind
+// such a gap differs, and most of its bytes are never compared.
+size_t EndOfRange(std::string_view before, std::string_view after, size_t first) {
+  for (size_t end = first + 1;;) {
+    size_t next = std::min(end + quorum::kDeltaRangeHeaderBytes + 1, after.size());
+    while (next > end && before[next - 1] == after[next - 1]) --next;
+    if (next == end) return end;
+    end = next;
+  }
+}
+
 std::vector<Range> RangesThatDiffer(std::string_view before, std::string_view after) {
   std::vector<Range> ranges;
   for (size_t at = NextDifference(before, after, 0); at < after.size();
-       at = NextDifference(before, after, at)) {
-    size_t end = at + 1;
-    while (end < after.size() && before[end] != after[end]) ++end;
-    if (!ranges.empty() && at - ranges.back().end <= quorum::kDeltaRangeHeaderBytes) {
-      ranges.back().end = end;
-    } else {
-      ranges.push_back({at, end});
-    }
-    at = end;
+       at = NextDifference(before, after, ranges.back().end)) {
+    ranges.push_back({at, EndOfRange(before, after, at)});
   }
   return ranges;
 }
@@ -71,9 +76,11 @@ Difference Compare(std::string_view before, std::string_view after) {
   Difference difference{RangesThatDiffer(before, after)};
   const size_t bytes = LogOf(difference.ranges);
   if (bytes <= after.size() / 8) return difference;
-  std::vector<Range> filled = RangesThatDiffer({kZeros.data(), after.size()}, after);
-  // Bytes that only moved cost nothing on the page as it was (RedoGenerator): so by half at least.
-  if (LogOf(filled) < bytes / 2) return {std::move(filled), true, false};
+  if (const std::string_view zeros(kZeros.data(), after.size()); before != zeros) {
+    std::vector<Range> filled = RangesThatDiffer(zeros, after);
+    // Bytes that only moved cost nothing on the page as it was (RedoGenerator): so by half at least.
+    if (LogOf(filled) < bytes / 2) return {std::move(filled), true, false};
+  }
   difference.image = bytes > after.size() / 2;
   return difference;
 }

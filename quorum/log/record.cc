@@ -159,7 +159,7 @@ void ApplyRecord(const RecordView& record, std::span<char> page) {
   switch (record.kind) {
     case RecordKind::kPageImage:
       INVARIANT(record.payload.size() == page.size());
-      std::ranges::copy(record.payload, page.begin());
+      record.payload.copy(page.data(), page.size());
       return;
     case RecordKind::kDelta:
       return ApplyRanges(record.payload, page);
