@@ -187,6 +187,8 @@ class Volume {
     }
     std::move(done)(std::move(read));
   }
+  // A hint that the caller needs these pages no more: they leave the cache if they are durable.
+  virtual void Uncache(const std::vector<PageNo>& /*pages*/) {}
 
   // What the end of the last handle does, at once and for all handles: commits that wait become
   // COMMIT_UNKNOWN, calls that are held back end, later ones say that it is not open. Idempotent.

@@ -112,6 +112,11 @@ void PageCache::Unpin(PageNo page) {
   if (--frames_[at->second].pins == 0) nothing_to_evict_ = false;
 }
 
+void PageCache::Uncache(PageNo page) {
+  const auto at = frame_of_.find(page);
+  if (at != frame_of_.end() && MayLeave(frames_[at->second])) Free(at->second);
+}
+
 void PageCache::VdlMoved(Lsn vdl) {
   INVARIANT(vdl >= vdl_);
   vdl_ = vdl;
@@ -175,12 +180,16 @@ bool PageCache::EvictOne() {
     if (!frame.occupied || !MayLeave(frame)) continue;
     if (std::exchange(frame.used, false)) continue;
     INVARIANT(frame.content.page_lsn <= vdl_);
-    frame_of_.erase(frame.page);
-    frame = Frame{};
-    free_.push_back(index);
+    Free(index);
     return true;
   }
   return false;
+}
+
+void PageCache::Free(size_t index) {
+  frame_of_.erase(frames_[index].page);
+  frames_[index] = Frame{};
+  free_.push_back(index);
 }
 
 void PageCache::CheckInvariants() const {

@@ -75,6 +75,8 @@ class PageCache {
   // A pinned page stays, whatever its LSN. Counted. REQUIRES: cached.
   void Pin(PageNo page);
   void Unpin(PageNo page);
+  // The page leaves now, if it is cached and may leave.
+  void Uncache(PageNo page);
 
   void VdlMoved(Lsn vdl);
   // No read from storage at or below `read_at` is under way any more: older truncates are
@@ -117,6 +119,7 @@ class PageCache {
   // What the cache had beyond its bound.
   void DropUnusedFrames();
   bool EvictOne();
+  void Free(size_t index);
   void Truncate(PageNo from, Lsn lsn);
 
   uint32_t page_size_;

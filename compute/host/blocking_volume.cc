@@ -229,6 +229,14 @@ void BlockingVolume::ReadPages(const std::vector<PageNo>& pages, Lsn read_point,
   if (!alive) reading->done(std::move(reading->read));
 }
 
+void BlockingVolume::Uncache(const std::vector<PageNo>& pages) {
+  Visit([&](PagedVolume& volume, Instant, PagedVolume::Effects&) {
+    PageCache* cache = volume.pages().cache();
+    if (cache == nullptr) return;
+    for (const PageNo page : pages) cache->Uncache(page);
+  });
+}
+
 // ---- how it is ----------------------------------------------------------------------------------
 
 // For messages.

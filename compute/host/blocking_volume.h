@@ -37,6 +37,7 @@ class BlockingVolume : public Volume,
   absl::StatusOr<PageSnapshot> ReadPage(PageNo page, Lsn read_point) override;
   absl::StatusOr<PageSnapshot> ReadNewest(PageNo page) override;
   void ReadPages(const std::vector<PageNo>& pages, Lsn read_point, PagesCallback done) override;
+  void Uncache(const std::vector<PageNo>& pages) override;
   absl::Status SetRetention(const quorum::Retention& retention) override;
   Lsn vdl() const override;
   bool IsDurable(Lsn lsn) const override;

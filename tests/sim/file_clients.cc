@@ -166,7 +166,8 @@ void FileClients::Read() {
     if (!folder.ok()) return {folder.error};
     const auto found = files.Find(folder.value.ino, where.at.name);
     if (!found.ok()) return {found.error};
-    auto bytes = files.Read(found.value.ino, where.offset, where.size);
+    auto bytes = where.pattern % 2 == 0 ? files.Read(found.value.ino, where.offset, where.size)
+                                        : files.ReadOnce(found.value.ino, where.offset, where.size);
     if (bytes.ok()) {
       tell_(FileRead{mount_, done_, found.value.ino, where.offset, where.size, &bytes.value});
     }

@@ -212,6 +212,7 @@ SimOptions DrawFileOptions(uint64_t seed) {
   files.flush_bytes = draws.Between(4 << 10, 128 << 10);
   files.most_bytes = files.flush_bytes * draws.Between(1, 6);
   files.flush_after = draws.Micros(20'000, 1'500'000);
+  options.writer.packs_log = !draws.OneIn(3);
   return options;
 }
 

@@ -83,6 +83,7 @@ std::string FileBytes::Read(uint64_t offset, size_t size) {
       const uint64_t length = std::min(page_size_ - from, until - offset);
       is_all_here &= turn_.IsHere(at);
       if (is_all_here) bytes.append(*turn_.Read(at), from, length);
+      if (length == page_size_) read_whole_.push_back(at);
       offset += length;
     }
   }

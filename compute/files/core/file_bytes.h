@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "compute/files/core/extents.h"
 #include "compute/files/core/inodes.h"
@@ -19,6 +20,8 @@ class FileBytes {
   FileBytes(Tree& tree, Room& room, Ino ino, Inode& inode);
 
   std::string Read(uint64_t offset, size_t size);
+  // The pages of the volume that Read has covered from their first byte to their last.
+  const std::vector<PageNo>& read_whole() const { return read_whole_; }
   void Write(uint64_t offset, std::string_view bytes);
   // REQUIRES: offset <= end. What lies behind the file's end counts as written over.
   void Zero(uint64_t offset, uint64_t end);
@@ -48,6 +51,7 @@ class FileBytes {
   Inode& inode_;
   Extents extents_;
   const uint64_t page_size_;
+  std::vector<PageNo> read_whole_;
 };
 
 }  // namespace hexad::compute::files

@@ -88,7 +88,7 @@ void FileSystem::Format(Operation& operation, FileTime now) {
   operation.inodes.Store(kRoot, root);
 }
 
-void FileSystem::Trim() { store_.Trim(); }
+std::vector<PageNo> FileSystem::Trim() { return store_.Trim(); }
 
 std::vector<WantedPage> FileSystem::TakeWanted() { return store_.TakeWanted(); }
 

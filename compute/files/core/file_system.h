@@ -40,13 +40,16 @@ class FileSystem {
 
   // Pages that operations wanted and nobody has been told of.
   std::vector<WantedPage> TakeWanted();
+  // After kWantsPages: the operation need not be tried again while this page IsWanted.
+  PageNo last_wanted() const { return store_.last_wanted(); }
+  bool IsWanted(PageNo page) const { return store_.IsWanted(page); }
   // Their newest images. A page that changed here meanwhile is left as it is. An empty image: it could
   // not be read, and the next operation that needs it wants it again.
   void Give(const WantedPage& wanted, std::string image);
   // Drops pages beyond the cache's bound. To be called when a request has its answer: nothing else
   // drops any, so that several operations that are called again together find all their pages in the
-  // end.
-  void Trim();
+  // end. Returns the pages that it has dropped after ReadOnce.
+  std::vector<PageNo> Trim();
 
   Answer<Attributes> Find(Ino folder, std::string_view name);
   Answer<Attributes> Describe(Ino file);
@@ -63,6 +66,8 @@ class FileSystem {
   Answer<std::vector<Entry>> List(Ino folder, uint64_t after, size_t most);
 
   Answer<std::string> Read(Ino file, uint64_t offset, size_t size);
+  // For a reader that keeps the bytes and changes none: the pages that it reads whole are not kept.
+  Answer<std::string> ReadOnce(Ino file, uint64_t offset, size_t size);
   Answer<Done> Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now);
   // Its size becomes at least so many bytes. Takes no pages: what nobody wrote is zeros.
   Answer<Done> Reserve(Ino file, uint64_t size, FileTime now);

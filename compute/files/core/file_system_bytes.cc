@@ -54,6 +54,17 @@ Answer<std::string> FileSystem::Read(Ino file, uint64_t offset, size_t size) {
   return {End(operation), std::move(bytes)};
 }
 
+Answer<std::string> FileSystem::ReadOnce(Ino file, uint64_t offset, size_t size) {
+  Operation operation = Begin(Purpose::kRead);
+  Inode inode = LoadFile(operation, file);
+  FileBytes body(operation.tree, room_, file, inode);
+  std::string bytes = body.Read(offset, size);
+  const int error = End(operation);
+  if (error != 0) return {error};
+  for (const PageNo page : body.read_whole()) store_.Spend(page);
+  return {0, std::move(bytes)};
+}
+
 Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now) {
   if (bytes.empty()) return {};
   Operation operation = Begin(Purpose::kWrite);

@@ -32,8 +32,8 @@ PageImage* PageStore::Find(PageNo page) {
 }
 
 void PageStore::Want(PageNo page) {
-  const auto [asked, is_new] = asked_.try_emplace(page);
-  if (is_new) asked->second.ticket = ++last_ticket_;
+  last_wanted_ = page;
+  if (asked_.try_emplace(page, ++last_ticket_).second) untold_.insert(page);
 }
 
 size_t PageStore::WeightOf(const Frame& frame) const {
@@ -42,6 +42,7 @@ size_t PageStore::WeightOf(const Frame& frame) const {
 
 void PageStore::Put(PageNo page, PageImage image, bool is_new) {
   asked_.erase(page);  // an answer that is on its way is older than this
+  untold_.erase(page);
   const auto [found, is_absent] = frames_.try_emplace(page);
   Frame& frame = found->second;
   INVARIANT(!is_absent || is_new);
@@ -67,11 +68,20 @@ size_t PageStore::clean_bytes() const {
   return (clean_nodes_.size() + clean_others_.size()) * page_size_;
 }
 
-void PageStore::Trim() {
+std::vector<PageNo> PageStore::Trim() {
+  std::vector<PageNo> dropped;
+  for (const PageNo page : std::exchange(spent_, {})) {
+    const auto found = frames_.find(page);
+    if (found == frames_.end() || found->second.clean == nullptr) continue;
+    found->second.clean->erase(found->second.place);
+    frames_.erase(found);
+    dropped.push_back(page);
+  }
   while (clean_bytes() > cache_bytes_) {
     const bool has_many_others = clean_others_.size() * page_size_ > cache_bytes_ / 4;
     DropLast(has_many_others || clean_nodes_.empty() ? clean_others_ : clean_nodes_);
   }
+  return dropped;
 }
 
 void PageStore::DropLast(Places& places) {
@@ -81,15 +91,13 @@ void PageStore::DropLast(Places& places) {
 
 std::vector<WantedPage> PageStore::TakeWanted() {
   std::vector<WantedPage> wanted;
-  for (auto& [page, asked] : asked_) {
-    if (!std::exchange(asked.is_told, true)) wanted.push_back({page, asked.ticket});
-  }
+  for (const PageNo page : std::exchange(untold_, {})) wanted.push_back({page, asked_.at(page)});
   return wanted;
 }
 
 void PageStore::Give(const WantedPage& wanted, std::string image) {
   const auto asked = asked_.find(wanted.page);
-  if (asked == asked_.end() || asked->second.ticket != wanted.ticket) return;
+  if (asked == asked_.end() || asked->second != wanted.ticket) return;
   asked_.erase(asked);
   if (image.size() != page_size_) return;  // it could not be read: who needs it asks again
   const auto [found, is_absent] = frames_.try_emplace(wanted.page);

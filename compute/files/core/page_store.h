@@ -12,6 +12,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -42,9 +43,14 @@ class PageStore {
   // REQUIRES: it is here or new.
   void Put(PageNo page, PageImage image, bool is_new);
   // Drops what is too much. Between two calls nothing is dropped.
-  void Trim();
+  // Returns the spent pages that it has dropped.
+  std::vector<PageNo> Trim();
+  // The reader keeps this page itself: the next Trim drops it, if it is clean.
+  void Spend(PageNo page) { spent_.push_back(page); }
 
   std::vector<WantedPage> TakeWanted();
+  PageNo last_wanted() const { return last_wanted_; }
+  bool IsWanted(PageNo page) const { return asked_.contains(page); }
   void Give(const WantedPage& wanted, std::string image);
 
   bool TakeChanges(Mtr& mtr);
@@ -61,10 +67,6 @@ class PageStore {
     uint64_t taken_by = 0;                      // the number of the last MTR that has it
     Places* clean = nullptr;                    // the list that it stands in
     Places::iterator place;
-  };
-  struct Asked {
-    uint64_t ticket = 0;
-    bool is_told = false;
   };
 
   size_t WeightOf(const Frame& frame) const;
@@ -84,7 +86,11 @@ class PageStore {
   uint64_t mtrs_taken_ = 0;
   uint64_t mtrs_ordered_ = 0;
 
-  std::map<PageNo, Asked> asked_;
+  std::vector<PageNo> spent_;
+
+  std::map<PageNo, uint64_t> asked_;  // with their tickets
+  std::set<PageNo> untold_;           // of those
+  PageNo last_wanted_;
   uint64_t last_ticket_ = 0;
 };
 

@@ -86,7 +86,9 @@ void MountedFiles::Fetched(const std::vector<WantedPage>& wanted,
       }
     }
     if (failed.ok()) {
-      again.swap(for_pages_);
+      for (auto& waiting : std::exchange(for_pages_, {})) {
+        (state_.files.IsWanted(waiting->page) ? for_pages_ : again).push_back(std::move(waiting));
+      }
       if (std::exchange(said_unreadable_, false)) spdlog::info("pages can be read again");
     } else if (fatal.ok()) {
       if (!std::exchange(said_unreadable_, true)) {

@@ -128,6 +128,7 @@ class MountedFiles {
    public:
     virtual ~Waiting() = default;
     virtual void TryAgain() = 0;
+    PageNo page;  // in for_pages_: one of those that it waits for
   };
   using WaitingList = std::vector<std::unique_ptr<Waiting>>;
 
@@ -173,19 +174,21 @@ class MountedFiles {
     if (part != nullptr && !waits) Note(*part, is_rest, answer.error);
     if (waits || answer.error == kWantsPages) {
       if constexpr (requires { attempt.Keep(); }) attempt.Keep();
-      (waits ? for_room_ : for_pages_)
-          .push_back(std::make_unique<WaitingFor<Attempt, Reply>>(
-              *this, changes, std::move(attempt), std::move(reply)));
+      auto waiting = std::make_unique<WaitingFor<Attempt, Reply>>(
+          *this, changes, std::move(attempt), std::move(reply));
+      waiting->page = state_.files.last_wanted();
+      (waits ? for_room_ : for_pages_).push_back(std::move(waiting));
       std::vector<WantedPage> wanted;
       if (!waits) wanted = state_.files.TakeWanted();
       lock.Release();
       if (order) OrderNext();
       return Fetch(std::move(wanted));
     }
-    state_.files.Trim();
+    const std::vector<PageNo> spent = state_.files.Trim();
     if (changes) order = Depart(Now()) || order;
     lock.Release();
     if (order) OrderNext();  // first: somebody may wait for it, and a reply may take its time
+    if (!spent.empty()) volume_->Uncache(spent);
     reply(std::move(answer));
   }
 
@@ -226,8 +229,8 @@ class MountedFiles {
   MountState state_ ABSL_GUARDED_BY(mutex_);
   bool is_over_ ABSL_GUARDED_BY(mutex_) = false;
   bool refuses_changes_ ABSL_GUARDED_BY(mutex_) = false;
-  std::atomic<bool> has_parts_{false};             // state_.parts is not empty
-  WaitingList for_pages_ ABSL_GUARDED_BY(mutex_);  // tried again whenever pages come
+  std::atomic<bool> has_parts_{false};  // state_.parts is not empty
+  WaitingList for_pages_ ABSL_GUARDED_BY(mutex_);
   WaitingList for_room_ ABSL_GUARDED_BY(mutex_);
   bool is_held_ ABSL_GUARDED_BY(mutex_) = false;  // a window is due, and a write() is not whole
 
