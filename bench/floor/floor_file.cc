@@ -64,7 +64,7 @@ struct CoveredFile {
   size_t changed = 0;     // bytes, since the last sync
   WaitingSyncs syncs;
   FloorStreams* streams = nullptr;
-  std::optional<SyncPause> pause;
+  SyncPause* pause = nullptr;
 
   static CoveredFile& Of(fuse_req_t request) {
     return *static_cast<CoveredFile*>(fuse_req_userdata(request));
@@ -132,7 +132,7 @@ fuse_lowlevel_ops FileOperations() {
       file.syncs.Add(std::move(synced));
       file.streams->Send();
     };
-    if (!file.pause.has_value()) return sync(answer);
+    if (file.pause == nullptr) return sync(answer);
     file.pause->Run(fuse_req_ctx(request)->pid, sync, answer);
   };
   return ops;
@@ -165,7 +165,6 @@ Session NewSession(CoveredFile& file) {
 absl::Status ServeFloorFile(const std::vector<std::string>& addresses, const std::string& file,
                             bool pauses_syncs) {
   CoveredFile covered;
-  if (pauses_syncs) covered.pause.emplace(SyncPause::ThisMachine());
   if (absl::Status mapped = MapFile(file, covered); !mapped.ok()) return mapped;
   const absl::Cleanup unmapped = [&covered] { munmap(covered.bytes.data(), covered.bytes.size()); };
   const Session session = NewSession(covered);
@@ -177,6 +176,12 @@ absl::Status ServeFloorFile(const std::vector<std::string>& addresses, const std
     fuse_remove_signal_handlers(session.get());
   };
   MaskStopSignals(SIG_BLOCK);
+  std::optional<SyncPause> pause;
+  if (pauses_syncs) {
+    auto machine = SyncPause::ThisMachine();
+    if (!machine.ok()) return machine.status();
+    covered.pause = &pause.emplace(*std::move(machine));
+  }
   FloorStreams streams(addresses, 0,
                        [&covered](const FloorProgress& now) { return covered.syncs.Answer(now); });
   covered.streams = &streams;

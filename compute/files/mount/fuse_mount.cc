@@ -6,6 +6,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdarg>
@@ -27,8 +28,14 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr char kDevice[] = "/dev/fuse";
-constexpr unsigned kThreads = 10;
+constexpr unsigned kMostThreads = 10;
 constexpr char kReadAheadKib[] = "1024";
+
+// No request makes its thread wait. Further threads only take turns with cold caches, unless there are
+// processors for them beside those of the program that asks.
+unsigned RequestThreads() {
+  return std::clamp(std::thread::hardware_concurrency() / 2, 1U, kMostThreads);
+}
 
 // libfuse tells why something failed by its log alone.
 absl::Mutex last_message_mutex;
@@ -200,8 +207,8 @@ absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& pla
   mounted->loop_ = std::thread([session, ended = std::move(ended)] {
     fuse_loop_config* config = fuse_loop_cfg_create();
     fuse_loop_cfg_set_clone_fd(config, 1);
-    fuse_loop_cfg_set_max_threads(config, kThreads);
-    fuse_loop_cfg_set_idle_threads(config, kThreads);
+    fuse_loop_cfg_set_max_threads(config, RequestThreads());
+    fuse_loop_cfg_set_idle_threads(config, RequestThreads());
     fuse_session_loop_mt(session, config);
     fuse_loop_cfg_destroy(config);
     ended();

@@ -93,8 +93,10 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   options.most_pages = flags.most_pages;
   options.write_calls = WriteCallsOf;
   if (flags.open.pauses_syncs) {
+    auto machine = SyncPause::ThisMachine();
+    if (!machine.ok()) return {kFailed, machine.status()};
     options.run_sync =
-        std::bind_front(&SyncPause::Run, std::make_shared<SyncPause>(SyncPause::ThisMachine()));
+        std::bind_front(&SyncPause::Run, std::make_shared<SyncPause>(*std::move(machine)));
   }
   if (opened->view != nullptr) options.read_point = opened->view->read_point();
   auto* files = new MountedFiles(opened->volume, options, [events](const absl::Status& why) {

@@ -58,7 +58,7 @@ struct MountOptions {
   std::function<Instant()> clock = SteadyNow;  // the simulator has its own
   // As write_calls.h, for parts that come with a count.
   std::function<std::optional<uint64_t>(pid_t thread)> write_calls;
-  // As SyncPause::Run. It alone may make a thread wait, and gets no lock with it.
+  // As SyncPause::Run.
   std::function<void(pid_t thread, const SyncPause::Sync& sync, SyncPause::Synced answer)> run_sync;
 };
 
@@ -186,6 +186,7 @@ class MountedFiles {
     }
     const std::vector<PageNo> spent = state_.files.Trim();
     if (changes) order = Depart(Now()) || order;
+    if (order) order = !LeaveToTick();
     lock.Release();
     if (order) OrderNext();  // first: somebody may wait for it, and a reply may take its time
     if (!spent.empty()) volume_->Uncache(spent);
@@ -205,10 +206,14 @@ class MountedFiles {
   bool MustWait(pid_t thread, bool& order) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Tells state_.parts how the attempt has ended.
   void Note(const WritePart& part, bool is_rest, int error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Asks the kernel which write() calls have returned.
+  // Asks the kernel which write() calls have returned. Never on a thread that serves requests: the
+  // kernel answers only after the writer's exec(), which may itself wait for a request.
   void CountCalls() ABSL_LOCKS_EXCLUDED(mutex_);
   // Takes the window if it is time. True: an MTR is ready, and the caller is to call OrderNext.
   bool Depart(Instant now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Leaves the MTRs that Depart has made ready to Tick's thread, so that writers go on meanwhile. False
+  // if a sync waits for them, or no thread can be woken.
+  bool LeaveToTick() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void TakeWindow() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void OrderNext();
   // True: another MTR is to be ordered.

@@ -86,6 +86,14 @@ bool MountedFiles::Depart(Instant now) {
   return true;
 }
 
+bool MountedFiles::LeaveToTick() {
+  const auto is_awaited = [](const Taken& taken) { return !taken.syncs.empty(); };
+  if (!wake_ || !next_syncs_.empty() || std::ranges::any_of(line_, is_awaited)) return false;
+  is_ordering_ = false;
+  WakeBy(Instant());
+  return true;
+}
+
 void MountedFiles::TakeWindow() {
   const size_t bytes = state_.files.changed_bytes();
   Mtr mtr(volume_->page_size());
@@ -124,11 +132,11 @@ void MountedFiles::Sync(Synced done, pid_t thread) {
 }
 
 void MountedFiles::StartSync(Synced done) {
-  CountCalls();
   absl::ReleasableMutexLock lock(&mutex_);
   if (!is_over_ && state_.files.changed_bytes() > 0) {
     next_syncs_.push_back(std::move(done));
     const bool order = Depart(Now());
+    if (is_held_) WakeBy(Instant());  // Tick counts the calls
     lock.Release();
     if (order) OrderNext();
     return;

@@ -5,13 +5,10 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
-#include <future>
-#include <memory>
-#include <thread>
 
 #include "absl/strings/numbers.h"
-#include "compute/files/mount/mounted_files.h"
+#include "compute/io/clocks.h"
+#include "compute/io/timer_thread.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -35,13 +32,13 @@ int RunnableThreads() {
 }  // namespace
 
 // Both numbers are of the whole machine, also in a container.
-SyncPause::Machine SyncPause::ThisMachine() {
-  return {.processors = std::max(1, static_cast<int>(sysconf(_SC_NPROCESSORS_ONLN))),
-          .runnable = RunnableThreads,
-          .now = SteadyNow,
-          .sleep = [](Duration pause) {
-            std::this_thread::sleep_for(std::chrono::microseconds(pause.micros()));
-          }};
+absl::StatusOr<SyncPause::Machine> SyncPause::ThisMachine() {
+  auto timer = TimerThread::Start();
+  if (!timer.ok()) return timer.status();
+  return Machine{.processors = std::max(1, static_cast<int>(sysconf(_SC_NPROCESSORS_ONLN))),
+                 .runnable = RunnableThreads,
+                 .now = MonotonicNow,
+                 .at = std::bind_front(&TimerThread::At, *std::move(timer))};
 }
 
 bool SyncPause::IsCrowded() const {
@@ -52,11 +49,17 @@ void SyncPause::Run(pid_t thread, const Sync& sync, Synced answer) {
   if (thread == 0 || last_thread_.exchange(thread) == thread || is_pausing_.exchange(true)) {
     return sync(std::move(answer));
   }
-  const auto outcome = std::make_shared<std::promise<int>>();
-  sync([outcome](int error) { outcome->set_value(error); });
-  const int error = outcome->get_future().get();
-  const Instant until = machine_.now() + kLongest;
-  while (machine_.now() < until && IsCrowded()) machine_.sleep(kLookAtMachineEvery);
+  sync([this, answer = std::move(answer)](int error) {
+    Hold(machine_.now() + kLongest, error, answer);
+  });
+}
+
+void SyncPause::Hold(Instant until, int error, const Synced& answer) {
+  const Instant now = machine_.now();
+  if (now < until && IsCrowded()) {
+    return machine_.at(now + kLookAtMachineEvery,
+                       [this, until, error, answer] { Hold(until, error, answer); });
+  }
   is_pausing_ = false;
   answer(error);
 }

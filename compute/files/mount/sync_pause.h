@@ -10,20 +10,22 @@
 #include <functional>
 #include <utility>
 
+#include "absl/status/statusor.h"
 #include "quorum/base/instant.h"
 
 namespace hexad::compute::files {
 
-// Thread-safe.
+// Thread-safe. It must outlive the syncs that it starts.
 class SyncPause {
  public:
   struct Machine {
     int processors = 1;
     std::function<int()> runnable;  // threads that run or could; 0: not known
     std::function<Instant()> now;
-    std::function<void(Duration)> sleep;
+    std::function<void(Instant, std::function<void()>)> at;  // runs a task then
   };
-  static Machine ThisMachine();
+  // Fails if the process may open no more files.
+  static absl::StatusOr<Machine> ThisMachine();
 
   static constexpr Duration kLongest = Duration::Millis(10);
 
@@ -31,17 +33,17 @@ class SyncPause {
 
   using Synced = std::function<void(int error)>;
   using Sync = std::function<void(Synced)>;
-  // Starts `sync` and passes its outcome to `answer`. Blocks until then, unless the thread syncs
-  // alone or another caller is blocked here: those syncs get no pause. Neither does thread 0,
-  // the mount itself, which must be able to give up waiting.
+  // Starts `sync` and passes its outcome to `answer`; never blocks. There is no pause for a thread that
+  // syncs alone, beside another sync's pause, or for thread 0, the mount itself.
   void Run(pid_t thread, const Sync& sync, Synced answer);
 
  private:
   bool IsCrowded() const;
+  void Hold(Instant until, int error, const Synced& answer);
 
-  const Machine machine_;
   std::atomic<pid_t> last_thread_ = 0;
   std::atomic<bool> is_pausing_ = false;
+  const Machine machine_;  // last: its tasks end before the members that they use
 };
 
 }  // namespace hexad::compute::files

@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include <cerrno>
-#include <chrono>
 #include <functional>
 #include <future>
 #include <utility>
@@ -36,10 +35,11 @@ class SyncPauseTest : public testing::Test {
   SyncPause pause_{{.processors = 2,
                     .runnable = [this] { return now_ < busy_until_ ? 20 : 6; },
                     .now = [this] { return now_; },
-                    .sleep =
-                        [this](Duration pause) {
-                          now_ = now_ + pause;
+                    .at =
+                        [this](Instant when, const std::function<void()>& task) {
+                          now_ = when;
                           if (while_asleep_) std::exchange(while_asleep_, nullptr)();
+                          task();
                         }}};
 };
 
@@ -67,26 +67,31 @@ TEST_F(SyncPauseTest, PassesAnErrorOn) { EXPECT_EQ(PauseOf(1, EIO), SyncPause::k
 
 TEST_F(SyncPauseTest, AnswersOnlyOnceTheSyncHasEnded) {
   busy_until_ = now_;
-  std::promise<SyncPause::Synced> started;
-  auto answered = std::async(std::launch::async, [&] {
-    int told = -1;
-    pause_.Run(
-        1, [&](SyncPause::Synced synced) { started.set_value(std::move(synced)); },
-        [&](int error) { told = error; });
-    return told;
-  });
-  const SyncPause::Synced synced = started.get_future().get();
-  EXPECT_EQ(answered.wait_for(std::chrono::milliseconds(50)), std::future_status::timeout);
-  synced(0);
-  EXPECT_EQ(answered.get(), 0);
+  SyncPause::Synced end_sync;
+  int told = -1;
+  pause_.Run(
+      1, [&](SyncPause::Synced synced) { end_sync = std::move(synced); },
+      [&](int error) { told = error; });
+  EXPECT_EQ(told, -1);
+  end_sync(0);
+  EXPECT_EQ(told, 0);
 }
 
-TEST_F(SyncPauseTest, NeverBlocksTheMountItself) {
+TEST_F(SyncPauseTest, SparesTheMountItself) {
   PauseOf(1);
   EXPECT_EQ(PauseOf(0), Duration());
 }
 
-TEST(ThisMachine, CountsTheThreadThatAsks) { EXPECT_GE(SyncPause::ThisMachine().runnable(), 1); }
+TEST(ThisMachine, CountsTheThreadThatAsks) { EXPECT_GE(SyncPause::ThisMachine()->runnable(), 1); }
+
+TEST(ThisMachine, RunsATaskAtItsTime) {
+  std::promise<Instant> ran;
+  const auto machine = SyncPause::ThisMachine();
+  ASSERT_TRUE(machine.ok());
+  const Instant when = machine->now() + Duration::Millis(2);
+  machine->at(when, [&] { ran.set_value(machine->now()); });
+  EXPECT_GE(ran.get_future().get(), when);
+}
 
 }  // namespace
 }  // namespace hexad::compute::files
