@@ -42,13 +42,16 @@ prepare() {
   as_user ln -sfn "$temporary" data/base/pgsql_tmp
 }
 
-# What a crash has left on a volume is durable: there is nothing to sync, file by file. Data without
-# checksums was made elsewhere, and the kernel may send its pages in parts.
+# What a crash has left on a volume is durable: there is nothing to sync, file by file. The replay asks for
+# as many pages at once as the mount takes. Data without checksums was made elsewhere, and the kernel may
+# send its pages in parts.
 serve() {
   if as_user env LC_ALL=C "$programs/pg_controldata" data | grep -q 'checksum version: *0$'; then
     set -- "$@" -c full_page_writes=on
   fi
-  if [ "${version%%.*}" -ge 14 ]; then set -- -c recovery_init_sync_method=syncfs "$@"; fi
+  if [ "${version%%.*}" -ge 14 ]; then
+    set -- -c recovery_init_sync_method=syncfs -c maintenance_io_concurrency=64 "$@"
+  fi
   give_way
   become "$programs/postgres" -D "$PWD/data" "$@"
 }
