@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "quorum/log/compressed_payload.h"
 
 namespace hexad::storage_node {
 
@@ -48,6 +49,11 @@ absl::Status PageChain::Apply(std::string_view encoded) {
 
 absl::Status PageChain::Apply(const RecordView& record) {
   if (record.lsn <= at_) return absl::OkStatus();  // in an image or a run already
+  if (record
+          .is_compressed) {  // expanded once, for its check and its effect; CheckPayload names a fault
+    quorum::PayloadBuffer buffer;
+    if (const auto plain = quorum::Expand(record, buffer)) return Apply(*plain);
+  }
   const bool begins = record.kind == quorum::RecordKind::kNewPage ||
                       (at_.IsNone() && record.page_prev <= truncated_at_);
   if (!begins && record.page_prev != at_) {

@@ -102,7 +102,8 @@ void PageStore::Give(const WantedPage& wanted, std::string image) {
   if (image.size() != page_size_) return;  // it could not be read: who needs it asks again
   const auto [found, is_absent] = frames_.try_emplace(wanted.page);
   INVARIANT(is_absent);
-  found->second.now.bytes = std::make_shared<const std::string>(std::move(image));
+  found->second.now.bytes =
+      image == *zeros_ ? zeros_ : std::make_shared<const std::string>(std::move(image));
   MakeClean(wanted.page, found->second);
 }
 
