@@ -19,6 +19,10 @@ inline quorum::Refused Refusal(const quorum::Envelope& from, quorum::RefusalReas
   return refused;
 }
 
+inline quorum::Refused Busy(const quorum::Envelope& from) {
+  return Refusal(from, quorum::RefusalReason::kOverloaded, "too many reads wait; ask again");
+}
+
 // After the store has failed: ask again, or ask another segment.
 inline quorum::Refused CannotServe(const quorum::Envelope& from, const absl::Status& failure) {
   using Reason = quorum::RefusalReason;

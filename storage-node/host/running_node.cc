@@ -147,6 +147,7 @@ absl::Status RunningNode::Serve() {
                              metrics_,
                              stopping_,
                              [this](const absl::Status& status) { FailStop(status); }};
+  reads_ = std::make_unique<ReadWork>(site, *work_);
   scrub_ = std::make_unique<ScrubWork>(site);
   fills_ = std::make_unique<FillWork>(site);
   RpcServer::Handler& handler = *this;

@@ -16,6 +16,7 @@
 #include "storage-node/host/node_driver.h"
 #include "storage-node/host/node_host.h"
 #include "storage-node/host/node_metrics.h"
+#include "storage-node/host/read_work.h"
 #include "storage-node/host/scrub_work.h"
 #include "storage-node/host/work_threads.h"
 #include "storage-node/io/listener_watch.h"
@@ -56,7 +57,7 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   void DiskRefuses(const absl::Status& cause) override;
   [[noreturn]] void FailStop(const absl::Status& status) override;
 
-  void On(ServeRead serve);
+  void On(ServeRead serve) { reads_->On(std::move(serve)); }
   void On(ServeGossip serve);
   void On(ServeFetch serve);
   void On(ServeFind serve);
@@ -72,7 +73,6 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   // Work threads. AnswerOnStream: run(plan) is the answer, or why there is none.
   template <class Asked, class Run>
   void AnswerOnStream(Asked serve, Run run);
-  void CarryOutRead(const ServeRead& serve);
   void CarryOutGossip(const ServeGossip& serve);
   void CarryOutCoalesce(const Coalesce& coalesce);
   absl::StatusOr<quorum::LogPart> ReadLog(const LogPlan& plan);
@@ -91,6 +91,7 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   std::unique_ptr<PeerClient> peers_;
   std::unique_ptr<WorkThreads> work_;
   std::unique_ptr<WorkThreads> coalescer_;
+  std::unique_ptr<ReadWork> reads_;
   std::unique_ptr<ScrubWork> scrub_;
   std::unique_ptr<FillWork> fills_;
   std::unique_ptr<ListenerWatch> listener_watch_;

@@ -21,10 +21,6 @@ constexpr int kExitFailStop = 70;
 // A coalescing that failed is planned again at once; so long it waits first.
 constexpr std::chrono::seconds kCoalesceBackOff{1};
 
-quorum::Refused Busy(const quorum::Envelope& from) {
-  return Refusal(from, quorum::RefusalReason::kOverloaded, "too many reads wait; ask again");
-}
-
 void Describe(const SegmentDescription& segment, v1::SegmentDescription* out) {
   out->set_pg(segment.pg.value());
   out->set_timeline(segment.timeline.value());
@@ -146,40 +142,6 @@ void RunningNode::On(const Reply&) { InvariantFailed("Reply", __FILE__, __LINE__
 void RunningNode::On(const FormDone& done) {
   if (done.status.ok()) spdlog::info("{}: belongs to its cluster now", options_.node.value());
   router_->Done(done);
-}
-
-// ---- reads --------------------------------------------------------------------------------------
-
-void RunningNode::On(ServeRead serve) {
-  const CallId call = serve.call;
-  const quorum::Envelope envelope = serve.plan.envelope;
-  auto shared = std::make_shared<ServeRead>(std::move(serve));
-  if (!work_->Post([this, shared] { CarryOutRead(*shared); })) {
-    router_->Answer(call, proto::ReadAnswer(Busy(envelope)));
-  }
-}
-
-void RunningNode::CarryOutRead(const ServeRead& serve) {
-  auto page = RunRead(*store_, serve.plan);
-  // The coalescer may have merged away, while this read waited, what the plan was made for.
-  bool may_serve = false;
-  driver_->Look([&](const NodeCore& core, Instant) { may_serve = core.MayServe(serve.plan); });
-  if (!may_serve) {
-    router_->Answer(serve.call, proto::ReadAnswer(Refusal(serve.plan.envelope,
-                                                          quorum::RefusalReason::kOutOfRange,
-                                                          "below the GC floor by now")));
-    return;
-  }
-  if (!page.ok()) {
-    if (!IsPassing(page.status())) metrics_.damaged.Increment();
-    spdlog::error("{}: PG {:x}: page {} cannot be served: {}", options_.node.value(),
-                  serve.plan.envelope.pg.value(), serve.plan.page.value(),
-                  page.status().ToString());
-    router_->Answer(serve.call, proto::ReadAnswer(CannotServe(serve.plan.envelope, page.status())));
-    return;
-  }
-  metrics_.sent_page_bytes.Increment(static_cast<double>(page->page.size()));
-  router_->Answer(serve.call, proto::ReadAnswer(*std::move(page)));
 }
 
 // ---- log for peers and openings -----------------------------------------------------------------

@@ -115,6 +115,7 @@ struct LsnRange {
   Lsn first;
   Lsn last;
   bool Holds(TimelineId of, Lsn lsn) const { return timeline == of && first <= lsn && lsn <= last; }
+  friend bool operator==(const LsnRange&, const LsnRange&) = default;
 };
 
 struct PageVersion {

@@ -53,7 +53,7 @@ class SegmentStore {
     return std::move(ReadVersions(pg, std::span(&page, 1), visible).front());
   }
   // The same for each of some pages, which costs less in rising order than one by one. They are not
-  // kept in a cache if there are several: whoever reads so many is about to replace them.
+  // kept in a cache if there are several: a coalescing replaces them, and a scan moves on.
   virtual std::vector<Versions> ReadVersions(PgId pg, std::span<const PageNo> pages,
                                              const std::vector<LsnRange>& visible) const = 0;
 

@@ -207,9 +207,24 @@ absl::Status DropCleared(const SegmentStore& store, const CoalescePlan& plan, Pa
 }  // namespace
 
 absl::StatusOr<quorum::PageRead> RunRead(const SegmentStore& store, const ReadPlan& plan) {
-  const auto versions = store.ReadVersions(plan.envelope.pg, plan.page, plan.visible);
-  if (!versions.ok()) return versions.status();
-  return BuildPage(plan, *versions);
+  return std::move(RunReads(store, {&plan, 1}).front());
+}
+
+bool Continues(const ReadPlan& plan, const ReadPlan& next) {
+  return next.envelope.pg == plan.envelope.pg && next.page.value() == plan.page.value() + 1 &&
+         next.visible == plan.visible;
+}
+
+std::vector<absl::StatusOr<quorum::PageRead>> RunReads(const SegmentStore& store,
+                                                       std::span<const ReadPlan> plans) {
+  std::vector<PageNo> pages;
+  for (const ReadPlan& plan : plans) pages.push_back(plan.page);
+  const auto stored = store.ReadVersions(plans.front().envelope.pg, pages, plans.front().visible);
+  std::vector<absl::StatusOr<quorum::PageRead>> read;
+  for (size_t i = 0; i < plans.size(); ++i) {
+    read.push_back(stored[i].ok() ? BuildPage(plans[i], *stored[i]) : stored[i].status());
+  }
+  return read;
 }
 
 absl::StatusOr<LogRun> RunLog(const SegmentStore& store, const LogPlan& plan) {

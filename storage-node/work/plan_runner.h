@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -13,6 +14,11 @@ namespace hexad::storage_node {
 
 // The page as the plan asks. DATA_LOSS: bytes here fail their checksum, or the history has a hole.
 absl::StatusOr<quorum::PageRead> RunRead(const SegmentStore& store, const ReadPlan& plan);
+// `next` reads the page behind that of `plan`, on the same history.
+bool Continues(const ReadPlan& plan, const ReadPlan& next);
+// RunRead for each, with one look at the store. REQUIRES: at least one; each Continues the one before.
+std::vector<absl::StatusOr<quorum::PageRead>> RunReads(const SegmentStore& store,
+                                                       std::span<const ReadPlan> plans);
 
 // Part of the hot log, for gossip or for an opening.
 struct LogRun {
