@@ -166,8 +166,9 @@ void FileClients::Read() {
     if (!folder.ok()) return {folder.error};
     const auto found = files.Find(folder.value.ino, where.at.name);
     if (!found.ok()) return {found.error};
-    auto bytes = where.pattern % 2 == 0 ? files.Read(found.value.ino, where.offset, where.size)
-                                        : files.ReadOnce(found.value.ino, where.offset, where.size);
+    const auto how =
+        where.pattern % 2 == 0 ? FileSystem::Reading::kAndKeep : FileSystem::Reading::kOnce;
+    auto bytes = files.Read(found.value.ino, where.offset, where.size, how);
     if (bytes.ok()) {
       tell_(FileRead{mount_, done_, found.value.ino, where.offset, where.size, &bytes.value});
     }

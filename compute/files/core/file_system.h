@@ -48,7 +48,7 @@ class FileSystem {
   void Give(const WantedPage& wanted, std::string image);
   // Drops pages beyond the cache's bound. To be called when a request has its answer: nothing else
   // drops any, so that several operations that are called again together find all their pages in the
-  // end. Returns the pages that it has dropped after ReadOnce.
+  // end. Returns the pages that it has dropped for Reading::kOnce.
   std::vector<PageNo> Trim();
 
   Answer<Attributes> Find(Ino folder, std::string_view name);
@@ -65,9 +65,9 @@ class FileSystem {
   // stays is told exactly once, whatever is made and removed meanwhile.
   Answer<std::vector<Entry>> List(Ino folder, uint64_t after, size_t most);
 
-  Answer<std::string> Read(Ino file, uint64_t offset, size_t size);
-  // For a reader that keeps the bytes and changes none: the pages that it reads whole are not kept.
-  Answer<std::string> ReadOnce(Ino file, uint64_t offset, size_t size);
+  // kOnce: the reader keeps the bytes and changes none, so pages that only it has needed are dropped.
+  enum class Reading : uint8_t { kAndKeep, kOnce };
+  Answer<std::string> Read(Ino file, uint64_t offset, size_t size, Reading how = Reading::kAndKeep);
   Answer<Done> Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now);
   // Its size becomes at least so many bytes. Takes no pages: what nobody wrote is zeros.
   Answer<Done> Reserve(Ino file, uint64_t size, FileTime now);

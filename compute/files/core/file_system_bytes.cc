@@ -47,21 +47,20 @@ Answer<Attributes> FileSystem::Alter(Ino file, const Alteration& alteration, Fil
   return {error, AttributesOf(file, inode)};
 }
 
-Answer<std::string> FileSystem::Read(Ino file, uint64_t offset, size_t size) {
-  Operation operation = Begin(Purpose::kRead);
-  Inode inode = LoadFile(operation, file);
-  std::string bytes = FileBytes(operation.tree, room_, file, inode).Read(offset, size);
-  return {End(operation), std::move(bytes)};
-}
-
-Answer<std::string> FileSystem::ReadOnce(Ino file, uint64_t offset, size_t size) {
+Answer<std::string> FileSystem::Read(Ino file, uint64_t offset, size_t size, Reading how) {
   Operation operation = Begin(Purpose::kRead);
   Inode inode = LoadFile(operation, file);
   FileBytes body(operation.tree, room_, file, inode);
   std::string bytes = body.Read(offset, size);
   const int error = End(operation);
   if (error != 0) return {error};
-  for (const PageNo page : body.read_whole()) store_.Spend(page);
+  for (const PageNo page : body.read_whole()) {
+    if (how == Reading::kOnce) {
+      store_.Spend(page);
+    } else {
+      store_.Keep(page);
+    }
+  }
   return {0, std::move(bytes)};
 }
 

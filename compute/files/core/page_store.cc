@@ -60,6 +60,7 @@ void PageStore::Put(PageNo page, PageImage image, bool is_new) {
     frame.before = zeros_;
     frame.is_new = true;
   }
+  frame.is_kept = true;
   frame.now = std::move(image);
   changed_bytes_ += WeightOf(frame);
 }
@@ -72,7 +73,8 @@ std::vector<PageNo> PageStore::Trim() {
   std::vector<PageNo> dropped;
   for (const PageNo page : std::exchange(spent_, {})) {
     const auto found = frames_.find(page);
-    if (found == frames_.end() || found->second.clean == nullptr) continue;
+    if (found == frames_.end() || found->second.is_kept) continue;
+    INVARIANT(found->second.clean != nullptr);
     found->second.clean->erase(found->second.place);
     frames_.erase(found);
     dropped.push_back(page);

@@ -45,8 +45,10 @@ class PageStore {
   // Drops what is too much. Between two calls nothing is dropped.
   // Returns the spent pages that it has dropped.
   std::vector<PageNo> Trim();
-  // The reader keeps this page itself: the next Trim drops it, if it is clean.
+  // The reader keeps this page itself: the next Trim drops it, unless it was ever changed or kept here.
   void Spend(PageNo page) { spent_.push_back(page); }
+  // The reader may change this page later. REQUIRES: it is here.
+  void Keep(PageNo page) { frames_.at(page).is_kept = true; }
 
   std::vector<WantedPage> TakeWanted();
   PageNo last_wanted() const { return last_wanted_; }
@@ -64,6 +66,7 @@ class PageStore {
     PageImage now;
     std::shared_ptr<const std::string> before;  // the window began with it; nullptr: not changed
     bool is_new = false;                        // in this window
+    bool is_kept = false;                       // Spend does not drop it
     uint64_t taken_by = 0;                      // the number of the last MTR that has it
     Places* clean = nullptr;                    // the list that it stands in
     Places::iterator place;

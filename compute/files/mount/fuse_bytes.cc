@@ -19,11 +19,11 @@ void ReadBytes(fuse_req_t request, fuse_ino_t file, size_t size, off_t offset,
   // The kernel caches these bytes, and no write through this descriptor needs them for its difference.
   // Kept here, a log's replay or a backup would push out the pages that are written next.
   const bool is_once = (info->flags & (O_ACCMODE | O_DIRECT)) == O_RDONLY;
+  const auto how = is_once ? FileSystem::Reading::kOnce : FileSystem::Reading::kAndKeep;
   // Of a thread that is in the midst of a write(), what it writes may be read from here.
   FilesOf(request).Read(
-      [file = Ino(file), offset = static_cast<uint64_t>(offset), size, is_once](MountState& state) {
-        return is_once ? state.files.ReadOnce(file, offset, size)
-                       : state.files.Read(file, offset, size);
+      [file = Ino(file), offset = static_cast<uint64_t>(offset), size, how](MountState& state) {
+        return state.files.Read(file, offset, size, how);
       },
       [request](const Answer<std::string>& bytes) {
         if (!bytes.ok()) return (void)fuse_reply_err(request, bytes.error);

@@ -14,20 +14,20 @@ timespec TimeSpec(FileTime time) {
   return {seconds, nanos};
 }
 
-// Its pages are given back if it has no name, a part at each call.
-void ForgetFile(MountedFiles& files, Ino ino) {
-  files.Change(
-      [ino](MountState& state) -> Answer<bool> {
-        if (state.lookups.Has(ino)) return {};  // it was looked up again
-        if (const auto kept = state.files.KeepTime(ino); kept.error == kWantsPages) {
-          return {kWantsPages};
-        }
-        return state.files.Forget(ino);
-      },
-      [&files, ino](const Answer<bool>& has_more) {
-        if (has_more.ok() && has_more.value) ForgetFile(files, ino);
-      });
-}
+// Gives back a part of the pages of a file that has no name. It is its own attempt and reply.
+struct ForgetStep {
+  MountedFiles& files;
+  Ino ino;
+
+  Answer<bool> operator()(MountState& state) const {
+    if (state.lookups.Has(ino)) return {};  // it was looked up again
+    if (state.files.KeepTime(ino).error == kWantsPages) return {kWantsPages};
+    return state.files.Forget(ino);
+  }
+  void operator()(const Answer<bool>& has_more) const {
+    if (has_more.ok() && has_more.value) files.ChangeLater(*this, *this);
+  }
+};
 
 }  // namespace
 
@@ -85,7 +85,8 @@ void ForgetLookups(MountedFiles& files, Ino ino, uint64_t times) {
         return Answer<bool>{0, state.lookups.Forget(ino, times)};
       },
       [&files, ino](const Answer<bool>& is_last) {
-        if (is_last.value) ForgetFile(files, ino);
+        const ForgetStep step{files, ino};
+        if (is_last.value) files.Change(step, step);
       });
 }
 

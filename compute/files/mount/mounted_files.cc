@@ -126,6 +126,17 @@ void MountedFiles::WakeBy(Instant when) {
   if (wake_) wake_();
 }
 
+void MountedFiles::Postpone(std::unique_ptr<Waiting> change) {
+  {
+    const absl::MutexLock lock(&mutex_);
+    if (!is_over_) {
+      for_room_.push_back(std::move(change));
+      return WakeBy(Instant());
+    }
+  }
+  change->TryAgain();  // is refused
+}
+
 Instant MountedFiles::NextDeadline(Instant now) const {
   Instant next = std::min({order_again_, read_again_, ask_at_});
   if (is_held_) return std::min(next, state_.parts.deadline(now));
@@ -159,9 +170,9 @@ Instant MountedFiles::Tick(Instant now) {
     }
     next = wakes_at_ = NextDeadline(now);
   }
-  if (order) OrderNext();
   for (const auto& waiting : again) waiting->TryAgain();
   for (Unsure& one : unsure) AwaitDurable(one.lsn, std::move(one.syncs));
+  if (order) OrderNext();  // last: it goes on while a writer fills further windows
   return next;
 }
 

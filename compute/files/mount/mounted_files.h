@@ -93,6 +93,12 @@ class MountedFiles {
   void Change(Attempt attempt, Reply reply) {
     Run(true, std::move(attempt), std::move(reply));
   }
+  // As Change, after this call has returned: long work goes in steps, with requests served between them.
+  template <class Attempt, class Reply>
+  void ChangeLater(Attempt attempt, Reply reply) {
+    Postpone(std::make_unique<WaitingFor<Attempt, Reply>>(*this, true, std::move(attempt),
+                                                          std::move(reply)));
+  }
 
   // Told 0 when everything that was answered before this call is durable, or EIO.
   using Synced = std::function<void(int error)>;
@@ -193,6 +199,7 @@ class MountedFiles {
     reply(std::move(answer));
   }
 
+  void Postpone(std::unique_ptr<Waiting> change);
   void StartSync(Synced done);
   void Fetch(std::vector<WantedPage> wanted);
   void Fetched(const std::vector<WantedPage>& wanted,

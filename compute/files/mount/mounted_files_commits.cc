@@ -136,7 +136,7 @@ void MountedFiles::StartSync(Synced done) {
   if (!is_over_ && state_.files.changed_bytes() > 0) {
     next_syncs_.push_back(std::move(done));
     const bool order = Depart(Now());
-    if (is_held_) WakeBy(Instant());  // Tick counts the calls
+    if (!state_.parts.empty()) WakeBy(Instant());  // Tick counts the calls
     lock.Release();
     if (order) OrderNext();
     return;

@@ -32,7 +32,9 @@ class FussyVolume : public unit::MemoryVolume, public Gapless {
   bool reads_wait = false;     // until Answer()
   bool reads_durable = false;  // only, as between two epochs
   bool fences_at_a_gap = false;
+  size_t uncached = 0;  // pages
 
+  void Uncache(const std::vector<PageNo>& pages) override { uncached += pages.size(); }
   void FenceAtAGap() override { fences_at_a_gap = true; }
   void CommitAsync(Mtr mtr, OrderedCallback ordered) override {
     ++offered;
@@ -215,6 +217,36 @@ TEST_F(MountedFilesTest, WindowsLeaveByThemselves) {
   EXPECT_EQ(volume_->mtr_bytes().size(), before + 2) << "beyond 4 MiB";
 }
 
+TEST_F(MountedFilesTest, AFullWindowIsLeftToTheThreadThatTicks) {
+  EXPECT_EQ(Make("a"), 0);
+  Sync(1);
+  const size_t before = volume_->mtr_bytes().size();
+  bool woken = false;
+  files_->set_wake([&woken] { woken = true; });
+  EXPECT_EQ(Write("a", std::string(5 << 20, 'x')), 0);
+  Sync(2);
+  EXPECT_TRUE(woken);
+  EXPECT_EQ(volume_->mtr_bytes().size(), before);
+  EXPECT_EQ(answers_.size(), 1U);
+  files_->Tick(SteadyNow());
+  EXPECT_EQ(answers_.back(), Answered(2, 0));
+}
+
+TEST_F(MountedFilesTest, ALaterChangeComesWithTheNextTickOrTheEnd) {
+  std::vector<int> errors;
+  const auto change = [&] {
+    files_->ChangeLater([](MountState&) { return Answer<Done>(); },
+                        [&](const Answer<Done>& done) { errors.push_back(done.error); });
+  };
+  change();
+  EXPECT_THAT(errors, IsEmpty());
+  files_->Tick(SteadyNow());
+  change();
+  files_->Close();
+  change();
+  EXPECT_THAT(errors, ElementsAre(0, EIO, EIO));
+}
+
 TEST_F(MountedFilesTest, AsksToBeFencedIfACommitIsCutOff) { EXPECT_TRUE(volume_->fences_at_a_gap); }
 
 TEST_F(MountedFilesTest, ReadsNoPageBackBeforeItIsDurable) {
@@ -342,6 +374,16 @@ TEST_F(WritePartsTest, TheCountOfCallsTellsWhenAWriteHasReturned) {
   EXPECT_EQ(answers_.back(), Answered(2, 0));
 }
 
+TEST_F(WritePartsTest, ASyncLeavesTheCountOfCallsToTheThreadThatTicks) {
+  calls_[1] = 7;
+  EXPECT_EQ(Send(1, 0, 100), 0);
+  calls_[1] = 8;
+  Sync(1);
+  EXPECT_THAT(answers_, IsEmpty()) << "the count may wait for an exec(), and that for this thread";
+  Pass(Duration());
+  EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
+}
+
 TEST_F(WritePartsTest, AnEndlessAppenderWithoutACountLetsSyncsThrough) {
   EXPECT_EQ(Send(1, 0, 10), 0);
   Sync(1);
@@ -362,6 +404,41 @@ TEST_F(WritePartsTest, AtTheEndOnlyRestsAreTaken) {
   EXPECT_TRUE(files_->WritesAreWhole());
   Sync(1);
   EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
+}
+
+using ColdFileTest = WritePartsTest;
+
+TEST_F(ColdFileTest, PagesThatOnlyOneReadHasNeededAreDropped) {
+  const size_t page = volume_->page_size();
+  std::string bytes;
+  const auto read = [&](size_t from, size_t size, FileSystem::Reading how) {
+    files_->Read([&](MountState& state) { return state.files.Read(file_, from, size, how); },
+                 [&](const Answer<std::string>& answer) { bytes = answer.value; });
+  };
+  EXPECT_EQ(Write("a", "new"), 0);
+  Sync(1);
+  read(page, page, FileSystem::Reading::kAndKeep);
+  read(0, (4 * page) + 1, FileSystem::Reading::kOnce);
+  EXPECT_EQ(bytes, "new" + std::string((4 * page) - 2, 'o'));
+  EXPECT_EQ(volume_->uncached, 2U) << "not the changed one, the kept one, or the one read in part";
+  EXPECT_EQ(Read("a").substr(0, bytes.size()), bytes);
+}
+
+TEST_F(ColdFileTest, AReadIsTriedAgainOnlyWhenItsOwnPageHasCome) {
+  volume_->reads_wait = true;
+  int attempts = 0;
+  std::string read;
+  for (uint64_t page = 0; page < 4; ++page) {
+    files_->Read(
+        [&, page](MountState& state) {
+          ++attempts;
+          return state.files.Read(file_, page * volume_->page_size(), 1);
+        },
+        [&](const Answer<std::string>& bytes) { read += bytes.value; });
+  }
+  volume_->Answer();
+  EXPECT_EQ(read, "oooo");
+  EXPECT_EQ(attempts, 8);
 }
 
 TEST_F(MountedFilesTest, ACommitThatIsUnknownIsAskedForAgain) {
