@@ -55,11 +55,24 @@ hexad_settle() {
   sleep 0.3
 }
 
-# The sum of a counter of the volume's writer; 0, and curl's complaint, if there is no answer: what the table
-# of bytes then says is that they were not measured.
+# NAME ADDRESS...: the sum of a counter over these processes. 0, and curl's complaint, if there is no answer; the table
+# of bytes then says that they were not measured.
 hexad_counter() {
-  { curl -sS --noproxy '*' --max-time 5 "http://$hexad_metrics/metrics" || true; } |
-    awk -v name="hexad_compute_$1" '{ split($1, series, "{") } series[1] == name { sum += $2 } END { printf "%.0f", sum }'
+  local address
+  for address in "${@:2}"; do curl -sS --noproxy '*' --max-time 5 "http://$address/metrics" || true; done |
+    awk -v name="hexad_$1" '{ split($1, series, "{") } series[1] == name { sum += $2 } END { printf "%.0f", sum }'
+}
+
+# SYSTEM: prints its MTRs, the bytes of its boxcars, and the bytes sent to all nodes, so far. A mount has no metrics: the
+# nodes count for it, and know no MTRs.
+hexad_log_counters() {
+  local name nodes
+  if [[ $1 == hexad ]]; then
+    for name in mtrs_total boxcar_bytes_sum log_sent_bytes_total; do echo "$(hexad_counter "compute_$name" "$hexad_metrics")"; done
+    return
+  fi
+  nodes=$(hexad_do status --json | awk -F '"' '$2 == "metrics" { print $4 }')
+  echo 0 $(($(hexad_counter node_boxcar_bytes_sum $nodes) / 6)) "$(hexad_counter node_received_bytes_total $nodes)"
 }
 
 hexad_stop() {

@@ -2,6 +2,7 @@
 # protocol, and hexad-bench-peers (programs/) for the upserts of etcd and dqlite. Sourced by run.
 rows=10000
 hexad_page_size=4096
+mount_page_size=8192
 
 rotated() {
   shift_first=$1
@@ -72,12 +73,12 @@ own_client_cell() { "$programs/hexad-bench-peers" upsert "$1" "$(on "$1" address
 
 # SYSTEM LOAD CLIENTS: one cell, as load clients system tps p50 p99 errors/s.
 load_measure() {
-  local system=$1 load=$2 count=$3 figures before
-  if [[ -n $bytes && $system == hexad ]]; then hexad_bytes_before; fi
+  local system=$1 load=$2 count=$3 figures before counters=
+  if [[ -n $bytes && $system == *hexad ]]; then counters=$(hexad_log_counters "$system"); fi
   before=$(costs_now "$system")
   figures=$(load_cell "$@")
   costs_note "$system" "$count" "$before"
-  if [[ -n $bytes && $system == hexad ]]; then hexad_bytes_after "$load" "$count" "$figures"; fi
+  if [[ -n $counters ]]; then note_log_bytes "$@" "$figures" $counters; fi
   echo "$load $count $system $figures"
   on "$system" settle
 }
@@ -106,12 +107,14 @@ pgbench_cell() {
     END { if (!done) exit 1; print us[int((done + 1) / 2)] / 1000, us[int(done * 0.99 + 0.5)] / 1000, (NR - done) / seconds }'
 }
 
-hexad_bytes_before() {
-  mtrs=$(hexad_counter mtrs_total)
-  boxcar_bytes=$(hexad_counter boxcar_bytes_sum)
-  sent_bytes=$(hexad_counter log_sent_bytes_total)
-}
-hexad_bytes_after() {
-  echo "$1 $2 $(($(hexad_counter mtrs_total) - mtrs)) $(($(hexad_counter boxcar_bytes_sum) - boxcar_bytes))" \
-    "$(($(hexad_counter log_sent_bytes_total) - sent_bytes)) $(awk -v seconds="$seconds" '{ print $1 * seconds; exit }' <<<"$3")" >>"$work/bytes"
+# SYSTEM LOAD CLIENTS FIGURES COUNTER...: a line for bytes.awk, from the counters before the cell.
+note_log_bytes() {
+  local before=("${@:5}") after transactions page=$hexad_page_size
+  after=($(hexad_log_counters "$1"))
+  transactions=$((after[0] - before[0]))
+  if [[ $1 != hexad ]]; then
+    transactions=$(awk -v seconds="$seconds" '{ print $1 * seconds; exit }' <<<"$4")
+    page=$mount_page_size
+  fi
+  echo "$1 $2 $3 $transactions $((after[1] - before[1])) $((after[2] - before[2])) $page" >>"$work/bytes"
 }

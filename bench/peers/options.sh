@@ -26,7 +26,7 @@ bench/peers/run [OPTIONS]: Hexad and other replicated databases side by side; ab
   --seconds N             of each cell ($seconds)
   --rounds N              of all systems; a cell's figures are the medians ($rounds)
   --long                  10 seconds, 5 rounds
-  --bytes                 log bytes for each of Hexad's MTRs, from the compute's /metrics (see hexad.sh)
+  --bytes                 log bytes for each transaction of hexad, postgresql-hexad and mariadb-hexad
   --programs FOLDER       Hexad's programs (build/bin)
   --install               installs the Debian packages that are missing (root or sudo)
   --keep FILE             every single cell: load clients system tps p50 p99 errors/s
@@ -112,5 +112,5 @@ read_options() {
       refuse "$word runs none of the loads $loads" "--loads upsert"
   done
   [[ -z $delayed || "$systems " != *"-floor "* ]] || refuse "the floor has no relay for --distance and --disk" "leave out the floor, or the delays"
-  [[ -z $bytes || " $systems " == *" hexad "* ]] || refuse "--bytes counts the log of the system hexad" "add hexad to --systems"
+  [[ -z $bytes || " $systems " == *"hexad "* ]] || refuse "--bytes counts the log of the system hexad, and of servers on it" "add hexad to --systems"
 }
