@@ -11,8 +11,11 @@
 #include <set>
 #include <thread>
 
+#include "launcher/machine/ports.h"
+#include "launcher/machine/wait.h"
 #include "tests/cluster/mounted_cluster.h"
 #include "tests/cluster/twin_folders.h"
+#include "tests/unit/http_get.h"
 
 namespace hexad::cluster_test {
 namespace {
@@ -110,6 +113,43 @@ TEST_F(MountTest, ServesSqlite) {
       "insert into t select value, randomblob(300) from generate_series(1, 2000);"
       "pragma journal_mode = wal; delete from t where n % 2 = 0; vacuum;");
   EXPECT_EQ(sqlite("select count(*) from t; pragma integrity_check;"), "1000\nok\n");
+}
+
+TEST_F(MountTest, PacksItsLog) {
+  const std::string at = Mount("packed");
+  const std::string metrics = Run({"status", "--json"}).Json().at("nodes").at(0).at("metrics");
+  const auto log_bytes = [port = launcher::ParseAddress(metrics)->port] {
+    const std::string name = "\nhexad_node_boxcar_bytes_sum ";
+    const std::string said = unit::HttpGet(port, "/metrics");
+    return std::stod(said.substr(said.find(name)).substr(name.size()));
+  };
+  const auto log_of = [&](const std::string& options) {
+    const double before = log_bytes();
+    const Outcome ran =
+        RunProgram({"/bin/sh", "-c",
+                    absl::StrCat("yes | dd iflag=fullblock oflag=dsync of=", at, "/a ", options)});
+    EXPECT_EQ(ran.exit_code, 0) << ran.Said();
+    return log_bytes() - before;
+  };
+  EXPECT_LT(log_of("bs=1M count=4"), 200'000);
+  cluster->AwaitWhole();
+  EXPECT_LT(log_of("bs=1 seek=1 count=500 conv=notrunc"), 500 * 120)
+      << "plain headers take 144 bytes";
+}
+
+TEST_F(MountTest, GivesBackAFileOfSeveralSteps) {
+  const std::string at = Mount("large");
+  const auto before = fs::space(at).free;
+  ASSERT_EQ(
+      RunProgram({"/bin/dd", "if=/dev/zero", "of=" + at + "/a", "bs=1M", "count=400"}).exit_code,
+      0);
+  ASSERT_LT(fs::space(at).free + (399 << 20), before);
+  fs::remove(at + "/a");
+  // Sooner than the housekeeping, which tidies every ten seconds.
+  const absl::Status freed = launcher::WaitUntil({"its pages", launcher::Millis(5'000), ""}, [&] {
+    return fs::space(at).free + (1 << 20) > before;
+  });
+  EXPECT_TRUE(freed.ok()) << freed;
 }
 
 TEST_F(MountTest, AFullVolumeRefusesWritesAndLosesNothing) {

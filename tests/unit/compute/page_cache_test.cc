@@ -51,6 +51,17 @@ TEST(PageCache, APageAheadOfTheVdlNeverLeaves) {
   EXPECT_FALSE(cache.Contains(PageNo(1))) << "page LSN <= VDL: it may go";
 }
 
+TEST(PageCache, UncacheSparesPagesThatArePinnedOrNotDurable) {
+  PageCache cache(kPageSize, 8 * kPageSize, Lsn(10));
+  for (const uint32_t page : {1, 2, 3}) cache.Insert(PageNo(page), {Lsn(5), Zeros()}, Lsn(10));
+  Write(cache, PageNo(1), Lsn(11));
+  cache.Pin(PageNo(2));
+  for (const uint32_t page : {1, 2, 3, 4}) cache.Uncache(PageNo(page));
+  cache.CheckInvariants();
+  EXPECT_EQ(cache.pages(), 2u);
+  EXPECT_FALSE(cache.Contains(PageNo(3)));
+}
+
 TEST(PageCache, AClearedPageTakesNoRoomAndComesInAsZeros) {
   PageCache cache(kPageSize, 2 * kPageSize, Lsn(10));
   RecordView clear;

@@ -1,0 +1,53 @@
+// The format number of a node's folder keeps programs off a log that they cannot read.
+#include "storage-node/host/disk_identity.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "absl/strings/escaping.h"
+#include "storage-node/store/memory_segment_store.h"
+
+namespace hexad::storage_node {
+namespace {
+
+class DiskFormatTest : public testing::Test {
+ protected:
+  // Incarnation 5 of node n1 in zone a.
+  static std::string Identity(char format) {
+    return format + absl::HexStringToBytes("0500000000000000026e310161");
+  }
+  void Store(char format) {
+    const StoreBatch batch{{PutMeta{"h/disk", Identity(format)}}};
+    ASSERT_TRUE(store_.Write({&batch}, Durability::kSynced).ok());
+  }
+  std::string Stored() {
+    store_.CutPower();
+    std::string stored;
+    EXPECT_TRUE(
+        store_.ScanMeta("h/disk", [&](auto, std::string_view value) { stored = value; }).ok());
+    return stored;
+  }
+  absl::Status Claim(const char* node) {
+    return ClaimDisk(store_, NodeId(node), AzId("a"), Incarnation(9)).status();
+  }
+
+  MemorySegmentStore store_;
+};
+
+TEST_F(DiskFormatTest, RisesWhenItsOwnNodeOpensAnEarlierFolder) {
+  Store(1);
+  EXPECT_FALSE(Claim("n2").ok());
+  EXPECT_EQ(Stored(), Identity(1));
+  EXPECT_TRUE(Claim("n1").ok());
+  EXPECT_EQ(Stored(), Identity(2));
+}
+
+TEST_F(DiskFormatTest, RefusesALaterFolder) {
+  Store(3);
+  EXPECT_EQ(Claim("n1").message(), "the data folder has format 3, this program knows 2");
+  EXPECT_EQ(Stored(), Identity(3));
+}
+
+}  // namespace
+}  // namespace hexad::storage_node
