@@ -49,8 +49,8 @@ absl::Status PageChain::Apply(std::string_view encoded) {
 
 absl::Status PageChain::Apply(const RecordView& record) {
   if (record.lsn <= at_) return absl::OkStatus();  // in an image or a run already
-  if (record
-          .is_compressed) {  // expanded once, for its check and its effect; CheckPayload names a fault
+  // Expanded once, for its check and its effect. If that fails, CheckPayload says so below.
+  if (record.is_compressed) {
     quorum::PayloadBuffer buffer;
     if (const auto plain = quorum::Expand(record, buffer)) return Apply(*plain);
   }

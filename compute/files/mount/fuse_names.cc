@@ -93,6 +93,7 @@ void LinkName(fuse_req_t request, fuse_ino_t file, fuse_ino_t folder, const char
 void Remove(fuse_req_t request, fuse_ino_t folder, const char* name, bool is_folder) {
   Asked(request).Change(
       [folder = Ino(folder), name = std::string(name), is_folder, now = Now()](MountState& state) {
+        state.removals.Note(SteadyNow());
         return state.files.Remove(folder, name, is_folder, now);
       },
       ReplyDone(request));
@@ -116,7 +117,10 @@ void Rename(fuse_req_t request, fuse_ino_t from, const char* name, fuse_ino_t to
                                                          : Renaming::kReplace;
   Asked(request).Change(
       [from = Ino(from), name = std::string(name), to = Ino(to), as = std::string(as), how,
-       now = Now()](MountState& state) { return state.files.Rename(from, name, to, as, how, now); },
+       now = Now()](MountState& state) {
+        state.removals.Note(SteadyNow());
+        return state.files.Rename(from, name, to, as, how, now);
+      },
       ReplyDone(request));
 }
 

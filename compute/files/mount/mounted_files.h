@@ -39,6 +39,7 @@
 #include "compute/engine.h"
 #include "compute/files/core/file_system.h"
 #include "compute/files/mount/lookups.h"
+#include "compute/files/mount/removals.h"
 #include "compute/files/mount/sync_pause.h"
 #include "compute/files/mount/write_parts.h"
 #include "quorum/base/instant.h"
@@ -67,6 +68,7 @@ struct MountState {
   FileSystem files;
   Lookups lookups;
   WriteParts parts;
+  Removals removals = {};
 };
 
 // Thread-safe. It must outlive the volume's callbacks: close the volume first.
@@ -134,7 +136,8 @@ class MountedFiles {
    public:
     virtual ~Waiting() = default;
     virtual void TryAgain() = 0;
-    PageNo page;  // in for_pages_: one of those that it waits for
+    PageNo page;                          // in for_pages_: one of those that it waits for
+    Instant space_by = Instant::Never();  // see Removals::MayFree
   };
   using WaitingList = std::vector<std::unique_ptr<Waiting>>;
 
@@ -146,7 +149,9 @@ class MountedFiles {
           changes_(changes),
           attempt_(std::move(attempt)),
           reply_(std::move(reply)) {}
-    void TryAgain() override { files_.Run(changes_, std::move(attempt_), std::move(reply_)); }
+    void TryAgain() override {
+      files_.Run(changes_, std::move(attempt_), std::move(reply_), space_by);
+    }
 
    private:
     MountedFiles& files_;
@@ -163,7 +168,7 @@ class MountedFiles {
   };
 
   template <class Attempt, class Reply>
-  void Run(bool changes, Attempt attempt, Reply reply) {
+  void Run(bool changes, Attempt attempt, Reply reply, Instant space_by = Instant::Never()) {
     using Answered = std::invoke_result_t<Attempt&, MountState&>;
     Answered answer;
     bool order = false;
@@ -177,12 +182,17 @@ class MountedFiles {
     waits = !is_refused && !is_rest && (waits || (changes && !HasRoom()));
     if (!waits) answer = is_refused ? Answered{EIO} : attempt(state_);
     while (changes && answer.error == ENOSPC && MakeSpace(answer.error)) answer = attempt(state_);
+    if (changes && !is_rest && answer.error == ENOSPC) {
+      waits = state_.removals.MayFree(Now(), space_by);
+      if (waits) WakeBy(space_by);
+    }
     if (part != nullptr && !waits) Note(*part, is_rest, answer.error);
     if (waits || answer.error == kWantsPages) {
       if constexpr (requires { attempt.Keep(); }) attempt.Keep();
       auto waiting = std::make_unique<WaitingFor<Attempt, Reply>>(
           *this, changes, std::move(attempt), std::move(reply));
       waiting->page = state_.files.last_wanted();
+      waiting->space_by = space_by;
       (waits ? for_room_ : for_pages_).push_back(std::move(waiting));
       std::vector<WantedPage> wanted;
       if (!waits) wanted = state_.files.TakeWanted();

@@ -441,6 +441,24 @@ TEST_F(ColdFileTest, AReadIsTriedAgainOnlyWhenItsOwnPageHasCome) {
   EXPECT_EQ(attempts, 8);
 }
 
+TEST_F(ColdFileTest, AfterARemovalAChangeWaitsForSpaceOnce) {
+  int outcome = ENOSPC;
+  std::vector<int> told;
+  const auto change = [&](MountState& state) {
+    state.removals.Note(now_);
+    return Answer<Done>{outcome};
+  };
+  const auto tell = [&](const Answer<Done>& done) { told.push_back(done.error); };
+  files_->Change(change, tell);
+  Pass(Duration::Millis(60));
+  EXPECT_THAT(told, IsEmpty());
+  Pass(Duration::Millis(60));
+  files_->Change(change, tell);
+  outcome = 0;  // the kernel has forgotten the file
+  Pass(Duration::Millis(100));
+  EXPECT_THAT(told, ElementsAre(ENOSPC, 0));
+}
+
 TEST_F(MountedFilesTest, ACommitThatIsUnknownIsAskedForAgain) {
   volume_->durable_at_once = false;
   EXPECT_EQ(Make("a"), 0);
