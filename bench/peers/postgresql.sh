@@ -10,15 +10,16 @@ declare -A pg_zones=([postgresql]=bc [postgresql-4of6]=abbcc)
 pg_user=$(server_user postgres)
 pg_settings=(shared_buffers=512MB max_connections=200 max_wal_size=4GB)
 pg_floor_settings=(full_page_writes=off commit_delay=700 commit_siblings=1) # as `hexad postgres` has them
+pg_twin_settings=(full_page_writes=off recovery_init_sync_method=syncfs maintenance_io_concurrency=64) # the same; see restart
 pg_floor_log=000000010000000000000001 # the floor covers one file, so that one gets 1 GiB
 
 postgresql_missing() {
   [[ -x $pg_bin/postgres ]] || echo postgresql-15
 }
 
-# SYSTEM SERVER PORT: of what initdb or pg_basebackup left in its folder.
+# SYSTEM SERVER PORT [--no-wait]: of what initdb or pg_basebackup left in its folder.
 pg_launch() {
-  as_server "$pg_user" env $(preloaded "$1") $(scheduled "$1") "$pg_bin/pg_ctl" -D "$work/$1/$2" -l "$work/$1/$2.log" -w -s \
+  as_server "$pg_user" env $(preloaded "$1") $(scheduled "$1") "$pg_bin/pg_ctl" -D "$work/$1/$2" -l "$work/$1/$2.log" "${4:---wait}" -s \
     -o "-p $3 -c cluster_name=$2" start
 }
 
@@ -26,7 +27,7 @@ pg_launch() {
 pg_member() { echo "${pg_zones[$1]:$2-1:1}$(($2 + 1))"; }
 
 postgresql_start() {
-  local home=$work/$1 port=${pg_ports[$1]} standbys=${pg_standbys[$1]} standby names=() large_log=
+  local home=$work/$1 port=${pg_ports[$1]} standbys=${pg_standbys[$1]} standby names=() option=
   need_ports "$port" $((standbys + 1))
   if [[ $1 == *-hexad ]]; then
     hexad_engine postgres --port "$port" -- "${pg_settings[@]/#/--}"
@@ -36,11 +37,13 @@ postgresql_start() {
       link_line "$(pg_member "$1" "$standby")" a1 "$port"
     done)
     server_folder "$home" "$pg_user"
-    if [[ $1 == *-floor ]]; then large_log=--wal-segsize=1024; fi
-    as_server "$pg_user" "$pg_bin/initdb" -D "$home/primary" -U bench --auth=trust --no-locale -E UTF8 $large_log >"$home.initdb" 2>&1 ||
+    if [[ $1 == *-floor ]]; then option=--wal-segsize=1024; fi
+    if [[ $1 == *-twin ]]; then option=--data-checksums; fi
+    as_server "$pg_user" "$pg_bin/initdb" -D "$home/primary" -U bench --auth=trust --no-locale -E UTF8 $option >"$home.initdb" 2>&1 ||
       fail "initdb: $(tail -n 5 "$home.initdb")"
     printf '%s\n' "listen_addresses = '127.0.0.1'" "unix_socket_directories = ''" "${pg_settings[@]}" |
       as_server "$pg_user" tee -a "$home/primary/postgresql.conf" >/dev/null
+    if [[ $1 == *-twin ]]; then printf '%s\n' "${pg_twin_settings[@]}" >>"$home/primary/postgresql.conf"; fi
     if [[ $1 == *-floor ]]; then
       printf '%s\n' "${pg_floor_settings[@]}" >>"$home/primary/postgresql.conf"
       floor_start "$1" "$home/primary/pg_wal/$pg_floor_log"
