@@ -53,6 +53,17 @@ void WholeIterator::Seek(const KeyRange& range) {
   Settle();
 }
 
+void WholeIterator::SeekOlder(const KeyRange& range) {
+  INVARIANT(!valid_ && status_.ok());
+  const bool is_there = range.begin >= range_.end && it_->Valid() && key() >= range.begin &&
+                        range.begin.starts_with(key().substr(0, kVersionPrefixBytes));
+  // Nobody has probed a table that begins between the ranges: it may have been passed unread.
+  const bool passed_table = next_table_ != tables_->first_keys.end() && *next_table_ < range.begin;
+  if (!is_there || passed_table) return Seek(range);
+  range_ = range;
+  Settle();
+}
+
 void WholeIterator::Next() {
   INVARIANT(valid_);
   it_->Next();

@@ -35,6 +35,9 @@ class WholeIterator {
 
   // To the first key of the range.
   void Seek(const KeyRange& range);
+  // As Seek, at the end of another range of page versions. The iterator has stepped past that end, so
+  // it mostly stands on the page's next older version already, and no table is searched.
+  void SeekOlder(const KeyRange& range);
   // To the last key of the range that is `last` or comes before it.
   void SeekBack(const KeyRange& range, const std::string& last);
   void Next();

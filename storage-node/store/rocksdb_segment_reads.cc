@@ -105,7 +105,12 @@ SegmentStore::Versions VersionsOf(const PagePlace& place, const std::vector<LsnR
   bool at_image = false;
   for (auto range = visible.begin(); range != visible.end();) {
     const TimelineId timeline = range->timeline;
-    for (it.Seek(KeysOf(place, *range)); it.Valid(); it.Next()) {
+    if (range == visible.begin()) {
+      it.Seek(KeysOf(place, *range));
+    } else {
+      it.SeekOlder(KeysOf(place, *range));
+    }
+    for (; it.Valid(); it.Next()) {
       const auto version = OpenVersion(it.key(), it.value());
       if (it.key().size() != kVersionKeyBytes || !version) {
         return absl::DataLossError(damaged(timeline, ": a version fails its checksum"));

@@ -85,12 +85,15 @@ class RocksDbTables : public testing::Test {
     }
     return status;
   }
-  absl::Status ReadPages(std::span<const PageNo> pages) {
+  absl::Status ReadPages(std::span<const PageNo> pages,
+                         const std::vector<LsnRange>& visible = {{kTimeline, Lsn::First(),
+                                                                  Lsn::Max()}},
+                         size_t seen = kVersionsOfAPage) {
     absl::Status worst;
-    const auto read = store_->ReadVersions(kPg, pages, {{kTimeline, Lsn::First(), Lsn::Max()}});
+    const auto read = store_->ReadVersions(kPg, pages, visible);
     for (const auto& versions : read) {
       if (versions.ok()) {
-        EXPECT_EQ(versions->size(), kVersionsOfAPage);
+        EXPECT_EQ(versions->size(), seen);
       } else {
         worst = versions.status();
       }
@@ -123,6 +126,13 @@ class RocksDbTables : public testing::Test {
     for (uint32_t page = 0; page < kPages; ++page) pages.push_back(PageNo(page));
     std::vector<absl::Status> all = {ScanLog(), ReadPages(pages), FindFloors(), ScanMeta()};
     for (const PageNo& page : pages) all.push_back(ReadPages({&page, 1}));
+    // Histories of many epochs: tables begin in them, and in the gaps between them.
+    for (uint64_t step = 1; step <= 3; ++step) {
+      std::vector<LsnRange> epochs;
+      for (uint64_t lsn = kVersionsOfAPage; lsn > 0; lsn -= step)
+        epochs.push_back({kTimeline, Lsn(lsn), Lsn(lsn)});
+      all.push_back(ReadPages(pages, epochs, epochs.size()));
+    }
     return all;
   }
 
@@ -156,6 +166,33 @@ TEST_F(RocksDbTables, ABitFlippedInAnyBlockIsToldAndCostsLittle) {
     }
   }
   EXPECT_GT(told[absl::StatusCode::kDataLoss], 50);
+}
+
+// RocksDB passes the damaged table in silence, and stands on the image, which a newer table has too.
+TEST_F(RocksDbTables, ADamagedTableThatBeginsBetweenTwoEpochsIsTold) {
+  const auto tables = FilesEnding(path(), ".sst");
+  std::vector<PageNo> pages;
+  Open();
+  for (uint32_t page = 0; page < kPages; ++page) {
+    pages.emplace_back(page);
+    Write({PutVersion{kPg, PageNo(page), kTimeline, Lsn(1), VersionKind::kImage, Text(1)}});
+  }
+  ASSERT_TRUE(store_->Flush().ok());
+  store_.reset();
+  int told = 0;
+  for (const fs::path& table : tables) {
+    if (!fs::exists(table)) continue;  // the dropped log
+    FlipBit(table, 100);
+    Open();
+    for (uint64_t gap = 2; gap < kVersionsOfAPage; ++gap) {
+      const std::vector<LsnRange> epochs = {{kTimeline, Lsn(gap + 1), Lsn::Max()},
+                                            {kTimeline, Lsn(1), Lsn(gap - 1)}};
+      told += absl::IsDataLoss(ReadPages(pages, epochs, kVersionsOfAPage - 1)) ? 1 : 0;
+    }
+    store_.reset();
+    FlipBit(table, 100);
+  }
+  EXPECT_GT(told, 0);
 }
 
 TEST_F(RocksDbTables, WithoutDescriptorsNoReadSaysOkAndLeavesSomethingOut) {
