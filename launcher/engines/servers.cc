@@ -15,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "launcher/admin_client.h"
 #include "launcher/engines/knock.h"
+#include "launcher/engines/knock_times.h"
 #include "launcher/engines/serve_script.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
@@ -32,10 +33,6 @@ using Clock = std::chrono::steady_clock;
 constexpr uint32_t kPageSize = 8192;       // PostgreSQL's; half of one of InnoDB's
 constexpr Millis kServerTimeout{600'000};  // it may have to replay its log
 constexpr Millis kSayEvery{5'000};
-// A server logs each client that comes too early, so knocks get rarer: a twentieth of the wait apart.
-constexpr int kPausesOfWait = 20;
-constexpr Millis kFirstPause{50};
-constexpr Millis kLongestPause{1'000};
 constexpr Millis kServerStops{30'000};
 constexpr Millis kMountEnds{75'000};  // what was written becomes durable after that
 
@@ -130,24 +127,27 @@ absl::Status EndedAtOnce(const Launcher& launcher, const Engine& engine, const S
                  Command({"logs", server.volume})});
 }
 
+size_t LogBytes(const Launcher& launcher, const ServerRecord& server) {
+  std::error_code no_log;
+  const auto size = fs::file_size(launcher.dir().log_file(server.volume), no_log);
+  return no_log ? 0 : size;
+}
+
 absl::Status AwaitClients(Launcher& launcher, const Engine& engine, const ServerRecord& server,
                           size_t log_begin) {
   const auto began = Clock::now();
   auto told = began;
-  auto knock_at = began;
+  KnockTimes times(began);
   return WaitUntil(
       {absl::StrCat(engine.title, " to take clients at ", server.address), kServerTimeout,
        Command({"logs", server.volume}), launcher.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
+        if (!times.IsDue(Clock::now(), LogBytes(launcher, server))) return false;
         if (launcher.StateOf(server.volume) == ProcessState::kDown) {
           return EndedAtOnce(launcher, engine, server, log_begin);
         }
-        if (Clock::now() < knock_at) return false;
         if (Knock(engine, PortOf(server)) == Greeting::kServes) return true;
-        const Millis pause =
-            std::clamp(std::chrono::duration_cast<Millis>(Clock::now() - began) / kPausesOfWait,
-                       kFirstPause, kLongestPause);
-        knock_at = Clock::now() + pause;
+        times.Knocked(Clock::now(), LogBytes(launcher, server));
         if (Clock::now() - told >= kSayEvery) {
           told = Clock::now();
           launcher.options().say(
@@ -326,9 +326,7 @@ absl::Status StartServer(Launcher& launcher, const ServerRecord& server, LastWri
     return put;
   }
   mount->force = last == LastWriter::kHasLeft;
-  std::error_code no_log;
-  const auto log_size = fs::file_size(launcher.dir().log_file(server.volume), no_log);
-  const size_t log_begin = no_log ? 0 : log_size;
+  const size_t log_begin = LogBytes(launcher, server);
   const auto started = StartMount(launcher, *mount);
   if (!started.ok()) {
     // The script may have ended before the mount was seen.

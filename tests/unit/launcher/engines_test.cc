@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/engines/engine.h"
+#include "launcher/engines/knock_times.h"
 #include "launcher/engines/serve_script.h"
 #include "launcher/machine/paste.h"
 
@@ -183,6 +184,22 @@ TEST(Engines, PostgresIsGreetedInItsProtocol) {
   EXPECT_EQ(hello.substr(0, 3), "\0\0\0"s);
   EXPECT_EQ(static_cast<size_t>(hello[3]), hello.size());
   EXPECT_EQ(hello.substr(hello.size() - 2), "\0\0"s);
+}
+
+TEST(KnockTimes, AreRareUntilTheServerLogsSomething) {
+  const auto at = [](int ms) {
+    return KnockTimes::Clock::time_point(std::chrono::milliseconds(ms));
+  };
+  KnockTimes times(at(0));
+  std::vector<int> knocks;
+  size_t log_bytes = 0;
+  for (int ms = 0; ms < 1000; ms += 10) {
+    if (ms == 600) ++log_bytes;
+    if (!times.IsDue(at(ms), log_bytes)) continue;
+    knocks.push_back(ms);
+    times.Knocked(at(ms), ++log_bytes);  // it logs each knock
+  }
+  EXPECT_THAT(knocks, testing::ElementsAre(0, 250, 500, 600, 620, 870));
 }
 
 }  // namespace
