@@ -32,6 +32,9 @@ class Mtr {
   // Pages from here on read as zeros.
   void Truncate(PageNo new_page_count);
 
+  // Makes room for so many payload bytes, so that a large MTR is not copied as it grows.
+  void Reserve(size_t bytes) { bytes_.reserve(bytes); }
+
   // How many stand in line to commit right after it: they travel together, where that makes nobody
   // wait for longer.
   void set_behind(size_t behind) { behind_ = behind; }

@@ -22,7 +22,7 @@ const KeptPage* PageCache::Find(PageNo page) {
   return &frame.content;
 }
 
-void PageCache::Insert(PageNo page, const CachedPage& read, Lsn read_at) {
+void PageCache::Insert(PageNo page, const KeptPage& read, Lsn read_at) {
   INVARIANT(read.image.size() == page_size_);
   INVARIANT(read.page_lsn <= read_at);
   INVARIANT(read_at <= vdl_);

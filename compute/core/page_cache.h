@@ -37,13 +37,8 @@
 
 namespace hexad::compute {
 
-struct CachedPage {
-  Lsn page_lsn;  // of the last record that changed it, perhaps a truncate; None(): there is none
-  std::string image;
-};
-// The same where it is kept.
 struct KeptPage {
-  Lsn page_lsn;
+  Lsn page_lsn;  // of the last record that changed it, perhaps a truncate; None(): there is none
   std::string_view image;
 };
 
@@ -58,7 +53,7 @@ class PageCache {
   // A page as storage has it at `read_at`, the VDL of some earlier moment. Truncates issued above
   // `read_at` are applied to it. REQUIRES: absent, one page long, page_lsn <= read_at, and nothing
   // else was inserted for this page since `read_at` was chosen.
-  void Insert(PageNo page, const CachedPage& read, Lsn read_at);
+  void Insert(PageNo page, const KeptPage& read, Lsn read_at);
   // A record of an issued MTR. REQUIRES: image, delta and shift: the page is cached; LSNs rise per
   // page; new page: no read of it from storage that has begun is inserted later. A page that only
   // becomes zeros, and is not cached, is noted like a truncate.

@@ -49,21 +49,24 @@ size_t EndOfRange(std::string_view before, std::string_view after, size_t first)
   }
 }
 
-std::vector<Range> RangesThatDiffer(std::string_view before, std::string_view after) {
-  std::vector<Range> ranges;
-  for (size_t at = NextDifference(before, after, 0); at < after.size();
-       at = NextDifference(before, after, ranges.back().end)) {
-    ranges.push_back({at, EndOfRange(before, after, at)});
+struct Ranges {
+  std::vector<Range> list;
+  size_t log_bytes = 0;
+};
+
+// Gives up once they take more log than `most_bytes`.
+Ranges RangesThatDiffer(std::string_view before, std::string_view after, size_t most_bytes) {
+  constexpr size_t kUsualRanges = 64;
+  Ranges ranges;
+  ranges.list.reserve(kUsualRanges);
+  for (size_t at = NextDifference(before, after, 0);
+       at < after.size() && ranges.log_bytes <= most_bytes;) {
+    const size_t end = EndOfRange(before, after, at);
+    ranges.list.push_back({at, end});
+    ranges.log_bytes += end - at + quorum::kDeltaRangeHeaderBytes;
+    at = NextDifference(before, after, end);
   }
   return ranges;
-}
-
-size_t LogOf(const std::vector<Range>& ranges) {
-  size_t bytes = 0;
-  for (const Range& range : ranges) {
-    bytes += range.end - range.first + quorum::kDeltaRangeHeaderBytes;
-  }
-  return bytes;
 }
 
 struct Difference {
@@ -73,16 +76,16 @@ struct Difference {
 };
 
 Difference Compare(std::string_view before, std::string_view after) {
-  Difference difference{RangesThatDiffer(before, after)};
-  const size_t bytes = LogOf(difference.ranges);
-  if (bytes <= after.size() / 8) return difference;
-  if (const std::string_view zeros(kZeros.data(), after.size()); before != zeros) {
-    std::vector<Range> filled = RangesThatDiffer(zeros, after);
+  const std::string_view zeros(kZeros.data(), after.size());
+  const bool was_empty = before == zeros;
+  const size_t half = after.size() / 2;
+  Ranges changed = RangesThatDiffer(before, after, was_empty ? half : SIZE_MAX);
+  if (!was_empty && changed.log_bytes > after.size() / 8) {
     // Bytes that only moved cost nothing on the page as it was (RedoGenerator): so by half at least.
-    if (LogOf(filled) < bytes / 2) return {std::move(filled), true, false};
+    Ranges filled = RangesThatDiffer(zeros, after, changed.log_bytes / 2);
+    if (filled.log_bytes < changed.log_bytes / 2) return {std::move(filled.list), true, false};
   }
-  difference.image = bytes > after.size() / 2;
-  return difference;
+  return {std::move(changed.list), false, changed.log_bytes > half};
 }
 
 }  // namespace

@@ -39,7 +39,8 @@ PagesOfMtr PagesOf(const Mtr& mtr) {
   for (const Mtr::Change& change : mtr.changes()) {
     if (change.kind == RecordKind::kTruncate) continue;
     pages.highest = std::max(pages.highest.value_or(change.page), change.page);
-    (change.kind == RecordKind::kNewPage ? cleared : pages.read).push_back(change.page);
+    std::vector<PageNo>& list = change.kind == RecordKind::kNewPage ? cleared : pages.read;
+    if (list.empty() || list.back() != change.page) list.push_back(change.page);
   }
   std::sort(pages.read.begin(), pages.read.end());
   pages.read.erase(std::unique(pages.read.begin(), pages.read.end()), pages.read.end());
@@ -93,9 +94,9 @@ void RedoGenerator::Order(const Mtr& mtr) {
       order_.push_back(static_cast<uint32_t>(i));
     }
   }
-  std::sort(order_.begin(), order_.end(), [&](uint32_t a, uint32_t b) {
-    return std::pair(all[a].page, a) < std::pair(all[b].page, b);
-  });
+  std::ranges::reverse(order_);
+  const auto place = [&](uint32_t change) { return std::pair(all[change].page, change); };
+  if (!std::ranges::is_sorted(order_, {}, place)) std::ranges::sort(order_, {}, place);
 }
 
 void RedoGenerator::Forget() {
@@ -132,6 +133,9 @@ void RedoGenerator::AddPage(const Mtr& mtr, Writes writes, PageCache& cache) {
   const bool has_image = std::any_of(writes.begin(), writes.end(), [&](uint32_t w) {
     return all[w].kind == RecordKind::kPageImage;
   });
+  if (const Mtr::Change& last = all[writes.back()]; last.kind == RecordKind::kPageImage) {
+    return changes_.push_back(PageChange{page, last.kind, cached->page_lsn, mtr.BytesOf(last)});
+  }
   std::string& payload = payloads_.emplace_back();
   RecordKind kind = RecordKind::kPageImage;
   if (!has_image) {

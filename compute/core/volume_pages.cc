@@ -200,8 +200,9 @@ void VolumePages::Read(PageNo page, Lsn read_point, Instant now, ReadDone done, 
 void VolumePages::Serve(Reader reader, Instant now, Effects& out) {
   auto served = TryRead(reader.page, reader.read_point, now, out);
   if (served.has_value()) {
-    out.told.push_back(
-        [done = std::move(reader.done), served = *std::move(served)] { done(served); });
+    out.told.push_back([done = std::move(reader.done), served = *std::move(served)]() mutable {
+      done(std::move(served));
+    });
     return;
   }
   if (now >= reader.deadline) {
@@ -319,7 +320,7 @@ void VolumePages::Fetched(uint64_t read, const absl::StatusOr<quorum::PageRead>&
     if (fetch.newest && !later) lost_.push_back({number, status});
   } else if (fetch.newest) {
     cache_->StorageHasSeen(core_.manifest().PgIndexOf(number), page->pages_seen);
-    cache_->Insert(number, {page->page_lsn, std::string(page->page.view())}, fetch.read_at);
+    cache_->Insert(number, {page->page_lsn, page->page.view()}, fetch.read_at);
     if (!page->page_lsn.IsNone()) {
       pages_seen_ = std::max(pages_seen_, uint64_t{number.value()} + 1);
     }

@@ -47,7 +47,7 @@ struct PagedEffects {
 class VolumePages {
  public:
   using Effects = PagedEffects;
-  using ReadDone = std::function<void(const absl::StatusOr<PageSnapshot>&)>;
+  using ReadDone = std::function<void(absl::StatusOr<PageSnapshot>)>;
   // Nobody can commit who needs this page.
   struct Lost {
     PageNo page;

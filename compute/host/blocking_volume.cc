@@ -219,8 +219,8 @@ void BlockingVolume::ReadPages(const std::vector<PageNo>& pages, Lsn read_point,
   reading->done = std::move(done);
   const bool alive = Visit([&](PagedVolume& volume, Instant now, PagedVolume::Effects& out) {
     for (size_t i = 0; i < pages.size(); ++i) {
-      const auto take = [reading, i](const absl::StatusOr<PageSnapshot>& page) {
-        reading->read[i] = page;
+      const auto take = [reading, i](absl::StatusOr<PageSnapshot> page) {
+        reading->read[i] = std::move(page);
         if (--reading->left == 0) reading->done(std::move(reading->read));
       };
       volume.pages().Read(pages[i], read_point, now, take, out);

@@ -121,6 +121,7 @@ bool PageStore::TakeChanges(Mtr& mtr) {
   if (window_.empty()) return false;
   std::sort(window_.begin(), window_.end());
   const size_t changes = mtr.changes().size();
+  mtr.Reserve(mtr.bytes() + changed_bytes_);
   ++mtrs_taken_;
   for (const PageNo page : window_) {
     Frame& frame = frames_.at(page);

@@ -205,8 +205,12 @@ class Model {
  public:
   explicit Model(size_t cache_pages) : cache(kPageSize, cache_pages * kPageSize, Lsn::None()) {}
 
-  CachedPage At(PageNo page, Lsn read_point) const {
-    CachedPage found{Lsn::None(), Zeros()};
+  struct Version {
+    Lsn page_lsn;
+    std::string image;
+  };
+  Version At(PageNo page, Lsn read_point) const {
+    Version found{Lsn::None(), Zeros()};
     const auto versions = versions_.find(page);
     if (versions == versions_.end()) return found;
     for (const auto& [lsn, image] : versions->second) {
@@ -215,13 +219,14 @@ class Model {
     return found;
   }
   void Need(PageNo page) {
-    if (!cache.Contains(page)) cache.Insert(page, At(page, vdl), vdl);
+    const Version stored = At(page, vdl);
+    if (!cache.Contains(page)) cache.Insert(page, {stored.page_lsn, stored.image}, vdl);
   }
   void Write(PageNo page, char byte) {
     Need(page);
     std::string payload;
     const RecordView record = ByteAtStart(page, last = last.Next(), byte, payload);
-    CachedPage newest = At(page, Lsn::Max());
+    Version newest = At(page, Lsn::Max());
     quorum::ApplyRecord(record, newest.image);
     versions_[page][last] = newest.image;
     cache.Apply(record);
@@ -274,7 +279,7 @@ RC_GTEST_PROP(PageCacheModel, AlwaysShowsTheNewestVersion, ()) {
     model.cache.CheckInvariants();
     const KeptPage* cached = model.cache.Find(page);
     if (cached == nullptr) continue;
-    const CachedPage newest = model.At(page, Lsn::Max());
+    const auto newest = model.At(page, Lsn::Max());
     RC_ASSERT(cached->image == newest.image);
     RC_ASSERT(newest.page_lsn.IsNone() || cached->page_lsn == newest.page_lsn);
   }
