@@ -64,7 +64,7 @@ void NodeDriver::StepLocked(const NodeInput& input, Later& later) {
 }
 
 void NodeDriver::Finish(Later later, bool read_on) {
-  for (NodeEffect& effect : later) outside_.CarryOut(std::move(effect));
+  if (!later.empty()) outside_.CarryOut(std::move(later));
   if (read_on) outside_.ReadOn();
 }
 

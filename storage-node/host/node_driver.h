@@ -41,7 +41,7 @@ class NodeDriver {
     // Without the lock: send what was queued.
     virtual void SendReplies() = 0;
     // Without the lock: every effect but Persist and Reply.
-    virtual void CarryOut(NodeEffect effect) = 0;
+    virtual void CarryOut(std::vector<NodeEffect> effects) = 0;
     // Loop thread, without the lock: the streams just drained may be read on.
     virtual void ReadNext() = 0;
     // Without the lock: streams that StepDrained() held back may be read on.

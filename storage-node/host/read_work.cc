@@ -1,5 +1,6 @@
 #include "storage-node/host/read_work.h"
 
+#include <memory>
 #include <utility>
 
 #include "proto/read_codec.h"
@@ -18,30 +19,22 @@ constexpr size_t kShortestScan = 8;
 ReadWork::ReadWork(ScrubWork::Site site, WorkThreads& threads)
     : site_(std::move(site)), threads_(threads) {}
 
-void ReadWork::On(ServeRead serve) {
-  {
-    const absl::MutexLock lock(&mutex_);
-    if (threads_.Post([this] { ServeRun(); })) return waiting_.push_back(std::move(serve));
+void ReadWork::On(std::vector<ServeRead> reads) {
+  for (auto read = reads.begin(); read != reads.end();) {
+    const auto run = std::make_shared<Run>();
+    do {
+      run->calls.push_back(read->call);
+      run->plans.push_back(std::move(read->plan));
+    } while (++read != reads.end() && Continues(run->plans.back(), read->plan));
+    if (threads_.Post([this, run] { Serve(*run); }, run->plans.size())) continue;
+    for (size_t i = 0; i < run->plans.size(); ++i) {
+      site_.router.Answer(run->calls[i], proto::ReadAnswer(Busy(run->plans[i].envelope)));
+    }
   }
-  site_.router.Answer(serve.call, proto::ReadAnswer(Busy(serve.plan.envelope)));
 }
 
-ReadWork::Run ReadWork::TakeRun() {
-  Run run;
-  const absl::MutexLock lock(&mutex_);
-  for (; !waiting_.empty() && std::ssize(run.plans) < proto::kMaxPagesAtOnce;
-       waiting_.pop_front()) {
-    ServeRead& next = waiting_.front();
-    if (!run.plans.empty() && !Continues(run.plans.back(), next.plan)) break;
-    run.calls.push_back(next.call);
-    run.plans.push_back(std::move(next.plan));
-  }
-  return run;
-}
-
-void ReadWork::ServeRun() {
-  const Run run = TakeRun();
-  if (run.plans.size() < kShortestScan) {  // or empty: an earlier run has taken this read along
+void ReadWork::Serve(const Run& run) const {
+  if (run.plans.size() < kShortestScan) {
     for (size_t i = 0; i < run.plans.size(); ++i) {
       Answer(run.calls[i], run.plans[i], RunRead(site_.store, run.plans[i]));
     }

@@ -51,13 +51,12 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   // What the core wants; any thread.
   void QueueReply(Reply reply) override;
   void SendReplies() override;
-  void CarryOut(NodeEffect effect) override;
+  void CarryOut(std::vector<NodeEffect> effects) override;
   void ReadNext() override;
   void ReadOn() override;
   void DiskRefuses(const absl::Status& cause) override;
   [[noreturn]] void FailStop(const absl::Status& status) override;
 
-  void On(ServeRead serve) { reads_->On(std::move(serve)); }
   void On(ServeGossip serve);
   void On(ServeFetch serve);
   void On(ServeFind serve);

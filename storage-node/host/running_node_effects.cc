@@ -119,20 +119,23 @@ void RunningNode::DiskRefuses(const absl::Status& cause) {
   }
 }
 
-void RunningNode::CarryOut(NodeEffect effect) {
-  std::visit(
-      [this](auto&& wanted) {
-        if constexpr (requires { scrub_->On(std::move(wanted)); }) {
-          scrub_->On(std::move(wanted));
-        } else if constexpr (requires { fills_->On(std::move(wanted)); }) {
-          fills_->On(std::move(wanted));
-        } else if constexpr (requires { this->On(std::move(wanted)); }) {
-          On(std::move(wanted));
-        } else {
-          router_->Done(wanted);
-        }
-      },
-      std::move(effect));
+void RunningNode::CarryOut(std::vector<NodeEffect> effects) {
+  std::vector<ServeRead> reads;
+  const auto carry_out = [&](auto& wanted) {
+    if constexpr (requires { reads.push_back(std::move(wanted)); }) {
+      reads.push_back(std::move(wanted));
+    } else if constexpr (requires { scrub_->On(std::move(wanted)); }) {
+      scrub_->On(std::move(wanted));
+    } else if constexpr (requires { fills_->On(std::move(wanted)); }) {
+      fills_->On(std::move(wanted));
+    } else if constexpr (requires { this->On(std::move(wanted)); }) {
+      On(std::move(wanted));
+    } else {
+      router_->Done(wanted);
+    }
+  };
+  for (NodeEffect& effect : effects) std::visit(carry_out, effect);
+  if (!reads.empty()) reads_->On(std::move(reads));
 }
 
 // The driver keeps these two for itself.

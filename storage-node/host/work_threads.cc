@@ -19,10 +19,11 @@ WorkThreads::WorkThreads(const WorkThreadsOptions& options) : options_(options) 
   for (int i = 0; i < options.threads; ++i) threads_.emplace_back([this] { Run(); });
 }
 
-bool WorkThreads::Post(std::function<void()> work) {
+bool WorkThreads::Post(std::function<void()> work, size_t weight) {
   absl::MutexLock lock(&mutex_);
-  if (stopping_ || queue_.size() >= options_.max_queue) return false;
-  queue_.push_back(std::move(work));
+  if (stopping_ || weight_ >= options_.max_queue) return false;
+  queue_.push_back({std::move(work), weight});
+  weight_ += weight;
   changed_.Signal();
   return true;
 }
@@ -40,7 +41,7 @@ void WorkThreads::Stop() {
 
 size_t WorkThreads::queued() const {
   absl::MutexLock lock(&mutex_);
-  return queue_.size();
+  return weight_;
 }
 
 void WorkThreads::Run() {
@@ -51,7 +52,8 @@ void WorkThreads::Run() {
       absl::MutexLock lock(&mutex_);
       while (!Ready()) changed_.Wait(&mutex_);
       if (queue_.empty()) return;
-      work = std::move(queue_.front());
+      work = std::move(queue_.front().run);
+      weight_ -= queue_.front().weight;
       queue_.pop_front();
     }
     work();

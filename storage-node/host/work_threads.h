@@ -25,20 +25,26 @@ class WorkThreads {
   explicit WorkThreads(const WorkThreadsOptions& options);
   ~WorkThreads() { Stop(); }
 
-  // False if the queue is full, or after Stop(): `work` will not run.
-  bool Post(std::function<void()> work);
+  // False if the queue is full, or after Stop(): `work` will not run. It takes `weight` places.
+  bool Post(std::function<void()> work, size_t weight = 1);
   // Carries out what is queued, then ends the threads. Idempotent.
   void Stop();
   size_t queued() const;
 
  private:
+  struct Work {
+    std::function<void()> run;
+    size_t weight = 0;
+  };
+
   void Run();
   bool Ready() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) { return stopping_ || !queue_.empty(); }
 
   const WorkThreadsOptions options_;
   mutable absl::Mutex mutex_;
   absl::CondVar changed_;  // not a Condition: TSan sees those evaluated by whoever unlocks
-  std::deque<std::function<void()>> queue_ ABSL_GUARDED_BY(mutex_);
+  std::deque<Work> queue_ ABSL_GUARDED_BY(mutex_);
+  size_t weight_ ABSL_GUARDED_BY(mutex_) = 0;  // of the queue
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::vector<std::thread> threads_;
 };

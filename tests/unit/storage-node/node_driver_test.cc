@@ -66,9 +66,9 @@ class NodeDriverTest : public ::testing::Test, public NodeDriver::Outside {
 
   void QueueReply(Reply) override {}
   void SendReplies() override {}
-  void CarryOut(NodeEffect) override {
+  void CarryOut(std::vector<NodeEffect> effects) override {
     absl::MutexLock lock(&mutex_);
-    ++answers_;
+    answers_ += static_cast<int>(effects.size());
   }
   void ReadNext() override {}
   void ReadOn() override {}
