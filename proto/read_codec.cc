@@ -14,6 +14,7 @@ void ToWire(const quorum::ReadPage& read, v1::ReadPageRequest* out) {
   out->set_read_point(read.read_point.value());
   out->set_complete_to(read.complete_to.value());
   out->set_sealed(read.sealed);
+  out->set_takes_any_form(read.takes_any_form);
 }
 
 void ToWire(const ReadAnswer& answer, v1::ReadPageAnswer* out) {
@@ -27,6 +28,7 @@ void ToWire(const ReadAnswer& answer, v1::ReadPageAnswer* out) {
   wire->set_scl(read.scl.value());
   wire->set_page(read.page.view().data(), read.page.size());
   wire->set_pages_seen(read.pages_seen);
+  wire->set_form(static_cast<v1::PageRead::Form>(read.form));
 }
 
 void ToWire(const quorum::GossipAsk& ask, v1::GossipAsk* out) {
@@ -55,8 +57,8 @@ void ToWire(const GossipAnswer& answer, v1::GossipFill* out) {
 }
 
 quorum::ReadPage FromWire(const v1::ReadPageRequest& wire) {
-  return quorum::ReadPage{FromWire(wire.to()), PageNo(wire.page()), Lsn(wire.read_point()),
-                          Lsn(wire.complete_to()), wire.sealed()};
+  return quorum::ReadPage{FromWire(wire.to()),     PageNo(wire.page()), Lsn(wire.read_point()),
+                          Lsn(wire.complete_to()), wire.sealed(),       wire.takes_any_form()};
 }
 
 absl::StatusOr<quorum::GossipAsk> FromWire(const v1::GossipAsk& wire) {
@@ -79,11 +81,15 @@ absl::StatusOr<ReadAnswer> FromWire(v1::ReadPageAnswer&& wire) {
   }
   if (!wire.has_page()) return absl::InvalidArgumentError("an answer without a page or a refusal");
   v1::PageRead& read = *wire.mutable_page();
-  if (!quorum::IsValidPageSize(read.page().size())) {
+  if (!v1::PageRead::Form_IsValid(read.form())) {
+    return absl::InvalidArgumentError(absl::StrCat("a page in the unknown form ", read.form()));
+  }
+  const auto form = static_cast<quorum::PageForm>(read.form());
+  if (form == quorum::PageForm::kWhole && !quorum::IsValidPageSize(read.page().size())) {
     return absl::InvalidArgumentError(absl::StrCat("a page of ", read.page().size(), " bytes"));
   }
   return quorum::PageRead{Lsn(read.page_lsn()), Lsn(read.scl()),
-                          BytesRef::Own(std::move(*read.mutable_page())), read.pages_seen()};
+                          BytesRef::Own(std::move(*read.mutable_page())), read.pages_seen(), form};
 }
 
 absl::StatusOr<GossipAnswer> FromWire(v1::GossipFill&& wire) {

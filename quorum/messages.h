@@ -268,6 +268,14 @@ struct ReadPage {
   // VDL'). Otherwise false: a segment that missed the Begin does not know where the fork is, and
   // would serve what lies above it.
   bool sealed = false;
+  bool takes_any_form = false;  // otherwise the answer is PageForm::kWhole
+};
+
+// What the bytes of an answer are. The short forms spare a segment the building of a page.
+enum class PageForm : uint8_t {
+  kWhole = 0,
+  kZeros = 1,   // no bytes
+  kRecord = 2,  // the page's last record as the log has it: an image or a new page
 };
 
 struct PageRead {
@@ -277,6 +285,7 @@ struct PageRead {
   // One more than the highest page that a record of this PG names, as far as the segment is whole,
   // and so at least up to what the read asked for. 0: it does not say.
   uint64_t pages_seen = 0;
+  PageForm form = PageForm::kWhole;
 };
 
 // Pull gossip: "I am whole up to `scl` on this history; what follows?"

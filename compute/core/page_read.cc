@@ -7,6 +7,7 @@
 #include "compute/core/user_error.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "quorum/whole_page.h"
 
 namespace hexad::compute {
 
@@ -22,8 +23,13 @@ void PageReadCore::Await(Instant now) {
   const PageSources::Pg* pg = sources_.Find(question_.to.pg);
   if (std::exchange(awaited_, true) || pg == nullptr) return;
   for (Asked& asked : asked_) {
-    asked.late_at = std::min(asked.late_at, now + pg->selector.HedgeAfter(asked.member));
+    asked.late_at = std::min(asked.late_at, now + Patience(*pg, asked.member));
   }
+}
+
+Duration PageReadCore::Patience(const PageSources::Pg& pg, int member) const {
+  const bool is_in_run = member == preferred_ && !pg.selector.HasFailed(member);
+  return pg.selector.HedgeAfter(member) + (is_in_run ? kRunTakes : Duration());
 }
 
 Instant PageReadCore::NextDeadline() const {
@@ -56,7 +62,7 @@ void PageReadCore::AskMore(bool hedges, Instant now, Effects& out) {
   while (const auto member = Choose(*pg)) {
     tried_.Add(*member);
     const Duration patience =
-        awaited_ ? pg->selector.HedgeAfter(*member) : quorum::SegmentSelector::kMaxHedge;
+        awaited_ ? Patience(*pg, *member) : quorum::SegmentSelector::kMaxHedge;
     asked_.push_back({*member, now, now + patience});
     const NodeId& node = pg->membership.members[static_cast<size_t>(*member)].node;
     out.emplace_back(AskSegment{*member, node, hedges});
@@ -66,6 +72,8 @@ void PageReadCore::AskMore(bool hedges, Instant now, Effects& out) {
 }
 
 std::optional<int> PageReadCore::Choose(PageSources::Pg& pg) const {
+  if (preferred_ && tried_.empty() && pg.selector.CanAnswer(*preferred_, question_.complete_to))
+    return preferred_;
   if (stale_.empty()) return pg.selector.Pick(question_.complete_to, tried_);
   for (int i = 0; i < static_cast<int>(pg.membership.members.size()); ++i) {
     if (!tried_.Has(i) && pg.askable.Has(i)) return i;
@@ -95,6 +103,7 @@ void PageReadCore::EndRound(const PageSources::Pg& pg, Instant now, Effects& out
                out);
   }
   SOMETIMES(page_asked_for_in_vain);
+  preferred_.reset();
   next_round_ = now + kRetryPause;
 }
 
@@ -107,15 +116,21 @@ void PageReadCore::On(const SegmentAnswered& answered, Instant now, Effects& out
   if (pg == nullptr) return End(absl::UnavailableError("the volume's geometry changed"), out);
   const auto* page =
       answered.answer.ok() ? std::get_if<quorum::PageRead>(&*answered.answer) : nullptr;
-  if (page != nullptr && page->page.size() == sources_.page_size()) {
+  absl::StatusOr<quorum::PageRead> whole;
+  if (page != nullptr) whole = quorum::WholePage(*page, question_.page, sources_.page_size());
+  if (whole.ok()) {
     if (awaited_) pg->selector.Observe(answered.member, latency);  // many take longer than one
-    pg->selector.SetScl(answered.member, page->scl);
+    pg->selector.SetScl(answered.member, whole->scl);
+    // The answers of overtaken segments will find no read: unmeasured, they would stay the first choice.
+    for (const Asked& other : asked_) {
+      if (now - other.at > latency) pg->selector.ObserveFailure(other.member);
+    }
     agree_.Add(answered.member);
-    page_ = *page;
+    page_ = *std::move(whole);
     from_ = pg->membership.members[static_cast<size_t>(answered.member)].node;
   } else {
     pg->selector.ObserveFailure(answered.member);
-    Note(*pg, answered, out);
+    Note(*pg, page == nullptr ? answered : SegmentAnswered{answered.member, whole.status()}, out);
   }
   if (!Decide(*pg, out)) AskMore(/*hedges=*/false, now, out);
 }
@@ -124,9 +139,8 @@ void PageReadCore::On(const SegmentAnswered& answered, Instant now, Effects& out
 void PageReadCore::Note(PageSources::Pg& pg, const SegmentAnswered& answered, Effects& out) {
   const NodeId& node = pg.membership.members[static_cast<size_t>(answered.member)].node;
   const auto* refused = answered.answer.ok() ? std::get_if<Refused>(&*answered.answer) : nullptr;
-  const std::string why = !answered.answer.ok() ? std::string(answered.answer.status().message())
-                          : refused != nullptr  ? refused->message
-                                                : "a page of the wrong size";
+  const std::string why =
+      refused != nullptr ? refused->message : std::string(answered.answer.status().message());
   trouble_ = absl::StrCat(node.value(), ": ", why);
   if (refused == nullptr) return;
   out_of_range_ += refused->reason == RefusalReason::kOutOfRange ? 1 : 0;

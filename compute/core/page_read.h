@@ -72,12 +72,16 @@ class PageReadCore {
   static constexpr Duration kReadDeadline = Duration::Seconds(5);  // for the whole read
   static constexpr Duration kAskDeadline = Duration::Seconds(2);   // for one segment's answer
   static constexpr Duration kRetryPause = Duration::Millis(20);    // when no segment can be asked
+  static constexpr Duration kRunTakes = Duration::Millis(10);      // longer than a page; see Prefer
 
   // `awaited`: somebody waits for the page; otherwise it is read ahead, with many others. REQUIRES:
   // `sources` outlives it.
   PageReadCore(PageSources& sources, const quorum::ReadPage& question, bool awaited, Instant now)
       : sources_(sources), question_(question), deadline_(now + kReadDeadline), awaited_(awaited) {}
 
+  // Asks `member` first if it can answer: one call then carries this page with its neighbours.
+  // REQUIRES: before the first input.
+  void Prefer(int member) { preferred_ = member; }
   void Step(const PageReadInput& in, Instant now, Effects& out);
   // From now on somebody waits for it: who is late by then has the usual time left.
   void Await(Instant now);
@@ -97,6 +101,7 @@ class PageReadCore {
   void On(const PageReadTick& tick, Instant now, Effects& out);
   void AskMore(bool hedges, Instant now, Effects& out);
   std::optional<int> Choose(PageSources::Pg& pg) const;
+  Duration Patience(const PageSources::Pg& pg, int member) const;
   void EndRound(const PageSources::Pg& pg, Instant now, Effects& out);
   void Note(PageSources::Pg& pg, const SegmentAnswered& answered, Effects& out);
   bool Decide(const PageSources::Pg& pg, Effects& out);
@@ -106,6 +111,7 @@ class PageReadCore {
   const quorum::ReadPage question_;
   const Instant deadline_;
   bool awaited_;
+  std::optional<int> preferred_;
   bool ended_ = false;
   std::vector<Asked> asked_;  // and not answered yet
   Instant next_round_;        // Never(): a round is under way

@@ -11,7 +11,13 @@ uint64_t PageReads::Start(const quorum::ReadPage& question, bool awaited, Instan
                           Effects& out) {
   const uint64_t read = ++last_;
   const auto at = reads_.try_emplace(read, sources_, question, awaited, now).first;
+  const bool continues = run_.has_value() && run_->at == now && run_->pg == question.to.pg &&
+                         run_->last.value() + 1 == question.page.value();
+  if (continues) at->second.Prefer(run_->member);
+  const size_t first = out.asks.size();
   Step(at, PageReadTick{}, now, out);
+  if (out.asks.size() > first)
+    run_ = Run{now, question.to.pg, question.page, out.asks[first].member};
   return read;
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -42,7 +43,10 @@ class PageReads {
   void Tick(Instant now, Effects& out);
   Instant NextDeadline() const;
   // None of them is wanted any more.
-  void Forget() { reads_.clear(); }
+  void Forget() {
+    reads_.clear();
+    run_.reset();
+  }
 
   bool Contains(uint64_t read) const { return reads_.contains(read); }
   // So many questions were asked because another segment was late.
@@ -50,11 +54,20 @@ class PageReads {
   void CheckInvariants() const;
 
  private:
+  // Consecutive pages that were asked for at one instant. One segment serves them all, in one pass
+  // over its store; a choice for each page would scatter them over many calls.
+  struct Run {
+    Instant at;
+    PgId pg;
+    PageNo last;
+    int member = 0;
+  };
   using Reads = std::map<uint64_t, PageReadCore>;
   void Step(Reads::iterator at, const PageReadInput& input, Instant now, Effects& out);
 
   PageSources sources_;
   Reads reads_;
+  std::optional<Run> run_;
   uint64_t last_ = 0;
   uint64_t hedged_ = 0;
 };

@@ -98,6 +98,7 @@ std::optional<quorum::ReadPage> PageSources::QuestionFor(PageNo page, Lsn read_p
   read.read_point = read_point;
   read.complete_to = complete_to;
   read.sealed = claim_.sealed;
+  read.takes_any_form = true;
   return read;
 }
 

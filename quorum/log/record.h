@@ -47,6 +47,10 @@ struct RecordView {
   std::string_view payload;
 
   bool is_cpl() const { return (flags & RecordFlags::kCpl) != 0; }
+  // The page after this record does not depend on the page before it.
+  bool replaces_page() const {
+    return kind == RecordKind::kPageImage || kind == RecordKind::kNewPage;
+  }
 };
 
 inline constexpr size_t kRecordHeaderBytes = 56;

@@ -60,15 +60,20 @@ void SegmentSelector::Observe(int member, Duration latency) {
 
 void SegmentSelector::ObserveFailure(int member) { At(members_, member).failed = true; }
 
+bool SegmentSelector::HasFailed(int member) const { return At(members_, member).failed; }
+
+bool SegmentSelector::CanAnswer(int member, Lsn complete_to) const {
+  const Estimate& estimate = At(members_, member);
+  return estimate.up && estimate.scl >= complete_to;
+}
+
 // A member never measured has mean zero, so it is asked soon: that is how it gets its estimate.
 // Equals are drawn, or every PG of a fresh process would ask its first member first.
 std::optional<int> SegmentSelector::Pick(Lsn complete_to, MemberSet tried) {
   std::vector<int> complete;
   for (size_t i = 0; i < members_.size(); ++i) {
     const int member = static_cast<int>(i);
-    const Estimate& estimate = members_[i];
-    if (estimate.up && estimate.scl >= complete_to && !tried.Has(member))
-      complete.push_back(member);
+    if (CanAnswer(member, complete_to) && !tried.Has(member)) complete.push_back(member);
   }
   if (complete.empty()) return std::nullopt;
 

@@ -29,7 +29,10 @@ class SegmentSelector {
   void Observe(int member, Duration latency);
   // No answer, or an error: the member is tried last until it answers again.
   void ObserveFailure(int member);
+  bool HasFailed(int member) const;
 
+  // The member is up, and complete so far.
+  bool CanAnswer(int member, Lsn complete_to) const;
   // The member to ask for a page whose PG needs `complete_to`; `tried` are left out. Nothing if no
   // member that is up is complete.
   std::optional<int> Pick(Lsn complete_to, MemberSet tried);

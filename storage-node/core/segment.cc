@@ -279,6 +279,7 @@ void Segment::Read(CallId call, const quorum::ReadPage& read, SegmentOutlet& out
   plan.read_point = read.read_point;
   plan.scl = scl;
   plan.pages_seen = timelines_.PagesSeen(log);
+  plan.takes_any_form = read.takes_any_form;
   log.PlanRead(path->path, read.read_point, plan, timelines_.AncestorsOf(path->path));
   out.Emit(ServeRead{call, std::move(plan)});
 }

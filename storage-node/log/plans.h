@@ -51,6 +51,7 @@ struct ReadPlan {
   std::vector<LsnRange> visible;  // newest first, cut to the read point, and to the last truncate
   Lsn truncated_at;               // by that truncate: what came before does not count; or None()
   std::vector<HotRecord> hot;     // visible records of this page, oldest first
+  bool takes_any_form = false;    // as the reader has said
 };
 
 // Boxcars of the hot log that hold a record visible on `path` in (after, up_to], by first LSN, at

@@ -8,6 +8,7 @@
 #include "storage-node/log/chain_index.h"
 #include "storage-node/log/cleared_pages.h"
 #include "storage-node/log/page_builder.h"
+#include "storage-node/log/short_page.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -204,6 +205,13 @@ absl::Status DropCleared(const SegmentStore& store, const CoalescePlan& plan, Pa
   return absl::OkStatus();
 }
 
+absl::StatusOr<quorum::PageRead> PageOf(const ReadPlan& plan,
+                                        const SegmentStore::Versions& stored) {
+  if (!stored.ok()) return stored.status();
+  if (auto page = ShortStoredPage(plan, *stored)) return *std::move(page);
+  return BuildPage(plan, *stored);
+}
+
 }  // namespace
 
 absl::StatusOr<quorum::PageRead> RunRead(const SegmentStore& store, const ReadPlan& plan) {
@@ -217,13 +225,19 @@ bool Continues(const ReadPlan& plan, const ReadPlan& next) {
 
 std::vector<absl::StatusOr<quorum::PageRead>> RunReads(const SegmentStore& store,
                                                        std::span<const ReadPlan> plans) {
+  std::vector<absl::StatusOr<quorum::PageRead>> read(plans.size());
+  std::vector<size_t> cold;  // places in `plans`
   std::vector<PageNo> pages;
-  for (const ReadPlan& plan : plans) pages.push_back(plan.page);
-  const auto stored = store.ReadVersions(plans.front().envelope.pg, pages, plans.front().visible);
-  std::vector<absl::StatusOr<quorum::PageRead>> read;
   for (size_t i = 0; i < plans.size(); ++i) {
-    read.push_back(stored[i].ok() ? BuildPage(plans[i], *stored[i]) : stored[i].status());
+    if (auto page = ShortHotPage(plans[i])) {
+      read[i] = *std::move(page);
+      continue;
+    }
+    cold.push_back(i);
+    pages.push_back(plans[i].page);
   }
+  const auto stored = store.ReadVersions(plans.front().envelope.pg, pages, plans.front().visible);
+  for (size_t i = 0; i < cold.size(); ++i) read[cold[i]] = PageOf(plans[cold[i]], stored[i]);
   return read;
 }
 

@@ -6,6 +6,7 @@
 
 #include "quorum/base/check.h"
 #include "quorum/log/record.h"
+#include "quorum/whole_page.h"
 
 namespace hexad::quorum {
 namespace {
@@ -26,6 +27,10 @@ void Fuzz(std::string_view bytes) {
     EncodeRecord(decoded->record, again);
     INVARIANT(again == bytes.substr(0, decoded->size));
     ApplyIfSound(decoded->record);
+    const PageRead answer{decoded->record.lsn, Lsn::None(), BytesRef::Own(again), 0,
+                          PageForm::kRecord};
+    const auto whole = WholePage(answer, decoded->record.page, kMinPageSize);
+    INVARIANT(!whole.ok() || whole->page.size() == kMinPageSize);
   }
 
   // The whole input as a delta, so that payloads are reached without a sound header before them.

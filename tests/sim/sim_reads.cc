@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "quorum/whole_page.h"
 #include "tests/sim/sim_compute.h"
 
 namespace hexad::sim {
@@ -62,7 +63,10 @@ void SimCompute::Answered(const compute::PageReads::Ask& ask, std::optional<Page
   if (outcome.has_value()) answered.answer = *std::move(outcome);
   Visit([&](compute::PagedVolume& volume, Instant now, compute::PagedVolume::Effects& out) {
     if (!volume.Answered(ask.read, answered, now, out)) return;
-    const auto& page = std::get<quorum::PageRead>(*answered.answer);
+    const auto whole = quorum::WholePage(std::get<quorum::PageRead>(*answered.answer),
+                                         ask.question.page, core().manifest().page_size);
+    if (!whole.ok()) return;  // another segment's page has ended the read
+    const quorum::PageRead& page = *whole;
     tell_(PageAnswered{id_, fabric_.IndexOf(ask.node), ask.question.page, ask.question.read_point,
                        page.page_lsn, page.page.view(), &core().history()->path});
   });

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "compute/core/page_reads.h"
 #include "compute/core/user_error.h"
 
 namespace hexad::compute {
@@ -111,6 +112,49 @@ TEST_F(PageReadTest, WhatIsReadAheadIsLateOnceSomebodyWaits) {
   EXPECT_EQ(read_->NextDeadline(), now_ + quorum::SegmentSelector::kMinHedge);
   Wait();
   EXPECT_EQ(asked_.size(), 1u);
+}
+
+TEST_F(PageReadTest, ASegmentThatWasOvertakenIsNoLongerTheFirstChoice) {
+  constexpr int kSlow = 2;  // its answers always come after the read has ended
+  int asked_first = 0;
+  for (int read = 0; read < 100; ++read) {
+    Start();
+    if (asked_[0] == kSlow) {
+      ++asked_first;
+      Wait();
+    }
+    now_ = now_ + Duration::Micros(300);
+    Gives(asked_[0]);
+  }
+  EXPECT_GE(asked_first, 1);
+  EXPECT_LE(asked_first, 3) << "once, and by probes";
+}
+
+TEST_F(PageReadTest, ARunOfPagesGoesToOneSegmentWhichHasMoreTimeForIt) {
+  PageReads reads(1);
+  reads.sources() = sources_;
+  PageReads::Effects out;
+  const auto start = [&](uint32_t page) {
+    reads.Start(*sources_.QuestionFor(PageNo(page), kReadPoint, kReadPoint), true, now_, out);
+  };
+  for (uint32_t page = 0; page < 40; ++page) start(page);
+  const NodeId first = out.asks.at(0).node;
+  EXPECT_EQ(std::ranges::count(out.asks, first, &PageReads::Ask::node), 40);
+  reads.sources().NodeDown(first);
+  start(40);
+  EXPECT_NE(out.asks.at(40).node, first);
+  reads.Tick(now_ + quorum::SegmentSelector::kMinHedge, out);
+  EXPECT_EQ(reads.hedged(), 2U) << "the first page at each segment";
+  reads.Tick(now_ + quorum::SegmentSelector::kMinHedge + PageReadCore::kRunTakes, out);
+  EXPECT_GE(reads.hedged(), 41U);
+}
+
+TEST_F(PageReadTest, AnAnswerThatMakesNoPageIsAskedOfAnotherSegment) {
+  Start();
+  Step(SegmentAnswered{asked_[0], quorum::PageRead{kReadPoint, kReadPoint, BytesRef::Own("torn"), 0,
+                                                   quorum::PageForm::kRecord}});
+  EXPECT_FALSE(outcome_.has_value());
+  EXPECT_EQ(asked_.size(), 1U);
 }
 
 TEST_F(PageReadTest, UnderSuspicionAReadQuorumMustGiveThePage) {

@@ -126,6 +126,21 @@ RC_GTEST_PROP(WriterFrame, FieldsInAnotherOrderGoToTheGeneratedParser, ()) {
   RC_ASSERT(BytesOf<v1::SegmentRequest>(decoded->front()) == wire.SerializeAsString());
 }
 
+TEST(Read, ShortFormsCrossTheWireAndUnknownOnesAreRefused) {
+  quorum::ReadPage read;
+  read.takes_any_form = true;
+  v1::ReadPageRequest request;
+  ToWire(read, &request);
+  EXPECT_TRUE(FromWire(request).takes_any_form);
+  v1::ReadPageAnswer wire;
+  ToWire(quorum::PageRead{Lsn(1), Lsn(1), {}, 0, quorum::PageForm::kZeros}, &wire);
+  EXPECT_EQ(wire.page().form(), v1::PageRead::ZEROS);
+  EXPECT_EQ(std::get<quorum::PageRead>(FromWire(v1::ReadPageAnswer(wire)).value()).form,
+            quorum::PageForm::kZeros);
+  wire.mutable_page()->set_form(static_cast<v1::PageRead::Form>(257));
+  EXPECT_FALSE(FromWire(std::move(wire)).ok());
+}
+
 RC_GTEST_PROP(Read, RoundTrip, ()) {
   const quorum::ReadPage read{AnyEnvelope(), PageNo(testing::AnyU32()), AnyLsn(), AnyLsn(),
                               *rc::gen::arbitrary<bool>()};

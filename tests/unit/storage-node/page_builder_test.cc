@@ -8,6 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
+#include "quorum/whole_page.h"
+#include "storage-node/log/short_page.h"
 #include "storage-node/log/timeline_log.h"
 #include "storage-node/store/memory_segment_store.h"
 
@@ -139,6 +141,13 @@ struct World {
     RC_ASSERT(versions.ok());
     const auto built = BuildPage(plan, *versions);
     if (!built.ok()) RC_FAIL(built.status().ToString());
+    plan.takes_any_form = true;
+    for (const auto& answer : {ShortHotPage(plan), ShortStoredPage(plan, *versions)}) {
+      if (!answer.has_value()) continue;
+      RC_ASSERT(answer->page_lsn == built->page_lsn);
+      RC_ASSERT(quorum::WholePage(*answer, page, kPageSize).value().page.view() ==
+                built->page.view());
+    }
     return std::string(built->page.view());
   }
 
