@@ -84,7 +84,7 @@ KeyRange KeysOf(const PagePlace& place, const LsnRange& range) {
 }
 
 // Ranges of keys that hold all of these, which are told newest first: one for each timeline.
-void AddSpans(const PagePlace& place, const std::vector<LsnRange>& visible,
+void AddSpans(const PagePlace& place, std::span<const LsnRange> visible,
               std::vector<KeyRange>& spans) {
   for (auto newest = visible.begin(); newest != visible.end();) {
     const auto next = std::find_if(newest, visible.end(), [&](const LsnRange& range) {
@@ -95,7 +95,7 @@ void AddSpans(const PagePlace& place, const std::vector<LsnRange>& visible,
   }
 }
 
-SegmentStore::Versions VersionsOf(const PagePlace& place, const std::vector<LsnRange>& visible,
+SegmentStore::Versions VersionsOf(const PagePlace& place, std::span<const LsnRange> visible,
                                   WholeIterator& it) {
   std::vector<PageVersion> newest_first;
   const auto damaged = [&](TimelineId timeline, const char* why) {
@@ -133,6 +133,33 @@ SegmentStore::Versions VersionsOf(const PagePlace& place, const std::vector<LsnR
   }
   std::reverse(newest_first.begin(), newest_first.end());
   return newest_first;
+}
+
+struct WantedVersions {
+  PagePlace place;
+  std::span<const LsnRange> visible;
+};
+
+// With one iterator, which costs more to make than to move; with another one after an error.
+std::vector<SegmentStore::Versions> VersionsOfAll(const RocksDbDatabase& database,
+                                                  const std::vector<WantedVersions>& wanted) {
+  std::vector<SegmentStore::Versions> read;
+  read.reserve(wanted.size());
+  rocksdb::ReadOptions options;
+  options.prefix_same_as_start = true;
+  options.fill_cache = wanted.size() == 1;
+  std::unique_ptr<WholeIterator> it;
+  for (auto page = wanted.begin(); page != wanted.end(); ++page) {
+    if (it == nullptr) {
+      std::vector<KeyRange> keys;
+      for (auto rest = page; rest != wanted.end(); ++rest)
+        AddSpans(rest->place, rest->visible, keys);
+      it = std::make_unique<WholeIterator>(database, kPagesFamily, options, keys);
+    }
+    read.push_back(VersionsOf(page->place, page->visible, *it));
+    if (!it->status().ok()) it.reset();
+  }
+  return read;
 }
 
 }  // namespace
@@ -187,29 +214,20 @@ absl::StatusOr<Lsn> RocksDbSegmentStore::FloorBoxcar(PgId pg, TimelineId timelin
 
 std::vector<SegmentStore::Versions> RocksDbSegmentStore::ReadVersions(
     PgId pg, std::span<const PageNo> pages, const std::vector<LsnRange>& visible) const {
-  std::vector<Versions> read;
-  read.reserve(pages.size());
+  std::vector<WantedVersions> wanted;
+  for (const PageNo page : pages) wanted.push_back({{pg, page}, visible});
   absl::ReaderMutexLock use(&database_mutex_);
-  if (database_ == nullptr) {
-    read.assign(pages.size(), Closed());
-    return read;
-  }
-  rocksdb::ReadOptions options;
-  options.prefix_same_as_start = true;
-  options.fill_cache = pages.size() == 1;
-  std::unique_ptr<WholeIterator> it;
-  for (auto page = pages.begin(); page != pages.end(); ++page) {
-    if (it == nullptr) {
-      std::vector<KeyRange> keys;
-      for (auto rest = page; rest != pages.end(); ++rest) {
-        AddSpans({pg, *rest}, visible, keys);
-      }
-      it = std::make_unique<WholeIterator>(*database_, kPagesFamily, options, keys);
-    }
-    read.push_back(VersionsOf({pg, *page}, visible, *it));
-    if (!it->status().ok()) it.reset();
-  }
-  return read;
+  return database_ == nullptr ? std::vector<Versions>(wanted.size(), Closed())
+                              : VersionsOfAll(*database_, wanted);
+}
+
+std::vector<SegmentStore::Versions> RocksDbSegmentStore::ReadRanges(
+    PgId pg, std::span<const PageRange> ranges) const {
+  std::vector<WantedVersions> wanted;
+  for (const PageRange& one : ranges) wanted.push_back({{pg, one.page}, {&one.range, 1}});
+  absl::ReaderMutexLock use(&database_mutex_);
+  return database_ == nullptr ? std::vector<Versions>(wanted.size(), Closed())
+                              : VersionsOfAll(*database_, wanted);
 }
 
 absl::Status RocksDbSegmentStore::ScanVersions(const PageSpan& span,

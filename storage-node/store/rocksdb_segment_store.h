@@ -79,6 +79,7 @@ class RocksDbSegmentStore : public SegmentStore {
   using SegmentStore::ReadVersions;
   std::vector<Versions> ReadVersions(PgId pg, std::span<const PageNo> pages,
                                      const std::vector<LsnRange>& visible) const override;
+  std::vector<Versions> ReadRanges(PgId pg, std::span<const PageRange> ranges) const override;
   absl::Status ScanVersions(const PageSpan& span, const VersionVisitor& visit) const override;
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override;
   uint64_t ApproximateBytes() const override;

@@ -154,36 +154,57 @@ absl::StatusOr<std::vector<StoredPage>> ReadStored(const SegmentStore& store,
   return stored;
 }
 
+using PageRanges = std::vector<SegmentStore::PageRange>;
+
+void AddBelow(PageNo page, const PageVersion& version, PageRanges& ranges) {
+  if (version.lsn <= Lsn::First()) return;
+  ranges.push_back({page, {version.timeline, Lsn::First(), version.lsn.Prev()}});
+}
+
+// A read ends at an image, so each round drops one chain of each page. Damaged versions stay, for the
+// scrub to find.
+absl::Status DropRanges(const SegmentStore& store, PgId pg, PageRanges ranges, StoreBatch& batch) {
+  while (!ranges.empty()) {
+    const auto chains = store.ReadRanges(pg, ranges);
+    PageRanges older;
+    for (size_t i = 0; i < ranges.size(); ++i) {
+      if (absl::IsDataLoss(chains[i].status())) continue;
+      if (!chains[i].ok()) return chains[i].status();
+      for (const PageVersion& version : *chains[i]) {
+        batch.ops.push_back(DropVersion{pg, ranges[i].page, version.timeline, version.lsn});
+      }
+      if (!chains[i]->empty()) AddBelow(ranges[i].page, chains[i]->front(), older);
+    }
+    ranges = std::move(older);
+  }
+  return absl::OkStatus();
+}
+
 // Below the newest image at or below the floor nobody reads: every history shares it. A page is
 // swept when it gets another image, so its chain costs one such look per page of log; the chain
 // index with each coalescing, so that it costs one for each entry.
-absl::Status DropSuperseded(const SegmentStore& store, const CoalescePlan& plan, PageNo page,
-                            StoreBatch& batch) {
+absl::Status DropSuperseded(const SegmentStore& store, const CoalescePlan& plan,
+                            std::span<const PageNo> pages, StoreBatch& batch) {
   std::vector<LsnRange> below_floor = plan.head;
   for (LsnRange& range : below_floor) range.last = std::min(range.last, plan.floor);
   std::erase_if(below_floor, [](const LsnRange& range) { return range.last < range.first; });
-  auto versions = store.ReadVersions(plan.pg, page, below_floor);
-  const bool from_image = versions.ok() && !versions->empty() &&
-                          versions->front().kind == VersionKind::kImage &&
-                          versions->front().timeline == plan.timeline;
-  Lsn last = from_image ? versions->front().lsn.Prev() : Lsn::None();
-  while (versions.ok() && !last.IsNone()) {
-    versions = store.ReadVersions(plan.pg, page, {LsnRange{plan.timeline, Lsn::First(), last}});
-    if (!versions.ok() || versions->empty()) break;
-    for (const PageVersion& version : *versions) {
-      batch.ops.push_back(DropVersion{plan.pg, page, plan.timeline, version.lsn});
-    }
-    last = versions->front().lsn.Prev();
+  const auto chains = store.ReadVersions(plan.pg, pages, below_floor);
+  PageRanges superseded;
+  for (size_t i = 0; i < pages.size(); ++i) {
+    if (!chains[i].ok() && !absl::IsDataLoss(chains[i].status())) return chains[i].status();
+    if (!chains[i].ok() || chains[i]->empty()) continue;
+    const PageVersion& oldest = chains[i]->front();
+    if (oldest.kind == VersionKind::kImage && oldest.timeline == plan.timeline)
+      AddBelow(pages[i], oldest, superseded);
   }
-  // What is damaged there stays, for the scrub to find.
-  return absl::IsDataLoss(versions.status()) ? absl::OkStatus() : versions.status();
+  return DropRanges(store, plan.pg, std::move(superseded), batch);
 }
 
 // Drops what pages held before they were cleared, where the floor has passed that, and their entries
 // last: after a crash in the middle they are looked at again.
 absl::Status DropCleared(const SegmentStore& store, const CoalescePlan& plan, PageWrites& out) {
-  constexpr int kPagesOfWrite = 1024;
-  int pages = 0;
+  constexpr size_t kPagesOfWrite = 1024;
+  size_t pages = 0;
   for (const ClearedStretch& stretch : plan.passed) {
     const LsnRange at{plan.timeline, stretch.last, stretch.last};
     const auto entry = store.ReadVersions(plan.pg, kClearedPages, {at});
@@ -193,9 +214,14 @@ absl::Status DropCleared(const SegmentStore& store, const CoalescePlan& plan, Pa
     if (entry->empty()) continue;
     const auto cleared = DecodeClearedPages(entry->front().bytes.view(), stretch.pages);
     if (!cleared.ok()) continue;
-    for (const PageNo page : *cleared) {
-      if (auto status = DropSuperseded(store, plan, page, out.batch); !status.ok()) return status;
-      if (++pages % kPagesOfWrite == 0) out.Write();
+    for (std::span<const PageNo> rest(*cleared); !rest.empty();) {
+      const auto some = rest.first(std::min<size_t>(rest.size(), kPagesAtOnce));
+      rest = rest.subspan(some.size());
+      if (auto status = DropSuperseded(store, plan, some, out.batch); !status.ok()) return status;
+      pages += some.size();
+      if (pages < kPagesOfWrite) continue;
+      pages = 0;
+      out.Write();
       if (!out.status().ok()) return out.status();
     }
   }
@@ -270,6 +296,7 @@ absl::StatusOr<CoalesceRun> RunCoalesce(SegmentStore& store, const CoalescePlan&
     std::transform(work, end, std::back_inserter(pages), [](const PageWork& w) { return w.page; });
     auto stored = ReadStored(store, plan, pages);
     if (!stored.ok()) return stored.status();
+    std::vector<PageNo> renewed;
     for (auto read = stored->begin(); work != end; ++work, ++read) {
       const int images = out.images();
       if (auto status = CoalescePage(plan, *work, *read, out); !status.ok()) {
@@ -281,16 +308,16 @@ absl::StatusOr<CoalesceRun> RunCoalesce(SegmentStore& store, const CoalescePlan&
       if (cleared > plan.floor) {
         cleared_pages.Add(work->page, cleared);
       } else if (out.images() != images || !cleared.IsNone()) {
-        if (auto status = DropSuperseded(store, plan, work->page, out.batch); !status.ok()) {
-          return status;
-        }
+        renewed.push_back(work->page);
       }
       out.MayEndWrite();
       if (!out.status().ok()) return out.status();
     }
+    if (auto status = DropSuperseded(store, plan, renewed, out.batch); !status.ok()) return status;
   }
   // What older entries tell is the past of a past that nobody may go back to.
-  if (auto status = DropSuperseded(store, plan, kChainPage, out.batch); !status.ok()) return status;
+  if (auto status = DropSuperseded(store, plan, {&kChainPage, 1}, out.batch); !status.ok())
+    return status;
   PutChain(plan, out.batch);
   cleared_pages.Put(out.batch);
   out.batch.ops.insert(out.batch.ops.end(), plan.finish.ops.begin(), plan.finish.ops.end());
