@@ -10,7 +10,8 @@ declare -A pg_zones=([postgresql]=bc [postgresql-4of6]=abbcc)
 pg_user=$(server_user postgres)
 pg_settings=(shared_buffers=512MB max_connections=200 max_wal_size=4GB)
 pg_floor_settings=(full_page_writes=off commit_delay=700 commit_siblings=1) # as `hexad postgres` has them
-pg_twin_settings=(full_page_writes=off recovery_init_sync_method=syncfs maintenance_io_concurrency=64) # the same; see restart
+# Those that bear on a recovery, for `postgresql-twin` of bench/peers/restart.
+pg_twin_settings=(full_page_writes=off wal_init_zero=off wal_recycle=off recovery_init_sync_method=syncfs maintenance_io_concurrency=64)
 pg_floor_log=000000010000000000000001 # the floor covers one file, so that one gets 1 GiB
 
 postgresql_missing() {
