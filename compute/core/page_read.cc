@@ -119,6 +119,7 @@ void PageReadCore::On(const SegmentAnswered& answered, Instant now, Effects& out
   absl::StatusOr<quorum::PageRead> whole;
   if (page != nullptr) whole = quorum::WholePage(*page, question_.page, sources_.page_size());
   if (whole.ok()) {
+    pg->selector.ObserveSuccess(answered.member);
     if (awaited_) pg->selector.Observe(answered.member, latency);  // many take longer than one
     pg->selector.SetScl(answered.member, whole->scl);
     // The answers of overtaken segments will find no read: unmeasured, they would stay the first choice.

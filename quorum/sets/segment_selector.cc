@@ -60,6 +60,8 @@ void SegmentSelector::Observe(int member, Duration latency) {
 
 void SegmentSelector::ObserveFailure(int member) { At(members_, member).failed = true; }
 
+void SegmentSelector::ObserveSuccess(int member) { At(members_, member).failed = false; }
+
 bool SegmentSelector::HasFailed(int member) const { return At(members_, member).failed; }
 
 bool SegmentSelector::CanAnswer(int member, Lsn complete_to) const {

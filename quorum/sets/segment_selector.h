@@ -29,6 +29,8 @@ class SegmentSelector {
   void Observe(int member, Duration latency);
   // No answer, or an error: the member is tried last until it answers again.
   void ObserveFailure(int member);
+  // An answer whose time says nothing, as one of many: the member has not failed any more.
+  void ObserveSuccess(int member);
   bool HasFailed(int member) const;
 
   // The member is up, and complete so far.

@@ -130,6 +130,15 @@ TEST_F(PageReadTest, ASegmentThatWasOvertakenIsNoLongerTheFirstChoice) {
   EXPECT_LE(asked_first, 3) << "once, and by probes";
 }
 
+TEST_F(PageReadTest, APageThatWasReadAheadRestoresItsSegment) {
+  Start(/*awaited=*/false);
+  const int member = asked_[0];
+  quorum::SegmentSelector& selector = sources_.Find(PgId(7))->selector;
+  selector.ObserveFailure(member);  // the first page of its run was overtaken
+  Gives(member);
+  EXPECT_FALSE(selector.HasFailed(member));
+}
+
 TEST_F(PageReadTest, ARunOfPagesGoesToOneSegmentWhichHasMoreTimeForIt) {
   PageReads reads(1);
   reads.sources() = sources_;
