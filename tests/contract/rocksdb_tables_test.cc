@@ -183,8 +183,9 @@ TEST_F(RocksDbTables, ADamagedTableThatBeginsBetweenTwoEpochsIsTold) {
   for (const fs::path& table : tables) {
     if (!fs::exists(table)) continue;  // the dropped log
     FlipBit(table, 100);
-    Open();
-    for (uint64_t gap = 2; gap < kVersionsOfAPage; ++gap) {
+    // It refuses to open if its own entries are damaged.
+    store_ = RocksDbSegmentStore::Open(path(), SmallTables()).value_or(nullptr);
+    for (uint64_t gap = 2; store_ != nullptr && gap < kVersionsOfAPage; ++gap) {
       const std::vector<LsnRange> epochs = {{kTimeline, Lsn(gap + 1), Lsn::Max()},
                                             {kTimeline, Lsn(1), Lsn(gap - 1)}};
       told += absl::IsDataLoss(ReadPages(pages, epochs, kVersionsOfAPage - 1)) ? 1 : 0;
