@@ -16,6 +16,7 @@
 #include "quorum/base/check.h"
 #include "tests/sim/checkers/checkers.h"
 #include "tests/sim/options.h"
+#include "tests/sim/run_patience.h"
 #include "tests/sim/sqlite_session.h"
 
 #ifdef HEXAD_COVERAGE
@@ -88,6 +89,14 @@ void WriteAll(int fd, const std::string& text) {
   }
 }
 
+// Zero if the process has ended.
+std::chrono::nanoseconds ProcessorTimeOf(pid_t pid) {
+  clockid_t clock{};
+  timespec used{};
+  if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &used) != 0) return {};
+  return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+}
+
 // A child that does seeds one after the other and writes a line for each. What it prints itself (an
 // INVARIANT's last words) comes through a second pipe.
 class Worker {
@@ -114,7 +123,7 @@ class Worker {
     close(words[1]);
     results_ = results[0];
     words_ = words[0];
-    deadline_ = std::chrono::steady_clock::now() + std::chrono::seconds(kRunTimeoutSeconds);
+    patience_ = RunPatience(std::chrono::steady_clock::now(), ProcessorTimeOf(pid_));
     return true;
   }
 
@@ -147,7 +156,8 @@ class Worker {
   }
 
   void KillIfLate() {
-    if (running() && std::chrono::steady_clock::now() > deadline_) kill(pid_, SIGKILL);
+    if (running() && patience_.IsOver(std::chrono::steady_clock::now(), ProcessorTimeOf(pid_)))
+      kill(pid_, SIGKILL);
   }
   void Stop() {
     if (!running()) return;
@@ -173,7 +183,7 @@ class Worker {
       results.push_back(FromJson(text_.substr(0, end)));
       text_.erase(0, end + 1);
       next_ = results.back().seed + step_;
-      deadline_ = std::chrono::steady_clock::now() + std::chrono::seconds(kRunTimeoutSeconds);
+      patience_ = RunPatience(std::chrono::steady_clock::now(), ProcessorTimeOf(pid_));
     }
     return results;
   }
@@ -213,7 +223,7 @@ class Worker {
   int words_ = -1;
   std::string text_;
   std::string said_;
-  std::chrono::steady_clock::time_point deadline_;
+  RunPatience patience_{{}, {}};
 };
 
 void RunWorkers(std::vector<Worker> workers, const SeedDone& done) {

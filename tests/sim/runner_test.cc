@@ -7,6 +7,7 @@
 #include <string>
 
 #include "gtest/gtest.h"
+#include "tests/sim/run_patience.h"
 
 namespace hexad::sim {
 namespace {
@@ -46,6 +47,15 @@ TEST(Runner, AChildThatDiesFailsItsSeedAndLeavesItsLastWords) {
   EXPECT_EQ(results.at(3).exit_code, kExitInvariant);
   EXPECT_NE(results.at(3).message.find("it cannot be"), std::string::npos);
   EXPECT_FALSE(results.at(5).failed());
+}
+
+TEST(RunPatience, EndsARunThatSpinsOrStandsButNotOneThatStarves) {
+  const std::chrono::seconds too_long(kRunTimeoutSeconds + 1);
+  const RunPatience::Clock::time_point later(too_long);
+  const std::chrono::seconds before(1000);  // earlier seeds of the process
+  EXPECT_TRUE(RunPatience({}, before).IsOver(later, before + too_long));
+  EXPECT_TRUE(RunPatience({}, before).IsOver(later, before));
+  EXPECT_FALSE(RunPatience({}, before).IsOver(later, before + std::chrono::seconds(1)));
 }
 
 }  // namespace
