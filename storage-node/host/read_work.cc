@@ -25,7 +25,8 @@ void ReadWork::On(std::vector<ServeRead> reads) {
     do {
       run->calls.push_back(read->call);
       run->plans.push_back(std::move(read->plan));
-    } while (++read != reads.end() && Continues(run->plans.back(), read->plan));
+      ++read;
+    } while (read != reads.end() && Continues(run->plans.back(), read->plan));
     if (threads_.Post([this, run] { Serve(*run); }, run->plans.size())) continue;
     for (size_t i = 0; i < run->plans.size(); ++i) {
       site_.router.Answer(run->calls[i], proto::ReadAnswer(Busy(run->plans[i].envelope)));
