@@ -30,9 +30,11 @@ add_subdirectory(bench)
 hexad_optimise_less(hexad_launcher hexad_launcher_repair hexad_recovery hexad_engines hexad_cli hexad-compute hexad-mount
                     hexad-storage-node hexad_sim_main)
 
-# What people run; cluster-scripts/build makes this unless it is told more.
-add_custom_target(programs DEPENDS hexad hexad-storage-node hexad-compute hexad-mount hexad-sim
-                  hexad-bench-floor)
+# `hexad` and all that it starts: what cluster-scripts/quickstart builds.
+add_custom_target(runtime DEPENDS hexad hexad-storage-node hexad-compute hexad-bench-floor)
+# What is installed, and the default of cluster-scripts/build.
+add_custom_target(programs DEPENDS hexad-sim)
+add_dependencies(programs runtime)
 if(NOT HEXAD_SANITIZE) # those builds are for tests
   include(HexadInstall)
 endif()

@@ -28,7 +28,7 @@ hexad_page(sweep ${CMAKE_CURRENT_SOURCE_DIR}/bench/sweep/page cli/bench/sweep/pa
 hexad_library(hexad_cli SOURCES ${cli_sources} sqlite/file_server.cc sqlite/read_lease.cc ${sweep_sources}
               LINK hexad_engines hexad_recovery hexad_launcher_repair hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11
                    PkgConfig::libpq civetweb::civetweb hexad_console_page hexad_sweep_page absl::str_format
-              APART bench/deep_clone.cc bench/floor_rounds.cc bench/overwrites_bench.cc bench/scrub_bench.cc
+              APART "bench/deep_clone.cc bench/overwrites_bench.cc" bench/floor_rounds.cc bench/scrub_bench.cc
                     bench/time_travel_bench.cc)
 
 # Loaded into programs that are not ours: of Hexad it has only what starts the other side, and it

@@ -3,7 +3,8 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
+set(hexad_bin ${PROJECT_BINARY_DIR}/bin) # users put it on their PATH, so tests go to tests/bin
+set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${hexad_bin})
 
 set(HEXAD_SANITIZE "" CACHE STRING "address (with undefined), thread, or empty")
 set(HEXAD_PATIENCE 1 CACHE STRING "Tests may take so many times as long (cluster-scripts/test --long)")

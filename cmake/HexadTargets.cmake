@@ -8,67 +8,53 @@ function(hexad_library name)
   hexad_compile_together(${name} APART ${ARG_APART} OWN_NAMES ${ARG_OWN_NAMES})
 endfunction()
 
-# hexad_compile_together(NAME APART ... OWN_NAMES ...): a target's sources are compiled two dozen at a time (HEXAD_TOGETHER),
-# which reads the headers once for all of them: 0.4 of the work. Those named by APART are not: their objects
-# are needed singly, or a name in their anonymous namespace is another source's as well ("redefinition of ..."
-# means that one is missing here). OWN_NAMES are names that many sources have for something of their own: each
-# gets another. CMake's own UNITY_BUILD names sources by absolute paths, and so two folders with the same sources
-# would share nothing in ccache.
+# hexad_compile_together(NAME APART ... OWN_NAMES ...): a unity build (HEXAD_TOGETHER). The target's sources are compiled
+# 24 at a time, so their headers are parsed once: 0.4 of the work.
+#
+#   APART      sources whose private names collide with another source's ("redefinition of ..."). Each argument is a
+#              unity group of its own: "a.cc b.cc".
+#   OWN_NAMES  private names that many sources use. Each source's copy is renamed.
+#
+# CMake's UNITY_BUILD includes sources by absolute path, so two checkouts would share nothing in ccache.
 function(hexad_compile_together name)
   cmake_parse_arguments(ARG "" "" "APART;OWN_NAMES" ${ARGN})
   if(NOT HEXAD_TOGETHER)
     return()
   endif()
-  set(apart)
-  foreach(source ${ARG_APART})
-    cmake_path(ABSOLUTE_PATH source)
-    list(APPEND apart ${source})
-  endforeach()
   get_target_property(sources ${name} SOURCES)
-  set(includes)
-  foreach(source ${sources})
-    cmake_path(ABSOLUTE_PATH source OUTPUT_VARIABLE path)
-    if(NOT path IN_LIST apart)
-      set_source_files_properties(${source} PROPERTIES HEADER_FILE_ONLY ON)
-      cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
-      cmake_path(GET path STEM stem)
-      set(lines "#include \"${path}\"")
-      foreach(own ${ARG_OWN_NAMES})
-        set(lines "#define ${own} ${own}_${stem}\n${lines}\n#undef ${own}")
-      endforeach()
-      list(APPEND includes "${lines}")
-    endif()
+  foreach(group ${ARG_APART})
+    separate_arguments(group)
+    list(TRANSFORM group PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+    list(REMOVE_ITEM sources ${group})
+    list(GET group 0 first)
+    cmake_path(GET first STEM stem)
+    hexad_unity_source(${name} ${stem} "${group}" "${ARG_OWN_NAMES}")
   endforeach()
-  list(LENGTH includes count)
-  if(count EQUAL 0)
-    return()
-  endif()
+  list(LENGTH sources count)
   math(EXPR last "${count} - 1")
   foreach(first RANGE 0 ${last} 24)
-    list(SUBLIST includes ${first} 24 group)
-    list(JOIN group "\n" text)
-    set(together ${CMAKE_CURRENT_BINARY_DIR}/together/${name}_${first}.cc)
-    file(CONFIGURE OUTPUT ${together} CONTENT "${text}\n" @ONLY)
-    target_sources(${name} PRIVATE ${together})
+    list(SUBLIST sources ${first} 24 group)
+    hexad_unity_source(${name} ${first} "${group}" "${ARG_OWN_NAMES}")
   endforeach()
 endfunction()
 
-# hexad_files_with_bugs(OUT LINE): the sources that planted bugs replace (tests/sim/bugs), whose objects are
-# needed singly. Of the bugs that have a line which matches LINE.
-function(hexad_files_with_bugs out line)
-  set(sources)
-  if(HEXAD_BUGS)
-    file(GLOB bugs CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/sim/bugs/*.bug)
-  endif()
-  foreach(bug ${bugs})
-    file(STRINGS ${bug} matches REGEX "${line}")
-    if(matches)
-      file(STRINGS ${bug} files REGEX "^--- file ")
-      list(TRANSFORM files REPLACE "^--- file " "${PROJECT_SOURCE_DIR}/")
-      list(APPEND sources ${files})
-    endif()
+# Replaces `sources` in `target` by one generated source that includes them.
+function(hexad_unity_source target suffix sources own_names)
+  set(text)
+  foreach(source ${sources})
+    set_source_files_properties(${source} PROPERTIES HEADER_FILE_ONLY ON)
+    cmake_path(ABSOLUTE_PATH source)
+    cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+    cmake_path(GET source STEM stem)
+    set(lines "#include \"${source}\"")
+    foreach(own ${own_names})
+      set(lines "#define ${own} ${own}_${stem}\n${lines}\n#undef ${own}")
+    endforeach()
+    string(APPEND text "${lines}\n")
   endforeach()
-  set(${out} ${sources} PARENT_SCOPE)
+  set(unity ${CMAKE_CURRENT_BINARY_DIR}/together/${target}_${suffix}.cc)
+  file(CONFIGURE OUTPUT ${unity} CONTENT "${text}" @ONLY)
+  target_sources(${target} PRIVATE ${unity})
 endfunction()
 
 # hexad_optimise_less(TARGET...): code that no request waits for (the command line, the launcher, mains) compiles in

@@ -1,5 +1,5 @@
 # Test programs. tests/unit/quorum/path_test.cc is the test unit.path_test, the target unit_path_test, and
-# bin/unit_path_test.
+# build/tests/bin/unit_path_test.
 #
 # Most of a test's compilation goes to GoogleTest's headers and templates. So with HEXAD_TOGETHER up to sixteen
 # tests of a folder are compiled as one source into one program. Their names in bin/ are links to it, and it
@@ -70,10 +70,19 @@ function(hexad_test_needs target)
   endif()
 endfunction()
 
+# hexad_test_code(TARGET...): compiles in half the time. The code under test keeps its -O2.
+function(hexad_test_code)
+  if(NOT HEXAD_SANITIZE)
+    foreach(target ${ARGN})
+      target_compile_options(${target} PRIVATE -O0 -g0)
+    endforeach()
+  endif()
+endfunction()
+
 function(hexad_test_program name)
   add_executable(${name} ${ARGN})
   target_link_libraries(${name} PRIVATE hexad_flags GTest::gmock)
-  target_compile_options(${name} PRIVATE -O0) # half as much to compile; what is tested has its -O2
+  hexad_test_code(${name})
   if(HEXAD_SANITIZE STREQUAL thread)
     target_sources(${name} PRIVATE $<TARGET_OBJECTS:hexad_tsan_order>)
   endif()
@@ -111,7 +120,6 @@ function(hexad_share_program target source)
   add_custom_target(${target})
   add_dependencies(${target} ${program})
   set_target_properties(${target} PROPERTIES HEXAD_PROGRAM ${program})
-  file(MAKE_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   file(RELATIVE_PATH to ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${together}/${program})
   file(CREATE_LINK ${to} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${target} SYMBOLIC)
 endfunction()

@@ -41,20 +41,19 @@ hexad_library(hexad_compute_vfs SOURCES ${vfs_sources} LINK hexad_compute_core S
 
 # A library for each folder of SQL, in the order of layers.txt; hexad_compute_sql is all of them.
 add_library(hexad_compute_sql INTERFACE)
-set(sql_apart
-    catalogue/broken_constraint.cc catalogue/catalogue_functions.cc catalogue/listed_table.cc
-    functions/cast_functions.cc functions/containment_functions.cc functions/functions.cc functions/json_changes.cc
-    functions/json_functions.cc functions/kept_values.cc functions/number_functions.cc functions/numeric_functions.cc
-    functions/operator_functions.cc functions/pattern_functions.cc functions/sorted_aggregates.cc
-    functions/text_functions.cc functions/time_functions.cc functions/time_making.cc language/dialect_casts.cc
-    language/dialect_times.cc typing/narrow_columns.cc typing/query_rules.cc typing/type_rules.cc
-    values/intervals.cc values/pg_types.cc values/sql_state.cc)
-list(TRANSFORM sql_apart PREPEND sql/)
+set(sql_values_apart "pg_types sql_state")
+set(sql_language_apart "dialect_casts dialect_times")
+set(sql_functions_apart "containment_functions json_functions kept_values numeric_functions pattern_functions"
+                        "cast_functions functions json_changes number_functions text_functions time_functions"
+                        "operator_functions sorted_aggregates time_making")
+set(sql_catalogue_apart "broken_constraint catalogue_functions" listed_table)
+set(sql_typing_apart "narrow_columns query_rules type_rules")
 set(sql_below hexad_compute_core hexad_process absl::synchronization spdlog::spdlog re2::re2 OpenSSL::Crypto
               SQLite::SQLite3 Threads::Threads nlohmann_json::nlohmann_json)
 set(sql_catalogue_needs hexad_compute_vfs hexad_compute_engine)
 foreach(folder values language functions wire catalogue typing session)
   file(GLOB sources CONFIGURE_DEPENDS sql/${folder}/*.cc)
+  string(REGEX REPLACE "[a-z_]+" "sql/${folder}/\\0.cc" sql_apart "${sql_${folder}_apart}")
   hexad_library(hexad_sql_${folder} SOURCES ${sources} LINK ${sql_below} ${sql_${folder}_needs}
                 APART ${sql_apart} OWN_NAMES kFunctions)
   target_compile_definitions(hexad_sql_${folder} PUBLIC ASIO_STANDALONE ASIO_NO_DEPRECATED)

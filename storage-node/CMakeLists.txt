@@ -1,8 +1,6 @@
 # Ring 0: the node's core. Nothing below it may be linked here.
 file(GLOB core_sources CONFIGURE_DEPENDS log/*.cc core/*.cc)
-hexad_files_with_bugs(single_sources "^test: ")
-hexad_library(hexad_storage_node_core SOURCES ${core_sources} LINK hexad_backtrack
-              APART ${single_sources})
+hexad_library(hexad_storage_node_core SOURCES ${core_sources} LINK hexad_backtrack)
 
 # Ring 1: the disk's twin in memory, and the plans carried out on either: all that a simulated node
 # needs besides its core.

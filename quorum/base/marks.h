@@ -1,4 +1,4 @@
-// Two hooks of the simulator in the cores. Outside its build (HEXAD_SIM) both are nothing.
+// Two hooks of the simulator in the cores. In every other program they do nothing (marks.cc).
 //
 //   SOMETIMES(name)   a rare situation was reached. A campaign reports how often, and fails for one
 //                     that it never reached: a rare branch that no run takes is not tested.
@@ -9,8 +9,6 @@
 // A name is one word of [a-z_0-9], said once in the tree. (After FoundationDB's CODE_PROBE and
 // BUGGIFY, and TigerBeetle's marks.)
 #pragma once
-
-#ifdef HEXAD_SIM
 
 #include <cstddef>
 
@@ -25,7 +23,7 @@ struct Name {
   }
 };
 
-// Both by tests/sim/marks.cc. The numbers count from 0.
+// tests/sim/marks.cc overrides these three. The numbers count from 0.
 size_t Register(const char* name);
 void Reach(size_t mark);
 // Drawn from the run's seed.
@@ -40,10 +38,3 @@ struct Mark {
 
 #define SOMETIMES(name) ::hexad::marks::Reach(::hexad::marks::Mark<#name>::number)
 #define BUGGIFY(name) ::hexad::marks::Buggify(#name)
-
-#else
-
-#define SOMETIMES(name) static_cast<void>(0)
-#define BUGGIFY(name) false
-
-#endif

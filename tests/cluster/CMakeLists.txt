@@ -1,8 +1,7 @@
 # Tests against real processes. They share two cores with the processes that they start, so most run alone.
 hexad_library(hexad_cluster_testing SOURCES guardian.cc hexad_command.cc scratch_cluster.cc
               LINK hexad_launcher hexad_launcher_repair GTest::gtest)
-target_compile_definitions(hexad_cluster_testing
-                           PUBLIC HEXAD_BIN_DIR="${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
+target_compile_definitions(hexad_cluster_testing PRIVATE HEXAD_BIN_DIR="${hexad_bin}")
 # Under TSan only the engine's test is run, which needs no program.
 if(NOT HEXAD_SANITIZE STREQUAL thread)
   add_dependencies(hexad_cluster_testing hexad hexad-storage-node hexad-compute hexad-bench-floor)
@@ -81,6 +80,9 @@ set_tests_properties(cluster.engines_test PROPERTIES TIMEOUT ${many_cycles})
 # Random faults against a live cluster; a minute of them is a test.
 file(GLOB chaos_sources CONFIGURE_DEPENDS chaos/*.cc)
 add_executable(hexad-chaos ${chaos_sources})
+hexad_compile_together(hexad-chaos OWN_NAMES kP99)
+set_target_properties(hexad-chaos PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${hexad_bin})
+hexad_test_code(hexad-chaos hexad_cluster_testing hexad_steady_load hexad_local_cluster hexad_cluster_clients)
 target_link_libraries(hexad-chaos PRIVATE hexad_steady_load CLI11::CLI11)
 add_test(NAME cluster.chaos COMMAND hexad-chaos --seed 1 --minutes 1 --html chaos.html
          WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
@@ -89,7 +91,7 @@ hexad_runs_alone(cluster.chaos)
 
 # A loss of speed against the floor. Instrumented code is slow on purpose.
 if(NOT HEXAD_SANITIZE AND NOT HEXAD_COVERAGE)
-  add_test(NAME cluster.ratios COMMAND ${PROJECT_SOURCE_DIR}/bench/ratios --guard --programs ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  add_test(NAME cluster.ratios COMMAND ${PROJECT_SOURCE_DIR}/bench/ratios --guard --programs ${hexad_bin})
   set_tests_properties(cluster.ratios PROPERTIES TIMEOUT 900)
   hexad_runs_alone(cluster.ratios)
 endif()

@@ -42,8 +42,8 @@ TEST(Abandoned, DiesInTheMiddle) {
 
 TEST(Abandoned, ATestThatIsKilledLeavesNothingBehind) {
   setenv(kDieNow, "1", 1);
-  const Outcome outcome = RunProgram(
-      {BinDir() + "/cluster_abandoned_test", "--gtest_filter=Abandoned.DiesInTheMiddle"});
+  const Outcome outcome = RunProgram({BinDir() + "/../tests/bin/cluster_abandoned_test",
+                                      "--gtest_filter=Abandoned.DiesInTheMiddle"});
   unsetenv(kDieNow);
   ASSERT_EQ(outcome.exit_code, -1) << outcome.Said();
   const size_t at = outcome.out.find("ROOT ");

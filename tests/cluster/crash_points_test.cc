@@ -3,7 +3,7 @@
 // again while it recovers from that. Nothing acknowledged is lost, and six segments are equal.
 //
 // Every few N by default; every N up to a limit, which is the longer form:
-//   HEXAD_CRASH_POINTS=200 build/bin/cluster_crash_points_test
+//   HEXAD_CRASH_POINTS=200 build/tests/bin/cluster_crash_points_test
 #include <gtest/gtest.h>
 #include <signal.h>
 

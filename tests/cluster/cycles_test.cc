@@ -5,8 +5,8 @@
 //
 // A few by default. The long forms (docs/testing.md has the figures; HEXAD_SEED chooses the
 // victims):
-//   HEXAD_KILLS=1000 build/bin/cluster_cycles_test --gtest_filter=Cycles.Kill*
-//   HEXAD_POWER_CUTS=200 build/bin/cluster_cycles_test --gtest_filter=PowerCuts.*
+//   HEXAD_KILLS=1000 build/tests/bin/cluster_cycles_test --gtest_filter=Cycles.Kill*
+//   HEXAD_POWER_CUTS=200 build/tests/bin/cluster_cycles_test --gtest_filter=PowerCuts.*
 #include <gtest/gtest.h>
 #include <signal.h>
 

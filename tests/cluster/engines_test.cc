@@ -3,7 +3,7 @@
 // is there, and the engine's own check of its data passes.
 //
 // Twice each by default:
-//   HEXAD_ENGINE_KILLS=100 build/bin/cluster_engines_test
+//   HEXAD_ENGINE_KILLS=100 build/tests/bin/cluster_engines_test
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sched.h>

@@ -4,7 +4,7 @@
 // is there. Only a failed fsync is an event after which a disk is not believed (suffering_disk_test).
 //
 // A few by default. The long form (HEXAD_SEED chooses other errors):
-//   HEXAD_FILE_ERRORS=200 build/bin/cluster_file_errors_test
+//   HEXAD_FILE_ERRORS=200 build/tests/bin/cluster_file_errors_test
 #include <gtest/gtest.h>
 
 #include <algorithm>

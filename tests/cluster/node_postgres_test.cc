@@ -16,7 +16,7 @@ namespace {
 namespace fs = std::filesystem;
 
 const fs::path kSources = "tests/cluster/node_postgres";
-const fs::path kInstalled = fs::path(HEXAD_BIN_DIR) / "../node_postgres";
+const fs::path kInstalled = fs::path(BinDir()) / "../node_postgres";
 
 std::string TextOf(const fs::path& file) {
   std::ifstream in(file);

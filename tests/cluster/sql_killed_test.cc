@@ -1,7 +1,7 @@
 // SQL on real processes that are killed: what a client saw committed is there, exactly once, and
 // the database is whole.
 //
-//   HEXAD_SQL_KILLS=50 build/bin/cluster_sql_killed_test
+//   HEXAD_SQL_KILLS=50 build/tests/bin/cluster_sql_killed_test
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -170,7 +170,7 @@ TEST_F(SqlKilled, ANewWriterEndsTheSessionsOfTheOldOne) {
   ASSERT_TRUE(idle.Ask("select 1").ok());
   const std::string log = cluster_.folder().root() + "/second.log";
   const auto second = launcher::Spawn(
-      {{HEXAD_BIN_DIR "/hexad-compute", "--id", "second", "--topology",
+      {{BinDir() + "/hexad-compute", "--id", "second", "--topology",
         cluster_.launcher().dir().topology_file(), "--sql", "127.0.0.1:0", "--volume", "main"},
        log});
   ASSERT_TRUE(second.ok()) << second.status();

@@ -30,7 +30,7 @@ class SqlLogin : public testing::Test {
     EXPECT_TRUE(launcher::Signal(*compute_, SIGKILL).ok());
   }
   std::vector<std::string> Compute() {
-    return {HEXAD_BIN_DIR "/hexad-compute",
+    return {BinDir() + "/hexad-compute",
             "--id",
             "second",
             "--topology",

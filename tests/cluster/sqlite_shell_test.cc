@@ -34,7 +34,7 @@ class SqliteShell : public testing::Test {
   // As typed: the extension, the database, one line after the other.
   Outcome Shell(const std::string& uri, const std::vector<std::string>& lines) {
     std::vector<std::string> argv = {"/usr/bin/sqlite3", "-cmd",
-                                     ".load " HEXAD_BIN_DIR "/hexad-sqlite"};
+                                     ".load " + BinDir() + "/hexad-sqlite"};
     argv.insert(argv.end(), {"-cmd", absl::StrCat(".open '", uri, "'"), ":memory:"});
     argv.insert(argv.end(), lines.begin(), lines.end());
     return RunProgram(argv);

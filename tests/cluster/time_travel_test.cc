@@ -4,7 +4,7 @@
 // against a model, as the storage nodes hold them, not the writer's cache.
 //
 // Five times by default:
-//   HEXAD_TIME_TRAVELS=50 build/bin/cluster_time_travel_test
+//   HEXAD_TIME_TRAVELS=50 build/tests/bin/cluster_time_travel_test
 #include <gtest/gtest.h>
 
 #include <algorithm>

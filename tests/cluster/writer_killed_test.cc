@@ -3,7 +3,7 @@
 // itself.
 //
 // Ten times by default. The fifty of the first release, or a night:
-//   HEXAD_CYCLES=50 build/bin/cluster_writer_killed_test
+//   HEXAD_CYCLES=50 build/tests/bin/cluster_writer_killed_test
 #include <gtest/gtest.h>
 #include <signal.h>
 

@@ -2,6 +2,7 @@
 add_library(contract_store STATIC store_model.cc store_pattern.cc tested_store.cc
             fault_file_system.cc torn_log_file_system.cc writer_process.cc directory_watch.cc)
 target_link_libraries(contract_store PUBLIC hexad_flags hexad_storage_node_store)
+hexad_compile_together(contract_store)
 
 hexad_tests(LABELS fast LINK contract_store rapidcheck rapidcheck_gtest
             APART memory_segment_store_test rocksdb_segment_store_test) # their tests stand in headers
@@ -16,8 +17,8 @@ hexad_test_needs(contract_rocksdb_crash_test DEFINE ${STORE_WRITER})
 hexad_test_needs(contract_rocksdb_crash_test BUILT contract_store_writer)
 
 # Power cuts and full disks on a file system of its own.
-add_executable(contract_power_cut power_cut.cc)
-target_link_libraries(contract_power_cut PRIVATE contract_store GTest::gmock GTest::gtest_main)
+hexad_test_program(contract_power_cut power_cut.cc)
+target_link_libraries(contract_power_cut PRIVATE contract_store GTest::gtest_main)
 target_compile_definitions(contract_power_cut PRIVATE ${STORE_WRITER})
 add_dependencies(contract_power_cut contract_store_writer)
 add_test(NAME contract.power_cut COMMAND contract_power_cut)

@@ -1,27 +1,6 @@
-# The cores once more, with the simulator's hooks compiled in (quorum/base/marks.h). As objects, so
-# that they come before the archives without hooks, which proto's codec is built on and from which
-# nothing is left to be taken.
-file(GLOB sim_core_sources CONFIGURE_DEPENDS
-     ${PROJECT_SOURCE_DIR}/quorum/*.cc ${PROJECT_SOURCE_DIR}/quorum/*/*.cc
-     ${PROJECT_SOURCE_DIR}/backtrack/*.cc ${PROJECT_SOURCE_DIR}/storage-node/log/*.cc ${PROJECT_SOURCE_DIR}/storage-node/core/*.cc
-     ${PROJECT_SOURCE_DIR}/compute/core/*.cc ${PROJECT_SOURCE_DIR}/compute/sqlite/*.cc
-     ${PROJECT_SOURCE_DIR}/compute/repair/*.cc ${PROJECT_SOURCE_DIR}/compute/repair/core/*.cc
-     ${PROJECT_SOURCE_DIR}/compute/io/register_client.cc
-     ${PROJECT_SOURCE_DIR}/compute/files/core/*.cc ${PROJECT_SOURCE_DIR}/compute/files/mount/mounted_files*.cc)
-add_library(hexad_sim_cores OBJECT ${sim_core_sources})
-set(sim_core_libraries hexad_compute_vfs hexad_mounted_files hexad_repair hexad_storage_node_core)
-target_link_libraries(hexad_sim_cores PRIVATE ${sim_core_libraries})
-target_compile_definitions(hexad_sim_cores PRIVATE HEXAD_SIM)
-hexad_compile_together(hexad_sim_cores)
-if(HEXAD_BUGS)
-  # A planted bug's program has a source's functions twice, and the linker takes the first. That holds for callers
-  # in the same object only if the compiler expects it, as for a shared library. hexad-sim would lose a seventh by it.
-  get_target_property(sources hexad_sim_cores SOURCES)
-  add_library(hexad_replaceable_cores OBJECT EXCLUDE_FROM_ALL ${sources})
-  target_link_libraries(hexad_replaceable_cores PRIVATE ${sim_core_libraries})
-  target_compile_definitions(hexad_replaceable_cores PRIVATE HEXAD_SIM)
-  target_compile_options(hexad_replaceable_cores PRIVATE -fPIC)
-endif()
+# The product's libraries that the simulator runs.
+set(sim_core_libraries hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_compute_vfs
+                       hexad_repair_core hexad_registers hexad_repair hexad_files_core hexad_mounted_files)
 
 file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc)
 list(FILTER sim_sources EXCLUDE REGEX "(_test|/main|/heap)\\.cc$")
@@ -35,11 +14,14 @@ if(NOT HEXAD_SANITIZE)
 endif()
 target_link_libraries(hexad_sim_main PRIVATE hexad_sim_world CLI11::CLI11)
 target_compile_definitions(hexad_sim_main PRIVATE HEXAD_VERSION="${PROJECT_VERSION}")
-add_executable(hexad-sim $<TARGET_OBJECTS:hexad_sim_main> $<TARGET_OBJECTS:hexad_sim_cores>)
+add_executable(hexad-sim $<TARGET_OBJECTS:hexad_sim_main>)
+set_target_properties(hexad-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${hexad_bin})
 target_link_libraries(hexad-sim PRIVATE hexad_sim_world CLI11::CLI11)
 
 if(HEXAD_COVERAGE)
-  target_compile_options(hexad_sim_cores PRIVATE --coverage)
+  foreach(library ${sim_core_libraries})
+    target_compile_options(${library} PRIVATE --coverage)
+  endforeach()
   target_compile_definitions(hexad_sim_world PRIVATE HEXAD_COVERAGE)
   target_link_options(hexad-sim PRIVATE --coverage)
 endif()

@@ -1,8 +1,24 @@
 # The bug bank: hexad-sim with one planted bug each (docs/testing.md). A bug is a text file; its
 # program is hexad-sim's objects behind a changed copy of one source, whose functions take the place of
 # theirs. Nobody pays for them who does not ask: ninja sim_bugs.
-add_executable(bug_bank bug_bank.cc)
+add_executable(bug_bank EXCLUDE_FROM_ALL bug_bank.cc)
 target_link_libraries(bug_bank PRIVATE hexad_flags Threads::Threads)
+
+# A bug's program has one source's functions twice, and the linker takes the first. Callers in the same object follow
+# only if the compiler expects that, as for a shared library. So the cores are compiled again with -fPIC.
+add_library(hexad_replaceable_cores OBJECT EXCLUDE_FROM_ALL)
+foreach(library ${sim_core_libraries})
+  get_target_property(sources ${library} SOURCES)
+  get_target_property(directory ${library} SOURCE_DIR)
+  list(FILTER sources EXCLUDE REGEX "/together/")
+  foreach(source ${sources})
+    cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${directory})
+    target_sources(hexad_replaceable_cores PRIVATE ${source})
+  endforeach()
+endforeach()
+hexad_compile_together(hexad_replaceable_cores)
+target_link_libraries(hexad_replaceable_cores PRIVATE ${sim_core_libraries})
+target_compile_options(hexad_replaceable_cores PRIVATE -fPIC -O1 -g0)
 
 file(GLOB bugs CONFIGURE_DEPENDS *.bug)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${bugs})
@@ -27,7 +43,8 @@ foreach(bug ${bugs})
     string(REGEX REPLACE "^test: unit_([^ ]+) .*" "\\1" test "${test}")
     file(GLOB_RECURSE test_source ${PROJECT_SOURCE_DIR}/tests/unit/${test}.cc)
     hexad_test_program(hexad-sim-bug-${name} EXCLUDE_FROM_ALL ${test_source} ${copies})
-    target_link_libraries(hexad-sim-bug-${name} PRIVATE hexad_storage_node_store rapidcheck GTest::gtest_main)
+    target_link_libraries(hexad-sim-bug-${name} PRIVATE hexad_replaceable_cores hexad_storage_node_store rapidcheck
+                                                        GTest::gtest_main)
     # A library may have the file in one object with others: the first definition counts.
     target_link_options(hexad-sim-bug-${name} PRIVATE LINKER:--allow-multiple-definition)
     add_dependencies(sim_bugs hexad-sim-bug-${name} unit_${test})
@@ -35,7 +52,6 @@ foreach(bug ${bugs})
   endif()
   add_library(bug-${name} OBJECT EXCLUDE_FROM_ALL ${copies})
   target_link_libraries(bug-${name} PRIVATE ${sim_core_libraries})
-  target_compile_definitions(bug-${name} PRIVATE HEXAD_SIM)
   target_compile_options(bug-${name} PRIVATE -O0 -g0) # it runs for a few seeds
   add_executable(hexad-sim-bug-${name} EXCLUDE_FROM_ALL
                  $<TARGET_OBJECTS:hexad_sim_main> $<TARGET_OBJECTS:bug-${name}> $<TARGET_OBJECTS:hexad_replaceable_cores>)
@@ -55,4 +71,5 @@ set_tests_properties(sim.bug_texts PROPERTIES LABELS fast)
 add_test(NAME sim.bug_bank
          COMMAND flock ${PROJECT_BINARY_DIR}/sim_bugs.lock ${hexad_when_idle} $<TARGET_FILE:bug_bank>
                  ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+file(CREATE_LINK ../../bin/hexad-sim ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/hexad-sim SYMBOLIC) # without a bug
 set_tests_properties(sim.bug_bank PROPERTIES LABELS bugs TIMEOUT ${patience} SKIP_RETURN_CODE 77 ${hexad_turn_sim} COST 2999)
