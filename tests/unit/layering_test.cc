@@ -57,10 +57,6 @@ const std::vector<Row>& Matrix() {
   return kMatrix;
 }
 
-const std::vector<std::string> kRing0 = {"quorum",           "backtrack",
-                                         "storage-node/log", "storage-node/core",
-                                         "compute/core",     "compute/files/core"};
-
 const Row* RowOf(const std::string& path) {
   const Row* longest = nullptr;
   for (const Row& row : Matrix()) {
@@ -68,6 +64,15 @@ const Row* RowOf(const std::string& path) {
     if (longest == nullptr || row.folder.size() > longest->folder.size()) longest = &row;
   }
   return longest;
+}
+
+std::vector<std::string> Ring0Sources() {
+  std::vector<std::string> sources = Sources(kFolders);
+  std::erase_if(sources, [](const std::string& path) {
+    const Row* row = RowOf(path);
+    return row == nullptr || row->ring != 0;
+  });
+  return sources;
 }
 
 std::vector<std::string> IncludesOf(const std::string& text, char open, char close) {
@@ -297,7 +302,7 @@ TEST(Layering, NoFolderOfTheProductIsTooFull) {
 
 TEST(Layering, RingZeroNamesNoThreadClockFileOrLibrary) {
   std::vector<std::string> found;
-  const std::vector<std::string> sources = Sources(kRing0);
+  const std::vector<std::string> sources = Ring0Sources();
   ASSERT_GT(sources.size(), 40u);
   for (const std::string& path : sources) {
     for (const std::string& one : BannedWords(path, ReadFile(path))) found.push_back(one);
