@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "backtrack/live_writer.h"
 #include "backtrack/opening_run.h"
 #include "backtrack/polled_volume.h"
 #include "quorum/base/check.h"
@@ -278,9 +279,9 @@ void OpeningRun::AfterPolls() {
         pgs_.Collect([](const Member& m) { return m.polled.has_value() ? &*m.polled : nullptr; });
     if (const auto* heard = HeardWriter(polled.front(), options_.writer_silence)) {
       SOMETIMES(opening_keeps_off_a_living_writer);
-      return Fail(absl::UnavailableError(
-          absl::StrCat("another writer holds volume ", manifest_.name, ": it was heard ",
-                       heard->writer_silent_ms, " ms ago (epoch ", heard->from.epoch.number, ")")));
+      return Fail(LiveWriterError(absl::StrCat("another writer holds volume ", manifest_.name,
+                                               ": its last heartbeat was ", heard->writer_silent_ms,
+                                               " ms ago (epoch ", heard->from.epoch.number, ")")));
     }
   }
   if (highest_seen_ == UINT32_MAX) {

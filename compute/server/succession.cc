@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "backtrack/live_writer.h"
 #include "compute/io/blocking_port.h"
 #include "compute/io/clocks.h"
 
@@ -199,15 +200,17 @@ void Succession::TakeOver(size_t first, const std::stop_token& stop) {
   well_until_ = Instant::Never();  // until its first pulse, should it become the writer
   const absl::Status taken = volumes_.TakeOver(volumes, stop);
   taking_over_ = false;
+  if (backtrack::IsLiveWriter(taken)) {
+    unopened_.clear();  // taking any other volume would split them between two writers
+    return SayOnce("no takeover yet: another writer holds volume " + volumes.front().name);
+  }
   if (!taken.ok()) {
-    const std::string why(taken.message());
-    const size_t heard = why.find(": it was heard");
-    if (heard == std::string::npos && volumes.size() > 1) {
+    if (volumes.size() > 1) {
       unopened_.insert(volumes.front().name);
     } else {
-      unopened_.clear();  // the writer may live: no other volume is tried behind its back
+      unopened_.clear();
     }
-    return SayOnce(absl::StrCat("no takeover yet: ", why.substr(0, heard)));
+    return SayOnce(absl::StrCat("no takeover yet: ", taken.message()));
   }
   pulse_ = {.received = 0, .received_at = MonotonicNow(), .vdl = {}, .durable_at = MonotonicNow()};
   SayOnce(absl::StrCat(options_.id, " is the writer now", writer_.empty() ? "" : ", after ",

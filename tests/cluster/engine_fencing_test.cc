@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "backtrack/live_writer.h"
 #include "compute/host/volume_host.h"
 #include "compute/io/cluster_nodes.h"
 #include "tests/cluster/engine_fixture.h"
@@ -62,6 +63,7 @@ TEST_F(EngineTest, AnAutomaticOpeningKeepsOffWhileTheWriterIsHeard) {
   automatic.automatic = true;
   const auto second = nodes_.Connect()->Open("main", automatic);
   EXPECT_TRUE(absl::IsUnavailable(second.status())) << second.status();
+  EXPECT_TRUE(backtrack::IsLiveWriter(second.status())) << second.status();
   EXPECT_TRUE(Put(*first, 2, "goes on").ok());
 }
 

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
+#include "backtrack/live_writer.h"
 #include "compute/io/clocks.h"
 
 namespace hexad::compute {
@@ -60,7 +61,7 @@ TEST(Succession, TheLowestStandbyThatReachesTheNodesGoesFirst) {
 }
 
 // Its one volume is never to be had: `found` is what its nodes say of it.
-class HeldCluster final : public Cluster {
+class HeldCluster : public Cluster {
  public:
   explicit HeldCluster(absl::StatusOr<VolumeEntry> found) : found_(std::move(found)) {}
   ClusterId id() const override { return ClusterId(1); }
@@ -76,8 +77,49 @@ class HeldCluster final : public Cluster {
 
  private:
   const absl::StatusOr<VolumeEntry> found_;
-  const absl::Status held_ = absl::UnavailableError("its writer lives: it was heard");
+  const absl::Status held_ = backtrack::LiveWriterError("held");
 };
+
+// Fails every Open with `error`, and records the first few takeover attempts.
+class RecordingCluster final : public HeldCluster {
+ public:
+  explicit RecordingCluster(absl::Status error)
+      : HeldCluster(VolumeEntry()), error_(std::move(error)) {}
+  absl::StatusOr<std::shared_ptr<Volume>> Open(const std::string& name,
+                                               const OpenOptions& options) override {
+    if (!options.automatic || enough_.HasBeenNotified()) return error_;
+    opened_ += name;
+    if (opened_.size() == 4) enough_.Notify();
+    return error_;
+  }
+  std::string AwaitOpened() {
+    return enough_.WaitForNotificationWithTimeout(absl::Minutes(1)) ? opened_ : "too few";
+  }
+
+ private:
+  const absl::Status error_;
+  std::string opened_;
+  absl::Notification enough_;
+};
+
+std::string VolumesTriedAfter(const absl::Status& error) {
+  const std::string file = absl::StrCat(testing::TempDir(), "/succession-alone-", getpid());
+  std::ofstream(file) << "standby 127.0.0.1:1\n";
+  auto cluster = std::make_unique<RecordingCluster>(error);
+  RecordingCluster& recording = *cluster;
+  OpenVolumes volumes(std::move(cluster));
+  volumes.StandBy();
+  Succession standby({"standby", file, {"a", "b"}}, volumes);
+  standby.Start([] {});
+  std::string tried = recording.AwaitOpened();
+  std::remove(file.c_str());
+  return tried;
+}
+
+TEST(Succession, OnlyThePayloadOfALiveWriterKeepsAStandbyFromOtherVolumes) {
+  EXPECT_EQ(VolumesTriedAfter(backtrack::LiveWriterError("any text")), "aaaa");
+  EXPECT_EQ(VolumesTriedAfter(absl::UnavailableError("another writer: it was heard")), "abab");
+}
 
 // Answers each call at once, as if its volumes changed all the time, and notes when it is watched.
 class UnwellWriter final : public v1::ComputeService::Service {
