@@ -30,7 +30,9 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   list(APPEND warnings -Wno-maybe-uninitialized)
 endif()
 if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID MATCHES Clang)
-  list(APPEND warnings -Wthread-safety)
+  # Clang 22 reports a deprecated call inside libstdc++ 12's std::stable_sort. GCC still reports ours.
+  list(APPEND warnings -Wthread-safety -Wno-deprecated-declarations)
+  add_compile_options(-fclang-abi-compat=17) # later versions mangle some templates differently from Debian's libraries
 endif()
 target_compile_options(hexad_flags INTERFACE "$<BUILD_INTERFACE:${warnings}>")
 
@@ -46,7 +48,7 @@ if(HEXAD_SANITIZE STREQUAL "address")
   # other people's headers would take a quarter of the time that everything compiles.
   add_compile_definitions(_GLIBCXX_ASSERTIONS)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
-                      -fsanitize-blacklist=${CMAKE_CURRENT_LIST_DIR}/ubsan_ignores.txt)
+                      -fsanitize-ignorelist=${CMAKE_CURRENT_LIST_DIR}/ubsan_ignores.txt)
   add_link_options(-fsanitize=address,undefined)
 elseif(HEXAD_SANITIZE STREQUAL "thread")
   add_compile_options(-fsanitize=thread -fno-omit-frame-pointer)
