@@ -21,6 +21,22 @@ function(hexad_runs_in_pairs side)
   set_tests_properties(${ARGN} PROPERTIES LABELS cluster RESOURCE_LOCK ${side} COST 500)
 endfunction()
 
+# hexad_run_in(STEP TEST...): adds tests of this directory to a step of cluster-scripts/test: first, asan or tsan. The
+# target STEP_tests builds them. Tests labelled fast always run in first and asan; the rest default to second.
+# Call it last: the functions above replace a test's labels.
+foreach(step first asan tsan)
+  add_custom_target(${step}_tests)
+endforeach()
+function(hexad_run_in step)
+  set_property(TEST ${ARGN} APPEND PROPERTY LABELS ${step})
+  foreach(test ${ARGN})
+    string(REPLACE . _ target ${test})
+    if(TARGET ${target})
+      add_dependencies(${step}_tests ${target})
+    endif()
+  endforeach()
+endfunction()
+
 # hexad_tests(LABELS ... TIMEOUT ... LINK ... APART ...): every *_test.cc of this folder and below. Those with one
 # label are one target: ninja fast_tests, ninja cluster_tests. The stems in APART get programs of their own.
 function(hexad_tests)
@@ -84,7 +100,7 @@ function(hexad_test_program name)
   target_link_libraries(${name} PRIVATE hexad_flags GTest::gmock)
   hexad_test_code(${name})
   if(HEXAD_SANITIZE STREQUAL thread)
-    target_sources(${name} PRIVATE $<TARGET_OBJECTS:hexad_tsan_order>)
+    target_link_libraries(${name} PRIVATE hexad_tsan_order)
   endif()
 endfunction()
 

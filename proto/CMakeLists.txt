@@ -15,8 +15,11 @@ foreach(name ${protos})
   list(APPEND generated ${out}.pb.cc ${out}.grpc.pb.cc)
 endforeach()
 
+add_custom_target(hexad_proto_sources DEPENDS ${generated}) # all that clang-tidy needs
+
 # Not under hexad_flags: generated code answers to its generator's warnings.
 add_library(hexad_proto_generated STATIC ${generated})
+add_dependencies(hexad_proto_generated hexad_proto_sources)
 target_include_directories(hexad_proto_generated SYSTEM PUBLIC $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}>)
 target_link_libraries(hexad_proto_generated PUBLIC gRPC::grpc++ protobuf::libprotobuf)
 

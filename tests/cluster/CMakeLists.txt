@@ -2,10 +2,7 @@
 hexad_library(hexad_cluster_testing SOURCES guardian.cc hexad_command.cc scratch_cluster.cc
               LINK hexad_launcher hexad_launcher_repair GTest::gtest)
 target_compile_definitions(hexad_cluster_testing PRIVATE HEXAD_BIN_DIR="${hexad_bin}")
-# Under TSan only the engine's test is run, which needs no program.
-if(NOT HEXAD_SANITIZE STREQUAL thread)
-  add_dependencies(hexad_cluster_testing hexad hexad-storage-node hexad-compute hexad-bench-floor)
-endif()
+add_dependencies(hexad_cluster_testing runtime)
 hexad_tests(LABELS cluster TIMEOUT 300 LINK hexad_cluster_testing)
 
 # HEXAD_CYCLES may be high.
@@ -101,3 +98,6 @@ hexad_runs_in_pairs(left cluster.cli_test cluster.damaged_disk_test cluster.oper
 hexad_runs_in_pairs(right cluster.crash_points_test cluster.links_test cluster.cli_lifecycle_test cluster.quorum_loss_test
                     cluster.time_travel_input_test cluster.recover_test cluster.repair_verbs_test cluster.file_errors_test
                     cluster.sqlite_shell_test)
+
+hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test)
+hexad_run_in(tsan cluster.engine_test)

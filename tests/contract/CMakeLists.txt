@@ -34,3 +34,6 @@ endforeach()
 add_test(NAME contract.ordinary_log_power_cut COMMAND contract_power_cut)
 set_tests_properties(contract.ordinary_log_power_cut PROPERTIES TIMEOUT 180 ENVIRONMENT HEXAD_ORDINARY_LOG=1)
 hexad_runs_in_pairs(right contract.power_cut contract.ordinary_log_power_cut)
+
+hexad_run_in(first contract.power_cut)
+hexad_run_in(tsan contract.rocksdb_segment_store_test contract.rocksdb_failure_test)

@@ -2,13 +2,14 @@
 // is made of futexes, which TSan does not see: without this every mutex would look like no mutex,
 // and every access that one guards like a race.
 //
-// Linked into every test program of the TSan build, before Abseil, so that these definitions are
+// Linked into every program of the TSan build, before Abseil, so that these definitions are
 // called instead of the library's, by gRPC too; each calls the library's and says what it did. Only
 // what is used is here. A function of absl::Mutex that is used and missing shows as false races.
 #include <dlfcn.h>
 #include <sanitizer/tsan_interface.h>
 
 #include "absl/synchronization/mutex.h"
+#include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
 #include "quorum/base/check.h"
 
@@ -116,6 +117,24 @@ bool CondVar::WaitWithTimeout(Mutex* mutex, Duration timeout) {
   const bool late = real(this, mutex, timeout);
   __tsan_acquire(mutex);
   return late;
+}
+
+// HasBeenNotified is inline, and acquires the same address.
+void Notification::Notify() {
+  static auto* const real =
+      OfTheLibrary<void(Notification*)>("_ZN4absl7debian312Notification6NotifyEv");
+  __tsan_release(&notified_yet_);
+  real(this);
+}
+
+void Notification::WaitForNotification() const {
+  WaitForNotificationWithTimeout(InfiniteDuration());
+}
+
+bool Notification::WaitForNotificationWithTimeout(Duration timeout) const {
+  static auto* const real = OfTheLibrary<bool(const Notification*, Duration)>(
+      "_ZNK4absl7debian312Notification30WaitForNotificationWithTimeoutENS0_8DurationE");
+  return real(this, timeout) && HasBeenNotified();
 }
 
 ABSL_NAMESPACE_END

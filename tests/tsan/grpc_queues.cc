@@ -6,7 +6,7 @@
 // where a completion queue returns it. In gRPC 1.51 callbacks, too, are run by threads that take
 // them from such a queue. Nothing else is ordered: two operations that share no tag still race.
 //
-// Linked into every test program of the TSan build, before gRPC, like absl_mutex.cc.
+// Linked into every program of the TSan build, before gRPC, like absl_mutex.cc.
 #include <dlfcn.h>
 #include <grpc/grpc.h>
 #include <sanitizer/tsan_interface.h>

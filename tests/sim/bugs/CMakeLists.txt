@@ -66,10 +66,7 @@ add_test(NAME sim.bug_texts
                  -P ${CMAKE_CURRENT_SOURCE_DIR}/plant.cmake)
 set_tests_properties(sim.bug_texts PROPERTIES LABELS fast)
 
-# The simulator's last test: cluster-scripts/test holds the lock while it builds the programs.
 # 77: they were not built; it says so and counts as skipped.
-add_test(NAME sim.bug_bank
-         COMMAND flock ${PROJECT_BINARY_DIR}/sim_bugs.lock ${hexad_when_idle} $<TARGET_FILE:bug_bank>
-                 ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+add_test(NAME sim.bug_bank COMMAND bug_bank ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 file(CREATE_LINK ../../bin/hexad-sim ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/hexad-sim SYMBOLIC) # without a bug
-set_tests_properties(sim.bug_bank PROPERTIES LABELS bugs TIMEOUT ${patience} SKIP_RETURN_CODE 77 ${hexad_turn_sim} COST 2999)
+set_tests_properties(sim.bug_bank PROPERTIES LABELS bugs TIMEOUT ${patience} SKIP_RETURN_CODE 77)
