@@ -41,7 +41,8 @@ FolderAnswer Ask(const launcher::Launcher& launcher, std::string question, std::
   std::string program = launcher.options().bin_dir + "/hexad-storage-node";
   std::array<char*, 4> arguments = {program.data(), question.data(), folder.data(), nullptr};
   std::array<int, 2> pipe{};
-  if (pipe2(pipe.data(), O_CLOEXEC) != 0) return {false, "no pipe: too many open files?"};
+  if (pipe2(pipe.data(), O_CLOEXEC) != 0)
+    return {false, "cannot create a pipe: too many open files?"};
   posix_spawn_file_actions_t files;
   posix_spawn_file_actions_init(&files);
   posix_spawn_file_actions_adddup2(&files, pipe[1], STDOUT_FILENO);
@@ -77,7 +78,7 @@ absl::StatusOr<ProcessNames> NodesOf(const launcher::Launcher& launcher,
   }
   if (!all && nodes.size() != targets.size()) {
     return launcher::WrongUsage({absl::StrCat("no such nodes: ", absl::StrJoin(targets, ", ")),
-                                 "nodes are n1, n2 and so on, each once, or all",
+                                 "list each node once (n1 n2), or use all",
                                  launcher::Command({"status"})});
   }
   return nodes;
@@ -99,13 +100,12 @@ ProcessNames CheckDataFolders(const launcher::Launcher& launcher,
     if (reason.empty()) continue;
     refused.push_back(node.id);
     findings.push_back(
-        {Severity::kProblem, node.id + " refuses its data folder",
+        {Severity::kProblem, node.id + " refuses to start on unverified data",
          absl::StrCat("it stopped after a failed write (", reason,
-                      "), and what the disk holds was not verified since"),
+                      "), and its data has not been verified since"),
          absl::StrCat(launcher::Command({"doctor", "--accept", node.id}),
-                      " (reads all of the folder, and gives it back if nothing that "
-                      "was confirmed is missing), or ",
-                      launcher::Command({"wipe", node.id}), " (its peers fill it again)")});
+                      " (verifies the data and, if it is intact, allows the node to start), or ",
+                      launcher::Command({"wipe", node.id}), " (rebuilds it from its peers)")});
   }
   return refused;
 }
@@ -123,18 +123,18 @@ absl::Status AcceptDataFolders(const Session& session, const launcher::Launcher&
     folders.push_back({{"node", node}, {"accepted", answer.ok}, {"found", answer.text}});
   }
   if (session.json) session.Print({{"folders", folders}});
-  if (nodes->empty()) session.Say("no node refuses its data folder");
+  if (nodes->empty()) session.Say("no node needs its data verified");
   if (lost.empty()) {
-    if (!nodes->empty()) session.Say("accepted again.  Next: " + launcher::Command({"up"}));
+    if (!nodes->empty())
+      session.Say("data verified and accepted.  Next: " + launcher::Command({"up"}));
     return absl::OkStatus();
   }
   return launcher::Failed(
       absl::StatusCode::kDataLoss,
       {absl::StrCat("not accepted: ", absl::StrJoin(lost, ", ")),
-       "a folder is given back only if it was read whole, and nothing that was "
-       "confirmed is missing",
-       absl::StrCat("if the folder is damaged: ", launcher::Command({"wipe", lost.front()}),
-                    " (its peers fill it again)")});
+       "a data directory is accepted only if it is fully readable and has every acknowledged write",
+       absl::StrCat("if the directory is damaged: ", launcher::Command({"wipe", lost.front()}),
+                    " (rebuilds it from its peers)")});
 }
 
 }  // namespace hexad::cli

@@ -36,16 +36,18 @@ Finding AmnesiaOf(const launcher::Launcher& launcher, const launcher::NodePictur
   if (node.other_cluster != 0) {
     return Problem(
         node.id + " is amnesiac: its disk belongs to another cluster",
-        absl::StrCat(folder, " is of cluster ", absl::Hex(node.other_cluster, absl::kZeroPad16),
-                     ", or was left behind by hexad recover; it counts for no quorum"),
-        absl::StrCat("move that folder away if you need it, then: ",
+        absl::StrCat(folder, " belongs to cluster ",
+                     absl::Hex(node.other_cluster, absl::kZeroPad16),
+                     ", or was left behind by hexad recover; it does not count toward any quorum"),
+        absl::StrCat("move that directory away if you need it, then: ",
                      launcher::Command({"wipe", node.id})));
   }
-  return Problem(node.id + " is amnesiac",
-                 absl::StrCat(folder,
-                              " was deleted or replaced, and the empty disk has not joined "
-                              "the cluster; it counts for no quorum"),
-                 absl::StrCat(launcher::Command({"up"}), " lets it join, and its peers fill it"));
+  return Problem(
+      node.id + " is amnesiac",
+      absl::StrCat(folder,
+                   " was deleted or replaced, and the empty disk has not joined the cluster; it "
+                   "does not count toward any quorum"),
+      absl::StrCat(launcher::Command({"up"}), " adds it and rebuilds it from its peers"));
 }
 
 Finding FindingOf(const WaitText& wait) {
@@ -58,9 +60,10 @@ Finding FindingOf(const WaitText& wait) {
           absl::StrCat(launcher::Command({"up"}), ", or ", launcher::Command({"wipe", first.node}),
                        ", or ", launcher::Command({"node", "add", "--help"})));
     case For::kQuorum:
-      return Problem(wait.what, first.why,
-                     absl::StrCat("bring nodes back: ", launcher::Command({"up"}),
-                                  "; if they are gone for good: ", launcher::Command({"recover"})));
+      return Problem(
+          wait.what, first.why,
+          absl::StrCat("bring nodes back: ", launcher::Command({"up"}),
+                       "; if they are permanently lost: ", launcher::Command({"recover"})));
     case For::kRecover:
       return Problem(wait.what, first.why, launcher::Command({"recover"}));
     case For::kOther:
@@ -73,23 +76,24 @@ void CheckRepairOf(const launcher::NodePicture& node, Findings& findings) {
   const std::string watch = launcher::Command({"status", "--watch"});
   if (node.filling && !node.filling->trouble.empty()) {
     findings.push_back(Problem(
-        absl::StrCat("the filling of ", node.id, " stands at ", node.filling->percent, " %"),
+        absl::StrCat("the rebuild of ", node.id, " is stalled at ", node.filling->percent, " %"),
         node.filling->trouble, launcher::Command({"logs", node.id})));
   } else if (node.filling) {
-    findings.push_back(
-        {Severity::kNote, FillText(node), "it counts for a PG once it has all of it", watch});
+    findings.push_back({Severity::kNote, FillText(node),
+                        "it counts toward a PG's quorum once it has caught up", watch});
   }
   if (node.abstains) {
-    findings.push_back({Severity::kNote, node.id + " has no vote for names yet",
-                        "its disk is new; it votes once four other founders have decided every "
-                        "name anew",
+    findings.push_back({Severity::kNote, node.id + " cannot vote on cluster metadata yet",
+                        "its disk is new; it is re-admitted once four other voters have rewritten "
+                        "every Paxos register",
                         watch});
   }
   if (node.replaced_in_ms) {
     findings.push_back(
-        {Severity::kNote, absl::StrCat(node.id, " is silent for ", Roughly(node.silent_ms)),
+        {Severity::kNote,
+         absl::StrCat(node.id, " has been unreachable for ", Roughly(node.silent_ms)),
          absl::StrCat("in ", Roughly(*node.replaced_in_ms),
-                      " another disk takes its place, if its AZ has one"),
+                      " it will be replaced, if its AZ has a spare node"),
          absl::StrCat(
              launcher::Command({node.state == NodeState::kPaused ? "resume" : "restart", node.id}),
              ", or ", launcher::Command({"hold", node.id, "--for", "1h"}))});
@@ -97,7 +101,7 @@ void CheckRepairOf(const launcher::NodePicture& node, Findings& findings) {
   if (node.held_for_ms != 0) {
     findings.push_back({Severity::kNote,
                         absl::StrCat(node.id, " is held for another ", Roughly(node.held_for_ms)),
-                        "its silence starts no repair until then",
+                        "automatic replacement is suspended until then",
                         launcher::Command({"hold", node.id, "--cancel"})});
   }
   if (node.drained && node.pgs != 0) {
@@ -120,16 +124,16 @@ void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& 
     case NodeState::kUp:
       if (!node.disk_full) return;
       findings.push_back(
-          Problem(node.id + " stores nothing new: its disk is full, or refuses writes",
+          Problem(node.id + " cannot write: its disk is full or rejects writes",
                   "it serves reads; its log ends with: " + launcher.LastLogLines(node.id, 1),
-                  "mend that; it resumes by itself"));
+                  "free space or fix the disk; the node resumes automatically"));
       return;
     case NodeState::kDown:
       findings.push_back(
-          Problem(absl::StrCat(node.id, node.ended_by_itself ? " ended by itself" : " is down"),
+          Problem(absl::StrCat(node.id, node.ended_by_itself ? " exited unexpectedly" : " is down"),
                   node.ended_by_itself ? "its log ends with: " + launcher.LastLogLines(node.id, 2)
                                        : "it was killed or stopped",
-                  absl::StrCat(node.ended_by_itself ? "mend what its log names, then: " : "",
+                  absl::StrCat(node.ended_by_itself ? "fix the error in its log, then: " : "",
                                launcher::Command({"restart", node.id}))));
       return;
     case NodeState::kPaused:
@@ -137,8 +141,8 @@ void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& 
           Problem(node.id + " is paused", "SIGSTOP", launcher::Command({"resume", node.id})));
       return;
     case NodeState::kSilent:
-      findings.push_back(Problem(absl::StrCat(node.id, " (pid ", node.pid, ") does not answer"),
-                                 "its process runs, but its port was silent for a second",
+      findings.push_back(Problem(absl::StrCat(node.id, " (pid ", node.pid, ") does not respond"),
+                                 "its process is running, but a status request timed out",
                                  absl::StrCat(launcher::Command({"logs", node.id}), "; ",
                                               launcher::Command({"restart", node.id}))));
       return;
@@ -167,7 +171,7 @@ void CheckPrograms(const launcher::Launcher& launcher, Findings& findings) {
     const std::string path = absl::StrCat(launcher.options().bin_dir, "/", program);
     if (access(path.c_str(), X_OK) == 0) continue;
     findings.push_back(Problem(absl::StrCat(path, " is missing"),
-                               "the programs of one build stand side by side",
+                               "all Hexad programs must be in the same directory",
                                "build Hexad (cluster-scripts/build), or install it again"));
   }
 }
@@ -186,7 +190,7 @@ void CheckLimits(const launcher::Launcher& launcher, Findings& findings) {
   if (!error && space.available < kWantedDiskBytes) {
     findings.push_back(Problem(absl::StrCat(Bytes(space.available), " of disk space left"),
                                "six copies of everything are kept under " + launcher.dir().shown(),
-                               "make space; nodes with a full disk store nothing new"));
+                               "free disk space; nodes with a full disk cannot write"));
   }
 }
 
@@ -233,7 +237,7 @@ void CheckFaults(const launcher::Launcher& launcher, const launcher::ClusterPict
   }
   for (const std::string& fault : launcher::InWords(cluster.faults)) {
     findings.push_back(
-        {Severity::kNote, fault, "a fault that was made by hand", launcher::Command({"heal"})});
+        {Severity::kNote, fault, "this fault was injected", launcher::Command({"heal"})});
   }
 }
 
@@ -241,10 +245,10 @@ void CheckStrays(const launcher::Launcher& launcher, Findings& findings) {
   for (const launcher::FolderProcess& stray : launcher.dir().Strays()) {
     const pid_t pid = stray.identity.pid;
     findings.push_back(
-        Problem(absl::StrCat("pid ", pid, " works in this folder as '", stray.name, "'"),
-                "it is none of the cluster's processes: somebody started it by hand",
+        Problem(absl::StrCat("pid ", pid, " runs in this directory as '", stray.name, "'"),
+                "it was not started by hexad",
                 absl::StrCat("kill ", pid,
-                             "; it ends with the others, too: ", launcher::Command({"down"}))));
+                             ", or stop it with the cluster: ", launcher::Command({"down"}))));
   }
 }
 
@@ -265,15 +269,15 @@ std::string WayToAQuorum(const launcher::VolumeSlack& slack,
                          &launcher::RepairWait::what) > 0) {
     return launcher::Command({"recover"});
   }
-  if (slack.full != 0) return "make space on their disks; writing goes on by itself";
+  if (slack.full != 0) return "free space on their disks; writes resume automatically";
   const bool some_can_start =
       std::ranges::any_of(cluster.nodes, [](const launcher::NodePicture& node) {
         return node.state == NodeState::kDown || node.state == NodeState::kPaused;
       });
   return some_can_start
              ? absl::StrCat("bring nodes back: ", launcher::Command({"up"}),
-                            "; if they are gone for good: ", launcher::Command({"recover"}))
-             : "see what is said of its nodes above; writing goes on by itself";
+                            "; if they are permanently lost: ", launcher::Command({"recover"}))
+             : "fix the node problems above; writes resume automatically";
 }
 
 void CheckRepairs(const launcher::ClusterPicture& cluster, Findings& findings) {
@@ -295,20 +299,22 @@ void CheckVolumes(const launcher::ClusterPicture& cluster, Findings& findings) {
     if (!slack.can_write) {
       const std::string full =
           slack.full == 0 ? "" : absl::StrCat(", ", slack.full, " of them with a full disk");
-      findings.push_back(Problem(absl::StrCat("volume ", volume.name, " cannot write"),
-                                 absl::StrCat(slack.up, " of ", slack.of, " copies are up", full,
-                                              ", and ", slack.write_need, " must confirm a write",
-                                              slack.can_read ? "" : "; too few even to read"),
-                                 WayToAQuorum(slack, cluster)));
+      findings.push_back(
+          Problem(absl::StrCat("volume ", volume.name, " cannot write"),
+                  absl::StrCat(slack.up, " of ", slack.of, " copies are up", full, ", and ",
+                               slack.write_need, " must acknowledge a write",
+                               slack.can_read ? "" : "; too few even to read"),
+                  WayToAQuorum(slack, cluster)));
     }
     if (volume.mode == "fenced" || volume.mode == "read-only") {
       // A fenced writer never writes again; without a write quorum it goes on by itself once nodes
       // are back, and a restart would only lose what it has in memory.
-      findings.push_back(Problem(
-          absl::StrCat("volume ", volume.name, " is ", volume.mode, " at ", volume.writer),
-          volume.reason,
-          volume.mode == "fenced" ? launcher::Command({"restart", cluster.writer})
-                                  : "writing goes on by itself once enough nodes store it"));
+      findings.push_back(
+          Problem(absl::StrCat("volume ", volume.name, " is ", volume.mode, " at ", volume.writer),
+                  volume.reason,
+                  volume.mode == "fenced"
+                      ? launcher::Command({"restart", cluster.writer})
+                      : "writes resume automatically once a write quorum is available"));
     }
   }
 }

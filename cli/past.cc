@@ -32,13 +32,13 @@ absl::Status CheckLsn(launcher::VolumeView& view, uint64_t lsn, PastOf of) {
   const std::string place = absl::StrCat("LSN ", Thousands(lsn));
   const v1::HistoryBranch* branch = BranchWith(state, lsn);
   if (branch == nullptr && !Holds(state.history().steps(), state.vdl(), lsn)) {
-    return OutOfRange(view, absl::StrCat(place, " is in none of its histories"));
+    return OutOfRange(view, absl::StrCat(place, " is not on any branch of its history"));
   }
   if (branch != nullptr && of == PastOf::kHead) {
     return OutOfRange(
         view,
         absl::StrCat(place, " is on the branch that epoch ", branch->left_by(),
-                     " left, of which only a clone can be read: ",
+                     " left; clone it to read it: ",
                      launcher::Command({"clone", state.name(), "NEW", "--at", absl::StrCat(lsn)})));
   }
   if (lsn < state.history().retained_from()) {
@@ -83,14 +83,14 @@ std::string RangeText(launcher::VolumeView& view) {
   if (const auto found = LocateLsn(view, state.vdl()); found.ok()) newest = found->before();
   if (oldest.lsn() == 0) oldest.set_lsn(state.history().retained_from());
   if (newest.lsn() == 0) newest.set_lsn(state.vdl());
-  return absl::StrCat("it can go back to ", CommitText(oldest), " and later; its newest commit is ",
-                      CommitText(newest));
+  return absl::StrCat("it can backtrack to ", CommitText(oldest),
+                      " and later; its newest commit is ", CommitText(newest));
 }
 
 absl::Status CheckTarget(launcher::VolumeView& view, const v1::Target& target,
                          const std::string& text, PastOf of) {
   if (target.has_time_us() && target.time_us() > NowMicros()) {
-    return OutOfRange(view, absl::StrCat(text, " is yet to come"));
+    return OutOfRange(view, absl::StrCat(text, " is in the future"));
   }
   if (target.has_lsn()) {
     if (absl::Status status = CheckLsn(view, target.lsn(), of); !status.ok()) return status;
@@ -99,7 +99,7 @@ absl::Status CheckTarget(launcher::VolumeView& view, const v1::Target& target,
   const auto found = view.Locate(target);
   if (!found.ok()) return found.status();
   if (!found->has_before()) {
-    return OutOfRange(view, absl::StrCat("nothing is known of the time at or before ", text));
+    return OutOfRange(view, absl::StrCat("no commit is known at or before ", text));
   }
   if (found->before().lsn() < view.state().history().retained_from()) {
     return OutOfRange(view, absl::StrCat(text, " is older than what is retained"));

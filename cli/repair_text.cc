@@ -34,9 +34,9 @@ std::string Roughly(uint64_t ms) {
 
 std::string FillText(const launcher::NodePicture& node) {
   const launcher::FillPicture& fill = *node.filling;
-  std::string text = absl::StrCat(node.id, " gets ", node.pgs_to_fill, " of ",
+  std::string text = absl::StrCat(node.id, " is rebuilding ", node.pgs_to_fill, " of ",
                                   Count(node.pgs, "PG"), ", ", fill.percent, " %");
-  if (!fill.trouble.empty()) return absl::StrCat(text, ", and does not get on: ", fill.trouble);
+  if (!fill.trouble.empty()) return absl::StrCat(text, ", stalled: ", fill.trouble);
   if (fill.bytes_per_s != 0) absl::StrAppend(&text, ", ", Bytes(fill.bytes_per_s), "/s");
   if (fill.left_s) absl::StrAppend(&text, ", ", Roughly(*fill.left_s * 1'000), " left");
   return text;
@@ -78,12 +78,13 @@ std::string RepairText(const launcher::ClusterPicture& cluster) {
   if (!abstaining.empty()) {
     sentences.push_back(absl::StrCat(absl::StrJoin(abstaining, ", "),
                                      abstaining.size() == 1 ? " has" : " have",
-                                     " no vote for names yet."));
+                                     " no vote on cluster metadata yet."));
   }
   if (next != nullptr) {
-    sentences.push_back(absl::StrCat(
-        absl::StrJoin(silent, ", "), silent.size() == 1 ? " is" : " are", " silent for ",
-        Roughly(next->silent_ms), "; a repair is due in ", Roughly(*next->replaced_in_ms), "."));
+    sentences.push_back(absl::StrCat(absl::StrJoin(silent, ", "),
+                                     silent.size() == 1 ? " has been" : " have been",
+                                     " unreachable for ", Roughly(next->silent_ms),
+                                     "; a repair is due in ", Roughly(*next->replaced_in_ms), "."));
   }
   return absl::StrJoin(sentences, " ");
 }

@@ -47,7 +47,7 @@ int Report(const Session& session, const absl::Status& ended) {
   if (!session.json && !ended.ok()) PrintError(ended);
   std::cout.flush();
   if (!std::cout && !ReaderHasLeft()) {
-    std::cerr << "hexad: standard output could not be written to: what it shows is not all\n";
+    std::cerr << "hexad: cannot write to standard output: the output is incomplete\n";
     return static_cast<int>(ExitCode::kFailed);
   }
   return static_cast<int>(launcher::ExitCodeOf(ended));

@@ -64,7 +64,7 @@ std::string DescribeStray(const CLI::App* at, const std::vector<std::string>& st
   const std::string word = std::vector<std::string>(absl::StrSplit(stray[0], '='))[0];
   const bool flag = absl::StartsWith(word, "-");
   const std::string meant = Nearest(word, flag ? FlagsOf(at) : VerbsOf(at));
-  return absl::StrCat(flag ? "unknown flag " : "unknown word ", word,
+  return absl::StrCat(flag ? "unknown flag " : "unexpected argument ", word,
                       meant.empty() ? "" : absl::StrCat(": did you mean ", meant, "?"));
 }
 
@@ -102,8 +102,9 @@ absl::Status RunVerb(const Session& session) {
   try {
     return session.run();
   } catch (const std::exception& error) {
-    return launcher::Failed(absl::StatusCode::kInternal,
-                            {"the command broke off", error.what(), launcher::Command({"doctor"})});
+    return launcher::Failed(
+        absl::StatusCode::kInternal,
+        {"the command failed unexpectedly", error.what(), launcher::Command({"doctor"})});
   }
 }
 
@@ -138,8 +139,8 @@ int SayNextWords(const CLI::App& app, const std::vector<std::string>& typed) {
 }
 
 void AddCommonOptions(CLI::App& app, Session& session) {
-  app.add_option("--dir", session.dir, "The cluster's folder")->capture_default_str();
-  app.add_flag("--json", session.json, "One JSON object on stdout instead of text");
+  app.add_option("--dir", session.dir, "Cluster directory")->capture_default_str();
+  app.add_flag("--json", session.json, "Print one JSON object to stdout instead of text");
   app.set_version_flag("--version", std::string("hexad ") + HEXAD_VERSION);
   app.fallthrough();  // and so these options may also follow the verb
   app.require_subcommand(1);

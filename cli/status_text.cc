@@ -190,7 +190,7 @@ void PrintFaults(const launcher::FaultsInForce& faults, bool colour, std::ostrea
   constexpr size_t kShown = 12;
   const std::vector<std::string> lines = launcher::InWords(faults);
   for (size_t i = 0; i < std::min(lines.size(), kShown); ++i) {
-    out << (i == 0 ? Paint("In force:  ", Colour::kWarning, colour) : "           ") << lines[i]
+    out << (i == 0 ? Paint("Faults:    ", Colour::kWarning, colour) : "           ") << lines[i]
         << "\n";
   }
   if (lines.size() > kShown) out << "           and " << lines.size() - kShown << " more\n";
@@ -276,7 +276,7 @@ void PrintPast(const launcher::VolumePicture& volume, std::ostream& out) {
     v1::Commit oldest;
     oldest.set_lsn(volume.retained_from);
     oldest.set_time_us(volume.retained_time_us);
-    out << "  Can go back to " << CommitText(oldest) << ".";
+    out << "  Can backtrack to " << CommitText(oldest) << ".";
   }
   if (!volume.leases.empty()) {
     uint64_t lowest = volume.leases.front().read_point;
@@ -286,7 +286,7 @@ void PrintPast(const launcher::VolumePicture& volume, std::ostream& out) {
       last_ms = std::max(last_ms, lease.ends_in_ms);
     }
     out << "  " << Count(volume.leases.size(), "lease") << " may read from LSN "
-        << Thousands(lowest) << " on, which keeps garbage collection back for another "
+        << Thousands(lowest) << " on, which delays garbage collection for another "
         << Seconds(static_cast<double>(last_ms) / 1000) << " at most.";
   }
   if (volume.retained_from != 0 || !volume.leases.empty()) out << "\n";
@@ -307,7 +307,7 @@ void PrintStatus(const launcher::ClusterPicture& cluster, const StatusText& how,
     PrintVolume(volume, cluster, how.colour, out);
   }
   PrintFaults(cluster.faults, how.colour, out);
-  if (cluster.volumes.empty()) out << "No volume is known to the nodes that are up.\n";
+  if (cluster.volumes.empty()) out << "The running nodes report no volumes.\n";
   if (how.suggestions) out << "Try:  " << Suggestions(cluster) << std::endl;
 }
 

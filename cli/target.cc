@@ -17,9 +17,10 @@ using launcher::WrongUsage;
 absl::StatusOr<v1::Target> ParseTarget(const std::string& text, int64_t now_us) {
   const auto place = compute::PlaceFromText(text, now_us);
   if (!place.ok()) {
-    return WrongUsage({absl::StrCat("'", text, "' is no place in a volume's past"),
-                       "it is an LSN, a time (in UTC without a zone), now, or a time ago",
-                       "12,345   2026-01-31 12:00   now   -30s   -1d"});
+    return WrongUsage(
+        {absl::StrCat("'", text, "' is not an LSN or a time"),
+         "expected an LSN, a timestamp (UTC unless it has a zone), now, or a relative time",
+         "12,345   2026-01-31 12:00   now   -30s   -1d"});
   }
   v1::Target target;
   if (const Lsn* lsn = std::get_if<Lsn>(&*place)) {
@@ -36,7 +37,7 @@ absl::StatusOr<int64_t> ParseWindow(const std::string& text) {
       window != absl::InfiniteDuration()) {
     return absl::ToInt64Milliseconds(window);
   }
-  return WrongUsage({absl::StrCat("'", text, "' is no length of time"), "", "90s   15m   24h"});
+  return WrongUsage({absl::StrCat("'", text, "' is not a duration"), "", "90s   15m   24h"});
 }
 
 absl::StatusOr<uint64_t> ParseBytes(const std::string& text) {
@@ -52,7 +53,7 @@ absl::StatusOr<uint64_t> ParseBytes(const std::string& text) {
   }
   uint64_t count = 0;
   if (absl::SimpleAtoi(number, &count) && count <= UINT64_MAX / unit) return count * unit;
-  return WrongUsage({absl::StrCat("'", text, "' is no number of bytes"), "", "512MiB   4GiB"});
+  return WrongUsage({absl::StrCat("'", text, "' is not a size in bytes"), "", "512MiB   4GiB"});
 }
 
 std::string CommitText(const v1::Commit& commit) {

@@ -228,28 +228,31 @@ int main(int argc, char** argv) {
   hexad::process::SetUpLibraries();
   hexad::compute::Flags flags;
   CLI::App app("hexad-compute: opens volumes of a Hexad cluster and serves their pages");
-  app.add_option("--id", flags.id, "name in logs");
-  app.add_option("--topology", flags.topology, "the cluster file (TOML)")->required();
-  app.add_option("--listen", flags.listen, "host:port of ComputeService")->capture_default_str();
-  app.add_option("--metrics", flags.metrics, "host:port of /metrics; empty for none");
-  app.add_option("--sql", flags.sql, "host:port of PostgreSQL's protocol; empty for none");
+  app.add_option("--id", flags.id, "Name of this compute");
+  app.add_option("--topology", flags.topology, "Cluster file (TOML)")->required();
+  app.add_option("--listen", flags.listen, "HOST:PORT for the gRPC ComputeService")
+      ->capture_default_str();
+  app.add_option("--metrics", flags.metrics, "HOST:PORT for Prometheus metrics (default: none)");
+  app.add_option("--sql", flags.sql, "HOST:PORT for the PostgreSQL wire protocol (default: none)");
   app.add_option("--password-file", flags.password_file,
-                 "who may log in to SQL, a line user:password each; empty: whoever reaches it");
-  app.add_option("--volume", flags.volumes, "volumes to open at start, by comma")->delimiter(',');
+                 "File of SQL logins, one user:password per line (default: no authentication)");
+  app.add_option("--volume", flags.volumes, "Volumes to open at startup, comma-separated")
+      ->delimiter(',');
   const std::map<std::string, uint32_t> millis = {
       {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"min", 60'000}, {"h", 3'600'000}};
   app.add_option("--repair-after", flags.repair_after_ms,
-                 "a silent node loses its segments after so long, such as 90s; default 10m")
+                 "Replace a node that is unreachable for this long, such as 90s (default: 10m)")
       ->transform(CLI::AsNumberWithUnit(millis, CLI::AsNumberWithUnit::UNIT_REQUIRED))
       ->check(CLI::PositiveNumber)
       ->option_text("DURATION");
-  app.add_flag("--no-repair", flags.no_repair, "leave repairs to other processes");
+  app.add_flag("--no-repair", flags.no_repair, "Do not run repairs in this process");
   CLI::Option* computes =
       app.add_option("--computes", flags.computes,
-                     "a file that lists the writer and its standbys, a line ID HOST:PORT each");
-  app.add_flag("--standby", flags.standby, "open no volume until the writer is lost")
+                     "File that lists the writer and its standbys, one ID HOST:PORT per line");
+  app.add_flag("--standby", flags.standby,
+               "Start as a standby: open no volume until the writer fails")
       ->needs(computes);
-  app.add_option("--log-level", flags.log_level, "trace, debug, info, warn, error, off")
+  app.add_option("--log-level", flags.log_level, "Minimum severity to log")
       ->check(CLI::IsMember(hexad::process::LogLevels()))
       ->capture_default_str();
   app.set_version_flag("--version", "hexad-compute " HEXAD_VERSION);

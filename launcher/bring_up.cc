@@ -40,11 +40,11 @@ absl::Status KeepSettings(Launcher& launcher, const ClusterRequest& request) {
   record.fill_rate = request.fill_rate.value_or(record.fill_rate);
   if (record.repair_after_ms != before.repair_after_ms &&
       launcher.WriterState() != ProcessState::kDown) {
-    launcher.options().say(absl::StrCat("--repair-after holds from the compute's next start: ",
+    launcher.options().say(absl::StrCat("--repair-after takes effect when the compute restarts: ",
                                         Command({"restart", kCompute})));
   }
   if (record.fill_rate != before.fill_rate && !launcher.InState(ProcessState::kUp).empty()) {
-    launcher.options().say("--fill-rate holds for each node from its next start");
+    launcher.options().say("--fill-rate takes effect when each node restarts");
   }
   if (EncodeRecord(record) == EncodeRecord(before)) return absl::OkStatus();
   return launcher.dir().Save(record);

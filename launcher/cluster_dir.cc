@@ -50,7 +50,7 @@ std::string Loopback(int port) { return absl::StrCat("127.0.0.1:", port); }
 absl::Status CannotMake(const std::string& folder, const std::string& why) {
   return Failed(
       absl::StatusCode::kPermissionDenied,
-      {absl::StrCat("cannot make the folder ", folder), why, "choose another one: --dir FOLDER"});
+      {absl::StrCat("cannot create the directory ", folder), why, "choose another one: --dir DIR"});
 }
 
 // Of a file that WriteFileAtomically was about to make, or is making just now.
@@ -93,8 +93,8 @@ absl::Status CheckUsable(const std::string& folder, const std::string& shown) {
   }
   return Failed(absl::StatusCode::kFailedPrecondition,
                 {absl::StrCat(shown, " is not a Hexad cluster and not empty"),
-                 "it has no cluster.json, so it belongs to something else and stays as it is",
-                 "choose another folder: --dir FOLDER"});
+                 "it has no cluster.json, so hexad leaves it untouched",
+                 "choose another directory: --dir DIR"});
 }
 
 void ChoosePorts(int block, bool nodes_too, ClusterRecord& record) {
@@ -194,7 +194,8 @@ absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::st
              ? absl::StrCat("it lacks ", node.id, ", a member in AZ ", node.az)
              : absl::StrCat("it has ", node.id, " in AZ ", listed->az.value(),
                             ", and the segments were placed with ", node.id, " in AZ ", node.az),
-         absl::StrCat("undo the edit; nodes come and go with: ", Command({"node", "--help"}))});
+         absl::StrCat("undo the edit; to add or remove nodes, see: ",
+                      Command({"node", "--help"}))});
   }
   return absl::OkStatus();
 }
@@ -231,7 +232,7 @@ absl::StatusOr<ClusterDir> ClusterDir::Open(const std::string& shown) {
     return Failed(
         record.status().code(),
         {absl::StrCat("cannot use ", RecordFile(shown)), std::string(record.status().message()),
-         "use the version that made it, or another folder: --dir FOLDER"});
+         "use the version that made it, or another directory: --dir DIR"});
   }
   return ClusterDir(folder, shown, *std::move(record));
 }
@@ -270,7 +271,7 @@ absl::Status ClusterDir::CheckNotRecovering() const {
   if (!fs::exists(recovery_file(), error)) return absl::OkStatus();
   return Failed(absl::StatusCode::kFailedPrecondition,
                 {absl::StrCat("the recovery of ", shown_, " is not finished"),
-                 "a volume that is opened now could show half a commit", Command({"recover"})});
+                 "opening a volume now could expose a partial commit", Command({"recover"})});
 }
 
 absl::Status ClusterDir::Reload() {
@@ -387,7 +388,7 @@ absl::StatusOr<DirLock> ClusterDir::Lock() const {
   while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     if (std::chrono::steady_clock::now() > deadline) {
       return WaitedInVain(std::chrono::duration<double>(kLockTimeout).count(),
-                          absl::StrCat("another command that is at work in ", shown_),
+                          absl::StrCat("another command that is running in ", shown_),
                           "see who holds it: fuser " + Quoted(folder_ + "/lock"));
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
@@ -419,8 +420,8 @@ absl::Status ClusterDir::Wipe() {
   if (const std::vector<FolderProcess> at_work = ProcessesIn(folder_); !at_work.empty()) {
     const pid_t pid = at_work.front().identity.pid;
     return Failed(absl::StatusCode::kFailedPrecondition,
-                  {absl::StrCat("pid ", pid, " works in ", shown_), "nothing was deleted",
-                   absl::StrCat("kill ", pid)});
+                  {absl::StrCat("pid ", pid, " is still running in ", shown_),
+                   "nothing was deleted", absl::StrCat("kill ", pid)});
   }
   ReleasePortBlock(record_.port_block, folder_);
   std::error_code error;

@@ -68,10 +68,9 @@ absl::Status CheckTakesFaults(const ClusterDir& dir) {
   if (dir.record().faults) return absl::OkStatus();
   return WrongUsage(
       {absl::StrCat("the cluster in ", dir.shown(),
-                    " was made without --faults, so its links and disks are "
-                    "the machine's own"),
-       "processes of a test cluster talk through a relay from their start",
-       absl::StrCat("make a new one: ", Command({"up", "--faults", "--dir", "FOLDER"}))});
+                    " was created without --faults, so network and disk faults cannot be injected"),
+       "fault injection needs a relay that is set up when the cluster is created",
+       absl::StrCat("create a new one: ", Command({"up", "--faults", "--dir", "DIR"}))});
 }
 
 FaultsInForce FaultsOf(const ClusterDir& dir) {
@@ -113,7 +112,7 @@ absl::Status SetLinkRules(Launcher& launcher, faults::LinkRules rules) {
   const auto relay = launcher.dir().Remembered(kRelay);
   if (!relay || !Signal(*relay, SIGHUP).ok())
     return absl::OkStatus();  // it reads them at its start
-  return WaitUntil({"the relay to obey", kApplyTimeout, Command({"logs", "relay"})},
+  return WaitUntil({"the relay to apply the faults", kApplyTimeout, Command({"logs", "relay"})},
                    [&]() -> absl::StatusOr<bool> {
                      const auto applied = hexad::process::ReadFile(file + ".applied");
                      uint64_t version = 0;

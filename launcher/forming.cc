@@ -28,9 +28,9 @@ uint64_t DrawClusterId() {
 
 absl::Status BelongsElsewhere(const std::string& node, const ClusterDir& dir) {
   return Failed(absl::StatusCode::kFailedPrecondition,
-                {absl::StrCat(node, "'s data folder belongs to another cluster"),
+                {absl::StrCat(node, "'s data directory belongs to another cluster"),
                  absl::StrCat(dir.data_folder(node), " was formed elsewhere, and is left as it is"),
-                 absl::StrCat("move that folder away, then: ", Command({"up"}))});
+                 absl::StrCat("move that directory away, then: ", Command({"up"}))});
 }
 
 v1::FormRequest FoundersOf(const ClusterRecord& record) {
@@ -63,7 +63,8 @@ absl::StatusOr<ProcessNames> Launcher::Join(const std::vector<bool>& fresh) {
   for (const size_t i : IndicesOf(fresh)) {
     if (absl::Status taken = client_->Form(request, {i}, kFormTimeout); !taken.ok()) return taken;
     joined.push_back(record().nodes[i].id);
-    options_.say(joined.back() + " joined with an empty disk, and counts once it is filled");
+    options_.say(joined.back() +
+                 " joined with an empty disk, and counts toward quorums once it is rebuilt");
   }
   return joined;
 }
@@ -98,10 +99,10 @@ absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
       if (absl::Status stopped = Stop({node.id}); !stopped.ok()) return stopped;
     }
     if (record().forming == Forming::kForming && described[i]->incarnation() != node.incarnation) {
-      return Failed(absl::StatusCode::kFailedPrecondition,
-                    {absl::StrCat(node.id, " lost its data while the cluster was being formed"), "",
-                     absl::StrCat("start from nothing: ", Command({"down", "--wipe"}), " && ",
-                                  Command({"up"}))});
+      return Failed(
+          absl::StatusCode::kFailedPrecondition,
+          {absl::StrCat(node.id, " lost its data while the cluster was being formed"), "",
+           absl::StrCat("start over: ", Command({"down", "--wipe"}), " && ", Command({"up"}))});
     }
     if (record().forming == Forming::kFresh) node.incarnation = described[i]->incarnation();
   }
@@ -110,7 +111,8 @@ absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
   for (size_t i = 0; i < count; ++i) {
     if (described[i].ok()) continue;
     return Failed(absl::StatusCode::kUnavailable,
-                  {absl::StrCat(next.nodes[i].id, " does not answer, and a new cluster needs all"),
+                  {absl::StrCat(next.nodes[i].id,
+                                " does not respond, and creating a cluster needs every node"),
                    std::string(described[i].status().message()), Command({"doctor"})});
   }
   if (record().forming == Forming::kFresh) {

@@ -60,12 +60,12 @@ Story TakenPortStory(const Launcher& launcher, const std::string& name, int port
       absl::StrCat("port ", port, " of ", name, " is in use by ", WhoListensOn(port));
   const std::string up = Command({"up"});
   if (!IsInBlock(port, launcher.record().port_block)) {
-    return {what, "that port was given when the cluster was made",
-            absl::StrCat("end that process, then: ", up)};
+    return {what, "that port was specified when the cluster was created",
+            absl::StrCat("stop that process, then: ", up)};
   }
   const std::string choose = "let the cluster choose another one: ";
   if (UpChoosesAnother(launcher, port)) return {what, "", choose + up};
-  return {what, "the other processes know it by that port as long as they run",
+  return {what, "the port cannot change while the other processes are running",
           absl::StrCat(choose, Command({"down"}), " && ", up)};
 }
 
@@ -136,7 +136,7 @@ absl::Status Launcher::EnsureRelay() {
       [&]() -> absl::StatusOr<bool> {
         if (StateOf(kRelay) == ProcessState::kDown) {
           return Failed(absl::StatusCode::kAborted,
-                        {"the relay of this test cluster ended right after its start",
+                        {"the relay of this test cluster exited during startup",
                          LastLogLines(kRelay, 3), Command({"logs", "relay"})});
         }
         return std::filesystem::exists(applied);
@@ -194,7 +194,7 @@ absl::Status Launcher::StartEach(const ProcessNames& names) {
 absl::StatusOr<bool> Launcher::Answers(const std::string& name) {
   if (StateOf(name) == ProcessState::kDown) {
     return Failed(absl::StatusCode::kAborted,
-                  {absl::StrCat(name, " ended right after its start"),
+                  {absl::StrCat(name, " exited during startup"),
                    absl::StrCat("its log says: ", LastLogLines(name, 3)), Command({"logs", name})});
   }
   if (record().FindCompute(name)) return client_->RoleOf(name, kAskTimeout).ok();
@@ -205,7 +205,7 @@ absl::StatusOr<bool> Launcher::Answers(const std::string& name) {
 // A node serves when it says who it is; a compute when its volumes are open.
 absl::Status Launcher::WaitUntilServing(const std::string& name, Clock::time_point until) {
   const auto left = std::chrono::duration_cast<Millis>(until - Clock::now());
-  absl::Status answers = WaitUntil({absl::StrCat(name, " to answer at ", AddressOf(*this, name)),
+  absl::Status answers = WaitUntil({absl::StrCat(name, " to respond at ", AddressOf(*this, name)),
                                     left, Command({"logs", name}), options_.interrupted},
                                    [&] { return Answers(name); });
   if (!answers.ok()) return answers;
@@ -240,7 +240,7 @@ absl::Status Launcher::End(const std::vector<FolderProcess>& processes, int sign
     Signal(identity, SIGCONT).IgnoreError();
   }
   for (const auto& [name, identity] : processes) {
-    absl::Status ended = WaitUntil({absl::StrCat(name, " (", Pid(identity), ") to end"),
+    absl::Status ended = WaitUntil({absl::StrCat(name, " (", Pid(identity), ") to exit"),
                                     Millis(timeout_ms), Command({"doctor"})},
                                    [&identity = identity]() -> absl::StatusOr<bool> {
                                      return launcher::StateOf(identity) == ProcessState::kDown;
@@ -256,7 +256,7 @@ absl::Status Launcher::Stop(const ProcessNames& names) {
                 [&](const std::string& name) { return StateOf(name) == ProcessState::kDown; });
   const absl::Status polite = EndAll(names, SIGTERM, kStopTimeoutMs);
   if (absl::IsDeadlineExceeded(polite)) {
-    options_.say("some process did not stop when asked; it is killed");
+    options_.say("killing the processes that did not stop in time");
     if (absl::Status killed = EndAll(names, SIGKILL, kKillTimeoutMs); !killed.ok()) return killed;
   }
   for (const std::string& name : running) options_.say(name + " stopped");
@@ -270,7 +270,8 @@ absl::Status Launcher::StopStrays() {
   if (absl::IsDeadlineExceeded(ended)) ended = End(strays, SIGKILL, kKillTimeoutMs);
   if (!ended.ok()) return ended;
   for (const FolderProcess& stray : strays) {
-    options_.say(absl::StrCat(Pid(stray.identity), " stopped, which worked here as ", stray.name));
+    options_.say(
+        absl::StrCat(Pid(stray.identity), " stopped; it ran in this directory as ", stray.name));
   }
   return absl::OkStatus();
 }

@@ -118,7 +118,7 @@ void Tell(const Mount& mount, int signal) {
 
 absl::Status AwaitEnd(const Mount& mount, Millis patience) {
   return WaitUntil(
-      {absl::StrCat("the mount of ", mount.name, " to end"), patience,
+      {absl::StrCat("the mount of ", mount.name, " to exit"), patience,
        Command({"logs", mount.name})},
       [&]() -> absl::StatusOr<bool> { return StateOf(mount.process) == ProcessState::kDown; });
 }
@@ -136,10 +136,10 @@ absl::Status SeeItEnd(Launcher& launcher, const Mount& mount, Millis patience) {
   if (!ended.ok()) return ended;
   absl::Status stored = ForgetMount(launcher.dir(), mount);
   if (killed) {
-    return Failed(absl::StatusCode::kDataLoss,
-                  {absl::StrCat("the mount of ", mount.name, " did not end and was killed"),
-                   "what was written there and never synced may be lost; nothing else is",
-                   Command({"logs", mount.name})});
+    return Failed(
+        absl::StatusCode::kDataLoss,
+        {absl::StrCat("the mount of ", mount.name, " did not exit and was killed"),
+         "only writes that were never synced may be lost", Command({"logs", mount.name})});
   }
   if (stored.ok()) launcher.options().say(absl::StrCat(mount.name, " unmounted"));
   return stored;
@@ -158,7 +158,7 @@ absl::StatusOr<std::string> MountFolder(const ClusterDir& dir, const std::string
   // What a killed mount leaves is there and cannot be looked at; hexad-mount clears it away.
   if (!error || error == std::errc::not_connected) return folder;
   return Failed(absl::StatusCode::kPermissionDenied,
-                {absl::StrCat("cannot make the folder ", folder), error.message(), ""});
+                {absl::StrCat("cannot create the directory ", folder), error.message(), ""});
 }
 
 absl::Status CheckMayMount(const Launcher& launcher, const MountSpec& spec) {
@@ -168,7 +168,7 @@ absl::Status CheckMayMount(const Launcher& launcher, const MountSpec& spec) {
   if (std::ranges::count(others, spec.volume) != 0 || spec.volume == kRelay) {
     return Refused(
         {absl::StrCat("volume ", spec.volume, " cannot be mounted"),
-         "another process of this cluster has that name, and the mount would have it too",
+         "a mount is named after its volume, and another process of this cluster has that name",
          absl::StrCat("use a volume of another name: ",
                       Command({"volume", "create", "files", "--page-size", "8192"}))});
   }
@@ -188,8 +188,8 @@ absl::Status CheckMayMount(const Launcher& launcher, const MountSpec& spec) {
   if (!by_compute && launcher.BenchVolume() != spec.volume) return absl::OkStatus();
   return Refused(
       {absl::StrCat("volume ", spec.volume, " has a writer, the ", by_compute ? kCompute : kBench),
-       by_compute ? "it holds an SQL database, or would by its first statement"
-                  : "a second writer would fence it for good",
+       by_compute ? "it is reserved for the built-in SQL database"
+                  : "a second writer would fence it permanently",
        absl::StrCat("use another volume: ",
                     Command({"volume", "create", "files", "--page-size", "8192"}))});
 }
@@ -328,10 +328,10 @@ absl::Status ForgetMount(const ClusterDir& dir, const Mount& mount) {
   std::error_code absent;
   fs::remove(EndFile(dir, mount.name), absent);
   if (trouble.empty()) return absl::OkStatus();
-  return Failed(absl::StatusCode::kDataLoss,
-                {absl::StrCat("the mount of ", mount.name,
-                              " has ended, and what nobody synced there may be lost"),
-                 trouble, Command({"logs", mount.name})});
+  return Failed(
+      absl::StatusCode::kDataLoss,
+      {absl::StrCat("the mount of ", mount.name, " has exited, and unsynced writes may be lost"),
+       trouble, Command({"logs", mount.name})});
 }
 
 absl::Status StopMounts(Launcher& launcher) {

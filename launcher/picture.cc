@@ -370,8 +370,8 @@ absl::Status CheckVolumesKnown(const ClusterPicture& cluster) {
   if (unheard.size() <= kMostSilent) return absl::OkStatus();
   return Failed(absl::StatusCode::kUnavailable,
                 {absl::StrCat(unheard.size(), " of ", cluster.nodes.size(),
-                              " nodes do not answer: a volume may be missed"),
-                 absl::StrCat("silent: ", absl::StrJoin(unheard, ", ")), Command({"doctor"})});
+                              " nodes do not respond: the list of volumes may be incomplete"),
+                 absl::StrCat("unreachable: ", absl::StrJoin(unheard, ", ")), Command({"doctor"})});
 }
 
 absl::Status CheckSegmentsHeard(const ClusterPicture& cluster, const VolumePicture& volume) {
@@ -389,8 +389,8 @@ absl::Status CheckSegmentsHeard(const ClusterPicture& cluster, const VolumePictu
     return Failed(
         absl::StatusCode::kUnavailable,
         {absl::StrCat("only ", heard.size(), " of ", pg.membership.copies(), " segments of volume ",
-                      volume.name, " answer: what was written to it cannot be told"),
-         absl::StrCat("silent: ", absl::StrJoin(cluster.silent, ", ")), Command({"doctor"})});
+                      volume.name, " respond: its contents cannot be determined"),
+         absl::StrCat("unreachable: ", absl::StrJoin(cluster.silent, ", ")), Command({"doctor"})});
   }
   return absl::OkStatus();
 }

@@ -32,7 +32,7 @@ absl::Status NothingToDo(const Launcher& launcher, Action action, const std::str
   const std::string what = absl::StrCat("nothing to ", NameOf(action), ": ", target,
                                         state == ProcessState::kDown     ? " is down"
                                         : state == ProcessState::kPaused ? " is paused already"
-                                                                         : " runs");
+                                                                         : " is running");
   return Failed(absl::StatusCode::kNotFound, {what, "", Command({"status"})});
 }
 
@@ -138,7 +138,7 @@ absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::stri
   if (!names.ok()) return names.status();
   if (action == Action::kRestart && target == kBench) {
     return WrongUsage(
-        {"bench is not restarted: its own command starts it", "",
+        {"bench cannot be restarted with this command", "",
          absl::StrCat(Command({"kill", "bench"}), " && ", Command({"bench", "write"}))});
   }
   if (action == Action::kWipe && launcher.record().FindNode(names->front()) == nullptr) {
@@ -147,7 +147,7 @@ absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::stri
   const ProcessNames mounts = MountNames(launcher.dir());
   if (action == Action::kRestart && std::ranges::count(mounts, target) != 0) {
     return WrongUsage(
-        {target + " is a mount, which is not restarted: its own command starts it", "",
+        {target + " is a mount, which cannot be restarted with this command", "",
          absl::StrCat(Command({"umount", target}), " && ", Command({"mount", target, "FOLDER"}))});
   }
   Plan plan{.action = action, .target = target, .processes = {}, .costs = {}, .remarks = {}};
@@ -183,8 +183,9 @@ absl::Status CheckCosts(const std::vector<std::string>& command, const Costs& co
                                     after.of, " copies and needs ", after.write_need, " to write"));
     }
     if (cost.BreaksVotes() && !cost.BreaksWrite()) {
-      broken.push_back(absl::StrCat("a new disk has no vote yet, and too few others would keep ",
-                                    after.volume, "'s name or decide a repair"));
+      broken.push_back(
+          absl::StrCat("a new disk cannot vote yet, and too few voters would remain to look up ",
+                       after.volume, "'s name or decide a repair"));
     }
     if (cost.BreaksRead()) {
       broken.push_back(absl::StrCat("volume ", after.volume, " needs ", after.read_need,
@@ -196,7 +197,7 @@ absl::Status CheckCosts(const std::vector<std::string>& command, const Costs& co
   return Refused({absl::StrCat(absl::StrJoin(command, " "), " would break a quorum"),
                   absl::StrJoin(broken, "; "),
                   absl::StrCat("bring nodes back first: ", Command({"up"}),
-                               ", or insist: ", Command(insist))});
+                               ", or override: ", Command(insist))});
 }
 
 absl::Status Execute(Launcher& launcher, const Plan& plan) {

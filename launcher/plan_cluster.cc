@@ -20,7 +20,7 @@ constexpr int kMaxAzs = 6;
 absl::Status CheckCounts(int nodes, int azs) {
   if (nodes < kCopies) {
     return WrongUsage({absl::StrCat("--nodes ", nodes, " is too few"),
-                       "a write is durable on 4 of 6 copies, and no node holds two of them",
+                       "a write must reach 4 of 6 copies, each on a different node",
                        Command({"up", "--nodes", "6"})});
   }
   if (nodes > kMaxLocalNodes) {
@@ -28,10 +28,11 @@ absl::Status CheckCounts(int nodes, int azs) {
                        absl::StrCat("at most ", kMaxLocalNodes), ""});
   }
   if (azs < kMinAzs || azs > kMaxAzs) {
-    return WrongUsage({absl::StrCat("--azs ", azs, " cannot be"),
-                       absl::StrCat("the six copies of a volume lie in three AZs, two in each, so ",
-                                    kMinAzs, " to ", kMaxAzs, " AZs make sense"),
-                       Command({"up", "--azs", "3"})});
+    return WrongUsage(
+        {absl::StrCat("--azs ", azs, " is invalid"),
+         absl::StrCat("a volume has six copies in three AZs, two in each, so a cluster needs ",
+                      kMinAzs, " to ", kMaxAzs, " AZs"),
+         Command({"up", "--azs", "3"})});
   }
   return absl::OkStatus();
 }
@@ -61,19 +62,21 @@ absl::Status CheckRelayable(const ClusterRecord& record) {
     if (address && absl::StartsWith(address->host, "127.") && ports.insert(address->port).second) {
       continue;
     }
-    return WrongUsage({absl::StrCat("node ", node.id, " at ", node.address,
-                                    " cannot be in a cluster with --faults"),
-                       "there, nodes need addresses 127.x.x.x:PORT, each with a port of its own",
-                       "change the topology, or leave --faults out"});
+    return WrongUsage(
+        {absl::StrCat("node ", node.id, " at ", node.address,
+                      " cannot be in a cluster with --faults"),
+         "with --faults, each node needs an address 127.x.x.x:PORT with a distinct port",
+         "change the topology, or leave --faults out"});
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<ClusterRecord> FromFile(const std::string& file) {
   const auto wrong = [&](const std::string& why) {
-    return WrongUsage({absl::StrCat("cannot use the topology ", file), why,
-                       absl::StrCat("a working one is in .hexad/topology.toml after ",
-                                    Command({"up"}), ", without --topology")});
+    return WrongUsage(
+        {absl::StrCat("cannot use the topology ", file), why,
+         absl::StrCat("for a working example, run ", Command({"up"}),
+                      " without --topology and see topology.toml in the cluster directory")});
   };
   const auto topology = topology::LoadTopology(file);
   if (!topology.ok()) return wrong(std::string(topology.status().message()));
@@ -111,7 +114,7 @@ absl::StatusOr<std::vector<ComputeRecord>> PlanStandbys(const ClusterRecord& rec
   const int most = std::min(static_cast<int>(std::min<size_t>(azs.size(), kMaxAzs)) - 1,
                             (kMaxLocalNodes - static_cast<int>(record.nodes.size())) / 2);
   if (count < 0 || count > most) {
-    return WrongUsage({absl::StrCat("--standbys ", count, " cannot be"),
+    return WrongUsage({absl::StrCat("--standbys ", count, " is invalid"),
                        absl::StrCat("each compute needs an AZ and ports of its own: this cluster "
                                     "has room for 0 to ",
                                     most, " standbys"),
@@ -139,8 +142,8 @@ absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
   if (const absl::Status named = CheckVolumeName(record.volume); !named.ok()) return named;
   if (request.topology_file) {
     if (request.nodes || request.azs) {
-      return WrongUsage({"--topology says which nodes there are; --nodes and --azs contradict it",
-                         "", "leave them out"});
+      return WrongUsage(
+          {"--topology cannot be combined with --nodes or --azs", "", "omit --nodes and --azs"});
     }
     auto from_file = FromFile(*request.topology_file);
     if (!from_file.ok()) return from_file.status();
@@ -154,7 +157,8 @@ absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
   if (const absl::Status placed = topology::CheckPlacement(record.Topology(), kCopies);
       !placed.ok()) {
     return WrongUsage({"six copies of a volume do not fit on these nodes",
-                       std::string(placed.message()), "two nodes in each of three AZs do"});
+                       std::string(placed.message()),
+                       "use at least two nodes in each of three AZs"});
   }
   // They are added once the cluster has its ports.
   if (const auto fit = PlanStandbys(record, request.standbys.value_or(0)); !fit.ok()) {
@@ -168,8 +172,8 @@ absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
 
 absl::Status CheckSameCluster(const ClusterRequest& request, const ClusterRecord& record) {
   const auto differs = [](const std::string& what) {
-    return WrongUsage({what, "nodes and ports are chosen once, when a cluster's folder is made",
-                       "leave the option out, or use another folder: --dir FOLDER"});
+    return WrongUsage({what, "this setting is fixed when the cluster is created",
+                       "leave the option out, or use another directory: --dir DIR"});
   };
   const int nodes = static_cast<int>(record.nodes.size());
   const int azs = static_cast<int>(record.Azs().size());
@@ -186,7 +190,7 @@ absl::Status CheckSameCluster(const ClusterRequest& request, const ClusterRecord
                                 *request.volume));
   }
   if (request.faults && !record.faults) {
-    return differs("this cluster was made without --faults");
+    return differs("this cluster was created without --faults");
   }
   if (!request.topology_file) return absl::OkStatus();
   if (const auto listed = topology::LoadTopology(*request.topology_file);
@@ -197,7 +201,7 @@ absl::Status CheckSameCluster(const ClusterRequest& request, const ClusterRecord
   auto wanted = PlanCluster(request);
   if (!wanted.ok()) return wanted.status();
   if (wanted->Topology() != record.Topology() && wanted->Topology() != founders.Topology()) {
-    return differs("this cluster has other nodes than " + *request.topology_file);
+    return differs("this cluster's nodes differ from those in " + *request.topology_file);
   }
   return absl::OkStatus();
 }

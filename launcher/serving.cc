@@ -33,7 +33,7 @@ class Opening {
   absl::StatusOr<bool> IsOver() {
     if (launcher_.WriterState() == ProcessState::kDown) {
       return Failed(absl::StatusCode::kAborted,
-                    {"compute ended while it opened its volumes",
+                    {"compute exited while opening its volumes",
                      absl::StrCat("its log says: ", launcher_.LastLogLines(kCompute, 3)),
                      Command({"logs", kCompute})});
     }
@@ -54,7 +54,7 @@ class Opening {
     if (why_.empty()) return absl::OkStatus();
     return Failed(absl::StatusCode::kUnavailable,
                   {absl::StrCat(Names(), why_.size() == 1 ? " is" : " are", " not open"),
-                   absl::StrCat(Reasons(), "; the compute goes on trying"), Command({"doctor"})});
+                   absl::StrCat(Reasons(), "; the compute keeps trying"), Command({"doctor"})});
   }
 
  private:

@@ -96,7 +96,7 @@ absl::StatusOr<v1::VolumeState> OpenInCompute(Launcher& launcher, const std::str
       client.DescribeCompute(kDescribe, histories == Histories::kTell ? volume : "");
   if (!compute.ok() && launcher.WriterState() != ProcessState::kDown) {
     return Failed(absl::StatusCode::kUnavailable,
-                  {absl::StrCat("the compute does not say whether it has volume ", volume, " open"),
+                  {absl::StrCat("cannot ask the compute whether it has volume ", volume, " open"),
                    std::string(compute.status().message()), Command({"status"})});
   }
   if (compute.ok()) {
@@ -122,7 +122,7 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::str
   if (const auto mount = FindMount(launcher.dir(), volume)) {
     return Failed(absl::StatusCode::kFailedPrecondition,
                   {absl::StrCat("volume ", volume, " is mounted at ", mount->folder),
-                   "files that change beneath those who use them would be no files",
+                   "a backtrack would change files while programs have them open",
                    Command({"umount", volume})});
   }
   absl::Status open = OpenInCompute(launcher, volume).status();
@@ -139,12 +139,11 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::str
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
                           const quorum::Retention& retention) {
   if (const auto mount = FindMount(launcher.dir(), volume)) {
-    return Failed(
-        absl::StatusCode::kFailedPrecondition,
-        {absl::StrCat("volume ", volume, " is mounted at ", mount->folder),
-         "only its writer can change how long it is retained, and a mount takes no orders",
-         mount->serves.empty() ? Command({"umount", volume})
-                               : Command({mount->serves, volume, "--stop"})});
+    return Failed(absl::StatusCode::kFailedPrecondition,
+                  {absl::StrCat("volume ", volume, " is mounted at ", mount->folder),
+                   "only the writer can change the retention, and a mount does not support that",
+                   mount->serves.empty() ? Command({"umount", volume})
+                                         : Command({mount->serves, volume, "--stop"})});
   }
   absl::Status open = OpenInCompute(launcher, volume).status();
   if (absl::IsUnavailable(open)) return open;  // it may be the writer, and would be fenced
@@ -155,7 +154,7 @@ absl::Status SetRetention(Launcher& launcher, const std::string& volume,
   absl::Status set = open.ok() ? launcher.client().SetRetention(request, kRetain)
                                : RetainHere(launcher, volume, retention);
   if (set.ok()) return set;
-  return Failed(set.code(), {absl::StrCat("the retention of ", volume, " is not changed"),
+  return Failed(set.code(), {absl::StrCat("the retention of ", volume, " was not changed"),
                              std::string(set.message()), Command({"status"})});
 }
 

@@ -36,7 +36,7 @@ absl::Status VolumeView::OpenHere(const std::string& volume) {
   }
   if (!opened.ok()) {
     return Failed(opened.status().code(),
-                  {absl::StrCat("volume ", volume, " cannot be looked at"),
+                  {absl::StrCat("volume ", volume, " cannot be inspected"),
                    std::string(opened.status().message()), Command({"status"})});
   }
   volume_ = *std::move(opened);

@@ -38,7 +38,7 @@ absl::StatusOr<std::string> SqlAddressOf(const ClusterDir& dir) {
   const ComputeRecord writer = AdminClient(dir).Writer();
   if (dir.StateOf(writer.id) != ProcessState::kDown) return writer.sql;
   return Failed(absl::StatusCode::kUnavailable,
-                {absl::StrCat("there is no SQL: the compute of ", dir.shown(), " is down"), "",
+                {absl::StrCat("SQL is unavailable: the compute of ", dir.shown(), " is down"), "",
                  Command({"up"})});
 }
 

@@ -48,11 +48,10 @@ int Fail(int code, const absl::Status& status) {
 int Verify(const std::string& folder, IfWhole then) {
   const auto contents = hexad::storage_node::VerifyStore(folder, then);
   if (!contents.ok()) return Fail(kExitFailed, contents.status());
-  std::printf(
-      "whole: %" PRIu64 " bytes read, with %" PRIu64 " boxcars of log, %" PRIu64
-      " page versions and %" PRIu64
-      " other entries; every checksum is right, and nothing that was confirmed is missing\n",
-      contents->bytes, contents->boxcars, contents->versions, contents->meta_entries);
+  std::printf("intact: %" PRIu64 " bytes read, with %" PRIu64 " boxcars of log, %" PRIu64
+              " page versions and %" PRIu64
+              " other entries; all checksums match, and no acknowledged write is missing\n",
+              contents->bytes, contents->boxcars, contents->versions, contents->meta_entries);
   return 0;
 }
 
@@ -71,40 +70,41 @@ void DeclareQuestions(CLI::App& app) {
         ->type_name("FOLDER")
         ->trigger_on_parse();
   };
-  ask("--why-stopped", "say why this folder is refused to its node, if it is, and end",
+  ask("--why-stopped",
+      "Print why a node refuses to start on this data directory, if it does, and exit",
       TellWhyStopped);
-  ask("--verify", "read all of this folder, say whether it is whole, and end",
+  ask("--verify", "Verify this data directory and exit",
       [](const std::string& folder) { return Verify(folder, IfWhole::kLeave); });
-  ask("--give-back", "the same; if it is whole, its node may start on it again",
+  ask("--give-back", "Verify this data directory and, if it is intact, allow its node to start",
       [](const std::string& folder) { return Verify(folder, IfWhole::kGiveBack); });
 }
 
 void Declare(CLI::App& app, Flags& flags) {
   app.set_version_flag("--version", "hexad-storage-node " HEXAD_VERSION);
-  app.add_option("--id", flags.id, "this node's id in the cluster file")->required();
-  app.add_option("--data", flags.data, "folder of this node's data; made if it does not exist")
+  app.add_option("--id", flags.id, "ID of this node in the cluster file")->required();
+  app.add_option("--data", flags.data, "Data directory; created if it does not exist")->required();
+  app.add_option("--topology", flags.topology,
+                 "Cluster file (TOML) with each node's id, az and address")
       ->required();
-  app.add_option("--topology", flags.topology, "cluster file: every node's id, az and address")
-      ->required();
-  app.add_option("--az", flags.az, "availability zone (default: as in the cluster file)");
-  app.add_option("--listen", flags.listen, "host:port (default: as in the cluster file)");
-  app.add_option("--metrics", flags.metrics, "host:port for Prometheus (default: none)");
+  app.add_option("--az", flags.az, "Availability zone (default: from the cluster file)");
+  app.add_option("--listen", flags.listen,
+                 "HOST:PORT to listen on (default: from the cluster file)");
+  app.add_option("--metrics", flags.metrics, "HOST:PORT for Prometheus metrics (default: none)");
   app.add_option("--scrub-pages", flags.scrub_pages,
-                 "pages checked against peers in each turn of the scrub; 0 = no scrub")
+                 "Pages compared with peers in each scrub step; 0 disables scrubbing")
       ->check(CLI::Range(uint32_t{0}, hexad::quorum::kMaxScrubPages))
       ->capture_default_str();
   app.add_option("--scrub-share", flags.scrub_share,
-                 "percent of its time that the scrub works at most; a quarter of it under load")
+                 "Maximum percentage of time spent scrubbing; a quarter of this under load")
       ->check(CLI::Range(1, 100))
       ->capture_default_str();
-  app.add_option("--fill-rate", flags.fill_rate,
-                 "MB/s that this node copies at most when it joins PGs")
+  app.add_option("--fill-rate", flags.fill_rate, "Rebuild rate limit, in MB/s")
       ->check(CLI::Range(0.001, 100'000.0))
       ->capture_default_str();
   app.add_flag("--direct-log,!--no-direct-log", flags.direct_log,
-               "write the log past the page cache into prepared blocks: one disk flush a commit "
-               "where a journaling file system needs two (the default)");
-  app.add_option("--log-level", flags.log_level, "trace, debug, info, warn, error, off")
+               "Write the log with direct I/O into preallocated blocks: one disk flush per commit "
+               "instead of two on a journaling file system (default: on)");
+  app.add_option("--log-level", flags.log_level, "Minimum severity to log")
       ->check(CLI::IsMember(hexad::process::LogLevels()))
       ->capture_default_str();
 }
@@ -161,7 +161,7 @@ int Run(const NodeHostOptions& options, const sigset_t& signals) {
 
 int main(int argc, char** argv) {
   hexad::process::SetUpLibraries();
-  CLI::App app("One storage node of a Hexad cluster.");
+  CLI::App app("hexad-storage-node: runs one storage node of a Hexad cluster");
   Flags flags;
   Declare(app, flags);
   DeclareQuestions(app);

@@ -45,8 +45,9 @@ absl::Status CommandRunner::CheckDrop(const AllowedCommand& command) {
          absl::StrCat("type it into a terminal: ", launcher::Command(command.words))});
   }
   if (command.force || found->vdl == made.vdl) return absl::OkStatus();
-  return launcher::Refused({what, "it has changed since it was cloned",
-                            absl::StrCat("insist: ", OnThePage(With(command.words, "--force")))});
+  return launcher::Refused(
+      {what, "it has changed since it was cloned",
+       absl::StrCat("to override: ", OnThePage(With(command.words, "--force")))});
 }
 
 void CommandRunner::Note(const AllowedCommand& command, bool dry_run, Clock::time_point now) {

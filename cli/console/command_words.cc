@@ -20,8 +20,8 @@ uint64_t NumberIn(const Json& json, const char* field) {
 }
 
 std::string CloneSays(const std::vector<std::string>& words, const Json& made) {
-  std::string says = absl::StrCat(words[2], " is ", words[1], " at LSN ",
-                                  cli::Thousands(NumberIn(made, "forked_at")), ", made in ",
+  std::string says = absl::StrCat(words[2], " cloned from ", words[1], " at LSN ",
+                                  cli::Thousands(NumberIn(made, "forked_at")), " in ",
                                   cli::Micros(NumberIn(made, "clone_us")));
   if (made.contains("copied_bytes")) {
     absl::StrAppend(&says, "; ", cli::Bytes(NumberIn(made, "copied_bytes")), " copied");
@@ -31,7 +31,7 @@ std::string CloneSays(const std::vector<std::string>& words, const Json& made) {
 
 std::string BacktrackSays(const std::vector<std::string>& words, const Json& done) {
   const auto forked_at = done.find("forked_at");
-  return absl::StrCat(words[1], " went back to LSN ",
+  return absl::StrCat(words[1], " backtracked to LSN ",
                       cli::Thousands(forked_at == done.end() ? 0 : NumberIn(*forked_at, "lsn")),
                       " in ", cli::Micros(NumberIn(done, "backtrack_us")),
                       "; what was visible is kept as a branch");

@@ -34,7 +34,7 @@ nlohmann::ordered_json CommitJson(const v1::Commit& commit) {
 
 absl::Status CannotGoBack(const BacktrackOptions& options, const absl::Status& why) {
   return Failed(why.code(),
-                {absl::StrCat("volume ", options.volume, " did not go back to ", options.to),
+                {absl::StrCat("cannot backtrack volume ", options.volume, " to ", options.to),
                  std::string(why.message()), launcher::Command({"history", options.volume})});
 }
 
@@ -49,7 +49,7 @@ void PrintReturn(const Session& session, const BacktrackOptions& options, uint64
                    {"vdl", state.vdl()}});
   } else {
     std::cout << "would return to LSN " << Thousands(lsn) << ", on the branch that epoch "
-              << branch.left_by() << " left; what is visible now becomes a branch\n";
+              << branch.left_by() << " left; the current state would be kept as a branch\n";
   }
 }
 
@@ -75,25 +75,25 @@ absl::Status RunDry(const Session& session, launcher::VolumeView& view,
     session.Print(json);
     return absl::OkStatus();
   }
-  std::cout << "would go back to   " << CommitText(before) << "\n";
+  std::cout << "would backtrack to  " << CommitText(before) << "\n";
   if (found->has_after()) {
-    std::cout << "invisible then     " << CommitText(found->after()) << " to LSN "
+    std::cout << "would hide          " << CommitText(found->after()) << " to LSN "
               << Thousands(state.vdl()) << ": " << Count(state.vdl() - before.lsn(), "log record")
               << " at most; kept as a branch\n";
   } else {
-    std::cout << "invisible then     nothing: that is the newest commit\n";
+    std::cout << "would hide          nothing: that is the newest commit\n";
   }
   const std::string lsn = absl::StrCat(before.lsn());
-  std::cout << "Look first:  " << launcher::Command({"page", options.volume, "0", "--at", lsn})
-            << "    Do it:  " << launcher::Command({"backtrack", options.volume, "--to", lsn})
+  std::cout << "Preview:  " << launcher::Command({"page", options.volume, "0", "--at", lsn})
+            << "    Apply:  " << launcher::Command({"backtrack", options.volume, "--to", lsn})
             << "\n";
   return absl::OkStatus();
 }
 
 // What it took a server that works on the volume.
 void PrintServer(const launcher::ServerRecord& server, const launcher::ServerWentBack& went) {
-  std::cout << server.engine << " stopped in " << Micros(went.stop_us) << ", and serves again at "
-            << server.address << " after another " << Micros(went.start_us) << "\n";
+  std::cout << server.engine << " stopped in " << Micros(went.stop_us) << ", restarted at "
+            << server.address << " in " << Micros(went.start_us) << "\n";
 }
 
 // With a server the volume's files are everything that it knows: it begins anew on them.
@@ -141,17 +141,17 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
     session.Print(json);
     return absl::OkStatus();
   }
-  std::cout << "volume " << options.volume << " went back to " << CommitText(done->forked_at())
+  std::cout << "volume " << options.volume << " backtracked to " << CommitText(done->forked_at())
             << " in " << Micros(done->backtrack_us()) << "\n";
   if (went->start_us > 0) PrintServer(*launcher->record().FindServer(options.volume), *went);
   if (done->has_first_left()) {
-    std::cout << "invisible now: " << CommitText(done->first_left()) << " and later\n";
+    std::cout << "now hidden: " << CommitText(done->first_left()) << " and later\n";
   }
   if (done->newest_left() > 0) {
-    std::cout << "Undo it:  "
+    std::cout << "Undo:  "
               << launcher::Command(
                      {"backtrack", options.volume, "--to", absl::StrCat(done->newest_left())})
-              << "    See it:  " << launcher::Command({"history", options.volume}) << "\n";
+              << "    History:  " << launcher::Command({"history", options.volume}) << "\n";
   }
   return absl::OkStatus();
 }
@@ -159,12 +159,15 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
 }  // namespace
 
 void AddBacktrack(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("backtrack", "Go back in time, in place");
+  CLI::App* verb =
+      app.add_subcommand("backtrack", "Rewind a volume in place to an earlier LSN or time");
   auto options = std::make_shared<BacktrackOptions>();
-  verb->add_option("VOLUME", options->volume, "The volume")->required();
-  verb->add_option("--to", options->to, "LSN, time (2026-01-31T12:00:00Z) or time ago (-30s)")
+  verb->add_option("VOLUME", options->volume, "Volume name")->required();
+  verb->add_option("--to", options->to,
+                   "An LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)")
       ->required();
-  verb->add_flag("--dry-run", options->dry_run, "Only say where that is and what it would hide");
+  verb->add_flag("--dry-run", options->dry_run,
+                 "Show the target commit and what would be hidden; change nothing");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunBacktrack(session, *options); };
   });

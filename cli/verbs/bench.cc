@@ -155,15 +155,15 @@ absl::Status RunBenchWrite(const Session& session, const BenchOptions& options) 
 }
 
 CLI::Option* AddHtml(CLI::App& verb, std::string& file) {
-  return verb.add_option("--html", file, "Write the report to this file as well: one page");
+  return verb.add_option("--html", file, "Also write the report to this HTML file");
 }
 
 void AddTimeTravel(CLI::App& bench, Session& session) {
   CLI::App* verb = bench.add_subcommand(
-      "time-travel", "Backtracks and clones by the size of the log; reads of deep clones");
+      "time-travel", "Measure backtracks and clones by log size, and reads of deep clones");
   verb->fallthrough();
   auto options = std::make_shared<TimeTravelBenchOptions>();
-  verb->add_option("--log-mb", options->log_mb, "Sizes of log to go back in, in MB")
+  verb->add_option("--log-mb", options->log_mb, "Log sizes to measure, in MB")
       ->check(CLI::Range(uint64_t{1}, uint64_t{100'000}))
       ->delimiter(',')
       ->capture_default_str();
@@ -175,23 +175,23 @@ void AddTimeTravel(CLI::App& bench, Session& session) {
 
 void AddOverwrites(CLI::App& bench, Session& session) {
   CLI::App* verb = bench.add_subcommand(
-      "overwrites", "The same pages over and over: the price of garbage, and whether it goes");
+      "overwrites", "Overwrite a fixed set of pages; measure GC cost and disk usage");
   verb->fallthrough();
   auto options = std::make_shared<OverwritesOptions>();
   const auto number = CLI::Range(uint64_t{1}, uint64_t{1'000'000});
-  verb->add_option("--seconds", options->seconds, "How long each run writes")
+  verb->add_option("--seconds", options->seconds, "Duration of each run")
       ->check(number)
       ->capture_default_str();
-  verb->add_option("--rounds", options->rounds, "Of two runs each")
+  verb->add_option("--rounds", options->rounds, "Number of rounds, each with two runs")
       ->check(CLI::Range(uint64_t{1}, uint64_t{1'000}))
       ->capture_default_str();
-  verb->add_option("--record-bytes", options->record_bytes, "Bytes that a record writes")
+  verb->add_option("--record-bytes", options->record_bytes, "Bytes written per log record")
       ->check(number)
       ->capture_default_str();
-  verb->add_option("--pages", options->pages, "The working set")
+  verb->add_option("--pages", options->pages, "Size of the working set, in pages")
       ->check(number)
       ->capture_default_str();
-  verb->add_option("--depth", options->depth, "MTRs in flight")
+  verb->add_option("--depth", options->depth, "Mini-transactions (MTRs) in flight")
       ->check(number)
       ->capture_default_str();
   AddHtml(*verb, options->html);
@@ -202,18 +202,17 @@ void AddOverwrites(CLI::App& bench, Session& session) {
 
 void AddScrub(CLI::App& bench, Session& session) {
   CLI::App* verb = bench.add_subcommand(
-      "scrub",
-      "Commits while the nodes verify what they hold, and while they do not (restarts them)");
+      "scrub", "Measure commits with and without scrubbing (restarts the nodes)");
   verb->fallthrough();
   auto options = std::make_shared<ScrubBenchOptions>();
   const auto number = CLI::Range(uint64_t{1}, uint64_t{1'000'000});
-  verb->add_option("--seconds", options->seconds, "How long each run writes")
+  verb->add_option("--seconds", options->seconds, "Duration of each run")
       ->check(number)
       ->capture_default_str();
-  verb->add_option("--rounds", options->rounds, "Of two runs each")
+  verb->add_option("--rounds", options->rounds, "Number of rounds, each with two runs")
       ->check(CLI::Range(uint64_t{1}, uint64_t{1'000}))
       ->capture_default_str();
-  verb->add_option("--depth", options->depth, "MTRs in flight")
+  verb->add_option("--depth", options->depth, "Mini-transactions (MTRs) in flight")
       ->check(number)
       ->capture_default_str();
   AddHtml(*verb, options->html);
@@ -225,46 +224,54 @@ void AddScrub(CLI::App& bench, Session& session) {
 }  // namespace
 
 void AddBench(CLI::App& app, Session& session) {
-  CLI::App* bench = app.add_subcommand("bench", "Measure");
+  CLI::App* bench =
+      app.add_subcommand("bench", "Run benchmarks: quorum writes, time travel, GC and scrubbing");
   bench->require_subcommand(1);
   AddBenchSweep(*bench, session);
   AddTimeTravel(*bench, session);
   AddOverwrites(*bench, session);
   AddScrub(*bench, session);
-  CLI::App* verb = bench->add_subcommand("write", "Many MTRs in flight on a volume of their own");
+  CLI::App* verb =
+      bench->add_subcommand("write", "Measure the throughput and latency of quorum writes");
   verb->fallthrough();
   auto options = std::make_shared<BenchOptions>();
   const auto number = CLI::Range(uint64_t{1}, uint64_t{1'000'000'000});
-  verb->add_option("--volume", options->volume, "Created on first use")->capture_default_str();
-  verb->add_option("--seconds", options->seconds, "How long")->check(number)->capture_default_str();
-  verb->add_option("--record-bytes", options->write.record_bytes, "Bytes that a record writes")
+  verb->add_option("--volume", options->volume, "Volume to write to; created if it does not exist")
+      ->capture_default_str();
+  verb->add_option("--seconds", options->seconds, "Duration of the run")
       ->check(number)
       ->capture_default_str();
-  CLI::Option* depth = verb->add_option("--depth", options->write.depth,
-                                        "MTRs in flight; with --rate at most (4096)")
-                           ->check(number)
-                           ->capture_default_str();
-  CLI::Option* rate =
-      verb->add_option("--rate", options->write.rate,
-                       "Plan this many MTRs a second; each latency counts from its planned start")
-          ->check(CLI::Range(uint64_t{1}, uint64_t{10'000'000}));
-  CLI::Option* count_at =
-      verb->add_option("--count-at", options->write.count_at,
-                       "Count a commit at this ack, not when it is durable; below 4 is unsafe")
-          ->check(CLI::Range(1, launcher::kCopies));
-  verb->add_option("--records-per-mtr", options->write.records_per_mtr, "Each on its own page")
+  verb->add_option("--record-bytes", options->write.record_bytes, "Bytes written per log record")
       ->check(number)
       ->capture_default_str();
-  verb->add_option("--pages", options->write.pages, "The working set")
+  CLI::Option* depth =
+      verb->add_option(
+              "--depth", options->write.depth,
+              "Mini-transactions (MTRs) in flight; with --rate, an upper limit (default: 4096)")
+          ->check(number)
+          ->capture_default_str();
+  CLI::Option* rate = verb->add_option("--rate", options->write.rate,
+                                       "Start this many MTRs per second (open loop); latency "
+                                       "counts from the scheduled start")
+                          ->check(CLI::Range(uint64_t{1}, uint64_t{10'000'000}));
+  CLI::Option* count_at = verb->add_option("--count-at", options->write.count_at,
+                                           "Count a commit after this many acks instead of when it "
+                                           "is durable; below 4 is unsafe")
+                              ->check(CLI::Range(1, launcher::kCopies));
+  verb->add_option("--records-per-mtr", options->write.records_per_mtr,
+                   "Log records per MTR, each on a different page")
+      ->check(number)
+      ->capture_default_str();
+  verb->add_option("--pages", options->write.pages, "Size of the working set, in pages")
       ->check(number)
       ->capture_default_str();
   verb->add_option("--ack-log", options->write.ack_log,
                    "Append a line per acknowledged MTR to this file, for verify");
   CLI::Option* html = AddHtml(*verb, options->html);
   verb->add_flag("--with-floor", options->with_floor,
-                 "Alternate with the bare six-way stream and fsync, and print the ratios")
+                 "Compare with a baseline that only sends to six processes and calls fsync")
       ->excludes(html, rate, count_at);
-  verb->add_flag("--force", options->force, "Even if it fences the compute");
+  verb->add_flag("--force", options->force, "Run even if this fences the volume's current writer");
   verb->callback([&session, options, depth, rate] {
     if (rate->count() > 0 && depth->count() == 0) options->write.depth = kOpenLoopDepth;
     session.run = [&session, options] { return RunBenchWrite(session, *options); };

@@ -31,8 +31,8 @@ absl::StatusOr<Duration> SweepDelay(const std::string& option, const std::string
     return Duration::Micros(absl::ToInt64Microseconds(delay));
   }
   return launcher::WrongUsage(
-      {absl::StrCat(option, " ", text, " is no delay"),
-       "a delay has a unit, and is at most " + absl::FormatDuration(kLongestSweepDelay),
+      {absl::StrCat(option, " ", text, " is not a valid delay"),
+       "a delay needs a unit and can be at most " + absl::FormatDuration(kLongestSweepDelay),
        launcher::Command({"bench", "sweep", option, "0.5ms"})});
 }
 
@@ -45,9 +45,10 @@ absl::StatusOr<sweep::SweepOptions> SweepOptionsOf(const SweepFlags& flags) {
       flags.seconds / flags.rounds >= kShortestSliceSeconds && flags.seconds <= kLongestCellSeconds;
   if (!usable) {
     return launcher::WrongUsage(
-        {absl::StrCat("--seconds ", flags.seconds, " does not go with --rounds ", flags.rounds),
-         absl::StrCat("a cell takes at least ", kShortestSliceSeconds, " s a round, and at most ",
-                      kLongestCellSeconds, " s in all"),
+        {absl::StrCat("--seconds ", flags.seconds, " cannot be combined with --rounds ",
+                      flags.rounds),
+         absl::StrCat("each configuration needs at least ", kShortestSliceSeconds,
+                      " s per round and at most ", kLongestCellSeconds, " s in total"),
          "for a short sweep: " +
              launcher::Command({"bench", "sweep", "--seconds", "0.1", "--rounds", "1"})});
   }
@@ -62,18 +63,19 @@ absl::StatusOr<sweep::SweepOptions> SweepOptionsOf(const SweepFlags& flags) {
 
 void AddBenchSweep(CLI::App& bench, Session& session) {
   CLI::App* verb = bench.add_subcommand(
-      "sweep", "Every write quorum, healthy and under faults, on a cluster of its own (3 minutes)");
+      "sweep", "Compare write quorums under faults on a temporary cluster (3 minutes)");
   verb->fallthrough();
   auto flags = std::make_shared<SweepFlags>();
-  verb->add_option("--distance", flags->distance, "Delay links between zones, each way: 0.5ms");
-  verb->add_option("--disk", flags->disk, "Delay every fsync: 1ms");
+  verb->add_option("--distance", flags->distance, "One-way delay between zones, such as 0.5ms");
+  verb->add_option("--disk", flags->disk, "Delay added to every fsync, such as 1ms");
   verb->add_option("--seconds", flags->seconds,
-                   "For each cell; a short sweep: --seconds 0.1 --rounds 1")
+                   "Time per configuration; for a short sweep use --seconds 0.1 --rounds 1")
       ->capture_default_str();
-  verb->add_option("--rounds", flags->rounds, "In which the cells take turns")
+  verb->add_option("--rounds", flags->rounds,
+                   "Number of rounds over which the configurations are interleaved")
       ->check(CLI::Range(1, 100))
       ->capture_default_str();
-  verb->add_option("--html", flags->html, "Write the report to this file as well: one page");
+  verb->add_option("--html", flags->html, "Also write the report to this HTML file");
   verb->callback([&session, flags] {
     session.run = [&session, flags]() -> absl::Status {
       const auto options = SweepOptionsOf(*flags);

@@ -34,7 +34,7 @@ absl::Status CannotClone(const CloneOptions& options, const absl::Status& why) {
   const std::string next = absl::IsAlreadyExists(why) || absl::IsNotFound(why)
                                ? launcher::Command({"volume", "list"})
                                : launcher::Command({"history", options.volume});
-  return Failed(why.code(), {absl::StrCat("volume ", options.volume, " is not cloned"),
+  return Failed(why.code(), {absl::StrCat("cannot clone volume ", options.volume),
                              std::string(why.message()), next});
 }
 
@@ -48,8 +48,8 @@ std::optional<uint64_t> CopiedBytes(launcher::Launcher& launcher, const std::str
 
 void Print(const launcher::Launcher& launcher, const CloneOptions& options,
            const v1::CloneVolumeAnswer& made, std::optional<uint64_t> copied) {
-  std::cout << "volume " << options.name << " is " << options.volume << " at "
-            << CommitText(made.forked_at()) << ", made in " << Micros(made.clone_us());
+  std::cout << "volume " << options.name << " cloned from " << options.volume << " at "
+            << CommitText(made.forked_at()) << " in " << Micros(made.clone_us());
   if (copied.has_value()) std::cout << ", " << Bytes(*copied) << " copied";
   std::cout << "\n";
   // What holds files is for a mount, and no compute remembers it.
@@ -62,12 +62,12 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
     return;
   }
   if (!made.has_volume()) {
-    std::cout << "no compute runs; its writer starts with the others:  "
+    std::cout << "the compute is not running; start it to write to the clone:  "
               << launcher::Command({"up"}) << "\n";
     return;
   }
-  std::cout << "its writer: compute at " << launcher::AdminClient(launcher.dir()).Writer().address
-            << ", epoch " << made.volume().epoch_number() << ", open after another "
+  std::cout << "writer: compute at " << launcher::AdminClient(launcher.dir()).Writer().address
+            << ", epoch " << made.volume().epoch_number() << ", opened in "
             << Micros(made.opening_us()) << "\n";
 }
 
@@ -124,12 +124,14 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
 }  // namespace
 
 void AddClone(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("clone", "A new volume from another one's past or present");
+  CLI::App* verb = app.add_subcommand(
+      "clone", "Create a copy-on-write clone of a volume, now or at an earlier time");
   auto options = std::make_shared<CloneOptions>();
-  verb->add_option("VOLUME", options->volume, "The volume")->required();
-  verb->add_option("NEW", options->name, "What the clone is called")->required();
-  verb->add_option("--at", options->at,
-                   "LSN, time (2026-01-31T12:00:00Z) or time ago (-5m); default: now");
+  verb->add_option("VOLUME", options->volume, "Source volume")->required();
+  verb->add_option("NEW", options->name, "Name of the clone")->required();
+  verb->add_option(
+      "--at", options->at,
+      "An LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-5m); default: now");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunClone(session, *options); };
   });

@@ -88,7 +88,7 @@ absl::Status RunConsole(const Session& session, const ConsoleOptions& options) {
   }
   session.Say(absl::StrCat(
       "The console is at  ", (*console)->Url(),
-      "\nWho has this address can stop the cluster's processes. Ctrl-C ends the console."));
+      "\nAnyone with this URL can stop the cluster's processes. Press Ctrl-C to exit."));
   // Whoever has no desktop opens the printed address elsewhere.
   absl::StatusOr<console::BrowserPage> browser = absl::CancelledError("not wanted");
   if (!options.no_browser && session.colour) {
@@ -102,15 +102,16 @@ absl::Status RunConsole(const Session& session, const ConsoleOptions& options) {
 
 void AddConsole(CLI::App& app, Session& session) {
   CLI::App* verb =
-      app.add_subcommand("console", "A live page on the cluster, to watch it and to break it");
+      app.add_subcommand("console", "Open a web console to watch the cluster and inject faults");
   auto options = std::make_shared<ConsoleOptions>();
-  verb->add_option("VOLUME", options->watched.volume, "The volume; default: the cluster's own");
-  verb->add_option("--port", options->port, "On 127.0.0.1; 0: any that is free")
+  verb->add_option("VOLUME", options->watched.volume,
+                   "Volume name (default: the cluster's main volume)");
+  verb->add_option("--port", options->port, "Port on 127.0.0.1; 0 picks a free one")
       ->check(CLI::Range(0, 65'535));
   verb->add_option("--probe", options->watched.probe,
-                   "The query whose answer is shown for each moment; default: the number of rows");
-  verb->add_flag("--no-browser", options->no_browser, "Only print the address");
-  verb->add_flag("--look", options->watched.look, "The page only shows: it cannot run commands");
+                   "SQL query to show for each point in time (default: the row count)");
+  verb->add_flag("--no-browser", options->no_browser, "Print the URL without opening a browser");
+  verb->add_flag("--look", options->watched.look, "Read-only mode: the page cannot run commands");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunConsole(session, *options); };
   });

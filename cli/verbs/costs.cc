@@ -36,25 +36,26 @@ const launcher::VolumeCost* WorstOf(const launcher::Costs& costs) {
 
 CostInShort OfQuorums(const launcher::Costs& costs) {
   if (!costs.known.ok()) {
-    return {.text = "too few nodes answer to tell what it costs", .bad = true};
+    return {.text = "too few nodes respond to assess the impact", .bad = true};
   }
   const launcher::VolumeCost* worst = WorstOf(costs);
-  if (worst == nullptr) return {.text = "no volume is touched"};
+  if (worst == nullptr) return {.text = "no volume is affected"};
   const launcher::VolumeSlack& after = worst->after;
   const std::string remain = absl::StrCat(after.up, " of ", after.of, " remain");
   if (after.can_write && std::ranges::any_of(costs.volumes, &launcher::VolumeCost::BreaksVotes)) {
-    return {.text = "too few votes remain for a new writer or a repair: a new disk has none yet",
-            .bad = true,
-            .breaks = "writes"};
+    return {
+        .text = "too few voters remain for a new writer or a repair: a new disk cannot vote yet",
+        .bad = true,
+        .breaks = "writes"};
   }
   if (after.can_write) {
     const bool spare = after.up > after.write_need;
-    return {.text = absl::StrCat("writes go on: ", remain, spare ? "" : ", none to spare"),
+    return {.text = absl::StrCat("writes continue: ", remain, spare ? "" : ", none to spare"),
             .bad = false};
   }
   const std::string writes =
       worst->before.can_write ? "writes stop" : "writes have stopped already";
-  return {.text = after.can_read ? absl::StrCat(writes, ", reads go on: ", remain)
+  return {.text = after.can_read ? absl::StrCat(writes, ", reads continue: ", remain)
                                  : absl::StrCat(writes, ", and so do reads: ", remain),
           .bad = true,
           .breaks = worst->BreaksRead()    ? "reads"
@@ -66,9 +67,9 @@ CostInShort OfQuorums(const launcher::Costs& costs) {
 
 CostInShort InShort(const launcher::Plan& plan) {
   using launcher::Action;
-  if (plan.action == Action::kResume) return {.text = "it costs nothing: what was paused goes on"};
+  if (plan.action == Action::kResume) return {.text = "no impact: paused processes resume"};
   if (plan.action == Action::kRestart && plan.Running().empty()) {
-    return {.text = "it costs nothing: what was down is started"};
+    return {.text = "no impact: stopped processes start"};
   }
   if (plan.ends_a_writer) {
     const char* until = plan.action == Action::kPause     ? "until it is resumed"
@@ -79,8 +80,8 @@ CostInShort InShort(const launcher::Plan& plan) {
   }
   CostInShort cost = OfQuorums(plan.costs);
   if (plan.action == Action::kWipe) {
-    absl::StrAppend(&cost.text, cost.bad ? "; too few peers may remain to fill it again"
-                                         : "; its peers fill it again");
+    absl::StrAppend(&cost.text, cost.bad ? "; too few peers may remain to rebuild it"
+                                         : "; it is rebuilt from its peers");
     cost.bad = true;
   }
   return cost;
@@ -118,7 +119,8 @@ void PrintCosts(const launcher::Costs& costs, const std::vector<std::string>& re
               << QuorumAfter("read", cost.before.can_read, after.can_read, after.read_need, after)
               << "\n  could lose then: " << CanLoseInWords(after.write, after.read) << "\n";
     if (after.lacks_votes) {
-      std::cout << "  too few votes remain for its name and for repairs: a new disk has none yet\n";
+      std::cout
+          << "  too few voters remain for its name and for repairs: a new disk cannot vote yet\n";
     }
   }
   for (const std::string& remark : remarks) std::cout << remark << "\n";

@@ -38,8 +38,8 @@ absl::Status RunDemo(const Session& session) {
 }  // namespace
 
 void AddDemo(CLI::App& app, Session& session) {
-  CLI::App* verb =
-      app.add_subcommand("demo", "Lose a node, a zone and the writer under load; prove the rest");
+  CLI::App* verb = app.add_subcommand(
+      "demo", "Kill a node, a zone and the writer under load, then verify the data");
   verb->callback([&session] { session.run = [&session] { return RunDemo(session); }; });
 }
 

@@ -23,7 +23,7 @@ void PrintFindings(const Findings& findings, bool colour) {
     if (!finding.why.empty()) std::cout << "  why:  " << finding.why << "\n";
     if (!finding.next.empty()) std::cout << "  next: " << finding.next << "\n";
   }
-  if (findings.empty()) std::cout << "nothing is wrong here\n";
+  if (findings.empty()) std::cout << "no problems found\n";
 }
 
 absl::Status RunDoctor(const Session& session, const std::vector<std::string>& accept) {
@@ -52,10 +52,10 @@ absl::Status RunDoctor(const Session& session, const std::vector<std::string>& a
 }  // namespace
 
 void AddDoctor(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("doctor", "What is wrong here, and what to do about it");
+  CLI::App* verb = app.add_subcommand("doctor", "Diagnose problems and suggest fixes");
   auto accept = std::make_shared<std::vector<std::string>>();
   verb->add_option("--accept", *accept,
-                   "Read all of these nodes' data folders, and give back those that are whole")
+                   "Verify these nodes' data and, if it is intact, allow them to start")
       ->type_name("NODE...");
   verb->callback([&session, accept] {
     session.run = [&session, accept] { return RunDoctor(session, *accept); };

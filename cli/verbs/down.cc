@@ -64,10 +64,10 @@ void ShowPlan(const Session& session, const launcher::Launcher& launcher, bool w
   }
   for (const launcher::FolderProcess& stray : launcher.dir().Strays()) {
     would_stop.push_back(stray.name);
-    session.Say(absl::StrCat("would stop pid ", stray.identity.pid, ", which works here as '",
-                             stray.name, "'"));
+    session.Say(absl::StrCat("would stop pid ", stray.identity.pid,
+                             ", which runs in this directory as '", stray.name, "'"));
   }
-  if (would_stop.empty()) session.Say("nothing runs");
+  if (would_stop.empty()) session.Say("nothing is running");
   if (wipe) session.Say(absl::StrCat("would delete ", session.dir, ": data, logs and ports"));
   if (session.json) {
     session.Print({{"would_stop", would_stop}, {"would_wipe", wipe}, {"dry_run", true}});
@@ -111,10 +111,11 @@ absl::Status RunDown(const Session& session, const DownOptions& options) {
 }  // namespace
 
 void AddDown(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("down", "Stop everything; --wipe also deletes the data");
+  CLI::App* verb = app.add_subcommand("down", "Stop the cluster; --wipe also deletes its data");
   auto options = std::make_shared<DownOptions>();
-  verb->add_flag("--wipe", options->wipe, "Delete data, logs and ports too");
-  verb->add_flag("--dry-run", options->dry_run, "Only say what it would stop and delete");
+  verb->add_flag("--wipe", options->wipe, "Also delete the data, logs and port assignments");
+  verb->add_flag("--dry-run", options->dry_run,
+                 "Show what would be stopped and deleted; change nothing");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunDown(session, *options); };
   });

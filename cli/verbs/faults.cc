@@ -141,11 +141,12 @@ absl::Status RunWipe(const Session& session, const std::string& target, const Re
 
 void AddWipe(CLI::App& app, Session& session) {
   CLI::App* verb =
-      app.add_subcommand("wipe", "Kill a node, delete its data, and fill it again from its peers");
+      app.add_subcommand("wipe", "Kill a node, delete its data and rebuild it from its peers");
   auto target = std::make_shared<std::string>();
   auto flags = std::make_shared<RepairFlags>();
-  verb->add_option("TARGET", *target, "n3 or az:b")->required();
-  AddRepairFlags(*verb, *flags, "Even if a volume or the registers lose a quorum");
+  verb->add_option("TARGET", *target, "A node or a zone: n3, az:b")->required();
+  AddRepairFlags(*verb, *flags,
+                 "Proceed even if a volume or the cluster metadata would lose quorum");
   verb->callback([&session, target, flags] {
     session.run = [&session, target, flags] { return RunWipe(session, *target, *flags); };
   });
@@ -154,9 +155,12 @@ void AddWipe(CLI::App& app, Session& session) {
 void AddFault(CLI::App& app, Session& session, Action action, const char* description) {
   CLI::App* verb = app.add_subcommand(launcher::NameOf(action), description);
   auto options = std::make_shared<FaultOptions>();
-  verb->add_option("TARGET", options->target, "n3, az:b, compute, standby-1 or bench")->required();
-  verb->add_flag("--dry-run", options->dry_run, "Only say what it would do and cost");
-  verb->add_flag("--force", options->force, "Even if a volume loses a quorum");
+  verb->add_option("TARGET", options->target,
+                   "A process or a zone: n3, az:b, compute, standby-1, bench")
+      ->required();
+  verb->add_flag("--dry-run", options->dry_run,
+                 "Show the plan and its effect on quorums; change nothing");
+  verb->add_flag("--force", options->force, "Proceed even if a volume would lose quorum");
   verb->callback([&session, action, options] {
     session.run = [&session, action, options] { return RunFault(session, action, *options); };
   });
@@ -165,10 +169,11 @@ void AddFault(CLI::App& app, Session& session, Action action, const char* descri
 }  // namespace
 
 void AddFaults(CLI::App& app, Session& session) {
-  AddFault(app, session, Action::kKill, "kill -9 a process, a node or a whole AZ");
-  AddFault(app, session, Action::kPause, "SIGSTOP: it hangs, and its connections stay open");
-  AddFault(app, session, Action::kResume, "SIGCONT what was paused");
-  AddFault(app, session, Action::kRestart, "Stop what runs and start it again");
+  AddFault(app, session, Action::kKill, "Kill a process, or every node in a zone (SIGKILL)");
+  AddFault(app, session, Action::kPause,
+           "Freeze a process or zone, leaving its connections open (SIGSTOP)");
+  AddFault(app, session, Action::kResume, "Resume a paused process or zone (SIGCONT)");
+  AddFault(app, session, Action::kRestart, "Restart a process or zone, or start it if it is down");
   AddWipe(app, session);
 }
 

@@ -88,7 +88,7 @@ absl::Status WriteSvg(const std::string& file, const EpochNode& root, const std:
   out.close();
   if (out) return absl::OkStatus();
   return Failed(absl::StatusCode::kUnavailable,
-                {absl::StrCat("the picture could not be written to ", file), "", ""});
+                {absl::StrCat("cannot write the diagram to ", file), "", ""});
 }
 
 absl::Status RunHistory(const Session& session, const std::string& volume, const std::string& svg) {
@@ -108,21 +108,22 @@ absl::Status RunHistory(const Session& session, const std::string& volume, const
   }
   const v1::Commit oldest = OldestCommit(*view);
   std::cout << "Volume " << volume << "   VDL " << Thousands(state.vdl());
-  if (oldest.lsn() != 0) std::cout << "   can go back to " << CommitText(oldest);
+  if (oldest.lsn() != 0) std::cout << "   can backtrack to " << CommitText(oldest);
   std::cout << "\n";
   for (const std::string& line : DrawText(root)) std::cout << line << "\n";
-  if (!svg.empty()) std::cout << "drawn to " << svg << "\n";
+  if (!svg.empty()) std::cout << "diagram written to " << svg << "\n";
   return absl::OkStatus();
 }
 
 }  // namespace
 
 void AddHistory(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("history", "The epoch tree: what is visible, what was left");
+  CLI::App* verb =
+      app.add_subcommand("history", "Show a volume's epochs and the branches left by backtracks");
   auto volume = std::make_shared<std::string>();
   auto svg = std::make_shared<std::string>();
-  verb->add_option("VOLUME", *volume, "The volume")->required();
-  verb->add_option("--svg", *svg, "Draw it to this file as well");
+  verb->add_option("VOLUME", *volume, "Volume name")->required();
+  verb->add_option("--svg", *svg, "Also write the tree to this SVG file");
   verb->callback([&session, volume, svg] {
     session.run = [&session, volume, svg] { return RunHistory(session, *volume, *svg); };
   });

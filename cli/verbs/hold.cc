@@ -22,11 +22,12 @@ struct HoldOptions {
 absl::StatusOr<int64_t> HoldMillis(const HoldOptions& options) {
   if (options.cancel) return 0;
   const std::string example = launcher::Command({"hold", options.node, "--for", "1h"});
-  if (options.length.empty()) return launcher::WrongUsage({"hold it for how long?", "", example});
+  if (options.length.empty())
+    return launcher::WrongUsage({"hold needs --for or --cancel", "", example});
   auto ms = ParseWindow(options.length);
   if (!ms.ok() || (*ms > 0 && *ms <= launcher::kLongestHold.millis())) return ms;
   return launcher::WrongUsage({absl::StrCat("a hold cannot last ", options.length),
-                               "it lasts 24h at most, so that a forgotten one ends", example});
+                               "the limit is 24h, so that a forgotten hold expires", example});
 }
 
 absl::Status RunHold(const Session& session, const HoldOptions& options) {
@@ -55,12 +56,12 @@ absl::Status RunHold(const Session& session, const HoldOptions& options) {
       {"action", "hold"}, {"node", node}, {"held_until", nullptr}, {"dry_run", options.dry_run}};
   const char* is = options.dry_run ? " would be" : " is";
   if (options.cancel) {
-    session.Say(absl::StrCat(node, is, " held no more: if it is silent, it loses its places"));
+    session.Say(absl::StrCat(node, is, " no longer held: automatic replacement applies again"));
   } else {
     json["held_until"] = TimeText(until.value());
     session.Say(absl::StrCat(node, is, " held until ", TimeText(until.value()),
                              ": while it is down, its PGs stay one copy short"));
-    session.Say("End it sooner:  " + launcher::Command({"hold", node, "--cancel"}));
+    session.Say("Cancel:  " + launcher::Command({"hold", node, "--cancel"}));
   }
   if (session.json) session.Print(json);
   return absl::OkStatus();
@@ -69,13 +70,14 @@ absl::Status RunHold(const Session& session, const HoldOptions& options) {
 }  // namespace
 
 void AddHold(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("hold", "Planned work: a node's silence starts no repair");
+  CLI::App* verb =
+      app.add_subcommand("hold", "Suspend automatic replacement of a node during maintenance");
   auto options = std::make_shared<HoldOptions>();
-  verb->add_option("NODE", options->node, "The node")->required();
+  verb->add_option("NODE", options->node, "Node ID, such as n3")->required();
   CLI::Option* length =
-      verb->add_option("--for", options->length, "How long: 30m, 1h; 24h at most");
-  verb->add_flag("--cancel", options->cancel, "End the hold now")->excludes(length);
-  verb->add_flag("--dry-run", options->dry_run, "Only say what it would do");
+      verb->add_option("--for", options->length, "Duration, such as 30m or 1h (at most 24h)");
+  verb->add_flag("--cancel", options->cancel, "Cancel the hold")->excludes(length);
+  verb->add_flag("--dry-run", options->dry_run, "Show the plan; change nothing");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunHold(session, *options); };
   });

@@ -38,8 +38,8 @@ console::VerbEnd RunInnerVerb(const std::string& dir, const std::vector<std::str
   try {
     end.status = session.run();
   } catch (const std::exception& error) {
-    end.status =
-        launcher::Failed(absl::StatusCode::kInternal, {"the command broke off", error.what(), ""});
+    end.status = launcher::Failed(absl::StatusCode::kInternal,
+                                  {"the command failed unexpectedly", error.what(), ""});
   }
   end.printed = session.Take();
   return end;

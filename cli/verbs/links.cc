@@ -36,9 +36,9 @@ absl::StatusOr<uint64_t> MicrosOption(const std::string& option, const std::stri
   uint64_t number = 0;
   if (digits.size() == text.size() || !absl::SimpleAtoi(digits, &number) ||
       number > kLongestDelayMs / unit_ms) {
-    return launcher::WrongUsage(
-        {absl::StrCat(option, " ", text, " is no delay up to ", kLongestDelayMs / 1'000, "s"), "",
-         absl::StrCat(option, " 50ms")});
+    return launcher::WrongUsage({absl::StrCat(option, " ", text, " is not a delay of at most ",
+                                              kLongestDelayMs / 1'000, "s"),
+                                 "", absl::StrCat(option, " 50ms")});
   }
   return number * unit_ms * 1'000;
 }
@@ -102,23 +102,24 @@ absl::Status RunHeal(const Session& session, bool dry_run) {
   for (const std::string& fault : ending) {
     session.Say(absl::StrCat(dry_run ? "would heal " : "healed ", fault));
   }
-  if (ending.empty()) session.Say("nothing to heal: no link is cut or slow, and no disk suffers");
+  if (ending.empty()) session.Say("nothing to heal: no network or disk fault is active");
   if (session.json) session.Print({{"healed", ending}, {"dry_run", dry_run}});
   return absl::OkStatus();
 }
 
 void AddConsent(CLI::App* verb, const std::shared_ptr<Consent>& consent) {
-  verb->add_flag("--dry-run", consent->dry_run, "Only say what it would do and cost");
-  verb->add_flag("--force", consent->force, "Even if a volume loses a quorum");
+  verb->add_flag("--dry-run", consent->dry_run,
+                 "Show the plan and its effect on quorums; change nothing");
+  verb->add_flag("--force", consent->force, "Proceed even if a volume would lose quorum");
 }
 
 void AddCut(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("cut", "Cut links of a test cluster, both ways or one way");
+  CLI::App* verb = app.add_subcommand("cut", "Partition the network (needs up --faults)");
   auto request = std::make_shared<launcher::CutRequest>();
   auto consent = std::make_shared<Consent>();
-  verb->add_option("A", request->a, "One side, by comma: n1,az:b,compute,bench")->required();
+  verb->add_option("A", request->a, "One side, comma-separated: n1,az:b,compute,bench")->required();
   verb->add_option("B", request->b, "The other side")->required();
-  verb->add_flag("--one-way", request->one_way, "Only what A sends to B is held back");
+  verb->add_flag("--one-way", request->one_way, "Block only the traffic from A to B");
   AddConsent(verb, consent);
   verb->callback([&session, request, consent] {
     session.run = [&session, request, consent] {
@@ -151,12 +152,16 @@ absl::StatusOr<launcher::SlowRequest> RequestOf(const SlowFlags& flags) {
 }
 
 void AddSlow(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("slow", "Slow links or disks of a test cluster");
+  CLI::App* verb = app.add_subcommand("slow", "Add network or disk latency (needs up --faults)");
   auto flags = std::make_shared<SlowFlags>();
   auto consent = std::make_shared<Consent>();
-  verb->add_option("TARGET", flags->target, "By comma: n3, az:b, compute, bench")->required();
-  verb->add_option("--disk", flags->disk, "How much longer each fsync takes: 50ms; 0ms ends it");
-  verb->add_option("--net", flags->net, "How much later everything to and from it arrives");
+  verb->add_option("TARGET", flags->target,
+                   "Processes or zones, comma-separated: n3,az:b,compute,bench")
+      ->required();
+  verb->add_option("--disk", flags->disk,
+                   "Delay added to each fsync, such as 50ms; 0ms removes it");
+  verb->add_option("--net", flags->net,
+                   "Delay added to all traffic to and from the target, such as 20ms");
   AddConsent(verb, consent);
   verb->callback([&session, flags, consent] {
     session.run = [&session, flags, consent]() -> absl::Status {
@@ -174,9 +179,9 @@ void AddSlow(CLI::App& app, Session& session) {
 void AddLinks(CLI::App& app, Session& session) {
   AddCut(app, session);
   AddSlow(app, session);
-  CLI::App* heal = app.add_subcommand("heal", "End every cut and slowness of a test cluster");
+  CLI::App* heal = app.add_subcommand("heal", "Remove all injected network and disk faults");
   auto dry_run = std::make_shared<bool>(false);
-  heal->add_flag("--dry-run", *dry_run, "Only say what it would end");
+  heal->add_flag("--dry-run", *dry_run, "List the faults that would be removed; change nothing");
   heal->callback([&session, dry_run] {
     session.run = [&session, dry_run] { return RunHeal(session, *dry_run); };
   });

@@ -99,11 +99,11 @@ absl::Status RunLogs(const Session& session, const std::string& target, bool fol
 }  // namespace
 
 void AddLogs(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("logs", "What a process wrote");
+  CLI::App* verb = app.add_subcommand("logs", "Print the log of a process or zone");
   auto target = std::make_shared<std::string>();
   auto follow = std::make_shared<bool>(false);
-  verb->add_option("TARGET", *target, "n3, az:b, compute or bench")->required();
-  verb->add_flag("-f,--follow", *follow, "Go on as it grows, until Ctrl-C");
+  verb->add_option("TARGET", *target, "A process or a zone: n3, az:b, compute, bench")->required();
+  verb->add_flag("-f,--follow", *follow, "Keep printing new lines until Ctrl-C");
   verb->callback([&session, target, follow] {
     session.run = [&session, target, follow] { return RunLogs(session, *target, *follow); };
   });

@@ -45,7 +45,7 @@ absl::Status RunMount(const Session& session, const MountOptions& options) {
     return absl::OkStatus();
   }
   std::cout << "volume " << mounted->name << " is mounted at " << mounted->folder
-            << (spec->at ? ", to read only" : "") << " (pid " << mounted->process.pid
+            << (spec->at ? ", read-only" : "") << " (pid " << mounted->process.pid
             << ").  Next: " << launcher::Command({"umount", mounted->name}) << std::endl;
   return absl::OkStatus();
 }
@@ -68,11 +68,11 @@ absl::Status RunUmount(const Session& session, const std::string& name) {
       return stopped;
     }
   } else if (ClearDeadMount(name)) {
-    session.Say(absl::StrCat(name, " was the place of a mount that had died, and is free again"));
+    session.Say(absl::StrCat(name, " was a stale mount point and has been cleared"));
   } else {
     return Failed(absl::StatusCode::kNotFound,
                   {absl::StrCat("nothing is mounted as or at ", name), "",
-                   absl::StrCat("see what is: ", launcher::Command({"status"}))});
+                   absl::StrCat("list the mounts: ", launcher::Command({"status"}))});
   }
   if (session.json) session.Print({{"unmounted", mount ? mount->name : name}});
   return absl::OkStatus();
@@ -81,21 +81,21 @@ absl::Status RunUmount(const Session& session, const std::string& name) {
 }  // namespace
 
 void AddMount(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("mount", "A volume as a file system, now or as it was");
+  CLI::App* verb =
+      app.add_subcommand("mount", "Mount a volume as a file system, now or at an earlier time");
   auto options = std::make_shared<MountOptions>();
-  verb->add_option(
-          "VOLUME", options->target,
-          "The volume; VOLUME@WHEN shows it as of an LSN, a time or a time ago: files@-10m")
+  verb->add_option("VOLUME", options->target,
+                   "Volume name; VOLUME@WHEN mounts it read-only as of an LSN or time: files@-10m")
       ->required();
-  verb->add_option("FOLDER", options->folder, "An empty folder")->required();
-  verb->add_flag("--force", options->force, "Take the volume away from another writer");
+  verb->add_option("FOLDER", options->folder, "Mount point: an empty directory")->required();
+  verb->add_flag("--force", options->force, "Take over the volume, fencing its current writer");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunMount(session, *options); };
   });
 
-  CLI::App* end = app.add_subcommand("umount", "End a mount; all that was written is durable then");
+  CLI::App* end = app.add_subcommand("umount", "Flush all writes and unmount a volume");
   auto name = std::make_shared<std::string>();
-  end->add_option("VOLUME", *name, "The volume, or the folder where it is mounted")->required();
+  end->add_option("VOLUME", *name, "Volume name or mount point")->required();
   end->callback(
       [&session, name] { session.run = [&session, name] { return RunUmount(session, *name); }; });
 }

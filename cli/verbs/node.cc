@@ -66,12 +66,12 @@ absl::Status RunNodeRemove(const Session& session, const NodeOptions& options) {
   PrintNode(session, "remove", node, options.flags.dry_run);
   if (options.flags.dry_run) {
     session.Say(
-        absl::StrCat("would stop ", node.id, " and delete its folder: it holds no segments"));
+        absl::StrCat("would stop ", node.id, " and delete its directory: it holds no segments"));
     return absl::OkStatus();
   }
   if (absl::Status removed = launcher::RemoveNode(launcher, node.id); !removed.ok()) return removed;
   NoteRemoved(session, launcher, node.id);
-  session.Say(absl::StrCat("removed ", node.id, ", and deleted its folder"));
+  session.Say(absl::StrCat("removed ", node.id, ", and deleted its directory"));
   // A later node of this id would be drained from its start.
   return launcher::ForgetOrders(*repairs, node.id);
 }
@@ -84,20 +84,22 @@ void AddNode(CLI::App& app, Session& session) {
   auto options = std::make_shared<NodeOptions>();
   const auto verb = [&](const char* name, const char* description, auto run) {
     CLI::App* added = node->add_subcommand(name, description);
-    added->add_option("ID", options->id, "The node")->required();
+    added->add_option("ID", options->id, "Node ID, such as n3")->required();
     added->callback([&session, options, run] {
       session.run = [&session, options, run] { return run(session, *options); };
     });
     return added;
   };
-  CLI::App* add = verb("add", "Start another node; repairs may move segments to it", RunNodeAdd);
+  CLI::App* add = verb("add", "Add a storage node that repairs can move segments to", RunNodeAdd);
   add->add_option("--az", options->az, "One of the cluster's availability zones")->required();
-  CLI::App* drain = verb("drain", "Move a node's segments away, and give it no more", RunNodeDrain);
-  drain->add_flag("--cancel", options->flags.cancel, "Let it take segments again");
-  AddRepairFlags(*drain, options->flags, "Even if a volume lacks a quorum");
-  CLI::App* remove = verb("remove", "Stop a drained node, and delete its folder", RunNodeRemove);
+  CLI::App* drain =
+      verb("drain", "Move all segments off a node and place no new ones on it", RunNodeDrain);
+  drain->add_flag("--cancel", options->flags.cancel, "Allow segments on the node again");
+  AddRepairFlags(*drain, options->flags, "Proceed even if a volume has no quorum");
+  CLI::App* remove =
+      verb("remove", "Stop a drained node and delete its data directory", RunNodeRemove);
   for (CLI::App* other : {add, remove}) {
-    other->add_flag("--dry-run", options->flags.dry_run, "Only say what it would do");
+    other->add_flag("--dry-run", options->flags.dry_run, "Show the plan; change nothing");
   }
 }
 

@@ -73,7 +73,7 @@ absl::Status RunWrite(const Session& session, const PageOptions& options) {
   const auto written = launcher->client().WritePages(request, kWrite);
   if (!written.ok()) {
     return Failed(written.status().code(), {absl::StrCat("page ", options.page, " of volume ",
-                                                         options.volume, " is not written"),
+                                                         options.volume, " could not be written"),
                                             std::string(written.status().message()), ""});
   }
   if (session.json) {
@@ -100,7 +100,7 @@ absl::Status RunRead(const Session& session, const PageOptions& options) {
     return Failed(
         page.status().code(),
         {absl::StrCat("page ", options.page, " of volume ", options.volume, " cannot be read",
-                      options.at.empty() ? "" : " there"),
+                      options.at.empty() ? "" : " at that point"),
          std::string(page.status().message()), launcher::Command({"history", options.volume})});
   }
   if (session.json) {
@@ -124,12 +124,14 @@ absl::Status RunRead(const Session& session, const PageOptions& options) {
 }  // namespace
 
 void AddPage(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("page", "Read a page as it is, or as it was");
+  CLI::App* verb = app.add_subcommand("page", "Read or write a single page of a volume");
   auto options = std::make_shared<PageOptions>();
-  verb->add_option("VOLUME", options->volume, "The volume")->required();
-  verb->add_option("PAGE", options->page, "Its number, from 0")->required();
-  verb->add_option("--at", options->at, "LSN, time (2026-01-31T12:00:00Z) or time ago (-30s)");
-  verb->add_option("--write", options->text, "Write this text at the page's start, durably")
+  verb->add_option("VOLUME", options->volume, "Volume name")->required();
+  verb->add_option("PAGE", options->page, "Page number, starting at 0")->required();
+  verb->add_option(
+      "--at", options->at,
+      "Read as of an LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)");
+  verb->add_option("--write", options->text, "Write this text at the start of the page and commit")
       ->excludes("--at");
   verb->callback([&session, options] {
     session.run = [&session, options] {

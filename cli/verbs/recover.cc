@@ -64,7 +64,7 @@ std::string VerdictOn(const recovery::PlannedVolume& volume) {
     return absl::StrCat("GONE: ", volume.why_gone, ". Its name becomes free.");
   }
   const int64_t time = volume.commit.time.value();
-  std::string text = absl::StrCat("whole up to LSN ", Thousands(volume.commit.lsn.value()),
+  std::string text = absl::StrCat("complete up to LSN ", Thousands(volume.commit.lsn.value()),
                                   time == 0 ? "" : " (" + TimeText(time) + ")", ". ");
   const Lsn durable = std::max(volume.heard, volume.writer_vdl);
   absl::StrAppend(&text, durable > volume.commit.lsn
@@ -72,7 +72,7 @@ std::string VerdictOn(const recovery::PlannedVolume& volume) {
                                             " and perhaps more was acknowledged, and is LOST.")
                              : "More may have been acknowledged.");
   if (volume.fate == recovery::Fate::kCut) {
-    text += "\n  It begins anew at that commit: its earlier history and later records are dropped.";
+    text += "\n  It restarts from that commit: its earlier history and later records are dropped.";
   }
   if (!volume.unchecked_below.IsNone()) {
     absl::StrAppend(&text, "\n  Not proven: a PG has no record for a while before LSN ",
@@ -92,15 +92,16 @@ void PrintRecoveryPlan(const Session& session, const recovery::Plan& plan) {
   PrintRemainsOfPgs(session, plan);
   for (const recovery::PlannedVolume& volume : plan.volumes) {
     std::cout << "Volume " << volume.name << ": " << VerdictOn(volume) << "\n";
-    if (volume.name_given_back) std::cout << "  Its name comes back from its manifest.\n";
+    if (volume.name_given_back) std::cout << "  Its name is restored from its manifest.\n";
   }
   if (!plan.registers_proven) {
     std::cout << "Names have no read quorum: a volume of which no disk is left may not be listed,"
                  " and a dropped one may return.\n";
   }
-  std::cout << "Computes and mounts stop, the cluster gets a new id, and empty disks are filled.\n";
+  std::cout
+      << "Computes and mounts stop, the cluster gets a new id, and empty disks are rebuilt.\n";
   if (!NodesThatAre(plan, DiskState::kLost).empty()) {
-    std::cout << "The lost nodes' folders are moved aside, and are never believed again.\n"
+    std::cout << "The lost nodes' data directories are moved aside and can never rejoin.\n"
               << "If a lost node can start, do that instead:  " << launcher::Command({"up"})
               << "\n";
   }
@@ -130,10 +131,11 @@ absl::Status GetConsent(const Session& session, const RecoverOptions& options,
   std::vector<std::string> again = {"recover", "--yes"};
   if (options.unsafe) again.emplace_back("--unsafe");
   if (session.json || isatty(STDIN_FILENO) == 0) {
-    return launcher::Refused({"nothing was changed", "somebody must say that the disks are gone",
+    return launcher::Refused({"nothing was changed",
+                              "recovery needs confirmation that the disks are permanently lost",
                               launcher::Command(again)});
   }
-  std::cout << "Are the missing disks gone for good? Type yes: " << std::flush;
+  std::cout << "Are the missing disks permanently lost? Type yes: " << std::flush;
   std::string answer;
   if (std::getline(std::cin, answer) && answer == "yes") return absl::OkStatus();
   return launcher::Refused({"nothing was changed", "the answer was not yes", ""});
@@ -147,7 +149,7 @@ absl::StatusOr<recovery::Plan> PlanForLostQuorum(launcher::Launcher& launcher,
   });
   if (!unfinished.has_value() && (!runs || record.forming != launcher::Forming::kFormed)) {
     return launcher::Refused({absl::StrCat("the cluster in ", launcher.dir().shown(), " is down"),
-                              "only nodes that run can tell what is left",
+                              "only running nodes can report what data survives",
                               launcher::Command({"up"})});
   }
   auto plan = recovery::PlanRecovery(launcher, unfinished);
@@ -161,7 +163,7 @@ absl::StatusOr<recovery::Plan> PlanForLostQuorum(launcher::Launcher& launcher,
 absl::StatusOr<recovery::Outcome> RecoverCluster(const Session& session,
                                                  const RecoverOptions& options,
                                                  launcher::Launcher& launcher) {
-  Progress progress("filling", "segments", session.progress && !session.json);
+  Progress progress("rebuilding", "segments", session.progress && !session.json);
   const auto show = [&](uint64_t whole, uint64_t of) { progress.Set(whole, of); };
   std::optional<recovery::Plan> unfinished;
   {
@@ -171,7 +173,7 @@ absl::StatusOr<recovery::Outcome> RecoverCluster(const Session& session,
     if (!found.ok()) return found.status();
     unfinished = *std::move(found);
     if (unfinished.has_value()) {
-      session.Say("going on with the recovery that was agreed to before");
+      session.Say("resuming the recovery that was confirmed earlier");
       const auto can = recovery::CanGoOn(launcher, *unfinished);
       if (!can.ok()) return can.status();
       if (*can) return recovery::CarryOut(launcher, *unfinished, show);
@@ -188,7 +190,7 @@ absl::StatusOr<recovery::Outcome> RecoverCluster(const Session& session,
   const auto now = recovery::ReadUnfinished(launcher.dir());
   if (!now.ok()) return now.status();
   if (*now != unfinished || launcher.record().cluster != cluster) {
-    return launcher::Refused({"another recovery came first", "", launcher::Command({"status"})});
+    return launcher::Refused({"another recovery started first", "", launcher::Command({"status"})});
   }
   auto plan = recovery::BeginRecovery(launcher, *agreed, unfinished);
   if (!plan.ok()) return plan.status();
@@ -198,13 +200,13 @@ absl::StatusOr<recovery::Outcome> RecoverCluster(const Session& session,
 absl::Status ShowDryRecovery(const Session& session, launcher::Launcher& launcher) {
   const auto unfinished = recovery::ReadUnfinished(launcher.dir());
   if (!unfinished.ok()) return unfinished.status();
-  if (unfinished->has_value()) session.Say("would go on with this unfinished recovery:");
+  if (unfinished->has_value()) session.Say("would resume this unfinished recovery:");
   const auto plan =
       unfinished->has_value() ? **unfinished : PlanForLostQuorum(launcher, std::nullopt);
   if (!plan.ok()) return plan.status();
   ShowRecoveryPlan(session, *plan, true);
   const bool needs_flag = plan->IsUnsafe() && !unfinished->has_value();
-  session.Say("Do it:  " + (needs_flag ? launcher::Command({"recover", "--unsafe"})
+  session.Say("Apply:  " + (needs_flag ? launcher::Command({"recover", "--unsafe"})
                                        : launcher::Command({"recover"})));
   return absl::OkStatus();
 }
@@ -241,19 +243,23 @@ absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
   for (const std::string& line : up.lines) session.Say(line);
   if (outcome->troubles.empty()) return up.status;
   const auto& [name, why] = *outcome->troubles.begin();
-  return launcher::Failed(absl::StatusCode::kDataLoss, {"volume " + name + " did not come back",
-                                                        why, "read " + outcome->report_file});
+  return launcher::Failed(
+      absl::StatusCode::kDataLoss,
+      {"volume " + name + " could not be recovered", why, "read " + outcome->report_file});
 }
 
 }  // namespace
 
 void AddRecover(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("recover", "Give up lost disks when a quorum is lost");
+  CLI::App* verb = app.add_subcommand(
+      "recover", "Rebuild the cluster from the surviving disks after losing quorum");
   auto options = std::make_shared<RecoverOptions>();
-  verb->add_flag("--dry-run", options->dry_run, "Only say what is proven and what may be missing");
-  verb->add_flag("--yes", options->yes, "Do not ask whether the missing disks are gone for good");
+  verb->add_flag("--dry-run", options->dry_run,
+                 "Show which data is intact and which may be missing; change nothing");
+  verb->add_flag("--yes", options->yes,
+                 "Confirm that the missing disks are permanently lost, without a prompt");
   verb->add_flag("--unsafe", options->unsafe,
-                 "Also with fewer disks than a read quorum: acknowledged commits may be lost");
+                 "Proceed with fewer disks than a read quorum; acknowledged commits may be lost");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunRecover(session, *options); };
   });

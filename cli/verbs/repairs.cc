@@ -12,9 +12,11 @@
 namespace hexad::cli {
 
 void AddRepairFlags(CLI::App& verb, RepairFlags& flags, const std::string& force_means) {
-  verb.add_flag("--dry-run", flags.dry_run, "Only say what it would do and cost");
+  verb.add_flag("--dry-run", flags.dry_run,
+                "Show the plan and its effect on quorums; change nothing");
   verb.add_flag("--force", flags.force, force_means);
-  verb.add_flag("--no-wait", flags.no_wait, "Return at once; the compute goes on with the repair");
+  verb.add_flag("--no-wait", flags.no_wait,
+                "Return immediately; the repair continues in the background");
 }
 
 absl::StatusOr<LockedCluster> LockCluster(const Session& session) {
@@ -76,12 +78,13 @@ void LeaveRepair(const Session& session, const launcher::Launcher& launcher,
                  const launcher::RepairCost& cost) {
   if (session.json) session.Add("finished", false);
   if (cost.stuck) {
-    session.Say("the repair waits for a quorum.  More: " + launcher::Command({"doctor"}));
+    session.Say("the repair is waiting for a quorum.  Details: " + launcher::Command({"doctor"}));
   } else if (launcher.WriterState() == launcher::ProcessState::kUp) {
-    session.Say("the repair goes on by itself.  Watch it: " +
+    session.Say("the repair continues in the background.  Watch it: " +
                 launcher::Command({"status", "--watch"}));
   } else {
-    session.Say("no compute runs: the repair goes on with the next " + launcher::Command({"up"}));
+    session.Say("the compute is not running: the repair resumes after " +
+                launcher::Command({"up"}));
   }
 }
 

@@ -37,7 +37,7 @@ void DescribeMove(const Session& session, launcher::Launcher& launcher, const Mo
   }
   std::cout << "would " << VerbOfMove(move) << " " << move.node << ": "
             << MoveText(move, cost, launcher.record()) << "\n";
-  PrintCosts(costs, {"no copy is given up before its successor is whole"});
+  PrintCosts(costs, {"each copy is kept until its replacement has caught up"});
   PrintRefusal(cost);
 }
 
@@ -47,11 +47,11 @@ absl::Status RunCancel(const Session& session, LockedCluster& cluster, const Mov
   if (!repairs.ok()) return repairs.status();
   const auto now = launcher::LookForOrders(*repairs);
   if (!now.ok()) return now.status();
-  const std::string order = absl::StrCat("order to ", VerbOfMove(move), " ", move.node);
+  const std::string order = absl::StrCat("request to ", VerbOfMove(move), " ", move.node);
   if (!launcher::IsOrdered(*now, move)) {
     return launcher::Failed(absl::StatusCode::kNotFound,
                             {"nothing to cancel: there is no " + order,
-                             "a replacement that began by itself ends if the node comes back",
+                             "an automatic replacement is cancelled when the node returns",
                              launcher::Command({"status"})});
   }
   if (session.json) session.Add("cancel", true);
@@ -64,7 +64,7 @@ absl::Status RunCancel(const Session& session, LockedCluster& cluster, const Mov
   cluster.lock.reset();
   session.Say(absl::StrCat("the ", order, " is cancelled; segments that have moved stay there"));
   if (launcher::ProcessState::kUp != cluster.launcher->StateOf(move.node)) {
-    session.Say(move.node + " is not up: copies that are under way go on until it is back");
+    session.Say(move.node + " is not up: rebuilds in progress continue until it returns");
     return absl::OkStatus();
   }
   if (flags.no_wait) return absl::OkStatus();
@@ -137,10 +137,10 @@ nlohmann::ordered_json ReplaceStoppedStores(const Session& session,
     if (WhyRefused(launcher, node.id).empty()) continue;
     const absl::Status ordered = OrderReplacement(launcher, node.id);
     const std::string next =
-        absl::StrCat("verify its folder: ", launcher::Command({"doctor", "--accept", node.id}),
-                     "; or fill it anew: ", launcher::Command({"wipe", node.id}));
+        absl::StrCat("verify its data: ", launcher::Command({"doctor", "--accept", node.id}),
+                     "; or rebuild it: ", launcher::Command({"wipe", node.id}));
     session.Say(absl::StrCat(
-        node.id, "'s store has stopped for good, and ",
+        node.id, "'s store has failed permanently, and ",
         ordered.ok() ? "other nodes take its segments" : launcher::StoryOf(ordered).what,
         ".  Next: ", next));
     stopped.push_back({{"node", node.id}, {"replaced", ordered.ok()}, {"next", next}});
@@ -149,13 +149,15 @@ nlohmann::ordered_json ReplaceStoppedStores(const Session& session,
 }
 
 void AddReplace(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("replace", "Move a lost node's segments to others of its AZ");
+  CLI::App* verb =
+      app.add_subcommand("replace", "Move a lost node's segments to other nodes in its zone");
   auto move = std::make_shared<Move>();
   auto flags = std::make_shared<RepairFlags>();
-  verb->add_option("NODE", move->node, "The node that gives its segments away")->required();
-  CLI::Option* by = verb->add_option("--by", move->by, "The node that takes them (any of its AZ)");
-  verb->add_flag("--cancel", flags->cancel, "Take the order back")->excludes(by);
-  AddRepairFlags(*verb, *flags, "Even if it is healthy, or a volume lacks a quorum");
+  verb->add_option("NODE", move->node, "Node to replace")->required();
+  CLI::Option* by = verb->add_option(
+      "--by", move->by, "Node that receives the segments (default: any in the same zone)");
+  verb->add_flag("--cancel", flags->cancel, "Cancel the replacement")->excludes(by);
+  AddRepairFlags(*verb, *flags, "Proceed even if the node is healthy or a volume has no quorum");
   verb->callback([&session, move, flags] {
     session.run = [&session, move, flags] { return RunMove(session, *move, *flags); };
   });

@@ -84,14 +84,17 @@ absl::Status RunCommand(const Session& session, const RunOptions& options) {
 }  // namespace
 
 void AddRun(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("run", "Run a command whose folder is a volume");
+  CLI::App* verb =
+      app.add_subcommand("run", "Run a command with a volume as its working directory");
   auto options = std::make_shared<RunOptions>();
   verb->add_option("VOLUME", options->target,
-                   "The volume, created if it does not exist; VOLUME@WHEN: as it was, to read only")
+                   "Volume name, created if it does not exist; VOLUME@WHEN is a read-only view as "
+                   "of an LSN or time")
       ->required();
-  verb->add_option("COMMAND", options->command, "Behind --: what runs there")->required();
-  verb->add_option("--as", options->user, "The user that it runs as; default: who calls this");
-  verb->add_flag("--force", options->force, "Take the volume away from another writer");
+  verb->add_option("COMMAND", options->command, "The command and its arguments, after --")
+      ->required();
+  verb->add_option("--as", options->user, "User to run the command as (default: the caller)");
+  verb->add_flag("--force", options->force, "Take over the volume, fencing its current writer");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunCommand(session, *options); };
   });

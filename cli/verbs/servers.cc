@@ -48,7 +48,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   }
   if (!words.empty() && !words.front().starts_with('-')) {
     return launcher::WrongUsage(
-        {absl::StrCat("'", words.front(), "' is no option of ", engine.title), "",
+        {absl::StrCat("'", words.front(), "' is not an option of ", engine.title), "",
          absl::StrCat("hexad ", engine.name, " --help")});
   }
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
@@ -73,26 +73,26 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   }
   std::cout << "Connect:  " << connect << "\n"
             << (server->options.empty()
-                    ? "It asks for no password, and listens on this machine only."
-                    : "It runs with options of yours, which are remembered.")
-            << "  Go back:  " << launcher::Command({"backtrack", volume, "--to", "-30s"})
-            << "    Copy:  "
+                    ? "It needs no password and listens on this machine only."
+                    : "It runs with your options, which are saved for later starts.")
+            << "  Backtrack:  " << launcher::Command({"backtrack", volume, "--to", "-30s"})
+            << "    Clone:  "
             << launcher::Command({"clone", volume, volume == "dev" ? "copy" : "dev"}) << std::endl;
   return absl::OkStatus();
 }
 
 void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) {
-  CLI::App* verb =
-      app.add_subcommand(engine.name, absl::StrCat(engine.title, " itself, on a volume's files"));
+  CLI::App* verb = app.add_subcommand(
+      engine.name, absl::StrCat("Run ", engine.title, " with its data on a volume"));
   auto options = std::make_shared<ServerOptions>();
-  verb->add_option("VOLUME", options->first,
-                   absl::StrCat("The volume, created if it does not exist (", engine.name, ")"));
+  verb->add_option(
+      "VOLUME", options->first,
+      absl::StrCat("Volume name, created if it does not exist (default: ", engine.name, ")"));
   // CLI11 gives what follows -- to a verb only while one of its positionals is still empty.
-  verb->add_option("OPTIONS", options->rest, "Behind --: the server's own options; remembered");
-  verb->add_option("--port", options->port, "Where it listens; remembered")
+  verb->add_option("OPTIONS", options->rest, "Server options, after --; saved for later starts");
+  verb->add_option("--port", options->port, "Port to listen on; saved for later starts")
       ->check(CLI::Range(1, 65535));
-  verb->add_flag("--stop", options->stop,
-                 "Stop it, and leave it down when the cluster comes up again");
+  verb->add_flag("--stop", options->stop, "Stop the server; hexad up will not restart it");
   verb->callback([&session, &engine, options] {
     session.run = [&session, &engine, options] { return RunServer(session, engine, *options); };
   });

@@ -204,7 +204,7 @@ absl::Status BecomePsql(const std::string& connection, bool script) {
   const char* const stop = script ? "ON_ERROR_STOP=1" : "ON_ERROR_STOP=0";
   execlp("psql", "psql", "--set", stop, connection.c_str(), static_cast<char*>(nullptr));
   return Failed(absl::StatusCode::kNotFound,
-                {"psql is not installed", "it is what one types SQL into",
+                {"psql is not installed", "hexad sql runs psql unless a statement is given",
                  absl::StrCat("apt install postgresql-client, or: ",
                               launcher::Command({"sql", "-c", "select 1"}))});
 }
@@ -229,8 +229,8 @@ absl::Status RunSql(const Session& session, SqlOptions options) {
   const ConnectionPtr connection(PQconnectdb(to.c_str()));
   if (PQstatus(connection.get()) != CONNECTION_OK) {
     return Failed(absl::StatusCode::kUnavailable,
-                  {absl::StrCat("no SQL at ", *address), ErrorOf(connection.get()),
-                   launcher::Command({"status"})});
+                  {absl::StrCat("cannot connect to the SQL endpoint at ", *address),
+                   ErrorOf(connection.get()), launcher::Command({"status"})});
   }
   Answers answers(session);
   PQsetNoticeReceiver(connection.get(), TakeNotice, &answers);
@@ -245,12 +245,16 @@ absl::Status RunSql(const Session& session, SqlOptions options) {
 }  // namespace
 
 void AddSql(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("sql", "SQL on a volume: psql, or one command");
+  CLI::App* verb = app.add_subcommand("sql", "Run SQL on the built-in endpoint, or open psql");
   auto options = std::make_shared<SqlOptions>();
-  verb->add_option("VOLUME", options->volume, "The volume; default: the cluster's own");
-  verb->add_option("--at", options->at,
-                   "Read as of an LSN, a time (2026-01-31T12:00:00Z) or a time ago (-30s)");
-  verb->add_option("-c,--command", options->command, "Run this and end; default: psql");
+  verb->add_option(
+      "VOLUME", options->volume,
+      "Volume name (default: the cluster's main volume), or SQL to run if it contains a space");
+  verb->add_option(
+      "--at", options->at,
+      "Read as of an LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)");
+  verb->add_option("-c,--command", options->command,
+                   "Run this SQL and exit instead of opening psql");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunSql(session, *options); };
   });

@@ -42,8 +42,8 @@ absl::Status BecomeShell(const std::string& extension, const std::string& databa
   execlp("sqlite3", "sqlite3", how, json ? "-json" : how, "-cmd", load.c_str(), "-cmd",
          open.c_str(), static_cast<char*>(nullptr));
   return Failed(absl::StatusCode::kNotFound,
-                {"sqlite3 is not installed", "it is SQLite's own shell",
-                 absl::StrCat("apt install sqlite3, or read as SQL's clients do: ",
+                {"sqlite3 is not installed", "hexad sqlite runs the sqlite3 shell",
+                 absl::StrCat("apt install sqlite3, or use the SQL endpoint: ",
                               launcher::Command({"sql", "--at", "-30s"}))});
 }
 
@@ -66,12 +66,13 @@ absl::Status RunSqlite(const Session& session, SqliteOptions options) {
 }  // namespace
 
 void AddSqlite(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("sqlite", "SQLite's own shell on a volume, to read only");
+  CLI::App* verb = app.add_subcommand("sqlite", "Open a read-only sqlite3 shell on a volume");
   auto options = std::make_shared<SqliteOptions>();
-  verb->add_option("VOLUME", options->volume, "The volume; default: the cluster's own");
-  verb->add_option("--at", options->at,
-                   "Read as of an LSN, a time (2026-01-31T12:00:00Z) or a time ago (-30s)");
-  verb->add_flag("--serve", options->serve, "What the shell's extension starts")->group("");
+  verb->add_option("VOLUME", options->volume, "Volume name (default: the cluster's main volume)");
+  verb->add_option(
+      "--at", options->at,
+      "Read as of an LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)");
+  verb->add_flag("--serve", options->serve, "Serve pages to the shell's extension")->group("");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunSqlite(session, *options); };
   });

@@ -41,9 +41,10 @@ absl::Status RunStatus(const Session& session, bool watch) {
 }  // namespace
 
 void AddStatus(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("status", "Nodes, volumes, quorums, what can be lost now");
+  CLI::App* verb =
+      app.add_subcommand("status", "Show nodes, volumes, quorums and remaining fault tolerance");
   auto watch = std::make_shared<bool>(false);
-  verb->add_flag("--watch", *watch, "Again every second, until Ctrl-C");
+  verb->add_flag("--watch", *watch, "Refresh every second until Ctrl-C");
   verb->callback([&session, watch] {
     session.run = [&session, watch] { return RunStatus(session, *watch); };
   });

@@ -30,9 +30,9 @@ constexpr int64_t kLongestRepairAfterMs = int64_t{720} * 60 * 60 * 1'000;
 std::string WhatStarted(const launcher::Launcher& launcher, size_t servers, double seconds) {
   const size_t started = launcher.started().size() + servers;
   const bool all = launcher.troubles().empty();
-  if (started == 0) return all ? "everything already runs" : "nothing else could be started";
+  if (started == 0) return all ? "everything is already running" : "nothing else could be started";
   return absl::StrCat(started, started == 1 ? " process" : " processes", " started",
-                      all ? "; serving after " : " in ", Seconds(seconds));
+                      all ? "; ready in " : " in ", Seconds(seconds));
 }
 
 // Old log stays on the disks, so that volumes can go back: how much that may become.
@@ -47,8 +47,8 @@ std::string RetainedLog(const launcher::ClusterPicture& cluster) {
   }
   if (most == nullptr) return "";
   return absl::StrCat(
-      "old log, kept to go back to: at most ", Bytes(on_each_node), " on a node, ", Bytes(on_all),
-      " in all.  Less: ",
+      "log retained for backtracking: at most ", Bytes(on_each_node), " per node, ", Bytes(on_all),
+      " in total.  To reduce it: ",
       launcher::Command({"volume", "retain", most->name, "--retention-log", "256MiB"}));
 }
 
@@ -64,16 +64,16 @@ bool IsOpenedOnDemand(const launcher::VolumePicture& volume,
 absl::Status CheckServes(const launcher::ClusterPicture& cluster,
                          const std::vector<std::string>& awaited) {
   std::string why;
-  if (cluster.compute != launcher::ProcessState::kUp) why = "the compute does not run";
-  if (why.empty() && !launcher::CheckVolumesKnown(cluster).ok()) why = "too few nodes answer";
+  if (cluster.compute != launcher::ProcessState::kUp) why = "the compute is not running";
+  if (why.empty() && !launcher::CheckVolumesKnown(cluster).ok()) why = "too few nodes respond";
   for (const launcher::VolumePicture& volume : cluster.volumes) {
     if (!why.empty()) break;
     if (!launcher::TakesWrites(volume, cluster) && !IsOpenedOnDemand(volume, cluster, awaited)) {
-      why = absl::StrCat("volume ", volume.name, " takes no writes");
+      why = absl::StrCat("volume ", volume.name, " is not writable");
     }
   }
   if (why.empty()) return absl::OkStatus();
-  return launcher::Failed(absl::StatusCode::kUnavailable, {"the cluster does not serve as a whole",
+  return launcher::Failed(absl::StatusCode::kUnavailable, {"the cluster is not fully available",
                                                            why, launcher::Command({"doctor"})});
 }
 
@@ -84,7 +84,7 @@ launcher::ClusterPicture LookOnceDisksWereAsked(const Session& session,
   constexpr launcher::Millis kAsked{3'000};
   launcher::ClusterPicture cluster;
   launcher::WaitUntil(
-      {"disks to take writes again", kAsked, "", session.LauncherOptions().interrupted},
+      {"disks to accept writes again", kAsked, "", session.LauncherOptions().interrupted},
       [&]() -> absl::StatusOr<bool> {
         cluster = launcher::Look(launcher);
         return CheckServes(cluster, launcher::VolumesToOpen(launcher.record())).ok() ||
@@ -108,7 +108,7 @@ absl::Status SetRepairAfter(const std::optional<std::string>& text,
   if (!ms.ok()) return ms.status();
   if (*ms < 1'000 || *ms > kLongestRepairAfterMs) {
     return launcher::WrongUsage({absl::StrCat("--repair-after cannot be ", *text),
-                                 "it is a second at least, and 720h at most",
+                                 "it must be between 1s and 720h",
                                  launcher::Command({"up", "--repair-after", "10m"})});
   }
   request.repair_after_ms = *ms;
@@ -154,26 +154,32 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
 }  // namespace
 
 void AddUp(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("up", "Start everything; return when it serves");
+  CLI::App* verb = app.add_subcommand("up", "Create or start a cluster and wait until it is ready");
   auto request = std::make_shared<launcher::ClusterRequest>();
-  verb->add_option("--nodes", request->nodes, "Storage nodes of a new cluster (6)");
-  verb->add_option("--azs", request->azs, "Availability zones of a new cluster (3)");
-  verb->add_option("--topology", request->topology_file, "A cluster file instead of those two");
-  verb->add_option("--volume", request->volume, "The volume that the compute opens (main)");
-  verb->add_option("--standbys", request->standbys,
-                   "Further computes, each in another AZ, that take over from a lost writer (0)");
+  verb->add_option("--nodes", request->nodes,
+                   "Number of storage nodes in a new cluster (default: 6)");
+  verb->add_option("--azs", request->azs,
+                   "Number of availability zones in a new cluster (default: 3)");
+  verb->add_option("--topology", request->topology_file,
+                   "Cluster file (TOML) to use instead of --nodes and --azs");
+  verb->add_option("--volume", request->volume,
+                   "Volume that the compute opens at startup (default: main)");
+  verb->add_option(
+      "--standbys", request->standbys,
+      "Number of standby computes for failover, each in a different zone (default: 0)");
   verb->add_flag("--faults", request->faults,
-                 "A new test cluster: cut, slow and heal work on its links and disks");
+                 "Enable fault injection (cut, slow, heal) in a new cluster");
   verb->add_flag_function(
       "--direct-log,!--no-direct-log",
       [request](int64_t chosen) { request->direct_log = chosen > 0; },
-      "Nodes that start from now on write their log past the page cache: one disk flush a commit, "
-      "not two (the default)");
+      "Write the log with direct I/O: one disk flush per commit instead of two (default: on); "
+      "applies to nodes started from now on");
   auto repair_after = std::make_shared<std::optional<std::string>>();
   verb->add_option("--repair-after", *repair_after,
-                   "Replace a node that is silent for so long: 90s, 1h (10m); it is kept");
+                   "Replace a node that is unreachable for this long, such as 90s (default: 10m); "
+                   "saved for later starts");
   verb->add_option("--fill-rate", request->fill_rate,
-                   "MB/s that a node copies at most to fill its disk (100); it is kept")
+                   "Rebuild rate limit per node, in MB/s (default: 100); saved for later starts")
       ->check(CLI::Range(1, 100'000));
   verb->callback([&session, request, repair_after] {
     session.run = [&session, request, repair_after] {

@@ -28,11 +28,11 @@ absl::Status RunVerify(const Session& session, const VerifyRequest& request) {
 }  // namespace
 
 void AddVerify(CLI::App& app, Session& session) {
-  CLI::App* verb =
-      app.add_subcommand("verify", "Compare all segments; find every acknowledged MTR");
+  CLI::App* verb = app.add_subcommand(
+      "verify", "Check that all copies match and no acknowledged commit is missing");
   auto request = std::make_shared<VerifyRequest>();
-  verb->add_option("VOLUME", request->volume, "The volume")->required();
-  verb->add_option("--ack-log", request->ack_log, "What bench write --ack-log wrote");
+  verb->add_option("VOLUME", request->volume, "Volume name")->required();
+  verb->add_option("--ack-log", request->ack_log, "File written by bench write --ack-log");
   verb->callback([&session, request] {
     session.run = [&session, request] { return RunVerify(session, *request); };
   });

@@ -44,8 +44,9 @@ constexpr uint32_t kMaxPageSize = 65536;
 absl::StatusOr<compute::CreateOptions> CheckedOptions(const VolumeOptions& options) {
   const uint32_t size = options.page_size;
   if ((size & (size - 1)) != 0 || size < kMinPageSize || size > kMaxPageSize) {
-    return WrongUsage({absl::StrCat("--page-size ", size, " cannot be"),
-                       "a page is a power of two from 4096 to 65536 bytes", "--page-size 4096"});
+    return WrongUsage({absl::StrCat("--page-size ", size, " is invalid"),
+                       "the page size must be a power of two from 4096 to 65536 bytes",
+                       "--page-size 4096"});
   }
   const std::vector<std::string> parts = absl::StrSplit(options.quorum, '/');
   compute::CreateOptions create;
@@ -55,8 +56,8 @@ absl::StatusOr<compute::CreateOptions> CheckedOptions(const VolumeOptions& optio
                        absl::SimpleAtoi(parts[1], &create.of);
   if (!numbers ||
       !quorum::QuorumSet::KOfN(static_cast<int>(create.write), static_cast<int>(create.of)).ok()) {
-    return WrongUsage({absl::StrCat("--quorum ", options.quorum, " cannot be"),
-                       "WRITE/OF: more than half of the copies must confirm a write",
+    return WrongUsage({absl::StrCat("--quorum ", options.quorum, " is invalid"),
+                       "the format is WRITE/COPIES, and WRITE must be a majority of the copies",
                        "--quorum 4/6"});
   }
   const auto retention = RetentionOf(options.retain, create.retention);
@@ -158,7 +159,7 @@ void PrintPg(size_t index, const launcher::PgPicture& pg, uint32_t pages_per_pg,
   table.Print(std::cout, colour);
   for (const launcher::ReplacingPicture& change : pg.replacing) {
     std::cout << "  " << (change.joining == change.leaving ? "a new disk" : change.joining)
-              << " takes the place of " << change.leaving << ": " << change.fill.percent << " %"
+              << " is replacing " << change.leaving << ": " << change.fill.percent << " %"
               << (change.both ? "; quorums count in both sets" : "") << "\n";
   }
 }
@@ -185,7 +186,7 @@ absl::Status RunShow(const Session& session, const std::string& name) {
   std::cout << "on all disks   " << Bytes(volume.own_bytes) << " its own";
   if (!volume.parent.empty()) {
     std::cout << "; " << Bytes(volume.shared_bytes) << " shared with " << volume.parent
-              << ", which it left at LSN " << Thousands(volume.forked_at);
+              << ", cloned at LSN " << Thousands(volume.forked_at);
   }
   std::cout << "\n";
   PrintPast(volume, std::cout);
@@ -249,7 +250,8 @@ absl::Status RunDrop(const Session& session, const VolumeOptions& options) {
       !writer.empty() && !options.force) {
     return launcher::Refused(
         {absl::StrCat("volume ", options.name, " is open"), absl::StrCat(writer, " writes to it"),
-         absl::StrCat("insist: ", launcher::Command({"volume", "drop", options.name, "--force"}))});
+         absl::StrCat("to override: ",
+                      launcher::Command({"volume", "drop", options.name, "--force"}))});
   }
   if (std::ranges::count(launcher->record().clones, options.name) > 0) {
     if (absl::Status left = launcher::ForgetClone(*launcher, options.name); !left.ok()) return left;
@@ -260,14 +262,15 @@ absl::Status RunDrop(const Session& session, const VolumeOptions& options) {
   if (absl::IsFailedPrecondition(dropped)) {
     return launcher::Refused(
         {absl::StrCat("volume ", options.name, " is in use"), std::string(dropped.message()),
-         absl::StrCat("insist: ", launcher::Command({"volume", "drop", options.name, "--force"}))});
+         absl::StrCat("to override: ",
+                      launcher::Command({"volume", "drop", options.name, "--force"}))});
   }
   if (dropped.ok() || absl::IsNotFound((*cluster)->Find(options.name).status())) {
     if (absl::Status ended = EndServer(*launcher, options.name); !ended.ok()) return ended;
   }
   if (absl::IsNotFound(dropped)) return NoSuchVolume(options.name);
   if (!dropped.ok()) {
-    return Explained(dropped, absl::StrCat("volume ", options.name, " is not dropped completely"),
+    return Explained(dropped, absl::StrCat("volume ", options.name, " was not dropped completely"),
                      launcher::Command({"volume", "list"}));
   }
   if (session.json) session.Print({{"dropped", options.name}});
@@ -280,52 +283,57 @@ using Options = std::shared_ptr<VolumeOptions>;
 CLI::App* AddNamed(CLI::App& parent, const char* verb, const char* description, Options options) {
   CLI::App* app = parent.add_subcommand(verb, description);
   app->fallthrough();
-  app->add_option("NAME", options->name, "The volume")->required();
+  app->add_option("NAME", options->name, "Volume name")->required();
   return app;
 }
 
 }  // namespace
 
 void AddVolume(CLI::App& app, Session& session) {
-  CLI::App* volume = app.add_subcommand("volume", "Create, list, show, retain and drop volumes");
+  CLI::App* volume = app.add_subcommand("volume", "Manage volumes and their retention");
   volume->require_subcommand(1);
   auto options = std::make_shared<VolumeOptions>();
 
-  CLI::App* create = AddNamed(*volume, "create", "A new, empty volume", options);
-  create->add_option("--page-size", options->page_size, "Bytes, a power of two")
+  CLI::App* create = AddNamed(*volume, "create", "Create an empty volume", options);
+  create->add_option("--page-size", options->page_size, "Page size in bytes, a power of two")
       ->capture_default_str();
   create->add_option("--pages-per-pg", options->pages_per_pg,
-                     "Pages of one protection group (1 GiB of them)");
-  create->add_option("--quorum", options->quorum, "WRITE/OF")->capture_default_str();
+                     "Pages per protection group (default: 1 GiB of pages)");
+  create->add_option("--quorum", options->quorum, "Write quorum, as WRITE/COPIES")
+      ->capture_default_str();
   create->callback([&session, options] {
     session.run = [&session, options] { return RunCreate(session, *options); };
   });
 
-  for (CLI::App* verb :
-       {create, AddNamed(*volume, "retain", "How far a volume can go back", options)}) {
-    verb->add_option("--retention", options->retain.window, "So long ago: 90s, 24h (1h)");
-    verb->add_option("--retention-log", options->retain.log, "Behind so much log: 512MiB (1GiB)");
+  for (CLI::App* verb : {create, AddNamed(*volume, "retain",
+                                          "Show or set how far a volume can backtrack", options)}) {
+    verb->add_option("--retention", options->retain.window,
+                     "How long to keep history, such as 90s or 24h (new volumes: 1h)");
+    verb->add_option("--retention-log", options->retain.log,
+                     "How much log to keep, such as 512MiB (new volumes: 1GiB)");
   }
   CLI::App* retain = volume->get_subcommand("retain");
-  retain->add_flag("--force", options->retain.force, "Even if a clone goes on holding more");
+  retain->add_flag("--force", options->retain.force,
+                   "Proceed even if a clone keeps older history from being freed");
   retain->callback([&session, options] {
     session.run = [&session, options] {
       return RunRetain(session, options->name, options->retain);
     };
   });
 
-  CLI::App* list = volume->add_subcommand("list", "Every volume");
+  CLI::App* list = volume->add_subcommand("list", "List all volumes");
   list->fallthrough();
   list->callback([&session] { session.run = [&session] { return RunList(session); }; });
 
-  CLI::App* show = AddNamed(*volume, "show", "One volume, its PGs and segments", options);
+  CLI::App* show =
+      AddNamed(*volume, "show", "Show a volume's protection groups and segments", options);
   show->callback([&session, options] {
     session.run = [&session, options] { return RunShow(session, options->name); };
   });
 
-  CLI::App* drop = AddNamed(*volume, "drop", "Forget a volume and its data", options);
-  drop->add_flag("--dry-run", options->dry_run, "Only say what it would take away");
-  drop->add_flag("--force", options->force, "Even while a writer is heard");
+  CLI::App* drop = AddNamed(*volume, "drop", "Delete a volume and its data", options);
+  drop->add_flag("--dry-run", options->dry_run, "Show what would be deleted; change nothing");
+  drop->add_flag("--force", options->force, "Proceed even if the volume has an active writer");
   drop->callback([&session, options] {
     session.run = [&session, options] { return RunDrop(session, *options); };
   });

@@ -49,9 +49,9 @@ absl::Status CheckClones(launcher::Launcher& launcher, launcher::VolumeView& vie
     }
     return launcher::Refused(
         {absl::StrCat("volume ", name, " would not retain less"),
-         absl::StrCat("clone ", clone.name, " continues it at LSN ", Thousands(clone.forked_at),
-                      ", and holds everything from there on while it exists"),
-         absl::StrCat(launcher::Command({"volume", "drop", clone.name}), ", or insist: ",
+         absl::StrCat("clone ", clone.name, " forks from it at LSN ", Thousands(clone.forked_at),
+                      " and pins all later history"),
+         absl::StrCat(launcher::Command({"volume", "drop", clone.name}), ", or override: ",
                       launcher::Command({"volume", "retain", name, "--retention",
                                          absl::StrCat(asked.window_ms, "ms"), "--force"}))});
   }
@@ -104,7 +104,7 @@ absl::Status RunRetain(const Session& session, const std::string& volume,
   }
   session.Say(absl::StrCat(
       "volume ", volume, " retains ", RetentionText(*retention),
-      oldest.lsn() == 0 ? "" : absl::StrCat("; it can go back to ", CommitText(oldest), " now")));
+      oldest.lsn() == 0 ? "" : absl::StrCat("; it can backtrack to ", CommitText(oldest), " now")));
   return absl::OkStatus();
 }
 

@@ -55,7 +55,7 @@ absl::Status MakeEmpty(const std::string& folder) {
   if (!error) fs::create_directories(folder, error);
   if (!error) return absl::OkStatus();
   return Failed(absl::StatusCode::kPermissionDenied,
-                {absl::StrCat("cannot make the folder ", folder), error.message(), ""});
+                {absl::StrCat("cannot create the directory ", folder), error.message(), ""});
 }
 
 // Everybody may go there; what is mounted there is seen by its server alone.
@@ -68,7 +68,7 @@ absl::Status MakeRootsFolders() {
     }
     if (error) {
       return Failed(absl::StatusCode::kPermissionDenied,
-                    {absl::StrCat("cannot make the folder ", folder), error.message(), ""});
+                    {absl::StrCat("cannot create the directory ", folder), error.message(), ""});
     }
   }
   return absl::OkStatus();
@@ -122,7 +122,7 @@ absl::Status EndedAtOnce(const Launcher& launcher, const Engine& engine, const S
   absl::Status refused = RefusalOf(launcher, engine, server, log_begin);
   if (!refused.ok()) return refused;
   return Failed(absl::StatusCode::kAborted,
-                {absl::StrCat(engine.title, " on volume ", server.volume, " ended at its start"),
+                {absl::StrCat(engine.title, " on volume ", server.volume, " exited during startup"),
                  absl::StrCat("its log says: ", launcher.LastLogLines(server.volume, 3)),
                  Command({"logs", server.volume})});
 }
@@ -139,7 +139,7 @@ absl::Status AwaitClients(Launcher& launcher, const Engine& engine, const Server
   auto told = began;
   KnockTimes times(began);
   return WaitUntil(
-      {absl::StrCat(engine.title, " to take clients at ", server.address), kServerTimeout,
+      {absl::StrCat(engine.title, " to accept connections at ", server.address), kServerTimeout,
        Command({"logs", server.volume}), launcher.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         if (!times.IsDue(Clock::now(), LogBytes(launcher, server))) return false;
@@ -150,9 +150,8 @@ absl::Status AwaitClients(Launcher& launcher, const Engine& engine, const Server
         times.Knocked(Clock::now(), LogBytes(launcher, server));
         if (Clock::now() - told >= kSayEvery) {
           told = Clock::now();
-          launcher.options().say(
-              absl::StrCat("waiting for ", engine.title,
-                           ", which makes its data, or replays its log after a crash"));
+          launcher.options().say(absl::StrCat("waiting for ", engine.title,
+                                              " to initialize its data or finish crash recovery"));
         }
         return false;
       });
@@ -261,9 +260,10 @@ absl::StatusOr<ServerRecord> Serve(Launcher& launcher, const ServerRequest& requ
   if (!server.ok()) return server.status();
   if (const auto mount = FindMount(launcher.dir(), server->volume);
       mount && mount->serves.empty()) {
-    return Refused({absl::StrCat("volume ", server->volume, " is mounted already"),
-                    absl::StrCat("at ", mount->folder, ", and ", engine.title, " needs it alone"),
-                    Command({"umount", server->volume})});
+    return Refused(
+        {absl::StrCat("volume ", server->volume, " is mounted already"),
+         absl::StrCat("at ", mount->folder, ", and ", engine.title, " needs exclusive access"),
+         Command({"umount", server->volume})});
   }
   const ProcessState state = launcher.StateOf(server->volume);
   std::optional<ServerRecord> before;  // what ran, with other settings
@@ -295,7 +295,8 @@ absl::StatusOr<ServerRecord> Serve(Launcher& launcher, const ServerRequest& requ
   }
   if (absl::Status started = StartServer(launcher, *server); !started.ok()) {
     if (!before.has_value()) return started;
-    launcher.options().say("it does not start with these settings, and is started as it was");
+    launcher.options().say(
+        "the server failed to start with these settings; restoring the previous ones");
     const absl::Status again = StartServer(launcher, *before);
     if (!again.ok()) launcher.options().say(std::string(again.message()));
     return started;
@@ -309,7 +310,7 @@ absl::Status StartServer(Launcher& launcher, const ServerRecord& server, LastWri
   const Engine* engine = FindEngine(server.engine);
   if (engine == nullptr) {
     return Failed(absl::StatusCode::kUnimplemented,
-                  {absl::StrCat("this hexad knows no ", server.engine), "",
+                  {absl::StrCat("this version of hexad does not support ", server.engine), "",
                    "use the version that made the cluster"});
   }
   if (server.address.empty()) {
@@ -364,7 +365,7 @@ absl::Status StopServer(Launcher& launcher, const ServerRecord& server) {
   if (absl::IsDeadlineExceeded(ended)) {
     launcher.options().say(
         absl::StrCat(engine->title, " on volume ", server.volume,
-                     " did not stop and is killed: nothing that it acknowledged is lost by that"));
+                     " did not stop in time and is being killed; no acknowledged write is lost"));
     Signal(*process, SIGKILL).IgnoreError();
     ended = AwaitEndOf(*mount, kMountEnds);
   }

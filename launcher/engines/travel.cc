@@ -36,16 +36,16 @@ absl::StatusOr<ServerWentBack> BacktrackServer(Launcher& launcher, const std::st
   if (started.ok()) return went;
   const Story story = StoryOf(started);
   const std::string again = Command({server.engine, volume});
-  return Failed(
-      started.code(),
-      {absl::StrCat("volume ", volume, " went back, and ", server.engine, " does not start on it"),
-       absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
-       went.volume.newest_left() == 0
-           ? again
-           : absl::StrCat(
-                 "return to where it was: ",
-                 Command({"backtrack", volume, "--to", absl::StrCat(went.volume.newest_left())}),
-                 " && ", again)});
+  return Failed(started.code(),
+                {absl::StrCat("volume ", volume, " was backtracked, but ", server.engine,
+                              " does not start on it"),
+                 absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
+                 went.volume.newest_left() == 0
+                     ? again
+                     : absl::StrCat("undo the backtrack: ",
+                                    Command({"backtrack", volume, "--to",
+                                             absl::StrCat(went.volume.newest_left())}),
+                                    " && ", again)});
 }
 
 }  // namespace hexad::launcher

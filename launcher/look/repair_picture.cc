@@ -103,10 +103,10 @@ std::optional<RepairWait> WaitOf(const compute::RepairWait& wait, const compute:
     case Reason::kLost:
     case Reason::kNoWriteQuorum:
       if (pg != nullptr && !CanComeBack(*pg)) {
-        return told(For::kRecover, "too many disks are gone for good: ", pg->whole.size(),
-                    " whole ones answer, and a repair needs ", pg->membership.write);
+        return told(For::kRecover, "too many disks are permanently lost: ", pg->whole.size(),
+                    " complete copies respond, and a repair needs ", pg->membership.write);
       }
-      return told(For::kQuorum, wait.have, " members answer, and ", wait.need, " are needed",
+      return told(For::kQuorum, wait.have, " members respond, and ", wait.need, " are needed",
                   wait.reason == Reason::kLost ? " even to read" : "");
     case Reason::kNoDisk:
       if (!wait.other.value().empty()) {
@@ -116,7 +116,8 @@ std::optional<RepairWait> WaitOf(const compute::RepairWait& wait, const compute:
       return told(For::kDisk, "AZ ", wait.az.value(), " has no other node with room to replace ",
                   wait.node.value());
     case Reason::kOldProgram:
-      return told(For::kOther, wait.node.value(), " runs an older program, which knows no repairs");
+      return told(For::kOther, wait.node.value(),
+                  " runs an older version that does not support repairs");
     case Reason::kThirdChange:
       return told(For::kOther, wait.node.value(), " is replaced after two other members");
     case Reason::kNoOrders:
@@ -271,7 +272,7 @@ std::vector<RepairWait> RepairPicture::Waits(const ClusterPicture& cluster) cons
   }
   for (const std::string& why : unreadable_) waits.push_back({.why = why});
   if (!plan_.steps.empty() && cluster.compute != ProcessState::kUp) {
-    waits.push_back({.why = "the compute takes their next steps, and it does not run"});
+    waits.push_back({.why = "the compute drives repairs, and it is not running"});
   }
   return waits;
 }

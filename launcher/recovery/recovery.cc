@@ -178,7 +178,7 @@ absl::Status FillDisks(const Launcher& launcher, Disks& disks, const Plan& plan,
     if (!moved.ok()) return moved;
     if (!done) absl::SleepFor(absl::Milliseconds(20));
   }
-  launcher.options().say("the new disks are filled");
+  launcher.options().say("the new disks are rebuilt");
   return absl::OkStatus();
 }
 
@@ -287,7 +287,7 @@ absl::StatusOr<Outcome> CarryOut(Launcher& launcher, Plan plan, const ShowProgre
   const Story story = StoryOf(done);
   return Failed(done.code(), {"the recovery is not finished",
                               absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
-                              "it goes on where it stopped: " + Command({"recover"})});
+                              "resume it: " + Command({"recover"})});
 }
 
 }  // namespace hexad::launcher::recovery

@@ -98,9 +98,9 @@ absl::Status AddNode(Launcher& launcher, const NodeRecord& node) {
 
 absl::Status CheckRemovable(const compute::RepairState& now, const NodeRecord& node) {
   if (node.added == 0) {
-    return Refused({absl::StrCat(node.id, " is a founder, and cannot be removed"),
-                    "the founders vote for the registers of names and memberships, for ever",
-                    "take its segments away: " + Command({"node", "drain", node.id})});
+    return Refused({absl::StrCat(node.id, " is a voter and cannot be removed"),
+                    "the cluster's original nodes are the permanent voters for its metadata",
+                    "drain it instead: " + Command({"node", "drain", node.id})});
   }
   const auto held = std::ranges::count_if(now.health.pgs, [&](const compute::PgHealth& pg) {
     return pg.membership.IndexOf(NodeId(node.id)).has_value();
@@ -113,7 +113,7 @@ absl::Status CheckRemovable(const compute::RepairState& now, const NodeRecord& n
   const auto silent = std::ssize(now.view.nodes) - std::ssize(now.view.reports);
   if (silent <= kMostSilentNodes) return absl::OkStatus();
   return Refused({absl::StrCat(node.id, " may hold segments"),
-                  absl::StrCat(silent, " nodes do not answer"), Command({"up"})});
+                  absl::StrCat(silent, " nodes do not respond"), Command({"up"})});
 }
 
 absl::Status RemoveNode(Launcher& launcher, const std::string& id) {

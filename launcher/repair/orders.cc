@@ -19,7 +19,7 @@ absl::Status EditOrder(Repairs& repairs, const std::string& node,
   });
   if (stored.ok()) return absl::OkStatus();
   return Failed(stored.status().code(),
-                {absl::StrCat("the order about ", node, " may not have been stored"),
+                {absl::StrCat("the request for ", node, " may not have been stored"),
                  std::string(stored.status().message()),
                  absl::StrCat(Command({"doctor"}), ", then run the command again")});
 }
@@ -53,7 +53,7 @@ absl::StatusOr<compute::RepairState> LookForOrders(Repairs& repairs) {
   // Fewer voters can read the orders than can store one.
   const int need = compute::RegisterWriteQuorum(compute::RegisterCopies(now.view.founders));
   if (now.view.orders && compute::FewestAcceptors(now.view.founders, voters) >= need) return now;
-  return Refused({"the registers of orders and memberships lack a quorum",
+  return Refused({"the cluster metadata has no quorum",
                   absl::StrCat("no vote from ", absl::StrJoin(absent, ", ")),
                   absl::StrCat("bring nodes back: ", Command({"up"}),
                                "; if their disks are gone: ", Command({"recover"}))});
@@ -102,8 +102,8 @@ absl::StatusOr<RepairGoal> OrderMove(Repairs& repairs, const compute::RepairStat
     missed = gone ? missed + 1 : 0;
     if (missed < 2) return true;
     return Failed(absl::StatusCode::kAborted,
-                  {absl::StrCat(move.node, " keeps segments"),
-                   "another command has cancelled the order", Command({"status"})});
+                  {absl::StrCat(move.node, " still holds segments"),
+                   "another command has cancelled the request", Command({"status"})});
   };
   return RepairGoal{"the segments of " + move.node + " to move", has_left, still_ordered};
 }
@@ -123,7 +123,7 @@ absl::StatusOr<RepairGoal> CancelMove(Repairs& repairs, const Move& move) {
       return pg.membership.members[change.leaving].node == node && pg.whole.Has(change.leaving);
     });
   };
-  return RepairGoal{"the changes of " + move.node + " to be taken back", stays,
+  return RepairGoal{"the changes of " + move.node + " to be cancelled", stays,
                     [](const compute::RepairState&) { return true; }};
 }
 

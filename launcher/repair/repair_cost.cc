@@ -28,7 +28,7 @@ std::string LackOfCopies(const compute::PgHealth& pg, quorum::MemberSet lost) {
   const int places = static_cast<int>(pg.membership.copies());
   return absl::StrCat("PG ", absl::Hex(pg.membership.pg.value()), " would have ",
                       (left & quorum::MemberSet::FirstN(places)).size(), " of ", places,
-                      " copies whole and up, and needs ", pg.membership.write, " to write");
+                      " copies up and complete, and needs ", pg.membership.write, " to write");
 }
 
 // Empty if every register keeps a write quorum without the votes of `lost`.
@@ -40,8 +40,7 @@ std::string LackOfVoters(const compute::RepairState& now, const ProcessNames& lo
   const int have = compute::FewestAcceptors(now.view.founders, voters);
   const int need = compute::RegisterWriteQuorum(compute::RegisterCopies(now.view.founders));
   if (have >= need) return "";
-  return absl::StrCat("the registers of names and memberships would have ", have,
-                      " voters up, and need ", need);
+  return absl::StrCat("the cluster metadata would have ", have, " voters up, and need ", need);
 }
 
 // Counts the PGs of `nodes`, and checks their quorums as if the nodes `lost` were gone.
@@ -68,8 +67,8 @@ RepairCost CostOfCopying(const compute::RepairState& now, const ProcessNames& no
   command.emplace_back("--force");
   cost.stuck = true;
   cost.unwise = Refused({what, lack,
-                         absl::StrCat("bring nodes back, and let repairs end: ", Command({"up"}),
-                                      "; or insist: ", Command(command))});
+                         absl::StrCat("bring nodes back, and let repairs finish: ", Command({"up"}),
+                                      "; or override: ", Command(command))});
   return cost;
 }
 
@@ -77,14 +76,14 @@ RepairCost CostOfCopying(const compute::RepairState& now, const ProcessNames& no
 std::string WhyUnfit(const compute::ClusterHealth& health, const NodeId& id, const Move& move) {
   const compute::NodeHealth& from = health.nodes.at(NodeId(move.node));
   const compute::NodeHealth& to = health.nodes.at(id);
-  if (id.value() == move.node) return "a node does not replace itself";
+  if (id.value() == move.node) return "a node cannot replace itself";
   if (to.az != from.az) {
     return absl::StrCat(id.value(), " is in AZ ", to.az.value(), ", and the copies of ", move.node,
                         " must stay in AZ ", from.az.value());
   }
   if (to.state != compute::NodeState::kUp) return id.value() + " is not up";
   if (to.order.drained || to.order.replaced == to.disk) {
-    return id.value() + " gives its own segments away";
+    return id.value() + " is being drained or replaced";
   }
   return "";
 }
@@ -109,7 +108,7 @@ absl::Status FindTakers(const compute::ClusterHealth& health, const Move& move,
              move.by.empty() ? "" : WhyUnfit(health, NodeId(move.by), move),
              absl::StrCat("add one: ", Command({"node", "add", "ID", "--az", az}))};
   if (move.kind == Move::Kind::kReplace) {
-    absl::StrAppend(&none.next, "; or fill its own disk anew: ", Command({"wipe", move.node}));
+    absl::StrAppend(&none.next, "; or rebuild it: ", Command({"wipe", move.node}));
   }
   if (!none.why.empty()) return Refused(none);
   for (const compute::PgHealth& pg : health.pgs) {
@@ -163,9 +162,9 @@ RepairCost CostOfMove(const compute::RepairState& now, const Move& move) {
   const bool ordered_before = node.order.replaced == node.disk;
   if (replace && cost.unwise.ok() && cost.pgs > 0 && !ordered_before && IsHealthy(now, move.node)) {
     cost.unwise =
-        Refused({move.node + " is healthy", "it is up, and all its copies are whole",
+        Refused({move.node + " is healthy", "it is up, and all its copies are complete",
                  absl::StrCat("to retire it: ", Command({"node", "drain", move.node}),
-                              "; or insist: ", Command({"replace", move.node, "--force"}))});
+                              "; or override: ", Command({"replace", move.node, "--force"}))});
   }
   cost.impossible = FindTakers(now.health, move, cost.to);
   return cost;

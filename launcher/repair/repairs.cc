@@ -81,15 +81,15 @@ absl::Status Stalled(const RepairGoal& goal, const compute::RepairTurn& turn) {
   reasons.resize(std::min(reasons.size(), kMostReasons));
   return Failed(absl::StatusCode::kDeadlineExceeded,
                 {absl::StrCat("waited ", kStalledAfter.count(), " s without progress for ",
-                              goal.what_for, "; the repair goes on when it can"),
+                              goal.what_for, "; the repair continues when it can"),
                  absl::StrJoin(reasons, "; "), Command({"doctor"})});
 }
 
 absl::Status LeftToOthers(const Launcher& launcher) {
   return absl::CancelledError(
       launcher.WriterState() == ProcessState::kUp
-          ? "interrupted; the repair goes on by itself.  Watch it: " + Command({"status"})
-          : "interrupted; the repair goes on with the next " + Command({"up"}));
+          ? "interrupted; the repair continues in the background.  Watch it: " + Command({"status"})
+          : "interrupted; the repair resumes after " + Command({"up"}));
 }
 
 }  // namespace
@@ -114,7 +114,7 @@ RepairGoal NodesAreWhole(const ProcessNames& nodes) {
              (node->second.votes || !node->second.founder);
     });
   };
-  return {absl::StrCat(absl::StrJoin(nodes, ", "), " to be whole"), pg_is_done, all_vote};
+  return {absl::StrCat(absl::StrJoin(nodes, ", "), " to be rebuilt"), pg_is_done, all_vote};
 }
 
 absl::StatusOr<Repairs> Repairs::Connect(const Launcher& launcher, compute::RepairOptions options) {

@@ -128,7 +128,7 @@ TEST_F(Cli, ASecondUpStartsNothingAndIsQuick) {
   const Outcome again = Run({"up"});
   EXPECT_EQ(again.exit_code, 0);
   EXPECT_LT(again.seconds, 2.0);
-  EXPECT_THAT(again.out, HasSubstr("everything already runs"));
+  EXPECT_THAT(again.out, HasSubstr("everything is already running"));
   EXPECT_EQ(PidOf("n1"), before);
 }
 
@@ -261,10 +261,10 @@ TEST_F(Cli, AKilledNodeIsDownUntilItIsRestarted) {
   const Outcome plan = Run({"kill", "n3", "--dry-run"});
   EXPECT_EQ(plan.exit_code, 0);
   EXPECT_THAT(plan.out, AllOf(HasSubstr("write quorum 4/6 ok (5 up)"),
-                              HasSubstr("writes go on: 5 of 6 remain\n")));
+                              HasSubstr("writes continue: 5 of 6 remain\n")));
   EXPECT_THAT(Run({"kill", "compute", "--dry-run"}).out, Not(HasSubstr("keeps running")));
   const nlohmann::json cost = Run({"kill", "az:b", "--dry-run", "--json"}).Json().at("cost");
-  EXPECT_EQ(cost.at("text"), "writes go on: 4 of 6 remain, none to spare");
+  EXPECT_EQ(cost.at("text"), "writes continue: 4 of 6 remain, none to spare");
   EXPECT_TRUE(cost.at("breaks").is_null());
   EXPECT_EQ(StateOf("n3"), "up") << "a dry run does nothing";
 
@@ -288,7 +288,7 @@ TEST_F(Cli, ANodeThatEndsByItselfIsToldFromOneThatWasKilled) {
       launcher::WaitUntil({"n5 to end", launcher::Millis(5'000), ""},
                           []() -> absl::StatusOr<bool> { return StateOf("n5") == "down"; });
   ASSERT_TRUE(down.ok()) << down;
-  EXPECT_THAT(Run({"doctor"}).out, HasSubstr("n5 ended by itself"));
+  EXPECT_THAT(Run({"doctor"}).out, HasSubstr("n5 exited unexpectedly"));
   EXPECT_EQ(Run({"up"}).exit_code, 0) << "a half-started cluster is healed";
   EXPECT_TRUE(BecomesUp("n5").ok());
 }
@@ -311,7 +311,7 @@ TEST_F(Cli, WhatBreaksAQuorumIsRefusedUnlessForced) {
   EXPECT_THAT(bench.err, AnyOf(HasSubstr("READ_ONLY"), HasSubstr("COMMIT_UNKNOWN")));
 
   ASSERT_EQ(Run({"restart", "n3"}).exit_code, 0);
-  EXPECT_EQ(BenchWrite().exit_code, 0) << "with four of six writes go on";
+  EXPECT_EQ(BenchWrite().exit_code, 0) << "with four of six writes continue";
 }
 
 TEST_F(Cli, APausedNodeHangsAndGoesOn) {
@@ -359,7 +359,7 @@ TEST_F(Cli, BelowAReadQuorumOfAnswersNothingIsClaimed) {
   }
   const Outcome list = Run({"volume", "list"});
   EXPECT_EQ(list.exit_code, kFailed) << list.Said();
-  EXPECT_THAT(list.err, HasSubstr("a volume may be missed"));
+  EXPECT_THAT(list.err, HasSubstr("the list of volumes may be incomplete"));
   EXPECT_EQ(Run({"volume", "show", "bench"}).exit_code, kFailed);
   const Outcome verify = Run({"verify", "bench"});
   EXPECT_EQ(verify.exit_code, kFailed) << verify.Said();

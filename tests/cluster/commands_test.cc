@@ -70,7 +70,7 @@ TEST_F(Commands, ATimeThatWasPrintedLeadsBackToItsCommit) {
 }
 
 TEST_F(Commands, UpSaysHowMuchLogANewVolumeMayKeep) {
-  EXPECT_THAT(Run({"up"}).out, HasSubstr("at most 1.1 GB on a node, 6.4 GB in all"));
+  EXPECT_THAT(Run({"up"}).out, HasSubstr("at most 1.1 GB per node, 6.4 GB in total"));
 }
 
 TEST_F(Commands, JsonIsJsonWhateverIsAsked) {

@@ -128,7 +128,7 @@ TEST_F(Folders, WhatDoctorSeesDownStopsAlsoWithoutItsNotes) {
   fs::create_directory(folder_ + "/pids");
   EXPECT_EQ(UpIn(folder_), 6u);
   EXPECT_EQ(In(folder_, {"doctor"}).exit_code, 0);
-  EXPECT_THAT(In(folder_, {"up"}).out, HasSubstr("everything already runs"));
+  EXPECT_THAT(In(folder_, {"up"}).out, HasSubstr("everything is already running"));
   const Outcome down = In(folder_, {"down", "--json"});
   EXPECT_EQ(down.Json().at("stopped"), 7) << down.Said();
   EXPECT_TRUE(launcher::ProcessesIn(folder_).empty());

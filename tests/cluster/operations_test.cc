@@ -71,7 +71,7 @@ TEST_F(Operations, ADiskThatIsMendedIsSeenWhileNobodyWrites) {
   EXPECT_EQ(Run({"volume", "create", "books"}).exit_code, kFailed);
   EXPECT_THAT(Run({"status"}).out, HasSubstr("Write quorum 4/6 LOST"));
   EXPECT_THAT(Run({"doctor"}).out,
-              AllOf(HasSubstr("n1 stores nothing new"), HasSubstr("Read-only file system")));
+              AllOf(HasSubstr("n1 cannot write"), HasSubstr("Read-only file system")));
   for (auto& disk : disks) disk.Heal();
   const Outcome up = Run({"up"});
   EXPECT_EQ(up.exit_code, 0) << up.Said();
@@ -141,8 +141,8 @@ TEST_F(Operations, ANodeThatAcceptsNobodyEndsAndIsStartedAgain) {
       {"n4 to end", launcher::Millis(60'000), ""},
       []() -> absl::StatusOr<bool> { return cluster_->Look().nodes[3].pid == 0; });
   EXPECT_TRUE(ended.ok()) << ended;
-  EXPECT_THAT(Run({"doctor"}).out,
-              AllOf(HasSubstr("n4 ended by itself"), HasSubstr("accepts no connections any more")));
+  EXPECT_THAT(Run({"doctor"}).out, AllOf(HasSubstr("n4 exited unexpectedly"),
+                                         HasSubstr("accepts no connections any more")));
   EXPECT_EQ(Run({"up"}).exit_code, 0);
   EXPECT_EQ(UpNodes(), 6);
 }

@@ -36,7 +36,7 @@ TEST_F(PartialStart, ABadNodeCostsOneCopy) {
   for (int i = 0; i < 2; ++i) {  // the second finds the others running
     const Outcome up = Run({"up"});
     EXPECT_EQ(up.exit_code, 0) << up.Said();
-    EXPECT_THAT(up.err, AllOf(HasSubstr("n1 ended right after its start"), HasSubstr("CURRENT")));
+    EXPECT_THAT(up.err, AllOf(HasSubstr("n1 exited during startup"), HasSubstr("CURRENT")));
   }
   EXPECT_EQ(Run({"sql", "insert into t values (1)"}).exit_code, 0);
   EXPECT_THAT(Run({"sql", "select a from t"}).out, HasSubstr("41"));

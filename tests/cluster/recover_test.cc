@@ -142,7 +142,7 @@ TEST_F(Recover, ThreeDisksLoseNothingThroughKilledRunsAndAnOldDiskIsNotBelieved)
   ASSERT_TRUE(launcher().Stop({"n5"}).ok());
   fs::rename(n5, n5 + ".new");
   fs::rename(n5 + ".old", n5);
-  EXPECT_THAT(Run({"up"}).err, HasSubstr("n5's data folder belongs to another cluster"));
+  EXPECT_THAT(Run({"up"}).err, HasSubstr("n5's data directory belongs to another cluster"));
   ASSERT_TRUE(launcher().Start({"n5"}).ok());
   ASSERT_TRUE(launcher().Kill({"n1"}).ok());
   Run({"sql", "-c", "create table after_the_loss (a int)"});
@@ -199,7 +199,7 @@ TEST_F(Recover, FourDisksLeaveEachVolumeAtItsLastWholeCommit) {
   const auto early =
       compute::Cluster::Connect(launcher().record().Topology(), Duration::Seconds(2));
   EXPECT_TRUE(early.value()->Find("idle").ok());
-  KillRecoveryAt("the new disks are filled", {"recover"});
+  KillRecoveryAt("the new disks are rebuilt", {"recover"});
   KillRecoveryAt("decided anew", {"recover"});
   fs::remove(report);
   EXPECT_THAT(Run({"recover"}).out, HasSubstr(absl::StrCat("torn opened at LSN ", whole.value())));

@@ -45,11 +45,11 @@ TEST(RefusedFolder, ComesBackOnceDoctorHasReadAllOfIt) {
       [&]() -> absl::StatusOr<bool> { return cluster.Look().UpNodes().size() < 4; });
   ASSERT_TRUE(down.ok()) << down;
   ASSERT_EQ(cluster.Run({"heal"}).exit_code, 0);
-  EXPECT_THAT(cluster.Run({"doctor"}).out,
-              AllOf(HasSubstr("refuses its data folder"), HasSubstr("hexad doctor --accept n")));
+  EXPECT_THAT(cluster.Run({"doctor"}).out, AllOf(HasSubstr("refuses to start on unverified data"),
+                                                 HasSubstr("hexad doctor --accept n")));
   const Outcome accepted = cluster.Run({"doctor", "--accept", "all"});
   EXPECT_EQ(accepted.exit_code, 0) << accepted.Said();
-  EXPECT_THAT(accepted.out, HasSubstr("whole: "));
+  EXPECT_THAT(accepted.out, HasSubstr("intact: "));
   const Outcome up = cluster.Run({"up"});
   ASSERT_EQ(up.exit_code, 0) << up.Said();
   EXPECT_GT(cluster.ProveAcknowledged(acks), 0u);

@@ -24,7 +24,7 @@ TEST(Released, AClusterOfFormat2OpensWhole) {
   ASSERT_EQ(unpacked.exit_code, 0) << unpacked.Said();
   const Outcome up = folder.Run({"up"});
   ASSERT_EQ(up.exit_code, 0) << up.Said();
-  EXPECT_THAT(up.out, testing::Not(testing::HasSubstr("at most 3.2 GB on a node")))
+  EXPECT_THAT(up.out, testing::Not(testing::HasSubstr("at most 3.2 GB per node")))
       << "its volumes keep the retention that they were made with";
 
   const std::string orders = "select count(*) as n, sum(id) as s from orders";

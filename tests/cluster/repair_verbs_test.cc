@@ -80,7 +80,7 @@ TEST_F(RepairVerbs, BadInputIsRefusedWithTheReasonAndChangesNothing) {
   ExpectRefused({"node", "add", "n7", "--az", "x"}, "no AZ 'x'");
   ExpectEnds(2, {"node", "add", "../n7", "--az", "a"}, "cannot be called");
   ExpectEnds(2, {"replace", "n9"}, "no node 'n9'");
-  ExpectEnds(2, {"hold", "n1", "--for", "25h"}, "24h at most");
+  ExpectEnds(2, {"hold", "n1", "--for", "25h"}, "the limit is 24h");
   ExpectEnds(1, {"replace", "n1", "--cancel"}, "nothing to cancel");
   ExpectEnds(0, {"node", "add", "n7", "--az", "c", "--dry-run"}, "would add n7");
   ExpectEnds(0, {"wipe", "n1", "--dry-run"}, "of 1 PG, about");
@@ -89,7 +89,7 @@ TEST_F(RepairVerbs, BadInputIsRefusedWithTheReasonAndChangesNothing) {
   ExpectRefused({"replace", "n6"}, "n6 is healthy");
   ExpectRefused({"replace", "n1", "--by", "n7", "--force"}, "must stay in AZ a");
   ExpectRefused({"replace", "n6", "--by", "n5", "--force"}, "n5 already has a copy");
-  ExpectRefused({"node", "remove", "n6"}, "founder");
+  ExpectRefused({"node", "remove", "n6"}, "is a voter");
   ExpectEnds(0, {"replace", "n6", "--dry-run"}, "n7 copies");
 
   const std::string file = cluster_.launcher().dir().topology_file();
@@ -107,10 +107,10 @@ TEST_F(RepairVerbs, BadInputIsRefusedWithTheReasonAndChangesNothing) {
   }
 
   Do({"kill", "az:a"});
-  ExpectRefused({"wipe", "n3"}, "3 of 6 copies whole and up");
+  ExpectRefused({"wipe", "n3"}, "3 of 6 copies up and complete");
   Do({"kill", "n3", "--force"});
   ExpectRefused({"wipe", "n3"}, "3 voters up");
-  ExpectRefused({"replace", "n6", "--force"}, "lack a quorum");
+  ExpectRefused({"replace", "n6", "--force"}, "has no quorum");
 }
 
 TEST_F(RepairVerbs, NodesComeAndGoWithoutACompute) {
@@ -135,7 +135,7 @@ TEST_F(RepairVerbs, NodesComeAndGoWithoutACompute) {
   Do({"hold", "n1", "--cancel"});
   EXPECT_EQ(Look().health.nodes.at(NodeId("n1")).held, Duration());
 
-  EXPECT_THAT(Do({"wipe", "n2", "--no-wait"}), testing::HasSubstr("with the next hexad up"));
+  EXPECT_THAT(Do({"wipe", "n2", "--no-wait"}), testing::HasSubstr("resumes after hexad up"));
   EXPECT_FALSE(Look().AllIsWell());
   Do({"up", "--nodes", "6", "--repair-after", "90s", "--fill-rate", "7"});
   cluster_.AwaitWhole();
@@ -165,7 +165,7 @@ TEST_F(RepairVerbs, AnInterruptedWipeGoesOnAndAStoppedStoreIsReplacedByUp) {
     wipe.Signal(SIGINT);
     ASSERT_TRUE(await("its end", [&] { return !wipe.running(); }).ok());
   }
-  EXPECT_THAT(said(), testing::HasSubstr("interrupted; the repair goes on by itself"));
+  EXPECT_THAT(said(), testing::HasSubstr("interrupted; the repair continues in the background"));
   Do({"heal"});
   cluster_.AwaitWhole();
 
@@ -181,7 +181,7 @@ TEST_F(RepairVerbs, AnInterruptedWipeGoesOnAndAStoppedStoreIsReplacedByUp) {
               }).ok());
   Do({"heal"});
   const std::string up = Do({"up"});
-  EXPECT_THAT(up, testing::HasSubstr("n6's store has stopped for good, and other nodes take"));
+  EXPECT_THAT(up, testing::HasSubstr("n6's store has failed permanently, and other nodes take"));
   EXPECT_THAT(up, testing::HasSubstr("no node can take the segments of n2"));
   EXPECT_THAT(up, testing::HasSubstr("hexad wipe n2"));
   EXPECT_TRUE(await("n7 to have the place", [&] { return PgsOn("n6") == 0; }).ok());

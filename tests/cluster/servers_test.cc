@@ -152,7 +152,7 @@ TEST_F(Servers, OneThatDoesNotStopIsKilled) {
   RunProgram({"/usr/bin/redis-cli", "-p", absl::StrCat(port), "eval", "while true do end", "0"}, 1);
   const Outcome stopped = cluster->Run({"redis", "deaf", "--stop"}, 120);
   EXPECT_EQ(stopped.exit_code, 0) << stopped.Said();
-  EXPECT_THAT(stopped.Said(), HasSubstr("did not stop and is killed"));
+  EXPECT_THAT(stopped.Said(), HasSubstr("did not stop in time"));
   EXPECT_EQ(Ask(Serve("deaf"), "get a"), "1\n");
 }
 

@@ -108,7 +108,7 @@ TEST_F(SqliteShell, IsToldWhatIsWrongAndWhatToDo) {
   } cases[] = {
       {Uri("other"), "there is no volume other", "hexad volume list"},
       {Uri("main", "&at=99999999"), "volume main cannot be read as of 99999999", "hexad history"},
-      {Uri("main", "&at=noon"), "'noon' is no place in a volume's past", "-30s"},
+      {Uri("main", "&at=noon"), "'noon' is not an LSN or a time", "-30s"},
       {"file:main?vfs=hexad&dir=/nowhere", "/nowhere", "hexad up"},
   };
   for (const auto& [uri, what, next] : cases) {

@@ -23,10 +23,10 @@ constexpr int kRefused = 3;
 // "LSN 1 (2026-01-31T12:00:00.000000Z)"
 const std::string kCommit = R"(LSN [0-9,]+ \([0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:]{8}\.[0-9]{6}Z\))";
 const std::string kRange =
-    absl::StrCat("it can go back to ", kCommit, " and later; its newest commit is ", kCommit);
+    absl::StrCat("it can backtrack to ", kCommit, " and later; its newest commit is ", kCommit);
 
 // Volume main has six commits, went back to the fourth, and has one more: 5 and 6 are a branch's,
-// and between 6 and the last one lie LSNs that no history has. Clone dev continues it at 2.
+// and between 6 and the last one lie LSNs that no history has. Clone dev forks from it at 2.
 class TimeTravelInput : public testing::Test {
  protected:
   static void SetUpTestSuite() {
@@ -83,7 +83,7 @@ class TimeTravelInput : public testing::Test {
 TEST_F(TimeTravelInput, WhatLiesBeforeTheFirstCommitOrIsYetToCome) {
   RefusesPlace("2020-01-31T12:00:00Z", kFailed, kRange);
   RefusesPlace("-9000h", kFailed, kRange);
-  RefusesPlace("2099-01-31T12:00:00Z", kFailed, absl::StrCat("is yet to come; ", kRange));
+  RefusesPlace("2099-01-31T12:00:00Z", kFailed, absl::StrCat("is in the future; ", kRange));
 }
 
 TEST_F(TimeTravelInput, WhenAnEpochBeganItsFirstCommitWasYetToCome) {
@@ -94,7 +94,7 @@ TEST_F(TimeTravelInput, WhenAnEpochBeganItsFirstCommitWasYetToCome) {
 }
 
 TEST_F(TimeTravelInput, LsnsThatNoHistoryHas) {
-  const auto none = absl::StrCat("is in none of its histories; ", kRange);
+  const auto none = absl::StrCat("is not on any branch of its history; ", kRange);
   RefusesPlace("7", kFailed, none);            // after the branch's end
   RefusesPlace("9,999,999", kFailed, none);    // no epoch ever issued it
   RefusesPlace("900,000,000", kFailed, none);  // above the VDL
@@ -112,9 +112,8 @@ TEST_F(TimeTravelInput, ABranchIsNotReadAsIfItWereTheHead) {
 
 TEST_F(TimeTravelInput, WhatAClonesParentHasAndTheCloneHasNot) {
   Refuses({"backtrack", "dev", "--to", "1"}, kFailed,
-          "older than what is retained; it can go back "
-          "to LSN 2 \\(");
-  Refuses({"backtrack", "dev", "--to", "5"}, kFailed, "is in none of its histories");
+          "older than what is retained; it can backtrack to LSN 2 \\(");
+  Refuses({"backtrack", "dev", "--to", "5"}, kFailed, "is not on any branch of its history");
 }
 
 TEST_F(TimeTravelInput, WhatIsNoPlaceAtAll) {
@@ -174,17 +173,17 @@ TEST_F(TimeTravelInput, RetentionThatCannotBe) {
 // Less than the clone needs: the clone would hold it anyway, and the user not get what was asked.
 TEST_F(TimeTravelInput, RetentionBelowWhatACloneNeeds) {
   Refuses({"volume", "retain", "main", "--retention", "1ms"}, kRefused,
-          "clone dev continues it at LSN 2.*\n.*hexad volume drop dev.*--force");
+          "clone dev forks from it at LSN 2.*\n.*hexad volume drop dev.*--force");
 }
 
 // Both, always: the LSN and the time.
 TEST_F(TimeTravelInput, StatusAndShowTellHowFarEachVolumeCanGoBack) {
   const Outcome status = cluster_->Run({"status"});
-  EXPECT_THAT(status.out, ContainsRegex("Can go back to LSN 1 \\(2[-0-9T:.]+Z\\)"));
-  EXPECT_THAT(status.out, ContainsRegex("Can go back to LSN 2 \\(2[-0-9T:.]+Z\\)"));
+  EXPECT_THAT(status.out, ContainsRegex("Can backtrack to LSN 1 \\(2[-0-9T:.]+Z\\)"));
+  EXPECT_THAT(status.out, ContainsRegex("Can backtrack to LSN 2 \\(2[-0-9T:.]+Z\\)"));
   for (const char* volume : {"main", "dev"}) {
     const std::string lsn = volume == std::string("main") ? "1" : "2";
-    const std::string back = absl::StrCat("an go back to LSN ", lsn, " \\(2[-0-9T:.]+Z\\)");
+    const std::string back = absl::StrCat("an backtrack to LSN ", lsn, " \\(2[-0-9T:.]+Z\\)");
     for (const auto& command :
          std::vector<std::vector<std::string>>{{"volume", "show", volume}, {"history", volume}}) {
       const Outcome shown = cluster_->Run(command);

@@ -165,6 +165,13 @@ INSTANTIATE_TEST_SUITE_P(
                     "cannot be called relay"}),
     [](const auto& info) { return info.param.name; });
 
+TEST(Usage, AdviceForABadTopologyNamesTheChosenDirectory) {
+  const ScratchFolder folder;
+  const Outcome up = folder.Run({"up", "--topology", folder.Write("empty.toml", "")});
+  EXPECT_THAT(up.err,
+              AllOf(HasSubstr("--dir " + folder.cluster()), testing::Not(HasSubstr(".hexad/"))));
+}
+
 TEST(Usage, TopologyAndNodesContradictEachOther) {
   const ScratchFolder folder;
   const std::string file = folder.Write("topology.toml", TopologyText(6));

@@ -72,7 +72,7 @@ class ConsoleTest(unittest.TestCase):
 
     def kill_a_node(self):
         self.page.press("3")
-        self.page.expect(browser.KILL, "writes go on: 5 of 6 remain")
+        self.page.expect(browser.KILL, "writes continue: 5 of 6 remain")
         self.assertEqual(self.cluster.states()["n3"], "up", "asking what it costs does nothing")
         self.page.press("k")
         self.page.expect('[data-target="n3"] span', "down")
@@ -93,7 +93,7 @@ class ConsoleTest(unittest.TestCase):
         self.page.press("u")
         self.page.expect("#verdict", "Any two nodes or a whole zone can fail")
         self.wait("all nodes are up", lambda: set(self.cluster.states().values()) == {"up"})
-        self.wait("writes go on", lambda: self.cluster.volume()["write_quorum"]["ok"])
+        self.wait("writes continue", lambda: self.cluster.volume()["write_quorum"]["ok"])
 
     def clone_the_past(self):
         self.wait(f"there is a past of {BACK_S} s", lambda: time.monotonic() - self.began > BACK_S + 5)

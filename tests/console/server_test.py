@@ -79,7 +79,7 @@ class Server(unittest.TestCase):
     def test_the_advice_to_ask_first_can_be_typed(self):
         console = self.console()
         advice = console.run("restart", "n6", "--force")["error"]["next"]
-        self.assertIn("writes go on", console.run(*advice.split("hexad ")[1].split())["says"])
+        self.assertIn("writes continue", console.run(*advice.split("hexad ")[1].split())["says"])
         self.assertEqual(console.run("restart", "n6", "--force")["rc"], 0)
 
     def test_undo_drops_only_its_own_unchanged_clone(self):

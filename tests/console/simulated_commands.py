@@ -51,8 +51,8 @@ class Commands:
         now = self.cluster.can_lose(without=nodes)["now"]
         remain = f"{left} of {len(self.cluster.nodes)} nodes remain"
         if now["writes"]:
-            return cost(f"writes go on: {remain}{', none to spare' if left == 4 else ''}")
-        return cost(f"writes stop, reads {'go on' if now['reads'] else 'stop too'}: {remain}", bad=True, breaks=True)
+            return cost(f"writes continue: {remain}{', none to spare' if left == 4 else ''}")
+        return cost(f"writes stop, reads {'continue' if now['reads'] else 'stop too'}: {remain}", bad=True, breaks=True)
 
     def refuse_what_breaks(self, loss, dry_run, force):
         if loss["breaks"] and not dry_run and not force:
@@ -181,6 +181,6 @@ class Commands:
         if not dry_run:
             cluster.rows = float(then["rows"])
             cluster.begin_epoch("backtrack", self.place(then["epoch"], then["t"], lsn))
-        return {"says": f"volume {argv[1]} went back to LSN {grouped(lsn)} in 7 ms; what was left is kept",
+        return {"says": f"volume {argv[1]} backtracked to LSN {grouped(lsn)} in 7 ms; what was left is kept",
                 "cost": cost(f"hides {grouped(hidden)} rows, which stay on a branch"),
                 "undo": ["backtrack", argv[1], "--to", str(end)]}

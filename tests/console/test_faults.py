@@ -13,7 +13,7 @@ class Faults(page_case.PageCase):
     def test_kills_a_node_then_a_zone_and_undoes_it(self):
         self.open_shared()
         self.page.press("3")
-        self.page.expect(browser.KILL, "writes go on: 5 of 6 nodes remain")
+        self.page.expect(browser.KILL, "writes continue: 5 of 6 nodes remain")
         self.assertEqual(self.page.value("#command"), "hexad kill n3")
         self.page.press("ArrowDown")
         self.assertEqual(self.page.value("#command"), "hexad pause n3")
@@ -23,7 +23,7 @@ class Faults(page_case.PageCase):
         self.page.expect("#verdict", "One more node can fail")
 
         self.page.press("c")
-        self.page.expect(browser.KILL, "writes stop, reads go on: 3 of 6 nodes remain")
+        self.page.expect(browser.KILL, "writes stop, reads continue: 3 of 6 nodes remain")
         self.page.press("k")
         self.page.expect(browser.KILL, "Press again to do it")
         self.assertEqual(self.state("n5"), "up")
@@ -40,7 +40,7 @@ class Faults(page_case.PageCase):
     def test_wipes_a_node_after_asking_twice_and_shows_how_it_fills(self):
         server = self.open_shared()
         self.page.press("6")
-        self.page.expect(WIPE, "writes go on: 5 of 6 nodes remain")
+        self.page.expect(WIPE, "writes continue: 5 of 6 nodes remain")
         self.page.press("e")
         self.page.expect(WIPE, "Its disk is erased")
         self.assertIsNone(server.cluster.node("n6").filling)
@@ -150,4 +150,4 @@ class OtherClusters(page_case.PageCase):
         self.open(simulated_cluster.Options(nodes=12))
         self.page.press("1", "2")
         self.page.expect("#menu-title", "n12")
-        self.page.expect("#menu", "writes go on: 11 of 12 nodes remain")
+        self.page.expect("#menu", "writes continue: 11 of 12 nodes remain")

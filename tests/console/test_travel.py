@@ -25,7 +25,7 @@ class Travel(page_case.PageCase):
         self.page.expect("#said", "0 B copied")
 
         self.page.press("g")
-        self.page.expect("#said", "went back to LSN")
+        self.page.expect("#said", "backtracked to LSN")
         self.page.expect("#past-title", "Now")
         self.page.expect("#epoch", str(epoch + 1))
         self.assertEqual(server.cluster.epoch["from"]["lsn"], second["lsn"])

@@ -19,15 +19,15 @@ function verdict({volume, can_lose: lose, nodes}) {
   if (volume.mode && volume.mode !== 'read-write') return [`Writes have stopped: the volume is ${volume.mode}.`, true];
   const survives = (losingNodes, losingZones) =>
     lose.if.some(loss => loss.nodes === losingNodes && loss.azs === losingZones && loss.writes);
-  if (survives(2, 0) && survives(0, 1)) return ['Any two nodes or a whole zone can fail, and writes go on.', false];
-  if (survives(2, 0)) return ['Any two nodes can fail, and writes go on.', false];
+  if (survives(2, 0) && survives(0, 1)) return ['Any two nodes or a whole zone can fail, and writes continue.', false];
+  if (survives(2, 0)) return ['Any two nodes can fail, and writes continue.', false];
   if (nodes.some(node => node.refill)) return ['Copies that came back are being repaired.', false];
-  if (survives(1, 0)) return ['One more node can fail, and writes go on.', false];
+  if (survives(1, 0)) return ['One more node can fail, and writes continue.', false];
   return ['If one more node fails, writes stop.', true];
 }
 
 function showTable(losses) {
-  const cell = goesOn => make('td', {class: goesOn ? '' : 'bad'}, goesOn ? 'go on' : 'stop');
+  const cell = goesOn => make('td', {class: goesOn ? '' : 'bad'}, goesOn ? 'continue' : 'stop');
   const key = JSON.stringify(losses);
   const table = byId('losses');
   if (table.dataset.shown === key) return;

@@ -72,7 +72,7 @@ absl::Status OpenFiles(MountedFiles& files, const std::string& volume,
       });
   while (*opened == -1) {
     if (Events::Pause())
-      return absl::CancelledError("told to end before the volume's files could be read");
+      return absl::CancelledError("stopped before the volume's files could be read");
   }
   if (*opened == 0) return absl::OkStatus();
   const std::string problem = files.problem();
@@ -172,28 +172,30 @@ int main(int argc, char** argv) {
   }
   hexad::process::SetUpLibraries();
   hexad::compute::files::Flags flags;
-  CLI::App app("hexad-mount: a volume of a Hexad cluster as a file system");
-  app.add_option("--topology", flags.open.topology, "the cluster file (TOML)")->required();
-  app.add_option("--volume", flags.open.volume, "the volume")->required();
-  app.add_option("--dir", flags.folder, "an empty folder, where its files appear")->required();
-  const CLI::Option* at =
-      app.add_option("--at", flags.at, "show the files as of this LSN, to read only");
-  app.add_flag("--private", flags.is_private, "only the command sees the files");
+  CLI::App app("hexad-mount: mounts a Hexad volume as a file system");
+  app.add_option("--topology", flags.open.topology, "Cluster file (TOML)")->required();
+  app.add_option("--volume", flags.open.volume, "Volume name")->required();
+  app.add_option("--dir", flags.folder, "Mount point: an empty directory")->required();
+  const CLI::Option* at = app.add_option("--at", flags.at, "Mount read-only as of this LSN");
+  app.add_flag("--private", flags.is_private, "Make the mount visible only to COMMAND");
   app.add_flag("--pause-syncs", flags.open.pauses_syncs,
-               "while the processors are crowded, a sync is answered up to 10 ms later");
-  app.add_option("--as", flags.user, "the user that the command runs as");
-  app.add_flag("--force", flags.open.force, "take the volume away from another writer");
+               "Delay fsync replies by up to 10 ms while the CPUs are saturated");
+  app.add_option("--as", flags.user, "User to run the command as (default: the caller)");
+  app.add_flag("--force", flags.open.force, "Take over the volume, fencing its current writer");
   app.add_option("--epoch-file", flags.open.epoch_file,
-                 "remembers there who wrote last, so that the next mount need not wait for it");
+                 "File that records the last writer's epoch, so that the next mount need not wait "
+                 "for that writer");
   app.add_option("--end-file", flags.end_file,
-                 "appends a line there at its end: its pid, a colon, and what went wrong");
-  app.add_option("--serves", flags.serves, "tells other commands which server COMMAND is");
-  app.add_option("--most-pages", flags.most_pages, "the file system is full with so many pages")
+                 "On exit, append a line to this file: the pid, a colon and the error, if any");
+  app.add_option("--serves", flags.serves,
+                 "Database engine that COMMAND runs, as reported to hexad");
+  app.add_option("--most-pages", flags.most_pages, "Capacity of the file system, in pages")
       ->check(CLI::Range(uint64_t{64}, flags.most_pages));
-  app.add_option("--log-level", flags.log_level, "trace, debug, info, warn, error, off")
+  app.add_option("--log-level", flags.log_level, "Minimum severity to log")
       ->check(CLI::IsMember(hexad::process::LogLevels()))
       ->capture_default_str();
-  app.add_option("COMMAND", flags.command, "behind --: runs there, and the mount ends with it");
+  app.add_option("COMMAND", flags.command,
+                 "Command to run in the mount, after --; the volume is unmounted when it exits");
   app.set_version_flag("--version", "hexad-mount " HEXAD_VERSION);
   try {
     app.parse(argc, argv);

@@ -246,9 +246,8 @@ void MountedFiles::HoldBack(const absl::Status& why) {
   if (said_held_ || (!lasts && UserErrorOf(why) != UserError::kCommitUnknown)) return;
   said_held_ = true;
   spdlog::warn(
-      "nothing that is written now becomes durable: {}. Whoever syncs waits, and whoever writes "
-      "once "
-      "{} MiB are waiting here; nobody gets an error for it",
+      "writes cannot become durable: {}. fsync blocks until the quorum returns; writes block once "
+      "{} MiB are buffered",
       std::string(why.message()), options_.most_bytes >> 20);
 }
 

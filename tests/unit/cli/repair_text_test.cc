@@ -87,7 +87,8 @@ TEST_F(RepairTextTest, AWholeClusterHasNothingToTell) {
 TEST_F(RepairTextTest, ANodeWithANewDiskIsUpAndCountsForNothing) {
   StartFilling(cluster_.nodes[5]);
   EXPECT_THAT(Status(), HasSubstr("filling 41 %"));
-  EXPECT_THAT(Status(), HasSubstr("Repair: n6 gets 3 of 12 PGs, 41 %, 52 MB/s, 18 s left.\n"));
+  EXPECT_THAT(Status(),
+              HasSubstr("Repair: n6 is rebuilding 3 of 12 PGs, 41 %, 52 MB/s, 18 s left.\n"));
   EXPECT_THAT(Status(), HasSubstr("4/6 ok (5 up)   Read quorum 3/6 ok   copies below 6: on n6"));
   EXPECT_THAT(Status(),
               HasSubstr("any 1 node and still write; any 2 nodes or one AZ and still read"));
@@ -139,8 +140,9 @@ TEST_F(RepairTextTest, DoctorSaysWhatHappensNextAndWhatToType) {
                     {2, "main/4", "", For::kRecover, "too many disks are gone"},
                     {3, "main/5", "", For::kRecover, "too many disks are gone"}};
   for (const char* line :
-       {"n1 is silent for 4 min \\| in 6 min another disk takes.*restart n1.*hold n1 --for 1h",
-        "problem: the filling of n6 stands at 41 % \\| no source answers \\| [^|]*logs n6",
+       {"n1 has been unreachable for 4 min \\| in 6 min it will be replaced.*restart n1.*hold n1 "
+        "--for 1h",
+        "problem: the rebuild of n6 is stalled at 41 % \\| no source answers \\| [^|]*logs n6",
         "problem: PG main/3 waits for a disk \\| AZ a has no other node \\| [^|]*wipe n1",
         "problem: 2 PGs wait for hexad recover \\| too many disks are gone \\| hexad[^|]* "
         "recover"}) {

@@ -154,7 +154,7 @@ TEST_F(CommandRunnerTest, AnotherVolumeUnderAClonesNameIsNotDropped) {
 TEST_F(CommandRunnerTest, UndoLeavesACloneThatWasWrittenTo) {
   const auto undo = Run({"clone", "main", "lab"})["undo"].get<Words>();
   ++clone_.vdl;
-  EXPECT_THAT(Run(undo).dump(), HasSubstr("insist: hexad volume drop lab --force"));
+  EXPECT_THAT(Run(undo).dump(), HasSubstr("to override: hexad volume drop lab --force"));
   EXPECT_EQ(Run({"volume", "drop", "lab", "--force"})["rc"], 0);
 }
 
