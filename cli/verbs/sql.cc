@@ -63,7 +63,19 @@ void PrintRows(PGresult* result, bool colour) {
   std::cout << "(" << Count(static_cast<size_t>(PQntuples(result)), "row") << ")\n";
 }
 
+// An error raised by libpq itself has no fields, only a text of several lines.
+absl::Status ConnectionFailed(const PGresult* result) {
+  const std::string text = PQresultErrorMessage(result);
+  return Failed(
+      absl::StatusCode::kUnavailable,
+      {"the connection to the SQL endpoint failed; the transaction may or may not have committed",
+       text.substr(0, text.find('\n')), launcher::Command({"status"})});
+}
+
 absl::Status Refused(PGresult* result) {
+  if (PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY) == nullptr) {
+    return ConnectionFailed(result);
+  }
   const auto field = [&](int which) {
     const char* text = PQresultErrorField(result, which);
     return std::string(absl::StripAsciiWhitespace(text == nullptr ? "" : text));
@@ -175,7 +187,7 @@ absl::Status RunScript(Answers& answers, PGconn* connection, const std::string& 
         GiveCopied(connection);
         break;
       default:
-        status = Refused(result.get());
+        status.Update(Refused(result.get()));  // the first error is the cause
         break;
     }
   }

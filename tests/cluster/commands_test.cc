@@ -5,11 +5,16 @@
 
 #include <algorithm>
 #include <csignal>
+#include <fstream>
+#include <functional>
+#include <future>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "launcher/machine/wait.h"
+#include "process/read_file.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -21,6 +26,23 @@ using testing::StartsWith;
 constexpr int kFailed = 1;
 constexpr int kUsage = 2;
 
+bool IsBlockedAndHandlesCtrlC(pid_t pid) {
+  const std::string status = process::ReadFile(absl::StrCat("/proc/", pid, "/status")).value_or("");
+  const std::string field = "SigCgt:";
+  const size_t caught = status.find(field);
+  if (!status.starts_with("Name:\thexad\n") || caught == std::string::npos) return false;
+  const uint64_t signals = std::stoull(status.substr(caught + field.size()), nullptr, 16);
+  return (signals >> (SIGINT - 1) & 1) != 0 && status.find("State:\tS") != std::string::npos;
+}
+
+void PressCtrlC(pid_t pid) { EXPECT_EQ(kill(pid, SIGINT), 0); }
+
+void ExpectInterrupted(const Outcome& ended) {
+  EXPECT_EQ(ended.exit_code, kFailed) << ended.Said();
+  EXPECT_THAT(ended.err, StartsWith("hexad: interrupted"));
+  EXPECT_EQ(std::ranges::count(ended.err, '\n'), 1) << ended.Said();
+}
+
 class Commands : public testing::Test {
  protected:
   static void SetUpTestSuite() { cluster_ = std::make_unique<ScratchCluster>(); }
@@ -30,16 +52,38 @@ class Commands : public testing::Test {
     return cluster_->Run(std::move(arguments));
   }
   static Outcome Sql(const std::string& text) { return Run({"sql", "--json", "-c", text}); }
-  // Ctrl-C after so many seconds.
-  static Outcome Interrupted(const std::vector<std::string>& arguments, double after) {
+  static void Await(const std::string& what, const std::function<bool()>& done) {
+    const absl::Status waited = launcher::WaitUntil({what, launcher::Millis(60'000), ""}, done);
+    EXPECT_TRUE(waited.ok()) << waited;
+  }
+  // Runs a command and calls `action` with its pid once it is blocked.
+  static Outcome RunAndThen(const std::vector<std::string>& arguments,
+                            const std::function<void(pid_t)>& action) {
+    const std::string pid_file = cluster_->folder().Write("pid", "");
     std::vector<std::string> argv = {
-        "/usr/bin/timeout",  "--preserve-status", "-s", "INT", "-k", "20",
-        absl::StrCat(after), BinDir() + "/hexad"};
+        "/bin/sh",           "-c",    R"(echo $$ >"$0" && exec "$@")", pid_file,
+        BinDir() + "/hexad", "--dir", cluster_->folder().cluster()};
     argv.insert(argv.end(), arguments.begin(), arguments.end());
-    argv.insert(argv.end(), {"--dir", cluster_->folder().cluster()});
-    Outcome outcome = RunProgram(argv);
-    outcome.seconds -= after;
-    return outcome;
+    auto outcome = std::async(std::launch::async, [&] { return RunProgram(argv); });
+    pid_t pid = 0;
+    bool blocked = false;
+    Await(arguments.front() + " to block", [&] {
+      blocked = std::ifstream(pid_file) >> pid && IsBlockedAndHandlesCtrlC(pid);
+      return blocked;
+    });
+    if (blocked) action(pid);
+    return outcome.get();
+  }
+  // Calls `action` while the server runs a query that outlasts the test. The query creates the
+  // table `marker` to show that it has started.
+  static Outcome RunEndlessSqlAndThen(const std::string& marker,
+                                      const std::function<void(pid_t)>& action) {
+    const std::string script =
+        absl::StrCat("begin; create table ", marker, "(a int); commit; select pg_sleep(3600)");
+    return RunAndThen({"sql", "-c", script}, [&](pid_t pid) {
+      Await("the query to start", [&] { return Sql("select * from " + marker).exit_code == 0; });
+      action(pid);
+    });
   }
 
   inline static std::unique_ptr<ScratchCluster> cluster_;
@@ -131,31 +175,42 @@ TEST_F(Commands, AnAckLogWithoutAnMtrProvesNothing) {
   EXPECT_THAT(verify.err, HasSubstr("proves nothing"));
 }
 
+TEST_F(Commands, SqlExplainsThatItsServerDied) {
+  const Outcome sql = RunEndlessSqlAndThen("killed", [](pid_t) {
+    EXPECT_EQ(Run({"kill", "compute"}).exit_code, 0);
+  });
+  EXPECT_EQ(sql.exit_code, kFailed) << sql.Said();
+  EXPECT_THAT(sql.err, StartsWith("hexad: the connection to the SQL endpoint failed"));
+  EXPECT_THAT(sql.err, HasSubstr("may or may not have committed\n  why:  "));
+  EXPECT_THAT(sql.err, HasSubstr("next: hexad status"));
+  EXPECT_EQ(Run({"up"}).exit_code, 0);
+}
+
+// A paused server never responds to the cancel request, so only the forced exit ends the command.
+TEST_F(Commands, CtrlCEndsACommandThatIsStuckInACall) {
+  ExpectInterrupted(RunEndlessSqlAndThen("paused", [](pid_t pid) {
+    EXPECT_EQ(Run({"pause", "compute"}).exit_code, 0);
+    PressCtrlC(pid);
+  }));
+  EXPECT_EQ(Run({"up"}).exit_code, 0);
+}
+
 TEST_F(Commands, CtrlCEndsEveryVerbWithOneLine) {
-  struct Endless {
-    std::vector<std::string> command;
-    double after = 0.3;
-  };
+  ExpectInterrupted(RunEndlessSqlAndThen("cancelled", PressCtrlC));
   // Nobody answers whoever asks the segments.
   for (const char* node : {"n1", "n2", "n3", "n4"}) {
     ASSERT_EQ(Run({"pause", node, "--force"}).exit_code, 0);
   }
-  for (const Endless& endless : std::vector<Endless>{{{"verify", "main"}},
-                                                     {{"bench", "write", "--seconds", "60"}},
-                                                     {{"clone", "main", "copy"}},
-                                                     {{"volume", "create", "books"}},
-                                                     {{"logs", "n1", "-f"}},
-                                                     {{"status", "--watch"}},
-                                                     {{"sql", "-c", "select pg_sleep(60)"}}}) {
-    Outcome ended = Interrupted(endless.command, endless.after);
-    // A verb that is slow to begin or to end is so each time; a machine that stalls is not.
-    if (ended.seconds >= 1.0 || ended.exit_code == 128 + SIGINT)
-      ended = Interrupted(endless.command, endless.after);
-    const std::string said = absl::StrCat(endless.command[0], ": ", ended.Said());
-    EXPECT_EQ(ended.exit_code, kFailed) << said;
-    EXPECT_LT(ended.seconds, 1.0) << said;
-    EXPECT_THAT(ended.err, StartsWith("hexad: interrupted")) << said;
-    EXPECT_EQ(std::ranges::count(ended.err, '\n'), 1) << said;
+  const std::vector<std::vector<std::string>> commands = {{"verify", "main"},
+                                                          {"bench", "write", "--seconds", "3600"},
+                                                          {"clone", "main", "copy"},
+                                                          {"volume", "create", "books"},
+                                                          {"logs", "n1", "-f"},
+                                                          {"status", "--watch"},
+                                                          {"sql", "-c", "select pg_sleep(3600)"}};
+  for (const auto& command : commands) {
+    SCOPED_TRACE(command.front());
+    ExpectInterrupted(RunAndThen(command, PressCtrlC));
   }
   EXPECT_EQ(Run({"up"}).exit_code, 0);
 }
