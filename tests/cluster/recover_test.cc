@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <csignal>
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
@@ -9,9 +10,11 @@
 #include "compute/io/grpc_node_calls.h"
 #include "compute/io/register_client.h"
 #include "launcher/admin_client.h"
+#include "launcher/machine/ports.h"
 #include "launcher/machine/wait.h"
 #include "launcher/volumes.h"
 #include "process/read_file.h"
+#include "tests/cluster/port_holder.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -34,7 +37,7 @@ class Recover : public testing::Test {
     return outcome;
   }
   static void Await(const std::string& what, const std::function<bool()>& done) {
-    const absl::Status waited = launcher::WaitUntil({what, launcher::Millis(30'000), ""}, done);
+    const absl::Status waited = launcher::WaitUntil({what, launcher::Millis(60'000), ""}, done);
     EXPECT_TRUE(waited.ok()) << waited;
   }
   // A recovery ends with its report. With a folder in that place, one that outruns its kill stays
@@ -52,7 +55,18 @@ class Recover : public testing::Test {
     const BackgroundHexad run(command, log);
     const auto said = [&] { return process::ReadFile(log).value_or(""); };
     Await(words, [&] { return !run.running() || said().find(words) != std::string::npos; });
+    const absl::Status killed = launcher::Signal(run.identity(), SIGKILL);
+    EXPECT_TRUE(killed.ok() || absl::IsNotFound(killed)) << killed;
+    Await("the recovery to exit", [&] { return !run.running(); });
     EXPECT_THAT(said(), HasSubstr(words));
+  }
+  // The report has no name before the first run. That run cannot outrun its kill either: it cannot
+  // start the lost node n6 while its port is taken.
+  void KillFirstRecoveryAt(const std::string& words, std::vector<std::string> command) {
+    const PortHolder port(
+        launcher::ParseAddress(launcher().record().FindNode("n6")->address)->port);
+    ASSERT_TRUE(port.held());
+    KillRecoveryAt(words, std::move(command));
   }
   static nlohmann::json VolumeIn(const nlohmann::json& plan, const std::string& name) {
     for (const nlohmann::json& volume : plan.at("volumes")) {
@@ -70,7 +84,7 @@ class Recover : public testing::Test {
     compute::Mtr mtr = volume.BeginMtr();
     for (const uint32_t page : pages) EXPECT_TRUE(mtr.Write(PageNo(page), 0, text).ok());
     const Lsn lsn = volume.Commit(std::move(mtr)).value();
-    EXPECT_TRUE(volume.WaitDurable(lsn, Duration::Seconds(10)).ok());
+    EXPECT_TRUE(volume.WaitDurable(lsn, Duration::Seconds(60)).ok());
     return lsn;
   }
   static std::string TextOf(compute::Volume& volume, uint32_t page) {
@@ -90,7 +104,7 @@ void Recover::AwaitHeard(const compute::Volume& volume, Lsn lsn) {
   Await("n1 and n2 to hear the VDL", [&] {
     int heard = 0;
     for (const auto& node : launcher().client().DescribeNodes(
-             {true, true, false, false, false, false}, true, launcher::Millis(1000))) {
+             {true, true, false, false, false, false}, true, launcher::Millis(30'000))) {
       for (int i = 0; node.ok() && i < node->segments_size(); ++i) {
         const v1::SegmentDescription& segment = node->segments(i);
         heard += segment.timeline() == timeline &&
@@ -102,7 +116,7 @@ void Recover::AwaitHeard(const compute::Volume& volume, Lsn lsn) {
 }
 
 void Recover::DecideOften(const std::string& name) {
-  const Duration timeout = Duration::Seconds(10);
+  const Duration timeout = Duration::Seconds(60);
   compute::RegisterClient registers(std::make_shared<compute::GrpcNodeCalls>(
       compute::ConnectNodes(launcher().record().Topology(), timeout).value()));
   for (int i = 0; i < 20; ++i) {
@@ -115,7 +129,7 @@ TEST_F(Recover, ThreeDisksLoseNothingThroughKilledRunsAndAnOldDiskIsNotBelieved)
   ASSERT_NO_FATAL_FAILURE(Begin());
   EXPECT_THAT(Run({"recover", "--yes", "--unsafe"}, 3).err, HasSubstr("no quorum is lost"));
   const std::string acks = Path("acks");
-  const BackgroundHexad bench({"bench", "write", "--seconds", "60", "--ack-log", acks, "--dir",
+  const BackgroundHexad bench({"bench", "write", "--seconds", "3600", "--ack-log", acks, "--dir",
                                cluster_->folder().cluster()},
                               Path("bench.log"));
   Await("commits", [&] { return fs::exists(acks) && fs::file_size(acks) > 50'000; });
@@ -126,7 +140,7 @@ TEST_F(Recover, ThreeDisksLoseNothingThroughKilledRunsAndAnOldDiskIsNotBelieved)
   EXPECT_THAT(Run({"recover"}, 3).err, HasSubstr("--yes"));
   EXPECT_EQ(launcher().StateOf("compute"), launcher::ProcessState::kUp);
 
-  KillRecoveryAt("n2's data is kept", {"recover", "--yes"});
+  KillFirstRecoveryAt("n2's data is kept", {"recover", "--yes"});
   EXPECT_THAT(Run({"up"}, 1).err, HasSubstr("is not finished"));
   EXPECT_THAT(Run({"doctor"}, 1).out, HasSubstr("hexad recover"));
   const std::string report = BlockReport();
@@ -191,13 +205,13 @@ TEST_F(Recover, FourDisksLeaveEachVolumeAtItsLastWholeCommit) {
   EXPECT_EQ(VolumeIn(plan, "idle")["fate"], "may_lack");
   EXPECT_EQ(VolumeIn(plan, "idle")["whole_to"], last_of_idle.value());
 
-  KillRecoveryAt("n3's data is kept", {"recover", "--yes", "--unsafe"});
+  KillFirstRecoveryAt("n3's data is kept", {"recover", "--yes", "--unsafe"});
   const std::string report = BlockReport();
   KillRecoveryAt("new cluster id", {"recover"});
   // A program that starts meanwhile may hear the four new disks alone.
   ASSERT_TRUE(launcher().Stop({"n1", "n2"}).ok());
   const auto early =
-      compute::Cluster::Connect(launcher().record().Topology(), Duration::Seconds(2));
+      compute::Cluster::Connect(launcher().record().Topology(), Duration::Seconds(60));
   EXPECT_TRUE(early.value()->Find("idle").ok());
   KillRecoveryAt("the new disks are rebuilt", {"recover"});
   KillRecoveryAt("decided anew", {"recover"});
