@@ -19,6 +19,7 @@
 #include "cli/session.h"
 #include "cli/started_processes.h"
 #include "cli/suggest.h"
+#include "cli/verbs/help.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/machine/explain.h"
 
@@ -138,15 +139,18 @@ int SayNextWords(const CLI::App& app, const std::vector<std::string>& typed) {
   return static_cast<int>(launcher::ExitCode::kDone);
 }
 
-void AddCommonOptions(CLI::App& app, Session& session) {
+}  // namespace
+
+void DeclareCommandLine(CLI::App& app, Session& session) {
+  app.name("hexad");
+  UseGroupedHelp(app);
   app.add_option("--dir", session.dir, "Cluster directory")->capture_default_str();
   app.add_flag("--json", session.json, "Print one JSON object to stdout instead of text");
   app.set_version_flag("--version", std::string("hexad ") + HEXAD_VERSION);
   app.fallthrough();  // and so these options may also follow the verb
   app.require_subcommand(1);
+  AddAllVerbs(app, session);
 }
-
-}  // namespace
 
 int Run(int argc, char** argv) {
   CLI::App app("An Aurora-style storage volume: six copies in three zones, from one command");
@@ -154,9 +158,7 @@ int Run(int argc, char** argv) {
   session.colour = isatty(STDOUT_FILENO) != 0;
   session.progress = isatty(STDERR_FILENO) != 0;
   session.argv = WhatIsAsked(argc, argv);
-  app.name("hexad");
-  AddCommonOptions(app, session);
-  AddAllVerbs(app, session);
+  DeclareCommandLine(app, session);
   if (argc > 1 && argv[1] == "__complete"s) return SayNextWords(app, {argv + 2, argv + argc});
   try {
     app.parse(argc, argv);

@@ -1,0 +1,106 @@
+#include "cli/verbs/help.h"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+
+namespace hexad::cli {
+namespace {
+
+// A subcommand is listed in the group, and at the position, of its first example.
+struct HelpGroup {
+  std::string title;
+  std::vector<std::string> examples;
+};
+
+std::vector<HelpGroup> HelpGroups() {
+  return {
+      {"Run a cluster",
+       {"hexad up", "hexad up --nodes 9 --standbys 1 --faults", "hexad down",
+        "hexad down --wipe --dry-run", "hexad status --watch", "hexad doctor",
+        "hexad doctor --accept n3", "hexad logs n3 --follow", "hexad console --no-browser",
+        "hexad demo"}},
+      {"Run databases",
+       {"hexad postgres", "hexad postgres shop --port 5433 -- -c shared_buffers=256MB",
+        "hexad postgres shop --stop", "hexad mariadb wiki --port 3307", "hexad redis cache",
+        "hexad sql \"select 1\"", "hexad sql main --at -30s -c \"select count(*) from orders\"",
+        "hexad sqlite main --at -30s"}},
+      {"Work with volumes and files",
+       {"hexad volume create files --page-size 8192", "hexad volume list", "hexad volume show main",
+        "hexad volume retain main --retention 24h --retention-log 4GiB",
+        "hexad volume drop dev --dry-run", "hexad mount files ./mnt",
+        "hexad mount files@-10m ./earlier", "hexad umount files", "hexad run files -- ls -l",
+        "hexad page main 0 --at -30s"}},
+      {"Backtrack and clone",
+       {"hexad backtrack main --to -30s --dry-run",
+        "hexad backtrack main --to 2026-01-31T12:00:00Z", "hexad clone main dev",
+        "hexad clone main earlier --at -5m", "hexad history main"}},
+      {"Repair and maintain",
+       {"hexad node add n7 --az c", "hexad node drain n7", "hexad node remove n7",
+        "hexad replace n6 --by n7", "hexad hold n3 --for 1h", "hexad hold n3 --cancel",
+        "hexad recover --dry-run"}},
+      {"Inject faults",
+       {"hexad kill az:c", "hexad kill n3 --dry-run", "hexad restart az:c", "hexad pause n3",
+        "hexad resume n3", "hexad wipe n3 --dry-run", "hexad cut az:c az:a,az:b,compute",
+        "hexad slow n3 --disk 50ms", "hexad heal"}},
+      {"Benchmark and verify",
+       {"hexad bench write --seconds 10 --ack-log acks.log", "hexad bench write --count-at 6",
+        "hexad bench sweep --html sweep.html", "hexad bench time-travel --log-mb 10,100",
+        "hexad bench overwrites --seconds 10", "hexad bench scrub --rounds 3",
+        "hexad verify bench --ack-log acks.log"}},
+  };
+}
+
+bool IsExampleOf(const std::string& example, const CLI::App* command) {
+  std::string prefix;
+  for (; command != nullptr; command = command->get_parent()) {
+    prefix = absl::StrCat(command->get_name(), " ", prefix);
+  }
+  return (example + " ").starts_with(prefix);
+}
+
+// cmake/man_page reads this layout: below "Subcommands:", only names are indented by exactly two.
+class GroupedHelp : public CLI::Formatter {
+ public:
+  std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override {
+    if (app->get_parent() != nullptr) return Formatter::make_subcommands(app, mode);
+    std::vector<const CLI::App*> unlisted = app->get_subcommands({});
+    std::string text = "\nSubcommands:\n";
+    for (const HelpGroup& group : HelpGroups()) {
+      absl::StrAppend(&text, "\n", group.title, ":\n");
+      for (const std::string& example : group.examples) {
+        const auto found = std::ranges::find_if(
+            unlisted, [&](const CLI::App* command) { return IsExampleOf(example, command); });
+        if (found == unlisted.end()) continue;
+        absl::StrAppendFormat(&text, "  %-10s %s\n%15s$ %s\n", (*found)->get_name(),
+                              (*found)->get_description(), "", example);
+        unlisted.erase(found);
+      }
+    }
+    return text;
+  }
+
+  std::string make_footer(const CLI::App* app) const override {
+    if (app->get_parent() == nullptr) {
+      return "Run hexad SUBCOMMAND --help for its options and more examples.\n";
+    }
+    std::string lines;
+    for (const HelpGroup& group : HelpGroups()) {
+      for (const std::string& example : group.examples) {
+        if (IsExampleOf(example, app)) absl::StrAppend(&lines, "    ", example, "\n");
+      }
+    }
+    return lines.empty() ? "" : "Examples:\n" + lines;
+  }
+};
+
+}  // namespace
+
+void UseGroupedHelp(CLI::App& app) { app.formatter(std::make_shared<GroupedHelp>()); }
+
+}  // namespace hexad::cli
