@@ -1,21 +1,22 @@
 #include "cli/verify/undone.h"
 
-#include <algorithm>
-
 namespace hexad::cli {
 
-bool IsUndone(const quorum::PgPath& history, Lsn lsn) {
+bool IsUndone(const quorum::PgPath& history, Lsn lsn, uint64_t claimant, Lsn retained_from) {
   if (history.path.CanForkAt(lsn)) return false;  // it is visible
-  const auto on_branch = [lsn](const quorum::Branch& branch) {
-    return lsn <= branch.end.at && branch.path.CanForkAt(lsn);
-  };
-  if (std::ranges::any_of(history.branches, on_branch)) return true;
-  // The first step that begins above it says who left it out; empty ones took nothing.
-  const auto& steps = history.path.steps();
-  const auto after = std::ranges::find_if(steps, [lsn](const quorum::PathStep& step) {
-    return !step.is_empty() && step.first_lsn > lsn;
-  });
-  return after != steps.end() && after->backtracked;
+  for (const quorum::Branch& branch : history.branches) {
+    if (lsn > branch.end.at || !branch.path.CanForkAt(lsn)) continue;
+    size_t step = branch.path.size() - 1;
+    while (step > 0 && branch.path.At(step).first_lsn > lsn) --step;
+    return claimant == 0 || branch.path.At(step).epoch.claimant == claimant;
+  }
+  if (lsn >= retained_from) return false;
+  // The backtrack's own epoch is empty if another writer opened the volume after it.
+  for (const quorum::PathStep& step : history.path.steps()) {
+    if (step.first_lsn <= lsn) continue;
+    if (step.backtracked || !step.is_empty()) return step.backtracked;
+  }
+  return false;
 }
 
 }  // namespace hexad::cli

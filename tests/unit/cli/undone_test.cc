@@ -46,6 +46,22 @@ TEST_F(Undone, IsStillKnownWhenTheBranchIsForgotten) {
   EXPECT_TRUE(IsUndone(forgetful, Lsn(2400)));
 }
 
+TEST_F(Undone, IsStillKnownIfTheBacktracksEpochWroteNothing) {
+  PgPath reopened = Recovered(back_, 4, 700, 4401);
+  reopened.branches = {};
+  EXPECT_TRUE(IsUndone(reopened, Lsn(2400)));
+}
+
+TEST_F(Undone, IsNotTheSameLsnOfAnotherWriter) {
+  EXPECT_TRUE(IsUndone(back_, Lsn(2400), Epoch(2).claimant));
+  EXPECT_FALSE(IsUndone(back_, Lsn(2400), 99));
+}
+
+TEST_F(Undone, IsNotWhatWasLostBeforeTheBacktrack) {
+  EXPECT_FALSE(IsUndone(back_, Lsn(901), 0, /*retained_from=*/Lsn(1)));
+  EXPECT_FALSE(IsUndone(back_, Lsn(2401), 0, /*retained_from=*/Lsn(1)));
+}
+
 TEST_F(Undone, IsNotWhatACrashTookAway) {
   EXPECT_FALSE(IsUndone(recovered_, Lsn(901))) << "if that was acknowledged it is lost";
   EXPECT_FALSE(IsUndone(recovered_, Lsn(900)));
