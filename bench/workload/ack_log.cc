@@ -30,7 +30,9 @@ bool TakeNumber(std::string_view& rest, int base, char end, T& out) {
 
 std::string FormatAckLine(const AckLine& line) {
   const WorkloadRecord& r = line.record;
-  return absl::StrCat(line.lsn.value(), " ", r.page.value(), " ", absl::Hex(r.offset), "-",
+  const std::string writer =
+      line.run == 0 ? "" : absl::StrCat(absl::Hex(line.run), ":", absl::Hex(line.claimant), ":");
+  return absl::StrCat(line.lsn.value(), " ", r.page.value(), " ", writer, absl::Hex(r.offset), "-",
                       absl::Hex(r.length), ".", absl::Hex(r.sequence), ".",
                       absl::Hex(r.checksum, absl::kZeroPad16));
 }
@@ -41,9 +43,12 @@ absl::StatusOr<AckLine> ParseAckLine(std::string_view line) {
   uint64_t lsn = 0;
   uint32_t page = 0;
   WorkloadRecord& r = out.record;
-  const bool ok = TakeNumber(rest, 10, ' ', lsn) && TakeNumber(rest, 10, ' ', page) &&
-                  TakeNumber(rest, 16, '-', r.offset) && TakeNumber(rest, 16, '.', r.length) &&
-                  TakeNumber(rest, 16, '.', r.sequence) && TakeNumber(rest, 16, 0, r.checksum);
+  const bool legacy = line.find(':') == std::string_view::npos;
+  const bool ok =
+      TakeNumber(rest, 10, ' ', lsn) && TakeNumber(rest, 10, ' ', page) &&
+      (legacy || (TakeNumber(rest, 16, ':', out.run) && TakeNumber(rest, 16, ':', out.claimant))) &&
+      TakeNumber(rest, 16, '-', r.offset) && TakeNumber(rest, 16, '.', r.length) &&
+      TakeNumber(rest, 16, '.', r.sequence) && TakeNumber(rest, 16, 0, r.checksum);
   if (!ok || lsn == 0 || r.length < kMinRecordBytes || r.length > kMaxRecordBytes ||
       r.offset >= kMaxRecordBytes) {
     return absl::InvalidArgumentError(absl::StrCat("not an ack log line (LSN PAGE CHECKSUM): '",
@@ -71,7 +76,7 @@ absl::Status CutTornLine(int fd, const std::string& file) {
     torn.remove_prefix(newline + 1);
   }
   if (torn.size() == kLongestLine ||
-      torn.find_first_not_of("0123456789abcdef .-") != std::string_view::npos) {
+      torn.find_first_not_of("0123456789abcdef .-:") != std::string_view::npos) {
     return absl::InvalidArgumentError(absl::StrCat(file, " is no ack log: its last line is none"));
   }
   const off_t whole = end - static_cast<off_t>(torn.size());

@@ -1,9 +1,9 @@
 // The ack log: one line per acknowledged MTR, written after the acknowledgement.
 //
-//   LSN PAGE CHECKSUM        118204 17 1f4-64.651fa30c.9c0de57a11c0ffee
+//   LSN PAGE RUN:CLAIMANT:OFFSET-LENGTH.SEQUENCE.XXH3
 //
-// PAGE is the MTR's first page. CHECKSUM says which bytes the MTR's first record wrote there:
-// OFFSET-LENGTH.SEQUENCE.XXH3, in hex.
+// PAGE is the MTR's first page. The third column, in hex, says who committed the MTR and which bytes
+// its first record wrote there. Releases that kept no run table wrote no "RUN:CLAIMANT:".
 #pragma once
 
 #include <cstdio>
@@ -20,6 +20,8 @@ namespace hexad::workload {
 struct AckLine {
   Lsn lsn;
   WorkloadRecord record;  // position 0; count is not in the line, and 1 here
+  uint64_t run = 0;       // Run::id; 0 in a legacy line
+  uint64_t claimant = 0;  // the random part of the commit's EpochId; 0 in a legacy line
   friend bool operator==(const AckLine&, const AckLine&) = default;
 };
 

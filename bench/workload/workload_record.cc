@@ -8,7 +8,8 @@
 namespace hexad::workload {
 namespace {
 
-constexpr uint32_t kMagic = 0x52575848;  // "HXWR"
+constexpr uint32_t kMagic = 0x32575848;        // "HXW2"
+constexpr uint32_t kLegacyMagic = 0x52575848;  // "HXWR"
 constexpr size_t kChecksumAt = 24;
 constexpr size_t kHeaderBytes = kChecksumAt + sizeof(uint64_t);
 static_assert(kHeaderBytes == kMinRecordBytes);
@@ -24,7 +25,7 @@ void EncodeRecord(WorkloadRecord& record, std::string& out) {
   INVARIANT(record.count >= 1 && record.count <= kMaxRecordsPerMtr);
   INVARIANT(record.position < record.count && record.offset < kMaxRecordBytes);
   out.clear();
-  AppendLe(out, kMagic);
+  AppendLe(out, record.legacy ? kLegacyMagic : kMagic);
   AppendLe(out, record.page.value());
   AppendLe(out, record.sequence);
   AppendLe(out, static_cast<uint16_t>(record.offset));
@@ -42,8 +43,10 @@ void EncodeRecord(WorkloadRecord& record, std::string& out) {
 std::optional<WorkloadRecord> DecodeRecordAt(PageNo page, std::string_view bytes, uint32_t offset) {
   if (offset >= bytes.size()) return std::nullopt;
   ByteReader reader(bytes.substr(offset));
-  if (reader.Int<uint32_t>() != kMagic) return std::nullopt;
+  const auto magic = reader.Int<uint32_t>();
+  if (magic != kMagic && magic != kLegacyMagic) return std::nullopt;
   WorkloadRecord record;
+  record.legacy = magic == kLegacyMagic;
   record.page = PageNo(reader.Int<uint32_t>());
   record.sequence = reader.Int<uint64_t>();
   record.offset = reader.Int<uint16_t>();
@@ -62,11 +65,11 @@ std::optional<WorkloadRecord> DecodeRecordAt(PageNo page, std::string_view bytes
 
 std::vector<WorkloadRecord> FindRecords(PageNo page, std::string_view bytes) {
   std::vector<WorkloadRecord> records;
-  uint32_t offset = 0;
-  while (offset + kMinRecordBytes <= bytes.size()) {
-    const auto record = DecodeRecordAt(page, bytes, offset);
+  constexpr std::string_view kMagicPrefix = "HXW";
+  for (size_t offset = bytes.find(kMagicPrefix); offset != std::string_view::npos;) {
+    const auto record = DecodeRecordAt(page, bytes, static_cast<uint32_t>(offset));
     if (record.has_value()) records.push_back(*record);
-    offset += record.has_value() ? record->length : 1;
+    offset = bytes.find(kMagicPrefix, offset + (record.has_value() ? record->length : 1));
   }
   return records;
 }

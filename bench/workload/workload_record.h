@@ -3,7 +3,7 @@
 // One record is one byte range of a page:
 //
 //   offset  bytes  field
-//        0      4  magic "HXWR"
+//        0      4  magic "HXW2"  "HXWR" from releases that kept no run table
 //        4      4  page          where it was written: what is found elsewhere is no record
 //        8      8  sequence      of its MTR; rises from MTR to MTR and from run to run
 //       16      2  offset        in the page
@@ -14,10 +14,7 @@
 //       32    ...  filler, made from sequence and position
 //
 // The records of one MTR lie at one offset of `count` neighbouring pages, each carries the MTR's
-// sequence. So three things can be read off the pages alone, at any read point:
-//   present    where an MTR wrote, its record stands, or a valid one with a higher sequence over it
-//   whole      where one record of an MTR stands, its neighbours carry it or a higher one
-//   undamaged  checksum and place agree
+// sequence. ack_proof.h says what can be proven from them.
 #pragma once
 
 #include <cstdint>
@@ -38,6 +35,7 @@ struct WorkloadRecord {
   uint32_t position = 0;
   uint32_t count = 1;
   uint64_t checksum = 0;  // set by Encode and Decode
+  bool legacy = false;    // its magic is "HXWR"
 
   friend bool operator==(const WorkloadRecord&, const WorkloadRecord&) = default;
 };

@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/workload/ack_log.h"
+#include "bench/workload/run_start.h"
 #include "bench/workload/tally.h"
 #include "bench/workload/workload_record.h"
 
@@ -19,8 +20,6 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr size_t kWarmThreads = 8;
-
 class WriteRun {
  public:
   WriteRun(compute::Volume& volume, const WriteOptions& options, uint32_t write_quorum)
@@ -28,11 +27,6 @@ class WriteRun {
         options_(options),
         write_quorum_(write_quorum),
         count_at_(options.count_at == 0 ? write_quorum : options.count_at),
-        groups_(options.pages / options.records_per_mtr),
-        slots_(volume.page_size() / options.record_bytes),
-        base_(static_cast<uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(
-                                        std::chrono::system_clock::now().time_since_epoch())
-                                        .count())),
         tally_(std::make_shared<Tally>(Tally::Rules{
             .depth = options.depth,
             .count_at = counts_acks() ? count_at_ : 0,
@@ -49,10 +43,10 @@ class WriteRun {
     }
     if (options_.rate > 0) schedule_.emplace(options_.rate, options_.duration, options_.count);
     if (absl::Status heard = ListenToAcks(); !heard.ok()) return heard;
-    Warm();
+    const bool started = Start();
     const compute::VolumeStatistics before = volume_.Statistics();
     start_ = last_progress_ = steady_clock::now();
-    while (WaitForPlannedTime(next_) && WaitForRoom(next_)) {
+    while (started && WaitForPlannedTime(next_) && WaitForRoom(next_)) {
       if (!Submit()) break;
     }
     stopped_ = Since(start_);
@@ -76,19 +70,16 @@ class WriteRun {
                  : absl::InvalidArgumentError("count at: this volume does not tell its acks");
   }
 
-  // Reads the working set into the cache: a record names its page's last LSN.
-  void Warm() {
-    std::atomic<uint32_t> next{0};
-    std::vector<std::thread> threads;
-    for (size_t i = 0; i < kWarmThreads; ++i) {
-      threads.emplace_back([&] {
-        for (uint32_t page = next++; page < options_.pages && !options_.interrupted();
-             page = next++) {
-          if (!volume_.ReadNewest(PageNo(page)).ok()) return;  // not there yet, or Commit will say
-        }
-      });
+  // False if the run is over.
+  bool Start() {
+    const auto started = StartRun(volume_, options_);
+    if (!started.ok()) {
+      if (!options_.interrupted()) tally_->Refused(started.status(), /*had_place=*/false);
+      return false;
     }
-    for (std::thread& thread : threads) thread.join();
+    run_ = started->run;
+    last_lsn_ = started->table_lsn;
+    return true;
   }
 
   bool IsOver(uint64_t n) const {
@@ -131,20 +122,27 @@ class WriteRun {
   absl::StatusOr<compute::Mtr> NextMtr(AckLine& line) {
     const uint64_t n = next_;
     compute::Mtr mtr = volume_.BeginMtr();
-    WorkloadRecord record;
-    record.sequence = base_ + n;
-    record.length = options_.record_bytes;
-    record.count = options_.records_per_mtr;
-    record.offset = static_cast<uint32_t>(n / groups_ % slots_) * options_.record_bytes;
-    const auto first = static_cast<uint32_t>(n % groups_) * options_.records_per_mtr;
-    for (record.position = 0; record.position < record.count; ++record.position) {
-      record.page = PageNo(first + record.position);
+    for (uint32_t position = 0; position < run_.records_per_mtr; ++position) {
+      WorkloadRecord record = run_.RecordOf(n, position);
       EncodeRecord(record, bytes_);
       const absl::Status status = mtr.Write(record.page, record.offset, bytes_);
       if (!status.ok()) return status;
       if (record.position == 0) line.record = record;
     }
     return mtr;
+  }
+
+  // Each MTR must directly follow the previous one. Otherwise a writer that reopened the volume and
+  // lost commits would continue, and overwrite the evidence.
+  absl::StatusOr<Lsn> CommitLogged(compute::Mtr mtr, AckLine& line) {
+    absl::StatusOr<Lsn> lsn = volume_.CommitAfter(last_lsn_, std::move(mtr));
+    if (!lsn.ok()) return lsn;
+    const bool same_epoch = next_ > 0 && lsn->value() == last_lsn_.value() + run_.records_per_mtr;
+    if (!same_epoch) claimant_ = volume_.Status().epoch.claimant;
+    last_lsn_ = *lsn;
+    line.run = run_.id;
+    line.claimant = claimant_;
+    return lsn;
   }
 
   // One MTR. False if it was refused for good.
@@ -161,7 +159,8 @@ class WriteRun {
       start = PlannedTime(*schedule_, next_);
       start_lag_us_.Add(static_cast<uint64_t>(Since(start).micros()));
     }
-    const absl::StatusOr<Lsn> lsn = volume_.Commit(*std::move(mtr));
+    const absl::StatusOr<Lsn> lsn =
+        ack_log_ == nullptr ? volume_.Commit(*std::move(mtr)) : CommitLogged(*std::move(mtr), line);
     if (!lsn.ok()) {
       tally_->Refused(lsn.status(), /*had_place=*/true);
       return false;
@@ -261,11 +260,11 @@ class WriteRun {
   const WriteOptions& options_;
   const uint32_t write_quorum_;
   const uint32_t count_at_;
-  const uint64_t groups_;  // of neighbouring pages that one MTR writes
-  const uint64_t slots_;   // records that fit a page
-  const uint64_t base_;    // the first sequence: above those of every earlier run
   const std::shared_ptr<Tally> tally_;
   std::unique_ptr<AckLogWriter> ack_log_;
+  workload::Run run_;
+  Lsn last_lsn_;                   // of the newest commit, with an ack log
+  uint64_t claimant_ = 0;          // of its epoch
   std::atomic<uint64_t> next_{0};  // the next MTR's number; the driver may look at it any time
   std::string bytes_;              // of whoever submits: the driver, or a completion that hands on
   steady_clock::time_point start_;

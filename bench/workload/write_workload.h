@@ -3,7 +3,7 @@
 // MTR number n of a run writes records_per_mtr records, one to each of as many neighbouring pages,
 // at the same offset; the next MTR goes to the next group of pages, and once all have been written,
 // to the next offset. A place is written again only by a later MTR, so that what was acknowledged
-// can be proved from the pages (workload_record.h, ack_check.h).
+// can be proved from the pages (run_table.h, ack_check.h).
 //
 // A closed loop starts an MTR whenever a place in flight is free. An open loop (`rate`) starts each
 // at its planned time, or as soon after it as a place is free, and its latency counts from the plan.
@@ -41,7 +41,7 @@ struct WriteOptions {
   uint32_t depth = 64;          // MTRs in flight
   uint32_t record_bytes = 100;  // bytes that each record writes, 32 or more
   uint32_t records_per_mtr = 1;
-  uint32_t pages = 4096;  // the working set, from page 0
+  uint32_t pages = 4096;  // the working set, from page 0; includes the run table
   Duration duration = Duration::Seconds(10);
   uint64_t count = 0;  // MTRs; 0: until `duration` is over
   uint64_t rate = 0;   // MTRs that are planned each second; 0: a closed loop
@@ -80,7 +80,7 @@ struct WriteResult {
 };
 
 // INVALID_ARGUMENT if the options make no sense for this volume; else what was measured, however
-// the run ended. Blocks. One run at a time per volume.
+// the run ended. Blocks. One run at a time per volume; with an ack log, no other commits either.
 absl::StatusOr<WriteResult> RunWriteWorkload(compute::Volume& volume, const WriteOptions& options);
 
 // The object that `hexad bench write --json` prints, on one line.

@@ -51,12 +51,17 @@ absl::StatusOr<workload::AckCheck> LoadAcks(const std::string& file) {
 }
 
 // Nobody looks for what a backtrack undid. The rest is durable, also if its writer ended before it
-// could tell the segments.
+// could tell the segments. A tail that recovery lost is not on the history, so it is no read point.
 void SettleAcks(PinnedVolume& pinned, workload::AckCheck& acks) {
-  if (const auto history = pinned.volume->Status().history) {
-    acks.SetAside([&history](Lsn lsn) { return IsUndone(*history, lsn); });
+  const compute::VolumeStatus status = pinned.volume->Status();
+  Lsn highest = acks.HighestAcked();
+  if (status.history) {
+    acks.SetAside([&status](const workload::AckLine& line) {
+      return IsUndone(*status.history, line.lsn, line.claimant, status.manifest.retained_from);
+    });
+    highest = status.history->path.NewestAtOrBelow(acks.HighestAcked());
   }
-  pinned.read_point.lsn = std::max(pinned.read_point.lsn, acks.HighestAcked());
+  pinned.read_point.lsn = std::max(pinned.read_point.lsn, highest);
 }
 
 // A manifest only says where to ask first.
@@ -84,6 +89,19 @@ launcher::ScrubPicture ScrubOf(const launcher::ClusterPicture& cluster) {
     first = false;
   }
   return all;
+}
+
+absl::Status Unproven(const Verification& verification) {
+  return launcher::Failed(
+      absl::StatusCode::kFailedPrecondition,
+      {absl::StrCat("volume ", verification.volume, ": cannot prove ",
+                    Count(verification.acks->unproven, "acknowledged MTR")),
+       "they were overwritten, and the volume does not record whether they were present until "
+       "then: "
+       "an older release wrote the log, or another program wrote to these pages",
+       absl::StrCat("write a new log and verify that: ",
+                    launcher::Command({"bench", "write", "--volume", verification.volume,
+                                       "--ack-log", "FILE"}))});
 }
 
 }  // namespace
@@ -139,19 +157,20 @@ absl::Status VerdictOf(const Verification& verification) {
     what = absl::StrCat(Count(verification.comparison.different_pages, "page"),
                         " could not be shown to be equal on all segments");
   }
-  if (verification.acks && !verification.acks->ok()) {
+  if (verification.acks && verification.acks->lost_data()) {
     absl::StrAppend(&what, what.empty() ? "" : "; ",
                     Count(verification.acks->missing, "acknowledged MTR"), " missing, ",
                     verification.acks->partial_mtrs, " partly there");
   }
+  if (what.empty() && verification.acks && !verification.acks->ok()) return Unproven(verification);
   const std::set<std::string>& left_out = verification.comparison.left_out;
   if (what.empty() && left_out.empty()) return absl::OkStatus();
   if (what.empty()) {
-    return launcher::Failed(absl::StatusCode::kUnavailable,
-                            {absl::StrCat("volume ", verification.volume, ": ",
-                                          absl::StrJoin(left_out, ", "), " could not be compared"),
-                             "it let one read after another time out; the other segments are equal",
-                             launcher::Command({"doctor"})});
+    return launcher::Failed(
+        absl::StatusCode::kUnavailable,
+        {absl::StrCat("volume ", verification.volume, ": ", absl::StrJoin(left_out, ", "),
+                      " could not be compared"),
+         "its reads keep timing out; the other segments are equal", launcher::Command({"doctor"})});
   }
   if (!left_out.empty()) why.push_back(absl::StrJoin(left_out, ", ") + " does not answer");
   std::string first_lines;
@@ -184,18 +203,19 @@ void PrintVerification(const Verification& verification, std::ostream& out) {
         << Thousands(acks.present) << " of " << Thousands(acks.acked)
         << " acknowledged MTRs present, "
         << (acks.undone == 0 ? "" : Thousands(acks.undone) + " undone by a backtrack, ")
-        << acks.missing << " missing, " << acks.partial_mtrs << " partly there";
+        << (acks.unproven == 0 ? "" : Thousands(acks.unproven) + " unproven, ")
+        << Thousands(acks.missing) << " missing, " << acks.partial_mtrs << " partly there";
   }
   out << "   (" << Seconds(verification.seconds) << ")\n";
   if (!comparison.in_repair.empty()) {
-    out << "not compared where a repair fills or replaces them: "
+    out << "not compared, because a repair is rebuilding or replacing them: "
         << absl::StrJoin(comparison.in_repair, ", ") << "\n";
   }
   const launcher::ScrubPicture& scrub = verification.scrub;
   out << "scrub since the nodes started: " << Count(scrub.rounds, "round") << ", "
       << Thousands(scrub.pages) << " pages checked, " << scrub.damaged << " damaged, "
       << scrub.different << " different, " << scrub.repaired << " repaired, " << scrub.unrepaired
-      << " not yet\n";
+      << " not yet repaired\n";
 }
 
 nlohmann::ordered_json VerificationJson(const Verification& verification) {
@@ -229,6 +249,7 @@ nlohmann::ordered_json VerificationJson(const Verification& verification) {
     json["present"] = acks.present;
     json["undone"] = acks.undone;
     json["missing"] = acks.missing;
+    json["unproven"] = acks.unproven;
     json["partial_mtrs"] = acks.partial_mtrs;
   }
   return json;

@@ -92,7 +92,9 @@ workload::AckVerdict CheckAcks(compute::Volume& volume, const std::string& ack_l
   const absl::Status loaded = acks.LoadAckLog(ack_log);
   EXPECT_TRUE(loaded.ok()) << loaded;
   const auto view = volume.PinReadPoint();
-  for (const PageNo page : acks.PagesNeeded()) {
+  const std::vector<PageNo> needed = acks.PagesNeeded();
+  for (uint32_t number = 0; !needed.empty() && number <= needed.back().value(); ++number) {
+    const PageNo page(number);
     const auto read = volume.ReadPage(page, view->read_point());
     EXPECT_TRUE(read.ok()) << "page " << page.value() << ": " << read.status();
     if (read.ok()) acks.Show(page, read->page);
@@ -102,8 +104,8 @@ workload::AckVerdict CheckAcks(compute::Volume& volume, const std::string& ack_l
 
 std::string Complaint(const workload::AckVerdict& verdict) {
   std::string text = std::to_string(verdict.missing) + " of " + std::to_string(verdict.acked) +
-                     " acknowledged MTRs missing, " + std::to_string(verdict.partial_mtrs) +
-                     " partly there";
+                     " acknowledged MTRs missing, " + std::to_string(verdict.unproven) +
+                     " unproven, " + std::to_string(verdict.partial_mtrs) + " partly there";
   for (const std::string& example : verdict.examples) text += "\n  " + example;
   return text;
 }

@@ -44,7 +44,7 @@ foreach(pair
         place_text:hexad_compute_engine undone:hexad_cli sql_rows:hexad_cli
         console_commands:hexad_cli console_events:hexad_cli console_server:hexad_cli console_faults:hexad_cli
         cli_text:hexad_cli repair_text:hexad_cli launcher:hexad_launcher recovery_plan:hexad_recovery engines:hexad_engines fault_journal:hexad_launcher fault_marks:hexad_cli run_page:hexad_cli paste:hexad_launcher relay:hexad_faults workload:hexad_workload
-        write_loop:hexad_workload sweep_report:hexad_cli help:hexad_cli)
+        ack_proof:hexad_workload write_loop:hexad_workload sweep_report:hexad_cli help:hexad_cli)
   string(REPLACE ":" ";" pair ${pair})
   list(GET pair 0 test)
   list(GET pair 1 library)

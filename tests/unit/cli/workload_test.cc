@@ -20,7 +20,7 @@ namespace {
 
 constexpr uint32_t kPageSize = 4096;
 
-// A volume of pages, and the MTRs that were written to it.
+// A volume of pages, and the MTRs that a release without run tables wrote to it.
 class Pages {
  public:
   explicit Pages(uint32_t count) : pages(count, std::string(kPageSize, '\0')) {}
@@ -35,6 +35,7 @@ class Pages {
     record.offset = offset;
     record.length = length;
     record.count = count;
+    record.legacy = true;
     for (record.position = 0; record.position < count; ++record.position) {
       record.page = PageNo(first + record.position);
       std::string bytes;
@@ -84,14 +85,17 @@ RC_GTEST_PROP(AckLineTest, IsReadBackAsItWasWritten, ()) {
   line.record.offset = *rc::gen::inRange<uint32_t>(0, kMaxRecordBytes);
   line.record.length = *rc::gen::inRange<uint32_t>(kMinRecordBytes, kMaxRecordBytes + 1);
   line.record.checksum = *rc::gen::arbitrary<uint64_t>();
+  line.run = *rc::gen::arbitrary<uint64_t>();
+  if (line.run != 0) line.claimant = *rc::gen::arbitrary<uint64_t>();
   const auto parsed = ParseAckLine(FormatAckLine(line));
   RC_ASSERT(parsed.ok());
   RC_ASSERT(*parsed == line);
 }
 
 TEST(AckLineTest, RefusesWhatIsNone) {
-  for (const char* text : {"", "1", "1 2", "1 2 3", "1 2 3-64.5", "x 2 3-64.5.6", "1 2 3-64.5.6 ",
-                           "0 2 3-64.5.6", "1 2 3-5.5.6", "1 -2 3-64.5.6", "1 2 ffffff-64.5.6"}) {
+  for (const char* text :
+       {"", "1", "1 2", "1 2 3", "1 2 3-64.5", "x 2 3-64.5.6", "1 2 3-64.5.6 ", "0 2 3-64.5.6",
+        "1 2 3-5.5.6", "1 -2 3-64.5.6", "1 2 ffffff-64.5.6", "1 2 a:3-64.5.6", "1 2 a::3-64.5.6"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(ParseAckLine(text).status())) << "'" << text << "'";
   }
   EXPECT_TRUE(ParseAckLine("1 2 3-64.5.6").ok());
@@ -126,11 +130,26 @@ TEST(AckCheckTest, AnOlderRecordInThePlaceOfAnAcknowledgedOneProvesNothing) {
   EXPECT_EQ(pages.Check({later}).missing, 1u);
 }
 
-TEST(AckCheckTest, ALaterRecordOverItProvesThatItWasThere) {
+TEST(AckCheckTest, ALaterRecordOverItLeavesItUnproven) {
   Pages pages(4);
   const AckLine first = pages.WriteMtr(1, 0, 128, 64, 1, 1);
   pages.WriteMtr(2, 0, 100, 200, 1, 1);  // of another layout, not acknowledged
-  EXPECT_TRUE(pages.Check({first}).ok());
+  const AckVerdict verdict = pages.Check({first});
+  EXPECT_EQ(verdict.unproven, 1u);
+  EXPECT_FALSE(verdict.ok());
+  EXPECT_FALSE(verdict.lost_data());
+}
+
+TEST(AckCheckTest, AnIntactMtrProvesEarlierOnesOfItsRunAndEpoch) {
+  Pages pages(1);
+  std::vector<AckLine> acks = {pages.WriteMtr(1, 0, 0, 64, 1, 1),
+                               pages.WriteMtr(2, 0, 0, 64, 1, 1)};
+  EXPECT_EQ(pages.Check(acks).present, 2u);
+  pages.lsn += 1'000;  // another epoch
+  acks.push_back(pages.WriteMtr(3, 0, 0, 64, 1, 1));
+  EXPECT_EQ(pages.Check(acks).unproven, 2u);
+  acks.push_back(pages.WriteMtr(500, 0, 0, 64, 1, 1));  // another run
+  EXPECT_EQ(pages.Check(acks).unproven, 3u);
 }
 
 TEST(AckCheckTest, AnMtrThatIsThereInPartIsReported) {
@@ -141,8 +160,8 @@ TEST(AckCheckTest, AnMtrThatIsThereInPartIsReported) {
   EXPECT_EQ(pages.Check({}).partial_mtrs, 2u) << "seen from each of its two records";
 }
 
-// Any history in which every MTR landed whole passes; taking one acknowledged MTR that nothing
-// covers back out never does.
+// Any history in which every MTR landed shows no loss; taking one acknowledged MTR that nothing
+// covers back out never passes.
 RC_GTEST_PROP(AckCheckTest, AcceptsEveryWholeHistoryAndNoneWithALoss, ()) {
   constexpr uint32_t kPages = 6;
   constexpr uint32_t kSlots = 4;
@@ -158,7 +177,7 @@ RC_GTEST_PROP(AckCheckTest, AcceptsEveryWholeHistoryAndNoneWithALoss, ()) {
         pages.WriteMtr(static_cast<uint64_t>(i) + 10, first, slot * kLength, kLength, count, count);
     if (*rc::gen::arbitrary<bool>()) acks.push_back(line);
   }
-  RC_ASSERT(pages.Check(acks).ok());
+  RC_ASSERT(!pages.Check(acks).lost_data());
   if (acks.empty()) return;
   // The last acknowledged one goes, and with it whatever came after it at its place.
   const WorkloadRecord& lost = acks.back().record;
@@ -226,6 +245,18 @@ TEST_F(AckLogFile, ATornLastLineIsLeftOut) {
   EXPECT_EQ(acks.HighestAcked(), Lsn(7));
 }
 
+TEST_F(AckLogFile, ALineWithARunMayBeTornAtAnyByte) {
+  const std::string line = "7 1 ab:cd:0-40.1.00000000000000aa";
+  for (size_t length = 0; length < line.size(); ++length) {
+    std::ofstream(file) << line << "\n" << line.substr(0, length);
+    AckCheck acks;
+    ASSERT_TRUE(acks.LoadAckLog(file).ok()) << length;
+    EXPECT_EQ(acks.Finish().acked, 1u) << length;
+    ASSERT_TRUE(AckLogWriter::Open(file).ok()) << length;
+    EXPECT_EQ(Content(), line + "\n");
+  }
+}
+
 TEST_F(AckLogFile, AFolderCannotBeRead) {
   EXPECT_TRUE(absl::IsNotFound(AckCheck().LoadAckLog(testing::TempDir())));
 }
@@ -234,7 +265,7 @@ TEST_F(AckLogFile, WhatABacktrackTookAwayIsAskedForNoMore) {
   std::ofstream(file) << "7 1 0-40.1.00000000000000aa\n8 2 0-40.2.00000000000000ab\n";
   AckCheck acks;
   ASSERT_TRUE(acks.LoadAckLog(file).ok());
-  acks.SetAside([](Lsn lsn) { return lsn == Lsn(8); });
+  acks.SetAside([](const AckLine& line) { return line.lsn == Lsn(8); });
   EXPECT_THAT(acks.PagesNeeded(), testing::ElementsAre(PageNo(1)));
   const AckVerdict verdict = acks.Finish();
   EXPECT_EQ(verdict.acked, 2u);
