@@ -196,6 +196,10 @@ class Tour {
     if (!verification.ok()) return verification.status();
     if (absl::Status verdict = VerdictOf(*verification); !verdict.ok()) return verdict;
     const workload::AckVerdict& acks = *verification->acks;
+    if (acks.undone > 0) {
+      return absl::DataLossError(absl::StrCat("a backtrack that the demo did not request undid ",
+                                              Count(acks.undone, "acknowledged MTR")));
+    }
     options_.tell("verified", absl::StrCat(Thousands(acks.present), " of ", Thousands(acks.acked),
                                            " acknowledged MTRs present, ", acks.missing,
                                            " missing, ", acks.partial_mtrs, " partly there"));

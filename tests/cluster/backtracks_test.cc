@@ -60,6 +60,7 @@ class BacktracksTest : public EngineTest {
     const std::chrono::duration<double, std::milli> took = Clock::now() - began;
     EXPECT_TRUE(back.ok()) << back.status();
     if (!back.ok()) return {};
+    EXPECT_EQ(back->forked_at.lsn, *kept);
     EXPECT_EQ(back->newest_left, *undone);
     return {took.count(), 1000.0 * static_cast<double>(std::clock() - used) / CLOCKS_PER_SEC};
   }

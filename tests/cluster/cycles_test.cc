@@ -89,6 +89,7 @@ class Cycles : public testing::Test {
   // Ends the load, proves what it was promised, and begins another with an ack log of its own.
   void Prove(bool last) {
     load_.reset();
+    ASSERT_EQ(RecoverBenchVolume(cluster_->launcher()), absl::OkStatus());
     acked_ += cluster_->ProveAcknowledged(AckLog());
     ASSERT_FALSE(HasFailure());
     fs::remove(AckLog());

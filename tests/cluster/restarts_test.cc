@@ -43,6 +43,11 @@ TEST_F(EngineTest, ManyRestartsLeaveAShortPath) {
     const auto volume = OpenTestVolume(*cluster_);
     ASSERT_NE(volume, nullptr) << "restart " << i;
     openings.push_back(MicrosSince(began));
+    if (i > 0) {  // before a later commit overwrites it
+      const auto previous = volume->ReadNewest(PageNo(static_cast<uint32_t>(i - 1) % 8));
+      ASSERT_TRUE(previous.ok()) << previous.status();
+      ASSERT_STREQ(previous->page.c_str(), std::to_string(i - 1).c_str());
+    }
     ASSERT_TRUE(Put(*volume, static_cast<uint32_t>(i) % 8, std::to_string(i)).ok()) << i;
     longest = std::max(longest, Steps(*volume));
   }

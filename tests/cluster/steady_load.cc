@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "absl/strings/match.h"
+#include "cli/bench/bench_volume.h"
 #include "launcher/machine/wait.h"
 
 namespace hexad::cluster_test {
@@ -140,6 +141,10 @@ std::vector<LoadSample> SteadyLoad::TakeSamples() {
 std::vector<WriterEnd> SteadyLoad::TakeEnds() {
   const std::lock_guard lock(mutex_);
   return std::exchange(ends_, {});
+}
+
+absl::Status RecoverBenchVolume(launcher::Launcher& launcher) {
+  return cli::BenchVolume::Open(launcher, "bench", /*force=*/false).status();
 }
 
 }  // namespace hexad::cluster_test

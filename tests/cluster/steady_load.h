@@ -81,4 +81,8 @@ class SteadyLoad {
   std::thread thread_;
 };
 
+// Runs volume recovery on volume bench. Call it between the end of a load and its proof: only
+// recovery decides which of a killed writer's last commits survive.
+absl::Status RecoverBenchVolume(launcher::Launcher& launcher);
+
 }  // namespace hexad::cluster_test

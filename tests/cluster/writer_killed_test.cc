@@ -41,15 +41,17 @@ TEST(WriterKilled, NothingAcknowledgedIsMissing) {
   ScratchCluster cluster;
   const int cycles = Cycles();
   ASSERT_GT(cycles, 0) << "HEXAD_CYCLES";
+  // One log for all cycles: each proof also covers what the recovery before it kept.
+  const std::string acks = cluster.folder().Write("acks", "");
   for (int cycle = 0; cycle < cycles; ++cycle) {
     SCOPED_TRACE("cycle " + std::to_string(cycle));
-    const std::string acks = cluster.folder().root() + "/acks-" + std::to_string(cycle);
+    const uintmax_t logged = fs::file_size(acks);
     const BackgroundHexad writer({"bench", "write", "--dir", cluster.folder().cluster(),
                                   "--seconds", "60", "--ack-log", acks},
                                  cluster.folder().root() + "/writer.log");
     // Another moment each time.
     const absl::Status flying =
-        AwaitAcks(writer, acks, 60'000 + 30'000 * static_cast<uintmax_t>(cycle % 7));
+        AwaitAcks(writer, acks, logged + 100'000 + 50'000 * static_cast<uintmax_t>(cycle % 7));
     ASSERT_TRUE(flying.ok()) << flying;
     writer.Signal(SIGKILL);
     const absl::Status gone =

@@ -28,7 +28,7 @@ using testing::HasSubstr;
 using testing::StartsWith;
 
 constexpr uint64_t kManyMtrs = 3000;
-constexpr uintmax_t kManyAckBytes = 200'000;  // about 4,000 lines of an ack log
+constexpr uintmax_t kManyAckBytes = 320'000;  // about 4,000 lines of an ack log
 
 void WaitFor(const std::string& what, const std::function<bool()>& done) {
   const absl::Status waited = launcher::WaitUntil({what, launcher::Millis(30'000), ""},
@@ -97,7 +97,7 @@ TEST_F(Zombie, AWriterStoppedAtFullSpeedWakesUpFenced) {
   // Also what A was promised before the stop and told only after it.
   const nlohmann::json of_a = Verify("bench", Scratch("a.acks"));
   EXPECT_GE(of_a.at("acked"), kept.acked);
-  EXPECT_EQ(of_a.at("missing"), 0);
+  EXPECT_EQ(of_a.at("present"), of_a.at("acked"));
   const nlohmann::json of_b = Verify("bench", Scratch("b.acks"));
   EXPECT_EQ(of_b.at("present"), result.acked);
   EXPECT_EQ(of_b.at("segments"), 6);

@@ -298,12 +298,16 @@ absl::Status ChaosRun::Prove() {
   const auto began = std::chrono::steady_clock::now();
   load_began_s_ = Now();
   load_.reset();
+  if (absl::Status recovered = cluster_test::RecoverBenchVolume(*launcher_); !recovered.ok()) {
+    return recovered;
+  }
   const auto verification =
       cli::Verify(*launcher_, {.volume = kVolume, .ack_log = AckLog(*launcher_)},
                   {.progress = false, .interrupted = [] { return false; }});
   if (!verification.ok()) return verification.status();
-  const absl::Status verdict = cli::VerdictOf(*verification);
+  absl::Status verdict = cli::VerdictOf(*verification);
   const workload::AckVerdict& acks = *verification->acks;
+  if (acks.undone > 0) verdict.Update(absl::DataLossError("an unrequested backtrack undid MTRs"));
   history_.acked += acks.acked;
   proof.text = absl::StrCat(cli::Thousands(acks.present), " of ", cli::Thousands(acks.acked),
                             " acknowledged MTRs present, ", acks.partial_mtrs, " partly there; ",
