@@ -86,11 +86,10 @@ add_test(NAME cluster.chaos COMMAND hexad-chaos --seed 1 --minutes 1 --html chao
 set_tests_properties(cluster.chaos PROPERTIES TIMEOUT 300)
 hexad_runs_alone(cluster.chaos)
 
-# A loss of speed against the floor. Instrumented code is slow on purpose.
+# System calls, flushes and bytes per commit. Instrumented code makes calls of its own.
 if(NOT HEXAD_SANITIZE AND NOT HEXAD_COVERAGE)
-  add_test(NAME cluster.ratios COMMAND ${PROJECT_SOURCE_DIR}/bench/ratios --guard --programs ${hexad_bin})
-  set_tests_properties(cluster.ratios PROPERTIES TIMEOUT 900)
-  hexad_runs_alone(cluster.ratios)
+  add_test(NAME cluster.commit_cost_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/commit_cost_test.py $<TARGET_FILE:hexad>)
+  set_tests_properties(cluster.commit_cost_test PROPERTIES LABELS cluster TIMEOUT 300)
 endif()
 
 hexad_runs_in_pairs(left cluster.cli_test cluster.damaged_disk_test cluster.operations_test cluster.partial_start_test
