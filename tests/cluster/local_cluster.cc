@@ -19,22 +19,18 @@ namespace {
 
 constexpr Duration kConnectTimeout = Duration::Seconds(20 * HEXAD_SLOWNESS);
 
-// Ports that are free now. All are held until all are known, so that they differ.
-std::vector<int> FreePorts(int count) {
-  std::vector<int> sockets;
-  std::vector<int> ports;
-  for (int i = 0; i < count; ++i) {
-    sockets.push_back(socket(AF_INET, SOCK_STREAM, 0));
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t length = sizeof address;
-    INVARIANT(bind(sockets.back(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
-    INVARIANT(getsockname(sockets.back(), reinterpret_cast<sockaddr*>(&address), &length) == 0);
-    ports.push_back(ntohs(address.sin_port));
-  }
-  for (const int fd : sockets) close(fd);
-  return ports;
+// Binds the socket to a free port. The kernel gives that port to no other process, even while its
+// node is stopped. The node can bind it too, because this socket never listens.
+int ReservePort(int fd) {
+  const int on = 1;
+  INVARIANT(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t length = sizeof address;
+  INVARIANT(bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
+  INVARIANT(getsockname(fd, reinterpret_cast<sockaddr*>(&address), &length) == 0);
+  return ntohs(address.sin_port);
 }
 
 std::string NewFolder() {
@@ -56,13 +52,12 @@ void SetDeadline(grpc::ClientContext& context) {
 }  // namespace
 
 LocalCluster::LocalCluster(int nodes) : folder_(NewFolder()) {
-  const std::vector<int> ports = FreePorts(nodes);
   topology_.name = "test";
   for (int i = 0; i < nodes; ++i) {
-    const size_t at = static_cast<size_t>(i);
+    port_sockets_.push_back(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     topology_.nodes.push_back({NodeId("n" + std::to_string(i + 1)),
                                AzId(std::string(1, static_cast<char>('a' + i % 3))),
-                               "127.0.0.1:" + std::to_string(ports[at])});
+                               "127.0.0.1:" + std::to_string(ReservePort(port_sockets_.back()))});
   }
   hosts_.resize(static_cast<size_t>(nodes));
   for (int node = 1; node <= nodes; ++node) Start(node);
@@ -71,6 +66,7 @@ LocalCluster::LocalCluster(int nodes) : folder_(NewFolder()) {
 
 LocalCluster::~LocalCluster() {
   hosts_.clear();
+  for (const int fd : port_sockets_) close(fd);
   std::filesystem::remove_all(folder_);
 }
 

@@ -30,6 +30,7 @@ class LocalCluster {
   void Form();
 
   std::string folder_;
+  std::vector<int> port_sockets_;  // reserve the nodes' ports
   topology::Topology topology_;
   std::vector<std::unique_ptr<storage_node::NodeHost>> hosts_;  // null while stopped
 };
