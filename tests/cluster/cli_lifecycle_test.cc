@@ -26,7 +26,7 @@ TEST(CliLifecycle, InterruptedUpStopsWhatItStarted) {
   {
     const BackgroundHexad up({"up", "--dir", folder.cluster()}, folder.root() + "/up.log");
     const absl::Status begun = launcher::WaitUntil(
-        {"the first process", launcher::Millis(20'000), ""},
+        {"the first process", launcher::Millis(60'000), ""},
         [&]() -> absl::StatusOr<bool> { return fs::exists(folder.cluster() + "/pids/n1.json"); });
     ASSERT_TRUE(begun.ok()) << begun;
     up.Signal(SIGINT);

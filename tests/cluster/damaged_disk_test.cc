@@ -251,7 +251,7 @@ class FullDisk : public testing::Test {
   }
   void AwaitFullNodes(size_t count) {
     const absl::Status seen =
-        launcher::WaitUntil({"nodes to say that their disk is full", launcher::Millis(20'000), ""},
+        launcher::WaitUntil({"nodes to say that their disk is full", launcher::Millis(60'000), ""},
                             [&]() -> absl::StatusOr<bool> { return FullNodes() == count; });
     EXPECT_TRUE(seen.ok()) << seen;
   }

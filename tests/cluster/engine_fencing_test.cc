@@ -81,6 +81,11 @@ class ContenderTest : public EngineTest {
     ASSERT_EQ(promised.from.epoch, higher) << "node " << node;
   }
 
+  static ptrdiff_t CopiesOf(const Volume& volume, Lsn lsn) {
+    return std::ranges::count_if(volume.Status().pgs.at(0).members,
+                                 [lsn](const auto& member) { return member.scl >= lsn; });
+  }
+
   // A volume with "before" in page 0; node 6 is down, 1 and 2 have promised a contender that is
   // gone. Null if that failed.
   std::shared_ptr<Volume> WrittenThenHalfPromised() {
@@ -89,6 +94,7 @@ class ContenderTest : public EngineTest {
     patient.commit_timeout = Duration::Seconds(60);
     auto volume = OpenTestVolume(*cluster_, patient);
     if (volume == nullptr || !Put(*volume, 0, "before").ok()) return nullptr;
+    EXPECT_TRUE(Eventually([&] { return CopiesOf(*volume, volume->vdl()) == 6; }));
     nodes_.Stop(6);
     Promise(*volume, 1);
     Promise(*volume, 2);
@@ -132,7 +138,7 @@ TEST_F(ContenderTest, MayCostWhatWasNotDurableAndNothingElse) {
     const std::lock_guard lock(mutex);
     return told;
   };
-  std::this_thread::sleep_for(std::chrono::milliseconds(300));  // it is on three disks
+  ASSERT_TRUE(Eventually([&] { return CopiesOf(*volume, *doomed) == 3; }));
   for (const int node : {3, 4, 5}) nodes_.Stop(node);
   EXPECT_EQ(volume->Status().last_issued, *doomed);
   ASSERT_TRUE(Eventually([&] { return volume->Status().last_issued < *doomed; }))
@@ -168,7 +174,7 @@ TEST_F(EngineTest, AnOpeningEndsWhenItIsToldTo) {
   for (const int node : {1, 2, 3, 4}) nodes_.Stop(node);  // too few to open anything
   std::stop_source stop;
   OpenOptions options;
-  options.open_timeout = Duration::Seconds(60);
+  options.open_timeout = kPatience * 2;
   options.stop = stop.get_token();
   const auto host = std::make_shared<VolumeHost>(*nodes, *entry, options, (*nodes)->roster);
   const auto start = std::chrono::steady_clock::now();
@@ -179,7 +185,8 @@ TEST_F(EngineTest, AnOpeningEndsWhenItIsToldTo) {
   const absl::Status opened = host->Open();
   teller.join();
   EXPECT_TRUE(absl::IsUnavailable(opened)) << opened;
-  EXPECT_LT(std::chrono::steady_clock::now() - start, std::chrono::seconds(10));
+  EXPECT_LT(std::chrono::steady_clock::now() - start,
+            std::chrono::milliseconds(kPatience.millis()));
 }
 
 TEST_F(EngineTest, TimersStayFewHoweverManyCommits) {

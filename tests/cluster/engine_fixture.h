@@ -17,7 +17,7 @@ namespace hexad::compute {
 
 using hexad::in_process::LocalCluster;
 
-inline constexpr Duration kPatience = Duration::Seconds(20 * HEXAD_SLOWNESS);
+inline constexpr Duration kPatience = Duration::Seconds(60 * HEXAD_SLOWNESS);
 
 inline std::string Text(const PageSnapshot& page, size_t length) {
   return page.page.substr(0, length);

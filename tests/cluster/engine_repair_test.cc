@@ -1,6 +1,8 @@
 // A repairer and an open volume, against storage nodes in this process.
 #include <unistd.h>
 
+#include <algorithm>
+#include <atomic>
 #include <cstdio>
 #include <fstream>
 #include <optional>
@@ -11,6 +13,39 @@
 
 namespace hexad::compute {
 namespace {
+
+// Passes every wait to a function of the test, which may change its deadline.
+class InterceptingPort final : public BlockingPort {
+ public:
+  using Wait = std::function<bool(Event&, Instant)>;
+  explicit InterceptingPort(Wait wait) : wait_(std::move(wait)) {}
+  Instant Now() const override { return real_->Now(); }
+  std::shared_ptr<Event> NewEvent() override {
+    return std::make_shared<InterceptedEvent>(real_->NewEvent(), wait_);
+  }
+
+ private:
+  class InterceptedEvent final : public Event {
+   public:
+    InterceptedEvent(std::shared_ptr<Event> real, Wait wait)
+        : real_(std::move(real)), wait_(std::move(wait)) {}
+    void Set() override { real_->Set(); }
+    bool WaitUntil(Instant deadline) override { return wait_(*real_, deadline); }
+
+   private:
+    const std::shared_ptr<Event> real_;
+    const Wait wait_;
+  };
+
+  const std::shared_ptr<BlockingPort> real_ = NewThreadBlockingPort();
+  const Wait wait_;
+};
+
+bool WritesToAllSix(const quorum::PgDescription& pg) {
+  return pg.members.size() == 6 && std::ranges::all_of(pg.members, [](const auto& member) {
+           return member.up && member.begun && member.trusted;
+         });
+}
 
 class EngineRepairTest : public EngineTest {
  protected:
@@ -52,6 +87,8 @@ TEST_F(EngineRepairTest, WipedNodesBecomeWholeWhileAVolumeIsWritten) {
   for (const int node : {1, 2, 3, 4}) {
     Wipe(node);
     Repair(*volume);
+    ASSERT_TRUE(
+        Eventually([&] { return std::ranges::all_of(volume->Status().pgs, WritesToAllSix); }));
   }
   // Only disks that were filled are left, for names and pages.
   for (const int node : {5, 6}) nodes_.Stop(node);
@@ -69,15 +106,28 @@ TEST_F(EngineRepairTest, WipedNodesBecomeWholeWhileAVolumeIsWritten) {
 TEST_F(EngineRepairTest, TheThreadRepairsAndStopsAtOnce) {
   Create();
   const auto server = metrics::MetricsServer::Start("").value();
-  std::optional<RepairThread> thread;
+  const RepairMetrics metrics(*server);
+  // The thread sets this gauge after each turn, right before it pauses.
+  prometheus::Gauge& waits = server->Gauge("hexad_compute_repair_waits", "");
+  std::atomic<bool> repaired = false;
+  std::atomic<bool> paused = false;
+  std::atomic<bool> timed_out = false;
+  const auto nodes = std::make_shared<ClusterNodes>(*Nodes());
+  nodes->port = std::make_shared<InterceptingPort>([&](Event& event, Instant deadline) {
+    if (!repaired || waits.Value() < 0) return event.WaitUntil(deadline);
+    paused = true;
+    if (!event.WaitUntil(deadline + kPatience)) timed_out = true;
+    return !timed_out;
+  });
   Wipe(6);
-  thread.emplace(Nodes(), RepairOptions(), RepairMetrics(*server));
+  std::optional<RepairThread> thread(std::in_place, nodes, RepairOptions(), metrics);
   Repairer looker(std::make_shared<GrpcNodeCalls>(Nodes()));
   ASSERT_TRUE(Eventually([&] { return looker.Look().AllIsWell(); }));
-  std::this_thread::sleep_for(std::chrono::milliseconds(300));  // into its pause of 2 s
-  const auto start = std::chrono::steady_clock::now();
+  waits.Set(-1);
+  repaired = true;
+  ASSERT_TRUE(Eventually([&] { return paused.load(); }));
   thread.reset();
-  EXPECT_LT(std::chrono::steady_clock::now() - start, std::chrono::seconds(1));
+  EXPECT_FALSE(timed_out) << "the destructor did not interrupt the pause";
 }
 
 TEST_F(EngineRepairTest, AVolumeFindsANodeThatTheClusterFileListsLater) {

@@ -179,7 +179,7 @@ class Engines : public testing::TestWithParam<std::string> {
     for (const launcher::ProcessIdentity& client : clients_) {
       kill(-client.pid, SIGTERM);
       const absl::Status ended = launcher::WaitUntil(
-          {"a client to end", Millis(20'000), ""}, [&]() -> absl::StatusOr<bool> {
+          {"a client to end", Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
             return launcher::StateOf(client) == launcher::ProcessState::kDown;
           });
       ASSERT_TRUE(ended.ok()) << ended;

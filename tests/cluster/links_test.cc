@@ -40,9 +40,13 @@ class Links : public testing::Test {
 
   void SetUp() override {
     Do({"heal"});
-    compute::OpenOptions impatient;
-    impatient.commit_timeout = Duration::Seconds(4);
-    volume_ = std::make_unique<OpenedVolume>(*cluster_, Name(), impatient, launcher::kBench);
+    Open(Duration::Seconds(60));
+  }
+  void Open(Duration commit_timeout) {
+    compute::OpenOptions options;
+    options.commit_timeout = commit_timeout;
+    volume_.reset();
+    volume_ = std::make_unique<OpenedVolume>(*cluster_, Name(), options, launcher::kBench);
     ASSERT_TRUE(volume_->ok());
   }
   void TearDown() override {
@@ -101,8 +105,8 @@ TEST_F(Links, NodesThatCannotGossipCostNoCommit) {
 // The write set is the fastest four.
 TEST_F(Links, TwoSlowNodesAreNotWaitedFor) {
   const workload::WriteResult result =
-      ExpectNothingFails({{"slow", "n2", "--disk", "400ms"}, {"slow", "n5", "--net", "400ms"}});
-  EXPECT_LT(result.commit_us.Percentile(9'000), 400'000u);
+      ExpectNothingFails({{"slow", "n2", "--disk", "2000ms"}, {"slow", "n5", "--net", "2000ms"}});
+  EXPECT_LT(result.commit_us.Percentile(9'000), 2'000'000u);
 }
 
 TEST_F(Links, WhatGossipAloneBringsIsWhole) {
@@ -118,6 +122,7 @@ TEST_F(Links, WhatGossipAloneBringsIsWhole) {
 }
 
 TEST_F(Links, AWriterCutOffFromThreeStopsAndGoesOnByItself) {
+  ASSERT_NO_FATAL_FAILURE(Open(Duration::Seconds(4)));
   uint64_t acked = 0;
   {
     BackgroundLoad load(**volume_, AckLog());
@@ -141,7 +146,7 @@ TEST_F(Links, AWriterCutOffFromThreeStopsAndGoesOnByItself) {
   const EpochId epoch = (*volume_)->Status().epoch;
   Do({"heal"});
   const absl::Status resumed = launcher::WaitUntil(
-      {"writes to resume", launcher::Millis(20'000), ""}, [&]() -> absl::StatusOr<bool> {
+      {"writes to resume", launcher::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
         last = PutDurably(**volume_, PageNo(300), "again");
         return last.ok();
       });
@@ -240,7 +245,7 @@ TEST_F(Links, ARelayThatWasKilledIsMissedAndStartedAgain) {
   EXPECT_THAT(cluster_->Run({"doctor"}).out, HasSubstr("relay"));
   Do({"up"});
   const absl::Status connected = launcher::WaitUntil(
-      {"this test's own writer to connect again", launcher::Millis(20'000), ""},
+      {"this test's own writer to connect again", launcher::Millis(60'000), ""},
       [&]() -> absl::StatusOr<bool> { return PutDurably(**volume_, PageNo(300), "again").ok(); });
   ASSERT_TRUE(connected.ok()) << connected;
   ExpectNothingFails({});

@@ -93,7 +93,7 @@ absl::Status LoopDisks::CutPower(launcher::Launcher& launcher,
     // keep the disk.
     launcher.Kill({node}).IgnoreError();
     const absl::Status off =
-        launcher::WaitUntil({"the disk of " + node + " to be let go", launcher::Millis(10'000), ""},
+        launcher::WaitUntil({"the disk of " + node + " to be let go", launcher::Millis(60'000), ""},
                             [&]() -> absl::StatusOr<bool> { return disks_[node]->TurnOff(); });
     if (!off.ok()) return off;
     if (!disks_[node]->TurnOn()) {

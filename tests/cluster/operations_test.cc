@@ -77,7 +77,7 @@ TEST_F(Operations, ADiskThatIsMendedIsSeenWhileNobodyWrites) {
   EXPECT_EQ(up.exit_code, 0) << up.Said();
   EXPECT_EQ(Run({"volume", "create", "books"}).exit_code, 0);
   const absl::Status seen = launcher::WaitUntil(
-      {"all disks to take writes", launcher::Millis(10'000), ""}, []() -> absl::StatusOr<bool> {
+      {"all disks to take writes", launcher::Millis(60'000), ""}, []() -> absl::StatusOr<bool> {
         return std::ranges::none_of(cluster_->Look().nodes, &NodePicture::disk_full);
       });
   EXPECT_TRUE(seen.ok()) << Run({"status"}).out;

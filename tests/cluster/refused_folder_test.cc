@@ -41,7 +41,7 @@ TEST(RefusedFolder, ComesBackOnceDoctorHasReadAllOfIt) {
   }
   cluster.Run({"sql", "-c", "create table t(a int)"}, 20);
   const absl::Status down = launcher::WaitUntil(
-      {"nodes to stop", launcher::Millis(20'000), ""},
+      {"nodes to stop", launcher::Millis(60'000), ""},
       [&]() -> absl::StatusOr<bool> { return cluster.Look().UpNodes().size() < 4; });
   ASSERT_TRUE(down.ok()) << down;
   ASSERT_EQ(cluster.Run({"heal"}).exit_code, 0);

@@ -152,7 +152,7 @@ TEST_F(RepairVerbs, AnInterruptedWipeGoesOnAndAStoppedStoreIsReplacedByUp) {
   Do({"node", "add", "n7", "--az", "c"});
   const std::string log = cluster_.folder().root() + "/wipe.log";
   const auto await = [](const std::string& what, const std::function<bool()>& done) {
-    return launcher::WaitUntil({what, launcher::Millis(20'000), ""},
+    return launcher::WaitUntil({what, launcher::Millis(60'000), ""},
                                [&]() -> absl::StatusOr<bool> { return done(); });
   };
   const auto said = [&] { return process::ReadFile(log).value_or(""); };

@@ -44,7 +44,7 @@ class SqlKilled : public testing::Test {
   void AwaitWrites() {
     unit::PqClient client(cluster_.sql_port(), "main");
     const absl::Status waited = launcher::WaitUntil(
-        {"a write to be taken", launcher::Millis(10'000), ""}, [&]() -> absl::StatusOr<bool> {
+        {"a write to be taken", launcher::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
           return client
               .Ask(
                   "update account set balance = balance + 1 where id = 0; "

@@ -7,8 +7,10 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "launcher/machine/ports.h"
 #include "launcher/machine/wait.h"
 #include "tests/cluster/background_load.h"
+#include "tests/unit/http_get.h"
 
 namespace hexad::cluster_test {
 namespace {
@@ -34,7 +36,7 @@ class SufferingDisk : public testing::Test {
   }
   void AwaitNodes(size_t count, const std::function<bool(const NodePicture&)>& are) {
     const absl::Status seen = launcher::WaitUntil(
-        {"nodes to notice", launcher::Millis(20'000), ""}, [&]() -> absl::StatusOr<bool> {
+        {"nodes to notice", launcher::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
           return static_cast<size_t>(std::ranges::count_if(cluster_.Look().nodes, are)) == count;
         });
     EXPECT_TRUE(seen.ok()) << seen << "\n" << cluster_.Run({"status"}).out;
@@ -80,22 +82,27 @@ TEST_F(SufferingDisk, NodesWhoseFsyncFailsStopForGoodAndCostNoCommit) {
 // With one sync for each boxcar its acks would come later and later.
 TEST_F(SufferingDisk, ANodeWithASlowDiskSyncsItsBacklogAtOnce) {
   ASSERT_TRUE(volume_.ok());
-  constexpr uint64_t kSyncMicros = 30'000;
-  Of("n1")->sync_delay_us = kSyncMicros;
-  workload::WriteOptions options;
-  options.depth = 1;
-  options.pages = 16;
-  options.duration = Duration::Seconds(3);
-  compute::Histogram sixth;
-  // A real stall of one node spoils a run; a sync for each boxcar would spoil all of them.
-  for (int run = 0; run < 3; ++run) {
-    const auto result = workload::RunWriteWorkload(*volume_, options);
-    ASSERT_TRUE(result.ok()) << result.status();
-    sixth = result->ack_us[5];
-    if (sixth.Percentile(9'000) < 8 * kSyncMicros) break;
+  constexpr int kCommits = 100;
+  const std::string address =
+      cluster_.Run({"status", "--json"}).Json().at("nodes").at(0).at("metrics");
+  const auto metric = [port = launcher::ParseAddress(address)->port](const std::string& name) {
+    const std::string page = unit::HttpGet(port, "/metrics");
+    return std::stod(page.substr(page.find("\n" + name + " ")).substr(name.size() + 1));
+  };
+  const double syncs_before = metric("hexad_node_synced_write_seconds_count");
+  Of("n1")->sync_delay_us = 500'000;
+  for (int i = 0; i < kCommits; ++i) {
+    ASSERT_EQ(PutDurably(*volume_, PageNo(0), std::to_string(i)), absl::OkStatus());
   }
-  EXPECT_GE(sixth.Percentile(5'000), kSyncMicros);
-  EXPECT_LT(sixth.Percentile(9'000), 8 * kSyncMicros);
+  const absl::Status caught_up =
+      launcher::WaitUntil({"n1 to catch up", launcher::Millis(60'000), ""}, [&] {
+        return std::ranges::all_of(volume_->Status().pgs.at(0).members, [&](const auto& member) {
+          return member.scl >= volume_->vdl();
+        });
+      });
+  ASSERT_TRUE(caught_up.ok()) << caught_up;
+  EXPECT_GE(metric("hexad_node_synced_write_seconds_sum"), 0.5) << "the disk was not slow";
+  EXPECT_LT(metric("hexad_node_synced_write_seconds_count") - syncs_before, kCommits / 2);
 }
 
 TEST_F(SufferingDisk, TwoFullDisksCostNoCommitAndGoOnWithoutARestart) {

@@ -40,11 +40,6 @@ TEST(BenchWrite, KeepsARateAndCountsAtAnyAck) {
   EXPECT_EQ(third.Json().at("unsafe"), true);
   EXPECT_GE(third.Json().at("commit_us").at("p50"), 50'000);
 
-  const Outcome second = write({"--depth", "1", "--count-at", "2", "--json"});
-  ASSERT_EQ(second.exit_code, 0) << second.Said();
-  EXPECT_LT(second.Json().at("commit_us").at("p50"), 25'000) << "no boxcar waits for a quorum";
-  EXPECT_GE(second.Json().at("ack_us").at(3).at("p50"), 50'000);
-
   // Each boxcar is freed before the next one is made, which may get its address.
   const Outcome sixth = write({"--depth", "1", "--count-at", "6", "--json"});
   EXPECT_EQ(sixth.Json().at("records_per_boxcar"), 1) << sixth.Said();
@@ -55,6 +50,13 @@ TEST(BenchWrite, KeepsARateAndCountsAtAnyAck) {
       write({"--rate", "5000", "--depth", "2", "--count-at", "3", "--html", page + ".link"});
   EXPECT_THAT(behind.out, AllOf(HasSubstr("unsafe: "), HasSubstr("rate could not be offered")));
   EXPECT_THAT(process::ReadFile(page).value_or(""), HasSubstr("unsafe: "));
+
+  // Far slower than the two other disks, even on a busy machine.
+  ASSERT_EQ(cluster.Run({"slow", "az:b,az:c", "--disk", "300ms", "--force"}).exit_code, 0);
+  const Outcome second = write({"--depth", "1", "--count-at", "2", "--json"});
+  ASSERT_EQ(second.exit_code, 0) << second.Said();
+  EXPECT_LT(second.Json().at("commit_us").at("p50"), 250'000) << "no boxcar waits for a quorum";
+  EXPECT_GE(second.Json().at("ack_us").at(3).at("p50"), 300'000);
 
   const nlohmann::json status = cluster.Run({"status", "--json"}).Json();
   for (const auto& volume : status.at("volumes"))
