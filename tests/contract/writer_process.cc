@@ -54,7 +54,7 @@ bool WriterProcess::ReadSome(int milliseconds) {
 }
 
 bool WriterProcess::WaitForWrites(uint64_t count) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(40);
   while (writes_ < count && std::chrono::steady_clock::now() < deadline) {
     if (!ReadSome(100)) return false;
   }

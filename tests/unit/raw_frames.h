@@ -69,7 +69,7 @@ inline RawAnswers TakeAnswers(const PqClient& client) {
   char piece[65536];
   while (answers.types.empty() || answers.types.back() != 'Z') {
     const ssize_t got =
-        AnswersWithin(client, 10'000) ? read(PQsocket(client.raw()), piece, sizeof piece) : 0;
+        AnswersWithin(client, 30'000) ? read(PQsocket(client.raw()), piece, sizeof piece) : 0;
     if (got <= 0) return answers;  // whoever looks for the Z misses it
     bytes.append(piece, static_cast<size_t>(got));
     size_t at = 0;

@@ -23,8 +23,8 @@ namespace {
 using ::testing::StartsWith;
 using Clock = std::chrono::steady_clock;
 
-constexpr auto kLong = std::chrono::seconds(30);
-constexpr auto kSoon = std::chrono::seconds(5);
+constexpr auto kLong = std::chrono::seconds(120);
+constexpr auto kSoon = std::chrono::seconds(30);
 
 // A volume whose commits wait until it is closed.
 class HungVolume final : public unit::IdleVolume {

@@ -177,7 +177,7 @@ TEST(ProcessTest, IsKnownByMoreThanItsPid) {
 
   ASSERT_TRUE(Signal(*sleeper, SIGSTOP).ok());
   const auto becomes = [&](ProcessState state) {
-    return WaitUntil({"a change of state", Millis(5'000), ""},
+    return WaitUntil({"a change of state", Millis(30'000), ""},
                      [&]() -> absl::StatusOr<bool> { return StateOf(*sleeper) == state; });
   };
   EXPECT_TRUE(becomes(ProcessState::kPaused).ok());

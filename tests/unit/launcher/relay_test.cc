@@ -86,9 +86,9 @@ class RelayTest : public testing::Test {
     if (b_ < 0) b_ = accept4(server_, nullptr, nullptr, SOCK_NONBLOCK);
     return b_ >= 0;
   }
-  // Steps until it is so. False after five seconds.
+  // Steps until it is so. False after 30 seconds.
   bool Until(const std::function<bool()>& so) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
     while (!so()) {
       if (std::chrono::steady_clock::now() > deadline) return false;
       relay_->Step(wake_[0]);

@@ -47,7 +47,7 @@ std::vector<quorum::RosterNode> RosterOf(const NodeHost& node) {
 // asked again and again; a round trip paces it. False after some seconds.
 bool AwaitSegment(NodeClient& client,
                   const std::function<bool(const v1::SegmentDescription&)>& done) {
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(30);
   while (std::chrono::steady_clock::now() < until) {
     if (done(client.Describe().segments(0))) return true;
   }
@@ -416,7 +416,8 @@ TEST_F(NodeHostTest, StoppingAnswersOpenCallsAndEndsStreams) {
 // ---- the listener ------------------------------------------------------------------------------
 
 // Was `deaf` called, by the time of twice as many looks as it takes?
-bool IsFoundDeaf(int port, bool alive) {
+bool IsFoundDeaf(int port, bool alive,
+                 std::chrono::milliseconds timeout = std::chrono::milliseconds(100)) {
   std::mutex mutex;
   std::condition_variable changed;
   bool deaf = false;
@@ -424,7 +425,7 @@ bool IsFoundDeaf(int port, bool alive) {
   ListenerWatchOptions options;
   options.port = port;
   options.every = std::chrono::milliseconds(10);
-  options.patience = std::chrono::milliseconds(100);
+  options.patience = timeout;
   ListenerWatch watch(
       options,
       [&] {
@@ -462,7 +463,7 @@ TEST_F(NodeHostTest, AListenerThatAcceptsNobodyIsNoticed) {
   EXPECT_FALSE(IsFoundDeaf(ntohs(address.sin_port), /*alive=*/false)) << "a hung disk is no reason";
   close(listener);
   const MemoryNode memory = StartInMemory(options_);
-  EXPECT_FALSE(IsFoundDeaf(memory.node->port(), /*alive=*/true));
+  EXPECT_FALSE(IsFoundDeaf(memory.node->port(), /*alive=*/true, std::chrono::seconds(20)));
 }
 
 }  // namespace

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <rapidcheck/gtest.h>
 
-#include <chrono>
+#include <ctime>
 #include <string>
 #include <vector>
 
@@ -214,7 +214,7 @@ TEST(DialectTest, ATableOfManyColumnsIsTranslatedInTime) {
   EXPECT_FALSE(Translate(sql + "primary key(a))").refusal.has_value());
 }
 
-std::chrono::nanoseconds TimeOfChains(int links) {
+std::clock_t CpuTimeOfChains(int links) {
   std::string arrows = "select a";
   std::string places = "select a";
   std::string brackets = "create table t(a int";
@@ -225,19 +225,19 @@ std::chrono::nanoseconds TimeOfChains(int links) {
     brackets += "[]";
     generated += " generated";
   }
-  const auto began = std::chrono::steady_clock::now();
+  const auto began = std::clock();
   EXPECT_FALSE(Translate(arrows).refusal.has_value());
   EXPECT_FALSE(Translate(places).refusal.has_value());
   EXPECT_FALSE(Translate(generated).refusal.has_value());
   EXPECT_EQ(Squeezed(Translated(brackets + ")")), "create table t(a int[])");
-  return std::chrono::steady_clock::now() - began;
+  return std::clock() - began;
 }
 
 // Each link looks for where the operand, or the type, before it begins: ten times as many take ten
 // times as long, not a hundred times.
 TEST(DialectTest, LongChainsAreTranslatedInTime) {
-  const auto some = TimeOfChains(10'000);
-  EXPECT_LT(TimeOfChains(100'000), 40 * some);
+  const auto some = CpuTimeOfChains(10'000);
+  EXPECT_LT(CpuTimeOfChains(100'000), 40 * some);
 }
 
 // A statement is made of tokens of which none is PostgreSQL's own.

@@ -1,6 +1,7 @@
 // The writer's place, as clients of the SQL endpoint wait for it and leave it.
 #include <gmock/gmock.h>
 
+#include <array>
 #include <chrono>
 #include <future>
 
@@ -14,6 +15,12 @@ using unit::PqClient;
 
 class SqlPlaceTest : public unit::SqlEndpointTest {
  protected:
+  static void SetUpTestSuite() {
+    ServerOptions options = unit::SqlEndpoint::Defaults();
+    options.runners = 1;  // requests are handled in order of arrival
+    options.place_timeout = Duration::Seconds(30);
+    unit::SqlEndpoint::The(options);
+  }
   SqlPlaceTest() { Client()->Ask("create table t(id integer primary key)"); }
 
   // Its wait, behind another client that writes, is cancelled.
@@ -133,15 +140,16 @@ TEST_F(SqlPlaceTest, AWriterWhoseSchemaHasChangedKeepsItsPlaceInTheQueue) {
 TEST_F(SqlPlaceTest, ACommitSaysHowManyStandInLineBehindIt) {
   const auto writer = Client();
   writer->Ask("begin; insert into t values (1)");
-  std::vector<std::future<std::string>> waiting;
-  for (int id = 2; id <= 3; ++id) {
-    waiting.push_back(std::async(std::launch::async, [this, id] {
-      return Client()->Ask("insert into t values (" + std::to_string(id) + ")").tag;
-    }));
-    EXPECT_EQ(waiting.back().wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
+  const std::array waiting = {Client(), Client()};
+  for (const auto& client : waiting) {
+    ASSERT_TRUE(client->Ask("select * from t").ok());  // loads the schema
+    ASSERT_EQ(PQsendQuery(client->raw(), "insert into t select max(id) + 1 from t"), 1);
   }
+  ASSERT_TRUE(Client()->Ask("select 1").ok());  // so the runner has queued both inserts
   EXPECT_EQ(writer->Ask("commit").tag, "COMMIT");
-  for (auto& insert : waiting) EXPECT_EQ(insert.get(), "INSERT 0 1");
+  for (const auto& client : waiting) {
+    EXPECT_EQ(client->Taken(PQgetResult(client->raw())).tag, "INSERT 0 1");
+  }
   EXPECT_THAT(volume_->behind(), testing::ElementsAre(0, 2, 1, 0));
 }
 

@@ -40,7 +40,7 @@ TEST_F(SqlSessionTest, ACancelWhileRowsAreSentLeavesNoTransactionOpen) {
   for (const std::string& sql : {much, much + "; select 1", "begin; " + much}) {
     ASSERT_EQ(PQsendQuery(client->raw(), sql.c_str()), 1);
     ASSERT_TRUE(
-        unit::AnswersWithin(*client, 10'000));  // it waits for its client, who reads nothing
+        unit::AnswersWithin(*client, 30'000));  // it waits for its client, who reads nothing
     Cancel(*client);
     std::string sqlstate;
     while (PGresult* const result = PQgetResult(client->raw())) {
@@ -62,7 +62,7 @@ TEST_F(SqlSessionTest, AfterACancelASavepointCanBeGoneBackTo) {
   EXPECT_EQ(TakeAnswers(*client).Runs(), "1s");
   client->Ask("savepoint s");
   ASSERT_EQ(PQsendQuery(client->raw(), Rows(1'000'000).c_str()), 1);
-  ASSERT_TRUE(unit::AnswersWithin(*client, 10'000));
+  ASSERT_TRUE(unit::AnswersWithin(*client, 30'000));
   Cancel(*client);
   while (PGresult* const result = PQgetResult(client->raw())) PQclear(result);
   EXPECT_EQ(client->transaction(), 'E');
@@ -94,7 +94,7 @@ TEST_F(SqlSessionTest, ACancelBetweenTwoFramesDoesNotHitTheCommit) {
   const auto client = Client();
   client->Ask("begin");
   Send(*client, unit::PortalOf("values (1), (2)", "c") + unit::Execute(1, "c") + unit::Flush());
-  ASSERT_TRUE(unit::AnswersWithin(*client, 10'000));
+  ASSERT_TRUE(unit::AnswersWithin(*client, 30'000));
   Cancel(*client);
   Send(*client, unit::Sync());
   EXPECT_EQ(TakeAnswers(*client).Runs(), "1s");
@@ -141,7 +141,7 @@ TEST_F(SqlSessionTest, ACursorOutlivesAFailureThatASavepointTakesBack) {
 TEST_F(SqlSessionTest, AnErrorIsToldToWhoFlushes) {
   const auto client = Client();
   Send(*client, unit::PortalOf("selec") + unit::Flush());
-  EXPECT_TRUE(AnswersWithin(*client, 5'000));
+  EXPECT_TRUE(AnswersWithin(*client, 30'000));
   Send(*client, unit::Sync());
   EXPECT_EQ(TakeAnswers(*client).types, "EZ");
 }

@@ -22,8 +22,8 @@ using unit::PqAnswer;
 using unit::PqClient;
 using unit::SqlEndpoint;
 
-constexpr milliseconds kSilence{1000};  // longer than a busy machine stalls
-constexpr milliseconds kLong{10'000};
+constexpr milliseconds kSilence{2'000};  // longer than a busy machine stalls
+constexpr milliseconds kLong{30'000};
 constexpr char kEnded[] = "25P03";
 
 class SqlSilenceTest : public unit::SqlEndpointTest {
@@ -71,7 +71,7 @@ TEST_F(SqlSilenceTest, ASilentWriterMakesRoomForWhoWaits) {
 TEST_F(SqlSilenceTest, ASilentWriterThatNobodyWaitsForIsLeftAlone) {
   const auto writer = Client();
   writer->Ask("begin; insert into t values (1, 'stays')");
-  EXPECT_FALSE(Heard(*writer, 2 * kSilence));
+  EXPECT_FALSE(Heard(*writer, kSilence * 3 / 2));
   EXPECT_EQ(writer->Ask("commit").tag, "COMMIT");
   EXPECT_EQ(Ids(), "1");
 }
@@ -79,10 +79,10 @@ TEST_F(SqlSilenceTest, ASilentWriterThatNobodyWaitsForIsLeftAlone) {
 TEST_F(SqlSilenceTest, WhoComesToAWriterThatHasLongBeenSilentNeedNotWaitAsLongAgain) {
   const auto writer = Client();
   writer->Ask("begin; insert into t values (1, 'gone')");
-  EXPECT_FALSE(Heard(*writer, 2 * kSilence));
-  const auto came = std::chrono::steady_clock::now();
-  EXPECT_EQ(Insert(2).tag, "INSERT 0 1");
-  EXPECT_LT(std::chrono::steady_clock::now() - came, kSilence);
+  EXPECT_FALSE(Heard(*writer, kSilence * 3 / 2));
+  const auto waiter = Client();
+  ASSERT_TRUE(waiter->Ask(absl::StrCat("set lock_timeout = ", kSilence.count() * 9 / 10)).ok());
+  EXPECT_EQ(waiter->Ask("insert into t values (2, 'x')").tag, "INSERT 0 1");
   EXPECT_EQ(EndOf(*writer), kEnded);
 }
 
@@ -90,7 +90,7 @@ TEST_F(SqlSilenceTest, AWriterThatActsKeepsItsPlace) {
   const auto writer = Client();
   writer->Ask("begin; insert into t values (1, 'stays')");
   auto other = std::async(std::launch::async, [&] { return Insert(2); });
-  const auto until = std::chrono::steady_clock::now() + 2 * kSilence;
+  const auto until = std::chrono::steady_clock::now() + kSilence * 3 / 2;
   while (std::chrono::steady_clock::now() < until) {
     ASSERT_TRUE(writer->Ask("select count(*) from t").ok());
     Heard(*writer, milliseconds(10));

@@ -2,7 +2,7 @@
 // parameters, in text and in binary.
 #include <gmock/gmock.h>
 
-#include <chrono>
+#include <ctime>
 
 #include "compute/sql/values/types.h"
 #include "tests/unit/raw_frames.h"
@@ -350,13 +350,13 @@ TEST_F(SqlTypesTest, LongStatementsAreNotLookedAtForEver) {
   for (int i = 0; i < 5; ++i) divided += "," + divided.substr(7, 1801);
   std::string in = "select id from t where id in ($1";
   for (int i = 0; i < 30'000; ++i) in += ",$1";
-  const auto began = std::chrono::steady_clock::now();
+  const auto began = std::clock();
   for (const std::string& sql : {when + " end from " + sources, nested, divided}) {
     const PqAnswer answer = client_->AskWith(sql, {});
     EXPECT_TRUE(answer.ok()) << answer.message << " " << sql.substr(0, 80);
   }
   EXPECT_EQ(client_->AskWith(in + ")", {"1"}).Text(), "1");
-  EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(10 * HEXAD_SLOWNESS));
+  EXPECT_LT(std::clock() - began, CLOCKS_PER_SEC * 10 * HEXAD_SLOWNESS) << "CPU time";
 }
 
 }  // namespace
