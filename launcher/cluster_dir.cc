@@ -177,8 +177,8 @@ topology::Topology ClusterRecord::TopologyOf(const std::string& process) const {
   for (topology::TopologyNode& node : topology.nodes) {
     if (node.id.value() == process) continue;
     // HOST:PORT was checked when the cluster was planned.
-    const size_t colon = node.address.rfind(':');
-    node.address = absl::StrCat(kRelayNetwork, index + 1, node.address.substr(colon));
+    const int port = ParseAddress(node.address).value_or(HostPort()).port;
+    node.address = absl::StrCat(kRelayNetwork, index + 1, ":", port);
   }
   return topology;
 }

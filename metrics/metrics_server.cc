@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "metrics/knock.h"
+#include "topology/address.h"
 
 namespace hexad::metrics {
 
@@ -58,7 +59,7 @@ absl::StatusOr<std::unique_ptr<MetricsServer>> MetricsServer::Start(const std::s
                                                error.what(), "; is the port in use?"));
   }
   const auto ports = server->exposer_->GetListeningPorts();
-  server->host_ = address.substr(0, address.rfind(':'));
+  server->host_ = topology::ParseListenAddress(address).value_or(topology::HostPort()).host;
   server->port_ = ports.empty() ? 0 : ports.front();
   server->exposer_->RegisterCollectable(server->refresher_);
   server->exposer_->RegisterCollectable(server->registry_);

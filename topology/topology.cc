@@ -4,21 +4,22 @@
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
+#include <map>
 #include <set>
 #include <sstream>
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/numbers.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "quorum/sets/membership.h"
 #include "toml++/toml.h"
+#include "topology/address.h"
 
 namespace hexad::topology {
 namespace {
 
 constexpr size_t kMaxNameBytes = 32;
-constexpr size_t kMaxAddressBytes = 256;
 
 bool IsName(std::string_view name) {
   return !name.empty() && name.size() <= kMaxNameBytes &&
@@ -76,13 +77,22 @@ absl::StatusOr<TopologyNode> ParseNode(const toml::table& table, std::string_vie
   return TopologyNode{NodeId(*id), AzId(*az), *std::move(address)};
 }
 
+// The sockets that a server binds for this address, in a canonical spelling.
+std::vector<std::string> SocketsOf(const HostPort& address) {
+  const std::string host = absl::AsciiStrToLower(address.host);
+  const std::string port = absl::StrCat(":", address.port);
+  if (host == "localhost") return {"127.0.0.1" + port, "[::1]" + port};
+  return {host + port};
+}
+
 absl::StatusOr<std::vector<TopologyNode>> ParseNodes(const toml::array& array,
                                                      std::string_view source) {
   if (array.size() > kMaxTopologyNodes) {
     return At(source, array.source(), absl::StrCat("more than ", kMaxTopologyNodes, " nodes"));
   }
   std::vector<TopologyNode> nodes;
-  std::set<std::string> ids, addresses;
+  std::set<std::string> ids;
+  std::map<std::string, std::string> id_by_socket;
   for (const toml::node& element : array) {
     const toml::table* table = element.as_table();
     if (table == nullptr) return At(source, element.source(), "node is not a [[node]] table");
@@ -91,8 +101,12 @@ absl::StatusOr<std::vector<TopologyNode>> ParseNodes(const toml::array& array,
     if (!ids.insert(node->id.value()).second) {
       return At(source, table->source(), absl::StrCat("node id ", node->id.value(), " twice"));
     }
-    if (!addresses.insert(node->address).second) {
-      return At(source, table->source(), absl::StrCat("address ", node->address, " twice"));
+    for (const std::string& socket : SocketsOf(*ParseAddress(node->address))) {
+      const auto [owner, added] = id_by_socket.emplace(socket, node->id.value());
+      if (added) continue;
+      return At(source, table->source(),
+                absl::StrCat("address ", socket, " twice, for nodes ", owner->second, " and ",
+                             node->id.value(), "; give each node its own port"));
     }
     nodes.push_back(*std::move(node));
   }
@@ -172,18 +186,7 @@ absl::Status CheckPlacement(const Topology& topology, int copies) {
 }
 
 absl::Status CheckAddress(std::string_view what, std::string_view address) {
-  const size_t colon = address.rfind(':');
-  const std::string_view host = address.substr(0, colon == address.npos ? 0 : colon);
-  const std::string_view port = colon == address.npos ? "" : address.substr(colon + 1);
-  uint32_t number = 0;
-  const bool digits = !port.empty() && std::all_of(port.begin(), port.end(),
-                                                   [](char c) { return c >= '0' && c <= '9'; });
-  const bool bracketed = host.size() > 2 && host.front() == '[' && host.back() == ']';
-  const bool legal_host = !host.empty() && (bracketed || host.find(':') == host.npos) &&
-                          std::none_of(host.begin(), host.end(),
-                                       [](char c) { return c <= ' ' || c > '~' || c == '/'; });
-  if (!legal_host || !digits || address.size() > kMaxAddressBytes ||
-      !absl::SimpleAtoi(std::string(port), &number) || number < 1 || number > UINT16_MAX) {
+  if (!ParseAddress(address).has_value()) {
     return absl::InvalidArgumentError(absl::StrCat(std::string(what), " '", std::string(address),
                                                    "' is not host:port, as in 127.0.0.1:7001"));
   }

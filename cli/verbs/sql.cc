@@ -21,6 +21,7 @@
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/ports.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/volume_view.h"
 #include "launcher/volumes.h"
@@ -205,8 +206,8 @@ absl::StatusOr<std::string> DatabaseOf(launcher::Launcher& launcher, const SqlOp
 }
 
 std::string ConnectionString(const std::string& address, const std::string& database) {
-  const size_t colon = address.rfind(':');
-  return absl::StrCat("host=", address.substr(0, colon), " port=", address.substr(colon + 1),
+  const auto server = launcher::ParseAddress(address).value_or(launcher::HostPort());
+  return absl::StrCat("host=", server.BareHost(), " port=", server.port,
                       " user=hexad dbname=", database, " sslmode=disable connect_timeout=15");
 }
 

@@ -16,8 +16,8 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "topology/address.h"
 
 namespace hexad::faults {
 namespace {
@@ -35,14 +35,11 @@ uint64_t NowUs() {
 std::optional<sockaddr_in> AddressOf(const std::string& text) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
-  const size_t colon = text.rfind(':');
-  uint32_t port = 0;
-  if (colon == std::string::npos || !absl::SimpleAtoi(text.substr(colon + 1), &port) ||
-      port > UINT16_MAX ||
-      inet_pton(AF_INET, text.substr(0, colon).c_str(), &address.sin_addr) != 1) {
+  const auto parsed = topology::ParseListenAddress(text);
+  if (!parsed.has_value() || inet_pton(AF_INET, parsed->host.c_str(), &address.sin_addr) != 1) {
     return std::nullopt;
   }
-  address.sin_port = htons(static_cast<uint16_t>(port));
+  address.sin_port = htons(static_cast<uint16_t>(parsed->port));
   return address;
 }
 

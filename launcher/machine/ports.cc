@@ -157,13 +157,4 @@ void ReleasePortBlock(int block, const std::string& folder) {
   if (OwnerOf(block) == folder) fs::remove(ClaimFile(block));
 }
 
-std::optional<HostPort> ParseAddress(const std::string& address) {
-  const size_t colon = address.rfind(':');
-  if (colon == std::string::npos || colon == 0) return std::nullopt;
-  HostPort parsed{address.substr(0, colon), 0};
-  if (!absl::SimpleAtoi(address.substr(colon + 1), &parsed.port)) return std::nullopt;
-  if (parsed.port < 1 || parsed.port > 65535) return std::nullopt;
-  return parsed;
-}
-
 }  // namespace hexad::launcher

@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "topology/address.h"
 
 namespace hexad::launcher {
 
@@ -59,11 +60,7 @@ bool PortIsFree(int port);
 // "pid 4711 (/usr/sbin/nginx)" for whoever listens on the port, as far as this user may see.
 std::string WhoListensOn(int port);
 
-struct HostPort {
-  std::string host;
-  int port = 0;
-};
-// "127.0.0.1:7001". Nothing unless it is HOST:PORT with a port in 1..65535.
-std::optional<HostPort> ParseAddress(const std::string& address);
+using topology::HostPort;
+using topology::ParseAddress;
 
 }  // namespace hexad::launcher

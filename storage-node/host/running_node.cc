@@ -11,6 +11,7 @@
 #include "quorum/base/check.h"
 #include "spdlog/spdlog.h"
 #include "storage-node/host/disk_identity.h"
+#include "topology/address.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -175,7 +176,7 @@ absl::Status RunningNode::Serve() {
 
 void RunningNode::WatchListener() {
   ListenerWatchOptions watch;
-  watch.host = options_.listen.substr(0, options_.listen.rfind(':'));
+  watch.host = topology::ParseListenAddress(options_.listen).value_or(topology::HostPort()).host;
   watch.port = server_->port();
   if (!ListenerWatch::CanWatch(watch.host)) return;
   listener_watch_ = std::make_unique<ListenerWatch>(

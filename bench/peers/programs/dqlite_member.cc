@@ -20,6 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "bench/peers/programs/loopback.h"
 #include "launcher/faults/process_faults.h"
+#include "topology/address.h"
 
 namespace hexad::peers {
 namespace {
@@ -45,8 +46,8 @@ bool DelayWrite(const iocb& write) {
 
 // Reaches a member at its own port, on the host that `via` names.
 int Dial(void* via, const char* address, int* fd) {
-  const std::string member = address;
-  auto socket = Socket::Connect(static_cast<const char*>(via) + member.substr(member.rfind(':')));
+  const int port = topology::ParseAddress(address).value_or(topology::HostPort()).port;
+  auto socket = Socket::Connect(static_cast<const char*>(via) + (":" + std::to_string(port)));
   if (!socket.ok()) {
     std::fprintf(stderr, "%s\n", socket.status().ToString().c_str());
     return 1;  // dqlite tries again

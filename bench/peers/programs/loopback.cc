@@ -9,8 +9,8 @@
 #include <cerrno>
 #include <cstdint>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "topology/address.h"
 
 namespace hexad::peers {
 namespace {
@@ -20,14 +20,12 @@ constexpr timeval kPatience{.tv_sec = 10, .tv_usec = 0};
 absl::StatusOr<sockaddr_in> Parse(const std::string& text) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
-  const size_t colon = text.rfind(':');
-  uint32_t port = 0;
-  if (!text.starts_with("127.") || colon == std::string::npos ||
-      !absl::SimpleAtoi(text.substr(colon + 1), &port) || port > UINT16_MAX ||
-      inet_pton(AF_INET, text.substr(0, colon).c_str(), &address.sin_addr) != 1) {
+  const auto parsed = topology::ParseListenAddress(text);
+  if (!text.starts_with("127.") || !parsed.has_value() ||
+      inet_pton(AF_INET, parsed->host.c_str(), &address.sin_addr) != 1) {
     return absl::InvalidArgumentError(absl::StrCat(text, " is not 127.X.Y.Z:PORT"));
   }
-  address.sin_port = htons(static_cast<uint16_t>(port));
+  address.sin_port = htons(static_cast<uint16_t>(parsed->port));
   return address;
 }
 

@@ -9,13 +9,13 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "compute/sql/session/connection.h"
 #include "compute/sql/session/databases.h"
 #include "compute/sql/session/runners.h"
 #include "compute/sql/session/value_memory.h"
 #include "process/memory_limit.h"
+#include "topology/address.h"
 
 namespace hexad::compute::sql {
 namespace {
@@ -25,17 +25,14 @@ using asio::ip::tcp;
 constexpr int kMostRunners = 8;
 
 absl::StatusOr<tcp::endpoint> EndpointOf(const std::string& listen) {
-  const size_t colon = listen.rfind(':');
-  uint32_t port = 0;
+  const auto parsed = topology::ParseListenAddress(listen).value_or(topology::HostPort());
   asio::error_code error;
-  const auto address = asio::ip::make_address(listen.substr(0, colon), error);
-  const bool has_port = colon != std::string::npos &&
-                        absl::SimpleAtoi(listen.substr(colon + 1), &port) && port <= 65'535;
-  if (error || !has_port) {
+  const auto address = asio::ip::make_address(parsed.BareHost(), error);
+  if (error) {
     return absl::InvalidArgumentError(
         absl::StrCat("\"", listen, "\" is no address for SQL: it is host:port, as 127.0.0.1:5433"));
   }
-  return tcp::endpoint(address, static_cast<uint16_t>(port));
+  return tcp::endpoint(address, static_cast<uint16_t>(parsed.port));
 }
 
 class AsioServer : public Server {

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "topology/address.h"
 
 namespace hexad::topology {
 namespace {
@@ -96,6 +97,24 @@ TEST(TopologyTest, AddressesAreHostAndPort) {
         "::1:80", "a b:1", "host:1x", "unix:/tmp/1:1", "host:99999999999999999999"}) {
     EXPECT_FALSE(CheckAddress("x", bad).ok()) << bad;
   }
+}
+
+TEST(TopologyTest, AListenAddressMayHavePortZeroAndBareIpv6) {
+  EXPECT_EQ(ParseListenAddress("127.0.0.1:0").value().port, 0);
+  EXPECT_EQ(ParseListenAddress("::1:5433").value().BareHost(), "::1");
+  EXPECT_EQ(ParseListenAddress("[::1]:5433").value().BareHost(), "::1");
+  EXPECT_FALSE(ParseListenAddress("127.0.0.1:709O").has_value());
+}
+
+TEST(TopologyTest, TwoSpellingsOfOneAddressAreRejected) {
+  const auto with_second = [](const char* host) {
+    return NodeText("n1", "a", 6501) +
+           absl::StrReplaceAll(NodeText("n2", "a", 6501), {{"127.0.0.1:", host}});
+  };
+  for (const char* same : {"localhost:", "LocalHost:", "127.0.0.1:0"}) {
+    EXPECT_THAT(ErrorOf(with_second(same)), HasSubstr(":6501 twice, for nodes n1 and n2"));
+  }
+  EXPECT_TRUE(ParseTopology(with_second("127.0.0.2:"), "file").ok());
 }
 
 TEST(TopologyTest, PlacementSaysWhatIsMissing) {
