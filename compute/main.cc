@@ -22,6 +22,7 @@
 #include "compute/io/call_thread.h"
 #include "compute/io/clocks.h"
 #include "compute/server/compute_service.h"
+#include "compute/server/computes_file.h"
 #include "compute/server/open_volumes.h"
 #include "compute/server/repair_thread.h"
 #include "compute/server/succession.h"
@@ -145,6 +146,7 @@ absl::StatusOr<std::unique_ptr<sql::Server>> StartSql(const Flags& flags, OpenVo
   if (!flags.password_file.empty()) {
     auto passwords = sql::Passwords::Load(flags.password_file);
     if (!passwords.ok()) return passwords.status();
+    for (const std::string& warning : passwords->warnings()) spdlog::warn("{}", warning);
     options.passwords = std::make_shared<const sql::Passwords>(*std::move(passwords));
   }
   options.listen = flags.sql;
@@ -172,8 +174,11 @@ int Run(const Flags& flags, const sigset_t& signals) {
   const auto topology = topology::LoadTopology(flags.topology);
   if (!topology.ok()) return Fail(topology.status());
   if (!flags.computes.empty()) {
-    if (const auto listed = ReadComputes(flags.computes); !listed.ok())
-      return Fail(listed.status());
+    const auto listed = ReadComputes(flags.computes);
+    if (!listed.ok()) return Fail(listed.status());
+    if (flags.standby && listed->addresses.size() == 1 && listed->addresses.contains(flags.id)) {
+      spdlog::warn("{}: no other compute is listed; add the writer's ID HOST:PORT", flags.computes);
+    }
   }
   auto metrics_server = metrics::MetricsServer::Start(flags.metrics);
   if (!metrics_server.ok()) return Fail(metrics_server.status());

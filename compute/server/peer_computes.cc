@@ -6,8 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
-#include "process/read_file.h"
+#include "compute/server/computes_file.h"
 #include "proto/channel.h"
 #include "proto/status.h"
 
@@ -19,33 +18,28 @@ constexpr Duration kPeerWaits = Duration::Seconds(1);
 
 }  // namespace
 
-absl::StatusOr<std::map<std::string, std::string>> ReadComputes(const std::string& file) {
-  const auto text = process::ReadFile(file);
-  if (!text.ok()) return text.status();
-  std::map<std::string, std::string> addresses;
-  for (const absl::string_view line : absl::StrSplit(*text, '\n', absl::SkipWhitespace())) {
-    const std::vector<std::string> words = absl::StrSplit(line, ' ', absl::SkipEmpty());
-    if (words.size() != 2 || words[1].find(':') == std::string::npos ||
-        !addresses.emplace(words[0], words[1]).second) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          file, ": cannot use the line '", line, "'; write each compute once, as ID HOST:PORT"));
-    }
-  }
-  return addresses;
+PeerComputes::PeerComputes(std::string own_id, std::string file, ClusterId cluster)
+    : own_id_(std::move(own_id)), file_(std::move(file)), cluster_(cluster) {
+  // A healthy writer never contacts its peers, but should still warn of mistakes in the file.
+  if (!file_.empty()) ReadFileAgain();
 }
 
 void PeerComputes::ReadFileAgain() {
-  auto addresses = ReadComputes(file_);
-  if (std::exchange(file_trouble_, addresses.status()) != addresses.status() && !addresses.ok()) {
-    spdlog::warn("the list of computes stays as it was: {}", addresses.status().ToString());
+  auto computes = ReadComputes(file_);
+  if (std::exchange(file_trouble_, computes.status()) != computes.status() && !computes.ok()) {
+    spdlog::warn("the list of computes stays as it was: {}", computes.status().ToString());
   }
-  if (!addresses.ok()) return;
-  addresses->erase(own_id_);
+  if (!computes.ok()) return;
+  if (std::exchange(file_warnings_, computes->warnings) != computes->warnings) {
+    for (const std::string& warning : file_warnings_) spdlog::warn("{}", warning);
+  }
+  auto& addresses = computes->addresses;
+  addresses.erase(own_id_);
   std::erase_if(peers_, [&](const auto& peer) {
-    const auto listed = addresses->find(peer.first);
-    return listed == addresses->end() || listed->second != peer.second.address;
+    const auto listed = addresses.find(peer.first);
+    return listed == addresses.end() || listed->second != peer.second.address;
   });
-  for (const auto& [id, address] : *addresses) peers_[id].address = address;
+  for (const auto& [id, address] : addresses) peers_[id].address = address;
 }
 
 absl::StatusOr<v1::ComputeRole> PeerComputes::Ask(Peer& peer, const v1::RoleRequest& request,

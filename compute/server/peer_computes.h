@@ -7,6 +7,7 @@
 #include <stop_token>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "proto/compute.grpc.pb.h"
@@ -17,14 +18,10 @@ namespace hexad::compute {
 
 using PeerRoles = std::map<std::string, v1::ComputeRole>;  // by id
 
-// Addresses by id. INVALID_ARGUMENT names the line that is wrong.
-absl::StatusOr<std::map<std::string, std::string>> ReadComputes(const std::string& file);
-
 // Blocking; one thread at a time.
 class PeerComputes {
  public:
-  PeerComputes(std::string own_id, std::string file, ClusterId cluster)
-      : own_id_(std::move(own_id)), file_(std::move(file)), cluster_(cluster) {}
+  PeerComputes(std::string own_id, std::string file, ClusterId cluster);
 
   // The roles of the peers that answer at once.
   PeerRoles AskAll(const std::stop_token& stop);
@@ -46,7 +43,8 @@ class PeerComputes {
   const std::string file_;
   const ClusterId cluster_;
   std::map<std::string, Peer> peers_;
-  absl::Status file_trouble_;  // logged when it changes
+  absl::Status file_trouble_;               // logged when it changes
+  std::vector<std::string> file_warnings_;  // likewise
 };
 
 }  // namespace hexad::compute

@@ -178,15 +178,5 @@ TEST(Succession, AStandbyKeepsWatchingAWriterThatIsUnwell) {
   }
 }
 
-TEST(Succession, AListOfComputesWithAWrongLineIsRefused) {
-  const std::string file = testing::TempDir() + "/succession-computes";
-  for (const char* wrong : {"a\n", "a 7000\n", "a h:1 more\n", "a h:1\na h:2\n"}) {
-    std::ofstream(file) << wrong;
-    EXPECT_TRUE(absl::IsInvalidArgument(ReadComputes(file).status())) << wrong;
-  }
-  std::ofstream(file) << "a h:1\n\nb h:2\n";
-  EXPECT_EQ(ReadComputes(file).value().at("b"), "h:2");
-}
-
 }  // namespace
 }  // namespace hexad::compute

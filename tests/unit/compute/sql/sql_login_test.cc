@@ -17,7 +17,7 @@ class SqlLoginTest : public unit::SqlEndpointTest {
  protected:
   static void SetUpTestSuite() {
     ServerOptions options = SqlEndpoint::Defaults();
-    auto passwords = Passwords::Parse("tester:pencil\nother:paper\n");
+    auto passwords = Passwords::Parse({"passwords", {{1, "tester:pencil"}, {2, "other:paper"}}});
     ASSERT_TRUE(passwords.ok()) << passwords.status();
     options.passwords = std::make_shared<const Passwords>(*std::move(passwords));
     SqlEndpoint::The(options);

@@ -1,4 +1,5 @@
 // SCRAM-SHA-256 against the RFC's own conversation, and against clients that lie.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "absl/strings/escaping.h"
@@ -71,21 +72,54 @@ TEST(Scram, AVerifierReadsAsPostgresqlWritesIt) {
   EXPECT_FALSE(ParseVerifier("md5abc").ok());
 }
 
+absl::StatusOr<Passwords> PasswordsFrom(std::string_view text) {
+  return Passwords::Parse(process::ParseLineFile(text, "f").value());
+}
+
+bool CanLogIn(const Passwords& passwords, const std::string& user, const std::string& password) {
+  const ScramVerifier stored = passwords.Of(user);
+  return MakeVerifier(password, stored.salt, stored.iterations)->stored_key == stored.stored_key;
+}
+
+TEST(Scram, CommentsAndBlankLinesAreNotUsers) {
+  for (const char* text :
+       {"alice:wonder\n  #bob:s3cret\n", "# users\ralice:wonder\r", "alice:wonder\n   \n"}) {
+    const Passwords passwords = PasswordsFrom(text).value();
+    EXPECT_TRUE(CanLogIn(passwords, "alice", "wonder")) << text;
+    EXPECT_FALSE(CanLogIn(passwords, "  #bob", "s3cret")) << text;
+    EXPECT_THAT(passwords.warnings(), testing::IsEmpty());
+  }
+}
+
+TEST(Scram, ASuspiciousLineWorksAsTypedAndGetsAWarning) {
+  const auto check = [](const std::string& user, const std::string& password, const char* warning) {
+    const Passwords passwords = PasswordsFrom("bob:old\n" + user + ":" + password).value();
+    EXPECT_TRUE(CanLogIn(passwords, user, password)) << warning;
+    EXPECT_THAT(passwords.warnings(), testing::ElementsAre(warning));
+  };
+  check("alice", "wonder ", "f:2: spaces around the password are part of it");
+  check(" alice", "wonder", "f:2: spaces around the user name are part of it");
+  check("alice", "wonder # admin", "f:2: a comment after a password is part of it");
+  check("bob", "new", "f:2: overrides line 1, which has the same user; remove one");
+  EXPECT_THAT(PasswordsFrom("# bob:old").value().warnings(),
+              testing::ElementsAre("f: no users, so nobody can log in"));
+}
+
 TEST(Scram, APasswordFileHasALineForEachUser) {
-  const auto passwords = Passwords::Parse("# who\n\nalice:a:b\r\nbob:pencil");
+  const auto passwords = PasswordsFrom("# who\n\nalice:a:b\r\nbob:pencil");
   ASSERT_TRUE(passwords.ok()) << passwords.status();
   const ScramVerifier alice = passwords->Of("alice");
   EXPECT_EQ(MakeVerifier("a:b", alice.salt, alice.iterations)->stored_key, alice.stored_key);
   EXPECT_EQ(passwords->Of("eve").salt, passwords->Of("eve").salt) << "she learns nothing";
   EXPECT_NE(passwords->Of("eve").salt, passwords->Of("eva").salt);
-  EXPECT_EQ(Passwords::Parse("alice:x\nbob").status().message(), "line 2 is not user:password");
-  EXPECT_FALSE(Passwords::Parse("alice:").ok());
-  EXPECT_FALSE(Passwords::Parse("alice:p\xc3\xa4ss").ok());
+  EXPECT_EQ(PasswordsFrom("alice:x\nbob").status().message(), "f:2: expected USER:PASSWORD");
+  EXPECT_FALSE(PasswordsFrom("alice:").ok());
+  EXPECT_FALSE(PasswordsFrom("alice:p\xc3\xa4ss").ok());
 }
 
 // Notepad begins a file with a mark, and ends lines with two characters.
 TEST(Scram, WhatAnEditorAddsIsNoPartOfAUsersName) {
-  const auto passwords = Passwords::Parse(
+  const auto passwords = PasswordsFrom(
       "\xef\xbb\xbf"
       "anna:s3cret\r\n");
   ASSERT_TRUE(passwords.ok()) << passwords.status();
