@@ -6,7 +6,7 @@ file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc)
 list(FILTER sim_sources EXCLUDE REGEX "(_test|/main|/heap)\\.cc$")
 hexad_library(hexad_sim_world SOURCES ${sim_sources}
               LINK hexad_storage_node_memory hexad_compute_vfs hexad_mounted_files hexad_blocking_volume hexad_proto
-                   hexad_repair nlohmann_json::nlohmann_json)
+                   hexad_process hexad_repair nlohmann_json::nlohmann_json)
 
 add_library(hexad_sim_main OBJECT main.cc)
 if(NOT HEXAD_SANITIZE)

@@ -132,6 +132,7 @@ class Campaign {
     if (failed_.has_value()) {
       std::printf("FAILED seed %lu: %s\n", failed_->seed, failed_->message.c_str());
       const SimOptions options = options_.draw(failed_->seed);
+      std::printf("replay: hexad-sim %s\n", options.Arguments().c_str());
       if (options_.minimize) PrintShortest(options, *failed_, DrawFaults(options));
     }
     for (const std::string& mark : Missed()) std::printf("never reached: %s\n", mark.c_str());
@@ -189,7 +190,6 @@ int DefaultJobs() { return static_cast<int>(std::max(std::thread::hardware_concu
 int RunCampaign(const CampaignOptions& options) { return Campaign(options).Run(); }
 
 void PrintShortest(const SimOptions& options, const RunResult& failed, const FaultPlan& plan) {
-  std::printf("replay: hexad-sim %s\n", options.Arguments().c_str());
   const std::string kind = failed.Kind();
   const auto fails = [&](const FaultPlan& shorter) {
     const RunResult again = RunApart(options, shorter);

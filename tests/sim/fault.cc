@@ -1,12 +1,14 @@
 #include "tests/sim/fault.h"
 
 #include <algorithm>
+#include <cmath>
 #include <numeric>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_split.h"
+#include "absl/strings/str_join.h"
+#include "process/line_file.h"
 #include "quorum/base/prng.h"
 #include "tests/sim/options.h"
 
@@ -19,43 +21,44 @@ struct KindRow {
   // How long it lasts, in milliseconds; 0, 0: it is over at once.
   int64_t shortest;
   int64_t longest;
+  const char* effect;
 };
 
 constexpr std::array<KindRow, kFaultKinds> kRows = {{
-    {FaultKind::kKillNode, "kill-node", 20, 4000},
-    {FaultKind::kKillAz, "kill-az", 100, 4000},
-    {FaultKind::kPowerNode, "power-node", 20, 4000},
-    {FaultKind::kPowerAll, "power-all", 20, 1000},
-    {FaultKind::kPauseNode, "pause-node", 10, 8000},
-    {FaultKind::kJumpNode, "jump-node", 1, 3'600'000},
-    {FaultKind::kKillWriter, "kill-writer", 0, 0},
-    {FaultKind::kPauseWriter, "pause-writer", 100, 6000},
-    {FaultKind::kJumpWriter, "jump-writer", 1, 60'000},
-    {FaultKind::kContender, "contender", 0, 0},
-    {FaultKind::kIsolateNode, "isolate-node", 10, 8000},
-    {FaultKind::kIsolateAz, "isolate-az", 10, 6000},
-    {FaultKind::kDeafNode, "deaf-node", 10, 8000},
-    {FaultKind::kMuteNode, "mute-node", 10, 8000},
-    {FaultKind::kNoGossip, "no-gossip", 100, 8000},
-    {FaultKind::kSwizzle, "swizzle", 500, 6000},
-    {FaultKind::kBreakStream, "break-stream", 0, 0},
-    {FaultKind::kSlowLink, "slow-link", 100, 8000},
-    {FaultKind::kLossyLinks, "lossy-links", 100, 8000},
-    {FaultKind::kSlowDisk, "slow-disk", 100, 8000},
-    {FaultKind::kFullDisk, "full-disk", 50, 4000},
-    {FaultKind::kFailWrite, "fail-write", 0, 0},
-    {FaultKind::kWipe, "wipe", 20, 2000},
-    {FaultKind::kRotBoxcar, "rot-boxcar", 0, 0},
-    {FaultKind::kLoseBoxcar, "lose-boxcar", 0, 0},
-    {FaultKind::kRotVersion, "rot-version", 0, 0},
-    {FaultKind::kMisplace, "misplace", 0, 0},
-    {FaultKind::kRefusingDisks, "refusing-disks", 50, 4000},
-    {FaultKind::kSuspectNode, "suspect-node", 100, 3000},
-    {FaultKind::kReplaceNode, "replace-node", 4000, 20'000},
-    {FaultKind::kReturnDisk, "return-disk", 20, 2000},
-    {FaultKind::kWipeInTurn, "wipe-in-turn", 15'000, 30'000},
-    {FaultKind::kTwoDeciders, "two-deciders", 2000, 20'000},
-    {FaultKind::kKillDecider, "kill-decider", 1000, 6000},
+    {FaultKind::kKillNode, "kill-node", 20, 4000, "kill the process; the OS page cache survives"},
+    {FaultKind::kKillAz, "kill-az", 100, 4000, "kill every node in the zone"},
+    {FaultKind::kPowerNode, "power-node", 20, 4000, "cut power; unsynced writes may be lost"},
+    {FaultKind::kPowerAll, "power-all", 20, 1000, "cut power to all nodes"},
+    {FaultKind::kPauseNode, "pause-node", 10, 8000, "suspend the process"},
+    {FaultKind::kJumpNode, "jump-node", 1, 3'600'000, "advance its clock by the duration"},
+    {FaultKind::kKillWriter, "kill-writer", 0, 0, "kill the compute"},
+    {FaultKind::kPauseWriter, "pause-writer", 100, 6000, "suspend it; another may take over"},
+    {FaultKind::kJumpWriter, "jump-writer", 1, 60'000, "advance its clock by the duration"},
+    {FaultKind::kContender, "contender", 0, 0, "start the compute as a competing writer"},
+    {FaultKind::kIsolateNode, "isolate-node", 10, 8000, "block all traffic to and from it"},
+    {FaultKind::kIsolateAz, "isolate-az", 10, 6000, "partition the zone from the rest"},
+    {FaultKind::kDeafNode, "deaf-node", 10, 8000, "block incoming traffic"},
+    {FaultKind::kMuteNode, "mute-node", 10, 8000, "block outgoing traffic"},
+    {FaultKind::kNoGossip, "no-gossip", 100, 8000, "block traffic between storage nodes"},
+    {FaultKind::kSwizzle, "swizzle", 500, 6000, "isolate random nodes in turn, then reconnect"},
+    {FaultKind::kBreakStream, "break-stream", 0, 0, "reset a connection from a compute"},
+    {FaultKind::kSlowLink, "slow-link", 100, 8000, "add network latency"},
+    {FaultKind::kLossyLinks, "lossy-links", 100, 8000, "drop and duplicate messages"},
+    {FaultKind::kSlowDisk, "slow-disk", 100, 8000, "add disk latency"},
+    {FaultKind::kFullDisk, "full-disk", 50, 4000, "run out of disk space"},
+    {FaultKind::kFailWrite, "fail-write", 0, 0, "fail a disk write"},
+    {FaultKind::kWipe, "wipe", 20, 2000, "restart with an empty disk"},
+    {FaultKind::kRotBoxcar, "rot-boxcar", 0, 0, "corrupt a boxcar in the log"},
+    {FaultKind::kLoseBoxcar, "lose-boxcar", 0, 0, "make a boxcar unreadable"},
+    {FaultKind::kRotVersion, "rot-version", 0, 0, "corrupt a stored page version"},
+    {FaultKind::kMisplace, "misplace", 0, 0, "store a boxcar in another's position"},
+    {FaultKind::kRefusingDisks, "refusing-disks", 50, 4000, "fail I/O on some or all nodes"},
+    {FaultKind::kSuspectNode, "suspect-node", 100, 3000, "start replacing it, then cancel"},
+    {FaultKind::kReplaceNode, "replace-node", 4000, 20'000, "replace it; cancel if unfinished"},
+    {FaultKind::kReturnDisk, "return-disk", 20, 2000, "put a node's previous disk back"},
+    {FaultKind::kWipeInTurn, "wipe-in-turn", 15'000, 30'000, "wipe and rebuild nodes in turn"},
+    {FaultKind::kTwoDeciders, "two-deciders", 2000, 20'000, "run a second repair coordinator"},
+    {FaultKind::kKillDecider, "kill-decider", 1000, 6000, "kill or pause a repair coordinator"},
 }};
 
 const KindRow& RowOf(FaultKind kind) { return kRows[static_cast<size_t>(kind)]; }
@@ -123,42 +126,20 @@ Duration DrawDuration(const KindRow& row, Prng& prng) {
   return Duration::Millis(row.shortest + static_cast<int64_t>(prng.Below(reach)));
 }
 
-bool ParseSeconds(std::string_view text, int64_t& nanos) {
-  double seconds = 0;
-  if (text.empty() || text.back() != 's') return false;
-  text.remove_suffix(1);
-  if (!absl::SimpleAtod(absl::string_view(text.data(), text.size()), &seconds)) return false;
-  if (!(seconds >= 0 && seconds < 1e6)) return false;
-  nanos = static_cast<int64_t>(seconds * 1e9 + 0.5);
-  return true;
+absl::StatusOr<Duration> ParseFaultTime(const std::string& word) {
+  constexpr double kMaxNanos = 1e15;
+  const bool millis = word.ends_with("ms");
+  double count = 0;
+  const bool number = word.ends_with('s') &&
+                      absl::SimpleAtod(word.substr(0, word.size() - (millis ? 2 : 1)), &count);
+  const double nanos = count * (millis ? 1e6 : 1e9);
+  if (number && nanos >= 0 && nanos < kMaxNanos) return Duration::Nanos(std::llround(nanos));
+  return absl::InvalidArgumentError("expected a time such as 1.5s or 500ms, found " +
+                                    process::QuoteInput(word));
 }
 
 std::string Seconds(int64_t nanos) {
   return absl::StrFormat("%d.%09ds", nanos / 1'000'000'000, nanos % 1'000'000'000);
-}
-
-absl::StatusOr<Fault> ParseLine(const std::string& line) {
-  const std::vector<std::string> words = absl::StrSplit(line, ' ', absl::SkipEmpty());
-  const auto wrong = [&](std::string_view what) {
-    return absl::InvalidArgumentError(absl::StrCat("fault \"", line, "\": ", std::string(what)));
-  };
-  if (words.size() != 8 || words[0] != "at" || words[4] != "for" || words[6] != "draw") {
-    return wrong("expected: at TIMEs KIND TARGET for TIMEs draw NUMBER");
-  }
-  Fault fault;
-  int64_t at = 0;
-  int64_t lasts = 0;
-  if (!ParseSeconds(words[1], at)) return wrong("the first time is no time");
-  if (!ParseSeconds(words[5], lasts)) return wrong("the second time is no time");
-  fault.at = Instant(at);
-  fault.lasts = Duration::Nanos(lasts);
-  const auto row = std::find_if(kRows.begin(), kRows.end(),
-                                [&](const KindRow& r) { return r.name == words[2]; });
-  if (row == kRows.end()) return wrong("no such kind of fault");
-  fault.kind = row->kind;
-  if (!ParseTarget(fault.kind, words[3], fault.target)) return wrong("no such target");
-  if (!absl::SimpleAtoi(words[7], &fault.draw)) return wrong("the last word is no number");
-  return fault;
 }
 
 }  // namespace
@@ -229,19 +210,51 @@ std::string ToText(const FaultPlan& plan) {
   return text;
 }
 
-absl::StatusOr<FaultPlan> FromText(std::string_view text) {
-  FaultPlan plan;
-  const std::vector<std::string> lines =
-      absl::StrSplit(absl::string_view(text.data(), text.size()), '\n');
-  for (const std::string& line : lines) {
-    if (line.empty() || line.front() == '#') continue;
-    auto fault = ParseLine(line);
-    if (!fault.ok()) return fault.status();
-    plan.push_back(*fault);
+absl::StatusOr<Fault> ParseFault(const std::vector<std::string>& words) {
+  using absl::InvalidArgumentError;
+  using process::QuoteInput;
+  size_t next = 4;
+  const auto clause = [&](std::string_view keyword) -> const std::string* {
+    if (next + 1 >= words.size() || words[next] != keyword) return nullptr;
+    next += 2;
+    return &words[next - 1];
+  };
+  const std::string* const duration = clause("for");
+  const std::string* const draw = clause("draw");
+  if (next != words.size() || words[0] != "at") {
+    return InvalidArgumentError("expected \"at TIME KIND TARGET [for TIME] [draw N]\", found " +
+                                QuoteInput(absl::StrJoin(words, " ")));
   }
-  std::stable_sort(plan.begin(), plan.end(),
-                   [](const Fault& a, const Fault& b) { return a.at < b.at; });
-  return plan;
+  const auto row = std::ranges::find(kRows, std::string_view(words[2]), &KindRow::name);
+  if (row == kRows.end()) return InvalidArgumentError("unknown fault kind " + QuoteInput(words[2]));
+  if (duration == nullptr && row->longest > 0) {
+    return InvalidArgumentError(words[2] + " needs a duration, such as \"for 1s\"");
+  }
+  const auto at = ParseFaultTime(words[1]);
+  if (!at.ok()) return at.status();
+  const auto lasts = ParseFaultTime(duration == nullptr ? "0s" : *duration);
+  if (!lasts.ok()) return lasts.status();
+  Fault fault{.at = Instant() + *at, .kind = row->kind, .lasts = *lasts};
+  if (!ParseTarget(fault.kind, words[3], fault.target)) {
+    return InvalidArgumentError(absl::StrCat(
+        "expected a target such as ", TargetName(fault.kind, 0), ", found ", QuoteInput(words[3])));
+  }
+  if (draw != nullptr && !absl::SimpleAtoi(*draw, &fault.draw)) {
+    return InvalidArgumentError("expected an integer after draw, found " + QuoteInput(*draw));
+  }
+  return fault;
+}
+
+std::string DescribeFaultKinds() {
+  std::string text;
+  for (const KindRow& row : kRows) {
+    const std::string example = absl::StrCat(std::string(row.name), " ", TargetName(row.kind, 0),
+                                             row.longest > 0 ? " for TIME" : "");
+    absl::StrAppendFormat(&text, "  %-32s%s%s%s\n", example, row.effect,
+                          IsHarm(row.kind) ? " (data loss)" : "",
+                          IsOfRepairs(row.kind) ? " (needs --repair)" : "");
+  }
+  return text;
 }
 
 }  // namespace hexad::sim

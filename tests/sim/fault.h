@@ -83,9 +83,11 @@ using FaultPlan = std::vector<Fault>;  // by time
 
 FaultPlan DrawFaults(const SimOptions& options);
 
-// The same in text, one fault a line; empty lines and lines that start with # are left out.
-// INVALID_ARGUMENT names the line.
+// One fault per line, as in a scenario file.
 std::string ToText(const FaultPlan& plan);
-absl::StatusOr<FaultPlan> FromText(std::string_view text);
+// Parses the words of "at TIME KIND TARGET [for TIME] [draw N]".
+absl::StatusOr<Fault> ParseFault(const std::vector<std::string>& words);
+// One line per kind: its name, an example target and its effect.
+std::string DescribeFaultKinds();
 
 }  // namespace hexad::sim

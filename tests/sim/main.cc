@@ -7,7 +7,6 @@
 #include <fstream>
 #include <iostream>
 #include <random>
-#include <sstream>
 #include <string>
 
 #include "CLI/CLI.hpp"
@@ -25,19 +24,19 @@ namespace {
 constexpr char kExplanation[] =
     R"(Runs Hexad's cores in one thread on virtual time, with faults drawn from a seed.
 
-  hexad-sim --seed 7                  one run, told line by line
-  hexad-sim --seeds 1..2000           many runs, in as many processes as there are cores
-  hexad-sim --minutes 60              fresh seeds for an hour
-  hexad-sim --scenario FILE           a fault plan from a file: "seed N", then one fault a line
-  hexad-sim --sql --seeds 1..200      the same under SQL: stock SQLite on the real VFS
-  hexad-sim --files --seeds 1..200    the same under a mounted file system
-  hexad-sim --repair --seeds 1..200   the usual load, while disks are lost and replaced
-  hexad-sim --sweep --seed 7          a crash at each send and write of each process, in turn
-  hexad-sim --campaign standard       2,400 seeds (400 with repairs) with every mark, and the speed
+  hexad-sim --seed 7                  run one seed and print its events
+  hexad-sim --seeds 1..2000           run many seeds, one process per core
+  hexad-sim --minutes 60              run random seeds for an hour
+  hexad-sim --scenario FILE           inject the faults listed in a file (see below)
+  hexad-sim --sql --seeds 1..200      use the SQL workload: stock SQLite on the real VFS
+  hexad-sim --files --seeds 1..200    use the file system workload
+  hexad-sim --repair --seeds 1..200   lose and replace disks during the page workload
+  hexad-sim --sweep --seed 7          crash each process at each send and write, in turn
+  hexad-sim --campaign standard       run 2,400 seeds, check coverage probes and measure speed
 
-Exit codes: 0 all held; 2 wrong usage; 10 safety, 11 liveness, 12 convergence, 13 time stood still,
-14 a core's invariant, 15 a crash or no end, 16 one seed gave two traces, 17 a mark was never reached.
-docs/testing.md says what is checked and how to go on from a failure.)";
+Exit codes: 0 passed; 2 usage error; 10 safety violation; 11 liveness violation; 12 no convergence;
+13 virtual time stalled; 14 failed invariant; 15 crash or timeout; 16 nondeterministic run;
+17 coverage probe not reached. docs/testing.md explains the checks and how to debug a failure.)";
 
 constexpr int kExitUsage = 2;
 constexpr uint64_t kStandardSeeds = 2000;
@@ -73,10 +72,9 @@ SimOptions OptionsOf(uint64_t seed, const Arguments& arguments) {
   return arguments.sql ? DrawSqlOptions(seed) : DrawOptions(seed);
 }
 
-int RunOne(uint64_t seed, const std::optional<FaultPlan>& given, const Arguments& arguments) {
-  const SimOptions options = OptionsOf(seed, arguments);
-  const FaultPlan plan = given.has_value() ? *given : DrawFaults(options);
-  std::printf("seed %lu\n%s\n", seed, options.Describe().c_str());
+int RunOne(const Scenario& scenario, const Arguments& arguments) {
+  const auto& [options, plan, replay_arguments] = scenario;
+  std::printf("seed %lu\n%s\n", options.seed, options.Describe().c_str());
   // Told from a run of its own first: if a core aborts, the lines before it are what one needs.
   std::fflush(stdout);
   if (!arguments.quiet) {
@@ -104,24 +102,27 @@ int RunOne(uint64_t seed, const std::optional<FaultPlan>& given, const Arguments
     if (v.names_told > 0) {
       std::printf("%lu segments filled, %lu names changed or read\n", v.fills, v.names_told);
     }
-    std::printf("replay: hexad-sim %s\n", options.Arguments().c_str());
+    std::printf("replay: hexad-sim %s\n", replay_arguments.c_str());
     return 0;
   }
   std::printf("FAILED (%s) %s\n", result.Kind().c_str(), result.message.c_str());
+  std::printf("replay: hexad-sim %s\n", replay_arguments.c_str());
   if (!arguments.no_minimize) PrintShortest(options, result, plan);
   return result.exit_code;
 }
 
+int RunSeed(const Arguments& arguments) {
+  const SimOptions options = OptionsOf(arguments.seed, arguments);
+  return RunOne({options, DrawFaults(options), options.Arguments()}, arguments);
+}
+
 int RunScenario(const Arguments& arguments) {
-  std::ostringstream text;
-  if (std::ifstream in(arguments.scenario); !in || !(text << in.rdbuf())) {
-    return Wrong(absl::StrCat("there is nothing to read in ", arguments.scenario));
-  }
-  const auto scenario = ScenarioFrom(text.str());
-  absl::Status wrong = scenario.status();
-  if (wrong.ok()) wrong = CheckPlan(scenario->plan, OptionsOf(scenario->seed, arguments));
-  if (!wrong.ok()) return Wrong(absl::StrCat(arguments.scenario, ": ", wrong.message()));
-  return RunOne(scenario->seed, scenario->plan, arguments);
+  const auto file = process::ReadLineFile(arguments.scenario);
+  if (!file.ok()) return Wrong(std::string(file.status().message()));
+  const auto scenario =
+      ParseScenario(*file, [&](uint64_t seed) { return OptionsOf(seed, arguments); });
+  if (!scenario.ok()) return Wrong(std::string(scenario.status().message()));
+  return RunOne(*scenario, arguments);
 }
 
 bool ParseRange(const std::string& text, uint64_t& first, uint64_t& last) {
@@ -169,27 +170,27 @@ int RunMany(const Arguments& arguments) {
 int Main(int argc, char** argv) {
   spdlog::set_level(spdlog::level::off);  // what a mount tells its user; the world tells of itself
   CLI::App app(kExplanation, "hexad-sim");
+  app.footer(ScenarioHelp());
   Arguments arguments;
   app.set_version_flag("--version", "hexad-sim " HEXAD_VERSION);
-  app.add_option("--seed", arguments.seed, "one run")->check(CLI::PositiveNumber);
-  app.add_option("--seeds", arguments.seeds, "FIRST..LAST");
-  app.add_option("--jobs", arguments.jobs, "processes at once (default: one per core)")
+  app.add_option("--seed", arguments.seed, "run this seed")->check(CLI::PositiveNumber);
+  app.add_option("--seeds", arguments.seeds, "run the seeds FIRST..LAST");
+  app.add_option("--jobs", arguments.jobs, "parallel processes (default: one per core)")
       ->check(CLI::Range(1, 256));
-  app.add_option("--minutes", arguments.minutes, "stop after so long")->check(CLI::PositiveNumber);
-  app.add_option("--scenario", arguments.scenario, "a fault plan from a file");
-  app.add_option("--campaign", arguments.campaign, "standard, or its measurement alone: speed");
-  app.add_flag("--sql", arguments.sql, "SQL clients instead of those that write pages");
-  app.add_flag("--files", arguments.files, "clients of a mounted file system instead")
-      ->excludes("--sql");
-  app.add_flag("--repair", arguments.repair, "disks are lost and replaced under the usual load")
+  app.add_option("--minutes", arguments.minutes, "time limit")->check(CLI::PositiveNumber);
+  app.add_option("--scenario", arguments.scenario, "run this scenario file");
+  app.add_option("--campaign", arguments.campaign, "standard, or speed (only the measurement)");
+  app.add_flag("--sql", arguments.sql, "use the SQL workload");
+  app.add_flag("--files", arguments.files, "use the file system workload")->excludes("--sql");
+  app.add_flag("--repair", arguments.repair, "lose and replace disks during the page workload")
       ->excludes("--sql", "--files");
   app.add_flag("--sweep", arguments.sweep,
-               "a short run of --seed, with a crash at each step of each process in turn");
-  app.add_option("--points", arguments.points, "of a sweep: so many of the steps (default: all)");
-  app.add_option("--point", arguments.point, "of a sweep: this crash alone, told line by line");
-  app.add_option("--traces", arguments.traces, "write \"SEED TRACE\" a line into this file");
+               "repeat a short run of --seed, crashing at a different step each time");
+  app.add_option("--points", arguments.points, "crash points to try in a sweep (default: all)");
+  app.add_option("--point", arguments.point, "run only this crash point and print its events");
+  app.add_option("--traces", arguments.traces, "write each seed and its trace hash to this file");
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare the traces");
-  app.add_flag("--quiet", arguments.quiet, "the verdict alone, no line for each change of state");
+  app.add_flag("--quiet", arguments.quiet, "print the result without the events");
   app.add_flag("--no-minimize", arguments.no_minimize, "do not look for the shortest fault plan");
   try {
     app.parse(argc, argv);
@@ -212,7 +213,7 @@ int Main(int argc, char** argv) {
     if (arguments.point != 0) options.only = arguments.point;
     return RunSweep(options);
   }
-  if (arguments.seed != 0) return RunOne(arguments.seed, std::nullopt, arguments);
+  if (arguments.seed != 0) return RunSeed(arguments);
   if (!arguments.scenario.empty()) return RunScenario(arguments);
   if (ways == 0 && arguments.minutes == 0) return Wrong("say what to run");
   return RunMany(arguments);
