@@ -6,34 +6,29 @@
 #include <array>
 #include <cmath>
 #include <cstdlib>
-#include <limits>
 #include <memory>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "compute/sql/functions/added_functions.h"
 #include "compute/sql/functions/kept_values.h"
-#include "compute/sql/functions/time_operands.h"
-#include "compute/sql/values/binary_values.h"
-#include "compute/sql/values/encoding.h"
+#include "compute/sql/language/statement_words.h"
 #include "compute/sql/values/function_values.h"
-#include "compute/sql/values/pg_types.h"
-#include "compute/sql/values/time_values.h"
 #include "compute/sql/values/types.h"
 
 namespace hexad::compute::sql {
 namespace {
 
-std::string Trimmed(sqlite3_value* value) {
-  return std::string(absl::StripAsciiWhitespace(std::string(TextOf(value))));
+// A cast converts by the same rules as a column of its type.
+void GiveAs(sqlite3_context* context, const KeptType& type, SqlValue value) {
+  const absl::Status kept = Keep(type, value);
+  kept.ok() ? value.Give(context) : GiveError(context, std::string(kept.message()));
 }
 
-void NotA(sqlite3_context* context, std::string_view type, sqlite3_value* value) {
-  GiveError(context, absl::StrCat("invalid input syntax for type ", std::string(type), ": \"",
-                                  std::string(TextOf(value)), "\""));
+// A blob is read as text.
+SqlValue OperandOf(sqlite3_value* value) {
+  const bool blob = sqlite3_value_type(value) == SQLITE_BLOB;
+  return blob ? SqlValue::Text(TextOf(value)) : SqlValue::Of(value);
 }
 
 // As PostgreSQL rounds a numeric: a half away from zero. As a double, 1.005 * 100 is less than
@@ -44,40 +39,15 @@ double RoundedNumeric(double number) {
   return std::round(NumericOf(number));
 }
 
-bool Rounded(double number, int64_t& rounded) {
-  const double whole = RoundedNumeric(number);
-  if (!(whole >= -9223372036854775808.0 && whole < 9223372036854775808.0)) return false;
-  rounded = static_cast<int64_t>(whole);
-  return true;
-}
-
-template <int kBytes>
+template <Oid kType>
 void ToInteger(sqlite3_context* context, int, sqlite3_value** values) {
-  static const PgType& type = *FindPgType(absl::StrCat("int", kBytes));
-  constexpr int64_t kMost = kBytes == 8   ? std::numeric_limits<int64_t>::max()
-                            : kBytes == 4 ? int64_t{std::numeric_limits<int32_t>::max()}
-                                          : int64_t{std::numeric_limits<int16_t>::max()};
-  int64_t number = 0;
-  bool fits = true;
-  switch (sqlite3_value_type(values[0])) {
-    case SQLITE_NULL:
-      return;
-    case SQLITE_INTEGER:
-      number = sqlite3_value_int64(values[0]);
-      break;
-    case SQLITE_FLOAT:
-      fits = Rounded(sqlite3_value_double(values[0]), number);
-      break;
-    default:
-      if (!absl::SimpleAtoi(Trimmed(values[0]), &number)) {
-        return NotA(context, type.shown, values[0]);
-      }
+  if (IsNull(values[0])) return;
+  SqlValue value = OperandOf(values[0]);
+  if (value.kind() == SqlValue::Kind::kReal && value.real() >= -0x1p63 && value.real() < 0x1p63) {
+    value = SqlValue::Of(static_cast<int64_t>(RoundedNumeric(value.real())));
   }
-  if (!fits || number > kMost || number < -kMost - 1) {
-    return GiveError(context, absl::StrCat(std::string(type.shown), " out of range"));
-  }
-  sqlite3_result_int64(context, number);
-  if (kBytes < 8) sqlite3_result_subtype(context, kBytes == 4 ? kIsInt4 : kIsInt2);
+  GiveAs(context, {kType}, std::move(value));
+  if (kType != kInt8) sqlite3_result_subtype(context, kType == kInt4 ? kIsInt4 : kIsInt2);
 }
 
 // Of a double precision, before it becomes an integer: a half goes to the even one.
@@ -87,36 +57,9 @@ void RoundToEven(sqlite3_context* context, int, sqlite3_value** values) {
   sqlite3_result_double(context, std::nearbyint(sqlite3_value_double(values[0])));
 }
 
-// SQLite makes a null of it.
-bool IsNoNumber(sqlite3_context* context, double number) {
-  if (std::isnan(number)) GiveError(context, "NaN is not supported: SQLite has no such number");
-  return std::isnan(number);
-}
-
+template <Oid kType>
 void ToFloat(sqlite3_context* context, int, sqlite3_value** values) {
-  if (IsNull(values[0])) return;
-  double number = sqlite3_value_double(values[0]);
-  const bool is_text = sqlite3_value_type(values[0]) == SQLITE_TEXT;
-  if (is_text && !absl::SimpleAtod(Trimmed(values[0]), &number)) {
-    return NotA(context, "double precision", values[0]);
-  }
-  if (IsNoNumber(context, number)) return;
-  sqlite3_result_double(context, number);
-}
-
-// x::real, and what reals add up to: see narrow_columns.h.
-void ToReal(sqlite3_context* context, int, sqlite3_value** values) {
-  if (IsNull(values[0])) return;
-  double number = sqlite3_value_double(values[0]);
-  const bool is_text = sqlite3_value_type(values[0]) == SQLITE_TEXT;
-  if (is_text && !absl::SimpleAtod(Trimmed(values[0]), &number)) {
-    return NotA(context, "real", values[0]);
-  }
-  const double shown = ShownAsReal(number);
-  if (std::isinf(shown) && !std::isinf(number)) {
-    return GiveError(context, "value out of range: overflow");
-  }
-  if (!IsNoNumber(context, shown)) sqlite3_result_double(context, shown);
+  GiveAs(context, {kType}, OperandOf(values[0]));
 }
 
 void ToWide(sqlite3_context* context, int, sqlite3_value** values) {
@@ -134,13 +77,12 @@ void ToSixDigits(sqlite3_context* context, int, sqlite3_value** values) {
 // Numbers are SQLite's: 64-bit integers and doubles. The second argument says how many decimals.
 void ToNumeric(sqlite3_context* context, int count, sqlite3_value** values) {
   if (IsNull(values[0])) return;
-  double number = 0;
-  const bool is_text = sqlite3_value_type(values[0]) == SQLITE_TEXT;
-  if (is_text && !absl::SimpleAtod(Trimmed(values[0]), &number)) {
-    return NotA(context, "numeric", values[0]);
+  if (sqlite3_value_type(values[0]) == SQLITE_TEXT) {
+    const absl::Status valid = CheckText({kNumeric}, TextOf(values[0]));
+    if (!valid.ok()) return GiveError(context, std::string(valid.message()));
   }
-  if (IsNoNumber(context, number)) return;
   const int type = sqlite3_value_numeric_type(values[0]);
+  if (type == SQLITE_TEXT) return ToFloat<kFloat8>(context, 1, values);  // Infinity or NaN
   if (count == 1 || type != SQLITE_FLOAT) return sqlite3_result_value(context, values[0]);
   const double scale = std::pow(10.0, std::clamp(sqlite3_value_int(values[1]), 0, 30));
   sqlite3_result_double(context, RoundedNumeric(sqlite3_value_double(values[0]) * scale) / scale);
@@ -148,10 +90,8 @@ void ToNumeric(sqlite3_context* context, int count, sqlite3_value** values) {
 
 // x::numeric(10, 2)
 void ToPrecision(sqlite3_context* context, int, sqlite3_value** values) {
-  SqlValue value = SqlValue::Of(values[0]);
   const KeptType type{kNumeric, sqlite3_value_int(values[1]), sqlite3_value_int(values[2])};
-  const absl::Status kept = Keep(type, value);
-  kept.ok() ? value.Give(context) : GiveError(context, std::string(kept.message()));
+  GiveAs(context, type, SqlValue::Of(values[0]));
 }
 
 // x::text, where a value's text is not SQLite's: true, 1e+15, a time with its zone.
@@ -208,35 +148,23 @@ void ToBool(sqlite3_context* context, int, sqlite3_value** values) {
   if (sqlite3_value_type(values[0]) != SQLITE_TEXT) {
     return GiveBool(context, sqlite3_value_double(values[0]) != 0);
   }
-  const auto truth = ReadBool(TextOf(values[0]));
-  if (truth.has_value()) return GiveBool(context, *truth);
-  NotA(context, "boolean", values[0]);
+  GiveAs(context, {kBool}, SqlValue::Of(values[0]));
+  sqlite3_result_subtype(context, kIsBool);
 }
 
 void ToBytes(sqlite3_context* context, int, sqlite3_value** values) {
   if (IsNull(values[0])) return;
-  if (sqlite3_value_type(values[0]) == SQLITE_BLOB) {
-    return sqlite3_result_value(context, values[0]);
-  }
-  const auto bytes = BytesOfText(TextOf(values[0]));
-  if (!bytes.has_value()) return NotA(context, "bytea", values[0]);
-  sqlite3_result_blob64(context, bytes->data(), bytes->size(), SQLITE_TRANSIENT);
+  const bool blob = sqlite3_value_type(values[0]) == SQLITE_BLOB;
+  GiveAs(context, {kBytea}, blob ? SqlValue::Of(values[0]) : SqlValue::Text(TextOf(values[0])));
 }
 
-// As such values are kept. What PostgreSQL would not read, SQLite may: 'now', numbers of days;
-// `sql` is null if it does not.
+// As such values are kept. SQLite converts 'now' and Julian day numbers.
 template <Oid kType>
 void ToKept(sqlite3_context* context, int, sqlite3_value** values) {
   if (IsNull(values[0])) return;
-  SqlValue value = SqlValue::Text(TextOf(values[0]));
-  const absl::Status kept = Keep(KeptType{kType}, value);
-  if (kept.ok()) return value.Give(context);
-  // SQLite's 2026-02-30 is a day in March.
-  if (absl::IsOutOfRange(kept)) return GiveError(context, std::string(kept.message()));
-  if (kType == kUuid) return NotA(context, "uuid", values[0]);
-  const auto micros = ReadTimestamp(TextOf(values[0]), /*zoned=*/false);
-  if (kType == kTime && micros.has_value()) {
-    return GiveText(context, WriteTimeOfDay(*micros - DayOf(*micros) * kMicrosOfDay));
+  const bool text = OperandOf(values[0]).kind() == SqlValue::Kind::kText;
+  if (kType == kUuid || (text && !SameWord(TextOf(values[0]), "now"))) {
+    return GiveAs(context, {kType}, SqlValue::Text(TextOf(values[0])));
   }
   const char* const sql = kType == kDate   ? "select date(?)"
                           : kType == kTime ? "select time(?)"
@@ -248,14 +176,9 @@ void ToKept(sqlite3_context* context, int, sqlite3_value** values) {
   sqlite3_bind_value(statement, 1, values[0]);
   const bool read =
       sqlite3_step(statement) == SQLITE_ROW && sqlite3_column_type(statement, 0) != SQLITE_NULL;
-  const bool there = read && KeptText(kType, TextOf(sqlite3_column_value(statement, 0)));
-  if (there) sqlite3_result_value(context, sqlite3_column_value(statement, 0));
+  sqlite3_value* const time = read ? sqlite3_column_value(statement, 0) : values[0];
+  GiveAs(context, {kType}, SqlValue::Text(TextOf(time)));
   sqlite3_finalize(statement);
-  if (read && !there) {  // the 30th of February
-    return GiveError(context, absl::StrCat("date/time field value out of range: \"",
-                                           std::string(TextOf(values[0])), "\""));
-  }
-  if (!read) NotA(context, FormatType(kType, -1), values[0]);
 }
 
 // text ~ pattern. RE2 takes time and memory in proportion to the text, whatever the pattern.
@@ -280,12 +203,12 @@ void Regexp(sqlite3_context* context, int, sqlite3_value** values) {
 }
 
 constexpr std::array kFunctions = {
-    SqlFunction{"pg_int2", 1, ToInteger<2>},
-    SqlFunction{"pg_int4", 1, ToInteger<4>},
-    SqlFunction{"pg_int8", 1, ToInteger<8>},
-    SqlFunction{"pg_float8", 1, ToFloat},
-    SqlFunction{"pg_real", 1, ToReal},
-    SqlFunction{"pg_narrowed", 1, ToReal},
+    SqlFunction{"pg_int2", 1, ToInteger<kInt2>},
+    SqlFunction{"pg_int4", 1, ToInteger<kInt4>},
+    SqlFunction{"pg_int8", 1, ToInteger<kInt8>},
+    SqlFunction{"pg_float8", 1, ToFloat<kFloat8>},
+    SqlFunction{"pg_real", 1, ToFloat<kFloat4>},
+    SqlFunction{"pg_narrowed", 1, ToFloat<kFloat4>},  // see narrow_columns.h
     SqlFunction{"pg_widened", 1, ToWide},
     SqlFunction{"pg_six_digits", 1, ToSixDigits},
     SqlFunction{"pg_numeric", 1, ToNumeric},

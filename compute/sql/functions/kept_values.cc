@@ -17,6 +17,7 @@
 #include "compute/sql/language/tokens.h"
 #include "compute/sql/values/binary_values.h"
 #include "compute/sql/values/decimal.h"
+#include "compute/sql/values/encoding.h"
 #include "compute/sql/values/function_values.h"
 #include "compute/sql/values/pg_array.h"
 #include "compute/sql/values/pg_types.h"
@@ -42,6 +43,19 @@ absl::Status NotAssigned(const KeptType& type, const char* what) {
 
 // --- numbers -------------------------------------------------------------------------------------
 
+absl::Status OutOfRange(const KeptType& type, const std::string& text) {
+  return absl::OutOfRangeError("\"" + text + "\" is out of range for type " + Shown(type));
+}
+
+// SimpleAtod alone turns overflow into infinity and underflow into zero.
+absl::Status ReadDouble(const KeptType& type, const std::string& text, double& number) {
+  const bool hex = type.type == kNumeric && text.find_first_of("xX") != std::string::npos;
+  if (hex || !absl::SimpleAtod(text, &number)) return NotA(type, text);
+  if (std::isnan(number)) return absl::UnimplementedError("NaN is not supported");
+  const bool nonzero = text.find_first_of("123456789") < text.find_first_of("eEpP");
+  return nonzero && (number == 0 || std::isinf(number)) ? OutOfRange(type, text) : absl::OkStatus();
+}
+
 absl::Status KeepInteger(const KeptType& type, SqlValue& value) {
   const int64_t most = type.type == kInt8   ? std::numeric_limits<int64_t>::max()
                        : type.type == kInt4 ? int64_t{std::numeric_limits<int32_t>::max()}
@@ -57,8 +71,8 @@ absl::Status KeepInteger(const KeptType& type, SqlValue& value) {
   if (value.kind() == Kind::kText) {
     const std::string text(absl::StripAsciiWhitespace(std::string(value.bytes())));
     if (!absl::SimpleAtoi(text, &number)) {
-      const bool digits =
-          text.find_first_not_of("0123456789", text.starts_with('-') ? 1 : 0) == std::string::npos;
+      const size_t sign = text.starts_with('-') || text.starts_with('+') ? 1 : 0;
+      const bool digits = text.find_first_not_of("0123456789", sign) == std::string::npos;
       if (!digits || text.size() < 2) return NotA(type, value.bytes());
       fits = false;
     }
@@ -86,7 +100,7 @@ absl::Status KeepNumeric(const KeptType& type, SqlValue& value) {
   } else if (value.kind() == Kind::kText) {
     const std::string text(absl::StripAsciiWhitespace(std::string(value.bytes())));
     double ignored = 0;
-    if (!absl::SimpleAtod(text, &ignored) || std::isnan(ignored)) return NotA(type, value.bytes());
+    if (absl::Status read = ReadDouble(type, text, ignored); !read.ok()) return read;
     number = Decimal::Read(text);
   } else {
     return NotAssigned(type, "of type bytea");
@@ -111,20 +125,12 @@ absl::Status KeepFloat(const KeptType& type, SqlValue& value) {
   double number =
       value.kind() == Kind::kInteger ? static_cast<double>(value.integer()) : value.real();
   if (value.kind() == Kind::kText) {
-    const std::string text(absl::StripAsciiWhitespace(std::string(value.bytes())));
-    if (!absl::SimpleAtod(text, &number)) return NotA(type, value.bytes());
-    if (std::isnan(number)) return absl::UnimplementedError("NaN is not supported in a column");
-    if (std::isinf(number) && text.find_first_of("0123456789") != std::string::npos) {
-      return absl::OutOfRangeError(
-          absl::StrCat("\"", text, "\" is out of range for type ", Shown(type)));
-    }
+    if (auto read = ReadDouble(type, std::string(value.bytes()), number); !read.ok()) return read;
   }
   if (value.kind() == Kind::kBytes) return NotAssigned(type, "of type bytea");
-  if (type.type == kFloat4) {
+  if (type.type == kFloat4 && number != 0 && !std::isinf(number)) {
     const double shown = ShownAsReal(number);
-    if (std::isinf(shown) && !std::isinf(number)) {
-      return absl::OutOfRangeError(absl::StrCat("\"", number, "\" is out of range for type real"));
-    }
+    if (shown == 0 || std::isinf(shown)) return OutOfRange(type, TextOfDouble(number));
     number = shown;
   }
   value = SqlValue::Of(number);
@@ -185,7 +191,8 @@ absl::Status KeepTime(const KeptType& type, SqlValue& value) {
     kept = KeptText(type.type, text.substr(11));
   }
   if (!kept.has_value()) {
-    if (!HasFormOfTime(text)) return NotA(type, text);
+    const bool clock = text.find(':') <= 2 && text.find_first_not_of("0123456789:.") == text.npos;
+    if (!(type.type == kTime ? clock : HasFormOfTime(text))) return NotA(type, text);
     return absl::OutOfRangeError(
         absl::StrCat("date/time field value out of range: \"", std::string(text), "\""));
   }
@@ -209,17 +216,17 @@ absl::Status KeepArray(const KeptType& type, SqlValue& value) {
     return absl::InvalidArgumentError(
         absl::StrCat("malformed array literal: \"", std::string(text), "\""));
   }
+  std::string trimmed = *KeptText(type.type, text);
   const KeptType of{ElementOf(type.type)};
   if (text.find('{', 1) == std::string_view::npos) {
-    PgArrayReader elements(text);
+    PgArrayReader elements(trimmed);
     while (const auto element = elements.Next()) {
       if (!element->has_value()) continue;
       SqlValue one = SqlValue::Text(std::string_view(**element));
       if (absl::Status kept = Keep(of, one); !kept.ok()) return kept;
     }
   }
-  auto kept = KeptText(type.type, text);
-  if (kept.has_value() && *kept != text) value = SqlValue::Text(*std::move(kept));
+  value = SqlValue::Text(std::move(trimmed));
   return absl::OkStatus();
 }
 
@@ -231,6 +238,14 @@ absl::Status KeepBool(const KeptType& type, SqlValue& value) {
   const auto truth = ReadBool(value.bytes());
   if (!truth.has_value()) return NotA(type, value.bytes());
   value = SqlValue::Of(int64_t{*truth ? 1 : 0});
+  return absl::OkStatus();
+}
+
+absl::Status KeepBytes(const KeptType& type, SqlValue& value) {
+  if (value.kind() != Kind::kText) return absl::OkStatus();
+  auto bytes = BytesOfText(value.bytes());
+  if (!bytes.has_value()) return NotA(type, value.bytes());
+  value = SqlValue::Bytes(*std::move(bytes));
   return absl::OkStatus();
 }
 
@@ -367,6 +382,11 @@ KeptType KeptTypeOf(std::string_view declared) {
   return type;
 }
 
+uint32_t WidestOf(uint32_t type) {
+  if (IsArray(type)) return ElementOf(type) == kInt4 ? ArrayOf(kInt8) : type;
+  return type == kInt4 ? uint32_t{kInt8} : type == kFloat4 ? uint32_t{kFloat8} : type;
+}
+
 absl::Status Keep(const KeptType& type, SqlValue& value) {
   if (value.kind() == Kind::kNull) return absl::OkStatus();
   if (IsArray(type.type)) return KeepArray(type, value);
@@ -382,6 +402,8 @@ absl::Status Keep(const KeptType& type, SqlValue& value) {
       return KeepFloat(type, value);
     case kBool:
       return KeepBool(type, value);
+    case kBytea:
+      return KeepBytes(type, value);
     case kDate:
     case kTime:
     case kTimestamp:
@@ -398,6 +420,12 @@ absl::Status Keep(const KeptType& type, SqlValue& value) {
       return text ? KeepText(type, value) : absl::OkStatus();
     }
   }
+}
+
+absl::Status CheckText(const KeptType& type, std::string_view text) {
+  SqlValue value = SqlValue::Text(text);
+  const absl::Status kept = Keep(type, value);
+  return absl::IsUnimplemented(kept) ? absl::OkStatus() : kept;
 }
 
 void AddKeptValues(sqlite3* db) { AddAll(db, kFunctions, nullptr); }

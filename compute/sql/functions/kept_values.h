@@ -57,7 +57,12 @@ struct KeptType {
 // "NUMERIC(10,2)". Types that only SQLite has, and arrays, keep whatever comes.
 KeptType KeptTypeOf(std::string_view declared);
 
+// The type whose range applies outside a column. A bigserial is reported as int4.
+uint32_t WidestOf(uint32_t type);
+
 // INVALID_ARGUMENT or OUT_OF_RANGE, in PostgreSQL's words, of which SqlStateOf makes its code.
 absl::Status Keep(const KeptType& type, SqlValue& value);
+// The same errors for a text, except that valid values which no column can store (NaN) pass.
+absl::Status CheckText(const KeptType& type, std::string_view text);
 
 }  // namespace hexad::compute::sql

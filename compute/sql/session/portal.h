@@ -11,6 +11,7 @@
 #include "compute/sql/catalogue/sql_connection.h"
 #include "compute/sql/language/statement_words.h"
 #include "compute/sql/session/declared_columns.h"
+#include "compute/sql/typing/table_columns.h"
 #include "compute/sql/values/types.h"
 #include "compute/sql/values/wire.h"
 #include "compute/sql/wire/copy.h"
@@ -24,10 +25,10 @@ struct PreparedStatement {
   std::vector<uint32_t> column_types = {};  // in what form they are kept or compared
   std::vector<std::string> before = {};     // run before it, in its transaction
   bool no_wait = false;                     // for the writer's place: FOR UPDATE NOWAIT
-  // A COPY: what SQLite is asked for it, and the types of what it is given.
+  // A COPY: what SQLite is asked for it, and the columns that it fills.
   std::optional<CopyStatement> copy = {};
   std::string copy_sql = {};
-  std::vector<uint32_t> copy_types = {};
+  std::vector<TableColumn> copy_columns = {};
   StatementPtr idle = nullptr;              // while no portal has it
   std::vector<uint32_t> result_types = {};  // as ResultTypesOf has them
   // Its columns' declared types when its client was told of them, or it ran first.

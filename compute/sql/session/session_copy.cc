@@ -9,7 +9,7 @@
 #include "compute/sql/language/tokens.h"
 #include "compute/sql/session/session.h"
 #include "compute/sql/typing/statement_types.h"
-#include "compute/sql/typing/table_columns.h"
+#include "compute/sql/typing/stored_columns.h"
 #include "compute/sql/values/encoding.h"
 #include "compute/sql/values/sql_state.h"
 
@@ -20,8 +20,9 @@ constexpr std::string_view kUndefinedTable = "42P01";
 constexpr std::string_view kUndefinedColumn = "42703";
 constexpr std::string_view kBadCopyLine = "22P04";
 
-const TableColumn* Find(const std::vector<TableColumn>& columns, const std::string& name) {
-  for (const TableColumn& column : columns) {
+template <typename Named>
+const Named* Find(const std::vector<Named>& columns, const std::string& name) {
+  for (const Named& column : columns) {
     if (SameWord(column.name, name)) return &column;
   }
   return nullptr;
@@ -88,7 +89,6 @@ bool Session::PlanCopyIn(PreparedStatement& prepared) {
     Fail(kUndefinedTable, absl::StrCat("relation \"", table, "\" does not exist"));
     return false;
   }
-  std::vector<uint32_t>& types = prepared.copy_types;
   for (const std::string& name : copy.columns) {
     const TableColumn* column = Find(all, Unquoted(name));
     if (column == nullptr) {
@@ -100,10 +100,10 @@ bool Session::PlanCopyIn(PreparedStatement& prepared) {
       Fail("42701", absl::StrCat("column ", name, " specified more than once"));
       return false;
     }
-    types.push_back(column->type);
+    prepared.copy_columns.push_back(*column);
   }
-  for (size_t i = 0; copy.columns.empty() && i < all.size(); ++i) types.push_back(all[i].type);
-  const std::vector<std::string> values(types.size(), "?");
+  if (copy.columns.empty()) prepared.copy_columns = all;
+  const std::vector<std::string> values(prepared.copy_columns.size(), "?");
   prepared.copy_sql =
       absl::StrCat("insert into ", copy.table, ListOf(copy.columns), " values", ListOf(values));
   return true;
@@ -114,7 +114,7 @@ Session::RunEnd Session::BeginCopyIn(Portal& portal) {
   EnterImplicit();
   ChooseSnapshot(/*writes=*/true);
   copy_in_.emplace(CopyIn{&portal, CopyReader(portal.prepared().copy->format)});
-  Answers(out_).CopyInResponse(portal.prepared().copy_types.size());
+  Answers(out_).CopyInResponse(portal.prepared().copy_columns.size());
   return RunEnd::kCopyIn;
 }
 
@@ -152,7 +152,7 @@ bool Session::FailCopy(std::string_view sqlstate, std::string message) {
 
 bool Session::FailCopy(Report report) {
   const CopyStatement& copy = *copy_in_->portal->prepared().copy;
-  report.context = absl::StrCat("COPY ", copy.table, ", line ", copy_in_->reader.line());
+  report.context.insert(0, absl::StrCat("COPY ", copy.table, ", line ", copy_in_->reader.line()));
   Fail(std::move(report));
   return false;
 }
@@ -170,24 +170,37 @@ bool Session::InsertCopied() {
 
 bool Session::InsertRow() {
   const std::vector<CopyValue>& row = copy_in_->row;
-  const std::vector<uint32_t>& types = copy_in_->portal->prepared().copy_types;
+  const std::vector<TableColumn>& columns = copy_in_->portal->prepared().copy_columns;
+  const auto fail_in_column = [&](size_t i, Report report) {
+    report.context = absl::StrCat(", column ", columns[i].name);
+    return FailCopy(std::move(report));
+  };
   sqlite3_stmt* const statement = copy_in_->portal->statement();
-  if (row.size() != types.size()) {
+  if (row.size() != columns.size()) {
     return FailCopy(kBadCopyLine,
-                    absl::StrCat("a row has ", row.size(), " values, not ", types.size()));
+                    absl::StrCat("a row has ", row.size(), " values, not ", columns.size()));
   }
   for (size_t i = 0; i < row.size(); ++i) {
     if (row[i].has_value() && !IsUtf8(*row[i])) return FailCopy(NotUtf8(*row[i]));
-    const absl::Status bound = BindValue(statement, static_cast<int>(i) + 1,
-                                         static_cast<Oid>(types[i]), Format::kText, row[i]);
-    if (!bound.ok()) return FailCopy(ReportOfValue(bound, kBadText));
+    const absl::Status bound =
+        BindValue(statement, static_cast<int>(i) + 1, columns[i].type, Format::kText, row[i]);
+    if (!bound.ok()) return fail_in_column(i, ReportOfValue(bound, kBadText));
   }
   const int result = connection_->Step(statement);
   Report report;
   if (result != SQLITE_DONE) report = connection_->LastReport(result, statement);
   sqlite3_reset(statement);
   Saw();
-  return result == SQLITE_DONE || FailCopy(std::move(report));
+  if (result != SQLITE_ERROR) return result == SQLITE_DONE || FailCopy(std::move(report));
+  // The INSERT checks lengths and ranges, but does not say which value failed.
+  const auto stored =
+      StoredColumnsOf(*connection_, Unquoted(copy_in_->portal->prepared().copy->table));
+  for (size_t i = 0; i < row.size(); ++i) {
+    const StoredColumn* const column = Find(stored, columns[i].name);
+    if (column == nullptr || !row[i].has_value()) continue;
+    if (!CheckText(column->kept, *row[i]).ok()) return fail_in_column(i, std::move(report));
+  }
+  return FailCopy(std::move(report));
 }
 
 Session::Next Session::EndCopyIn(bool failed) {

@@ -200,7 +200,7 @@ Session::RunEnd Session::RunStatement(Portal& portal, uint64_t up_to, bool descr
   }
   gave_up_ = false;
   if (!RunBefore(portal)) return RunEnd::kFailed;
-  if (!portal.prepared().copy_types.empty()) return BeginCopyIn(portal);
+  if (!portal.prepared().copy_columns.empty()) return BeginCopyIn(portal);
   const bool rows = sqlite3_column_count(portal.statement()) > 0;
   tells_ = tells_ || rows;
   // SQLite would commit when the statement is let go of, also after a failure or half of its rows.

@@ -126,7 +126,7 @@ class Definition {
     if (known != nullptr) ReplaceType(begin + 1, type.end, std::string(known->name));
     if (type.name == "interval" && !type.array) ComparedByLength(type.end - 1);
     if (auto refusal = Defaults(begin, end, type.name == "date")) return refusal;
-    LiteralDefault(begin, end, type.array ? "text" : type.name);
+    if (auto refusal = LiteralDefault(begin, end, type)) return refusal;
     if (!serial && identity == end) {
       if (IsRowid(type, begin, end, table)) statement_.PutAfter(type.end - 1, kGivenId);
       return std::nullopt;
@@ -215,16 +215,25 @@ class Definition {
   }
 
   // As the column keeps what is put into it.
-  void LiteralDefault(size_t begin, size_t end, const std::string& type) {
+  std::optional<Report> LiteralDefault(size_t begin, size_t end, const WrittenType& written) {
+    const std::string type = written.array ? "text" : written.name;
+    const PgType* const known = FindPgType(type);
+    // PostgreSQL reads more date formats than we do, so those are checked only when they are used.
+    const bool checked = known != nullptr && known->category != 'D' && known->category != 'T';
     for (size_t i = begin; i + 1 < end; ++i) {
       const Token& literal = statement_[i + 1];
       const auto constant = ConstantDefault(statement_, i + 1);
       if (!Is(i, "DEFAULT") || !(constant || literal.text.starts_with('\''))) continue;
+      const bool alone = i + 2 == end || statement_[i + 2].kind == TokenKind::kWord;
+      if (checked && alone && !std::string_view(kNeverGivenId).ends_with(literal.text)) {
+        if (auto refusal = LiteralError(known->oid, Unquoted(literal.text))) return refusal;
+      }
       if (constant.has_value()) statement_.DropFrom(i + 2, TypeAt(statement_, i + 3).end);
       auto kept = KeptLiteral(TypeOfDeclared(type.c_str()), Unquoted(literal.text));
       if (!kept.has_value()) kept = constant;
       if (kept.has_value()) statement_.Replace(i + 1, *kept);
     }
+    return std::nullopt;
   }
 
   size_t LastOfOperand(size_t i) const {
@@ -315,7 +324,7 @@ class Definition {
       if (auto refusal = CheckType(type, statement_.size())) return refusal;
       if (written.name.find("serial") != std::string::npos) return CountsElsewhere();
       if (written.name == "interval" && !written.array) ComparedByLength(type);
-      LiteralDefault(at, statement_.size(), written.array ? "text" : written.name);
+      if (auto refusal = LiteralDefault(at, statement_.size(), written)) return refusal;
       return Defaults(at, statement_.size(), /*date=*/false);
     }
     if (name.empty()) {

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "compute/sql/language/dialect_passes.h"
@@ -26,8 +26,8 @@
 #include "compute/sql/typing/type_rules.h"
 #include "compute/sql/typing/typed_operators.h"
 #include "compute/sql/values/binary_values.h"
-#include "compute/sql/values/encoding.h"
 #include "compute/sql/values/pg_types.h"
+#include "compute/sql/values/sql_state.h"
 #include "compute/sql/values/types.h"
 
 namespace hexad::compute::sql {
@@ -49,15 +49,10 @@ std::optional<std::string> NumberLiteral(uint32_t type, const std::string& text)
 }  // namespace
 
 std::optional<std::string> KeptLiteral(uint32_t type, const std::string& text) {
-  if (type == kBool) {
-    const auto truth = ReadBool(text);
-    if (!truth.has_value()) return std::nullopt;
-    return *truth ? "1" : "0";
-  }
-  if (type == kBytea) {
-    const auto bytes = BytesOfText(text);
-    if (!bytes.has_value()) return std::nullopt;
-    return absl::StrCat("x'", absl::BytesToHexString(*bytes), "'");
+  if (type == kBool || type == kBytea || type == kFloat8) {
+    SqlValue value = SqlValue::Text(std::string_view(text));
+    if (!Keep({type}, value).ok()) return std::nullopt;
+    if (type != kFloat8 || std::isinf(value.real())) return value.Literal();
   }
   const PgType* const known = FindPgType(type);
   if (known != nullptr && known->category == 'N') return NumberLiteral(type, text);
@@ -68,11 +63,17 @@ std::optional<std::string> KeptLiteral(uint32_t type, const std::string& text) {
 
 bool IsValueOf(uint32_t type, const std::string& text) {
   const PgType* const known = FindPgType(type);
-  if (known == nullptr || KeptLiteral(type, text).has_value()) return true;
-  double ignored = 0;
-  const bool fraction = type == kNumeric || type == kFloat8;
-  if (known->category == 'N') return fraction && absl::SimpleAtod(text, &ignored);
-  return type != kBool && type != kBytea && KeptText(type, text).has_value();
+  if (known == nullptr) return true;
+  const bool integer = known->category == 'N' && type != kNumeric && type != kFloat8;
+  return integer ? NumberLiteral(type, text).has_value() : CheckText({type}, text).ok();
+}
+
+std::optional<Report> LiteralError(uint32_t type, const std::string& text) {
+  const absl::Status valid = CheckText({type}, text);
+  if (valid.ok()) return std::nullopt;
+  const PgType* const known = FindPgType(type);
+  if (known != nullptr && known->category == 'D' && SameWord(text, "now")) return std::nullopt;
+  return ReportOfValue(valid, kBadText);
 }
 
 namespace {
@@ -89,7 +90,7 @@ class Operands {
         divisions_(statement_, types_),
         numbers_(statement_, types_),
         stored_(connection, statement_, types_),
-        type_rules_(statement_, types_),
+        type_rules_(statement_, types_, [this](size_t at, uint32_t type) { Give(at, type); }),
         query_rules_(connection, statement_, types_),
         null_order_(connection, statement_, types_),
         scalar_queries_(statement_, types_, query_rules_),
@@ -112,6 +113,7 @@ class Operands {
       FollowClause(i);
       const TokenKind kind = statement_[i].kind;
       if (kind == TokenKind::kParameter || kind == TokenKind::kString) Give(i, Beside(i));
+      if (kind == TokenKind::kNumber) CheckLiteral(i, kFloat8);
       if (statement_[i].Is("(")) Listed(i);
       if (statement_[i].Is("(")) OfTimeSum(i);
       if (statement_[i].Is("(")) TypeJsonArguments(statement_, types_, i - 1);
@@ -138,6 +140,7 @@ class Operands {
       if (Is(i, "SELECT") || Is(i, "RETURNING")) FoldNames(i + 1);
       if (Is(i, "ORDER") && Is(i + 1, "BY")) null_order_.Place(i + 1);
     }
+    if (bad_literal_.has_value()) return Refused(*bad_literal_);
     if (auto refusal = stored_.Fit()) return Refused(*std::move(refusal));
     if (!statement_.changed()) return {};
     return {statement_.Text(), stored_.before(), std::nullopt};
@@ -213,13 +216,23 @@ class Operands {
     columns_[number - 1] = type == kDate && !keeps_ ? uint32_t{kUnknown} : type;
   }
 
+  // As in PostgreSQL, the statement fails even if no row would evaluate the literal.
+  void CheckLiteral(size_t i, uint32_t type) {
+    const std::string_view written = statement_[i].text;
+    const bool exponent = statement_[i].kind == TokenKind::kNumber &&
+                          written.find_first_of("eE") < written.find_first_of("xX");
+    if (bad_literal_.has_value() || !(exponent || written.starts_with('\''))) return;
+    bad_literal_ = LiteralError(type, Unquoted(written));
+  }
+
   void GiveLiteral(size_t i, uint32_t type) {
     const std::string_view written = statement_[i].text;
     if (!written.starts_with('\'')) return;
     const std::string text = Unquoted(written);
+    if (!CheckText({WidestOf(type)}, text).ok()) CheckLiteral(i, type);
     if (const auto kept = KeptLiteral(type, text); kept.has_value()) {
       statement_.Replace(i, *kept);
-    } else if (!IsValueOf(type, text)) {  // the cast says so when it is computed
+    } else if (!IsValueOf(type, text)) {  // 'now' or a table's name: cast at run time
       const std::string cast(FindPgType(type)->cast);
       statement_.Replace(i, absl::StrCat(cast, "(", std::string(written), ")"));
     }
@@ -249,11 +262,32 @@ class Operands {
       return Before(Is(i - 3, "NOT") ? i - 4 : i - 3);
     }
     const bool computes = IsArithmetic(statement_, i + 1) && !statement_[i + 2].Is(">");
-    if (!computes && !IsComparison(statement_, i + 1)) return kUnspecified;
+    if (!computes && !IsComparison(statement_, i + 1)) return OfTested(i);
     const uint32_t type = From(i + 2);
     const PgType* const known = FindPgType(type);
     const bool number = known != nullptr && known->category == 'N';
     return !computes || number ? type : uint32_t{kUnspecified};
+  }
+
+  // 'yes' IS TRUE, '1' BETWEEN a AND b, '1' IN (a, b)
+  uint32_t OfTested(size_t i) const {
+    const bool starts =
+        statement_[i - 1].Is("(") || statement_[i - 1].Is(",") ||
+        (IsReserved(statement_, i - 1) && !Is(i - 1, "LIKE") && !Is(i - 1, "ESCAPE"));
+    if (!starts || statement_[i].kind != TokenKind::kString) return kUnspecified;
+    const size_t at = i + (Is(i + 1, "NOT") || Is(i + 2, "NOT") ? 2 : 1);
+    if (Is(i + 1, "IS") && (Is(at + 1, "TRUE") || Is(at + 1, "FALSE"))) return kBool;
+    if (Is(at, "BETWEEN")) return From(at + 1);
+    const bool list = Is(at, "IN") && !Is(at + 2, "SELECT") && !Is(at + 2, "WITH");
+    return list ? CommonType(types_.ItemsFrom(at + 2)) : uint32_t{kUnspecified};
+  }
+
+  uint32_t CommonType(const std::vector<StatementItem>& items) const {
+    uint32_t type = kUnknown;
+    for (const StatementItem& item : items) {
+      type = StatementTypes::Either(type, types_.OfSide(item.begin, item.end));
+    }
+    return type;
   }
 
   void GiveAll(const std::vector<StatementItem>& items, uint32_t type) {
@@ -303,6 +337,12 @@ class Operands {
     if ((cast || written) && statement_[open + 1].kind == TokenKind::kParameter) {
       return Give(open + 1, types_.OfExpression(open - 1, statement_.Matching(open) + 1));
     }
+    if (statement_[open + 1].kind == TokenKind::kString && (cast || written)) {
+      const uint32_t type = types_.OfExpression(open - 1, statement_.Matching(open) + 1);
+      const PgType* const known = statement_[open + 2].Is(")") ? FindPgType(type) : nullptr;
+      if (written ? IsArray(type) : known != nullptr && Is(open - 1, known->cast))
+        CheckLiteral(open + 1, type);
+    }
     Shared(open);
   }
 
@@ -319,10 +359,7 @@ class Operands {
     }
     if (std::ranges::none_of(kShared, is)) return;
     auto items = types_.ItemsFrom(open + 1);
-    uint32_t type = kUnknown;
-    for (const StatementItem& item : items) {
-      type = StatementTypes::Either(type, types_.OfSide(item.begin, item.end));
-    }
+    const uint32_t type = CommonType(items);
     // SQLite's own gives values of either type: ifnull(age, 'n/a').
     std::erase_if(items, [&](const StatementItem& item) {
       const std::string_view text = statement_[item.begin].text;
@@ -340,6 +377,7 @@ class Operands {
     statement_.Replace(statement_.Matching(at), "))");
     if (Is(at + 1, "CAST")) at += 2;  // ::int[]
     if (statement_[at + 1].kind == TokenKind::kParameter) Give(at + 1, ArrayOf(type));
+    if (statement_[at + 2].Is(")")) CheckLiteral(at + 1, ArrayOf(WidestOf(type)));
   }
 
   void Inserted() {
@@ -377,6 +415,7 @@ class Operands {
   const OneType one_type_;
   std::vector<uint32_t>& parameters_;
   std::vector<uint32_t>& columns_;
+  std::optional<Report> bad_literal_;  // the first one
   bool keeps_ = false;
   std::vector<std::pair<size_t, bool>> around_;  // what follows where a query ends
 };

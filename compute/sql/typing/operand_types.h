@@ -21,6 +21,9 @@ std::optional<std::string> KeptLiteral(uint32_t type, const std::string& text);
 // any text.
 bool IsValueOf(uint32_t type, const std::string& text);
 
+// PostgreSQL's error for a literal that does not fit the type.
+std::optional<Report> LiteralError(uint32_t type, const std::string& text);
+
 struct Fitted {
   std::optional<std::string> text = {};  // the statement, if it is another one
   std::vector<std::string> before = {};  // what has to run before it, in its transaction

@@ -186,6 +186,8 @@ std::optional<Report> TypeRules::Called(size_t name) const {
   if (!texts && !numbers && !extreme && !compares) return std::nullopt;
   const auto arguments = types_.ItemsFrom(name + 2);
   if (arguments.empty()) return std::nullopt;
+  const bool literal = arguments[0].alone() && statement_[name + 2].kind == TokenKind::kString;
+  if (numbers && literal) give_(name + 2, kFloat8);
   if (compares && arguments.size() == 2) {
     return NotCompared(TypeOf({arguments[0].begin, arguments[0].end}), "=",
                        TypeOf({arguments[1].begin, arguments[1].end}));
@@ -217,6 +219,7 @@ std::optional<Report> TypeRules::Called(size_t name) const {
 
 std::optional<Report> TypeRules::Truth(const Level& level, size_t end) const {
   if (level.asks.empty() || level.begin >= end) return std::nullopt;
+  if (end == level.begin + 1) give_(level.begin, kBool);
   const uint32_t type = TypeOf({level.begin, end});
   if (AreAlike(type, kBool)) return std::nullopt;
   return Report{.sqlstate = "42804",

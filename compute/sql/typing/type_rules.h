@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -27,9 +28,10 @@ std::optional<Report> NotCompared(uint32_t left, std::string_view sign, uint32_t
 
 class TypeRules {
  public:
-  // Both outlive it.
-  TypeRules(const EditedStatement& statement, const StatementTypes& types)
-      : statement_(statement), types_(types) {}
+  // Both outlive it. `give` receives a token and the type that its position requires.
+  TypeRules(const EditedStatement& statement, const StatementTypes& types,
+            std::function<void(size_t, uint32_t)> give)
+      : statement_(statement), types_(types), give_(std::move(give)) {}
 
   // Of the operator or function at token i.
   std::optional<Report> RefusalAt(size_t i) const;
@@ -55,6 +57,7 @@ class TypeRules {
 
   const EditedStatement& statement_;
   const StatementTypes& types_;
+  const std::function<void(size_t, uint32_t)> give_;
 };
 
 }  // namespace hexad::compute::sql

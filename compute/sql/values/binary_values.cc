@@ -253,7 +253,7 @@ std::optional<std::string> KeptText(uint32_t type, std::string_view text) {
     case kDate: {
       if (const auto end = EndOfTime(text); end.has_value()) return std::string(*end);
       const auto micros = ReadTimestamp(text, type == kTimestamptz);
-      if (!micros.has_value()) return std::nullopt;
+      if (!micros.has_value() || text.starts_with("0000")) return std::nullopt;
       return type == kDate ? WriteDate(DayOf(*micros)) : WriteTimestamp(*micros);
     }
     case kTime: {
@@ -267,11 +267,12 @@ std::optional<std::string> KeptText(uint32_t type, std::string_view text) {
       return WriteInterval(*interval);
     }
     case kUuid: {
+      if (text.starts_with('{') && text.ends_with('}')) text = text.substr(1, text.size() - 2);
       std::string hex;
       for (const char c : text) {
         if (absl::ascii_isxdigit(static_cast<unsigned char>(c))) {
           hex += absl::ascii_tolower(static_cast<unsigned char>(c));
-        } else if (c != '-' && c != '{' && c != '}') {
+        } else if (c != '-' || hex.size() % 4 != 0 || hex.size() % 32 == 0) {
           return std::nullopt;
         }
       }

@@ -97,6 +97,7 @@ std::string MessageOf(std::string_view message) {
 }
 
 std::string_view OfStatement(std::string_view message) {
+  message = message.substr(0, message.find(": \""));  // the client's own value follows
   for (const auto& [text, state] : kOfText) {
     if (message.find(text) != std::string_view::npos) return state;
   }

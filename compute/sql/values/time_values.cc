@@ -29,6 +29,7 @@ std::optional<int64_t> ReadZone(std::string_view zone) {
   if (!numbers || (digits.size() != 2 && digits.size() != 4)) return std::nullopt;
   digits.resize(4, '0');
   const int number = std::stoi(digits);
+  if (number / 100 > 15 || number % 100 > 59) return std::nullopt;
   const int minutes = number / 100 * 60 + number % 100;
   return zone.front() == '-' ? -minutes : minutes;
 }
@@ -61,7 +62,7 @@ std::optional<int64_t> ReadTimestamp(std::string_view text, bool zoned) {
 
 std::optional<int64_t> ReadTimeOfDay(std::string_view text) {
   const std::string time(absl::StripAsciiWhitespace(std::string(text)));
-  if (time == "24:00:00") return kMicrosOfDay;
+  if (time == "24:00:00" || time == "24:00") return kMicrosOfDay;
   return ReadTimestamp(absl::StrCat("2000-01-01 ", time), /*zoned=*/false);
 }
 

@@ -13,7 +13,6 @@
 #include "compute/sql/functions/kept_values.h"
 #include "compute/sql/values/binary_values.h"
 #include "compute/sql/values/encoding.h"
-#include "compute/sql/values/pg_types.h"
 #include "compute/sql/values/types.h"
 
 namespace hexad::compute::sql {
@@ -24,11 +23,6 @@ int64_t FromBigEndian(std::string_view bytes) {
   int64_t value = static_cast<int8_t>(bytes[0]);
   for (const char byte : bytes.substr(1)) value = value * 256 + static_cast<uint8_t>(byte);
   return value;
-}
-
-absl::Status NotA(const std::string& type, std::string_view text) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("invalid input syntax for type ", type, ": \"", std::string(text), "\""));
 }
 
 absl::Status WrongSize(size_t bytes) {
@@ -75,8 +69,9 @@ absl::Status BindNumeric(sqlite3_stmt* statement, int index, std::string_view te
     sqlite3_bind_int64(statement, index, whole);
     return absl::OkStatus();
   }
-  if (!absl::SimpleAtod(number, &value)) return NotA("numeric", text);
-  return SignificantDigits(text) > std::numeric_limits<double>::digits10
+  if (absl::Status valid = CheckText({kNumeric}, text); !valid.ok()) return valid;
+  return !absl::SimpleAtod(number, &value) ||
+                 SignificantDigits(text) > std::numeric_limits<double>::digits10
              ? BindText(statement, index, text)
              : BindDouble(statement, index, value);
 }
@@ -128,28 +123,14 @@ absl::Status BindBinary(sqlite3_stmt* statement, int index, Oid type, std::strin
                           : BindAs(statement, index, column, *text);
 }
 
-absl::Status BindBool(sqlite3_stmt* statement, int index, std::string_view text) {
-  const auto truth = ReadBool(text);
-  if (!truth.has_value()) return NotA("boolean", text);
-  sqlite3_bind_int64(statement, index, *truth ? 1 : 0);
-  return absl::OkStatus();
-}
-
-absl::Status BindBytea(sqlite3_stmt* statement, int index, std::string_view text) {
-  const auto bytes = BytesOfText(text);
-  return bytes.has_value() ? BindBlob(statement, index, *bytes) : NotA("bytea", text);
-}
-
 }  // namespace
 
 std::optional<bool> ReadBool(std::string_view text) {
   const std::string word = absl::AsciiStrToLower(absl::StripAsciiWhitespace(std::string(text)));
-  for (const char* yes : {"t", "true", "y", "yes", "on", "1"}) {
-    if (word == yes) return true;
-  }
-  for (const char* no : {"f", "false", "n", "no", "off", "0"}) {
-    if (word == no) return false;
-  }
+  if (word.empty() || word == "o") return std::nullopt;  // any unambiguous prefix is valid
+  const auto is = [&](std::string_view full) { return full.starts_with(word); };
+  if (is("true") || is("yes") || is("on") || is("1")) return true;
+  if (is("false") || is("no") || is("off") || is("0")) return false;
   return std::nullopt;
 }
 
@@ -160,42 +141,21 @@ absl::Status BindValue(sqlite3_stmt* statement, int index, Oid type, Format form
     return absl::OkStatus();
   }
   if (format == Format::kBinary) return BindBinary(statement, index, type, *bytes, column);
-  switch (type) {
-    case kBool:
-      return BindBool(statement, index, *bytes);
-    case kInt2:
-    case kInt4:
-    case kInt8:
-    case kOid: {
-      int64_t number = 0;
-      if (!absl::SimpleAtoi(std::string(*bytes), &number)) return NotA("integer", *bytes);
-      sqlite3_bind_int64(statement, index, number);
-      return absl::OkStatus();
-    }
-    case kFloat4:
-    case kFloat8: {
-      double number = 0;
-      if (!absl::SimpleAtod(std::string(*bytes), &number)) return NotA("double precision", *bytes);
-      return BindDouble(statement, index, number);
-    }
-    case kNumeric:
-      return BindNumeric(statement, index, *bytes);
-    case kBytea:
-      return BindBytea(statement, index, *bytes);
-    case kText:
-    case kVarchar:
-    case kUnspecified:
-      return BindAs(statement, index, column, *bytes);
-    default:
-      break;
+  if (type == kNumeric) return BindNumeric(statement, index, *bytes);
+  if (IsArray(type)) return BindAs(statement, index, column, *KeptText(type, *bytes));
+  if (type == kText || type == kVarchar || type == kUnspecified) {
+    return BindAs(statement, index, column, *bytes);
   }
-  const auto kept = KeptText(type, *bytes);
-  if (!kept.has_value()) {
-    SqlValue value = SqlValue::Text(*bytes);
-    const absl::Status why = Keep(KeptType{type}, value);  // a form that is right, or not
-    return why.ok() ? NotA(FormatType(type, -1), *bytes) : why;
+  SqlValue value = SqlValue::Text(*bytes);
+  if (absl::Status kept = Keep({type == kOid ? uint32_t{kInt8} : WidestOf(type)}, value);
+      !kept.ok()) {
+    return type == kInt4 ? CheckText({type}, *bytes) : kept;
   }
-  return BindAs(statement, index, column, *kept);
+  if (value.kind() == SqlValue::Kind::kText) return BindAs(statement, index, column, value.bytes());
+  if (value.kind() == SqlValue::Kind::kBytes) return BindBlob(statement, index, value.bytes());
+  if (value.kind() == SqlValue::Kind::kReal) return BindDouble(statement, index, value.real());
+  sqlite3_bind_int64(statement, index, value.integer());
+  return absl::OkStatus();
 }
 
 }  // namespace hexad::compute::sql

@@ -25,6 +25,7 @@ import verdicts
 
 FOLDER = pathlib.Path(__file__).parent
 FEWEST_RIGHT = 500
+STRICT_AREAS = ("literals",)  # here a refusal or a different SQLSTATE is also a failure
 HARMLESS, UNCORRECTED = FOLDER / "harmless.tsv", FOLDER / "uncorrected.tsv"
 
 
@@ -73,7 +74,7 @@ def compare_all(port, areas, listed):
             ours = client.Side(f"host=127.0.0.1 port={port} user={server.OWNER} dbname={area}")
             for statement, verdict, *answers in compare(area, theirs, ours):
                 counts[area][verdict] += 1
-                if verdict in verdicts.WRONG:
+                if verdict in verdicts.WRONG or (area in STRICT_AREAS and verdict not in verdicts.RIGHT):
                     wrong.add((area, statement.key))
                 if (area, statement.key) in wrong - listed or os.environ.get("HEXAD_COMPARE") == "all":
                     print(f"{statement.place}: {verdict}: {statement.key}")

@@ -98,6 +98,16 @@ TEST_F(SqlCopyTest, ItMayBeAConnectionsFirstStatement) {
   EXPECT_EQ(StatusOf(PQexec(other->raw(), "copy u from stdin")), PGRES_COPY_IN) << other->error();
 }
 
+TEST_F(SqlCopyTest, ABadValueIsReportedWithItsLineAndColumn) {
+  client_->Ask("create table u (id int, amount numeric(4,1), code varchar(2))");
+  for (const auto& [row, column] :
+       {std::pair("a,1,n/a\n", "amount"), std::pair("a,,12345\n", "amount"),
+        std::pair("abc,1,1\n", "code"), std::pair("a,3000000000,1\n", "id")}) {
+    CopyIn("copy u (code, id, amount) from stdin csv header", {"code,id,amount\n", row});
+    EXPECT_THAT(client_->error(), HasSubstr(std::string("COPY u, line 2, column ") + column));
+  }
+}
+
 TEST_F(SqlCopyTest, AWrongLineUndoesAll) {
   const PqAnswer few = CopyIn("copy t (a, b) from stdin csv", {"1,a\n2,b\n", "3\n", "4,d\n"});
   EXPECT_EQ(few.sqlstate, "22P04");
