@@ -17,6 +17,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr int kMinimizeTrials = 300;
+// This many seeds of the file workload must include backtracks and clones.
+constexpr uint64_t kSeedsForFileCoverage = 30;
 
 double SecondsSince(Clock::time_point began) {
   return std::chrono::duration<double>(Clock::now() - began).count();
@@ -57,6 +59,9 @@ class Campaign {
     files_changed_ += result.verdict.files_changed;
     files_synced_ += result.verdict.files_synced;
     files_looks_ += result.verdict.files_looks;
+    backtracked_mounts_ += result.verdict.backtracked_mounts;
+    clone_files_changed_ += result.verdict.clone_files_changed;
+    clone_files_looks_ += result.verdict.clone_files_looks;
     fills_ += result.verdict.fills;
     names_told_ += result.verdict.names_told;
     clones_ += result.verdict.clones;
@@ -116,6 +121,8 @@ class Campaign {
           "%lu operations on files, %lu syncs answered, %lu times all files were compared with the "
           "twin's\n",
           files_changed_, files_synced_, files_looks_);
+      std::printf("%lu mounts after a backtrack; in clones: %lu operations, %lu comparisons\n",
+                  backtracked_mounts_, clone_files_changed_, clone_files_looks_);
     }
     if (names_told_ > 0) {
       std::printf("%lu segments filled and compared, %lu names changed or read\n", fills_,
@@ -142,7 +149,13 @@ class Campaign {
 
   std::vector<std::string> Missed() const {
     std::vector<std::string> missed;
-    if (!options_.marks || failed_.has_value()) return missed;
+    if (failed_.has_value()) return missed;
+    if (files_looks_ > 0 && runs_ >= kSeedsForFileCoverage) {
+      if (backtracked_mounts_ == 0) missed.emplace_back("a mount after a backtrack");
+      if (clone_files_changed_ == 0) missed.emplace_back("a file operation in a clone");
+      if (clone_files_looks_ == 0) missed.emplace_back("a comparison of a clone's files");
+    }
+    if (!options_.marks) return missed;
     for (const auto& [mark, count] : marks_) {
       if (count == 0) missed.push_back(mark);
     }
@@ -173,6 +186,9 @@ class Campaign {
   uint64_t files_changed_ = 0;
   uint64_t files_synced_ = 0;
   uint64_t files_looks_ = 0;
+  uint64_t backtracked_mounts_ = 0;
+  uint64_t clone_files_changed_ = 0;
+  uint64_t clone_files_looks_ = 0;
   uint64_t fills_ = 0;
   uint64_t names_told_ = 0;
   uint64_t clones_ = 0;

@@ -21,40 +21,75 @@ FileOperation Write(const std::string& name, uint64_t pattern) {
           .pattern = pattern};
 }
 
-// One volume, and what its mounts do. What somebody finds is said with the twin that has it.
+constexpr TimelineId kClone(0xC1);
+
+// A volume, its clones, and what their mounts do. Mount n runs in process n under epoch n.
 class FilesHistory {
  public:
-  // Makes the file system, and an empty file "a" as operation 1.
+  // Makes the file system, and an empty file "a" as operation 1, committed at LSN 10.
   FilesHistory() {
-    See(0, 1);
+    Mount(1, 0);
     Done(1, Make("a"));
+    Commit(1, 10);
   }
 
+  // Starts an epoch at `lsn`, as a recovery or a backtrack does.
+  void Recover(uint64_t mount, uint64_t lsn) {
+    quorum::WriterStart start;
+    start.epoch = EpochOf(mount);
+    start.vdl = Lsn(lsn);
+    Report(EpochOpened{mount, &start});
+    Report(FilesMounted{mount, mount});
+  }
+  void Mount(uint64_t mount, uint64_t lsn) {
+    Recover(mount, lsn);
+    See(lsn, files, mount);
+  }
+  // Later events belong to the clone.
+  void Clone(TimelineId clone, uint64_t lsn) {
+    checker_.See(CloneMade{clone, timeline, nullptr, Lsn(lsn)});
+    timeline = clone;
+  }
   void Done(uint64_t mount, const FileOperation& operation) {
-    checker_.See(FileDone{mount, &operation});
-    EXPECT_TRUE(Do(operation, files, TimeOf({mount, ++done_})).ok());
+    Report(FileDone{mount, &operation});
+    EXPECT_TRUE(Do(operation, files, TimeOf({mount, ++done_[mount]})).ok());
+  }
+  void Commit(uint64_t mount, uint64_t lsn) {
+    Report(MtrIssued{mount, EpochOf(mount), Lsn(lsn), Lsn(lsn), nullptr, CommitTime()});
   }
   void Synced(uint64_t mount, uint64_t number, uint64_t vdl) {
-    checker_.See(FilesSynced{mount, number, Lsn(vdl)});
+    Report(FilesSynced{mount, number, Lsn(vdl)});
   }
+  // Returns the files afterwards.
+  Twin WriteAndSync(uint64_t mount, uint64_t lsn) {
+    Done(mount, Write("a", mount + lsn));
+    Commit(mount, lsn);
+    Synced(mount, done_[mount], lsn);
+    return files;
+  }
+  void See(uint64_t lsn) { See(lsn, files); }
   // `mount`: of who writes and has just come.
-  void See(uint64_t lsn, uint64_t mount = 0) { See(lsn, files, mount); }
   void See(uint64_t lsn, Twin found, uint64_t mount = 0, const std::string& problem = "") {
     std::vector<FileSeen> all;
     LookAtFiles([&](auto operation) { return operation(found); }, all);
-    checker_.See(FilesSeen{9, Lsn(lsn), mount, &all, &problem});
-    if (mount != 0) done_ = 0;
+    Report(FilesSeen{9, Lsn(lsn), mount, &all, &problem});
   }
   void Read(uint64_t mount, uint64_t number, const std::string& bytes) {
-    checker_.See(FileRead{mount, number, compute::files::Ino(2), 0, 100, &bytes});
+    Report(FileRead{mount, number, compute::files::Ino(2), 0, 100, &bytes});
   }
   std::string failure() const { return checker_.failure().value_or("accepted"); }
 
   Twin files{TimeOf({1, 0})};
+  TimelineId timeline = kVolume;
 
  private:
+  static EpochId EpochOf(uint64_t mount) { return {static_cast<uint32_t>(mount), {}}; }
+  void Report(const Event& event) {
+    checker_.See(timeline == kVolume ? event : Event(OfClone{timeline, &event}));
+  }
+
   FilesChecker checker_;
-  uint64_t done_ = 0;
+  std::map<uint64_t, uint64_t> done_;  // by mount
 };
 
 TEST(Files, WhatIsNotSyncedIsThereOrNot) {
@@ -64,8 +99,10 @@ TEST(Files, WhatIsNotSyncedIsThereOrNot) {
     const Twin before = h.files;
     h.Done(1, Write("a", 7));
     if (!there) h.files = before;
-    h.See(20, /*mount=*/2);
+    h.Commit(1, 20);
+    h.Mount(2, 20);
     h.Done(2, Write("a", 8));
+    h.Commit(2, 30);
     h.See(30);
     EXPECT_EQ(h.failure(), "accepted");
   }
@@ -76,9 +113,11 @@ TEST(Files, WhatWasSyncedIsThere) {
     FilesHistory h;
     const Twin before = h.files;
     h.Done(1, Write("a", 7));
-    if (told_first) h.Synced(1, 2, 10);
+    h.Commit(1, 15);
+    h.Commit(1, 20);
+    if (told_first) h.Synced(1, 2, 15);
     h.See(20, before);
-    if (!told_first) h.Synced(1, 2, 10);
+    if (!told_first) h.Synced(1, 2, 15);
     EXPECT_THAT(h.failure(), HasSubstr("told that operation 2 of mount 1 is durable"));
   }
 }
@@ -90,6 +129,7 @@ TEST(Files, AnOperationIsThereWithAllThatWasDoneBefore) {
   const FileOperation next = Make("b");
   h.Done(1, next);
   EXPECT_TRUE(Do(next, torn, TimeOf({1, 3})).ok());
+  h.Commit(1, 20);
   h.See(20, torn);
   EXPECT_THAT(h.failure(), HasSubstr("finds /a at LSN 20"));
 }
@@ -97,6 +137,7 @@ TEST(Files, AnOperationIsThereWithAllThatWasDoneBefore) {
 TEST(Files, EachByteCounts) {
   FilesHistory h;
   h.Done(1, Write("a", 7));
+  h.Commit(1, 20);
   h.See(20);
   EXPECT_EQ(h.failure(), "accepted");
   h.files.files[compute::files::Ino(2)].bytes[99] ^= 1;
@@ -108,17 +149,21 @@ TEST(Files, NothingGoesBack) {
   FilesHistory h;
   const Twin before = h.files;
   h.Done(1, Write("a", 7));
+  h.Commit(1, 20);
+  h.Commit(1, 30);
   h.See(20);
   h.See(10, before);
   EXPECT_EQ(h.failure(), "accepted");
   h.See(30, before);
-  EXPECT_THAT(h.failure(), HasSubstr("at LSN 20 there was operation 2 of mount 1"));
+  EXPECT_THAT(h.failure(), HasSubstr("at LSN 20 the newest was operation 2 of mount 1"));
 }
 
 TEST(Files, OneReadPointHasOneState) {
   FilesHistory h;
-  h.See(20);
+  const Twin before = h.files;
   h.Done(1, Write("a", 7));
+  h.Commit(1, 20);
+  h.See(20, before);
   h.See(20);
   EXPECT_THAT(h.failure(), HasSubstr("at LSN 20 the newest was operation 1"));
 }
@@ -137,6 +182,99 @@ TEST(Files, AFileSystemIsNeverDamaged) {
   FilesHistory h;
   h.See(20, h.files, 0, "page 7 is no sound page of the tree");
   EXPECT_THAT(h.failure(), HasSubstr("page 7 is no sound page"));
+}
+
+TEST(Files, AReadPointIsACommit) {
+  FilesHistory h;
+  h.See(11);
+  EXPECT_THAT(h.failure(), HasSubstr("LSN 11, which is not a commit"));
+}
+
+// Operations 1, 2 and 3 of mount 1 are committed at LSNs 10, 20 and 30. Each test forks at 20.
+struct ForkedFiles : testing::Test, FilesHistory {
+  ForkedFiles() { files = at_20; }
+
+  const Twin at_10 = files;
+  const Twin at_20 = WriteAndSync(1, 20);
+  const Twin at_30 = WriteAndSync(1, 30);
+};
+
+TEST_F(ForkedFiles, ABacktrackDropsSyncedWritesAndCanBeUndone) {
+  See(30, at_30);
+  Mount(2, 20);
+  See(40, WriteAndSync(2, 40));
+  files = at_30;
+  Mount(3, 30);
+  See(50, WriteAndSync(3, 50));
+  EXPECT_EQ(failure(), "accepted");
+}
+
+TEST_F(ForkedFiles, ABacktrackKeepsNothingAfterItsTarget) {
+  files = at_30;
+  Mount(2, 20);
+  EXPECT_THAT(failure(), HasSubstr("3 of mount 1, which is not in the history of LSN 20"));
+}
+
+TEST_F(ForkedFiles, ABacktrackLosesNothingBeforeItsTarget) {
+  files = at_10;
+  Mount(2, 20);
+  EXPECT_THAT(failure(), HasSubstr("operation 2 of mount 1 is durable"));
+}
+
+TEST_F(ForkedFiles, AnUndoneWriteDoesNotReturn) {
+  Mount(2, 20);
+  Commit(2, 40);
+  See(40, at_30);
+  EXPECT_THAT(failure(), HasSubstr("3 of mount 1, which is not in the history of LSN 40"));
+}
+
+TEST_F(ForkedFiles, AMountDoesNotBuildOnAnUndoneWrite) {
+  Recover(2, 20);
+  files = at_30;
+  See(30, files, /*mount=*/2);
+  See(40, WriteAndSync(2, 40));
+  EXPECT_THAT(failure(), HasSubstr("3 of mount 1, which is not in the history of LSN 40"));
+}
+
+TEST_F(ForkedFiles, ParentAndCloneDifferAtTheSameLsn) {
+  Clone(kClone, 20);
+  Mount(2, 20);
+  See(30, WriteAndSync(2, 30));
+  timeline = kVolume;
+  See(30, at_30);
+  EXPECT_EQ(failure(), "accepted");
+}
+
+TEST_F(ForkedFiles, ACloneOfACloneInheritsSyncedWrites) {
+  Clone(kClone, 20);
+  Clone(TimelineId(0xC2), 20);
+  See(20, at_10);
+  EXPECT_THAT(failure(), HasSubstr("operation 2 of mount 1 is durable"));
+}
+
+TEST_F(ForkedFiles, ACloneKeepsItsOwnSyncedWrites) {
+  Clone(kClone, 20);
+  Mount(2, 20);
+  WriteAndSync(2, 30);
+  See(30, at_20);
+  EXPECT_THAT(failure(), HasSubstr("1 of mount 2 is durable; at LSN 30 of clone c1"));
+}
+
+TEST_F(ForkedFiles, ACloneDoesNotSeeItsParentsLaterWrites) {
+  Clone(kClone, 20);
+  Mount(2, 20);
+  Commit(2, 30);
+  See(30, at_30);
+  EXPECT_THAT(failure(), HasSubstr("not in the history of LSN 30 of clone c1"));
+}
+
+TEST_F(ForkedFiles, AParentDoesNotSeeItsClonesWrites) {
+  Clone(kClone, 20);
+  Mount(2, 20);
+  WriteAndSync(2, 30);
+  timeline = kVolume;
+  See(30);
+  EXPECT_THAT(failure(), HasSubstr("1 of mount 2, which is not in the history of LSN 30"));
 }
 
 }  // namespace

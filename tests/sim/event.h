@@ -251,6 +251,12 @@ struct SqlDatabaseSeen {
 struct FileOperation;
 struct FileSeen;
 
+// A process mounts its volume for writing: all of its MTRs belong to this mount.
+struct FilesMounted {
+  ProcessId process = 0;
+  uint64_t mount = 0;
+};
+
 // A client's operation on files has happened (files_workload.h), as the next one of its mount.
 struct FileDone {
   uint64_t mount = 0;
@@ -321,7 +327,7 @@ struct Event
                    OpeningAsked, OpeningHeard, OpeningBegins, BacktrackAsked, BacktrackEnded,
                    CloneMade, CloneFailed, CloneDropped, OfClone, SqlBegun, SqlEnded, SqlAnswered,
                    SqlDatabaseSeen, FileDone, FilesSynced, FileRead, FilesSeen, MembershipTold,
-                   FillBegan, FillEnded, NameAsked, NameTold> {
+                   FillBegan, FillEnded, NameAsked, NameTold, FilesMounted> {
   using variant::variant;
 };
 

@@ -20,6 +20,7 @@ constexpr Duration kAgain = Duration::Millis(100);
 constexpr Duration kShortestRest = Duration::Micros(100);  // of who keeps house
 constexpr Duration kTidyEvery = Duration::Millis(700);
 constexpr Duration kWatchEvery = Duration::Millis(1500);
+constexpr Duration kIdleMount = Duration::Millis(800);
 
 }  // namespace
 
@@ -99,6 +100,7 @@ void FileClients::Write() {
   MountedFiles& files = AddMount(compute::Volume::kNewest).files;
   files_ = &files;
   mount_ = ++*load_.mounts;
+  tell_(FilesMounted{compute_.id(), mount_});
   const auto now = TimeOf({mount_, 0});
   const auto opened = Ask(
       files, [now](FileSystem& f) { return f.Open(now); }, /*changes=*/true);
@@ -189,7 +191,9 @@ void FileClients::Sync() {
 // ---- who looks ----------------------------------------------------------------------------------
 
 void FileClients::Watch() {
-  while (port_.Pause(kWatchEvery)) LookAtPast();
+  do {
+    LookAtPast();
+  } while (port_.Pause(kWatchEvery));
 }
 
 void FileClients::LookOnceMore() {
@@ -209,6 +213,8 @@ bool FileClients::LookAtPast() {
       files, [](FileSystem& f) { return f.Open(compute::files::FileTime()); }, /*changes=*/false);
   bool seen = false;
   if (opened.ok()) {
+    // An idle mount gives a backtrack time to abandon its read point.
+    if (prng_.OneIn(3)) port_.Pause(kIdleMount);
     seen = Look(files, view->read_point(), 0);
   } else if (opened.error == EINVAL) {
     std::string problem = files.problem();

@@ -28,13 +28,15 @@ struct FileLoad {
   uint32_t longest_write = 20'000;
   uint32_t highest_offset = 60'000;
   uint32_t syncs_per_mille = 150;
+  // Mean time between backtracks; zero: none. Each happens before a mount, never under one.
+  Duration backtrack_every;
   // Of the mount (compute/files/mount/mounted_files.h).
   uint64_t most_pages = 400;
   size_t cache_pages = 40;
   size_t flush_bytes = 32 << 10;
   size_t most_bytes = 256 << 10;
   Duration flush_after = Duration::Millis(300);
-  // How many writers have mounted the volume of this world. Of two whose operations are in one
+  // How many writers have mounted the volume or a clone. Of two whose operations are in one
   // history the later one has the higher number.
   std::shared_ptr<uint64_t> mounts;
 };

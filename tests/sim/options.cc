@@ -213,6 +213,12 @@ SimOptions DrawFileOptions(uint64_t seed) {
   files.most_bytes = files.flush_bytes * draws.Between(1, 6);
   files.flush_after = draws.Micros(20'000, 1'500'000);
   options.writer.packs_log = !draws.OneIn(3);
+  if (draws.OneIn(2)) files.backtrack_every = draws.Micros(1'500'000, 8'000'000);
+  if (draws.OneIn(2)) {
+    options.clones.every = draws.Micros(1'000'000, 8'000'000);
+    options.clones.at_most = draws.Between(1, 4);
+    if (!draws.OneIn(4)) options.clones.write_for = draws.Micros(1'500'000, 6'000'000);
+  }
   return options;
 }
 
@@ -311,7 +317,8 @@ std::string SimOptions::Describe() const {
                     " offset=", files.highest_offset, " syncs=", files.syncs_per_mille,
                     "/1000 most_pages=", files.most_pages, " cached=", files.cache_pages,
                     " flush=", files.flush_bytes, "/", files.flush_after.millis(),
-                    "ms most_bytes=", files.most_bytes, "\n");
+                    "ms most_bytes=", files.most_bytes,
+                    " backtrack=", files.backtrack_every.millis(), "ms\n");
   }
   if (repair.on) {
     absl::StrAppend(

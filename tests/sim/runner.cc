@@ -40,7 +40,8 @@ std::string ToJson(const RunResult& result) {
               {"counts",
                {v.mtrs_acked, v.mtrs_unknown, v.openings, v.fenced, v.pages_read, v.restarts,
                 v.events, v.sql_committed, v.sql_looks, v.clones, v.clone_mtrs_acked,
-                v.files_changed, v.files_synced, v.files_looks, v.fills, v.names_told}},
+                v.files_changed, v.files_synced, v.files_looks, v.fills, v.names_told,
+                v.backtracked_mounts, v.clone_files_changed, v.clone_files_looks}},
               {"marks", result.marks},
               {"cpu_micros", result.cpu_micros}}
              .dump() +
@@ -77,6 +78,9 @@ RunResult FromJson(const std::string& line) {
   v.files_looks = counts.at(13);
   v.fills = counts.at(14);
   v.names_told = counts.at(15);
+  v.backtracked_mounts = counts.at(16);
+  v.clone_files_changed = counts.at(17);
+  v.clone_files_looks = counts.at(18);
   return result;
 }
 

@@ -46,7 +46,8 @@ void SimCloneWriters::Open(size_t machine, const LiveClone& clone) {
   PauseOthers(machine, clone.named.timeline);
   SimCompute& compute = On(machine, clone);
   compute::OpenVolume open{prng_.OneIn(4) ? OpenMode::kAutomatic : OpenMode::kOperator};
-  const bool goes_back = like_.load.backtrack_every > Duration() && prng_.OneIn(4);
+  const Duration every = std::max(like_.load.backtrack_every, like_.files.backtrack_every);
+  const bool goes_back = every > Duration() && prng_.OneIn(4);
   if (goes_back && open.mode == OpenMode::kOperator) open.backtrack = compute.DrawTarget();
   compute.Start(next_process_++, std::move(open));
 }
@@ -82,6 +83,7 @@ SimCompute& SimCloneWriters::On(size_t machine, const LiveClone& clone) {
   ComputeOptions options = like_;
   options.named = clone.named;
   options.load.clients = std::min(options.load.clients, 2);
+  options.files.clients = std::min(options.files.clients, 2);
   const auto tell = [this, timeline = clone.named.timeline](const Event& event) {
     acked_ += std::holds_alternative<MtrAcked>(event) ? 1 : 0;
     tell_(OfClone{timeline, &event});

@@ -48,6 +48,7 @@ World::World(SimOptions options, Checkers checkers, Narrate narrate)
 // Before anything that they tell of what they were at.
 World::~World() {
   for (const auto& compute : computes_) compute->Stop();
+  if (cloner_ != nullptr) cloner_->Quiesce();
   repairs_.reset();
 }
 
@@ -95,33 +96,29 @@ void World::MakeCluster() {
   INVARIANT(members.ok());
   first.members = *std::move(members);
   named_.pgs.push_back(std::move(first));
-  const auto mounts = std::make_shared<uint64_t>(0);
+  const ComputeOptions compute = MakeComputeOptions();
   for (size_t slot = 0; slot < kComputes; ++slot) {
-    ComputeOptions compute;
-    compute.named = named_;
-    compute.roster = listed_;
-    compute.writer = options_.writer;
-    compute.load = options_.load;
-    compute.sql = options_.sql;
-    compute.files = options_.files;
-    compute.files.mounts = mounts;
-    compute.cache_bytes = options_.cache_pages * named_.page_size;
-    compute.lal = options_.lal;
-    compute.mark_every = options_.mark_every;
     computes_.push_back(std::make_unique<SimCompute>(*fabric_, fabric_->EndpointOf(slot), compute,
                                                      tell, prng_.Next()));
   }
 }
 
+ComputeOptions World::MakeComputeOptions() const {
+  ComputeOptions compute;
+  compute.named = named_;
+  compute.roster = listed_;
+  compute.writer = options_.writer;
+  compute.load = options_.load;
+  compute.sql = options_.sql;
+  compute.files = options_.files;
+  compute.files.mounts = mounts_;
+  compute.cache_bytes = options_.cache_pages * named_.page_size;
+  compute.lal = options_.lal;
+  compute.mark_every = options_.mark_every;
+  return compute;
+}
+
 void World::MakeCloner() {
-  ComputeOptions parent;
-  parent.named = named_;
-  parent.roster = listed_;
-  parent.writer = options_.writer;
-  parent.load = options_.load;
-  parent.cache_bytes = options_.cache_pages * named_.page_size;
-  parent.lal = options_.lal;
-  parent.mark_every = options_.mark_every;
   const auto draw = [this]() -> std::optional<backtrack::CloneTarget> {
     if (prng_.OneIn(2)) return backtrack::CloneNow();
     const auto target = computes_[prng_.Below(kWriters)]->DrawTarget();
@@ -129,7 +126,7 @@ void World::MakeCloner() {
     return std::visit([](const auto& at) { return backtrack::CloneTarget(at); }, *target);
   };
   cloner_ = std::make_unique<SimCloner>(
-      *fabric_, kComputes, std::move(parent), options_.clones,
+      *fabric_, kComputes, MakeComputeOptions(), options_.clones,
       [this](const Event& event) { Tell(event); }, draw, prng_.Next());
 }
 
@@ -168,7 +165,22 @@ void World::Harm(NodeIndex node) { Tell(DiskHarmed{fabric_->node(node).disk_numb
 
 void World::WipeNode(NodeIndex node) { fabric_->node(node).Wipe(Incarnation(next_incarnation_++)); }
 
-void World::StartCompute(size_t slot, OpenMode mode) { Launch(slot, {mode}); }
+void World::StartCompute(size_t slot, OpenMode mode) {
+  compute::OpenVolume open{mode};
+  const bool backtracks =
+      supervised_ && options_.files.backtrack_every > Duration() && mode == OpenMode::kOperator;
+  if (backtracks) open.backtrack = computes_[prng_.Below(kWriters)]->DrawTarget();
+  Launch(slot, open);
+}
+
+// The new process replaces the current mount if it gets the same slot, and fences it otherwise.
+void World::MaybeBacktrackFiles() {
+  const auto mean = static_cast<uint64_t>(options_.files.backtrack_every.nanos());
+  if (mean == 0 || prng_.Below(mean) >= static_cast<uint64_t>(kSuperviseEvery.nanos())) return;
+  const size_t slot = prng_.Below(kWriters);
+  computes_[slot]->Stop();
+  StartCompute(slot, OpenMode::kOperator);
+}
 
 void World::Launch(size_t slot, compute::OpenVolume open) {
   Say(absl::StrCat("compute", slot + 1, " starts, process ", next_process_,
@@ -180,6 +192,7 @@ void World::Launch(size_t slot, compute::OpenVolume open) {
 void World::Supervise() {
   if (!supervised_) return;
   scheduler_.After(kSuperviseEvery, [this] { Supervise(); });
+  MaybeBacktrackFiles();
   size_t tries = 0;
   for (size_t slot = 0; slot < kComputes; ++slot) {
     SimCompute& compute = *computes_[slot];
@@ -246,7 +259,7 @@ void World::TellOfVolume(const Event& event) {
   if (const auto* moved = std::get_if<VdlMoved>(&event)) scheduler_.Trace(moved->vdl.value());
   Count(event);
   TellOfSql(event);
-  TellOfFiles(event);
+  TellOfFiles(kVolume, event);
   if (narrate_ == nullptr) return;
   if (const std::string line = Describe(event); !line.empty()) Say(line);
 }
@@ -281,7 +294,15 @@ void World::TellOfSql(const Event& event) {
   }
 }
 
-void World::TellOfFiles(const Event& event) {
+void World::TellOfFiles(TimelineId timeline, const Event& event) {
+  if (const auto* own = std::get_if<OfClone>(&event)) {
+    if (std::holds_alternative<FileDone>(*own->event)) ++verdict_.clone_files_changed;
+    if (std::holds_alternative<FilesSeen>(*own->event)) ++verdict_.clone_files_looks;
+    return TellOfFiles(own->timeline, *own->event);
+  }
+  if (const auto* ended = std::get_if<BacktrackEnded>(&event)) {
+    if (ended->status.ok() && ended->first_left.has_value()) backtracked_.insert(ended->process);
+  }
   if (std::holds_alternative<FilesSynced>(event)) ++verdict_.files_synced;
   if (std::holds_alternative<FileDone>(event)) ++verdict_.files_changed;
   const auto* seen = std::get_if<FilesSeen>(&event);
@@ -292,9 +313,13 @@ void World::TellOfFiles(const Event& event) {
     bytes += file.bytes.size();
   }
   ++verdict_.files_looks;
+  ++file_comparisons_[timeline];
+  if (timeline == kVolume) verdict_.backtracked_mounts += backtracked_.erase(seen->process);
+  const std::string clone =
+      timeline == kVolume ? "" : absl::StrCat(" of clone ", absl::Hex(timeline.value()));
   Say(absl::StrCat("process ", seen->process, " finds ", seen->files->size(), " files of ", bytes,
-                   " bytes at LSN ", seen->read_point.value(), seen->problem->empty() ? "" : ": ",
-                   *seen->problem));
+                   " bytes at LSN ", seen->read_point.value(), clone,
+                   seen->problem->empty() ? "" : ": ", *seen->problem));
 }
 
 void World::LookAround() {

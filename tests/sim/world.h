@@ -53,8 +53,11 @@ struct Verdict {
   uint64_t sql_looks = 0;      // at the whole database
   uint64_t files_changed = 0;  // operations
   uint64_t files_synced = 0;
-  uint64_t files_looks = 0;  // at all files
-  uint64_t fills = 0;        // that made a disk whole
+  uint64_t files_looks = 0;          // at all files
+  uint64_t backtracked_mounts = 0;   // compared after a backtrack that undid a commit
+  uint64_t clone_files_changed = 0;  // the part of files_changed that was in clones
+  uint64_t clone_files_looks = 0;    // likewise
+  uint64_t fills = 0;                // that made a disk whole
   uint64_t names_told = 0;
   uint64_t fenced = 0;
   uint64_t pages_read = 0;
@@ -111,16 +114,18 @@ class World {
 
  private:
   void MakeCluster();
+  ComputeOptions MakeComputeOptions() const;
   void MakeCloner();
   void Form();
   void Supervise();
+  void MaybeBacktrackFiles();
   void LookAround();
   bool Pass(Endpoint who, StepKind step);
   void Crash(const CrashPoint& point);
   void Tell(const Event& event);
   void TellOfVolume(const Event& event);
   void TellOfSql(const Event& event);
-  void TellOfFiles(const Event& event);
+  void TellOfFiles(TimelineId timeline, const Event& event);
   void Show(const Event& event);  // to the checkers
   void Count(const Event& event);
   bool RunUntil(Instant end);
@@ -165,7 +170,10 @@ class World {
   bool formed_ = false;  // the cluster and its volume: nothing fails before
   bool supervised_ = true;
   Crashes crashes_;
-  std::set<Endpoint> dying_;  // at this instant
+  std::set<Endpoint> dying_;                                                // at this instant
+  const std::shared_ptr<uint64_t> mounts_ = std::make_shared<uint64_t>(0);  // FileLoad::mounts
+  std::set<ProcessId> backtracked_;  // processes whose backtrack undid a commit
+  std::map<TimelineId, uint64_t> file_comparisons_;
   Verdict verdict_;
 };
 

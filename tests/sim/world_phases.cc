@@ -197,6 +197,8 @@ void World::CheckClone(const LiveClone& clone) {
                       absl::Hex(clone.named.timeline.value()), ") ", what, " ", count, " in ",
                       kConvergenceBound.millis(), " ms; ", Picture()));
   };
+  const uint64_t& comparisons = file_comparisons_[clone.named.timeline];
+  const uint64_t before = comparisons;
   if (cloner_->writers() != nullptr) {
     const uint64_t& acked = cloner_->writers()->WriteTo(clone);
     if (!RunUntilDone(kConvergenceBound, [&] { return acked >= kEnoughMtrs; })) {
@@ -205,7 +207,11 @@ void World::CheckClone(const LiveClone& clone) {
   }
   const uint64_t& read = cloner_->ReadThrough(clone);
   if (!RunUntilDone(kConvergenceBound, [&] { return read >= kEnoughPages; })) {
-    fail("gave pages:", read);
+    return fail("gave pages:", read);
+  }
+  if (options_.files.clients == 0) return;
+  if (!RunUntilDone(kConvergenceBound, [&] { return comparisons > before; })) {
+    fail("completed reads of all files:", 0);
   }
 }
 

@@ -19,6 +19,12 @@ std::string Text(const compute::files::Attributes& about) {
                       Text(PlaceAt(about.modified)), " changed ", Text(PlaceAt(about.changed)));
 }
 
+std::string Text(const CommitTree::Commit& commit) {
+  std::string text = absl::StrCat("LSN ", commit.lsn.value());
+  if (commit.timeline == kVolume) return text;
+  return absl::StrCat(text, " of clone ", absl::Hex(commit.timeline.value()));
+}
+
 // How the file differs from what it should be; empty: not at all.
 std::string Difference(const FileSeen& found, const FileSeen& want) {
   if (found.path != want.path) return absl::StrCat("it stands where ", want.path, " should be");
@@ -33,28 +39,55 @@ std::string Difference(const FileSeen& found, const FileSeen& want) {
 }  // namespace
 
 void FilesChecker::See(const Event& event) {
-  if (const auto* done = std::get_if<FileDone>(&event)) {
+  // After a failure the model may lack the mount that later events refer to.
+  if (!failure().has_value()) Dispatch(kVolume, event);
+}
+
+void FilesChecker::Dispatch(TimelineId timeline, const Event& event) {
+  if (const auto* of_clone = std::get_if<OfClone>(&event)) {
+    Dispatch(of_clone->timeline, *of_clone->event);
+  } else if (const auto* clone = std::get_if<CloneMade>(&event)) {
+    commits_.AddClone(*clone);
+  } else if (const auto* opened = std::get_if<EpochOpened>(&event)) {
+    commits_.AddEpoch(timeline, *opened->start);
+  } else if (const auto* issued = std::get_if<MtrIssued>(&event)) {
+    OnIssued(timeline, *issued);
+  } else if (const auto* mounted = std::get_if<FilesMounted>(&event)) {
+    mounts_[mounted->process] = mounted->mount;
+  } else if (const auto* done = std::get_if<FileDone>(&event)) {
     OnDone(*done);
   } else if (const auto* synced = std::get_if<FilesSynced>(&event)) {
-    OnSynced(*synced);
+    OnSynced(timeline, *synced);
   } else if (const auto* read = std::get_if<FileRead>(&event)) {
     OnRead(*read);
   } else if (const auto* seen = std::get_if<FilesSeen>(&event)) {
-    OnSeen(*seen);
+    OnSeen(timeline, *seen);
   }
+}
+
+void FilesChecker::OnIssued(TimelineId timeline, const MtrIssued& issued) {
+  const uint64_t mount = mounts_.at(issued.writer);
+  const auto line = lines_.find(mount);
+  const uint64_t operations = line == lines_.end() ? 0 : line->second.operations.size();
+  issued_after_[&commits_.AddCommit(timeline, issued)] = {mount, operations};
 }
 
 void FilesChecker::OnDone(const FileDone& done) {
   lines_.at(done.mount).operations.push_back(*done.operation);
 }
 
-void FilesChecker::OnSynced(const FilesSynced& synced) {
-  const FilePlace place = Stands({synced.mount, synced.number});
-  for (auto seen = seen_.lower_bound(synced.vdl); seen != seen_.end(); ++seen) {
-    Expect(Holds(seen->second, place), "a client was told that ", Text(place),
-           " is durable; at LSN ", seen->first.value(), " the files were without it");
-  }
-  owed_.emplace(synced.vdl, place);
+void FilesChecker::OnSynced(TimelineId timeline, const FilesSynced& synced) {
+  const Commit* commit = CommitAt(timeline, synced.vdl);
+  if (commit == nullptr) return;
+  synced_.push_back({commit, Stands({synced.mount, synced.number})});
+  for (const State& found : seen_) CheckDurable(synced_.back(), found);
+}
+
+const FilesChecker::Commit* FilesChecker::CommitAt(TimelineId timeline, Lsn lsn) {
+  const Commit* commit = commits_.Find(timeline, lsn);
+  Expect(commit != nullptr, "files were read or synced at ", Text(Commit{timeline, lsn}),
+         ", which is not a commit");
+  return commit;
 }
 
 FilesChecker::Twin* FilesChecker::TwinAt(const FilePlace& place) {
@@ -84,7 +117,7 @@ void FilesChecker::OnRead(const FileRead& read) {
          " than were written");
 }
 
-void FilesChecker::OnSeen(const FilesSeen& seen) {
+void FilesChecker::OnSeen(TimelineId timeline, const FilesSeen& seen) {
   if (!seen.problem->empty()) {
     return Fail(absl::StrCat("process ", seen.process, " finds at LSN ", seen.read_point.value(),
                              ": ", *seen.problem));
@@ -104,7 +137,12 @@ void FilesChecker::OnSeen(const FilesSeen& seen) {
     found = *twin;
   }
   const bool has_made_it = place.mount != 0 && place.mount == seen.mount;
-  CheckOrder(seen, has_made_it ? FilePlace() : place);
+  const State state{CommitAt(timeline, seen.read_point), has_made_it ? FilePlace() : place};
+  if (state.commit == nullptr) return;
+  CheckOrder(seen.process, state);
+  CheckAncestry(seen.process, state);
+  for (const State& synced : synced_) CheckDurable(synced, state);
+  seen_.push_back(state);
   if (seen.mount == 0 || has_made_it) return;
   found.ForgetAllNameless();
   lines_.emplace(seen.mount, Line{place, found});
@@ -123,25 +161,33 @@ void FilesChecker::Compare(const FilesSeen& seen, const FilePlace& place, Twin& 
   }
 }
 
-void FilesChecker::CheckOrder(const FilesSeen& seen, const FilePlace& place) {
-  const auto [at, is_new] = seen_.try_emplace(seen.read_point, place);
-  Expect(at->second == place, "at LSN ", seen.read_point.value(), " the newest was ",
-         Text(at->second), "; process ", seen.process, " finds ", Text(place));
-  if (at != seen_.begin()) {
-    const auto& [lsn, before] = *std::prev(at);
-    Expect(Holds(place, before), "at LSN ", lsn.value(), " there was ", Text(before), "; process ",
-           seen.process, " finds ", Text(place), " at LSN ", seen.read_point.value());
+// Each mount that contributed to the files must have issued an ancestor commit after its part.
+void FilesChecker::CheckAncestry(ProcessId process, const State& found) {
+  FilePlace place = found.newest;
+  for (const Commit* at = found.commit; issued_after_.contains(at); at = at->fork) {
+    const FilePlace& limit = issued_after_.at(at);
+    if (place.mount == limit.mount && place <= limit) place = lines_.at(place.mount).from;
   }
-  if (const auto next = std::next(at); next != seen_.end()) {
-    Expect(Holds(next->second, place), "process ", seen.process, " finds ", Text(place), " at LSN ",
-           seen.read_point.value(), "; at LSN ", next->first.value(), " there was ",
-           Text(next->second));
+  Expect(place == FilePlace(), "process ", process, " finds ", Text(place),
+         ", which is not in the history of ", Text(*found.commit));
+}
+
+void FilesChecker::CheckOrder(ProcessId process, const State& found) {
+  const auto loses = [this](const State& earlier, const State& later) {
+    return later.commit->Includes(*earlier.commit) && !Holds(later.newest, earlier.newest);
+  };
+  for (const State& other : seen_) {
+    if (!loses(other, found) && !loses(found, other)) continue;
+    return Fail(absl::StrCat("at ", Text(*other.commit), " the newest was ", Text(other.newest),
+                             "; process ", process, " finds ", Text(found.newest), " at ",
+                             Text(*found.commit)));
   }
-  for (auto owed = owed_.begin(); owed != owed_.upper_bound(seen.read_point); ++owed) {
-    Expect(Holds(place, owed->second), "a client was told that ", Text(owed->second),
-           " is durable; process ", seen.process, " finds at LSN ", seen.read_point.value(),
-           " only ", Text(place));
-  }
+}
+
+void FilesChecker::CheckDurable(const State& synced, const State& found) {
+  if (!found.commit->Includes(*synced.commit) || Holds(found.newest, synced.newest)) return;
+  Fail(absl::StrCat("a client was told that ", Text(synced.newest), " is durable; at ",
+                    Text(*found.commit), " the newest is ", Text(found.newest)));
 }
 
 FilePlace FilesChecker::Stands(FilePlace place) const {

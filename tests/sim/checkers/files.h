@@ -1,7 +1,11 @@
-// I1 files: whoever looks at a volume's files finds exactly what the first k operations of one
-// history leave, every name, attribute and byte, as the file system's dumb twin does them. k is never
-// below an operation that a client was told is durable; it does not go back from one LSN to the next;
-// and at one LSN everybody finds the same.
+// I1 files: at any commit of the volume or of a clone, every name, attribute and byte is what the
+// reference model has after the first k operations of that commit's history.
+//
+//   - k covers every operation that was synced at that commit or an ancestor.
+//   - k covers no operation done after the commit was issued, undone by a backtrack, or done on the
+//     other side of a clone's fork.
+//   - k never decreases from a commit to its descendants.
+//   - All readers of a commit find the same k, whether they read the parent or a clone.
 #pragma once
 
 #include <map>
@@ -10,6 +14,7 @@
 
 #include "tests/model/file_system_twin.h"
 #include "tests/sim/checker.h"
+#include "tests/sim/checkers/commit_tree.h"
 #include "tests/sim/files_workload.h"
 
 namespace hexad::sim {
@@ -21,6 +26,11 @@ class FilesChecker : public Checker {
 
  private:
   using Twin = compute::files::Twin;
+  using Commit = CommitTree::Commit;
+  struct State {
+    const Commit* commit = nullptr;
+    FilePlace newest;
+  };
   // What a mount that writes found, and what its clients have done since.
   struct Line {
     FilePlace from;  // {}: it has made the file system
@@ -31,22 +41,31 @@ class FilesChecker : public Checker {
     uint64_t done = 0;
   };
 
+  void Dispatch(TimelineId timeline, const Event& event);
+  void OnIssued(TimelineId timeline, const MtrIssued& issued);
   void OnDone(const FileDone& done);
-  void OnSynced(const FilesSynced& synced);
-  void OnSeen(const FilesSeen& seen);
+  void OnSynced(TimelineId timeline, const FilesSynced& synced);
+  void OnSeen(TimelineId timeline, const FilesSeen& seen);
   void OnRead(const FileRead& read);
   // nullptr: nobody has done that.
   Twin* TwinAt(const FilePlace& place);
   void Compare(const FilesSeen& seen, const FilePlace& place, Twin& twin);
-  void CheckOrder(const FilesSeen& seen, const FilePlace& place);
+  // Fails and returns nullptr if there is no such commit.
+  const Commit* CommitAt(TimelineId timeline, Lsn lsn);
+  void CheckAncestry(ProcessId process, const State& found);
+  void CheckOrder(ProcessId process, const State& found);
+  void CheckDurable(const State& synced, const State& found);
   // The operation that a mount without any of its own stands at.
   FilePlace Stands(FilePlace place) const;
   // Is `earlier` in the history that ends with `place`?
   bool Holds(FilePlace place, const FilePlace& earlier) const;
 
-  std::map<uint64_t, Line> lines_;      // by mount
-  std::map<Lsn, FilePlace> seen_;       // by read point
-  std::multimap<Lsn, FilePlace> owed_;  // durable at this LSN at the latest
+  CommitTree commits_;
+  std::map<ProcessId, uint64_t> mounts_;
+  std::map<uint64_t, Line> lines_;                   // by mount
+  std::map<const Commit*, FilePlace> issued_after_;  // the last operation that a commit can hold
+  std::vector<State> seen_;
+  std::vector<State> synced_;
 };
 
 }  // namespace hexad::sim
