@@ -15,7 +15,8 @@ class Gapless {
  public:
   virtual ~Gapless() = default;
   // From now on an epoch that cuts off a commit of this handle fences the handle, before any other
-  // commit is ordered. An epoch that keeps all commits does not.
+  // commit is ordered. An epoch that keeps all commits does not. A handle that was opened without a
+  // write quorum is also fenced if the VDL changes before it can write: what it has read is stale.
   virtual void FenceAtAGap() = 0;
 };
 

@@ -14,6 +14,16 @@ namespace hexad::compute {
 
 using backtrack::OpenMode;
 
+namespace {
+
+// Why a Gapless handle is fenced: its engine has cached pages that are now stale.
+std::string ChangedWhileReadOnly(const std::string& volume, Lsn vdl) {
+  return absl::StrCat(volume, " moved to LSN ", vdl.value(),
+                      " while this process waited for a write quorum; open it again");
+}
+
+}  // namespace
+
 void VolumeCore::StartOpening(Instant now, Effects& out) {
   backtrack::OpeningOptions opening;
   opening.mode = mode_;
@@ -180,6 +190,9 @@ void VolumeCore::Got(backtrack::Opened& opened, Instant now, Effects& out) {
   const bool moved = std::exchange(moved_, false);
   const bool succeeding = phase_ == Phase::kSucceeding;
   opening_.reset();
+  if (fences_at_a_gap_ && phase_ == Phase::kReadOnly && opened.start.vdl != vdl_) {
+    return Fence(ChangedWhileReadOnly(Where(), opened.start.vdl), out);
+  }
   if (!succeeding) issued_to_ = opened.start.vdl;
   if (succeeding && !moved && WroteInBetween(opened.start)) {
     return Fence(absl::StrCat(Where(), ": another writer wrote before epoch ",
@@ -233,6 +246,10 @@ void VolumeCore::Got(backtrack::OpenedReadOnly& opened, Instant now, Effects& ou
   if (succeeding && moved_) return;
   if (succeeding && !CouldBeOurs(opened.read_point)) {
     return Fence(absl::StrCat(Where(), ": another writer wrote meanwhile"), out);
+  }
+  const bool waits_to_write = phase_ == Phase::kReadOnly && mode_ != OpenMode::kSnapshot;
+  if (fences_at_a_gap_ && waits_to_write && opened.read_point != vdl_) {
+    return Fence(ChangedWhileReadOnly(Where(), opened.read_point), out);
   }
   if (phase_ == Phase::kOpening) phase_ = Phase::kReadOnly;
   const Lsn before = vdl_;
