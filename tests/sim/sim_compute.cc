@@ -88,6 +88,9 @@ void SimCompute::Stop() {
 }
 
 bool SimCompute::over() const {
+  // hexad-mount exits if it cannot open the volume, for example after a refused backtrack.
+  const bool open_failed = Is(Phase::kOpening) && core().opening() == nullptr;
+  if (open_failed && options_.files.clients > 0) return true;
   return Is(Phase::kFenced) || (files_ != nullptr && files_->over());
 }
 
