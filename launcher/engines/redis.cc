@@ -43,11 +43,12 @@ Engine Redis() {
       .user = "redis",
       .program = "/usr/bin/redis-server",
       .install = "apt-get install redis-server",
-      .settings = {{"bind", "127.0.0.1", "whoever reaches the port is let in"},
-                   {"appendonly", "yes", "every command is in a file before it is answered"},
+      .settings = {{"bind", "127.0.0.1",
+                    "no password is required, so only local clients may connect"},
+                   {"appendonly", "yes", "each write is logged before the reply"},
                    {"appendfsync", "always",
-                    "what was acknowledged is durable; clients that wait at once share an fsync"},
-                   {"save", "", "snapshots besides that file would be written for nothing"}},
+                    "acknowledged writes are durable; concurrent clients share an fsync"},
+                   {"save", "", "the append-only file makes snapshots redundant"}},
       .words = [](const std::string& name, const std::string& value) -> std::vector<std::string> {
         return {absl::StrCat("--", name), value};
       },
