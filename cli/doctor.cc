@@ -15,6 +15,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/slack.h"
 #include "launcher/targets.h"
+#include "quorum/base/log_codes.h"
 
 namespace hexad::cli {
 namespace {
@@ -113,11 +114,11 @@ void CheckRepairOf(const launcher::NodePicture& node, Findings& findings) {
 void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& node,
                Findings& findings) {
   if (node.ended_by_itself &&
-      absl::StrContains(launcher.LastLogLines(node.id, 2), "lost synced writes")) {
+      absl::StrContains(launcher.LastLogLines(node.id, 2), kLostSyncedWritesCode)) {
     findings.push_back(
-        Problem(node.id + " ended by itself: its store has stopped for good",
+        Problem(node.id + " exited unexpectedly: its store has failed permanently",
                 "its log ends with: " + launcher.LastLogLines(node.id, 2),
-                launcher::Command({"wipe", node.id}) + " (its peers fill it again)"));
+                launcher::Command({"wipe", node.id}) + " (rebuilds it from its peers)"));
     return;
   }
   switch (node.state) {

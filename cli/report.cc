@@ -65,8 +65,8 @@ void SayInterrupted(bool json) {
 }
 
 absl::Status AsInterrupted(const absl::Status& ended) {
-  const std::string what = launcher::StoryOf(ended).what;
-  return absl::CancelledError(absl::StartsWith(what, "interrupted") ? what : "interrupted");
+  return absl::CancelledError(absl::IsCancelled(ended) ? launcher::StoryOf(ended).what
+                                                       : "interrupted");
 }
 
 }  // namespace hexad::cli

@@ -10,7 +10,7 @@ namespace hexad::cli {
 // Prints what Session::Print holds and how the command ended. Returns the exit code.
 int Report(const Session& session, const absl::Status& ended);
 
-// One line that begins with "interrupted", whatever failed on the way out.
+// The first line of a CANCELLED status, or "interrupted" for whatever else failed on the way out.
 absl::Status AsInterrupted(const absl::Status& ended);
 
 // The same from a thread that ends the process while the command may be printing: it takes no lock

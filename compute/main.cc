@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "compute/host/cluster_client.h"
 #include "compute/host/compute_metrics.h"
 #include "compute/io/call_thread.h"
@@ -73,9 +74,9 @@ class ModeLog {
     for (const VolumeStatus& status : volumes.Describe()) {
       const std::string now = std::string(NameOf(status.mode)) +
                               (status.mode == VolumeMode::kReadWrite ? "" : ": " + status.reason);
-      // The mode and the PG ("no write quorum: PG 5f has 3 of ..., since 2034 ms"): that another
-      // node went, or that it lasts longer, is no news.
-      const std::string key = now.substr(0, now.find(" has "));
+      // A reason that differs only in its counts or durations is not logged again.
+      std::string key = now;
+      std::erase_if(key, absl::ascii_isdigit);
       modes_[status.name] = key;
       if (const auto before = known.find(status.name);
           before != known.end() && before->second == key) {

@@ -47,9 +47,7 @@ std::string SaysOf(const std::vector<std::string>& words, const VerbEnd& end) {
   if (words[0] == "clone") return CloneSays(words, end.printed);
   if (words[0] == "backtrack" && end.printed.contains("forked_at"))
     return BacktrackSays(words, end.printed);
-  std::vector<std::string> lines = end.lines;
-  // The page has a button for it.
-  std::erase_if(lines, [](const auto& line) { return absl::StartsWith(line, "end it with:"); });
+  const std::vector<std::string>& lines = end.lines;
   if (lines.empty() && end.printed.contains("cost")) return end.printed["cost"].value("text", "");
   return absl::StrJoin(lines, "; ");
 }

@@ -82,7 +82,8 @@ absl::Status RunPlan(const Session& session, const Planner& planner, const Conse
   const absl::Status done = launcher::Execute(*launcher, *plan);
   NoteFaults(session, *launcher, fault);
   if (!done.ok()) return done;
-  session.Say(absl::StrCat("end it with:  ", launcher::Command({"heal"})));
+  // The console has a button for it.
+  if (!session.hear) session.Say(absl::StrCat("end it with:  ", launcher::Command({"heal"})));
   if (session.json) session.Print(PlanJson(*plan, false));
   return absl::OkStatus();
 }

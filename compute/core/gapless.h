@@ -4,12 +4,7 @@
 // The next MTR of such an engine would then change pages that storage never got.
 #pragma once
 
-#include <string_view>
-
 namespace hexad::compute {
-
-// Part of the reason with which the handle is fenced.
-inline constexpr std::string_view kCommitsCutOff = "cut off commits that had found no write quorum";
 
 class Gapless {
  public:

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "compute/core/gapless.h"
 #include "compute/core/user_error.h"
 #include "compute/core/volume_core.h"
 #include "quorum/base/check.h"
@@ -200,7 +199,7 @@ void VolumeCore::Got(backtrack::Opened& opened, Instant now, Effects& out) {
                  out);
   }
   if (fences_at_a_gap_ && issued_to_ > opened.start.vdl && !moved) {
-    return Fence(absl::StrCat(Where(), ": its next epoch has ", std::string(kCommitsCutOff)), out);
+    return Fence(absl::StrCat(Where(), ": recovery dropped commits that had no write quorum"), out);
   }
   out.emplace_back(TenureBegan{opened.start});
   const bool keep_cache = tenure_ > 0 && !moved && opened.start.vdl == vdl_;

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
+#include "quorum/base/log_codes.h"
 #include "rocksdb/metadata.h"
 #include "storage-node/store/rocksdb_manifest.h"
 #include "storage-node/store/store_directory.h"
@@ -15,7 +16,8 @@ namespace {
 absl::Status LostSyncedWrites(const std::string& directory, const std::string& why) {
   return absl::DataLossError(absl::StrCat(
       "the store in ", directory, " lost synced writes: ", why,
-      "; move the directory away and start with an empty one, which counts for no quorum"));
+      "; move the directory away and start with an empty one, which counts for no quorum ",
+      kLostSyncedWritesCode));
 }
 
 // Is everything there that RocksDB would not miss?

@@ -93,7 +93,7 @@ TEST_F(MountFaults, UmountTellsOfAMountThatWasFenced) {
   const Outcome ended = Run({"umount", "unaware"});
   if (was_stored) GTEST_SKIP() << "the window left by itself before the mount was paused";
   EXPECT_EQ(ended.exit_code, 1) << ended.Said();
-  EXPECT_THAT(ended.err, HasSubstr("another writer has taken the volume"));
+  EXPECT_THAT(ended.err, HasSubstr("can no longer write its volume: FENCED"));
 }
 
 TEST_F(MountFaults, RunEndsAlthoughItsCommandWaitsForAQuorum) {
@@ -151,7 +151,7 @@ TEST_F(MountFaults, AFencedMountEndsWithItsCommand) {
   EXPECT_EQ(third.exit_code, 0) << third.Said();
   const Outcome ended = first.get();
   EXPECT_EQ(ended.exit_code, 75) << ended.Said();
-  EXPECT_THAT(ended.err, HasSubstr("another writer has taken the volume"));
+  EXPECT_THAT(ended.err, HasSubstr("can no longer write its volume: FENCED"));
   EXPECT_FALSE(launcher::Inspect(command).has_value()) << "its command was killed";
 }
 

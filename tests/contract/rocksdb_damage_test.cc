@@ -89,7 +89,7 @@ TEST_F(RocksDbDamage, AnyCutIntoTheSyncedLogIsFound) {
     fs::resize_file(copy + "/" + log.filename().string(), size * i / 30);
     const auto opened = RocksDbSegmentStore::Open(copy, SmallStore());
     EXPECT_TRUE(absl::IsDataLoss(opened.status())) << i << ": " << opened.status();
-    EXPECT_THAT(std::string(opened.status().message()), HasSubstr("lost synced writes"));
+    EXPECT_THAT(std::string(opened.status().message()), HasSubstr("[LOST_SYNCED_WRITES]"));
     const auto again = RocksDbSegmentStore::Open(copy, SmallStore());
     EXPECT_TRUE(absl::IsDataLoss(again.status())) << i << ": the second opening believed it";
   }

@@ -9,9 +9,7 @@
 #include <thread>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "compute/core/gapless.h"
 #include "compute/files/mount/housekeeping.h"
 
 namespace hexad::compute::files {
@@ -86,11 +84,9 @@ Ending Serving::GiveUp(const absl::Status& why) {
   command_.KillAll();
   mount_.Abort();
   if (UserErrorOf(why) != UserError::kFenced) return {kFailed, why};
-  const bool is_cut_off = absl::StrContains(why.message(), std::string(kCommitsCutOff));
-  return {kFenced, absl::AbortedError(absl::StrCat(
-                       is_cut_off ? "the volume has lost writes that nobody had synced: "
-                                  : "another writer has taken the volume: ",
-                       why.message(), "; nothing that was synced here is lost"))};
+  return {kFenced, absl::AbortedError(
+                       absl::StrCat("this mount can no longer write its volume: ", why.message(),
+                                    "; nothing that was synced here is lost"))};
 }
 
 // Before anybody is killed: the kernel does not send the rest of a killed process's write().

@@ -302,7 +302,7 @@ class Gaps : public CommitTimes {
 TEST_F(Gaps, AnEpochThatCutsOffACommitFencesAGaplessWriter) {
   ASSERT_NO_FATAL_FAILURE(FollowItself(log_is_lost_));
   EXPECT_EQ(core_->phase(), VolumeCore::Phase::kFenced);
-  EXPECT_THAT(core_->reason(), HasSubstr("cut off"));
+  EXPECT_THAT(core_->reason(), HasSubstr("dropped commits"));
   EXPECT_FALSE(core_->IsDurable(commits_.back()));
 }
 
