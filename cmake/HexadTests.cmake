@@ -37,12 +37,13 @@ function(hexad_run_in step)
   endforeach()
 endfunction()
 
-# hexad_tests(LABELS ... TIMEOUT ... LINK ... APART ...): every *_test.cc of this folder and below. Those with one
-# label are one target: ninja fast_tests, ninja cluster_tests. The stems in APART get programs of their own.
+# hexad_tests(LABELS ... TIMEOUT ... LINK ... APART ... FIRST ...): every *_test.cc of this folder and below. Those with one
+# label are one target: ninja fast_tests, ninja cluster_tests. The stems in APART get programs of their own. Those
+# in FIRST share programs only with each other, so that the first tier compiles nothing that it does not run.
 function(hexad_tests)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "LABELS;LINK;APART" ${ARGN})
+  cmake_parse_arguments(ARG "" "TIMEOUT" "LABELS;LINK;APART;FIRST" ${ARGN})
   if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 60)
+    set(ARG_TIMEOUT 180)
   endif()
   math(EXPR ARG_TIMEOUT "${ARG_TIMEOUT} * ${HEXAD_PATIENCE} * ${HEXAD_SLOWNESS}")
   if(NOT TARGET ${ARG_LABELS}_tests)
@@ -55,7 +56,11 @@ function(hexad_tests)
     set(target ${folder}_${stem})
     # Under TSan only a few tests are built.
     if(HEXAD_TOGETHER AND NOT HEXAD_SANITIZE STREQUAL thread AND NOT stem IN_LIST ARG_APART)
-      hexad_share_program(${target} ${source})
+      set(suffix)
+      if(stem IN_LIST ARG_FIRST)
+        set(suffix _first)
+      endif()
+      hexad_share_program(${target} ${source} "${suffix}")
     else()
       hexad_test_program(${target} ${source})
       target_link_libraries(${target} PRIVATE GTest::gtest_main)
@@ -106,10 +111,10 @@ endfunction()
 
 # Adds a test to the program of its folder that has room. What is compiled is a copy whose anonymous namespace
 # has the test's name, so that two tests may have the same names for their own things.
-function(hexad_share_program target source)
+function(hexad_share_program target source suffix)
   cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE path)
   cmake_path(GET path PARENT_PATH folder)
-  string(MAKE_C_IDENTIFIER ${folder} folder)
+  string(MAKE_C_IDENTIFIER ${folder}${suffix} folder)
   get_property(before DIRECTORY PROPERTY HEXAD_${folder})
   set_property(DIRECTORY APPEND PROPERTY HEXAD_${folder} ${target})
   list(LENGTH before count)

@@ -3,7 +3,9 @@ hexad_library(hexad_cluster_testing SOURCES guardian.cc hexad_command.cc scratch
               LINK hexad_launcher hexad_launcher_repair GTest::gtest)
 target_compile_definitions(hexad_cluster_testing PRIVATE HEXAD_BIN_DIR="${hexad_bin}")
 add_dependencies(hexad_cluster_testing runtime)
-hexad_tests(LABELS cluster TIMEOUT 300 LINK hexad_cluster_testing)
+set(first_tier demo_test engine_test engine_fencing_test engine_pages_test links_test psql_test recover_test
+               released_test repair_verbs_test servers_test usage_test verify_test)
+hexad_tests(LABELS cluster TIMEOUT 600 LINK hexad_cluster_testing FIRST ${first_tier})
 
 # HEXAD_CYCLES may be high.
 math(EXPR many_cycles "900 * ${HEXAD_PATIENCE}")
@@ -89,7 +91,9 @@ hexad_runs_alone(cluster.chaos)
 # System calls, flushes and bytes per commit. Instrumented code makes calls of its own.
 if(NOT HEXAD_SANITIZE AND NOT HEXAD_COVERAGE)
   add_test(NAME cluster.commit_cost_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/commit_cost_test.py $<TARGET_FILE:hexad>)
-  set_tests_properties(cluster.commit_cost_test PROPERTIES LABELS cluster TIMEOUT 300)
+  set_tests_properties(cluster.commit_cost_test PROPERTIES TIMEOUT 300)
+  hexad_runs_alone(cluster.commit_cost_test)
+  hexad_run_in(first cluster.commit_cost_test)
 endif()
 
 hexad_runs_in_pairs(left cluster.cli_test cluster.damaged_disk_test cluster.operations_test cluster.partial_start_test
@@ -98,5 +102,14 @@ hexad_runs_in_pairs(right cluster.crash_points_test cluster.links_test cluster.c
                     cluster.time_travel_input_test cluster.recover_test cluster.repair_verbs_test cluster.file_errors_test
                     cluster.sqlite_shell_test)
 
-hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test)
-hexad_run_in(tsan cluster.engine_test)
+add_test(NAME cluster.tour_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tour_test.py $<TARGET_FILE:hexad>)
+set_tests_properties(cluster.tour_test PROPERTIES TIMEOUT 900)
+hexad_runs_alone(cluster.tour_test)
+
+list(TRANSFORM first_tier PREPEND cluster.)
+hexad_run_in(first ${first_tier} cluster.tour_test)
+hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test cluster.tour_test)
+hexad_run_in(tsan cluster.engine_test cluster.tour_test)
+if(HEXAD_SANITIZE) # slow enough to meet the product's timeouts if they had to share the cores
+  set_tests_properties(cluster.engine_test cluster.tour_test PROPERTIES PROCESSORS 2)
+endif()

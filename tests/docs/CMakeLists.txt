@@ -13,3 +13,4 @@ math(EXPR timeout "600 * ${HEXAD_PATIENCE}")
 set_tests_properties(docs.readme docs.guides PROPERTIES TIMEOUT ${timeout} SKIP_RETURN_CODE 77
                                                         WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 hexad_runs_alone(docs.readme docs.guides)
+hexad_run_in(first docs.readme)

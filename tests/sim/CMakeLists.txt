@@ -26,37 +26,36 @@ if(HEXAD_COVERAGE)
   target_link_options(hexad-sim PRIVATE --coverage)
 endif()
 
-hexad_tests(LABELS fast LINK hexad_sim_world)
-
-# The first part of the standard campaign (the long form: all of it, with every mark), some seeds twice for equal
-# traces, and a crash at each of many steps. Under a sanitizer a few, for what it sees.
-math(EXPR patience "3600 * ${HEXAD_PATIENCE}") # they wait for idle processors
-set(sim ${hexad_when_idle} $<TARGET_FILE:hexad-sim>)
-if(HEXAD_SANITIZE)
-  add_test(NAME sim.seeds COMMAND ${sim} --seeds 1..20 --no-minimize)
-  add_test(NAME sim.sweep COMMAND ${sim} --sweep --seed 1 --points 40)
-  add_test(NAME sim.sql COMMAND ${sim} --sql --seeds 1..10 --no-minimize)
-  add_test(NAME sim.files COMMAND ${sim} --files --seeds 1..10 --no-minimize)
-  add_test(NAME sim.repair COMMAND ${sim} --repair --seeds 1..5 --no-minimize)
+if(HEXAD_SANITIZE) # these test the simulator, not the product, and CI has no time to compile it twice
+  hexad_tests(LABELS clang LINK hexad_sim_world)
 else()
-  if(HEXAD_PATIENCE GREATER 1) # cluster-scripts/test --long
-    add_test(NAME sim.campaign COMMAND ${sim} --campaign standard)
-    add_test(NAME sim.sql COMMAND ${sim} --sql --seeds 1..200)
-    add_test(NAME sim.seeds COMMAND ${sim} --seeds 1..100 --twice)
-    add_test(NAME sim.sweep COMMAND ${sim} --sweep --seed 1 --points 3000)
-    add_test(NAME sim.files COMMAND ${sim} --files --seeds 1..100)
-  else()
-    add_test(NAME sim.campaign COMMAND ${sim} --seeds 1..300)
-    add_test(NAME sim.sql COMMAND ${sim} --sql --seeds 1..30)
-    add_test(NAME sim.seeds COMMAND ${sim} --seeds 1..25 --twice)
-    add_test(NAME sim.sweep COMMAND ${sim} --sweep --seed 1 --points 600)
-    add_test(NAME sim.files COMMAND ${sim} --files --seeds 1..30)
-  endif()
-  add_test(NAME sim.repair COMMAND ${sim} --repair --seeds 1..70)
-  add_test(NAME sim.repair_twice COMMAND ${sim} --repair --seeds 71..80 --twice)
-  set_tests_properties(sim.campaign sim.repair_twice PROPERTIES LABELS sim TIMEOUT ${patience} ${hexad_turn_sim})
+  hexad_tests(LABELS fast LINK hexad_sim_world)
 endif()
-set_tests_properties(sim.seeds sim.sweep sim.sql sim.files sim.repair PROPERTIES LABELS sim TIMEOUT ${patience} ${hexad_turn_sim})
+
+# hexad_sim_test(NAME LABEL OPTION...): a run of hexad-sim at idle priority. LABEL is a step of cluster-scripts/test.
+math(EXPR patience "3600 * ${HEXAD_PATIENCE}")
+function(hexad_sim_test name label)
+  add_test(NAME sim.${name} COMMAND ${hexad_when_idle} $<TARGET_FILE:hexad-sim> ${ARGN})
+  set_tests_properties(sim.${name} PROPERTIES LABELS "sim;${label}" TIMEOUT ${patience} ${hexad_turn_sim})
+endfunction()
+
+if(HEXAD_SANITIZE) # a seed takes 70 times as long; the step clang runs these
+  hexad_sim_test(seeds clang --seeds 1..20 --no-minimize)
+  hexad_sim_test(sweep clang --sweep --seed 1 --points 40)
+  hexad_sim_test(sql clang --sql --seeds 1..10 --no-minimize)
+  hexad_sim_test(files clang --files --seeds 1..10 --no-minimize)
+  hexad_sim_test(repair clang --repair --seeds 1..5 --no-minimize)
+else()
+  set(long $<NOT:$<EQUAL:${HEXAD_PATIENCE},1>>) # cluster-scripts/test --long
+  hexad_sim_test(campaign first --seeds 1..300)
+  hexad_sim_test(sql first --sql --seeds 1..$<IF:${long},200,30>)
+  hexad_sim_test(files first --files --seeds 1..$<IF:${long},100,30>)
+  hexad_sim_test(repair_twice first --repair --seeds 71..80 --twice)
+  hexad_sim_test(repair second --repair --seeds 1..70)
+  hexad_sim_test(seeds second --seeds 1..$<IF:${long},100,25> --twice)
+  hexad_sim_test(sweep second --sweep --seed 1 --points $<IF:${long},3000,600>)
+  hexad_sim_test(probes probes --campaign standard)
+endif()
 
 if(HEXAD_BUGS)
   add_subdirectory(bugs)
