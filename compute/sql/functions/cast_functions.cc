@@ -13,6 +13,7 @@
 #include "compute/sql/functions/added_functions.h"
 #include "compute/sql/functions/kept_values.h"
 #include "compute/sql/language/statement_words.h"
+#include "compute/sql/values/binary_values.h"
 #include "compute/sql/values/function_values.h"
 #include "compute/sql/values/types.h"
 
@@ -163,7 +164,9 @@ template <Oid kType>
 void ToKept(sqlite3_context* context, int, sqlite3_value** values) {
   if (IsNull(values[0])) return;
   const bool text = OperandOf(values[0]).kind() == SqlValue::Kind::kText;
-  if (kType == kUuid || (text && !SameWord(TextOf(values[0]), "now"))) {
+  // A timestamp at midnight may be kept as its date.
+  const bool midnight = kType == kTime && KeptText(kDate, TextOf(values[0])) == TextOf(values[0]);
+  if (kType == kUuid || (text && !midnight && !SameWord(TextOf(values[0]), "now"))) {
     return GiveAs(context, {kType}, SqlValue::Text(TextOf(values[0])));
   }
   const char* const sql = kType == kDate   ? "select date(?)"

@@ -49,7 +49,7 @@ std::optional<std::string> NumberLiteral(uint32_t type, const std::string& text)
 }  // namespace
 
 std::optional<std::string> KeptLiteral(uint32_t type, const std::string& text) {
-  if (type == kBool || type == kBytea || type == kFloat8) {
+  if (type == kBool || type == kBytea || type == kTime || type == kFloat8) {
     SqlValue value = SqlValue::Text(std::string_view(text));
     if (!Keep({type}, value).ok()) return std::nullopt;
     if (type != kFloat8 || std::isinf(value.real())) return value.Literal();

@@ -63,3 +63,8 @@ INSERT INTO t (id, f, a) VALUES ('3000000000', '1.5', '{1, NULL}');
 SELECT f, a FROM t WHERE id = '3000000000' AND f > '-Infinity' AND f <> 'NaN';
 -- values: 3000000000
 SELECT f FROM t WHERE id = $1;
+
+-- A timestamp converts to its time of day.
+CREATE TABLE shifts (d date, starts time);
+INSERT INTO shifts VALUES ('2026-01-01', '12:00');
+SELECT (d + interval '1 day')::time FROM shifts WHERE starts = '2026-01-01 12:00:00';
