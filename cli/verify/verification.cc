@@ -96,9 +96,9 @@ absl::Status Unproven(const Verification& verification) {
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("volume ", verification.volume, ": cannot prove ",
                     Count(verification.acks->unproven, "acknowledged MTR")),
-       "they were overwritten, and the volume does not record whether they were present until "
-       "then: "
-       "an older release wrote the log, or another program wrote to these pages",
+       "they were overwritten, and nothing shows that they were present until then: an older "
+       "release wrote the log, another program wrote to these pages, or an earlier MTR of the "
+       "run is missing",
        absl::StrCat("write a new log and verify that: ",
                     launcher::Command({"bench", "write", "--volume", verification.volume,
                                        "--ack-log", "FILE"}))});
