@@ -152,8 +152,7 @@ TEST_F(Standby, AKilledWriterIsReplacedWithoutAHeartbeatTimeout) {
   std::cout << gaps.size() << " kills, until the next commit: p50 " << p50 << " ms, p99 " << p99
             << " ms, max " << gaps.back() << " ms; " << load_->commits() << " commits, "
             << load_->outcomes().doubtful.size() << " in doubt\n";
-  // Waiting for the timeout would delay every failover, so the fastest one rules it out.
-  EXPECT_LT(gaps.front(), kEarliestHeartbeatTimeout.count());
+  EXPECT_LT(IsLong() ? p99 : p50, kEarliestHeartbeatTimeout.count());
 }
 
 TEST_F(Standby, AWriterThatWasPausedOrCutOffLearnsThatItWasReplaced) {
