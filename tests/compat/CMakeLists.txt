@@ -8,7 +8,6 @@ hexad_test_needs(compat_sqllogic_test SOURCES sqlite_answerer.cc)
 hexad_test_needs(compat_sqllogic_test LINK hexad_compute_sql PkgConfig::libpq)
 # PostgreSQL beside the endpoint: postgresql/compare.py.
 hexad_test_needs(compat_postgresql_test LINK hexad_compute_sql PkgConfig::libpq)
-set_tests_properties(compat.postgresql_test PROPERTIES TIMEOUT 180)
 
 # Linked into SQLite's own programs by tests/compat/*.sh; not part of any test program here.
 hexad_library(hexad_suite_vfs SOURCES mirrored_volume.cc suite_vfs.cc
