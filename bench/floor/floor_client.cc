@@ -57,7 +57,7 @@ class FloorClient {
   }
 
   FloorResult Summary(double seconds) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    std::vector<float>& latencies = latencies_us_;
+    std::vector<float> latencies = std::move(latencies_us_);
     std::sort(latencies.begin(), latencies.end());
     const auto at = [&latencies](double share) {
       return latencies[static_cast<size_t>(share * double(latencies.size() - 1))];

@@ -119,12 +119,10 @@ bool CondVar::WaitWithTimeout(Mutex* mutex, Duration timeout) {
   return late;
 }
 
-// HasBeenNotified is inline, and acquires the same address.
+// The library's Notification waits through functions that are not wrapped here, so it is replaced.
 void Notification::Notify() {
-  static auto* const real =
-      OfTheLibrary<void(Notification*)>("_ZN4absl7debian312Notification6NotifyEv");
-  __tsan_release(&notified_yet_);
-  real(this);
+  const MutexLock lock(&mutex_);
+  notified_yet_ = true;
 }
 
 void Notification::WaitForNotification() const {
@@ -132,9 +130,8 @@ void Notification::WaitForNotification() const {
 }
 
 bool Notification::WaitForNotificationWithTimeout(Duration timeout) const {
-  static auto* const real = OfTheLibrary<bool(const Notification*, Duration)>(
-      "_ZNK4absl7debian312Notification30WaitForNotificationWithTimeoutENS0_8DurationE");
-  return real(this, timeout) && HasBeenNotified();
+  const MutexLock lock(&mutex_);
+  return mutex_.AwaitWithTimeout(Condition(this, &Notification::HasBeenNotified), timeout);
 }
 
 ABSL_NAMESPACE_END

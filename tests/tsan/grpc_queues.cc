@@ -29,7 +29,24 @@ grpc_event Seen(grpc_event event) {
 
 }  // namespace
 
+// How grpc::Alarm starts its operation.
+bool grpc_cq_begin_op(grpc_completion_queue* queue, void* tag) {
+  static auto* const real =
+      OfTheLibrary<decltype(grpc_cq_begin_op)>("_Z16grpc_cq_begin_opP21grpc_completion_queuePv");
+  __tsan_release(tag);
+  return real(queue, tag);
+}
+
 extern "C" {
+
+int grpc_completion_queue_thread_local_cache_flush(grpc_completion_queue* queue, void** tag,
+                                                   int* ok) {
+  static auto* const real = OfTheLibrary<decltype(grpc_completion_queue_thread_local_cache_flush)>(
+      "grpc_completion_queue_thread_local_cache_flush");
+  const int found = real(queue, tag, ok);
+  if (found != 0) __tsan_acquire(*tag);
+  return found;
+}
 
 grpc_call_error grpc_call_start_batch(grpc_call* call, const grpc_op* ops, size_t count, void* tag,
                                       void* reserved) {
