@@ -269,7 +269,7 @@ TEST_F(Standby, AServerMovesToTheNewWriterUnlessItWasStopped) {
   ASSERT_NO_FATAL_FAILURE(Up(1));
   const auto serve = [&](const std::string& volume) {
     const nlohmann::json served = nlohmann::json::parse(Do({"redis", volume, "--json"}));
-    return launcher::ParseAddress(served.at("address"))->port;
+    return launcher::ParseAddress(served.at("address").get<std::string>())->port;
   };
   const int port = serve("moves");
   const int stopped = serve("stopped");
