@@ -92,7 +92,8 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
   verb->add_option("OPTIONS", options->rest, "Server options, after --; saved for later starts");
   verb->add_option("--port", options->port, "Port to listen on; saved for later starts")
       ->check(CLI::Range(1, 65535));
-  verb->add_flag("--stop", options->stop, "Stop the server; hexad up will not restart it");
+  verb->add_flag("--stop", options->stop,
+                 "Stop the server, and keep it stopped when the cluster restarts");
   verb->callback([&session, &engine, options] {
     session.run = [&session, &engine, options] { return RunServer(session, engine, *options); };
   });

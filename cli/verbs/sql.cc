@@ -217,7 +217,7 @@ absl::Status BecomePsql(const std::string& connection, bool script) {
   const char* const stop = script ? "ON_ERROR_STOP=1" : "ON_ERROR_STOP=0";
   execlp("psql", "psql", "--set", stop, connection.c_str(), static_cast<char*>(nullptr));
   return Failed(absl::StatusCode::kNotFound,
-                {"psql is not installed", "hexad sql runs psql unless a statement is given",
+                {"psql is not installed", "this subcommand runs psql unless a statement is given",
                  absl::StrCat("apt install postgresql-client, or: ",
                               launcher::Command({"sql", "-c", "select 1"}))});
 }

@@ -85,6 +85,7 @@ TEST_F(Paste, OneFunctionWritesEveryCommand) {
   for (const char* folder : {"cli", "launcher"}) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
       if (entry.path().extension() != ".cc" && entry.path().extension() != ".h") continue;
+      if (entry.path() == "cli/verbs/help.cc") continue;  // examples refer to no particular cluster
       ++files;
       std::ifstream in(entry.path());
       for (const std::string& literal : SpeltOut({std::istreambuf_iterator<char>(in), {}})) {
