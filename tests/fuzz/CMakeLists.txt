@@ -38,7 +38,7 @@ foreach(source ${sources})
   list(JOIN seeds "," seeds)
   list(TRANSFORM seeds PREPEND -seed_inputs=) # nothing, if it has no seeds
   add_test(NAME fuzz.${stem}
-           COMMAND ${stem} ${seeds} -max_total_time=20
+           COMMAND ${stem} ${seeds} -seed=1 -max_total_time=20
                    -max_len=4096 -rss_limit_mb=1024 -print_final_stats=1)
   set_tests_properties(fuzz.${stem} PROPERTIES LABELS fuzz TIMEOUT 60)
 endforeach()
