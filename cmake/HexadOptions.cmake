@@ -32,7 +32,6 @@ endif()
 if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID MATCHES Clang)
   # Clang 22 reports a deprecated call inside libstdc++ 12's std::stable_sort. GCC still reports ours.
   list(APPEND warnings -Wthread-safety -Wno-deprecated-declarations)
-  add_compile_options(-fclang-abi-compat=17) # later versions mangle some templates differently from Debian's libraries
 endif()
 target_compile_options(hexad_flags INTERFACE "$<BUILD_INTERFACE:${warnings}>")
 

@@ -4,6 +4,9 @@ hexad_library(hexad_launcher SOURCES ${launcher_sources}
               LINK hexad_process hexad_proto hexad_topology hexad_compute_host hexad_faults nlohmann_json::nlohmann_json
               OWN_NAMES Absolute kServeTimeout)
 target_compile_definitions(hexad_launcher PUBLIC HEXAD_VERSION="${PROJECT_VERSION}")
+if(CMAKE_CXX_COMPILER_ID MATCHES Clang) # from version 18, it mangles absl::Cord(std::string&&) unlike Debian's library
+  target_compile_options(hexad_launcher PRIVATE -fclang-abi-compat=17)
+endif()
 
 # Repairs that a person orders: wipe, replace, hold, and nodes that come and go.
 file(GLOB repair_sources CONFIGURE_DEPENDS repair/*.cc)
