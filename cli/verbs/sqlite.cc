@@ -42,7 +42,7 @@ absl::Status BecomeShell(const std::string& extension, const std::string& databa
   execlp("sqlite3", "sqlite3", how, json ? "-json" : how, "-cmd", load.c_str(), "-cmd",
          open.c_str(), static_cast<char*>(nullptr));
   return Failed(absl::StatusCode::kNotFound,
-                {"sqlite3 is not installed", "hexad sqlite runs the sqlite3 shell",
+                {"sqlite3 is not installed", "this subcommand runs the sqlite3 shell",
                  absl::StrCat("apt install sqlite3, or use the SQL endpoint: ",
                               launcher::Command({"sql", "--at", "-30s"}))});
 }
