@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "quorum/base/instant.h"
+#include "quorum/copy_report.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/register.h"
 
@@ -39,6 +40,12 @@ struct SegmentReport {
   uint32_t timelines = 0;  // none at a disk that has let go, or that missed the PG's creation
   std::optional<FillProgress> fill;  // while it is not whole
   uint64_t bytes = 0;                // on the disk, roughly
+  // By timeline; none unless the segment serves. See kCopiesListedInFull.
+  std::vector<CopyReport> copies = {};
+  uint64_t unlisted_digest = 0;  // of the other copies; 0 if there are none
+  // The timeline that is being rebuilt in place; 0 if none.
+  TimelineId rebuilding = {};
+  FillProgress rebuild = {};
 };
 
 // A peer that has not answered this node's gossip for so long.
@@ -56,6 +63,8 @@ struct DiskReport {
   bool can_repair = false;         // false: a program that knows no changes of membership
   bool votes = true;               // false: it joined later, and was not healed or is no founder
   std::vector<Voter> voters;       // founders that vote with another disk by now
+  bool can_rebuild = false;        // false: an older program, which does not know RebuildCopies
+  bool quarantined = false;        // its directory went back in time: it serves and votes no more
   bool disk_full = false;
   std::optional<uint64_t> free_bytes;
   std::vector<SilentPeer> silent;
@@ -76,6 +85,23 @@ struct InstallMembership {
   // Not 0, after a lost quorum: this member has no segment yet. It is silent until it holds all that
   // so many whole members hold.
   uint32_t fill_from = 0;
+};
+
+// A member copies what it lacks of these timelines, and of their ancestors, from its peers. It makes
+// the segment if it has none. The response comes at once; reports show the progress. The repairer
+// repeats the order while a copy is unhealthy, so the member need not remember it across a restart.
+struct RebuildCopies {
+  ClusterId cluster;
+  Membership membership;
+  PgShape shape;
+  std::vector<TimelineId> timelines;
+};
+
+// Deletes a dropped timeline in these PGs. What its clones inherit stays. Idempotent.
+struct DropCopies {
+  ClusterId cluster;
+  TimelineId timeline;
+  std::vector<PgId> pgs;
 };
 
 // Promise BallotFloor(healing) for every register, and remember these voters. Answered when that is

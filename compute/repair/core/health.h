@@ -21,6 +21,18 @@ struct NodeOrder {
 };
 using NodeOrders = std::map<NodeId, NodeOrder>;
 
+// What a volume's name points to.
+struct NamedVolume {
+  std::string name;
+  PgId first_pg;
+};
+
+// Which timelines are in use, as the registers said after the nodes had reported.
+struct Catalog {
+  std::map<TimelineId, NamedVolume> named;
+  std::set<TimelineId> dropped;  // those in the reports whose drop is recorded
+};
+
 // What one look at the cluster has found.
 struct ClusterView {
   ClusterId cluster;
@@ -29,14 +41,17 @@ struct ClusterView {
   std::map<NodeId, quorum::DiskReport> reports;  // by the node that was asked; absent: no answer
   std::optional<NodeOrders> orders;              // absent: their register cannot be read
   CommitTime time;                               // of the wall clock
+  // Absent: the names cannot be read, so every timeline counts as live.
+  std::optional<Catalog> catalog = {};
 };
 
 enum class NodeState : uint8_t {
   kUp,
-  kSilent,     // it does not answer this process
-  kFresh,      // its disk belongs to no cluster yet
-  kMisplaced,  // a fresh disk whose id or AZ contradicts the topology, the roster or a membership
-  kForeign,    // it belongs to another cluster, or answers under another id
+  kSilent,       // it does not answer this process
+  kFresh,        // its disk belongs to no cluster yet
+  kMisplaced,    // a fresh disk whose id or AZ contradicts the topology, the roster or a membership
+  kForeign,      // it belongs to another cluster, or answers under another id
+  kQuarantined,  // its directory went back in time
 };
 
 struct NodeHealth {
@@ -58,12 +73,36 @@ enum class MemberState : uint8_t {
   kOtherDisk,  // its node answers with another disk
 };
 
+// A copy is one timeline on one member. From best to worst:
+enum class CopyState : uint8_t {
+  kHealthy,  // it has all log, inherited log too, or keeps up with the writer
+  kUnknown,  // it may differ from its peers, and its details could not be fetched
+  kBehind,   // it lacks log: gossip or a rebuild brings it
+  kCutOff,   // it does not hear the writer, or its peers
+  kFull,     // its disk takes no writes
+  kMissing,  // the member lacks the timeline
+  kDamaged,
+  kAbsent,  // unreachable, joining, quarantined, or another disk
+};
+
+// A live timeline's copy that is not healthy, on a member that responds.
+struct CopyFault {
+  CopyState state = CopyState::kBehind;
+  quorum::CopyDamage damage = quorum::CopyDamage::kNone;
+  Lsn log_end = {};
+};
+
 struct MemberHealth {
   MemberState state = MemberState::kSilent;
   bool installed = false;     // the newest membership is durable there
   quorum::FillProgress fill;  // kFilling
   // kSilent: min(write, copies - 1) other members have not heard it for so long. Absent: fewer miss it.
   std::optional<Duration> silent;
+  CopyState all_copies = CopyState::kAbsent;  // no copy of this member is better
+  std::map<TimelineId, CopyFault> faults;     // those that are worse
+
+  CopyState StateOf(TimelineId timeline) const;
+  CopyState Worst() const;
 };
 
 // A disk with a segment of the PG, which the newest membership does not list.
@@ -79,19 +118,32 @@ struct PgHealth {
   uint64_t bytes = 0;                 // of the largest segment
   std::vector<MemberHealth> members;  // as in `membership`
   std::vector<OutDisk> out;
-  quorum::MemberSet up;     // whole, filling or empty
-  quorum::MemberSet whole;  // joining disks too
-  bool in_force = false;    // a write quorum has installed it, or it is the first
-  bool lost = false;        // the whole members make no read quorum
+  quorum::MemberSet up;        // whole, filling or empty
+  quorum::MemberSet whole;     // joining disks too
+  quorum::MemberSet healthy;   // every live copy is: only these count for a write quorum
+  quorum::MemberSet readable;  // these count for a read quorum
+  bool in_force = false;       // a write quorum has installed it, or it is the first
+  bool lost = false;           // the whole members make no read quorum
 
   // No change is under way, and every member is whole.
   bool IsWhole() const;
 };
 
+// A timeline that nodes store, and that no name points to.
+struct StrayTimeline {
+  TimelineId timeline;
+  std::string name;  // in its manifest; may be empty
+  std::map<NodeId, std::vector<PgId>> copies;
+};
+
 struct ClusterHealth {
+  std::vector<quorum::RosterNode> founders;
   std::map<NodeId, NodeHealth> nodes;  // of the topology
   std::vector<PgHealth> pgs;           // by id; without the leftovers of dropped volumes
   std::vector<quorum::Voter> voters;   // all that the nodes know
+  std::vector<StrayTimeline> dropped;  // the repairer deletes these
+  std::vector<StrayTimeline> orphans;  // no drop is recorded: they block nothing, and are kept
+  std::vector<std::string> vanished;   // volumes with a PG that no responding node stores
 
   size_t PgsNotWhole() const;
 };

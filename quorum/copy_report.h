@@ -1,0 +1,61 @@
+// What a storage node reports about each copy that it stores. A copy is one timeline on one member of
+// a PG. compute/repair/core/health.h compares the members' reports (docs/repair.md).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "quorum/base/types.h"
+
+namespace hexad::quorum {
+
+enum class CopyDamage : uint8_t {
+  kNone = 0,
+  kPages = 1,      // the scrub could not repair a page
+  kLog = 2,        // stored log is unreadable, so the copy is in no read quorum
+  kPermanent = 3,  // rewriting the data did not help: the disk must be replaced
+};
+
+struct CopyReport {
+  TimelineId timeline;
+  TimelineId parent;  // whose data it inherits in this PG; 0 if none
+  // From the manifest, which only a timeline's first PG stores.
+  std::string name;
+  uint32_t pg_count = 0;
+  EpochId begun;
+  EpochId proven;  // the newest epoch that a peer may adopt from this copy
+  Lsn log_end;     // the newest record of the head or a retained branch, with no gap before it
+  Lsn committed;   // the newest of those records that is known to be committed
+  CopyDamage damage = CopyDamage::kNone;
+  bool dropped = false;       // kept only for its clones
+  bool incomplete = false;    // it lacks inherited log, or part of a retained branch
+  bool hears_writer = false;  // in the last few seconds, on a stream that is still open
+  bool keeps_up = false;      // it stores what that writer sends, without a gap or a backlog
+  bool active = false;        // its log grew in the last few seconds
+
+  friend bool operator==(const CopyReport&, const CopyReport&) = default;
+};
+
+// Does `copy` have all the log of `peer`? Without a writer, gossip or a rebuild makes this true.
+inline bool HasLogOf(const CopyReport& copy, const CopyReport& peer) {
+  return copy.begun >= peer.proven && copy.log_end >= peer.log_end;
+}
+
+// A segment with more timelines lists only the active, incomplete and damaged ones in its report.
+inline constexpr size_t kCopiesListedInFull = 8;
+inline constexpr size_t kCopiesPerPage = 4096;
+
+// The copies of one segment whose timeline ids follow `after`.
+struct CopiesAsk {
+  PgId pg;
+  TimelineId after;
+};
+
+struct CopiesPage {
+  std::vector<CopyReport> copies;  // by timeline
+  bool more = false;
+};
+
+}  // namespace hexad::quorum
