@@ -106,6 +106,18 @@ add_test(NAME cluster.tour_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tour_test.py
 set_tests_properties(cluster.tour_test PROPERTIES TIMEOUT 900)
 hexad_runs_alone(cluster.tour_test)
 
+# healing/copies_test.py is cluster.healing.copies_test. The files alternate between the two sides.
+file(GLOB healing_tests CONFIGURE_DEPENDS healing/*_test.py)
+set(sides left right)
+foreach(script ${healing_tests})
+  get_filename_component(stem ${script} NAME_WE)
+  add_test(NAME cluster.healing.${stem} COMMAND python3 ${script} $<TARGET_FILE:hexad>)
+  set_tests_properties(cluster.healing.${stem} PROPERTIES TIMEOUT 600)
+  list(REVERSE sides)
+  list(GET sides 0 side)
+  hexad_runs_in_pairs(${side} cluster.healing.${stem})
+endforeach()
+
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.tour_test)
 hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test cluster.tour_test)
