@@ -12,10 +12,6 @@ endif()
 file(GLOB repair_sources CONFIGURE_DEPENDS repair/*.cc)
 hexad_library(hexad_launcher_repair SOURCES ${repair_sources} LINK hexad_launcher)
 
-# `hexad recover`: after a lost quorum.
-file(GLOB recovery_sources CONFIGURE_DEPENDS recovery/*.cc)
-hexad_library(hexad_recovery SOURCES ${recovery_sources} LINK hexad_launcher_repair hexad_storage_node_core)
-
 # Database servers on the files of volumes.
 file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc)
 hexad_library(hexad_engines SOURCES ${engine_sources} LINK hexad_launcher)

@@ -15,10 +15,10 @@
 #include "cli/target.h"
 #include "cli/verbs/inner_verb.h"
 #include "cli/verbs/verbs.h"
+#include "control/recovery/plan_json.h"
+#include "control/recovery/recovery.h"
 #include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
-#include "launcher/recovery/plan_json.h"
-#include "launcher/recovery/recovery.h"
 
 namespace hexad::cli {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/host/volume_names.h"
-#include "launcher/recovery/plan.h"
-#include "launcher/recovery/plan_json.h"
+#include "control/recovery/plan.h"
+#include "control/recovery/plan_json.h"
 #include "quorum/sets/membership_change.h"
 #include "storage-node/log/segment_state.h"
 

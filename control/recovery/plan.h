@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "launcher/recovery/survey.h"
+#include "control/recovery/survey.h"
 
 namespace hexad::launcher::recovery {
 

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "launcher/recovery/disks.h"
-#include "launcher/recovery/plan.h"
+#include "control/recovery/disks.h"
+#include "control/recovery/plan.h"
 
 namespace hexad::launcher::recovery {
 

@@ -1,4 +1,4 @@
-#include "launcher/recovery/pg_remains.h"
+#include "control/recovery/pg_remains.h"
 
 #include <algorithm>
 

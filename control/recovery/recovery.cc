@@ -1,4 +1,4 @@
-#include "launcher/recovery/recovery.h"
+#include "control/recovery/recovery.h"
 
 #include <algorithm>
 #include <deque>
@@ -9,15 +9,15 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "compute/io/clocks.h"
+#include "control/recovery/disks.h"
+#include "control/recovery/first_registers.h"
+#include "control/recovery/plan_json.h"
+#include "control/recovery/volumes_again.h"
 #include "launcher/admin_client.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
-#include "launcher/recovery/disks.h"
-#include "launcher/recovery/first_registers.h"
-#include "launcher/recovery/plan_json.h"
-#include "launcher/recovery/volumes_again.h"
 #include "launcher/repair/empty_folder.h"
 #include "launcher/serving.h"
 #include "launcher/targets.h"

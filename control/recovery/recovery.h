@@ -14,8 +14,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "control/recovery/plan.h"
 #include "launcher/launcher.h"
-#include "launcher/recovery/plan.h"
 
 namespace hexad::launcher::recovery {
 

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "control/recovery/plan.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/recovery/plan.h"
 
 namespace hexad::launcher::recovery {
 

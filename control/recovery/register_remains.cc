@@ -1,4 +1,4 @@
-#include "launcher/recovery/register_remains.h"
+#include "control/recovery/register_remains.h"
 
 #include <algorithm>
 

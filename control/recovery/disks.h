@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "control/recovery/survey.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/recovery/survey.h"
 #include "proto/node.grpc.pb.h"
 #include "proto/segment.grpc.pb.h"
 

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "compute/engine.h"
-#include "launcher/recovery/pg_remains.h"
+#include "control/recovery/pg_remains.h"
 
 namespace hexad::launcher::recovery {
 

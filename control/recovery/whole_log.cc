@@ -1,4 +1,4 @@
-#include "launcher/recovery/whole_log.h"
+#include "control/recovery/whole_log.h"
 
 #include <algorithm>
 

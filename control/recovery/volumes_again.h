@@ -3,8 +3,8 @@
 #pragma once
 
 #include "absl/status/status.h"
+#include "control/recovery/recovery.h"
 #include "launcher/launcher.h"
-#include "launcher/recovery/recovery.h"
 
 namespace hexad::launcher::recovery {
 

@@ -1,4 +1,4 @@
-#include "launcher/recovery/plan_json.h"
+#include "control/recovery/plan_json.h"
 
 #include <algorithm>
 #include <array>

@@ -4,7 +4,7 @@
 #include <map>
 #include <vector>
 
-#include "launcher/recovery/survey.h"
+#include "control/recovery/survey.h"
 
 namespace hexad::launcher::recovery {
 

@@ -1,11 +1,11 @@
-#include "launcher/recovery/plan.h"
+#include "control/recovery/plan.h"
 
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/recovery/pg_remains.h"
-#include "launcher/recovery/register_remains.h"
-#include "launcher/recovery/whole_log.h"
+#include "control/recovery/pg_remains.h"
+#include "control/recovery/register_remains.h"
+#include "control/recovery/whole_log.h"
 #include "quorum/base/check.h"
 #include "quorum/base/prng.h"
 

@@ -1,9 +1,9 @@
-#include "launcher/recovery/first_registers.h"
+#include "control/recovery/first_registers.h"
 
 #include "absl/strings/numbers.h"
 #include "compute/host/volume_names.h"
 #include "compute/repair/repair_registers.h"
-#include "launcher/recovery/register_remains.h"
+#include "control/recovery/register_remains.h"
 #include "proto/node_codec.h"
 
 namespace hexad::launcher::recovery {

@@ -1,4 +1,4 @@
-#include "launcher/recovery/disks.h"
+#include "control/recovery/disks.h"
 
 #include <algorithm>
 #include <chrono>

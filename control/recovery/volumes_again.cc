@@ -1,4 +1,4 @@
-#include "launcher/recovery/volumes_again.h"
+#include "control/recovery/volumes_again.h"
 
 #include <algorithm>
 
@@ -12,10 +12,10 @@
 #include "compute/io/grpc_node_calls.h"
 #include "compute/io/register_client.h"
 #include "compute/repair/repair_registers.h"
+#include "control/recovery/disks.h"
+#include "control/recovery/plan_json.h"
+#include "control/recovery/register_remains.h"
 #include "launcher/admin_client.h"
-#include "launcher/recovery/disks.h"
-#include "launcher/recovery/plan_json.h"
-#include "launcher/recovery/register_remains.h"
 #include "proto/repair_codec.h"
 
 namespace hexad::launcher::recovery {
