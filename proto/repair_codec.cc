@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/copy_codec.h"
 #include "proto/node_codec.h"
 #include "proto/parts_codec.h"
 #include "quorum/log/record.h"
@@ -37,19 +38,31 @@ absl::StatusOr<quorum::PgShape> ShapeFromWire(const Wire& wire) {
   return quorum::PgShape{wire.page_size(), PageNo(wire.first_page()), wire.page_count()};
 }
 
+void ProgressToWire(const quorum::FillProgress& fill, v1::FillProgress* out) {
+  out->set_pages(fill.pages);
+  out->set_pages_left(fill.pages_left);
+  out->set_bytes(fill.bytes);
+  out->set_running_ms(static_cast<uint64_t>(fill.running.millis()));
+  out->set_caught_up(fill.caught_up);
+  out->set_trouble(fill.trouble);
+}
+
+quorum::FillProgress ProgressFromWire(const v1::FillProgress& fill) {
+  return {fill.pages(),     std::min(fill.pages_left(), fill.pages()),
+          fill.bytes(),     MillisFromWire(fill.running_ms()),
+          fill.caught_up(), fill.trouble()};
+}
+
 void SegmentToWire(const quorum::SegmentReport& segment, v1::PgReport* out) {
   out->set_membership(EncodeMembership(segment.membership));
   ShapeToWire(segment.shape, out);
   out->set_timelines(segment.timelines);
   out->set_bytes(segment.bytes);
-  if (!segment.fill.has_value()) return;
-  v1::FillProgress* fill = out->mutable_fill();
-  fill->set_pages(segment.fill->pages);
-  fill->set_pages_left(segment.fill->pages_left);
-  fill->set_bytes(segment.fill->bytes);
-  fill->set_running_ms(static_cast<uint64_t>(segment.fill->running.millis()));
-  fill->set_caught_up(segment.fill->caught_up);
-  fill->set_trouble(segment.fill->trouble);
+  if (segment.fill.has_value()) ProgressToWire(*segment.fill, out->mutable_fill());
+  ToWire(segment.copies, out->mutable_copies());
+  out->set_unlisted_digest(segment.unlisted_digest);
+  out->set_rebuilding(segment.rebuilding.value());
+  ProgressToWire(segment.rebuild, out->mutable_rebuild());
 }
 
 absl::StatusOr<quorum::SegmentReport> SegmentFromWire(const v1::PgReport& wire) {
@@ -59,11 +72,13 @@ absl::StatusOr<quorum::SegmentReport> SegmentFromWire(const v1::PgReport& wire) 
   if (!shape.ok()) return shape.status();
   quorum::SegmentReport segment{*std::move(membership), *shape, wire.timelines(), std::nullopt,
                                 wire.bytes()};
-  if (!wire.has_fill()) return segment;
-  const v1::FillProgress& fill = wire.fill();
-  segment.fill = {fill.pages(),     std::min(fill.pages_left(), fill.pages()),
-                  fill.bytes(),     MillisFromWire(fill.running_ms()),
-                  fill.caught_up(), fill.trouble()};
+  if (wire.has_fill()) segment.fill = ProgressFromWire(wire.fill());
+  auto copies = FromWire(wire.copies());
+  if (!copies.ok()) return copies.status();
+  segment.copies = *std::move(copies);
+  segment.unlisted_digest = wire.unlisted_digest();
+  segment.rebuilding = TimelineId(wire.rebuilding());
+  segment.rebuild = ProgressFromWire(wire.rebuild());
   return segment;
 }
 
@@ -97,6 +112,7 @@ void ToWire(const quorum::DiskReport& report, v1::NodeDescription* out) {
   out->set_cluster(report.cluster.value());
   for (const quorum::RosterNode& node : report.roster) ToWire(node, out->add_roster());
   out->set_can_repair(report.can_repair);
+  out->set_can_rebuild(report.can_rebuild);
   out->set_abstains(!report.votes);
   ToWire(report.voters, out->mutable_voters());
   out->set_disk_full(report.disk_full);
@@ -116,6 +132,19 @@ void ToWire(const quorum::InstallMembership& order, v1::InstallMembershipRequest
   ShapeToWire(order.shape, out);
   out->set_let_go(order.let_go);
   out->set_fill_from(order.fill_from);
+}
+
+void ToWire(const quorum::RebuildCopies& order, v1::RebuildCopiesRequest* out) {
+  out->set_cluster(order.cluster.value());
+  out->set_membership(EncodeMembership(order.membership));
+  ShapeToWire(order.shape, out);
+  for (const TimelineId timeline : order.timelines) out->add_timelines(timeline.value());
+}
+
+void ToWire(const quorum::DropCopies& order, v1::DropSegmentsRequest* out) {
+  out->set_cluster(order.cluster.value());
+  out->set_timeline(order.timeline.value());
+  for (const PgId pg : order.pgs) out->add_pgs(pg.value());
 }
 
 void ToWire(const quorum::RaiseFloor& order, v1::RaiseFloorRequest* out) {
@@ -159,6 +188,7 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
     report.roster = *std::move(roster);
   }
   report.can_repair = wire.can_repair();
+  report.can_rebuild = wire.can_rebuild();
   report.votes = !wire.abstains();
   auto voters = FromWire(wire.voters());
   if (!voters.ok()) return voters.status();
@@ -173,6 +203,11 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
     if (!segment.ok()) return segment.status();
     report.segments.push_back(*std::move(segment));
   }
+  if (report.can_rebuild) return report;
+  auto copies = CopiesOfOlderNode(wire);
+  for (quorum::SegmentReport& segment : report.segments) {
+    segment.copies = std::move(copies[segment.membership.pg]);
+  }
   return report;
 }
 
@@ -186,6 +221,19 @@ absl::StatusOr<quorum::InstallMembership> FromWire(const v1::InstallMembershipRe
   }
   return quorum::InstallMembership{ClusterId(wire.cluster()), *std::move(membership), *shape,
                                    wire.let_go(), wire.fill_from()};
+}
+
+absl::StatusOr<quorum::RebuildCopies> FromWire(const v1::RebuildCopiesRequest& wire) {
+  auto membership = DecodeMembership(wire.membership());
+  if (!membership.ok()) return membership.status();
+  const auto shape = ShapeFromWire(wire);
+  if (!shape.ok()) return shape.status();
+  quorum::RebuildCopies order{ClusterId(wire.cluster()), *std::move(membership), *shape, {}};
+  for (const uint64_t timeline : wire.timelines()) {
+    if (timeline == 0) return absl::InvalidArgumentError("timeline 0 cannot be rebuilt");
+    order.timelines.emplace_back(timeline);
+  }
+  return order;
 }
 
 absl::StatusOr<quorum::RaiseFloor> FromWire(const v1::RaiseFloorRequest& wire) {

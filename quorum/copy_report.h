@@ -24,6 +24,7 @@ struct CopyReport {
   // From the manifest, which only a timeline's first PG stores.
   std::string name;
   uint32_t pg_count = 0;
+  std::vector<PgId> own_pgs;  // the last of its PGs: those that it did not inherit
   EpochId begun;
   EpochId proven;  // the newest epoch that a peer may adopt from this copy
   Lsn log_end;     // the newest record of the head or a retained branch, with no gap before it

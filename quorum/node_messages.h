@@ -40,12 +40,14 @@ struct SegmentReport {
   uint32_t timelines = 0;  // none at a disk that has let go, or that missed the PG's creation
   std::optional<FillProgress> fill;  // while it is not whole
   uint64_t bytes = 0;                // on the disk, roughly
-  // By timeline; none unless the segment serves. See kCopiesListedInFull.
+  // By timeline; none while the segment fills. See kCopiesListedInFull.
   std::vector<CopyReport> copies = {};
   uint64_t unlisted_digest = 0;  // of the other copies; 0 if there are none
   // The timeline that is being rebuilt in place; 0 if none.
   TimelineId rebuilding = {};
   FillProgress rebuild = {};
+
+  bool HasUnlistedCopies() const { return !fill.has_value() && timelines > copies.size(); }
 };
 
 // A peer that has not answered this node's gossip for so long.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "compute/io/clocks.h"
+#include "proto/copy_codec.h"
 #include "proto/node_codec.h"
 #include "proto/repair_codec.h"
 
@@ -27,6 +28,12 @@ class StoppableEvent final : public Event {
 
 absl::StatusOr<quorum::DiskReport> Plain(const v1::NodeDescription& wire) {
   return proto::FromWire(wire);
+}
+
+absl::StatusOr<quorum::CopiesPage> Plain(const v1::ReadCopiesAnswer& wire) {
+  auto copies = proto::FromWire(wire.copies());
+  if (!copies.ok()) return copies.status();
+  return quorum::CopiesPage{*std::move(copies), wire.more()};
 }
 
 absl::StatusOr<RegisterVote> Plain(const v1::RegisterAnswer& wire) {
@@ -110,7 +117,19 @@ void GrpcNodeCalls::Report(const NodeId& node, Duration timeout, Done<quorum::Di
   if (!channel.ok()) return done(channel.status());
   v1::DescribeRequest wire;
   wire.set_with_pgs(true);
+  wire.set_with_segments(true);
+  wire.set_copies_suffice(true);
   (*channel)->Describe(wire, timeout, Plainly(std::move(done)));
+}
+
+void GrpcNodeCalls::ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration timeout,
+                               Done<quorum::CopiesPage> done) {
+  const auto channel = nodes_->ChannelOf(node);
+  if (!channel.ok()) return done(channel.status());
+  v1::ReadCopiesRequest wire;
+  wire.set_pg(ask.pg.value());
+  wire.set_after(ask.after.value());
+  (*channel)->ReadCopies(wire, timeout, Plainly(std::move(done)));
 }
 
 void GrpcNodeCalls::Vote(const NodeId& node, const BallotAsk& ask, Duration timeout,
@@ -154,6 +173,10 @@ void GrpcNodeCalls::Order(const NodeId& node, const DiskOrder& order, Duration t
     channel.Form(AsRequest(*join), timeout, taken);
   } else if (const auto* install = std::get_if<quorum::InstallMembership>(&order)) {
     channel.Install(AsRequest<v1::InstallMembershipRequest>(*install), timeout, taken);
+  } else if (const auto* rebuild = std::get_if<quorum::RebuildCopies>(&order)) {
+    channel.RebuildCopies(AsRequest<v1::RebuildCopiesRequest>(*rebuild), timeout, taken);
+  } else if (const auto* drop = std::get_if<quorum::DropCopies>(&order)) {
+    channel.DropSegments(AsRequest<v1::DropSegmentsRequest>(*drop), timeout, taken);
   } else if (const auto* floor = std::get_if<quorum::RaiseFloor>(&order)) {
     channel.RaiseFloor(AsRequest<v1::RaiseFloorRequest>(*floor), timeout, taken);
   } else {

@@ -24,6 +24,8 @@ class GrpcNodeCalls final : public NodeCalls {
   uint64_t Random() override;
   bool stopped() const override;
   void Report(const NodeId& node, Duration timeout, Done<quorum::DiskReport> done) override;
+  void ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration timeout,
+                  Done<quorum::CopiesPage> done) override;
   void Vote(const NodeId& node, const BallotAsk& ask, Duration timeout,
             Done<RegisterVote> done) override;
   void ReadRegisters(const NodeId& node, const RegistersAsk& ask, Duration timeout,

@@ -51,8 +51,8 @@ struct JoinCluster {
   std::vector<quorum::RosterNode> founders;
 };
 
-using DiskOrder =
-    std::variant<JoinCluster, quorum::InstallMembership, quorum::RaiseFloor, quorum::Reform>;
+using DiskOrder = std::variant<JoinCluster, quorum::InstallMembership, quorum::RebuildCopies,
+                               quorum::DropCopies, quorum::RaiseFloor, quorum::Reform>;
 
 // Thread-safe. Every call ends exactly once, with an error after `timeout` at the latest. `done` may
 // run on any thread, also before the call returns, and must not block.
@@ -76,6 +76,8 @@ class NodeCalls {
 
   // With the node's segments.
   virtual void Report(const NodeId& node, Duration timeout, Done<quorum::DiskReport> done) = 0;
+  virtual void ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration timeout,
+                          Done<quorum::CopiesPage> done) = 0;
   // These two ask in the name of cluster().
   virtual void Vote(const NodeId& node, const BallotAsk& ask, Duration timeout,
                     Done<RegisterVote> done) = 0;

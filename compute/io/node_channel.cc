@@ -80,6 +80,20 @@ void NodeChannel::Install(const v1::InstallMembershipRequest& ask, Duration time
   });
 }
 
+void NodeChannel::ReadCopies(const v1::ReadCopiesRequest& ask, Duration timeout,
+                             Done<v1::ReadCopiesAnswer> done) {
+  Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+    return nodes_->AsyncReadCopies(context, ask, queue);
+  });
+}
+
+void NodeChannel::RebuildCopies(const v1::RebuildCopiesRequest& ask, Duration timeout,
+                                Done<v1::OrderTaken> done) {
+  Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+    return nodes_->AsyncRebuildCopies(context, ask, queue);
+  });
+}
+
 void NodeChannel::RaiseFloor(const v1::RaiseFloorRequest& ask, Duration timeout,
                              Done<v1::OrderTaken> done) {
   Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {

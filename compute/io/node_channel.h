@@ -36,6 +36,10 @@ class NodeChannel {
   void Form(const v1::FormRequest& ask, Duration timeout, Done<v1::NodeDescription> done);
   void Install(const v1::InstallMembershipRequest& ask, Duration timeout,
                Done<v1::OrderTaken> done);
+  void ReadCopies(const v1::ReadCopiesRequest& ask, Duration timeout,
+                  Done<v1::ReadCopiesAnswer> done);
+  void RebuildCopies(const v1::RebuildCopiesRequest& ask, Duration timeout,
+                     Done<v1::OrderTaken> done);
   void RaiseFloor(const v1::RaiseFloorRequest& ask, Duration timeout, Done<v1::OrderTaken> done);
   void Reform(const v1::ReformRequest& ask, Duration timeout, Done<v1::OrderTaken> done);
   void Prepare(const v1::PrepareRegisterRequest& ask, Duration timeout,

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "proto/copy_codec.h"
 #include "proto/node_codec.h"
 #include "proto/parts_codec.h"
 #include "proto/repair_codec.h"
@@ -54,6 +55,8 @@ const std::map<std::string, CallRouter::Method>& CallRouter::Methods() {
       {"/hexad.v1.NodeService/PrepareRegister", &CallRouter::PrepareRegister},
       {"/hexad.v1.NodeService/AcceptRegister", &CallRouter::AcceptRegister},
       {"/hexad.v1.NodeService/ReadRegisters", &CallRouter::ReadRegisters},
+      {"/hexad.v1.NodeService/ReadCopies", &CallRouter::ReadCopies},
+      {"/hexad.v1.NodeService/RebuildCopies", &CallRouter::Order<v1::RebuildCopiesRequest>},
       {"/hexad.v1.NodeService/DropSegments", &CallRouter::DropSegments},
       {"/hexad.v1.SegmentService/Fill", &CallRouter::Fill},
       {"/hexad.v1.NodeService/InstallMembership", &CallRouter::Order<v1::InstallMembershipRequest>},
@@ -176,13 +179,14 @@ void CallRouter::Sign(Wire& answer) const {
 void CallRouter::DescribeNode(UnaryCall& call) {
   v1::DescribeRequest request;
   if (!Parse(call, request)) return;
+  if (request.copies_suffice()) request.set_with_segments(false);
   AnswerDescription(call, request);
 }
 
 void CallRouter::AnswerDescription(UnaryCall& call, const v1::DescribeRequest& request) {
   describe_(request, [&call](absl::StatusOr<v1::NodeDescription> description) {
     if (description.ok()) {
-      call.Answer(*description);
+      call.AnswerListing(*description);
     } else {
       call.Fail(description.status());
     }
@@ -255,7 +259,21 @@ void CallRouter::ReadRegisters(UnaryCall& call) {
     return call.Fail(absl::ResourceExhaustedError(
         "too many registers for one message; name a longer prefix, or ask for pages"));
   }
-  call.Answer(answer);
+  call.AnswerListing(answer);
+}
+
+void CallRouter::ReadCopies(UnaryCall& call) {
+  v1::ReadCopiesRequest request;
+  if (!Parse(call, request)) return;
+  absl::StatusOr<quorum::CopiesPage> page;
+  driver_.Look([&](const NodeCore& core, Instant now) {
+    page = core.Copies({PgId(request.pg()), TimelineId(request.after())}, now);
+  });
+  if (!page.ok()) return call.Fail(page.status());
+  v1::ReadCopiesAnswer answer;
+  proto::ToWire(page->copies, answer.mutable_copies());
+  answer.set_more(page->more);
+  call.AnswerListing(answer);
 }
 
 void CallRouter::DropSegments(UnaryCall& call) {

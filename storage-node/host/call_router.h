@@ -63,6 +63,7 @@ class CallRouter {
   void PrepareRegister(UnaryCall& call);
   void AcceptRegister(UnaryCall& call);
   void ReadRegisters(UnaryCall& call);
+  void ReadCopies(UnaryCall& call);
   void DropSegments(UnaryCall& call);
   void Fill(UnaryCall& call);
   template <class Request>

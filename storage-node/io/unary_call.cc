@@ -43,6 +43,14 @@ void UnaryCall::Answer(const google::protobuf::Message& answer) {
   call_->io.WriteAndFinish(bytes, grpc::WriteOptions(), grpc::Status::OK, &finished_);
 }
 
+void UnaryCall::AnswerListing(const google::protobuf::Message& answer) {
+  constexpr size_t kCompressFromBytes = 16 << 10;
+  if (answer.ByteSizeLong() >= kCompressFromBytes) {
+    call_->context.set_compression_level(GRPC_COMPRESS_LEVEL_LOW);
+  }
+  Answer(answer);
+}
+
 void UnaryCall::Fail(const absl::Status& status) {
   call_->io.Finish(proto::ToGrpc(status), &finished_);
 }

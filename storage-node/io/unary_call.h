@@ -30,6 +30,8 @@ class UnaryCall {
   bool ParseRequest(google::protobuf::Message& request);
 
   void Answer(const google::protobuf::Message& answer);
+  // Compresses a long response, if the caller accepts that. Listings shrink to a quarter or less.
+  void AnswerListing(const google::protobuf::Message& answer);
   void Fail(const absl::Status& status);
 
  private:

@@ -15,6 +15,10 @@ storage_node::NodeInput InputOf(storage_node::CallId call, const compute::JoinCl
   return storage_node::FormAsked{call, join.cluster, join.founders, /*joins=*/true};
 }
 
+storage_node::NodeInput InputOf(storage_node::CallId call, const quorum::DropCopies& drop) {
+  return storage_node::DropSegmentsAsked{call, drop.cluster, drop.timeline, drop.pgs};
+}
+
 template <class Order>
 storage_node::NodeInput InputOf(storage_node::CallId call, const Order& order) {
   return storage_node::OrderAsked<Order>{call, order};
@@ -75,6 +79,14 @@ void SimNodeCalls::Report(const NodeId& node, Duration timeout, Done<quorum::Dis
     back(at.core()->Report(at.process().now(), /*with_segments=*/true));
   };
   Call<quorum::DiskReport>(node, timeout, serve, std::move(done));
+}
+
+void SimNodeCalls::ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration timeout,
+                              Done<quorum::CopiesPage> done) {
+  const auto serve = [ask](SimNode& at, const Done<quorum::CopiesPage>& back) {
+    back(at.core()->Copies(ask, at.process().now()));
+  };
+  Call<quorum::CopiesPage>(node, timeout, serve, std::move(done));
 }
 
 void SimNodeCalls::Vote(const NodeId& node, const compute::BallotAsk& ask, Duration timeout,

@@ -40,6 +40,8 @@ class SimNodeCalls final : public compute::NodeCalls {
   bool stopped() const override { return fibers_.ended(); }
 
   void Report(const NodeId& node, Duration timeout, Done<quorum::DiskReport> done) override;
+  void ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration timeout,
+                  Done<quorum::CopiesPage> done) override;
   void Vote(const NodeId& node, const compute::BallotAsk& ask, Duration timeout,
             Done<compute::RegisterVote> done) override;
   void ReadRegisters(const NodeId& node, const compute::RegistersAsk& ask, Duration timeout,

@@ -42,6 +42,12 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
     }
     return std::exchange(disks_[Name(n)], std::move(disk));
   }
+  void Create(int n, const quorum::SegmentRequest& request) {
+    const auto reply =
+        Ask<storage_node::Reply>(Name(n), storage_node::RequestReceived{{}, request});
+    INVARIANT(std::holds_alternative<quorum::Created>(reply.answer));
+  }
+
   // These nodes hang, and all others answer.
   void Hang(const std::set<int>& nodes) {
     hanging_.clear();
@@ -69,6 +75,11 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
     if (edit_report) edit_report(report);
     done(std::move(report));
   }
+  void ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration,
+                  Done<quorum::CopiesPage> done) override {
+    if (!hanging_.contains(node)) done(disks_.at(node)->Copies(ask, now_));
+  }
+
   void Vote(const NodeId& node, const BallotAsk& ask, Duration, Done<RegisterVote> done) override {
     if (before_vote) before_vote(node, ask);
     if (hanging_.contains(node) || ask.key == unreachable_key) return;
@@ -97,6 +108,12 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
     if (const auto* join = std::get_if<JoinCluster>(&order)) {
       const storage_node::FormAsked asked{{}, join->cluster, join->founders, true};
       done(Ask<storage_node::FormDone>(node, asked).status);
+    } else if (const auto* drop = std::get_if<quorum::DropCopies>(&order)) {
+      const storage_node::DropSegmentsAsked asked{{}, drop->cluster, drop->timeline, drop->pgs};
+      done(Ask<storage_node::DropSegmentsDone>(node, asked).status);
+    } else if (const auto* rebuild = std::get_if<quorum::RebuildCopies>(&order)) {
+      const storage_node::OrderAsked<quorum::RebuildCopies> asked{{}, *rebuild};
+      done(Ask<storage_node::OrderDone>(node, asked).status);
     } else if (const auto* floor = std::get_if<quorum::RaiseFloor>(&order)) {
       done(Ask<storage_node::OrderDone>(node, storage_node::FloorAsked{{}, *floor}).status);
     } else {

@@ -1,0 +1,87 @@
+#include "proto/copy_codec.h"
+
+#include "absl/strings/str_cat.h"
+
+namespace hexad::proto {
+namespace {
+
+constexpr int64_t kWriterHeardMs = 3000;
+
+quorum::CopyReport CopyFromWire(const v1::CopyReport& wire) {
+  quorum::CopyReport copy;
+  copy.timeline = TimelineId(wire.timeline());
+  copy.parent = TimelineId(wire.parent());
+  copy.name = wire.name();
+  copy.pg_count = wire.pg_count();
+  for (const uint64_t pg : wire.own_pgs()) copy.own_pgs.emplace_back(pg);
+  copy.begun = {wire.begun_number(), wire.begun_claimant()};
+  copy.proven = {wire.proven_number(), wire.proven_claimant()};
+  copy.log_end = Lsn(wire.log_end());
+  copy.committed = Lsn(wire.committed());
+  copy.damage = static_cast<quorum::CopyDamage>(wire.damage());
+  copy.dropped = wire.dropped();
+  copy.incomplete = wire.incomplete();
+  copy.hears_writer = wire.hears_writer();
+  copy.keeps_up = wire.keeps_up();
+  copy.active = wire.active();
+  return copy;
+}
+
+}  // namespace
+
+void ToWire(const std::vector<quorum::CopyReport>& copies, WireCopies* out) {
+  for (const quorum::CopyReport& copy : copies) {
+    v1::CopyReport& wire = *out->Add();
+    wire.set_timeline(copy.timeline.value());
+    wire.set_parent(copy.parent.value());
+    wire.set_name(copy.name);
+    wire.set_pg_count(copy.pg_count);
+    for (const PgId pg : copy.own_pgs) wire.add_own_pgs(pg.value());
+    wire.set_begun_number(copy.begun.number);
+    wire.set_begun_claimant(copy.begun.claimant);
+    wire.set_proven_number(copy.proven.number);
+    wire.set_proven_claimant(copy.proven.claimant);
+    wire.set_log_end(copy.log_end.value());
+    wire.set_committed(copy.committed.value());
+    wire.set_damage(static_cast<uint32_t>(copy.damage));
+    wire.set_dropped(copy.dropped);
+    wire.set_incomplete(copy.incomplete);
+    wire.set_hears_writer(copy.hears_writer);
+    wire.set_keeps_up(copy.keeps_up);
+    wire.set_active(copy.active);
+  }
+}
+
+absl::StatusOr<std::vector<quorum::CopyReport>> FromWire(const WireCopies& wire) {
+  std::vector<quorum::CopyReport> copies;
+  for (const v1::CopyReport& copy : wire) {
+    const bool in_order = copies.empty() || copies.back().timeline.value() < copy.timeline();
+    if (!in_order || copy.damage() > static_cast<uint32_t>(quorum::CopyDamage::kPermanent) ||
+        static_cast<uint32_t>(copy.own_pgs_size()) > copy.pg_count()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the report of timeline ", absl::Hex(copy.timeline()), " is malformed"));
+    }
+    copies.push_back(CopyFromWire(copy));
+  }
+  return copies;
+}
+
+std::map<PgId, std::vector<quorum::CopyReport>> CopiesOfOlderNode(const v1::NodeDescription& node) {
+  std::map<PgId, std::vector<quorum::CopyReport>> copies;
+  for (const v1::SegmentDescription& segment : node.segments()) {
+    quorum::CopyReport& copy = copies[PgId(segment.pg())].emplace_back();
+    copy.timeline = TimelineId(segment.timeline());
+    if (!segment.ancestors().empty()) copy.parent = TimelineId(*segment.ancestors().rbegin());
+    copy.name = segment.name();
+    copy.begun = {segment.epoch_number(), segment.epoch_claimant()};
+    copy.log_end = Lsn(segment.scl());
+    copy.dropped = segment.dropped();
+    copy.hears_writer =
+        segment.writer_silent_ms() >= 0 && segment.writer_silent_ms() < kWriterHeardMs;
+    copy.keeps_up = copy.hears_writer && segment.highest_lsn() <= segment.scl();
+    copy.active = copy.hears_writer;
+  }
+  return copies;
+}
+
+}  // namespace hexad::proto
