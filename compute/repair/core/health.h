@@ -56,9 +56,10 @@ enum class NodeState : uint8_t {
 
 struct NodeHealth {
   NodeState state = NodeState::kSilent;
-  AzId az;           // by the roster, else by a membership, else by the topology
-  Incarnation disk;  // 0 while it is silent
-  bool founder = false;
+  AzId az;                 // by the roster, else by a membership, else by the topology
+  Incarnation disk;        // 0 while it is silent
+  bool founder = false;    // it holds a founder's seat, so it should vote
+  NodeId seat;             // that seat
   bool votes = false;      // it is up, and its votes count
   bool az_silent = false;  // no node of its AZ answers
   NodeOrder order;
