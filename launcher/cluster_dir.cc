@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/faults.h"
+#include "launcher/machine/data_directory.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
@@ -58,6 +59,14 @@ bool IsDraft(const std::string& name) {
   return name.starts_with("topology.toml.new.") || name.starts_with("cluster.json.new.");
 }
 
+bool IsUnusedDisk(const fs::path& directory) {
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(directory, error)) {
+    if (entry.path().filename() != "lost+found") return false;
+  }
+  return !error;
+}
+
 // A beginning that was cut short has our parts, in them nothing, and no cluster.json yet. A floor
 // may be left, too: it holds no data of a cluster.
 bool EmptyOrHalfMade(const fs::path& folder) {
@@ -65,7 +74,12 @@ bool EmptyOrHalfMade(const fs::path& folder) {
   for (const auto& entry : fs::directory_iterator(folder, error)) {
     const std::string name = entry.path().filename();
     if (name == "topology.toml" || name == "lock" || name == kFloorFolder) continue;
-    if (IsDraft(name)) continue;
+    if (IsDraft(name) || name == "lost+found") continue;
+    if (name == "data") {  // the nodes' disks may be mounted already
+      if (!std::ranges::all_of(StoreFilesIn(entry.path(), error), IsUnusedDisk) || error)
+        return false;
+      continue;
+    }
     const bool ours = std::ranges::count(kMadeFolders, name) != 0;
     if (!ours || !fs::is_empty(entry.path(), error) || error) return false;
   }
@@ -402,9 +416,8 @@ absl::Status ClusterDir::WipeData(const std::string& node) const {
   if (!fs::is_directory(data_folder(node), error)) {
     fs::remove(data_folder(node), error);
   } else {
-    const std::vector<fs::path> parts(fs::directory_iterator(data_folder(node), error), {});
-    for (const fs::path& part : parts) {
-      if (!error && part.filename() != "lost+found") fs::remove_all(part, error);
+    for (const fs::path& part : StoreFilesIn(data_folder(node), error)) {
+      if (!error) fs::remove_all(part, error);
     }
   }
   if (!error) return absl::OkStatus();
@@ -435,7 +448,7 @@ absl::Status ClusterDir::Wipe() {
   // Ours only, so that a file that somebody put beside them survives. cluster.json goes last.
   for (const char* part : {"pids", "data", "logs", kFloorFolder, kFaultsFolder, kTemporaryFolder,
                            "faults.jsonl", "recovery", "topology.toml", "lock", "cluster.json"}) {
-    fs::remove_all(fs::path(folder_) / part, error);
+    RemoveAllButMountPoints(fs::path(folder_) / part, error);
     if (error) {
       return Failed(absl::StatusCode::kInternal,
                     {absl::StrCat("cannot delete ", shown_, "/", part), error.message(), ""});

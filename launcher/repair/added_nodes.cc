@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "launcher/faults.h"
+#include "launcher/machine/data_directory.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
@@ -27,7 +28,6 @@ absl::Status CheckIdIsFree(const Launcher& launcher, const std::string& id) {
   }
   const ClusterRecord& record = launcher.record();
   const std::string folder = launcher.dir().data_folder(id);
-  std::error_code error;
   std::string why;
   if (const NodeRecord* node = record.FindNode(id); node != nullptr) {
     why = absl::StrCat("a node in AZ ", node->az, " has it");
@@ -35,7 +35,7 @@ absl::Status CheckIdIsFree(const Launcher& launcher, const std::string& id) {
              std::ranges::count(AllProcesses(record), id) != 0 ||
              std::ranges::count(MountNames(launcher.dir()), id) != 0) {
     why = "another process of the cluster has that name";
-  } else if (std::filesystem::exists(folder, error) && !std::filesystem::is_empty(folder, error)) {
+  } else if (!HoldsNoStore(folder)) {
     why = folder + " is not empty";
   } else {
     return absl::OkStatus();
@@ -56,6 +56,8 @@ absl::Status StartAndJoin(Launcher& launcher, const ClusterRecord& with, const s
   if (done.ok()) done = launcher.Save(with);
   if (done.ok()) done = RenewLinks(launcher);
   if (done.ok()) done = launcher.Start({id});
+  // An unfinished recovery admits the node itself, as a spare.
+  if (!launcher.dir().CheckNotRecovering().ok()) return done;
   return done.ok() ? launcher.EnsureFormed().status() : done;
 }
 

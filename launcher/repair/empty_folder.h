@@ -8,7 +8,7 @@
 
 namespace hexad::launcher {
 
-// Keeps the old data beside the folder (data/n4.old, data/n4.old-2, ...), and returns that path;
+// Keeps the old data (see MoveStoreAside), and returns its new path;
 // empty if there was no data. ClusterDir::WipeData deletes it instead. FAILED_PRECONDITION while a
 // process uses the folder. Launcher::Start and Launcher::EnsureFormed then make the node join.
 absl::StatusOr<std::string> SetDataAside(const Launcher& launcher, const std::string& node);

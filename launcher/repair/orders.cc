@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "compute/repair/core/voters.h"
 #include "launcher/machine/explain.h"
+#include "launcher/repair/space_watch.h"
 
 namespace hexad::launcher {
 namespace {
@@ -68,8 +69,10 @@ RepairCost PlanMove(Repairs& repairs, const compute::RepairState& now, const Mov
     if (wait.reason != compute::RepairWait::Reason::kNoDisk || wait.node.value() != move.node) {
       continue;
     }
+    const std::string space = DescribeLackOfSpace(now, wait);
     cost.impossible = Refused(
-        {"no node can take the segments of " + move.node, compute::Describe(wait),
+        {"no node can take the segments of " + move.node,
+         space.empty() ? compute::Describe(wait) : space,
          "make space, or add one: " + Command({"node", "add", "ID", "--az", wait.az.value()})});
   }
   return cost;

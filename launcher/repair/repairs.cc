@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "compute/io/grpc_node_calls.h"
 #include "launcher/machine/explain.h"
+#include "launcher/repair/space_watch.h"
 
 namespace hexad::launcher {
 namespace {
@@ -141,6 +142,7 @@ absl::StatusOr<Repairs> Repairs::Connect(const Launcher& launcher, compute::Repa
 
 absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
   CopyMeter meter;
+  SpaceWatch space;
   auto moved_at = steady_clock::now();
   auto unfinished_at = moved_at;
   while (!launcher_->options().interrupted()) {
@@ -150,6 +152,7 @@ absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
     if (hear) hear(meter.done(), meter.of());
     const absl::StatusOr<bool> rest = goal.rest_is_done(turn.state);
     if (!rest.ok()) return rest.status();
+    if (absl::Status fits = space.Check(goal, turn.state); !fits.ok()) return fits;
     // If the orders cannot be read, so few nodes answer that a PG may be missing from the reports.
     if (!meter.all_done() || !*rest || !turn.state.view.orders) {
       unfinished_at = now;

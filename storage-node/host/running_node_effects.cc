@@ -87,7 +87,8 @@ void AddSizes(const SegmentStore& store, const std::string& folder,
   }
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(folder, error);
-  if (!error) report.free_bytes = space.available;
+  if (error) return;
+  report.free_bytes = space.available - std::min<uint64_t>(space.available, store.ReservedBytes());
 }
 
 }  // namespace

@@ -84,6 +84,7 @@ class RocksDbSegmentStore : public SegmentStore {
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override;
   uint64_t ApproximateBytes() const override;
   uint64_t ApproximateBytes(PgId pg, TimelineId timeline) const override;
+  uint64_t ReservedBytes() const override { return options_.reserve_bytes; }
 
   // Moves everything into tables, as happens by itself when memory fills. For tests and benches.
   absl::Status Flush();

@@ -88,6 +88,8 @@ class SegmentStore {
   // Of what one timeline of a PG holds under its own keys: log and versions. Roughly, and what was
   // dropped lately may still be counted.
   virtual uint64_t ApproximateBytes(PgId pg, TimelineId timeline) const = 0;
+  // The store refuses log while its file system has less free space than this.
+  virtual uint64_t ReservedBytes() const { return 0; }
 };
 
 }  // namespace hexad::storage_node

@@ -32,7 +32,8 @@ struct Contents {
   std::string foreign;  // the first name that does not belong to a store
 };
 
-// "lost+found" is what a fresh file system holds.
+// "lost+found" is what a fresh file system holds. `hexad recover` keeps the earlier store of a mount
+// point in "HEXAD.old".
 Contents List(const std::string& directory, std::error_code& error) {
   Contents contents;
   for (fs::directory_iterator it(directory, error), end; !error && it != end; it.increment(error)) {
@@ -46,7 +47,8 @@ Contents List(const std::string& directory, std::error_code& error) {
     } else if (absl::EndsWith(name, ".log")) {
       contents.log = true;
     }
-    if (name != "lost+found" && contents.foreign.empty()) contents.foreign = name;
+    if (name == "lost+found" || name.starts_with("HEXAD.old")) continue;
+    if (contents.foreign.empty()) contents.foreign = name;
   }
   return contents;
 }
