@@ -103,6 +103,7 @@ absl::Status TakeLists(v1::FillPart& wire, quorum::FillPart& part) {
 void ToWire(const quorum::FillAsk& ask, v1::FillAsk* out) {
   ToWire(ask.to, out->mutable_to());
   ToWire(ask.membership, out->mutable_membership());
+  out->set_salvage(ask.salvage);
   std::visit(QuestionEncoder{out}, ask.what);
 }
 
@@ -130,6 +131,7 @@ absl::StatusOr<quorum::FillAsk> FromWire(const v1::FillAsk& wire) {
   auto membership = FromWire(wire.membership());
   if (!membership.ok()) return membership.status();
   quorum::FillAsk ask{FromWire(wire.to()), *std::move(membership), quorum::AskSurvey{}};
+  ask.salvage = wire.salvage();
   if (wire.has_versions()) {
     const v1::FillAsk::Versions& in = wire.versions();
     ask.what = quorum::AskVersions{Lsn(in.coalesced()),     Lsn(in.floor()), in.dropped(),

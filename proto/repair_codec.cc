@@ -116,6 +116,11 @@ void ToWire(const quorum::DiskReport& report, v1::NodeDescription* out) {
   out->set_abstains(!report.votes);
   ToWire(report.voters, out->mutable_voters());
   out->set_disk_full(report.disk_full);
+  out->set_quarantined(report.quarantined);
+  if (report.rollback.has_value()) {
+    out->mutable_rollback()->set_witness(report.rollback->witness.value());
+    out->mutable_rollback()->set_served(report.rollback->served);
+  }
   if (report.free_bytes.has_value()) out->set_free_bytes(std::max<uint64_t>(*report.free_bytes, 1));
   for (const quorum::SilentPeer& peer : report.silent) {
     v1::SilentPeer* wire = out->add_silent();
@@ -145,6 +150,11 @@ void ToWire(const quorum::DropCopies& order, v1::DropSegmentsRequest* out) {
   out->set_cluster(order.cluster.value());
   out->set_timeline(order.timeline.value());
   for (const PgId pg : order.pgs) out->add_pgs(pg.value());
+}
+
+void ToWire(const quorum::DiscardDisk& order, v1::DiscardDiskRequest* out) {
+  out->set_cluster(order.cluster.value());
+  out->set_incarnation(order.disk.value());
 }
 
 void ToWire(const quorum::RaiseFloor& order, v1::RaiseFloorRequest* out) {
@@ -194,6 +204,10 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
   if (!voters.ok()) return voters.status();
   report.voters = *std::move(voters);
   report.disk_full = wire.disk_full();
+  report.quarantined = wire.quarantined();
+  if (wire.has_rollback()) {
+    report.rollback = quorum::Rollback{NodeId(wire.rollback().witness()), wire.rollback().served()};
+  }
   if (wire.free_bytes() != 0) report.free_bytes = wire.free_bytes();
   for (const v1::SilentPeer& peer : wire.silent()) {
     report.silent.push_back({NodeId(peer.node()), MillisFromWire(peer.silent_ms())});
@@ -234,6 +248,10 @@ absl::StatusOr<quorum::RebuildCopies> FromWire(const v1::RebuildCopiesRequest& w
     order.timelines.emplace_back(timeline);
   }
   return order;
+}
+
+absl::StatusOr<quorum::DiscardDisk> FromWire(const v1::DiscardDiskRequest& wire) {
+  return quorum::DiscardDisk{ClusterId(wire.cluster()), Incarnation(wire.incarnation())};
 }
 
 absl::StatusOr<quorum::RaiseFloor> FromWire(const v1::RaiseFloorRequest& wire) {

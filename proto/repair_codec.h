@@ -21,6 +21,7 @@ void ToWire(const quorum::DiskReport& report, v1::NodeDescription* out);
 void ToWire(const quorum::InstallMembership& order, v1::InstallMembershipRequest* out);
 void ToWire(const quorum::RebuildCopies& order, v1::RebuildCopiesRequest* out);
 void ToWire(const quorum::DropCopies& order, v1::DropSegmentsRequest* out);
+void ToWire(const quorum::DiscardDisk& order, v1::DiscardDiskRequest* out);
 void ToWire(const quorum::RaiseFloor& order, v1::RaiseFloorRequest* out);
 void ToWire(const quorum::Reform& order, v1::ReformRequest* out);
 
@@ -29,6 +30,7 @@ absl::StatusOr<std::vector<quorum::Voter>> FromWire(const WireVoters& wire);
 absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire);
 absl::StatusOr<quorum::InstallMembership> FromWire(const v1::InstallMembershipRequest& wire);
 absl::StatusOr<quorum::RebuildCopies> FromWire(const v1::RebuildCopiesRequest& wire);
+absl::StatusOr<quorum::DiscardDisk> FromWire(const v1::DiscardDiskRequest& wire);
 absl::StatusOr<quorum::RaiseFloor> FromWire(const v1::RaiseFloorRequest& wire);
 absl::StatusOr<quorum::Reform> FromWire(const v1::ReformRequest& wire);
 

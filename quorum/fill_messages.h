@@ -50,6 +50,7 @@ struct FillAsk {
   Envelope to;            // to.epoch means nothing
   Membership membership;  // the asker's, for a member that is behind
   std::variant<AskSurvey, AskVersions, AskDigests, AskLog> what;
+  bool salvage = false;  // for `hexad recover`: a quarantined disk responds too
 };
 
 // One timeline at one member, as far as it is durable there.

@@ -11,6 +11,7 @@
 #include "quorum/copy_report.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/register.h"
+#include "quorum/stamps.h"
 
 namespace hexad::quorum {
 
@@ -71,6 +72,8 @@ struct DiskReport {
   std::optional<uint64_t> free_bytes;
   std::vector<SilentPeer> silent;
   std::vector<SegmentReport> segments;  // if they were asked for
+  // Why it is quarantined. One that was found late stays after the discard, until the process ends.
+  std::optional<Rollback> rollback = {};
 };
 
 // --- orders --------------------------------------------------------------------------------------

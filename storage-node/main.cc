@@ -1,9 +1,11 @@
 // hexad-storage-node: one storage node. `hexad up` starts six of them.
+#include <pthread.h>
 #include <signal.h>
 
 #include <CLI/CLI.hpp>
 #include <cinttypes>
 #include <cstdio>
+#include <optional>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -17,12 +19,14 @@
 
 namespace {
 
+using hexad::storage_node::EraseDisk;
 using hexad::storage_node::IfWhole;
 using hexad::storage_node::NodeHost;
 using hexad::storage_node::NodeHostOptions;
 
 constexpr int kExitFailed = 1;
 constexpr int kExitUsage = 2;
+constexpr int kDiscardSignal = SIGUSR1;  // only wakes the main thread
 
 struct Flags {
   std::string id;
@@ -142,18 +146,28 @@ absl::StatusOr<NodeHostOptions> OptionsFrom(const Flags& flags) {
   return options;
 }
 
-int Run(const NodeHostOptions& options, const sigset_t& signals) {
+// Serves until a stop signal. If its disk is discarded, the node restarts within this process.
+int Run(NodeHostOptions options, sigset_t signals) {
+  sigaddset(&signals, kDiscardSignal);
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   hexad::process::RaiseFileLimit();
   const hexad::process::FreedMemory freed_memory(hexad::process::FreedMemory::kForMuchLog);
-  auto node = NodeHost::Start(options);
-  if (!node.ok()) return Fail(kExitFailed, node.status());
-  spdlog::info("{} (AZ {}) serves on {}, data in {}, incarnation {:x}", options.node.value(),
-               options.az.value(), options.listen, options.data_dir,
-               (*node)->incarnation().value());
-  int signal = 0;
-  sigwait(&signals, &signal);
-  spdlog::info("{} stops on signal {}", options.node.value(), signal);
-  (*node)->Stop();
+  std::optional<EraseDisk> discarded;  // read only after the node's threads have ended
+  options.on_discard = [&discarded, main_thread = pthread_self()](const EraseDisk& erase) {
+    discarded = erase;
+    pthread_kill(main_thread, kDiscardSignal);
+  };
+  for (int signal = kDiscardSignal; signal == kDiscardSignal; options.erase = discarded) {
+    auto node = NodeHost::Start(options);
+    if (!node.ok()) return Fail(kExitFailed, node.status());
+    spdlog::info("{} (AZ {}) serves on {}, data in {}, incarnation {:x}", options.node.value(),
+                 options.az.value(), options.listen, options.data_dir,
+                 (*node)->incarnation().value());
+    sigwait(&signals, &signal);
+    if (signal != kDiscardSignal)
+      spdlog::info("{} stops on signal {}", options.node.value(), signal);
+    (*node)->Stop();
+  }
   return 0;
 }
 

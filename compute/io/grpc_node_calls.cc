@@ -160,6 +160,7 @@ void GrpcNodeCalls::ReadRegisters(const NodeId& node, const RegistersAsk& ask, D
   wire.set_prefix(ask.prefix);
   wire.set_after(ask.after);
   wire.set_most(ask.most);
+  wire.set_salvage(ask.salvage);
   (*channel)->ReadRegisters(wire, timeout, Plainly(std::move(done)));
 }
 
@@ -177,6 +178,8 @@ void GrpcNodeCalls::Order(const NodeId& node, const DiskOrder& order, Duration t
     channel.RebuildCopies(AsRequest<v1::RebuildCopiesRequest>(*rebuild), timeout, taken);
   } else if (const auto* drop = std::get_if<quorum::DropCopies>(&order)) {
     channel.DropSegments(AsRequest<v1::DropSegmentsRequest>(*drop), timeout, taken);
+  } else if (const auto* discard = std::get_if<quorum::DiscardDisk>(&order)) {
+    channel.Discard(AsRequest<v1::DiscardDiskRequest>(*discard), timeout, taken);
   } else if (const auto* floor = std::get_if<quorum::RaiseFloor>(&order)) {
     channel.RaiseFloor(AsRequest<v1::RaiseFloorRequest>(*floor), timeout, taken);
   } else {

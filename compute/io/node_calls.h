@@ -36,6 +36,7 @@ struct RegistersAsk {
   std::string prefix;
   std::string after;
   uint32_t most = 0;
+  bool salvage = false;  // for `hexad recover`: a quarantined disk responds too
 };
 
 struct RegisterPage {
@@ -51,8 +52,9 @@ struct JoinCluster {
   std::vector<quorum::RosterNode> founders;
 };
 
-using DiskOrder = std::variant<JoinCluster, quorum::InstallMembership, quorum::RebuildCopies,
-                               quorum::DropCopies, quorum::RaiseFloor, quorum::Reform>;
+using DiskOrder =
+    std::variant<JoinCluster, quorum::InstallMembership, quorum::RebuildCopies, quorum::DropCopies,
+                 quorum::RaiseFloor, quorum::Reform, quorum::DiscardDisk>;
 
 // Thread-safe. Every call ends exactly once, with an error after `timeout` at the latest. `done` may
 // run on any thread, also before the call returns, and must not block.

@@ -94,6 +94,13 @@ void NodeChannel::RebuildCopies(const v1::RebuildCopiesRequest& ask, Duration ti
   });
 }
 
+void NodeChannel::Discard(const v1::DiscardDiskRequest& ask, Duration timeout,
+                          Done<v1::OrderTaken> done) {
+  Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+    return nodes_->AsyncDiscardDisk(context, ask, queue);
+  });
+}
+
 void NodeChannel::RaiseFloor(const v1::RaiseFloorRequest& ask, Duration timeout,
                              Done<v1::OrderTaken> done) {
   Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {

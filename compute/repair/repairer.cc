@@ -46,6 +46,8 @@ void TakeOrderSteps(NodeCalls& calls, RepairTurn& turn) {
   for (const RepairStep& step : turn.state.plan.steps) {
     if (const auto* join = std::get_if<JoinStep>(&step)) {
       orders.emplace_back(join->node, JoinCluster{calls.cluster(), calls.founders()});
+    } else if (const auto* discard = std::get_if<DiscardStep>(&step)) {
+      orders.emplace_back(discard->node, discard->order);
     } else if (const auto* install = std::get_if<InstallStep>(&step)) {
       orders.emplace_back(install->node, install->order);
     } else {

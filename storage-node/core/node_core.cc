@@ -26,16 +26,37 @@ namespace {
 // or half of what starts a coalescing.
 constexpr size_t kLookAgainBytes = 64 << 10;
 
+template <class Kind>
+concept StampInput = requires(StampGuard& guard, const Kind& input, StampGuard::Effects& out) {
+  guard.On(input, Instant(), out);
+};
+
 }  // namespace
 
+void NodeCore::Dispatch(const Input& in, Instant now, Effects& out) {
+  const auto handle = [&]<class Kind>(const Kind& input) {
+    if constexpr (StampInput<Kind>) {
+      stamps_.On(input, now, out);
+    } else if (stamps_.Admit(in, out)) {
+      On(input, now, out);
+    }
+  };
+  std::visit(handle, in);
+}
+
 void NodeCore::Step(const Input& in, Instant now, Effects& out) {
-  std::visit([&](const auto& i) { On(i, now, out); }, in);
+  Dispatch(in, now, out);
+  for (const Input& held : stamps_.Advance(identity_.cluster, now, out)) Dispatch(held, now, out);
+  if (stamps_.NeedsWrite(now)) PersistFor(StampWait{}, {}, out);
+  if (stamps_.state() != StampGuard::State::kServing) return;
   if (!changing_.empty()) AdvanceChanges(now, out);
   MaybeCoalesce(out);
 }
 
 Instant NodeCore::NextDeadline() const {
-  return segments_.empty() ? Instant::Never() : std::min(gossip_due_, NextDeadlineOfChanges());
+  const Instant stamps = stamps_.NextDeadline();
+  if (segments_.empty() || stamps_.state() != StampGuard::State::kServing) return stamps;
+  return std::min({stamps, gossip_due_, NextDeadlineOfChanges()});
 }
 
 bool NodeCore::overloaded() const { return hot_bytes_ >= options_.hot_log_limit_bytes / 4 * 3; }
@@ -54,6 +75,7 @@ bool NodeCore::MayServe(const ReadPlan& plan) const {
 
 void NodeCore::PersistFor(Wait wait, StoreBatch batch, Effects& out) {
   const Ticket ticket(++last_ticket_);
+  stamps_.OnWrite(ticket, batch);
   pending_.push_back({ticket, std::move(wait)});
   out.push_back(storage_node::Persist{ticket, std::move(batch)});
 }
@@ -63,6 +85,7 @@ void NodeCore::Complete(Ticket ticket, bool persisted, Effects& out) {
   INVARIANT(pending_.front().ticket == ticket);
   Wait wait = std::move(pending_.front().wait);
   pending_.pop_front();
+  stamps_.OnWritten(ticket, persisted);
   if (!persisted) SOMETIMES(disk_full);
   std::visit([&](auto& w) { Finish(w, persisted, out); }, wait);
 }

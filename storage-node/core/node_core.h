@@ -25,6 +25,7 @@
 #include "quorum/sets/register.h"
 #include "storage-node/core/fill_share.h"
 #include "storage-node/core/node_messages.h"
+#include "storage-node/core/stamps/stamp_guard.h"
 #include "storage-node/log/segment_state.h"
 
 namespace hexad::storage_node {
@@ -49,6 +50,7 @@ struct NodeOptions {
   int scrub_rest = 49;
   int scrub_rest_under_load = 199;  // while log arrives
   FillOptions fill = {};
+  StampOptions stamps = {};
 };
 
 // What the scrub has done since the node started.
@@ -133,7 +135,9 @@ class NodeCore {
   const std::vector<quorum::RosterNode>& roster() const { return identity_.roster; }
   const std::vector<quorum::Voter>& voters() const { return identity_.voters; }
   // FAILED_PRECONDITION unless this disk votes in that cluster: then its registers prove nothing.
-  absl::Status CheckVoter(ClusterId cluster) const;
+  // With `salvage`, a quarantined disk passes.
+  absl::Status CheckVoter(ClusterId cluster, bool salvage = false) const;
+  const StampGuard& stamps() const { return stamps_; }
   // Without what only the disk knows: bytes, free bytes, whether it is full.
   quorum::DiskReport Report(Instant now, bool with_segments) const;
   std::vector<SegmentDescription> Describe(Instant now) const;
@@ -176,12 +180,15 @@ class NodeCore {
     std::vector<PgId> whole;
     std::vector<std::pair<PgId, TimelineDrop>> parts;
   };
-  using Wait = std::variant<SegmentWait, CreateWait, IdentityWait, RegisterWait, DropWait>;
+  struct StampWait {};  // StampGuard knows its own ticket
+  using Wait =
+      std::variant<SegmentWait, CreateWait, IdentityWait, RegisterWait, DropWait, StampWait>;
   struct Pending {
     Ticket ticket;
     Wait wait;
   };
 
+  void Dispatch(const Input& in, Instant now, Effects& out);
   void On(const Tick& tick, Instant now, Effects& out);
   void On(const RequestReceived& received, Instant now, Effects& out);
   void On(const StreamClosed& closed, Instant now, Effects& out);
@@ -217,6 +224,7 @@ class NodeCore {
   void Finish(IdentityWait& wait, bool persisted, Effects& out);
   void Finish(RegisterWait& wait, bool persisted, Effects& out);
   void Finish(DropWait& wait, bool persisted, Effects& out);
+  void Finish(StampWait& /*wait*/, bool /*persisted*/, Effects& /*out*/) {}
 
   void PersistFor(Wait wait, StoreBatch batch, Effects& out);
   void Complete(Ticket ticket, bool persisted, Effects& out);
@@ -243,6 +251,7 @@ class NodeCore {
   void WithSegment(Segment& segment, Effects& out, Act act);
 
   NodeOptions options_;
+  StampGuard stamps_{options_.node, options_.incarnation, options_.stamps};
   NodeIdentity identity_;         // durable
   NodeIdentity latest_identity_;  // with what is on its way to the disk
   std::map<PgId, std::unique_ptr<Segment>> segments_;

@@ -115,6 +115,7 @@ struct OrderAsked {
   Order order;
 };
 using InstallAsked = OrderAsked<quorum::InstallMembership>;
+using DiscardAsked = OrderAsked<quorum::DiscardDisk>;
 using FloorAsked = OrderAsked<quorum::RaiseFloor>;
 using ReformAsked = OrderAsked<quorum::Reform>;
 
@@ -134,10 +135,26 @@ struct DropSegmentsAsked {
   std::vector<PgId> pgs;
 };
 
+// A peer's request; it ends with StampsDone.
+struct StampsReceived {
+  CallId call;
+  quorum::StampExchange message;
+};
+
+// The response to SendStamps; empty if the call failed.
+struct StampsAnswered {
+  NodeId peer;
+  std::optional<quorum::StampExchange> message;
+};
+
+// The process is about to stop cleanly.
+struct StopAnnounced {};
+
 using NodeInput = std::variant<Tick, RequestReceived, StreamClosed, Persisted, NotPersisted,
                                ReadAsked, GossipAsked, PeerAnswered, Coalesced, ScrubAsked,
                                Scrubbed, Repaired, FormAsked, RegisterAsked, DropSegmentsAsked,
-                               FillAsked, FillAnswered, InstallAsked, FloorAsked, ReformAsked>;
+                               FillAsked, FillAnswered, InstallAsked, FloorAsked, StampsReceived,
+                               StampsAnswered, StopAnnounced, DiscardAsked, ReformAsked>;
 
 // ---- effects ------------------------------------------------------------------------------------
 
@@ -261,9 +278,32 @@ struct OrderDone {
   absl::Status status;
 };
 
+// Exactly one StampsAnswered must follow.
+struct SendStamps {
+  NodeId peer;
+  quorum::StampExchange message;
+};
+
+struct StampsDone {
+  CallId call;
+  quorum::StampExchange message;
+};
+
+// For the log.
+struct DiskQuarantined {
+  quorum::Rollback rollback;
+};
+
+// Stop this core, erase the disk, and start again with a new incarnation.
+struct EraseDisk {
+  Incarnation disk;
+  quorum::Rollback rollback;
+};
+
 using NodeEffect =
     std::variant<Persist, Reply, ServeRead, ServeGossip, ServeFetch, ServeFind, AskPeer, Coalesce,
                  ServeScrub, ScrubOwn, ScrubPeer, Repair, CallRefused, FormDone, RegisterDone,
-                 DropSegmentsDone, AskFill, ServeFill, CheckFill, OrderDone>;
+                 DropSegmentsDone, AskFill, ServeFill, CheckFill, OrderDone, SendStamps, StampsDone,
+                 DiskQuarantined, EraseDisk>;
 
 }  // namespace hexad::storage_node

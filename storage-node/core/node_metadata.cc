@@ -52,6 +52,7 @@ absl::Status Keep(absl::StatusOr<T> decoded, std::string_view key, Target& targe
 
 absl::Status NodeCore::LoadMeta(std::string_view key, std::string_view value) {
   INVARIANT(loading_ != nullptr);
+  if (IsStampKey(key)) return stamps_.Load(key, value);
   const auto name = ParseMetaKey(key);
   if (!name.ok()) return name.status();
   const auto timeline = [&]() -> Loading::TimelineParts& {
@@ -115,6 +116,7 @@ absl::StatusOr<std::vector<NodeCore::LogToLoad>> NodeCore::LogsToLoad() {
                                    std::move(parts.coalesced), parts.dropped});
   }
   loading_.reset();
+  stamps_.FinishLoading(identity_.cluster);
   std::vector<LogToLoad> logs;
   for (const auto& [pg, segment] : segments_) {
     segment->LoadedTimelines();
@@ -152,7 +154,8 @@ absl::Status NodeCore::CheckCluster(ClusterId cluster) const {
                                                     ", not to ", absl::Hex(cluster.value())));
 }
 
-absl::Status NodeCore::CheckVoter(ClusterId cluster) const {
+absl::Status NodeCore::CheckVoter(ClusterId cluster, bool salvage) const {
+  if (auto status = stamps_.CheckServing(); !status.ok() && !salvage) return status;
   if (auto status = CheckCluster(cluster); !status.ok() || identity_.votes) return status;
   return absl::FailedPreconditionError(
       absl::StrCat(options_.node.value(), " does not vote: its disk has joined the cluster later"));

@@ -157,6 +157,8 @@ quorum::DiskReport NodeCore::Report(Instant now, bool with_segments) const {
   report.incarnation = options_.incarnation;
   report.cluster = identity_.cluster;
   report.roster = identity_.roster;
+  report.rollback = stamps_.rollback();
+  report.quarantined = report.rollback.has_value();
   report.can_repair = true;
   report.votes = identity_.votes;
   report.voters = identity_.voters;

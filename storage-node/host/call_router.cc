@@ -9,6 +9,7 @@
 #include "proto/node_codec.h"
 #include "proto/parts_codec.h"
 #include "proto/repair_codec.h"
+#include "proto/stamp_codec.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -59,6 +60,8 @@ const std::map<std::string, CallRouter::Method>& CallRouter::Methods() {
       {"/hexad.v1.NodeService/RebuildCopies", &CallRouter::Order<v1::RebuildCopiesRequest>},
       {"/hexad.v1.NodeService/DropSegments", &CallRouter::DropSegments},
       {"/hexad.v1.SegmentService/Fill", &CallRouter::Fill},
+      {"/hexad.v1.SegmentService/ExchangeStamps", &CallRouter::ExchangeStamps},
+      {"/hexad.v1.NodeService/DiscardDisk", &CallRouter::Order<v1::DiscardDiskRequest>},
       {"/hexad.v1.NodeService/InstallMembership", &CallRouter::Order<v1::InstallMembershipRequest>},
       {"/hexad.v1.NodeService/RaiseFloor", &CallRouter::Order<v1::RaiseFloorRequest>},
       {"/hexad.v1.NodeService/Reform", &CallRouter::Order<v1::ReformRequest>},
@@ -151,6 +154,14 @@ void CallRouter::Scrub(UnaryCall& call) {
   Ask(call, Kind::kScrub, ScrubAsked{{}, proto::FromWire(request)});
 }
 
+void CallRouter::ExchangeStamps(UnaryCall& call) {
+  v1::StampExchange request;
+  if (!Parse(call, request)) return;
+  auto message = proto::FromWire(request);
+  if (!message.ok()) return call.Fail(message.status());
+  Ask(call, Kind::kStamps, StampsReceived{{}, *std::move(message)});
+}
+
 void CallRouter::Fill(UnaryCall& call) {
   v1::FillAsk request;
   if (!Parse(call, request)) return;
@@ -238,7 +249,7 @@ void CallRouter::ReadRegisters(UnaryCall& call) {
   absl::Status votes;
   std::vector<std::pair<std::string, quorum::RegisterState>> registers;
   driver_.Look([&](const NodeCore& core, Instant) {
-    votes = core.CheckVoter(ClusterId(request.cluster()));
+    votes = core.CheckVoter(ClusterId(request.cluster()), request.salvage());
     registers = core.Registers(request.prefix(), request.after(), most + 1);
   });
   if (!votes.ok()) return call.Fail(votes);
@@ -366,6 +377,10 @@ void CallRouter::Done(const OrderDone& done) {
   if (!done.status.ok()) return Fail(done.call, done.status);
   const Waiting waiting = Take(done.call);
   if (waiting.call != nullptr) waiting.call->Answer(v1::OrderTaken());
+}
+
+void CallRouter::Done(const StampsDone& done) {
+  AnswerAs<v1::StampExchange>(done.call, done.message);
 }
 
 void CallRouter::Fail(CallId call, const absl::Status& status) {

@@ -2,12 +2,14 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
+#include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -75,14 +77,28 @@ absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, 
   auto identity = Decode(*found);
   if (!identity.ok()) return identity.status();
   if (identity->node != node || identity->az != az) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("foreign data folder: it belongs to node ", identity->node.value(), " of AZ ",
-                     identity->az.value(), ", not to ", node.value(), " of AZ ", az.value(),
-                     "; name another --data folder"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "foreign data folder: it belongs to node ", identity->node.value(), " of AZ ",
+        identity->az.value(), ", not to ", node.value(), " of AZ ", az.value(),
+        "; move it back to ", identity->node.value(), ", or name another --data folder"));
   }
   if (*found == Encode(*identity)) return identity;
   if (auto noted = WriteIdentity(store, *identity); !noted.ok()) return noted;
   return identity;
+}
+
+absl::Status ResetDisk(SegmentStore& store, const DiskIdentity& identity) {
+  StoreBatch batch;
+  std::set<PgId> pgs;
+  absl::Status scanned = store.ScanMeta("", [&](std::string_view key, std::string_view /*value*/) {
+    batch.ops.emplace_back(DropMeta{std::string(key)});
+    const auto name = ParseMetaKey(key);
+    if (name.ok() && name->pg != PgId()) pgs.insert(name->pg);
+  });
+  if (!scanned.ok()) return scanned;
+  for (const PgId pg : pgs) batch.ops.emplace_back(DropSegment{pg});
+  batch.ops.emplace_back(PutMeta{kDiskKey, Encode(identity)});
+  return store.Write({&batch}, Durability::kSynced);
 }
 
 }  // namespace hexad::storage_node

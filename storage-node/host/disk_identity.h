@@ -10,7 +10,7 @@
 
 namespace hexad::storage_node {
 
-// Meta keys with this prefix are the host's; the core is not shown them.
+// Meta keys with this prefix are the host's; of these, the core sees only its stamps.
 inline constexpr std::string_view kHostMetaPrefix = "h/";
 
 struct DiskIdentity {
@@ -25,5 +25,8 @@ struct DiskIdentity {
 // programs refuse it from now on.
 absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, const AzId& az,
                                        Incarnation fresh_incarnation);
+
+// Deletes everything in the store and gives it this identity, in one atomic write.
+absl::Status ResetDisk(SegmentStore& store, const DiskIdentity& identity);
 
 }  // namespace hexad::storage_node

@@ -10,6 +10,7 @@
 //   metrics          an HTTP server, if an address is given
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +18,7 @@
 
 #include "absl/status/statusor.h"
 #include "quorum/base/types.h"
+#include "storage-node/core/node_messages.h"
 #include "storage-node/store/rocksdb_segment_store.h"
 #include "storage-node/store/segment_store.h"
 #include "topology/topology.h"
@@ -37,13 +39,17 @@ struct NodeHostOptions {
   int scrub_share = 2;  // percent of the time, 1 to 100; a quarter of it while log arrives
   uint64_t fill_bytes_per_second = 0;  // 0: the core's default
   std::string cluster_file;            // read again for peers that were added or moved; "" = never
+  // Called once, on a thread of the node, when a repairer discards the quarantined disk. The owner
+  // then destroys the host, and starts another with `erase` set to the argument.
+  std::function<void(const EraseDisk&)> on_discard = {};
+  std::optional<EraseDisk> erase = {};
 };
 
 class NodeHost {
  public:
-  // Opens the disk, loads what it holds, and then listens. FAILED_PRECONDITION: the folder is in
-  // use, or belongs to another node. DATA_LOSS: the disk is damaged. UNAVAILABLE: an address is in
-  // use.
+  // Opens the disk, loads what it holds, listens, and exchanges stamps with its peers.
+  // FAILED_PRECONDITION: the folder is in use, or belongs to another node. DATA_LOSS: the disk is
+  // damaged. UNAVAILABLE: an address is in use.
   static absl::StatusOr<std::unique_ptr<NodeHost>> Start(const NodeHostOptions& options);
   // The same on a given disk: data_dir and store are not looked at.
   static absl::StatusOr<std::unique_ptr<NodeHost>> StartOn(const NodeHostOptions& options,

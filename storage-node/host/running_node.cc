@@ -26,6 +26,8 @@ constexpr int kMaxDrainEvents = 256;
 constexpr Duration kMaxWait = Duration::Millis(500);
 // For so long after a page read the loop thread leaves synced writes to the writer thread.
 constexpr std::chrono::milliseconds kReadsLinger{20};
+// A peer or a disk that hangs delays a clean stop by at most this.
+constexpr Duration kLastStampTimeout = Duration::Millis(250);
 
 absl::Status Stopping() { return absl::UnavailableError("this node is stopping"); }
 
@@ -49,7 +51,33 @@ NodeOptions CoreOptions(const NodeHostOptions& options, Incarnation incarnation)
   core.scrub_rest_under_load = 399 / options.scrub_share;
   if (options.fill_bytes_per_second != 0)
     core.fill.bytes_per_second = options.fill_bytes_per_second;
+  core.stamps.run = DrawNonZero();
+  for (const topology::TopologyNode& node : options.cluster) {
+    if (!node.address.empty()) core.stamps.peers.push_back(node.id);
+  }
   return core;
+}
+
+absl::StatusOr<DiskIdentity> OpenDisk(SegmentStore& store, const NodeHostOptions& options) {
+  DiskIdentity fresh{options.node, options.az, Incarnation(DrawNonZero())};
+  auto found = ClaimDisk(store, fresh.node, fresh.az, fresh.incarnation);
+  if (!found.ok() || !options.erase.has_value() || options.erase->disk != found->incarnation) {
+    return found;
+  }
+  if (absl::Status erased = ResetDisk(store, fresh); !erased.ok()) return erased;
+  return fresh;
+}
+
+// Polls, because it runs only at the start and at the stop.
+void AwaitStamps(const NodeDriver& driver, Duration timeout, bool (*done)(const StampGuard&)) {
+  Instant deadline = Instant::Never();
+  for (bool over = false; !over;) {
+    driver.Look([&](const NodeCore& core, Instant now) {
+      deadline = std::min(deadline, now + timeout);
+      over = done(core.stamps()) || now >= deadline;
+    });
+    if (!over) std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
 }
 
 PeerClient::Addresses PeersOf(const NodeId& self,
@@ -95,19 +123,20 @@ RunningNode::RunningNode(const NodeHostOptions& options, std::unique_ptr<Segment
 // ---- start and stop -----------------------------------------------------------------------------
 
 absl::Status RunningNode::Load() {
-  const auto identity = ClaimDisk(*store_, options_.node, options_.az, Incarnation(DrawNonZero()));
+  const auto identity = OpenDisk(*store_, options_);
   if (!identity.ok()) return identity.status();
   incarnation_ = identity->incarnation;
   core_ = std::make_unique<NodeCore>(CoreOptions(options_, incarnation_));
   absl::Status loaded;
   const auto scanned = store_->ScanMeta("", [&](std::string_view key, std::string_view value) {
-    if (key.starts_with(kHostMetaPrefix) || !loaded.ok()) return;
+    if ((key.starts_with(kHostMetaPrefix) && !IsStampKey(key)) || !loaded.ok()) return;
     loaded = core_->LoadMeta(key, value);
   });
   if (!scanned.ok()) return scanned;
   if (!loaded.ok()) return loaded;
   const auto logs = core_->LogsToLoad();
   if (!logs.ok()) return logs.status();
+  if (const auto& rollback = core_->stamps().rollback()) On(DiskQuarantined{*rollback});
   for (const NodeCore::LogToLoad& log : *logs) {
     int damaged = 0;
     const auto status =
@@ -171,6 +200,9 @@ absl::Status RunningNode::Serve() {
   });
   loop_ = std::thread([this] { RunLoop(); });
   WatchListener();
+  AwaitStamps(*driver_, kStampCheckTimeout * 2, [](const StampGuard& stamps) {
+    return stamps.state() != StampGuard::State::kChecking;
+  });
   return absl::OkStatus();
 }
 
@@ -194,6 +226,11 @@ void RunningNode::WatchListener() {
 // The loop thread drains to the end, so that every operation of gRPC completes before anything that
 // it points to goes.
 void RunningNode::Stop() {
+  if (!stopping_ && loop_.joinable()) {
+    driver_->Step(StopAnnounced{});
+    AwaitStamps(*driver_, kLastStampTimeout,
+                [](const StampGuard& stamps) { return stamps.IsSettled(); });
+  }
   if (stopping_.exchange(true)) return;
   metrics_server_->StopRefreshing();
   if (listener_watch_ != nullptr) listener_watch_->Stop();

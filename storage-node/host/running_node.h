@@ -64,10 +64,11 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   void On(Coalesce coalesce);
   void On(ScrubPeer ask);
   void On(const AskFill& ask);
+  void On(const SendStamps& send);
+  void On(const DiskQuarantined& found) const;
+  void On(const EraseDisk& erase) const;
   void On(const CallRefused& refused) { router_->Refuse(refused); }
   void On(const FormDone& done);
-  [[noreturn]] void On(const Persist&);
-  [[noreturn]] void On(const Reply&);
 
   // Work threads. AnswerOnStream: run(plan) is the answer, or why there is none.
   template <class Asked, class Run>

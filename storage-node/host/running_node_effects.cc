@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <thread>
+#include <type_traits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -122,8 +123,10 @@ void RunningNode::DiskRefuses(const absl::Status& cause) {
 
 void RunningNode::CarryOut(std::vector<NodeEffect> effects) {
   std::vector<ServeRead> reads;
-  const auto carry_out = [&](auto& wanted) {
-    if constexpr (requires { reads.push_back(std::move(wanted)); }) {
+  const auto carry_out = [&]<class Effect>(Effect& wanted) {
+    if constexpr (std::is_same_v<Effect, Persist> || std::is_same_v<Effect, Reply>) {
+      InvariantFailed("the driver handles writes and replies", __FILE__, __LINE__);
+    } else if constexpr (requires { reads.push_back(std::move(wanted)); }) {
       reads.push_back(std::move(wanted));
     } else if constexpr (requires { scrub_->On(std::move(wanted)); }) {
       scrub_->On(std::move(wanted));
@@ -138,10 +141,6 @@ void RunningNode::CarryOut(std::vector<NodeEffect> effects) {
   for (NodeEffect& effect : effects) std::visit(carry_out, effect);
   if (!reads.empty()) reads_->On(std::move(reads));
 }
-
-// The driver keeps these two for itself.
-void RunningNode::On(const Persist&) { InvariantFailed("Persist", __FILE__, __LINE__); }
-void RunningNode::On(const Reply&) { InvariantFailed("Reply", __FILE__, __LINE__); }
 
 void RunningNode::On(const FormDone& done) {
   if (done.status.ok()) spdlog::info("{}: belongs to its cluster now", options_.node.value());
@@ -230,6 +229,26 @@ void RunningNode::On(const AskFill& ask) {
   driver_->Step(FillAnswered{ask.question, std::nullopt});
 }
 
+// ---- stamps -------------------------------------------------------------------------------------
+
+void RunningNode::On(const SendStamps& send) {
+  if (stopping_ || peers_->Ask(send)) return;
+  driver_->Step(StampsAnswered{send.peer, std::nullopt});
+}
+
+void RunningNode::On(const DiskQuarantined& found) const {
+  spdlog::error(
+      "{} is quarantined: {} is an old copy ({} has seen a later state){}; run hexad doctor",
+      options_.node.value(), options_.data_dir, found.rollback.witness.value(),
+      found.rollback.served ? ", and it has served requests, so data may be lost" : "");
+}
+
+void RunningNode::On(const EraseDisk& erase) const {
+  spdlog::warn("{}: the other nodes have a write quorum, so the quarantined data is discarded",
+               options_.node.value());
+  if (options_.on_discard != nullptr) options_.on_discard(erase);
+}
+
 // ---- background ---------------------------------------------------------------------------------
 
 void RunningNode::On(Coalesce coalesce) {
@@ -267,11 +286,18 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
     out.set_version(HEXAD_VERSION);
     quorum::DiskReport report;
     std::vector<SegmentDescription> segments;
+    absl::Status serving;
     driver_->Look([&](const NodeCore& core, Instant now) {
+      serving = core.stamps().CheckServing();
       report = core.Report(now, request.with_pgs());
       storage_node::Describe(core.scrub(), out.mutable_scrub());
       if (request.with_segments() || request.with_pgs()) segments = core.Describe(now);
     });
+    // Until stamps are exchanged, the report could present an old copy as healthy.
+    if (absl::IsUnavailable(serving)) return described(serving);
+    if (!report.quarantined && options_.erase.has_value() && options_.erase->rollback.served) {
+      report.rollback = options_.erase->rollback;
+    }
     report.disk_full = !driver_->takes_log();
     AddSizes(*store_, options_.data_dir, segments, report);
     proto::ToWire(report, &out);

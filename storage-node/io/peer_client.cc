@@ -7,6 +7,7 @@
 #include "proto/fill_codec.h"
 #include "proto/read_codec.h"
 #include "proto/scrub_codec.h"
+#include "proto/stamp_codec.h"
 #include "quorum/base/check.h"
 
 namespace hexad::storage_node {
@@ -119,6 +120,32 @@ class PeerClient::FillCall : public Call {
   std::unique_ptr<grpc::ClientAsyncResponseReader<v1::FillPart>> reader_;
 };
 
+class PeerClient::StampCall : public Call {
+ public:
+  StampCall(PeerClient& client, const SendStamps& ask) : Call(client, ask.peer) {
+    proto::ToWire(ask.message, &request_);
+  }
+
+  void Start(v1::SegmentService::Stub& stub) override {
+    reader_ = stub.AsyncExchangeStamps(&context_, request_, &client_.queue_);
+    reader_->Finish(&response_, &status_, &finished_);
+  }
+  bool is_limited() const override { return false; }
+
+ private:
+  NodeInput TakeAnswer(bool arrived) override {
+    StampsAnswered answered{peer_, std::nullopt};
+    if (!arrived) return answered;
+    if (auto message = proto::FromWire(response_); message.ok())
+      answered.message = *std::move(message);
+    return answered;
+  }
+
+  v1::StampExchange request_;
+  v1::StampExchange response_;
+  std::unique_ptr<grpc::ClientAsyncResponseReader<v1::StampExchange>> reader_;
+};
+
 PeerClient::PeerClient(Addresses addresses, grpc::CompletionQueue& queue, Answered answered,
                        ReadAddresses read_again)
     : queue_(queue), answered_(std::move(answered)), read_again_(std::move(read_again)) {
@@ -159,6 +186,10 @@ bool PeerClient::Ask(const ScrubPeer& ask) {
 
 bool PeerClient::Ask(const AskFill& ask) {
   return Start(ask.peer, std::make_unique<FillCall>(*this, ask));
+}
+
+bool PeerClient::Ask(const SendStamps& ask) {
+  return Start(ask.peer, std::make_unique<StampCall>(*this, ask));
 }
 
 bool PeerClient::Start(const NodeId& peer_id, std::unique_ptr<Call> call) {

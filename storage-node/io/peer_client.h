@@ -42,6 +42,7 @@ class PeerClient {
   bool Ask(const AskPeer& ask);
   bool Ask(const ScrubPeer& ask);
   bool Ask(const AskFill& ask);
+  bool Ask(const SendStamps& ask);
   // Every Ask that is under way ends soon, without a fill. No more may follow.
   void CancelAll();
 
@@ -50,6 +51,7 @@ class PeerClient {
   class GossipCall;
   class ScrubCall;
   class FillCall;
+  class StampCall;
   struct Peer {
     std::string address;
     std::unique_ptr<v1::SegmentService::Stub> stub;

@@ -60,6 +60,9 @@ struct StepText {
   std::string operator()(const HealStep& step) const {
     return StrCat("the disk of ", step.voter.node.value(), " gets its vote for the registers");
   }
+  std::string operator()(const DiscardStep& step) const {
+    return StrCat(step.node.value(), " erases its quarantined data, which is an old copy");
+  }
   std::string operator()(const InstallStep& step) const {
     const quorum::Membership& pg = step.order.membership;
     return StrCat(PgName(pg.pg), ": ", step.node.value(),
@@ -74,6 +77,14 @@ struct StepText {
     return StrCat("the replacement of ", step.node.value(), " is finished");
   }
 };
+
+std::string QuarantineText(const RepairWait& wait) {
+  return StrCat(
+      wait.node.value(), " is quarantined: its data directory is an old copy. It is rebuilt ",
+      wait.left > Duration()
+          ? StrCat("after its hold ends in ", SpanText(wait.left))
+          : "once the other nodes have a healthy write quorum; start them, or run hexad recover");
+}
 
 std::string WaitText(const RepairWait& wait) {
   using Reason = RepairWait::Reason;
@@ -116,6 +127,8 @@ std::string WaitText(const RepairWait& wait) {
       return StrCat(node, " has no segment yet; the next opening of the volume makes it");
     case Reason::kNoOrders:
       return "the orders cannot be read, so no repair is decided; start the founding nodes";
+    case Reason::kQuarantined:
+      return QuarantineText(wait);
     case Reason::kMisplaced:
       return StrCat("the fresh disk at the address of ", node, " does not join: it must run as ",
                     node, " in AZ ", wait.az.value(), "; correct the cluster file");

@@ -20,6 +20,12 @@ struct HealStep {
   quorum::Voter voter;
 };
 
+// A quarantined disk is erased, and its node restarts with a fresh one.
+struct DiscardStep {
+  NodeId node;
+  quorum::DiscardDisk order;
+};
+
 // A disk learns a decided membership; with `order.let_go` it gives its data up.
 struct InstallStep {
   NodeId node;
@@ -55,7 +61,8 @@ struct FinishOrderStep {
   Incarnation disk;
 };
 
-using RepairStep = std::variant<JoinStep, InstallStep, DecideStep, HealStep, FinishOrderStep>;
+using RepairStep =
+    std::variant<JoinStep, InstallStep, DecideStep, HealStep, FinishOrderStep, DiscardStep>;
 
 struct RepairWait {
   enum class Reason : uint8_t {
@@ -74,7 +81,8 @@ struct RepairWait {
     kFilling,      // `other` copies: `fill`. A member that fills after a lost quorum is both nodes
     kEmpty,        // it missed the PG's creation; the next opening of the volume makes its segment
     // No `pg`.
-    kNoOrders,   // the register "orders" cannot be read, so nothing is decided
+    kQuarantined,  // `node` keeps its old data: a write quorum is missing, or it is held for `left`
+    kNoOrders,     // the register "orders" cannot be read, so nothing is decided
     kMisplaced,  // the fresh disk at the address of `node` says that it is `other`, or not in `az`
     kForeign,    // `node` belongs to another cluster
     kNoVoters,   // `node` cannot get its vote: `have` voters are up, and a healing needs `need`

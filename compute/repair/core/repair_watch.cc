@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "compute/repair/core/pg_planner.h"
+#include "compute/repair/core/quarantine.h"
 #include "compute/repair/core/voters.h"
 
 namespace hexad::compute {
@@ -83,6 +84,7 @@ void CountLoad(const PgHealth& pg, Planning& all) {
 RepairPlan RepairWatch::Plan(const ClusterView& view, const ClusterHealth& health, Instant now) {
   Planning all{view, health, options_.repair_after};
   PlanJoins(all);
+  PlanDiscards(view, health, all.plan);
   std::vector<const PgHealth*> by_need;
   for (const PgHealth& pg : health.pgs) {
     CountLoad(pg, all);
