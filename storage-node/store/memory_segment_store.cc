@@ -45,7 +45,8 @@ void MemorySegmentStore::Contents::On(const DropLog& drop) {
 }
 
 void MemorySegmentStore::Contents::On(const PutVersion& put) {
-  versions[{put.pg, put.page, put.timeline, put.lsn}] = Version{put.kind, BytesRef::Own(put.bytes)};
+  versions[{put.pg, put.page, put.timeline, put.lsn}] =
+      Version{put.kind, BytesRef::Own(put.bytes), bad_pages.contains({put.pg, put.page})};
 }
 
 void MemorySegmentStore::Contents::On(const DropVersion& drop) {
@@ -62,6 +63,7 @@ void MemorySegmentStore::Contents::On(const PutMeta& put) { meta[put.key] = Meta
 void MemorySegmentStore::Contents::On(const DropMeta& drop) { meta.erase(drop.key); }
 
 void MemorySegmentStore::Contents::On(const DropSegment& drop) {
+  std::erase_if(bad_pages, [&](const auto& page) { return page.first == drop.pg; });
   std::erase_if(log, [&](const auto& entry) { return entry.first.pg == drop.pg; });
   std::erase_if(versions, [&](const auto& entry) { return entry.first.pg == drop.pg; });
   const std::string prefix = SegmentMetaPrefix(drop.pg);
@@ -313,6 +315,12 @@ bool MemorySegmentStore::LoseBoxcar(PgId pg, TimelineId timeline, Lsn first_lsn)
 bool MemorySegmentStore::CorruptVersion(PgId pg, PageNo page, TimelineId timeline, Lsn lsn) {
   return Damage(&Contents::versions, {pg, page, timeline, lsn},
                 [](Version& version) { version.damaged = true; });
+}
+
+void MemorySegmentStore::CorruptFutureVersions(PgId pg, PageNo page) {
+  absl::MutexLock lock(&mutex_);
+  seen_.bad_pages.emplace(pg, page);
+  on_disk_.bad_pages.emplace(pg, page);
 }
 
 bool MemorySegmentStore::MisplaceBoxcar(const LogPlace& from, const LogPlace& over) {

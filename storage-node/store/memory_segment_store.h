@@ -14,6 +14,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -85,6 +86,8 @@ class MemorySegmentStore : public SegmentStore {
   // The version, or the meta entry, fails its checksum from now on. False if there is none.
   bool CorruptVersion(PgId pg, PageNo page, TimelineId timeline, Lsn lsn);
   bool CorruptMeta(const std::string& key);
+  // Damage that survives a rewrite, like a corrupt RocksDB block. It ends with the segment.
+  void CorruptFutureVersions(PgId pg, PageNo page);
   // The bytes of one boxcar lie under the key of another (a misdirected write): both checksums
   // hold, one place is wrong. False if either is not there.
   bool MisplaceBoxcar(const LogPlace& from, const LogPlace& over);
@@ -112,6 +115,7 @@ class MemorySegmentStore : public SegmentStore {
     std::map<LogPlace, Boxcar> log;
     std::map<VersionPlace, Version> versions;
     std::map<std::string, Meta, std::less<>> meta;
+    std::set<std::pair<PgId, PageNo>> bad_pages;
 
     void Apply(const StoreOp& op);
     void On(const PutBoxcar& put);

@@ -64,6 +64,7 @@ class Campaign {
     clone_files_looks_ += result.verdict.clone_files_looks;
     fills_ += result.verdict.fills;
     names_told_ += result.verdict.names_told;
+    volumes_probed_ += result.verdict.volumes_probed;
     clones_ += result.verdict.clones;
     clone_acked_ += result.verdict.clone_mtrs_acked;
     for (const auto& [mark, count] : result.marks) marks_[mark] += count;
@@ -127,6 +128,8 @@ class Campaign {
     if (names_told_ > 0) {
       std::printf("%lu segments filled and compared, %lu names changed or read\n", fills_,
                   names_told_);
+      std::printf("%lu volumes opened, read, written and grown after losing what can_lose allows\n",
+                  volumes_probed_);
     }
     std::printf("%lu clones made, %lu MTRs acknowledged on them\n", clones_, clone_acked_);
     for (const auto& [mark, count] : marks_) std::printf("  %12lu  %s\n", count, mark.c_str());
@@ -191,6 +194,7 @@ class Campaign {
   uint64_t clone_files_looks_ = 0;
   uint64_t fills_ = 0;
   uint64_t names_told_ = 0;
+  uint64_t volumes_probed_ = 0;
   uint64_t clones_ = 0;
   uint64_t clone_acked_ = 0;
   MarkCounts marks_;

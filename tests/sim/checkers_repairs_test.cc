@@ -5,6 +5,7 @@
 #include "quorum/sets/membership_change.h"
 #include "storage-node/log/meta_keys.h"
 #include "tests/sim/checkers/ack_quorum.h"
+#include "tests/sim/checkers/copies.h"
 #include "tests/sim/checkers/fill.h"
 #include "tests/sim/checkers/membership.h"
 #include "tests/sim/checkers/names.h"
@@ -54,6 +55,39 @@ struct Change : History {
     Look();
   }
 };
+
+Change OfCopies() {
+  Change h([](const auto& disks) { return std::make_unique<CopiesChecker>(disks->memberships()); });
+  h.StartFirstEpoch();
+  return h;
+}
+
+TEST(Copies, AMemberDeletesOnlyDroppedTimelines) {
+  const std::vector<storage_node::StoreOp> deletions = {
+      storage_node::DropTimeline{kPg, kTimeline}, storage_node::DropSegment{kPg},
+      storage_node::PutMeta{storage_node::DroppedKey(kPg, kTimeline), ""}};
+  for (const storage_node::StoreOp& deletion : deletions) {
+    for (const bool dropped : {false, true}) {
+      auto h = OfCopies();
+      if (dropped) h.Tell(CloneDropped{kTimeline});
+      h.Persist(0, {deletion});
+      EXPECT_THAT(h.failure(), HasSubstr(dropped ? "accepted" : "the live timeline"));
+    }
+  }
+}
+
+TEST(Copies, ALearnerNeedsTheTimelinesOfTheMemberThatItReplaces) {
+  for (const bool copied : {false, true}) {
+    auto h = OfCopies();
+    if (copied) h.PersistPath(kG, h.path());
+    for (const quorum::Membership& next : {Filling(), Dual(), HandedOver()}) {
+      h.Tell(MembershipTold{&next});
+      h.Install(History::kAll, next);
+    }
+    h.Persist(kF, {storage_node::DropSegment{kPg}});
+    EXPECT_THAT(h.failure(), HasSubstr(copied ? "accepted" : "n7 replaces n6"));
+  }
+}
 
 Change OfMemberships() {
   return Change(

@@ -186,7 +186,7 @@ struct Healed {
 // A write quorum of every PG holds this clone of `parent`, the volume or another clone.
 struct CloneMade {
   TimelineId timeline;
-  TimelineId parent;
+  TimelineId parent;  // 0: it is a new, empty volume
   const quorum::Manifest* manifest = nullptr;
   Lsn forked_at;  // None(): the parent had no commit
 };

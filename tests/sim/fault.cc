@@ -59,6 +59,16 @@ constexpr std::array<KindRow, kFaultKinds> kRows = {{
     {FaultKind::kWipeInTurn, "wipe-in-turn", 15'000, 30'000, "wipe and rebuild nodes in turn"},
     {FaultKind::kTwoDeciders, "two-deciders", 2000, 20'000, "run a second repair coordinator"},
     {FaultKind::kKillDecider, "kill-decider", 1000, 6000, "kill or pause a repair coordinator"},
+    {FaultKind::kMissCreate, "miss-create", 500, 3000, "kill the zone; create and write a volume"},
+    {FaultKind::kMissClone, "miss-clone", 500, 3000, "kill the zone; clone a volume"},
+    {FaultKind::kMissWrites, "miss-writes", 500, 3000, "kill the zone; write and close a volume"},
+    {FaultKind::kMissDrop, "miss-drop", 500, 3000, "kill the zone; drop a volume"},
+    {FaultKind::kTrimLog, "trim-log", 1000, 4000,
+     "kill it; its peers delete the log that it lacks"},
+    {FaultKind::kLoseLog, "lose-log", 20, 2000, "restart with one PG's log corrupt"},
+    {FaultKind::kRotPages, "rot-pages", 0, 0, "corrupt all stored pages of one PG"},
+    {FaultKind::kBadBlock, "bad-block", 0, 0, "corrupt a page, and every rewrite of it"},
+    {FaultKind::kLoseNode, "lose-node", 0, 0, "destroy it, if its zone has a spare"},
 }};
 
 const KindRow& RowOf(FaultKind kind) { return kRows[static_cast<size_t>(kind)]; }
@@ -77,6 +87,10 @@ TargetKind TargetOf(FaultKind kind) {
   switch (kind) {
     case FaultKind::kKillAz:
     case FaultKind::kIsolateAz:
+    case FaultKind::kMissCreate:
+    case FaultKind::kMissClone:
+    case FaultKind::kMissWrites:
+    case FaultKind::kMissDrop:
       return TargetKind::kAz;
     case FaultKind::kKillWriter:
     case FaultKind::kPauseWriter:
@@ -148,6 +162,11 @@ std::string_view NameOf(FaultKind kind) { return RowOf(kind).name; }
 
 bool IsHarm(FaultKind kind) {
   return kind >= FaultKind::kFailWrite && kind <= FaultKind::kMisplace;
+}
+
+bool IsOutage(FaultKind kind) {
+  return kind <= FaultKind::kPauseNode || TargetOf(kind) == TargetKind::kAz ||
+         (kind >= FaultKind::kIsolateNode && kind <= FaultKind::kNoGossip);
 }
 
 bool HitsANode(FaultKind kind) { return TargetOf(kind) == TargetKind::kNode; }
@@ -252,7 +271,9 @@ std::string DescribeFaultKinds() {
                                              row.longest > 0 ? " for TIME" : "");
     absl::StrAppendFormat(&text, "  %-32s%s%s%s\n", example, row.effect,
                           IsHarm(row.kind) ? " (data loss)" : "",
-                          IsOfRepairs(row.kind) ? " (needs --repair)" : "");
+                          IsOfHealing(row.kind)   ? " (needs --heal)"
+                          : IsOfRepairs(row.kind) ? " (needs --repair)"
+                                                  : "");
   }
   return text;
 }

@@ -57,6 +57,17 @@ enum class FaultKind : uint8_t {
   kWipeInTurn,   // one node after the other, each as soon as all are whole
   kTwoDeciders,
   kKillDecider,  // or it sleeps; after some more messages
+  // Only with --heal. A zone is down, and misses a change of a volume.
+  kMissCreate,
+  kMissClone,
+  kMissWrites,
+  kMissDrop,
+  // Only with --heal, and limited like other data loss.
+  kTrimLog,
+  kLoseLog,
+  kRotPages,
+  kBadBlock,
+  kLoseNode,
   kCount,
 };
 inline constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::kCount);
@@ -66,6 +77,9 @@ std::string_view NameOf(FaultKind kind);
 bool IsHarm(FaultKind kind);
 bool HitsANode(FaultKind kind);  // its target is one node
 inline bool IsOfRepairs(FaultKind kind) { return kind >= FaultKind::kSuspectNode; }
+inline bool IsOfHealing(FaultKind kind) { return kind > FaultKind::kKillDecider; }
+// Nodes are down or unreachable while it lasts, which a health report can see.
+bool IsOutage(FaultKind kind);
 
 struct Fault {
   Instant at;

@@ -30,13 +30,24 @@ void Injector::Fall(const Fault& fault) {
     const std::string name = absl::StrCat("n", n + 1, " ");
     if (fault.Describe().find(" " + name) != std::string::npos) nodes.push_back(n);
   }
-  active_[id] = Active{std::move(nodes), std::move(undo)};
+  active_[id] = Active{std::move(nodes), std::move(undo), IsOutage(fault.kind)};
   world_.fabric().scheduler().After(fault.lasts, [this, id] { End(id); });
 }
 
 void Injector::End(uint64_t id) {
   auto active = active_.extract(id);
   if (!active.empty()) active.mapped().undo();
+}
+
+void Injector::KeepOnlyOutages() {
+  ended_ = true;
+  for (auto& [id, active] : std::exchange(active_, {})) {
+    if (active.outage) {
+      active_[next_++] = std::move(active);  // its timer knows only the old id
+    } else {
+      active.undo();
+    }
+  }
 }
 
 void Injector::Heal(const std::vector<NodeIndex>& stay_broken) {

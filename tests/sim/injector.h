@@ -19,6 +19,8 @@ class Injector {
   void Schedule(const FaultPlan& plan);
   // Ends what is still broken, but for nodes that `stay_broken` names (by index).
   void Heal(const std::vector<NodeIndex>& stay_broken);
+  // Ends all faults except outages, which now last until Heal().
+  void KeepOnlyOutages();
 
  private:
   using Undo = std::function<void()>;
@@ -40,6 +42,7 @@ class Injector {
   struct Active {
     std::vector<NodeIndex> nodes;  // whom it breaks; empty: not about single nodes
     Undo undo;
+    bool outage = false;
   };
   void End(uint64_t id);
 

@@ -31,8 +31,9 @@ constexpr char kExplanation[] =
   hexad-sim --sql --seeds 1..200      use the SQL workload: stock SQLite on the real VFS
   hexad-sim --files --seeds 1..200    use the file system workload
   hexad-sim --repair --seeds 1..200   lose and replace disks during the page workload
+  hexad-sim --heal --seeds 1..200     also create, clone and drop volumes during outages
   hexad-sim --sweep --seed 7          crash each process at each send and write, in turn
-  hexad-sim --campaign standard       run 2,400 seeds, check coverage probes and measure speed
+  hexad-sim --campaign standard       run 2,700 seeds, check coverage probes and measure speed
 
 Exit codes: 0 passed; 2 usage error; 10 safety violation; 11 liveness violation; 12 no convergence;
 13 virtual time stalled; 14 failed invariant; 15 crash or timeout; 16 nondeterministic run;
@@ -41,6 +42,7 @@ Exit codes: 0 passed; 2 usage error; 10 safety violation; 11 liveness violation;
 constexpr int kExitUsage = 2;
 constexpr uint64_t kStandardSeeds = 2000;
 constexpr uint64_t kStandardRepairSeeds = 400;  // they follow the others
+constexpr uint64_t kStandardHealSeeds = 300;
 
 struct Arguments {
   uint64_t seed = 0;
@@ -53,6 +55,7 @@ struct Arguments {
   bool sql = false;
   bool files = false;
   bool repair = false;
+  bool heal = false;
   bool sweep = false;
   uint64_t points = 0;
   uint64_t point = 0;
@@ -67,6 +70,7 @@ int Wrong(const std::string& what) {
 }
 
 SimOptions OptionsOf(uint64_t seed, const Arguments& arguments) {
+  if (arguments.heal) return DrawHealOptions(seed);
   if (arguments.repair) return DrawRepairOptions(seed);
   if (arguments.files) return DrawFileOptions(seed);
   return arguments.sql ? DrawSqlOptions(seed) : DrawOptions(seed);
@@ -141,14 +145,16 @@ int RunMany(const Arguments& arguments) {
   if (arguments.sql) options.draw = DrawSqlOptions;
   if (arguments.files) options.draw = DrawFileOptions;
   if (arguments.repair) options.draw = DrawRepairOptions;
+  if (arguments.heal) options.draw = DrawHealOptions;
   if (!arguments.campaign.empty()) {
     const bool speed = arguments.campaign == "speed";
     if (!speed && arguments.campaign != "standard") {
       return Wrong("the campaigns are \"standard\" and \"speed\"");
     }
-    options.last = kStandardSeeds + kStandardRepairSeeds;
+    options.last = kStandardSeeds + kStandardRepairSeeds + kStandardHealSeeds;
     if (options.draw == DrawOptions) {
       options.draw = [](uint64_t seed) {
+        if (seed > kStandardSeeds + kStandardRepairSeeds) return DrawHealOptions(seed);
         return seed > kStandardSeeds ? DrawRepairOptions(seed) : DrawOptions(seed);
       };
     }
@@ -184,6 +190,8 @@ int Main(int argc, char** argv) {
   app.add_flag("--files", arguments.files, "use the file system workload")->excludes("--sql");
   app.add_flag("--repair", arguments.repair, "lose and replace disks during the page workload")
       ->excludes("--sql", "--files");
+  app.add_flag("--heal", arguments.heal, "like --repair, with missing, stalled and damaged copies")
+      ->excludes("--sql", "--files", "--repair");
   app.add_flag("--sweep", arguments.sweep,
                "repeat a short run of --seed, crashing at a different step each time");
   app.add_option("--points", arguments.points, "crash points to try in a sweep (default: all)");

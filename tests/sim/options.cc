@@ -279,7 +279,42 @@ SimOptions DrawRepairOptions(uint64_t seed) {
   return options;
 }
 
+SimOptions DrawHealOptions(uint64_t seed) {
+  SimOptions options = DrawRepairOptions(seed);
+  Draws draws(seed ^ 0x6865616cULL);
+  options.repair.heal = true;
+  options.repair.check_degraded = draws.OneIn(2);
+  options.safety = Duration::Seconds(10);
+  options.fabric.garbled_per_mille = 0;
+  options.pages_per_pg = 4;
+  options.coalesce_at_bytes = draws.Between(500, 4000);
+  options.gossip_every = draws.Micros(100'000, 200'000);
+  options.scrub_every = draws.Micros(200'000, 600'000);
+  options.load.pages = static_cast<uint32_t>(draws.Between(3, 8));
+  options.load.clients = static_cast<int>(draws.Between(1, 2));
+  options.load.think = draws.Micros(60'000, 250'000);
+  options.load.read_every = Duration::Millis(300);
+  options.clones.every = draws.Micros(1'000'000, 8'000'000);
+  options.clones.write_for = draws.Micros(3'000'000, 20'000'000);
+  options.clones.read_for = Duration::Seconds(10);
+  options.clones.at_most = draws.Between(2, 6);
+  if (draws.OneIn(16)) {  // more copies than a report lists in full
+    options.clones.every = Duration::Millis(200);
+    options.clones.at_most = 2 * quorum::kCopiesListedInFull;
+  }
+  std::vector<uint32_t>& weights = options.fault_weights;
+  const uint64_t others = std::accumulate(weights.begin(), weights.end(), uint64_t{8});
+  for (size_t kind = 0; kind < kFaultKinds; ++kind) {
+    const auto fault = static_cast<FaultKind>(kind);
+    if (!IsOfHealing(fault) || draws.OneIn(IsOutage(fault) ? 4 : 2)) continue;
+    weights[kind] = static_cast<uint32_t>(draws.Between(others / 8, others / 2));
+  }
+  options.fault_every = draws.Micros(400'000, 1'200'000);
+  return options;
+}
+
 std::string SimOptions::LoadArgument() const {
+  if (repair.heal) return "--heal ";
   if (repair.on) return "--repair ";
   return sql.clients > 0 ? "--sql " : files.clients > 0 ? "--files " : "";
 }

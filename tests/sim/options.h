@@ -50,7 +50,7 @@ struct SimOptions {
 
   // What runs this seed again: "--seed 7".
   std::string Arguments() const;
-  std::string LoadArgument() const;  // "--sql ", "--files ", "--repair " or ""
+  std::string LoadArgument() const;  // "--sql ", "--files ", "--repair ", "--heal " or ""
   // "nodes=6 pages_per_pg=8 ...": for people, and for the trace.
   std::string Describe() const;
 };
@@ -63,5 +63,7 @@ SimOptions DrawSqlOptions(uint64_t seed);
 SimOptions DrawFileOptions(uint64_t seed);
 // The usual load, with deciders that replace disks, and with the faults of repairs.
 SimOptions DrawRepairOptions(uint64_t seed);
+// A short run with repairs and several small volumes, whose copies go missing, stall or rot.
+SimOptions DrawHealOptions(uint64_t seed);
 
 }  // namespace hexad::sim

@@ -38,10 +38,26 @@ std::string ToJson(const RunResult& result) {
               {"at", v.at.nanos()},
               {"trace", v.trace},
               {"counts",
-               {v.mtrs_acked, v.mtrs_unknown, v.openings, v.fenced, v.pages_read, v.restarts,
-                v.events, v.sql_committed, v.sql_looks, v.clones, v.clone_mtrs_acked,
-                v.files_changed, v.files_synced, v.files_looks, v.fills, v.names_told,
-                v.backtracked_mounts, v.clone_files_changed, v.clone_files_looks}},
+               {v.mtrs_acked,
+                v.mtrs_unknown,
+                v.openings,
+                v.fenced,
+                v.pages_read,
+                v.restarts,
+                v.events,
+                v.sql_committed,
+                v.sql_looks,
+                v.clones,
+                v.clone_mtrs_acked,
+                v.files_changed,
+                v.files_synced,
+                v.files_looks,
+                v.fills,
+                v.names_told,
+                v.backtracked_mounts,
+                v.clone_files_changed,
+                v.clone_files_looks,
+                v.volumes_probed}},
               {"marks", result.marks},
               {"cpu_micros", result.cpu_micros}}
              .dump() +
@@ -81,6 +97,7 @@ RunResult FromJson(const std::string& line) {
   v.backtracked_mounts = counts.at(16);
   v.clone_files_changed = counts.at(17);
   v.clone_files_looks = counts.at(18);
+  v.volumes_probed = counts.at(19);
   return result;
 }
 

@@ -57,6 +57,9 @@ absl::Status CheckInjectable(const Fault& fault, const SimOptions& options) {
         "this run injects faults only in its first ",
         static_cast<double>(options.safety.millis()) / 1e3, "s; choose an earlier time"));
   }
+  if (IsOfHealing(fault.kind) && !options.repair.heal) {
+    return absl::InvalidArgumentError(std::string(NameOf(fault.kind)) + " needs --heal");
+  }
   if (IsOfRepairs(fault.kind) && !options.repair.on) {
     return absl::InvalidArgumentError(std::string(NameOf(fault.kind)) + " needs --repair");
   }
@@ -110,7 +113,8 @@ std::string ScenarioHelp() {
 
   seed     selects the cluster and the workload; 1 or more
   TIME     virtual time, such as 1.5s or 500ms; a fault must start in the first )",
-      SimOptions().safety.millis() / 1000, R"(s
+      SimOptions().safety.millis() / 1000, "s (--heal: ", DrawHealOptions(1).safety.millis() / 1000,
+      R"(s)
   TARGET   a node (n1, n2, ...), a zone (az:a, az:b, az:c), compute1, compute2 or all
   draw     seeds the fault's own random choices (default: 0)
 

@@ -44,6 +44,7 @@ TEST(Scenario, ThatNothingCouldSurviveIsRefused) {
 
 TEST(Scenario, WithFaultsOfRepairsNeedsRepairs) {
   EXPECT_THAT(WhyNot("seed 7\nat 1s return-disk n1 for 1s draw 1\n"), HasSubstr("needs --repair"));
+  EXPECT_THAT(WhyNot("seed 7\nat 1s miss-drop az:a for 1s\n"), HasSubstr("needs --heal"));
 }
 
 TEST(Scenario, OneSeedIsNeeded) {

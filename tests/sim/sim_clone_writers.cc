@@ -52,6 +52,15 @@ void SimCloneWriters::Open(size_t machine, const LiveClone& clone) {
   compute.Start(next_process_++, std::move(open));
 }
 
+void SimCloneWriters::WriteBriefly(const LiveClone& clone) {
+  if (quiet_) return;
+  const size_t machine = prng_.Below(kMachines);
+  End(machine);
+  Open(machine, clone);
+  SimCompute& compute = On(machine, clone);
+  compute.process().After(Around(Duration::Millis(400)), [&compute] { compute.Stop(); });
+}
+
 // Half of those who are replaced sleep through it, and go on afterwards as if nothing had happened.
 void SimCloneWriters::PauseOthers(size_t machine, TimelineId clone) {
   for (const auto& [place, compute] : computes_) {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
+#include "tests/sim/heal/sim_catalog.h"
 
 namespace hexad::sim {
 
@@ -50,7 +51,8 @@ Duration SimCloner::Around(Duration mean) {
       static_cast<int64_t>(prng_.Below(2 * static_cast<uint64_t>(mean.nanos()) + 1)));
 }
 
-void SimCloner::Start() {
+void SimCloner::Start(SimCatalog* catalog) {
+  catalog_ = catalog;
   MakeLater();
   ReadLater();
   if (writers_ != nullptr) writers_->Start();
@@ -61,6 +63,34 @@ void SimCloner::Quiesce() {
   End();
   StopReading();
   if (writers_ != nullptr) writers_->Quiesce();
+}
+
+// ---- for faults ---------------------------------------------------------------------------------
+
+void SimCloner::CreateVolume() {
+  catalog_->Create(parent_.named, [this](const quorum::Manifest& volume) {
+    clones_.push_back({volume, Lsn::None()});
+    if (!prng_.OneIn(4)) writers_->WriteBriefly(clones_.back());
+  });
+}
+
+void SimCloner::CloneVolume() {
+  if (core_ == nullptr) Make();
+}
+
+void SimCloner::WriteVolume(uint64_t draw) {
+  if (!clones_.empty()) writers_->WriteBriefly(clones_[draw % clones_.size()]);
+}
+
+// Prefers a parent, whose clone the zone may have missed as well.
+void SimCloner::DropVolume(uint64_t draw) {
+  if (clones_.empty()) return;
+  const bool parent = last_parent_ != kVolume && catalog_->volumes().contains(last_parent_);
+  const TimelineId timeline = parent ? last_parent_ : clones_[draw % clones_.size()].named.timeline;
+  if (prng_.OneIn(5)) return catalog_->AbandonDrop(timeline);
+  if (!MayDrop(timeline)) return;
+  StopReading();
+  Drop(timeline, {});
 }
 
 // ---- making -------------------------------------------------------------------------------------
@@ -135,12 +165,14 @@ void SimCloner::Take(const backtrack::CloneEffect& effect) {
 }
 
 void SimCloner::Made(const backtrack::Cloned& cloned) {
-  LiveClone clone{cloned.manifest, cloned.forked_at.lsn};
-  clone.named.pgs.resize(1);
-  clone.named.geometry_epoch = GeometryEpoch(1);
+  const LiveClone clone{AsNamed(cloned.manifest), cloned.forked_at.lsn};
   tell_(
       CloneMade{making_.timeline, making_.parent.timeline, &cloned.manifest, cloned.forked_at.lsn});
-  if (!clone.forked_at.IsNone()) clones_.push_back(std::move(clone));
+  last_parent_ = making_.parent.timeline;
+  const auto use = [this, clone](const quorum::Manifest&) {
+    if (!clone.forked_at.IsNone()) clones_.push_back(clone);
+  };
+  catalog_ != nullptr ? catalog_->Register(cloned.manifest, use) : use(cloned.manifest);
   fabric_.scheduler().After(Duration::Nanos(0), [this] { End(); });
 }
 
@@ -180,6 +212,7 @@ void SimCloner::OnAnswer(NodeIndex node, quorum::SegmentAnswer answer) {
 bool SimCloner::MayDrop(TimelineId timeline) const {
   if (writers_ == nullptr) return true;  // there are no clones of clones
   if (core_ != nullptr && making_.parent.timeline == timeline) return false;
+  if (catalog_ != nullptr) return true;  // the repairer rebuilds what a segment has missed
   std::map<PgId, std::set<NodeIndex>> with;
   std::map<std::pair<TimelineId, PgId>, std::set<NodeIndex>> clones;
   for (NodeIndex node = 0; node < fabric_.nodes(); ++node) {
@@ -200,6 +233,7 @@ void SimCloner::Drop(TimelineId timeline, const std::vector<quorum::Membership>&
   if (writers_ != nullptr) writers_->Leave(timeline);
   tell_(CloneDropped{timeline});
   std::erase_if(clones_, [&](const LiveClone& clone) { return clone.named.timeline == timeline; });
+  if (catalog_ != nullptr) return catalog_->Drop(timeline);
   for (NodeIndex node = 0; node < fabric_.nodes(); ++node) {
     storage_node::DropSegmentsAsked drop{kNoCall, kClusterId, timeline, {}};
     for (const quorum::Membership& pg : pgs) drop.pgs.push_back(pg.pg);

@@ -23,6 +23,8 @@
 
 namespace hexad::sim {
 
+class SimCatalog;
+
 struct CloneLoad {
   Duration every;  // between two makings, on average; none: no clones
   Duration read_for = Duration::Seconds(3);
@@ -43,7 +45,8 @@ class SimCloner : public StreamOwner {
             DrawTarget draw, uint64_t seed);
   ~SimCloner() override;
 
-  void Start();
+  // With a catalog, clones get names and drops are recorded; nullptr in runs without repairs.
+  void Start(SimCatalog* catalog);
   // Makes no more, and stops reading.
   void Quiesce();
   const std::vector<LiveClone>& clones() const { return clones_; }
@@ -51,6 +54,12 @@ class SimCloner : public StreamOwner {
   SimCloneWriters* writers() { return writers_.get(); }
   // Opens a clone and reads until the returned count, which it keeps current, is enough.
   const uint64_t& ReadThrough(const LiveClone& clone);
+
+  // --- for faults. `draw` picks the volume. REQUIRES: a catalog, and writers.
+  void CreateVolume();
+  void CloneVolume();
+  void WriteVolume(uint64_t draw);
+  void DropVolume(uint64_t draw);
 
   void OnUp(NodeIndex node, Incarnation incarnation) override;
   void OnDown(NodeIndex node) override;
@@ -87,6 +96,8 @@ class SimCloner : public StreamOwner {
   const DrawTarget draw_;
   Prng prng_;
   Process process_;
+  SimCatalog* catalog_ = nullptr;
+  TimelineId last_parent_;
   bool quiet_ = false;
 
   std::unique_ptr<backtrack::Clone> core_;  // nullptr: none is being made

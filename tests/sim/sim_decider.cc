@@ -30,16 +30,22 @@ bool SimDecider::Start() {
   if (calls_ != nullptr) return false;
   process_.Start();
   calls_ = std::make_shared<SimNodeCalls>(machine_, process_, prng_.Next());
-  calls_->fibers().Run([this] { UseNames(); });
   return true;
 }
 
 void SimDecider::StartDeciding() {
-  if (Start()) calls_->fibers().Run([this] { Decide(); });
+  if (!Start()) return;
+  calls_->fibers().Run([this] { UseNames(); });
+  calls_->fibers().Run([this] { Decide(); });
+}
+
+void SimDecider::StartAsClient() {
+  if (Start()) calls_->fibers().Run([this] { RunErrands(); });
 }
 
 void SimDecider::StartAsPerson() {
   if (!Start()) return;
+  calls_->fibers().Run([this] { UseNames(); });
   for (uint64_t name = kBusyNames; name < kNames; ++name) {
     errands_.emplace_back([this, name] { return AppendTo(NameKey(name), Caller(1)); });
   }
@@ -95,7 +101,7 @@ void SimDecider::Decide() {
 
 void SimDecider::RunErrands() {
   do {
-    while (!errands_.empty() && errands_.front()()) errands_.pop_front();
+    while (!calls_->stopped() && !errands_.empty() && errands_.front()()) errands_.pop_front();
   } while (calls_->fibers().Pause(kErrandsEvery));
 }
 

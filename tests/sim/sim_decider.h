@@ -14,9 +14,11 @@ namespace hexad::sim {
 
 struct RepairLoad {
   bool on = false;
-  bool added_nodes = false;  // of nine nodes, every third one is no founder
-  size_t lost_at_once = 1;   // disks that may be harmed, or lost and not yet replaced
-  bool aimed = false;        // most faults wait for the next step of a change
+  bool heal = false;            // with the faults of --heal
+  bool check_degraded = false;  // see ToleranceCheck::WhileDegraded
+  bool added_nodes = false;     // of nine nodes, every third one is no founder
+  size_t lost_at_once = 1;      // disks that may be harmed, or lost and not yet replaced
+  bool aimed = false;           // most faults wait for the next step of a change
   compute::RepairOptions watch;
   storage_node::FillOptions fill;
   Duration name_every = Duration::Seconds(1);  // between two calls of one process, on average
@@ -26,15 +28,19 @@ class SimDecider {
  public:
   using Say = std::function<void(const std::string&)>;
   using Edit = std::function<void(compute::NodeOrders&)>;
+  using Errand = std::function<bool()>;  // false: try again
 
   SimDecider(Machine machine, RepairLoad load, Say say, uint64_t seed);
   ~SimDecider() { Stop(); }
 
   Process& process() { return process_; }
-  // Each of these two does nothing if the process runs.
+  const Machine& machine() const { return machine_; }
+  const std::shared_ptr<SimNodeCalls>& calls() const { return calls_; }  // for errands
+  // Each of these three does nothing if the process runs.
   void StartDeciding();
   // The person first registers the names that nobody touches again.
   void StartAsPerson();
+  void StartAsClient();  // it only runs errands
   void Stop();
   // The process dies, or sleeps, after so many more votes and orders; unless Spare() comes first.
   void DieAfter(uint64_t messages);
@@ -42,6 +48,7 @@ class SimDecider {
   void Spare();
 
   // --- of the person, who does one thing after the other, each until it succeeds
+  void Do(Errand errand) { errands_.push_back(std::move(errand)); }
   void Order(Edit edit);
   void ReadEveryName();
   bool idle() const { return errands_.empty(); }
@@ -49,8 +56,6 @@ class SimDecider {
   const std::string& last_turn() const { return last_turn_; }
 
  private:
-  using Errand = std::function<bool()>;  // false: try again
-
   bool Start();
   void Decide();
   void RunErrands();

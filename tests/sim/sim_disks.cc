@@ -115,6 +115,8 @@ bool SimDisks::IsMember(NodeIndex number, PgId pg) const {
 
 SimDisks::Kept SimDisks::Read() const {
   Kept kept;
+  // A volume has no manifest until it is opened.
+  for (const TimelineId timeline : timelines_) kept.in_use.insert(quorum::MakePgId(timeline, 0));
   for (NodeIndex index = 0; index < fabric_.nodes(); ++index) {
     const SimNode& node = fabric_.node(index);
     (void)node.disk().ScanMeta("", [&](std::string_view key, std::string_view value) {

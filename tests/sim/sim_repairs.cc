@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
+#include "tests/sim/heal/heal_faults.h"
 #include "tests/sim/world.h"
 
 namespace hexad::sim {
@@ -36,6 +37,9 @@ SimRepairs::SimRepairs(World& world, std::vector<quorum::RosterNode> founders,
   }
   processes_.front()->StartDeciding();
   person().StartAsPerson();
+  inspector().StartAsClient();
+  processes_[2]->StartAsClient();
+  catalog_ = std::make_unique<SimCatalog>(*processes_[2], prng.Next());
 }
 
 // ---- faults -------------------------------------------------------------------------------------
@@ -83,6 +87,20 @@ SimRepairs::Undo SimRepairs::Begin(const Fault& fault) {
       WipeInTurn(fault.draw % world_.nodes(), goes_on);
       return [goes_on] { *goes_on = false; };
     }
+    case FaultKind::kMissCreate:
+    case FaultKind::kMissClone:
+    case FaultKind::kMissWrites:
+    case FaultKind::kMissDrop:
+      return ChangeVolumeDuringOutage(world_, fault);
+    case FaultKind::kTrimLog:
+      return LeaveBehindPeersLog(world_, fault);
+    case FaultKind::kLoseLog:
+    case FaultKind::kRotPages:
+    case FaultKind::kBadBlock:
+      return MayHurt(fault.target) ? DamageSegment(world_, fault) : nullptr;
+    case FaultKind::kLoseNode:
+      Destroy(fault.target);
+      return nullptr;
     case FaultKind::kSuspectNode:
     case FaultKind::kReplaceNode:
       return Replace(fault);
@@ -121,6 +139,23 @@ void SimRepairs::WipeInTurn(NodeIndex node, const std::shared_ptr<bool>& goes_on
                                     [this, next, goes_on] { WipeInTurn(next, goes_on); });
 }
 
+bool SimRepairs::HasSpare(NodeIndex node) const {
+  return world_.nodes() > 6 && std::ranges::none_of(destroyed_, [&](NodeIndex other) {
+           return world_.AzOf(other) == world_.AzOf(node);
+         });
+}
+
+// The spare must be no voter, so that it can take over this node's vote.
+void SimRepairs::Destroy(NodeIndex node) {
+  if (!world_.options().repair.added_nodes || !HasSpare(node)) return;
+  if (Swap(node, Disk::kNew) != nullptr) destroyed_.insert(node);  // and it is never released
+}
+
+void SimRepairs::WipeIfNoSpare(NodeIndex node) {
+  const Undo start = world_.harmed(node) && !HasSpare(node) ? Swap(node, Disk::kNew) : nullptr;
+  if (start != nullptr) start();
+}
+
 SimRepairs::Undo SimRepairs::Replace(const Fault& fault) {
   const storage_node::NodeOptions& node = world_.fabric().node(fault.target).options();
   compute::NodeOrder order;
@@ -154,10 +189,18 @@ std::set<NodeIndex> SimRepairs::Hurt() {
   for (NodeIndex node = 0; node < world_.nodes(); ++node) {
     if (world_.harmed(node)) hurt.insert(node);
   }
+  if (destroyed_.empty()) return hurt;
+  // During an outage, a new PG may be placed on a node that was destroyed long ago.
+  for (const auto& [id, pg] : world_.disks().NewestMemberships()) {
+    for (const NodeIndex node : destroyed_) {
+      if (pg.IndexOf(world_.node_id(node)).has_value()) hurt.insert(node);
+    }
+  }
   return hurt;
 }
 
 bool SimRepairs::MayHurt(NodeIndex node) {
+  if (destroyed_.contains(node)) return false;
   std::set<NodeIndex> hurt = Hurt();
   hurt.insert(node);
   return hurt.size() <= world_.options().repair.lost_at_once;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "tests/sim/fault.h"
+#include "tests/sim/heal/sim_catalog.h"
 #include "tests/sim/sim_decider.h"
 
 namespace hexad::sim {
@@ -19,7 +20,7 @@ class World;
 
 class SimRepairs {
  public:
-  static constexpr size_t kMachines = 3;  // two deciders and the person
+  static constexpr size_t kMachines = 5;  // two deciders, the catalog, the inspector and the person
   using Undo = std::function<void()>;
 
   // Its machines are the network's last endpoints.
@@ -38,9 +39,14 @@ class SimRepairs {
 
   // The person takes all orders back, and gives a new disk to each node that cannot start.
   void Settle();
+  // What an operator does about damage that no rebuild removes.
+  void WipeIfNoSpare(NodeIndex node);
   // Empty if there is nothing left to repair.
   std::string WhatIsLeft() const;
   SimDecider& person() { return *processes_.back(); }
+  SimDecider& repairer() { return *processes_.front(); }
+  SimDecider& inspector() { return *processes_[3]; }  // the client of ToleranceCheck
+  SimCatalog& catalog() { return *catalog_; }
 
  private:
   enum class Disk : uint8_t { kNew, kLast };
@@ -48,12 +54,16 @@ class SimRepairs {
   void OnTold(const quorum::Membership& membership);
   Undo Swap(NodeIndex node, Disk disk);
   void WipeInTurn(NodeIndex node, const std::shared_ptr<bool>& goes_on);
+  bool HasSpare(NodeIndex node) const;
+  void Destroy(NodeIndex node);
   Undo Replace(const Fault& fault);
   Undo StopDecider(const Fault& fault);
 
   World& world_;
   const std::vector<quorum::RosterNode> founders_;
+  std::unique_ptr<SimCatalog> catalog_;  // outlives the process that runs its errands
   std::vector<std::unique_ptr<SimDecider>> processes_;
+  std::set<NodeIndex> destroyed_;
   std::set<NodeIndex> swapped_;  // since everything was whole
   std::set<std::pair<PgId, MembershipEpoch>> told_;
   std::deque<std::pair<Fault, std::function<void(const Fault&)>>> aimed_;

@@ -6,6 +6,8 @@
 //                must open the volume and acknowledge within kLivenessBound
 //   convergence  everything is healed and nobody writes: all segments must agree within
 //                kConvergenceBound, after all repairs have ended within kRepairBound
+//
+// Runs with repairs also check what the health report claims (heal/tolerance_check.h).
 #pragma once
 
 #include <map>
@@ -18,6 +20,7 @@
 #include "tests/sim/fabric.h"
 #include "tests/sim/fault.h"
 #include "tests/sim/full_histories.h"
+#include "tests/sim/heal/tolerance_check.h"
 #include "tests/sim/options.h"
 #include "tests/sim/sim_cloner.h"
 #include "tests/sim/sim_compute.h"
@@ -59,6 +62,7 @@ struct Verdict {
   uint64_t clone_files_looks = 0;    // likewise
   uint64_t fills = 0;                // that made a disk whole
   uint64_t names_told = 0;
+  uint64_t volumes_probed = 0;  // by ToleranceCheck
   uint64_t fenced = 0;
   uint64_t pages_read = 0;
   uint64_t restarts = 0;  // of nodes
@@ -105,6 +109,12 @@ class World {
 
   SimDisks& disks() { return *disks_; }
   SimRepairs* repairs() { return repairs_.get(); }  // nullptr: this run has none
+  SimCloner* cloner() { return cloner_.get(); }     // likewise
+
+  // --- for checks that take time. Both return false once the run has failed.
+  bool RunFor(Duration time) { return RunUntil(scheduler_.now() + time); }
+  bool RunUntilDone(Duration bound, absl::FunctionRef<bool()> done);
+  bool failed() const { return verdict_.failure != FailureClass::kNone; }
 
   // --- of each node, with the disk that it has now
   size_t nodes() const { return options_.nodes; }
@@ -129,24 +139,22 @@ class World {
   void Show(const Event& event);  // to the checkers
   void Count(const Event& event);
   bool RunUntil(Instant end);
-  template <class Done>
-  bool RunUntilDone(Duration bound, Done done);
   std::vector<NodeIndex> WhoStaysBroken();
   void CheckLiveness();
   void CheckConvergence();
   void CheckRepairs();
   void CheckNames();
+  void CheckTolerance(std::string (ToleranceCheck::*check)());
   void CheckClones();
   void CheckSql();
   void CheckFiles();
   template <class Clients>
   bool LooksOnceMore(Clients* (SimCompute::*clients)());
   void CheckClone(const LiveClone& clone);
-  bool StillReadable(const LiveClone& clone) const;
+  void RebuildIfBelowReadQuorum(const LiveClone& clone);
   std::string WhatDiffers() const;
   std::string Hoard(NodeIndex node) const;
   void Fail(FailureClass failure, std::string message);
-  bool failed() const { return verdict_.failure != FailureClass::kNone; }
   std::string Picture() const;
   static std::string Describe(const Event& event);  // "": nothing that people follow
 
@@ -159,6 +167,7 @@ class World {
   std::unique_ptr<Fabric> fabric_;
   std::unique_ptr<SimDisks> disks_;
   std::unique_ptr<SimRepairs> repairs_;
+  std::unique_ptr<ToleranceCheck> tolerance_;  // with repairs_
   std::vector<std::unique_ptr<SimCompute>> computes_;
   std::unique_ptr<SimCloner> cloner_;  // nullptr: nobody makes clones in this run
   quorum::Manifest named_;

@@ -33,8 +33,7 @@ bool World::RunUntil(Instant end) {
   return !failed();
 }
 
-template <class Done>
-bool World::RunUntilDone(Duration bound, Done done) {
+bool World::RunUntilDone(Duration bound, absl::FunctionRef<bool()> done) {
   const Instant end = scheduler_.now() + bound;
   while (scheduler_.now() < end &&
          RunUntil(std::min(end, scheduler_.now() + Duration::Millis(20)))) {
@@ -47,17 +46,23 @@ Verdict World::Run(const FaultPlan& plan) {
   Form();
   formed_ = true;
   if (options_.repair.on) {
-    repairs_ =
-        std::make_unique<SimRepairs>(*this, roster_, [this](const Event& event) { Tell(event); });
+    const auto tell = [this](const Event& event) { Tell(event); };
+    repairs_ = std::make_unique<SimRepairs>(*this, roster_, tell);
+    repairs_->catalog().Register(named_, nullptr);
+    tolerance_ = std::make_unique<ToleranceCheck>(*this, MakeComputeOptions(), tell);
   }
   Injector injector(*this);
   injector.Schedule(plan);
   LookAround();
   Supervise();
   if (options_.clones.every > Duration()) MakeCloner();
-  if (cloner_ != nullptr) cloner_->Start();
+  if (cloner_ != nullptr) cloner_->Start(repairs_ != nullptr ? &repairs_->catalog() : nullptr);
   RunUntil(Instant() + options_.safety);
   if (cloner_ != nullptr) cloner_->Quiesce();
+  if (options_.repair.check_degraded) {
+    injector.KeepOnlyOutages();
+    CheckTolerance(&ToleranceCheck::WhileDegraded);
+  }
 
   Say("LIVENESS: a core is healed");
   injector.Heal(WhoStaysBroken());
@@ -70,7 +75,8 @@ Verdict World::Run(const FaultPlan& plan) {
   CheckRepairs();
   CheckConvergence();
   CheckNames();
-  CheckClones();
+  CheckTolerance(&ToleranceCheck::AtRest);
+  if (!options_.repair.heal) CheckClones();
   CheckSql();
   CheckFiles();
   LookAround();
@@ -136,6 +142,15 @@ void World::CheckNames() {
   Fail(FailureClass::kConvergence, absl::StrCat("nobody could read the names; ", Picture()));
 }
 
+void World::CheckTolerance(std::string (ToleranceCheck::*check)()) {
+  if (failed() || tolerance_ == nullptr) return;
+  Say("TOLERANCE: a rest, then the failures that can_lose allows");
+  supervised_ = false;
+  const std::string violation = (*tolerance_.*check)();
+  verdict_.volumes_probed = tolerance_->volumes_probed();
+  if (!violation.empty()) Fail(FailureClass::kSafety, "I15 tolerance: " + violation);
+}
+
 void World::CheckConvergence() {
   if (failed()) return;
   std::string differs;
@@ -163,27 +178,39 @@ void World::CheckConvergence() {
   }
 }
 
-// Four disks had it when it was made, and nobody writes to it, who would bring it to all six: two
-// nodes that lost their disks may have had half of it.
-bool World::StillReadable(const LiveClone& clone) const {
-  const quorum::Membership pg = disks_->NewestMemberships().at(clone.named.pgs.front().pg);
-  quorum::MemberSet have;
+// A clone is made on four disks, and two may be lost. In a run without a repairer, this gives the
+// order that a repairer would.
+void World::RebuildIfBelowReadQuorum(const LiveClone& clone) {
+  std::map<PgId, std::pair<quorum::PgShape, int>> copies;
   for (NodeIndex node = 0; node < options_.nodes; ++node) {
-    const auto member = pg.IndexOf(node_id(node));
-    if (!member.has_value() || harmed(node) || core(node) == nullptr) continue;
+    if (harmed(node) || core(node) == nullptr) continue;
     for (const auto& segment : core(node)->Describe(fabric_->node(node).process().now())) {
-      const bool it = segment.timeline == clone.named.timeline && segment.pg == pg.pg;
-      if (it) have.Add(static_cast<int>(*member));
+      if (segment.timeline != clone.named.timeline) continue;
+      auto& [shape, count] = copies[segment.pg];
+      shape = {segment.page_size, segment.first_page, segment.page_count};
+      ++count;
     }
   }
-  return pg.Quorums().CanRead(have);
+  for (const auto& [pg, found] : copies) {
+    if (found.second >= 3) continue;
+    const quorum::RebuildCopies order{
+        kClusterId, disks_->NewestMemberships().at(pg), found.first, {clone.named.timeline}};
+    for (const quorum::Member& member : order.membership.members) {
+      SimNode& node = fabric_->node(fabric_->IndexOf(member.node));
+      if (node.core() == nullptr) continue;
+      // CheckClone judges the result.
+      const storage_node::CallId call = node.Expect([](const SimNode::CallEnd&) {});
+      node.Give(storage_node::OrderAsked<quorum::RebuildCopies>{call, order});
+    }
+  }
 }
 
 void World::CheckClones() {
   if (cloner_ == nullptr) return;
   for (const LiveClone& clone : cloner_->clones()) {
     if (failed()) return;
-    if (StillReadable(clone)) CheckClone(clone);
+    if (repairs_ == nullptr) RebuildIfBelowReadQuorum(clone);
+    CheckClone(clone);
   }
 }
 

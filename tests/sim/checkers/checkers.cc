@@ -8,6 +8,7 @@
 #include "tests/sim/checkers/bounds.h"
 #include "tests/sim/checkers/claims.h"
 #include "tests/sim/checkers/clones.h"
+#include "tests/sim/checkers/copies.h"
 #include "tests/sim/checkers/damage.h"
 #include "tests/sim/checkers/disk_model.h"
 #include "tests/sim/checkers/durability.h"
@@ -41,6 +42,7 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
     all.push_back(std::make_unique<MembershipChecker>(disks->memberships()));
     all.push_back(std::make_unique<FillChecker>(
         disks, [of = clones.get()](TimelineId timeline) { return of->ReferenceOf(timeline); }));
+    all.push_back(std::make_unique<CopiesChecker>(disks->memberships()));
   }
   all.push_back(std::make_unique<FenceChecker>(disks));
   all.push_back(std::make_unique<ClaimsChecker>(disks));

@@ -36,6 +36,7 @@ ClonesChecker::ClonesChecker(uint32_t page_size, uint64_t lal,
                              std::shared_ptr<const MembershipModel> memberships)
     : lal_(lal), memberships_(std::move(memberships)) {
   references_[kVolume] = std::make_shared<ReferenceVolume>(page_size);
+  references_[TimelineId()] = std::make_shared<ReferenceVolume>(page_size);  // stays empty
 }
 
 const ReferenceVolume* ClonesChecker::ReferenceOf(TimelineId timeline) const {
