@@ -10,32 +10,12 @@
 #include "quorum/log/record.h"
 
 namespace hexad::compute {
-namespace {
-
-absl::StatusOr<v1::NameValue> Parse(const std::string& name, const std::string& value) {
-  v1::NameValue wire;
-  if (wire.ParseFromString(value)) return wire;
-  return absl::DataLossError(absl::StrCat("the register of volume ", name, " is damaged"));
-}
-
-bool IsFree(const std::string& value, const v1::NameValue& wire) {
-  return value.empty() || wire.freed() != 0;
-}
-
-std::string Freed(TimelineId from, uint64_t random) {
-  v1::NameValue wire;
-  wire.set_timeline(from.value());
-  wire.set_freed(random == 0 ? 1 : random);
-  return wire.SerializeAsString();
-}
-
-}  // namespace
 
 absl::StatusOr<std::optional<VolumeEntry>> DecodeName(const std::string& name,
                                                       const std::string& value) {
-  const auto wire = Parse(name, value);
+  const auto wire = ParseName(name, value);
   if (!wire.ok()) return wire.status();
-  if (IsFree(value, *wire)) return std::optional<VolumeEntry>();
+  if (IsFreeName(value, *wire)) return std::optional<VolumeEntry>();
   VolumeEntry entry;
   entry.name = name;
   entry.timeline = TimelineId(wire->timeline());
@@ -80,9 +60,9 @@ std::string EncodeEntry(const VolumeEntry& entry) {
 absl::StatusOr<std::string> RegisterVolume(const std::string& now, const VolumeEntry& entry) {
   std::string value = EncodeEntry(entry);
   if (now == value) return value;
-  const auto wire = Parse(entry.name, now);
+  const auto wire = ParseName(entry.name, now);
   if (!wire.ok()) return wire.status();
-  if (!IsFree(now, *wire)) {
+  if (!IsFreeName(now, *wire)) {
     return absl::AlreadyExistsError(absl::StrCat("volume ", entry.name, " exists already"));
   }
   // It had the name, by an attempt whose answer was lost, and somebody has dropped it.
@@ -101,28 +81,6 @@ absl::StatusOr<std::string> RegisterClone(const std::string& now, const std::str
   return MakeUserError(UserError::kRetry,
                        absl::StrCat("the name ", entry.name, " was taken away while the clone was ",
                                     "made, which took too long; it is not there"));
-}
-
-absl::StatusOr<std::string> TakeNameFrom(const std::string& now, const std::string& name,
-                                         TimelineId timeline, uint64_t random) {
-  const auto wire = Parse(name, now);
-  if (!wire.ok()) return wire.status();
-  const bool names_it = !now.empty() && TimelineId(wire->timeline()) == timeline;
-  if (!IsFree(now, *wire)) {
-    if (!names_it) return now;  // its creator has missed another volume's coming
-    return absl::AlreadyExistsError(absl::StrCat("the clone has its name, ", name));
-  }
-  return names_it ? now : Freed(timeline, random);
-}
-
-absl::StatusOr<std::string> FreeName(const std::string& now, const VolumeEntry& entry,
-                                     uint64_t random) {
-  const auto wire = Parse(entry.name, now);
-  if (!wire.ok()) return wire.status();
-  if (IsFree(now, *wire)) return now;
-  if (now == EncodeEntry(entry)) return Freed(entry.timeline, random);
-  return absl::FailedPreconditionError(
-      absl::StrCat("volume ", entry.name, " was made anew meanwhile"));
 }
 
 }  // namespace hexad::compute

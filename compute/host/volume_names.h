@@ -14,6 +14,7 @@
 
 #include "absl/status/statusor.h"
 #include "compute/engine.h"
+#include "compute/repair/catalog.h"
 
 namespace hexad::compute {
 
@@ -31,12 +32,5 @@ absl::StatusOr<std::string> RegisterVolume(const std::string& now, const VolumeE
 // somebody may have dropped the clone.
 absl::StatusOr<std::string> RegisterClone(const std::string& now, const std::string& before,
                                           const VolumeEntry& entry);
-// After this the timeline, which must have been made by now, does not get that name any more.
-// ALREADY_EXISTS if it has it.
-absl::StatusOr<std::string> TakeNameFrom(const std::string& now, const std::string& name,
-                                         TimelineId timeline, uint64_t random);
-// FAILED_PRECONDITION if the name is another volume's than `entry`.
-absl::StatusOr<std::string> FreeName(const std::string& now, const VolumeEntry& entry,
-                                     uint64_t random);
 
 }  // namespace hexad::compute

@@ -1,14 +1,11 @@
 #include "compute/repair/repairer.h"
 
 #include <algorithm>
-#include <atomic>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/synchronization/mutex.h"
-#include "compute/io/gather.h"
-#include "compute/repair/core/voters.h"
+#include "compute/repair/drops.h"
 #include "compute/repair/give_orders.h"
 #include "compute/repair/healing.h"
 #include "compute/repair/repair_registers.h"
@@ -17,8 +14,6 @@
 namespace hexad::compute {
 namespace {
 
-constexpr Duration kReportTimeout = Duration::Seconds(1);
-constexpr Duration kLaggardsMoment = Duration::Millis(20);
 constexpr Duration kOrderTimeout = Duration::Seconds(2);
 constexpr Duration kDecideTimeout = Duration::Seconds(3);
 constexpr Duration kPauseAfterActing = Duration::Millis(20);
@@ -33,14 +28,7 @@ RepairState Assess(ClusterView view, RepairWatch& watch, Instant now) {
   return state;
 }
 
-// Too few founders for any register to be read: asking them would only take time.
-bool TooFewFounders(const ClusterView& view) {
-  const auto answering = std::ranges::count_if(
-      view.founders, [&](const auto& founder) { return view.reports.contains(founder.node); });
-  return answering < RegisterReadQuorum(RegisterCopies(view.founders));
-}
-
-// Joins and installs wait for no other step, so they all go at once.
+// These orders wait for no other step, so they all go at once.
 void TakeOrderSteps(NodeCalls& calls, RepairTurn& turn) {
   AddressedOrders orders;
   for (const RepairStep& step : turn.state.plan.steps) {
@@ -50,6 +38,8 @@ void TakeOrderSteps(NodeCalls& calls, RepairTurn& turn) {
       orders.emplace_back(discard->node, discard->order);
     } else if (const auto* install = std::get_if<InstallStep>(&step)) {
       orders.emplace_back(install->node, install->order);
+    } else if (const auto* rebuild = std::get_if<RebuildStep>(&step)) {
+      orders.emplace_back(rebuild->node, rebuild->order);
     } else {
       continue;
     }
@@ -61,87 +51,18 @@ void TakeOrderSteps(NodeCalls& calls, RepairTurn& turn) {
 
 }  // namespace
 
-// The nodes that did not answer in time when they were last asked. A late report takes a node off the
-// list, so a slow node is waited for again, and a node that hangs is not.
-class Repairer::Laggards {
- public:
-  void Set(const NodeId& node, bool lags) {
-    const absl::MutexLock lock(&mutex_);
-    lags_[node] = lags;
-  }
-  bool Has(const NodeId& node) {
-    const absl::MutexLock lock(&mutex_);
-    return lags_[node];
-  }
-
- private:
-  absl::Mutex mutex_;
-  std::map<NodeId, bool> lags_ ABSL_GUARDED_BY(mutex_);
-};
-
 bool RepairState::AllIsWell() const {
-  return health.PgsNotWhole() == 0 && plan.steps.empty() &&
+  return health.PgsNotWhole() == 0 && health.vanished.empty() && plan.steps.empty() &&
          std::ranges::all_of(plan.waits, [](const RepairWait& wait) {
            return wait.reason == RepairWait::Reason::kForeign;
          });
 }
 
 Repairer::Repairer(std::shared_ptr<NodeCalls> calls, RepairOptions options)
-    : calls_(std::move(calls)),
-      registers_(calls_),
-      watch_(options),
-      laggards_(std::make_shared<Laggards>()) {}
-
-std::map<NodeId, quorum::DiskReport> Repairer::AskForReports(const std::map<NodeId, AzId>& nodes) {
-  using Reports = Gather<quorum::DiskReport>;
-  std::vector<NodeId> asked;
-  std::vector<size_t> prompt;
-  for (const auto& [node, az] : nodes) {
-    if (!laggards_->Has(node)) prompt.push_back(asked.size());
-    asked.push_back(node);
-  }
-  BlockingPort& port = calls_->port();
-  const std::shared_ptr<Event> prompt_done = port.NewEvent();
-  const auto gather =
-      std::make_shared<Reports>(asked.size(), port.NewEvent(), [](const auto&) { return false; });
-  const auto awaited = std::make_shared<std::atomic<size_t>>(prompt.size());
-  const Instant deadline = port.Now() + kReportTimeout;
-  for (size_t i = 0; i < asked.size(); ++i) {
-    const bool is_prompt = std::ranges::binary_search(prompt, i);
-    calls_->Report(asked[i], kReportTimeout,
-                   [=, node = asked[i], laggards = laggards_](auto report) {
-                     // A refused connection costs no time, and the node may be back at the next look.
-                     if (report.ok()) laggards->Set(node, false);
-                     gather->Add(i, std::move(report));
-                     if (is_prompt && awaited->fetch_sub(1) == 1) prompt_done->Set();
-                   });
-  }
-  const Instant start = port.Now();
-  if (!prompt.empty()) prompt_done->WaitUntil(deadline);
-  auto answers = gather->WaitUntil(prompt.empty() ? deadline : port.Now() + kLaggardsMoment);
-  const bool slow = port.Now() - start >= kReportTimeout / 2;
-  std::map<NodeId, quorum::DiskReport> reports;
-  for (size_t i = 0; i < asked.size(); ++i) {
-    auto& answer = answers[i];
-    if (answer.has_value() && answer->ok()) {
-      reports[asked[i]] = **std::move(answer);
-    } else if (slow) {
-      laggards_->Set(asked[i], true);
-    }
-  }
-  return reports;
-}
+    : calls_(std::move(calls)), registers_(calls_), watch_(options), survey_(calls_) {}
 
 RepairState Repairer::Look() {
-  ClusterView view{calls_->cluster(), calls_->founders(), calls_->Nodes(), {}, {}, {}};
-  view.reports = AskForReports(view.nodes);
-  if (!TooFewFounders(view)) {
-    // The plan tells of orders that cannot be read.
-    if (auto orders = ReadOrders(registers_, kReportTimeout); orders.ok()) {
-      view.orders = *std::move(orders);
-    }
-  }
-  view.time = calls_->WallClock();
+  ClusterView view = survey_.Take();
   return Assess(std::move(view), watch_, calls_->port().Now());
 }
 
@@ -173,6 +94,8 @@ RepairTurn Repairer::Turn() {
       turn.taken.push_back({step, Decide(*decide)});
     } else if (const auto* heal = std::get_if<HealStep>(&step)) {
       turn.taken.push_back({step, HealVoter(calls_, turn.state.health, heal->voter)});
+    } else if (const auto* drop = std::get_if<DropStep>(&step)) {
+      turn.taken.push_back({step, FinishDrop(*calls_, registers_, *drop)});
     } else if (const auto* finish = std::get_if<FinishOrderStep>(&step)) {
       turn.taken.push_back({step, Finish(*finish)});
     } else {

@@ -13,6 +13,7 @@
 #include "compute/io/node_calls.h"
 #include "compute/io/register_client.h"
 #include "compute/repair/core/repair_watch.h"
+#include "compute/repair/survey.h"
 
 namespace hexad::compute {
 
@@ -41,8 +42,7 @@ class Repairer {
  public:
   explicit Repairer(std::shared_ptr<NodeCalls> calls, RepairOptions options = {});
 
-  // Changes nothing. It waits a second at most for a node's report, and only a moment for a node
-  // that did not answer the last time.
+  // Changes nothing.
   RepairState Look();
   // The state if the orders were these; they are not stored. For --dry-run, which may also edit `view`.
   RepairState Suppose(ClusterView view, NodeOrders orders) const;
@@ -54,9 +54,6 @@ class Repairer {
   absl::StatusOr<NodeOrders> ChangeOrders(const std::function<absl::Status(NodeOrders&)>& edit);
 
  private:
-  class Laggards;
-
-  std::map<NodeId, quorum::DiskReport> AskForReports(const std::map<NodeId, AzId>& nodes);
   std::vector<RepairStep> StuckOnesLast(std::vector<RepairStep> steps);
   absl::Status Decide(const DecideStep& step);
   absl::Status Finish(const FinishOrderStep& step);
@@ -65,7 +62,7 @@ class Repairer {
   const std::shared_ptr<NodeCalls> calls_;
   RegisterClient registers_;
   RepairWatch watch_;
-  const std::shared_ptr<Laggards> laggards_;
+  ClusterSurvey survey_;
   std::vector<std::string> last_steps_;  // of the last turn, described
   std::vector<std::string> stuck_;       // steps that ended a turn, described; the latest last
 };

@@ -45,7 +45,7 @@ void RepairThread::Log(const RepairTurn& turn) {
         (taken.status.ok() && std::holds_alternative<InstallStep>(taken.step))) {
       spdlog::debug("repair: {}: {}", what, taken.status.ToString());
     } else if (taken.status.ok()) {
-      spdlog::info("repair: {}", what);
+      if (is_new(what + " done")) spdlog::info("repair: {}", what);
     } else if (is_new(what)) {
       spdlog::warn("repair: failed, and is tried again: {}: {}", what, taken.status.ToString());
     }
@@ -55,6 +55,7 @@ void RepairThread::Log(const RepairTurn& turn) {
     using Reason = RepairWait::Reason;
     const bool passes = wait.reason == Reason::kQueued || wait.reason == Reason::kNotInForce ||
                         wait.reason == Reason::kUnconfirmed ||
+                        (wait.copy == CopyState::kBehind && wait.fill.trouble.empty()) ||
                         (wait.reason == Reason::kFilling && wait.fill.trouble.empty());
     if (!passes && is_new(absl::StrCat(static_cast<int>(wait.reason), wait.node.value()))) {
       spdlog::info("repair waits: {}", Describe(wait));

@@ -4,6 +4,7 @@
 #include <functional>
 #include <set>
 
+#include "compute/repair/core/copy_health.h"
 #include "compute/repair/core/voters.h"
 
 namespace hexad::compute {
@@ -13,9 +14,8 @@ using quorum::DiskReport;
 using quorum::Membership;
 using quorum::SegmentReport;
 
-// The reports of this cluster's nodes, and their segments of one PG.
+// The reports of this cluster's nodes.
 using OwnReports = std::map<NodeId, const DiskReport*>;
-using SegmentsOfPg = std::map<NodeId, const SegmentReport*>;
 
 bool HoldsData(const SegmentReport& segment) {
   return segment.timelines > 0 || segment.fill.has_value();
@@ -65,15 +65,6 @@ bool IsLost(const PgHealth& pg) {
   return !readable.Quorums().CanRead(pg.whole);
 }
 
-// A write quorum holds every PG that is in use. So a read quorum without it shows that its volume was
-// dropped, or that its creation has not ended.
-bool IsLeftover(const PgHealth& pg) {
-  const size_t copies = pg.membership.copies();
-  size_t lacking = 0;
-  for (size_t i = 0; i < copies; ++i) lacking += pg.members[i].state == MemberState::kEmpty ? 1 : 0;
-  return lacking > copies - pg.membership.write;
-}
-
 PgHealth AssessPg(const SegmentsOfPg& segments, const OwnReports& own) {
   PgHealth pg;
   const SegmentReport* newest = segments.begin()->second;
@@ -104,14 +95,15 @@ PgHealth AssessPg(const SegmentsOfPg& segments, const OwnReports& own) {
   return pg;
 }
 
-// A node that answers is not silent: a fresh disk is another disk.
+// A node that answers is not silent: a fresh or quarantined disk is another disk.
 void AssessAbsentMembers(const ClusterHealth& health, const OwnReports& own, PgHealth& pg) {
   for (size_t i = 0; i < pg.members.size(); ++i) {
     if (pg.members[i].state != MemberState::kSilent) continue;
     const quorum::Member& member = pg.membership.members[i];
     const auto node = health.nodes.find(member.node);
-    if (node != health.nodes.end() && node->second.state == NodeState::kFresh &&
-        node->second.disk != member.incarnation) {
+    const NodeState state = node == health.nodes.end() ? NodeState::kSilent : node->second.state;
+    if (state == NodeState::kQuarantined ||
+        (state == NodeState::kFresh && node->second.disk != member.incarnation)) {
       pg.members[i].state = MemberState::kOtherDisk;
     } else {
       pg.members[i].silent = SilenceOf(member.node, pg, own);
@@ -126,8 +118,8 @@ NodeState StateOf(const ClusterView& view, const NodeId& node, const AzId& az) {
   if (report.cluster == ClusterId()) {
     return report.node == node && report.az == az ? NodeState::kFresh : NodeState::kMisplaced;
   }
-  return report.cluster == view.cluster && report.node == node ? NodeState::kUp
-                                                               : NodeState::kForeign;
+  if (report.cluster != view.cluster || report.node != node) return NodeState::kForeign;
+  return report.quarantined ? NodeState::kQuarantined : NodeState::kUp;
 }
 
 void AssessNodes(const ClusterView& view, ClusterHealth& health) {
@@ -158,8 +150,36 @@ void AssessNodes(const ClusterView& view, ClusterHealth& health) {
 
 }  // namespace
 
+CopyState MemberHealth::StateOf(TimelineId timeline) const {
+  const auto fault = faults.find(timeline);
+  return fault == faults.end() ? all_copies : std::max(all_copies, fault->second.state);
+}
+
+CopyState MemberHealth::Worst() const {
+  CopyState worst = all_copies;
+  for (const auto& [timeline, fault] : faults) worst = std::max(worst, fault.state);
+  return worst;
+}
+
 bool PgHealth::IsWhole() const {
-  return membership.replacing.empty() && whole.size() == static_cast<int>(members.size());
+  return membership.replacing.empty() && healthy.size() == static_cast<int>(members.size());
+}
+
+quorum::MemberSet PgHealth::HealthyFor(TimelineId timeline) const {
+  quorum::MemberSet set;
+  for (int i = 0; i < static_cast<int>(members.size()); ++i) {
+    if (members[i].StateOf(timeline) == CopyState::kHealthy) set.Add(i);
+  }
+  return set;
+}
+
+quorum::MemberSet PgHealth::ReadableFor(TimelineId timeline) const {
+  quorum::MemberSet set = whole - unchecked;
+  for (int i = 0; i < static_cast<int>(members.size()); ++i) {
+    const auto fault = members[i].faults.find(timeline);
+    if (fault != members[i].faults.end() && !fault->second.readable) set.Remove(i);
+  }
+  return set;
 }
 
 size_t ClusterHealth::PgsNotWhole() const {
@@ -168,21 +188,22 @@ size_t ClusterHealth::PgsNotWhole() const {
 
 ClusterHealth AssessHealth(const ClusterView& view) {
   ClusterHealth health;
+  health.founders = view.founders;
   OwnReports own;
-  std::map<PgId, SegmentsOfPg> segments;
+  ReportedPgs segments;
   for (const auto& [node, report] : view.reports) {
-    if (report.cluster != view.cluster || report.node != node) continue;
+    if (report.cluster != view.cluster || report.node != node || report.quarantined) continue;
     own[node] = &report;
     quorum::MergeVoters(health.voters, report.voters);
     for (const SegmentReport& segment : report.segments) {
       segments[segment.membership.pg][node] = &segment;
     }
   }
+  const TimelineIndex timelines(segments, view.catalog);
+  timelines.ListMismatches(health);
   for (const auto& [id, of_pg] : segments) {
-    // Disks that have let go keep a membership for ever, also after its volume was dropped.
-    if (std::ranges::none_of(of_pg, [](const auto& at) { return HoldsData(*at.second); })) continue;
-    PgHealth pg = AssessPg(of_pg, own);
-    if (!IsLeftover(pg)) health.pgs.push_back(std::move(pg));
+    if (!timelines.IsInUse(id)) continue;
+    AssessCopies(view, timelines, of_pg, health.pgs.emplace_back(AssessPg(of_pg, own)));
   }
   AssessNodes(view, health);
   for (PgHealth& pg : health.pgs) AssessAbsentMembers(health, own, pg);

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "quorum/node_messages.h"
@@ -67,11 +69,11 @@ struct NodeHealth {
 };
 
 enum class MemberState : uint8_t {
-  kWhole,      // it answers with all that it was given; gossip brings what it has missed
+  kWhole,      // it serves the PG; its copies may still be unhealthy
   kFilling,    // it copies, and answers nobody
   kEmpty,      // its disk is up, and has nothing of the PG
   kSilent,     // its node does not answer, or belongs to another cluster
-  kOtherDisk,  // its node answers with another disk
+  kOtherDisk,  // its node answers with another disk, or a quarantined one
 };
 
 // A copy is one timeline on one member. From best to worst:
@@ -91,6 +93,8 @@ struct CopyFault {
   CopyState state = CopyState::kBehind;
   quorum::CopyDamage damage = quorum::CopyDamage::kNone;
   Lsn log_end = {};
+  bool lacks_log = false;
+  bool readable = false;  // it counts in a read quorum
 };
 
 struct MemberHealth {
@@ -100,7 +104,8 @@ struct MemberHealth {
   // kSilent: min(write, copies - 1) other members have not heard it for so long. Absent: fewer miss it.
   std::optional<Duration> silent;
   CopyState all_copies = CopyState::kAbsent;  // no copy of this member is better
-  std::map<TimelineId, CopyFault> faults;     // those that are worse
+  std::map<TimelineId, CopyFault> faults;     // of single copies
+  quorum::FillProgress rebuild;               // in place
 
   CopyState StateOf(TimelineId timeline) const;
   CopyState Worst() const;
@@ -119,15 +124,21 @@ struct PgHealth {
   uint64_t bytes = 0;                 // of the largest segment
   std::vector<MemberHealth> members;  // as in `membership`
   std::vector<OutDisk> out;
-  quorum::MemberSet up;        // whole, filling or empty
-  quorum::MemberSet whole;     // joining disks too
-  quorum::MemberSet healthy;   // every live copy is: only these count for a write quorum
-  quorum::MemberSet readable;  // these count for a read quorum
-  bool in_force = false;       // a write quorum has installed it, or it is the first
-  bool lost = false;           // the whole members make no read quorum
+  quorum::MemberSet up;          // whole, filling or empty
+  quorum::MemberSet whole;       // joining disks too
+  quorum::MemberSet healthy;     // every live copy is: only these count for a write quorum
+  quorum::MemberSet readable;    // these count for a read quorum
+  quorum::MemberSet unchecked;   // their digests do not suffice: the survey must fetch their copies
+  quorum::MemberSet listed;      // they serve, and have listed all their copies
+  std::set<TimelineId> written;  // listed timelines whose writer a member hears
+  bool in_force = false;         // a write quorum has installed it, or it is the first
+  bool lost = false;             // the whole members make no read quorum
 
-  // No change is under way, and every member is whole.
+  // No change is under way, and every copy is healthy.
   bool IsWhole() const;
+  // `healthy` and `readable` for one timeline. TimelineId() stands for those without faults.
+  quorum::MemberSet HealthyFor(TimelineId timeline) const;
+  quorum::MemberSet ReadableFor(TimelineId timeline) const;
 };
 
 // A timeline that nodes store, and that no name points to.
@@ -135,12 +146,14 @@ struct StrayTimeline {
   TimelineId timeline;
   std::string name;  // in its manifest; may be empty
   std::map<NodeId, std::vector<PgId>> copies;
+  bool is_clone = false;
+  bool has_live_clones = false;
 };
 
 struct ClusterHealth {
   std::vector<quorum::RosterNode> founders;
   std::map<NodeId, NodeHealth> nodes;  // of the topology
-  std::vector<PgHealth> pgs;           // by id; without the leftovers of dropped volumes
+  std::vector<PgHealth> pgs;           // by id; those that a live timeline uses
   std::vector<quorum::Voter> voters;   // all that the nodes know
   std::vector<StrayTimeline> dropped;  // the repairer deletes these
   std::vector<StrayTimeline> orphans;  // no drop is recorded: they block nothing, and are kept

@@ -15,6 +15,27 @@ using quorum::Member;
 using quorum::Membership;
 using quorum::Replacement;
 
+namespace {
+
+bool HasPermanentDamage(const MemberHealth& member) {
+  return std::ranges::any_of(member.faults, [](const auto& at) {
+    return at.second.damage == quorum::CopyDamage::kPermanent;
+  });
+}
+
+// Would some volume have a worse copy after the handover? For an absent member, the new disk needs
+// every volume that can be copied.
+bool WouldLoseACopy(const PgHealth& pg, const Replacement& change) {
+  return pg.unchecked.Has(change.joining) ||
+         std::ranges::any_of(pg.members[change.joining].faults, [&](const auto& at) {
+           const CopyState old = pg.members[change.leaving].StateOf(at.first);
+           if (old != CopyState::kAbsent) return at.second.state > old;
+           return at.second.state == CopyState::kMissing && !pg.HealthyFor(at.first).empty();
+         });
+}
+
+}  // namespace
+
 void PgPlanner::Run() {
   const int copies = static_cast<int>(now_.copies());
   if (pg_.lost) {
@@ -57,7 +78,7 @@ void PgPlanner::Continue(const Replacement& change) {
                            all_.view.reports.at(now_.members[change.joining].node).disk_full;
   if (misdirected || out_of_room || CauseToGo(change.joining).has_value()) return Abandon(change);
   if (change.both && joining.state == MemberState::kWhole && joining.installed) {
-    if (!MayDecide()) return;
+    if (WouldLoseACopy(pg_, change) || !MayDecide()) return;
     return Decide(Kind::kHandOver, Cause::kProgress, change.leaving,
                   quorum::HandOver(now_, change.leaving));
   }
@@ -115,7 +136,6 @@ void PgPlanner::Begin(int place, Cause cause) {
 void PgPlanner::TellWhyItStays(int member) {
   const MemberHealth& health = pg_.members[member];
   const NodeId& node = now_.members[member].node;
-  if (health.state == MemberState::kEmpty) Wait(Reason::kEmpty, node);
   if (health.state == MemberState::kFilling) {
     RepairWait& wait = Wait(Reason::kFilling, node);
     wait.other = node;
@@ -141,6 +161,7 @@ std::optional<DecideStep::Cause> PgPlanner::CauseToGo(int member) const {
   const NodeOrder order = OrderOf(member);
   if (order.replaced != Incarnation()) return Cause::kReplaced;
   if (order.drained) return Cause::kDrained;
+  if (HasPermanentDamage(health)) return Cause::kDamaged;
   if (!health.silent.has_value() || order.held_until > all_.view.time) return std::nullopt;
   if (*health.silent < Patience(now_.members[member].node)) return std::nullopt;
   return Cause::kSilent;

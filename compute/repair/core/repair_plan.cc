@@ -25,6 +25,8 @@ std::string WhyItMoves(const DecideStep& step) {
       return "it is drained";
     case DecideStep::Cause::kReplaced:
       return "an order replaces it";
+    case DecideStep::Cause::kDamaged:
+      return "its disk is damaged";
     case DecideStep::Cause::kJoiningLost:
       return "the joining disk is gone, or an order excludes it";
     case DecideStep::Cause::kReturned:
@@ -69,6 +71,17 @@ struct StepText {
                   step.order.let_go ? " gives its data up under" : " installs", " membership ",
                   pg.epoch.value());
   }
+  std::string operator()(const RebuildStep& step) const {
+    const size_t count = step.order.timelines.size();
+    return StrCat(PgName(step.order.membership.pg), ": ", step.node.value(), " rebuilds ", count,
+                  count == 1 ? " copy" : " copies");
+  }
+  std::string operator()(const DropStep& step) const {
+    std::string text =
+        StrCat("dropped timeline ", absl::Hex(step.timeline.value()), " is deleted on");
+    for (const auto& [node, pgs] : step.copies) absl::StrAppend(&text, " ", node.value());
+    return text;
+  }
   std::string operator()(const DecideStep& step) const {
     return StrCat(PgName(step.next.pg), ", membership ", step.next.epoch.value(), ": ",
                   WhatMoves(step), ", as ", WhyItMoves(step));
@@ -84,6 +97,23 @@ std::string QuarantineText(const RepairWait& wait) {
       wait.left > Duration()
           ? StrCat("after its hold ends in ", SpanText(wait.left))
           : "once the other nodes have a healthy write quorum; start them, or run hexad recover");
+}
+
+const char* FaultText(CopyState state) {
+  switch (state) {
+    case CopyState::kBehind:
+      return " lacks log";
+    case CopyState::kCutOff:
+      return " does not hear the writer or its peers";
+    case CopyState::kFull:
+      return " has a full disk";
+    case CopyState::kMissing:
+      return " lacks a volume";
+    case CopyState::kDamaged:
+      return " has damaged data";
+    default:
+      return " has not listed its copies";
+  }
 }
 
 std::string WaitText(const RepairWait& wait) {
@@ -123,8 +153,9 @@ std::string WaitText(const RepairWait& wait) {
     case Reason::kFilling:
       return StrCat(other, " fills, ", wait.fill.pages_left, " of ", wait.fill.pages,
                     " pages are left", wait.fill.trouble.empty() ? "" : "; ", wait.fill.trouble);
-    case Reason::kEmpty:
-      return StrCat(node, " has no segment yet; the next opening of the volume makes it");
+    case Reason::kUnhealthy:
+      return StrCat(node, FaultText(wait.copy), wait.fill.trouble.empty() ? "" : "; ",
+                    wait.fill.trouble);
     case Reason::kNoOrders:
       return "the orders cannot be read, so no repair is decided; start the founding nodes";
     case Reason::kQuarantined:

@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "compute/repair/core/health.h"
 #include "quorum/node_messages.h"
 
 namespace hexad::compute {
@@ -32,6 +33,18 @@ struct InstallStep {
   quorum::InstallMembership order;
 };
 
+// A member rebuilds copies in place.
+struct RebuildStep {
+  NodeId node;
+  quorum::RebuildCopies order;
+};
+
+// These nodes delete a dropped timeline, once the registers have confirmed the drop.
+struct DropStep {
+  TimelineId timeline;
+  std::map<NodeId, std::vector<PgId>> copies;
+};
+
 // The register "members/<PG>" goes to `next` from the epoch before, and the nodes `tell` install it.
 struct DecideStep {
   // As in quorum/sets/membership_change.h.
@@ -41,6 +54,7 @@ struct DecideStep {
     kSilent,       // kStartFilling
     kDrained,      // kStartFilling
     kReplaced,     // kStartFilling: by an order
+    kDamaged,      // kStartFilling: no rebuild can repair its disk
     kProgress,     // kCountBoth, kHandOver
     kJoiningLost,  // kRedirect, kTakeBack: the joining disk is gone, or an order excludes it
     kReturned,     // kTakeBack: the leaving disk is whole, and no order moves it
@@ -61,8 +75,8 @@ struct FinishOrderStep {
   Incarnation disk;
 };
 
-using RepairStep =
-    std::variant<JoinStep, InstallStep, DecideStep, HealStep, FinishOrderStep, DiscardStep>;
+using RepairStep = std::variant<JoinStep, InstallStep, RebuildStep, DropStep, DecideStep, HealStep,
+                                FinishOrderStep, DiscardStep>;
 
 struct RepairWait {
   enum class Reason : uint8_t {
@@ -79,7 +93,7 @@ struct RepairWait {
     kThirdChange,  // two other places of the PG are changing
     kMostMembers,  // a joining disk would be one too many
     kFilling,      // `other` copies: `fill`. A member that fills after a lost quorum is both nodes
-    kEmpty,        // it missed the PG's creation; the next opening of the volume makes its segment
+    kUnhealthy,    // the worst of its copies is in the state `copy`; `fill` is their rebuild
     // No `pg`.
     kQuarantined,  // `node` keeps its old data: a write quorum is missing, or it is held for `left`
     kNoOrders,     // the register "orders" cannot be read, so nothing is decided
@@ -98,6 +112,7 @@ struct RepairWait {
   Duration left = {};
   uint64_t bytes = 0;
   quorum::FillProgress fill = {};
+  CopyState copy = CopyState::kHealthy;
 };
 
 struct RepairPlan {

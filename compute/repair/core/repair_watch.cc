@@ -90,12 +90,12 @@ RepairPlan RepairWatch::Plan(const ClusterView& view, const ClusterHealth& healt
     CountLoad(pg, all);
     by_need.push_back(&pg);
   }
-  std::ranges::stable_sort(by_need, {}, [](const PgHealth* pg) { return pg->whole.size(); });
+  std::ranges::stable_sort(by_need, {}, [](const PgHealth* pg) { return pg->healthy.size(); });
   const auto before = std::exchange(whole_since_, {});
   for (const PgHealth* pg : by_need) {
     quorum::MemberSet returned;
     for (const quorum::Replacement& change : pg->membership.replacing) {
-      if (!pg->whole.Has(change.leaving)) continue;
+      if (!pg->healthy.Has(change.leaving)) continue;
       const auto key = std::pair(pg->membership.pg, change.since);
       const Instant since = whole_since_[key] = before.contains(key) ? before.at(key) : now;
       if (now - since >= options_.take_back_after) returned.Add(change.leaving);
@@ -108,6 +108,8 @@ RepairPlan RepairWatch::Plan(const ClusterView& view, const ClusterHealth& healt
   } else {
     all.plan.waits.push_back({.reason = RepairWait::Reason::kNoOrders});
   }
+  rebuilds_.Plan(view, health, now, all.plan);
+  for (DropStep& drop : PlanDrops(health)) all.plan.steps.emplace_back(std::move(drop));
   return std::move(all.plan);
 }
 

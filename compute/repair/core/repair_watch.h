@@ -1,11 +1,12 @@
 // Decides which repairs begin, go on, or are taken back (docs/repair.md, "Who decides"). The reports
 // and the orders hold all that it needs, so any number of watches may run, and any may die. A watch
-// remembers one thing: since when it has seen a leaving disk whole.
+// remembers only since when it has seen a leaving disk healthy, or a copy stalled.
 #pragma once
 
 #include <map>
 #include <utility>
 
+#include "compute/repair/core/copy_planner.h"
 #include "compute/repair/core/health.h"
 #include "compute/repair/core/repair_plan.h"
 
@@ -30,6 +31,7 @@ class RepairWatch {
 
  private:
   RepairOptions options_;
+  RebuildPlanner rebuilds_;
   // By PG and Replacement::since.
   std::map<std::pair<PgId, MembershipEpoch>, Instant> whole_since_;
 };

@@ -53,7 +53,9 @@ class Name {
     });
   }
   absl::Status Free(const VolumeEntry& entry) {
-    return Apply([&](const std::string& now) { return FreeName(now, entry, ++random_); });
+    return Apply([&](const std::string& now) {
+      return FreeName(now, entry.name, entry.timeline, ++random_);
+    });
   }
   uint64_t Owner() const {
     const auto entry = DecodeName("dev", value_);

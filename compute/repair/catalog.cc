@@ -1,0 +1,131 @@
+#include "compute/repair/catalog.h"
+
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+
+namespace hexad::compute {
+namespace {
+
+constexpr Duration kCatalogChangeTimeout = Duration::Seconds(5);
+// Drop records accumulate, so a few are cheaper to read one by one.
+constexpr size_t kMostDropsReadSingly = 8;
+constexpr char kUnnamed[] = "-";  // no valid name; an empty value would be no record
+
+std::string Freed(TimelineId from, uint64_t random) {
+  v1::NameValue wire;
+  wire.set_timeline(from.value());
+  wire.set_freed(random == 0 ? 1 : random);
+  return wire.SerializeAsString();
+}
+
+absl::StatusOr<std::set<TimelineId>> ReadDrops(RegisterClient& registers,
+                                               std::set<TimelineId> unnamed, Duration timeout) {
+  if (unnamed.size() > kMostDropsReadSingly) {
+    const auto records = registers.ReadAll(kDropPrefix, timeout);
+    if (!records.ok()) return records.status();
+    std::erase_if(unnamed, [&](TimelineId id) { return !records->contains(DropKey(id)); });
+    return unnamed;
+  }
+  std::set<TimelineId> dropped;
+  for (const TimelineId timeline : unnamed) {
+    const auto record = registers.Read(DropKey(timeline), timeout);
+    if (!record.ok()) return record.status();
+    if (!record->empty()) dropped.insert(timeline);
+  }
+  return dropped;
+}
+
+}  // namespace
+
+std::string NameKey(const std::string& name) { return kNamePrefix + name; }
+
+std::string DropKey(TimelineId timeline) {
+  return absl::StrCat(kDropPrefix, absl::Hex(timeline.value(), absl::kZeroPad16));
+}
+
+absl::StatusOr<v1::NameValue> ParseName(const std::string& name, const std::string& value) {
+  v1::NameValue wire;
+  if (wire.ParseFromString(value)) return wire;
+  return absl::DataLossError(absl::StrCat("the register of volume ", name, " is damaged"));
+}
+
+bool IsFreeName(const std::string& value, const v1::NameValue& wire) {
+  return value.empty() || wire.freed() != 0;
+}
+
+absl::StatusOr<std::string> TakeNameFrom(const std::string& now, const std::string& name,
+                                         TimelineId timeline, uint64_t random) {
+  const auto wire = ParseName(name, now);
+  if (!wire.ok()) return wire.status();
+  const bool names_it = !now.empty() && TimelineId(wire->timeline()) == timeline;
+  if (!IsFreeName(now, *wire)) {
+    if (!names_it) return now;  // its creator has missed another volume's coming
+    return absl::AlreadyExistsError(absl::StrCat("the clone has its name, ", name));
+  }
+  return names_it ? now : Freed(timeline, random);
+}
+
+absl::StatusOr<std::string> FreeName(const std::string& now, const std::string& name,
+                                     TimelineId timeline, uint64_t random) {
+  const auto wire = ParseName(name, now);
+  if (!wire.ok()) return wire.status();
+  if (IsFreeName(now, *wire)) return now;
+  if (TimelineId(wire->timeline()) == timeline) return Freed(timeline, random);
+  return absl::FailedPreconditionError(absl::StrCat("volume ", name, " was made anew meanwhile"));
+}
+
+absl::StatusOr<Catalog> ReadCatalog(RegisterClient& registers, const std::set<TimelineId>& stored,
+                                    Duration timeout) {
+  const auto names = registers.ReadAll(kNamePrefix, timeout);
+  if (!names.ok()) return names.status();
+  Catalog catalog;
+  std::set<TimelineId> unnamed = stored;
+  for (const auto& [key, value] : *names) {
+    const std::string name = key.substr(sizeof kNamePrefix - 1);
+    const auto wire = ParseName(name, value);
+    if (!wire.ok()) return wire.status();
+    if (IsFreeName(value, *wire)) continue;
+    catalog.named[TimelineId(wire->timeline())] = {name, PgId(wire->first_pg())};
+    unnamed.erase(TimelineId(wire->timeline()));
+  }
+  auto dropped = ReadDrops(registers, std::move(unnamed), timeout);
+  if (!dropped.ok()) return dropped.status();
+  catalog.dropped = *std::move(dropped);
+  return catalog;
+}
+
+absl::Status RecordDrop(RegisterClient& registers, TimelineId timeline, const std::string& name,
+                        Duration timeout) {
+  const auto record = [&](const std::string& now) -> std::string {
+    if (!name.empty()) return name;
+    return now.empty() ? kUnnamed : now;
+  };
+  return registers.Change(DropKey(timeline), timeout, record).status();
+}
+
+absl::Status DropName(RegisterClient& registers, const std::string& name, TimelineId timeline,
+                      uint64_t random) {
+  absl::Status recorded = RecordDrop(registers, timeline, name, kCatalogChangeTimeout);
+  if (!recorded.ok()) return recorded;
+  const auto free = [&](const std::string& now) { return FreeName(now, name, timeline, random); };
+  return registers.Change(NameKey(name), kCatalogChangeTimeout, free).status();
+}
+
+absl::Status ConfirmDrop(RegisterClient& registers, TimelineId timeline) {
+  const auto name = registers.Read(DropKey(timeline), kCatalogChangeTimeout);
+  if (!name.ok()) return name.status();
+  if (name->empty()) return absl::AbortedError("the drop is not recorded");
+  if (*name == kUnnamed) return absl::OkStatus();
+  // A read could return a tombstone that only a minority has accepted. A ballot decides it.
+  const auto value = registers.Change(NameKey(*name), kCatalogChangeTimeout,
+                                      [](const std::string& now) { return now; });
+  if (!value.ok()) return value.status();
+  const auto wire = ParseName(*name, *value);
+  if (!wire.ok()) return wire.status();
+  if (IsFreeName(*value, *wire) || TimelineId(wire->timeline()) != timeline)
+    return absl::OkStatus();
+  return absl::AbortedError(absl::StrCat("volume ", *name, " still has its name"));
+}
+
+}  // namespace hexad::compute
