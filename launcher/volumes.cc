@@ -42,6 +42,11 @@ absl::StatusOr<std::string> SqlAddressOf(const ClusterDir& dir) {
                  Command({"up"})});
 }
 
+absl::Status UnknownVolume(const std::string& name) {
+  return Failed(absl::StatusCode::kNotFound,
+                {absl::StrCat("there is no volume ", name), "", Command({"volume", "list"})});
+}
+
 absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
                           const std::string& name, const compute::CreateOptions& options) {
   absl::Status found = cluster.Find(name).status();

@@ -25,4 +25,7 @@ absl::StatusOr<std::string> SqlAddressOf(const ClusterDir& dir);
 absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
                           const std::string& name, const compute::CreateOptions& options = {});
 
+// NOT_FOUND, with the command that lists the volumes.
+absl::Status UnknownVolume(const std::string& name);
+
 }  // namespace hexad::launcher

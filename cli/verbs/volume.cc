@@ -12,10 +12,9 @@
 #include "cli/status_view.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
+#include "cli/verbs/volume_drop.h"
 #include "cli/verbs/volume_retain.h"
-#include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
-#include "launcher/mounts.h"
 #include "launcher/picture.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/slack.h"
@@ -34,8 +33,6 @@ struct VolumeOptions {
   uint32_t pages_per_pg = 0;
   std::string quorum = "4/6";
   RetainOptions retain;
-  bool force = false;
-  bool dry_run = false;
 };
 
 constexpr uint32_t kMinPageSize = 4096;
@@ -71,11 +68,6 @@ absl::Status Explained(const absl::Status& status, const std::string& what,
                        const std::string& next) {
   if (status.ok()) return status;
   return Failed(status.code(), {what, std::string(status.message()), next});
-}
-
-absl::Status NoSuchVolume(const std::string& name) {
-  return Failed(absl::StatusCode::kNotFound, {absl::StrCat("there is no volume ", name), "",
-                                              launcher::Command({"volume", "list"})});
 }
 
 // Every volume that there is: UNAVAILABLE if so few nodes answer that one may be missed.
@@ -172,7 +164,7 @@ absl::Status RunShow(const Session& session, const std::string& name) {
   if (!looked.ok()) return looked.status();
   launcher::ClusterPicture& cluster = *looked;
   std::erase_if(cluster.volumes, [&](const auto& volume) { return volume.name != name; });
-  if (cluster.volumes.empty()) return NoSuchVolume(name);
+  if (cluster.volumes.empty()) return launcher::UnknownVolume(name);
   FindOldest(*launcher, cluster);
   if (session.json) {
     session.Print(StatusJson(cluster)["volumes"][0]);
@@ -193,88 +185,6 @@ absl::Status RunShow(const Session& session, const std::string& name) {
   for (size_t i = 0; i < volume.pgs.size(); ++i) {
     PrintPg(i, volume.pgs[i], volume.pages_per_pg, session.colour);
   }
-  return absl::OkStatus();
-}
-
-// What a drop would take away. Whether a writer is heard is found out by the drop itself.
-absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
-                      const std::string& name) {
-  const auto cluster = LookAt(launcher);
-  if (!cluster.ok()) return cluster.status();
-  const auto volume = std::ranges::find(cluster->volumes, name, &launcher::VolumePicture::name);
-  if (volume == cluster->volumes.end()) return NoSuchVolume(name);
-  const std::string& writer = volume->writer;
-  if (session.json) {
-    session.Print({{"would_drop", name},
-                   {"pgs", volume->pgs.size()},
-                   {"pages", volume->pages_seen},
-                   {"writer", writer},
-                   {"dry_run", true}});
-    return absl::OkStatus();
-  }
-  std::cout << "would drop volume " << name << ": " << Thousands(volume->pages_seen) << " pages in "
-            << Count(volume->pgs.size(), "PG") << "\n";
-  if (!writer.empty()) {
-    std::cout << writer << " writes to it, so it would be refused without --force\n";
-  }
-  return absl::OkStatus();
-}
-
-// The process of this folder that writes to the volume, even if it is paused and nobody hears it.
-std::string WriterHere(const launcher::Launcher& launcher, const std::string& volume) {
-  if (launcher.BenchVolume() == volume) return launcher::kBench;
-  if (launcher::FindMount(launcher.dir(), volume)) return "its mount";
-  const launcher::ClusterRecord& record = launcher.record();
-  const bool opened = volume == record.volume || std::ranges::count(record.clones, volume) > 0;
-  const bool compute = opened && launcher.WriterState() != launcher::ProcessState::kDown;
-  return compute ? launcher::kCompute : "";
-}
-
-// A new volume of that name shall not get its engine, port and options.
-absl::Status EndServer(launcher::Launcher& launcher, const std::string& volume) {
-  if (launcher.record().FindServer(volume) == nullptr) return absl::OkStatus();
-  const auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
-  const launcher::ServerRecord* server = launcher.record().FindServer(volume);
-  if (server == nullptr) return absl::OkStatus();
-  const absl::Status stopped = launcher::StopServer(launcher, *server);
-  return stopped.ok() ? launcher::ForgetServer(launcher, volume) : stopped;
-}
-
-absl::Status RunDrop(const Session& session, const VolumeOptions& options) {
-  if (absl::Status named = launcher::CheckVolumeName(options.name); !named.ok()) return named;
-  auto launcher = session.OpenCluster();
-  if (!launcher.ok()) return launcher.status();
-  if (options.dry_run) return ShowDrop(session, *launcher, options.name);
-  if (const std::string writer = WriterHere(*launcher, options.name);
-      !writer.empty() && !options.force) {
-    return launcher::Refused(
-        {absl::StrCat("volume ", options.name, " is open"), absl::StrCat(writer, " writes to it"),
-         absl::StrCat("to override: ",
-                      launcher::Command({"volume", "drop", options.name, "--force"}))});
-  }
-  if (std::ranges::count(launcher->record().clones, options.name) > 0) {
-    if (absl::Status left = launcher::ForgetClone(*launcher, options.name); !left.ok()) return left;
-  }
-  auto cluster = launcher::ConnectToNodes(launcher->dir());
-  if (!cluster.ok()) return cluster.status();
-  const absl::Status dropped = (*cluster)->Drop(options.name, options.force);
-  if (absl::IsFailedPrecondition(dropped)) {
-    return launcher::Refused(
-        {absl::StrCat("volume ", options.name, " is in use"), std::string(dropped.message()),
-         absl::StrCat("to override: ",
-                      launcher::Command({"volume", "drop", options.name, "--force"}))});
-  }
-  if (dropped.ok() || absl::IsNotFound((*cluster)->Find(options.name).status())) {
-    if (absl::Status ended = EndServer(*launcher, options.name); !ended.ok()) return ended;
-  }
-  if (absl::IsNotFound(dropped)) return NoSuchVolume(options.name);
-  if (!dropped.ok()) {
-    return Explained(dropped, absl::StrCat("volume ", options.name, " was not dropped completely"),
-                     launcher::Command({"volume", "list"}));
-  }
-  if (session.json) session.Print({{"dropped", options.name}});
-  session.Say(absl::StrCat("volume ", options.name, " dropped"));
   return absl::OkStatus();
 }
 
@@ -331,12 +241,7 @@ void AddVolume(CLI::App& app, Session& session) {
     session.run = [&session, options] { return RunShow(session, options->name); };
   });
 
-  CLI::App* drop = AddNamed(*volume, "drop", "Delete a volume and its data", options);
-  drop->add_flag("--dry-run", options->dry_run, "Show what would be deleted; change nothing");
-  drop->add_flag("--force", options->force, "Proceed even if the volume has an active writer");
-  drop->callback([&session, options] {
-    session.run = [&session, options] { return RunDrop(session, *options); };
-  });
+  AddVolumeDrop(*volume, session);
 }
 
 }  // namespace hexad::cli

@@ -5,8 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "compute/host/clone_places.h"
 #include "compute/host/clone_run.h"
 #include "compute/host/placement.h"
 #include "compute/host/volume_host.h"
@@ -15,21 +13,22 @@
 #include "compute/io/gather.h"
 #include "compute/io/grpc_node_calls.h"
 #include "compute/io/segment_creation.h"
+#include "compute/repair/drops.h"
+#include "compute/repair/give_orders.h"
 #include "compute/repair/repair_registers.h"
+#include "compute/repair/survey.h"
 #include "proto/repair_codec.h"
 #include "quorum/log/record.h"
 
 namespace hexad::compute {
 namespace {
 
-constexpr char kNamePrefix[] = "name/";
 constexpr uint64_t kDefaultPgBytes = uint64_t{1} << 30;
 constexpr Duration kNameTimeout = Duration::Seconds(5);
 constexpr Duration kCreateTimeout = Duration::Seconds(5);
 constexpr Duration kCreateGrace = Duration::Seconds(1);
 constexpr Duration kDescribeTimeout = Duration::Seconds(2);
 constexpr Duration kDisksTimeout = Duration::Millis(300);
-constexpr int64_t kWriterSilenceMs = 3000;
 
 absl::Status CheckOptions(const CreateOptions& options) {
   if (absl::Status status = options.retention.Check(); !status.ok()) return status;
@@ -42,27 +41,6 @@ absl::Status CheckOptions(const CreateOptions& options) {
   return quorums.status();
 }
 
-// A membership that cannot be decoded tells nothing.
-quorum::Membership NewestMembership(quorum::Membership pg,
-                                    const std::vector<v1::NodeDescription>& nodes) {
-  for (const v1::NodeDescription& node : nodes) {
-    for (const v1::PgReport& report : node.pgs()) {
-      auto told = proto::DecodeMembership(report.membership());
-      if (told.ok() && told->pg == pg.pg && told->epoch > pg.epoch) pg = *std::move(told);
-    }
-  }
-  return pg;
-}
-
-// A disk that fills hears no writer, so its silence proves nothing.
-bool HearsWriter(const v1::NodeDescription& node, const quorum::Membership& pg) {
-  return std::ranges::none_of(node.pgs(), [&](const v1::PgReport& report) {
-    if (!report.has_fill()) return false;
-    const auto told = proto::DecodeMembership(report.membership());
-    return !told.ok() || told->pg == pg.pg;
-  });
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Connect(const topology::Topology& topology,
@@ -73,7 +51,9 @@ absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Connect(const topology::Topolo
 }
 
 ClusterClient::ClusterClient(std::shared_ptr<const ClusterNodes> nodes)
-    : nodes_(std::move(nodes)), registers_(std::make_shared<GrpcNodeCalls>(nodes_)) {}
+    : nodes_(std::move(nodes)),
+      calls_(std::make_shared<GrpcNodeCalls>(nodes_)),
+      registers_(calls_) {}
 
 absl::StatusOr<ClusterView> ClusterClient::ViewForPlacing(size_t copies, bool disks) {
   ClusterView view{nodes_->id, nodes_->roster, {}, {}, NodeOrders(), {}};
@@ -131,13 +111,12 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
   }
   // An attempt that got no answer may still be decided: then the segments are needed. Only a name
   // that somebody else holds proves that ours are not.
-  if (absl::IsAlreadyExists(status))
-    DropSegments(entry.timeline, {entry.first_pg.pg}).IgnoreError();
+  if (absl::IsAlreadyExists(status)) Forget(name, entry.timeline, {entry.first_pg});
   return status;
 }
 
 absl::StatusOr<std::string> ClusterClient::ReadFreeName(const std::string& name) {
-  auto value = registers_.Read(kNamePrefix + name, kNameTimeout);
+  auto value = registers_.Read(NameKey(name), kNameTimeout);
   if (!value.ok()) return value.status();
   const auto entry = DecodeName(name, *value);
   if (!entry.ok()) return entry.status();
@@ -147,7 +126,7 @@ absl::StatusOr<std::string> ClusterClient::ReadFreeName(const std::string& name)
 
 absl::Status ClusterClient::ChangeName(const std::string& name,
                                        const quorum::RegisterProposer::Change& change) {
-  return registers_.Change(kNamePrefix + name, kNameTimeout, change).status();
+  return registers_.Change(NameKey(name), kNameTimeout, change).status();
 }
 
 // The clone first, then the name: nobody opens what may not be whole. A creator that dies in
@@ -173,7 +152,7 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   options.seed = RandomNumber();
   CloneOutcome made = RunClone(nodes_, options);
   if (!made.status.ok()) {
-    if (made.remains.has_value()) Forget(*made.remains);
+    if (made.remains.has_value()) Forget(spec.name, options.timeline, made.remains->pgs);
     return made.status;
   }
   const quorum::Manifest& manifest = made.cloned->manifest;
@@ -188,20 +167,25 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
     return value;
   });
   // A change that got no answer may still be decided: then it is a volume, and else an orphan.
-  if (!named.ok() && named == refused) Forget(manifest);
+  if (!named.ok() && named == refused) Forget(spec.name, manifest.timeline, manifest.pgs);
   if (!named.ok()) return named;
   return ClonedVolume{std::move(entry), made.cloned->forked_at};
 }
 
-void ClusterClient::Forget(const quorum::Manifest& manifest) {
-  std::vector<PgId> pgs;
-  for (const quorum::Membership& pg : manifest.pgs) pgs.push_back(pg.pg);
-  DropSegments(manifest.timeline, pgs).IgnoreError();  // then it is an orphan like any other
+void ClusterClient::Forget(const std::string& name, TimelineId timeline,
+                           const std::vector<quorum::Membership>& pgs) {
+  quorum::DropCopies drop{nodes_->id, timeline, {}};
+  for (const quorum::Membership& pg : pgs) drop.pgs.push_back(pg.pg);
+  AddressedOrders orders;
+  for (const auto& [node, az] : calls_->Nodes()) orders.emplace_back(node, drop);
+  if (std::ranges::all_of(GiveOrders(*calls_, orders, kDescribeTimeout), &absl::Status::ok)) return;
+  // If this fails too, what remains is an orphan like any other.
+  RecordDrop(registers_, timeline, name, kDescribeTimeout).IgnoreError();
 }
 
 absl::StatusOr<VolumeEntry> ClusterClient::Find(const std::string& name) {
   if (const absl::Status status = quorum::CheckVolumeName(name); !status.ok()) return status;
-  const auto value = registers_.Read(kNamePrefix + name, kNameTimeout);
+  const auto value = registers_.Read(NameKey(name), kNameTimeout);
   if (!value.ok()) return value.status();
   auto entry = DecodeName(name, *value);
   if (!entry.ok()) return entry.status();
@@ -245,47 +229,14 @@ std::vector<v1::NodeDescription> ClusterClient::DescribeNodes(bool with_segments
   return described;
 }
 
-ClusterClient::Segments ClusterClient::FindSegments(const VolumeEntry& entry) {
-  std::set<PgId> pgs;
-  Segments segments;
-  const std::vector<v1::NodeDescription> nodes = DescribeNodes(true, kDescribeTimeout);
-  segments.first_pg = NewestMembership(entry.first_pg, nodes);
-  segments.clones_not_everywhere = ClonesNotEverywhere(nodes, entry.timeline);
-  for (const v1::NodeDescription& node : nodes) {
-    const auto member =
-        segments.first_pg.IndexOf(NodeId(node.node()), Incarnation(node.incarnation()));
-    if (member.has_value() && HearsWriter(node, segments.first_pg)) segments.answered.Add(*member);
-    for (const auto& segment : node.segments()) {
-      if (TimelineId(segment.timeline()) != entry.timeline) continue;
-      pgs.insert(PgId(segment.pg()));
-      const int64_t silent = segment.writer_silent_ms();
-      if (silent < 0) continue;
-      segments.writer_silent_ms =
-          segments.writer_silent_ms < 0 ? silent : std::min(segments.writer_silent_ms, silent);
-    }
-  }
-  segments.pgs.assign(pgs.begin(), pgs.end());
-  return segments;
-}
-
 absl::StatusOr<int> ClusterClient::DropOrphanClones() {
   const absl::MutexLock one_at_a_time(&orphans_mutex_);
-  std::map<TimelineId, FoundClone> clones;
-  for (const v1::NodeDescription& node : DescribeNodes(true, kDescribeTimeout)) {
-    for (const auto& segment : node.segments()) {
-      if (segment.ancestors().empty() || segment.dropped()) continue;
-      FoundClone& clone = clones[TimelineId(segment.timeline())];
-      clone.timeline = TimelineId(segment.timeline());
-      if (!segment.name().empty()) clone.name = segment.name();
-      if (std::find(clone.pgs.begin(), clone.pgs.end(), PgId(segment.pg())) == clone.pgs.end()) {
-        clone.pgs.push_back(PgId(segment.pg()));
-      }
-    }
-  }
+  const ClusterView view = ClusterSurvey(calls_).Take();
+  const std::vector<StrayTimeline> orphans = AssessHealth(view).orphans;
   std::vector<FoundClone> found;
-  for (auto& [timeline, clone] : clones) {
-    // Its first PG, which has the name, did not answer: whose it is cannot be told.
-    if (!clone.name.empty()) found.push_back(std::move(clone));
+  for (const StrayTimeline& orphan : orphans) {
+    // Without its name, which only the first PG has, its creator cannot be fenced.
+    if (orphan.is_clone && !orphan.name.empty()) found.push_back({orphan.timeline, orphan.name});
   }
   const auto owner_of = [&](const std::string& name) -> absl::StatusOr<TimelineId> {
     const auto entry = Find(name);
@@ -296,86 +247,19 @@ absl::StatusOr<int> ClusterClient::DropOrphanClones() {
   int dropped = 0;
   absl::Status failed;
   for (const FoundClone& clone : orphans_.ToDrop(found, nodes_->port->Now(), owner_of)) {
-    // Its creator may only have paused.
-    absl::Status done = ChangeName(clone.name, [&](const std::string& now) {
-      return TakeNameFrom(now, clone.name, clone.timeline, RandomNumber());
-    });
-    if (absl::IsAlreadyExists(done)) continue;  // it has its name by now
-    if (done.ok()) done = DropSegments(clone.timeline, clone.pgs);
-    if (done.ok()) {
-      ++dropped;
-    } else {
-      failed = std::move(done);
-    }
+    const absl::Status done = DropOrphan(
+        calls_, view, *std::ranges::find(orphans, clone.timeline, &StrayTimeline::timeline));
+    if (done.ok()) ++dropped;
+    if (!absl::IsAlreadyExists(done)) failed.Update(done);
   }
   if (!failed.ok()) return failed;
   return dropped;
 }
 
-absl::Status ClusterClient::CheckNoWriter(const VolumeEntry& entry,
-                                          const Segments& segments) const {
-  const int64_t silent = segments.writer_silent_ms;
-  if (silent >= 0 && silent < kWriterSilenceMs) {
-    return absl::FailedPreconditionError(absl::StrCat("volume ", entry.name,
-                                                      " has a writer, heard ", silent,
-                                                      " ms ago; stop it, or use --force"));
-  }
-  if (segments.first_pg.Quorums().CanRead(segments.answered)) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat(
-      "volume ", entry.name, " may have a writer: only ", segments.answered.size(), " of the ",
-      segments.first_pg.copies(), " nodes that would have heard it answer; use --force to insist"));
-}
-
-absl::Status ClusterClient::DropSegments(TimelineId timeline, const std::vector<PgId>& pgs) {
-  using Drops = Gather<v1::DropSegmentsAnswer>;
-  const NodeDirectory::Channels channels = nodes_->directory->Known();
-  auto gather = std::make_shared<Drops>(channels.size(), nodes_->port->NewEvent(),
-                                        [](const auto&) { return false; });
-  v1::DropSegmentsRequest ask;
-  ask.set_cluster(nodes_->id.value());
-  ask.set_timeline(timeline.value());
-  for (const PgId pg : pgs) ask.add_pgs(pg.value());
-  size_t i = 0;
-  for (const auto& [id, channel] : channels) {
-    channel->DropSegments(ask, kDescribeTimeout,
-                          [gather, i](auto answer) { gather->Add(i, std::move(answer)); });
-    ++i;
-  }
-  const auto answers = gather->WaitUntil(nodes_->port->Now() + kDescribeTimeout);
-  std::vector<std::string> kept;
-  i = 0;
-  for (const auto& [id, channel] : channels) {
-    const auto& answer = answers[i++];
-    if (!answer.has_value() || !answer->ok()) kept.push_back(id.value());
-  }
-  if (kept.empty()) return absl::OkStatus();
-  return absl::UnavailableError(
-      absl::StrCat(absl::StrJoin(kept, ", "), " did not confirm that its segments are deleted"));
-}
-
-// The name goes first: from then on nobody can open the volume. Segments on nodes that are down
-// stay there, unknown to anybody, which the caller is told.
 absl::Status ClusterClient::Drop(const std::string& name, bool force) {
   const auto entry = Find(name);
   if (!entry.ok()) return entry.status();
-  Segments segments = FindSegments(*entry);
-  if (!force) {
-    if (const absl::Status free = CheckNoWriter(*entry, segments); !free.ok()) return free;
-    if (!segments.clones_not_everywhere.empty()) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("volume ", name, " has clones that would lose what they need of it: ",
-                       absl::StrJoin(segments.clones_not_everywhere, "; "),
-                       "; open them once while all nodes are up and try again, or use --force"));
-    }
-  }
-  const absl::Status freed = ChangeName(
-      name, [&](const std::string& now) { return FreeName(now, *entry, RandomNumber()); });
-  if (!freed.ok()) return freed;
-  if (segments.pgs.empty()) segments.pgs = {entry->first_pg.pg};
-  const absl::Status deleted = DropSegments(entry->timeline, segments.pgs);
-  if (deleted.ok()) return deleted;
-  return absl::Status(deleted.code(),
-                      absl::StrCat("the name ", name, " is gone, but ", deleted.message()));
+  return DropVolume(calls_, entry->timeline, {name, entry->first_pg.pg}, force);
 }
 
 absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& name,

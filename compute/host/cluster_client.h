@@ -34,24 +34,9 @@ class ClusterClient final : public Cluster {
   // What the name's register holds; ALREADY_EXISTS unless it is nobody's.
   absl::StatusOr<std::string> ReadFreeName(const std::string& name);
   absl::Status ChangeName(const std::string& name, const quorum::RegisterProposer::Change& change);
-  // What the nodes say of a volume's segments: its PGs, how long ago the writer was heard (-1: by
-  // nobody), and which whole members of the first PG's newest membership said so.
-  struct Segments {
-    std::vector<PgId> pgs;
-    int64_t writer_silent_ms = -1;
-    quorum::Membership first_pg;
-    quorum::MemberSet answered;
-    std::vector<std::string> clones_not_everywhere;  // of this volume: clone_places.h
-  };
-  Segments FindSegments(const VolumeEntry& entry);
-  // OK if certainly nobody writes. A writer is heard by a write quorum of the first PG, so only a
-  // read quorum's silence proves that there is none: UNAVAILABLE below that.
-  absl::Status CheckNoWriter(const VolumeEntry& entry, const Segments& segments) const;
-  // What a failed making of a clone may have left.
-  void Forget(const quorum::Manifest& manifest);
-  // Asks every node to forget these PGs. UNAVAILABLE names those that did not.
-  absl::Status DropSegments(TimelineId timeline, const std::vector<PgId>& pgs);
-
+  // Deletes what a failed creation may have left. REQUIRES: the timeline will never get the name.
+  void Forget(const std::string& name, TimelineId timeline,
+              const std::vector<quorum::Membership>& pgs);
   // What the cluster's nodes say of themselves within `patience`.
   std::vector<v1::NodeDescription> DescribeNodes(bool with_segments, Duration patience);
   // What a placement of `copies` segments needs to know (placement.h). With `disks`, or if a node is
@@ -59,6 +44,7 @@ class ClusterClient final : public Cluster {
   absl::StatusOr<ClusterView> ViewForPlacing(size_t copies, bool disks);
 
   const std::shared_ptr<const ClusterNodes> nodes_;
+  const std::shared_ptr<NodeCalls> calls_;
   absl::Mutex orphans_mutex_;
   OrphanWatch orphans_ ABSL_GUARDED_BY(orphans_mutex_);
   RegisterClient registers_;

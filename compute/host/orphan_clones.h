@@ -19,7 +19,6 @@ namespace hexad::compute {
 struct FoundClone {
   TimelineId timeline;
   std::string name;  // that it was made for
-  std::vector<PgId> pgs;
   friend bool operator==(const FoundClone&, const FoundClone&) = default;
 };
 

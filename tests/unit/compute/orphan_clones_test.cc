@@ -11,8 +11,8 @@
 namespace hexad::compute {
 namespace {
 
-const FoundClone kDev{TimelineId(0xB), "dev", {PgId(1), PgId(2)}};
-const FoundClone kTest{TimelineId(0xC), "test", {PgId(1)}};
+const FoundClone kDev{TimelineId(0xB), "dev"};
+const FoundClone kTest{TimelineId(0xC), "test"};
 
 // A watch that looks whenever a test says so, at names that a test decides.
 class OrphanWatchTest : public ::testing::Test {

@@ -1,0 +1,154 @@
+#include "cli/verbs/volume_drop.h"
+
+#include <algorithm>
+#include <charconv>
+#include <iostream>
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "cli/format.h"
+#include "launcher/engines/servers.h"
+#include "launcher/machine/explain.h"
+#include "launcher/mounts.h"
+#include "launcher/picture.h"
+#include "launcher/plan_cluster.h"
+#include "launcher/repair/orphans.h"
+#include "launcher/time_travel.h"
+#include "launcher/volumes.h"
+
+namespace hexad::cli {
+namespace {
+
+struct DropOptions {
+  std::string name;
+  std::string timeline;
+  bool force = false;
+  bool dry_run = false;
+};
+
+// What a drop would take away. Whether a writer is heard is found out by the drop itself.
+absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
+                      const std::string& name) {
+  const launcher::ClusterPicture cluster = launcher::Look(launcher);
+  if (absl::Status known = launcher::CheckVolumesKnown(cluster); !known.ok()) return known;
+  const auto volume = std::ranges::find(cluster.volumes, name, &launcher::VolumePicture::name);
+  if (volume == cluster.volumes.end()) return launcher::UnknownVolume(name);
+  const std::string& writer = volume->writer;
+  if (session.json) {
+    session.Print({{"would_drop", name},
+                   {"pgs", volume->pgs.size()},
+                   {"pages", volume->pages_seen},
+                   {"writer", writer},
+                   {"dry_run", true}});
+    return absl::OkStatus();
+  }
+  std::cout << "would drop volume " << name << ": " << Thousands(volume->pages_seen) << " pages in "
+            << Count(volume->pgs.size(), "PG") << "\n";
+  if (!writer.empty()) {
+    std::cout << writer << " writes to it, so it would be refused without --force\n";
+  }
+  return absl::OkStatus();
+}
+
+// The process of this folder that writes to the volume, even if it is paused and nobody hears it.
+std::string WriterHere(const launcher::Launcher& launcher, const std::string& volume) {
+  if (launcher.BenchVolume() == volume) return launcher::kBench;
+  if (launcher::FindMount(launcher.dir(), volume)) return "its mount";
+  const launcher::ClusterRecord& record = launcher.record();
+  const bool opened = volume == record.volume || std::ranges::count(record.clones, volume) > 0;
+  const bool compute = opened && launcher.WriterState() != launcher::ProcessState::kDown;
+  return compute ? launcher::kCompute : "";
+}
+
+// A new volume of that name shall not get its engine, port and options.
+absl::Status EndServer(launcher::Launcher& launcher, const std::string& volume) {
+  if (launcher.record().FindServer(volume) == nullptr) return absl::OkStatus();
+  const auto lock = launcher.Lock();
+  if (!lock.ok()) return lock.status();
+  const launcher::ServerRecord* server = launcher.record().FindServer(volume);
+  if (server == nullptr) return absl::OkStatus();
+  const absl::Status stopped = launcher::StopServer(launcher, *server);
+  return stopped.ok() ? launcher::ForgetServer(launcher, volume) : stopped;
+}
+
+absl::Status RunDrop(const Session& session, const DropOptions& options) {
+  if (absl::Status named = launcher::CheckVolumeName(options.name); !named.ok()) return named;
+  auto launcher = session.OpenCluster();
+  if (!launcher.ok()) return launcher.status();
+  if (options.dry_run) return ShowDrop(session, *launcher, options.name);
+  if (const std::string writer = WriterHere(*launcher, options.name);
+      !writer.empty() && !options.force) {
+    return launcher::Refused(
+        {absl::StrCat("volume ", options.name, " is open"), absl::StrCat(writer, " writes to it"),
+         absl::StrCat("to override: ",
+                      launcher::Command({"volume", "drop", options.name, "--force"}))});
+  }
+  if (std::ranges::count(launcher->record().clones, options.name) > 0) {
+    if (absl::Status left = launcher::ForgetClone(*launcher, options.name); !left.ok()) return left;
+  }
+  auto cluster = launcher::ConnectToNodes(launcher->dir());
+  if (!cluster.ok()) return cluster.status();
+  const absl::Status dropped = (*cluster)->Drop(options.name, options.force);
+  if (absl::IsFailedPrecondition(dropped)) {
+    return launcher::Refused(
+        {absl::StrCat("volume ", options.name, " is in use"), std::string(dropped.message()),
+         absl::StrCat("to override: ",
+                      launcher::Command({"volume", "drop", options.name, "--force"}))});
+  }
+  if (dropped.ok() || absl::IsNotFound((*cluster)->Find(options.name).status())) {
+    if (absl::Status ended = EndServer(*launcher, options.name); !ended.ok()) return ended;
+  }
+  if (absl::IsNotFound(dropped)) return launcher::UnknownVolume(options.name);
+  if (!dropped.ok()) {
+    return launcher::Failed(dropped.code(),
+                            {absl::StrCat("cannot drop volume ", options.name),
+                             std::string(dropped.message()), launcher::Command({"status"})});
+  }
+  if (session.json) session.Print({{"dropped", options.name}});
+  session.Say(absl::StrCat("volume ", options.name, " dropped"));
+  return absl::OkStatus();
+}
+
+absl::Status RunDropTimeline(const Session& session, const DropOptions& options) {
+  const std::string& text = options.timeline;
+  uint64_t id = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
+  if (error != std::errc() || end != text.data() + text.size()) {
+    return launcher::WrongUsage({absl::StrCat("--timeline ", text, " is invalid"),
+                                 "a timeline id has up to 16 hexadecimal digits",
+                                 launcher::Command({"doctor"})});
+  }
+  auto launcher = session.OpenCluster();
+  if (!launcher.ok()) return launcher.status();
+  absl::Status dropped = launcher::DropOrphanTimeline(*launcher, TimelineId(id), options.dry_run);
+  if (!dropped.ok()) return dropped;
+  if (session.json) {
+    session.Print(
+        {{options.dry_run ? "would_drop" : "dropped", text}, {"dry_run", options.dry_run}});
+  }
+  session.Say(options.dry_run ? "would drop timeline " + text : "timeline " + text + " dropped");
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddVolumeDrop(CLI::App& volume, Session& session) {
+  const auto options = std::make_shared<DropOptions>();
+  CLI::App* drop = volume.add_subcommand("drop", "Delete a volume and its data");
+  drop->fallthrough();
+  CLI::Option* name = drop->add_option("NAME", options->name, "Volume name");
+  CLI::Option* timeline =
+      drop->add_option("--timeline", options->timeline,
+                       "Instead of NAME: the id of a timeline without a name, as doctor lists it")
+          ->excludes(name);
+  drop->add_flag("--dry-run", options->dry_run, "Show what would be deleted; change nothing");
+  drop->add_flag("--force", options->force, "Proceed even if the volume has an active writer");
+  drop->callback([&session, options, name, timeline] {
+    if (name->empty() && timeline->empty()) throw CLI::RequiredError("NAME");
+    const auto run = name->empty() ? RunDropTimeline : RunDrop;
+    session.run = [&session, options, run] { return run(session, *options); };
+  });
+}
+
+}  // namespace hexad::cli

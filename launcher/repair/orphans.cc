@@ -1,0 +1,41 @@
+#include "launcher/repair/orphans.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "compute/repair/drops.h"
+#include "launcher/machine/explain.h"
+#include "launcher/repair/repairs.h"
+
+namespace hexad::launcher {
+
+absl::Status DropOrphanTimeline(const Launcher& launcher, TimelineId timeline, bool dry_run) {
+  auto repairs = Repairs::Connect(launcher);
+  if (!repairs.ok()) return repairs.status();
+  const compute::RepairState state = repairs->repairer().Look();
+  const std::string what =
+      absl::StrCat("cannot drop timeline ", absl::Hex(timeline.value(), absl::kZeroPad16));
+  if (!state.view.catalog.has_value()) {
+    return Failed(absl::StatusCode::kUnavailable,
+                  {what, "too few nodes respond to read the volume names", Command({"status"})});
+  }
+  const auto& named = state.view.catalog->named;
+  if (const auto volume = named.find(timeline); volume != named.end()) {
+    const std::string& name = volume->second.name;
+    return Refused({what, "it belongs to volume " + name, Command({"volume", "drop", name})});
+  }
+  const auto orphan =
+      std::ranges::find(state.health.orphans, timeline, &compute::StrayTimeline::timeline);
+  if (orphan == state.health.orphans.end()) {
+    return Failed(
+        absl::StatusCode::kNotFound,
+        {what, "it is already dropped, or no responding node stores it", Command({"doctor"})});
+  }
+  if (dry_run) return absl::OkStatus();
+  absl::Status dropped = compute::DropOrphan(repairs->repairer().calls(), state.view, *orphan);
+  if (dropped.ok()) return dropped;
+  return Failed(dropped.code(), {what, std::string(dropped.message()), Command({"doctor"})});
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,13 @@
+// Timelines that nodes store although no volume has them and no drop is recorded.
+#pragma once
+
+#include "absl/status/status.h"
+#include "launcher/launcher.h"
+#include "quorum/base/types.h"
+
+namespace hexad::launcher {
+
+// Refuses a timeline that has a name. NOT_FOUND if no responding node stores it.
+absl::Status DropOrphanTimeline(const Launcher& launcher, TimelineId timeline, bool dry_run);
+
+}  // namespace hexad::launcher
