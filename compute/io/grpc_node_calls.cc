@@ -5,6 +5,7 @@
 
 #include "compute/io/clocks.h"
 #include "proto/copy_codec.h"
+#include "proto/fill_codec.h"
 #include "proto/node_codec.h"
 #include "proto/repair_codec.h"
 
@@ -162,6 +163,17 @@ void GrpcNodeCalls::ReadRegisters(const NodeId& node, const RegistersAsk& ask, D
   wire.set_most(ask.most);
   wire.set_salvage(ask.salvage);
   (*channel)->ReadRegisters(wire, timeout, Plainly(std::move(done)));
+}
+
+void GrpcNodeCalls::Fill(const NodeId& node, const quorum::FillAsk& ask, Duration timeout,
+                         Done<quorum::FillAnswer> done) {
+  const auto channel = nodes_->ChannelOf(node);
+  if (!channel.ok()) return done(channel.status());
+  const auto decode = [done = std::move(done)](absl::StatusOr<v1::FillPart> wire) {
+    if (!wire.ok()) return done(wire.status());
+    done(proto::FromWire(*std::move(wire)));
+  };
+  (*channel)->Fill(AsRequest<v1::FillAsk>(ask), timeout, decode);
 }
 
 void GrpcNodeCalls::Order(const NodeId& node, const DiskOrder& order, Duration timeout,

@@ -30,6 +30,8 @@ class GrpcNodeCalls final : public NodeCalls {
             Done<RegisterVote> done) override;
   void ReadRegisters(const NodeId& node, const RegistersAsk& ask, Duration timeout,
                      Done<RegisterPage> done) override;
+  void Fill(const NodeId& node, const quorum::FillAsk& ask, Duration timeout,
+            Done<quorum::FillAnswer> done) override;
   void Order(const NodeId& node, const DiskOrder& order, Duration timeout,
              std::function<void(absl::Status)> done) override;
 

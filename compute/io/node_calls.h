@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "compute/io/blocking_port.h"
+#include "quorum/fill_messages.h"
 #include "quorum/node_messages.h"
 
 namespace hexad::compute {
@@ -80,6 +81,9 @@ class NodeCalls {
   virtual void Report(const NodeId& node, Duration timeout, Done<quorum::DiskReport> done) = 0;
   virtual void ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration timeout,
                           Done<quorum::CopiesPage> done) = 0;
+  // Asks a segment what a learner would: its timelines, their indexes and their log.
+  virtual void Fill(const NodeId& node, const quorum::FillAsk& ask, Duration timeout,
+                    Done<quorum::FillAnswer> done) = 0;
   // These two ask in the name of cluster().
   virtual void Vote(const NodeId& node, const BallotAsk& ask, Duration timeout,
                     Done<RegisterVote> done) = 0;

@@ -150,6 +150,12 @@ void NodeChannel::ReadPage(const v1::ReadPageRequest& ask, Duration timeout,
   });
 }
 
+void NodeChannel::Fill(const v1::FillAsk& ask, Duration timeout, Done<v1::FillPart> done) {
+  Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+    return segments_->AsyncFill(context, ask, queue);
+  });
+}
+
 void NodeChannel::ReadMany(const v1::ReadManyRequest& ask, Duration timeout,
                            Done<v1::ReadManyAnswer> done) {
   Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {

@@ -52,6 +52,7 @@ class NodeChannel {
   void DropSegments(const v1::DropSegmentsRequest& ask, Duration timeout,
                     Done<v1::DropSegmentsAnswer> done);
   void ReadPage(const v1::ReadPageRequest& ask, Duration timeout, Done<v1::ReadPageAnswer> done);
+  void Fill(const v1::FillAsk& ask, Duration timeout, Done<v1::FillPart> done);
   void ReadMany(const v1::ReadManyRequest& ask, Duration timeout, Done<v1::ReadManyAnswer> done);
 
  private:

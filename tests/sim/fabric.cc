@@ -331,6 +331,13 @@ void Fabric::OnAskFill(NodeIndex asker, storage_node::AskFill ask) {
   AskNode<quorum::FillAnswer>(asker, {ask.peer, &Call::fill, asked, end});
 }
 
+void Fabric::GiveFill(NodeIndex to, const quorum::FillAsk& ask,
+                      std::function<void(quorum::FillAnswer)> done) {
+  const CallId call(next_call_++);
+  calls_[{to, call}].fill = std::move(done);
+  nodes_[to]->Give(storage_node::FillAsked{call, ask});
+}
+
 void Fabric::OnFill(NodeIndex node, CallId call, quorum::FillAnswer answer) {
   const auto waits = calls_.find({node, call});
   if (waits == calls_.end() || waits->second.fill == nullptr) return;

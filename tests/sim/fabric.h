@@ -82,6 +82,10 @@ class Fabric : public NodeSurroundings {
   using PageDone = std::function<void(std::optional<PageOutcome>)>;
   void Read(Endpoint from, NodeIndex to, quorum::ReadPage read, PageDone done);
 
+  // Gives a running node a fill request that has reached it from a process that is no node.
+  void GiveFill(NodeIndex to, const quorum::FillAsk& ask,
+                std::function<void(quorum::FillAnswer)> done);
+
   // --- partitions, counted: a link carries again when as many have ended as began.
   void Block(Endpoint from, Endpoint to);
   void Unblock(Endpoint from, Endpoint to);

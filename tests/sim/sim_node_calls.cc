@@ -91,13 +91,14 @@ void SimNodeCalls::ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, 
 
 void SimNodeCalls::Vote(const NodeId& node, const compute::BallotAsk& ask, Duration timeout,
                         Done<compute::RegisterVote> done) {
-  const auto serve = [ask](SimNode& at, const Done<compute::RegisterVote>& back) {
+  const auto serve = [ask, cluster = machine_.cluster](SimNode& at,
+                                                       const Done<compute::RegisterVote>& back) {
     const storage_node::CallId call = at.Expect([&at, back](const SimNode::CallEnd& end) {
       if (!end.status.ok()) return back(end.status);
       back(compute::RegisterVote{end.granted, end.state, at.options().incarnation,
                                  at.core()->voters()});
     });
-    at.Give(storage_node::RegisterAsked{call, kClusterId, ask.key, ask.ballot, ask.value});
+    at.Give(storage_node::RegisterAsked{call, cluster, ask.key, ask.ballot, ask.value});
   };
   CountMessage();
   Call<compute::RegisterVote>(node, timeout, serve, std::move(done));
@@ -105,9 +106,10 @@ void SimNodeCalls::Vote(const NodeId& node, const compute::BallotAsk& ask, Durat
 
 void SimNodeCalls::ReadRegisters(const NodeId& node, const compute::RegistersAsk& ask,
                                  Duration timeout, Done<compute::RegisterPage> done) {
-  const auto serve = [ask](SimNode& at, const Done<compute::RegisterPage>& back) {
+  const auto serve = [ask, cluster = machine_.cluster](SimNode& at,
+                                                       const Done<compute::RegisterPage>& back) {
     const storage_node::NodeCore& core = *at.core();
-    if (absl::Status votes = core.CheckVoter(kClusterId); !votes.ok()) return back(votes);
+    if (absl::Status votes = core.CheckVoter(cluster); !votes.ok()) return back(votes);
     const size_t most =
         ask.most == 0 ? kRegistersPerPage : std::min<size_t>(ask.most, kRegistersPerPage);
     auto entries = core.Registers(ask.prefix, ask.after, most + 1);
@@ -117,6 +119,15 @@ void SimNodeCalls::ReadRegisters(const NodeId& node, const compute::RegistersAsk
         {entries.begin(), entries.end()}, more, at.options().incarnation, core.voters()});
   };
   Call<compute::RegisterPage>(node, timeout, serve, std::move(done));
+}
+
+void SimNodeCalls::Fill(const NodeId& node, const quorum::FillAsk& ask, Duration timeout,
+                        Done<quorum::FillAnswer> done) {
+  const auto serve = [ask, fabric = machine_.fabric](SimNode& at,
+                                                     const Done<quorum::FillAnswer>& back) {
+    fabric->GiveFill(at.index(), ask, back);
+  };
+  Call<quorum::FillAnswer>(node, timeout, serve, std::move(done));
 }
 
 void SimNodeCalls::Order(const NodeId& node, const compute::DiskOrder& order, Duration timeout,

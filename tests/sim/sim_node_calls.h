@@ -19,6 +19,7 @@ struct Machine {
   Endpoint self = 0;
   std::vector<quorum::RosterNode> founders;
   Fabric::Tell tell;
+  ClusterId cluster = kClusterId;
 };
 
 class SimNodeCalls final : public compute::NodeCalls {
@@ -26,12 +27,17 @@ class SimNodeCalls final : public compute::NodeCalls {
   SimNodeCalls(Machine machine, Process& process, uint64_t seed)
       : machine_(std::move(machine)), process_(process), fibers_(process), prng_(seed) {}
 
+  // Later calls are made in the name of this cluster.
+  void SetCluster(ClusterId cluster, const std::vector<quorum::RosterNode>& founders) {
+    machine_.cluster = cluster;
+    machine_.founders = founders;
+  }
   FiberPort& fibers() { return fibers_; }
   // After so many more votes and orders `trip` is called in a task of its own. With `mute` no
   // message leaves from then on: the process is as good as dead.
   void TripAfter(uint64_t messages, bool mute, Task trip);
 
-  ClusterId cluster() const override { return kClusterId; }
+  ClusterId cluster() const override { return machine_.cluster; }
   const std::vector<quorum::RosterNode>& founders() const override { return machine_.founders; }
   std::map<NodeId, AzId> Nodes() override;
   compute::BlockingPort& port() override { return fibers_; }
@@ -46,6 +52,8 @@ class SimNodeCalls final : public compute::NodeCalls {
             Done<compute::RegisterVote> done) override;
   void ReadRegisters(const NodeId& node, const compute::RegistersAsk& ask, Duration timeout,
                      Done<compute::RegisterPage> done) override;
+  void Fill(const NodeId& node, const quorum::FillAsk& ask, Duration timeout,
+            Done<quorum::FillAnswer> done) override;
   void Order(const NodeId& node, const compute::DiskOrder& order, Duration timeout,
              std::function<void(absl::Status)> done) override;
 
@@ -56,7 +64,7 @@ class SimNodeCalls final : public compute::NodeCalls {
             Done<Answer> done);
   void CountMessage();
 
-  const Machine machine_;
+  Machine machine_;
   Process& process_;
   FiberPort fibers_;
   Prng prng_;

@@ -101,6 +101,10 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
                       core.Report(now_, false).incarnation,
                       core.voters()});
   }
+  void Fill(const NodeId&, const quorum::FillAsk&, Duration,
+            Done<quorum::FillAnswer> done) override {
+    done(absl::UnimplementedError("these nodes have no store to read"));
+  }
   void Order(const NodeId& node, const DiskOrder& order, Duration,
              std::function<void(absl::Status)> done) override {
     if (before_order) before_order(node, order);
