@@ -13,7 +13,9 @@ namespace hexad::launcher {
 
 AdminClient::AdminClient(const ClusterDir& dir) : dir_(dir) {
   for (const NodeRecord& node : dir.record().nodes) {
-    nodes_.push_back({node.id, v1::NodeService::NewStub(proto::Connect(node.address))});
+    // The requests name the cluster themselves: its id changes when it is formed or recovered.
+    const auto channel = proto::ConnectToNode(node.address, NodeId(node.id));
+    nodes_.push_back({node.id, v1::NodeService::NewStub(channel)});
   }
   for (const ComputeRecord& compute : dir.record().Computes()) {
     computes_[compute.id] = v1::ComputeService::NewStub(proto::Connect(compute.address));

@@ -1,11 +1,17 @@
 #include "proto/channel.h"
 
+#include <grpcpp/client_context.h>
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/support/channel_arguments.h>
+#include <grpcpp/support/client_interceptor.h>
+
+#include <utility>
+#include <vector>
 
 #include "proto/frame_codec.h"
 #include "proto/peer_version.h"
+#include "proto/receiver.h"
 
 namespace hexad::proto {
 namespace {
@@ -19,17 +25,38 @@ constexpr int kCallerTimeoutMs = 5'000;
 
 constexpr int kFirstRetryMs = 20;
 constexpr int kLastRetryMs = 250;
-constexpr int kAttemptMs = 500;  // how long one attempt to connect may take
+constexpr int kAttemptMs = 500;       // how long one attempt to connect may take
+constexpr int kDnsIntervalMs = 1000;  // gRPC's default is 30 s
 
-}  // namespace
+using InterceptorFactory = grpc::experimental::ClientInterceptorFactoryInterface;
 
-std::shared_ptr<grpc::Channel> Connect(const std::string& address) {
+// gRPC calls the factory before it sends a call's metadata. Returning no interceptor avoids a second
+// pass through the completion queue for each operation.
+class ReceiverMetadata final : public InterceptorFactory {
+ public:
+  ReceiverMetadata(NodeId node, CurrentCluster cluster)
+      : node_(std::move(node)), cluster_(std::move(cluster)) {}
+
+  grpc::experimental::Interceptor* CreateClientInterceptor(
+      grpc::experimental::ClientRpcInfo* call) override {
+    const Receiver receiver{node_, cluster_ == nullptr ? ClusterId() : cluster_()};
+    call->client_context()->AddMetadata(kReceiverKey, EncodeReceiver(receiver));
+    return nullptr;
+  }
+
+ private:
+  const NodeId node_;
+  const CurrentCluster cluster_;
+};
+
+grpc::ChannelArguments ClientArguments() {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // a connection of its own
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kFirstRetryMs);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kLastRetryMs);
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kAttemptMs);
+  arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kDnsIntervalMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveTimeMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
@@ -37,7 +64,21 @@ std::shared_ptr<grpc::Channel> Connect(const std::string& address) {
   arguments.SetMaxReceiveMessageSize(kMaxMessageBytes);
   arguments.SetMaxSendMessageSize(kMaxMessageBytes);
   arguments.SetUserAgentPrefix(UserAgent());
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
+  return arguments;
+}
+
+}  // namespace
+
+std::shared_ptr<grpc::Channel> Connect(const std::string& address) {
+  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), ClientArguments());
+}
+
+std::shared_ptr<grpc::Channel> ConnectToNode(const std::string& address, const NodeId& node,
+                                             CurrentCluster cluster) {
+  std::vector<std::unique_ptr<InterceptorFactory>> factories;
+  factories.push_back(std::make_unique<ReceiverMetadata>(node, std::move(cluster)));
+  return grpc::experimental::CreateCustomChannelWithInterceptors(
+      address, grpc::InsecureChannelCredentials(), ClientArguments(), std::move(factories));
 }
 
 void SetServerLimits(grpc::ServerBuilder& builder) {

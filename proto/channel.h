@@ -11,14 +11,28 @@
 #include <grpcpp/channel.h>
 #include <grpcpp/server_builder.h>
 
+#include <functional>
 #include <memory>
 #include <string>
+
+#include "quorum/base/instant.h"
+#include "quorum/base/types.h"
 
 namespace hexad::proto {
 
 // A channel with a connection of its own to host:port. It connects at the first call, and again
 // whenever the connection is lost, within a quarter of a second of the peer's return.
 std::shared_ptr<grpc::Channel> Connect(const std::string& address);
+
+// The same to a storage node: every call names its receiver (receiver.h). `cluster` runs in the
+// calling thread as each call starts. Without it, calls name only the node.
+using CurrentCluster = std::function<ClusterId()>;
+std::shared_ptr<grpc::Channel> ConnectToNode(const std::string& address, const NodeId& node,
+                                             CurrentCluster cluster = nullptr);
+
+// Long-lived callers replace a channel of this age if its calls fail with UNAVAILABLE. gRPC backs off
+// for up to two minutes after failed DNS lookups, and keeps a connection to the wrong node forever.
+inline constexpr Duration kReplaceChannelAfter = Duration::Seconds(2);
 
 // What each of our servers accepts. The port must be this process's alone.
 void SetServerLimits(grpc::ServerBuilder& builder);

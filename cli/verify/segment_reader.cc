@@ -36,10 +36,12 @@ struct SegmentReader::PageInFlight {
   std::atomic<size_t> missing;
 };
 
-SegmentReader::SegmentReader(const topology::Topology& topology, ReadPoint read_point)
+SegmentReader::SegmentReader(const topology::Topology& topology, ClusterId cluster,
+                             ReadPoint read_point)
     : read_point_(std::move(read_point)) {
   for (const topology::TopologyNode& node : topology.nodes) {
-    stubs_[node.id.value()] = v1::SegmentService::NewStub(proto::Connect(node.address));
+    stubs_[node.id.value()] = v1::SegmentService::NewStub(
+        proto::ConnectToNode(node.address, node.id, [cluster] { return cluster; }));
   }
   for (const quorum::Membership& pg : read_point_.manifest.pgs) {
     pgs_.push_back(std::make_shared<const quorum::Membership>(pg));

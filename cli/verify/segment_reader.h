@@ -46,7 +46,7 @@ class SegmentReader {
   // `copies` is in the order of the PG's members.
   using Done = std::function<void(PageNo page, std::vector<SegmentCopy> copies)>;
 
-  SegmentReader(const topology::Topology& topology, ReadPoint read_point);
+  SegmentReader(const topology::Topology& topology, ClusterId cluster, ReadPoint read_point);
   ~SegmentReader();  // waits for what is in flight
 
   const ReadPoint& read_point() const { return read_point_; }

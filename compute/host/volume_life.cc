@@ -34,6 +34,9 @@ absl::Status VolumeHost::Open() {
   links_->Start(Weak());
   const std::stop_callback wake(options_.stop, [event = open_event_] { event->Set(); });
   open_event_->WaitUntil(nodes_->port->Now() + options_.open_timeout);
+  std::string misrouted;
+  for (const auto& [node, message] : links_->Misrouted())
+    absl::StrAppend(&misrouted, "; ", message);
   absl::Status status;
   {
     const absl::MutexLock lock(&mutex_);
@@ -42,7 +45,7 @@ absl::Status VolumeHost::Open() {
             ? absl::StrCat("the opening of volume ", entry_.name, " was stopped")
             : absl::StrCat("volume ", entry_.name, " did not open within ",
                            options_.open_timeout.millis(),
-                           " ms: ", volume_.core().DescribeOpening())));
+                           " ms: ", volume_.core().DescribeOpening(), misrouted)));
   }
   if (!status.ok()) Close();
   return status;

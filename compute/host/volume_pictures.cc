@@ -38,6 +38,12 @@ VolumeStatus VolumeHost::Status() const {
   status.reason = core.reason();
   status.pages_seen = volume_.pages_seen();
   status.pgs = core.Describe();
+  const auto misrouted = links_->Misrouted();
+  for (quorum::PgDescription& pg : status.pgs) {
+    for (auto& member : pg.members) {
+      if (misrouted.contains(member.node)) member.trouble = misrouted.at(member.node);
+    }
+  }
   if (const quorum::VolumeWriter* writer = core.writer()) {
     status.vcl = writer->vcl();
     status.last_issued = writer->last_issued();

@@ -122,7 +122,7 @@ void VolumeHost::Turn::On(const BecameFenced&) {
 }
 
 void VolumeHost::Turn::On(const quorum::MembershipChanged& changed) {
-  for (const quorum::Member& member : changed.membership.members) host_.links_->Want(member.node);
+  for (const quorum::Member& member : changed.membership.members) host_.links_->To(member.node);
 }
 
 }  // namespace hexad::compute

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "compute/io/gather.h"
 #include "proto/node_codec.h"
+#include "proto/receiver.h"
 
 namespace hexad::compute {
 namespace {
@@ -36,13 +37,19 @@ std::optional<ClusterId> OfMajority(const Descriptions::Answers& answers) {
 }
 
 Descriptions::Answers DescribeAll(const ClusterNodes& nodes, Instant deadline) {
-  const NodeDirectory::Channels channels = nodes.directory->Known();
+  const NodeDirectory::Channels channels = nodes.directory->Recent();
   auto gather =
       std::make_shared<Descriptions>(channels.size(), nodes.port->NewEvent(),
                                      [](const auto& some) { return OfMajority(some).has_value(); });
   size_t i = 0;
   for (const auto& [id, channel] : channels) {
-    channel->Describe({}, kRound, [gather, i](auto answer) { gather->Add(i, std::move(answer)); });
+    channel->Describe({}, kRound, [gather, i, asked = id](auto answer) {
+      if (answer.ok()) {
+        absl::Status reached = proto::CheckReceiver({asked}, {NodeId(answer->node())});
+        if (!reached.ok()) answer = std::move(reached);
+      }
+      gather->Add(i, std::move(answer));
+    });
     ++i;
   }
   const Instant moment = std::min(deadline, nodes.port->Now() + kMoment);
@@ -106,7 +113,10 @@ absl::StatusOr<std::shared_ptr<const ClusterNodes>> ConnectNodes(const topology:
   for (;;) {
     const Instant round = std::min(deadline, nodes->port->Now() + kRound);
     const absl::Status agreed = Agree(DescribeAll(*nodes, round), *nodes);
-    if (agreed.ok()) return nodes;
+    if (agreed.ok()) {
+      nodes->directory->SetCluster(nodes->id);
+      return nodes;
+    }
     const Instant next = nodes->port->Now() + kPause;
     if (!absl::IsUnavailable(agreed) || next >= deadline) return agreed;
     nodes->port->NewEvent()->WaitUntil(next);

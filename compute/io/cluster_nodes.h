@@ -14,10 +14,10 @@
 
 namespace hexad::compute {
 
-// Immutable once made, but for the directory: share freely between threads. A copy with another id
-// and roster shares the channels.
+// Immutable once made, but for the directory: share freely between threads. A copy shares the
+// channels.
 struct ClusterNodes {
-  // Asks nobody: the caller sets `id` and `roster`.
+  // Asks nobody: the caller sets `id` and `roster`. The channels name no cluster.
   ClusterNodes(const topology::Topology& topology, std::shared_ptr<TimerThread> started);
 
   ClusterId id;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "compute/io/call_thread.h"
+#include "compute/io/clocks.h"
 #include "process/completion.h"
 #include "proto/channel.h"
 #include "proto/status.h"
@@ -41,23 +42,43 @@ class PendingCall final : public process::Completion {
   std::unique_ptr<grpc::ClientAsyncResponseReader<Answer>> reader_;
 };
 
-// `start` is the stub's method: AsyncDescribe, ...
-template <class Answer, class Start>
-void Call(Duration timeout, NodeChannel::Done<Answer> done, const Start& start) {
-  auto* call = new PendingCall<Answer>(timeout, std::move(done));
-  call->AwaitAnswer(start(call->context(), &CallQueue()));
+template <class Answer>
+bool Reached(const NodeId&, const absl::StatusOr<Answer>& answer) {
+  return !absl::IsUnavailable(answer.status());
+}
+
+// Any node responds to Describe.
+bool Reached(const NodeId& node, const absl::StatusOr<v1::NodeDescription>& answer) {
+  return answer.ok() ? answer->node() == node.value() : !absl::IsUnavailable(answer.status());
 }
 
 }  // namespace
 
-NodeChannel::NodeChannel(NodeId node, AzId az, const std::string& address)
+template <class Answer, class Start>
+void NodeChannel::Call(Duration timeout, Done<Answer> done, const Start& start) {
+  auto* call = new PendingCall<Answer>(
+      timeout,
+      [node = node_, failed = call_failed_, done = std::move(done)](absl::StatusOr<Answer> answer) {
+        *failed = !Reached(node, answer);
+        done(std::move(answer));
+      });
+  call->AwaitAnswer(start(call->context(), &CallQueue()));
+}
+
+NodeChannel::NodeChannel(NodeId node, AzId az, const std::string& address,
+                         proto::CurrentCluster cluster)
     : node_(std::move(node)),
       az_(std::move(az)),
       address_(address),
       log_channel_(proto::Connect(address)),
-      call_channel_(proto::Connect(address)),
+      call_channel_(proto::ConnectToNode(address, node_, std::move(cluster))),
       nodes_(v1::NodeService::NewStub(call_channel_)),
-      segments_(v1::SegmentService::NewStub(call_channel_)) {}
+      segments_(v1::SegmentService::NewStub(call_channel_)),
+      created_(MonotonicNow()) {}
+
+bool NodeChannel::NeedsReplacement() const {
+  return failing() && MonotonicNow() - created_ >= proto::kReplaceChannelAfter;
+}
 
 void NodeChannel::Describe(const v1::DescribeRequest& ask, Duration timeout,
                            Done<v1::NodeDescription> done) {

@@ -7,11 +7,13 @@
 
 #include <grpcpp/channel.h>
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "proto/channel.h"
 #include "proto/node.grpc.pb.h"
 #include "proto/segment.grpc.pb.h"
 #include "quorum/base/instant.h"
@@ -22,12 +24,18 @@ namespace hexad::compute {
 class NodeChannel {
  public:
   // `address`: "host:port". Does not connect yet.
-  NodeChannel(NodeId node, AzId az, const std::string& address);
+  NodeChannel(NodeId node, AzId az, const std::string& address, proto::CurrentCluster cluster);
 
   const NodeId& node() const { return node_; }
   const AzId& az() const { return az_; }
   const std::string& address() const { return address_; }
+  // A stream on it must name its receiver itself, including the disk.
   const std::shared_ptr<grpc::Channel>& log_channel() const { return log_channel_; }
+
+  void NoteLogFailure() { log_failed_ = true; }
+  // True if the last call, or any Log stream, did not reach the node.
+  bool failing() const { return *call_failed_ || log_failed_; }
+  bool NeedsReplacement() const;
 
   template <class Answer>
   using Done = std::function<void(absl::StatusOr<Answer>)>;
@@ -56,6 +64,10 @@ class NodeChannel {
   void ReadMany(const v1::ReadManyRequest& ask, Duration timeout, Done<v1::ReadManyAnswer> done);
 
  private:
+  // `start` is the stub's method: AsyncDescribe, ...
+  template <class Answer, class Start>
+  void Call(Duration timeout, Done<Answer> done, const Start& start);
+
   NodeId node_;
   AzId az_;
   std::string address_;
@@ -63,6 +75,11 @@ class NodeChannel {
   std::shared_ptr<grpc::Channel> call_channel_;
   std::unique_ptr<v1::NodeService::Stub> nodes_;
   std::unique_ptr<v1::SegmentService::Stub> segments_;
+  const Instant created_;
+  // Shared with pending calls, which may outlive this object.
+  const std::shared_ptr<std::atomic<bool>> call_failed_ =
+      std::make_shared<std::atomic<bool>>(false);
+  std::atomic<bool> log_failed_ = false;
 };
 
 }  // namespace hexad::compute

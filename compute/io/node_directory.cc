@@ -7,29 +7,43 @@
 
 namespace hexad::compute {
 
-NodeDirectory::NodeDirectory(const topology::Topology& topology) : file_(topology.file) {
+NodeDirectory::NodeDirectory(const topology::Topology& topology)
+    : file_(topology.file), listed_(topology.nodes) {
   const absl::MutexLock lock(&mutex_);
-  Adopt(topology);
+  UpdateChannels();
 }
 
-void NodeDirectory::Adopt(const topology::Topology& topology) {
+void NodeDirectory::UpdateChannels() {
+  const auto cluster = [id = cluster_] { return ClusterId(id->load()); };
   const Channels known = std::exchange(channels_, {});
-  for (const topology::TopologyNode& node : topology.nodes) {
+  for (const topology::TopologyNode& node : listed_) {
     const auto old = known.find(node.id);
-    const bool same = old != known.end() && old->second->address() == node.address &&
-                      old->second->az() == node.az;
+    const bool keep = old != known.end() && old->second->address() == node.address &&
+                      old->second->az() == node.az && !old->second->NeedsReplacement();
     channels_[node.id] =
-        same ? old->second : std::make_shared<NodeChannel>(node.id, node.az, node.address);
+        keep ? old->second : std::make_shared<NodeChannel>(node.id, node.az, node.address, cluster);
   }
+  next_refresh_ = MonotonicNow() + kRefreshInterval;
 }
 
 void NodeDirectory::ReadFile() {
-  if (file_.empty()) return;
   const absl::MutexLock one_at_a_time(&reading_);
-  const auto topology = topology::LoadTopology(file_);
+  if (!file_.empty()) {
+    const auto topology = topology::LoadTopology(file_);
+    const absl::MutexLock lock(&mutex_);
+    unreadable_ = topology.status();
+    if (topology.ok()) listed_ = topology->nodes;
+  }
   const absl::MutexLock lock(&mutex_);
-  unreadable_ = topology.status();
-  if (topology.ok()) Adopt(*topology);
+  UpdateChannels();
+}
+
+NodeDirectory::Channels NodeDirectory::Recent() {
+  {
+    const absl::MutexLock lock(&mutex_);
+    if (MonotonicNow() < next_refresh_) return channels_;
+  }
+  return Refresh();
 }
 
 NodeDirectory::Channels NodeDirectory::Refresh() {
@@ -46,9 +60,12 @@ absl::StatusOr<std::shared_ptr<NodeChannel>> NodeDirectory::Find(const NodeId& n
   bool search = false;
   {
     const absl::MutexLock lock(&mutex_);
-    if (const auto known = channels_.find(node); known != channels_.end()) return known->second;
-    search = MonotonicNow() >= next_search_;
-    if (search) next_search_ = MonotonicNow() + Duration::Seconds(1);
+    const auto known = channels_.find(node);
+    if (known != channels_.end() && !known->second->failing()) return known->second;
+    // Separate limits, so that a dead node does not delay finding its replacement.
+    Instant& next = known == channels_.end() ? next_search_ : next_refresh_;
+    search = MonotonicNow() >= next;
+    if (search) next = MonotonicNow() + kRefreshInterval;
   }
   if (search) ReadFile();
   const absl::MutexLock lock(&mutex_);

@@ -64,9 +64,7 @@ absl::Status CreateSegments(const std::shared_ptr<const ClusterNodes>& nodes,
   const auto creation = std::make_shared<Creation>(create, nodes->port);
   std::vector<std::shared_ptr<StorageLink>> links;
   for (const quorum::Member& member : create.membership.members) {
-    auto channel = nodes->ChannelOf(member.node);
-    if (!channel.ok()) return channel.status();
-    links.push_back(std::make_shared<StorageLink>(*channel, nodes->id, nodes->timer, creation));
+    links.push_back(std::make_shared<StorageLink>(member.node, *nodes, creation));
     links.back()->Start();
   }
   const bool enough = creation->enough().WaitUntil(nodes->port->Now() + timeout);

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "compute/io/call_thread.h"
 #include "compute/io/clocks.h"
 #include "process/completion.h"
+#include "proto/receiver.h"
 #include "quorum/base/check.h"
 
 namespace hexad::compute {
@@ -32,8 +32,11 @@ constexpr Duration kLookAtPause = Duration::Millis(20);
 // write, whose packet tells that as well, or until LookAtPause ends that.
 class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
  public:
-  explicit Stream(std::shared_ptr<StorageLink> link)
-      : link_(std::move(link)), stub_(link_->channel_->log_channel()) {}
+  Stream(std::shared_ptr<StorageLink> link, std::shared_ptr<NodeChannel> channel,
+         const proto::Receiver& receiver)
+      : link_(std::move(link)), channel_(std::move(channel)), stub_(channel_->log_channel()) {
+    context_.AddMetadata(proto::kReceiverKey, proto::EncodeReceiver(receiver));
+  }
 
   // REQUIRES: link_->writing_ is set, until the stream has started.
   void Start() {
@@ -80,6 +83,7 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
   }
   void OnRead(bool ok) {
     if (!ok) return Close();
+    answered_ = true;
     link_->Received(this, received_);
     received_.Clear();
     if (!PauseReading()) io_->Read(&received_, &read_);
@@ -146,16 +150,19 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
       last.swap(self_);
     }
     if (last == nullptr) return;  // somebody else was here
-    link_->Ended(this, status_.ok() ? "the node ended the stream" : status_.error_message());
+    if (!answered_ && !link_->stopped()) channel_->NoteLogFailure();
+    link_->Ended(this);
   }
 
   const std::shared_ptr<StorageLink> link_;
+  const std::shared_ptr<NodeChannel> channel_;
   grpc::GenericStub stub_;
   grpc::ClientContext context_;
   std::unique_ptr<grpc::GenericClientAsyncReaderWriter> io_;
   grpc::ByteBuffer received_;
   grpc::ByteBuffer sending_;
   grpc::Status status_;
+  bool answered_ = false;  // set on the gRPC thread, before `over_`
   process::CompletionOf<Stream> started_{this, &Stream::OnStarted};
   process::CompletionOf<Stream> read_{this, &Stream::OnRead};
   process::CompletionOf<Stream> written_{this, &Stream::OnWritten};
@@ -168,15 +175,14 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
   bool pause_is_timed_ ABSL_GUARDED_BY(link_->mutex_) = false;
 };
 
-StorageLink::StorageLink(std::shared_ptr<NodeChannel> channel, ClusterId cluster,
-                         std::shared_ptr<TimerThread> timer, std::weak_ptr<LinkListener> listener)
-    : channel_(std::move(channel)),
-      cluster_(cluster),
-      timer_(std::move(timer)),
+StorageLink::StorageLink(NodeId node, const ClusterNodes& nodes,
+                         std::weak_ptr<LinkListener> listener)
+    : node_(std::move(node)),
+      directory_(nodes.directory),
+      cluster_(nodes.id),
+      timer_(nodes.timer),
       listener_(std::move(listener)),
-      jitter_(RandomNumber()) {
-  counters_.trouble = "not connected yet";
-}
+      jitter_(RandomNumber()) {}
 
 StorageLink::~StorageLink() = default;
 
@@ -201,33 +207,33 @@ void StorageLink::DropUnsent() {
   counters_.unsent_bytes = 0;
 }
 
+bool StorageLink::stopped() const {
+  const absl::MutexLock lock(&mutex_);
+  return stopped_;
+}
+
 void StorageLink::Connect() {
-  channel_->Describe({}, kDescribeTimeout, [weak = weak_from_this()](auto description) {
-    if (const auto link = weak.lock()) link->Described(std::move(description));
-  });
+  const auto found = directory_->Find(node_);
+  if (!found.ok()) return Retry();
+  (*found)->Describe({}, kDescribeTimeout,
+                     [weak = weak_from_this(), channel = *found](const auto& description) {
+                       if (const auto link = weak.lock()) link->Described(channel, description);
+                     });
 }
 
-absl::Status StorageLink::CheckIdentity(const v1::NodeDescription& description) const {
-  if (description.node() != node().value()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        channel_->address(), " is node ", description.node(), ", not ", node().value()));
+void StorageLink::Described(std::shared_ptr<NodeChannel> channel,
+                            const absl::StatusOr<v1::NodeDescription>& description) {
+  if (!description.ok()) return Retry();
+  const proto::Receiver receiver{NodeId(description->node()), ClusterId(description->cluster()),
+                                 Incarnation(description->incarnation())};
+  if (const absl::Status reached = proto::CheckReceiver({node_, cluster_}, receiver);
+      !reached.ok()) {
+    channel->NoteLogFailure();
+    return Retry(std::string(reached.message()));
   }
-  if (description.cluster() == 0) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("node ", node().value(), " is fresh: it belongs to no cluster"));
-  }
-  if (ClusterId(description.cluster()) != cluster_) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("node ", node().value(), " belongs to another cluster"));
-  }
-  return absl::OkStatus();
-}
-
-void StorageLink::Described(absl::StatusOr<v1::NodeDescription> description) {
-  absl::Status status = description.status();
-  if (status.ok()) status = CheckIdentity(*description);
-  if (!status.ok()) return Retry(std::string(status.message()));
-  auto stream = std::make_shared<Stream>(shared_from_this());
+  if (receiver.cluster == ClusterId() || description->quarantined()) return Retry();
+  // The stream has another connection than Describe, and may reach another disk.
+  auto stream = std::make_shared<Stream>(shared_from_this(), std::move(channel), receiver);
   {
     const absl::MutexLock lock(&mutex_);
     if (stopped_) return;
@@ -235,22 +241,19 @@ void StorageLink::Described(absl::StatusOr<v1::NodeDescription> description) {
     awaiting_ = false;
     owed_ = {};
     writing_ = true;  // until the stream has started
-    back_off_ = kMinBackOff;
-    counters_.up = true;
-    counters_.trouble.clear();
+    counters_.misrouted.clear();
   }
   // Before Start, so that Up precedes every Answers and Down of this stream.
   if (const auto listener = listener_.lock()) {
-    listener->OnLinkUp(*this, Incarnation(description->incarnation()));
+    listener->OnLinkUp(*this, receiver.disk);
   }
   stream->Start();
   WatchSilence(stream);
 }
 
-void StorageLink::Retry(std::string trouble) {
+void StorageLink::Retry(std::string misrouted) {
   const absl::MutexLock lock(&mutex_);
-  counters_.up = false;
-  counters_.trouble = std::move(trouble);
+  counters_.misrouted = std::move(misrouted);
   if (stopped_) return;
   const auto half = static_cast<uint64_t>(back_off_.nanos() / 2);
   const Duration wait = Duration::Nanos(static_cast<int64_t>(half + jitter_.Below(half)));
@@ -315,6 +318,7 @@ void StorageLink::Received(Stream* stream, const grpc::ByteBuffer& frame) {
   {
     const absl::MutexLock lock(&mutex_);
     awaiting_ = false;
+    back_off_ = kMinBackOff;
     counters_.bytes_received += frame.Length();
     if (stopped_) return;
     if (answers.ok()) {
@@ -325,7 +329,7 @@ void StorageLink::Received(Stream* stream, const grpc::ByteBuffer& frame) {
   if (const auto listener = listener_.lock()) listener->OnAnswers(*this, *std::move(answers));
 }
 
-void StorageLink::Ended(Stream* stream, const std::string& why) {
+void StorageLink::Ended(Stream* stream) {
   std::function<void()> ended;
   {
     const absl::MutexLock lock(&mutex_);
@@ -336,7 +340,7 @@ void StorageLink::Ended(Stream* stream, const std::string& why) {
     ended = std::move(on_ended_);
   }
   if (const auto listener = listener_.lock()) listener->OnLinkDown(*this);
-  Retry(why);
+  Retry();
   if (ended) ended();
 }
 

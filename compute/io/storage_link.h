@@ -9,6 +9,8 @@
 // and its sender resends what matters when the link is up again. While one frame is being written
 // the next one collects: batching under load, no delay without.
 //
+// Each attempt looks the node up in the directory, so the link follows it to a new address.
+//
 // A node that stays silent although something was sent to it (it is paused, or cut off without a
 // reset) is treated as down after kSilence.
 #pragma once
@@ -23,7 +25,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "compute/io/node_channel.h"
+#include "compute/io/cluster_nodes.h"
 #include "compute/io/owed_answers.h"
 #include "compute/io/timer_thread.h"
 #include "proto/frame_codec.h"
@@ -55,11 +57,10 @@ class StorageLink : public std::enable_shared_from_this<StorageLink> {
   // Unsent bytes at which the link gives up on the node: it is too slow, and gossip will fill it.
   static constexpr size_t kMaxUnsentBytes = 64 << 20;
 
-  StorageLink(std::shared_ptr<NodeChannel> channel, ClusterId cluster,
-              std::shared_ptr<TimerThread> timer, std::weak_ptr<LinkListener> listener);
+  StorageLink(NodeId node, const ClusterNodes& nodes, std::weak_ptr<LinkListener> listener);
   ~StorageLink();
 
-  const NodeId& node() const { return channel_->node(); }
+  const NodeId& node() const { return node_; }
   void Start();
   // Ends the stream and connects no more. `ended` is called, once, when no stream is left.
   void Stop(std::function<void()> ended);
@@ -74,9 +75,8 @@ class StorageLink : public std::enable_shared_from_this<StorageLink> {
     uint64_t bytes_sent = 0;
     uint64_t bytes_received = 0;
     size_t unsent_bytes = 0;
-    int unanswered = 0;  // links that have had no answer since they last sent
-    bool up = false;
-    std::string trouble;  // why it is not up, for people
+    int unanswered = 0;     // links that have had no answer since they last sent
+    std::string misrouted;  // a message, while the address leads to another node or cluster
   };
   Counters counters() const;
 
@@ -84,19 +84,21 @@ class StorageLink : public std::enable_shared_from_this<StorageLink> {
   class Stream;
 
   void Connect();
-  void Described(absl::StatusOr<v1::NodeDescription> description);
-  absl::Status CheckIdentity(const v1::NodeDescription& description) const;
-  void Retry(std::string trouble);
+  void Described(std::shared_ptr<NodeChannel> channel,
+                 const absl::StatusOr<v1::NodeDescription>& description);
+  void Retry(std::string misrouted = "");
   void WatchSilence(std::weak_ptr<Stream> stream);
 
   // Called by the stream.
+  bool stopped() const;
   void Received(Stream* stream, const grpc::ByteBuffer& frame);
   void DropUnsent() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // The next frame if there is anything to send; otherwise no write is under way any more.
   bool NextFrame(grpc::ByteBuffer& frame);
-  void Ended(Stream* stream, const std::string& why);
+  void Ended(Stream* stream);
 
-  const std::shared_ptr<NodeChannel> channel_;
+  const NodeId node_;
+  const std::shared_ptr<NodeDirectory> directory_;
   const ClusterId cluster_;
   const std::shared_ptr<TimerThread> timer_;
   const std::weak_ptr<LinkListener> listener_;

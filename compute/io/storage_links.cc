@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <utility>
+#include <vector>
 
 namespace hexad::compute {
 
@@ -9,71 +10,46 @@ void StorageLinks::Start(const std::weak_ptr<LinkListener>& listener) {
   {
     const absl::MutexLock lock(&mutex_);
     listener_ = listener;
-    started_ = true;
+    if (state_ == State::kNew) state_ = State::kRunning;
   }
-  for (const auto& [id, channel] : nodes_->directory->Known()) Connect(channel);
+  FollowDirectory();
 }
 
-void StorageLinks::Connect(const std::shared_ptr<NodeChannel>& channel) {
+void StorageLinks::FollowDirectory() {
+  for (const auto& [id, channel] : nodes_->directory->Recent()) Add(id);
+  const absl::MutexLock lock(&mutex_);
+  if (state_ != State::kRunning) return;
+  nodes_->timer->At(nodes_->port->Now() + NodeDirectory::kRefreshInterval,
+                    [weak = weak_from_this()] {
+                      if (const auto links = weak.lock()) links->FollowDirectory();
+                    });
+}
+
+void StorageLinks::Add(const NodeId& node) {
   std::shared_ptr<StorageLink> link;
-  std::shared_ptr<StorageLink> old;
   {
     const absl::MutexLock lock(&mutex_);
-    if (stopped_) return;
-    Entry& entry = current_[channel->node()];
-    if (entry.channel == channel || (entry.link != nullptr && entry.link->counters().up)) return;
-    link = all_.emplace_back(
-        std::make_shared<StorageLink>(channel, nodes_->id, nodes_->timer, listener_));
-    old = std::exchange(entry, {channel, link}).link;
+    if (state_ != State::kRunning || links_.contains(node)) return;
+    link = links_[node] = std::make_shared<StorageLink>(node, *nodes_, listener_);
   }
-  if (old != nullptr) old->Stop([] {});
   link->Start();
 }
 
 StorageLink* StorageLinks::To(const NodeId& node) {
-  {
-    const absl::MutexLock lock(&mutex_);
-    if (const auto known = current_.find(node); known != current_.end()) {
-      return known->second.link.get();
-    }
-  }
-  Want(node);
-  return nullptr;
-}
-
-void StorageLinks::Want(const NodeId& node) {
-  {
-    const absl::MutexLock lock(&mutex_);
-    if (!started_ || stopped_ || !searched_.insert(node).second) return;
-  }
-  SearchAt(nodes_->port->Now(), node);
-}
-
-void StorageLinks::SearchAt(Instant when, const NodeId& node) {
-  nodes_->timer->At(when, [weak = weak_from_this(), node] {
-    if (const auto links = weak.lock()) links->Search(node);
+  const absl::MutexLock lock(&mutex_);
+  if (const auto known = links_.find(node); known != links_.end()) return known->second.get();
+  nodes_->timer->At(nodes_->port->Now(), [weak = weak_from_this(), node] {
+    if (const auto links = weak.lock()) links->Add(node);
   });
-}
-
-void StorageLinks::Search(const NodeId& node) {
-  const auto channel = nodes_->ChannelOf(node);
-  if (channel.ok()) Connect(*channel);
-  {
-    const absl::MutexLock lock(&mutex_);
-    if (channel.ok() || stopped_) {
-      searched_.erase(node);
-      return;
-    }
-  }
-  SearchAt(nodes_->port->Now() + Duration::Seconds(1), node);
+  return nullptr;
 }
 
 void StorageLinks::Stop(std::function<void()> ended) {
   std::vector<std::shared_ptr<StorageLink>> links;
   {
     const absl::MutexLock lock(&mutex_);
-    stopped_ = true;
-    links = all_;
+    state_ = State::kStopped;
+    for (const auto& [node, link] : links_) links.push_back(link);
   }
   const auto one_ended = [left = std::make_shared<std::atomic<size_t>>(links.size() + 1),
                           ended = std::move(ended)] {
@@ -86,7 +62,7 @@ void StorageLinks::Stop(std::function<void()> ended) {
 StorageLink::Counters StorageLinks::counters() const {
   const absl::MutexLock lock(&mutex_);
   StorageLink::Counters sum;
-  for (const auto& link : all_) {
+  for (const auto& [node, link] : links_) {
     const StorageLink::Counters counters = link->counters();
     sum.bytes_sent += counters.bytes_sent;
     sum.bytes_received += counters.bytes_received;
@@ -94,6 +70,16 @@ StorageLink::Counters StorageLinks::counters() const {
     sum.unanswered += counters.unanswered;
   }
   return sum;
+}
+
+std::map<NodeId, std::string> StorageLinks::Misrouted() const {
+  const absl::MutexLock lock(&mutex_);
+  std::map<NodeId, std::string> misrouted;
+  for (const auto& [node, link] : links_) {
+    std::string message = link->counters().misrouted;
+    if (!message.empty()) misrouted[node] = std::move(message);
+  }
+  return misrouted;
 }
 
 }  // namespace hexad::compute

@@ -193,7 +193,7 @@ absl::Status RunningNode::Serve() {
         CountBytes(answer, metrics_);
         if (!stopping_) driver_->Step(answer);
       },
-      [this] { return ReadPeers(options_); });
+      [this] { return ReadPeers(options_); }, [this] { return Identity().cluster; });
   metrics_server_->OnScrape([this] {
     ShowMetrics();
     return metrics::MetricsServer::Families();
@@ -311,6 +311,14 @@ void RunningNode::OnStreamClosed(ConnId conn) {
   if (stopping_) return;
   const NodeInput inputs[] = {StreamClosed{conn}};
   driver_->StepDrained(inputs);
+}
+
+proto::Receiver RunningNode::Identity() const {
+  proto::Receiver self;
+  driver_->Look([&](const NodeCore& core, Instant) {
+    self = {options_.node, core.cluster(), core.incarnation()};
+  });
+  return self;
 }
 
 void RunningNode::OnCall(UnaryCall& call) {

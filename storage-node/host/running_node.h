@@ -47,6 +47,7 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   bool OnFrame(ConnId conn, std::vector<quorum::SegmentRequest> requests, size_t bytes) override;
   void OnStreamClosed(ConnId conn) override;
   void OnCall(UnaryCall& call) override;
+  proto::Receiver Identity() const override;  // any thread
 
   // What the core wants; any thread.
   void QueueReply(Reply reply) override;

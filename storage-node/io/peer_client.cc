@@ -23,6 +23,7 @@ class PeerClient::Call {
   virtual void Start(v1::SegmentService::Stub& stub) = 0;
   virtual bool is_limited() const { return true; }  // by kMaxAsksPerPeer
   bool arrived() const { return status_.ok(); }
+  bool unreachable() const { return status_.error_code() == grpc::StatusCode::UNAVAILABLE; }
   void Cancel() { context_.TryCancel(); }
   const NodeId& peer() const { return peer_; }
 
@@ -147,8 +148,11 @@ class PeerClient::StampCall : public Call {
 };
 
 PeerClient::PeerClient(Addresses addresses, grpc::CompletionQueue& queue, Answered answered,
-                       ReadAddresses read_again)
-    : queue_(queue), answered_(std::move(answered)), read_again_(std::move(read_again)) {
+                       ReadAddresses read_again, proto::CurrentCluster cluster)
+    : queue_(queue),
+      answered_(std::move(answered)),
+      read_again_(std::move(read_again)),
+      cluster_(std::move(cluster)) {
   absl::MutexLock lock(&mutex_);
   TakeAddresses(std::move(addresses));
 }
@@ -200,7 +204,8 @@ bool PeerClient::Start(const NodeId& peer_id, std::unique_ptr<Call> call) {
   Peer& peer = found->second;
   if (call->is_limited() && peer.asks == kMaxAsksPerPeer) return false;
   if (peer.stub == nullptr) {
-    peer.stub = v1::SegmentService::NewStub(proto::Connect(peer.address));
+    peer.stub = v1::SegmentService::NewStub(proto::ConnectToNode(peer.address, peer_id, cluster_));
+    peer.connected_at = std::chrono::steady_clock::now();
   }
   Call& started = *call;
   calls_.emplace(&started, std::move(call));
@@ -215,6 +220,9 @@ void PeerClient::Ended(Call* call, NodeInput answered) {
     Peer& peer = peers_.at(call->peer());
     if (call->is_limited()) --peer.asks;
     peer.silent = !call->arrived();
+    const std::chrono::nanoseconds age = std::chrono::steady_clock::now() - peer.connected_at;
+    if (call->unreachable() && age.count() >= proto::kReplaceChannelAfter.nanos())
+      peer.stub.reset();
     calls_.erase(call);
   }
   answered_(std::move(answered));

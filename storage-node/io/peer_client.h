@@ -13,6 +13,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "process/completion.h"
+#include "proto/channel.h"
 #include "proto/segment.grpc.pb.h"
 #include "quorum/messages.h"
 #include "storage-node/core/node_core.h"
@@ -35,7 +36,7 @@ class PeerClient {
 
   // `read_again` is called, once a second at most, for a peer that is unknown or does not answer.
   PeerClient(Addresses addresses, grpc::CompletionQueue& queue, Answered answered,
-             ReadAddresses read_again = nullptr);
+             ReadAddresses read_again, proto::CurrentCluster cluster);
   ~PeerClient();
 
   // False, and no answer follows, if the peer is unknown or has kMaxAsksPerPeer unanswered.
@@ -55,6 +56,7 @@ class PeerClient {
   struct Peer {
     std::string address;
     std::unique_ptr<v1::SegmentService::Stub> stub;
+    std::chrono::steady_clock::time_point connected_at;
     int asks = 0;
     bool silent = false;  // to the last question
   };
@@ -66,6 +68,7 @@ class PeerClient {
   grpc::CompletionQueue& queue_;
   const Answered answered_;
   const ReadAddresses read_again_;
+  const proto::CurrentCluster cluster_;
   absl::Mutex mutex_;
   std::chrono::steady_clock::time_point read_at_ ABSL_GUARDED_BY(mutex_);
   std::map<NodeId, Peer> peers_ ABSL_GUARDED_BY(mutex_);

@@ -35,6 +35,23 @@ absl::Status CheckCaller(const grpc::GenericServerContext& context) {
                           histories ? proto::Unnamed::kFirstProtocol : proto::Unnamed::kTool);
 }
 
+// Older programs name no receiver. Describe is exempt, because it shows where an address leads. Form
+// and Reform change the cluster, and check it themselves.
+absl::Status CheckAddressee(const grpc::GenericServerContext& context,
+                            const RpcServer::Handler& handler) {
+  const std::string& method = context.method();
+  const auto& metadata = context.client_metadata();
+  const auto named = metadata.find(proto::kReceiverKey);
+  if (named == metadata.end() || method == "/hexad.v1.NodeService/Describe")
+    return absl::OkStatus();
+  auto intended = proto::DecodeReceiver(std::string(named->second.data(), named->second.size()));
+  if (!intended.ok()) return intended.status();
+  if (method == "/hexad.v1.NodeService/Form" || method == "/hexad.v1.NodeService/Reform") {
+    intended->cluster = ClusterId();
+  }
+  return proto::CheckReceiver(*intended, handler.Identity());
+}
+
 }  // namespace
 
 RpcServer::RpcServer(const RpcServerOptions& options, Handler& handler)
@@ -89,9 +106,9 @@ void RpcServer::OnAccepted(bool ok) {
   if (!ok) return MaybeShutQueueDown();  // the server shuts down
   Accept();
   if (stopping_) return Refuse(std::move(call), Stopping());
-  if (auto status = CheckCaller(call->context); !status.ok()) {
-    return Refuse(std::move(call), std::move(status));
-  }
+  absl::Status admitted = CheckCaller(call->context);
+  if (admitted.ok()) admitted = CheckAddressee(call->context, handler_);
+  if (!admitted.ok()) return Refuse(std::move(call), std::move(admitted));
   if (call->context.method() == kLogMethod) return StartStream(std::move(call));
   if (unary_calls_ >= options_.max_unary_calls) {
     return Refuse(std::move(call), absl::ResourceExhaustedError("too many calls at once"));

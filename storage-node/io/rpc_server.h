@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "process/completion.h"
+#include "proto/receiver.h"
 #include "quorum/base/instant.h"
 #include "storage-node/core/node_core.h"
 #include "storage-node/io/incoming_call.h"
@@ -48,6 +49,8 @@ class RpcServer : private LogStream::Owner {
                          size_t bytes) = 0;
     virtual void OnStreamClosed(ConnId conn) = 0;
     virtual void OnCall(UnaryCall& call) = 0;
+    // Calls that name another receiver never reach the handler.
+    virtual proto::Receiver Identity() const = 0;
   };
 
   // UNAVAILABLE if the address cannot be had.

@@ -19,6 +19,7 @@ class Silent : public RpcServer::Handler {
   bool OnFrame(ConnId, std::vector<quorum::SegmentRequest>, size_t) override { return true; }
   void OnStreamClosed(ConnId) override {}
   void OnCall(UnaryCall& call) override { waiting = &call; }
+  proto::Receiver Identity() const override { return {NodeId("n1")}; }
 
   UnaryCall* waiting = nullptr;
 };
