@@ -33,6 +33,7 @@ hexad_test_needs(cluster_engine_repair_test LINK hexad_local_cluster hexad_compu
 hexad_test_needs(cluster_restarts_test LINK hexad_local_cluster)
 hexad_test_needs(cluster_many_clones_test LINK hexad_local_cluster hexad_compute_server)
 hexad_test_needs(cluster_backtracks_test LINK hexad_local_cluster)
+hexad_test_needs(cluster_survey_size_test LINK hexad_local_cluster)
 hexad_test_needs(cluster_volume_drop_test LINK hexad_local_cluster)
 
 # A writer in the test's own process, and the compute's service.

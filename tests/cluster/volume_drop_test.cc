@@ -1,18 +1,18 @@
 // Dropping a volume asks the nodes whether somebody writes to it: a node that does not answer has
-// not said no, and a node that keeps its segments is named.
+// not said no, and deletes its segments when it returns.
 #include <gtest/gtest.h>
 
 #include <set>
 
 #include "compute/engine.h"
+#include "compute/io/grpc_node_calls.h"
+#include "compute/repair/repairer.h"
 #include "quorum/base/checksum.h"
 #include "quorum/sets/membership.h"
-#include "tests/cluster/local_cluster.h"
+#include "tests/cluster/engine_fixture.h"
 
 namespace hexad::compute {
 namespace {
-
-using hexad::in_process::LocalCluster;
 
 constexpr int kNodes = 12;
 constexpr size_t kRegisterQuorum = 4;
@@ -69,21 +69,24 @@ TEST_F(VolumeDrop, SilenceOfTheNodesIsNoProofThatNobodyWrites) {
   EXPECT_TRUE(cluster_->Find(entry.name).ok()) << "nothing was dropped";
 
   const absl::Status insisted = cluster_->Drop(entry.name, true);
-  EXPECT_TRUE(absl::IsUnavailable(insisted)) << "six nodes keep their segments: " << insisted;
+  EXPECT_TRUE(insisted.ok()) << insisted;
   EXPECT_TRUE(absl::IsNotFound(cluster_->Find(entry.name).status()));
 }
 
-TEST_F(VolumeDrop, NamesTheNodeThatKeepsItsSegment) {
+TEST_F(VolumeDrop, IsFinishedOnANodeThatReturns) {
   ASSERT_TRUE(cluster_->Create("books", {}).ok());
   const auto entry = cluster_->Find("books");
   ASSERT_TRUE(entry.ok()) << entry.status();
   const int down = *MembersOf(*entry).begin();
   nodes_.Stop(down);
   const absl::Status dropped = cluster_->Drop("books", false);
-  EXPECT_TRUE(absl::IsUnavailable(dropped)) << dropped;
-  EXPECT_NE(dropped.message().find("n" + std::to_string(down) + " did not"), std::string::npos)
-      << dropped;
+  EXPECT_TRUE(dropped.ok()) << dropped;
   EXPECT_TRUE(absl::IsNotFound(cluster_->Find("books").status()));
+  nodes_.Start(down);
+  Repairer repairer(
+      std::make_shared<GrpcNodeCalls>(ConnectNodes(nodes_.topology(), kPatience).value()));
+  ASSERT_TRUE(Eventually([&] { return repairer.Look().health.dropped.size() == 1; }));
+  EXPECT_TRUE(Eventually([&] { return repairer.Turn().state.health.dropped.empty(); }));
 }
 
 TEST_F(VolumeDrop, OfAnUnusedVolumeLeavesNothing) {

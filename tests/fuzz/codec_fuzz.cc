@@ -71,6 +71,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   DecodeOne<v1::FillPart>(bytes);
   DecodeOne<v1::NodeDescription>(bytes);
   DecodeOne<v1::InstallMembershipRequest>(bytes);
+  DecodeOne<v1::RebuildCopiesRequest>(bytes);
   DecodeOne<v1::RaiseFloorRequest>(bytes);
   DecodeOne<v1::ReformRequest>(bytes);
   return 0;

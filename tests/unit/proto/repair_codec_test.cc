@@ -67,6 +67,40 @@ TEST(RepairCodec, AStableMembershipHasTheBytesOfOlderPrograms) {
   EXPECT_EQ(DecodeMembership(EncodeMembership(Stable())).value(), Stable());
 }
 
+TEST(RepairCodec, CopiesComeBackAsTheyWereAndMalformedOnesAreRefused) {
+  quorum::DiskReport report = Report();
+  report.can_rebuild = true;
+  quorum::CopyReport& copy = report.segments[1].copies.emplace_back();
+  copy.timeline = TimelineId(2);
+  copy.parent = TimelineId(1);
+  copy.name = "dev";
+  copy.pg_count = 2;
+  copy.own_pgs = {PgId(8)};
+  copy.begun = {3, 4};
+  copy.log_end = Lsn(6);
+  copy.committed = Lsn(5);
+  copy.damage = quorum::CopyDamage::kLog;
+  copy.dropped = copy.incomplete = copy.hears_writer = copy.keeps_up = copy.active = true;
+  const auto wire = WireOf<v1::NodeDescription>(report);
+  EXPECT_TRUE(FromWire(wire).value().segments[1].copies == report.segments[1].copies);
+  EXPECT_TRUE(
+      IsRefused(wire, [](auto& w) { w.mutable_pgs(1)->mutable_copies(0)->set_damage(99); }));
+  EXPECT_TRUE(
+      IsRefused(wire, [](auto& w) { w.mutable_pgs(1)->mutable_copies(0)->set_pg_count(0); }));
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.mutable_pgs(1)->add_copies()->set_timeline(2); }));
+}
+
+TEST(RepairCodec, AnOlderNodeIsJudgedByItsSegmentDescriptions) {
+  auto wire = WireOf<v1::NodeDescription>(Report());
+  v1::SegmentDescription& segment = *wire.add_segments();
+  segment.set_pg(7);
+  segment.set_scl(42);
+  segment.set_writer_silent_ms(-1);
+  const quorum::CopyReport copy = FromWire(wire).value().segments[0].copies.at(0);
+  EXPECT_EQ(copy.log_end, Lsn(42));
+  EXPECT_FALSE(copy.hears_writer);
+}
+
 TEST(RepairCodec, AProgramThatKnowsNoChangesRefusesAMembershipWithOne) {
   EXPECT_EQ(DecodeMembership(EncodeMembership(Dual())).value(), Dual());
   const auto wire = WireOf<v1::Membership>(Dual());

@@ -72,6 +72,7 @@ class RepairWatchTest : public ::testing::Test {
         old->membership = pg;
       } else if (index.has_value()) {
         disk.segments.push_back({pg, {}, 1, std::nullopt, 1000});
+        disk.segments.back().copies.emplace_back().timeline = TimelineId(pg.pg.value());
         if (pg.Joining(*index) != nullptr) disk.segments.back().fill.emplace();
       }
     }
@@ -182,15 +183,34 @@ TEST_F(RepairWatchTest, NodesOfAnotherClusterAreIgnored) {
 
 TEST_F(RepairWatchTest, ALeftoverOfADroppedVolumeIsNoPg) {
   for (const int n : {1, 2}) Disk(n).segments.clear();
-  EXPECT_THAT(Reasons(), ElementsAre(Reason::kEmpty, Reason::kEmpty));
+  EXPECT_THAT(Reasons(), ElementsAre(Reason::kUnhealthy, Reason::kUnhealthy));
   EXPECT_THAT(Lines(), IsEmpty()) << "the first membership is never installed";
   Disk(3).segments.clear();
+  EXPECT_EQ(AssessHealth(view_).pgs.size(), 1U) << "empty members prove no drop";
+  view_.catalog.emplace();
   EXPECT_THAT(AssessHealth(view_).pgs, IsEmpty());
+}
+
+TEST_F(RepairWatchTest, TheHandOverWaitsForEveryVolumeOfTheOldDisk) {
+  Dual();
+  Segment(7).fill.reset();
+  Segment(6).copies.emplace_back().timeline = TimelineId(2);
+  ExpectOnlyWaiting(Reason::kUnhealthy);
+  Segment(7).copies = Segment(6).copies;
+  EXPECT_EQ(Decision().kind, Kind::kHandOver);
+}
+
+TEST_F(RepairWatchTest, ASpareReplacesADiskThatNoRebuildRepairs) {
+  Segment(6).copies[0].damage = quorum::CopyDamage::kPermanent;
+  ExpectOnlyWaiting(Reason::kNoDisk);
+  AddNode(7, "c");
+  EXPECT_EQ(Decision().cause, Cause::kDamaged);
 }
 
 TEST_F(RepairWatchTest, AMembershipThatOnlyAnEmptyOutDiskRemembersIsNoPg) {
   for (int n = 1; n <= 5; ++n) Wipe(n);
   Segment(6).timelines = 0;
+  Segment(6).copies.clear();
   EXPECT_THAT(AssessHealth(view_).pgs, IsEmpty());
 }
 
@@ -257,6 +277,7 @@ TEST_F(RepairWatchTest, AnOutDiskLetsGoOnceTheMembershipIsInForce) {
   Install(moved);
   EXPECT_THAT(Lines(), ElementsAre("PG 1: n6 gives its data up under membership 4"));
   Segment(6).timelines = 0;
+  Segment(6).copies.clear();
   EXPECT_THAT(Lines(), ElementsAre("the replacement of n6 is finished"));
   for (const int n : {1, 2, 3, 4}) Silence(n, Minutes(1));
   EXPECT_THAT(Lines(), IsEmpty()) << "the silent nodes may hold a PG that lists n6";

@@ -1,0 +1,114 @@
+// Surveys and drops against real node cores, with nodes that hang and droppers that die.
+#include "compute/repair/drops.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "compute/repair/catalog.h"
+#include "compute/repair/repairer.h"
+#include "tests/unit/compute/repair/nodes_in_memory.h"
+
+namespace hexad::compute {
+namespace {
+
+class DropsTest : public ::testing::Test {
+ protected:
+  static constexpr Duration kPatience = Duration::Seconds(5);
+
+  // Volume "v<id>" has timeline and PG `id`.
+  void Store(uint64_t id) {
+    quorum::CreateSegment create{
+        {TimelineId(id), PgId(id), {}, MembershipEpoch(1)}, {}, 4096, {}, 16};
+    create.membership.pg = PgId(id);
+    for (const auto& disk : nodes_->founders()) {
+      create.membership.members.push_back({disk.node, disk.az, disk.incarnation});
+    }
+    for (int n = 1; n <= 6; ++n) nodes_->Create(n, create);
+  }
+  void Name(const std::string& name, uint64_t id) {
+    v1::NameValue value;
+    value.set_timeline(id);
+    value.set_first_pg(id);
+    const auto set = [&](const std::string&) { return value.SerializeAsString(); };
+    ASSERT_TRUE(registers_.Change(NameKey(name), kPatience, set).ok());
+  }
+  void Create(uint64_t id) {
+    Store(id);
+    Name("v" + std::to_string(id), id);
+  }
+  absl::Status Drop(uint64_t id) {
+    return DropVolume(nodes_, TimelineId(id), {"v" + std::to_string(id), PgId(id)}, false);
+  }
+  size_t SegmentsAfterRepair() {
+    nodes_->Hang({});
+    Repairer repairer(nodes_);
+    repairer.Turn();
+    const RepairState state = repairer.Look();
+    EXPECT_TRUE(state.AllIsWell());
+    size_t segments = 0;
+    for (const auto& [node, disk] : state.view.reports) segments += disk.segments.size();
+    return segments;
+  }
+
+  std::shared_ptr<NodesInMemory> nodes_ = std::make_shared<NodesInMemory>();
+  RegisterClient registers_{nodes_};
+};
+
+TEST_F(DropsTest, NodesThatReturnFinishEveryDropAlthoughTheNameWasReused) {
+  for (uint64_t id = 1; id <= 12; ++id) Create(id);
+  Store(99);
+  nodes_->Hang({5, 6});
+  for (uint64_t id = 1; id <= 12; ++id) ASSERT_EQ(Drop(id), absl::OkStatus());
+  Name("v1", 99);
+  EXPECT_EQ(SegmentsAfterRepair(), 6U);
+}
+
+TEST_F(DropsTest, ADropSucceedsWhileAllNodesAreTooBusyToDelete) {
+  Create(1);
+  nodes_->before_order = [&](const NodeId&, const DiskOrder&) { nodes_->Hang({1, 2, 3, 4, 5, 6}); };
+  EXPECT_EQ(Drop(1), absl::OkStatus());
+  nodes_->before_order = nullptr;
+  EXPECT_EQ(SegmentsAfterRepair(), 0U);
+}
+
+TEST_F(DropsTest, ADropThatDiesBeforeItFreesTheNameDeletesNothing) {
+  Create(1);
+  ASSERT_TRUE(RecordDrop(registers_, TimelineId(1), "v1", kPatience).ok());
+  EXPECT_EQ(SegmentsAfterRepair(), 6U);
+}
+
+TEST_F(DropsTest, ATombstoneOnAMinorityDeletesNothing) {
+  Create(1);
+  nodes_->before_vote = [&](const NodeId&, const BallotAsk& ask) {
+    if (ask.key == NameKey("v1") && ask.value.has_value()) nodes_->Hang({2, 3, 4, 5, 6});
+  };
+  EXPECT_TRUE(absl::IsUnavailable(Drop(1)));
+  nodes_->before_vote = nullptr;
+  nodes_->Hang({4, 5, 6});
+  const RepairTurn turn = Repairer(nodes_).Turn();
+  ASSERT_EQ(turn.state.health.dropped.size(), 1U) << "n1 shows the tombstone";
+  nodes_->Hang({1});
+  EXPECT_TRUE(absl::IsAborted(ConfirmDrop(registers_, TimelineId(1))));
+  EXPECT_EQ(SegmentsAfterRepair(), 6U);
+}
+
+TEST_F(DropsTest, AnOrphanStaysUntilSomebodyDropsIt) {
+  Store(1);
+  EXPECT_EQ(SegmentsAfterRepair(), 6U);
+  nodes_->Hang({6});
+  const RepairState state = Repairer(nodes_).Look();
+  EXPECT_EQ(DropOrphan(nodes_, state.view, state.health.orphans.at(0)), absl::OkStatus());
+  EXPECT_EQ(SegmentsAfterRepair(), 0U);
+}
+
+TEST_F(DropsTest, AVolumeThatIsCreatedDuringASurveyHasNotVanished) {
+  Name("lost", 99);
+  uint64_t id = 0;
+  nodes_->edit_report = [&](const quorum::DiskReport& disk) {
+    if (disk.node == NodesInMemory::Name(6)) Create(++id);
+  };
+  EXPECT_THAT(Repairer(nodes_).Look().health.vanished, testing::ElementsAre("lost"));
+}
+
+}  // namespace
+}  // namespace hexad::compute
