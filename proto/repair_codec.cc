@@ -99,7 +99,8 @@ absl::StatusOr<quorum::Membership> DecodeMembership(const std::string& bytes) {
 void ToWire(const std::vector<quorum::Voter>& voters, WireVoters* out) {
   for (const quorum::Voter& voter : voters) {
     v1::Voter* wire = out->Add();
-    wire->set_node(voter.node.value());
+    wire->set_node(voter.seat.value());
+    wire->set_moved_to(voter.moved_to.value());
     wire->set_incarnation(voter.incarnation.value());
     wire->set_healing(voter.healing);
   }
@@ -113,6 +114,7 @@ void ToWire(const quorum::DiskReport& report, v1::NodeDescription* out) {
   for (const quorum::RosterNode& node : report.roster) ToWire(node, out->add_roster());
   out->set_can_repair(report.can_repair);
   out->set_can_rebuild(report.can_rebuild);
+  out->set_seat(report.seat.value());
   out->set_abstains(!report.votes);
   ToWire(report.voters, out->mutable_voters());
   out->set_disk_full(report.disk_full);
@@ -178,8 +180,11 @@ absl::StatusOr<std::vector<quorum::Voter>> FromWire(const WireVoters& wire) {
   std::vector<quorum::Voter> voters;
   for (const v1::Voter& voter : wire) {
     if (auto status = CheckName("a voter's node", voter.node()); !status.ok()) return status;
-    quorum::MergeVoters(
-        voters, {{NodeId(voter.node()), Incarnation(voter.incarnation()), voter.healing()}});
+    if (!voter.moved_to().empty()) {
+      if (auto status = CheckName("a seat's holder", voter.moved_to()); !status.ok()) return status;
+    }
+    quorum::MergeVoters(voters, {{NodeId(voter.node()), Incarnation(voter.incarnation()),
+                                  voter.healing(), NodeId(voter.moved_to())}});
   }
   return voters;
 }
@@ -199,6 +204,7 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
   }
   report.can_repair = wire.can_repair();
   report.can_rebuild = wire.can_rebuild();
+  report.seat = NodeId(wire.seat());
   report.votes = !wire.abstains();
   auto voters = FromWire(wire.voters());
   if (!voters.ok()) return voters.status();

@@ -43,13 +43,14 @@ absl::StatusOr<RegisterVote> Plain(const v1::RegisterAnswer& wire) {
   auto voters = proto::FromWire(wire.voters());
   if (!voters.ok()) return voters.status();
   return RegisterVote{wire.granted(), *std::move(state), Incarnation(wire.incarnation()),
-                      *std::move(voters)};
+                      *std::move(voters), NodeId(wire.seat())};
 }
 
 absl::StatusOr<RegisterPage> Plain(const v1::ReadRegistersAnswer& wire) {
   auto voters = proto::FromWire(wire.voters());
   if (!voters.ok()) return voters.status();
-  RegisterPage page{{}, wire.more(), Incarnation(wire.incarnation()), *std::move(voters)};
+  RegisterPage page{
+      {}, wire.more(), Incarnation(wire.incarnation()), *std::move(voters), NodeId(wire.seat())};
   for (const auto& entry : wire.entries()) {
     auto state = proto::FromWire(entry.state());
     if (!state.ok()) return state.status();

@@ -30,6 +30,7 @@ struct RegisterVote {
   quorum::RegisterState state;
   Incarnation disk;                   // that answers
   std::vector<quorum::Voter> voters;  // that this disk knows
+  NodeId seat = {};                   // that it votes for; empty: the one with its node's id
 };
 
 // The registers whose keys start with `prefix` and lie behind `after`; at most `most` of them.
@@ -45,6 +46,7 @@ struct RegisterPage {
   bool more = false;  // the next page begins behind the last entry
   Incarnation disk;   // as in RegisterVote
   std::vector<quorum::Voter> voters;
+  NodeId seat = {};
 };
 
 // Form with `joins`: a fresh disk joins a cluster that exists.

@@ -1,13 +1,13 @@
 #include "compute/io/register_client.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "compute/io/gather.h"
 #include "compute/repair/core/voters.h"
-#include "quorum/base/checksum.h"
 
 namespace hexad::compute {
 namespace {
@@ -18,96 +18,191 @@ using quorum::RegisterState;
 constexpr uint32_t kRegistersPerPage = 5000;  // below a megabyte
 constexpr Duration kVoteRound = Duration::Seconds(1);
 
-// The answers that count, by the place in `asked`; nullptr for the others.
+// The responses to one round of calls.
 template <class Answer>
-std::vector<const Answer*> Counting(
-    const std::vector<NodeId>& asked,
-    const std::vector<std::optional<absl::StatusOr<Answer>>>& answers) {
-  std::vector<const Answer*> counting;
+struct SeatTally {
+  struct Counted {
+    NodeId node;
+    Answer answer;
+  };
+  std::map<NodeId, Counted> counted;  // by seat
   std::vector<quorum::Voter> known;
-  for (const auto& answer : answers) {
-    counting.push_back(answer.has_value() && answer->ok() ? &**answer : nullptr);
-    if (counting.back() != nullptr) quorum::MergeVoters(known, counting.back()->voters);
-  }
-  for (size_t i = 0; i < counting.size(); ++i) {
-    const Answer*& answer = counting[i];
-    if (answer != nullptr && !VoteCounts(known, asked[i], answer->disk, answer->voters)) {
-      answer = nullptr;
+  std::set<NodeId> pending;  // nodes
+
+  SeatTally(const std::vector<NodeId>& asked, typename Gather<Answer>::Answers answers) {
+    for (const auto& answer : answers) {
+      if (answer.has_value() && answer->ok()) quorum::MergeVoters(known, (*answer)->voters);
+    }
+    for (size_t i = 0; i < asked.size(); ++i) {
+      if (!answers[i].has_value()) pending.insert(asked[i]);
+      if (!answers[i].has_value() || !answers[i]->ok()) continue;
+      Answer& answer = **answers[i];
+      const NodeId seat = answer.seat == NodeId() ? asked[i] : answer.seat;
+      if (!VoteCounts(known, seat, answer.disk, answer.voters)) continue;
+      counted.emplace(seat, Counted{asked[i], std::move(answer)});
     }
   }
-  return counting;
-}
 
-int CountPages(const std::vector<const RegisterPage*>& pages) {
-  return static_cast<int>(pages.size()) - static_cast<int>(std::ranges::count(pages, nullptr));
-}
-
-// Enough for one round: a write quorum granted, or none can.
-bool Settled(const std::vector<NodeId>& asked, const Gather<RegisterVote>::Answers& votes) {
-  const int copies = static_cast<int>(votes.size());
-  const std::vector<const RegisterVote*> counting = Counting(asked, votes);
-  int granted = 0;
-  int lost = 0;
-  for (size_t i = 0; i < votes.size(); ++i) {
-    if (!votes[i].has_value()) continue;
-    ++(counting[i] != nullptr && counting[i]->granted ? granted : lost);
+  NodeId Holder(const NodeId& seat) const {
+    const quorum::Voter* voter = FindVoter(known, seat);
+    return voter == nullptr ? seat : voter->holder();
   }
-  return granted >= RegisterWriteQuorum(copies) || lost > copies - RegisterWriteQuorum(copies);
+
+  // Has a write quorum of `acceptors` given a `good` response, or can none any more?
+  template <class Predicate>
+  bool Settled(const std::vector<NodeId>& acceptors, Predicate good) const {
+    const int copies = static_cast<int>(acceptors.size());
+    int responded = 0;
+    int agreed = 0;
+    int awaited = 0;
+    for (const NodeId& seat : acceptors) {
+      if (counted.contains(seat)) {
+        ++responded;
+        agreed += good(counted.at(seat).answer) ? 1 : 0;
+      } else if (pending.contains(Holder(seat))) {
+        ++awaited;
+      }
+    }
+    // Fewer than a read quorum may not know all holders.
+    const int write = RegisterWriteQuorum(copies);
+    return agreed >= write || (responded >= RegisterReadQuorum(copies) && agreed + awaited < write);
+  }
+};
+using PageTally = SeatTally<RegisterPage>;
+
+std::vector<NodeId> ListedNodes(NodeCalls& calls) {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, az] : calls.Nodes()) nodes.push_back(node);
+  return nodes;
 }
 
-// One page of each node's registers. Waits for all nodes, or for `enough` pages that count.
-Gather<RegisterPage>::Answers ReadPages(NodeCalls& calls, const std::vector<NodeId>& from,
-                                        const RegistersAsk& ask,
-                                        std::pair<int, Instant> enough_by) {
+// One page of each node's registers. Waits for all nodes, or until there are `enough`.
+PageTally ReadPages(NodeCalls& calls, const std::vector<NodeId>& from, const RegistersAsk& ask,
+                    Duration timeout, const std::function<bool(const PageTally&)>& enough = {}) {
+  if (from.empty()) return PageTally(from, {});
   const auto gather = std::make_shared<Gather<RegisterPage>>(
-      from.size(), calls.port().NewEvent(), [from, enough = enough_by.first](const auto& pages) {
-        return CountPages(Counting(from, pages)) >= enough;
-      });
+      from.size(), calls.port().NewEvent(),
+      [from, enough](const auto& pages) { return enough && enough(PageTally(from, pages)); });
   for (size_t i = 0; i < from.size(); ++i) {
-    calls.ReadRegisters(from[i], ask, enough_by.second - calls.port().Now(),
+    calls.ReadRegisters(from[i], ask, timeout,
                         [gather, i](auto page) { gather->Add(i, std::move(page)); });
   }
-  return gather->WaitUntil(enough_by.second);
+  return PageTally(from, gather->WaitUntil(calls.port().Now() + timeout));
+}
+
+// Reads one register at its acceptors, wherever they are.
+PageTally FindAcceptors(NodeCalls& calls, const std::vector<NodeId>& acceptors,
+                        const std::string& key, Duration timeout) {
+  // The key itself is the first that begins with it.
+  PageTally found = ReadPages(
+      calls, ListedNodes(calls), {key, "", 1}, timeout, [acceptors](const PageTally& some) {
+        return some.Settled(acceptors, [](const RegisterPage&) { return true; });
+      });
+  std::erase_if(found.counted,
+                [&](const auto& page) { return std::ranges::count(acceptors, page.first) == 0; });
+  return found;
+}
+
+// Asks the disks that counted `before`. A newly admitted disk is empty, which is harmless only beside
+// responses from after its admission. So a read counts it only in a round that follows one in which it
+// was already admitted.
+PageTally ReadAgain(NodeCalls& calls, const PageTally& before, const RegistersAsk& ask,
+                    Duration timeout) {
+  std::vector<NodeId> from;
+  from.reserve(before.counted.size());
+  for (const auto& [seat, page] : before.counted) from.push_back(page.node);
+  PageTally again = ReadPages(calls, from, ask, timeout);
+  std::erase_if(again.counted, [&](const auto& page) {
+    return !before.counted.contains(page.first) ||
+           LastHealing(again.known, page.first) != LastHealing(before.known, page.first);
+  });
+  return again;
+}
+
+// All pages of the disks that count in `unread`.
+RegisterClient::Listing ListPages(NodeCalls& calls, PageTally unread, const std::string& prefix,
+                                  Duration timeout) {
+  RegistersAsk ask{prefix, "", kRegistersPerPage};
+  RegisterClient::Listing listing;
+  listing.voters = unread.known;
+  const auto first = unread.counted;
+  while (!unread.counted.empty()) {
+    unread = ReadAgain(calls, unread, ask, timeout);
+    quorum::MergeVoters(listing.voters, unread.known);
+    // All go on behind the lowest end of a page: what some show twice changes nothing.
+    ask.after.clear();
+    for (const auto& [seat, counted] : unread.counted) {
+      const RegisterPage& page = counted.answer;
+      for (const auto& [key, state] : page.entries) {
+        if (!key.starts_with(prefix)) continue;
+        RegisterState& known = listing.registers[key];
+        if (state.accepted > known.accepted) known = state;
+      }
+      if (page.more && !page.entries.empty()) {
+        const std::string& last = page.entries.rbegin()->first;
+        if (ask.after.empty() || last < ask.after) ask.after = last;
+      } else {
+        listing.told[counted.node] = first.at(seat).answer.voters;
+        listing.seats[counted.node] = seat;
+      }
+    }
+    std::erase_if(unread.counted,
+                  [&](const auto& page) { return listing.told.contains(page.second.node); });
+  }
+  return listing;
+}
+
+// Where to send a ballot. If there are further seats, their holders should not store it.
+std::vector<NodeId> BallotReceivers(NodeCalls& calls, const std::vector<NodeId>& acceptors,
+                                    const std::string& key) {
+  if (acceptors.size() == calls.founders().size()) return ListedNodes(calls);
+  const PageTally found = FindAcceptors(calls, acceptors, key, kVoteRound);
+  std::set<NodeId> holders;
+  for (const NodeId& seat : acceptors) holders.insert(found.Holder(seat));
+  return {holders.begin(), holders.end()};
+}
+
+// One round of a ballot. Hands the votes that count to the proposer.
+void BallotRound(NodeCalls& calls, const std::vector<NodeId>& to,
+                 const std::vector<NodeId>& acceptors, const BallotAsk& ask,
+                 RegisterProposer& proposer) {
+  using Votes = SeatTally<RegisterVote>;
+  const auto gather = std::make_shared<Gather<RegisterVote>>(
+      to.size(), calls.port().NewEvent(), [to, acceptors](const auto& some) {
+        return Votes(to, some).Settled(acceptors,
+                                       [](const RegisterVote& vote) { return vote.granted; });
+      });
+  for (size_t i = 0; i < to.size(); ++i) {
+    calls.Vote(to[i], ask, kVoteRound, [gather, i](auto vote) { gather->Add(i, std::move(vote)); });
+  }
+  const Votes votes(to, gather->WaitUntil(calls.port().Now() + kVoteRound));
+  for (int i = 0; i < static_cast<int>(acceptors.size()); ++i) {
+    if (!votes.counted.contains(acceptors[i])) continue;
+    const RegisterVote& vote = votes.counted.at(acceptors[i]).answer;
+    // A node adds its seat when it sends the vote, and may have been admitted since it granted it.
+    const bool granted =
+        vote.granted && HealingOf(ask.ballot) >= LastHealing(vote.voters, acceptors[i]);
+    if (ask.value.has_value()) {
+      proposer.Accepted(i, granted, vote.state);
+    } else {
+      proposer.Prepared(i, granted, vote.state);
+    }
+  }
+}
+
+absl::Status NoAcceptors(const std::string& key) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("register ", key, ": the cluster has no valid roster"));
 }
 
 }  // namespace
 
-absl::StatusOr<std::vector<NodeId>> RegisterClient::Place(const std::string& key) const {
-  const auto& founders = calls_->founders();
-  const auto members = quorum::PlaceSegments(Checksum(key), founders, RegisterCopies(founders));
-  if (!members.ok()) return members.status();
-  std::vector<NodeId> acceptors;
-  for (const quorum::Member& member : *members) acceptors.push_back(member.node);
-  return acceptors;
-}
-
-void RegisterClient::Round(const std::vector<NodeId>& acceptors, const BallotAsk& ask,
-                           RegisterProposer& proposer) {
-  const auto gather = std::make_shared<Gather<RegisterVote>>(
-      acceptors.size(), calls_->port().NewEvent(),
-      [acceptors](const auto& votes) { return Settled(acceptors, votes); });
-  for (size_t i = 0; i < acceptors.size(); ++i) {
-    calls_->Vote(acceptors[i], ask, kVoteRound,
-                 [gather, i](auto vote) { gather->Add(i, std::move(vote)); });
-  }
-  const auto answers = gather->WaitUntil(calls_->port().Now() + kVoteRound);
-  const std::vector<const RegisterVote*> votes = Counting(acceptors, answers);
-  for (int i = 0; i < static_cast<int>(votes.size()); ++i) {
-    if (votes[i] == nullptr) continue;
-    if (ask.value.has_value()) {
-      proposer.Accepted(i, votes[i]->granted, votes[i]->state);
-    } else {
-      proposer.Prepared(i, votes[i]->granted, votes[i]->state);
-    }
-  }
-}
-
 absl::StatusOr<std::string> RegisterClient::Change(const std::string& key, Duration timeout,
                                                    const RegisterProposer::Change& change) {
   using Phase = RegisterProposer::Phase;
-  const auto acceptors = Place(key);
-  if (!acceptors.ok()) return acceptors.status();
-  const int copies = static_cast<int>(acceptors->size());
+  const std::vector<NodeId> acceptors = RegisterAcceptors(calls_->founders(), key);
+  if (acceptors.empty()) return NoAcceptors(key);
+  const int copies = static_cast<int>(acceptors.size());
   const int write = RegisterWriteQuorum(copies);
   BlockingPort& port = calls_->port();
   const Instant deadline = port.Now() + timeout;
@@ -116,9 +211,10 @@ absl::StatusOr<std::string> RegisterClient::Change(const std::string& key, Durat
     const quorum::Ballot ballot{number, calls_->Random()};
     RegisterProposer proposer(quorum::QuorumExpr::KOf(write, quorum::MemberSet::FirstN(copies)),
                               ballot, change);
-    Round(*acceptors, {key, ballot}, proposer);
+    const std::vector<NodeId> to = BallotReceivers(*calls_, acceptors, key);
+    BallotRound(*calls_, to, acceptors, {key, ballot}, proposer);
     if (proposer.phase() == Phase::kAccepting) {
-      Round(*acceptors, {key, ballot, proposer.proposal()}, proposer);
+      BallotRound(*calls_, to, acceptors, {key, ballot, proposer.proposal()}, proposer);
     }
     if (proposer.phase() == Phase::kDone) return proposer.outcome();
     // Most often by a ballot of long ago: the key had a value once, or a healing has set a floor.
@@ -140,25 +236,23 @@ absl::StatusOr<std::string> RegisterClient::Change(const std::string& key, Durat
 }
 
 absl::StatusOr<std::string> RegisterClient::Read(const std::string& key, Duration timeout) {
-  const auto acceptors = Place(key);
-  if (!acceptors.ok()) return acceptors.status();
-  const int copies = static_cast<int>(acceptors->size());
+  const std::vector<NodeId> acceptors = RegisterAcceptors(calls_->founders(), key);
+  if (acceptors.empty()) return NoAcceptors(key);
+  const int copies = static_cast<int>(acceptors.size());
   const int write = RegisterWriteQuorum(copies);
-  // The key itself is the first that begins with it.
-  const auto answers =
-      ReadPages(*calls_, *acceptors, {key, "", 1}, {write, calls_->port().Now() + timeout});
-  const std::vector<const RegisterPage*> pages = Counting(*acceptors, answers);
-  if (CountPages(pages) < RegisterReadQuorum(copies)) {
-    return absl::UnavailableError(absl::StrCat("register ", key, ": ", CountPages(pages), " of ",
-                                               copies, " nodes answer, but ",
-                                               RegisterReadQuorum(copies), " must"));
+  PageTally pages = FindAcceptors(*calls_, acceptors, key, timeout);
+  if (!pages.known.empty()) pages = ReadAgain(*calls_, pages, {key, "", 1}, timeout);
+  const int responded = static_cast<int>(pages.counted.size());
+  if (responded < RegisterReadQuorum(copies)) {
+    return absl::UnavailableError(absl::StrCat("register ", key, ": ", responded, " of ", copies,
+                                               " nodes answer, but ", RegisterReadQuorum(copies),
+                                               " must"));
   }
   RegisterState best;
   int holders = 0;
-  for (const RegisterPage* page : pages) {
-    if (page == nullptr) continue;
-    const RegisterState state =
-        page->entries.contains(key) ? page->entries.at(key) : RegisterState{};
+  for (const auto& [seat, page] : pages.counted) {
+    const auto& entries = page.answer.entries;
+    const RegisterState state = entries.contains(key) ? entries.at(key) : RegisterState{};
     if (state.accepted > best.accepted) {
       best = state;
       holders = 0;
@@ -168,57 +262,37 @@ absl::StatusOr<std::string> RegisterClient::Read(const std::string& key, Duratio
   // Seen at fewer than a write quorum it may not be decided: somebody's change is under way, or
   // died half-way. Deciding it is what any next proposer would do. With three nodes left that
   // cannot be done, and the value, which no one can change meanwhile, is the answer.
-  if (holders < write && CountPages(pages) >= write) {
+  if (holders < write && responded >= write) {
     return Change(key, timeout, [](const std::string& current) { return current; });
   }
   return best.value;
 }
 
-RegisterClient::Listing RegisterClient::List(std::vector<NodeId> from, const std::string& prefix,
-                                             Duration timeout) {
-  const Instant deadline = calls_->port().Now() + timeout;
-  RegistersAsk ask{prefix, "", kRegistersPerPage};
-  Listing listing;
-  std::map<NodeId, Incarnation> disks;
-  while (!from.empty()) {
-    const auto answers = ReadPages(*calls_, from, ask, {static_cast<int>(from.size()), deadline});
-    const std::vector<const RegisterPage*> pages = Counting(from, answers);
-    std::vector<NodeId> unread;
-    // All go on behind the lowest end of a page: what some show twice changes nothing.
-    ask.after.clear();
-    for (size_t i = 0; i < pages.size(); ++i) {
-      const RegisterPage* page = pages[i];
-      if (page == nullptr || disks.emplace(from[i], page->disk).first->second != page->disk) {
-        listing.told.erase(from[i]);
-        continue;
-      }
-      listing.told.emplace(from[i], page->voters);
-      for (const auto& [key, state] : page->entries) {
-        if (!key.starts_with(prefix)) continue;
-        RegisterState& known = listing.registers[key];
-        if (state.accepted > known.accepted) known = state;
-      }
-      if (!page->more || page->entries.empty()) continue;
-      unread.push_back(from[i]);
-      const std::string& last = page->entries.rbegin()->first;
-      if (ask.after.empty() || last < ask.after) ask.after = last;
-    }
-    from = std::move(unread);
-  }
-  return listing;
+RegisterClient::Listing RegisterClient::List(const std::vector<NodeId>& from,
+                                             const std::string& prefix, Duration timeout) {
+  return ListPages(*calls_, ReadPages(*calls_, from, {prefix, "", 1}, timeout), prefix, timeout);
 }
 
 absl::StatusOr<std::map<std::string, std::string>> RegisterClient::ReadAll(
     const std::string& prefix, Duration timeout) {
   const auto& founders = calls_->founders();
-  std::vector<NodeId> all;
-  all.reserve(founders.size());
-  for (const quorum::RosterNode& founder : founders) all.push_back(founder.node);
-  const Listing listing = List(all, prefix, timeout);
+  const int copies = RegisterCopies(founders);
+  const auto enough = [founders, copies](const PageTally& some) {
+    std::set<NodeId> seats;
+    for (const auto& [seat, page] : some.counted) seats.insert(seat);
+    if (FewestAcceptors(founders, seats) >= RegisterWriteQuorum(copies)) return true;
+    return FewestAcceptors(founders, seats) >= RegisterReadQuorum(copies) &&
+           std::ranges::none_of(founders, [&](const quorum::RosterNode& founder) {
+             return some.pending.contains(some.Holder(founder.node));
+           });
+  };
+  PageTally voters = ReadPages(*calls_, ListedNodes(*calls_), {prefix, "", 1}, timeout, enough);
+  const Listing listing = ListPages(*calls_, std::move(voters), prefix, timeout);
   std::set<NodeId> told;
-  for (const auto& [node, voters] : listing.told) told.insert(node);
-  if (FewestAcceptors(founders, told) < RegisterReadQuorum(RegisterCopies(founders))) {
-    return absl::UnavailableError(absl::StrCat(all.size() - told.size(), " of ", all.size(),
+  for (const auto& [node, seat] : listing.seats) told.insert(seat);
+  if (FewestAcceptors(founders, told) < RegisterReadQuorum(copies)) {
+    return absl::UnavailableError(absl::StrCat(founders.size() - told.size(), " of ",
+                                               founders.size(),
                                                " nodes do not answer: a name may be missed"));
   }
   std::map<std::string, std::string> values;

@@ -1,7 +1,10 @@
-// Registers hold names, memberships and orders. Ballots over the six founders that rendezvous hashing
+// Registers hold names, memberships and orders. Ballots over the six seats that rendezvous hashing
 // of the key picks decide them (docs/protocol.md, "Names"; quorum/sets/register.h). Any three answers
-// find what a write quorum has accepted. A fresh disk refuses, and the answers of a superseded disk
-// are discarded (docs/repair.md, "Registers").
+// find what a write quorum has accepted.
+//
+// Seats move between nodes (docs/repair.md, "Registers"), and the client remembers no holders. It asks
+// every node of the cluster file: a disk without a seat refuses, the others name theirs, and the
+// responses of a superseded disk are discarded.
 //
 // Blocking; thread-safe.
 #pragma once
@@ -31,7 +34,8 @@ class RegisterClient {
   // "" if nothing is registered. UNAVAILABLE without three answers.
   absl::StatusOr<std::string> Read(const std::string& key, Duration timeout);
   // Every register whose key starts with `prefix` and whose value is not empty. UNAVAILABLE if so
-  // many founders are silent that a register could be missed.
+  // many voters are unreachable that a register could be missed. It waits only for a write quorum,
+  // and may show a value that is not decided yet.
   absl::StatusOr<std::map<std::string, std::string>> ReadAll(const std::string& prefix,
                                                              Duration timeout);
 
@@ -40,15 +44,12 @@ class RegisterClient {
     std::map<std::string, quorum::RegisterState> registers;
     // The nodes that told all of theirs with a disk that votes, and the voters that each knew first.
     std::map<NodeId, std::vector<quorum::Voter>> told;
+    std::map<NodeId, NodeId> seats;     // of those nodes
+    std::vector<quorum::Voter> voters;  // merged from all responses
   };
-  Listing List(std::vector<NodeId> from, const std::string& prefix, Duration timeout);
+  Listing List(const std::vector<NodeId>& from, const std::string& prefix, Duration timeout);
 
  private:
-  absl::StatusOr<std::vector<NodeId>> Place(const std::string& key) const;
-  // One round of a ballot. Hands the votes that count to the proposer.
-  void Round(const std::vector<NodeId>& acceptors, const BallotAsk& ask,
-             quorum::RegisterProposer& proposer);
-
   std::shared_ptr<NodeCalls> calls_;
 };
 

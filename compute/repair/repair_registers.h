@@ -10,7 +10,8 @@
 namespace hexad::compute {
 
 inline constexpr char kOrdersKey[] = "orders";
-inline constexpr char kHealingKey[] = "healing";  // the number of the last healing, in decimal
+inline constexpr char kHealingKey[] = "healing";      // the number of the last healing, in decimal
+inline constexpr char kAdmissionKey[] = "admission";  // the last healing's RaiseFloorRequest
 inline constexpr char kMembersPrefix[] = "members/";
 // "members/" and the PG's id in 16 hex digits. The value is proto::EncodeMembership's.
 std::string MembersKey(PgId pg);

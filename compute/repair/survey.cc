@@ -20,10 +20,10 @@ constexpr Duration kReportTimeout = Duration::Seconds(1);
 constexpr Duration kLaggardsMoment = Duration::Millis(20);
 constexpr Duration kCopiesTimeout = Duration::Seconds(3);  // for all PGs together
 
-// Too few founders for any register to be read: asking them would only take time.
-bool TooFewFounders(const ClusterView& view) {
-  const auto answering = std::ranges::count_if(
-      view.founders, [&](const auto& founder) { return view.reports.contains(founder.node); });
+// Too few voters for any register to be read: asking them would only take time.
+bool TooFewVoters(const ClusterView& view) {
+  const auto answering =
+      std::ranges::count_if(view.reports, [](const auto& report) { return report.second.votes; });
   return answering < RegisterReadQuorum(RegisterCopies(view.founders));
 }
 
@@ -163,7 +163,7 @@ ClusterView ClusterSurvey::TakeOnce() {
   ClusterView view{calls_->cluster(), calls_->founders(), calls_->Nodes(), {}, {}, {}};
   view.reports = AskForReports(view.nodes);
   FetchUnlistedCopies(*calls_, view);
-  if (!TooFewFounders(view)) {
+  if (!TooFewVoters(view)) {
     if (auto orders = ReadOrders(registers_, kReportTimeout); orders.ok()) {
       view.orders = *std::move(orders);
     }

@@ -68,18 +68,30 @@ void RegisterProposer::Accepted(int member, bool granted, const RegisterState& s
 
 void MergeVoters(std::vector<Voter>& voters, const std::vector<Voter>& more) {
   for (const Voter& voter : more) {
-    const auto known = std::ranges::lower_bound(voters, voter.node, {}, &Voter::node);
-    if (known == voters.end() || known->node != voter.node) {
+    const auto known = std::ranges::lower_bound(voters, voter.seat, {}, &Voter::seat);
+    if (known == voters.end() || known->seat != voter.seat) {
       voters.insert(known, voter);
     } else if (known->healing < voter.healing) {
       *known = voter;
+    } else if (known->healing == voter.healing && known->moved_to == NodeId()) {
+      known->moved_to = voter.moved_to;  // an older program passes entries on without it
     }
   }
 }
 
-bool IsSuperseded(const std::vector<Voter>& voters, const NodeId& node, Incarnation disk) {
-  return std::ranges::any_of(
-      voters, [&](const Voter& voter) { return voter.node == node && voter.incarnation != disk; });
+const Voter* FindVoter(const std::vector<Voter>& voters, const NodeId& seat) {
+  const auto found = std::ranges::find(voters, seat, &Voter::seat);
+  return found == voters.end() ? nullptr : &*found;
+}
+
+uint32_t LastHealing(const std::vector<Voter>& voters, const NodeId& seat) {
+  const Voter* voter = FindVoter(voters, seat);
+  return voter == nullptr ? 0 : voter->healing;
+}
+
+bool IsSuperseded(const std::vector<Voter>& voters, const NodeId& seat, Incarnation disk) {
+  const Voter* voter = FindVoter(voters, seat);
+  return voter != nullptr && voter->incarnation != disk;
 }
 
 }  // namespace hexad::quorum

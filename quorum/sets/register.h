@@ -40,24 +40,34 @@ inline constexpr uint64_t kMaxBallotNumber = uint64_t{1} << 62;
 inline constexpr size_t kMaxRegisterKeyBytes = 256;
 inline constexpr size_t kMaxRegisterValueBytes = size_t{64} * 1024;
 
-// A fresh disk under a founding node's id votes only after a healing (docs/repair.md, "Registers").
+// A disk that did not form the cluster votes only after a healing (docs/repair.md, "Registers").
 // Each healing has a number of its own, and every acceptor that takes part promises this ballot for
 // all registers, known or not. It lies above every ballot that was begun before the healing.
 inline constexpr Ballot BallotFloor(uint32_t healing) { return {uint64_t{healing} << 32, 0}; }
 inline constexpr uint64_t HealingOf(Ballot ballot) { return ballot.number >> 32; }
 inline constexpr uint32_t kMaxHealing = (kMaxBallotNumber >> 32) - 1;
 
-// The disk that votes under a founding node's id since a healing. Its other disks do not.
+// The disk that holds a seat since a healing. A seat is one vote, named after its founder. Until its
+// first healing it has no entry, and the founder's first disk holds it.
 struct Voter {
-  NodeId node;
+  NodeId seat;
   Incarnation incarnation;
   uint32_t healing = 0;
+  NodeId moved_to = {};  // the disk's node; empty if that has the seat's id
+
+  const NodeId& holder() const { return moved_to == NodeId() ? seat : moved_to; }
+  bool IsHeldBy(const NodeId& node, Incarnation disk) const {
+    return holder() == node && incarnation == disk;
+  }
   friend bool operator==(const Voter&, const Voter&) = default;
 };
-// Adds `more` to `voters`, which has one entry for a node, by name. The later healing counts.
+// Adds `more` to `voters`, which has one entry for a seat, by name. The later healing counts.
 void MergeVoters(std::vector<Voter>& voters, const std::vector<Voter>& more);
-// Does another disk vote under that node's id?
-bool IsSuperseded(const std::vector<Voter>& voters, const NodeId& node, Incarnation disk);
+// nullptr, and 0, if the seat has no entry.
+const Voter* FindVoter(const std::vector<Voter>& voters, const NodeId& seat);
+uint32_t LastHealing(const std::vector<Voter>& voters, const NodeId& seat);
+// Does another disk hold the seat?
+bool IsSuperseded(const std::vector<Voter>& voters, const NodeId& seat, Incarnation disk);
 
 // Acceptor rules, pure: the state to persist before answering, or nothing if the request is refused
 // (then answer with the unchanged state, whose `promised` tells the proposer what to beat).

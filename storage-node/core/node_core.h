@@ -134,6 +134,7 @@ class NodeCore {
   ClusterId cluster() const { return identity_.cluster; }
   const std::vector<quorum::RosterNode>& roster() const { return identity_.roster; }
   const std::vector<quorum::Voter>& voters() const { return identity_.voters; }
+  const NodeId& seat() const { return identity_.seat; }
   // FAILED_PRECONDITION unless this disk votes in that cluster: then its registers prove nothing.
   // With `salvage`, a quarantined disk passes.
   absl::Status CheckVoter(ClusterId cluster, bool salvage = false) const;

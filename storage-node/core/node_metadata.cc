@@ -158,7 +158,7 @@ absl::Status NodeCore::CheckVoter(ClusterId cluster, bool salvage) const {
   if (auto status = stamps_.CheckServing(); !status.ok() && !salvage) return status;
   if (auto status = CheckCluster(cluster); !status.ok() || identity_.votes) return status;
   return absl::FailedPreconditionError(
-      absl::StrCat(options_.node.value(), " does not vote: its disk has joined the cluster later"));
+      absl::StrCat(options_.node.value(), " does not vote: its disk holds no seat"));
 }
 
 void NodeCore::On(const FormAsked& asked, Instant, Effects& out) {
@@ -183,26 +183,53 @@ void NodeCore::On(const FormAsked& asked, Instant, Effects& out) {
   PersistIdentity({asked.call, {}, /*forms=*/true, absl::OkStatus()}, out);
 }
 
+namespace {
+
+// A disk's entry for its own seat is its proof of admission, so only an admission may renew it.
+absl::StatusOr<NodeIdentity> WithFloor(const NodeIdentity& old, const quorum::RaiseFloor& order,
+                                       const NodeOptions& self) {
+  const auto refuse = [&self](const char* why, const NodeId& seat) {
+    return absl::FailedPreconditionError(absl::StrCat(self.node.value(), why, seat.value()));
+  };
+  NodeIdentity next = old;
+  quorum::MergeVoters(next.voters, order.voters);
+  next.healing = std::max(next.healing, order.healing);
+  for (const quorum::Voter& voter : next.voters)
+    next.healing = std::max(next.healing, voter.healing);
+  if (next.healing > quorum::kMaxHealing || next.cluster != order.cluster) {
+    return absl::InvalidArgumentError("a healing that none could follow, or of another cluster");
+  }
+  const NodeId& held = old.seat == NodeId() ? self.node : old.seat;
+  next.votes = old.votes && LastHealing(next.voters, held) == LastHealing(old.voters, held);
+  if (!order.admit) {
+    if (next.votes || IsSuperseded(next.voters, held, self.incarnation)) return next;
+    return refuse(" is not yet admitted to seat ", held);
+  }
+  const auto admitted = std::ranges::find_if(next.voters, [&](const quorum::Voter& voter) {
+    return voter.healing == order.healing && voter.IsHeldBy(self.node, self.incarnation);
+  });
+  if (admitted == next.voters.end()) {
+    return absl::AbortedError("the admission is outdated, or names another disk");
+  }
+  if (next.votes && admitted->seat != held) return refuse(" already holds seat ", held);
+  next.votes = true;
+  next.seat = admitted->seat == self.node ? NodeId() : admitted->seat;
+  return next;
+}
+
+}  // namespace
+
 void NodeCore::On(const FloorAsked& asked, Instant, Effects& out) {
   const quorum::RaiseFloor& order = asked.order;
-  NodeIdentity next = latest_identity_;
-  quorum::MergeVoters(next.voters, order.voters);
-  const bool superseded = quorum::IsSuperseded(next.voters, options_.node, options_.incarnation);
-  const bool named =
-      !superseded && std::ranges::count(next.voters, options_.node, &quorum::Voter::node) > 0;
-  absl::Status status =
-      order.admit && named ? CheckCluster(order.cluster) : CheckVoter(order.cluster);
-  if (status.ok() && (order.healing > quorum::kMaxHealing || next.cluster != order.cluster)) {
-    status = absl::InvalidArgumentError("a healing that none could follow, or of another cluster");
-  }
+  absl::Status status = order.admit ? CheckCluster(order.cluster) : CheckVoter(order.cluster);
+  auto next = WithFloor(latest_identity_, order, options_);
+  status.Update(next.status());
   if (!status.ok()) {
     out.push_back(OrderDone{asked.call, std::move(status)});
     return;
   }
-  next.healing = std::max(next.healing, order.healing);
-  next.votes = !superseded;
-  latest_identity_ = std::move(next);
-  if (superseded) {
+  latest_identity_ = *std::move(next);
+  if (!latest_identity_.votes) {
     status = absl::FailedPreconditionError(
         absl::StrCat("another disk votes for ", options_.node.value(), " by now"));
   }

@@ -161,6 +161,7 @@ quorum::DiskReport NodeCore::Report(Instant now, bool with_segments) const {
   report.quarantined = report.rollback.has_value();
   report.can_repair = true;
   report.votes = identity_.votes;
+  report.seat = identity_.seat;
   report.voters = identity_.voters;
   for (const auto& [peer, since] : silent_since_) report.silent.push_back({peer, now - since});
   if (!with_segments) return report;

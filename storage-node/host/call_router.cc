@@ -183,6 +183,7 @@ template <class Wire>
 void CallRouter::Sign(Wire& answer) const {
   driver_.Look([&](const NodeCore& core, Instant) {
     answer.set_incarnation(core.incarnation().value());
+    answer.set_seat(core.seat().value());
     proto::ToWire(core.voters(), answer.mutable_voters());
   });
 }

@@ -25,6 +25,7 @@ constexpr uint8_t kClearedFormat = 4;
 // Of a config or manifest with a change of membership, and of an identity that a repair has touched.
 // All others are written as before, so that an older program opens a folder until its first repair.
 constexpr uint8_t kRepairFormat = 4;
+constexpr uint8_t kMovedSeatFormat = 5;  // of an identity that knows of a seat on another node
 
 // --- pieces --------------------------------------------------------------------------------------
 
@@ -253,7 +254,9 @@ std::string Encode(const CoalescedMark& mark) {
 
 std::string Encode(const NodeIdentity& identity) {
   const bool as_formed = identity.votes && identity.healing == 0 && identity.voters.empty();
-  std::string out = Begin(as_formed ? kStateFormat : kRepairFormat);
+  bool moved = identity.seat != NodeId();
+  for (const quorum::Voter& voter : identity.voters) moved = moved || voter.moved_to != NodeId();
+  std::string out = Begin(as_formed ? kStateFormat : moved ? kMovedSeatFormat : kRepairFormat);
   AppendLe(out, identity.cluster.value());
   AppendLe<uint32_t>(out, static_cast<uint32_t>(identity.roster.size()));
   for (const RosterNode& node : identity.roster) PutNode(out, node);
@@ -262,10 +265,12 @@ std::string Encode(const NodeIdentity& identity) {
   AppendLe(out, identity.healing);
   AppendLe<uint32_t>(out, static_cast<uint32_t>(identity.voters.size()));
   for (const quorum::Voter& voter : identity.voters) {
-    Put(out, voter.node.value());
+    Put(out, voter.seat.value());
     AppendLe(out, voter.incarnation.value());
     AppendLe(out, voter.healing);
+    if (moved) Put(out, voter.moved_to.value());
   }
+  if (moved) Put(out, identity.seat.value());
   return out;
 }
 
@@ -381,21 +386,24 @@ absl::StatusOr<CoalescedMark> DecodeCoalesced(std::string_view bytes) {
 }
 
 absl::StatusOr<NodeIdentity> DecodeIdentity(std::string_view bytes) {
-  auto in = Open(bytes, "node identity", FormatOf(bytes));
+  const bool moved = bytes.starts_with(static_cast<char>(kMovedSeatFormat));
+  auto in = Open(bytes, "node identity", moved ? kMovedSeatFormat : FormatOf(bytes));
   if (!in.ok()) return in.status();
   NodeIdentity identity;
   identity.cluster = ClusterId(in->Int<uint64_t>());
   identity.roster = GetList<RosterNode>(*in, GetNode<RosterNode>);
-  if (FormatOf(bytes) == kRepairFormat) {
+  if (moved || FormatOf(bytes) == kRepairFormat) {
     identity.votes = in->Int<uint8_t>() != 0;
     identity.healing = in->Int<uint32_t>();
-    identity.voters = GetList<quorum::Voter>(*in, [](ByteReader& r) {
+    identity.voters = GetList<quorum::Voter>(*in, [moved](ByteReader& r) {
       quorum::Voter voter;
-      voter.node = NodeId(GetText(r));
+      voter.seat = NodeId(GetText(r));
       voter.incarnation = Incarnation(r.Int<uint64_t>());
       voter.healing = r.Int<uint32_t>();
+      if (moved) voter.moved_to = NodeId(GetText(r));
       return voter;
     });
+    if (moved) identity.seat = NodeId(GetText(*in));
   }
   if (auto status = Close(*in, "node identity"); !status.ok()) return status;
   return identity;

@@ -42,6 +42,7 @@ struct NodeIdentity {
   bool votes = true;
   uint32_t healing = 0;  // it has promised BallotFloor(healing) for every register
   std::vector<quorum::Voter> voters = {};
+  NodeId seat = {};  // that it was last admitted to; empty: the one with its node's id
   friend bool operator==(const NodeIdentity&, const NodeIdentity&) = default;
 };
 

@@ -164,14 +164,16 @@ std::string SimDisks::WhatIsNotWhole(const std::vector<quorum::RosterNode>& foun
   std::vector<quorum::Voter> voters;
   for (const auto& [node, identity] : kept.identities) MergeVoters(voters, identity.voters);
   for (const quorum::RosterNode& founder : founders) {
-    const auto identity = kept.identities.find(founder.node);
-    const Incarnation disk = fabric_.node(fabric_.IndexOf(founder.node)).options().incarnation;
-    const auto newest = std::ranges::find(voters, founder.node, &quorum::Voter::node);
+    const quorum::Voter* newest = quorum::FindVoter(voters, founder.node);
+    const NodeId& holder = newest == nullptr ? founder.node : newest->holder();
+    const auto identity = kept.identities.find(holder);
+    const Incarnation disk = fabric_.node(fabric_.IndexOf(holder)).options().incarnation;
     const bool votes =
         identity != kept.identities.end() && identity->second.votes &&
-        (newest == voters.end() ||
+        identity->second.seat == (holder == founder.node ? NodeId() : founder.node) &&
+        (newest == nullptr ||
          (newest->incarnation == disk && std::ranges::count(identity->second.voters, *newest) > 0));
-    if (!votes) return absl::StrCat("the disk of ", founder.node.value(), " does not vote");
+    if (!votes) return absl::StrCat("the disk of ", holder.value(), " does not vote");
   }
   return "";
 }

@@ -96,7 +96,7 @@ void SimNodeCalls::Vote(const NodeId& node, const compute::BallotAsk& ask, Durat
     const storage_node::CallId call = at.Expect([&at, back](const SimNode::CallEnd& end) {
       if (!end.status.ok()) return back(end.status);
       back(compute::RegisterVote{end.granted, end.state, at.options().incarnation,
-                                 at.core()->voters()});
+                                 at.core()->voters(), at.core()->seat()});
     });
     at.Give(storage_node::RegisterAsked{call, cluster, ask.key, ask.ballot, ask.value});
   };
@@ -115,8 +115,11 @@ void SimNodeCalls::ReadRegisters(const NodeId& node, const compute::RegistersAsk
     auto entries = core.Registers(ask.prefix, ask.after, most + 1);
     const bool more = entries.size() > most;
     if (more) entries.pop_back();
-    back(compute::RegisterPage{
-        {entries.begin(), entries.end()}, more, at.options().incarnation, core.voters()});
+    back(compute::RegisterPage{{entries.begin(), entries.end()},
+                               more,
+                               at.options().incarnation,
+                               core.voters(),
+                               core.seat()});
   };
   Call<compute::RegisterPage>(node, timeout, serve, std::move(done));
 }

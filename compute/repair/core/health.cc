@@ -5,7 +5,7 @@
 #include <set>
 
 #include "compute/repair/core/copy_health.h"
-#include "compute/repair/core/voters.h"
+#include "compute/repair/core/seats.h"
 
 namespace hexad::compute {
 namespace {
@@ -133,7 +133,6 @@ void AssessNodes(const ClusterView& view, ClusterHealth& health) {
     NodeHealth& node = health.nodes[id];
     node.az = az_of.at(id);
     node.state = StateOf(view, id, node.az);
-    node.founder = std::ranges::count(view.founders, id, &quorum::RosterNode::node) > 0;
     if (view.orders.has_value() && view.orders->contains(id)) node.order = view.orders->at(id);
     if (node.order.held_until > view.time) {
       node.held = Duration::Micros(node.order.held_until.value() - view.time.value());
@@ -142,10 +141,9 @@ void AssessNodes(const ClusterView& view, ClusterHealth& health) {
     const DiskReport& report = view.reports.at(id);
     heard.insert(node.az);
     node.disk = report.incarnation;
-    node.votes = node.state == NodeState::kUp && node.founder && report.votes &&
-                 VoteCounts(health.voters, id, node.disk, report.voters);
   }
   for (auto& [id, node] : health.nodes) node.az_silent = !heard.contains(node.az);
+  AssessSeats(view, health);
 }
 
 }  // namespace

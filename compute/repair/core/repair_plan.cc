@@ -60,7 +60,8 @@ struct StepText {
     return StrCat("the fresh disk of ", step.node.value(), " joins the cluster");
   }
   std::string operator()(const HealStep& step) const {
-    return StrCat("the disk of ", step.voter.node.value(), " gets its vote for the registers");
+    return StrCat("the disk of ", step.voter.holder().value(), " gets its vote for the registers",
+                  step.voter.moved_to == NodeId() ? "" : ", in seat " + step.voter.seat.value());
   }
   std::string operator()(const DiscardStep& step) const {
     return StrCat(step.node.value(), " erases its quarantined data, which is an old copy");
@@ -157,7 +158,7 @@ std::string WaitText(const RepairWait& wait) {
       return StrCat(node, FaultText(wait.copy), wait.fill.trouble.empty() ? "" : "; ",
                     wait.fill.trouble);
     case Reason::kNoOrders:
-      return "the orders cannot be read, so no repair is decided; start the founding nodes";
+      return "the orders cannot be read, so no repair is decided; start the voters";
     case Reason::kQuarantined:
       return QuarantineText(wait);
     case Reason::kMisplaced:

@@ -16,7 +16,7 @@ struct JoinStep {
   NodeId node;
 };
 
-// A founder's disk gets its vote. A healing that is not 0 has begun, and is finished under its number.
+// A disk is admitted to a seat. A healing that is not 0 has begun, and is finished under its number.
 struct HealStep {
   quorum::Voter voter;
 };

@@ -32,26 +32,6 @@ void PlanJoins(Planning& all) {
   }
 }
 
-void PlanHealings(Planning& all) {
-  std::set<NodeId> voting;
-  for (const auto& [id, node] : all.health.nodes) {
-    if (node.votes && all.view.reports.at(id).can_repair) voting.insert(id);
-  }
-  const int have = FewestAcceptors(all.view.founders, voting);
-  const int need = RegisterWriteQuorum(RegisterCopies(all.view.founders));
-  for (const auto& [id, node] : all.health.nodes) {
-    if (node.state != NodeState::kUp || !node.founder || node.votes) continue;
-    if (have < need) {
-      all.plan.waits.push_back(
-          {.reason = RepairWait::Reason::kNoVoters, .node = id, .have = have, .need = need});
-      continue;
-    }
-    const quorum::Voter* begun = FindVoter(all.health.voters, id);
-    const bool resumes = begun != nullptr && begun->incarnation == node.disk;
-    all.plan.steps.emplace_back(HealStep{{id, node.disk, resumes ? begun->healing : 0}});
-  }
-}
-
 bool Concerns(const PgHealth& pg, const NodeId& node, Incarnation disk) {
   return pg.membership.IndexOf(node, disk).has_value() ||
          std::ranges::any_of(
@@ -61,11 +41,13 @@ bool Concerns(const PgHealth& pg, const NodeId& node, Incarnation disk) {
 void PlanFinishedOrders(Planning& all, const NodeOrders& orders) {
   // Silent nodes could hide a PG that lists the disk.
   const int silent = CountNodes(all.health, NodeState::kSilent);
-  if (silent >= RegisterWriteQuorum(RegisterCopies(all.view.founders))) return;
+  const bool all_seen = all.view.catalog.has_value() && all.health.vanished.empty();
+  if (!all_seen && silent >= RegisterWriteQuorum(RegisterCopies(all.view.founders))) return;
   for (const auto& entry : orders) {
     const Incarnation disk = entry.second.replaced;
     const auto concerns = [&](const PgHealth& pg) { return Concerns(pg, entry.first, disk); };
     if (disk == Incarnation() || std::ranges::any_of(all.health.pgs, concerns)) continue;
+    if (HasMovableSeat(all.view, all.health, entry.first, disk)) continue;
     all.plan.steps.emplace_back(FinishOrderStep{entry.first, disk});
   }
 }
@@ -102,7 +84,7 @@ RepairPlan RepairWatch::Plan(const ClusterView& view, const ClusterHealth& healt
     }
     PgPlanner(all, *pg, returned).Run();
   }
-  PlanHealings(all);
+  seats_.Plan(all, now);
   if (view.orders.has_value()) {
     PlanFinishedOrders(all, *view.orders);
   } else {

@@ -9,6 +9,7 @@
 #include "compute/repair/core/copy_planner.h"
 #include "compute/repair/core/health.h"
 #include "compute/repair/core/repair_plan.h"
+#include "compute/repair/core/seat_planner.h"
 
 namespace hexad::compute {
 
@@ -32,6 +33,7 @@ class RepairWatch {
  private:
   RepairOptions options_;
   RebuildPlanner rebuilds_;
+  SeatPlanner seats_;
   // By PG and Replacement::since.
   std::map<std::pair<PgId, MembershipEpoch>, Instant> whole_since_;
 };

@@ -4,6 +4,8 @@
 #include <functional>
 #include <map>
 
+#include "quorum/base/checksum.h"
+
 namespace hexad::compute {
 
 int RegisterCopies(const std::vector<quorum::RosterNode>& founders) {
@@ -11,6 +13,15 @@ int RegisterCopies(const std::vector<quorum::RosterNode>& founders) {
     if (quorum::PlaceSegments(0, founders, copies).ok()) return copies;
   }
   return 1;
+}
+
+std::vector<NodeId> RegisterAcceptors(const std::vector<quorum::RosterNode>& founders,
+                                      const std::string& key) {
+  const auto members = quorum::PlaceSegments(Checksum(key), founders, RegisterCopies(founders));
+  if (!members.ok()) return {};
+  std::vector<NodeId> seats;
+  for (const quorum::Member& member : *members) seats.push_back(member.node);
+  return seats;
 }
 
 // The worst register lies in the three AZs that miss the most.
@@ -32,17 +43,16 @@ int FewestAcceptors(const std::vector<quorum::RosterNode>& founders,
   return fewest;
 }
 
-const quorum::Voter* FindVoter(const std::vector<quorum::Voter>& voters, const NodeId& node) {
-  const auto found = std::ranges::find(voters, node, &quorum::Voter::node);
-  return found == voters.end() ? nullptr : &*found;
+bool VoteCounts(const std::vector<quorum::Voter>& known, const NodeId& seat, Incarnation disk,
+                const std::vector<quorum::Voter>& own) {
+  return !IsSuperseded(known, seat, disk) && LastHealing(own, seat) == LastHealing(known, seat);
 }
 
-bool VoteCounts(const std::vector<quorum::Voter>& known, const NodeId& node, Incarnation disk,
-                const std::vector<quorum::Voter>& own) {
-  const quorum::Voter* voter = FindVoter(known, node);
-  if (voter == nullptr) return true;
-  const quorum::Voter* admitted = FindVoter(own, node);
-  return voter->incarnation == disk && admitted != nullptr && *admitted == *voter;
+std::optional<NodeId> CountedSeat(const std::vector<quorum::Voter>& known, const NodeId& node,
+                                  const quorum::DiskReport& report) {
+  const NodeId& seat = report.seat == NodeId() ? node : report.seat;
+  if (report.votes && VoteCounts(known, seat, report.incarnation, report.voters)) return seat;
+  return std::nullopt;
 }
 
 }  // namespace hexad::compute

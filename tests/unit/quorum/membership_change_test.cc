@@ -161,8 +161,8 @@ TEST(Voters, TheLaterHealingCountsInAnyOrder) {
     std::vector<Voter> voters;
     MergeVoters(voters, told);
     EXPECT_THAT(voters, ElementsAre(other, later));
-    EXPECT_TRUE(IsSuperseded(voters, first.node, first.incarnation));
-    EXPECT_FALSE(IsSuperseded(voters, later.node, later.incarnation));
+    EXPECT_TRUE(IsSuperseded(voters, first.seat, first.incarnation));
+    EXPECT_FALSE(IsSuperseded(voters, later.seat, later.incarnation));
     EXPECT_FALSE(IsSuperseded(voters, NodeId("n3"), Incarnation(30)));
   }
 }

@@ -87,7 +87,7 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
         node, storage_node::RegisterAsked{{}, cluster(), ask.key, ask.ballot, ask.value});
     if (!vote.status.ok()) return done(vote.status);
     const quorum::DiskReport disk = disks_.at(node)->Report(now_, false);
-    done(RegisterVote{vote.granted, vote.state, disk.incarnation, disk.voters});
+    done(RegisterVote{vote.granted, vote.state, disk.incarnation, disk.voters, disk.seat});
   }
   void ReadRegisters(const NodeId& node, const RegistersAsk& ask, Duration,
                      Done<RegisterPage> done) override {
@@ -99,7 +99,8 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
     done(RegisterPage{{found.begin(), found.end()},
                       found.size() == most,
                       core.Report(now_, false).incarnation,
-                      core.voters()});
+                      core.voters(),
+                      core.seat()});
   }
   void Fill(const NodeId&, const quorum::FillAsk&, Duration,
             Done<quorum::FillAnswer> done) override {
