@@ -159,9 +159,21 @@ std::vector<std::string> ClusterRecord::Azs() const {
 }
 
 ClusterRecord ClusterRecord::Founders() const {
-  ClusterRecord founders = *this;
-  std::erase_if(founders.nodes, [](const NodeRecord& node) { return node.added != 0; });
-  return founders;
+  ClusterRecord first = *this;
+  if (!founders.empty()) first.nodes = founders;
+  std::erase_if(first.nodes, [](const NodeRecord& node) { return node.added != 0; });
+  return first;
+}
+
+std::vector<quorum::RosterNode> ClusterRecord::Roster() const {
+  if (!roster.empty()) return roster;
+  const ClusterRecord first = Founders();
+  std::vector<quorum::RosterNode> seats;
+  seats.reserve(first.nodes.size());
+  for (const NodeRecord& node : first.nodes) {
+    seats.push_back({NodeId(node.id), AzId(node.az), Incarnation(node.incarnation)});
+  }
+  return seats;
 }
 
 topology::Topology ClusterRecord::Topology() const {

@@ -32,6 +32,7 @@
 #include "absl/status/statusor.h"
 #include "launcher/machine/folder_processes.h"
 #include "launcher/machine/process.h"
+#include "quorum/sets/membership.h"
 #include "topology/topology.h"
 
 namespace hexad::launcher {
@@ -43,7 +44,7 @@ struct NodeRecord {
   std::string metrics = {};  // HOST:PORT of its Prometheus endpoint
   uint64_t incarnation =
       0;  // of the disk that formed the cluster; the node may have another by now
-  // 0: a founder, which votes for registers. Else `hexad node add` gave it this number, from 1.
+  // 0: a founder. Else `hexad node add` gave it this number, from 1.
   int added = 0;
 };
 
@@ -87,13 +88,16 @@ struct ClusterRecord {
   std::vector<ComputeRecord> standbys;  // the computes beyond the first
   int64_t repair_after_ms = 0;  // a node that is silent for so long is replaced; 0: the default
   uint32_t fill_rate = 0;       // MB/s that a node copies at most; 0: the default
+  std::vector<NodeRecord> founders = {};        // all of them, once one was removed from `nodes`
+  std::vector<quorum::RosterNode> roster = {};  // if `hexad recover` has chosen one
 
   const NodeRecord* FindNode(const std::string& id) const;
   std::vector<ComputeRecord> Computes() const;  // "compute", then the standbys
   std::optional<ComputeRecord> FindCompute(const std::string& id) const;
   const ServerRecord* FindServer(const std::string& volume) const;
-  std::vector<std::string> Azs() const;  // each once, in the order of the nodes
-  ClusterRecord Founders() const;        // without the nodes that were added
+  std::vector<std::string> Azs() const;            // each once, in the order of the nodes
+  ClusterRecord Founders() const;                  // with the nodes that it was created with
+  std::vector<quorum::RosterNode> Roster() const;  // the seats; their holders may differ
   topology::Topology Topology() const;
   // The nodes as one process reaches them: through the relay in a test cluster.
   topology::Topology TopologyOf(const std::string& process) const;

@@ -13,6 +13,7 @@
 #include "launcher/admin_client.h"
 #include "launcher/launcher.h"
 #include "launcher/machine/explain.h"
+#include "proto/node_codec.h"
 
 namespace hexad::launcher {
 namespace {
@@ -36,13 +37,7 @@ absl::Status BelongsElsewhere(const std::string& node, const ClusterDir& dir) {
 v1::FormRequest FoundersOf(const ClusterRecord& record) {
   v1::FormRequest request;
   request.set_cluster(record.cluster);
-  for (const NodeRecord& node : record.nodes) {
-    if (node.added != 0) continue;
-    v1::RosterNode* member = request.add_roster();
-    member->set_node(node.id);
-    member->set_az(node.az);
-    member->set_incarnation(node.incarnation);
-  }
+  for (const quorum::RosterNode& seat : record.Roster()) proto::ToWire(seat, request.add_roster());
   return request;
 }
 

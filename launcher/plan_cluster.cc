@@ -195,7 +195,9 @@ absl::Status CheckSameCluster(const ClusterRequest& request, const ClusterRecord
   if (!request.topology_file) return absl::OkStatus();
   if (const auto listed = topology::LoadTopology(*request.topology_file);
       listed.ok() && record.forming == Forming::kFormed) {
-    const absl::Status kept = CheckKeepsMembers(*listed, *request.topology_file, founders);
+    ClusterRecord remaining = record;
+    std::erase_if(remaining.nodes, [](const NodeRecord& node) { return node.added != 0; });
+    const absl::Status kept = CheckKeepsMembers(*listed, *request.topology_file, remaining);
     if (!kept.ok()) return kept;
   }
   auto wanted = PlanCluster(request);

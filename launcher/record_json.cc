@@ -106,6 +106,14 @@ ClusterRecord RecordFromJson(const json& from) {
     record.standbys.push_back({standby.at("id"), standby.at("az"), standby.at("address"),
                                standby.at("metrics"), standby.at("sql")});
   }
+  for (const json& node : from.value("founders", json::array())) {
+    record.founders.push_back(NodeFromJson(node));
+  }
+  for (const json& seat : from.value("roster", json::array())) {
+    record.roster.push_back({NodeId(seat.at("id").get<std::string>()),
+                             AzId(seat.at("az").get<std::string>()),
+                             Incarnation(FromHex(seat.at("incarnation")))});
+  }
   return record;
 }
 
@@ -138,6 +146,12 @@ std::string EncodeRecord(const ClusterRecord& record) {
                                {"address", standby.address},
                                {"metrics", standby.metrics},
                                {"sql", standby.sql}});
+  }
+  for (const NodeRecord& node : record.founders) out["founders"].push_back(ToJson(node));
+  for (const quorum::RosterNode& seat : record.roster) {
+    out["roster"].push_back({{"id", seat.node.value()},
+                             {"az", seat.az.value()},
+                             {"incarnation", Hex(seat.incarnation.value())}});
   }
   return out.dump(2) + "\n";
 }

@@ -79,7 +79,7 @@ absl::Status OrderReplacement(const launcher::Launcher& launcher, const std::str
   const Move move{.node = node};
   const launcher::RepairCost cost = launcher::PlanMove(*repairs, *now, move);
   if (absl::Status allowed = cost.Check(false); !allowed.ok()) return allowed;
-  if (cost.pgs == 0) return absl::NotFoundError("it holds no segments");
+  if (cost.pgs == 0 && !cost.moves_vote) return absl::NotFoundError("it holds no segments");
   return launcher::OrderMove(*repairs, *now, move).status();
 }
 
@@ -106,6 +106,7 @@ absl::Status RunMove(const Session& session, const Move& move, const RepairFlags
     const nlohmann::ordered_json fields = RepairJson(cost, launcher.record());
     for (const auto& [field, value] : fields.items()) session.Add(field, value);
     session.Add("to", cost.to);
+    session.Add("moves_vote", cost.moves_vote);
   }
   if (flags.dry_run) {
     DescribeMove(session, launcher, move, cost);
@@ -113,7 +114,15 @@ absl::Status RunMove(const Session& session, const Move& move, const RepairFlags
   }
   if (absl::Status allowed = cost.Check(flags.force); !allowed.ok()) return allowed;
   session.Say(MoveText(move, cost, launcher.record()));
-  if (cost.pgs == 0 && move.kind == Move::Kind::kReplace) {
+  if (const compute::NodeHealth& node = now->health.nodes.at(NodeId(move.node)); node.founder) {
+    session.Say(
+        cost.moves_vote
+            ? absl::StrCat("the vote of ", move.node, " moves to another node")
+            : absl::StrCat(move.node,
+                           " keeps its vote, because no other node can take it.  Add one: ",
+                           launcher::Command({"node", "add", "ID", "--az", node.az.value()})));
+  }
+  if (cost.pgs == 0 && !cost.moves_vote && move.kind == Move::Kind::kReplace) {
     if (session.json) session.Add("finished", true);
     return absl::OkStatus();
   }

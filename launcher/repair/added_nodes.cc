@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "compute/repair/core/seat_planner.h"
 #include "launcher/faults.h"
 #include "launcher/machine/data_directory.h"
 #include "launcher/machine/explain.h"
@@ -73,6 +74,11 @@ absl::StatusOr<NodeRecord> PlanNode(const Launcher& launcher, const std::string&
                     "AZs are chosen when a cluster is formed, and a copy stays in its AZ",
                     "one of " + absl::StrJoin(azs, ", ")});
   }
+  for (const quorum::RosterNode& seat : record.Roster()) {
+    if (seat.node.value() != id || seat.az.value() == az) continue;
+    return Refused({absl::StrCat("the id ", id, " belongs to AZ ", seat.az.value()),
+                    "one of that zone's votes is named after it", "choose another one"});
+  }
   for (int slot = 0; slot < kMaxLocalNodes && std::ssize(record.nodes) < kMaxLocalNodes; ++slot) {
     const int port = NodePort(record.port_block, slot);
     const int metrics = NodeMetricsPort(record.port_block, slot);
@@ -99,11 +105,6 @@ absl::Status AddNode(Launcher& launcher, const NodeRecord& node) {
 }
 
 absl::Status CheckRemovable(const compute::RepairState& now, const NodeRecord& node) {
-  if (node.added == 0) {
-    return Refused({absl::StrCat(node.id, " is a voter and cannot be removed"),
-                    "the cluster's original nodes are the permanent voters for its metadata",
-                    "drain it instead: " + Command({"node", "drain", node.id})});
-  }
   const auto held = std::ranges::count_if(now.health.pgs, [&](const compute::PgHealth& pg) {
     return pg.membership.IndexOf(NodeId(node.id)).has_value();
   });
@@ -111,6 +112,21 @@ absl::Status CheckRemovable(const compute::RepairState& now, const NodeRecord& n
     return Refused({absl::StrCat(node.id, " holds segments"),
                     absl::StrCat(held, held == 1 ? " PG" : " PGs", " would lose a copy"),
                     "move them first: " + Command({"node", "drain", node.id})});
+  }
+  if (const auto own = now.health.nodes.find(NodeId(node.id));
+      own != now.health.nodes.end() && own->second.founder) {
+    const std::string drain = Command({"node", "drain", node.id});
+    return Refused(
+        {absl::StrCat(node.id, " is a voter and cannot be removed"),
+         absl::StrCat("its vote must first move to a node of AZ ", node.az, " that has none"),
+         compute::HasMovableSeat(now.view, now.health, own->first)
+             ? drain
+             : absl::StrCat(Command({"node", "add", "ID", "--az", node.az}), " && ", drain)});
+  }
+  // Replaced nodes may be unreachable in any number, if every volume's PGs are accounted for.
+  if (now.view.catalog.has_value() && now.health.vanished.empty() &&
+      std::ranges::none_of(now.health.pgs, &compute::PgHealth::lost)) {
+    return absl::OkStatus();
   }
   const auto silent = std::ssize(now.view.nodes) - std::ssize(now.view.reports);
   if (silent <= kMostSilentNodes) return absl::OkStatus();
@@ -124,6 +140,9 @@ absl::Status RemoveNode(Launcher& launcher, const std::string& id) {
   std::error_code stays;  // an empty folder does no harm, and may be a mount point
   std::filesystem::remove(launcher.dir().data_folder(id), stays);
   ClusterRecord without = launcher.record();
+  if (const NodeRecord* node = without.FindNode(id); node != nullptr && node->added == 0) {
+    without.founders = without.Founders().nodes;
+  }
   std::erase_if(without.nodes, [&](const NodeRecord& node) { return node.id == id; });
   absl::Status done = launcher.Save(without);
   if (done.ok()) done = launcher.dir().EnsureTopologyFile();

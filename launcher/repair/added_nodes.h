@@ -1,4 +1,4 @@
-// Nodes that come and go after a cluster was formed. They hold segments, and vote for no register.
+// Nodes that come and go after a cluster was formed. They take over segments and seats.
 // Running processes learn of them from their cluster files.
 #pragma once
 
@@ -18,7 +18,7 @@ absl::StatusOr<NodeRecord> PlanNode(const Launcher& launcher, const std::string&
 // Starts the node, and makes it join. If that fails, the cluster is as before. REQUIRES: the lock.
 absl::Status AddNode(Launcher& launcher, const NodeRecord& node);
 
-// Refused for a founder, and for a node that is or may be a member of a PG.
+// Refused for a node that holds a seat, or that is or may be a member of a PG.
 absl::Status CheckRemovable(const compute::RepairState& now, const NodeRecord& node);
 
 // Stops the node, deletes its folder, and forgets it. REQUIRES: the lock.

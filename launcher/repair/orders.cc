@@ -1,10 +1,11 @@
 #include "launcher/repair/orders.h"
 
 #include <algorithm>
-#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "compute/repair/core/seat_planner.h"
+#include "compute/repair/core/seats.h"
 #include "compute/repair/core/voters.h"
 #include "launcher/machine/explain.h"
 #include "launcher/repair/space_watch.h"
@@ -34,6 +35,13 @@ void AddMove(const Move& move, Incarnation disk, compute::NodeOrder& order) {
   }
 }
 
+// Has the seat left the node for one that does not vote yet?
+bool IsInTransit(const compute::ClusterHealth& health, const NodeId& seat, const NodeId& from) {
+  if (seat == NodeId()) return false;
+  const auto holder = health.nodes.find(compute::HolderOf(health, seat).holder());
+  return holder != health.nodes.end() && holder->first != from && !holder->second.votes;
+}
+
 }  // namespace
 
 absl::Status CheckIsNode(const ClusterRecord& record, const std::string& id) {
@@ -45,15 +53,13 @@ absl::Status CheckIsNode(const ClusterRecord& record, const std::string& id) {
 
 absl::StatusOr<compute::RepairState> LookForOrders(Repairs& repairs) {
   compute::RepairState now = repairs.repairer().Look();
-  std::set<NodeId> voters;
   ProcessNames absent;
   for (const auto& [id, node] : now.health.nodes) {
-    if (node.votes) voters.insert(id);
     if (node.founder && !node.votes) absent.push_back(id.value());
   }
   // Fewer voters can read the orders than can store one.
   const int need = compute::RegisterWriteQuorum(compute::RegisterCopies(now.view.founders));
-  if (now.view.orders && compute::FewestAcceptors(now.view.founders, voters) >= need) return now;
+  if (now.view.orders && compute::AcceptorsLeft(now.health) >= need) return now;
   return Refused({"the cluster metadata has no quorum",
                   absl::StrCat("no vote from ", absl::StrJoin(absent, ", ")),
                   absl::StrCat("bring nodes back: ", Command({"up"}),
@@ -98,17 +104,20 @@ absl::StatusOr<RepairGoal> OrderMove(Repairs& repairs, const compute::RepairStat
     return !pg.membership.IndexOf(node, leaves).has_value();
   };
   // One look may pair older reports with newer orders, so a cancellation must be seen twice.
-  auto still_ordered = [move, has_left, missed = 0](
-                           const compute::RepairState& state) mutable -> absl::StatusOr<bool> {
+  auto seat_has_moved = [move, has_left, leaves, seat = now.health.nodes.at(NodeId(move.node)).seat,
+                         missed =
+                             0](const compute::RepairState& state) mutable -> absl::StatusOr<bool> {
+    const NodeId node(move.node);
+    const bool seated = compute::HasMovableSeat(state.view, state.health, node, leaves);
     const bool gone = state.view.orders && !IsOrdered(state, move) &&
-                      !std::ranges::all_of(state.health.pgs, has_left);
+                      (seated || !std::ranges::all_of(state.health.pgs, has_left));
     missed = gone ? missed + 1 : 0;
-    if (missed < 2) return true;
+    if (missed < 2) return !seated && !IsInTransit(state.health, seat, node);
     return Failed(absl::StatusCode::kAborted,
-                  {absl::StrCat(move.node, " still holds segments"),
+                  {absl::StrCat(move.node, " still holds segments or a vote"),
                    "another command has cancelled the request", Command({"status"})});
   };
-  return RepairGoal{"the segments of " + move.node + " to move", has_left, still_ordered};
+  return RepairGoal{"the segments of " + move.node + " to move", has_left, seat_has_moved};
 }
 
 absl::StatusOr<RepairGoal> CancelMove(Repairs& repairs, const Move& move) {

@@ -21,8 +21,8 @@ absl::StatusOr<compute::RepairState> LookForOrders(Repairs& repairs);
 // CostOfMove, and impossible also if the repairs would find no disk with enough space.
 RepairCost PlanMove(Repairs& repairs, const compute::RepairState& now, const Move& move);
 
-// Stores the order. The goal is reached when the node holds no segment; it fails if the order is
-// cancelled before.
+// Stores the order. The goal is reached when the node holds no segment, and its seat has moved if
+// a node can take it. It fails if the order is cancelled before.
 absl::StatusOr<RepairGoal> OrderMove(Repairs& repairs, const compute::RepairState& now,
                                      const Move& move);
 bool IsOrdered(const compute::RepairState& now, const Move& move);

@@ -4,6 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "compute/repair/core/seat_planner.h"
+#include "compute/repair/core/seats.h"
 #include "compute/repair/core/voters.h"
 #include "launcher/machine/explain.h"
 
@@ -33,11 +35,9 @@ std::string LackOfCopies(const compute::PgHealth& pg, quorum::MemberSet lost) {
 
 // Empty if every register keeps a write quorum without the votes of `lost`.
 std::string LackOfVoters(const compute::RepairState& now, const ProcessNames& lost) {
-  std::set<NodeId> voters;
-  for (const auto& [id, node] : now.health.nodes) {
-    if (node.votes && std::ranges::count(lost, id.value()) == 0) voters.insert(id);
-  }
-  const int have = compute::FewestAcceptors(now.view.founders, voters);
+  std::set<NodeId> without;
+  for (const std::string& id : lost) without.emplace(id);
+  const int have = compute::AcceptorsLeft(now.health, without);
   const int need = compute::RegisterWriteQuorum(compute::RegisterCopies(now.view.founders));
   if (have >= need) return "";
   return absl::StrCat("the cluster metadata would have ", have, " voters up, and need ", need);
@@ -160,7 +160,9 @@ RepairCost CostOfMove(const compute::RepairState& now, const Move& move) {
                                           : std::vector<std::string>{"node", "drain", move.node});
   const compute::NodeHealth& node = now.health.nodes.at(NodeId(move.node));
   const bool ordered_before = node.order.replaced == node.disk;
-  if (replace && cost.unwise.ok() && cost.pgs > 0 && !ordered_before && IsHealthy(now, move.node)) {
+  cost.moves_vote = compute::HasMovableSeat(now.view, now.health, NodeId(move.node));
+  if (replace && cost.unwise.ok() && (cost.pgs > 0 || cost.moves_vote) && !ordered_before &&
+      IsHealthy(now, move.node)) {
     cost.unwise =
         Refused({move.node + " is healthy", "it is up, and all its copies are complete",
                  absl::StrCat("to retire it: ", Command({"node", "drain", move.node}),
@@ -176,6 +178,8 @@ Incarnation DiskOf(const compute::ClusterHealth& health, const std::string& node
     const auto index = pg.membership.IndexOf(NodeId(node));
     if (disk == Incarnation() && index) disk = pg.membership.members[*index].incarnation;
   }
+  const NodeId& seat = health.nodes.at(NodeId(node)).seat;
+  if (disk == Incarnation() && seat != NodeId()) return compute::HolderOf(health, seat).incarnation;
   return disk;
 }
 

@@ -19,6 +19,7 @@ struct RepairCost {
   absl::Status impossible = {};   // refused, also with --force
   absl::Status unwise = {};       // refused without --force
   bool stuck = false;             // a quorum is lacking: a forced repair cannot end for now
+  bool moves_vote = false;        // the node holds a seat, and another one can take it
 
   absl::Status Check(bool force) const { return !impossible.ok() || force ? impossible : unwise; }
   // A rough figure, for people.
@@ -41,7 +42,7 @@ struct Move {
 // healthy node. REQUIRES: `now` knows the node.
 RepairCost CostOfMove(const compute::RepairState& now, const Move& move);
 
-// The disk that the node has; while it is down, the one that memberships name. 0: none is known.
+// The disk that the node has; while it is down, the one that memberships or its seat name; or 0.
 Incarnation DiskOf(const compute::ClusterHealth& health, const std::string& node);
 
 }  // namespace hexad::launcher

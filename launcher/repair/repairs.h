@@ -24,7 +24,7 @@ struct RepairGoal {
   std::function<absl::StatusOr<bool>(const compute::RepairState&)> rest_is_done;
 };
 
-// These nodes are up, founders among them vote, and no PG lacks a copy because of them.
+// These nodes are up, those with a seat vote, and no PG lacks a copy because of them.
 RepairGoal NodesAreWhole(const ProcessNames& nodes);
 
 class Repairs {

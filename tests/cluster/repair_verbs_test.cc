@@ -89,7 +89,7 @@ TEST_F(RepairVerbs, BadInputIsRefusedWithTheReasonAndChangesNothing) {
   ExpectRefused({"replace", "n6"}, "n6 is healthy");
   ExpectRefused({"replace", "n1", "--by", "n7", "--force"}, "must stay in AZ a");
   ExpectRefused({"replace", "n6", "--by", "n5", "--force"}, "n5 already has a copy");
-  ExpectRefused({"node", "remove", "n6"}, "is a voter");
+  ExpectRefused({"node", "remove", "n6"}, "n6 holds segments");
   ExpectEnds(0, {"replace", "n6", "--dry-run"}, "n7 copies");
 
   const std::string file = cluster_.launcher().dir().topology_file();
