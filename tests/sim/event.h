@@ -15,6 +15,7 @@
 #include "quorum/base/bytes.h"
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
+#include "quorum/stamps.h"
 #include "quorum/writer/volume_writer.h"
 #include "storage-node/log/store_batch.h"
 #include "storage-node/store/segment_store.h"
@@ -178,6 +179,26 @@ struct DiskHarmed {
   NodeIndex node = 0;
 };
 
+// The disk went back to an earlier copy of itself. DiskHarmed precedes this.
+struct DiskRestored {
+  NodeIndex node = 0;
+};
+
+struct StampsSent {
+  NodeIndex node = 0;
+  const quorum::StampHistory* history = nullptr;
+};
+
+struct RollbackFound {
+  NodeIndex node = 0;
+  bool served = false;
+};
+
+// The node asks for an empty disk in place of this quarantined one.
+struct DiskDiscarded {
+  NodeIndex node = 0;
+};
+
 // Faults have stopped; `everywhere`: for all nodes, otherwise for a core of them.
 struct Healed {
   bool everywhere = false;
@@ -327,7 +348,8 @@ struct Event
                    OpeningAsked, OpeningHeard, OpeningBegins, BacktrackAsked, BacktrackEnded,
                    CloneMade, CloneFailed, CloneDropped, OfClone, SqlBegun, SqlEnded, SqlAnswered,
                    SqlDatabaseSeen, FileDone, FilesSynced, FileRead, FilesSeen, MembershipTold,
-                   FillBegan, FillEnded, NameAsked, NameTold, FilesMounted> {
+                   FillBegan, FillEnded, NameAsked, NameTold, FilesMounted, DiskRestored,
+                   StampsSent, RollbackFound, DiskDiscarded> {
   using variant::variant;
 };
 

@@ -56,6 +56,13 @@ void Fabric::StopNode(NodeIndex index, bool power) {
   tell_(NodeStopped{nodes_[index]->disk_number()});
 }
 
+void Fabric::RollBack(NodeIndex index, const storage_node::MemorySegmentStore& copy) {
+  INVARIANT(nodes_[index]->core() == nullptr);
+  tell_(DiskHarmed{nodes_[index]->disk_number()});
+  tell_(DiskRestored{nodes_[index]->disk_number()});
+  nodes_[index]->Restore(copy);
+}
+
 void Fabric::OnFailStop(NodeIndex index) {
   tell_(DiskHarmed{nodes_[index]->disk_number()});
   StopNode(index, /*power=*/false);
@@ -345,6 +352,25 @@ void Fabric::OnFill(NodeIndex node, CallId call, quorum::FillAnswer answer) {
   auto* part = std::get_if<quorum::FillPart>(&answer);
   if (part != nullptr && Draw(options_.garbled_per_mille)) Garble(*part, prng_.Next());
   OnOutcome(node, call, &Call::fill, std::move(answer));
+}
+
+void Fabric::OnSendStamps(NodeIndex asker, storage_node::SendStamps send) {
+  SimNode& from = *nodes_[asker];
+  tell_(StampsSent{from.disk_number(), &send.message.sender.history});
+  const auto end = [&from, peer = send.peer](const quorum::StampExchange* response) {
+    storage_node::StampsAnswered answered{peer, std::nullopt};
+    if (response != nullptr) answered.message = *response;
+    from.Give(std::move(answered));
+  };
+  const auto asked = [message = std::move(send.message)](CallId call) {
+    return storage_node::StampsReceived{call, message};
+  };
+  AskNode<quorum::StampExchange>(asker, {send.peer, &Call::stamps, asked, end});
+}
+
+void Fabric::OnStampsDone(NodeIndex node, storage_node::StampsDone done) {
+  tell_(StampsSent{nodes_[node]->disk_number(), &done.message.sender.history});
+  OnOutcome(node, done.call, &Call::stamps, std::move(done.message));
 }
 
 void Fabric::OnGossip(NodeIndex node, CallId call, GossipOutcome outcome) {

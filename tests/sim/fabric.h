@@ -70,6 +70,8 @@ class Fabric : public NodeSurroundings {
   // --- nodes
   bool StartNode(NodeIndex index);  // false: its disk is not to be believed
   void StopNode(NodeIndex index, bool power);
+  void RollBack(NodeIndex index,
+                const storage_node::MemorySegmentStore& copy);  // REQUIRES: stopped
 
   // --- a compute process's streams
   // Dials every node for this owner until Hangup. One process per endpoint at a time.
@@ -98,6 +100,9 @@ class Fabric : public NodeSurroundings {
   void OnScrubPeer(NodeIndex node, storage_node::ScrubPeer ask) override;
   void OnFill(NodeIndex node, storage_node::CallId call, quorum::FillAnswer answer) override;
   void OnAskFill(NodeIndex node, storage_node::AskFill ask) override;
+  void OnSendStamps(NodeIndex node, storage_node::SendStamps send) override;
+  void OnStampsDone(NodeIndex node, storage_node::StampsDone done) override;
+  void OnEvent(const Event& event) override { tell_(event); }
   void OnWritten(NodeIndex node) override { Passes(node, StepKind::kWrite); }
   void OnPersisted(NodeIndex node, const storage_node::StoreBatch& batch) override;
   void OnFailStop(NodeIndex node) override;
@@ -121,6 +126,7 @@ class Fabric : public NodeSurroundings {
     std::function<void(GossipOutcome)> gossip;
     std::function<void(ScrubOutcome)> scrub;
     std::function<void(quorum::FillAnswer)> fill;
+    std::function<void(quorum::StampExchange)> stamps;
   };
   // A node's question to another node: `asked` makes the input there, `end` hears the outcome once,
   // nothing if there was none in time.

@@ -69,6 +69,8 @@ constexpr std::array<KindRow, kFaultKinds> kRows = {{
     {FaultKind::kRotPages, "rot-pages", 0, 0, "corrupt all stored pages of one PG"},
     {FaultKind::kBadBlock, "bad-block", 0, 0, "corrupt a page, and every rewrite of it"},
     {FaultKind::kLoseNode, "lose-node", 0, 0, "destroy it, if its zone has a spare"},
+    {FaultKind::kRestoreNode, "restore-node", 20, 6000, "copy its disk; restore that at the end"},
+    {FaultKind::kRestoreAll, "restore-all", 20, 1000, "restart all nodes from one backup"},
 }};
 
 const KindRow& RowOf(FaultKind kind) { return kRows[static_cast<size_t>(kind)]; }
@@ -98,6 +100,7 @@ TargetKind TargetOf(FaultKind kind) {
     case FaultKind::kContender:
       return TargetKind::kCompute;
     case FaultKind::kPowerAll:
+    case FaultKind::kRestoreAll:
     case FaultKind::kNoGossip:
     case FaultKind::kSwizzle:
     case FaultKind::kLossyLinks:

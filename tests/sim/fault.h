@@ -68,6 +68,8 @@ enum class FaultKind : uint8_t {
   kRotPages,
   kBadBlock,
   kLoseNode,
+  kRestoreNode,
+  kRestoreAll,
   kCount,
 };
 inline constexpr size_t kFaultKinds = static_cast<size_t>(FaultKind::kCount);

@@ -49,6 +49,8 @@ void SimDisks::Tell(const Event& event, const Fabric::Tell& show) {
     news = NewsOf(*started);
   } else if (const auto* harm = std::get_if<DiskHarmed>(&event)) {
     harmed_.insert(harm->node);
+  } else if (const auto* restore = std::get_if<DiskRestored>(&event)) {
+    restored_.insert(restore->node);
   } else if (const auto* made = std::get_if<CloneMade>(&event)) {
     timelines_.insert(made->timeline);
   } else if (const auto* dropped = std::get_if<CloneDropped>(&event)) {

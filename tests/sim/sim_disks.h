@@ -45,6 +45,7 @@ class SimDisks : public WorldView {
     return disk(number).AfterPowerCut();
   }
   bool harmed(NodeIndex disk) const override { return harmed_.contains(disk); }
+  bool restored(NodeIndex disk) const { return restored_.contains(disk); }
 
  private:
   // What the disks in the nodes keep.
@@ -75,6 +76,7 @@ class SimDisks : public WorldView {
   std::vector<NodeIndex> node_of_;         // by disk
   std::map<NodeIndex, NodeIndex> before_;  // by node: its last disk but one
   std::set<NodeIndex> harmed_;
+  std::set<NodeIndex> restored_;
   std::set<TimelineId> timelines_ = {kVolume};
   std::map<std::pair<NodeIndex, PgId>, bool> filling_;  // true: it still holds what is void
 };

@@ -94,6 +94,7 @@ absl::Status SimNode::Start() {
   INVARIANT(core_ == nullptr);
   if (absl::Status status = disk_->Restart(); !status.ok()) return status;
   options_.seed = prng_.Next();
+  if (!options_.stamps.peers.empty()) options_.stamps.run = options_.seed | 1;
   auto core = std::make_unique<NodeCore>(options_);
   if (absl::Status status = LoadCore(Readable(), *core); !status.ok()) return status;
   core->CheckInvariants();

@@ -44,6 +44,9 @@ class NodeSurroundings {
   virtual void OnScrubPeer(NodeIndex node, storage_node::ScrubPeer ask) = 0;
   virtual void OnFill(NodeIndex node, storage_node::CallId call, quorum::FillAnswer answer) = 0;
   virtual void OnAskFill(NodeIndex node, storage_node::AskFill ask) = 0;
+  virtual void OnSendStamps(NodeIndex node, storage_node::SendStamps send) = 0;
+  virtual void OnStampsDone(NodeIndex node, storage_node::StampsDone done) = 0;
+  virtual void OnEvent(const Event& event) = 0;
   // The disk has a write that is not fsynced yet.
   virtual void OnWritten(NodeIndex node) = 0;
   virtual void OnPersisted(NodeIndex node, const storage_node::StoreBatch& batch) = 0;
@@ -89,6 +92,8 @@ class SimNode {
   const storage_node::MemorySegmentStore& shelved(Incarnation disk) const {
     return *shelf_.at(disk);
   }
+  // The disk keeps its incarnation, and gets the synced contents of `copy`. REQUIRES: stopped.
+  void Restore(const storage_node::MemorySegmentStore& copy) { disk_ = copy.AfterPowerCut(); }
   void JumpAhead(Duration by);
 
   // An input from outside, at once.
@@ -124,6 +129,12 @@ class SimNode {
   void Carry(storage_node::AskFill ask) { around_.OnAskFill(index_, std::move(ask)); }
   void Carry(storage_node::ServeFill serve);
   void Carry(storage_node::CheckFill check);
+  void Carry(storage_node::SendStamps send) { around_.OnSendStamps(index_, std::move(send)); }
+  void Carry(storage_node::StampsDone done) { around_.OnStampsDone(index_, std::move(done)); }
+  void Carry(const storage_node::DiskQuarantined& found) {
+    around_.OnEvent(RollbackFound{disk_number(), found.rollback.served});
+  }
+  void Carry(const storage_node::EraseDisk&) { around_.OnEvent(DiskDiscarded{disk_number()}); }
   void Carry(const storage_node::DropSegmentsDone&) {}
 
   void EndCall(storage_node::CallId call, const CallEnd& end);

@@ -76,6 +76,8 @@ void SimNodeCalls::Call(const NodeId& node, Duration timeout,
 
 void SimNodeCalls::Report(const NodeId& node, Duration timeout, Done<quorum::DiskReport> done) {
   const auto serve = [](SimNode& at, const Done<quorum::DiskReport>& back) {
+    const absl::Status serving = at.core()->stamps().CheckServing();
+    if (absl::IsUnavailable(serving)) return back(serving);
     back(at.core()->Report(at.process().now(), /*with_segments=*/true));
   };
   Call<quorum::DiskReport>(node, timeout, serve, std::move(done));
@@ -109,7 +111,7 @@ void SimNodeCalls::ReadRegisters(const NodeId& node, const compute::RegistersAsk
   const auto serve = [ask, cluster = machine_.cluster](SimNode& at,
                                                        const Done<compute::RegisterPage>& back) {
     const storage_node::NodeCore& core = *at.core();
-    if (absl::Status votes = core.CheckVoter(cluster); !votes.ok()) return back(votes);
+    if (absl::Status votes = core.CheckVoter(cluster, ask.salvage); !votes.ok()) return back(votes);
     const size_t most =
         ask.most == 0 ? kRegistersPerPage : std::min<size_t>(ask.most, kRegistersPerPage);
     auto entries = core.Registers(ask.prefix, ask.after, most + 1);

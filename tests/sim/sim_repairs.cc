@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "tests/sim/heal/heal_faults.h"
+#include "tests/sim/heal/restore_faults.h"
 #include "tests/sim/world.h"
 
 namespace hexad::sim {
@@ -101,6 +102,11 @@ SimRepairs::Undo SimRepairs::Begin(const Fault& fault) {
     case FaultKind::kLoseNode:
       Destroy(fault.target);
       return nullptr;
+    case FaultKind::kRestoreNode:
+      RestoreNodeLater(world_, fault);
+      return nullptr;
+    case FaultKind::kRestoreAll:
+      return RestoreAllNodes(world_);
     case FaultKind::kSuspectNode:
     case FaultKind::kReplaceNode:
       return Replace(fault);
@@ -137,6 +143,19 @@ void SimRepairs::WipeInTurn(NodeIndex node, const std::shared_ptr<bool>& goes_on
   const NodeIndex next = start != nullptr ? (node + 1) % world_.nodes() : node;
   world_.fabric().scheduler().After(kTurnEvery,
                                     [this, next, goes_on] { WipeInTurn(next, goes_on); });
+}
+
+void SimRepairs::Discard(NodeIndex disk) {
+  const NodeIndex node = world_.fabric().IndexOf(world_.disks().node_id(disk));
+  world_.fabric().node(node).process().After(Duration::Millis(1), [this, node] {
+    // Without a free disk number, it stays down until Settle.
+    const Undo start = Swap(node, Disk::kNew);
+    start != nullptr ? start() : world_.StopNode(node, /*power=*/false);
+  });
+}
+
+bool SimRepairs::IsQuarantined(NodeIndex node) const {
+  return world_.core(node) != nullptr && world_.core(node)->stamps().rollback().has_value();
 }
 
 bool SimRepairs::HasSpare(NodeIndex node) const {
@@ -202,6 +221,11 @@ std::set<NodeIndex> SimRepairs::Hurt() {
 bool SimRepairs::MayHurt(NodeIndex node) {
   if (destroyed_.contains(node)) return false;
   std::set<NodeIndex> hurt = Hurt();
+  for (const NodeIndex other : hurt) {
+    // An undetected rollback counts twice: the disk has lost data, and still votes.
+    const bool restored = world_.disks().restored(world_.fabric().node(other).disk_number());
+    if (restored && !hurt.contains(node) && !IsQuarantined(other)) return false;
+  }
   hurt.insert(node);
   return hurt.size() <= world_.options().repair.lost_at_once;
 }
@@ -219,6 +243,10 @@ void SimRepairs::Settle() {
 }
 
 std::string SimRepairs::WhatIsLeft() const {
+  for (NodeIndex node = 0; node < world_.nodes(); ++node) {
+    if (!IsQuarantined(node)) continue;
+    return absl::StrCat("n", node + 1, " is quarantined (", processes_.front()->last_turn(), ")");
+  }
   std::string left = world_.disks().WhatIsNotWhole(founders_);
   if (left.empty() && !processes_.back()->idle()) left = "the orders cannot be changed";
   return left.empty() ? "" : absl::StrCat(left, " (", processes_.front()->last_turn(), ")");

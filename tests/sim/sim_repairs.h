@@ -41,6 +41,8 @@ class SimRepairs {
   void Settle();
   // What an operator does about damage that no rebuild removes.
   void WipeIfNoSpare(NodeIndex node);
+  // What a node's process does when its quarantined disk is discarded.
+  void Discard(NodeIndex disk);
   // Empty if there is nothing left to repair.
   std::string WhatIsLeft() const;
   SimDecider& person() { return *processes_.back(); }
@@ -54,6 +56,7 @@ class SimRepairs {
   void OnTold(const quorum::Membership& membership);
   Undo Swap(NodeIndex node, Disk disk);
   void WipeInTurn(NodeIndex node, const std::shared_ptr<bool>& goes_on);
+  bool IsQuarantined(NodeIndex node) const;
   bool HasSpare(NodeIndex node) const;
   void Destroy(NodeIndex node);
   Undo Replace(const Fault& fault);

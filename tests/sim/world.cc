@@ -15,6 +15,7 @@ using backtrack::OpenMode;
 namespace {
 
 constexpr Duration kLookEvery = Duration::Millis(250);
+constexpr Duration kStampPeriod = Duration::Millis(500);
 constexpr Duration kSuperviseEvery = Duration::Millis(300);
 
 }  // namespace
@@ -67,6 +68,10 @@ void World::MakeCluster() {
     node.scrub_pages = options_.scrub_pages;
     node.scrub_rest = node.scrub_rest_under_load = 9;  // more turns meet more faults
     node.fill = options_.repair.fill;
+    node.stamps.period = kStampPeriod;
+    for (size_t peer = 0; options_.repair.heal && peer < options_.nodes; ++peer) {
+      node.stamps.peers.emplace_back(absl::StrCat("n", peer + 1));
+    }
     const bool founder = !options_.repair.added_nodes || i % 3 != 2;
     if (founder) roster_.push_back({node.node, node.az, node.incarnation});
     listed_.push_back({node.node, node.az, founder ? node.incarnation : Incarnation()});
@@ -248,6 +253,11 @@ void World::Show(const Event& event) {
 void World::Tell(const Event& event) {
   ++verdict_.events;
   scheduler_.Trace(event.index());
+  if (const auto* discarded = std::get_if<DiskDiscarded>(&event))
+    repairs_->Discard(discarded->node);
+  // A restored disk contradicts its earlier responses. Checkers still judge what callers conclude.
+  const auto* replied = std::get_if<SegmentReplied>(&event);
+  if (replied != nullptr && disks_->restored(replied->node)) return;
   if (const TimelineId timeline = TimelineOf(event); timeline != kVolume) {
     return Show(OfClone{timeline, &event});
   }

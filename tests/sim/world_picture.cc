@@ -31,6 +31,10 @@ std::string World::Picture() const {
 }
 
 std::string World::Describe(const Event& event) {
+  if (const auto* found = std::get_if<RollbackFound>(&event)) {
+    return absl::StrCat("n", found->node + 1, " is quarantined ",
+                        found->served ? "after" : "before", " serving");
+  }
   if (const auto* own = std::get_if<OfClone>(&event)) {
     const std::string what = Describe(*own->event);
     return what.empty() ? "" : absl::StrCat(absl::Hex(own->timeline.value()), ": ", what);

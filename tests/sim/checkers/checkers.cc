@@ -27,6 +27,7 @@
 #include "tests/sim/checkers/read_quorum.h"
 #include "tests/sim/checkers/sql_database.h"
 #include "tests/sim/checkers/sql_transactions.h"
+#include "tests/sim/checkers/stamps.h"
 #include "tests/sim/checkers/trackers.h"
 
 namespace hexad::sim {
@@ -44,6 +45,7 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
         disks, [of = clones.get()](TimelineId timeline) { return of->ReferenceOf(timeline); }));
     all.push_back(std::make_unique<CopiesChecker>(disks->memberships()));
   }
+  if (options.repair.heal) all.push_back(std::make_unique<StampsChecker>());
   all.push_back(std::make_unique<FenceChecker>(disks));
   all.push_back(std::make_unique<ClaimsChecker>(disks));
   all.push_back(std::make_unique<OpeningQuorumChecker>(disks));

@@ -8,6 +8,7 @@ namespace hexad::sim {
 
 void MembershipChecker::See(const Event& event) {
   if (!model_->contradiction().empty()) return Fail(model_->contradiction());
+  if (const auto* restore = std::get_if<DiskRestored>(&event)) restored_.insert(restore->node);
   ForEachMeta(event, [this](NodeIndex node, std::string_view key, std::string_view value) {
     if (const auto config = ConfigIn(key, value)) OnKept(node, config->membership);
   });
@@ -21,8 +22,9 @@ void MembershipChecker::See(const Event& event) {
 void MembershipChecker::OnKept(NodeIndex node, const quorum::Membership& membership) {
   OnTold(membership);
   const MembershipEpoch highest = model_->InstalledAt(node, membership.pg);
-  Expect(membership.epoch == highest, "n", node + 1, " goes back from membership epoch ",
-         highest.value(), " of PG ", membership.pg.value(), " to ", membership.epoch.value());
+  Expect(membership.epoch == highest || restored_.contains(node), "n", node + 1,
+         " goes back from membership epoch ", highest.value(), " of PG ", membership.pg.value(),
+         " to ", membership.epoch.value());
 }
 
 // A log part and a found commit are read from the disk after their request was admitted, and count

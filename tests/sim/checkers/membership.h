@@ -34,6 +34,7 @@ class MembershipChecker : public Checker {
 
   const std::shared_ptr<const MembershipModel> model_;
   std::set<std::pair<PgId, MembershipEpoch>> judged_;
+  std::set<NodeIndex> restored_;
 };
 
 }  // namespace hexad::sim
