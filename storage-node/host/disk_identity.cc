@@ -77,10 +77,11 @@ absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, 
   auto identity = Decode(*found);
   if (!identity.ok()) return identity.status();
   if (identity->node != node || identity->az != az) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "foreign data folder: it belongs to node ", identity->node.value(), " of AZ ",
-        identity->az.value(), ", not to ", node.value(), " of AZ ", az.value(),
-        "; move it back to ", identity->node.value(), ", or name another --data folder"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("foreign data folder: it belongs to node ", identity->node.value(), " of AZ ",
+                     identity->az.value(), ", not to ", node.value(), " of AZ ", az.value(),
+                     "; move it back to ", identity->node.value(),
+                     " and run hexad up, or name another --data folder"));
   }
   if (*found == Encode(*identity)) return identity;
   if (auto noted = WriteIdentity(store, *identity); !noted.ok()) return noted;

@@ -35,6 +35,7 @@ foreach(pair
         page_builder:hexad_storage_node_store page_index:hexad_storage_node_store
         segment:hexad_storage_node_store segment_gossip:hexad_storage_node_store
         segment_clone:hexad_storage_node_store segment_clone_drop:hexad_storage_node_store
+        stamps:hexad_storage_node_memory stamps:hexad_proto quarantine:hexad_repair_core
         segment_damage:hexad_storage_node_store
         scrub:hexad_storage_node_store fill:hexad_storage_node_store
         segment_state:hexad_storage_node_store timeline_log:hexad_storage_node_store

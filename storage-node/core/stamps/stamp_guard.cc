@@ -50,6 +50,7 @@ void StampGuard::StartOver(ClusterId cluster) {
   writing_.reset();
   stored_.clear();
   published_.clear();
+  salvaged_ = false;
   unstamped_writes_ = true;
   pace_ = Pace::kIssueNow;
   state_ = State::kServing;
@@ -108,7 +109,7 @@ void StampGuard::On(const StampsAnswered& answered, Instant now, Effects& out) {
 // The order is not stored: after a crash, the repairer must check again that it is safe.
 void StampGuard::On(const DiscardAsked& asked, Instant /*now*/, Effects& out) {
   if (asked.order.cluster != record_.cluster || asked.order.disk != disk_ ||
-      !record_.rollback.has_value()) {
+      !record_.rollback.has_value() || salvaged_) {
     out.emplace_back(OrderDone{
         asked.call,
         absl::FailedPreconditionError(absl::StrCat(
@@ -155,6 +156,8 @@ bool StampGuard::Admit(const NodeInput& input, Effects& out) {
     held_.push_back(input);
     return false;
   }
+  const auto* reform = std::get_if<ReformAsked>(&input);
+  if (reform != nullptr && reform->order.from == record_.cluster) salvaged_ = true;
   auto rejection = RejectionOf(input, CheckServing());
   if (!rejection.has_value()) return true;
   out.push_back(*std::move(rejection));

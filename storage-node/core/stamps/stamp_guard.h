@@ -107,6 +107,7 @@ class StampGuard {
   bool unstamped_writes_ = true;  // a start counts as one
   bool write_failed_ = false;     // a full disk may take the record alone, but not with log
   bool has_quarantine_key_ = false;
+  bool salvaged_ = false;  // a recovery has claimed the quarantined disk
 };
 
 }  // namespace hexad::storage_node

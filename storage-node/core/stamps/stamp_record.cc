@@ -104,7 +104,8 @@ absl::StatusOr<StampRecord> DecodeStampRecord(std::string_view bytes) {
     valid = runs > 0 && runs <= quorum::kMaxStampRuns;
   }
   if (valid && in.AtEnd()) return record;
-  return absl::DataLossError("the stamp record is damaged, or a newer version wrote it");
+  return absl::DataLossError(
+      "the stamp record is unreadable; upgrade this node, or rebuild it with hexad wipe");
 }
 
 }  // namespace hexad::storage_node

@@ -49,5 +49,18 @@ TEST_F(DiskFormatTest, RefusesALaterFolder) {
   EXPECT_EQ(Stored(), Identity(3));
 }
 
+TEST_F(DiskFormatTest, AResetLeavesOnlyTheNewIdentity) {
+  Store(2);
+  const StoreBatch data{{PutMeta{"r/key", "x"}, PutMeta{SegmentMetaPrefix(PgId(3)) + "config", "x"},
+                         PutBoxcar{PgId(3), TimelineId(1), Lsn(1), BytesRef::Own("x")}}};
+  ASSERT_TRUE(store_.Write({&data}, Durability::kSynced).ok());
+  ASSERT_TRUE(ResetDisk(store_, {NodeId("n1"), AzId("a"), Incarnation(6)}).ok());
+  store_.CutPower();
+  EXPECT_TRUE(store_.ScanMeta("", [](auto key, auto) { EXPECT_EQ(key, "h/disk"); }).ok());
+  EXPECT_TRUE(store_.LogPlaces().empty());
+  EXPECT_EQ(ClaimDisk(store_, NodeId("n1"), AzId("a"), Incarnation(9))->incarnation,
+            Incarnation(6));
+}
+
 }  // namespace
 }  // namespace hexad::storage_node
