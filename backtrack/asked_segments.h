@@ -271,7 +271,15 @@ class AskedSegments {
       everyone = everyone && (Up(pg) - those - Those(pg, IsFilling)).empty();
     }
     if (!quorum_since_.has_value()) quorum_since_ = now;
-    return everyone || now - *quorum_since_ >= rules_.answer_grace;
+    const bool extended = write_quorum_grace_ > rules_.answer_grace && !WriteQuorums(has);
+    grace_ = extended ? write_quorum_grace_ : rules_.answer_grace;
+    return everyone || now - *quorum_since_ >= grace_;
+  }
+  // Doubles the grace that applies while the responses are not a write quorum. Otherwise a slow
+  // member would be left out of every attempt.
+  void WaitLongerForWriteQuorums() {
+    write_quorum_grace_ =
+        std::min(std::max(write_quorum_grace_ * 2, rules_.retry_after), Duration::Seconds(5));
   }
   bool WriteQuorums(Has has) const {
     return std::ranges::all_of(
@@ -298,7 +306,7 @@ class AskedSegments {
   // When the grace is over, or somebody has to be asked again.
   Instant NextDeadline() const {
     Instant next = Instant::Never();
-    if (quorum_since_.has_value()) next = *quorum_since_ + rules_.answer_grace;
+    if (quorum_since_.has_value()) next = *quorum_since_ + grace_;
     for (const Pg& pg : pgs_) {
       next = std::min(next, pg.strangers.deadline());
       for (const Member& member : pg.members) {
@@ -322,6 +330,8 @@ class AskedSegments {
   std::map<NodeId, Incarnation> up_;  // the nodes that can be asked, and their disks
   std::vector<Pg> pgs_;
   std::optional<Instant> quorum_since_;  // of answers to this question: the grace counts from here
+  Duration grace_;
+  Duration write_quorum_grace_;
 };
 
 }  // namespace hexad::backtrack

@@ -163,7 +163,7 @@ void Clone::Advance() {
 
 void Clone::AfterPolls() {
   const auto polled = [](const Member& m) { return m.polled.has_value(); };
-  if (!pgs_.ReadQuorums(polled, now_) || TakeManifest()) return;
+  if (!pgs_.WriteQuorums(polled) || !pgs_.ReadQuorums(polled, now_) || TakeManifest()) return;
   if (absl::Status chosen = ChooseHistory(); !chosen.ok()) return Fail(std::move(chosen));
   if (phase_ == Phase::kPollingAgain) {
     // The head changed between the two.
@@ -238,7 +238,8 @@ void Clone::LookForFork() {
 // What is durable up to the VDL is whole on a write quorum of each PG. So of a read quorum's
 // answers some one is whole up to the target, and no other one names anything later.
 void Clone::AfterFound() {
-  if (!pgs_.ReadQuorums([](const Member& m) { return m.found.has_value(); }, now_)) return;
+  const auto found = [](const Member& m) { return m.found.has_value(); };
+  if (!pgs_.WriteQuorums(found) || !pgs_.ReadQuorums(found, now_)) return;
   std::vector<CommitFound> exact;
   for (const Pg& pg : pgs_) {
     CommitsAround around;

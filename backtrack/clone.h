@@ -10,6 +10,9 @@
 // PG with a record at or below the fork is among them. The pin, in the first PG, is what keeps the
 // fork: from then on the parent's R cannot pass it. Nobody can open the clone before its name is
 // registered, which is for the caller to do, after Cloned.
+//
+// Every step waits for a write quorum. Pinning needs one anyway, and one restored disk then cannot
+// hide a commit (opening_evidence.h).
 #pragma once
 
 #include <cstdint>

@@ -68,7 +68,7 @@ std::string Clone::Describe() const {
   for (const Pg& pg : pgs_) {
     if (!Concerns(pg)) continue;
     absl::StrAppend(&text, pgs_.IndexOf(pg) == 0 ? ": " : "; ",
-                    pgs_.Describe(pg, /*writing=*/clone_.has_value(),
+                    pgs_.Describe(pg, /*writing=*/true,
                                   [this](const Member& member) { return HasAnswered(member); }));
   }
   return text;

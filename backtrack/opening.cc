@@ -133,10 +133,7 @@ void OpeningRun::On(const quorum::NodeAnswered& answered) {
     pgs_.Stamp(manifest_);
     if (phase_ == Phase::kPolling || phase_ == Phase::kSealing || phase_ == Phase::kBackingOff)
       return;
-    // Some segments may have begun this epoch: the next attempt must not give it another fork.
-    highest_seen_ = std::max(highest_seen_, epoch_.number);
-    Restart();
-    return Enter(Phase::kPolling);
+    return StartOverNow();
   }
   if (phase_ == Phase::kIdle || phase_ == Phase::kBackingOff) return;
   pgs_.Answered(answered, [this](Pg& pg, int member, const auto& answer) {
@@ -217,6 +214,13 @@ void OpeningRun::StartOver() {
   pause_ = std::min(pause_ * 2, kLongestPause);
   Restart();
   Enter(Phase::kBackingOff);
+}
+
+void OpeningRun::StartOverNow() {
+  // Some segments may have begun this epoch: the next attempt must not give it another fork.
+  highest_seen_ = std::max(highest_seen_, epoch_.number);
+  Restart();
+  Enter(Phase::kPolling);
 }
 
 void OpeningRun::Restart() {
@@ -320,6 +324,7 @@ void OpeningRun::AfterPromises() {
     }
   }
   next_.emplace(manifest_.name, epoch_, *std::move(histories), options_.lal);
+  provisional_ = !pgs_.WriteQuorums([](const Member& m) { return m.promised.has_value(); });
   Enter(Phase::kInventory);
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "backtrack/opening_evidence.h"
 #include "backtrack/opening_run.h"
 #include "quorum/base/check.h"
 
@@ -45,6 +46,16 @@ OpeningCount CountOf(const AskedSegments<Pg>& pgs, const Pg& pg) {
   return count;
 }
 
+PgRefills::Held HeldBy(const AskedSegments<OpeningPg>& pgs, const OpeningPg& pg,
+                       const NewEpoch& next) {
+  PgRefills::Held held;
+  held.membership = &pg.membership;
+  held.listed = pgs.Those(pg, HasInventory);
+  for (const OpeningMember& member : pg.members) held.scl.push_back(member.scl);
+  held.tail = next.recovered().pgs[pgs.IndexOf(pg)].tail;
+  return held;
+}
+
 }  // namespace
 
 // --- answers -------------------------------------------------------------------------------------
@@ -60,7 +71,9 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::InventoryTaken& take
   if (!next_->is_recovered()) return;
   const NodeId& node = pg.membership.members[member].node;
   if (absl::Status heard = next_->CheckHeard(m.inventory->vdl_heard, node); !heard.ok()) {
-    Fail(std::move(heard));
+    if (!provisional_) return Fail(std::move(heard));
+    pgs_.WaitLongerForWriteQuorums();
+    StartOverNow();
   }
 }
 
@@ -99,24 +112,8 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::Begun& begun) {
 void OpeningRun::AfterInventories() {
   if (!pgs_.ReadQuorums([](const Member& m) { return m.inventory.has_value(); }, now_)) return;
   if (next_->branch_left_by().has_value()) return Enter(Phase::kRefilling);
-  std::vector<quorum::PgInventory> inventories;
-  for (const Pg& pg : pgs_) {
-    // Only members that can still give what they listed: a tail that went with its segment would be
-    // waited for in vain. A read quorum of the others is enough.
-    MemberSet use = pgs_.Those(pg, [](const Member& m) { return m.inventory.has_value(); });
-    MemberSet trusted = use;
-    for (int i = 0; i < static_cast<int>(pg.members.size()); ++i) {
-      if (distrusted_.contains(pg.membership.members[i].node)) trusted.Remove(i);
-    }
-    if (pg.membership.Quorums().CanRead(trusted)) use = trusted;
-    quorum::PgInventory inventory;
-    inventory.membership = &pg.membership;
-    for (int i = 0; i < static_cast<int>(pg.members.size()); ++i) {
-      inventory.answers.push_back(use.Has(i) ? pg.members[i].inventory : std::nullopt);
-    }
-    inventories.push_back(std::move(inventory));
-  }
-  auto recovered = quorum::Recover(inventories);
+  provisional_ = provisional_ || !pgs_.WriteQuorums(HasInventory);
+  auto recovered = RecoverFromInventories(pgs_, distrusted_);
   if (!recovered.ok()) return Fail(recovered.status());
   const Foldable foldable = FoldableIn(pgs_, next_->head(0));
   absl::Status planned = next_->Fork(*std::move(recovered), foldable);
@@ -132,21 +129,19 @@ void OpeningRun::AfterInventories() {
   Enter(Phase::kRefilling);
 }
 
-PgRefills::Held OpeningRun::HeldBy(const Pg& pg) const {
-  PgRefills::Held held;
-  held.membership = &pg.membership;
-  held.listed = pgs_.Those(pg, [](const Member& m) { return m.inventory.has_value(); });
-  for (const Member& member : pg.members) held.scl.push_back(member.scl);
-  held.tail = next_->recovered().pgs[pgs_.IndexOf(pg)].tail;
-  return held;
-}
-
 // Everything at or below VDL' goes to a write quorum before anything is served or begun: otherwise
 // a second crash could recover a lower VDL than one that readers have seen.
 void OpeningRun::AfterRefills() {
+  if (provisional_ && pgs_.WriteQuorums(HasInventory)) {
+    if (!ResponsesConfirm(pgs_, distrusted_, manifest_, *next_)) {
+      pgs_.WaitLongerForWriteQuorums();
+      return StartOverNow();
+    }
+    provisional_ = false;
+  }
   bool ready = true;
   for (Pg& pg : pgs_) {
-    const PgRefills::Held held = HeldBy(pg);
+    const PgRefills::Held held = HeldBy(pgs_, pg, *next_);
     const MemberSet complete = held.Complete();
     if (pg.membership.Quorums().CanWrite(complete)) {
       pg.refills.HasQuorum();

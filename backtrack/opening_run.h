@@ -47,6 +47,12 @@ struct OpeningMember : AskedMember {
 
   bool HasAnswered(OpeningPhase phase) const;
 };
+inline bool HasInventory(const OpeningMember& member) { return member.inventory.has_value(); }
+
+struct OpeningPg : AskedPg<OpeningMember> {
+  PgRefills refills;
+};
+
 class OpeningRun {
  public:
   explicit OpeningRun(OpeningOptions options);
@@ -64,9 +70,7 @@ class OpeningRun {
   using Phase = OpeningPhase;
 
   using Member = OpeningMember;
-  struct Pg : AskedPg<Member> {
-    PgRefills refills;
-  };
+  using Pg = OpeningPg;
 
   // --- inputs
   void On(const OpeningStart& start);
@@ -104,6 +108,7 @@ class OpeningRun {
   void OfferReadOnly();
   void Enter(Phase phase);
   void StartOver();  // after a random pause, twice as long each time: contenders part by it
+  void StartOverNow();
   void Restart();
   void Fail(absl::Status status);
 
@@ -112,7 +117,6 @@ class OpeningRun {
   // The history that a request to this member is about: left out if the member told it.
   quorum::PgPath HistoryFor(const Pg& pg, const Member& member) const;
   quorum::Envelope EnvelopeFor(const Pg& pg) const;
-  PgRefills::Held HeldBy(const Pg& pg) const;
 
   OpeningOptions options_;
   Prng prng_;
@@ -129,6 +133,7 @@ class OpeningRun {
   CommitSearch search_{Lsn()};    // of a backtrack
   Lsn read_point_;                // kSnapshot
   std::set<NodeId> distrusted_;   // sources that failed: recovered without, where the rest suffices
+  bool provisional_ = false;  // `next_` comes from less than a write quorum (opening_evidence.h)
   bool offered_read_only_ = false;
   Instant phase_since_;
   Instant resume_at_;  // kBackingOff
