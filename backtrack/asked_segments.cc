@@ -28,9 +28,8 @@ const quorum::Membership* KnownMemberships::Hear(const quorum::SegmentAnswer& an
   return told;
 }
 
-std::vector<NodeId> StrangerPolls::Due(const quorum::Membership& pg,
-                                       const std::map<NodeId, Incarnation>& up, Pace pace,
-                                       Instant now) {
+std::vector<NodeId> StrangersToPoll(const quorum::Membership& pg,
+                                    const std::map<NodeId, Incarnation>& up) {
   MemberSet members;
   std::vector<NodeId> strangers;
   for (const auto& [node, disk] : up) {
@@ -40,7 +39,15 @@ std::vector<NodeId> StrangerPolls::Due(const quorum::Membership& pg,
       strangers.push_back(node);
     }
   }
-  if (strangers.empty() || pg.Quorums().CanWrite(members)) {
+  if (!strangers.empty() && pg.Quorums().CanWrite(members)) strangers.clear();
+  return strangers;
+}
+
+std::vector<NodeId> StrangerPolls::Due(const quorum::Membership& pg,
+                                       const std::map<NodeId, Incarnation>& up, Pace pace,
+                                       Instant now) {
+  std::vector<NodeId> strangers = StrangersToPoll(pg, up);
+  if (strangers.empty()) {
     at_ = Instant::Never();
   } else if (at_ == Instant::Never()) {
     at_ = now + pace.grace;

@@ -89,6 +89,9 @@ bool CanBeAsked(const quorum::Membership& pg, int index, const std::map<NodeId, 
 // The node's member that can be asked.
 std::optional<int> MemberThatIsUp(const quorum::Membership& pg, const NodeId& node,
                                   const std::map<NodeId, Incarnation>& up);
+// The nodes that are up with a disk that is no member; none if the members are a write quorum.
+std::vector<NodeId> StrangersToPoll(const quorum::Membership& pg,
+                                    const std::map<NodeId, Incarnation>& up);
 // Installs `pg` at the segment that `request` goes to.
 quorum::Install InstallBefore(const quorum::SegmentRequest& request, const quorum::Membership& pg);
 

@@ -6,57 +6,11 @@
 #include "absl/strings/str_cat.h"
 #include "compute/core/user_error.h"
 #include "quorum/base/check.h"
-#include "quorum/sets/placed_pg_id.h"
 #include "quorum/told_membership.h"
 
 namespace hexad::compute {
 
 using backtrack::OpenMode;
-
-namespace {
-
-// The node's disk by the manifest. A disk that is not the roster's has come later; of several the one
-// in the membership that changed most often is taken.
-Incarnation NewestDiskOf(const quorum::RosterNode& node, const quorum::Manifest& manifest) {
-  Incarnation disk = node.incarnation;
-  MembershipEpoch newest(0);
-  for (const quorum::Membership& pg : manifest.pgs) {
-    const std::optional<int> member = pg.IndexOf(node.node);
-    if (!member.has_value() || pg.epoch < newest) continue;
-    const Incarnation admitted = pg.members[*member].incarnation;
-    if (admitted == node.incarnation || admitted == Incarnation()) continue;
-    disk = admitted;
-    newest = pg.epoch;
-  }
-  return disk;
-}
-
-// The nodes that can take a new PG, with the disks that they have now. The roster names no disk for
-// a node that was added to the cluster: it is used only while it is connected.
-std::vector<quorum::RosterNode> DisksNow(const std::vector<quorum::RosterNode>& roster,
-                                         const std::map<NodeId, Incarnation>& connected,
-                                         const quorum::Manifest& manifest) {
-  std::vector<quorum::RosterNode> disks;
-  for (const quorum::RosterNode& node : roster) {
-    if (const auto up = connected.find(node.node); up != connected.end()) {
-      disks.push_back({node.node, node.az, up->second});
-    } else if (node.incarnation != Incarnation()) {
-      disks.push_back({node.node, node.az, NewestDiskOf(node, manifest)});
-    }
-  }
-  return disks;
-}
-
-// The id of a new PG, which has MakePgId's so far.
-PgId IdOfPlaced(const quorum::Membership& added, std::vector<quorum::RosterNode> roster) {
-  std::erase_if(roster, [](const auto& node) { return node.incarnation == Incarnation(); });
-  const auto founders =
-      quorum::PlaceSegments(added.pg.value(), roster, static_cast<int>(added.copies()));
-  if (founders.ok() && *founders == added.members) return added.pg;
-  return quorum::PlacedPgId(added.pg, added.members);
-}
-
-}  // namespace
 
 VolumeCore::VolumeCore(VolumeCoreOptions options)
     : options_(std::move(options)), prng_(options_.seed), marks_(options_.mark_every) {}
@@ -117,13 +71,12 @@ void VolumeCore::On(const quorum::NodeUp& up, Instant now, Effects& out) {
   FeedEither(up, now, out);
   if (search_.has_value()) AskFor(*search_, up.node, out);
   if (going_back_.has_value()) AskFor(going_back_->lookup, up.node, out);
-  // A PG may have waited for a place.
-  const auto listed = std::ranges::find(options_.roster, up.node, &quorum::RosterNode::node);
-  if (listed != options_.roster.end() && listed->incarnation == Incarnation()) GrowOn(now, out);
+  membership_search_.Schedule(now);
 }
 
 void VolumeCore::On(const quorum::NodeDown& down, Instant now, Effects& out) {
   if (connected_.erase(down.node) > 0) FeedEither(down, now, out);
+  membership_search_.Schedule(now);
 }
 
 void VolumeCore::On(const quorum::NodeAnswered& answered, Instant now, Effects& out) {
@@ -196,29 +149,26 @@ void VolumeCore::On(const quorum::SubmitMtr& submit, Instant now, Effects& out) 
 }
 
 void VolumeCore::On(const GrowTo& grow, Instant now, Effects& out) {
-  growth_target_ = std::max(growth_target_, grow.pgs);
+  growth_.Want(grow.pgs);
   GrowOn(now, out);
 }
 
-// The next PG is placed where rendezvous hashing of its id says; one at a time.
+void VolumeCore::On(const quorum::NodesListed& listed, Instant now, Effects& out) {
+  growth_.Listed(listed, now);
+  GrowOn(now, out);
+}
+
 void VolumeCore::GrowOn(Instant now, Effects& out) {
-  const bool writing = phase_ == Phase::kWriting || phase_ == Phase::kDraining;
-  if (!writing || growing_ || manifest_.pgs.size() >= growth_target_) return;
-  const quorum::Membership& first = manifest_.pgs.front();
-  quorum::Membership added;
-  added.pg = quorum::MakePgId(manifest_.timeline, static_cast<uint32_t>(manifest_.pgs.size()));
-  added.write = first.write;
-  auto members =
-      quorum::PlaceSegments(added.pg.value(), DisksNow(options_.roster, connected_, manifest_),
-                            static_cast<int>(first.copies()));
-  if (!members.ok()) {
-    reason_ = std::string(members.status().message());
-    return;
+  if (phase_ != Phase::kWriting && phase_ != Phase::kDraining) return;
+  const quorum::Growth::Action action = growth_.Next(manifest_, connected_, now);
+  if (const auto* wanted = std::get_if<quorum::NodesWanted>(&action)) {
+    out.emplace_back(*wanted);
+  } else if (const auto* grow = std::get_if<quorum::Grow>(&action)) {
+    growing_ = true;
+    Feed(*grow, now, out);
+  } else if (const auto* error = std::get_if<absl::Status>(&action)) {
+    reason_ = std::string(error->message());
   }
-  added.members = *std::move(members);
-  added.pg = IdOfPlaced(added, options_.roster);
-  growing_ = true;
-  Feed(quorum::Grow{std::move(added)}, now, out);
 }
 
 void VolumeCore::On(const Locate& locate, Instant, Effects& out) {
@@ -305,7 +255,7 @@ Instant VolumeCore::NextDeadline(Instant now) const {
   }
   if (succeed_at_.has_value()) next = std::min(next, *succeed_at_);
   if (going_back_.has_value()) next = std::min(next, going_back_->until);
-  return next;
+  return std::min({next, growth_.deadline(), membership_search_.deadline()});
 }
 
 void VolumeCore::On(const VolumeTick&, Instant now, Effects& out) {
@@ -314,6 +264,14 @@ void VolumeCore::On(const VolumeTick&, Instant now, Effects& out) {
   }
   if (writer_ != nullptr && phase_ != Phase::kFenced && writer_->NextDeadline() <= now) {
     Feed(quorum::WriterTick{}, now, out);
+  }
+  if (growth_.deadline() <= now) {
+    growth_.EndAttempt();
+    GrowOn(now, out);
+  }
+  for (quorum::Send& poll : membership_search_.Polls(manifest_, epoch_, connected_, now)) {
+    // An opening searches by itself.
+    if (opening_ == nullptr && phase_ != Phase::kFenced) out.emplace_back(std::move(poll));
   }
   CommitsEnded expired;
   commits_.Expire(now, expired.waiters);
@@ -378,6 +336,8 @@ void VolumeCore::Got(quorum::Retained& retained, Instant, Effects& out) {
 void VolumeCore::Got(quorum::Grown& grown, Instant now, Effects& out) {
   manifest_ = grown.manifest;
   growing_ = false;
+  growth_.EndAttempt();
+  membership_search_.Schedule(now);
   pg_paths_.push_back(quorum::WithoutRecords(pg_paths_.front()));
   quorums_.Expect(manifest_.pgs.back(), now);
   out.emplace_back(std::move(grown));
@@ -409,7 +369,8 @@ void VolumeCore::Got(quorum::AckTimed& acked, Instant, Effects& out) {
 }
 
 // The next opening starts with the memberships of `manifest_`.
-void VolumeCore::Got(quorum::MembershipChanged& changed, Instant, Effects& out) {
+void VolumeCore::Got(quorum::MembershipChanged& changed, Instant now, Effects& out) {
+  membership_search_.Schedule(now);
   const quorum::Membership& membership = changed.membership;
   const auto listed = std::ranges::find(manifest_.pgs, membership.pg, &quorum::Membership::pg);
   INVARIANT(listed != manifest_.pgs.end());

@@ -41,6 +41,7 @@
 
 #include "absl/status/status.h"
 #include "backtrack/commit_lookup.h"
+#include "backtrack/membership_search.h"
 #include "backtrack/opening.h"
 #include "compute/core/commit_clock.h"
 #include "compute/core/commit_queue.h"
@@ -50,6 +51,7 @@
 #include "compute/core/retention_marks.h"
 #include "quorum/base/core.h"
 #include "quorum/base/prng.h"
+#include "quorum/writer/growth.h"
 #include "quorum/writer/volume_writer.h"
 
 namespace hexad::compute {
@@ -91,9 +93,10 @@ struct AskAgain {};
 
 struct VolumeTick {};
 
-using VolumeInput = std::variant<OpenVolume, quorum::NodeUp, quorum::NodeDown, quorum::NodeAnswered,
-                                 ReadRefused, quorum::SubmitMtr, quorum::LineStands, GrowTo,
-                                 Backtrack, Locate, ChangeRetention, AskAgain, VolumeTick>;
+using VolumeInput =
+    std::variant<OpenVolume, quorum::NodeUp, quorum::NodeDown, quorum::NodeAnswered, ReadRefused,
+                 quorum::SubmitMtr, quorum::LineStands, GrowTo, Backtrack, Locate, ChangeRetention,
+                 AskAgain, VolumeTick, quorum::NodesListed>;
 
 // ---- effects ------------------------------------------------------------------------------------
 
@@ -157,13 +160,12 @@ using VolumeEffect =
     std::variant<quorum::Send, OpeningSend, quorum::MtrIssued, quorum::MtrBlocked, quorum::VdlMoved,
                  quorum::Grown, quorum::AckTimed, TenureBegan, ReadsRestart, CommitsEnded,
                  OpenEnded, OpeningGaveUp, BacktrackEnded, Located, Changed, BecameFenced,
-                 quorum::MembershipChanged>;
+                 quorum::MembershipChanged, quorum::NodesWanted>;
 
 // ---- the core -----------------------------------------------------------------------------------
 
 struct VolumeCoreOptions {
   quorum::Manifest named;  // what the name says: name, timeline, page size, first PG
-  std::vector<quorum::RosterNode> roster;  // where further PGs may be placed
   quorum::WriterOptions writer;
   uint64_t lal = quorum::kMaxLal;  // that openings assume of earlier writers
   Duration commit_timeout = Duration::Seconds(10);
@@ -259,6 +261,7 @@ class VolumeCore {
   void On(const quorum::SubmitMtr& submit, Instant now, Effects& out);
   void On(const quorum::LineStands& stands, Instant now, Effects& out);
   void On(const GrowTo& grow, Instant now, Effects& out);
+  void On(const quorum::NodesListed& listed, Instant now, Effects& out);
   void On(const Backtrack& back, Instant now, Effects& out);
   void On(const Locate& locate, Instant now, Effects& out);
   void On(const ChangeRetention& change, Instant now, Effects& out);
@@ -354,8 +357,9 @@ class VolumeCore {
     uint64_t bytes = 0;
   };
   Submitting submitting_;  // the MTR that the writer is given
-  size_t growth_target_ = 0;
-  bool growing_ = false;
+  quorum::Growth growth_;
+  bool growing_ = false;  // the writer has a Grow
+  backtrack::MembershipSearch membership_search_;
 };
 
 }  // namespace hexad::compute

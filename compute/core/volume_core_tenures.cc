@@ -71,6 +71,7 @@ void VolumeCore::EndTenure() {
   read_only_complete_to_.clear();
   succeed_at_.reset();
   growing_ = retaining_ = false;
+  growth_.EndAttempt();
 }
 
 // An opening would find a target that cannot be gone back to as well, but only after it had fenced

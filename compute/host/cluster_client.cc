@@ -55,15 +55,13 @@ ClusterClient::ClusterClient(std::shared_ptr<const ClusterNodes> nodes)
       calls_(std::make_shared<GrpcNodeCalls>(nodes_)),
       registers_(calls_) {}
 
-absl::StatusOr<ClusterView> ClusterClient::ViewForPlacing(size_t copies, bool disks) {
+absl::StatusOr<ClusterView> ClusterClient::ViewForPlacing(size_t copies) {
   ClusterView view{nodes_->id, nodes_->roster, {}, {}, NodeOrders(), {}};
   for (const auto& [id, channel] : nodes_->directory->Known()) view.nodes[id] = channel->az();
   if (view.nodes.size() > copies) {  // otherwise there is no choice
     // No volume waits for orders that cannot be read: a repair moves what lands on a drained node.
     view.orders = ReadOrders(registers_, kDisksTimeout).value_or(NodeOrders());
-    for (const auto& [id, order] : *view.orders) disks = disks || order.drained;
   }
-  if (!disks) return view;
   for (const v1::NodeDescription& node : DescribeNodes(false, kDisksTimeout)) {
     auto report = proto::FromWire(node);
     if (!report.ok()) return report.status();
@@ -90,7 +88,7 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
   entry.first_pg.pg = quorum::MakePgId(entry.timeline, 0);
   entry.first_pg.write = options.write;
   nodes_->directory->Refresh();
-  const auto view = ViewForPlacing(options.of, true);
+  const auto view = ViewForPlacing(options.of);
   if (!view.ok()) return view.status();
   const int copies = static_cast<int>(options.of);
   auto members =
@@ -272,15 +270,7 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   auto entry = Find(name);
   if (!entry.ok()) return entry.status();
   nodes_->directory->Refresh();
-  std::vector<quorum::RosterNode> roster = nodes_->roster;
-  if (!options.read_only) {
-    const size_t copies = entry->first_pg.copies();
-    const auto view = ViewForPlacing(copies, false);
-    if (!view.ok()) return view.status();
-    roster = DisksForGrowth(*view, static_cast<int>(copies));
-  }
-  const auto host =
-      std::make_shared<VolumeHost>(nodes_, *std::move(entry), options, std::move(roster));
+  const auto host = std::make_shared<VolumeHost>(nodes_, *std::move(entry), options);
   if (const absl::Status status = host->Open(); !status.ok()) return status;
   // The user's handle closes the host: its streams and timers hold it only while they run.
   return std::shared_ptr<Volume>(host.get(), [host](Volume*) { host->Close(); });

@@ -39,9 +39,8 @@ class ClusterClient final : public Cluster {
               const std::vector<quorum::Membership>& pgs);
   // What the cluster's nodes say of themselves within `patience`.
   std::vector<v1::NodeDescription> DescribeNodes(bool with_segments, Duration patience);
-  // What a placement of `copies` segments needs to know (placement.h). With `disks`, or if a node is
-  // drained, it asks the nodes for their disks.
-  absl::StatusOr<ClusterView> ViewForPlacing(size_t copies, bool disks);
+  // What a placement of `copies` segments needs to know (placement.h).
+  absl::StatusOr<ClusterView> ViewForPlacing(size_t copies);
 
   const std::shared_ptr<const ClusterNodes> nodes_;
   const std::shared_ptr<NodeCalls> calls_;

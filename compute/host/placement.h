@@ -1,5 +1,4 @@
-// The disks on which new PGs are placed: those that the nodes have now, added nodes included. Drained
-// nodes are left out while the others are enough; a repair moves what lands on them.
+// The disks on which a new volume's first PG may be placed (quorum/sets/preferred_disks.h).
 #pragma once
 
 #include <vector>
@@ -8,12 +7,7 @@
 
 namespace hexad::compute {
 
-// For a PG that is made now. Nodes that answer come first; silent founders count if those are too
-// few, with the disk that votes for them.
+// An unreachable node is a candidate only if it holds a seat, because the voters know its disk.
 std::vector<quorum::RosterNode> DisksForNewPg(const ClusterView& view, int copies);
-
-// For VolumeCoreOptions::roster. An added node that has not reported gets incarnation 0: it is used
-// only while it is connected.
-std::vector<quorum::RosterNode> DisksForGrowth(const ClusterView& view, int copies);
 
 }  // namespace hexad::compute

@@ -8,8 +8,7 @@
 namespace hexad::compute {
 namespace {
 
-VolumeCoreOptions CoreOptions(std::vector<quorum::RosterNode> roster, const VolumeEntry& entry,
-                              const OpenOptions& options) {
+VolumeCoreOptions CoreOptions(const VolumeEntry& entry, const OpenOptions& options) {
   VolumeCoreOptions core;
   core.named.timeline = entry.timeline;
   core.named.name = entry.name;
@@ -17,7 +16,6 @@ VolumeCoreOptions CoreOptions(std::vector<quorum::RosterNode> roster, const Volu
   core.named.pages_per_pg = entry.pages_per_pg;
   core.named.retention = entry.retention;
   core.named.pgs = {entry.first_pg};
-  core.roster = std::move(roster);
   core.writer = options.writer;
   core.commit_timeout = options.commit_timeout;
   core.seed = RandomNumber();
@@ -27,12 +25,12 @@ VolumeCoreOptions CoreOptions(std::vector<quorum::RosterNode> roster, const Volu
 }  // namespace
 
 VolumeHost::VolumeHost(std::shared_ptr<const ClusterNodes> nodes, VolumeEntry entry,
-                       OpenOptions options, std::vector<quorum::RosterNode> roster)
+                       OpenOptions options)
     : BlockingVolume(nodes->port),
       nodes_(std::move(nodes)),
       entry_(std::move(entry)),
       options_(std::move(options)),
-      volume_(CoreOptions(std::move(roster), entry_, options_), options_.cache_bytes) {}
+      volume_(CoreOptions(entry_, options_), options_.cache_bytes) {}
 
 VolumeHost::~VolumeHost() = default;
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -25,9 +26,7 @@ namespace hexad::compute {
 // Thread-safe. Held by shared_ptr; Close() before the last one goes.
 class VolumeHost final : public BlockingVolume, public LinkListener {
  public:
-  // `roster`: where further PGs may be placed (VolumeCoreOptions::roster).
-  VolumeHost(std::shared_ptr<const ClusterNodes> nodes, VolumeEntry entry, OpenOptions options,
-             std::vector<quorum::RosterNode> roster);
+  VolumeHost(std::shared_ptr<const ClusterNodes> nodes, VolumeEntry entry, OpenOptions options);
   ~VolumeHost() override;
 
   // Blocks until the volume can be written, or at least read, or it is told to stop. UNAVAILABLE
@@ -86,6 +85,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   VolumeStatistics statistics_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<const AckListener> ack_listener_ ABSL_GUARDED_BY(mutex_);
   std::map<PgId, Lsn> counted_up_to_ ABSL_GUARDED_BY(mutex_);  // boxcars in statistics_
+  std::jthread node_lister_ ABSL_GUARDED_BY(mutex_);           // for the last NodesWanted
 };
 
 }  // namespace hexad::compute

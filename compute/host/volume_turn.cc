@@ -1,11 +1,15 @@
 #include "compute/host/volume_turn.h"
 
 #include <algorithm>
+#include <stop_token>
+#include <thread>
 #include <utility>
 #include <variant>
 
 #include "compute/io/clocks.h"
+#include "compute/io/grpc_node_calls.h"
 #include "compute/io/page_calls.h"
+#include "compute/repair/node_list.h"
 
 namespace hexad::compute {
 
@@ -123,6 +127,23 @@ void VolumeHost::Turn::On(const BecameFenced&) {
 
 void VolumeHost::Turn::On(const quorum::MembershipChanged& changed) {
   for (const quorum::Member& member : changed.membership.members) host_.links_->To(member.node);
+}
+
+// Listing blocks, so it gets a thread. The timer delivers the result: the host joins that thread, which
+// therefore must not own the host or take its mutex.
+void VolumeHost::Turn::On(const quorum::NodesWanted&) {
+  const size_t copies = host_.entry_.first_pg.copies();
+  host_.node_lister_ = std::jthread(
+      [nodes = host_.nodes_, weak = host_.Weak(), copies](const std::stop_token& stop) {
+        const auto calls = std::make_shared<GrpcNodeCalls>(nodes);
+        const std::stop_callback cancel(stop, [&calls] { calls->Stop(); });
+        nodes->timer->At(MonotonicNow(), [weak, listed = ListNodes(calls, copies)] {
+          const auto host = weak.lock();
+          if (host == nullptr) return;
+          Turn turn(*host);
+          turn.Step(listed);
+        });
+      });
 }
 
 }  // namespace hexad::compute

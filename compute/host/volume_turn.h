@@ -34,6 +34,7 @@ class ABSL_SCOPED_LOCKABLE VolumeHost::Turn {
   void On(const Located& located) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void On(const BecameFenced& fenced);
   void On(const quorum::MembershipChanged& changed);
+  void On(const quorum::NodesWanted& wanted) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   template <class Other>
   void On(const Other&) {}  // the core has done all that follows from it
 

@@ -22,7 +22,6 @@ namespace {
 
 constexpr size_t kMaxNodeNameBytes = 32;  // NodeId, AzId: see quorum/base/types.h
 constexpr uint64_t kMaxPages = uint64_t{std::numeric_limits<uint32_t>::max()} + 1;
-constexpr int kAzsPerPg = 3;  // 2017, section 2.1: an AZ may fail, and one more node
 
 bool IsLowerOrDigit(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
 

@@ -127,6 +127,8 @@ struct RosterNode {
 // The id of a timeline's PG number `index`.
 PgId MakePgId(TimelineId timeline, uint32_t index);
 
+inline constexpr int kAzsPerPg = 3;  // 2017, section 2.1: an AZ may fail, and one more node
+
 // Rendezvous hashing: `copies` nodes for `key`, spread evenly over three AZs (two per AZ for six;
 // one or two copies take as many AZs), by AZ and then by name. Of more than three AZs the key picks
 // three. Adding a node moves only what the new node wins. FAILED_PRECONDITION says what is missing

@@ -1,6 +1,6 @@
 // A writer may die while it adds a PG, and leave empty segments behind. The next writer adds the same
-// PG, perhaps on other disks. One id must never have two first memberships, so the id of a PG that is
-// not placed as the founders' roster says depends on its members, too.
+// PG, perhaps on other disks. One id must never have two first memberships, so the id of an added PG
+// depends on its members, too.
 #pragma once
 
 #include <cstdint>

@@ -76,6 +76,7 @@ struct ReadPointsMoved {
 };
 
 // Adds the volume's next PG. Created, begun and written into the manifest before it is used.
+// Another Grow before Grown replaces the PG, unless it has already begun on a write quorum.
 struct Grow {
   Membership membership;
 };

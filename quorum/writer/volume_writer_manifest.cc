@@ -40,10 +40,23 @@ void VolumeWriter::Adopt(size_t lane, const Membership& membership, LaneTurn& tu
 }
 
 void VolumeWriter::On(const Grow& grow, Instant now, Effects& out) {
-  INVARIANT(!wanted_pg_.has_value() && !(change_.has_value() && change_->grows));
   if (fenced_) return;
-  wanted_pg_ = grow.membership;
-  StartChange(now, out);
+  if (!change_.has_value() || !change_->grows) {
+    wanted_pg_ = grow.membership;
+    return StartChange(now, out);
+  }
+  Membership& pending = change_->next.pgs.back();
+  if (change_->writing || pending.pg == grow.membership.pg) return;
+  // No manifest lists the pending PG, and it has no records.
+  INVARIANT(lanes_.size() == start_.manifest.pgs.size() + 1 && lane_in_flight_.back() == 0);
+  lane_of_.erase(pending.pg);
+  lanes_.pop_back();
+  lane_in_flight_.pop_back();
+  run_of_.pop_back();
+  is_untold_.pop_back();
+  std::erase(untold_, lanes_.size());
+  pending = grow.membership;
+  StartGrowth(pending, now, out);
 }
 
 void VolumeWriter::On(const Retain& retain, Instant now, Effects& out) {

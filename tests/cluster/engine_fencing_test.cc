@@ -176,7 +176,7 @@ TEST_F(EngineTest, AnOpeningEndsWhenItIsToldTo) {
   OpenOptions options;
   options.open_timeout = kPatience * 2;
   options.stop = stop.get_token();
-  const auto host = std::make_shared<VolumeHost>(*nodes, *entry, options, (*nodes)->roster);
+  const auto host = std::make_shared<VolumeHost>(*nodes, *entry, options);
   const auto start = std::chrono::steady_clock::now();
   std::thread teller([&] {
     std::this_thread::sleep_for(std::chrono::milliseconds(300));
@@ -195,7 +195,7 @@ TEST_F(EngineTest, TimersStayFewHoweverManyCommits) {
   ASSERT_TRUE(nodes.ok()) << nodes.status();
   const auto entry = cluster_->Find("main");
   ASSERT_TRUE(entry.ok()) << entry.status();
-  const auto host = std::make_shared<VolumeHost>(*nodes, *entry, OpenOptions{}, (*nodes)->roster);
+  const auto host = std::make_shared<VolumeHost>(*nodes, *entry, OpenOptions{});
   ASSERT_TRUE(host->Open().ok());
   const size_t before = (*nodes)->timer->pending();
   for (int i = 0; i < 500; ++i) ASSERT_TRUE(Put(*host, 0, std::to_string(i)).ok());

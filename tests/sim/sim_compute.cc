@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/repair/node_list.h"
 #include "quorum/base/check.h"
 #include "tests/sim/file_clients.h"
+#include "tests/sim/sim_node_calls.h"
 #include "tests/sim/sql_clients.h"
 
 namespace hexad::sim {
@@ -47,7 +49,9 @@ SimCompute::SimCompute(Fabric& fabric, Endpoint self, ComputeOptions options, Fa
       prng_(seed),
       process_(fabric.scheduler()) {}
 
-SimCompute::~SimCompute() = default;
+SimCompute::~SimCompute() {
+  if (calls_ != nullptr) calls_->fibers().End();
+}
 
 // ---- life ---------------------------------------------------------------------------------------
 
@@ -57,7 +61,6 @@ void SimCompute::Start(ProcessId id, compute::OpenVolume open) {
   id_ = id;
   compute::VolumeCoreOptions core;
   core.named = options_.named;
-  core.roster = options_.roster;
   core.writer = options_.writer;
   core.lal = options_.lal;
   core.commit_timeout = options_.load.commit_timeout;
@@ -78,6 +81,8 @@ void SimCompute::Stop() {
   process_.Stop();
   sql_.reset();
   files_.reset();
+  if (calls_ != nullptr) calls_->fibers().End();
+  calls_.reset();
   fabric_.Hangup(self_);
   volume_.reset();
   held_ = Lsn::None();
@@ -241,6 +246,18 @@ void SimCompute::On(const compute::BacktrackEnded& ended) {
   std::optional<Lsn> first_left;
   if (ended.first_left.has_value()) first_left = ended.first_left->lsn;
   tell_(BacktrackEnded{id_, core().epoch(), ended.status, ended.forked_at.lsn, first_left});
+}
+
+void SimCompute::On(const quorum::NodesWanted&) {
+  if (calls_ == nullptr) {
+    calls_ = std::make_shared<SimNodeCalls>(Machine{&fabric_, self_, options_.roster, tell_},
+                                            process_, id_);
+  }
+  calls_->fibers().Run([this] {
+    const quorum::NodesListed listed =
+        compute::ListNodes(calls_, options_.named.pgs.front().copies());
+    if (!calls_->stopped()) process_.After(Duration(), [this, listed] { Step(listed); });
+  });
 }
 
 void SimCompute::On(const compute::BecameFenced&) {

@@ -24,6 +24,7 @@
 namespace hexad::sim {
 
 class FileClients;
+class SimNodeCalls;
 class SqlClients;
 
 // What its clients do.
@@ -44,7 +45,7 @@ struct LoadOptions {
 
 struct ComputeOptions {
   quorum::Manifest named;
-  std::vector<quorum::RosterNode> roster;
+  std::vector<quorum::RosterNode> roster;  // the founders
   quorum::WriterOptions writer;
   LoadOptions load;
   SqlLoad sql;
@@ -116,6 +117,7 @@ class SimCompute : public StreamOwner {
   void On(const compute::OpeningGaveUp& gave_up);
   void On(const compute::BacktrackEnded& ended);
   void On(const compute::BecameFenced& fenced);
+  void On(const quorum::NodesWanted& wanted);
   template <class Other>
   void On(const Other&) {}  // the core has done all that follows from it
   void ArmTick();
@@ -164,6 +166,7 @@ class SimCompute : public StreamOwner {
   std::deque<View> views_;  // by read point
   std::unique_ptr<SqlClients> sql_;
   std::unique_ptr<FileClients> files_;
+  std::shared_ptr<SimNodeCalls> calls_;  // from the first growth on
 };
 
 }  // namespace hexad::sim

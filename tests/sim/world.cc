@@ -74,7 +74,6 @@ void World::MakeCluster() {
     }
     const bool founder = !options_.repair.added_nodes || i % 3 != 2;
     if (founder) roster_.push_back({node.node, node.az, node.incarnation});
-    listed_.push_back({node.node, node.az, founder ? node.incarnation : Incarnation()});
     nodes.push_back(std::move(node));
   }
   const auto tell = [this](const Event& event) { Tell(event); };
@@ -111,7 +110,7 @@ void World::MakeCluster() {
 ComputeOptions World::MakeComputeOptions() const {
   ComputeOptions compute;
   compute.named = named_;
-  compute.roster = listed_;
+  compute.roster = roster_;
   compute.writer = options_.writer;
   compute.load = options_.load;
   compute.sql = options_.sql;

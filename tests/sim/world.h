@@ -172,7 +172,6 @@ class World {
   std::unique_ptr<SimCloner> cloner_;  // nullptr: nobody makes clones in this run
   quorum::Manifest named_;
   std::vector<quorum::RosterNode> roster_;  // the founders
-  std::vector<quorum::RosterNode> listed_;  // with the added nodes, whose disks no file names
   std::map<NodeIndex, int> held_;           // faults that keep a node down
   ProcessId next_process_ = 1;
   uint64_t next_incarnation_ = 1000;

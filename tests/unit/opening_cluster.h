@@ -16,6 +16,7 @@
 
 #include "backtrack/opening.h"
 #include "quorum/log/boxcar.h"
+#include "quorum/writer/growth.h"
 #include "storage-node/core/node_core.h"
 #include "storage-node/log/chain_index.h"
 #include "storage-node/log/timeline_log.h"
@@ -59,6 +60,11 @@ class OpeningCluster {
     quorum::Membership pg{quorum::MakePgId(named.timeline, index), MembershipEpoch(1), 4, {}};
     for (const auto& node : roster) pg.members.push_back({node.node, node.az, node.incarnation});
     return pg;
+  }
+  quorum::NodesListed Listed() const {
+    quorum::NodesListed listed;
+    for (const auto& node : roster) listed.nodes[node.node].az = node.az;
+    return listed;
   }
   quorum::Envelope To(uint32_t pg, EpochId epoch) const {
     return {named.timeline, quorum::MakePgId(named.timeline, pg), epoch, MembershipEpoch(1)};

@@ -22,7 +22,6 @@ class PagedVolumeTest : public ::testing::Test {
   explicit PagedVolumeTest(size_t cached_pages = 64) {
     VolumeCoreOptions options;
     options.named = cluster_.named;
-    options.roster = cluster_.roster;
     options.lal = options.writer.lal = backtrack::kLal;
     volume_ = std::make_unique<PagedVolume>(options, cached_pages * options.named.page_size);
     Step(OpenVolume{});
@@ -39,7 +38,7 @@ class PagedVolumeTest : public ::testing::Test {
   void Visit(Visitor visitor) {
     VisitOnce(visitor);
     while (!answers_.empty()) {
-      const quorum::NodeAnswered next = std::move(answers_.front());
+      const VolumeInput next = std::move(answers_.front());
       answers_.pop_front();
       VisitOnce([&](PagedVolume::Effects& out) { volume_->Step(next, cluster_.now, out); });
     }
@@ -50,11 +49,13 @@ class PagedVolumeTest : public ::testing::Test {
     visitor(out);
     volume_->CheckInvariants();
     for (auto& effect : out.volume) {
+      if (std::holds_alternative<quorum::NodesWanted>(effect))
+        answers_.emplace_back(cluster_.Listed());
       const quorum::Send* send = std::get_if<quorum::Send>(&effect);
       if (auto* opening = std::get_if<OpeningSend>(&effect)) send = &opening->send;
       if (send == nullptr) continue;
       for (auto& answer : cluster_.Ask(send->node, send->request)) {
-        answers_.push_back({send->node, std::move(answer)});
+        answers_.emplace_back(quorum::NodeAnswered{send->node, std::move(answer)});
       }
     }
     for (auto& ask : out.asks) asks_.push_back(std::move(ask));
@@ -110,7 +111,7 @@ class PagedVolumeTest : public ::testing::Test {
 
   OpeningCluster cluster_;
   std::unique_ptr<PagedVolume> volume_;
-  std::deque<quorum::NodeAnswered> answers_;
+  std::deque<VolumeInput> answers_;
   std::deque<PageReads::Ask> asks_;
   int written_ = 0;
   absl::StatusOr<Lsn> commit_;

@@ -39,7 +39,6 @@ class VolumeCoreTest : public ::testing::Test {
   VolumeCoreOptions Options() const {
     VolumeCoreOptions options;
     options.named = cluster_.named;
-    options.roster = cluster_.roster;
     options.lal = options.writer.lal = backtrack::kLal;
     options.mark_every = Duration::Micros(1);
     return options;
@@ -310,6 +309,33 @@ TEST_F(Gaps, AnEpochThatFindsEveryCommitLetsItGoOn) {
   ASSERT_NO_FATAL_FAILURE(FollowItself(acks_are_lost_));
   EXPECT_EQ(core_->phase(), VolumeCore::Phase::kWriting);
   EXPECT_TRUE(core_->IsDurable(commits_.back()));
+}
+
+TEST_F(Gaps, AWriterThatStartedReadOnlyIsFencedIfTheVolumeChanged) {
+  const Lsn cached = Commit();
+  VolumeCoreOptions options = Options();
+  options.seed = 2;
+  core_ = std::make_unique<VolumeCore>(options);
+  core_->FenceAtAGap();
+  Step(OpenVolume{});
+  const auto connect = [&](size_t i) {
+    Step(quorum::NodeUp{cluster_.roster[i].node, cluster_.roster[i].incarnation});
+  };
+  for (size_t i = 0; i < 3; ++i) connect(i);
+  RunTo(cluster_.now + Duration::Seconds(3));
+  ASSERT_EQ(core_->phase(), VolumeCore::Phase::kReadOnly);
+  ASSERT_EQ(core_->vdl(), cached);
+
+  // It is paused while another writer commits and exits.
+  auto paused = std::move(core_);
+  OpenAnew(3);
+  Commit();
+  cluster_.now = cluster_.now + Duration::Seconds(10);
+  core_ = std::move(paused);
+  connect(3);
+  RunTo(cluster_.now + Duration::Seconds(1));
+  EXPECT_EQ(core_->phase(), VolumeCore::Phase::kFenced);
+  EXPECT_THAT(core_->reason(), HasSubstr("waited for a write quorum"));
 }
 
 TEST_F(CommitTimes, ATimeNamesOneCommit) {

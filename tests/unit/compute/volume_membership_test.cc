@@ -2,6 +2,7 @@
 // cores take the log; the test answers the page reads.
 #include <gmock/gmock.h>
 
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <set>
@@ -29,11 +30,9 @@ class VolumeMembership : public ::testing::Test {
     Commit();
   }
 
-  void Open(OpenMode mode, const std::vector<quorum::RosterNode>& added = {}) {
+  void Open(OpenMode mode) {
     VolumeCoreOptions options;
     options.named = cluster_.named;
-    options.roster = cluster_.roster;
-    options.roster.insert(options.roster.end(), added.begin(), added.end());
     options.lal = options.writer.lal = backtrack::kLal;
     options.seed = ++opened_;
     volume_ = std::make_unique<PagedVolume>(options, size_t{64} * options.named.page_size);
@@ -50,19 +49,20 @@ class VolumeMembership : public ::testing::Test {
     volume_->CheckInvariants();
     for (auto& effect : out.volume) {
       if (const auto* located = std::get_if<Located>(&effect)) located_ = located->around;
+      if (std::holds_alternative<quorum::NodesWanted>(effect)) answers_.emplace_back(listed_);
       const quorum::Send* send = std::get_if<quorum::Send>(&effect);
       if (auto* opening = std::get_if<OpeningSend>(&effect)) send = &opening->send;
       if (send == nullptr) continue;
       sent_.push_back(*send);
       if (send->node > OpeningCluster::N(6)) continue;
       for (auto& answer : cluster_.Ask(send->node, send->request)) {
-        answers_.push_back({send->node, std::move(answer)});
+        answers_.emplace_back(quorum::NodeAnswered{send->node, std::move(answer)});
       }
     }
     for (auto& ask : out.asks) asks_.push_back(std::move(ask));
     for (const auto& tell : out.told) tell();
     if (answers_.empty()) return;
-    const quorum::NodeAnswered next = std::move(answers_.front());
+    const VolumeInput next = std::move(answers_.front());
     answers_.pop_front();
     Step(next);
   }
@@ -140,13 +140,47 @@ class VolumeMembership : public ::testing::Test {
     }
     return disks;
   }
+  // Adds six spares, with the disks 106 to 111. Returns the first PG as if it had moved there.
+  Membership AddSixNodes() {
+    Membership moved = cluster_.Pg(0);
+    moved.epoch = MembershipEpoch(19);
+    for (int i = 0; i < 6; ++i) {
+      quorum::Member& member = moved.members[i];
+      member = {NodeId("spare" + std::to_string(i)), member.az, Incarnation(106 + i)};
+      listed_.nodes[member.node].az = member.az;
+      Step(quorum::NodeUp{member.node, member.incarnation});
+    }
+    return moved;
+  }
+  void ExpectToFindAMovedPg() {
+    const Membership moved = AddSixNodes();
+    const auto to_spare = [&] {
+      return std::ranges::find(sent_, moved.members[0].node, &quorum::Send::node);
+    };
+    RunFor(Duration::Seconds(3));
+    EXPECT_TRUE(to_spare() == sent_.end()) << "no polls while there is a write quorum";
+    for (const auto& node : cluster_.roster) Step(quorum::NodeDown{node.node});
+    RunFor(Duration::Seconds(2));
+    sent_.clear();  // the first polls are lost
+    RunFor(Duration::Seconds(2));
+    ASSERT_TRUE(to_spare() != sent_.end());
+    const quorum::Refused refused{std::get<quorum::Poll>(to_spare()->request).to,
+                                  quorum::RefusalReason::kStaleMembership,
+                                  EpochId(),
+                                  moved.epoch,
+                                  "",
+                                  moved};
+    Step(quorum::NodeAnswered{moved.members[0].node, refused});
+    EXPECT_EQ(core().manifest().pgs[0], moved);
+  }
   const VolumeCore& core() const { return volume_->core(); }
 
   OpeningCluster cluster_;
+  quorum::NodesListed listed_ = cluster_.Listed();
   const quorum::Member n7_{OpeningCluster::N(7), AzId("c"), Incarnation(106)};
   const Membership filling_ = *StartFilling(cluster_.Pg(0), 5, n7_);
   std::unique_ptr<PagedVolume> volume_;
-  std::deque<quorum::NodeAnswered> answers_;
+  std::deque<VolumeInput> answers_;
   std::vector<quorum::Send> sent_;
   std::vector<PageReads::Ask> asks_;
   std::optional<backtrack::CommitsAround> located_;
@@ -231,7 +265,7 @@ TEST_F(VolumeMembership, ANewPgTakesTheDiskThatANodeHasNow) {
   EXPECT_THAT(Grow(), ElementsAre(100, 101, 102, 103, 104, 999));
   Step(quorum::NodeDown{OpeningCluster::N(6)});
   Step(quorum::NodeDown{OpeningCluster::N(5)});
-  EXPECT_THAT(Grow(), ElementsAre(100, 101, 102, 103, 104, 999)) << "by manifest and roster";
+  EXPECT_THAT(Grow(), ElementsAre(100, 101, 102, 103, 104, 999)) << "by the manifest";
 }
 
 TEST_F(VolumeMembership, APgThatADeadWriterHalfAddedIsNotInTheWayOfOtherDisks) {
@@ -244,12 +278,51 @@ TEST_F(VolumeMembership, APgThatADeadWriterHalfAddedIsNotInTheWayOfOtherDisks) {
 }
 
 TEST_F(VolumeMembership, AnAddedNodeGetsPgsOnlyWhileItIsConnected) {
-  Open(OpenMode::kOperator, {{n7_.node, n7_.az, Incarnation()}});
+  listed_.nodes[n7_.node].az = n7_.az;
   for (int i = 0; i < 5; ++i) EXPECT_THAT(Grow(), ElementsAre(100, 101, 102, 103, 104, 105));
   Step(quorum::NodeUp{n7_.node, n7_.incarnation});
   size_t with_n7 = 0;
   for (int i = 0; i < 5; ++i) with_n7 += Grow().count(106);
   EXPECT_GT(with_n7, 0u);
+}
+
+TEST_F(VolumeMembership, GrowthFollowsNodesThatAreAddedAndDrainedLater) {
+  EXPECT_THAT(Grow(), ElementsAre(100, 101, 102, 103, 104, 105));
+  listed_.nodes[n7_.node].az = n7_.az;
+  listed_.nodes[OpeningCluster::N(6)].drained = true;
+  Step(quorum::NodeUp{n7_.node, n7_.incarnation});
+  RunFor(Duration::Seconds(1));
+  for (int i = 0; i < 5; ++i) EXPECT_THAT(Grow(), ElementsAre(100, 101, 102, 103, 104, 106));
+  Step(quorum::NodeDown{n7_.node});
+  EXPECT_THAT(Grow(), ElementsAre(100, 101, 102, 103, 104, 105)) << "drained is better than down";
+}
+
+TEST_F(VolumeMembership, GrowthAvoidsRemovedNodesAndReplacedDisks) {
+  const Membership spares = AddSixNodes();
+  for (const int i : {1, 2, 3, 5}) Step(quorum::NodeDown{spares.members[i].node});
+  listed_.nodes.erase(OpeningCluster::N(1));
+  listed_.nodes[OpeningCluster::N(6)].replaced = Incarnation(105);
+  for (int i = 0; i < 5; ++i) EXPECT_THAT(Grow(), ElementsAre(101, 102, 103, 104, 106, 110));
+}
+
+TEST_F(VolumeMembership, APgWhoseNodesFailIsPlacedAgain) {
+  for (auto& [id, node] : listed_.nodes) node.drained = true;
+  const Membership spares = AddSixNodes();
+  Step(GrowTo{2});
+  RunFor(Duration::Seconds(5));
+  ASSERT_EQ(core().manifest().pgs.size(), 1u) << "the spares do not respond";
+  for (const auto& member : spares.members) Step(quorum::NodeDown{member.node});
+  RunFor(quorum::Growth::kTimeout);
+  ASSERT_EQ(core().manifest().pgs.size(), 2u);
+  EXPECT_EQ(core().manifest().pgs[1].members, cluster_.Pg(1).members);
+  Commit();
+}
+
+TEST_F(VolumeMembership, AWriterFindsAPgAfterAllMembersWereReplaced) { ExpectToFindAMovedPg(); }
+
+TEST_F(VolumeMembership, ASnapshotFindsAPgAfterAllMembersWereReplaced) {
+  Open(OpenMode::kSnapshot);
+  ExpectToFindAMovedPg();
 }
 
 }  // namespace

@@ -171,10 +171,16 @@ TEST(WriterGrowth, GrowsAgainAndAgain) {
   EXPECT_EQ(world.writer.manifest().geometry_epoch, GeometryEpoch(5));
 }
 
-TEST(WriterGrowth, TwoGrowthsAtOnceAreTheHostsBug) {
+TEST(WriterGrowth, ASecondGrowthReplacesAPgThatHasNotBegun) {
   GrowingWorld world;
-  world.Grow();
-  EXPECT_DEATH(world.Step(Grow{MembershipOf(2)}), "INVARIANT");
+  Membership unreachable = MembershipOf(1, /*first_node=*/7);
+  unreachable.pg = PgId(unreachable.pg.value() + 1);
+  world.Step(Grow{unreachable});
+  EXPECT_THAT(Sent<CreateSegment>(world.Grow()), SizeIs(6));
+  EXPECT_THAT(world.Grow(), IsEmpty()) << "the same PG again";
+  ASSERT_THAT(Of<Grown>(world.DeliverAll()), SizeIs(1));
+  ASSERT_THAT(world.writer.manifest().pgs, SizeIs(2));
+  EXPECT_EQ(world.writer.manifest().pgs[1], world.second);
 }
 
 // The crash: after every number of delivered messages, one by one. A successor reads the manifest

@@ -45,14 +45,39 @@ TEST_F(PlacementTest, ASilentNodeIsLeftOutWhileTheOthersAreEnough) {
   EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123457");
   view_.reports.erase(NodeId("n7"));
   EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123456");
-  EXPECT_EQ(Disks(DisksForGrowth(view_, 6)), "1234560");
 }
 
 TEST_F(PlacementTest, ADrainedNodeIsLeftOutWhileTheOthersAreEnough) {
   view_.orders = {{NodeId("n6"), {.drained = true}}};
-  EXPECT_EQ(Disks(DisksForGrowth(view_, 6)), "123457");
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123457");
   view_.reports.erase(NodeId("n7"));
   EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123456");
+}
+
+TEST_F(PlacementTest, AnOutageInOneZoneDoesNotAffectTheChoiceInAnother) {
+  for (const char* node : {"n1", "n2", "n6"}) view_.reports.erase(NodeId(node));
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123457");
+}
+
+TEST_F(PlacementTest, AnUnreachableSuccessorIsUsedInsteadOfItsRemovedFounder) {
+  view_.reports[NodeId("n1")].voters = {{NodeId("n6"), Incarnation(7), 1, NodeId("n7")}};
+  view_.nodes.erase(NodeId("n6"));
+  for (const char* node : {"n5", "n6", "n7"}) view_.reports.erase(NodeId(node));
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123457");
+}
+
+TEST_F(PlacementTest, OfFourZonesTheWorstIsLeftOut) {
+  for (const uint64_t n : {8, 9}) {
+    const NodeId node(absl::StrCat("n", n));
+    quorum::DiskReport& disk = view_.reports[node];
+    disk.node = node;
+    disk.az = view_.nodes[node] = AzId("d");
+    disk.incarnation = Incarnation(n);
+    disk.cluster = view_.cluster;
+  }
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123456789");
+  for (const char* node : {"n1", "n3", "n4"}) view_.reports.erase(NodeId(node));
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "1256789");
 }
 
 }  // namespace
