@@ -310,8 +310,8 @@ TEST(Opening, InventoriesThatNoHistoryHasAreDataLoss) {
 TEST(Opening, AVdlHeardAboveTheRecoveredOneIsDataLoss) {
   OpeningCluster cluster;
   OpeningDrive drive(cluster, cluster.Options(1));
-  drive.Up({1, 2, 3}).Run([&] { return Phase(drive) == "refilling"; });
-  ASSERT_EQ(Phase(drive), "refilling");
+  drive.Up({1, 2, 3, 5}).Run([&] { return Phase(drive) == "beginning"; });
+  ASSERT_EQ(Phase(drive), "beginning");
   quorum::InventoryTaken taken;
   taken.from = cluster.To(0, {1, 1});
   taken.history = EpochId::Root();

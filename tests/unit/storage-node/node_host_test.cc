@@ -15,6 +15,7 @@
 #include <functional>
 #include <mutex>
 
+#include "proto/receiver.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
 #include "storage-node/io/listener_watch.h"
@@ -215,6 +216,53 @@ TEST_F(NodeHostTest, ACallerOfAnotherProtocolIsRefused) {
   const grpc::Status status = stub->Describe(&context, v1::DescribeRequest(), &answer);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
   EXPECT_THAT(status.error_message(), HasSubstr("the caller is Hexad 99.1.0 (protocol 99)"));
+}
+
+TEST_F(NodeHostTest, OnlyDescribeReachesAnotherNodeOrCluster) {
+  const auto node = StartOrDie(options_);
+  ASSERT_TRUE(NodeClient(node->port()).Form(RosterOf(*node)).ok());
+  const auto read_registers = [&](const char* id, ClusterId cluster) {
+    const auto stub = v1::NodeService::NewStub(proto::ConnectToNode(
+        "127.0.0.1:" + std::to_string(node->port()), NodeId(id), [cluster] { return cluster; }));
+    grpc::ClientContext describing;
+    v1::NodeDescription description;
+    EXPECT_TRUE(stub->Describe(&describing, {}, &description).ok());
+    EXPECT_EQ(description.node(), "n1");
+    grpc::ClientContext reading;
+    v1::ReadRegistersRequest request;
+    request.set_cluster(kCluster.value());
+    v1::ReadRegistersAnswer answer;
+    return stub->ReadRegisters(&reading, request, &answer);
+  };
+  EXPECT_TRUE(read_registers("n1", kCluster).ok());
+  EXPECT_TRUE(read_registers("n1", ClusterId()).ok());
+  EXPECT_THAT(read_registers("n4", kCluster).error_message(),
+              HasSubstr("n4's address leads to n1"));
+  EXPECT_THAT(read_registers("n1", ClusterId(5)).error_message(), HasSubstr("another cluster"));
+  EXPECT_EQ(read_registers("n1\n", kCluster).error_code(), grpc::StatusCode::UNAVAILABLE);
+}
+
+TEST_F(NodeHostTest, ALogStreamForAnotherDiskIsRefused) {
+  const auto node = StartOrDie(options_);
+  NodeClient client(node->port());
+  const auto stream_to = [&](const std::string& receiver) {
+    grpc::ClientContext context;
+    context.AddMetadata(proto::kReceiverKey, receiver);
+    const auto stream = client.segment().Log(&context);
+    v1::WriterFrame frame;
+    proto::ToWire(quorum::SegmentRequest(quorum::Seal{NodeClient::To()}), frame.add_requests());
+    stream->Write(frame);
+    v1::NodeFrame response;
+    if (stream->Read(&response)) stream->WritesDone();
+    return stream->Finish().error_code();
+  };
+  proto::Receiver receiver{NodeId("n1"), kCluster, node->incarnation()};
+  EXPECT_EQ(stream_to(proto::EncodeReceiver(receiver)), grpc::StatusCode::OK);
+  receiver.disk = Incarnation(receiver.disk.value() ^ 1);
+  EXPECT_EQ(stream_to(proto::EncodeReceiver(receiver)), grpc::StatusCode::UNAVAILABLE);
+  for (const char* malformed : {"", "n1", "0/0/", "x/0/n1", "0/-1/n1"}) {
+    EXPECT_EQ(stream_to(malformed), grpc::StatusCode::INVALID_ARGUMENT) << malformed;
+  }
 }
 
 TEST_F(NodeHostTest, AStreamThatSaysNonsenseEndsAndOthersGoOn) {
