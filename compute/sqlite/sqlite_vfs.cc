@@ -51,7 +51,7 @@ int Open(sqlite3_vfs* vfs, const char* name, sqlite3_file* file, int flags, int*
 
 // Journals are closed when they go, and no other connection ever sees one.
 int Delete(sqlite3_vfs*, const char*, int) { return SQLITE_OK; }
-int Access(sqlite3_vfs* vfs, const char* name, int flags, int* result) {
+int AccessFile(sqlite3_vfs* vfs, const char* name, int flags, int* result) {
   // Asked of a folder for temporary files, which are the system's.
   if (flags == SQLITE_ACCESS_READWRITE) {
     return SystemOf(vfs)->xAccess(SystemOf(vfs), name, flags, result);
@@ -105,7 +105,7 @@ absl::Status RegisterVfs(const char* name, DatabaseDirectory& directory) {
   vfs.pAppData = registered;
   vfs.xOpen = Open;
   vfs.xDelete = Delete;
-  vfs.xAccess = Access;
+  vfs.xAccess = AccessFile;
   vfs.xFullPathname = NameAsItIs;
   vfs.xDlOpen = DlOpen;
   vfs.xDlError = DlError;
