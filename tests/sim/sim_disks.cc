@@ -163,6 +163,15 @@ std::string SimDisks::WhatIsNotWhole(const std::vector<quorum::RosterNode>& foun
     if (lacks.empty()) continue;
     return absl::StrCat("membership epoch ", pg.epoch.value(), " of PG ", id.value(), " ", lacks);
   }
+  const std::set<NodeIndex> waiting = HoldersWithoutVote(founders);
+  return waiting.empty() ? ""
+                         : absl::StrCat("the disk of n", *waiting.begin() + 1, " does not vote");
+}
+
+std::set<NodeIndex> SimDisks::HoldersWithoutVote(
+    const std::vector<quorum::RosterNode>& founders) const {
+  const Kept kept = Read();
+  std::set<NodeIndex> waiting;
   std::vector<quorum::Voter> voters;
   for (const auto& [node, identity] : kept.identities) MergeVoters(voters, identity.voters);
   for (const quorum::RosterNode& founder : founders) {
@@ -175,9 +184,9 @@ std::string SimDisks::WhatIsNotWhole(const std::vector<quorum::RosterNode>& foun
         identity->second.seat == (holder == founder.node ? NodeId() : founder.node) &&
         (newest == nullptr ||
          (newest->incarnation == disk && std::ranges::count(identity->second.voters, *newest) > 0));
-    if (!votes) return absl::StrCat("the disk of ", holder.value(), " does not vote");
+    if (!votes) waiting.insert(fabric_.IndexOf(holder));
   }
-  return "";
+  return waiting;
 }
 
 }  // namespace hexad::sim

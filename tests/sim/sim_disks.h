@@ -31,8 +31,10 @@ class SimDisks : public WorldView {
   // The newest membership of each PG that the disks in the nodes keep.
   std::map<PgId, quorum::Membership> NewestMemberships() const;
   // What a repair has left to do; empty if every PG of the volume and its clones has six whole
-  // members and no change, and every founder's disk votes.
+  // members and no change, and every seat has a vote.
   std::string WhatIsNotWhole(const std::vector<quorum::RosterNode>& founders) const;
+  // The nodes that hold a seat, or are being admitted to one, and do not vote for it.
+  std::set<NodeIndex> HoldersWithoutVote(const std::vector<quorum::RosterNode>& founders) const;
 
   Instant now() const override { return fabric_.scheduler().now(); }
   size_t nodes() const override { return node_of_.size(); }

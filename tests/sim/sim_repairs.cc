@@ -227,7 +227,10 @@ bool SimRepairs::MayHurt(NodeIndex node) {
     if (restored && !hurt.contains(node) && !IsQuarantined(other)) return false;
   }
   hurt.insert(node);
-  return hurt.size() <= world_.options().repair.lost_at_once;
+  // A seat has no vote while it moves, and the registers can do without two.
+  std::set<NodeIndex> without_vote = world_.disks().HoldersWithoutVote(founders_);
+  without_vote.insert(hurt.begin(), hurt.end());
+  return without_vote.size() <= 2 && hurt.size() <= world_.options().repair.lost_at_once;
 }
 
 // ---- the end ------------------------------------------------------------------------------------

@@ -24,7 +24,7 @@ Membership Stable() {
 Membership Dual() {
   return CountBoth(*StartFilling(Stable(), 0, {NodeId("n2"), AzId("a"), Incarnation(6)}), 0);
 }
-std::vector<quorum::Voter> Voters() { return {{NodeId("n1"), Incarnation(9), 3}}; }
+std::vector<quorum::Voter> Voters() { return {{NodeId("n1"), Incarnation(9), 3, NodeId("n7")}}; }
 std::vector<quorum::RosterNode> Roster() { return {{NodeId("n1"), AzId("a"), Incarnation(5)}}; }
 
 template <class Wire, class Value>
@@ -50,6 +50,7 @@ quorum::DiskReport Report() {
   report.roster = Roster();
   report.can_repair = report.disk_full = true;
   report.votes = false;
+  report.seat = NodeId("n1");
   report.voters = Voters();
   report.free_bytes = 1000;
   report.silent = {{NodeId("n1"), Duration::Seconds(3)}};
@@ -123,7 +124,7 @@ TEST(RepairCodec, AReportComesBack) {
   const quorum::DiskReport got = FromWire(WireOf<v1::NodeDescription>(sent)).value();
   const auto plain = [](const quorum::DiskReport& r) {
     return std::tie(r.node, r.az, r.incarnation, r.cluster, r.roster, r.can_repair, r.votes,
-                    r.voters, r.disk_full, r.free_bytes, r.silent.at(0).node,
+                    r.voters, r.seat, r.disk_full, r.free_bytes, r.silent.at(0).node,
                     r.silent.at(0).silent);
   };
   const auto filling = [](const quorum::SegmentReport& s) {

@@ -48,6 +48,12 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
     INVARIANT(std::holds_alternative<quorum::Created>(reply.answer));
   }
 
+  // These two edit the cluster file.
+  void Add(int n, const std::string& az) {
+    azs_[Name(n)] = AzId(az);
+    Swap(n, nullptr);
+  }
+  void Remove(int n) { azs_.erase(Name(n)); }
   // These nodes hang, and all others answer.
   void Hang(const std::set<int>& nodes) {
     hanging_.clear();
@@ -55,6 +61,7 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
   }
 
   std::function<void(const NodeId&, const BallotAsk&)> before_vote;
+  std::function<void(const NodeId&)> before_read;
   std::function<void(const NodeId&, const DiskOrder&)> before_order;
   std::function<void(quorum::DiskReport&)> edit_report;
   std::string unreachable_key;  // no vote on it is answered
@@ -91,6 +98,7 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
   }
   void ReadRegisters(const NodeId& node, const RegistersAsk& ask, Duration,
                      Done<RegisterPage> done) override {
+    if (before_read) before_read(node);
     if (hanging_.contains(node)) return;
     const storage_node::NodeCore& core = *disks_.at(node);
     if (const absl::Status votes = core.CheckVoter(cluster()); !votes.ok()) return done(votes);
