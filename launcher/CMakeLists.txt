@@ -12,6 +12,10 @@ endif()
 file(GLOB repair_sources CONFIGURE_DEPENDS repair/*.cc)
 hexad_library(hexad_launcher_repair SOURCES ${repair_sources} LINK hexad_launcher)
 
+# The local processes and files of `hexad recover`.
+file(GLOB recovery_sources CONFIGURE_DEPENDS recovery/*.cc)
+hexad_library(hexad_launcher_recovery SOURCES ${recovery_sources} LINK hexad_launcher_repair hexad_recovery)
+
 # Database servers on the files of volumes.
 file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc)
 hexad_library(hexad_engines SOURCES ${engine_sources} LINK hexad_launcher)

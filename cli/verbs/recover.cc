@@ -16,14 +16,11 @@
 #include "cli/verbs/inner_verb.h"
 #include "cli/verbs/verbs.h"
 #include "control/recovery/plan_json.h"
-#include "control/recovery/recovery.h"
-#include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
+#include "launcher/recovery/local_recovery.h"
 
 namespace hexad::cli {
 namespace {
-
-namespace recovery = launcher::recovery;
 
 struct RecoverOptions {
   bool dry_run = false;
@@ -31,26 +28,28 @@ struct RecoverOptions {
   bool unsafe = false;
 };
 
-std::string NodesThatAre(const recovery::Plan& plan, recovery::DiskState state) {
+std::string NodesThatAre(const control::Plan& plan, control::DiskState state) {
   std::vector<std::string> names;
-  for (const recovery::PlannedNode& node : plan.nodes) {
-    if (node.state == state) names.push_back(node.node.value());
+  for (const control::PlannedNode& node : plan.nodes) {
+    if (node.state == state)
+      names.push_back(node.node.value() + (node.quarantined ? " (quarantined)" : ""));
   }
   return absl::StrJoin(names, ", ");
 }
 
-void PrintRemainsOfPgs(const Session& session, const recovery::Plan& plan) {
+void PrintRemainsOfPgs(const Session& session, const control::Plan& plan) {
   Table table({{"VOLUME"}, {"PG", Align::kRight}, {"DISKS LEFT"}, {"PROVEN"}});
-  for (const recovery::PlannedVolume& volume : plan.volumes) {
+  for (const control::PlannedVolume& volume : plan.volumes) {
     for (size_t i = 0; i < volume.pgs.size(); ++i) {
-      const recovery::PlannedPg* pg = plan.FindPg(volume.pgs[i]);
+      const control::PlannedPg* pg = plan.FindPg(volume.pgs[i]);
       std::string left = "none";
       Cell proven("its pages are gone", Colour::kBad);
       if (pg != nullptr) {
         left = absl::StrCat(pg->Keepers().size(), " of ", pg->places.size(), ":");
         for (const NodeId& node : pg->Keepers()) absl::StrAppend(&left, " ", node.value());
-        proven = pg->proven ? Cell("every acknowledged record is here", Colour::kGood)
-                            : Cell("no read quorum: records may be missing", Colour::kWarning);
+        proven = pg->proven
+                     ? Cell("every acknowledged record is here", Colour::kGood)
+                     : Cell("no intact read quorum: records may be missing", Colour::kWarning);
       }
       table.AddRow({volume.name, absl::StrCat(i), left, proven});
     }
@@ -58,9 +57,9 @@ void PrintRemainsOfPgs(const Session& session, const recovery::Plan& plan) {
   if (!table.empty()) table.Print(std::cout, session.colour);
 }
 
-std::string VerdictOn(const recovery::PlannedVolume& volume) {
-  if (volume.fate == recovery::Fate::kWhole) return "nothing acknowledged is missing.";
-  if (volume.fate == recovery::Fate::kGone) {
+std::string VerdictOn(const control::PlannedVolume& volume) {
+  if (volume.fate == control::Fate::kWhole) return "nothing acknowledged is missing.";
+  if (volume.fate == control::Fate::kGone) {
     return absl::StrCat("GONE: ", volume.why_gone, ". Its name becomes free.");
   }
   const int64_t time = volume.commit.time.value();
@@ -71,7 +70,7 @@ std::string VerdictOn(const recovery::PlannedVolume& volume) {
                              ? absl::StrCat("LSN ", Thousands(durable.value()),
                                             " and perhaps more was acknowledged, and is LOST.")
                              : "More may have been acknowledged.");
-  if (volume.fate == recovery::Fate::kCut) {
+  if (volume.fate == control::Fate::kCut) {
     text += "\n  It restarts from that commit: its earlier history and later records are dropped.";
   }
   if (!volume.unchecked_below.IsNone()) {
@@ -81,8 +80,8 @@ std::string VerdictOn(const recovery::PlannedVolume& volume) {
   return text;
 }
 
-void PrintRecoveryPlan(const Session& session, const recovery::Plan& plan) {
-  using recovery::DiskState;
+void PrintRecoveryPlan(const Session& session, const control::Plan& plan) {
+  using control::DiskState;
   for (const auto& [state, words] :
        {std::pair(DiskState::kSurvives, "Survive: "), std::pair(DiskState::kEmpty, "Empty:   "),
         std::pair(DiskState::kLost, "Lost:    ")}) {
@@ -90,7 +89,7 @@ void PrintRecoveryPlan(const Session& session, const recovery::Plan& plan) {
     if (!nodes.empty()) std::cout << words << nodes << "\n";
   }
   PrintRemainsOfPgs(session, plan);
-  for (const recovery::PlannedVolume& volume : plan.volumes) {
+  for (const control::PlannedVolume& volume : plan.volumes) {
     std::cout << "Volume " << volume.name << ": " << VerdictOn(volume) << "\n";
     if (volume.name_given_back) std::cout << "  Its name is restored from its manifest.\n";
   }
@@ -107,23 +106,23 @@ void PrintRecoveryPlan(const Session& session, const recovery::Plan& plan) {
   }
 }
 
-nlohmann::ordered_json ShownPlan(const recovery::Plan& plan) {
-  nlohmann::ordered_json json = recovery::PlanJson(plan);
+nlohmann::ordered_json ShownPlan(const control::Plan& plan) {
+  nlohmann::ordered_json json = control::PlanJson(plan);
   json.erase("registers");
   return json;
 }
 
-void ShowRecoveryPlan(const Session& session, const recovery::Plan& plan, bool dry_run) {
+void ShowRecoveryPlan(const Session& session, const control::Plan& plan, bool dry_run) {
   if (!session.json) return PrintRecoveryPlan(session, plan);
   session.Print(ShownPlan(plan));
   if (dry_run) session.Add("dry_run", true);
 }
 
 absl::Status GetConsent(const Session& session, const RecoverOptions& options,
-                        const recovery::Plan& plan) {
+                        const control::Plan& plan) {
   if (plan.IsUnsafe() && !options.unsafe) {
     return launcher::Refused({"acknowledged commits may be lost, so nothing was changed",
-                              "fewer disks are left than a read quorum",
+                              "the disks that are left do not prove that they hold every commit",
                               "bring a lost node back, or accept the loss: " +
                                   launcher::Command({"recover", "--unsafe"})});
   }
@@ -141,111 +140,148 @@ absl::Status GetConsent(const Session& session, const RecoverOptions& options,
   return launcher::Refused({"nothing was changed", "the answer was not yes", ""});
 }
 
-absl::StatusOr<recovery::Plan> PlanForLostQuorum(launcher::Launcher& launcher,
-                                                 const std::optional<recovery::Plan>& unfinished) {
+// What this run does: it resumes a stored plan in one of its phases, or begins a new one.
+struct RecoveryChoice {
+  enum class Step : uint8_t { kBegin, kReconfigure, kFinish };
+  Step step = Step::kBegin;
+  control::Plan plan;
+  control::WriterPositions writers = {};
+};
+
+absl::StatusOr<RecoveryChoice> ChooseRecovery(launcher::Launcher& launcher,
+                                              const launcher::StoredPlans& stored) {
+  using Step = RecoveryChoice::Step;
+  if (const auto& plan = stored.unfinished ? stored.unfinished : stored.rebuilding) {
+    const auto can = launcher::CanResume(launcher, *plan);
+    if (!can.ok()) return can.status();
+    if (*can) return RecoveryChoice{stored.unfinished ? Step::kReconfigure : Step::kFinish, *plan};
+  }
   const launcher::ClusterRecord& record = launcher.record();
   const bool runs = std::ranges::any_of(record.nodes, [&](const launcher::NodeRecord& node) {
     return launcher.StateOf(node.id) == launcher::ProcessState::kUp;
   });
-  if (!unfinished.has_value() && (!runs || record.forming != launcher::Forming::kFormed)) {
+  if (!stored.unfinished && (!runs || record.forming != launcher::Forming::kFormed)) {
     return launcher::Refused({absl::StrCat("the cluster in ", launcher.dir().shown(), " is down"),
                               "only running nodes can report what data survives",
                               launcher::Command({"up"})});
   }
-  auto plan = recovery::PlanRecovery(launcher, unfinished);
-  if (!plan.ok() || plan->quorum_lost) return plan;
+  const control::WriterPositions writers = launcher::AskWriters(launcher);
+  auto plan = launcher::PlanRecovery(launcher, writers, stored.unfinished);
+  if (!plan.ok()) return plan.status();
+  if (plan->quorum_lost) return RecoveryChoice{Step::kBegin, *std::move(plan), writers};
+  if (stored.rebuilding) return RecoveryChoice{Step::kFinish, *stored.rebuilding};
   return launcher::Refused({"no quorum is lost, so nothing was changed",
                             "an ordinary repair replaces lost disks, and loses nothing",
                             launcher::Command({"status"})});
 }
 
-// Takes the lock once nobody has to answer any more.
-absl::StatusOr<recovery::Outcome> RecoverCluster(const Session& session,
-                                                 const RecoverOptions& options,
-                                                 launcher::Launcher& launcher) {
-  Progress progress("rebuilding", "segments", session.progress && !session.json);
-  const auto show = [&](uint64_t whole, uint64_t of) { progress.Set(whole, of); };
-  std::optional<recovery::Plan> unfinished;
-  {
-    const auto lock = launcher.Lock();
-    if (!lock.ok()) return lock.status();
-    auto found = recovery::ReadUnfinished(launcher.dir());
-    if (!found.ok()) return found.status();
-    unfinished = *std::move(found);
-    if (unfinished.has_value()) {
-      session.Say("resuming the recovery that was confirmed earlier");
-      const auto can = recovery::CanGoOn(launcher, *unfinished);
-      if (!can.ok()) return can.status();
-      if (*can) return recovery::CarryOut(launcher, *unfinished, show);
-    }
-  }
-  const uint64_t cluster = launcher.record().cluster;
-  const auto agreed = PlanForLostQuorum(launcher, unfinished);
-  if (!agreed.ok()) return agreed.status();
-  ShowRecoveryPlan(session, *agreed, false);
-  if (absl::Status consent = GetConsent(session, options, *agreed); !consent.ok()) return consent;
-  session.Take();
+absl::StatusOr<launcher::StoredPlans> PrepareToResume(const Session& session,
+                                                      launcher::Launcher& launcher) {
   const auto lock = launcher.Lock();
   if (!lock.ok()) return lock.status();
-  const auto now = recovery::ReadUnfinished(launcher.dir());
-  if (!now.ok()) return now.status();
-  if (*now != unfinished || launcher.record().cluster != cluster) {
-    return launcher::Refused({"another recovery started first", "", launcher::Command({"status"})});
+  auto stored = launcher::ReadStoredPlans(launcher.dir());
+  if (!stored.ok()) return stored;
+  if (const auto& plan = stored->unfinished ? stored->unfinished : stored->rebuilding) {
+    session.Say("resuming the recovery that was confirmed earlier");
+    if (absl::Status up = launcher::StartPlannedNodes(launcher, *plan); !up.ok()) return up;
   }
-  auto plan = recovery::BeginRecovery(launcher, *agreed, unfinished);
-  if (!plan.ok()) return plan.status();
-  return recovery::CarryOut(launcher, *std::move(plan), show);
+  return stored;
+}
+
+// Runs the cluster-wide phase. Takes the lock once nobody has to answer any more.
+absl::StatusOr<control::Plan> RecoverCluster(const Session& session, const RecoverOptions& options,
+                                             launcher::Launcher& launcher,
+                                             const launcher::ShowProgress& show) {
+  const auto stored = PrepareToResume(session, launcher);
+  if (!stored.ok()) return stored.status();
+  const size_t nodes = launcher.record().nodes.size();
+  const uint64_t cluster = launcher.record().cluster;
+  const auto choice = ChooseRecovery(launcher, *stored);
+  if (!choice.ok()) return choice.status();
+  if (choice->step == RecoveryChoice::Step::kFinish) return choice->plan;
+  if (choice->step == RecoveryChoice::Step::kBegin) {
+    ShowRecoveryPlan(session, choice->plan, false);
+    if (absl::Status consent = GetConsent(session, options, choice->plan); !consent.ok())
+      return consent;
+    session.Take();
+  }
+  const auto lock = launcher.Lock();
+  if (!lock.ok()) return lock.status();
+  const auto now = launcher::ReadStoredPlans(launcher.dir());
+  if (!now.ok()) return now.status();
+  if (now->unfinished != stored->unfinished || launcher.record().cluster != cluster ||
+      launcher.record().nodes.size() != nodes) {
+    return launcher::Refused(
+        {"another command changed the cluster first", "", launcher::Command({"status"})});
+  }
+  absl::StatusOr<control::Plan> plan = choice->plan;
+  if (choice->step == RecoveryChoice::Step::kBegin) {
+    plan = launcher::BeginRecovery(launcher, choice->plan, choice->writers, stored->unfinished);
+  }
+  if (!plan.ok()) return plan;
+  return launcher::ReconfigureCluster(launcher, *std::move(plan), show);
 }
 
 absl::Status ShowDryRecovery(const Session& session, launcher::Launcher& launcher) {
-  const auto unfinished = recovery::ReadUnfinished(launcher.dir());
-  if (!unfinished.ok()) return unfinished.status();
-  if (unfinished->has_value()) session.Say("would resume this unfinished recovery:");
-  const auto plan =
-      unfinished->has_value() ? **unfinished : PlanForLostQuorum(launcher, std::nullopt);
-  if (!plan.ok()) return plan.status();
-  ShowRecoveryPlan(session, *plan, true);
-  const bool needs_flag = plan->IsUnsafe() && !unfinished->has_value();
+  const auto stored = launcher::ReadStoredPlans(launcher.dir());
+  if (!stored.ok()) return stored.status();
+  const auto choice = stored->unfinished
+                          ? RecoveryChoice{RecoveryChoice::Step::kReconfigure, *stored->unfinished}
+                          : ChooseRecovery(launcher, *stored);
+  if (!choice.ok()) return choice.status();
+  const bool resumes = choice->step != RecoveryChoice::Step::kBegin;
+  if (resumes) session.Say("would resume this unfinished recovery:");
+  ShowRecoveryPlan(session, choice->plan, true);
+  const bool needs_flag = choice->plan.IsUnsafe() && !resumes;
   session.Say("Apply:  " + (needs_flag ? launcher::Command({"recover", "--unsafe"})
                                        : launcher::Command({"recover"})));
   return absl::OkStatus();
 }
 
-// `up` would start the server of a volume that is gone.
-absl::Status ForgetServersOfGoneVolumes(launcher::Launcher& launcher, const recovery::Plan& plan) {
-  const auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
-  for (const recovery::PlannedVolume& volume : plan.volumes) {
-    if (volume.fate != recovery::Fate::kGone) continue;
-    if (absl::Status done = launcher::ForgetServer(launcher, volume.name); !done.ok()) return done;
-  }
-  return absl::OkStatus();
+absl::Status VolumesNotRecovered(const control::Outcome& outcome, const std::string& report) {
+  std::vector<std::string> names;
+  names.reserve(outcome.troubles.size());
+  for (const auto& [name, why] : outcome.troubles) names.push_back(name);
+  return launcher::Failed(
+      absl::StatusCode::kDataLoss,
+      {absl::StrCat(names.size() == 1 ? "volume " : "volumes ", absl::StrJoin(names, ", "),
+                    " could not be recovered"),
+       absl::StrCat(names.front(), ": ", outcome.troubles.begin()->second),
+       absl::StrCat("read ", report, ", and run: ", launcher::Command({"doctor"}),
+                    outcome.cut_pending ? "; then retry: " + launcher::Command({"recover"}) : "")});
 }
 
 absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (options.dry_run) return ShowDryRecovery(session, *launcher);
-  const auto outcome = RecoverCluster(session, options, *launcher);
+  auto progress =
+      std::make_unique<Progress>("rebuilding", "segments", session.progress && !session.json);
+  const auto show = [&](uint64_t rebuilt, uint64_t of) { progress->Set(rebuilt, of); };
+  const auto plan = RecoverCluster(session, options, *launcher, show);
+  if (!plan.ok()) return plan.status();
+  session.Say("each volume can open once it is rebuilt; to serve them meanwhile: " +
+              launcher::Command({"up"}));
+  const auto outcome = launcher::FinishRecovery(*launcher, *plan, show);
+  progress.reset();
   if (!outcome.ok()) return outcome.status();
+  const std::string report = launcher::ReportFile(launcher->dir(), *plan);
   if (session.json) {
-    session.Print(ShownPlan(outcome->plan));
-    session.Add("report", outcome->report_file);
+    session.Print(ShownPlan(*plan));
+    session.Add("report", report);
   }
   for (const auto& [name, vdl] : outcome->opened_at) {
     session.Say(absl::StrCat("volume ", name, " opened at LSN ", Thousands(vdl.value())));
   }
-  session.Say("recovered; the report is " + outcome->report_file);
-  if (absl::Status done = ForgetServersOfGoneVolumes(*launcher, outcome->plan); !done.ok()) {
-    return done;
+  for (const control::PlannedNode& node : plan->nodes) {
+    if (!node.vacant) continue;
+    session.Say(absl::StrCat(
+        node.node.value(), " cannot start and was left out; see: ", launcher::Command({"doctor"})));
   }
+  session.Say("recovered; the report is " + report);
   const console::VerbEnd up = RunInnerVerb(session.dir, {"up"});
   for (const std::string& line : up.lines) session.Say(line);
-  if (outcome->troubles.empty()) return up.status;
-  const auto& [name, why] = *outcome->troubles.begin();
-  return launcher::Failed(
-      absl::StatusCode::kDataLoss,
-      {"volume " + name + " could not be recovered", why, "read " + outcome->report_file});
+  return outcome->troubles.empty() ? up.status : VolumesNotRecovered(*outcome, report);
 }
 
 }  // namespace
@@ -259,7 +295,7 @@ void AddRecover(CLI::App& app, Session& session) {
   verb->add_flag("--yes", options->yes,
                  "Confirm that the missing disks are permanently lost, without a prompt");
   verb->add_flag("--unsafe", options->unsafe,
-                 "Proceed with fewer disks than a read quorum; acknowledged commits may be lost");
+                 "Proceed without an intact read quorum; acknowledged commits may be lost");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunRecover(session, *options); };
   });

@@ -1,56 +1,50 @@
-// The calls of a recovery to the storage nodes of a folder. They name no cluster by themselves, as
-// the nodes belong to two clusters for a while. Only nodes that run in the folder are asked.
-// Blocking; one thread at a time.
+// Blocking requests to storage nodes, whichever cluster each one is in. Errors name the node.
 #pragma once
 
 #include <map>
 #include <memory>
-#include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "compute/io/gather.h"
+#include "compute/io/node_calls.h"
 #include "control/recovery/survey.h"
-#include "launcher/cluster_dir.h"
-#include "proto/node.grpc.pb.h"
-#include "proto/segment.grpc.pb.h"
 
-namespace hexad::launcher::recovery {
+namespace hexad::control {
 
-class Disks {
- public:
-  explicit Disks(const ClusterDir& dir);
+// Generous, because a node that misses it is given up for good.
+inline constexpr Duration kNodeTimeout = Duration::Seconds(10);
 
-  // Of the nodes that answer, with their segments.
-  absl::StatusOr<std::map<NodeId, quorum::DiskReport>> Reports();
-  // Disks of other clusters than these count as lost. The survey reads through this object.
-  absl::StatusOr<Survey> TakeSurvey(const std::vector<ClusterId>& clusters);
+// Starts a call with `start(done)`, and waits for its response.
+template <class Answer, class Start>
+absl::StatusOr<Answer> AwaitCall(compute::NodeCalls& calls, const NodeId& node,
+                                 const Start& start) {
+  const auto gather = std::make_shared<compute::Gather<Answer>>(1, calls.port().NewEvent(),
+                                                                [](const auto&) { return true; });
+  start([gather](absl::StatusOr<Answer> answer) { gather->Add(0, std::move(answer)); });
+  auto answer = std::move(gather->WaitUntil(calls.port().Now() + kNodeTimeout).front());
+  if (!answer.has_value()) return absl::UnavailableError(node.value() + " does not respond");
+  if (answer->ok()) return *std::move(answer);
+  return absl::Status(answer->status().code(),
+                      absl::StrCat(node.value(), ": ", answer->status().message()));
+}
 
-  absl::Status Form(const NodeId& node, const v1::FormRequest& request);
-  absl::Status Order(const NodeId& node, const quorum::Reform& order);
-  absl::Status Order(const NodeId& node, const quorum::RaiseFloor& order);
-  absl::Status Order(const NodeId& node, const quorum::InstallMembership& order);
-  // A register that holds a higher ballot keeps it.
-  absl::Status Accept(const NodeId& node, const v1::AcceptRegisterRequest& request);
-  absl::Status Drop(const NodeId& node, const v1::DropSegmentsRequest& request);
+// Sleeps briefly. False if the deadline has passed, or the process is ending.
+bool PauseBeforeRetry(compute::NodeCalls& calls, Instant deadline);
 
- private:
-  struct Stubs {
-    std::unique_ptr<v1::NodeService::Stub> node;
-    std::unique_ptr<v1::SegmentService::Stub> segments;
-  };
+using DiskReports = std::map<NodeId, quorum::DiskReport>;
+// Of the nodes that respond within kNodeTimeout, under their own id.
+DiskReports ReadReports(compute::NodeCalls& calls, std::vector<NodeId> nodes);
 
-  absl::Status ReadRegisters(SurveyedNode& node);
-  absl::StatusOr<quorum::FillPart> Ask(const NodeId& node, const quorum::FillAsk& ask);
-  // The copy's CoalescedMark as it is now.
-  absl::StatusOr<std::string> MarkOf(const Copy& copy);
-  using Records = std::vector<storage_node::ChainRecord>;
-  absl::StatusOr<Records> ReadRecords(const Copy& copy, const quorum::PgPath& history, Lsn from);
-  // These two add what the page store's chain index lists, and what the log holds.
-  absl::Status ReadIndex(const Copy& copy, quorum::AskVersions ask, Lsn from, Records& records);
-  absl::Status ReadLog(const Copy& copy, quorum::AskLog ask, Records& records);
+// Adds the registers and timelines. REQUIRES: `node` has its report, and `calls` is for its cluster.
+absl::Status SurveyDisk(compute::NodeCalls& calls, SurveyedNode& node);
 
-  const ClusterDir& dir_;
-  std::map<NodeId, Stubs> stubs_;
-};
+// See ReadRecords.
+absl::StatusOr<std::vector<storage_node::ChainRecord>> FetchRecords(compute::NodeCalls& calls,
+                                                                    const Copy& copy,
+                                                                    const quorum::PgPath& history,
+                                                                    Lsn from);
 
-}  // namespace hexad::launcher::recovery
+}  // namespace hexad::control

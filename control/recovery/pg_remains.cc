@@ -1,38 +1,32 @@
 #include "control/recovery/pg_remains.h"
 
 #include <algorithm>
+#include <utility>
 
-namespace hexad::launcher::recovery {
+namespace hexad::control {
 namespace {
 
-const quorum::SegmentReport* SegmentAt(const SurveyedNode& node, PgId pg) {
-  for (const quorum::SegmentReport& segment : node.report->segments) {
-    if (segment.membership.pg == pg) return &segment;
+const SurveyedNode& SurveyOf(const Survey& survey, const NodeId& node) {
+  return *std::ranges::find(survey.nodes, node, &SurveyedNode::node);
+}
+
+// A report may summarize its copies, and a survey lists them all. Log damage counts for the whole
+// segment, because clones inherit log.
+void ListCopies(const SurveyedNode& node, quorum::SegmentReport& segment) {
+  segment.copies.clear();
+  segment.unlisted_digest = 0;
+  if (const auto held = node.timelines.find(segment.membership.pg); held != node.timelines.end()) {
+    const bool damaged = std::ranges::any_of(held->second, &quorum::TimelineSurvey::damaged);
+    for (const quorum::TimelineSurvey& timeline : held->second) {
+      if (timeline.dropped) continue;
+      quorum::CopyReport& copy = segment.copies.emplace_back();
+      copy.timeline = timeline.timeline;
+      copy.begun = timeline.begun.path.epoch();
+      copy.log_end = timeline.scl;
+      copy.damage = damaged ? quorum::CopyDamage::kLog : quorum::CopyDamage::kNone;
+    }
   }
-  return nullptr;
-}
-
-const SurveyedNode* DiskOf(const Survey& survey, const quorum::Member& member) {
-  for (const SurveyedNode& node : survey.nodes) {
-    if (node.node != member.node || !node.report.has_value()) continue;
-    if (node.report->incarnation == member.incarnation) return &node;
-  }
-  return nullptr;
-}
-
-bool IsWholeMember(const SurveyedNode& disk, const quorum::Membership& newest, int member) {
-  const quorum::SegmentReport* segment = SegmentAt(disk, newest.pg);
-  const quorum::Replacement* joining = newest.Joining(member);
-  if (segment == nullptr) return joining == nullptr;
-  if (segment->fill.has_value() || !newest.Counts(member)) return false;
-  if (joining != nullptr && segment->membership.epoch < joining->since) return false;
-  return segment->membership.IndexOf(disk.node, disk.report->incarnation).has_value();
-}
-
-bool HasDamage(const SurveyedNode& disk, PgId pg) {
-  const auto held = disk.timelines.find(pg);
-  return held != disk.timelines.end() &&
-         std::ranges::any_of(held->second, &quorum::TimelineSurvey::damaged);
+  segment.timelines = static_cast<uint32_t>(segment.copies.size());
 }
 
 bool Covers(const quorum::TimelineSurvey& a, const quorum::TimelineSurvey& b) {
@@ -54,29 +48,55 @@ bool Covers(const SurveyedNode& a, const SurveyedNode& b, PgId pg) {
   });
 }
 
-void CountDisks(const Survey& survey, Unmade unmade, PgRemains& pg) {
-  const quorum::Membership& membership = pg.membership;
+// The unfinished plan meant to rebuild this segment, and its order has not arrived.
+bool AwaitsRebuild(const SurveyedNode& disk, const PlannedPg* planned) {
+  return planned != nullptr && std::ranges::count(planned->Keepers(), disk.node) == 0 &&
+         FindSegment(*disk.report, planned->pg)->membership.epoch < planned->epoch;
+}
+
+void ChooseKeepers(const Survey& survey, const PlannedPg* planned, PgRemains& pg) {
+  const quorum::Membership& membership = pg.health.membership;
   pg.keepers.resize(membership.copies());
-  quorum::MemberSet undamaged;
-  for (int i = 0; i < static_cast<int>(membership.members.size()); ++i) {
-    const SurveyedNode* disk = DiskOf(survey, membership.members[i]);
-    if (disk == nullptr || !IsWholeMember(*disk, membership, i)) continue;
-    const bool holds = SegmentAt(*disk, membership.pg) != nullptr;
-    if (!holds && unmade == Unmade::kAwaitsFill) continue;
-    pg.left.Add(i);
-    if (!HasDamage(*disk, membership.pg)) undamaged.Add(i);
-    if (!holds) continue;
+  for (int i = 0; i < std::ssize(membership.members); ++i) {
+    if (!pg.health.up.Has(i)) continue;
+    const SurveyedNode& disk = SurveyOf(survey, membership.members[i].node);
+    if (disk.report->quarantined) pg.untrusted.Add(i);
+    if (!pg.health.whole.Has(i) || !membership.Counts(i)) continue;
+    if (AwaitsRebuild(disk, planned)) {
+      pg.untrusted.Add(i);
+      continue;
+    }
     // The leaving disk comes first. It keeps its place, unless the joining one holds more.
     const quorum::Replacement* joining = membership.Joining(i);
     const SurveyedNode*& keeper = pg.keepers[joining == nullptr ? i : joining->leaving];
-    if (keeper != nullptr && Covers(*keeper, *disk, membership.pg)) continue;
-    if (keeper == nullptr || Covers(*disk, *keeper, membership.pg)) {
-      keeper = disk;
+    if (keeper == nullptr || keeper->report->quarantined) keeper = &disk;
+    if (keeper == &disk || disk.report->quarantined || Covers(*keeper, disk, membership.pg))
+      continue;
+    if (Covers(disk, *keeper, membership.pg)) {
+      keeper = &disk;
     } else {
-      undamaged.Remove(i);  // what only it holds is not kept
+      pg.untrusted.Add(i);  // what only it holds is not kept
     }
   }
-  pg.proven = pg.CountKeepers() > 0 && membership.Quorums().CanRead(undamaged);
+}
+
+bool HasAllKeepers(const PgRemains& pg, const PlannedPg& planned) {
+  return std::ranges::all_of(planned.Keepers(), [&](const NodeId& node) {
+    return std::ranges::any_of(pg.keepers, [&](const SurveyedNode* keeper) {
+      return keeper != nullptr && keeper->node == node && !keeper->report->quarantined &&
+             std::ranges::none_of(keeper->timelines.at(planned.pg),
+                                  &quorum::TimelineSurvey::damaged);
+    });
+  });
+}
+
+void ReleaseQuarantinedKeepers(PgRemains& pg) {
+  for (const SurveyedNode*& keeper : pg.keepers) {
+    if (keeper == nullptr || !keeper->report->quarantined) continue;
+    const auto is_proven = [&](const auto& held) { return pg.Proves(held.timeline); };
+    if (std::ranges::all_of(keeper->timelines.at(pg.health.membership.pg), is_proven))
+      keeper = nullptr;
+  }
 }
 
 }  // namespace
@@ -86,32 +106,66 @@ size_t PgRemains::CountKeepers() const {
 }
 
 std::vector<Copy> PgRemains::CopiesOf(TimelineId timeline) const {
+  const quorum::Membership& membership = health.membership;
   std::vector<Copy> copies;
   for (const SurveyedNode* keeper : keepers) {
     if (keeper == nullptr || !keeper->timelines.contains(membership.pg)) continue;
     for (const quorum::TimelineSurvey& held : keeper->timelines.at(membership.pg)) {
       if (held.timeline != timeline || held.dropped) continue;
-      copies.push_back({keeper->node, &SegmentAt(*keeper, membership.pg)->membership, &held});
+      copies.push_back(
+          {keeper->node, &FindSegment(*keeper->report, membership.pg)->membership, &held});
     }
   }
   return copies;
 }
 
-std::map<PgId, PgRemains> RemainsOf(const Survey& survey, Unmade unmade) {
-  std::map<PgId, PgRemains> pgs;
-  for (const SurveyedNode& node : survey.nodes) {
-    if (!node.report.has_value()) continue;
-    for (const quorum::SegmentReport& segment : node.report->segments) {
-      PgRemains& pg = pgs[segment.membership.pg];
-      if (!pg.membership.members.empty() && pg.membership.epoch >= segment.membership.epoch) {
-        continue;
-      }
-      pg.membership = segment.membership;
-      pg.shape = segment.shape;
-    }
+// A member that missed a timeline's creation has acknowledged none of it, so it counts.
+bool PgRemains::Proves(TimelineId timeline) const {
+  quorum::MemberSet witnesses = health.ReadableFor(timeline);
+  for (int i = 0; i < std::ssize(health.members) && !recovered_before; ++i) {
+    if (health.members[i].StateOf(timeline) == compute::CopyState::kMissing) witnesses.Add(i);
   }
-  for (auto& [id, pg] : pgs) CountDisks(survey, unmade, pg);
+  return proven_before || health.membership.Quorums().CanRead(witnesses - untrusted);
+}
+
+bool PgRemains::HasWriteQuorum(TimelineId timeline) const {
+  quorum::MemberSet holders = health.whole - untrusted;
+  for (int i = 0; i < std::ssize(health.members); ++i) {
+    if (health.members[i].StateOf(timeline) == compute::CopyState::kMissing) holders.Remove(i);
+  }
+  const auto quorums = health.membership.Quorums();
+  return !CopiesOf(timeline).empty() && quorums.CanWrite(holders) && Proves(timeline);
+}
+
+compute::ClusterHealth HealthOf(const Survey& survey) {
+  compute::ClusterView view;
+  view.cluster = ClusterId(1);
+  view.founders = survey.roster;
+  for (const SurveyedNode& node : survey.nodes) {
+    view.nodes[node.node] = node.az;
+    if (!node.report.has_value() || node.report->cluster == ClusterId()) continue;
+    quorum::DiskReport& report = view.reports[node.node] = *node.report;
+    report.node = node.node;
+    report.cluster = view.cluster;
+    if (std::exchange(report.quarantined, false)) report.votes = false;
+    for (quorum::SegmentReport& segment : report.segments) ListCopies(node, segment);
+  }
+  return compute::AssessHealth(view);
+}
+
+std::map<PgId, PgRemains> RemainsOf(const Survey& survey, const compute::ClusterHealth& health,
+                                    const std::optional<Plan>& unfinished) {
+  std::map<PgId, PgRemains> pgs;
+  for (const compute::PgHealth& assessed : health.pgs) {
+    const PgId id = assessed.membership.pg;
+    const PlannedPg* planned = unfinished.has_value() ? unfinished->FindPg(id) : nullptr;
+    PgRemains& pg = pgs[id] = {assessed};
+    pg.recovered_before = planned != nullptr || assessed.membership.epoch.value() > kEpochJump;
+    ChooseKeepers(survey, planned, pg);
+    pg.proven_before = planned != nullptr && planned->proven && HasAllKeepers(pg, *planned);
+    ReleaseQuarantinedKeepers(pg);
+  }
   return pgs;
 }
 
-}  // namespace hexad::launcher::recovery
+}  // namespace hexad::control

@@ -1,33 +1,38 @@
-// What is left of each PG: which surviving disks count for it, and what they prove. Pure.
+// What is left of each PG: which surviving disks keep it, and what they prove. Pure.
 #pragma once
 
 #include <map>
 #include <vector>
 
+#include "compute/repair/core/health.h"
+#include "control/recovery/plan.h"
 #include "control/recovery/survey.h"
 
-namespace hexad::launcher::recovery {
+namespace hexad::control {
+
+// AssessHealth for the surveyed disks, as if they were in one cluster and none was quarantined.
+compute::ClusterHealth HealthOf(const Survey& survey);
 
 // Points into the survey that it was made of.
 struct PgRemains {
-  quorum::Membership membership;  // the newest that a surviving disk has installed
-  quorum::PgShape shape;
-  // Members that answer with the admitted disk, and are whole. A disk that is out, or still fills, does not.
-  quorum::MemberSet left;
+  compute::PgHealth health;
   // By place of the PG: the disk that keeps its segment there; nullptr if a disk must be filled.
-  std::vector<const SurveyedNode*> keepers;
-  bool proven = false;  // a read quorum is left, undamaged
+  std::vector<const SurveyedNode*> keepers = {};
+  quorum::MemberSet untrusted = {};  // these may lack records that they have acknowledged
+  // After an earlier recovery, a member without a copy may hold the place of a disk that had one.
+  bool recovered_before = false;
+  bool proven_before = false;  // by an unfinished plan whose keepers all survive
 
   size_t CountKeepers() const;
+  // Is every acknowledged record on the keepers? Timeline 0 asks about the segments as a whole.
+  bool Proves(TimelineId timeline) const;
+  bool HasWriteQuorum(TimelineId timeline) const;
   // The keepers' copies of a timeline that is not dropped there.
   std::vector<Copy> CopiesOf(TimelineId timeline) const;
 };
 
-// What a member without a segment stands for.
-enum class Unmade : uint8_t {
-  kMissedCreation,  // it has acknowledged nothing, and counts
-  kAwaitsFill,      // an unfinished recovery may have given it a lost disk's place
-};
-std::map<PgId, PgRemains> RemainsOf(const Survey& survey, Unmade unmade);
+// A quarantined disk keeps only PGs that the other disks do not prove.
+std::map<PgId, PgRemains> RemainsOf(const Survey& survey, const compute::ClusterHealth& health,
+                                    const std::optional<Plan>& unfinished);
 
-}  // namespace hexad::launcher::recovery
+}  // namespace hexad::control

@@ -14,10 +14,13 @@
 #include "absl/status/statusor.h"
 #include "control/recovery/survey.h"
 
-namespace hexad::launcher::recovery {
+namespace hexad::control {
 
 // Above every membership epoch that the lost disks may have decided among themselves.
 inline constexpr uint32_t kEpochJump = 1'000'000;
+
+// The cluster id that a node has on its way into cluster `to` (new_cluster.h).
+ClusterId StagingId(ClusterId to, const NodeId& node);
 
 enum class DiskState : uint8_t {
   kSurvives,
@@ -29,10 +32,15 @@ struct PlannedNode {
   NodeId node;
   AzId az;
   DiskState state = DiskState::kLost;
-  Incarnation disk;  // in the new cluster; 0 until a lost node has started with an empty folder
-  bool founder = false;
+  Incarnation disk;      // in the new cluster; 0 until a lost node has started with an empty folder
+  bool founder = false;  // it holds a seat in the new cluster
   // kLost, once its folder was moved aside: where to. Empty if it had no data.
   std::optional<std::string> kept_at = {};
+  bool vacant = false;  // kLost, and it cannot start: no disk has the id `disk`
+  bool quarantined = false;
+
+  // Its data is used although its directory went back in time.
+  bool IsSalvaged() const { return quarantined && state != DiskState::kLost; }
   friend bool operator==(const PlannedNode&, const PlannedNode&) = default;
 };
 
@@ -89,7 +97,10 @@ struct Plan {
 
   // Something that was acknowledged may be missing.
   bool IsUnsafe() const;
-  const PlannedPg* FindPg(PgId pg) const;  // nullptr: no disk is left of it
+  // Is a disk with this cluster id fresh, or somewhere between `from` and `to`?
+  bool Covers(const NodeId& node, ClusterId cluster) const;
+  const PlannedNode* FindNode(const NodeId& node) const;  // nullptr: it was added later
+  const PlannedPg* FindPg(PgId pg) const;                 // nullptr: no disk is left of it
   // REQUIRES of these two: every node has its disk.
   quorum::Membership MembershipOf(const PlannedPg& pg) const;
   std::vector<quorum::RosterNode> Roster() const;
@@ -97,11 +108,12 @@ struct Plan {
 };
 
 // `seed` draws the new ids. `unfinished`: a plan that cannot be completed because another disk was
-// lost; its verdicts stay, as the disks that it filled would hide them.
+// lost; its verdicts stay, as the disks that it filled would hide them. Quarantined disks count
+// as lost, unless the plan is unsafe without them.
 absl::StatusOr<Plan> MakePlan(const Survey& survey, ClusterId cluster, uint64_t seed,
                               const std::optional<Plan>& unfinished = std::nullopt);
 
 // Does `next` give up a node or promise less of a volume than the plan that somebody agreed to?
 bool IsWorse(const Plan& next, const Plan& agreed);
 
-}  // namespace hexad::launcher::recovery
+}  // namespace hexad::control

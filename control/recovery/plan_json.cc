@@ -2,17 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/explain.h"
-#include "launcher/record_json.h"
-#include "process/read_file.h"
 
-namespace hexad::launcher::recovery {
+namespace hexad::control {
 namespace {
 
 using Json = nlohmann::ordered_json;
@@ -44,7 +40,9 @@ Json NodeJson(const PlannedNode& node) {
             {"az", node.az.value()},
             {"state", kStateNames[static_cast<size_t>(node.state)]},
             {"disk", IdText(node.disk)},
-            {"founder", node.founder}};
+            {"founder", node.founder},
+            {"vacant", node.vacant},
+            {"quarantined", node.quarantined}};
   if (node.kept_at.has_value()) json["kept_at"] = *node.kept_at;
   return json;
 }
@@ -54,6 +52,8 @@ PlannedNode NodeFrom(const Json& json) {
                    EnumFrom<DiskState>(json.at("state"), kStateNames),
                    IdFrom<Incarnation>(json.at("disk")), json.at("founder").get<bool>()};
   if (json.contains("kept_at")) node.kept_at = json.at("kept_at").get<std::string>();
+  node.vacant = json.value("vacant", false);
+  node.quarantined = json.value("quarantined", false);
   return node;
 }
 
@@ -176,21 +176,4 @@ absl::StatusOr<Plan> ParsePlan(const std::string& text) {
   }
 }
 
-absl::StatusOr<std::optional<Plan>> ReadUnfinished(const ClusterDir& dir) {
-  if (dir.CheckNotRecovering().ok()) return std::optional<Plan>();
-  const auto text = process::ReadFile(dir.recovery_file());
-  auto plan = text.ok() ? ParsePlan(*text) : text.status();
-  if (plan.ok()) return std::optional(*std::move(plan));
-  return Failed(plan.status().code(),
-                {"cannot read the plan of an unfinished recovery, " + dir.recovery_file(),
-                 std::string(plan.status().message()),
-                 "restore that file: only it knows where each volume is whole"});
-}
-
-absl::Status WriteUnfinished(const ClusterDir& dir, const Plan& plan) {
-  std::error_code error;  // the write says what is wrong
-  std::filesystem::create_directory(dir.recovery_folder(), error);
-  return WriteFileAtomically(dir.recovery_file(), PlanJson(plan).dump(1) + "\n");
-}
-
-}  // namespace hexad::launcher::recovery
+}  // namespace hexad::control

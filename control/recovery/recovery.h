@@ -1,43 +1,29 @@
-// Plans a recovery for the cluster of a folder, and carries it out (plan.h).
+// Plans the recovery of a cluster that has lost a quorum, and runs its cluster-wide phase:
 //
-//   writers stopped -> plan written down -> lost folders moved aside, empty disks started
-//   -> new cluster id -> new memberships -> empty disks filled -> volumes cut -> registers decided
-//   -> volumes opened once -> report written, plan removed
+//   lost directories moved aside -> empty disks started, spares chosen -> new cluster formed
+//   -> volumes cut
 //
-// Every step may be repeated. While the plan is in the folder no compute and no mount starts.
+// The cluster can then be used: each volume opens once a write quorum of its PGs is rebuilt.
+// AwaitVolumes (volumes.h) waits for that. Every step may be repeated from the stored plan.
 #pragma once
 
-#include <cstdint>
-#include <functional>
-#include <map>
 #include <optional>
-#include <string>
 
 #include "absl/status/statusor.h"
-#include "control/recovery/plan.h"
-#include "launcher/launcher.h"
+#include "control/recovery/host.h"
 
-namespace hexad::launcher::recovery {
+namespace hexad::control {
 
-// Changes nothing.
-absl::StatusOr<Plan> PlanRecovery(Launcher& launcher, const std::optional<Plan>& unfinished);
+// Changes nothing. REQUIRES: `writers` were asked before this call.
+absl::StatusOr<Plan> PlanRecovery(RecoveryHost& host, const WriterPositions& writers,
+                                  const std::optional<Plan>& unfinished);
 
-struct Outcome {
-  Plan plan;
-  std::map<std::string, Lsn> opened_at;         // the VDL of each volume that may lack commits
-  std::map<std::string, std::string> troubles;  // by volume: what failed although it was planned
-  std::string report_file;
-};
+// The nodes that must run for CheckResumable.
+std::vector<NodeId> NodesInUse(const Plan& plan);
+// An error says why a new plan is needed.
+absl::Status CheckResumable(RecoveryHost& host, const Plan& plan);
 
-using ShowProgress = std::function<void(uint64_t segments_whole, uint64_t segments)>;
+// REQUIRES: the plan is stored, and the writers of the old cluster have stopped.
+absl::Status Reconfigure(RecoveryHost& host, Plan& plan);
 
-// The caller of the following three holds the folder's lock.
-
-// Stops all writers, plans again, and writes the plan down. Refused if it is worse than `agreed`.
-absl::StatusOr<Plan> BeginRecovery(Launcher& launcher, const Plan& agreed,
-                                   const std::optional<Plan>& unfinished);
-// Starts the nodes of an unfinished plan. False if one of its disks is gone: it needs a new plan.
-absl::StatusOr<bool> CanGoOn(Launcher& launcher, const Plan& unfinished);
-absl::StatusOr<Outcome> CarryOut(Launcher& launcher, Plan plan, const ShowProgress& progress);
-
-}  // namespace hexad::launcher::recovery
+}  // namespace hexad::control

@@ -10,9 +10,7 @@
 #include "compute/engine.h"
 #include "control/recovery/pg_remains.h"
 
-namespace hexad::launcher::recovery {
-
-inline constexpr char kNameRegisters[] = "name/";
+namespace hexad::control {
 
 struct RegisterRemains {
   // The value with the highest ballot of each register, and the names that were given back. The
@@ -23,12 +21,16 @@ struct RegisterRemains {
   std::set<std::string> given_back;
   bool writable = true;  // every register has a write quorum of voters
   bool proven = true;    // and a read quorum
+
+  // Its drop is recorded, and no name points to it.
+  bool IsDropped(TimelineId timeline) const;
 };
 
-// `planned`: the values of an unfinished recovery, or nullptr. They go before the survey's,
-// as the disks that knew them may be lost by now. DATA_LOSS if a name's value makes no sense.
+// The values of an unfinished plan go before the survey's, as the disks that knew them may be lost by
+// now, unless they were changed in its new cluster. DATA_LOSS if a name's value makes no sense.
 absl::StatusOr<RegisterRemains> RegistersOf(const Survey& survey,
+                                            const compute::ClusterHealth& health,
                                             const std::map<PgId, PgRemains>& pgs,
-                                            const std::map<std::string, std::string>* planned);
+                                            const std::optional<Plan>& unfinished);
 
-}  // namespace hexad::launcher::recovery
+}  // namespace hexad::control

@@ -12,17 +12,31 @@
 #include "quorum/node_messages.h"
 #include "storage-node/log/chain_index.h"
 
-namespace hexad::launcher::recovery {
+namespace hexad::control {
 
 struct SurveyedNode {
   NodeId node;
   AzId az;
-  bool founder = true;  // it votes for registers
   // Nothing: the node does not answer, or its disk belongs to another cluster.
   std::optional<quorum::DiskReport> report = {};
   std::map<std::string, quorum::RegisterState> registers = {};
   std::map<PgId, std::vector<quorum::TimelineSurvey>> timelines = {};  // of whole segments
 };
+
+inline const quorum::SegmentReport* FindSegment(const quorum::DiskReport& disk, PgId pg) {
+  for (const quorum::SegmentReport& segment : disk.segments) {
+    if (segment.membership.pg == pg) return &segment;
+  }
+  return nullptr;
+}
+
+// What a running writer knows to be on a write quorum.
+struct WriterPosition {
+  EpochId epoch;
+  Lsn vdl;
+  std::map<PgId, Lsn> pgcls = {};
+};
+using WriterPositions = std::map<TimelineId, WriterPosition>;
 
 // One timeline in one surviving segment.
 struct Copy {
@@ -38,9 +52,10 @@ using ReadRecords = std::function<absl::StatusOr<std::vector<storage_node::Chain
 
 struct Survey {
   std::vector<SurveyedNode> nodes;
-  std::map<TimelineId, Lsn> writer_vdl = {};  // of the volumes that a running compute has open
-  std::vector<std::string> expected = {};     // volumes that the cluster's folder remembers
-  ReadRecords read_records = {};              // asked only about volumes without a read quorum
+  std::vector<quorum::RosterNode> roster = {};
+  WriterPositions writers = {};
+  std::vector<std::string> expected = {};  // volumes that the cluster's folder remembers
+  ReadRecords read_records = {};           // asked only about volumes without a read quorum
 };
 
-}  // namespace hexad::launcher::recovery
+}  // namespace hexad::control

@@ -6,7 +6,7 @@
 #include "backtrack/commit_search.h"
 #include "storage-node/log/segment_state.h"
 
-namespace hexad::launcher::recovery {
+namespace hexad::control {
 namespace {
 
 using quorum::Path;
@@ -20,6 +20,16 @@ Lsn SclOf(const Copy& copy, const PgPath& history) {
 const Copy& Longest(const PgCopies& pg, const PgPath& history) {
   return *std::ranges::max_element(pg.copies, {},
                                    [&](const Copy& copy) { return SclOf(copy, history); });
+}
+
+absl::StatusOr<std::vector<ChainRecord>> ReadLongestIntact(PgCopies pg, const PgPath& history,
+                                                           Lsn from, const ReadRecords& read) {
+  for (;;) {
+    const Copy& copy = Longest(pg, history);
+    auto records = read(copy, history, from);
+    if (!absl::IsDataLoss(records.status()) || pg.copies.size() == 1) return records;
+    pg.copies.erase(pg.copies.begin() + (&copy - pg.copies.data()));
+  }
 }
 
 // A chain that reaches the PG's tail at a fork is whole up to that fork.
@@ -144,7 +154,7 @@ absl::StatusOr<WholeLog> FindWholeLog(const std::vector<PgCopies>& pgs, Lsn reta
   }
   std::vector<ChainRecord> records;
   for (size_t i = 0; i < pgs.size(); ++i) {
-    const auto more = read(Longest(pgs[i], (*histories)[i]), (*histories)[i], start);
+    const auto more = ReadLongestIntact(pgs[i], (*histories)[i], start, read);
     if (!more.ok()) return more.status();
     records.insert(records.end(), more->begin(), more->end());
   }
@@ -165,4 +175,4 @@ absl::StatusOr<WholeLog> FindWholeLog(const std::vector<PgCopies>& pgs, Lsn reta
   return log;
 }
 
-}  // namespace hexad::launcher::recovery
+}  // namespace hexad::control

@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "control/recovery/survey.h"
 
-namespace hexad::launcher::recovery {
+namespace hexad::control {
 
 struct PgCopies {
   std::vector<Copy> copies;  // never empty
@@ -40,4 +40,4 @@ Lsn HighestHeard(const std::vector<PgCopies>& pgs);
 absl::StatusOr<WholeLog> FindWholeLog(const std::vector<PgCopies>& pgs, Lsn retained_from,
                                       const ReadRecords& read);
 
-}  // namespace hexad::launcher::recovery
+}  // namespace hexad::control

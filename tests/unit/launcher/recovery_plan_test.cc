@@ -11,7 +11,7 @@
 #include "quorum/sets/membership_change.h"
 #include "storage-node/log/segment_state.h"
 
-namespace hexad::launcher::recovery {
+namespace hexad::control {
 namespace {
 
 using storage_node::ChainRecord;
@@ -343,4 +343,4 @@ TEST_F(RecoveryPlan, APlanIsReadBackAsItWasWrittenAndABrokenOneIsRefused) {
 }
 
 }  // namespace
-}  // namespace hexad::launcher::recovery
+}  // namespace hexad::control

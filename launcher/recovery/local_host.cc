@@ -1,0 +1,119 @@
+#include "launcher/recovery/local_host.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "compute/engine.h"
+#include "compute/host/clone_run.h"
+#include "compute/io/grpc_node_calls.h"
+#include "control/recovery/disks.h"
+#include "control/recovery/plan_json.h"
+#include "launcher/record_json.h"
+#include "launcher/repair/empty_folder.h"
+#include "launcher/serving.h"
+
+namespace hexad::launcher {
+
+absl::StatusOr<LocalHost> LocalHost::Create(Launcher& launcher, ShowProgress progress) {
+  auto timer = compute::TimerThread::Start();
+  if (!timer.ok()) return timer.status();
+  LocalHost host;
+  host.launcher_ = &launcher;
+  host.progress_ = std::move(progress);
+  host.nodes_ =
+      std::make_shared<compute::ClusterNodes>(launcher.record().Topology(), *std::move(timer));
+  return host;
+}
+
+control::Deployment LocalHost::Describe() {
+  const ClusterRecord& record = launcher_->record();
+  control::Deployment deployment{ClusterId(record.cluster), record.Roster()};
+  for (const NodeRecord& node : record.nodes) {
+    deployment.nodes.emplace_back(NodeId(node.id), AzId(node.az));
+    if (launcher_->StateOf(node.id) == ProcessState::kUp) deployment.running.emplace_back(node.id);
+  }
+  deployment.volumes = VolumesToOpen(record);
+  return deployment;
+}
+
+std::shared_ptr<compute::NodeCalls> LocalHost::Connect(
+    ClusterId cluster, const std::vector<quorum::RosterNode>& roster) {
+  auto nodes = std::make_shared<compute::ClusterNodes>(*nodes_);
+  nodes->id = cluster;
+  nodes->roster = roster;
+  nodes_ = std::move(nodes);
+  return std::make_shared<compute::GrpcNodeCalls>(nodes_);
+}
+
+absl::StatusOr<std::string> LocalHost::SetDataAside(const NodeId& node) {
+  const std::string& name = node.value();
+  if (launcher_->record().FindNode(name) == nullptr) {
+    return absl::NotFoundError(name + " was removed from the cluster");
+  }
+  if (launcher_->StateOf(name) != ProcessState::kDown) {
+    if (absl::Status killed = launcher_->Kill({name}); !killed.ok()) return killed;
+  }
+  emptied_.push_back(name);
+  return launcher::SetDataAside(*launcher_, name);
+}
+
+absl::Status LocalHost::Start(const std::vector<NodeId>& nodes) {
+  // A taken port is easy to free, so the first run stops for it.
+  for (const std::string& name : emptied_) {
+    const absl::Status free = launcher_->CheckPortFree(name);
+    if (free.ok()) continue;
+    return Failed(free.code(),
+                  {StoryOf(free).what, "free it, or the next run continues without " + name, ""});
+  }
+  ProcessNames down, paused;
+  for (const NodeId& node : nodes) {
+    if (launcher_->record().FindNode(node.value()) == nullptr) continue;
+    const ProcessState state = launcher_->StateOf(node.value());
+    if (state == ProcessState::kDown) down.push_back(node.value());
+    if (state == ProcessState::kPaused) paused.push_back(node.value());
+  }
+  if (absl::Status resumed = launcher_->Resume(paused); !resumed.ok()) return resumed;
+  const size_t known = launcher_->troubles().size();
+  if (absl::Status started = launcher_->StartEach(down); !started.ok()) return started;
+  for (size_t i = known; i < launcher_->troubles().size(); ++i) {
+    Say(std::string(launcher_->troubles()[i].message()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LocalHost::Store(const control::Plan& plan) {
+  std::error_code error;  // the write reports it
+  std::filesystem::create_directory(launcher_->dir().recovery_folder(), error);
+  return WriteFileAtomically(launcher_->dir().recovery_file(),
+                             control::PlanJson(plan).dump(1) + "\n");
+}
+
+absl::Status LocalHost::Clone(const backtrack::CloneOptions& options) {
+  return compute::RunClone(nodes_, options).status;
+}
+
+absl::StatusOr<Lsn> LocalHost::Open(const std::string& volume) {
+  const auto lock = launcher_->Lock();
+  if (!lock.ok()) return lock.status();
+  const ClusterRecord& record = launcher_->record();
+  const auto cluster = compute::Cluster::Connect(record.Topology(), control::kNodeTimeout);
+  if (!cluster.ok()) return cluster.status();
+  compute::OpenOptions options;
+  // A writer that was started during the rebuild must not be fenced.
+  options.read_only = std::ranges::any_of(
+      launcher_->InState(ProcessState::kUp),
+      [&](const std::string& name) { return record.FindNode(name) == nullptr; });
+  const auto open = (*cluster)->Open(volume, options);
+  if (!open.ok()) return open.status();
+  return (*open)->vdl();
+}
+
+absl::Status LocalHost::Progress(uint64_t segments_rebuilt, uint64_t segments) {
+  if (progress_) progress_(segments_rebuilt, segments);
+  return launcher_->options().interrupted() ? absl::CancelledError("interrupted")
+                                            : absl::OkStatus();
+}
+
+}  // namespace hexad::launcher

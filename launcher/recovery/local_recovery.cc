@@ -1,0 +1,199 @@
+#include "launcher/recovery/local_recovery.h"
+
+#include <filesystem>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "control/recovery/plan_json.h"
+#include "control/recovery/recovery.h"
+#include "launcher/admin_client.h"
+#include "launcher/faults.h"
+#include "launcher/machine/explain.h"
+#include "launcher/mounts.h"
+#include "launcher/record_json.h"
+#include "launcher/targets.h"
+#include "process/read_file.h"
+
+namespace hexad::launcher {
+namespace {
+
+using control::Plan;
+
+constexpr Millis kAskCompute{2'000};
+constexpr Millis kMountStopTimeout{3'000};  // without a quorum it cannot flush
+
+std::string RebuildingFile(const ClusterDir& dir) {
+  return dir.recovery_folder() + "/rebuilding.json";
+}
+
+absl::StatusOr<std::optional<Plan>> ReadPlanFile(const std::string& file) {
+  std::error_code error;
+  if (!std::filesystem::exists(file, error)) return std::optional<Plan>();
+  const auto text = process::ReadFile(file);
+  auto plan = text.ok() ? control::ParsePlan(*text) : text.status();
+  if (plan.ok()) return std::optional(*std::move(plan));
+  return Failed(plan.status().code(),
+                {"cannot read the plan of an unfinished recovery, " + file,
+                 std::string(plan.status().message()),
+                 "restore that file: only it records how far each volume is complete"});
+}
+
+absl::Status StopWriters(Launcher& launcher) {
+  if (absl::Status healed = HealFaults(launcher); !healed.ok()) return healed;
+  for (const Mount& mount : MountsOf(launcher.dir())) {
+    absl::Status stopped = StopMount(launcher, mount, kMountStopTimeout);
+    if (!stopped.ok() && !absl::IsDataLoss(stopped)) return stopped;
+    if (!stopped.ok()) launcher.options().say(std::string(stopped.message()));
+  }
+  ProcessNames writers = AllProcesses(launcher.record());
+  std::erase_if(writers, [&](const std::string& name) {
+    return launcher.record().FindNode(name) != nullptr ||
+           launcher.StateOf(name) == ProcessState::kDown;
+  });
+  if (absl::Status killed = launcher.Kill(writers); !killed.ok()) return killed;
+  return launcher.StopStrays();
+}
+
+// From here on `up` works again.
+absl::Status AdoptNewCluster(Launcher& launcher, const Plan& plan) {
+  ClusterRecord record = launcher.record();
+  record.cluster = plan.to.value();
+  record.roster = plan.Roster();
+  for (NodeRecord& node : record.nodes)
+    node.incarnation = plan.FindNode(NodeId(node.id))->disk.value();
+  for (const control::PlannedVolume& volume : plan.volumes) {
+    if (volume.fate != control::Fate::kGone) continue;
+    std::erase_if(record.servers, [&](const auto& server) { return server.volume == volume.name; });
+  }
+  if (absl::Status saved = launcher.Save(record); !saved.ok()) return saved;
+  std::error_code error;
+  std::filesystem::rename(launcher.dir().recovery_file(), RebuildingFile(launcher.dir()), error);
+  return absl::ErrnoToStatus(error.value(), "cannot rename " + launcher.dir().recovery_file());
+}
+
+absl::Status WriteReport(const ClusterDir& dir, const Plan& plan, const control::Outcome& outcome) {
+  nlohmann::ordered_json report = control::PlanJson(plan);
+  report.erase("registers");
+  report["ended"] = absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::Now(), absl::UTCTimeZone());
+  for (nlohmann::ordered_json& volume : report["volumes"]) {
+    const auto name = volume["name"].get<std::string>();
+    if (outcome.opened_at.contains(name)) volume["opened_at"] = outcome.opened_at.at(name).value();
+    if (outcome.troubles.contains(name)) volume["trouble"] = outcome.troubles.at(name);
+  }
+  absl::Status written = WriteFileAtomically(ReportFile(dir, plan), report.dump(1) + "\n");
+  if (!written.ok() || outcome.cut_pending) return written;
+  std::error_code error;
+  std::filesystem::remove(RebuildingFile(dir), error);
+  return absl::ErrnoToStatus(error.value(), "cannot remove " + RebuildingFile(dir));
+}
+
+absl::Status NotFinished(const absl::Status& cause) {
+  const Story story = StoryOf(cause);
+  std::string next = "resume it: " + Command({"recover"});
+  if (absl::IsResourceExhausted(cause)) {
+    next = absl::StrCat("repair the node, or add a spare: ",
+                        Command({"node", "add", "ID", "--az", "AZ"}), "; then ", next);
+  }
+  return Failed(cause.code(),
+                {"the recovery is not finished",
+                 absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why), next});
+}
+
+}  // namespace
+
+std::string ReportFile(const ClusterDir& dir, const Plan& plan) {
+  return absl::StrCat(dir.recovery_folder(), "/report-",
+                      absl::Hex(plan.to.value(), absl::kZeroPad16), ".json");
+}
+
+absl::StatusOr<StoredPlans> ReadStoredPlans(const ClusterDir& dir) {
+  auto unfinished = ReadPlanFile(dir.recovery_file());
+  if (!unfinished.ok()) return unfinished.status();
+  if (unfinished->has_value()) return StoredPlans{*std::move(unfinished), std::nullopt};
+  auto rebuilding = ReadPlanFile(RebuildingFile(dir));
+  if (!rebuilding.ok()) return rebuilding.status();
+  return StoredPlans{std::nullopt, *std::move(rebuilding)};
+}
+
+control::WriterPositions AskWriters(Launcher& launcher) {
+  control::WriterPositions writers;
+  if (launcher.WriterState() != ProcessState::kUp) return writers;
+  const auto compute = launcher.client().DescribeCompute(kAskCompute);
+  if (!compute.ok()) {
+    launcher.options().say("the compute does not respond, so its VDL is not checked");
+    return writers;
+  }
+  for (const v1::VolumeState& volume : compute->volumes()) {
+    control::WriterPosition& writer = writers[TimelineId(volume.timeline())];
+    writer.epoch = {volume.epoch_number(), volume.epoch_claimant()};
+    writer.vdl = Lsn(volume.vdl());
+    for (const v1::PgState& pg : volume.pgs()) writer.pgcls[PgId(pg.pg())] = Lsn(pg.pgcl());
+  }
+  return writers;
+}
+
+absl::StatusOr<Plan> PlanRecovery(Launcher& launcher, const control::WriterPositions& writers,
+                                  const std::optional<Plan>& unfinished) {
+  auto host = LocalHost::Create(launcher);
+  if (!host.ok()) return host.status();
+  auto plan = control::PlanRecovery(*host, writers, unfinished);
+  if (plan.ok()) return plan;
+  return Failed(
+      plan.status().code(),
+      {"cannot find out what the disks hold", std::string(plan.status().message()),
+       absl::IsUnimplemented(plan.status()) ? Command({"restart", "NODE"}) : Command({"recover"})});
+}
+
+absl::StatusOr<bool> CanResume(Launcher& launcher, const Plan& plan) {
+  auto host = LocalHost::Create(launcher);
+  if (!host.ok()) return host.status();
+  const absl::Status same = control::CheckResumable(*host, plan);
+  if (!same.ok()) host->Say(absl::StrCat(same.message(), ": a new plan is needed"));
+  return same.ok();
+}
+
+absl::Status StartPlannedNodes(Launcher& launcher, const Plan& plan) {
+  auto host = LocalHost::Create(launcher);
+  return host.ok() ? host->Start(control::NodesInUse(plan)) : host.status();
+}
+
+absl::StatusOr<Plan> BeginRecovery(Launcher& launcher, const Plan& agreed,
+                                   const control::WriterPositions& writers,
+                                   const std::optional<Plan>& unfinished) {
+  auto host = LocalHost::Create(launcher);
+  if (!host.ok()) return host.status();
+  if (absl::Status stopped = StopWriters(launcher); !stopped.ok()) return stopped;
+  auto plan = PlanRecovery(launcher, writers, unfinished);
+  if (!plan.ok()) return plan;
+  if (control::IsWorse(*plan, agreed)) {
+    return Refused({"the cluster has changed since the plan was shown",
+                    "writers were stopped, and no disk was changed", Command({"recover"})});
+  }
+  if (absl::Status stored = host->Store(*plan); !stored.ok()) return stored;
+  return plan;
+}
+
+absl::StatusOr<Plan> ReconfigureCluster(Launcher& launcher, Plan plan,
+                                        const ShowProgress& progress) {
+  auto host = LocalHost::Create(launcher, progress);
+  absl::Status done = host.ok() ? StopWriters(launcher) : host.status();
+  if (done.ok()) done = control::Reconfigure(*host, plan);
+  if (done.ok()) done = AdoptNewCluster(launcher, plan);
+  if (!done.ok()) return NotFinished(done);
+  return plan;
+}
+
+absl::StatusOr<control::Outcome> FinishRecovery(Launcher& launcher, const Plan& plan,
+                                                const ShowProgress& progress) {
+  auto host = LocalHost::Create(launcher, progress);
+  if (!host.ok()) return NotFinished(host.status());
+  auto outcome = control::AwaitVolumes(*host, plan);
+  const absl::Status done =
+      outcome.ok() ? WriteReport(launcher.dir(), plan, *outcome) : outcome.status();
+  if (!done.ok()) return NotFinished(done);
+  return outcome;
+}
+
+}  // namespace hexad::launcher
