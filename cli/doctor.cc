@@ -150,6 +150,9 @@ void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& 
     case NodeState::kAmnesiac:
       findings.push_back(AmnesiaOf(launcher, node));
       return;
+    case NodeState::kQuarantined:
+    case NodeState::kMisaddressed:
+      return;  // CheckHealth reports these
   }
 }
 
@@ -297,13 +300,14 @@ void CheckRepairs(const launcher::ClusterPicture& cluster, Findings& findings) {
 void CheckVolumes(const launcher::ClusterPicture& cluster, Findings& findings) {
   for (const launcher::VolumePicture& volume : cluster.volumes) {
     const launcher::VolumeSlack slack = launcher::SlackOf(volume, cluster);
-    if (!slack.can_write) {
+    if (!slack.can_write && !volume.vanished) {
       const std::string full =
           slack.full == 0 ? "" : absl::StrCat(", ", slack.full, " of them with a full disk");
       findings.push_back(
           Problem(absl::StrCat("volume ", volume.name, " cannot write"),
-                  absl::StrCat(slack.up, " of ", slack.of, " copies are up", full, ", and ",
-                               slack.write_need, " must acknowledge a write",
+                  absl::StrCat(slack.up, " of ", slack.of,
+                               slack.quorum_responds ? " copies are healthy" : " copies are up",
+                               full, ", and ", slack.write_need, " must acknowledge a write",
                                slack.can_read ? "" : "; too few even to read"),
                   WayToAQuorum(slack, cluster)));
     }
@@ -327,13 +331,19 @@ Findings Examine(launcher::Launcher& launcher) {
     return {Problem(story.what, story.why, story.next)};
   }
   Findings findings;
-  const launcher::ClusterPicture cluster = launcher::Look(launcher);
+  const launcher::ClusterPicture cluster = launcher::LookUntil(launcher, [](const auto& seen) {
+    return std::ranges::all_of(seen.unhealthy, [](const launcher::UnhealthyCopy& copy) {
+      return copy.IsHealing() || copy.state == launcher::CopyState::kFull ||
+             copy.state == launcher::CopyState::kDamaged;
+    });
+  });
   CheckPrograms(launcher, findings);
   CheckLimits(launcher, findings);
   CheckProcesses(launcher, cluster, findings);
   CheckFaults(launcher, cluster, findings);
   CheckStrays(launcher, findings);
   CheckPorts(launcher, findings);
+  CheckHealth(cluster, findings);
   if (cluster.UpNodes().empty()) return findings;
   CheckRepairs(cluster, findings);
   CheckVolumes(cluster, findings);

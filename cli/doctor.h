@@ -27,6 +27,8 @@ void CheckProcesses(const launcher::Launcher& launcher, const launcher::ClusterP
                     Findings& findings);
 void CheckStrays(const launcher::Launcher& launcher, Findings& findings);
 void CheckPorts(const launcher::Launcher& launcher, Findings& findings);
+// Unhealthy copies, restored or deleted directories, votes, and timelines without a name.
+void CheckHealth(const launcher::ClusterPicture& cluster, Findings& findings);
 // Fills, PGs that wait, silent nodes, people's orders, and slow nodes.
 void CheckRepairs(const launcher::ClusterPicture& cluster, Findings& findings);
 void CheckVolumes(const launcher::ClusterPicture& cluster, Findings& findings);

@@ -15,6 +15,7 @@ namespace {
 
 // What a picture for people may wait for one volume.
 constexpr Duration kGlance = Duration::Seconds(1);
+constexpr size_t kAlwaysInspected = 16;  // volumes
 
 template <class Steps>
 bool Holds(const Steps& steps, uint64_t end, uint64_t lsn) {
@@ -108,7 +109,12 @@ absl::Status CheckTarget(launcher::VolumeView& view, const v1::Target& target,
 }
 
 void FindOldest(launcher::Launcher& launcher, launcher::ClusterPicture& cluster) {
+  // Opening each of a thousand closed volumes would take too long; `volume show` asks for one.
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
   for (launcher::VolumePicture& volume : cluster.volumes) {
+    if (cluster.volumes.size() > kAlwaysInspected && volume.writer.empty() &&
+        std::chrono::steady_clock::now() >= deadline)
+      continue;
     if (volume.vdl == 0 || !launcher::SlackOf(volume, cluster).can_read) continue;
     auto view = launcher::VolumeView::Of(launcher, volume.name, kGlance);
     if (!view.ok()) continue;

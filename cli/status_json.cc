@@ -58,6 +58,10 @@ Json ToJson(const launcher::NodePicture& node) {
     slow = {
         {"what", SlowInWords(node).part}, {"us", node.slow->us}, {"peers_us", node.slow->peers_us}};
   }
+  Json rollback = nullptr;
+  if (node.rollback) {
+    rollback = {{"witness", node.rollback->witness.value()}, {"served", node.rollback->served}};
+  }
   return {{"id", node.id},
           {"az", node.az},
           {"address", node.address},
@@ -73,7 +77,11 @@ Json ToJson(const launcher::NodePicture& node) {
           {"silent_ms", node.silent_ms == 0 ? Json(nullptr) : Json(node.silent_ms)},
           {"replaced_in_ms", NumberOrNull(node.replaced_in_ms)},
           {"held_for_ms", node.held_for_ms == 0 ? Json(nullptr) : Json(node.held_for_ms)},
-          {"drained", node.drained}};
+          {"drained", node.drained},
+          {"seat", TextOrNull(node.seat)},
+          {"responds_as", TextOrNull(node.responds_as)},
+          {"directory_deleted", node.directory_deleted},
+          {"rollback", rollback}};
 }
 
 Json ToJson(const std::vector<launcher::RepairWait>& waits) {
@@ -95,6 +103,7 @@ Json ToJson(const launcher::PgPicture& pg) {
          {"scl", segment.scl},
          {"lag_records", NumberOrNull(segment.lag_records)},
          {"state", segment.state},
+         {"health", launcher::NameOf(segment.health)},
          {"last_ack_us", segment.last_ack_us == 0 ? Json(nullptr) : Json(segment.last_ack_us)},
          {"refill", ToJson(segment.refill)}});
   }
@@ -131,6 +140,7 @@ Json ToJson(const launcher::VolumePicture& volume, const launcher::ClusterPictur
       {"write_quorum",
        {{"need", slack.write_need}, {"of", slack.of}, {"up", slack.up}, {"ok", writable}}},
       {"read_quorum", {{"need", slack.read_need}, {"of", slack.of}, {"ok", slack.can_read}}},
+      {"vanished", volume.vanished},
       {"clone_of", TextOrNull(volume.parent)},
       {"forked_at", volume.parent.empty() ? Json(nullptr) : Json(volume.forked_at)},
       {"own_bytes", volume.own_bytes},
@@ -165,6 +175,37 @@ Json ToJson(const launcher::FaultsInForce& faults) {
   return {{"links", links}, {"disks", disks}};
 }
 
+Json ToJson(const std::vector<launcher::UnhealthyCopy>& copies) {
+  Json list = Json::array();
+  for (const launcher::UnhealthyCopy& copy : copies) {
+    Json rebuild = nullptr;
+    if (copy.rebuild) {
+      rebuild = {{"percent", copy.rebuild->percent},
+                 {"trouble", TextOrNull(copy.rebuild->trouble)}};
+    }
+    list.push_back({{"volume", TextOrNull(copy.volume)},
+                    {"timeline", Hex(copy.timeline)},
+                    {"node", copy.node},
+                    {"state", launcher::NameOf(copy.state)},
+                    {"pgs", copy.pgs},
+                    {"permanent", copy.permanent},
+                    {"rebuild", rebuild}});
+  }
+  return list;
+}
+
+Json ToJson(const std::vector<compute::StrayTimeline>& timelines) {
+  Json list = Json::array();
+  for (const compute::StrayTimeline& stray : timelines) {
+    Json nodes = Json::array();
+    for (const auto& [node, pgs] : stray.copies) nodes.push_back(node.value());
+    list.push_back({{"timeline", Hex(stray.timeline.value())},
+                    {"name", TextOrNull(stray.name)},
+                    {"nodes", nodes}});
+  }
+  return list;
+}
+
 }  // namespace
 
 Json ToJson(const quorum::Slack& slack) {
@@ -190,6 +231,9 @@ Json StatusJson(const launcher::ClusterPicture& cluster) {
   return {{"nodes", nodes},
           {"volumes", volumes},
           {"can_lose", {{"write", ToJson(slack.write)}, {"read", ToJson(slack.read)}}},
+          {"unhealthy_copies", ToJson(cluster.unhealthy)},
+          {"orphans", ToJson(cluster.health.orphans)},
+          {"pending_drops", ToJson(cluster.health.dropped)},
           {"repair_waits", ToJson(cluster.waits)},
           {"computes", computes},
           {"connect", TextOrNull(cluster.connect)},

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/doctor.h"
 #include "cli/format.h"
 #include "cli/repair_text.h"
 #include "cli/status_view.h"
@@ -17,12 +18,15 @@ using launcher::NodeState;
 Colour ColourOf(const launcher::NodePicture& node) {
   switch (node.state) {
     case NodeState::kUp:
+      if (node.directory_deleted) return Colour::kBad;
       return node.filling || node.slow ? Colour::kWarning : Colour::kGood;
     case NodeState::kPaused:
     case NodeState::kSilent:
       return Colour::kWarning;
     case NodeState::kDown:
     case NodeState::kAmnesiac:
+    case NodeState::kQuarantined:
+    case NodeState::kMisaddressed:
       return Colour::kBad;
   }
   return Colour::kNone;
@@ -32,6 +36,7 @@ Colour ColourOf(const launcher::NodePicture& node) {
 std::string ConditionOf(const launcher::NodePicture& node) {
   if (node.state == NodeState::kSilent) return "silent";
   if (node.state != NodeState::kUp) return launcher::NameOf(node.state);
+  if (node.directory_deleted) return "directory deleted";
   if (node.disk_full) return "disk full";
   if (node.filling) return absl::StrCat("filling ", node.filling->percent, " %");
   return node.slow ? absl::StrCat("slow ", SlowInWords(node).part) : "up";
@@ -41,6 +46,8 @@ std::string Shown(const launcher::NodePicture& node) {
   std::string shown = ConditionOf(node);
   if (node.held_for_ms != 0) absl::StrAppend(&shown, ", held for ", Roughly(node.held_for_ms));
   if (node.drained) absl::StrAppend(&shown, node.pgs == 0 ? ", drained" : ", draining");
+  if (!node.seat.empty() && node.seat != node.id)
+    absl::StrAppend(&shown, ", has ", node.seat, "'s vote");
   return shown;
 }
 
@@ -130,7 +137,9 @@ std::string WriteVerdict(const launcher::VolumePicture& volume, const launcher::
 bool LacksCopy(const launcher::PgPicture& pg, const launcher::NodePicture& node) {
   for (size_t i = 0; i < pg.segments.size(); ++i) {
     if (pg.segments[i].node != node.id || !pg.membership.Counts(static_cast<int>(i))) continue;
-    if (node.state != NodeState::kUp || !pg.segments[i].whole) return true;
+    const launcher::CopyState health = pg.segments[i].health;
+    if (health != launcher::CopyState::kHealthy && health != launcher::CopyState::kFull)
+      return true;
   }
   return false;
 }
@@ -145,6 +154,15 @@ void PrintRepairs(const launcher::ClusterPicture& cluster, bool colour, std::ost
     out << "  " << Paint("Slow:", Colour::kWarning, colour) << " " << slow.what << ": "
         << slow.figure << ".\n";
   }
+}
+
+void PrintHealth(const Findings& findings, bool colour, std::ostream& out) {
+  constexpr size_t kShown = 12;
+  for (size_t i = 0; i < std::min(findings.size(), kShown); ++i) {
+    out << "  " << Paint("Health:", Colour::kWarning, colour) << " " << findings[i].what
+        << ".  Next: " << findings[i].next << "\n";
+  }
+  if (findings.size() > kShown) out << "  and " << findings.size() - kShown << " more\n";
 }
 
 void PrintVolume(const launcher::VolumePicture& volume, const launcher::ClusterPicture& cluster,
@@ -196,7 +214,7 @@ void PrintFaults(const launcher::FaultsInForce& faults, bool colour, std::ostrea
   if (lines.size() > kShown) out << "           and " << lines.size() - kShown << " more\n";
 }
 
-std::string Suggestions(const launcher::ClusterPicture& cluster) {
+std::string Suggestions(const launcher::ClusterPicture& cluster, const Findings& health) {
   std::vector<std::string> lines;
   const auto suggest = [&](const std::vector<std::string>& words) {
     lines.push_back(launcher::Command(words));
@@ -211,7 +229,7 @@ std::string Suggestions(const launcher::ClusterPicture& cluster) {
                                              return node.state == NodeState::kUp &&
                                                     !node.disk_full && !node.filling && !node.slow;
                                            }) &&
-                       cluster.waits.empty() &&
+                       cluster.waits.empty() && health.empty() &&
                        std::ranges::all_of(cluster.volumes,
                                            [&](const launcher::VolumePicture& volume) {
                                              return launcher::TakesWrites(volume, cluster);
@@ -301,6 +319,9 @@ void PrintStatus(const launcher::ClusterPicture& cluster, const StatusText& how,
   out << "Cluster " << how.folder << "   " << Count(cluster.nodes.size(), "node") << ", "
       << Count(azs.size(), "AZ") << "   hexad " << HEXAD_VERSION << "\n";
   PrintNodes(cluster, how.colour, out);
+  Findings health;
+  CheckHealth(cluster, health);
+  PrintHealth(health, how.colour, out);
   PrintRepairs(cluster, how.colour, out);
   PrintComputes(cluster, how.colour, out);
   for (const launcher::VolumePicture& volume : cluster.volumes) {
@@ -308,7 +329,7 @@ void PrintStatus(const launcher::ClusterPicture& cluster, const StatusText& how,
   }
   PrintFaults(cluster.faults, how.colour, out);
   if (cluster.volumes.empty()) out << "The running nodes report no volumes.\n";
-  if (how.suggestions) out << "Try:  " << Suggestions(cluster) << std::endl;
+  if (how.suggestions) out << "Try:  " << Suggestions(cluster, health) << std::endl;
 }
 
 }  // namespace hexad::cli

@@ -36,7 +36,6 @@ class AdminClient {
   struct Names {
     std::vector<std::pair<std::string, v1::NameValue>> values;
     std::vector<bool> answered;  // by node
-    std::string orders;          // the value of that register
   };
   Names ListNames(uint64_t cluster, const std::vector<bool>& asked, Millis timeout);
   // What the compute with this id says of itself.

@@ -36,33 +36,36 @@ bool Linked(const ClusterRecord& record, const std::string& a, const std::string
   return a != b && (record.FindNode(a) != nullptr || record.FindNode(b) != nullptr);
 }
 
-// Nodes that this writer could use until now count as lost; those it could not use before as
-// silent.
-VolumeCost CostForWriter(const ClusterPicture& cluster, const VolumePicture& volume,
-                         const ProcessNames& before, const ProcessNames& after) {
-  ClusterPicture seen = cluster;
-  seen.volumes = {volume};
-  for (NodePicture& node : seen.nodes) {
-    const bool cut = std::ranges::find(before, node.id) != before.end();
-    if (cut && node.state == NodeState::kUp) node.state = NodeState::kSilent;
-  }
-  return CostOfLosing(seen, {after.begin(), after.end()}).front();
-}
-
-void AddCosts(Launcher& launcher, const faults::LinkRules& before, LinkPlan& plan) {
-  const ClusterPicture cluster = Look(launcher);
-  bool writer_meant = false;
+// Each writer counts the nodes that it cannot reach as lost.
+std::vector<VolumeCost> CostsForWriters(const ClusterRecord& record, const ClusterPicture& cluster,
+                                        const faults::LinkRules& rules) {
+  std::vector<VolumeCost> costs;
   for (const VolumePicture& volume : cluster.volumes) {
     if (volume.writer.empty()) continue;
-    const ProcessNames was = CutOffFrom(launcher.record(), before, volume.writer);
-    const ProcessNames is = CutOffFrom(launcher.record(), plan.rules, volume.writer);
+    const ProcessNames was = CutOffFrom(record, cluster.faults.links, volume.writer);
+    const ProcessNames is = CutOffFrom(record, rules, volume.writer);
     if (was == is) continue;
-    writer_meant = true;
-    plan.costs.volumes.push_back(CostForWriter(cluster, volume, was, is));
-    plan.remarks.push_back(absl::StrCat(volume.writer, " writes to volume ", volume.name,
-                                        " and will not reach ", absl::StrJoin(is, ", ")));
+    costs.push_back({SlackOf(volume, cluster, {was.begin(), was.end()}),
+                     SlackOf(volume, cluster, {is.begin(), is.end()})});
   }
-  if (writer_meant) {
+  return costs;
+}
+
+void AddCosts(Launcher& launcher, Millis catch_up, LinkPlan& plan) {
+  const ClusterRecord& record = launcher.record();
+  const auto is_safe = [&](const ClusterPicture& seen) {
+    return !Costs{CostsForWriters(record, seen, plan.rules)}.BreakAPromise();
+  };
+  const ClusterPicture cluster = LookUntil(launcher, is_safe, catch_up);
+  plan.costs.volumes = CostsForWriters(record, cluster, plan.rules);
+  for (const VolumeCost& cost : plan.costs.volumes) {
+    const std::string& writer =
+        std::ranges::find(cluster.volumes, cost.after.volume, &VolumePicture::name)->writer;
+    plan.remarks.push_back(
+        absl::StrCat(writer, " writes to volume ", cost.after.volume, " and will not reach ",
+                     absl::StrJoin(CutOffFrom(record, plan.rules, writer), ", ")));
+  }
+  if (!plan.costs.volumes.empty()) {
     plan.costs.known = CheckVolumesKnown(cluster);
   } else {
     plan.remarks.emplace_back("no writer loses a node by it; gossip takes other ways round");
@@ -143,7 +146,7 @@ Pace PaceOf(const VolumePicture& volume, const ClusterPicture& cluster,
   return pace;
 }
 
-absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request) {
+absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request, Millis catch_up) {
   if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
   const ClusterRecord& record = launcher.record();
   const auto side_a = ResolveAll(record, request.a);
@@ -177,7 +180,7 @@ absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request) 
     return WrongUsage({absl::StrCat("there is no link between ", request.a, " and ", request.b),
                        "links lead from every process to the nodes, and none to itself", ""});
   }
-  AddCosts(launcher, before, plan);
+  AddCosts(launcher, catch_up, plan);
   return plan;
 }
 

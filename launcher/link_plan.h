@@ -46,7 +46,8 @@ struct LinkPlan {
 };
 
 // Wrong usage for a cluster without --faults, for unknown targets, and if no link is meant.
-absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request);
+absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
+                                 Millis catch_up = kCatchUpTimeout);
 absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request);
 
 absl::Status Execute(Launcher& launcher, const LinkPlan& plan);

@@ -13,7 +13,6 @@ namespace {
 
 // The prefix of the registers that hold volume names (proto/node.proto, NameValue).
 constexpr char kNamePrefix[] = "name/";
-constexpr char kOrdersKey[] = "orders";
 constexpr uint32_t kNamesPerPage = 5000;  // below a megabyte
 
 void KeepNewest(const v1::ReadRegistersAnswer::Entry& entry,
@@ -30,7 +29,8 @@ void KeepNewest(const v1::ReadRegistersAnswer::Entry& entry,
 AdminClient::Names ReadNames(const std::vector<v1::NodeService::Stub*>& nodes, uint64_t cluster,
                              Millis timeout) {
   v1::ReadRegistersRequest request;
-  request.set_cluster(cluster);  // and no prefix: one call brings names and orders
+  request.set_cluster(cluster);
+  request.set_prefix(kNamePrefix);
   request.set_most(kNamesPerPage);
   std::map<std::string, v1::RegisterState> newest;
   AdminClient::Names names;
@@ -59,7 +59,6 @@ AdminClient::Names ReadNames(const std::vector<v1::NodeService::Stub*>& nodes, u
     request.set_after(after);
   }
   for (const auto& [key, state] : newest) {
-    if (key == kOrdersKey) names.orders = state.value();
     if (!key.starts_with(kNamePrefix)) continue;
     v1::NameValue value;
     if (state.value().empty() || !value.ParseFromString(state.value())) continue;

@@ -10,6 +10,7 @@
 #include "launcher/look/node_answers.h"
 #include "launcher/look/repair_picture.h"
 #include "launcher/look/slow_nodes.h"
+#include "launcher/look/unhealthy_copies.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "quorum/base/types.h"
@@ -26,7 +27,6 @@ NodePicture LookAtProcess(const Launcher& launcher, const NodeRecord& node) {
   NodePicture picture{
       .id = node.id, .az = node.az, .address = node.address, .metrics = node.metrics};
   const auto identity = launcher.dir().Remembered(node.id);
-  picture.founder = node.added == 0;
   switch (identity ? StateOf(*identity) : ProcessState::kDown) {
     case ProcessState::kUp:
       picture.state = NodeState::kSilent;
@@ -45,6 +45,11 @@ NodePicture LookAtProcess(const Launcher& launcher, const NodeRecord& node) {
 
 void AddDescription(const v1::NodeDescription& said, const ClusterRecord& record,
                     NodePicture& picture) {
+  if (said.node() != picture.id) {
+    picture.state = NodeState::kMisaddressed;
+    picture.responds_as = said.node();
+    return;
+  }
   const bool formed = record.forming == Forming::kFormed;
   const bool admitted = said.cluster() == record.cluster;
   if (formed && !admitted) picture.other_cluster = said.cluster();
@@ -155,10 +160,13 @@ VolumePicture VolumeFromSegments(const std::string& name, const v1::NameValue& v
                                                                    : quorum::Retention().log_bytes};
   std::map<uint32_t, std::pair<uint64_t, std::vector<SegmentOfNode>>> by_first_page;
   by_first_page[0].first = value.first_pg();
+  // An abandoned attempt to grow leaves segments in a PG that the volume does not use.
+  const bool knows_pgs = repairs.MembershipOf(value.first_pg()) != nullptr;
   for (size_t i = 0; i < said.size(); ++i) {
     if (!said[i].ok() || picture.nodes[i].state != NodeState::kUp) continue;
     for (const v1::SegmentDescription& segment : said[i]->segments()) {
       if (segment.timeline() != value.timeline()) continue;
+      if (knows_pgs && repairs.MembershipOf(segment.pg()) == nullptr) continue;
       auto& [pg, held] = by_first_page[segment.first_page()];
       pg = segment.pg();
       held.push_back({record.nodes[i].id, said[i]->incarnation(), &segment});
@@ -249,6 +257,16 @@ void AddAckTimes(const v1::VolumeState& said, const ClusterPicture& picture,
   }
 }
 
+void AddWriterErrors(const v1::VolumeState& said, std::vector<NodePicture>& nodes) {
+  for (const v1::PgState& pg : said.pgs()) {
+    for (const v1::SegmentState& segment : pg.segments()) {
+      if (segment.state() == NameOf(NodeState::kUp)) continue;
+      const auto node = std::ranges::find(nodes, segment.node(), &NodePicture::id);
+      if (node != nodes.end() && node->writer_error.empty()) node->writer_error = segment.trouble();
+    }
+  }
+}
+
 // A disk that is being filled writes much more than its peers, and is not compared with them.
 void MarkSlowNodes(const AdminClient::Descriptions& said, std::vector<NodeTimes> times,
                    ClusterPicture& picture) {
@@ -297,6 +315,7 @@ void AddWriters(Launcher& launcher, Millis patience, ClusterPicture& picture,
     SetWriter(launcher, picture.writer, *volume);
     AddComputeView(said, *volume);
     AddAckTimes(said, picture, times);
+    AddWriterErrors(said, picture.nodes);
     if (said.mode() != "opening") volume->sql = launcher.record().FindCompute(picture.writer)->sql;
   }
 }
@@ -345,11 +364,37 @@ const char* NameOf(NodeState state) {
       return "paused";
     case NodeState::kAmnesiac:
       return "amnesiac";
+    case NodeState::kQuarantined:
+      return "quarantined";
+    case NodeState::kMisaddressed:
+      return "misaddressed";
     case NodeState::kDown:
     case NodeState::kSilent:
       return "down";
   }
   return "down";
+}
+
+const char* NameOf(CopyState state) {
+  switch (state) {
+    case CopyState::kHealthy:
+      return "healthy";
+    case CopyState::kUnknown:
+      return "unchecked";
+    case CopyState::kBehind:
+      return "behind";
+    case CopyState::kCutOff:
+      return "cut off";
+    case CopyState::kFull:
+      return "disk full";
+    case CopyState::kMissing:
+      return "missing";
+    case CopyState::kDamaged:
+      return "damaged";
+    case CopyState::kAbsent:
+      break;
+  }
+  return "absent";
 }
 
 std::vector<std::string> ClusterPicture::UpNodes() const {
@@ -366,6 +411,13 @@ absl::Status CheckVolumesKnown(const ClusterPicture& cluster) {
     const bool silent = std::ranges::count(cluster.silent, node.id) != 0;
     if (node.founder && (silent || node.abstains))
       unheard.push_back(silent ? node.id : node.id + " (a new disk)");
+  }
+  // Nobody who responds may know where the seat of a removed founder went.
+  for (const quorum::RosterNode& founder : cluster.health.founders) {
+    const std::string& seat = founder.node.value();
+    if (std::ranges::count(cluster.nodes, seat, &NodePicture::seat) == 0) {
+      unheard.push_back("the successor of " + seat);
+    }
   }
   if (unheard.size() <= kMostSilent) return absl::OkStatus();
   return Failed(absl::StatusCode::kUnavailable,
@@ -407,7 +459,7 @@ ClusterPicture Look(Launcher& launcher, const LookOptions& options) {
   NodeAnswers& answers = options.kept != nullptr ? *options.kept : fresh;
   answers.Update(launcher, picture.nodes, options.patience);
   const AdminClient::Descriptions& said = answers.said;
-  const RepairPicture repairs(record, answers);
+  const RepairPicture repairs(answers);
   for (size_t i = 0; i < said.size(); ++i) {
     NodePicture& node = picture.nodes[i];
     if (said[i].ok()) AddDescription(*said[i], record, node);
@@ -418,12 +470,15 @@ ClusterPicture Look(Launcher& launcher, const LookOptions& options) {
   }
   AddComputes(launcher, options.patience, picture);
   for (const auto& [name, value] : answers.names.values) {
+    if (repairs.IsUnnamed(value.timeline())) continue;
     picture.volumes.push_back(VolumeFromSegments(name, value, {record, said, repairs}, picture));
   }
   NameParents(picture);
   std::vector<NodeTimes> times(said.size());
   AddWriters(launcher, options.patience, picture, times);
   MarkSlowNodes(said, std::move(times), picture);
+  repairs.AddHealth(picture);
+  picture.unhealthy = ListUnhealthyCopies(picture);
   picture.waits = repairs.Waits(picture);
   return picture;
 }

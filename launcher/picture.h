@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "compute/repair/core/health.h"
 #include "launcher/faults.h"
 #include "launcher/launcher.h"
 #include "launcher/machine/wait.h"
@@ -24,11 +25,16 @@ enum class NodeState {
   kUp,
   kDown,
   kPaused,
-  kSilent,    // its process runs, but it did not answer in time
-  kAmnesiac,  // it answers with a disk that has not joined this cluster: it counts for no quorum
+  kSilent,       // its process runs, but it did not answer in time
+  kAmnesiac,     // it answers with a disk that has not joined this cluster: it counts for no quorum
+  kQuarantined,  // its directory went back in time
+  kMisaddressed,  // another node responds at its address
 };
 // "up", ...; a silent node is "down" to programs.
 const char* NameOf(NodeState state);
+
+using CopyState = compute::CopyState;
+const char* NameOf(CopyState state);
 
 // Of the scrub, since the node started.
 struct ScrubPicture {
@@ -73,9 +79,14 @@ struct NodePicture {
   ScrubPicture scrub = {};
   bool ended_by_itself = false;  // the folder remembers a process that nobody stopped
   uint64_t other_cluster = 0;    // an amnesiac node's disk belongs to this one; 0: to none
-  bool founder = true;           // only founders keep names and memberships
+  bool founder = true;           // it holds a seat, and so keeps names and memberships
   bool abstains = false;         // a founder's disk that has no vote for them yet
   std::optional<Slowness> slow = {};
+  std::string seat = {};           // the founder whose vote it holds
+  std::string responds_as = {};    // kMisaddressed
+  bool directory_deleted = false;  // under its running process; it counts for nothing
+  std::optional<quorum::Rollback> rollback = {};
+  std::string writer_error = {};  // why a writer cannot use it
 
   // It is to hold `pgs` PGs, and is not whole in `pgs_to_fill` of them.
   uint32_t pgs = 0;
@@ -107,6 +118,7 @@ struct SegmentPicture {
   // up, lagging, untrusted, filling; lost: the node has another disk now; or the node's state.
   std::string state = {};
   bool whole = true;  // false: it counts for no quorum, even if its node is up
+  CopyState health = CopyState::kAbsent;
 };
 
 // One place of a PG goes to another disk, which may be the same node's.
@@ -180,6 +192,25 @@ struct VolumePicture {
   uint64_t retained_log_limit = 0;  // log that each node may keep, so that it can go back
   std::vector<LeasePicture> leases = {};
   std::vector<PgPicture> pgs = {};
+  bool vanished = false;  // no responding node stores one of its PGs
+};
+
+// One timeline on one responding node, over all PGs in which it is not healthy.
+struct UnhealthyCopy {
+  std::string node = {};
+  std::string volume = {};  // empty: a dropped volume that clones inherit from
+  uint64_t timeline = 0;
+  CopyState state = CopyState::kHealthy;  // the worst
+  uint32_t pgs = 0;
+  bool permanent = false;                   // damage that no rebuild in place repairs
+  std::optional<FillPicture> rebuild = {};  // of its segment, which takes one timeline at a time
+  uint64_t log_end = 0;
+  bool advancing = false;  // LookUntil saw its log grow
+
+  bool IsHealing() const {
+    if (state != CopyState::kBehind && state != CopyState::kMissing) return false;
+    return rebuild ? rebuild->trouble.empty() : advancing;
+  }
 };
 
 struct ComputePicture {
@@ -202,6 +233,9 @@ struct ClusterPicture {
   FaultsInForce faults = {};
   bool test_cluster = false;  // made with --faults: its links and disks can be hurt
   std::vector<RepairWait> waits = {};
+  compute::ClusterHealth health = {};  // the only source of quorum counts
+  bool names_checked = false;          // `health` knows which timelines are live
+  std::vector<UnhealthyCopy> unhealthy = {};
 
   std::vector<std::string> UpNodes() const;
 };

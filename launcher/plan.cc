@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "compute/repair/core/tolerance.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/targets.h"
@@ -133,7 +134,8 @@ bool Costs::BreakAPromise() const {
   });
 }
 
-absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target) {
+absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target,
+                              Millis catch_up) {
   auto names = ResolveTarget(launcher.dir(), target);
   if (!names.ok()) return names.status();
   if (action == Action::kRestart && target == kBench) {
@@ -159,8 +161,13 @@ absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::stri
     plan.processes.push_back(process);
   }
   if (plan.processes.empty()) return NothingToDo(launcher, action, target, *names);
-  const ClusterPicture cluster = Look(launcher);
   const std::set<std::string> lost = NodesLost(launcher, plan);
+  const auto is_safe = [&](const ClusterPicture& seen) {
+    if (action != Action::kWipe) return !Costs{CostOfLosing(seen, lost)}.BreakAPromise();
+    return compute::Survives(seen.health, NodeIdsOf(lost), compute::Access::kWrite);
+  };
+  plan.cluster = LookUntil(launcher, is_safe, catch_up);
+  const ClusterPicture& cluster = plan.cluster;
   plan.costs.volumes = CostOfLosing(cluster, lost);
   if (!lost.empty()) plan.costs.known = CheckVolumesKnown(cluster);
   AddRemarks(cluster, plan);
@@ -175,17 +182,20 @@ absl::Status CheckCosts(const std::vector<std::string>& command, const Costs& co
   if (force) return absl::OkStatus();
   if (!costs.known.ok()) return costs.known;
   if (!costs.BreakAPromise()) return absl::OkStatus();
+  constexpr size_t kMostListed = 6;
   std::vector<std::string> broken;
+  bool unhealthy = false;
   for (const VolumeCost& cost : costs.volumes) {
+    if (broken.size() >= kMostListed) break;
     const VolumeSlack& after = cost.after;
     if (cost.BreaksWrite()) {
+      unhealthy = unhealthy || after.quorum_responds;
       broken.push_back(absl::StrCat("volume ", after.volume, " would keep ", after.up, " of ",
                                     after.of, " copies and needs ", after.write_need, " to write"));
     }
     if (cost.BreaksVotes() && !cost.BreaksWrite()) {
-      broken.push_back(
-          absl::StrCat("a new disk cannot vote yet, and too few voters would remain to look up ",
-                       after.volume, "'s name or decide a repair"));
+      broken.push_back(absl::StrCat("too few voters would remain to look up ", after.volume,
+                                    "'s name or decide a repair"));
     }
     if (cost.BreaksRead()) {
       broken.push_back(absl::StrCat("volume ", after.volume, " needs ", after.read_need,
@@ -196,7 +206,8 @@ absl::Status CheckCosts(const std::vector<std::string>& command, const Costs& co
   insist.emplace_back("--force");
   return Refused({absl::StrCat(absl::StrJoin(command, " "), " would break a quorum"),
                   absl::StrJoin(broken, "; "),
-                  absl::StrCat("bring nodes back first: ", Command({"up"}),
+                  absl::StrCat(unhealthy ? "see which copies are unhealthy: " + Command({"doctor"})
+                                         : "bring nodes back first: " + Command({"up"}),
                                ", or override: ", Command(insist))});
 }
 

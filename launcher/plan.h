@@ -35,6 +35,7 @@ struct Plan {
   Costs costs;                       // of the nodes that stop serving, even for a moment
   std::vector<std::string> remarks;  // consequences that are no matter of quorums
   bool ends_a_writer = false;        // of some volume, if only for a while
+  ClusterPicture cluster = {};       // from which the costs were computed
 
   ProcessNames Names() const;
   ProcessNames Running() const;  // those of them that are not down already
@@ -42,7 +43,9 @@ struct Plan {
 
 // Wrong usage for an unknown target, or to wipe what is no node; NOT_FOUND if there is nothing to
 // act on (kill, pause, resume). The bench is not restarted: its own command starts it.
-absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target);
+// It waits up to `catch_up` for copies without which the plan would be refused.
+absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target,
+                              Millis catch_up = kCatchUpTimeout);
 
 // Refused if the plan breaks write or read quorum of some volume, and UNAVAILABLE if that cannot be
 // told, unless `force`.

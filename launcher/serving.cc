@@ -90,7 +90,7 @@ class Opening {
       const auto volume = std::ranges::find(cluster.volumes, waiting.first, &VolumePicture::name);
       if (volume == cluster.volumes.end()) return !CheckVolumesKnown(cluster).ok();
       const VolumeSlack slack = SlackOf(*volume, cluster);
-      return only_read_.contains(waiting.first) ? !slack.can_write : !slack.can_read;
+      return only_read_.contains(waiting.first) ? !slack.quorum_responds : !slack.can_read;
     });
   }
 

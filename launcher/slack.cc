@@ -1,150 +1,115 @@
 #include "launcher/slack.h"
 
 #include <algorithm>
+#include <map>
+#include <thread>
 
-#include "quorum/base/checksum.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "compute/repair/core/tolerance.h"
 
 namespace hexad::launcher {
 namespace {
 
-// Whole members whose nodes are up; those of them that also store what is new.
-struct Members {
-  quorum::MemberSet alive;
-  quorum::MemberSet storing;
-};
-
-// nullptr unless the node is up, and not counted as lost.
-const NodePicture* Serving(const NodeId& id, const ClusterPicture& cluster,
-                           const std::set<std::string>& lost) {
-  const auto node = std::ranges::find(cluster.nodes, id.value(), &NodePicture::id);
-  const bool up = node != cluster.nodes.end() && node->state == NodeState::kUp;
-  return up && !lost.contains(node->id) ? &*node : nullptr;
+// A PG that the survey did not see has no copy that counts.
+compute::CopyCount CopiesOf(const VolumePicture& volume, const PgPicture& pg,
+                            const ClusterPicture& cluster, const std::set<NodeId>& lost) {
+  const compute::PgHealth* health = compute::FindPg(cluster.health, pg.membership.pg);
+  if (health == nullptr || volume.vanished) return {};
+  return compute::CountCopies(*health, TimelineId(volume.timeline), lost);
 }
 
-Members MembersOf(const PgPicture& pg, const ClusterPicture& cluster,
-                  const std::set<std::string>& lost) {
-  Members members;
-  for (size_t i = 0; i < pg.membership.members.size(); ++i) {
-    const int member = static_cast<int>(i);
-    const NodePicture* node = Serving(pg.membership.members[i].node, cluster, lost);
-    const bool whole = i >= pg.segments.size() || pg.segments[i].whole;
-    if (node == nullptr || !whole || !pg.membership.Counts(member)) continue;
-    members.alive.Add(member);
-    if (!node->disk_full) members.storing.Add(member);
-  }
-  return members;
+// An injected partition does not end by itself.
+std::set<CopyState> TransientStates(const ClusterPicture& cluster) {
+  std::set<CopyState> states = {CopyState::kUnknown, CopyState::kBehind, CopyState::kMissing};
+  const auto is_cut = [](const auto& link) { return link.second.cut; };
+  if (std::ranges::none_of(cluster.faults.links.rules, is_cut)) states.insert(CopyState::kCutOff);
+  return states;
 }
 
-// The places that `members` hold in every set that counts.
-int PlacesHeld(const quorum::Membership& membership, quorum::MemberSet members) {
-  int held = 0;
-  for (int place = 0; place < static_cast<int>(membership.copies()); ++place) {
-    const quorum::Replacement* change = membership.Leaving(place);
-    const bool in_new_set = change == nullptr || !change->both || members.Has(change->joining);
-    if (members.Has(place) && in_new_set) ++held;
-  }
-  return held;
+ClusterPicture AfterCatchUp(ClusterPicture cluster) {
+  const std::set<CopyState> states = TransientStates(cluster);
+  compute::AssumeHealed(states, cluster.health);
+  std::erase_if(cluster.unhealthy, [&](const auto& copy) { return states.contains(copy.state); });
+  return cluster;
 }
 
-// The founders that keep a volume's name, as compute/io/register_client.cc places it.
-std::vector<quorum::Member> KeepersOf(const std::string& volume, const ClusterPicture& cluster) {
-  std::vector<quorum::RosterNode> founders;
-  for (const NodePicture& node : cluster.nodes) {
-    if (node.founder) founders.push_back({NodeId(node.id), AzId(node.az), Incarnation()});
-  }
-  for (const int copies : {6, 3, 1}) {
-    auto keepers = quorum::PlaceSegments(Checksum("name/" + volume), founders, copies);
-    if (keepers.ok()) return *std::move(keepers);
-  }
-  return {};
-}
-
-void KeepWorse(const quorum::Slack& other, quorum::Slack& kept) {
-  kept.nodes = std::min(kept.nodes, other.nodes);
-  kept.azs = std::min(kept.azs, other.azs);
-  kept.az_plus_nodes = std::min(kept.az_plus_nodes, other.az_plus_nodes);
-}
-
-VolumeSlack SlackOfPg(const PgPicture& pg, const ClusterPicture& cluster,
-                      const std::set<std::string>& lost) {
-  VolumeSlack slack;
-  slack.of = static_cast<int>(pg.membership.copies());
-  slack.write_need = static_cast<int>(pg.membership.write);
-  slack.read_need = slack.of - slack.write_need + 1;
-  // What a process says of its membership is outside data: a bad one has no quorum at all.
-  if (!pg.membership.Check().ok()) return slack;
-  const quorum::QuorumSet quorums = pg.membership.Quorums();
-  const auto [alive, storing] = MembersOf(pg, cluster, lost);
-  slack.up = PlacesHeld(pg.membership, alive);
-  slack.full = slack.up - PlacesHeld(pg.membership, storing);
-  slack.copies_missing = slack.of - slack.up;
-  slack.can_write = quorums.CanWrite(storing);
-  slack.can_read = quorums.CanRead(alive);
-  slack.write = quorum::WriteSlack(quorums, storing, pg.membership.AzOf());
-  slack.read = quorum::ReadSlack(quorums, alive, pg.membership.AzOf());
-  return slack;
-}
-
-// A writer that runs needs no name, but the next one does, and every repair needs votes.
-void CountVotes(const ClusterPicture& cluster, const std::set<std::string>& lost,
-                VolumeSlack& slack) {
-  if (std::ranges::none_of(cluster.nodes, &NodePicture::abstains)) return;
-  quorum::Membership keepers;
-  keepers.members = KeepersOf(slack.volume, cluster);
-  keepers.write = static_cast<uint32_t>(keepers.members.size() / 2 + 1);
-  if (!keepers.Check().ok()) return;
-  quorum::MemberSet voting;
-  for (size_t i = 0; i < keepers.members.size(); ++i) {
-    const NodePicture* node = Serving(keepers.members[i].node, cluster, lost);
-    if (node != nullptr && !node->abstains) voting.Add(static_cast<int>(i));
-  }
-  quorum::Slack votes = quorum::WriteSlack(keepers.Quorums(), voting, keepers.AzOf());
-  slack.lacks_votes = votes.nodes < 0;
-  if (slack.lacks_votes) votes = {.nodes = 0, .azs = 0};
-  KeepWorse(votes, slack.write);
+std::string CatchUpLine(const ClusterPicture& cluster) {
+  std::set<std::string> nodes;
+  for (const UnhealthyCopy& copy : cluster.unhealthy) nodes.insert(copy.node);
+  return absl::StrCat("waiting for copies on ", absl::StrJoin(nodes, ", "),
+                      " to catch up: ", cluster.unhealthy.size(), " left");
 }
 
 }  // namespace
 
+std::set<NodeId> NodeIdsOf(const std::set<std::string>& names) {
+  std::set<NodeId> ids;
+  for (const std::string& name : names) ids.emplace(name);
+  return ids;
+}
+
+bool HasVoteQuorum(const ClusterPicture& cluster) {
+  return compute::VoteSlack(cluster.health, {}, compute::Access::kWrite).nodes >= 0;
+}
+
 VolumeSlack SlackOf(const VolumePicture& volume, const ClusterPicture& cluster,
                     const std::set<std::string>& lost) {
-  VolumeSlack worst;
-  bool first = true;
+  VolumeSlack slack;
+  slack.volume = volume.name;
+  if (volume.pgs.empty()) return slack;
+  const std::set<NodeId> gone = NodeIdsOf(lost);
+  slack.up = slack.of = static_cast<int>(volume.pgs.front().membership.copies());
+  slack.write_need = static_cast<int>(volume.pgs.front().membership.write);
+  slack.read_need = slack.of - slack.write_need + 1;
+  slack.write = compute::VoteSlack(cluster.health, gone, compute::Access::kWrite);
+  slack.read = compute::VoteSlack(cluster.health, gone, compute::Access::kRead);
+  slack.lacks_votes = slack.write.nodes < 0;
+  slack.lacks_names = slack.read.nodes < 0;
+  slack.healthy_quorum = slack.can_write = slack.quorum_responds = slack.can_read = true;
   for (const PgPicture& pg : volume.pgs) {
-    const VolumeSlack slack = SlackOfPg(pg, cluster, lost);
-    if (first) worst = slack;
-    first = false;
-    worst.up = std::min(worst.up, slack.up);
-    worst.full = std::max(worst.full, slack.full);
-    worst.copies_missing = std::max(worst.copies_missing, slack.copies_missing);
-    worst.can_write = worst.can_write && slack.can_write;
-    worst.can_read = worst.can_read && slack.can_read;
-    KeepWorse(slack.write, worst.write);
-    KeepWorse(slack.read, worst.read);
+    const compute::CopyCount count = CopiesOf(volume, pg, cluster, gone);
+    slack.up = std::min(slack.up, count.healthy + count.full);
+    slack.full = std::max(slack.full, count.full);
+    slack.healthy_in_all_pgs += count.healthy;
+    slack.healthy_quorum = slack.healthy_quorum && count.write.nodes >= 0;
+    slack.can_write = slack.can_write && count.takes_writes;
+    slack.quorum_responds = slack.quorum_responds && count.quorum_responds;
+    slack.can_read = slack.can_read && count.read.nodes >= 0;
+    slack.write = compute::WorseOf(slack.write, count.write);
+    slack.read = compute::WorseOf(slack.read, count.read);
   }
-  worst.volume = volume.name;
-  CountVotes(cluster, lost, worst);
-  return worst;
+  if (slack.can_write && slack.write.nodes < 0) slack.write = {.nodes = 0, .azs = 0};
+  if (slack.can_read && slack.read.nodes < 0) slack.read = {.nodes = 0, .azs = 0};
+  return slack;
 }
 
 bool TakesWrites(const VolumePicture& volume, const ClusterPicture& cluster) {
   const bool writable = volume.mode.empty() || volume.mode == "read-write";
   const bool written = volume.writer == kBench || !volume.mounted_at.empty() ||
                        (cluster.compute_answers && writable);
-  return written && SlackOf(volume, cluster).can_write;
+  const VolumeSlack slack = SlackOf(volume, cluster);
+  return written && slack.can_write && !(volume.writer.empty() && slack.lacks_names);
 }
 
 ClusterSlack SlackOf(const ClusterPicture& cluster) {
-  ClusterSlack worst;
-  bool first = true;
+  if (cluster.volumes.empty()) return {};
+  ClusterSlack worst{compute::SlackLeft(cluster.health, {}, compute::Access::kWrite),
+                     compute::SlackLeft(cluster.health, {}, compute::Access::kRead)};
+  // A survey that could not read the names does not notice a volume without copies.
   for (const VolumePicture& volume : cluster.volumes) {
-    const VolumeSlack slack = SlackOf(volume, cluster);
-    if (first) worst = {slack.write, slack.read};
-    first = false;
-    KeepWorse(slack.write, worst.write);
-    KeepWorse(slack.read, worst.read);
+    for (const PgPicture& pg : volume.pgs) {
+      if (compute::FindPg(cluster.health, pg.membership.pg) == nullptr) worst = {};
+    }
   }
   return worst;
+}
+
+// A volume that is short of healthy copies can still heal, and needs those that it has.
+bool VolumeCost::BreaksWrite() const {
+  if (after.healthy_quorum || !before.quorum_responds) return false;
+  return after.healthy_in_all_pgs < before.healthy_in_all_pgs || !after.quorum_responds ||
+         after.can_write != before.can_write;
 }
 
 std::vector<VolumeCost> CostOfLosing(const ClusterPicture& cluster,
@@ -155,6 +120,33 @@ std::vector<VolumeCost> CostOfLosing(const ClusterPicture& cluster,
     costs.push_back({SlackOf(volume, cluster), SlackOf(volume, cluster, lost)});
   }
   return costs;
+}
+
+ClusterPicture LookUntil(Launcher& launcher,
+                         const std::function<bool(const ClusterPicture&)>& acceptable,
+                         Millis timeout) {
+  constexpr Millis kPollEvery{200};
+  constexpr Millis kProgressEvery{2'000};
+  const auto begin = std::chrono::steady_clock::now();
+  auto reported = begin;
+  std::map<std::pair<std::string, uint64_t>, uint64_t> first_log_end;
+  for (bool first = true;; first = false) {
+    ClusterPicture cluster = Look(launcher, {.search_processes = first});
+    for (UnhealthyCopy& copy : cluster.unhealthy) {
+      const auto seen = first_log_end.try_emplace({copy.node, copy.timeline}, copy.log_end).first;
+      copy.advancing = copy.log_end > seen->second;
+    }
+    const auto now = std::chrono::steady_clock::now();
+    if (cluster.unhealthy.empty() || acceptable(cluster) || !acceptable(AfterCatchUp(cluster)) ||
+        now - begin >= timeout || launcher.options().interrupted()) {
+      return cluster;
+    }
+    if (now - reported >= kProgressEvery) {
+      reported = now;
+      launcher.options().say(CatchUpLine(cluster));
+    }
+    std::this_thread::sleep_for(kPollEvery);
+  }
 }
 
 }  // namespace hexad::launcher

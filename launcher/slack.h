@@ -1,7 +1,8 @@
-// What the volumes of a cluster can lose, and what losing some nodes would cost: the pure quorum
-// checker (quorum/sets/quorum_set.h) asked over the cluster as it is now.
+// What the volumes of a cluster can lose, and what losing some nodes would cost. The counts come from
+// compute/repair/core/tolerance.h; this file groups them by volume.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
@@ -16,17 +17,23 @@ struct VolumeSlack {
   int write_need = 0;
   int read_need = 0;
   int of = 0;
-  int up = 0;    // fewest whole members up of any PG; during a change, of its worse set
-  int full = 0;  // most of those that are up with a full disk: they are read, and store nothing
+  int up = 0;    // fewest copies of any PG that are healthy, or merely on a full disk
+  int full = 0;  // most of those with a full disk: they are read, and store nothing
+  int healthy_in_all_pgs = 0;
+  // Each implies the next (compute::CopyCount).
+  bool healthy_quorum = false;
   bool can_write = false;
+  bool quorum_responds = false;
   bool can_read = false;
-  // While a founder abstains, `write` is also limited by the votes for the volume's name.
+  // Limited by the votes too, but not below 0 while a running writer can continue.
   quorum::Slack write;
   quorum::Slack read;
-  int copies_missing = 0;  // most members of any PG that are down or not whole
-  // A keeper of its name abstains, and the others are too few to decide a name or a repair.
-  bool lacks_votes = false;
+  bool lacks_votes = false;  // too few voters to change a name or decide a repair
+  bool lacks_names = false;  // too few even to look up a name
 };
+
+std::set<NodeId> NodeIdsOf(const std::set<std::string>& names);
+bool HasVoteQuorum(const ClusterPicture& cluster);
 
 // `lost`: nodes to count as gone although they are up.
 VolumeSlack SlackOf(const VolumePicture& volume, const ClusterPicture& cluster,
@@ -36,7 +43,7 @@ VolumeSlack SlackOf(const VolumePicture& volume, const ClusterPicture& cluster,
 // compute, which opens a volume for whoever asks.
 bool TakesWrites(const VolumePicture& volume, const ClusterPicture& cluster);
 
-// The worst over all volumes; -1 throughout without any.
+// The worst over all volumes and registers; -1 throughout without any volume.
 struct ClusterSlack {
   quorum::Slack write;
   quorum::Slack read;
@@ -47,11 +54,21 @@ ClusterSlack SlackOf(const ClusterPicture& cluster);
 struct VolumeCost {
   VolumeSlack before;
   VolumeSlack after;
-  bool BreaksWrite() const { return before.can_write && !after.can_write; }
+  bool BreaksWrite() const;
   bool BreaksRead() const { return before.can_read && !after.can_read; }
-  bool BreaksVotes() const { return !before.lacks_votes && after.lacks_votes; }
+  bool BreaksVotes() const {
+    return before.lacks_votes != after.lacks_votes || before.lacks_names != after.lacks_names;
+  }
 };
 std::vector<VolumeCost> CostOfLosing(const ClusterPicture& cluster,
                                      const std::set<std::string>& lost);
+
+// Copies are often behind for a moment after a restart or a creation. This looks again while such
+// copies are the only reason that `acceptable` is false. It returns the last picture, also after the
+// timeout or an interrupt. `acceptable` is also called with pictures in which they have caught up.
+inline constexpr Millis kCatchUpTimeout{12'000};
+ClusterPicture LookUntil(Launcher& launcher,
+                         const std::function<bool(const ClusterPicture&)>& acceptable,
+                         Millis timeout = kCatchUpTimeout);
 
 }  // namespace hexad::launcher

@@ -4,7 +4,9 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/str_cat.h"
 #include "cli/console/json_values.h"
+#include "cli/doctor.h"
 #include "cli/repair_text.h"
 #include "launcher/link_plan.h"
 #include "launcher/slack.h"
@@ -35,6 +37,7 @@ struct Copy {
   uint64_t scl = 0;
   std::optional<uint64_t> lag = 0;
   uint64_t last_ack_us = 0;
+  launcher::CopyState health = launcher::CopyState::kHealthy;
   std::optional<launcher::RefillPicture> refill = {};  // that began last
 };
 
@@ -46,6 +49,7 @@ Copy CopyOn(const std::string& node, const VolumePicture& volume) {
     });
     if (segment == pg.segments.end()) continue;
     copy.known = true;
+    copy.health = std::max(copy.health, segment->health);
     copy.last_ack_us = std::max(copy.last_ack_us, segment->last_ack_us);
     if (segment->lag_records != 0) copy.scl = std::min(copy.scl, segment->scl);
     if (copy.lag.has_value() && segment->lag_records.has_value()) {
@@ -84,7 +88,13 @@ Json RepairedJson(const ClusterPicture& cluster, const VolumePicture* volume) {
 
 // Of the whole cluster: a disk is filled with all volumes.
 Json RepairJson(const ClusterPicture& cluster) {
-  const std::string text = cli::RepairText(cluster);
+  std::string text = cli::RepairText(cluster);
+  cli::Findings findings;
+  cli::CheckHealth(cluster, findings);
+  constexpr size_t kShown = 2;  // the page has room for a few lines
+  for (size_t i = 0; i < std::min(findings.size(), kShown); ++i) {
+    absl::StrAppend(&text, text.empty() ? "" : " ", findings[i].what, ".");
+  }
   if (text.empty()) return nullptr;
   std::optional<int> lowest;
   for (const launcher::NodePicture& node : cluster.nodes) {
@@ -126,6 +136,7 @@ Json NodesJson(const ClusterPicture& cluster, const launcher::ClusterRecord& rec
                  {"cut", std::ranges::find(cut_off, node.id) != cut_off.end()},
                  {"scl", copy.known ? Json(copy.scl) : Json(nullptr)},
                  {"lag", copy.known ? NullIfNone(copy.lag) : Json(nullptr)},
+                 {"health", copy.known ? Json(launcher::NameOf(copy.health)) : Json(nullptr)},
                  {"last_ack_us", NullIfZero(copy.last_ack_us)},
                  {"disk", NullIfZero(node.disk_bytes)},
                  {"refill", RefillJson(copy)},

@@ -43,10 +43,12 @@ CostInShort OfQuorums(const launcher::Costs& costs) {
   const launcher::VolumeSlack& after = worst->after;
   const std::string remain = absl::StrCat(after.up, " of ", after.of, " remain");
   if (after.can_write && std::ranges::any_of(costs.volumes, &launcher::VolumeCost::BreaksVotes)) {
-    return {
-        .text = "too few voters remain for a new writer or a repair: a new disk cannot vote yet",
-        .bad = true,
-        .breaks = "writes"};
+    return {.text = "too few voters remain for a new writer or a repair",
+            .bad = true,
+            .breaks = "writes"};
+  }
+  if (after.can_write && worst->BreaksWrite()) {
+    return {.text = "too few copies are healthy: " + remain, .bad = true, .breaks = "writes"};
   }
   if (after.can_write) {
     const bool spare = after.up > after.write_need;
@@ -118,9 +120,8 @@ void PrintCosts(const launcher::Costs& costs, const std::vector<std::string>& re
               << ", "
               << QuorumAfter("read", cost.before.can_read, after.can_read, after.read_need, after)
               << "\n  could lose then: " << CanLoseInWords(after.write, after.read) << "\n";
-    if (after.lacks_votes) {
-      std::cout
-          << "  too few voters remain for its name and for repairs: a new disk cannot vote yet\n";
+    if (after.lacks_votes && after.can_write) {
+      std::cout << "  too few voters remain for its name and for repairs\n";
     }
   }
   for (const std::string& remark : remarks) std::cout << remark << "\n";

@@ -70,7 +70,7 @@ absl::Status RunFault(const Session& session, Action action, const FaultOptions&
       server != nullptr && action == Action::kRestart && !options.dry_run) {
     return RestartServer(session, *launcher, launcher::ServerRecord(*server));
   }
-  const auto plan = launcher::MakePlan(*launcher, action, options.target);
+  const auto plan = launcher::MakePlan(*launcher, action, options.target, CatchUpTimeout(options));
   if (!plan.ok()) return plan.status();
   if (options.dry_run) {
     if (session.json) {
@@ -94,16 +94,18 @@ absl::Status RunFault(const Session& session, Action action, const FaultOptions&
 }
 
 // While no node answers, nobody can tell whether other copies exist.
-launcher::RepairCost WipeCost(absl::StatusOr<launcher::Repairs>& repairs, const Plan& plan) {
+launcher::RepairCost WipeCost(const absl::StatusOr<launcher::Repairs>& repairs, const Plan& plan) {
   if (!repairs.ok()) return {.unwise = repairs.status(), .stuck = true};
-  return launcher::CostOfWipe(repairs->repairer().Look(), plan.Names(), plan.target);
+  return launcher::CostOfWipe(plan.cluster, plan.Names(), plan.target);
 }
 
 absl::Status RunWipe(const Session& session, const std::string& target, const RepairFlags& flags) {
   auto cluster = LockCluster(session);
   if (!cluster.ok()) return cluster.status();
   launcher::Launcher& launcher = *cluster->launcher;
-  auto plan = launcher::MakePlan(launcher, Action::kWipe, target);
+  // A wipe cannot be undone, so even a forced one lets the other copies catch up first.
+  auto plan = launcher::MakePlan(launcher, Action::kWipe, target,
+                                 CatchUpTimeout(flags.dry_run ? flags : RepairFlags()));
   if (!plan.ok()) return plan.status();
   auto repairs = launcher::Repairs::Connect(launcher);
   const launcher::RepairCost cost = WipeCost(repairs, *plan);

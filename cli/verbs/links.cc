@@ -125,7 +125,10 @@ void AddCut(CLI::App& app, Session& session) {
   verb->callback([&session, request, consent] {
     session.run = [&session, request, consent] {
       return RunPlan(
-          session, [&](launcher::Launcher& launcher) { return PlanCut(launcher, *request); },
+          session,
+          [&](launcher::Launcher& launcher) {
+            return PlanCut(launcher, *request, CatchUpTimeout(*consent));
+          },
           *consent);
     };
   });

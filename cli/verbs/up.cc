@@ -77,6 +77,19 @@ absl::Status CheckServes(const launcher::ClusterPicture& cluster,
                                                            why, launcher::Command({"doctor"})});
 }
 
+// Nodes that just started need a moment. Wait longer only if a volume cannot write without them.
+launcher::ClusterPicture LookAfterCatchUp(launcher::Launcher& launcher) {
+  const auto soon = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  return launcher::LookUntil(launcher, [&](const launcher::ClusterPicture& cluster) {
+    const bool settled = std::ranges::all_of(cluster.unhealthy, [](const auto& copy) {
+      return copy.state == launcher::CopyState::kFull ||
+             copy.state == launcher::CopyState::kDamaged;
+    });
+    return CheckServes(cluster, launcher::VolumesToOpen(launcher.record())).ok() &&
+           (settled || std::chrono::steady_clock::now() >= soon);
+  });
+}
+
 // A node whose disk refused a write asks it again each second: whoever has just mended the cause
 // shall not be told that writes have stopped.
 launcher::ClusterPicture LookOnceDisksWereAsked(const Session& session,
@@ -86,7 +99,7 @@ launcher::ClusterPicture LookOnceDisksWereAsked(const Session& session,
   launcher::WaitUntil(
       {"disks to accept writes again", kAsked, "", session.LauncherOptions().interrupted},
       [&]() -> absl::StatusOr<bool> {
-        cluster = launcher::Look(launcher);
+        cluster = LookAfterCatchUp(launcher);
         return CheckServes(cluster, launcher::VolumesToOpen(launcher.record())).ok() ||
                std::ranges::none_of(cluster.nodes, &launcher::NodePicture::disk_full);
       })

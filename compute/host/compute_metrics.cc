@@ -165,11 +165,14 @@ ComputeMetrics::~ComputeMetrics() { server_.StopRefreshing(); }
 
 RepairMetrics::RepairMetrics(metrics::MetricsServer& server)
     : pgs_not_whole_(server.Gauge("hexad_compute_pgs_not_whole",
-                                  "PGs with a change under way, or a member that is not whole")),
+                                  "PGs with a change under way, or an unhealthy copy")),
       waits_(server.Gauge("hexad_compute_repair_waits",
-                          "Repairs that wait for something other than a copy")) {}
+                          "Repairs that wait for something other than a copy")),
+      can_lose_nodes_(server.Gauge("hexad_compute_can_lose_nodes",
+                                   "Nodes that may fail without breaking a write quorum")) {}
 
-void RepairMetrics::Set(size_t pgs_not_whole, size_t waits) {
+void RepairMetrics::Set(size_t pgs_not_whole, size_t waits, int can_lose_nodes) {
+  can_lose_nodes_.Set(can_lose_nodes);
   pgs_not_whole_.Set(static_cast<double>(pgs_not_whole));
   waits_.Set(static_cast<double>(waits));
 }

@@ -31,11 +31,12 @@ class ComputeMetrics {
 class RepairMetrics {
  public:
   explicit RepairMetrics(metrics::MetricsServer& server);
-  void Set(size_t pgs_not_whole, size_t waits);
+  void Set(size_t pgs_not_whole, size_t waits, int can_lose_nodes);
 
  private:
   prometheus::Gauge& pgs_not_whole_;
   prometheus::Gauge& waits_;
+  prometheus::Gauge& can_lose_nodes_;
 };
 
 }  // namespace hexad::compute

@@ -24,6 +24,7 @@ void Tell(const VolumeStatus& status, const quorum::PgDescription& pg, uint32_t 
     segment->set_incarnation(member.incarnation.value());
     segment->set_scl(member.scl.value());
     segment->set_lag_lsns(member.lag_lsns);
+    segment->set_trouble(member.trouble);
     segment->set_state(std::string(StateOf(member)));
     segment->set_last_ack_us(static_cast<uint64_t>(std::max<int64_t>(member.last_ack.micros(), 0)));
     const std::optional<uint64_t> lacking = LackingRecords(status, pg, member);

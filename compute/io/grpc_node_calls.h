@@ -8,7 +8,7 @@
 
 namespace hexad::compute {
 
-class GrpcNodeCalls final : public NodeCalls {
+class GrpcNodeCalls : public NodeCalls {
  public:
   explicit GrpcNodeCalls(std::shared_ptr<const ClusterNodes> nodes);
 

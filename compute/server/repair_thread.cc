@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/repair/core/tolerance.h"
 
 namespace hexad::compute {
 
@@ -29,7 +30,8 @@ void RepairThread::Run() {
     const auto waits = std::ranges::count_if(turn.state.plan.waits, [](const RepairWait& wait) {
       return wait.reason != RepairWait::Reason::kFilling;
     });
-    metrics_.Set(turn.state.health.PgsNotWhole(), static_cast<size_t>(waits));
+    metrics_.Set(turn.state.health.PgsNotWhole(), static_cast<size_t>(waits),
+                 CanLose(turn.state.health, Access::kWrite).nodes);
     calls_->port().NewEvent()->WaitUntil(calls_->port().Now() + turn.pause);
   }
 }

@@ -2,6 +2,11 @@
 
 #include <set>
 
+#include "absl/strings/str_cat.h"
+#include "launcher/look/described_calls.h"
+#include "launcher/machine/folder_processes.h"
+#include "proto/repair_codec.h"
+
 namespace hexad::launcher {
 namespace {
 
@@ -23,6 +28,55 @@ bool NamesFit(const AdminClient::Names& names, const AdminClient::Descriptions& 
   return held == named;
 }
 
+std::map<NodeId, quorum::DiskReport> ReportsOf(const std::vector<NodePicture>& nodes,
+                                               NodeAnswers& answers) {
+  std::map<NodeId, quorum::DiskReport> reports;
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    if (!answers.said[i].ok()) continue;
+    if (HoldsDeletedStore(nodes[i].pid)) {
+      answers.deleted.insert(nodes[i].id);
+    } else if (auto report = proto::FromWire(*answers.said[i]); report.ok()) {
+      reports[NodeId(nodes[i].id)] = *std::move(report);
+    } else {
+      answers.errors.push_back(absl::StrCat("the report of ", nodes[i].id,
+                                            " cannot be read: ", report.status().message()));
+    }
+  }
+  return reports;
+}
+
+absl::Status SurveyHealth(const ClusterRecord& record, const std::vector<NodePicture>& nodes,
+                          NodeAnswers& answers) {
+  answers.survey = {};
+  answers.deleted.clear();
+  answers.errors.clear();
+  if (record.forming != Forming::kFormed) return absl::OkStatus();
+  auto reports = ReportsOf(nodes, answers);
+  std::map<NodeId, AzId> all;
+  std::vector<std::string> responding;
+  for (const NodePicture& node : nodes) {
+    all[NodeId(node.id)] = AzId(node.az);
+    if (reports.contains(NodeId(node.id))) responding.push_back(node.id);
+  }
+  if (answers.channels == nullptr || answers.connected != responding) {
+    auto timer = compute::TimerThread::Start();
+    if (!timer.ok()) return timer.status();
+    auto reached = record.Topology();
+    std::erase_if(reached.nodes, [&](const auto& node) { return !reports.contains(node.id); });
+    answers.channels = std::make_shared<compute::ClusterNodes>(reached, *std::move(timer));
+    answers.channels->id = ClusterId(record.cluster);
+    answers.channels->directory->SetCluster(answers.channels->id);
+    answers.channels->roster = record.Roster();
+    answers.connected = std::move(responding);
+  }
+  compute::RepairOptions options;
+  if (record.repair_after_ms != 0) options.repair_after = Duration::Millis(record.repair_after_ms);
+  const auto calls =
+      std::make_shared<DescribedCalls>(answers.channels, std::move(all), std::move(reports));
+  answers.survey = compute::Repairer(calls, options).Look();
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void NodeAnswers::Update(Launcher& launcher, const std::vector<NodePicture>& nodes,
@@ -38,11 +92,16 @@ void NodeAnswers::Update(Launcher& launcher, const std::vector<NodePicture>& nod
   if (same_processes && now - described_at < kDescriptionsKept) return;
   said = launcher.client().DescribeNodes(asked, true, patience);
   described_at = now;
-  if (same_processes && now - named_at < kNamesKept && NamesFit(names, said)) return;
-  // A node that did not answer once is not waited for again.
-  for (size_t i = 0; i < said.size(); ++i) asked[i] = said[i].ok();
-  names = launcher.client().ListNames(launcher.record().cluster, asked, patience);
-  named_at = now;
+  if (!same_processes || now - named_at >= kNamesKept || !NamesFit(names, said)) {
+    // A node that did not answer once is not waited for again.
+    for (size_t i = 0; i < said.size(); ++i) asked[i] = said[i].ok();
+    names = launcher.client().ListNames(launcher.record().cluster, asked, patience);
+    named_at = now;
+  }
+  if (!same_processes) channels.reset();
+  if (const absl::Status status = SurveyHealth(launcher.record(), nodes, *this); !status.ok()) {
+    errors.push_back(absl::StrCat("health was not checked: ", status.message()));
+  }
 }
 
 }  // namespace hexad::launcher

@@ -3,11 +3,19 @@
 #pragma once
 
 #include <chrono>
+#include <memory>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "compute/repair/repairer.h"
 #include "launcher/admin_client.h"
 #include "launcher/picture.h"
+
+namespace hexad::compute {
+struct ClusterNodes;
+}
 
 namespace hexad::launcher {
 
@@ -18,10 +26,15 @@ struct NodeAnswers {
 
   AdminClient::Descriptions said;  // as the record's nodes
   AdminClient::Names names;
+  compute::RepairState survey;      // empty until the cluster is formed
+  std::set<std::string> deleted;    // nodes that run without their directory
+  std::vector<std::string> errors;  // why the survey is incomplete
 
   std::vector<std::pair<pid_t, NodeState>> processes;
   std::chrono::steady_clock::time_point described_at;
   std::chrono::steady_clock::time_point named_at;
+  std::shared_ptr<compute::ClusterNodes> channels;  // to the nodes `connected`
+  std::vector<std::string> connected;
 };
 
 }  // namespace hexad::launcher

@@ -1,14 +1,10 @@
 #include "launcher/look/repair_picture.h"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
-#include <set>
 
 #include "absl/strings/str_cat.h"
-#include "compute/repair/core/voters.h"
-#include "compute/repair/repair_registers.h"
-#include "proto/repair_codec.h"
+#include "compute/repair/core/tolerance.h"
 
 namespace hexad::launcher {
 namespace {
@@ -133,48 +129,30 @@ std::optional<RepairWait> WaitOf(const compute::RepairWait& wait, const compute:
 
 }  // namespace
 
-RepairPicture::RepairPicture(const ClusterRecord& record, const NodeAnswers& answers) {
-  if (record.forming != Forming::kFormed) return;
-  compute::ClusterView view;
-  view.cluster = ClusterId(record.cluster);
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  view.time = CommitTime(std::chrono::duration_cast<std::chrono::microseconds>(now).count());
-  std::set<NodeId> voting;
-  for (size_t i = 0; i < record.nodes.size(); ++i) {
-    const NodeRecord& node = record.nodes[i];
-    const NodeId id(node.id);
-    view.nodes[id] = AzId(node.az);
-    if (node.added == 0)
-      view.founders.push_back({id, AzId(node.az), Incarnation(node.incarnation)});
-    if (!answers.said[i].ok()) continue;
-    auto report = proto::FromWire(*answers.said[i]);
-    if (!report.ok()) {
-      unreadable_.push_back(
-          absl::StrCat("the report of ", node.id, " cannot be read: ", report.status().message()));
-      continue;
-    }
-    if (report->votes && answers.names.answered[i]) voting.insert(id);
-    view.reports[id] = *std::move(report);
-  }
-  if (compute::FewestAcceptors(view.founders, voting) >=
-      compute::RegisterReadQuorum(compute::RegisterCopies(view.founders))) {
-    auto orders = compute::DecodeOrders(answers.names.orders);
-    if (orders.ok()) {
-      view.orders = *std::move(orders);
-    } else {
-      unreadable_.emplace_back(orders.status().message());
-    }
-  }
-  compute::RepairOptions options;
-  if (record.repair_after_ms != 0) options.repair_after = Duration::Millis(record.repair_after_ms);
-  health_ = compute::AssessHealth(view);
-  plan_ = compute::RepairWatch(options).Plan(view, health_, Instant());
+bool RepairPicture::IsUnnamed(uint64_t timeline) const {
+  const auto& catalog = answers_.survey.view.catalog;
+  return catalog && !catalog->named.contains(TimelineId(timeline));
 }
 
-const compute::PgHealth* RepairPicture::Find(PgId pg) const {
-  const auto id = [](const compute::PgHealth& health) { return health.membership.pg; };
-  const auto found = std::ranges::lower_bound(health_.pgs, pg, {}, id);
-  return found != health_.pgs.end() && id(*found) == pg ? &*found : nullptr;
+const compute::PgHealth* RepairPicture::Find(PgId pg) const { return compute::FindPg(health_, pg); }
+
+void RepairPicture::AddHealth(ClusterPicture& cluster) const {
+  cluster.health = health_;
+  cluster.names_checked = answers_.survey.view.catalog.has_value();
+  for (VolumePicture& volume : cluster.volumes) {
+    volume.vanished = std::ranges::count(health_.vanished, volume.name) != 0;
+    for (PgPicture& pg : volume.pgs) {
+      const compute::PgHealth* health = Find(pg.membership.pg);
+      if (health == nullptr || volume.vanished) continue;
+      for (size_t i = 0; i < pg.segments.size(); ++i) {
+        SegmentPicture& segment = pg.segments[i];
+        segment.health = health->members[i].StateOf(TimelineId(volume.timeline));
+        const bool lags =
+            segment.health == CopyState::kBehind || segment.health == CopyState::kMissing;
+        if (lags && segment.state == NameOf(NodeState::kUp)) segment.state = "lagging";
+      }
+    }
+  }
 }
 
 const quorum::Membership* RepairPicture::MembershipOf(uint64_t pg) const {
@@ -248,6 +226,14 @@ void RepairPicture::AddTo(NodePicture& node) const {
   const auto found = health_.nodes.find(NodeId(node.id));
   if (found == health_.nodes.end()) return;
   const compute::NodeHealth& health = found->second;
+  if (health.state == compute::NodeState::kQuarantined) node.state = NodeState::kQuarantined;
+  const auto& reports = answers_.survey.view.reports;
+  if (reports.contains(found->first) && node.state != NodeState::kMisaddressed) {
+    node.rollback = reports.at(found->first).rollback;
+  }
+  node.directory_deleted = answers_.deleted.contains(node.id);
+  node.founder = health.founder;
+  if (health.founder) node.seat = health.seat.value();
   node.abstains = health.founder && health.state == compute::NodeState::kUp && !health.votes;
   node.held_for_ms = MillisOf(health.held);
   node.drained = health.order.drained;
@@ -270,7 +256,7 @@ std::vector<RepairWait> RepairPicture::Waits(const ClusterPicture& cluster) cons
     if (pg != nullptr) told->name = NameOfPg(told->pg, cluster);
     waits.push_back(*std::move(told));
   }
-  for (const std::string& why : unreadable_) waits.push_back({.why = why});
+  for (const std::string& why : answers_.errors) waits.push_back({.why = why});
   if (!plan_.steps.empty() && cluster.compute != ProcessState::kUp) {
     waits.push_back({.why = "the compute drives repairs, and it is not running"});
   }

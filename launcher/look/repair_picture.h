@@ -13,14 +13,19 @@ namespace hexad::launcher {
 
 class RepairPicture {
  public:
-  RepairPicture(const ClusterRecord& record, const NodeAnswers& answers);
+  // `answers` must outlive this.
+  explicit RepairPicture(const NodeAnswers& answers)
+      : answers_(answers), health_(answers.survey.health), plan_(answers.survey.plan) {}
 
+  // The survey read the names last, and none points to this timeline.
+  bool IsUnnamed(uint64_t timeline) const;
   // The newest membership that a node reports; nullptr if none reports the PG.
   const quorum::Membership* MembershipOf(uint64_t pg) const;
   // Marks the segments that are not whole, and lists the changes.
   void AddTo(PgPicture& pg) const;
   void AddTo(NodePicture& node) const;
   // REQUIRES: the cluster's volumes and compute are filled in.
+  void AddHealth(ClusterPicture& cluster) const;
   std::vector<RepairWait> Waits(const ClusterPicture& cluster) const;
 
  private:
@@ -29,9 +34,9 @@ class RepairPicture {
   std::vector<PgId> AheadOf(const NodeId& node) const;
   void AddFilling(NodePicture& node) const;
 
-  compute::ClusterHealth health_;
-  compute::RepairPlan plan_;
-  std::vector<std::string> unreadable_;  // what is wrong with reports and orders
+  const NodeAnswers& answers_;
+  const compute::ClusterHealth& health_;
+  const compute::RepairPlan& plan_;
 };
 
 }  // namespace hexad::launcher

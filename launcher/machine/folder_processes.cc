@@ -52,6 +52,18 @@ std::optional<std::string> NameOf(const std::vector<std::string>& arguments) {
 
 }  // namespace
 
+bool HoldsDeletedStore(pid_t pid) {
+  std::error_code error;
+  for (fs::directory_iterator at(Proc(pid) + "/fd", error), end; !error && at != end;
+       at.increment(error)) {
+    std::error_code closed;
+    const fs::path name = fs::read_symlink(at->path(), closed).filename();
+    if (name == "LOCK") return false;
+    if (name == "LOCK (deleted)") return true;
+  }
+  return false;
+}
+
 bool WorksIn(pid_t pid, const std::string& folder) {
   if (IsSameFolder(Proc(pid) + "/cwd", folder)) return true;
   std::error_code error;

@@ -19,6 +19,9 @@ inline constexpr char kRelay[] = "relay";
 // is renamed, and neither is true for a copy of it, or for one that was put in its place.
 bool WorksIn(pid_t pid, const std::string& folder);
 
+// The storage node's open RocksDB lock file was deleted, as when its directory is removed.
+bool HoldsDeletedStore(pid_t pid);
+
 struct FolderProcess {
   std::string name;  // a node's id, "compute", "relay", or what a mount is called (mounts.h)
   ProcessIdentity identity;

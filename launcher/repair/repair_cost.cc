@@ -6,8 +6,10 @@
 #include "absl/strings/str_join.h"
 #include "compute/repair/core/seat_planner.h"
 #include "compute/repair/core/seats.h"
+#include "compute/repair/core/tolerance.h"
 #include "compute/repair/core/voters.h"
 #include "launcher/machine/explain.h"
+#include "launcher/slack.h"
 
 namespace hexad::launcher {
 namespace {
@@ -23,32 +25,76 @@ quorum::MemberSet MembersOn(const compute::PgHealth& pg, const ProcessNames& nod
   return members;
 }
 
-// Empty if the whole members without `lost` make a write quorum.
-std::string LackOfCopies(const compute::PgHealth& pg, quorum::MemberSet lost) {
-  const quorum::MemberSet left = pg.whole - lost;
-  if (pg.membership.Quorums().CanWrite(left)) return "";
-  const int places = static_cast<int>(pg.membership.copies());
-  return absl::StrCat("PG ", absl::Hex(pg.membership.pg.value()), " would have ",
-                      (left & quorum::MemberSet::FirstN(places)).size(), " of ", places,
-                      " copies up and complete, and needs ", pg.membership.write, " to write");
+// Empty if each PG of the node can decide a change. Unhealthy copies take part in that.
+std::string LackOfMembers(const compute::ClusterHealth& health, const std::string& node) {
+  for (const compute::PgHealth& pg : health.pgs) {
+    if (MembersOn(pg, {node}).empty() || pg.membership.Quorums().CanWrite(pg.whole)) continue;
+    const int places = static_cast<int>(pg.membership.copies());
+    return absl::StrCat("PG ", absl::Hex(pg.membership.pg.value()), " would have ",
+                        (pg.whole & quorum::MemberSet::FirstN(places)).size(), " of ", places,
+                        " copies up and complete, and needs ", pg.membership.write, " to write");
+  }
+  return "";
+}
+
+// The nodes need some seconds to notice an injected partition.
+std::set<std::string> WithNodesCutOff(const ClusterPicture& cluster, const std::string& writer,
+                                      const ProcessNames& nodes) {
+  std::set<std::string> lost(nodes.begin(), nodes.end());
+  for (const NodePicture& node : cluster.nodes) {
+    if (cluster.faults.links.Of(writer, node.id).cut) lost.insert(node.id);
+  }
+  return lost;
+}
+
+// Names the volume that would have the fewest healthy copies, unless all keep a write quorum.
+std::string LackOfHealthyCopies(const ClusterPicture& cluster, const ProcessNames& wiped) {
+  if (!cluster.health.vanished.empty()) {
+    return absl::StrCat("it may hold the last copy of volume ", cluster.health.vanished.front(),
+                        ", which was not found");
+  }
+  std::string lack = cluster.names_checked ? "" : "the volume names cannot be read";
+  int fewest = quorum::kMaxMembers;
+  const auto check = [&](const compute::PgHealth& pg, TimelineId timeline, const std::string& what,
+                         const std::string& writer) {
+    if (MembersOn(pg, wiped).empty()) return;
+    const compute::CopyCount left =
+        compute::CountCopies(pg, timeline, NodeIdsOf(WithNodesCutOff(cluster, writer, wiped)));
+    if (left.write.nodes >= 0 || left.healthy >= fewest) return;
+    fewest = left.healthy;
+    lack = fewest == 0 ? what + " would have no healthy copy, and could be lost permanently"
+                       : absl::StrCat(what, " would have ", fewest, " of ", pg.membership.copies(),
+                                      " copies up and healthy, and needs ", pg.membership.write,
+                                      " to write");
+  };
+  for (const VolumePicture& volume : cluster.volumes) {
+    for (const PgPicture& pg : volume.pgs) {
+      const compute::PgHealth* health = compute::FindPg(cluster.health, pg.membership.pg);
+      if (health == nullptr) continue;
+      check(*health, TimelineId(volume.timeline), "volume " + volume.name, volume.writer);
+    }
+  }
+  for (const compute::PgHealth& pg : cluster.health.pgs) {
+    for (const TimelineId timeline : compute::TimelinesToCount(pg)) {
+      check(pg, timeline, absl::StrCat("PG ", absl::Hex(pg.membership.pg.value())), "");
+    }
+  }
+  return lack;
 }
 
 // Empty if every register keeps a write quorum without the votes of `lost`.
-std::string LackOfVoters(const compute::RepairState& now, const ProcessNames& lost) {
+std::string LackOfVoters(const compute::ClusterHealth& health, const ProcessNames& lost) {
   std::set<NodeId> without;
   for (const std::string& id : lost) without.emplace(id);
-  const int have = compute::AcceptorsLeft(now.health, without);
-  const int need = compute::RegisterWriteQuorum(compute::RegisterCopies(now.view.founders));
+  const int have = compute::AcceptorsLeft(health, without);
+  const int need = compute::RegisterWriteQuorum(compute::RegisterCopies(health.founders));
   if (have >= need) return "";
   return absl::StrCat("the cluster metadata would have ", have, " voters up, and need ", need);
 }
 
-// Counts the PGs of `nodes`, and checks their quorums as if the nodes `lost` were gone.
-RepairCost CostOfCopying(const compute::RepairState& now, const ProcessNames& nodes,
-                         const ProcessNames& lost, std::vector<std::string> command) {
+RepairCost CostOfCopying(const compute::ClusterHealth& health, const ProcessNames& nodes) {
   RepairCost cost;
-  std::string lack;
-  for (const compute::PgHealth& pg : now.health.pgs) {
+  for (const compute::PgHealth& pg : health.pgs) {
     std::set<NodeId> holders;  // two disks of one node are one copy
     for (const quorum::Member& member : pg.membership.members) {
       if (std::ranges::count(nodes, member.node.value()) != 0) holders.insert(member.node);
@@ -56,20 +102,20 @@ RepairCost CostOfCopying(const compute::RepairState& now, const ProcessNames& no
     if (holders.empty()) continue;
     ++cost.pgs;
     cost.bytes += pg.bytes * holders.size();
-    if (lack.empty()) lack = LackOfCopies(pg, MembersOn(pg, lost));
   }
-  if (const std::string votes = LackOfVoters(now, lost); !votes.empty()) {
-    absl::StrAppend(&lack, lack.empty() ? "" : "; ", votes);
-  }
-  if (lack.empty()) return cost;
-  const std::string what = absl::StrCat(absl::StrJoin(command, " "), " would ",
-                                        lost.empty() ? "lack" : "break", " a quorum");
-  command.emplace_back("--force");
-  cost.stuck = true;
-  cost.unwise = Refused({what, lack,
-                         absl::StrCat("bring nodes back, and let repairs finish: ", Command({"up"}),
-                                      "; or override: ", Command(command))});
   return cost;
+}
+
+// OK if all of `lacks` are empty.
+absl::Status CheckQuorums(std::vector<std::string> command, const char* verb,
+                          std::vector<std::string> lacks) {
+  std::erase(lacks, "");
+  if (lacks.empty()) return absl::OkStatus();
+  const std::string what = absl::StrCat(absl::StrJoin(command, " "), " would ", verb, " a quorum");
+  command.emplace_back("--force");
+  return Refused({what, absl::StrJoin(lacks, "; "),
+                  absl::StrCat("bring nodes back, and let repairs finish: ", Command({"up"}), ", ",
+                               Command({"doctor"}), "; or override: ", Command(command))});
 }
 
 // Why `id` cannot take a place of the moving node; empty if it can.
@@ -134,7 +180,7 @@ bool IsHealthy(const compute::RepairState& now, const std::string& node) {
   const auto report = now.view.reports.find(NodeId(node));
   if (report == now.view.reports.end() || report->second.disk_full) return false;
   return std::ranges::all_of(now.health.pgs, [&](const compute::PgHealth& pg) {
-    return (MembersOn(pg, {node}) - pg.whole).empty();
+    return (MembersOn(pg, {node}) - pg.healthy).empty();
   });
 }
 
@@ -147,17 +193,25 @@ int64_t RepairCost::ExpectedMs(const ClusterRecord& record) const {
   return kDecisionsMs + static_cast<int64_t>(bytes / (rate * 1'000));
 }
 
-RepairCost CostOfWipe(const compute::RepairState& now, const ProcessNames& nodes,
+RepairCost CostOfWipe(const ClusterPicture& cluster, const ProcessNames& nodes,
                       const std::string& target) {
-  return CostOfCopying(now, nodes, nodes, {"wipe", target});
+  RepairCost cost = CostOfCopying(cluster.health, nodes);
+  const std::string votes = LackOfVoters(cluster.health, nodes);
+  cost.unwise =
+      CheckQuorums({"wipe", target}, "break", {LackOfHealthyCopies(cluster, nodes), votes});
+  cost.stuck = !cost.unwise.ok();
+  return cost;
 }
 
 RepairCost CostOfMove(const compute::RepairState& now, const Move& move) {
   const bool replace = move.kind == Move::Kind::kReplace;
   // The leaving disk counts until the joining one is whole, so a move takes no copy away.
-  RepairCost cost = CostOfCopying(now, {move.node}, {},
-                                  replace ? std::vector<std::string>{"replace", move.node}
-                                          : std::vector<std::string>{"node", "drain", move.node});
+  RepairCost cost = CostOfCopying(now.health, {move.node});
+  cost.unwise =
+      CheckQuorums(replace ? std::vector<std::string>{"replace", move.node}
+                           : std::vector<std::string>{"node", "drain", move.node},
+                   "lack", {LackOfMembers(now.health, move.node), LackOfVoters(now.health, {})});
+  cost.stuck = !cost.unwise.ok();
   const compute::NodeHealth& node = now.health.nodes.at(NodeId(move.node));
   const bool ordered_before = node.order.replaced == node.disk;
   cost.moves_vote = compute::HasMovableSeat(now.view, now.health, NodeId(move.node));

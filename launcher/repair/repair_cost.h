@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "compute/repair/repairer.h"
 #include "launcher/launcher.h"
+#include "launcher/picture.h"
 
 namespace hexad::launcher {
 
@@ -26,9 +27,9 @@ struct RepairCost {
   int64_t ExpectedMs(const ClusterRecord& record) const;
 };
 
-// Unwise unless every PG of these nodes keeps a write quorum of whole copies that are up, and every
+// Unwise unless every timeline on these nodes keeps a write quorum of healthy copies, and every
 // register a write quorum of voters. `target` is as the user wrote it.
-RepairCost CostOfWipe(const compute::RepairState& now, const ProcessNames& nodes,
+RepairCost CostOfWipe(const ClusterPicture& cluster, const ProcessNames& nodes,
                       const std::string& target);
 
 // A node gives its segments to other nodes of its AZ.

@@ -36,6 +36,7 @@ class CopyMeter {
       double copied = 0;
       marks.push_back(pg.membership.epoch.value());
       for (const compute::MemberHealth& member : pg.members) {
+        if (member.rebuild.trouble.empty()) marks.push_back(member.rebuild.pages_left);
         if (member.state != compute::MemberState::kFilling) continue;
         marks.push_back(member.fill.bytes);
         if (member.fill.pages == 0) continue;
@@ -100,11 +101,7 @@ RepairGoal NodesAreWhole(const ProcessNames& nodes) {
     for (int i = 0; i < std::ssize(pg.members); ++i) {
       if (std::ranges::count(nodes, pg.membership.members[i].node.value()) == 0) continue;
       if (pg.membership.Joining(i) != nullptr || pg.membership.Leaving(i) != nullptr) return false;
-      // No repair fills an empty member: the next opening of its volume does.
-      const compute::MemberState state = pg.members[i].state;
-      if (state != compute::MemberState::kWhole && state != compute::MemberState::kEmpty) {
-        return false;
-      }
+      if (!pg.healthy.Has(i)) return false;
     }
     return true;
   };

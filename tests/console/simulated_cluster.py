@@ -232,4 +232,5 @@ class SimulatedCluster:
                 "address": node.address, "pid": None if node.state == "down" else node.pid,
                 "scl": self.lsn - lag, "lag": lag, "refill": refill, "disk": node.disk,
                 "filling": node.filling, "slow": slow if node.slow_ms else None,
+                "health": "healthy" if node.answers else "absent",
                 "last_ack_us": node.last_ack_us if node.answers else None}

@@ -10,12 +10,15 @@ let zones = [];
 
 export const laneOf = node => rows.get(node)?.lane;
 
+export const isUnhealthy = node => isKnown(node.health) && node.health !== 'healthy';
+
 // One word for a node's state, also the class that colours it.
 function condition(node) {
   if (node.state !== 'up') return node.state;
   if (node.cut) return 'cut';
   if (isKnown(node.filling)) return 'filling';
-  return node.slow_ms || node.slow ? 'slow' : 'up';
+  if (node.slow_ms || node.slow) return 'slow';
+  return isUnhealthy(node) ? 'unhealthy' : 'up';
 }
 
 export const isBehind = node => !isKnown(node.filling) && node.lag > (condition(node) === 'down' ? 0 : ON_ITS_WAY);
@@ -23,7 +26,7 @@ export const isBehind = node => !isKnown(node.filling) && node.lag > (condition(
 function conditionText(node) {
   if (node.refill) return 'refilling';
   const how = condition(node);
-  return {cut: 'cut off', slow: node.slow_ms ? `+${node.slow_ms} ms` : 'slow'}[how] ?? how;
+  return {cut: 'cut off', unhealthy: node.health, slow: node.slow_ms ? `+${node.slow_ms} ms` : 'slow'}[how] ?? how;
 }
 
 function targetButton(target, name, kind) {
@@ -88,7 +91,7 @@ function update() {
   for (const node of nodes) updateRow(node, scale);
   for (const {az, state} of zones) {
     const own = nodes.filter(node => node.az === az);
-    const up = own.filter(node => node.state === 'up' && !node.cut && !isKnown(node.filling)).length;
+    const up = own.filter(node => ['up', 'slow'].includes(condition(node)) && !isUnhealthy(node)).length;
     setText(state, `${up} of ${own.length}`);
     setClass(state, 'bad', up < own.length);
   }

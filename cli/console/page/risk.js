@@ -1,7 +1,7 @@
 // What can fail now without stopping writes or reads, and how far the copies are repaired.
 import {byId, make, setAttribute, setClass, setText} from './dom.js';
 import {count, isKnown} from './format.js';
-import {isBehind} from './copies.js';
+import {isBehind, isUnhealthy} from './copies.js';
 import {model} from './model.js';
 import {drawOn} from './redraw.js';
 
@@ -51,6 +51,7 @@ function repairText({nodes, repaired, repair}) {
     return `Nothing is lost: ${names(missing)} ${missing.length > 1 ? 'lack' : 'lacks'} ${most}, which peers keep.`;
   }
   if (nodes.some(node => !isKnown(node.lag))) return 'Not every copy tells how much it has.';
+  if (nodes.some(node => node.state === 'up' && isUnhealthy(node))) return '';
   if (!repaired) return 'All copies are complete.';
   const {node, records, s: seconds} = repaired;
   const time = seconds < 0.1 ? 'under 0.1' : seconds.toFixed(1);

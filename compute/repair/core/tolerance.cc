@@ -132,7 +132,11 @@ void AssumeHealed(const std::set<CopyState>& states, ClusterHealth& health) {
   for (PgHealth& pg : health.pgs) {
     for (int i = 0; i < std::ssize(pg.members); ++i) {
       MemberHealth& member = pg.members[i];
-      if (states.contains(member.all_copies)) member.all_copies = CopyState::kHealthy;
+      if (states.contains(member.all_copies)) {
+        member.all_copies = CopyState::kHealthy;
+        pg.whole.Add(i);
+        pg.unchecked.Remove(i);
+      }
       std::erase_if(member.faults,
                     [&](const auto& at) { return states.contains(at.second.state); });
       if (member.Worst() != CopyState::kHealthy) continue;

@@ -14,6 +14,7 @@
 #include "compute/host/ack_times.h"
 #include "launcher/look/slow_nodes.h"
 #include "quorum/sets/membership_change.h"
+#include "tests/unit/launcher/picture_health.h"
 
 namespace hexad::cli {
 namespace {
@@ -57,11 +58,11 @@ class RepairTextTest : public testing::Test {
     pg().replacing = {{.leaving = "n6", .joining = node.id, .fill = *node.filling}};
   }
   launcher::VolumeSlack Slack(const std::set<std::string>& lost = {}) const {
-    return launcher::SlackOf(cluster_.volumes[0], cluster_, lost);
+    return launcher::SlackOf(cluster_.volumes[0], WithHealth(cluster_), lost);
   }
   std::string Status() const {
     std::ostringstream out;
-    PrintStatus(cluster_, {.folder = ".hexad"}, out);
+    PrintStatus(WithHealth(cluster_), {.folder = ".hexad"}, out);
     return out.str();
   }
   std::string Doctor() const {
@@ -81,7 +82,7 @@ class RepairTextTest : public testing::Test {
 TEST_F(RepairTextTest, AWholeClusterHasNothingToTell) {
   EXPECT_THAT(Status(), testing::Not(HasSubstr("Repair")));
   EXPECT_EQ(Doctor(), "");
-  EXPECT_TRUE(console::StateOf(cluster_, {}, "main", {})["repair"].is_null());
+  EXPECT_TRUE(console::StateOf(WithHealth(cluster_), {}, "main", {})["repair"].is_null());
 }
 
 TEST_F(RepairTextTest, ANodeWithANewDiskIsUpAndCountsForNothing) {
@@ -93,10 +94,10 @@ TEST_F(RepairTextTest, ANodeWithANewDiskIsUpAndCountsForNothing) {
   EXPECT_THAT(Status(),
               HasSubstr("any 1 node and still write; any 2 nodes or one AZ and still read"));
   EXPECT_FALSE(Slack({"n1", "n2"}).can_write);
-  EXPECT_EQ(StatusJson(cluster_)["volumes"][0]["pgs"][0]["replacing"].dump(),
+  EXPECT_EQ(StatusJson(WithHealth(cluster_))["volumes"][0]["pgs"][0]["replacing"].dump(),
             R"([{"leaving":"n6","joining":"n6","both":false,"percent":41,)"
             R"("bytes_per_s":52000000,"left_s":18,"trouble":null}])");
-  const auto state = console::StateOf(cluster_, {}, "main", {});
+  const auto state = console::StateOf(WithHealth(cluster_), {}, "main", {});
   EXPECT_EQ(state["nodes"][5]["filling"], 41);
   EXPECT_EQ(state["repair"]["percent"], 41);
   EXPECT_EQ(state["can_lose"]["up"], 5);
@@ -120,12 +121,14 @@ TEST_F(RepairTextTest, AMoveCostsNothingUntilBothSetsCount) {
 TEST_F(RepairTextTest, AnAbstainingDiskHoldsItsCopyAndHasNoVote) {
   cluster_.nodes[5].abstains = true;
   EXPECT_EQ(Slack().write.nodes, 1);
-  const launcher::VolumeCost cost = launcher::CostOfLosing(cluster_, {"n1", "n2"}).front();
+  const launcher::VolumeCost cost =
+      launcher::CostOfLosing(WithHealth(cluster_), {"n1", "n2"}).front();
   EXPECT_FALSE(cost.BreaksWrite());
   EXPECT_TRUE(cost.BreaksVotes());
-  EXPECT_FALSE(launcher::CostOfLosing(cluster_, {"n5", "n6"}).front().BreaksVotes());
+  EXPECT_FALSE(launcher::CostOfLosing(WithHealth(cluster_), {"n5", "n6"}).front().BreaksVotes());
   cluster_.silent = {"n1", "n2", "n3"};
-  EXPECT_THAT(launcher::CheckVolumesKnown(cluster_).ToString(), HasSubstr("n6 (a new disk)"));
+  EXPECT_THAT(launcher::CheckVolumesKnown(WithHealth(cluster_)).ToString(),
+              HasSubstr("n6 (a new disk)"));
 }
 
 TEST_F(RepairTextTest, DoctorSaysWhatHappensNextAndWhatToType) {
@@ -157,9 +160,9 @@ TEST_F(RepairTextTest, ASlowNodeIsNamedWithItsFigure) {
   const std::string figure = "a synced write takes 52 ms, on its peers 0.9 ms";
   EXPECT_THAT(Status(), HasSubstr("Slow: n3 has a slow disk: " + figure));
   EXPECT_THAT(Doctor(), HasSubstr(figure));
-  EXPECT_EQ(StatusJson(cluster_)["nodes"][2]["slow"].dump(),
+  EXPECT_EQ(StatusJson(WithHealth(cluster_))["nodes"][2]["slow"].dump(),
             R"({"what":"disk","us":52000,"peers_us":900})");
-  EXPECT_THAT(console::StateOf(cluster_, {}, "main", {})["nodes"][2]["slow"].dump(),
+  EXPECT_THAT(console::StateOf(WithHealth(cluster_), {}, "main", {})["nodes"][2]["slow"].dump(),
               HasSubstr(figure));
 }
 

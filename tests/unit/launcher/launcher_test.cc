@@ -15,6 +15,7 @@
 #include "launcher/record_json.h"
 #include "launcher/slack.h"
 #include "launcher/targets.h"
+#include "tests/unit/launcher/picture_health.h"
 
 namespace hexad::launcher {
 namespace {
@@ -246,7 +247,7 @@ ClusterPicture PictureWithDown(const std::vector<std::string>& down) {
   volume.name = "main";
   volume.pgs.push_back(pg);
   cluster.volumes.push_back(volume);
-  return cluster;
+  return WithHealth(cluster);
 }
 
 TEST(SlackTest, AWholeClusterCanLoseAnAzAndANodeAndStillRead) {
@@ -262,6 +263,7 @@ TEST(SlackTest, AWholeClusterCanLoseAnAzAndANodeAndStillRead) {
 TEST(SlackTest, AnAmnesiacNodeCountsForNothing) {
   ClusterPicture cluster = PictureWithDown({"n1", "n2"});
   cluster.nodes[2].state = NodeState::kAmnesiac;
+  cluster = WithHealth(cluster);
   const VolumeSlack slack = SlackOf(cluster.volumes[0], cluster);
   EXPECT_FALSE(slack.can_write);
   EXPECT_TRUE(slack.can_read);
@@ -270,10 +272,11 @@ TEST(SlackTest, AnAmnesiacNodeCountsForNothing) {
 TEST(SlackTest, AFullDiskIsReadAndStoresNothing) {
   ClusterPicture cluster = PictureWithDown({});
   cluster.compute_answers = true;
-  const auto takes_writes = [&] { return TakesWrites(cluster.volumes[0], cluster); };
+  const auto takes_writes = [&] { return TakesWrites(cluster.volumes[0], WithHealth(cluster)); };
   for (size_t i = 0; i < 2; ++i) cluster.nodes[i].disk_full = true;
   EXPECT_TRUE(takes_writes());
   cluster.nodes[2].disk_full = true;
+  cluster = WithHealth(cluster);
   const VolumeSlack slack = SlackOf(cluster.volumes[0], cluster);
   EXPECT_EQ(slack.up, 6);
   EXPECT_EQ(slack.full, 3);

@@ -1,0 +1,167 @@
+// The findings that come from the health survey. `status` and the console show them too.
+#include <algorithm>
+#include <map>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/doctor.h"
+#include "launcher/machine/paste.h"
+#include "launcher/slack.h"
+
+namespace hexad::cli {
+namespace {
+
+std::string TimelineInHex(uint64_t timeline) {
+  return absl::StrCat(absl::Hex(timeline, absl::kZeroPad16));
+}
+
+// "a, b, c, d and 996 more".
+std::string FirstFew(std::vector<std::string> names) {
+  constexpr size_t kListed = 4;
+  const size_t more = names.size() - std::min(names.size(), kListed);
+  names.resize(names.size() - more);
+  return absl::StrJoin(names, ", ") + (more == 0 ? "" : absl::StrCat(" and ", more, " more"));
+}
+
+std::string RestoreOrRecover() {
+  return absl::StrCat("bring nodes back: ", launcher::Command({"up"}),
+                      "; if they are permanently lost: ", launcher::Command({"recover"}));
+}
+
+Finding ExplainCopies(const launcher::UnhealthyCopy& copy, const std::vector<std::string>& volumes,
+                      const launcher::ClusterPicture& cluster) {
+  const bool one = volumes.size() == 1;
+  Finding finding{copy.IsHealing() ? Severity::kNote : Severity::kProblem,
+                  absl::StrCat(copy.node, one ? "'s copy of " : "'s copies of ", FirstFew(volumes),
+                               one ? " is " : " are ", launcher::NameOf(copy.state)),
+                  "an unhealthy copy adds no fault tolerance until it has caught up or is rebuilt",
+                  cluster.compute == launcher::ProcessState::kUp
+                      ? absl::StrCat(launcher::Command({"status", "--watch"}),
+                                     "; if it persists: ", launcher::Command({"logs", copy.node}))
+                      : "start the compute, which drives rebuilds: " + launcher::Command({"up"})};
+  if (copy.permanent) {
+    finding.why = "rewriting the data did not repair it; a spare node in its AZ would replace it";
+    finding.next =
+        absl::StrCat("check the disk, then: ", launcher::Command({"wipe", copy.node}),
+                     " (refused unless every volume has enough healthy copies elsewhere); or ",
+                     launcher::Command({"node", "add", "--help"}));
+  } else if (copy.state == launcher::CopyState::kCutOff) {
+    finding.why = "the writer or its peers do not reach it, or their address for it is wrong";
+    finding.next = cluster.faults.links.rules.empty()
+                       ? absl::StrCat("check the network and the cluster file; ",
+                                      launcher::Command({"logs", cluster.writer}))
+                       : launcher::Command({"heal"});
+  } else if (copy.state == launcher::CopyState::kUnknown) {
+    finding.why = "the node did not list its copies in time, or runs an older version";
+  } else if (copy.rebuild && copy.rebuild->trouble.empty()) {
+    absl::StrAppend(&finding.what, "; rebuilding, ", copy.rebuild->percent, " %");
+  } else if (copy.rebuild) {
+    absl::StrAppend(&finding.what, "; the rebuild is stalled");
+    finding.why = copy.rebuild->trouble;
+  }
+  const auto node = std::ranges::find(cluster.nodes, copy.node, &launcher::NodePicture::id);
+  if (node != cluster.nodes.end() && !node->writer_error.empty()) {
+    absl::StrAppend(&finding.why, "; the writer reports: ", node->writer_error);
+  }
+  return finding;
+}
+
+// One finding per node and state. A full disk is reported with its node.
+void CheckCopies(const launcher::ClusterPicture& cluster, Findings& findings) {
+  struct Group {
+    const launcher::UnhealthyCopy* example = nullptr;
+    std::vector<std::string> volumes;
+  };
+  std::map<std::tuple<std::string, launcher::CopyState, bool, bool>, Group> groups;
+  for (const launcher::UnhealthyCopy& copy : cluster.unhealthy) {
+    if (copy.state == launcher::CopyState::kFull) continue;
+    Group& group = groups[{copy.node, copy.state, copy.permanent, copy.IsHealing()}];
+    if (group.example == nullptr || copy.rebuild) group.example = &copy;
+    group.volumes.push_back(copy.volume.empty() ? "timeline " + TimelineInHex(copy.timeline)
+                                                : copy.volume);
+  }
+  for (const auto& [key, group] : groups) {
+    findings.push_back(ExplainCopies(*group.example, group.volumes, cluster));
+  }
+}
+
+void CheckIdentity(const launcher::NodePicture& node, Findings& findings) {
+  const bool quarantined = node.state == launcher::NodeState::kQuarantined;
+  if (node.state == launcher::NodeState::kMisaddressed) {
+    findings.push_back({Severity::kProblem,
+                        absl::StrCat("the address of ", node.id, " leads to ", node.responds_as),
+                        absl::StrCat(node.responds_as, " responds at ", node.address, ", so ",
+                                     node.id, " does not count toward any quorum"),
+                        "correct the address, then: " + launcher::Command({"restart", node.id})});
+  }
+  if (node.directory_deleted) {
+    findings.push_back({Severity::kProblem,
+                        node.id + " is running, but its data directory was deleted",
+                        "its copies and its vote exist only until the process exits",
+                        launcher::Command({"wipe", node.id}) + " (rebuilds it from its peers)"});
+  }
+  if (quarantined) {
+    findings.push_back(
+        {Severity::kProblem,
+         node.id + " is quarantined: its directory was restored from an old copy",
+         "it is erased and rebuilt once the other nodes have a write quorum of healthy copies",
+         RestoreOrRecover()});
+  }
+  if (node.rollback && node.rollback->served) {
+    findings.push_back(
+        {Severity::kProblem,
+         absl::StrCat("possible data loss: ", node.id,
+                      " served requests from a restored directory"),
+         absl::StrCat(node.rollback->witness.value(),
+                      " detected the rollback late; one such node loses no commit, but two can"),
+         absl::StrCat("check recent commits; once it is rebuilt, clear this report: ",
+                      launcher::Command({"restart", node.id}))});
+  }
+}
+
+void CheckNames(const launcher::ClusterPicture& cluster, Findings& findings) {
+  if (!cluster.health.vanished.empty()) {
+    findings.push_back(
+        {Severity::kProblem,
+         "no responding node has a complete copy of " + FirstFew(cluster.health.vanished),
+         "the name exists, but at least one PG was not found", RestoreOrRecover()});
+  }
+  for (const auto& orphan : cluster.health.orphans) {
+    const std::string hex = TimelineInHex(orphan.timeline.value());
+    findings.push_back(
+        {Severity::kNote,
+         absl::StrCat("timeline ", hex,
+                      orphan.name.empty() ? "" : " (created as " + orphan.name + ")",
+                      " belongs to no volume"),
+         "a volume is being created, or a creation or drop did not finish; it only uses disk space",
+         launcher::Command({"volume", "drop", "--timeline", hex})});
+  }
+  if (!launcher::HasVoteQuorum(cluster)) {
+    std::vector<std::string> absent;
+    for (const auto& [id, node] : cluster.health.nodes) {
+      if (node.founder && !node.votes) absent.push_back(id.value());
+    }
+    findings.push_back({Severity::kProblem, "the cluster metadata has no write quorum",
+                        absl::StrCat("no vote from ", absl::StrJoin(absent, ", "),
+                                     "; volumes cannot be created, dropped or moved"),
+                        RestoreOrRecover()});
+  } else if (!cluster.names_checked) {
+    findings.push_back({Severity::kProblem, "the copies were not checked against the volume names",
+                        "the voters did not list the names in time",
+                        launcher::Command({"doctor"})});
+  }
+}
+
+}  // namespace
+
+void CheckHealth(const launcher::ClusterPicture& cluster, Findings& findings) {
+  for (const launcher::NodePicture& node : cluster.nodes) CheckIdentity(node, findings);
+  if (cluster.UpNodes().empty() || cluster.health.nodes.empty()) return;
+  CheckCopies(cluster, findings);
+  CheckNames(cluster, findings);
+}
+
+}  // namespace hexad::cli

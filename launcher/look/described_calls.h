@@ -1,0 +1,38 @@
+// NodeCalls for the health survey of launcher::Look, which has just asked every node to describe
+// itself. It reuses those responses, and does not wait again for a node that gave none.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "absl/synchronization/mutex.h"
+#include "compute/io/grpc_node_calls.h"
+
+namespace hexad::launcher {
+
+class DescribedCalls final : public compute::GrpcNodeCalls {
+ public:
+  // `responding` has channels only to the nodes in `reports`, so calls to others fail at once.
+  DescribedCalls(std::shared_ptr<const compute::ClusterNodes> responding,
+                 std::map<NodeId, AzId> all, std::map<NodeId, quorum::DiskReport> reports)
+      : GrpcNodeCalls(std::move(responding)), all_(std::move(all)), reports_(std::move(reports)) {}
+
+  std::map<NodeId, AzId> Nodes() override { return all_; }
+
+  // A survey that asks twice wants a newer report.
+  void Report(const NodeId& node, Duration timeout, Done<quorum::DiskReport> done) override {
+    absl::ReleasableMutexLock lock(&mutex_);
+    auto known = reports_.extract(node);
+    lock.Release();
+    if (known.empty()) return GrpcNodeCalls::Report(node, timeout, std::move(done));
+    done(std::move(known.mapped()));
+  }
+
+ private:
+  const std::map<NodeId, AzId> all_;
+  absl::Mutex mutex_;
+  std::map<NodeId, quorum::DiskReport> reports_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace hexad::launcher
