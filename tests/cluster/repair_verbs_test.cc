@@ -107,7 +107,7 @@ TEST_F(RepairVerbs, BadInputIsRefusedWithTheReasonAndChangesNothing) {
   }
 
   Do({"kill", "az:a"});
-  ExpectRefused({"wipe", "n3"}, "3 of 6 copies up and complete");
+  ExpectRefused({"wipe", "n3"}, "3 of 6 copies up and healthy");
   Do({"kill", "n3", "--force"});
   ExpectRefused({"wipe", "n3"}, "3 voters up");
   ExpectRefused({"replace", "n6", "--force"}, "has no quorum");

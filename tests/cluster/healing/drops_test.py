@@ -1,0 +1,23 @@
+"""A drop is finished on the nodes that missed it, and blocks no repair."""
+import harness
+
+
+class Drops(harness.ClusterTest):
+    def test_a_volume_dropped_during_an_outage_is_removed_from_the_returning_zone(self):
+        self.start()
+        self.hexad("volume", "create", "old")
+        self.wait_until_healthy()
+        self.hexad("kill", "az:c")
+        self.hexad("volume", "drop", "old", "--force")
+        self.hexad("kill", "compute")  # so that nothing finishes the drop yet
+        self.hexad("restart", "az:c")
+        self.assertEqual([drop["nodes"] for drop in self.status()["pending_drops"]], [["n5", "n6"]])
+        self.hexad("up")
+        self.wait_for("the drop to finish", lambda: not self.status()["pending_drops"])
+        for node in ("n1", "n2", "n3"):
+            self.hexad("wipe", node)
+        self.assertEqual(self.json("doctor")["findings"], [])
+
+
+if __name__ == "__main__":
+    harness.main()
