@@ -15,7 +15,6 @@ quorum::CopyReport CopyFromWire(const v1::CopyReport& wire) {
   copy.pg_count = wire.pg_count();
   for (const uint64_t pg : wire.own_pgs()) copy.own_pgs.emplace_back(pg);
   copy.begun = {wire.begun_number(), wire.begun_claimant()};
-  copy.proven = {wire.proven_number(), wire.proven_claimant()};
   copy.log_end = Lsn(wire.log_end());
   copy.committed = Lsn(wire.committed());
   copy.damage = static_cast<quorum::CopyDamage>(wire.damage());
@@ -39,8 +38,6 @@ void ToWire(const std::vector<quorum::CopyReport>& copies, WireCopies* out) {
     for (const PgId pg : copy.own_pgs) wire.add_own_pgs(pg.value());
     wire.set_begun_number(copy.begun.number);
     wire.set_begun_claimant(copy.begun.claimant);
-    wire.set_proven_number(copy.proven.number);
-    wire.set_proven_claimant(copy.proven.claimant);
     wire.set_log_end(copy.log_end.value());
     wire.set_committed(copy.committed.value());
     wire.set_damage(static_cast<uint32_t>(copy.damage));

@@ -13,7 +13,11 @@ namespace {
 struct QuestionEncoder {
   v1::FillAsk* out;
 
-  void operator()(const quorum::AskSurvey& /*in*/) const { out->mutable_survey(); }
+  void operator()(const quorum::AskSurvey& in) const {
+    v1::FillAsk::Survey* wire = out->mutable_survey();
+    wire->set_paged(in.after.has_value());
+    wire->set_after(in.after.value_or(TimelineId()).value());
+  }
   void operator()(const quorum::AskVersions& in) const {
     v1::FillAsk::Versions* wire = out->mutable_versions();
     wire->set_coalesced(in.coalesced.value());
@@ -146,6 +150,8 @@ absl::StatusOr<quorum::FillAsk> FromWire(const v1::FillAsk& wire) {
     if (!history.ok()) return history.status();
     ask.what =
         quorum::AskLog{*std::move(history), Lsn(in.after()), Lsn(in.up_to()), Lsn(in.coalesced())};
+  } else if (wire.survey().paged()) {
+    ask.what = quorum::AskSurvey{TimelineId(wire.survey().after())};
   } else if (!wire.has_survey()) {
     return absl::InvalidArgumentError("a question of a kind that this version does not know");
   }

@@ -26,22 +26,33 @@ struct CopyReport {
   uint32_t pg_count = 0;
   std::vector<PgId> own_pgs;  // the last of its PGs: those that it did not inherit
   EpochId begun;
-  EpochId proven;  // the newest epoch that a peer may adopt from this copy
-  Lsn log_end;     // the newest record of the head or a retained branch, with no gap before it
-  Lsn committed;   // the newest of those records that is known to be committed
+  Lsn log_end;    // its SCL along that epoch's history
+  Lsn committed;  // at most log_end: the log up to here is known to be committed
   CopyDamage damage = CopyDamage::kNone;
   bool dropped = false;       // kept only for its clones
-  bool incomplete = false;    // it lacks inherited log, or part of a retained branch
+  bool incomplete = false;    // it lacks its manifest, or inherited, branch or recovered log
   bool hears_writer = false;  // in the last few seconds, on a stream that is still open
   bool keeps_up = false;      // it stores what that writer sends, without a gap or a backlog
-  bool active = false;        // its log grew in the last few seconds
+  bool active = false;        // a writer sent it log in the last few seconds
 
   friend bool operator==(const CopyReport&, const CopyReport&) = default;
 };
 
-// Does `copy` have all the log of `peer`? Without a writer, gossip or a rebuild makes this true.
+// Does `copy` have all the log of `peer`? Without a writer, gossip or a rebuild makes this true. A
+// newer epoch includes all commits of older ones, unless the copy is `incomplete`.
 inline bool HasLogOf(const CopyReport& copy, const CopyReport& peer) {
-  return copy.begun >= peer.proven && copy.log_end >= peer.log_end;
+  return copy.begun != peer.begun ? copy.begun > peer.begun : copy.log_end >= peer.log_end;
+}
+
+// Does it have what `peer` knows to be committed?
+inline bool HasCommitsOf(const CopyReport& copy, const CopyReport& peer) {
+  return copy.begun > peer.begun || copy.log_end >= peer.committed;
+}
+
+// Does it count in a read quorum? A copy with damaged log is always `incomplete`.
+inline bool IsReadable(const CopyReport& copy) {
+  return copy.damage != CopyDamage::kLog &&
+         !(copy.damage == CopyDamage::kPermanent && copy.incomplete);
 }
 
 // A segment with more timelines lists only the active, incomplete and damaged ones in its report.

@@ -16,7 +16,10 @@ inline constexpr uint32_t kMaxFillPages = 256;
 inline constexpr size_t kFillPartBytes = size_t{1} << 20;
 
 // "Which timelines do you hold, and how far?"
-struct AskSurvey {};
+struct AskSurvey {
+  // One part with the timelines that follow this id. Absent, as older programs ask: all of them.
+  std::optional<TimelineId> after = {};
+};
 
 // The versions at or below `coalesced` that one timeline has of some pages: by page, newest first.
 // Refused by a member whose page store lacks some of them, or that has merged above `floor`.
@@ -82,7 +85,7 @@ struct FillPart {
   Lsn floor;  // of the page store that gave the versions
   std::vector<PageDigest> digests;
   std::vector<BytesRef> boxcars;
-  bool more = false;  // ask again behind the last version or boxcar
+  bool more = false;  // ask again behind the last timeline, version or boxcar
 };
 
 using FillAnswer = std::variant<FillPart, Refused>;

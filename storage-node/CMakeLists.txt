@@ -1,5 +1,5 @@
 # Ring 0: the node's core. Nothing below it may be linked here.
-file(GLOB core_sources CONFIGURE_DEPENDS log/*.cc core/*.cc core/stamps/*.cc)
+file(GLOB core_sources CONFIGURE_DEPENDS log/*.cc core/*.cc core/*/*.cc)
 hexad_library(hexad_storage_node_core SOURCES ${core_sources} LINK hexad_backtrack)
 
 # Ring 1: the disk's twin in memory, and the plans carried out on either: all that a simulated node

@@ -92,8 +92,7 @@ bool Fill::StartOnTimeline(Instant now) {
       return false;
     }
     phase_ = Phase::kEnding;
-    site_.Write({{DropMeta{FillKey(site_.timelines().pg())}}},
-                [this](bool stored) { whole_ = stored; });
+    Finish();
     return false;
   }
   const WantedTimeline& wanted = wanted_[at_];
@@ -131,6 +130,22 @@ bool Fill::StartOnTimeline(Instant now) {
   return true;
 }
 
+// After a lost quorum, empty copies of a timeline that was left out could form a read quorum.
+void Fill::Finish() {
+  const PgId pg = site_.timelines().pg();
+  std::map<TimelineId, PartialCopy> partial;
+  StoreBatch batch{{DropMeta{FillKey(pg)}}};
+  for (const auto& [id, copy] : rules_.left_out) {
+    if (site_.record().fill_from == 0 || rules_.struck.contains(id)) continue;
+    partial.emplace(id, copy);
+    batch.ops.emplace_back(PutMeta{PartialKey(pg, id), Encode(copy)});
+  }
+  site_.Write(std::move(batch), [this, partial](bool stored) {
+    whole_ = stored;
+    if (stored) site_.timelines().partial() = partial;
+  });
+}
+
 bool Fill::MakesWhole() const {
   const SegmentTimelines& timelines = site_.timelines();
   return timelines.config().membership.Counts(timelines.place().value_or(0));
@@ -139,6 +154,7 @@ bool Fill::MakesWhole() const {
 void Fill::EndRound(Instant now, const absl::Status& how) {
   orphan_ = phase_ == Phase::kSurveying && absl::IsNotFound(how);
   NoteStall(now, how);
+  MaybeLeaveOut(now, how);
   caught_up_ = how.ok() && at_ == wanted_.size() && now - round_began_ < kShortRound;
   failed_rounds_ = how.ok() ? 0 : failed_rounds_ + 1;
   trouble_ = std::string(how.message());
@@ -156,12 +172,36 @@ void Fill::NoteStall(Instant now, const absl::Status& why) {
     return;
   }
   const TimelineId timeline = wanted_[at_].id;
-  const auto copy = site_.record().unfinished.find(timeline);
-  const uint64_t reached = copy != site_.record().unfinished.end()
-                               ? copy->second.next
-                               : site_.timelines().At(timeline).log.coalesced().value();
+  const uint64_t reached = Reached(timeline);
   if (stall_.has_value() && stall_->timeline == timeline && stall_->reached == reached) return;
   stall_ = Stall{timeline, now, reached};
+}
+
+uint64_t Fill::Reached(TimelineId timeline) const {
+  const auto copy = site_.record().unfinished.find(timeline);
+  if (copy != site_.record().unfinished.end()) return copy->second.next;
+  return site_.timelines().Find(timeline)->log.coalesced().value();
+}
+
+void Fill::MaybeLeaveOut(Instant now, const absl::Status& why) {
+  // A full disk or an unreachable source says nothing about the timeline.
+  const bool unrelated =
+      phase_ < Phase::kCopying || absl::IsResourceExhausted(why) || absl::IsDeadlineExceeded(why);
+  if (unrelated || at_ >= wanted_.size()) failing_.reset();
+  if (why.ok() || unrelated || at_ >= wanted_.size()) return;
+  const TimelineId failed = wanted_[at_].id;
+  if (!failing_.has_value() || failing_->timeline != failed ||
+      Reached(failed) > failing_->reached) {
+    failing_ = Stall{failed, now, Reached(failed)};
+  }
+  const bool lost_quorum = site_.record().fill_from != 0;
+  const bool may_pass = lost_quorum && !absl::IsDataLoss(why);
+  if (now - failing_->since < (may_pass ? kPatience * 2 : kLeaveOutAfter)) return;
+  for (const WantedTimeline& wanted : wanted_) {
+    if (!wanted.path.path.Crosses(failed) || !(lost_quorum || wanted.minority)) continue;
+    const auto sources = static_cast<uint32_t>(survey_.holders.at(wanted.id).size());
+    rules_.left_out[wanted.id] = {sources, std::string(why.message())};
+  }
 }
 
 void Fill::MembershipChanged() {

@@ -27,6 +27,9 @@ class Fill {
   static constexpr Duration kShortRound = Duration::Seconds(1);
   // A timeline starts anew when no member has had what it lacks for so long.
   static constexpr Duration kPatience = Duration::Seconds(10);
+  // A minority timeline is left out when it has failed for so long. After a lost quorum, so is a
+  // corrupt one; any other first gets time to start anew.
+  static constexpr Duration kLeaveOutAfter = Duration::Seconds(2);
 
   Fill(SegmentTimelines& timelines, SegmentClones& clones, FillRecord record)
       : site_(timelines, clones, std::move(record)) {}
@@ -64,6 +67,9 @@ class Fill {
   bool StartOnTimeline(Instant now);
   void EndRound(Instant now, const absl::Status& how);
   void NoteStall(Instant now, const absl::Status& why);
+  void MaybeLeaveOut(Instant now, const absl::Status& why);
+  uint64_t Reached(TimelineId timeline) const;
+  void Finish();
   bool MakesWhole() const;
 
   FillSite site_;
@@ -85,7 +91,8 @@ class Fill {
     uint64_t reached = 0;  // its cursor, or its mark once it has none
   };
   std::optional<Stall> stall_;
-  size_t failed_rounds_ = 0;  // in a row
+  std::optional<Stall> failing_;  // for any reason, and across new starts
+  size_t failed_rounds_ = 0;      // in a row
   std::string trouble_;
   std::optional<Instant> began_;
   bool copying_ = false;

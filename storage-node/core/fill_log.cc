@@ -41,7 +41,7 @@ absl::StatusOr<std::vector<Boxcar>> CheckRange(const SegmentTimelines& timelines
 // Writes boxcars that the log has taken.
 FillSite::Task WriteTaken(FillSite& site, TimelineId id, StoreBatch batch, std::vector<Lsn> taken) {
   return site.Write(std::move(batch), [&site, id, taken = std::move(taken)](bool stored) {
-    TimelineLog& log = site.timelines().At(id).log;
+    TimelineLog& log = site.At(id).log;
     for (const Lsn first : taken) {
       if (stored) {
         log.MarkDurable(first);
@@ -136,7 +136,7 @@ absl::StatusOr<FillSite::Task> CopyOldLog::Store(FillSite& site, const AskLog& a
 
 // What is lowest comes first: that lets the coalescer make room.
 absl::StatusOr<std::optional<AskLog>> CopyLog::Lacking(FillSite& site) {
-  SegmentTimeline& timeline = site.timelines().At(wanted().id);
+  SegmentTimeline& timeline = site.At(wanted().id);
   TimelineLog& log = timeline.log;
   log.HearVdl(wanted().path.path.epoch(), wanted().vdl);
   std::optional<AskLog> lowest;
@@ -162,8 +162,11 @@ absl::StatusOr<std::optional<AskLog>> CopyLog::Lacking(FillSite& site) {
   return lowest;
 }
 
+// Log that no member has, either as log or as pages, was lost with a quorum.
 bool CopyLog::DoWithout(const FillSite& site, const AskLog& asked) {
-  return site.record().fill_from != 0 && lost_branches_.insert(asked.history.path.epoch()).second;
+  const bool is_lost =
+      site.record().fill_from != 0 || wanted().holders.front().mark.up_to <= asked.after;
+  return is_lost && lost_branches_.insert(asked.history.path.epoch()).second;
 }
 
 // Only what follows the chain: what lies behind a source's own gap could not be coalesced.
@@ -181,9 +184,12 @@ absl::StatusOr<FillSite::Task> CopyLog::Store(FillSite& site, const AskLog& aske
   }
   SegmentTimelines& timelines = site.timelines();
   StoreBatch batch;
-  auto taken = timelines.TakeBoxcars(timelines.At(wanted().id), wanted().id, following,
-                                     asked.history, batch);
+  auto taken =
+      timelines.TakeBoxcars(site.At(wanted().id), wanted().id, following, asked.history, batch);
   if (!taken.ok()) return taken.status();
+  if (taken->empty() && whole_to > asked.after && timelines.serves()) {
+    return absl::AbortedError("the writer or gossip delivered it first");
+  }
   if (taken->empty()) return absl::OutOfRangeError("it does not have that log");
   return WriteTaken(site, wanted().id, std::move(batch), *std::move(taken));
 }

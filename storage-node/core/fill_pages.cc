@@ -85,14 +85,7 @@ absl::StatusOr<bool> Stretch::Advance(Copy& copy) {
 absl::Status Stretch::Fetch(Copy& copy) {
   if (!source_.has_value()) source_ = Choose(copy, failed_, turn_);
   if (!source_.has_value()) return failures_;
-  const TimelineLog& log = copy.site.timelines().At(copy.wanted.id).log;
-  const quorum::AskVersions ask{log.coalesced(),
-                                log.gc_floor(),
-                                copy.wanted.dropped,
-                                AsPage(page_),
-                                static_cast<uint32_t>(end() - page_),
-                                up_to_};
-  task_ = copy.site.Ask(*source_, copy.wanted.id, ask);
+  task_ = copy.site.Ask(*source_, copy.wanted.id, NextPart(copy));
   phase_ = Phase::kFetching;
   return absl::OkStatus();
 }
@@ -103,7 +96,9 @@ absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
     return AskWitness(copy);
   }
   if (phase_ == Phase::kFetching) {
-    const absl::Status status = ended.ok() ? CheckPart(copy, *ended) : ended.status();
+    const uint32_t page_size = copy.site.timelines().config().page_size;
+    const absl::Status status =
+        ended.ok() ? CheckVersionsPart(NextPart(copy), *ended, floor_, page_size) : ended.status();
     if (status.ok()) {
       Write(copy, *ended);
     } else {
@@ -111,6 +106,7 @@ absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
     }
     return absl::OkStatus();
   }
+  if (absl::IsResourceExhausted(ended.status())) return ended.status();
   if (!ended.ok()) return absl::UnavailableError(ended.status().message());  // this disk's fault
   if (phase_ == Phase::kWriting) {
     phase_ = Phase::kWaiting;
@@ -128,25 +124,31 @@ absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
   return AskWitness(copy);
 }
 
-absl::Status Stretch::CheckPart(const Copy& copy, const quorum::FillPart& part) const {
-  const SegmentTimelines& timelines = copy.site.timelines();
-  const TimelineLog& log = timelines.Find(copy.wanted.id)->log;
-  if (part.floor > log.gc_floor() || part.floor != floor_.value_or(part.floor)) {
+quorum::AskVersions Stretch::NextPart(const Copy& copy) const {
+  const TimelineLog& log = copy.site.timelines().At(copy.wanted.id).log;
+  const auto count = static_cast<uint32_t>(end() - page_);
+  return {log.coalesced(), log.gc_floor(), copy.wanted.dropped, AsPage(page_), count, up_to_};
+}
+
+absl::Status CheckVersionsPart(const quorum::AskVersions& ask, const quorum::FillPart& part,
+                               std::optional<Lsn> floor, uint32_t page_size) {
+  if (part.floor > ask.floor || part.floor != floor.value_or(part.floor)) {
     return absl::UnavailableError("its GC floor has moved");
   }
   if (part.more && part.versions.empty()) return absl::InvalidArgumentError("an empty part");
-  uint64_t page = page_;
-  Lsn up_to = up_to_;
+  uint64_t page = ask.first_page.value();
+  const uint64_t end = page + ask.page_count;
+  Lsn up_to = ask.up_to;
   for (const auto& [number, version] : part.versions) {
     if (number.value() > page) up_to = Lsn::Max();
-    if (number.value() < page || number.value() >= end() || version.lsn.IsNone() ||
-        version.lsn > std::min(up_to, log.coalesced())) {
+    if (number.value() < page || number.value() >= end || version.lsn.IsNone() ||
+        version.lsn > std::min(up_to, ask.coalesced)) {
       return absl::InvalidArgumentError("versions out of order, or not asked for");
     }
     page = number.value();
     up_to = version.lsn.Prev();
     if (IsIndex(page) && version.is_image) continue;  // whoever reads an entry checks it
-    if (auto status = CheckVersion(version, number, timelines.config().page_size); !status.ok()) {
+    if (auto status = CheckVersion(version, number, page_size); !status.ok()) {
       return status;
     }
   }
@@ -187,7 +189,7 @@ void Stretch::Build(Copy& copy) {
   FillPlan plan;
   plan.envelope = {copy.wanted.id, timelines.pg(), EpochId::Root(), MembershipEpoch()};
   plan.work =
-      PlanPages(timelines, plan.envelope, {log.scl(), log.gc_floor(), AsPage(first_), count_});
+      PlanPages(timelines, log, plan.envelope, {log.scl(), log.gc_floor(), AsPage(first_), count_});
   task_ = copy.site.Check(std::move(plan));
   phase_ = Phase::kBuilding;
 }

@@ -41,7 +41,7 @@ class Stretch {
 
   absl::Status Fetch(Copy& copy);
   absl::Status Take(Copy& copy, FillSite::Ended ended);
-  absl::Status CheckPart(const Copy& copy, const quorum::FillPart& part) const;
+  quorum::AskVersions NextPart(const Copy& copy) const;
   void Write(Copy& copy, const quorum::FillPart& part);
   void Build(Copy& copy);
   void Compare(Copy& copy, const FillSite::Ended& theirs);
@@ -113,6 +113,10 @@ class TakeMark final : public FillStep {
   std::optional<Stretch> indexes_;  // until they are here
   std::optional<FillSite::Task> write_;
 };
+
+// Is `part` a valid response to `ask`? `floor`: that of the source's earlier parts of these pages.
+absl::Status CheckVersionsPart(const quorum::AskVersions& ask, const quorum::FillPart& part,
+                               std::optional<Lsn> floor, uint32_t page_size);
 
 // One more than the last page of a timeline that may have versions.
 uint64_t EndOfPages(const SegmentTimelines& timelines, const TimelineLog& log);

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <set>
+#include <utility>
 
 #include "quorum/base/instant.h"
 #include "quorum/fill_messages.h"
@@ -43,13 +45,25 @@ class FillShare {
   // Nothing more is asked for before this.
   Instant paid_at() const { return paid_at_; }
 
+  // Recent drops, so that a delayed order does not copy a timeline back from a peer that missed one.
+  void NoteDrop(PgId pg, TimelineId timeline) {
+    if (drops_.size() == kRecentDrops) older_drops_ = std::exchange(drops_, {});
+    drops_.emplace(pg, timeline);
+  }
+  bool WasDropped(PgId pg, TimelineId timeline) const {
+    return drops_.contains({pg, timeline}) || older_drops_.contains({pg, timeline});
+  }
+
  private:
   static constexpr uint64_t kNanosPerSecond = 1'000'000'000;
   static constexpr Duration kCredit = Duration::Millis(50);
+  static constexpr size_t kRecentDrops = 16384;
 
   FillOptions options_;
   uint64_t last_question_ = 0;
   Instant paid_at_;
+  std::set<std::pair<PgId, TimelineId>> drops_;
+  std::set<std::pair<PgId, TimelineId>> older_drops_;
 };
 
 }  // namespace hexad::storage_node

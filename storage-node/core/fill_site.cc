@@ -16,6 +16,8 @@ FillSite::Ended EndOf(const std::optional<quorum::FillAnswer>& answer) {
       return absl::OutOfRangeError(refused.message);
     case quorum::RefusalReason::kUnknownSegment:
       return absl::NotFoundError(refused.message);
+    case quorum::RefusalReason::kDamaged:
+      return absl::DataLossError(refused.message);
     default:
       return absl::UnavailableError(refused.message);
   }
@@ -30,6 +32,7 @@ StoreBatch AllButConfigGoes(const SegmentConfig& config) {
 
 void EraseAll(SegmentTimelines& timelines) {
   while (!timelines.empty()) timelines.Erase(timelines.begin()->first);
+  timelines.partial().clear();
 }
 
 void NoteFailure(absl::Status& all, absl::Status one) {
@@ -75,8 +78,10 @@ FillSite::Task FillSite::Write(StoreBatch batch, std::function<void(bool stored)
     if (then != nullptr) then(stored);
     const auto open = tasks_.find(task);
     if (open == tasks_.end()) return;
-    open->second = stored ? Ended(quorum::FillPart())
-                          : Ended(absl::ResourceExhaustedError("the joining disk is full"));
+    open->second =
+        stored ? Ended(quorum::FillPart())
+               : Ended(absl::ResourceExhaustedError(
+                     timelines_.serves() ? "the disk is full" : "the joining disk is full"));
   };
   turn_->out.Persist(timelines_.pg(), std::move(batch), {AfterRepair{end}});
   return task;
@@ -105,7 +110,7 @@ void FillSite::Answered(const FillAnswered& answered, Instant now, FillShare& sh
   const auto open = tasks_.find(answered.question);
   if (open == tasks_.end() || open->second.has_value()) return;
   Ended ended = EndOf(answered.answer);
-  const size_t bytes = ended.ok() ? CopiedBytes(*ended) : 0;
+  const size_t bytes = ended.ok() && ended->disk != timelines_.disk() ? CopiedBytes(*ended) : 0;
   if (bytes > 0) share.Spend(bytes, now);
   bytes_ += bytes;
   open->second = std::move(ended);

@@ -38,7 +38,8 @@ class FillSite {
   using Task = uint64_t;
   using Question = decltype(quorum::FillAsk::what);
   // An empty part for a write. OUT_OF_RANGE: that member does not have what was asked for.
-  // NOT_FOUND: it has no segment of this PG. DEADLINE_EXCEEDED: it did not answer. Others: not now.
+  // NOT_FOUND: it has no segment of this PG. DEADLINE_EXCEEDED: it did not answer.
+  // DATA_LOSS: the data is corrupt there. Others: not now.
   using Ended = absl::StatusOr<quorum::FillPart>;
 
   FillSite(SegmentTimelines& timelines, SegmentClones& clones, FillRecord record)
@@ -47,6 +48,10 @@ class FillSite {
   SegmentTimelines& timelines() { return timelines_; }
   const SegmentTimelines& timelines() const { return timelines_; }
   SegmentClones& clones() { return clones_; }
+  // A rebuild assembles a snapshot here, where no request sees it.
+  std::optional<SegmentTimeline>& staged() { return staged_; }
+  // Where copied log goes.
+  SegmentTimeline& At(TimelineId id) { return staged_.has_value() ? *staged_ : timelines_.At(id); }
   FillRecord& record() { return record_; }
   const FillRecord& record() const { return record_; }
   uint64_t bytes() const { return bytes_; }  // that members have given
@@ -80,6 +85,7 @@ class FillSite {
   SegmentTimelines& timelines_;
   SegmentClones& clones_;
   FillRecord record_;
+  std::optional<SegmentTimeline> staged_;
   FillTurn* turn_ = nullptr;
   std::map<Task, std::optional<Ended>> tasks_;
   int writes_ = 0;

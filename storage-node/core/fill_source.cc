@@ -9,9 +9,13 @@
 namespace hexad::storage_node {
 namespace {
 
-std::vector<quorum::TimelineSurvey> SurveyOf(const SegmentTimelines& timelines) {
+void PlanSurvey(const SegmentTimelines& timelines, const quorum::AskSurvey& ask, FillPlan& plan) {
+  size_t bytes = 0;  // as stored
   std::vector<quorum::TimelineSurvey> all;
   for (const auto& [id, timeline] : timelines) {
+    if (ask.after.has_value() && id <= *ask.after) continue;
+    plan.more = ask.after.has_value() && bytes > plan.part_bytes;
+    if (plan.more) break;
     const TimelineLog& log = timeline.log;
     all.push_back({.timeline = id,
                    .promised = timeline.promised_durably,
@@ -24,8 +28,10 @@ std::vector<quorum::TimelineSurvey> SurveyOf(const SegmentTimelines& timelines) 
                    .newest = log.newest(),
                    .dropped = timeline.dropped,
                    .damaged = log.is_damaged()});
+    bytes += all.back().mark.size() + Encode(log.begun()).size();
+    if (timeline.manifest.has_value()) bytes += Encode(*timeline.manifest).size();
   }
-  return all;
+  plan.work = std::move(all);
 }
 
 // Plans the answer to a question about one timeline. OUT_OF_RANGE and UNAVAILABLE become refusals of
@@ -57,7 +63,7 @@ class SourcePlanner {
         !timelines_.CheckAncestors(log.begun()).ok()) {
       return absl::OutOfRangeError(absl::StrCat("LSN ", ask.at.value(), " cannot be read here"));
     }
-    plan_.work = PlanPages(timelines_, plan_.envelope, ask);
+    plan_.work = PlanPages(timelines_, log, plan_.envelope, ask);
     return absl::OkStatus();
   }
 
@@ -104,9 +110,8 @@ class SourcePlanner {
 
 }  // namespace
 
-std::vector<ReadPlan> PlanPages(const SegmentTimelines& timelines, const quorum::Envelope& to,
-                                const quorum::AskDigests& ask) {
-  const TimelineLog& log = timelines.Find(to.timeline)->log;
+std::vector<ReadPlan> PlanPages(const SegmentTimelines& timelines, const TimelineLog& log,
+                                const quorum::Envelope& to, const quorum::AskDigests& ask) {
   const TimelineLog::Ancestors ancestors = timelines.AncestorsOf(log.begun().path);
   std::vector<ReadPlan> pages(ask.page_count);
   for (uint32_t i = 0; i < ask.page_count; ++i) {
@@ -120,13 +125,14 @@ std::vector<ReadPlan> PlanPages(const SegmentTimelines& timelines, const quorum:
 }
 
 std::variant<FillPlan, quorum::Refused> PlanFill(SegmentTimelines& timelines,
-                                                 const quorum::FillAsk& ask) {
+                                                 const quorum::FillAsk& ask, size_t part_bytes) {
   using quorum::RefusalReason;
   FillPlan plan;
   plan.envelope = ask.to;
   plan.disk = timelines.disk();
-  if (std::holds_alternative<quorum::AskSurvey>(ask.what)) {
-    plan.work = SurveyOf(timelines);
+  plan.part_bytes = part_bytes;
+  if (const auto* survey = std::get_if<quorum::AskSurvey>(&ask.what)) {
+    PlanSurvey(timelines, *survey, plan);
     return plan;
   }
   SegmentTimeline* const timeline = timelines.Here(ask.to.timeline);

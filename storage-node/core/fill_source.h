@@ -13,12 +13,12 @@ namespace hexad::storage_node {
 // kOutOfRange: this member does not have that. Asked for pages that are still log here, it coalesces
 // soon. REQUIRES: RefuseMembership has let the question pass.
 std::variant<FillPlan, quorum::Refused> PlanFill(SegmentTimelines& timelines,
-                                                 const quorum::FillAsk& ask);
+                                                 const quorum::FillAsk& ask, size_t part_bytes);
 // After the plan was carried out: was nothing merged away or dropped meanwhile?
 bool MayServeFill(const SegmentTimelines& timelines, const FillPlan& plan);
 
-// How to build the pages that digests are asked of. REQUIRES: the timeline is here.
-std::vector<ReadPlan> PlanPages(const SegmentTimelines& timelines, const quorum::Envelope& to,
-                                const quorum::AskDigests& ask);
+// How to build the pages that digests are asked of.
+std::vector<ReadPlan> PlanPages(const SegmentTimelines& timelines, const TimelineLog& log,
+                                const quorum::Envelope& to, const quorum::AskDigests& ask);
 
 }  // namespace hexad::storage_node

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "quorum/base/marks.h"
-
 namespace hexad::storage_node {
 namespace {
 
@@ -46,40 +44,11 @@ MemberSet UndamagedAndBegun(const WantedTimeline& wanted) {
   return members;
 }
 
-WantedTimeline Merge(TimelineId id, const std::vector<Holder>& holders,
-                     const SegmentTimelines& here, const TargetRules& rules) {
-  WantedTimeline wanted;
-  wanted.id = id;
-  wanted.holders = holders;
-  std::ranges::stable_sort(wanted.holders, std::greater<>(),
-                           [](const Holder& holder) { return holder.mark.up_to; });
-  wanted.path = holders.front().told.begun;
-  if (const SegmentTimeline* own = here.Find(id)) {
-    if (own->log.begun().path.epoch() >= wanted.path.path.epoch()) wanted.path = own->log.begun();
-    wanted.promised = own->promised;
-    wanted.manifest = own->manifest;
-    wanted.dropped = own->dropped;
-  }
-  for (const Holder& holder : holders) {
-    const quorum::TimelineSurvey& told = holder.told;
-    if (told.begun.path.epoch() > wanted.path.path.epoch()) wanted.path = told.begun;
-    wanted.promised = std::max(wanted.promised, told.promised);
-    TakeNewestManifest(told.manifest, wanted.manifest);
-    wanted.dropped = wanted.dropped || told.dropped;
-  }
-  wanted.promised = std::max(wanted.promised, wanted.path.path.epoch());
-  // What lies below a fork was brought to a write quorum before anybody began there. After a lost
-  // quorum the disks that had it may be gone, which later fills learn from those that have begun.
-  if (rules.tellers.has_value() && !rules.tellers->SatisfiedBy(UndamagedAndBegun(wanted))) {
-    wanted.scl = wanted.path.fork_tail();
-  }
-  for (const Holder& holder : holders) {
-    wanted.scl = std::max(wanted.scl, wanted.path.SclFrom(holder.told.begun, holder.told.scl));
-    if (holder.told.begun.path.epoch() != wanted.path.path.epoch()) continue;
-    wanted.vdl = std::max(wanted.vdl, holder.told.vdl_heard);
-  }
-  wanted.lacked_after = LackedAfter(wanted, here);
-  return wanted;
+// Can the ancestor be copied as if this clone did not exist, and still serve it?
+bool IsRetainedAnyway(const Inherited& from, const WantedTimeline& ancestor) {
+  return !ancestor.dropped &&
+         quorum::SharedUpTo(ancestor.path.path, from.history.path) >= from.end.at &&
+         (!ancestor.manifest.has_value() || ancestor.manifest->retained_from <= from.end.at);
 }
 
 bool HasWhatItInherits(const WantedTimeline& clone, const WantedById& all,
@@ -88,6 +57,7 @@ bool HasWhatItInherits(const WantedTimeline& clone, const WantedById& all,
     const auto ancestor = all.find(from.timeline());
     // A PG that the clone grew by itself holds nothing of its ancestors.
     if (ancestor == all.end()) return from.end.tail.IsNone();
+    if (clone.minority && !IsRetainedAnyway(from, ancestor->second)) return false;
     const SegmentTimeline* own = here.Find(from.timeline());
     if (own != nullptr && own->log.gc_floor() > from.end.at) return false;
     return std::ranges::all_of(ancestor->second.holders, [&](const Holder& holder) {
@@ -145,17 +115,52 @@ absl::Status Survey::Add(int member, const NodeId& node,
   return absl::OkStatus();
 }
 
+WantedTimeline MergeHolders(TimelineId id, const std::vector<Holder>& holders,
+                            const SegmentTimelines& here, const TargetRules& rules) {
+  WantedTimeline wanted;
+  wanted.id = id;
+  wanted.holders = holders;
+  std::ranges::stable_sort(wanted.holders, std::greater<>(),
+                           [](const Holder& holder) { return holder.mark.up_to; });
+  wanted.path = holders.front().told.begun;
+  if (const SegmentTimeline* own = here.Find(id)) {
+    if (own->log.begun().path.epoch() >= wanted.path.path.epoch()) wanted.path = own->log.begun();
+    wanted.promised = own->promised;
+    wanted.manifest = own->manifest;
+    wanted.dropped = own->dropped;
+  }
+  for (const Holder& holder : holders) {
+    const quorum::TimelineSurvey& told = holder.told;
+    if (told.begun.path.epoch() > wanted.path.path.epoch()) wanted.path = told.begun;
+    wanted.promised = std::max(wanted.promised, told.promised);
+    TakeNewestManifest(told.manifest, wanted.manifest);
+    wanted.dropped = wanted.dropped || told.dropped;
+  }
+  wanted.promised = std::max(wanted.promised, wanted.path.path.epoch());
+  // What lies below a fork was brought to a write quorum before anybody began there. After a lost
+  // quorum the disks that had it may be gone, which later fills learn from those that have begun.
+  if (rules.tellers.has_value() && !rules.tellers->SatisfiedBy(UndamagedAndBegun(wanted))) {
+    wanted.scl = wanted.path.fork_tail();
+  }
+  for (const Holder& holder : holders) {
+    wanted.scl = std::max(wanted.scl, wanted.path.SclFrom(holder.told.begun, holder.told.scl));
+    if (holder.told.begun.path.epoch() != wanted.path.path.epoch()) continue;
+    wanted.vdl = std::max(wanted.vdl, holder.told.vdl_heard);
+  }
+  wanted.lacked_after = LackedAfter(wanted, here);
+  return wanted;
+}
+
 std::vector<WantedTimeline> WantedBy(const Survey& survey, const SegmentTimelines& here,
                                      const TargetRules& rules) {
   WantedById all;
   for (const auto& [id, holders] : survey.holders) {
     MemberSet without = survey.answered;
     for (const Holder& holder : holders) without.Remove(holder.member);
-    if (rules.tellers.has_value() && rules.tellers->SatisfiedBy(without)) {
-      SOMETIMES(fill_leaves_out_what_no_quorum_holds);
-      continue;
-    }
-    WantedTimeline& wanted = all[id] = Merge(id, holders, here, rules);
+    const bool minority = rules.tellers.has_value() && rules.tellers->SatisfiedBy(without);
+    if (rules.left_out.contains(id) && (minority || !rules.tellers.has_value())) continue;
+    WantedTimeline& wanted = all[id] = MergeHolders(id, holders, here, rules);
+    wanted.minority = minority;
     wanted.dropped = wanted.dropped || rules.struck.contains(id);
   }
   // A clone's history names all its ancestors, so one pass decides.

@@ -37,7 +37,8 @@ struct WantedTimeline {
   EpochId promised;     // the highest
   std::optional<quorum::Manifest> manifest;
   bool dropped = false;
-  Lsn scl;  // along `path`
+  bool minority = false;  // a read quorum lacks it: it may be half created, or half dropped
+  Lsn scl;                // along `path`
   Lsn vdl;
   // Some member that stays may need the log above this, which the joining disk must be able to give.
   Lsn lacked_after;
@@ -49,10 +50,17 @@ struct TargetRules {
   // Every write quorum has a member in each set that satisfies this. Nothing after a lost quorum.
   std::optional<quorum::QuorumExpr> tellers;
   std::set<TimelineId> struck;  // dropped, whatever members say
+  // These could not be copied. With tellers, that excuses only a minority timeline.
+  std::map<TimelineId, PartialCopy> left_out;
 };
 
-// Ancestors before their clones. Left out are timelines that no write quorum holds, clones whose fork
-// a GC floor has passed (they were never pinned), and dropped timelines that no clone continues.
+// The newest of what the holders and this disk have; without `clones`. REQUIRES: a holder.
+WantedTimeline MergeHolders(TimelineId id, const std::vector<Holder>& holders,
+                            const SegmentTimelines& here, const TargetRules& rules);
+
+// Ancestors before their clones. Left out are `rules.left_out`, clones whose fork a GC floor has passed
+// (they were never pinned), dropped timelines that no clone continues, and minority clones whose
+// history the sources of their ancestors may not keep. A rebuild adds those that have a name.
 std::vector<WantedTimeline> WantedBy(const Survey& survey, const SegmentTimelines& here,
                                      const TargetRules& rules);
 

@@ -102,39 +102,56 @@ void TakeSurvey::AskAll(FillSite& site) {
   for (int i = 0; i < static_cast<int>(membership.members.size()); ++i) {
     const NodeId& node = membership.members[i].node;
     if (node == site.timelines().self() || !membership.Counts(i) || open_.contains(node)) continue;
-    open_[node] = site.Ask(node, TimelineId(), quorum::AskSurvey{});
+    open_[node] = site.Ask(node, TimelineId(), quorum::AskSurvey{TimelineId()});
   }
 }
 
-void TakeSurvey::Take(const NodeId& node, FillSite::Ended ended,
-                      const quorum::Membership& membership) {
+std::optional<FillSite::Task> TakeSurvey::Take(FillSite& site, const NodeId& node,
+                                               FillSite::Ended ended) {
+  const quorum::Membership& membership = site.timelines().config().membership;
   if (!ended.ok()) {
     trouble_ = ended.status();
     if (absl::IsNotFound(trouble_)) without_segment_.Add(membership.IndexOf(node).value_or(0));
-    return;
+    return std::nullopt;
   }
   const auto member = membership.IndexOf(node, ended->disk);
-  if (!member.has_value() || ended->from.membership_epoch != membership.epoch) return;
-  const absl::Status added = survey_.Add(*member, node, std::move(ended->timelines));
-  if (!added.ok()) trouble_ = added;
+  if (!member.has_value() || ended->from.membership_epoch != membership.epoch) return std::nullopt;
+  std::vector<quorum::TimelineSurvey>& all = parts_[node];
+  const TimelineId asked_after = all.empty() ? TimelineId() : all.back().timeline;
+  for (quorum::TimelineSurvey& told : ended->timelines) all.push_back(std::move(told));
+  if (!ended->more) {
+    const absl::Status added = survey_.Add(*member, node, std::move(all));
+    if (!added.ok()) trouble_ = added;
+    return std::nullopt;
+  }
+  if (all.empty() || all.back().timeline <= asked_after) {
+    trouble_ = absl::InvalidArgumentError("a part of a survey without new timelines");
+    return std::nullopt;
+  }
+  enough_since_.reset();  // a member that is responding is worth waiting for
+  return site.Ask(node, TimelineId(), quorum::AskSurvey{all.back().timeline});
 }
 
 absl::StatusOr<bool> TakeSurvey::Advance(FillSite& site) {
   if (!asked_) AskAll(site);
-  std::erase_if(open_, [&](const auto& asked) {
-    auto ended = site.Take(asked.second);
-    if (!ended.has_value()) return false;
-    Take(asked.first, *std::move(ended), site.timelines().config().membership);
-    return true;
-  });
+  for (auto asked = open_.begin(); asked != open_.end();) {
+    auto ended = site.Take(asked->second);
+    if (!ended.has_value()) {
+      ++asked;
+    } else if (const auto next = Take(site, asked->first, *std::move(ended))) {
+      asked->second = *next;
+    } else {
+      asked = open_.erase(asked);
+    }
+  }
   const bool enough = rules_.tellers.has_value()
                           ? rules_.tellers->SatisfiedBy(survey_.undamaged)
                           : survey_.answered.size() >= static_cast<int>(site.record().fill_from);
   if (enough) {
     const Instant now = site.turn().now;
     if (!enough_since_.has_value()) enough_since_ = now;
-    if (open_.empty() || now >= *enough_since_ + kGrace) return true;
-    site.WakeAt(*enough_since_ + kGrace);
+    if (open_.empty() || now >= *enough_since_ + grace_) return true;
+    site.WakeAt(*enough_since_ + grace_);
   }
   if (!open_.empty()) return false;
   if (rules_.tellers.has_value() &&

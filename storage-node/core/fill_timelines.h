@@ -27,16 +27,20 @@ class TakeSurvey final : public FillStep {
   static constexpr Duration kGrace = Duration::Millis(100);
 
   // Both outlive the step.
-  TakeSurvey(const TargetRules& rules, Survey& survey) : rules_(rules), survey_(survey) {}
+  TakeSurvey(const TargetRules& rules, Survey& survey, Duration grace = kGrace)
+      : rules_(rules), survey_(survey), grace_(grace) {}
   absl::StatusOr<bool> Advance(FillSite& site) override;
 
  private:
   void AskAll(FillSite& site);
-  void Take(const NodeId& node, FillSite::Ended ended, const quorum::Membership& membership);
+  // Returns the request for the next part, if there is one.
+  std::optional<FillSite::Task> Take(FillSite& site, const NodeId& node, FillSite::Ended ended);
 
   const TargetRules& rules_;
   Survey& survey_;
+  const Duration grace_;
   bool asked_ = false;
+  std::map<NodeId, std::vector<quorum::TimelineSurvey>> parts_;
   std::map<NodeId, FillSite::Task> open_;
   quorum::MemberSet without_segment_;
   absl::Status trouble_;

@@ -141,6 +141,8 @@ class NodeCore {
   const StampGuard& stamps() const { return stamps_; }
   // Without what only the disk knows: bytes, free bytes, whether it is full.
   quorum::DiskReport Report(Instant now, bool with_segments) const;
+  // NOT_FOUND if the segment is absent, or still being filled.
+  absl::StatusOr<quorum::CopiesPage> Copies(const quorum::CopiesAsk& ask, Instant now) const;
   std::vector<SegmentDescription> Describe(Instant now) const;
   const ScrubProgress& scrub() const;
   // Registers whose key starts with `prefix`, in the order of their keys: the first `most` behind
@@ -203,6 +205,7 @@ class NodeCore {
   void On(const ScrubAsked& asked, Instant now, Effects& out);
   void On(const Scrubbed& scrubbed, Instant now, Effects& out);
   void On(const Repaired& repaired, Instant now, Effects& out);
+  void On(const PageUnreadable& read, Instant now, Effects& out);
   void On(const FormAsked& asked, Instant now, Effects& out);
   void On(const RegisterAsked& asked, Instant now, Effects& out);
   void On(const DropSegmentsAsked& asked, Instant now, Effects& out);
@@ -214,6 +217,9 @@ class NodeCore {
   void On(const FillAsked& asked, Instant now, Effects& out);
   void On(const FillAnswered& answered, Instant now, Effects& out);
   void On(const InstallAsked& asked, Instant now, Effects& out);
+  void On(const RebuildAsked& asked, Instant now, Effects& out);
+  // Is a write under way that creates or drops a timeline of this PG?
+  bool IsCreatingOrDropping(PgId pg) const;
   // Makes a segment without timelines, unless one of that PG is on its way.
   void CreateEmpty(SegmentConfig config, uint32_t fill_from, Effects& out);
   // Lets each segment that fills, or gives its data up, do what it can do now.
@@ -283,7 +289,7 @@ class NodeCore {
   Instant gossip_due_;
   PgId gossiped_last_;
   std::map<NodeId, Instant> silent_since_;  // peers that did not answer the last gossip
-  std::set<PgId> changing_;                 // segments that fill, or give their data up
+  std::set<PgId> changing_;                 // segments that fill, rebuild, or give their data up
   FillShare fill_share_;
 };
 

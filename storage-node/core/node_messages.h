@@ -89,6 +89,12 @@ struct Repaired {
   absl::Status status;
 };
 
+// A ServeRead failed with DATA_LOSS.
+struct PageUnreadable {
+  quorum::Envelope copy;
+  PageNo page;
+};
+
 struct FormAsked {
   CallId call;
   ClusterId cluster;
@@ -116,6 +122,7 @@ struct OrderAsked {
 };
 using InstallAsked = OrderAsked<quorum::InstallMembership>;
 using DiscardAsked = OrderAsked<quorum::DiscardDisk>;
+using RebuildAsked = OrderAsked<quorum::RebuildCopies>;
 using FloorAsked = OrderAsked<quorum::RaiseFloor>;
 using ReformAsked = OrderAsked<quorum::Reform>;
 
@@ -150,11 +157,12 @@ struct StampsAnswered {
 // The process is about to stop cleanly.
 struct StopAnnounced {};
 
-using NodeInput = std::variant<Tick, RequestReceived, StreamClosed, Persisted, NotPersisted,
-                               ReadAsked, GossipAsked, PeerAnswered, Coalesced, ScrubAsked,
-                               Scrubbed, Repaired, FormAsked, RegisterAsked, DropSegmentsAsked,
-                               FillAsked, FillAnswered, InstallAsked, FloorAsked, StampsReceived,
-                               StampsAnswered, StopAnnounced, DiscardAsked, ReformAsked>;
+using NodeInput =
+    std::variant<Tick, RequestReceived, StreamClosed, Persisted, NotPersisted, ReadAsked,
+                 GossipAsked, PeerAnswered, Coalesced, ScrubAsked, Scrubbed, Repaired, FormAsked,
+                 RegisterAsked, DropSegmentsAsked, FillAsked, FillAnswered, InstallAsked,
+                 RebuildAsked, PageUnreadable, FloorAsked, StampsReceived, StampsAnswered,
+                 StopAnnounced, DiscardAsked, ReformAsked>;
 
 // ---- effects ------------------------------------------------------------------------------------
 

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "storage-node/core/node_core.h"
+#include "storage-node/core/node_outlet.h"
 #include "storage-node/core/scrub.h"
 #include "storage-node/core/segment.h"
 #include "storage-node/log/meta_keys.h"
@@ -14,6 +15,7 @@ namespace hexad::storage_node {
 struct NodeCore::Loading {
   std::map<PgId, SegmentConfig> configs;
   std::map<PgId, FillRecord> fills;
+  std::map<std::pair<PgId, TimelineId>, PartialCopy> partial;
   struct TimelineParts {
     EpochId promise;
     std::optional<quorum::PgPath> path;
@@ -79,6 +81,8 @@ absl::Status NodeCore::LoadMeta(std::string_view key, std::string_view value) {
       latest_identity_ = identity_;
       return status;
     }
+    case MetaKind::kPartial:
+      return Keep(DecodePartial(value), key, loading_->partial[{name->pg, name->timeline}]);
     case MetaKind::kFill:
       return Keep(DecodeFill(value), key, loading_->fills[name->pg]);
   }
@@ -115,11 +119,17 @@ absl::StatusOr<std::vector<NodeCore::LogToLoad>> NodeCore::LogsToLoad() {
                                   {parts.promise, *std::move(parts.path), std::move(parts.manifest),
                                    std::move(parts.coalesced), parts.dropped});
   }
+  for (auto& [key, partial] : loading_->partial) {
+    if (!segments_.contains(key.first) || loading_->timelines.contains(key)) continue;
+    segments_[key.first]->rebuild().LoadPartial(key.second, std::move(partial));
+    changing_.insert(key.first);
+  }
   loading_.reset();
   stamps_.FinishLoading(identity_.cluster);
   std::vector<LogToLoad> logs;
   for (const auto& [pg, segment] : segments_) {
     segment->LoadedTimelines();
+    if (segment->clones().UnusedAncestor().has_value()) changing_.insert(pg);
     for (const LogToLoad& log : segment->LogsToLoad()) logs.push_back(log);
   }
   return logs;
@@ -347,8 +357,12 @@ void NodeCore::On(const DropSegmentsAsked& asked, Instant now, Effects& out) {
     return;
   }
   for (const PgId pg : asked.pgs) {
+    fill_share_.NoteDrop(pg, asked.timeline);
     Segment* segment = Find(pg);
     if (segment == nullptr) continue;
+    WithSegment(*segment, out, [&](Segment& s, SegmentOutlet& outlet) {
+      s.rebuild().Drop(asked.timeline, outlet);
+    });
     if (Fill* fill = segment->membership().fill()) fill->Strike(asked.timeline);
     if (!IsLeftAlone(*segment)) segment->clones().StartDrop(asked.timeline);
   }

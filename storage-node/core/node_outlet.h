@@ -36,7 +36,7 @@ void NodeCore::WithSegment(Segment& segment, Effects& out, Act act) {
   const size_t before = segment.hot_bytes();
   act(segment, outlet);
   hot_bytes_ = hot_bytes_ - before + segment.hot_bytes();
-  if (segment.membership().has_work()) changing_.insert(segment.config().membership.pg);
+  if (segment.has_work()) changing_.insert(segment.config().membership.pg);
 }
 
 }  // namespace hexad::storage_node

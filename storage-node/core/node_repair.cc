@@ -6,6 +6,7 @@
 #include "storage-node/core/fill_source.h"
 #include "storage-node/core/node_core.h"
 #include "storage-node/core/node_outlet.h"
+#include "storage-node/core/rebuild/copy_reports.h"
 #include "storage-node/core/segment.h"
 #include "storage-node/log/meta_keys.h"
 
@@ -33,6 +34,22 @@ void NodeCore::On(const InstallAsked& asked, Instant /*now*/, Effects& out) {
   }
 }
 
+// The order that makes the segment does no more: it is repeated.
+void NodeCore::On(const RebuildAsked& asked, Instant now, Effects& out) {
+  const quorum::RebuildCopies& order = asked.order;
+  const PgId pg = order.membership.pg;
+  const auto was_dropped = [&](TimelineId id) { return fill_share_.WasDropped(pg, id); };
+  Segment* segment = Find(pg);
+  if (segment == nullptr && std::ranges::all_of(order.timelines, was_dropped)) {
+    out.emplace_back(OrderDone{asked.call, CheckCluster(order.cluster)});
+    return;
+  }
+  On(InstallAsked{asked.call, {order.cluster, order.membership, order.shape}}, now, out);
+  if (segment == nullptr || !CheckCluster(order.cluster).ok()) return;
+  segment->rebuild().Request(order.timelines, now);
+  changing_.insert(pg);
+}
+
 // A member that missed the PG's creation has promised nothing, and needs no fill: it gets its timelines
 // from writers, and their log from its peers.
 void NodeCore::CreateEmpty(SegmentConfig config, uint32_t fill_from, Effects& out) {
@@ -58,7 +75,7 @@ void NodeCore::CreateEmpty(SegmentConfig config, uint32_t fill_from, Effects& ou
 
 // --- as a source ---------------------------------------------------------------------------------
 
-void NodeCore::On(const FillAsked& asked, Instant /*now*/, Effects& out) {
+void NodeCore::On(const FillAsked& asked, Instant now, Effects& out) {
   using quorum::RefusalReason;
   const quorum::Envelope& to = asked.ask.to;
   const auto refuse = [&](quorum::Refused refused) {
@@ -73,12 +90,14 @@ void NodeCore::On(const FillAsked& asked, Instant /*now*/, Effects& out) {
   Outlet outlet(*this, out);
   segment->membership().Install(asked.ask.membership, outlet);
   if (auto refused = segment->timelines().RefuseMembership(to)) return refuse(*std::move(refused));
+  if (SegmentTimeline* timeline = segment->timelines().Here(to.timeline)) {
+    segment->timelines().Lease(*timeline, now + kSourceLease);
+  }
   if (overloaded() && !std::holds_alternative<quorum::AskSurvey>(asked.ask.what)) {
     return refuse(RefuseRequest(to, RefusalReason::kOverloaded, "the coalescer is behind"));
   }
-  auto planned = PlanFill(segment->timelines(), asked.ask);
+  auto planned = PlanFill(segment->timelines(), asked.ask, options_.fill.part_bytes);
   if (auto* plan = std::get_if<FillPlan>(&planned)) {
-    plan->part_bytes = options_.fill.part_bytes;
     out.emplace_back(ServeFill{asked.call, std::move(*plan)});
   } else {
     refuse(std::get<quorum::Refused>(std::move(planned)));
@@ -97,6 +116,7 @@ void NodeCore::On(const FillAnswered& answered, Instant now, Effects& out) {
     Segment* segment = Find(pg);
     Fill* fill = segment == nullptr ? nullptr : segment->membership().fill();
     if (fill != nullptr) fill->Answered(answered, now, fill_share_);
+    if (segment != nullptr) segment->rebuild().Answered(answered, now, fill_share_);
   }
   const auto* refused =
       answered.answer.has_value() ? std::get_if<quorum::Refused>(&*answered.answer) : nullptr;
@@ -107,23 +127,50 @@ void NodeCore::On(const FillAnswered& answered, Instant now, Effects& out) {
   }
 }
 
+bool NodeCore::IsCreatingOrDropping(PgId pg) const {
+  return std::ranges::any_of(pending_, [&](const Pending& pending) {
+    if (const auto* write = std::get_if<SegmentWait>(&pending.wait)) {
+      return write->pg == pg && std::holds_alternative<AfterCreate>(write->then->then);
+    }
+    if (const auto* drop = std::get_if<DropWait>(&pending.wait)) {
+      return std::ranges::any_of(drop->parts, [&](const auto& part) { return part.first == pg; });
+    }
+    const auto* create = std::get_if<CreateWait>(&pending.wait);
+    return create != nullptr && create->segment->timelines().pg() == pg;
+  });
+}
+
 void NodeCore::AdvanceChanges(Instant now, Effects& out) {
   const auto is_copying = [&](PgId pg) {
     const Segment* segment = Find(pg);
     const Fill* fill = segment == nullptr ? nullptr : segment->membership().fill();
     return fill != nullptr && fill->is_copying();
   };
+  auto rebuilds = std::ranges::count_if(
+      changing_, [&](PgId pg) { return Find(pg) != nullptr && Find(pg)->rebuild().is_running(); });
   const bool pressed = coalescing_.has_value() && hot_bytes_ >= options_.hot_log_limit_bytes / 2;
   for (auto next = changing_.begin(); next != changing_.end();) {
     const PgId pg = *next++;
     Segment* segment = Find(pg);
-    if (segment == nullptr || !segment->membership().has_work()) {
+    if (segment == nullptr || !segment->has_work()) {
       if (!dropping_.contains(pg)) changing_.erase(pg);
+      const auto unused = segment == nullptr ? std::nullopt : segment->clones().UnusedAncestor();
+      if (unused.has_value()) On(DropSegmentsAsked{CallId(), cluster(), *unused, {pg}}, now, out);
       continue;
     }
     const auto is_at_rest = [&] {
       return !MustWait({.call = {}, .cluster = {}, .timeline = {}, .pgs = {pg}}, now, out);
     };
+    WithSegment(*segment, out, [&](Segment& s, SegmentOutlet& outlet) {
+      SegmentRebuild& rebuild = s.rebuild();
+      if (s.membership().is_installing() || IsCreatingOrDropping(pg)) return rebuild.Pause();
+      // A running round counts against its own successor, so that waiting segments get a turn.
+      FillTurn turn{now, outlet, fill_share_, rebuilds < kRebuildsAtOnce, pressed, is_at_rest};
+      if (rebuild.is_running()) --rebuilds;
+      rebuild.Advance(turn);
+      if (rebuild.is_running()) ++rebuilds;
+    });
+    if (!segment->membership().has_work()) continue;
     const bool may_copy = std::ranges::count_if(changing_, is_copying) < kFillsAtOnce;
     WithSegment(*segment, out, [&](Segment& s, SegmentOutlet& outlet) {
       FillTurn turn{now, outlet, fill_share_, may_copy, pressed, is_at_rest};
@@ -139,9 +186,10 @@ void NodeCore::AdvanceChanges(Instant now, Effects& out) {
 Instant NodeCore::NextDeadlineOfChanges() const {
   Instant next = Instant::Never();
   for (const PgId pg : changing_) {
-    const Segment* segment = Find(pg);
+    Segment* segment = Find(pg);
     // A segment that writes a membership is advanced when that is done.
     if (segment == nullptr || segment->membership().is_installing()) continue;
+    next = std::min(next, segment->rebuild().NextDeadline());
     if (const Fill* fill = segment->membership().fill())
       next = std::min(next, fill->NextDeadline());
   }
@@ -160,15 +208,28 @@ quorum::DiskReport NodeCore::Report(Instant now, bool with_segments) const {
   report.rollback = stamps_.rollback();
   report.quarantined = report.rollback.has_value();
   report.can_repair = true;
+  report.can_rebuild = true;
   report.votes = identity_.votes;
   report.seat = identity_.seat;
   report.voters = identity_.voters;
   for (const auto& [peer, since] : silent_since_) report.silent.push_back({peer, now - since});
   if (!with_segments) return report;
   for (const auto& [pg, segment] : segments_) {
-    if (!dropping_.contains(pg)) report.segments.push_back(segment->membership().Report(now));
+    if (dropping_.contains(pg)) continue;
+    report.segments.push_back(segment->membership().Report(now));
+    segment->rebuild().Report(now, report.segments.back());
   }
   return report;
+}
+
+absl::StatusOr<quorum::CopiesPage> NodeCore::Copies(const quorum::CopiesAsk& ask,
+                                                    Instant now) const {
+  const Segment* segment = Find(ask.pg);
+  if (segment == nullptr || segment->membership().fill() != nullptr) {
+    return absl::NotFoundError(absl::StrCat(
+        options_.node.value(), " has no complete segment of PG ", absl::Hex(ask.pg.value())));
+  }
+  return ListCopies(segment->timelines(), ask.after, now);
 }
 
 }  // namespace hexad::storage_node

@@ -55,6 +55,10 @@ class NodeCore::ScrubAround : public ScrubSite {
     return true;
   }
   void Release() override { node_.reserved_ = false; }
+  void Record(const quorum::Envelope& copy, PageNo page, PageVerdict verdict) override {
+    if (Segment* segment = node_.Find(copy.pg))
+      segment->scrub().Record(copy.timeline, page, verdict);
+  }
   void Emit(NodeEffect effect) override { out_.push_back(std::move(effect)); }
 
  private:
@@ -99,6 +103,13 @@ void NodeCore::On(const Repaired& repaired, Instant now, Effects& out) {
     scrub_->On(repaired, now, around);
   }
   StartWaitingDrops(now, out);
+}
+
+// A read cannot tell whose versions are damaged.
+void NodeCore::On(const PageUnreadable& read, Instant, Effects& out) {
+  ScrubAround around(*this, out);
+  around.Record(read.copy, read.page, PageVerdict::kDamaged);
+  around.Record(read.copy, read.page, PageVerdict::kAncestorDamaged);
 }
 
 bool NodeCore::LeaveToDrop(PgId pg, Instant now, Effects& out) {

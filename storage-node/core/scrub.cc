@@ -84,7 +84,7 @@ void Scrub::On(const Scrubbed& scrubbed, Instant now, ScrubSite& site) {
   } else {
     INVARIANT(phase_ == Phase::kComparing);
     if (right) theirs_[scrubbed.peer] = scrubbed.fill->digests;
-    if (right && AllEqual()) return Rest(now, site);
+    if (right && AllEqual()) return Judge(now, site);
   }
   if (AskNextPeer(site)) return;
   if (!std::exchange(range_->stored_only, false)) return Judge(now, site);
@@ -134,12 +134,25 @@ std::optional<PageDigest> Scrub::Truth(size_t page) const {
   return most->first;
 }
 
+void Scrub::Record(size_t page, PageVerdict verdict, ScrubSite& site) const {
+  site.Record(ask_.to, AskAboutOne(page).first_page, verdict);
+}
+
+bool Scrub::Passes(size_t page, ScrubSite& site) const {
+  if (own_[page].state == State::kInheritedDamage) {
+    Record(page, PageVerdict::kAncestorDamaged, site);
+    return true;
+  }
+  if (Truth(page) != own_[page]) return false;
+  if (!theirs_.empty()) Record(page, PageVerdict::kIntact, site);
+  return true;
+}
+
 void Scrub::Judge(Instant now, ScrubSite& site) {
   for (; page_ < own_.size(); ++page_) {
     const PageDigest& own = own_[page_];
-    if (own.state == State::kInheritedDamage) continue;
+    if (Passes(page_, site)) continue;
     const auto truth = Truth(page_);
-    if (own.state == State::kWhole && truth.has_value() && *truth == own) continue;
     if (own.state == State::kDamaged) {
       ++progress_.damaged;
       SOMETIMES(scrub_finds_damage);
@@ -147,6 +160,7 @@ void Scrub::Judge(Instant now, ScrubSite& site) {
       ++progress_.different;
     }
     if (!truth.has_value()) {
+      if (own.state == State::kDamaged) Record(page_, PageVerdict::kDamaged, site);
       ++progress_.unrepaired;
       continue;
     }
@@ -198,7 +212,12 @@ void Scrub::On(const Repaired& repaired, Instant now, ScrubSite& site) {
 void Scrub::TakeProof(const Scrubbed& scrubbed, Instant now, ScrubSite& site) {
   const bool proven = scrubbed.fill.has_value() && scrubbed.fill->digests.size() == 1 &&
                       scrubbed.fill->digests[0] == truth_;
+  if (scrubbed.fill.has_value() && scrubbed.fill->digests.size() == 1 &&
+      scrubbed.fill->digests[0].state == State::kDamaged) {
+    Record(page_, PageVerdict::kUnwritable, site);
+  }
   if (!proven) return GiveUpPage(now, site);
+  Record(page_, PageVerdict::kIntact, site);
   SOMETIMES(scrub_mends_a_page);
   ++progress_.repaired;
   ++page_;
@@ -206,6 +225,7 @@ void Scrub::TakeProof(const Scrubbed& scrubbed, Instant now, ScrubSite& site) {
 }
 
 void Scrub::GiveUpPage(Instant now, ScrubSite& site) {
+  Record(page_, PageVerdict::kDamaged, site);
   ++progress_.unrepaired;
   if (std::exchange(reserved_, false)) site.Release();
   ++page_;

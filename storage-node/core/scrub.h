@@ -23,6 +23,7 @@
 #include "quorum/base/prng.h"
 #include "quorum/messages.h"
 #include "storage-node/core/node_core.h"
+#include "storage-node/core/segment_scrub.h"
 
 namespace hexad::storage_node {
 
@@ -51,6 +52,7 @@ class ScrubSite {
   // From true on no coalescing starts until Release(). False: one is under way.
   virtual bool Reserve() = 0;
   virtual void Release() = 0;
+  virtual void Record(const quorum::Envelope& copy, PageNo page, PageVerdict verdict) = 0;
   virtual void Emit(NodeEffect effect) = 0;
 };
 
@@ -94,6 +96,9 @@ class Scrub {
   void TakeVersions(const Scrubbed& scrubbed, Instant now, ScrubSite& site);
   void TakeProof(const Scrubbed& scrubbed, Instant now, ScrubSite& site);
   void GiveUpPage(Instant now, ScrubSite& site);
+  void Record(size_t page, PageVerdict verdict, ScrubSite& site) const;
+  // Records the pages that need no repair in this timeline. False: this one does.
+  bool Passes(size_t page, ScrubSite& site) const;
   void Rest(Instant now, ScrubSite& site);
   quorum::ScrubAsk AskAboutOne(size_t page) const;
   // False: the range cannot be read now.

@@ -162,6 +162,11 @@ void Segment::On(ConnId conn, const quorum::CreateSegment& request, Instant, Seg
     out.Emit(Reply{conn, quorum::Created{request.to}});
     return;
   }
+  if (timelines_.partial().contains(request.to.timeline)) {
+    out.Emit(Reply{conn, timelines_.Refusal(request.to, RefusalReason::kOverloaded,
+                                            "this copy is being rebuilt")});
+    return;
+  }
   if (!timelines_.empty()) {
     out.Emit(Reply{conn, timelines_.Refusal(
                              request.to, RefusalReason::kBadRequest,
@@ -206,6 +211,7 @@ void Segment::On(ConnId conn, const quorum::Append& request, Instant now, Segmen
     out.Emit(Reply{conn, quorum::Ack{request.to, log.scl()}});
     return;
   }
+  timeline->condition.pace.Offered(now);
   TakeAppend(conn, request, *timeline, out);
 }
 
@@ -227,6 +233,8 @@ void Segment::TakeAppend(ConnId conn, const quorum::Append& request, SegmentTime
     if (taken->first_lsn.has_value()) log.Cancel(*taken->first_lsn);
     return refuse(RefusalReason::kBadRequest, "boxcar of another epoch than its envelope");
   }
+  timeline.condition.pace.Accepted(/*committed=*/request.vdl >= taken->header.last_lsn);
+  if (taken->header.last_lsn <= log.scl()) timeline.condition.pace.Stored();
   if (!taken->first_lsn.has_value()) {
     SOMETIMES(boxcar_comes_twice);
     out.Emit(Reply{conn, quorum::Ack{request.to, log.scl()}});
@@ -248,7 +256,9 @@ void Segment::TakeAppend(ConnId conn, const quorum::Append& request, SegmentTime
 }
 
 void Segment::Done(AfterAppend& then, SegmentOutlet& out) {
-  TimelineLog& log = timelines_.At(then.envelope.timeline).log;
+  SegmentTimeline& timeline = timelines_.At(then.envelope.timeline);
+  timeline.condition.pace.Stored();
+  TimelineLog& log = timeline.log;
   log.MarkDurable(then.taken);
   out.Emit(Reply{then.conn, quorum::Ack{then.envelope, log.scl()}});
 }

@@ -28,6 +28,7 @@
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
 #include "storage-node/core/node_core.h"
+#include "storage-node/core/rebuild/segment_rebuild.h"
 #include "storage-node/core/segment_clones.h"
 #include "storage-node/core/segment_coalescing.h"
 #include "storage-node/core/segment_gossip.h"
@@ -73,6 +74,8 @@ class Segment {
 
   SegmentMembership& membership() { return membership_; }
   const SegmentMembership& membership() const { return membership_; }
+  SegmentRebuild& rebuild() { return rebuild_; }
+  bool has_work() const { return membership_.has_work() || rebuild_.has_work(); }
   SegmentTimelines& timelines() { return timelines_; }
   const SegmentTimelines& timelines() const { return timelines_; }
   SegmentClones& clones() { return clones_; }
@@ -112,6 +115,7 @@ class Segment {
   SegmentCoalescing coalescing_{timelines_};
   SegmentScrub scrub_{timelines_};
   SegmentMembership membership_{timelines_, clones_};
+  SegmentRebuild rebuild_{timelines_, clones_};
 };
 
 }  // namespace hexad::storage_node

@@ -56,6 +56,9 @@ std::optional<Refused> SegmentClones::RefuseClone(const quorum::CreateTimeline& 
     return refuse(RefusalReason::kUnknownSegment,
                   absl::StrCat("no timeline ", absl::Hex(from.timeline().value()), " to continue"));
   }
+  if (parent->held || timelines_.partial().contains(request.to.timeline)) {
+    return refuse(RefusalReason::kOverloaded, "the clone or its parent is being rebuilt here");
+  }
   // Where the parent left its own ancestors, their floors know of, and of no other place.
   if (ancestors != quorum::InheritedBy(parent->log.begun())) {
     return refuse(RefusalReason::kBadRequest, "the parent did not leave its ancestors there");
@@ -146,18 +149,37 @@ void SegmentClones::Done(AfterCreate& then, SegmentOutlet& out) {
 
 // --- the family ----------------------------------------------------------------------------------
 
+bool AddOnce(Inherited from, std::vector<Inherited>& all) {
+  const auto same = [&](const Inherited& other) { return other.end == from.end && other == from; };
+  if (std::ranges::any_of(all, same)) return false;
+  all.push_back(std::move(from));
+  return true;
+}
+
+void SegmentClones::Pin(const std::vector<Inherited>& inherited) {
+  bool added = false;
+  for (const Inherited& from : inherited) added = AddOnce(from, pins_) || added;
+  if (added) KeepForClones();
+}
+
+void SegmentClones::UnpinAll() {
+  if (!std::exchange(pins_, {}).empty()) KeepForClones();
+}
+
 void SegmentClones::KeepForClones() {
   std::map<TimelineId, std::vector<Inherited>> seen;
+  std::map<Lsn, std::vector<Inherited>> by_fork;  // finds duplicates among thousands of clones
+  const auto keep = [&](const Inherited& from) {
+    if (AddOnce(from, by_fork[from.end.at])) seen[from.timeline()].push_back(from);
+  };
   const auto see = [&](const PgPath& history) {
-    for (Inherited& from : quorum::InheritedBy(history)) {
-      auto& of = seen[from.timeline()];
-      if (std::find(of.begin(), of.end(), from) == of.end()) of.push_back(std::move(from));
-    }
+    for (const Inherited& from : quorum::InheritedBy(history)) keep(from);
   };
   for (const auto& [id, timeline] : timelines_) {
     if (!timeline.dropped) see(timeline.log.begun());
   }
   for (const auto& [id, creation] : creating_) see(creation.history);
+  for (const Inherited& pin : pins_) keep(pin);
   for (auto& [id, timeline] : timelines_) timeline.log.KeepFor(std::move(seen[id]));
 }
 
@@ -168,12 +190,22 @@ void SegmentClones::StartDrop(TimelineId id) {
 }
 
 bool SegmentClones::IsLast(TimelineId id) const {
+  if (!pins_.empty() || !timelines_.partial().empty()) return false;
   const auto lives = [&](const auto& entry) {
     return entry.first != id && !entry.second.dropped && !entry.second.dropping;
   };
   return std::none_of(timelines_.begin(), timelines_.end(), lives) &&
          std::all_of(creating_.begin(), creating_.end(),
                      [&](const auto& entry) { return entry.first == id; });
+}
+
+std::optional<TimelineId> SegmentClones::UnusedAncestor() const {
+  if (!timelines_.serves()) return std::nullopt;
+  for (const auto& [id, timeline] : timelines_) {
+    if (timeline.dropped && !timeline.dropping && timeline.log.LowestFork() == Lsn::Max())
+      return id;
+  }
+  return std::nullopt;
 }
 
 TimelineDrop SegmentClones::PlanDrop(TimelineId id, StoreBatch& batch) {
@@ -185,6 +217,7 @@ TimelineDrop SegmentClones::PlanDrop(TimelineId id, StoreBatch& batch) {
     if (other != id && !timeline.dropped) need(timeline.log.begun());
   }
   for (const auto& [other, creation] : creating_) need(creation.history);
+  for (const Inherited& pin : pins_) needed.insert(pin.timeline());
   TimelineDrop plan;
   const PgId pg = timelines_.pg();
   for (auto& [other, timeline] : timelines_) {

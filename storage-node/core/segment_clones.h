@@ -5,12 +5,16 @@
 
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "quorum/messages.h"
 #include "storage-node/core/segment_outlet.h"
 #include "storage-node/core/segment_timelines.h"
 
 namespace hexad::storage_node {
+
+// False if `all` has it already.
+bool AddOnce(quorum::Inherited from, std::vector<quorum::Inherited>& all);
 
 class SegmentClones {
  public:
@@ -22,11 +26,16 @@ class SegmentClones {
   void NotCreated(TimelineId timeline);
   // Tells each log what clones see of it.
   void KeepForClones();
+  // Keeps what clones that are about to be rebuilt inherit. REQUIRES: the ancestors hold it.
+  void Pin(const std::vector<quorum::Inherited>& inherited);
+  void UnpinAll();
 
   // --- dropping. From StartDrop on the timeline answers nobody.
   void StartDrop(TimelineId timeline);
   // No other timeline lives here: the whole segment goes with this one.
   bool IsLast(TimelineId timeline) const;
+  // A dropped timeline without a clone, as an interrupted rebuild leaves it.
+  std::optional<TimelineId> UnusedAncestor() const;
   TimelineDrop PlanDrop(TimelineId timeline, StoreBatch& batch);
   void FinishDrop(TimelineId timeline, const TimelineDrop& plan, bool persisted);
 
@@ -43,6 +52,7 @@ class SegmentClones {
 
   SegmentTimelines& timelines_;
   std::map<TimelineId, Creation> creating_;
+  std::vector<quorum::Inherited> pins_;
 };
 
 }  // namespace hexad::storage_node

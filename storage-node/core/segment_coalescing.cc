@@ -97,6 +97,7 @@ void SegmentCoalescing::Complete(TimelineId id, SegmentTimeline& timeline, Coale
   }
   // A joining disk tells no SCL, and needs the log of dropped timelines as well.
   if (!timelines_.config().membership.replacing.empty()) needed = Lsn::None();
+  if (timeline.leased_until.has_value()) needed = Lsn::None();
   if (!needed.IsNone()) plan.finish.ops.push_back(DropLog{plan.pg, id, needed});
   timeline.log.CoalesceStarted(plan);
   timeline.coalescing = true;

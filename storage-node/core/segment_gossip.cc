@@ -43,6 +43,7 @@ int SegmentGossip::AskPeers(Instant now, Duration every, Prng& prng, SegmentOutl
   if (members.size() < 2 || !timelines_.serves()) return 0;
   int asked = 0;
   for (auto& [id, timeline] : timelines_) {
+    if (now >= timeline.leased_until.value_or(Instant::Never())) timelines_.Lease(timeline, {});
     if (timeline.asking || timeline.dropping || now < timeline.gossip_due) continue;
     const TimelineLog& log = timeline.log;
     if (timeline.dropped && !log.is_damaged()) continue;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "quorum/base/marks.h"
+#include "storage-node/core/rebuild/copy_reports.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -101,6 +102,7 @@ quorum::SegmentReport SegmentMembership::Report(Instant now) const {
   report.shape = {config.page_size, config.first_page, config.page_count};
   report.timelines = static_cast<uint32_t>(std::distance(timelines_.begin(), timelines_.end()));
   if (fill_ != nullptr) report.fill = fill_->Progress(now);
+  if (fill_ == nullptr) ReportCopies(timelines_, now, report);
   return report;
 }
 

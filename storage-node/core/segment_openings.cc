@@ -287,6 +287,11 @@ void SegmentOpenings::On(ConnId conn, const quorum::Begin& request, Instant, Seg
     out.Emit(Reply{conn, std::move(refusal)});
     return;
   }
+  if (timeline->rebasing) {
+    out.Emit(Reply{conn, timelines_.Refusal(request.to, RefusalReason::kOverloaded,
+                                            "a rebuild is writing its history")});
+    return;
+  }
   const auto& path = request.path.path;
   if (!CheckHistory(request.path, request.to.timeline).ok() || path.epoch() != request.to.epoch) {
     out.Emit(Reply{conn, timelines_.Refusal(request.to, RefusalReason::kBadRequest,

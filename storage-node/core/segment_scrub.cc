@@ -116,7 +116,7 @@ std::optional<StoreBatch> SegmentScrub::PlanRepair(const quorum::ScrubAsk& ask,
                                                    const quorum::ScrubFill& fill) {
   SegmentTimeline* const timeline = timelines_.Alive(ask.to.timeline);
   if (timeline == nullptr || timeline->coalescing || timeline->adopting > 0) return std::nullopt;
-  if (timelines_.RefuseMembership(ask.to)) return std::nullopt;
+  if (timeline->held || timelines_.RefuseMembership(ask.to)) return std::nullopt;
   TimelineLog& log = timeline->log;
   // On the same history, a store that holds more is as right; one that holds less is not.
   if (log.begun().path.epoch() != ask.to.epoch || fill.coalesced < log.coalesced()) {
@@ -135,6 +135,19 @@ std::optional<StoreBatch> SegmentScrub::PlanRepair(const quorum::ScrubAsk& ask,
                                    std::string(version.bytes.view())});
   }
   return batch;
+}
+
+void SegmentScrub::Record(TimelineId timeline, PageNo page, PageVerdict verdict) {
+  SegmentTimeline* const found = timelines_.Here(timeline);
+  if (found == nullptr || !timelines_.serves()) return;
+  CopyCondition& condition = found->condition;
+  if (verdict == PageVerdict::kIntact) return condition.MarkIntact(page);
+  if (verdict == PageVerdict::kUnwritable) condition.unwritable_pages.insert(page);
+  if (verdict == PageVerdict::kDamaged) condition.damaged_pages.insert(page);
+  if (verdict != PageVerdict::kAncestorDamaged) return;
+  for (const quorum::Inherited& from : quorum::InheritedBy(found->log.begun())) {
+    Record(from.timeline(), page, PageVerdict::kDamaged);
+  }
 }
 
 }  // namespace hexad::storage_node

@@ -12,6 +12,13 @@ namespace hexad::storage_node {
 
 struct ScrubRange;  // core/scrub.h
 
+enum class PageVerdict : uint8_t {
+  kIntact,
+  kDamaged,
+  kAncestorDamaged,
+  kUnwritable,  // still damaged after it was rewritten
+};
+
 class SegmentScrub {
  public:
   explicit SegmentScrub(SegmentTimelines& timelines) : timelines_(timelines) {}
@@ -24,6 +31,8 @@ class SegmentScrub {
   bool MayServe(const ScrubPlan& plan) const;
   // `fill` in the place of the page's own versions. Nothing if it does not fit what is here now.
   std::optional<StoreBatch> PlanRepair(const quorum::ScrubAsk& ask, const quorum::ScrubFill& fill);
+  // Damage is reported until the page is found intact, or a rebuild replaces it.
+  void Record(TimelineId timeline, PageNo page, PageVerdict verdict);
 
  private:
   SegmentTimelines& timelines_;

@@ -33,7 +33,14 @@ void SegmentTimelines::Add(TimelineId id, TimelineState&& state) {
 
 void SegmentTimelines::Hold(SegmentTimeline& timeline) const {
   timeline.held = !serves();
+  timeline.leased_until.reset();
   timeline.log.HoldFloor(!config_.membership.replacing.empty());
+}
+
+void SegmentTimelines::Lease(SegmentTimeline& timeline, std::optional<Instant> until) const {
+  if (!config_.membership.replacing.empty()) return;  // the change holds both anyway
+  timeline.leased_until = until;
+  timeline.log.HoldFloor(until.has_value());
 }
 
 void SegmentTimelines::Become(quorum::Membership membership, bool filling) {

@@ -11,11 +11,15 @@
 #include "absl/status/statusor.h"
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
+#include "storage-node/core/rebuild/copy_condition.h"
 #include "storage-node/core/segment_outlet.h"
 #include "storage-node/log/segment_state.h"
 #include "storage-node/log/timeline_log.h"
 
 namespace hexad::storage_node {
+
+// How long a source keeps what a rebuild needs, after each request.
+inline constexpr Duration kSourceLease = Duration::Seconds(10);
 
 // A timeline's durable state.
 struct TimelineState {
@@ -50,9 +54,12 @@ struct SegmentTimeline {
   bool dropping = false;  // asked for, not yet durable
   bool dropped = false;
   int adopting = 0;   // histories that are being written: no coalescing starts meanwhile
-  bool held = false;  // by a fill, or as this disk is out: no coalescing starts either
+  bool held = false;  // by a fill or rebuild, or as this disk is out: no coalescing starts either
   Lsn awaited;        // a joining disk waits until the page store here holds everything up to it
   std::optional<ConnId> writer_conn;  // the stream on which the writer was heard, while that lasts
+  bool rebasing = false;  // a rebuild is writing its history or mark: Begin is refused meanwhile
+  std::optional<Instant> leased_until;  // a peer copies from it: its GC floor and log stay
+  CopyCondition condition;
 };
 
 // A history that came from outside: not empty, of this timeline, and whole in itself.
@@ -95,6 +102,13 @@ class SegmentTimelines {
   SegmentTimeline* Alive(TimelineId id);
   const SegmentTimeline* Alive(TimelineId id) const;
 
+  // --- rebuilds
+  // Timelines that are not here, and that no writer may create.
+  std::map<TimelineId, PartialCopy>& partial() { return partial_; }
+  const std::map<TimelineId, PartialCopy>& partial() const { return partial_; }
+  // Starts, extends or ends a peer's lease.
+  void Lease(SegmentTimeline& timeline, std::optional<Instant> until) const;
+
   // --- admission
   // The timeline if the envelope may act on it; otherwise nullptr, and `refusal` says why.
   // REQUIRES: RefuseMembership has let it pass.
@@ -134,6 +148,7 @@ class SegmentTimelines {
   std::optional<int> place_;
   bool filling_ = false;
   std::map<TimelineId, SegmentTimeline> timelines_;
+  std::map<TimelineId, PartialCopy> partial_;
 };
 
 }  // namespace hexad::storage_node

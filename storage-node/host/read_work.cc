@@ -59,6 +59,9 @@ void ReadWork::Answer(CallId call, const ReadPlan& plan,
     if (!IsPassing(page.status())) site_.metrics.damaged.Increment();
     spdlog::error("{}: PG {:x}: page {} cannot be served: {}", site_.node, plan.envelope.pg.value(),
                   plan.page.value(), page.status().ToString());
+    if (absl::IsDataLoss(page.status()) && !site_.stopping) {
+      site_.driver.Step(PageUnreadable{plan.envelope, plan.page});
+    }
     return answer(CannotServe(plan.envelope, page.status()));
   }
   site_.metrics.sent_page_bytes.Increment(static_cast<double>(page->page.size()));

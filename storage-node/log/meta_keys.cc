@@ -19,6 +19,7 @@ std::string PathKey(PgId pg, TimelineId t) { return TimelineKey(pg, t, "path"); 
 std::string ManifestKey(PgId pg, TimelineId t) { return TimelineKey(pg, t, "manifest"); }
 std::string CoalescedKey(PgId pg, TimelineId t) { return TimelineKey(pg, t, "coalesced"); }
 std::string DroppedKey(PgId pg, TimelineId t) { return TimelineKey(pg, t, "dropped"); }
+std::string PartialKey(PgId pg, TimelineId t) { return TimelineKey(pg, t, "partial"); }
 std::string RegisterKey(std::string_view key) { return "r/" + std::string(key); }
 
 absl::StatusOr<MetaName> ParseMetaKey(std::string_view key) {
@@ -57,6 +58,8 @@ absl::StatusOr<MetaName> ParseMetaKey(std::string_view key) {
     name.kind = MetaKind::kCoalesced;
   } else if (key == DroppedKey(name.pg, name.timeline)) {
     name.kind = MetaKind::kDropped;
+  } else if (key == PartialKey(name.pg, name.timeline)) {
+    name.kind = MetaKind::kPartial;
   } else {
     return unknown;
   }

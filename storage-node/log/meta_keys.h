@@ -9,6 +9,7 @@
 //   pg/<pg>/t/<timeline>/manifest   Manifest         with the path, at a timeline's first PG
 //   pg/<pg>/t/<timeline>/coalesced  CoalescedMark    last write of each coalescing
 //   pg/<pg>/t/<timeline>/dropped    nothing          it was dropped, and clones continue it
+//   pg/<pg>/t/<timeline>/partial    PartialCopy      instead of those five, until a missing copy is rebuilt
 //   n/identity                     NodeIdentity     when the node joins its cluster, and with each healing
 //   r/<key>                        RegisterState    before a register's answer
 #pragma once
@@ -29,6 +30,7 @@ std::string PathKey(PgId pg, TimelineId timeline);
 std::string ManifestKey(PgId pg, TimelineId timeline);
 std::string CoalescedKey(PgId pg, TimelineId timeline);
 std::string DroppedKey(PgId pg, TimelineId timeline);
+std::string PartialKey(PgId pg, TimelineId timeline);
 inline constexpr std::string_view kIdentityKey = "n/identity";
 std::string RegisterKey(std::string_view key);
 
@@ -42,7 +44,8 @@ enum class MetaKind : uint8_t {
   kDropped,
   kIdentity,
   kRegister,
-  kFill
+  kFill,
+  kPartial
 };
 struct MetaName {
   MetaKind kind = MetaKind::kConfig;

@@ -87,6 +87,7 @@ struct FillPlan {
   Incarnation disk;  // this one
   Lsn floor;         // of the timeline, now
   size_t part_bytes = quorum::kFillPartBytes;
+  bool more = false;  // of a survey: further timelines follow
   std::variant<std::vector<quorum::TimelineSurvey>, quorum::AskVersions, std::vector<ReadPlan>,
                LogPlan>
       work;

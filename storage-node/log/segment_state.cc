@@ -288,6 +288,13 @@ std::string Encode(const FillRecord& record) {
   return out;
 }
 
+std::string Encode(const PartialCopy& partial) {
+  std::string out = Begin(kRepairFormat);
+  AppendLe(out, partial.sources);
+  Put(out, partial.why);
+  return out;
+}
+
 std::string Encode(const RegisterState& state) {
   std::string out = Begin();
   Put(out, state.promised);
@@ -427,6 +434,14 @@ absl::StatusOr<FillRecord> DecodeFill(std::string_view bytes) {
   }
   if (auto status = Close(*in, "fill record"); !status.ok()) return status;
   return record;
+}
+
+absl::StatusOr<PartialCopy> DecodePartial(std::string_view bytes) {
+  auto in = Open(bytes, "partial copy", kRepairFormat);
+  if (!in.ok()) return in.status();
+  PartialCopy partial{in->Int<uint32_t>(), GetText(*in)};
+  if (auto status = Close(*in, "partial copy"); !status.ok()) return status;
+  return partial;
 }
 
 absl::StatusOr<RegisterState> DecodeRegister(std::string_view bytes) {

@@ -67,6 +67,14 @@ struct FillRecord {
   friend bool operator==(const FillRecord&, const FillRecord&) = default;
 };
 
+// A timeline that a member lacks, and that only a rebuild may create there. Any log and versions
+// under its keys are unverified.
+struct PartialCopy {
+  // Not 0: a fill after a lost quorum left it out. A rebuild needs so many peers that store it.
+  uint32_t sources = 0;
+  std::string why = {};
+};
+
 std::string Encode(const SegmentConfig& config);
 std::string Encode(EpochId promise);
 std::string Encode(const quorum::PgPath& path);
@@ -74,6 +82,7 @@ std::string Encode(const quorum::Manifest& manifest);
 std::string Encode(const CoalescedMark& mark);
 std::string Encode(const NodeIdentity& identity);
 std::string Encode(const FillRecord& record);
+std::string Encode(const PartialCopy& partial);
 std::string Encode(const quorum::RegisterState& state);
 
 absl::StatusOr<SegmentConfig> DecodeConfig(std::string_view bytes);
@@ -83,6 +92,7 @@ absl::StatusOr<quorum::Manifest> DecodeManifest(std::string_view bytes);
 absl::StatusOr<CoalescedMark> DecodeCoalesced(std::string_view bytes);
 absl::StatusOr<NodeIdentity> DecodeIdentity(std::string_view bytes);
 absl::StatusOr<FillRecord> DecodeFill(std::string_view bytes);
+absl::StatusOr<PartialCopy> DecodePartial(std::string_view bytes);
 absl::StatusOr<quorum::RegisterState> DecodeRegister(std::string_view bytes);
 
 }  // namespace hexad::storage_node

@@ -60,11 +60,12 @@ struct DropVersion {
   Lsn lsn;
 };
 
-// The page loses every version that one timeline has of it.
+// `count` pages from `page` on lose every version that one timeline has of them.
 struct DropPage {
   PgId pg;
   PageNo page;
   TimelineId timeline;
+  uint32_t count = 1;  // not 0
 };
 
 // Every meta key of one PG on this node starts with this: "pg/" + 16 hex digits + "/".

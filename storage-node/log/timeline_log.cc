@@ -136,6 +136,12 @@ Lsn TimelineLog::BaseOn(const PgPath& path) const {
     const Lsn stored = StoredTail(branch.path, std::min(mark_.up_to, branch.end.at));
     base = std::max(base, path.SclFrom(PgPath::Of(branch), std::min(stored, branch.end.tail)));
   }
+  // A clone may be all that keeps a history.
+  for (const quorum::Inherited& clone : clones_) {
+    if (std::min(mark_.up_to, clone.end.tail) <= base) continue;
+    const Lsn stored = StoredTail(clone.history.path, std::min(mark_.up_to, clone.end.at));
+    base = std::max(base, path.SclFrom(clone.history, std::min(stored, clone.end.tail)));
+  }
   return base;
 }
 

@@ -120,6 +120,8 @@ class TimelineLog {
   void Retire();
   // Is everything here, and kept, that a clone would see of this log?
   bool Holds(const quorum::Inherited& clone) const;
+  // Is it kept, as far as it has arrived?
+  bool Keeps(const quorum::Inherited& clone) const;
   // Max() if there is no clone.
   Lsn LowestFork() const;
 
@@ -160,6 +162,12 @@ class TimelineLog {
   // Read points below the plan's floor are refused from the moment somebody may merge them away.
   void CoalesceStarted(const CoalescePlan& plan);
   void CoalesceDone(Lsn up_to);
+
+  // --- rebuilding --------------------------------------------------------------------------------
+  // A peer's floor stands in for the PGMRPL that this log missed. REQUIRES: no clone forks below it.
+  void AdoptFloor(Lsn floor);
+  // The page store now holds a peer's snapshot. Takes its history and mark, and joins both hot logs.
+  void InstallSnapshot(const TimelineLog& snapshot);
 
   void CheckInvariants() const;
 

@@ -195,4 +195,34 @@ void TimelineLog::CoalesceDone(Lsn up_to) {
   index_.DropUpTo(up_to);
 }
 
+void TimelineLog::AdoptFloor(Lsn floor) {
+  INVARIANT(floor <= LowestFork());
+  mark_.gc_floor = std::max(mark_.gc_floor, floor);
+}
+
+void TimelineLog::InstallSnapshot(const TimelineLog& snapshot) {
+  INVARIANT(snapshot.gc_floor() >= gc_floor());
+  INVARIANT(snapshot.begun_.path.epoch() >= begun_.path.epoch());
+  TimelineLog next(timeline_, snapshot.begun_, snapshot.Mark());
+  next.KeepFor(clones_);
+  next.retired_ = retired_;
+  next.floor_held_ = floor_held_;
+  next.pgmrpl_ = pgmrpl_;
+  next.lost_ = lost_;
+  next.lost_unknown_ = lost_unknown_;
+  for (const auto& [epoch, vdl] : heard_) next.HearVdl(epoch, vdl);
+  HotLog both = hot_;
+  both.insert(snapshot.hot_.begin(), snapshot.hot_.end());
+  for (const auto& [first, hot] : both) {
+    if (hot.durable) {
+      next.Load(hot.boxcar);
+    } else {  // MarkDurable or Cancel follows
+      next.hot_.emplace(first, hot);
+      next.hot_bytes_ += hot.boxcar.size();
+    }
+  }
+  next.ForgetMended();
+  *this = std::move(next);
+}
+
 }  // namespace hexad::storage_node

@@ -51,12 +51,15 @@ void TimelineLog::ForgetIfDead(Lsn first_lsn, const KeptLog& kept) {
 // A record that no kept history sees may be gone with the next coalescing, or with one that is
 // under way.
 bool TimelineLog::Holds(const Inherited& clone) const {
+  return Keeps(clone) && SclOn(clone.history) >= clone.end.tail;
+}
+
+bool TimelineLog::Keeps(const Inherited& clone) const {
   const std::vector<Kept> kept = Histories();
-  const bool is_kept = std::any_of(kept.begin(), kept.end(), [&](const Kept& history) {
+  return std::any_of(kept.begin(), kept.end(), [&](const Kept& history) {
     return std::min(quorum::SharedUpTo(*history.path, clone.history.path), history.end) >=
            clone.end.tail;
   });
-  return is_kept && SclOn(clone.history) >= clone.end.tail;
 }
 
 Lsn TimelineLog::LowestFork() const {

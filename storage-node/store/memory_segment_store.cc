@@ -54,8 +54,11 @@ void MemorySegmentStore::Contents::On(const DropVersion& drop) {
 }
 
 void MemorySegmentStore::Contents::On(const DropPage& drop) {
-  versions.erase(versions.lower_bound({drop.pg, drop.page, drop.timeline, Lsn::None()}),
-                 versions.upper_bound({drop.pg, drop.page, drop.timeline, Lsn::Max()}));
+  for (uint32_t i = 0; i < drop.count; ++i) {
+    const PageNo page(drop.page.value() + i);
+    versions.erase(versions.lower_bound({drop.pg, page, drop.timeline, Lsn::None()}),
+                   versions.upper_bound({drop.pg, page, drop.timeline, Lsn::Max()}));
+  }
 }
 
 void MemorySegmentStore::Contents::On(const PutMeta& put) { meta[put.key] = Meta{put.value}; }

@@ -48,8 +48,13 @@ void RocksDbBatch::On(const DropVersion& drop) {
 }
 
 void RocksDbBatch::On(const DropPage& drop) {
-  const std::string newest = VersionKey(drop.pg, drop.page, drop.timeline, Lsn::Max());
-  DropPrefix(kPagesFamily, std::string_view(newest).substr(0, kVersionPrefixBytes));
+  const auto prefix = [&](uint32_t i) {
+    return VersionKey(drop.pg, PageNo(drop.page.value() + i), drop.timeline, Lsn::Max())
+        .substr(0, kVersionPrefixBytes);
+  };
+  const std::string last = prefix(drop.count - 1);
+  if (drop.count > 1) Expect(batch_.DeleteRange(families_[kPagesFamily], prefix(0), last));
+  DropPrefix(kPagesFamily, last);
 }
 
 void RocksDbBatch::On(const PutMeta& put) {

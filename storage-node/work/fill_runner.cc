@@ -19,6 +19,7 @@ class FillRunner {
 
   absl::Status operator()(const std::vector<quorum::TimelineSurvey>& timelines) {
     part_.timelines = timelines;
+    part_.more = plan_.more;
     return absl::OkStatus();
   }
 

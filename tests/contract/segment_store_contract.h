@@ -199,6 +199,21 @@ TEST_P(SegmentStoreContract, DropPageTakesEveryVersionOfOneTimelineAndNothingEls
   EXPECT_EQ(Versions(AllOf(kMain)), "run 1/2");
 }
 
+TEST_P(SegmentStoreContract, DropPageTakesARangeOfPages) {
+  for (uint32_t page = 1; page <= 5; ++page) {
+    Write({Image(Lsn(3), kMain, PageNo(page)), Image(Lsn(5), kClone, PageNo(page))});
+  }
+  ASSERT_EQ(fixture().Settle(), absl::OkStatus());
+  Write({DropPage{kPg, PageNo(2), kMain, 3}});
+  for (int settled = 0; settled < 2; ++settled) {
+    for (uint32_t page = 1; page <= 5; ++page) {
+      EXPECT_EQ(Versions(AllOf(kMain), PageNo(page)), page == 1 || page == 5 ? "image 1/3" : "");
+      EXPECT_EQ(Versions(AllOf(kClone), PageNo(page)), "image 2/5");
+    }
+    ASSERT_EQ(fixture().Settle(), absl::OkStatus());
+  }
+}
+
 TEST_P(SegmentStoreContract, APageWithManyVersionsLosesThemAll) {
   std::vector<StoreOp> ops;
   for (uint64_t lsn = 1; lsn <= 500; ++lsn) ops.push_back(Run(Lsn(lsn)));

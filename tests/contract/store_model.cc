@@ -27,7 +27,8 @@ struct Applier {
   void operator()(const DropPage& drop) {
     std::erase_if(model.versions, [&](const auto& e) {
       const auto& [pg, page, timeline, lsn] = e.first;
-      return pg == drop.pg && page == drop.page && timeline == drop.timeline;
+      return pg == drop.pg && timeline == drop.timeline && page >= drop.page &&
+             page.value() - drop.page.value() < drop.count;
     });
   }
   void operator()(const PutMeta& put) { model.meta[put.key] = put.value; }

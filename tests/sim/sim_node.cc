@@ -267,6 +267,8 @@ void SimNode::FinishRead(const ServeRead& serve) {
   }
   if (page.ok()) return around_.OnPage(index_, serve.call, *std::move(page));
   around_.OnPage(index_, serve.call, CannotServe(serve.plan.envelope, page.status()));
+  if (absl::IsDataLoss(page.status()))
+    Step(storage_node::PageUnreadable{serve.plan.envelope, serve.plan.page});
 }
 
 void SimNode::Carry(ServeGossip serve) {

@@ -20,7 +20,7 @@ using Copies = std::array<const CopyReport*, quorum::kMaxMembers>;
 // What a healthy copy of a timeline must match.
 struct Standard {
   const CopyReport* peer = nullptr;  // has all log that may have been acknowledged
-  Lsn committed;
+  std::vector<const CopyReport*> all;
   bool has_writer = false;
   bool active = false;
 };
@@ -61,7 +61,7 @@ Standard StandardOf(const Copies& copies, const quorum::Membership& pg, MemberSe
   for (int i = 0; i < static_cast<int>(pg.members.size()); ++i) {
     const CopyReport* copy = copies[i];
     if (copy != nullptr) ranked.push_back(copy);
-    const bool known = compared.Has(i) && (copy == nullptr || copy->damage < CopyDamage::kLog);
+    const bool known = compared.Has(i) && (copy == nullptr || quorum::IsReadable(*copy));
     if (!known && pg.Joining(i) == nullptr) --holders;
   }
   INVARIANT(!ranked.empty());
@@ -71,18 +71,20 @@ Standard StandardOf(const Copies& copies, const quorum::Membership& pg, MemberSe
   Standard standard;
   standard.peer = ranked[std::clamp(holders, 1, static_cast<int>(ranked.size())) - 1];
   for (const CopyReport* copy : ranked) {
-    standard.committed = std::max(standard.committed, copy->committed);
     if (copy->begun != ranked.front()->begun) continue;  // its writer may have been replaced
     standard.has_writer = standard.has_writer || copy->hears_writer;
     standard.active = standard.active || copy->active;
   }
+  standard.all = std::move(ranked);
   return standard;
 }
 
 CopyFault JudgeCopy(const CopyReport* copy, const Standard& standard) {
   if (copy == nullptr || copy->dropped) return {CopyState::kMissing};
-  const bool has_log =
-      quorum::HasLogOf(*copy, *standard.peer) && copy->log_end >= standard.committed;
+  const bool has_log = quorum::HasLogOf(*copy, *standard.peer) &&
+                       std::ranges::all_of(standard.all, [&](const CopyReport* peer) {
+                         return quorum::HasCommitsOf(*copy, *peer);
+                       });
   const bool follows = standard.active && copy->keeps_up && copy->begun >= standard.peer->begun;
   CopyFault fault{CopyState::kHealthy, copy->damage, copy->log_end};
   fault.readable = quorum::IsReadable(*copy);

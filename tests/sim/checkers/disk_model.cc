@@ -37,9 +37,14 @@ void DiskModel::See(const Event& event) {
       } else if (const auto* meta = std::get_if<storage_node::PutMeta>(&op)) {
         OnMeta(persisted->node, meta->key, meta->value);
       } else if (const auto* drop = std::get_if<storage_node::DropTimeline>(&op)) {
-        const bool anew =
-            drop->timeline == root_.timeline && memberships_->Fills(persisted->node, drop->pg);
-        if (anew) Forget(persisted->node, drop->pg);
+        const SeenSegment* segment = Segment(persisted->node, drop->pg);
+        const bool was_partial = segment != nullptr && !segment->path.has_value();
+        const bool anew = was_partial || memberships_->Fills(persisted->node, drop->pg);
+        if (anew && drop->timeline == root_.timeline) Forget(persisted->node, drop->pg);
+      } else if (const auto* pages = std::get_if<storage_node::DropPage>(&op)) {
+        if (pages->timeline != root_.timeline || memberships_->Fills(persisted->node, pages->pg))
+          continue;
+        segments_[{persisted->node, pages->pg}].rebuilds = true;
       }
     }
   } else if (const auto* started = std::get_if<NodeStarted>(&event)) {
@@ -88,7 +93,10 @@ void DiskModel::OnMeta(NodeIndex node, std::string_view key, std::string_view va
     segment.created = true;
   } else if (name->kind == MetaKind::kCoalesced) {
     const auto mark = storage_node::DecodeCoalesced(value);
-    if (mark.ok() && memberships_->Fills(node, name->pg)) segment.copied_to = mark->up_to;
+    const bool copies = segment.rebuilds || memberships_->Fills(node, name->pg);
+    if (mark.ok() && copies) segment.copied_to = mark->up_to;
+  } else if (name->kind == MetaKind::kPartial) {
+    segment.rebuilds = true;
   } else if (name->kind == MetaKind::kPromise) {
     const auto promise = storage_node::DecodePromise(value);
     if (promise.ok()) segment.promise = *promise;

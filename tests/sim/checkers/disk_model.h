@@ -47,7 +47,8 @@ struct SeenSegment {
   EpochId promise;                     // of a Seal or a Begin
   std::optional<quorum::PgPath> path;  // at full length, without tails
   std::optional<quorum::Manifest> manifest;
-  Lsn copied_to;  // it joined, and has the records up to here as pages
+  Lsn copied_to;          // it joined or was rebuilt, and has the records up to here as pages
+  bool rebuilds = false;  // it copies pages in place, so its next mark may be a peer's
 };
 
 class DiskModel {

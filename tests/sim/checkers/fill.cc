@@ -36,6 +36,14 @@ Lsn CommitUpTo(const ReferenceVolume& reference, const quorum::Path& history, Ls
   return reference.begins_at();
 }
 
+// The PG whose served pages this write of a rebuild changes.
+std::optional<PgId> RebuiltBy(const storage_node::StoreOp& op) {
+  if (const auto* pages = std::get_if<storage_node::DropPage>(&op)) return pages->pg;
+  const auto* meta = std::get_if<storage_node::DropMeta>(&op);
+  if (meta == nullptr || !meta->key.ends_with("/partial")) return std::nullopt;
+  return storage_node::ParseMetaKey(meta->key).value().pg;
+}
+
 }  // namespace
 
 // A copy of a disk under a core that nobody else talks to. It has promised nothing beyond what has
@@ -144,6 +152,12 @@ void FillChecker::See(const Event& event) {
     unread_.erase({began->node, began->pg});
   } else if (const auto* ended = std::get_if<FillEnded>(&event)) {
     if (ended->whole) OnWhole(ended->node, ended->pg);
+  } else if (const auto* persisted = std::get_if<BatchPersisted>(&event)) {
+    for (const storage_node::StoreOp& op : persisted->batch->ops) {
+      const auto pg = RebuiltBy(op);
+      if (pg.has_value() && !disks_->memberships()->Fills(persisted->node, *pg))
+        unread_.emplace(persisted->node, *pg);
+    }
   }
 }
 

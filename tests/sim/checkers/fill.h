@@ -7,6 +7,8 @@
 //   - It holds the volume's log up to the VDL that was told before anybody had that membership.
 //   - Its pages are those of the reference, at its newest read point and at its oldest one, and its
 //     chain index finds the volume's records. A core of the checker's own reads a copy of the disk.
+//
+// The last point also holds for a member whenever a rebuild has replaced pages or added a timeline.
 #pragma once
 
 #include <functional>

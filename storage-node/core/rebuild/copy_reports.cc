@@ -1,0 +1,104 @@
+#include "storage-node/core/rebuild/copy_reports.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "quorum/base/bytes.h"
+#include "quorum/base/checksum.h"
+#include "quorum/sets/placed_pg_id.h"
+
+namespace hexad::storage_node {
+namespace {
+
+quorum::CopyDamage DamageOf(const SegmentTimeline& timeline) {
+  using quorum::CopyDamage;
+  const CopyCondition& condition = timeline.condition;
+  if (!condition.unwritable_pages.empty()) return CopyDamage::kPermanent;
+  if (timeline.log.is_damaged()) {
+    // None(): the store cannot even list the log, as with a corrupt block.
+    const Lsn lost = timeline.log.whole_below();
+    return lost.IsNone() || lost == condition.lost_boxcar ? CopyDamage::kPermanent
+                                                          : CopyDamage::kLog;
+  }
+  return condition.damaged_pages.empty() ? CopyDamage::kNone : CopyDamage::kPages;
+}
+
+bool IsIncomplete(const SegmentTimelines& timelines, const SegmentTimeline& timeline) {
+  const TimelineLog& log = timeline.log;
+  if (log.is_damaged()) return true;
+  if (timeline.dropped) return false;
+  const Lsn branches = log.BranchesWholeTo();
+  const bool needs_manifest =
+      timelines.config().first_page == PageNo(0) && log.begun().path.epoch() != EpochId::Root();
+  return log.scl() < log.begun().fork_tail() ||
+         (branches != Lsn::Max() && branches != timeline.condition.lost_branch) ||
+         (needs_manifest && !timeline.manifest.has_value()) ||
+         !timelines.CheckAncestors(log.begun()).ok();
+}
+
+quorum::CopyReport ReportCopy(const SegmentTimelines& timelines, const SegmentTimeline& timeline,
+                              Instant now) {
+  const TimelineLog& log = timeline.log;
+  quorum::CopyReport copy;
+  copy.timeline = log.begun().path.timeline();
+  const TimelineLog::Ancestors ancestors = timelines.AncestorsOf(log.begun().path);
+  if (!ancestors.empty()) copy.parent = ancestors.back()->begun().path.timeline();
+  if (timeline.manifest.has_value()) {
+    copy.name = timeline.manifest->name;
+    for (const quorum::Membership& pg : timeline.manifest->pgs) {
+      if (quorum::IsOwnPg(pg.pg, copy.timeline, copy.pg_count++)) copy.own_pgs.push_back(pg.pg);
+    }
+  }
+  copy.begun = log.begun().path.epoch();
+  copy.log_end = log.scl();
+  copy.committed = std::min(log.scl(), log.vdl_heard());
+  copy.damage = DamageOf(timeline);
+  copy.dropped = timeline.dropped;
+  copy.incomplete = IsIncomplete(timelines, timeline);
+  if (timeline.dropped) return copy;
+  copy.hears_writer =
+      timeline.writer_conn.has_value() && now - timeline.writer_heard < AppendPace::kRecent;
+  copy.keeps_up = copy.hears_writer && !log.has_gap() && !timeline.condition.pace.Lags(now);
+  copy.active = timeline.condition.pace.IsActive(now);
+  return copy;
+}
+
+// Only what healthy members agree on. They keep different parts of a dropped timeline.
+void AppendToDigest(const quorum::CopyReport& copy, std::string& bytes) {
+  AppendLe(bytes, copy.timeline.value());
+  if (copy.dropped) return;
+  AppendLe(bytes, copy.begun.number);
+  AppendLe(bytes, copy.begun.claimant);
+  AppendLe(bytes, copy.log_end.value());
+  AppendLe(bytes, static_cast<uint8_t>(copy.hears_writer));
+}
+
+}  // namespace
+
+void ReportCopies(const SegmentTimelines& timelines, Instant now, quorum::SegmentReport& report) {
+  std::string unlisted;
+  for (const auto& [id, timeline] : timelines) {
+    quorum::CopyReport copy = ReportCopy(timelines, timeline, now);
+    if (report.timelines <= quorum::kCopiesListedInFull || copy.active || copy.incomplete ||
+        copy.damage != quorum::CopyDamage::kNone) {
+      report.copies.push_back(std::move(copy));
+    } else {
+      AppendToDigest(copy, unlisted);
+    }
+  }
+  if (!unlisted.empty()) report.unlisted_digest = Checksum(unlisted) | 1;
+}
+
+quorum::CopiesPage ListCopies(const SegmentTimelines& timelines, TimelineId after, Instant now) {
+  quorum::CopiesPage page;
+  for (const auto& [id, timeline] : timelines) {
+    if (id <= after) continue;
+    page.more = page.copies.size() == quorum::kCopiesPerPage;
+    if (page.more) break;
+    page.copies.push_back(ReportCopy(timelines, timeline, now));
+  }
+  return page;
+}
+
+}  // namespace hexad::storage_node
