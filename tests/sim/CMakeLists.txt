@@ -1,12 +1,12 @@
 # The product's libraries that the simulator runs.
 set(sim_core_libraries hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_compute_vfs
-                       hexad_repair_core hexad_registers hexad_repair hexad_files_core hexad_mounted_files)
+                       hexad_repair_core hexad_registers hexad_repair hexad_files_core hexad_mounted_files hexad_recovery)
 
-file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc heal/*.cc)
+file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc heal/*.cc recover/*.cc)
 list(FILTER sim_sources EXCLUDE REGEX "(_test|/main|/heap)\\.cc$")
 hexad_library(hexad_sim_world SOURCES ${sim_sources}
               LINK hexad_storage_node_memory hexad_compute_vfs hexad_mounted_files hexad_blocking_volume hexad_proto
-                   hexad_process hexad_repair nlohmann_json::nlohmann_json)
+                   hexad_process hexad_repair hexad_recovery nlohmann_json::nlohmann_json)
 
 add_library(hexad_sim_main OBJECT main.cc)
 if(NOT HEXAD_SANITIZE)
@@ -45,6 +45,7 @@ if(HEXAD_SANITIZE) # a seed takes 70 times as long; the step clang runs these
   hexad_sim_test(sql clang --sql --seeds 1..10 --no-minimize)
   hexad_sim_test(files clang --files --seeds 1..10 --no-minimize)
   hexad_sim_test(heal clang --heal --seeds 1..5 --no-minimize)
+  hexad_sim_test(recover clang --recover --seeds 1..5 --no-minimize)
   hexad_sim_test(repair clang --repair --seeds 1..5 --no-minimize)
 else()
   set(long $<NOT:$<EQUAL:${HEXAD_PATIENCE},1>>) # cluster-scripts/test --long
@@ -53,6 +54,7 @@ else()
   hexad_sim_test(files first --files --seeds 1..$<IF:${long},100,30>)
   hexad_sim_test(repair_twice first --repair --seeds 71..80 --twice)
   hexad_sim_test(heal first --heal --seeds 1..$<IF:${long},2000,60>)
+  hexad_sim_test(recover first --recover --seeds 1..$<IF:${long},2000,100> --twice)
   hexad_sim_test(heal_twice second --heal --seeds 61..80 --twice)
   hexad_sim_test(repair second --repair --seeds 1..70)
   hexad_sim_test(seeds second --seeds 1..$<IF:${long},100,25> --twice)

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "tests/sim/campaign.h"
 #include "tests/sim/options.h"
+#include "tests/sim/recover/recovery_run.h"
 #include "tests/sim/runner.h"
 #include "tests/sim/scenario.h"
 #include "tests/sim/sweep.h"
@@ -32,6 +33,7 @@ constexpr char kExplanation[] =
   hexad-sim --files --seeds 1..200    use the file system workload
   hexad-sim --repair --seeds 1..200   lose and replace disks during the page workload
   hexad-sim --heal --seeds 1..200     also create, clone and drop volumes during outages
+  hexad-sim --recover --seeds 1..200  lose a quorum, and kill `hexad recover` at random steps
   hexad-sim --sweep --seed 7          crash each process at each send and write, in turn
   hexad-sim --campaign standard       run 2,700 seeds, check coverage probes and measure speed
 
@@ -56,6 +58,7 @@ struct Arguments {
   bool files = false;
   bool repair = false;
   bool heal = false;
+  bool recover = false;
   bool sweep = false;
   uint64_t points = 0;
   uint64_t point = 0;
@@ -70,6 +73,7 @@ int Wrong(const std::string& what) {
 }
 
 SimOptions OptionsOf(uint64_t seed, const Arguments& arguments) {
+  if (arguments.recover) return DrawRecoverOptions(seed);
   if (arguments.heal) return DrawHealOptions(seed);
   if (arguments.repair) return DrawRepairOptions(seed);
   if (arguments.files) return DrawFileOptions(seed);
@@ -145,6 +149,7 @@ int RunMany(const Arguments& arguments) {
   if (arguments.sql) options.draw = DrawSqlOptions;
   if (arguments.files) options.draw = DrawFileOptions;
   if (arguments.repair) options.draw = DrawRepairOptions;
+  if (arguments.recover) options.draw = DrawRecoverOptions;
   if (arguments.heal) options.draw = DrawHealOptions;
   if (!arguments.campaign.empty()) {
     const bool speed = arguments.campaign == "speed";
@@ -192,6 +197,8 @@ int Main(int argc, char** argv) {
       ->excludes("--sql", "--files");
   app.add_flag("--heal", arguments.heal, "like --repair, with missing, stalled and damaged copies")
       ->excludes("--sql", "--files", "--repair");
+  app.add_flag("--recover", arguments.recover, "lose three disks, and recover the cluster")
+      ->excludes("--sql", "--files", "--repair", "--heal", "--scenario");
   app.add_flag("--sweep", arguments.sweep,
                "repeat a short run of --seed, crashing at a different step each time");
   app.add_option("--points", arguments.points, "crash points to try in a sweep (default: all)");

@@ -314,6 +314,7 @@ SimOptions DrawHealOptions(uint64_t seed) {
 }
 
 std::string SimOptions::LoadArgument() const {
+  if (recover) return "--recover ";
   if (repair.heal) return "--heal ";
   if (repair.on) return "--repair ";
   return sql.clients > 0 ? "--sql " : files.clients > 0 ? "--files " : "";

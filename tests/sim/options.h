@@ -40,6 +40,7 @@ struct SimOptions {
   size_t cache_pages = 16;
   CloneLoad clones;
   RepairLoad repair;
+  bool recover = false;  // a run of its own kind: recover/recovery_run.h
   quorum::Retention retention;
   Duration mark_every = Duration::Millis(100);
 

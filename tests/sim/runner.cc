@@ -16,6 +16,7 @@
 #include "quorum/base/check.h"
 #include "tests/sim/checkers/checkers.h"
 #include "tests/sim/options.h"
+#include "tests/sim/recover/recovery_run.h"
 #include "tests/sim/run_patience.h"
 #include "tests/sim/sqlite_session.h"
 
@@ -293,7 +294,9 @@ RunResult RunHere(const SimOptions& options, const FaultPlan& plan, World::Narra
   SeedSqlite(options.seed);
   RunResult result;
   result.seed = options.seed;
-  {
+  if (options.recover) {
+    result.verdict = RunRecovery(options, narrate);
+  } else {
     World world(options, AllCheckers(options), std::move(narrate));
     result.verdict = world.Run(plan);
   }

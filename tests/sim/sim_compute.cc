@@ -250,8 +250,8 @@ void SimCompute::On(const compute::BacktrackEnded& ended) {
 
 void SimCompute::On(const quorum::NodesWanted&) {
   if (calls_ == nullptr) {
-    calls_ = std::make_shared<SimNodeCalls>(Machine{&fabric_, self_, options_.roster, tell_},
-                                            process_, id_);
+    calls_ = std::make_shared<SimNodeCalls>(
+        Machine{&fabric_, self_, options_.roster, tell_, options_.cluster}, process_, id_);
   }
   calls_->fibers().Run([this] {
     const quorum::NodesListed listed =

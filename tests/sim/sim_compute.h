@@ -46,6 +46,7 @@ struct LoadOptions {
 struct ComputeOptions {
   quorum::Manifest named;
   std::vector<quorum::RosterNode> roster;  // the founders
+  ClusterId cluster = kClusterId;
   quorum::WriterOptions writer;
   LoadOptions load;
   SqlLoad sql;
