@@ -12,7 +12,7 @@ foreach(pair
         disk_identity:hexad_storage_node_host page_runs:hexad_storage_node_store short_page:hexad_storage_node_store work_threads:hexad_storage_node_host
         commit_queue:hexad_compute_core volume_core:hexad_compute_core compute_parts:hexad_compute_core
         compute_service:hexad_compute_server open_volumes:hexad_compute_server compute_metrics:hexad_compute_host
-        volume_watch:hexad_compute_host orphan_clones:hexad_compute_host retention_marks:hexad_compute_core clone_places:hexad_compute_host
+        volume_watch:hexad_compute_host orphan_clones:hexad_compute_host retention_marks:hexad_compute_core
         volume_names:hexad_compute_host succession:hexad_compute_server
         placement:hexad_compute_host repair_watch:hexad_repair_core repairer:hexad_repair repairer:hexad_storage_node_core
         seats:hexad_repair seats:hexad_storage_node_core
