@@ -6,8 +6,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/host/volume_names.h"
+#include "compute/repair/catalog.h"
+#include "control/recovery/pg_remains.h"
 #include "control/recovery/plan.h"
 #include "control/recovery/plan_json.h"
+#include "control/recovery/rebuild_watch.h"
+#include "control/recovery/spares.h"
 #include "quorum/sets/membership_change.h"
 #include "storage-node/log/segment_state.h"
 
@@ -35,7 +39,8 @@ class RecoveryPlan : public testing::Test {
     const auto begun =
         quorum::PgPath::Root(kTimeline).Fork({2, 1}, Lsn::None(), Lsn(1), Lsn::None());
     for (int n = 1; n <= 6; ++n) {
-      SurveyedNode node{Disk(n).node, Disk(n).az, true, quorum::DiskReport{}};
+      SurveyedNode node{Disk(n).node, Disk(n).az, quorum::DiskReport{}};
+      survey_.roster.push_back({node.node, node.az, Disk(n).incarnation});
       node.report->incarnation = Disk(n).incarnation;
       node.report->cluster = kCluster;
       node.registers["name/main"] = {{1, 1}, {1, 1}, name};
@@ -216,7 +221,7 @@ TEST_F(RecoveryPlan, OfALeavingAndAJoiningDiskTheOneThatHoldsMoreKeepsThePlace) 
   for (const int n : {1, 2, 3}) Node(n).report->segments[0].membership = dual;
   survey_.nodes.push_back(Node(3));
   Node(7).node = joining.node;
-  Node(7).founder = false;
+  Node(7).report->votes = false;
   Node(7).report->incarnation = joining.incarnation;
   Node(7).report->segments.pop_back();
   const auto keeper = [this] { return Make().FindPg(Pg(0))->places[2].node.value(); };
@@ -248,9 +253,9 @@ TEST_F(RecoveryPlan, AMissedNameComesBackButADroppedOneDoesNot) {
   LoseFrom(3);
   EXPECT_TRUE(Main().name_given_back);
   EXPECT_EQ(Make().registers.at("name/main"), name);
-  const auto entry = compute::DecodeName("main", name).value();
   Node(1).registers["name/main"] = {{1, 1}, {1, 1}, name};
-  Node(2).registers["name/main"] = {{2, 1}, {2, 1}, compute::FreeName(name, *entry, 9).value()};
+  Node(2).registers["name/main"] = {
+      {2, 1}, {2, 1}, compute::FreeName(name, "main", kTimeline, 9).value()};
   EXPECT_TRUE(Make().volumes.empty());
 }
 
@@ -340,6 +345,120 @@ TEST_F(RecoveryPlan, APlanIsReadBackAsItWasWrittenAndABrokenOneIsRefused) {
   json["pgs"][0]["places"][0]["node"] = "n9";
   EXPECT_TRUE(absl::IsDataLoss(ParsePlan(json.dump()).status()));
   EXPECT_TRUE(absl::IsDataLoss(ParsePlan("{").status()));
+}
+
+TEST_F(RecoveryPlan, APlanWithoutTheNewerFieldsIsRead) {
+  LoseFrom(4);
+  nlohmann::ordered_json json = PlanJson(Make());
+  for (auto& node : json["nodes"]) EXPECT_EQ(node.erase("vacant") + node.erase("quarantined"), 2);
+  EXPECT_TRUE(ParsePlan(json.dump()).value() == Make());
+}
+
+TEST_F(RecoveryPlan, MembersThatLackAVolumeAreNoWriteQuorumForIt) {
+  LoseFrom(5);
+  for (const int n : {3, 4}) Held(n, 1).timeline = TimelineId(78);
+  EXPECT_TRUE(Make().quorum_lost);
+  EXPECT_FALSE(Make().IsUnsafe());
+}
+
+TEST_F(RecoveryPlan, ADurableLsnAboveTheSurvivorsLogRefutesTheirProof) {
+  Write("ABBA");
+  LoseFrom(4);
+  WriterPosition& writer = survey_.writers[kTimeline] = {{2, 1}, Lsn(4), {{Pg(1), Lsn(3)}}};
+  EXPECT_FALSE(Make().IsUnsafe());
+  writer.vdl = Lsn(5);
+  EXPECT_EQ(Main().fate, Fate::kMayLack);
+  EXPECT_FALSE(Make().FindPg(Pg(0))->proven);
+  writer.epoch = {1, 1};
+  EXPECT_FALSE(Make().IsUnsafe()) << "the next epoch may have backtracked";
+  writer = {{2, 1}, Lsn(4), writer.pgcls};
+  for (const int n : {1, 2, 3}) Lag(n, 1, 2);
+  EXPECT_EQ(Main().fate, Fate::kCut) << "only the second PG lacks a record";
+  survey_.writers.clear();
+  for (const int n : {1, 2, 3}) Lag(n, 0, 1);
+  EXPECT_TRUE(Make().IsUnsafe()) << "the survivors have heard of LSN 4";
+}
+
+TEST_F(RecoveryPlan, AQuarantinedDiskIsUsedOnlyIfTheOthersProveNothing) {
+  Write("ABA");
+  Node(1).report->quarantined = true;
+  LoseFrom(5);
+  EXPECT_TRUE(Make().quorum_lost);
+  EXPECT_FALSE(Make().IsUnsafe());
+  EXPECT_EQ(Make().nodes[0].state, DiskState::kLost);
+  LoseFrom(4);
+  for (const int n : {2, 3}) Lag(n, 0, 1);
+  EXPECT_EQ(Main().fate, Fate::kMayLack);
+  EXPECT_EQ(Main().commit.lsn, Lsn(3));
+  EXPECT_FALSE(Make().registers_proven);
+}
+
+TEST_F(RecoveryPlan, ADropRecordIsCarriedOverAndKeepsItsVolumeAway) {
+  LoseFrom(3);
+  Node(1).registers[compute::DropKey(kTimeline)] = {{1, 1}, {1, 1}, "main"};
+  EXPECT_EQ(Make().volumes.size(), 1) << "the drop may have failed before it freed the name";
+  for (const int n : {1, 2}) Node(n).registers.erase("name/main");
+  EXPECT_TRUE(Make().volumes.empty());
+  EXPECT_TRUE(Make().pgs.empty());
+  EXPECT_EQ(Make().registers.at(compute::DropKey(kTimeline)), "main");
+}
+
+TEST_F(RecoveryPlan, AMovedSeatCountsAndStaysWithItsHolder) {
+  LoseFrom(4);
+  const NodeId founder("removed");
+  survey_.roster[0] = {founder, Disk(1).az, Incarnation(9)};
+  Node(1).report->seat = founder;
+  Node(1).report->voters = {{founder, Disk(1).incarnation, 1, Disk(1).node}};
+  const Plan plan = Make();
+  EXPECT_TRUE(plan.registers_proven);
+  EXPECT_TRUE(plan.nodes[0].founder);
+  EXPECT_EQ(plan.FindNode(founder), nullptr);
+}
+
+TEST_F(RecoveryPlan, AnUnreadableLogEndsOnlyAVolumeThatHasNoOtherCopy) {
+  Write("ABA");
+  LoseFrom(3);
+  survey_.read_records = [intact = survey_.read_records](const Copy& copy,
+                                                         const quorum::PgPath& history, Lsn from) {
+    return copy.node == Disk(1).node ? absl::DataLossError("n1: bad block")
+                                     : intact(copy, history, from);
+  };
+  EXPECT_EQ(Main().commit.lsn, Lsn(3));
+  LoseFrom(2);
+  EXPECT_THAT(Main().why_gone, HasSubstr("n1: bad block"));
+}
+
+TEST_F(RecoveryPlan, ASpareTakesOneSeatOfItsZoneAndTheCopiesThatFit) {
+  LoseFrom(4);
+  const NodeId spare("n7");
+  survey_.nodes.push_back({spare, Disk(6).az, quorum::DiskReport{}});
+  Plan plan = Make();
+  for (const int i : {3, 4, 5}) plan.nodes[i].vacant = true;
+  for (quorum::SegmentReport& segment : Node(1).report->segments) segment.bytes = 100;
+  Node(7).report->free_bytes = 150;
+  EXPECT_THAT(AssignSpares({{Disk(1).node, *Node(1).report}, {spare, *Node(7).report}}, plan),
+              testing::ElementsAre("n7 takes copies of n5", "n7 takes the vote of n5"));
+  EXPECT_EQ(plan.pgs[0].places[4].node, spare);
+  EXPECT_EQ(plan.pgs[1].places[4].node, Disk(5).node);
+}
+
+TEST_F(RecoveryPlan, ARebuildThatCopiesTheSamePagesAgainIsNotWaitedFor) {
+  const std::vector<PlannedVolume> volumes = {Main()};
+  for (const int n : {4, 5, 6}) Node(n).report->segments[0].fill.emplace();
+  quorum::FillProgress& fill = *Node(6).report->segments[0].fill;
+  fill.pages = 100;
+  Instant now;
+  RebuildWatch watch(now);
+  const auto waits_with = [&](uint64_t pages_left) {
+    fill.pages_left = pages_left;
+    fill.bytes += 1000;
+    now = now + Duration::Seconds(20);
+    return watch.ShouldWait(HealthOf(survey_), volumes, now);
+  };
+  for (const uint64_t left : {90, 80, 70, 100}) EXPECT_TRUE(waits_with(left));
+  EXPECT_FALSE(waits_with(70));
+  EXPECT_THAT(CheckCopies(HealthOf(survey_), volumes[0]).ToString(),
+              HasSubstr("n4, n5, n6: still rebuilding"));
 }
 
 }  // namespace

@@ -1,0 +1,59 @@
+"""A node's directory may be a file system of its own, of limited size."""
+import concurrent.futures
+import os
+import shutil
+
+import harness
+
+
+class MountPoints(harness.ClusterTest):
+    def mount_new_disk(self, node, size="300m"):
+        self.mount_tmpfs(node, size)
+        (self.data(node) / "lost+found").mkdir()
+
+    def test_every_subcommand_leaves_the_mount_point_in_place(self):
+        self.start()
+        self.mount_new_disk("n7")
+        self.hexad("node", "add", "n7", "--az", "c")
+        self.hexad("node", "remove", "n7")
+        self.assertEqual(os.listdir(self.data("n7")), ["lost+found"])
+
+        self.hexad("down", "--wipe")
+        self.mount_new_disk("n2")
+        self.hexad("up")
+        self.sql("create table t(a int); insert into t values (1)")
+        self.hexad("wipe", "n2")
+
+        self.hexad("kill", "n2")
+        self.lose_disks("n4", "n6")
+        self.assertNotIn("left out", self.hexad("recover", "--yes"))
+        self.assertTrue((self.data("n2") / "HEXAD.old" / "CURRENT").exists())
+        self.assertEqual(self.column("select a from t"), [1])
+        self.hexad("down", "--wipe")
+        self.assertEqual(os.listdir(self.data("n2")), ["lost+found"])
+
+    def test_replace_names_a_spare_that_is_too_small_or_fills_up(self):
+        self.start("--fill-rate", "1")
+        self.sql("create table t(b bytea); insert into t select randomblob(100000) from generate_series(1, 60)")
+        self.mount_new_disk("n7", "100m")
+        self.hexad("node", "add", "n7", "--az", "c")
+        self.hexad("kill", "n6")
+        ballast = self.data("n7") / "lost+found" / "ballast"
+
+        ballast.write_bytes(bytes(33 << 20))
+        self.assertRegex(self.hexad("replace", "n6", code=harness.REFUSED), r"n7 has only \d+ kB free[^$]*node add")
+
+        ballast.unlink()
+        used = shutil.disk_usage(self.data("n7")).used
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            replace = pool.submit(self.hexad, "replace", "n6", code=harness.REFUSED)
+            self.wait_for("the rebuild to begin", lambda: shutil.disk_usage(self.data("n7")).used > used + 500_000)
+            ballast.write_bytes(bytes(70 << 20))
+            self.assertRegex(replace.result(), r"not enough disk space[^$]*n7('s disk| has only)[^$]*node add")
+
+        ballast.unlink()
+        self.wait_until_healthy()
+
+
+if __name__ == "__main__":
+    harness.main(private_mounts=True)

@@ -1,0 +1,92 @@
+"""`hexad recover` brings back each volume that can come back, and reports the rest."""
+import shutil
+
+import harness
+
+
+class Recover(harness.ClusterTest):
+    def start_with_row(self):
+        self.start()
+        self.sql("create table t(a int); insert into t values (1)")
+
+    def break_nodes(self, *nodes):
+        """The nodes lose their disks, and cannot start on what is left."""
+        self.lose_disks(*nodes)
+        for node in nodes:
+            self.data(node).symlink_to(self.scratch / "unplugged" / node)
+
+    def test_a_writer_that_knows_more_than_the_survivors_makes_it_unsafe(self):
+        self.start_with_row()
+        self.hexad("kill", "az:c")
+        self.hexad("kill", "n4", "--force")
+        shutil.copytree(self.data("n4"), self.scratch / "n4")
+        self.hexad("restart", "n4", "--force")
+        self.sql("insert into t values (2)")
+        self.lose_disks("n1", "n2", "n3", "n4")
+        shutil.move(self.scratch / "n4", self.data("n4"))
+        for node in "n4", "n5", "n6":
+            self.hexad("restart", node, "--force")
+        self.assertIn("is LOST", self.hexad("recover", "--yes", code=harness.REFUSED))
+        self.hexad("recover", "--yes", "--unsafe")
+        self.assertEqual(self.column("select a from t"), [1])
+
+    def test_spares_take_the_places_and_votes_of_nodes_that_cannot_start(self):
+        self.start_with_row()
+        self.break_nodes("n2", "n4", "n6")
+        text = self.hexad("recover", "--yes", code=1)
+        self.assertIn("n2 (AZ a), n4 (AZ b), n6 (AZ c) cannot start", text)
+        self.assertIn("node add", text)
+        self.hexad("node", "add", "n7", "--az", "a")
+        self.assertIn("n7 takes the vote of n2", self.hexad("recover", "--yes"))
+        self.sql("insert into t values (2)")
+        self.hexad("node", "remove", "n2")
+        for node in "n4", "n6":
+            self.data(node).unlink()
+        self.hexad("up")
+        self.wait_until_healthy()
+        self.assertEqual(self.column("select a from t order by a"), [1, 2])
+
+    def test_a_damaged_volume_is_reported_and_blocks_no_other(self):
+        self.start_with_row()
+        self.hexad("volume", "create", "scratch")
+        self.sql("create table t(b bytea)", "scratch")
+        for _ in range(12):
+            self.sql("insert into t select randomblob(100000) from generate_series(1, 20)", "scratch")
+
+        def page_table():
+            self.hexad("restart", "n1")  # flushes its memtables
+            tables = [table for table in self.data("n1").glob("*.sst") if table.stat().st_size > 1 << 20]
+            return next((table for table in tables if b"namepages" in table.read_bytes()), None)
+
+        table = self.wait_for("a table of pages", page_table)
+        self.hexad("down")
+        with table.open("r+b") as file:
+            file.seek(500000)
+            file.write(b"XXXX")
+        for node in "n2", "n3", "n4", "n5", "n6":
+            shutil.rmtree(self.data(node))
+        self.hexad("restart", "n1", "--force")
+        self.assertIn("volume scratch could not be recovered", self.hexad("recover", "--yes", "--unsafe", code=1))
+        self.assertEqual(self.column("select a from t"), [1])
+        self.hexad("volume", "drop", "scratch")
+
+    def test_only_an_unsafe_recovery_uses_quarantined_disks(self):
+        self.start_with_row()
+        self.hexad("down")
+        shutil.copytree(self.data("n1"), self.scratch / "n1")
+        self.hexad("up")
+        self.sql("insert into t values (2)")
+        self.hexad("down")
+        for node in "n1", "n4", "n5", "n6":
+            shutil.rmtree(self.data(node))
+        shutil.move(self.scratch / "n1", self.data("n1"))
+        for node in "n2", "n3", "n1":
+            self.hexad("restart", node, "--force")
+        self.assertIn("Survive: n1 (quarantined)", self.hexad("recover", "--yes", code=harness.REFUSED))
+        self.hexad("recover", "--yes", "--unsafe")
+        self.assertEqual(self.column("select a from t order by a"), [1, 2])
+        self.wait_until_healthy()
+
+
+if __name__ == "__main__":
+    harness.main()
