@@ -83,7 +83,7 @@ class FillTest : public testing::Test {
   void CountBoth() { Install(quorum::CountBoth(membership_, kLeaving)); }
 
   // As `hexad recover` does when n1 alone is left.
-  void FillFromOneSurvivor() {
+  void FillWhatOneSurvivorHas() {
     away_ = {1, 2, 3, 4, 5};
     const NodeOptions& g = joining().options;
     membership_ = node(0).Members();
@@ -95,6 +95,9 @@ class FillTest : public testing::Test {
     Queue(joining().Do(InstallAsked{CallId(2), order}));
     ASSERT_TRUE(Progress().has_value());
     ASSERT_TRUE(BecomeWhole()) << Progress()->trouble;
+  }
+  void FillFromOneSurvivor() {
+    FillWhatOneSurvivorHas();
     EXPECT_EQ(joining().core->Describe(joining().now).at(0).scl, last_);
   }
   void BeginAtSurvivor(const quorum::PgPath& path) {
@@ -111,7 +114,7 @@ class FillTest : public testing::Test {
     const NodeEffect effect = node(peer).Do(FillAsked{CallId(3), ask.ask}).back();
     if (const auto* refused = std::get_if<CallRefused>(&effect)) return refused->refused;
     auto part = RunFill(node(peer).store, std::get<ServeFill>(effect).plan);
-    if (!part.ok()) return std::nullopt;
+    if (!part.ok()) return quorum::Refused{ask.ask.to, RefusalReason::kDamaged, {}, {}, "corrupt"};
     if (!part->versions.empty()) sources_.insert(peer);
     forge_(peer, *part);
     return *std::move(part);
@@ -172,6 +175,10 @@ class FillTest : public testing::Test {
       ASSERT_TRUE(std::holds_alternative<quorum::Created>(node(i).Ask(other)));
     }
     node(i).Do(DropSegmentsAsked{CallId(4), node(i).cluster, node(i).timeline, {node(i).pg}});
+  }
+  void CloneAt(int i) {
+    const auto root = node(i).First().TryClone(kClone, {last_, last_}).value();
+    ASSERT_EQ(Reason(node(i).Ask(quorum::CreateTimeline{ToClone(), root, {}})), std::nullopt);
   }
   quorum::Envelope ToClone() { return {kClone, node(0).pg, EpochId::Root(), membership_.epoch}; }
   void ExpectSameClone(int reference) {
@@ -435,6 +442,47 @@ TEST_F(FillTest, AfterALostQuorumDoesWithoutABranchThatNoSurvivorHas) {
   const quorum::ForkPoint end{last_.Plus(9), last_.Plus(9)};
   BeginAtSurvivor(first.TryBacktrack(first, Epoch(2), {last_, last_}, last_.Plus(99), end).value());
   FillFromOneSurvivor();
+}
+
+TEST_F(FillTest, ALaterFillDoesWithoutABranchThatNoMemberHas) {
+  const quorum::PgPath first = node(0).First();
+  const quorum::ForkPoint end{last_.Plus(9), last_.Plus(9)};
+  const auto path =
+      first.TryBacktrack(first, Epoch(2), {last_, last_}, last_.Plus(99), end).value();
+  for (int i = 0; i < kJoining; ++i) node(i).Ask(quorum::Begin{To(Epoch(2)), path, std::nullopt});
+  Replace();
+}
+
+TEST_F(FillTest, CopiesACloneThatOnlyOneMemberHolds) {
+  CloneAt(2);
+  Replace();
+  ExpectSameClone(2);
+}
+
+TEST_F(FillTest, DoesNotWaitForAMinorityCloneThatCannotBeCopied) {
+  CloneAt(2);
+  forge_ = [&](int, quorum::FillPart& part) {
+    for (quorum::TimelineSurvey& told : part.timelines) {
+      if (told.timeline == kClone) told.scl = last_.Plus(9);
+    }
+  };
+  Replace();
+  EXPECT_EQ(joining().core->Describe(joining().now).size(), 1u);
+}
+
+TEST_F(FillTest, AfterALostQuorumACorruptTimelineIsLeftOutAndNeverCreatedEmpty) {
+  const VersionPlace at = node(0).store.VersionPlaces().front();
+  ASSERT_TRUE(node(0).store.CorruptVersion(at.pg, at.page, at.timeline, at.lsn));
+  FillWhatOneSurvivorHas();
+  ASSERT_TRUE(joining().Start().ok());
+  joining().Tick();
+  const quorum::SegmentReport report = joining().core->Report(joining().now, true).segments.at(0);
+  EXPECT_EQ(report.timelines, 0u);
+  EXPECT_THAT(report.rebuild.trouble, testing::HasSubstr("corrupt"));
+  quorum::CreateSegment create = joining().Create();
+  create.to = To(EpochId::Root());
+  create.membership = membership_;
+  EXPECT_EQ(Reason(joining().Ask(create)), RefusalReason::kOverloaded);
 }
 
 TEST_F(FillTest, GivesUpWhenThePgIsDropped) {

@@ -219,6 +219,20 @@ TEST(Scrub, PutsAPeersVersionsInThePlaceOfDamagedOnes) {
 }
 
 // Read points in the past need them, a read of today does not.
+TEST(Scrub, ReportsDamageUntilItIsRepaired) {
+  Cluster cluster(2);
+  Member& node = cluster.scrubbing();
+  const auto damage_after_a_round = [&] {
+    cluster.Round();
+    return node.core->Copies({node.pg, TimelineId()}, node.now).value().copies.at(0).damage;
+  };
+  cluster.DamageEverything(node);
+  cluster.forge = [](quorum::ScrubFill& fill) { fill.digests.clear(); };
+  EXPECT_EQ(damage_after_a_round(), quorum::CopyDamage::kPages);
+  cluster.forge = [](quorum::ScrubFill&) {};
+  EXPECT_EQ(damage_after_a_round(), quorum::CopyDamage::kNone);
+}
+
 TEST(Scrub, FindsDamageBelowTheNewestImage) {
   Cluster cluster(6);
   Member& node = cluster.scrubbing();

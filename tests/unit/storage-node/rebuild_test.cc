@@ -1,0 +1,333 @@
+// Rebuilding a member's copies in place, and what the member reports about them.
+#include <gmock/gmock.h>
+
+#include "storage-node/core/segment_timelines.h"
+#include "tests/unit/storage-node/rebuild_pg.h"
+
+namespace hexad::storage_node {
+namespace {
+
+using quorum::CopyDamage;
+
+class RebuildTest : public RebuildPg {
+ protected:
+  void MissVolume() {
+    down_ = {kMember};
+    CreateVolume();
+    FallBehind();
+  }
+  // The peers get pages, a higher GC floor and new log, and delete the log that the member lacks.
+  void FallBehind() {
+    down_ = {kMember};
+    WriteAllPages();
+    floor_ = last_;
+    WriteAllPages();
+    CoalesceAll();
+    WriteAllPages();
+  }
+  void DropParent() {
+    ForEachUp([&](NodeUnderTest& up) { up.Do(DropOf(kParent)); });
+  }
+  void Damage(uint32_t page) {
+    Corrupt(kMember, page);
+    Give(PageUnreadable{To(), PageNo(page)});
+  }
+  EpochId Promise() { return member().core->Describe(member().now).at(0).promised; }
+  // Each attempt gets one step further before `interrupt` ends it.
+  void InterruptAtEveryStep(const std::function<void()>& interrupt) {
+    int turns = 1;
+    for (; !Rebuild(turns) && !HasFailure(); ++turns) {
+      ASSERT_LT(turns, 300) << Report().rebuild.trouble;
+      interrupt();
+    }
+    EXPECT_GT(turns, 20);
+  }
+};
+
+TEST_F(RebuildTest, CopiesAMissedVolumeFromASingleSource) {
+  MissVolume();
+  down_ = {1, 2, 3, 4};
+  ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
+  EXPECT_EQ(member().store.VersionPlaces(), node(0).store.VersionPlaces());
+  ExpectPages(kParent, last_);
+  Crash();
+  ExpectPages(kParent, floor_);
+  EXPECT_EQ(CopyAt(kMember)->name, "v10");
+}
+
+TEST_F(RebuildTest, AMissingCopyIsInvisibleUntilItIsComplete) {
+  MissVolume();
+  InterruptAtEveryStep([&] {
+    Crash();
+    EXPECT_FALSE(CopyAt(kMember).has_value());
+    if (member().store.VersionPlaces().empty()) return;
+    EXPECT_EQ(Reason(member().Ask(member().Create())), quorum::RefusalReason::kOverloaded);
+    EXPECT_TRUE(member().store.VersionPlaces().empty()) << "the partial copy is erased";
+  });
+  ExpectPages(kParent, last_);
+}
+
+TEST_F(RebuildTest, NoCrashLosesAPromiseLogOrAClonesPages) {
+  CreateVolume();
+  CoalesceAll();
+  Clone(kChild);
+  const Lsn fork = last_;
+  WriteAllPages();
+  const Lsn acknowledged = last_;
+  member().Ask(quorum::Seal{member().To(Epoch(7))});
+  FallBehind();
+  const auto crash_and_check = [&] {
+    Crash();
+    ASSERT_TRUE(CopyAt(kMember).has_value());
+    EXPECT_GE(CopyAt(kMember)->log_end, acknowledged);
+    EXPECT_EQ(Promise(), Epoch(7));
+    ExpectPages(kChild, fork);
+  };
+  InterruptAtEveryStep(crash_and_check);
+  crash_and_check();
+  EXPECT_EQ(member().store.VersionPlaces(), node(0).store.VersionPlaces());
+}
+
+TEST_F(RebuildTest, AFullDiskNeverMakesAStalledCopyServeAWrongPage) {
+  CreateVolume();
+  CoalesceAll();
+  const Lsn old = last_;
+  FallBehind();
+  for (int writes = 0; !IsHealthy(kParent); ++writes) {
+    ASSERT_LT(writes, 20);
+    member().store.writes_left = writes;
+    Rebuild(200);
+    EXPECT_THAT(Page(kMember, kParent, 0, old), testing::AnyOf("refused", "lsn 10"));
+  }
+  ExpectPages(kParent, floor_);
+  ExpectPages(kParent, last_);
+}
+
+TEST_F(RebuildTest, KeepsWhatTheWriterSendsMeanwhile) {
+  CreateVolume();
+  FallBehind();
+  const Lsn target = last_;
+  for (uint32_t step = 0; CopyAt(kMember)->log_end < target; ++step) {
+    ASSERT_LT(step, 200u);
+    const quorum::Append append = NextAppend(step % kPageCount);
+    Send(append);
+    if (effects_.empty()) RepeatOrder();
+    Give(RequestReceived{kConn, append});
+    for (size_t turns = effects_.size(); turns > 0; --turns) Turn();
+  }
+  while (!effects_.empty()) Turn();
+  ExpectPages(kParent, last_);
+}
+
+TEST_F(RebuildTest, CopiesOnlyLogFromSealedPeersThatStillHaveIt) {
+  CreateVolume();
+  CoalesceAll();
+  down_ = {kMember};
+  WriteAllPages();
+  Send(quorum::Seal{member().To(Epoch(2))});
+  ASSERT_TRUE(Rebuild());
+  EXPECT_EQ(page_requests_, 0);
+}
+
+TEST_F(RebuildTest, LearnsAMissedBacktrackAndOutbidsTheRecoveryThatSealedIt) {
+  CreateVolume();
+  const quorum::ForkPoint fork{last_, last_};
+  member().Ask(quorum::Seal{member().To(Epoch(3))});
+  down_ = {kMember};
+  WriteAllPages();
+  Begin(path_.TryBacktrack(path_, Epoch(2), fork, Lsn(1000), {last_, last_}).value());
+  ASSERT_TRUE(Rebuild());
+  Crash();
+  EXPECT_EQ(member().store.LogPlaces(), node(0).store.LogPlaces());
+  EXPECT_GT(Promise(), Epoch(3));
+}
+
+TEST_F(RebuildTest, StopsReportingABranchThatNobodyHas) {
+  CreateVolume();
+  Begin(path_.TryBacktrack(path_, Epoch(2), {last_, last_}, Lsn(1000), {Lsn(99), Lsn(99)}).value());
+  down_ = {2, 3, 4};
+  EXPECT_FALSE(Rebuild(100)) << "an unreachable peer may have it";
+  down_.clear();
+  EXPECT_TRUE(Rebuild());
+}
+
+TEST_F(RebuildTest, CopiesTheDroppedParentOfAClone) {
+  MissVolume();
+  Clone(kChild);
+  DropParent();
+  ordered_ = {kChild};
+  InterruptAtEveryStep([&] { Crash(); });
+  EXPECT_TRUE(CopyAt(kMember)->dropped);
+  ExpectPages(kChild, last_);
+}
+
+TEST_F(RebuildTest, ExtendsADroppedParentThatWasKeptForAnEarlierClone) {
+  CreateVolume();
+  const Lsn earlier = last_;
+  Clone(TimelineId(0xC));
+  FallBehind();
+  Clone(kChild);
+  down_.clear();
+  DropParent();
+  ordered_ = {kChild};
+  InterruptAtEveryStep([&] {
+    Crash();
+    ExpectPages(TimelineId(0xC), earlier);
+  });
+  ExpectPages(kChild, last_);
+}
+
+TEST_F(RebuildTest, ReplacesAStalledParentThatThePeersHaveDropped) {
+  CreateVolume();
+  FallBehind();
+  Clone(kChild);
+  DropParent();
+  ordered_ = {kChild};
+  ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
+  ExpectPages(kChild, last_);
+  EXPECT_TRUE(CopyAt(kMember)->dropped);
+}
+
+TEST_F(RebuildTest, AMissedIdleCloneCostsOneWrite) {
+  CreateVolume();
+  CoalesceAll();
+  down_ = {kMember};
+  ordered_.clear();
+  for (uint64_t id = 100; id < 140; ++id) Clone(ordered_.emplace_back(id));
+  EXPECT_NE(Report().unlisted_digest, Report(0).unlisted_digest);
+  ASSERT_TRUE(Rebuild());
+  EXPECT_EQ(writes_, 40);
+  EXPECT_EQ(page_requests_, 0);
+  EXPECT_TRUE(Report().copies.empty());
+  EXPECT_EQ(Report().unlisted_digest, Report(0).unlisted_digest);
+}
+
+TEST_F(RebuildTest, ADropAtAnyStepLeavesNothing) {
+  MissVolume();
+  for (int turns = 1; !Rebuild(turns); ++turns) {
+    ASSERT_LT(turns, 300);
+    Give(DropOf(kParent));
+    ASSERT_FALSE(Rebuild(100)) << "the peers still have it, and orders still arrive";
+    ASSERT_TRUE(member().store.VersionPlaces().empty() && member().store.LogPlaces().empty());
+    Crash();
+    ASSERT_FALSE(CopyAt(kMember).has_value());
+  }
+}
+
+TEST_F(RebuildTest, DeletesADroppedParentWhoseCloneNeverArrived) {
+  MissVolume();
+  Clone(kChild);
+  DropParent();
+  ordered_ = {kChild};
+  for (int turns = 0; turns < 500 && !CopyAt(kMember).has_value(); ++turns) Turn();
+  ASSERT_FALSE(member().store.VersionPlaces().empty());
+  Give(DropOf(kChild));
+  EXPECT_FALSE(Rebuild(100));
+  EXPECT_TRUE(member().store.VersionPlaces().empty());
+}
+
+TEST_F(RebuildTest, CombinesSourcesThatAreDamagedInDifferentPages) {
+  MissVolume();
+  down_ = {0, 3, 4};
+  Corrupt(1, 2);
+  Corrupt(2, 3);
+  ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
+  ExpectPages(kParent, last_);
+}
+
+TEST_F(RebuildTest, RejectsASourceThatItsPeersContradict) {
+  MissVolume();
+  down_ = {0};
+  const std::string wrong(kTestPageSize, 'x');
+  const StoreBatch batch{
+      {PutVersion{pg(), PageNo(0), kParent, floor_.Plus(10), VersionKind::kImage, wrong}}};
+  ASSERT_TRUE(node(1).store.Write({&batch}, Durability::kSynced).ok());
+  ASSERT_TRUE(Rebuild());
+  ExpectPages(kParent, floor_.Plus(10));
+}
+
+TEST_F(RebuildTest, ATimelineThatCannotBeCopiedBlocksNoOther) {
+  CreateVolume();
+  down_ = {kMember};
+  Clone(kChild);
+  FallBehind();
+  for (int i = 0; i < kMember; ++i) Corrupt(i, 3);
+  ordered_ = {kParent, kChild};
+  EXPECT_FALSE(Rebuild(500));
+  EXPECT_TRUE(IsHealthy(kChild));
+  EXPECT_THAT(Report().rebuild.trouble, testing::HasSubstr("timeline a cannot be copied: page 3"));
+}
+
+TEST_F(RebuildTest, ReplacesADamagedPageFromPeersThatHadNotCoalescedIt) {
+  CreateVolume();
+  down_ = {0, 1, 2, 3, 4};
+  CoalesceAll();
+  down_.clear();
+  Damage(2);
+  EXPECT_EQ(CopyAt(kMember)->damage, CopyDamage::kPages);
+  ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
+  EXPECT_EQ(page_requests_, 1);
+  ExpectPages(kParent, last_);
+}
+
+TEST_F(RebuildTest, DamageThatSurvivesRewritingIsPermanent) {
+  CreateVolume();
+  CoalesceAll();
+  Damage(2);
+  for (int turns = 0; turns < 50; ++turns) {
+    Turn();
+    Corrupt(kMember, 2);
+  }
+  EXPECT_EQ(CopyAt(kMember)->damage, CopyDamage::kPermanent);
+  EXPECT_TRUE(quorum::IsReadable(*CopyAt(kMember)));
+}
+
+TEST_F(RebuildTest, ReplacesALostBoxcarThatThePeersHaveDeleted) {
+  CreateVolume();
+  down_ = {kMember};
+  CoalesceAll();
+  ASSERT_TRUE(member().store.CorruptBoxcar(pg(), kParent, Lsn(11)));
+  Crash();
+  EXPECT_FALSE(quorum::IsReadable(*CopyAt(kMember)));
+  ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
+  Crash();
+  EXPECT_TRUE(IsHealthy(kParent));
+  ExpectPages(kParent, last_);
+}
+
+TEST_F(RebuildTest, ASourceHoldsItsFloorUntilTheLeaseEnds) {
+  NodeUnderTest& source = node(0);
+  source.options.coalesce_at_bytes = 1;
+  ASSERT_TRUE(source.Start().ok());
+  CreateVolume();
+  source.Do(FillAsked{CallId(3), {To(), source.Members(), quorum::AskLog()}});
+  const auto floor_after = [&](Duration time) {
+    source.Tick(time);
+    floor_ = last_;
+    WriteAllPages();
+    while (!source.coalesces.empty()) source.RunCoalesce();
+    return source.core->Describe(source.now).at(0).gc_floor;
+  };
+  EXPECT_EQ(floor_after(kSourceLease / 2), Lsn::None());
+  EXPECT_EQ(floor_after(kSourceLease), Lsn(120));
+}
+
+TEST_F(RebuildTest, ReportsWhetherACopyFollowsItsWriter) {
+  CreateVolume();
+  EXPECT_TRUE(CopyAt(0)->keeps_up && CopyAt(0)->active);
+  for (int seconds = 0; seconds < 4; ++seconds) {
+    quorum::Append late = NextAppend(0);
+    late.vdl = last_;
+    node(0).Tick(Duration::Seconds(1));
+    node(0).Ask(late);
+  }
+  EXPECT_FALSE(CopyAt(0)->keeps_up) << "it receives only what is committed already";
+  Send(NextAppend(0));
+  EXPECT_TRUE(CopyAt(0)->keeps_up);
+  EXPECT_FALSE(CopyAt(1)->keeps_up) << "it has a gap";
+  node(0).Tick(AppendPace::kRecent);
+  EXPECT_FALSE(CopyAt(0)->hears_writer || CopyAt(0)->active);
+}
+
+}  // namespace
+}  // namespace hexad::storage_node
