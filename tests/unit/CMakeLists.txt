@@ -14,7 +14,7 @@ foreach(pair
         compute_service:hexad_compute_server open_volumes:hexad_compute_server compute_metrics:hexad_compute_host
         volume_watch:hexad_compute_host orphan_clones:hexad_compute_host retention_marks:hexad_compute_core
         volume_names:hexad_compute_host succession:hexad_compute_server
-        placement:hexad_compute_host repair_watch:hexad_repair_core repairer:hexad_repair repairer:hexad_storage_node_core
+        placement:hexad_repair_core repair_watch:hexad_repair_core repairer:hexad_repair repairer:hexad_storage_node_core
         seats:hexad_repair seats:hexad_storage_node_core
         tolerance:hexad_repair_core health_text:hexad_cli
         copy_health:hexad_repair_core drops:hexad_repair drops:hexad_storage_node_core

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "compute/host/placement.h"
 #include "compute/repair/catalog.h"
+#include "compute/repair/core/placement.h"
 #include "compute/repair/drops.h"
 #include "proto/node.pb.h"
 

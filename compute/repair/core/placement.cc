@@ -1,4 +1,4 @@
-#include "compute/host/placement.h"
+#include "compute/repair/core/placement.h"
 
 #include <map>
 
