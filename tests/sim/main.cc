@@ -35,7 +35,7 @@ constexpr char kExplanation[] =
   hexad-sim --heal --seeds 1..200     also create, clone and drop volumes during outages
   hexad-sim --recover --seeds 1..200  lose a quorum, and kill `hexad recover` at random steps
   hexad-sim --sweep --seed 7          crash each process at each send and write, in turn
-  hexad-sim --campaign standard       run 2,700 seeds, check coverage probes and measure speed
+  hexad-sim --campaign standard       run 2,800 seeds, check coverage probes and measure speed
 
 Exit codes: 0 passed; 2 usage error; 10 safety violation; 11 liveness violation; 12 no convergence;
 13 virtual time stalled; 14 failed invariant; 15 crash or timeout; 16 nondeterministic run;
@@ -45,6 +45,7 @@ constexpr int kExitUsage = 2;
 constexpr uint64_t kStandardSeeds = 2000;
 constexpr uint64_t kStandardRepairSeeds = 400;  // they follow the others
 constexpr uint64_t kStandardHealSeeds = 300;
+constexpr uint64_t kStandardRecoverSeeds = 100;
 
 struct Arguments {
   uint64_t seed = 0;
@@ -78,6 +79,14 @@ SimOptions OptionsOf(uint64_t seed, const Arguments& arguments) {
   if (arguments.repair) return DrawRepairOptions(seed);
   if (arguments.files) return DrawFileOptions(seed);
   return arguments.sql ? DrawSqlOptions(seed) : DrawOptions(seed);
+}
+
+SimOptions DrawStandardOptions(uint64_t seed) {
+  constexpr uint64_t kLastRepairSeed = kStandardSeeds + kStandardRepairSeeds;
+  if (seed <= kStandardSeeds) return DrawOptions(seed);
+  if (seed <= kLastRepairSeed) return DrawRepairOptions(seed);
+  if (seed <= kLastRepairSeed + kStandardHealSeeds) return DrawHealOptions(seed);
+  return DrawRecoverOptions(seed);
 }
 
 int RunOne(const Scenario& scenario, const Arguments& arguments) {
@@ -156,13 +165,9 @@ int RunMany(const Arguments& arguments) {
     if (!speed && arguments.campaign != "standard") {
       return Wrong("the campaigns are \"standard\" and \"speed\"");
     }
-    options.last = kStandardSeeds + kStandardRepairSeeds + kStandardHealSeeds;
-    if (options.draw == DrawOptions) {
-      options.draw = [](uint64_t seed) {
-        if (seed > kStandardSeeds + kStandardRepairSeeds) return DrawHealOptions(seed);
-        return seed > kStandardSeeds ? DrawRepairOptions(seed) : DrawOptions(seed);
-      };
-    }
+    options.last =
+        kStandardSeeds + kStandardRepairSeeds + kStandardHealSeeds + kStandardRecoverSeeds;
+    if (options.draw == DrawOptions) options.draw = DrawStandardOptions;
     options.marks = true;
     if (const int code = MeasureSpeed(); code != 0 || speed) return code;
   } else if (!arguments.seeds.empty()) {

@@ -135,7 +135,9 @@ class SimNode {
     around_.OnEvent(RollbackFound{disk_number(), found.rollback.served});
   }
   void Carry(const storage_node::EraseDisk&) { around_.OnEvent(DiskDiscarded{disk_number()}); }
-  void Carry(const storage_node::DropSegmentsDone&) {}
+  void Carry(const storage_node::DropSegmentsDone& done) {
+    if (expected_.contains(done.call)) EndCall(done.call, {done.status});
+  }
 
   void EndCall(storage_node::CallId call, const CallEnd& end);
   void FinishRead(const storage_node::ServeRead& serve);
