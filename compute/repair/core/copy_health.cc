@@ -80,7 +80,7 @@ Standard StandardOf(const Copies& copies, const quorum::Membership& pg, MemberSe
 }
 
 CopyFault JudgeCopy(const CopyReport* copy, const Standard& standard) {
-  if (copy == nullptr || copy->dropped) return {CopyState::kMissing};
+  if (copy == nullptr || copy->dropped) return {.state = CopyState::kMissing, .readable = false};
   const bool has_log = quorum::HasLogOf(*copy, *standard.peer) &&
                        std::ranges::all_of(standard.all, [&](const CopyReport* peer) {
                          return quorum::HasCommitsOf(*copy, *peer);

@@ -94,7 +94,7 @@ struct CopyFault {
   quorum::CopyDamage damage = quorum::CopyDamage::kNone;
   Lsn log_end = {};
   bool lacks_log = false;
-  bool readable = false;  // it counts in a read quorum
+  bool readable = true;  // it counts in a read quorum
 };
 
 struct MemberHealth {
