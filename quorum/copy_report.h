@@ -1,5 +1,5 @@
 // What a storage node reports about each copy that it stores. A copy is one timeline on one member of
-// a PG. compute/repair/core/health.h compares the members' reports (docs/repair.md).
+// a PG. compute/repair/core/health.h compares the members' reports (docs/health.md).
 #pragma once
 
 #include <cstddef>
