@@ -119,6 +119,19 @@ PageTally ReadAgain(NodeCalls& calls, const PageTally& before, const RegistersAs
   return again;
 }
 
+// The first round ends at a write quorum. If one of those disks fails in the second, others may be up.
+PageTally ReadAcceptors(NodeCalls& calls, const std::vector<NodeId>& acceptors,
+                        const std::string& key, Duration timeout) {
+  const Instant deadline = calls.port().Now() + timeout;
+  for (;;) {
+    PageTally first = FindAcceptors(calls, acceptors, key, timeout);
+    if (first.known.empty()) return first;
+    PageTally second = ReadAgain(calls, first, {key, "", 1}, timeout / 2);
+    if (second.counted.size() == first.counted.size() || calls.port().Now() >= deadline)
+      return second;
+  }
+}
+
 // All pages of the disks that count in `unread`.
 RegisterClient::Listing ListPages(NodeCalls& calls, PageTally unread, const std::string& prefix,
                                   Duration timeout) {
@@ -162,7 +175,8 @@ std::vector<NodeId> BallotReceivers(NodeCalls& calls, const std::vector<NodeId>&
   return {holders.begin(), holders.end()};
 }
 
-// One round of a ballot. Hands the votes that count to the proposer.
+// One round of a ballot. Hands the votes that count to the proposer. If a seat moves between the two
+// rounds, the move's floor or its second decision outbids the ballot.
 void BallotRound(NodeCalls& calls, const std::vector<NodeId>& to,
                  const std::vector<NodeId>& acceptors, const BallotAsk& ask,
                  RegisterProposer& proposer) {
@@ -240,8 +254,7 @@ absl::StatusOr<std::string> RegisterClient::Read(const std::string& key, Duratio
   if (acceptors.empty()) return NoAcceptors(key);
   const int copies = static_cast<int>(acceptors.size());
   const int write = RegisterWriteQuorum(copies);
-  PageTally pages = FindAcceptors(*calls_, acceptors, key, timeout);
-  if (!pages.known.empty()) pages = ReadAgain(*calls_, pages, {key, "", 1}, timeout);
+  const PageTally pages = ReadAcceptors(*calls_, acceptors, key, timeout);
   const int responded = static_cast<int>(pages.counted.size());
   if (responded < RegisterReadQuorum(copies)) {
     return absl::UnavailableError(absl::StrCat("register ", key, ": ", responded, " of ", copies,
@@ -286,10 +299,19 @@ absl::StatusOr<std::map<std::string, std::string>> RegisterClient::ReadAll(
              return some.pending.contains(some.Holder(founder.node));
            });
   };
-  PageTally voters = ReadPages(*calls_, ListedNodes(*calls_), {prefix, "", 1}, timeout, enough);
-  const Listing listing = ListPages(*calls_, std::move(voters), prefix, timeout);
+  Listing listing;
   std::set<NodeId> told;
-  for (const auto& [node, seat] : listing.seats) told.insert(seat);
+  for (const Instant deadline = calls_->port().Now() + timeout;;) {
+    const PageTally voters =
+        ReadPages(*calls_, ListedNodes(*calls_), {prefix, "", 1}, timeout, enough);
+    listing = ListPages(*calls_, voters, prefix, timeout);
+    told.clear();
+    for (const auto& [node, seat] : listing.seats) told.insert(seat);
+    if (told.size() == voters.counted.size() || calls_->port().Now() >= deadline ||
+        FewestAcceptors(founders, told) >= RegisterReadQuorum(copies)) {
+      break;
+    }
+  }
   if (FewestAcceptors(founders, told) < RegisterReadQuorum(copies)) {
     return absl::UnavailableError(absl::StrCat(founders.size() - told.size(), " of ",
                                                founders.size(),

@@ -71,7 +71,8 @@ class ReplaceAll(ClusterTest):
         self.lose_disks("n7", "n8", "n9")
         self.assertCountEqual([volume["name"] for volume in self.status()["volumes"]], [*rows, "load", "early"])
         for volume, expected in rows.items():
-            found = self.cluster.run("sqlite", volume, "--", "select a from t order by a")
+            found = subprocess.check_output(self.command("sqlite", volume), input="select a from t order by a;",
+                                            text=True, timeout=PATIENCE_S)
             self.assertEqual([int(word) for word in found.split()], expected, volume)
         for volume in "load", "early":
             self.assertGreater(self.json("verify", volume, "--ack-log", self.ack_log(volume))["acked"], 0, volume)

@@ -178,6 +178,16 @@ TEST_F(SeatsTest, AReadThatOverlapsAMoveFindsTheValue) {
   EXPECT_TRUE(moved);
 }
 
+TEST_F(SeatsTest, AReadStartsOverIfVotersFailBetweenItsRounds) {
+  ASSERT_TRUE(Move(Entry(1, 7)).ok());
+  nodes_->Hang({5, 6});
+  int rounds = 0;
+  nodes_->before_read = [&](const NodeId& node) {
+    if (node == N(2) && ++rounds == 2) nodes_->Hang({3, 4});
+  };
+  EXPECT_EQ(Get("k"), "old");
+}
+
 TEST_F(SeatsTest, ThreeConcurrentMovesThatFailLeaveAQuorum) {
   nodes_->unreachable_key = "k";
   std::vector<quorum::Voter> others = {Entry(3, 8), Entry(5, 9)};
