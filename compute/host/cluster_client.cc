@@ -110,7 +110,13 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
   // An attempt that got no answer may still be decided: then the segments are needed. Only a name
   // that somebody else holds proves that ours are not.
   if (absl::IsAlreadyExists(status)) Forget(name, entry.timeline, {entry.first_pg});
-  return status;
+  if (!status.ok()) return status;
+  // Until now the timeline was an orphan, which an operator may drop.
+  const auto drop = registers_.Read(DropKey(entry.timeline), kNameTimeout);
+  if (!drop.ok() || drop->empty()) return drop.status();
+  status = DropName(registers_, name, entry.timeline, RandomNumber());
+  return status.ok() ? absl::NotFoundError(absl::StrCat("volume ", name, " was dropped meanwhile"))
+                     : status;
 }
 
 absl::StatusOr<std::string> ClusterClient::ReadFreeName(const std::string& name) {

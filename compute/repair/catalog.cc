@@ -116,7 +116,12 @@ absl::Status ConfirmDrop(RegisterClient& registers, TimelineId timeline) {
   const auto name = registers.Read(DropKey(timeline), kCatalogChangeTimeout);
   if (!name.ok()) return name.status();
   if (name->empty()) return absl::AbortedError("the drop is not recorded");
-  if (*name == kUnnamed) return absl::OkStatus();
+  if (*name == kUnnamed) {
+    // Its creator reads the record after it has registered the name, so one sees the other.
+    const auto catalog = ReadCatalog(registers, {}, kCatalogChangeTimeout);
+    if (!catalog.ok() || !catalog->named.contains(timeline)) return catalog.status();
+    return absl::AbortedError("its creator has named it meanwhile");
+  }
   // A read could return a tombstone that only a minority has accepted. A ballot decides it.
   const auto value = registers.Change(NameKey(*name), kCatalogChangeTimeout,
                                       [](const std::string& now) { return now; });

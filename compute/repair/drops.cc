@@ -77,6 +77,7 @@ absl::Status DropOrphan(const std::shared_ptr<NodeCalls>& calls, const ClusterVi
     status = registers.Change(NameKey(orphan.name), kOrphanTimeout, fence).status();
   }
   if (status.ok()) status = RecordDrop(registers, orphan.timeline, orphan.name, kOrphanTimeout);
+  if (status.ok()) status = ConfirmDrop(registers, orphan.timeline);
   if (status.ok()) DeleteAtOnce(*calls, view, orphan.timeline);
   return status;
 }

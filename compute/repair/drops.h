@@ -17,7 +17,8 @@ namespace hexad::compute {
 absl::Status DropVolume(const std::shared_ptr<NodeCalls>& calls, TimelineId timeline,
                         const NamedVolume& volume, bool force);
 
-// ALREADY_EXISTS if its creator has named it meanwhile. REQUIRES: `view` shows the orphan.
+// ALREADY_EXISTS or ABORTED if its creator has named it meanwhile.
+// REQUIRES: `view` shows the orphan.
 absl::Status DropOrphan(const std::shared_ptr<NodeCalls>& calls, const ClusterView& view,
                         const StrayTimeline& orphan);
 

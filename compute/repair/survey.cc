@@ -75,7 +75,12 @@ void FetchUnlistedCopies(NodeCalls& calls, ClusterView& view) {
   }
   if (summarized.empty()) return;
   std::vector<PgHealth> pgs = AssessHealth(view).pgs;
-  std::ranges::stable_sort(pgs, {}, [](const PgHealth& pg) { return pg.shape.first_page; });
+  if (pgs.empty()) return;
+  // Time may run out, so each survey starts somewhere else.
+  std::rotate(pgs.begin(), pgs.begin() + static_cast<ptrdiff_t>(calls.Random() % pgs.size()),
+              pgs.end());
+  std::ranges::stable_sort(pgs, {},
+                           [](const PgHealth& pg) { return pg.shape.first_page != PageNo(0); });
   const Instant deadline = calls.port().Now() + kCopiesTimeout;
   for (const PgHealth& pg : pgs) {
     if (pg.shape.first_page != PageNo(0) && pg.unchecked.empty() && !pg.lost) continue;

@@ -33,7 +33,7 @@ absl::Status DropOrphanTimeline(const Launcher& launcher, TimelineId timeline, b
         {what, "it is already dropped, or no responding node stores it", Command({"doctor"})});
   }
   if (dry_run) return absl::OkStatus();
-  absl::Status dropped = compute::DropOrphan(repairs->repairer().calls(), state.view, *orphan);
+  absl::Status dropped = compute::DropOrphan(repairs->calls(), state.view, *orphan);
   if (dropped.ok()) return dropped;
   return Failed(dropped.code(), {what, std::string(dropped.message()), Command({"doctor"})});
 }

@@ -133,8 +133,7 @@ absl::StatusOr<Repairs> Repairs::Connect(const Launcher& launcher, compute::Repa
                                           std::string(nodes.status().message()), Command({"up"})});
   }
   if (record.repair_after_ms != 0) options.repair_after = Duration::Millis(record.repair_after_ms);
-  return Repairs(launcher, std::make_unique<compute::Repairer>(
-                               std::make_shared<compute::GrpcNodeCalls>(*nodes), options));
+  return Repairs(launcher, std::make_shared<compute::GrpcNodeCalls>(*nodes), options);
 }
 
 absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {

@@ -34,16 +34,21 @@ class Repairs {
                                          compute::RepairOptions options = {});
 
   compute::Repairer& repairer() { return *repairer_; }
+  const std::shared_ptr<compute::NodeCalls>& calls() const { return calls_; }
 
   // Needs no lock of the folder. CANCELLED when interrupted; DEADLINE_EXCEEDED, with the reasons,
   // after a minute without progress.
   absl::Status RunUntil(const RepairGoal& goal, const HearCopied& hear = {});
 
  private:
-  Repairs(const Launcher& launcher, std::unique_ptr<compute::Repairer> repairer)
-      : launcher_(&launcher), repairer_(std::move(repairer)) {}
+  Repairs(const Launcher& launcher, std::shared_ptr<compute::NodeCalls> calls,
+          compute::RepairOptions options)
+      : launcher_(&launcher),
+        calls_(std::move(calls)),
+        repairer_(std::make_unique<compute::Repairer>(calls_, options)) {}
 
   const Launcher* launcher_;
+  std::shared_ptr<compute::NodeCalls> calls_;
   std::unique_ptr<compute::Repairer> repairer_;
 };
 

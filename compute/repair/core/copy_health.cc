@@ -34,15 +34,15 @@ MemberSet ServingMembers(const PgHealth& pg) {
   return serving;
 }
 
-// Equal digests prove nothing below a write quorum: the PG may be the remains of dropped volumes.
-bool DigestsAgree(const PgHealth& pg, const SegmentsOfPg& segments) {
-  if (ServingMembers(pg) != pg.whole) return false;
-  std::set<uint64_t> digests;
+// The digest that a write quorum shares. Otherwise 0, so that only complete listings count.
+uint64_t CommonDigest(const PgHealth& pg, const SegmentsOfPg& segments) {
+  std::map<uint64_t, uint32_t> holders;
   for (int i = 0; i < static_cast<int>(pg.members.size()); ++i) {
-    if (pg.whole.Has(i))
-      digests.insert(segments.at(pg.membership.members[i].node)->unlisted_digest);
+    if (!pg.whole.Has(i)) continue;
+    const uint64_t digest = segments.at(pg.membership.members[i].node)->unlisted_digest;
+    if (++holders[digest] == pg.membership.write) return digest;
   }
-  return digests.size() == 1 && pg.whole.size() >= static_cast<int>(pg.membership.write);
+  return 0;
 }
 
 // One or two stale entries are usual for a few seconds after a peer has restarted.
@@ -143,19 +143,20 @@ bool HasDamage(const quorum::SegmentReport& segment) {
 void AssessCopies(const ClusterView& view, const TimelineIndex& timelines,
                   const SegmentsOfPg& segments, PgHealth& pg) {
   const MemberSet serving = ServingMembers(pg);
-  const bool agree = DigestsAgree(pg, segments);
+  const uint64_t common = CommonDigest(pg, segments);
+  const quorum::SegmentReport none;
   for (int i = 0; i < static_cast<int>(pg.members.size()); ++i) {
     if (!serving.Has(i)) continue;
     const quorum::DiskReport& disk = view.reports.at(pg.membership.members[i].node);
     MemberHealth& member = pg.members[i];
     member.all_copies = CopyState::kHealthy;
-    pg.listed.Add(i);
-    if (const auto found = segments.find(disk.node); found != segments.end()) {
-      const quorum::SegmentReport& segment = *found->second;
-      member.rebuild = segment.rebuild;
-      if (segment.HasUnlistedCopies()) pg.listed.Remove(i);
-      if (!pg.listed.Has(i) && (!agree || HasDamage(segment))) pg.unchecked.Add(i);
-    }
+    const quorum::SegmentReport& segment =
+        segments.contains(disk.node) ? *segments.at(disk.node) : none;
+    member.rebuild = segment.rebuild;
+    if (!segment.HasUnlistedCopies()) pg.listed.Add(i);
+    // Unlisted clones may inherit the damage.
+    if (segment.unlisted_digest != common || (common != 0 && HasDamage(segment)))
+      pg.unchecked.Add(i);
     if (pg.unchecked.Has(i)) member.all_copies = CopyState::kUnknown;
     if (IsCutOffFromPeers(disk, pg)) member.all_copies = CopyState::kCutOff;
     if (disk.disk_full) member.all_copies = CopyState::kFull;

@@ -23,14 +23,24 @@ bool HasPermanentDamage(const MemberHealth& member) {
   });
 }
 
-// Would some volume have a worse copy after the handover? For an absent member, the new disk needs
-// every volume that can be copied.
+// In place of an absent member, the new disk needs every volume that can be copied.
+bool IsWorseThan(const MemberHealth& leaving, const PgHealth& pg, TimelineId id,
+                 const CopyFault& fault) {
+  const CopyState old = leaving.StateOf(id);
+  if (old == CopyState::kMissing) return false;
+  if (fault.state == CopyState::kMissing)
+    return old != CopyState::kAbsent || !pg.HealthyFor(id).empty();
+  if (old == CopyState::kAbsent) return false;
+  const auto own = leaving.faults.find(id);
+  const bool had_log = own == leaving.faults.end() || !own->second.lacks_log;
+  return fault.state > old || (fault.lacks_log && had_log);
+}
+
+// Would some volume have a worse copy after the handover?
 bool WouldLoseACopy(const PgHealth& pg, const Replacement& change) {
-  return pg.unchecked.Has(change.joining) ||
+  return pg.unchecked.Has(change.joining) || pg.unchecked.Has(change.leaving) ||
          std::ranges::any_of(pg.members[change.joining].faults, [&](const auto& at) {
-           const CopyState old = pg.members[change.leaving].StateOf(at.first);
-           if (old != CopyState::kAbsent) return at.second.state > old;
-           return at.second.state == CopyState::kMissing && !pg.HealthyFor(at.first).empty();
+           return IsWorseThan(pg.members[change.leaving], pg, at.first, at.second);
          });
 }
 
@@ -74,11 +84,12 @@ void PgPlanner::Continue(const Replacement& change) {
   const MemberHealth& joining = pg_.members[change.joining];
   const NodeId by = OrderOf(change.leaving).by;
   const bool misdirected = by != NodeId() && by != now_.members[change.joining].node;
-  const bool out_of_room = pg_.up.Has(change.joining) && joining.state != MemberState::kWhole &&
+  const bool complete = joining.state == MemberState::kWhole && !WouldLoseACopy(pg_, change);
+  const bool out_of_room = pg_.up.Has(change.joining) && !complete &&
                            all_.view.reports.at(now_.members[change.joining].node).disk_full;
   if (misdirected || out_of_room || CauseToGo(change.joining).has_value()) return Abandon(change);
-  if (change.both && joining.state == MemberState::kWhole && joining.installed) {
-    if (WouldLoseACopy(pg_, change) || !MayDecide()) return;
+  if (change.both && complete && joining.installed) {
+    if (!MayDecide()) return;
     return Decide(Kind::kHandOver, Cause::kProgress, change.leaving,
                   quorum::HandOver(now_, change.leaving));
   }

@@ -35,6 +35,7 @@ TimelineIndex::TimelineIndex(const ReportedPgs& pgs, const std::optional<Catalog
     timeline.dropped_somewhere = timeline.dropped_somewhere || copy.dropped;
     if (!copy.dropped) timeline.stored_in.insert(pg);
   });
+  if (catalog.has_value()) FindVanished();
   ForEachCopy(pgs, [this](PgId pg, const NodeId&, const quorum::CopyReport& copy) {
     if (!IsLive(copy.timeline)) return;
     in_use_.insert(copy.own_pgs.begin(), copy.own_pgs.end());
@@ -50,8 +51,11 @@ TimelineIndex::TimelineIndex(const ReportedPgs& pgs, const std::optional<Catalog
 }
 
 bool TimelineIndex::IsLive(TimelineId timeline) const {
-  if (catalog_.has_value()) return catalog_->named.contains(timeline);
-  return !timelines_.at(timeline).dropped_somewhere;
+  const Timeline& stored = timelines_.at(timeline);
+  if (!catalog_.has_value()) return !stored.dropped_somewhere;
+  if (catalog_->named.contains(timeline)) return true;
+  return vanished_.contains(stored.best->name) && !stored.dropped_somewhere &&
+         !catalog_->dropped.contains(timeline);
 }
 
 bool TimelineIndex::IsInUse(PgId pg) const {
@@ -82,6 +86,34 @@ bool TimelineIndex::MayBeStored(TimelineId timeline, PgId pg) const {
   return found != timelines_.end() && found->second.stored_in.contains(pg);
 }
 
+void TimelineIndex::FindVanished() {
+  for (const auto& named : catalog_->named) {
+    const auto is_stored = [&](PgId pg) { return MayBeStored(named.first, pg); };
+    if (!is_stored(named.second.first_pg) || !std::ranges::all_of(PgsOf(named.first), is_stored)) {
+      vanished_.insert(named.second.name);
+    }
+  }
+}
+
+// Digests hide copies, and so do unfinished rebuilds. They must go together with the listed ones,
+// because no later survey would find them.
+void TimelineIndex::AddUnlistedCopies(StrayTimeline& stray) const {
+  std::set<PgId> pgs = timelines_.at(stray.timeline).stored_in;
+  for (const PgId pg : PgsOf(stray.timeline)) {
+    if (pgs_.contains(pg)) pgs.insert(pg);
+  }
+  for (const PgId pg : pgs) {
+    for (const auto& [node, segment] : pgs_.at(pg)) {
+      const bool hides = segment->HasUnlistedCopies() || segment->fill.has_value() ||
+                         !segment->rebuild.trouble.empty();
+      if (hides &&
+          std::ranges::count(segment->copies, stray.timeline, &quorum::CopyReport::timeline) == 0) {
+        stray.copies[node].push_back(pg);
+      }
+    }
+  }
+}
+
 std::map<TimelineId, StrayTimeline> TimelineIndex::Strays() const {
   std::map<TimelineId, StrayTimeline> strays;
   ForEachCopy(pgs_, [&](PgId pg, const NodeId& node, const quorum::CopyReport& copy) {
@@ -94,14 +126,7 @@ std::map<TimelineId, StrayTimeline> TimelineIndex::Strays() const {
     stray.name = best.name;
     stray.is_clone = best.parent != TimelineId();
     stray.has_live_clones = HasLiveClones(id);
-    // Equal digests would hide these copies for ever, once the first PG has dropped its own.
-    for (const PgId pg : summarized_) {
-      for (const auto& [node, segment] : pgs_.at(pg)) {
-        const bool listed =
-            std::ranges::count(segment->copies, id, &quorum::CopyReport::timeline) > 0;
-        if (segment->HasUnlistedCopies() && !listed) stray.copies[node].push_back(pg);
-      }
-    }
+    AddUnlistedCopies(stray);
   }
   return strays;
 }
@@ -112,13 +137,7 @@ void TimelineIndex::ListMismatches(ClusterHealth& health) const {
     INVARIANT(!catalog_->named.contains(id));
     (catalog_->dropped.contains(id) ? health.dropped : health.orphans).push_back(std::move(stray));
   }
-  for (const auto& named : catalog_->named) {
-    const auto is_stored = [&](PgId pg) { return MayBeStored(named.first, pg); };
-    if (!is_stored(named.second.first_pg) || !std::ranges::all_of(PgsOf(named.first), is_stored)) {
-      health.vanished.push_back(named.second.name);
-    }
-  }
-  std::ranges::sort(health.vanished);
+  health.vanished.assign(vanished_.begin(), vanished_.end());
 }
 
 }  // namespace hexad::compute

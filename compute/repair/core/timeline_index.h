@@ -21,7 +21,8 @@ class TimelineIndex {
  public:
   TimelineIndex(const ReportedPgs& pgs, const std::optional<Catalog>& catalog);
 
-  // A name points to it. Without a catalog: no node has dropped it.
+  // A name points to it, or its volume waits for `recover` to clone it.
+  // Without a catalog: no node has dropped it.
   bool IsLive(TimelineId timeline) const;
   bool HasLiveClones(TimelineId timeline) const { return inherited_.contains(timeline); }
   // False for the PGs of strays, and for a PG that a writer created but never added to its volume.
@@ -39,12 +40,15 @@ class TimelineIndex {
   // Those that the manifests show; fewer if these were not reported.
   std::vector<PgId> PgsOf(TimelineId timeline) const;
   bool MayBeStored(TimelineId timeline, PgId pg) const;
+  void FindVanished();
+  void AddUnlistedCopies(StrayTimeline& stray) const;
   std::map<TimelineId, StrayTimeline> Strays() const;
 
   const ReportedPgs& pgs_;
   const std::optional<Catalog>& catalog_;
   std::map<TimelineId, Timeline> timelines_;
   std::set<TimelineId> inherited_;
+  std::set<std::string> vanished_;
   std::set<PgId> in_use_;
   std::set<PgId> summarized_;  // some member reported only a digest
 };

@@ -153,13 +153,15 @@ TEST_F(CopyHealthTest, ACloneSharesTheDamageOfItsDroppedParent) {
   EXPECT_THAT(StepsAt(0), ElementsAre("PG 1: n2 rebuilds 1 copy"));
 }
 
-TEST_F(CopyHealthTest, UnlistedCopiesCountOnlyIfAllDigestsAgree) {
+TEST_F(CopyHealthTest, UnlistedCopiesCountOnlyIfAWriteQuorumSharesTheirDigest) {
   for (int n = 1; n <= 6; ++n) {
     Segment(n).copies.clear();
     Segment(n).unlisted_digest = 7;
   }
   EXPECT_EQ(States(), "......");
   Segment(6).unlisted_digest = 8;
+  EXPECT_EQ(States(), ".....U");
+  Segment(4).unlisted_digest = Segment(5).unlisted_digest = 8;
   EXPECT_EQ(States(), "UUUUUU");
 }
 
@@ -179,6 +181,19 @@ TEST_F(CopyHealthTest, AnOrphanIsKeptAndBlocksNothing) {
   EXPECT_THAT(health.pgs, IsEmpty());
   EXPECT_EQ(health.orphans.at(0).timeline, kMain);
   EXPECT_THAT(StepsAt(0), IsEmpty());
+}
+
+TEST_F(CopyHealthTest, AVolumeThatRecoverHasYetToCloneIsNoOrphan) {
+  Main(1).name = "main";
+  view_.catalog->named = {{kClone, {"main", PgId(1)}}};
+  EXPECT_THAT(AssessHealth(view_).orphans, IsEmpty());
+}
+
+TEST_F(CopyHealthTest, ADropReachesADiskThatStillCopies) {
+  DropMain();
+  Segment(6).copies.clear();
+  Segment(6).fill.emplace();
+  EXPECT_THAT(StepsAt(0), ElementsAre("dropped timeline 1 is deleted on n1 n2 n3 n4 n5 n6"));
 }
 
 TEST_F(CopyHealthTest, TheManifestDecidesWhichPgsCount) {

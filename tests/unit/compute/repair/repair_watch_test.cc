@@ -196,6 +196,11 @@ TEST_F(RepairWatchTest, TheHandOverWaitsForEveryVolumeOfTheOldDisk) {
   Segment(7).fill.reset();
   Segment(6).copies.emplace_back().timeline = TimelineId(2);
   ExpectOnlyWaiting(Reason::kUnhealthy);
+  Segment(6).copies[1].damage = quorum::CopyDamage::kPages;
+  ExpectOnlyWaiting(Reason::kUnhealthy);
+  Disk(7).disk_full = true;
+  EXPECT_EQ(Decision().kind, Kind::kTakeBack);
+  Disk(7).disk_full = false;
   Segment(7).copies = Segment(6).copies;
   EXPECT_EQ(Decision().kind, Kind::kHandOver);
 }
