@@ -19,7 +19,8 @@ std::vector<quorum::RosterNode> DisksForNewPg(const ClusterView& view, int copie
       candidates[id] = {.az = node.az, .disk = node.disk, .running = true};
     const auto known = candidates.find(id);
     if (known == candidates.end()) continue;
-    known->second.drained = node.order.drained || node.order.replaced == known->second.disk;
+    const bool full = known->second.running && view.reports.at(id).disk_full;
+    known->second.drained = full || node.order.drained || node.order.replaced == known->second.disk;
   }
   return quorum::PreferredDisks(candidates, copies);
 }

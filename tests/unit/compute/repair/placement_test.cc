@@ -2,9 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "compute/repair/node_list.h"
+#include "tests/unit/compute/repair/nodes_in_memory.h"
 
 namespace hexad::compute {
 namespace {
@@ -64,6 +67,21 @@ TEST_F(PlacementTest, AnUnreachableSuccessorIsUsedInsteadOfItsRemovedFounder) {
   view_.nodes.erase(NodeId("n6"));
   for (const char* node : {"n5", "n6", "n7"}) view_.reports.erase(NodeId(node));
   EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123457");
+}
+
+TEST_F(PlacementTest, AFullDiskIsLeftOut) {
+  view_.reports[NodeId("n7")].disk_full = true;
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123456");
+}
+
+TEST(ListNodes, MarksAFullDiskAsDrained) {
+  const auto nodes = std::make_shared<NodesInMemory>();
+  nodes->edit_report = [](quorum::DiskReport& report) {
+    report.disk_full = report.node == NodeId("n2");
+  };
+  const quorum::NodesListed listed = ListNodes(nodes, /*copies=*/3);
+  ASSERT_EQ(listed.nodes.size(), 6u);
+  for (const auto& [id, node] : listed.nodes) EXPECT_EQ(node.drained, id == NodeId("n2")) << id;
 }
 
 TEST_F(PlacementTest, OfFourZonesTheWorstIsLeftOut) {
