@@ -16,6 +16,7 @@ constexpr Duration kStampRetry = Duration::Seconds(1);
 // Finds a machine that was resumed from a snapshot of its memory, and so never restarted.
 constexpr Duration kStampRefresh = Duration::Seconds(10);
 constexpr size_t kMaxStampPeers = 1024;
+constexpr size_t kPeersInWriteQuorum = 3;
 
 }  // namespace
 
@@ -72,7 +73,7 @@ bool StampGuard::Receive(const quorum::StampExchange& message, Instant now, Effe
   if (message.cluster == ClusterId() || message.cluster != record_.cluster || sender == node_) {
     return false;
   }
-  if (peers_.size() < kMaxStampPeers) peers_.try_emplace(sender);
+  if (peers_.size() < kMaxStampPeers) peers_[sender].reached = true;
   if (record_.Remember(message.sender)) WriteBy(now + kStampWriteDelay);
   for (const quorum::DiskStamps& shown : message.receiver) {
     if (shown.node != node_ || shown.disk != disk_ || shown.history.empty()) continue;
@@ -176,7 +177,7 @@ std::vector<NodeInput> StampGuard::Advance(ClusterId cluster, Instant now, Effec
     if (all_tried || now >= check_ends_) state_ = State::kServing;
   }
   // Not during the check: a stamp from an old copy would later condemn the current directory.
-  if (state_ == State::kServing && !peers_.empty()) IssueStamps(now);
+  if (state_ == State::kServing && MayHaveQuorum()) IssueStamps(now);
   if (write_failed_ && !writing_.has_value()) WriteBy(now + kStampRetry);
   for (auto& [id, peer] : peers_) {
     if (peer.in_flight || now < peer.send_at) continue;
@@ -186,6 +187,16 @@ std::vector<NodeInput> StampGuard::Advance(ClusterId cluster, Instant now, Effec
   }
   if (state_ == State::kChecking) return {};
   return std::exchange(held_, {});
+}
+
+// A minority of old copies that is started by mistake commits nothing. It must not exchange new
+// stamps either: they would condemn the current directories when those are put back.
+bool StampGuard::MayHaveQuorum() const {
+  if (peers_.empty()) return false;
+  if (wrote_log_) return true;
+  const auto reached =
+      std::ranges::count_if(peers_, [](const auto& p) { return p.second.reached; });
+  return static_cast<size_t>(reached) >= std::min(kPeersInWriteQuorum, (peers_.size() + 1) / 2);
 }
 
 void StampGuard::IssueStamps(Instant now) {
@@ -219,7 +230,7 @@ Instant StampGuard::NextDeadline() const {
   if (record_.cluster == ClusterId() || state_ == State::kDiscarded) return Instant::Never();
   Instant next = writing_.has_value() ? Instant::Never() : write_at_;
   if (state_ == State::kChecking) next = std::min(next, check_ends_);
-  if (state_ == State::kServing) next = std::min(next, period_ends_);
+  if (state_ == State::kServing && MayHaveQuorum()) next = std::min(next, period_ends_);
   for (const auto& [id, peer] : peers_) {
     if (!peer.in_flight) next = std::min(next, peer.send_at);
   }
@@ -239,6 +250,9 @@ void StampGuard::WriteBy(Instant deadline) { write_at_ = std::min(write_at_, dea
 void StampGuard::OnWrite(Ticket ticket, StoreBatch& batch) {
   const bool shared = !batch.ops.empty();
   if (shared) unstamped_writes_ = true;
+  wrote_log_ = wrote_log_ || std::ranges::any_of(batch.ops, [](const StoreOp& op) {
+                 return std::holds_alternative<PutBoxcar>(op);
+               });
   if (write_at_ == Instant::Never() || writing_.has_value() || (shared && write_failed_)) return;
   write_at_ = Instant::Never();
   writing_ = Write{ticket, record_.own};

@@ -73,7 +73,8 @@ class StampGuard {
   struct Peer {
     Instant send_at;
     bool in_flight = false;
-    bool tried = false;  // an exchange has ended in this run
+    bool tried = false;    // an exchange has ended in this run
+    bool reached = false;  // one has succeeded
   };
   struct Write {
     Ticket ticket;
@@ -83,6 +84,7 @@ class StampGuard {
   void StartOver(ClusterId cluster);
   bool Receive(const quorum::StampExchange& message, Instant now, Effects& out);
   quorum::StampExchange MessageFor(const NodeId& peer) const;
+  bool MayHaveQuorum() const;
   void IssueStamps(Instant now);
   void Publish(Instant now);
   void WriteBy(Instant deadline);
@@ -105,6 +107,7 @@ class StampGuard {
   Instant period_ends_ = Instant::Never();
   Pace pace_ = Pace::kIssueNow;
   bool unstamped_writes_ = true;  // a start counts as one
+  bool wrote_log_ = false;        // in this run
   bool write_failed_ = false;     // a full disk may take the record alone, but not with log
   bool has_quarantine_key_ = false;
   bool salvaged_ = false;  // a recovery has claimed the quarantined disk

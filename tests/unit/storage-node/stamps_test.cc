@@ -54,7 +54,7 @@ class Stamps : public testing::Test {
     Node& node = nodes_[n];
     if (restored != nullptr) node.disk = std::move(restored);
     NodeOptions options{Id(n), AzId("a"), Incarnation(n + 1)};
-    options.stamps = {++runs_, {Id(0), Id(1), Id(2)}};
+    options.stamps = {++runs_, listed_};
     node.core = std::make_unique<NodeCore>(options);
     const auto load = [&](auto key, auto value) {
       EXPECT_TRUE(node.core->LoadMeta(key, value).ok());
@@ -110,7 +110,7 @@ class Stamps : public testing::Test {
           n, stored ? NodeInput(Persisted{write->ticket}) : NodeInput(NotPersisted{write->ticket}));
     } else if (const auto* send = std::get_if<SendStamps>(&effect)) {
       const size_t peer = std::stoul(send->peer.value());
-      if (nodes_[peer].core == nullptr) {
+      if (peer >= kNodes || nodes_[peer].core == nullptr) {
         inputs_.emplace_back(n, StampsAnswered{send->peer, std::nullopt});
       } else {
         inputs_.emplace_back(peer, StampsReceived{CallId(n), send->message});
@@ -127,6 +127,7 @@ class Stamps : public testing::Test {
   std::array<Node, kNodes> nodes_;
   std::vector<quorum::RosterNode> roster_;
   std::deque<std::pair<size_t, NodeInput>> inputs_;
+  std::vector<NodeId> listed_ = {Id(0), Id(1), Id(2)};
   Instant now_;
   uint64_t runs_ = 0;
   uint64_t ballots_ = 0;
@@ -164,10 +165,28 @@ TEST_F(Stamps, TheCurrentDirectoryCanBePutBack) {
   EXPECT_TRUE(Votes(0));
 }
 
-TEST_F(Stamps, AReturningWitnessFindsARollbackThatHasOvertakenItsCounter) {
-  Disk old = OldCopy(0);
-  Kill(1);
+TEST_F(Stamps, AMinorityOfOldCopiesDoesNotCondemnACurrentDirectory) {
+  listed_.push_back(Id(3));  // it is down, so a majority needs all the others
+  Disk first = Copy(0);
+  Disk second = OldCopy(1);
+  Restart(0);
+  Disk current = Copy(0);
   Kill(2);
+  Start(0, std::move(first));
+  Restart(1, std::move(second));
+  ASSERT_TRUE(Votes(0) && Votes(1));
+  Pass(5000);
+  Restart(0, std::move(current));
+  EXPECT_TRUE(Votes(0));
+  EXPECT_FALSE(Votes(1));
+}
+
+TEST_F(Stamps, AReturningWitnessFindsARollbackThatHasOvertakenItsCounter) {
+  Kill(1);
+  Disk old = OldCopy(0);
+  Kill(0);
+  Kill(2);
+  Restart(1);
   Restart(0, std::move(old));
   EXPECT_TRUE(Votes(0));
   Restart(0);

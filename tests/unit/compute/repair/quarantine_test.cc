@@ -80,6 +80,12 @@ TEST_F(Quarantine, LastsIfNoOtherNodeHasThePg) {
   EXPECT_FALSE(IsDiscarded());
 }
 
+TEST_F(Quarantine, EndsAlthoughAVolumeOfOtherNodesHasVanished) {
+  view_.catalog->named[TimelineId(3)] = {"elsewhere", PgId(2)};
+  ASSERT_EQ(AssessHealth(view_).vanished.size(), 1u);
+  EXPECT_TRUE(IsDiscarded());
+}
+
 TEST_F(Quarantine, LastsDuringAHold) {
   (*view_.orders)[Id(4)].held_until = CommitTime(5);
   EXPECT_FALSE(IsDiscarded());
