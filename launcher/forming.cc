@@ -65,7 +65,7 @@ absl::StatusOr<ProcessNames> Launcher::Join(const std::vector<bool>& fresh) {
 }
 
 absl::Status Launcher::CompleteForming(const std::vector<bool>& fresh) {
-  const absl::Status formed = client_->Form(FoundersOf(record()), IndicesOf(fresh), kFormTimeout);
+  absl::Status formed = client_->Form(FoundersOf(record()), IndicesOf(fresh), kFormTimeout);
   if (!formed.ok()) return formed;
   ClusterRecord done = record();
   done.forming = Forming::kFormed;

@@ -206,7 +206,7 @@ absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request
                 .pace = {}};
   if (request.net_us) PlanNetDelay(launcher.record(), *request.net_us, plan);
   if (request.disk_us) {
-    const absl::Status planned = PlanDiskDelay(launcher.record(), *request.disk_us, plan);
+    absl::Status planned = PlanDiskDelay(launcher.record(), *request.disk_us, plan);
     if (!planned.ok()) return planned;
   }
   AddPace(launcher, plan);

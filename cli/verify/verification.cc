@@ -170,7 +170,7 @@ absl::Status VerdictOf(const Verification& verification) {
         absl::StatusCode::kUnavailable,
         {absl::StrCat("volume ", verification.volume, ": ", absl::StrJoin(left_out, ", "),
                       " could not be compared"),
-         "its reads keep timing out; the other segments are equal", launcher::Command({"doctor"})});
+         "no response to page reads; the other segments are equal", launcher::Command({"doctor"})});
   }
   if (!left_out.empty()) why.push_back(absl::StrJoin(left_out, ", ") + " does not answer");
   std::string first_lines;

@@ -19,8 +19,6 @@
 namespace hexad::launcher {
 namespace {
 
-using control::Plan;
-
 constexpr Millis kAskCompute{2'000};
 constexpr Millis kMountStopTimeout{3'000};  // without a quorum it cannot flush
 
@@ -28,9 +26,9 @@ std::string RebuildingFile(const ClusterDir& dir) {
   return dir.recovery_folder() + "/rebuilding.json";
 }
 
-absl::StatusOr<std::optional<Plan>> ReadPlanFile(const std::string& file) {
+absl::StatusOr<std::optional<control::Plan>> ReadPlanFile(const std::string& file) {
   std::error_code error;
-  if (!std::filesystem::exists(file, error)) return std::optional<Plan>();
+  if (!std::filesystem::exists(file, error)) return std::optional<control::Plan>();
   const auto text = process::ReadFile(file);
   auto plan = text.ok() ? control::ParsePlan(*text) : text.status();
   if (plan.ok()) return std::optional(*std::move(plan));
@@ -57,7 +55,7 @@ absl::Status StopWriters(Launcher& launcher) {
 }
 
 // From here on `up` works again.
-absl::Status AdoptNewCluster(Launcher& launcher, const Plan& plan) {
+absl::Status AdoptNewCluster(Launcher& launcher, const control::Plan& plan) {
   ClusterRecord record = launcher.record();
   record.cluster = plan.to.value();
   record.roster = plan.Roster();
@@ -73,7 +71,8 @@ absl::Status AdoptNewCluster(Launcher& launcher, const Plan& plan) {
   return absl::ErrnoToStatus(error.value(), "cannot rename " + launcher.dir().recovery_file());
 }
 
-absl::Status WriteReport(const ClusterDir& dir, const Plan& plan, const control::Outcome& outcome) {
+absl::Status WriteReport(const ClusterDir& dir, const control::Plan& plan,
+                         const control::Outcome& outcome) {
   nlohmann::ordered_json report = control::PlanJson(plan);
   report.erase("registers");
   report["ended"] = absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::Now(), absl::UTCTimeZone());
@@ -103,7 +102,7 @@ absl::Status NotFinished(const absl::Status& cause) {
 
 }  // namespace
 
-std::string ReportFile(const ClusterDir& dir, const Plan& plan) {
+std::string ReportFile(const ClusterDir& dir, const control::Plan& plan) {
   return absl::StrCat(dir.recovery_folder(), "/report-",
                       absl::Hex(plan.to.value(), absl::kZeroPad16), ".json");
 }
@@ -134,8 +133,9 @@ control::WriterPositions AskWriters(Launcher& launcher) {
   return writers;
 }
 
-absl::StatusOr<Plan> PlanRecovery(Launcher& launcher, const control::WriterPositions& writers,
-                                  const std::optional<Plan>& unfinished) {
+absl::StatusOr<control::Plan> PlanRecovery(Launcher& launcher,
+                                           const control::WriterPositions& writers,
+                                           const std::optional<control::Plan>& unfinished) {
   auto host = LocalHost::Create(launcher);
   if (!host.ok()) return host.status();
   auto plan = control::PlanRecovery(*host, writers, unfinished);
@@ -146,7 +146,7 @@ absl::StatusOr<Plan> PlanRecovery(Launcher& launcher, const control::WriterPosit
        absl::IsUnimplemented(plan.status()) ? Command({"restart", "NODE"}) : Command({"recover"})});
 }
 
-absl::StatusOr<bool> CanResume(Launcher& launcher, const Plan& plan) {
+absl::StatusOr<bool> CanResume(Launcher& launcher, const control::Plan& plan) {
   auto host = LocalHost::Create(launcher);
   if (!host.ok()) return host.status();
   const absl::Status same = control::CheckResumable(*host, plan);
@@ -154,14 +154,14 @@ absl::StatusOr<bool> CanResume(Launcher& launcher, const Plan& plan) {
   return same.ok();
 }
 
-absl::Status StartPlannedNodes(Launcher& launcher, const Plan& plan) {
+absl::Status StartPlannedNodes(Launcher& launcher, const control::Plan& plan) {
   auto host = LocalHost::Create(launcher);
   return host.ok() ? host->Start(control::NodesInUse(plan)) : host.status();
 }
 
-absl::StatusOr<Plan> BeginRecovery(Launcher& launcher, const Plan& agreed,
-                                   const control::WriterPositions& writers,
-                                   const std::optional<Plan>& unfinished) {
+absl::StatusOr<control::Plan> BeginRecovery(Launcher& launcher, const control::Plan& agreed,
+                                            const control::WriterPositions& writers,
+                                            const std::optional<control::Plan>& unfinished) {
   auto host = LocalHost::Create(launcher);
   if (!host.ok()) return host.status();
   if (absl::Status stopped = StopWriters(launcher); !stopped.ok()) return stopped;
@@ -175,8 +175,8 @@ absl::StatusOr<Plan> BeginRecovery(Launcher& launcher, const Plan& agreed,
   return plan;
 }
 
-absl::StatusOr<Plan> ReconfigureCluster(Launcher& launcher, Plan plan,
-                                        const ShowProgress& progress) {
+absl::StatusOr<control::Plan> ReconfigureCluster(Launcher& launcher, control::Plan plan,
+                                                 const ShowProgress& progress) {
   auto host = LocalHost::Create(launcher, progress);
   absl::Status done = host.ok() ? StopWriters(launcher) : host.status();
   if (done.ok()) done = control::Reconfigure(*host, plan);
@@ -185,7 +185,7 @@ absl::StatusOr<Plan> ReconfigureCluster(Launcher& launcher, Plan plan,
   return plan;
 }
 
-absl::StatusOr<control::Outcome> FinishRecovery(Launcher& launcher, const Plan& plan,
+absl::StatusOr<control::Outcome> FinishRecovery(Launcher& launcher, const control::Plan& plan,
                                                 const ShowProgress& progress) {
   auto host = LocalHost::Create(launcher, progress);
   if (!host.ok()) return NotFinished(host.status());

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -138,7 +139,9 @@ absl::StatusOr<LogFiles> LogBytes(const std::string& directory) {
 
 uint64_t DirectoryBytes(const std::string& directory) {
   uint64_t sum = 0;
-  ForEachFile(directory, [&](const fs::directory_entry&, uint64_t bytes) { sum += bytes; });
+  // An estimate: what cannot be listed counts as empty.
+  std::ignore =
+      ForEachFile(directory, [&](const fs::directory_entry&, uint64_t bytes) { sum += bytes; });
   return sum;
 }
 

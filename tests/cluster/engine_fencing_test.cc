@@ -119,11 +119,12 @@ TEST_F(ContenderTest, ThatDiedHalfWayDoesNotStopFiveNodesOfSix) {
   EXPECT_TRUE(!held.ok() || second == "held") << second;
 }
 
-// Only nodes 3 to 5 take the second record, and the next epoch opens without them.
+// Only nodes 3 and 4 take the second record, and the next epoch opens without them.
 TEST_F(ContenderTest, MayCostWhatWasNotDurableAndNothingElse) {
   const auto volume = WrittenThenHalfPromised();
   ASSERT_NE(volume, nullptr);
   const EpochId first = volume->Status().epoch;
+  nodes_.Stop(5);
   Mtr mtr = volume->BeginMtr();
   ASSERT_TRUE(mtr.Write(PageNo(0), 0, "doomed").ok());
   const auto doomed = volume->Commit(std::move(mtr));
@@ -138,8 +139,8 @@ TEST_F(ContenderTest, MayCostWhatWasNotDurableAndNothingElse) {
     const std::lock_guard lock(mutex);
     return told;
   };
-  ASSERT_TRUE(Eventually([&] { return CopiesOf(*volume, *doomed) == 3; }));
-  for (const int node : {3, 4, 5}) nodes_.Stop(node);
+  ASSERT_TRUE(Eventually([&] { return CopiesOf(*volume, *doomed) == 2; }));
+  for (const int node : {3, 4}) nodes_.Stop(node);
   EXPECT_EQ(volume->Status().last_issued, *doomed);
   ASSERT_TRUE(Eventually([&] { return volume->Status().last_issued < *doomed; }))
       << "a writer that cannot drain is ended";
@@ -152,7 +153,7 @@ TEST_F(ContenderTest, MayCostWhatWasNotDurableAndNothingElse) {
   EXPECT_EQ(Text(*volume->ReadNewest(PageNo(0)), 6), "before");
   EXPECT_FALSE(fate().has_value()) << "nobody knows it yet";
 
-  nodes_.Start(3);  // with the record, which is cut off
+  nodes_.Start(5);  // the fourth inventory lacks it too, so it is cut off
   EXPECT_TRUE(Eventually([&] { return volume->Status().mode != VolumeMode::kReadOnly; }));
   ASSERT_EQ(volume->Status().mode, VolumeMode::kReadWrite) << volume->Status().reason;
   EXPECT_TRUE(Eventually([&] { return fate().has_value(); }));

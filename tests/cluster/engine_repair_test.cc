@@ -52,8 +52,9 @@ class EngineRepairTest : public EngineTest {
   std::shared_ptr<const ClusterNodes> Nodes() {
     return ConnectNodes(nodes_.topology(), kPatience).value();
   }
-  // Takes turns, with a commit before each, until all is well.
-  void Repair(Volume& volume) {
+  // Takes turns, with a commit before each, until `done`.
+  void Repair(Volume& volume,
+              const std::function<bool(const RepairState&)>& done = &RepairState::AllIsWell) {
     Repairer repairer(std::make_shared<GrpcNodeCalls>(Nodes()));
     std::string story;
     EXPECT_TRUE(Eventually([&] {
@@ -64,8 +65,7 @@ class EngineRepairTest : public EngineTest {
         story += Describe(taken.step) + ": " + taken.status.ToString() + "\n";
       }
       for (const RepairWait& wait : turn.state.plan.waits) story += Describe(wait) + "\n";
-      return turn.state.AllIsWell() &&
-             turn.state.view.reports.size() == turn.state.view.nodes.size();
+      return done(turn.state) && turn.state.view.reports.size() == turn.state.view.nodes.size();
     })) << story;
   }
   void Wipe(int node) {
@@ -141,7 +141,11 @@ TEST_F(EngineRepairTest, AVolumeFindsANodeThatTheClusterFileListsLater) {
   ASSERT_NE(volume, nullptr);
   // The new membership names n6.
   Wipe(1);
-  Repair(*volume);
+  Repair(*volume, [](const RepairState& state) {
+    const PgHealth& pg = state.health.pgs.at(0);
+    return pg.members.size() == 6 && pg.healthy.size() == 5 &&
+           pg.members[pg.membership.IndexOf(NodeId("n6")).value()].Worst() == CopyState::kCutOff;
+  });
   std::ofstream(five.file) << topology::FormatTopology(nodes_.topology());
   for (const int node : {2, 3}) nodes_.Stop(node);
   EXPECT_TRUE(Eventually([&] { return Put(*volume, 0, "n6 is the fourth").ok(); }));

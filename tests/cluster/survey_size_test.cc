@@ -53,7 +53,7 @@ TEST_F(EngineTest, ASurveyOfAThousandIdleClonesMovesUnderAMegabyte) {
     return state.AllIsWell() && state.view.catalog.value_or(Catalog()).named.size() == 1001;
   }));
   std::cout << "one survey moved " << moved << " bytes\n";
-  EXPECT_GT(moved, 6 * 1000 * sizeof(TimelineId));
+  EXPECT_GT(moved, sizeof(TimelineId) * 6 * 1000);
   EXPECT_LT(moved, 1'000'000U);
 }
 

@@ -6,6 +6,7 @@
 
 #include "compute/engine.h"
 #include "compute/io/grpc_node_calls.h"
+#include "compute/repair/catalog.h"
 #include "compute/repair/repairer.h"
 #include "quorum/base/checksum.h"
 #include "quorum/sets/membership.h"
@@ -27,29 +28,32 @@ std::set<int> MembersOf(const VolumeEntry& entry) {
 
 class VolumeDrop : public ::testing::Test {
  protected:
-  // Who keeps a volume's name: placed by its key, while its PG is placed by a random number.
-  std::set<int> KeepersOf(const std::string& name) const {
+  // Who keeps a register: placed by its key, while a PG is placed by a random number.
+  std::set<int> KeepersOf(const std::string& key) const {
     std::vector<quorum::RosterNode> roster;
     for (const auto& node : nodes_.topology().nodes) {
       roster.push_back({node.id, node.az, Incarnation(1)});
     }
     std::set<int> keepers;
-    const auto placed = quorum::PlaceSegments(Checksum("name/" + name), roster, 6);
+    const auto placed = quorum::PlaceSegments(Checksum(key), roster, 6);
     EXPECT_TRUE(placed.ok()) << placed.status();
     for (const quorum::Member& member : *placed) keepers.insert(NumberOf(member.node));
     return keepers;
   }
 
-  // A volume whose name stays readable and changeable while no member of its PG answers.
+  // A volume whose name and drop record stay changeable while no member of its PG answers.
   VolumeEntry CreateApartFromItsName() {
-    for (int i = 0; i < 60; ++i) {
+    for (int i = 0; i < 200; ++i) {
       const std::string name = "v" + std::to_string(i);
       EXPECT_TRUE(cluster_->Create(name, {}).ok());
       const auto entry = cluster_->Find(name);
       if (!entry.ok()) continue;
-      std::set<int> left = KeepersOf(name);
-      for (const int member : MembersOf(*entry)) left.erase(member);
-      if (left.size() >= kRegisterQuorum) return *entry;
+      const auto survives = [&](const std::string& key) {
+        std::set<int> left = KeepersOf(key);
+        for (const int member : MembersOf(*entry)) left.erase(member);
+        return left.size() >= kRegisterQuorum;
+      };
+      if (survives(NameKey(name)) && survives(DropKey(entry->timeline))) return *entry;
     }
     ADD_FAILURE() << "no such volume";
     return {};

@@ -57,9 +57,8 @@ struct Change : History {
 };
 
 Change OfCopies() {
-  Change h([](const auto& disks) { return std::make_unique<CopiesChecker>(disks->memberships()); });
-  h.StartFirstEpoch();
-  return h;
+  return Change(
+      [](const auto& disks) { return std::make_unique<CopiesChecker>(disks->memberships()); });
 }
 
 TEST(Copies, AMemberDeletesOnlyDroppedTimelines) {
@@ -69,6 +68,7 @@ TEST(Copies, AMemberDeletesOnlyDroppedTimelines) {
   for (const storage_node::StoreOp& deletion : deletions) {
     for (const bool dropped : {false, true}) {
       auto h = OfCopies();
+      h.StartFirstEpoch();
       if (dropped) h.Tell(CloneDropped{kTimeline});
       h.Persist(0, {deletion});
       EXPECT_THAT(h.failure(), HasSubstr(dropped ? "accepted" : "the live timeline"));
@@ -79,6 +79,7 @@ TEST(Copies, AMemberDeletesOnlyDroppedTimelines) {
 TEST(Copies, ALearnerNeedsTheTimelinesOfTheMemberThatItReplaces) {
   for (const bool copied : {false, true}) {
     auto h = OfCopies();
+    h.StartFirstEpoch();
     if (copied) h.PersistPath(kG, h.path());
     for (const quorum::Membership& next : {Filling(), Dual(), HandedOver()}) {
       h.Tell(MembershipTold{&next});

@@ -1,7 +1,6 @@
 """A node's directory may be a file system of its own, of limited size."""
 import concurrent.futures
 import os
-import shutil
 
 import harness
 
@@ -44,10 +43,10 @@ class MountPoints(harness.ClusterTest):
         self.assertRegex(self.hexad("replace", "n6", code=harness.REFUSED), r"n7 has only \d+ kB free[^$]*node add")
 
         ballast.unlink()
-        used = shutil.disk_usage(self.data("n7")).used
+        used = self.node("n7")["disk_bytes"]
         with concurrent.futures.ThreadPoolExecutor() as pool:
             replace = pool.submit(self.hexad, "replace", "n6", code=harness.REFUSED)
-            self.wait_for("the rebuild to begin", lambda: shutil.disk_usage(self.data("n7")).used > used + 500_000)
+            self.wait_for("the rebuild to begin", lambda: self.node("n7")["disk_bytes"] > used + 500_000)
             ballast.write_bytes(bytes(70 << 20))
             self.assertRegex(replace.result(), r"not enough disk space[^$]*n7('s disk| has only)[^$]*node add")
 

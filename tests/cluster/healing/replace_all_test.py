@@ -1,4 +1,5 @@
 """All six founders are replaced under load, while volumes come and go during zone outages."""
+import json
 import shutil
 import signal
 import subprocess
@@ -75,7 +76,10 @@ class ReplaceAll(ClusterTest):
                                             text=True, timeout=PATIENCE_S)
             self.assertEqual([int(word) for word in found.split()], expected, volume)
         for volume in "load", "early":
-            self.assertGreater(self.json("verify", volume, "--ack-log", self.ack_log(volume))["acked"], 0, volume)
+            # It exits with 1, because it cannot compare the lost nodes' pages.
+            report = json.loads(self.attempt("verify", volume, "--ack-log", self.ack_log(volume), "--json").stdout)
+            self.assertGreater(report["acked"], 0, report)
+            self.assertEqual((report["present"], report["pages_different"]), (report["acked"], 0), report)
 
 
 if __name__ == "__main__":

@@ -282,8 +282,11 @@ TEST_F(RecoveryPlan, ANewPlanKeepsTheNamesThatOnlyAnUnfinishedOneKnows) {
   LoseFrom(2);
   const Plan first = Make();
   survey_ = filled;
+  for (SurveyedNode& node : survey_.nodes) {
+    node.registers.clear();
+    for (auto& segment : node.report->segments) segment.membership.epoch = first.pgs[0].epoch;
+  }
   Node(1) = {Disk(1).node, Disk(1).az};
-  for (SurveyedNode& node : survey_.nodes) node.registers.clear();
   const Plan second = Make(first);
   ASSERT_EQ(second.volumes.size(), 1);
   EXPECT_EQ(second.volumes[0].fate, Fate::kMayLack);

@@ -223,6 +223,8 @@ TEST_F(RebuildTest, DeletesADroppedParentWhoseCloneNeverArrived) {
   ASSERT_FALSE(member().store.VersionPlaces().empty());
   Give(DropOf(kChild));
   EXPECT_FALSE(Rebuild(100));
+  ordered_.clear();  // the repairer has seen the drop
+  for (int turns = 0; turns < 20; ++turns) Turn();
   EXPECT_TRUE(member().store.VersionPlaces().empty());
 }
 
