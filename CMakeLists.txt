@@ -37,6 +37,9 @@ add_custom_target(runtime DEPENDS hexad hexad-storage-node hexad-compute hexad-b
 # What is installed, and the default of cluster-scripts/build.
 add_custom_target(programs DEPENDS hexad-sim)
 add_dependencies(programs runtime)
-if(NOT HEXAD_SANITIZE) # those builds are for tests
+if(HEXAD_SANITIZE) # these builds are for tests, and are not installed
+  include(HexadPrecompiled)
+  hexad_precompile_headers(${PROJECT_SOURCE_DIR})
+else()
   include(HexadInstall)
 endif()
