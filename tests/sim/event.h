@@ -157,6 +157,7 @@ struct OpeningHeard {
 struct SegmentReplied {
   NodeIndex node = 0;
   const quorum::SegmentAnswer* answer = nullptr;
+  bool restored = false;  // its disk went back in time, so it may contradict its earlier responses
 };
 
 // The node's disk holds this batch, fsynced.

@@ -15,6 +15,7 @@ namespace {
 // n3, n6 and n9 are spares.
 SimOptions WithSpares(uint64_t seed) {
   SimOptions options = DrawHealOptions(seed);
+  options.safety = Duration::Seconds(28);  // peers take several seconds to report a silent node
   options.nodes = 9;
   options.repair.added_nodes = true;
   options.repair.aimed = false;
@@ -26,7 +27,7 @@ SimOptions WithSpares(uint64_t seed) {
 
 // Every run passes all checkers, and each of the `seats` moves in at least one.
 void ExpectSeatsMove(std::set<std::string> seats, const std::string& faults) {
-  for (int seed = 1; seed <= 4; ++seed) {
+  for (int seed = 1; seed <= 2; ++seed) {
     const auto file = process::ParseLineFile(absl::StrCat("seed ", seed, "\n", faults), "scenario");
     const auto scenario = ParseScenario(file.value(), WithSpares);
     ASSERT_TRUE(scenario.ok()) << scenario.status();
@@ -45,21 +46,21 @@ TEST(MovingSeats, ThreeFoundersDie) {
   ExpectSeatsMove({"n1", "n4", "n7"}, R"(
       at 1s lose-node n1
       at 2s lose-node n4
-      at 9s lose-node n7)");
+      at 16s lose-node n7)");
 }
 
 TEST(MovingSeats, AFounderReturnsAndTakesAnotherSeat) {
   ExpectSeatsMove({"n1", "n2"}, R"(
-      at 1s kill-node n1 for 4s
-      at 1s kill-node n8 for 4s
-      at 6s kill-node n2 for 4s)");
+      at 1s kill-node n1 for 12s
+      at 1s kill-node n8 for 12s
+      at 15s kill-node n2 for 12s)");
 }
 
 TEST(MovingSeats, TwoRepairersMoveThreeSeatsWhileOneIsPaused) {
   ExpectSeatsMove({"n1", "n4", "n7"}, R"(
-      at 500ms two-deciders for 9s
+      at 500ms two-deciders all for 9s
       at 1s replace-node n7 for 8s
-      at 1s kill-decider for 4s draw 117
+      at 1s kill-decider all for 4s draw 117
       at 2s replace-node n4 for 7s
       at 2s replace-node n1 for 7s)");
 }

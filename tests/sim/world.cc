@@ -250,13 +250,14 @@ void World::Show(const Event& event) {
 }
 
 void World::Tell(const Event& event) {
+  const auto* replied = std::get_if<SegmentReplied>(&event);
+  if (replied != nullptr && !replied->restored && disks_->restored(replied->node)) {
+    return Tell(SegmentReplied{replied->node, replied->answer, /*restored=*/true});
+  }
   ++verdict_.events;
   scheduler_.Trace(event.index());
   if (const auto* discarded = std::get_if<DiskDiscarded>(&event))
     repairs_->Discard(discarded->node);
-  // A restored disk contradicts its earlier responses. Checkers still judge what callers conclude.
-  const auto* replied = std::get_if<SegmentReplied>(&event);
-  if (replied != nullptr && disks_->restored(replied->node)) return;
   if (const TimelineId timeline = TimelineOf(event); timeline != kVolume) {
     return Show(OfClone{timeline, &event});
   }

@@ -8,7 +8,7 @@ void AckQuorumChecker::See(const Event& event) {
   if (const auto* issued = std::get_if<MtrIssued>(&event)) {
     mtrs_.emplace(issued->commit, Mtr{issued->epoch, issued->first});
   } else if (const auto* replied = std::get_if<SegmentReplied>(&event)) {
-    OnAnswer(*replied);
+    if (!replied->restored) OnAnswer(*replied);
   } else if (const auto* moved = std::get_if<VdlMoved>(&event)) {
     OnVdl(*moved);
   } else if (const auto* opened = std::get_if<EpochOpened>(&event)) {

@@ -15,7 +15,7 @@ void AnnulledChecker::See(const Event& event) {
     OnOpened(*opened->start);
   } else if (const auto* replied = std::get_if<SegmentReplied>(&event)) {
     const auto* taken = std::get_if<quorum::InventoryTaken>(replied->answer);
-    if (taken != nullptr) OnInventory(replied->node, *taken);
+    if (taken != nullptr && !replied->restored) OnInventory(replied->node, *taken);
   }
 }
 

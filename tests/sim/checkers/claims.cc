@@ -17,7 +17,7 @@ void ClaimsChecker::See(const Event& event) {
     const auto* take = std::get_if<quorum::TakeInventory>(asked->request);
     if (take != nullptr) parents_.insert_or_assign({take->to.epoch, take->to.pg}, take->parent);
   } else if (const auto* replied = std::get_if<SegmentReplied>(&event)) {
-    OnAnswer(replied->node, *replied->answer);
+    if (!replied->restored) OnAnswer(replied->node, *replied->answer);
   } else if (const auto* began = std::get_if<FillBegan>(&event)) {
     told_.erase({began->node, began->pg});
   }

@@ -20,7 +20,8 @@ void CopiesChecker::See(const Event& event) {
     OnMembership(*told->membership);
   } else if (const auto* started = std::get_if<NodeStarted>(&event)) {
     std::erase_if(stored_, [&](const auto& entry) { return entry.first.first == started->node; });
-    ForEachMeta(event, [this](auto disk, auto key, auto value) { OnMeta(disk, key, value); });
+    ForEachMeta(
+        event, [this](auto disk, const auto& key, const auto& value) { OnMeta(disk, key, value); });
   }
 }
 

@@ -177,7 +177,8 @@ void FillChecker::OnMeta(NodeIndex node, std::string_view key, std::string_view 
 
 void FillChecker::ExpectSilent(const Event& event) {
   const auto* replied = std::get_if<SegmentReplied>(&event);
-  if (replied == nullptr || std::holds_alternative<quorum::Refused>(*replied->answer)) return;
+  if (replied == nullptr || replied->restored) return;
+  if (std::holds_alternative<quorum::Refused>(*replied->answer)) return;
   // These two were admitted earlier, perhaps before the disk left the PG and joined it again.
   if (std::holds_alternative<quorum::LogPart>(*replied->answer) ||
       std::holds_alternative<quorum::CommitFound>(*replied->answer)) {

@@ -15,7 +15,7 @@ void MembershipChecker::See(const Event& event) {
   if (const auto* told = std::get_if<MembershipTold>(&event)) OnTold(*told->membership);
   const auto* own = std::get_if<OfClone>(&event);
   if (const auto* replied = std::get_if<SegmentReplied>(own != nullptr ? own->event : &event)) {
-    OnAnswer(replied->node, *replied->answer);
+    if (!replied->restored) OnAnswer(replied->node, *replied->answer);
   }
 }
 
