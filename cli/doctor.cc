@@ -126,7 +126,8 @@ void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& 
       if (!node.disk_full) return;
       findings.push_back(
           Problem(node.id + " cannot write: its disk is full or rejects writes",
-                  "it serves reads; its log ends with: " + launcher.LastLogLines(node.id, 1),
+                  "it serves reads, and needs 64 MiB free to write; its log ends with: " +
+                      launcher.LastLogLines(node.id, 1),
                   "free space or fix the disk; the node resumes automatically"));
       return;
     case NodeState::kDown:

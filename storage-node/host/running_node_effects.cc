@@ -75,8 +75,8 @@ void Describe(const RecentWrites::Summary& writes, v1::RecentWrites* out) {
 }
 
 // What the core does not know of the disk.
-void AddSizes(const SegmentStore& store, const std::string& folder,
-              const std::vector<SegmentDescription>& timelines, quorum::DiskReport& report) {
+void AddSizes(const SegmentStore& store, const std::vector<SegmentDescription>& timelines,
+              quorum::DiskReport& report) {
   std::map<PgId, quorum::SegmentReport*> of;
   for (quorum::SegmentReport& segment : report.segments) of[segment.membership.pg] = &segment;
   for (const SegmentDescription& timeline : timelines) {
@@ -86,10 +86,15 @@ void AddSizes(const SegmentStore& store, const std::string& folder,
     segment->second->bytes += std::max<uint64_t>(
         store.ApproximateBytes(timeline.pg, timeline.timeline), timeline.hot_log_bytes);
   }
+}
+
+// The space that is left for log. Nothing if the file system does not say.
+std::optional<uint64_t> FreeBytesAboveReserve(const SegmentStore& store,
+                                              const std::string& folder) {
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(folder, error);
-  if (error) return;
-  report.free_bytes = space.available - std::min<uint64_t>(space.available, store.ReservedBytes());
+  if (error) return std::nullopt;
+  return space.available - std::min<uint64_t>(space.available, store.ReservedBytes());
 }
 
 }  // namespace
@@ -298,8 +303,9 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
     if (!report.quarantined && options_.erase.has_value() && options_.erase->rollback.served) {
       report.rollback = options_.erase->rollback;
     }
-    report.disk_full = !driver_->takes_log();
-    AddSizes(*store_, options_.data_dir, segments, report);
+    report.free_bytes = FreeBytesAboveReserve(*store_, options_.data_dir);
+    report.disk_full = !driver_->takes_log() || report.free_bytes == 0U;
+    AddSizes(*store_, segments, report);
     proto::ToWire(report, &out);
     if (!request.with_segments()) segments.clear();
     for (const SegmentDescription& segment : segments) {
@@ -324,7 +330,8 @@ void RunningNode::ShowMetrics() {
       if (segment.fill.has_value()) state.fill_pages_left += segment.fill->pages_left;
     }
   });
-  state.disk_full = !driver_->takes_log();
+  state.disk_full =
+      !driver_->takes_log() || FreeBytesAboveReserve(*store_, options_.data_dir) == 0U;
   state.disk_bytes = store_->ApproximateBytes();
   state.persist_queue_bytes = driver_->queued_bytes();
   state.work_queue = work_->queued();

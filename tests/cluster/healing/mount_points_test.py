@@ -31,6 +31,15 @@ class MountPoints(harness.ClusterTest):
         self.hexad("down", "--wipe")
         self.assertEqual(os.listdir(self.data("n2")), ["lost+found"])
 
+    def test_a_full_disk_is_reported_and_avoided_before_any_write_fails(self):
+        self.start()
+        self.mount_new_disk("n7", "30m")
+        self.hexad("node", "add", "n7", "--az", "c")
+        self.assertIn("n7 cannot write", self.hexad("doctor", code=1))
+        for volume in "a", "b", "c", "d":
+            self.hexad("volume", "create", volume)
+        self.hexad("node", "remove", "n7")  # refused if it has a segment
+
     def test_replace_names_a_spare_that_is_too_small_or_fills_up(self):
         self.start("--fill-rate", "1")
         self.sql("create table t(b bytea); insert into t select randomblob(100000) from generate_series(1, 60)")
