@@ -44,6 +44,17 @@ std::optional<Duration> SilenceAmongPeers(const ClusterHealth& health, const Nod
   return longest;
 }
 
+// This plan starts to move the holder's segments, and none of them goes to `successor`.
+bool SegmentsGoElsewhere(const RepairPlan& plan, const NodeId& holder, const NodeId& successor) {
+  std::set<NodeId> targets;
+  for (const RepairStep& step : plan.steps) {
+    const auto* decide = std::get_if<DecideStep>(&step);
+    if (decide == nullptr || decide->kind != DecideStep::Kind::kStartFilling) continue;
+    if (decide->leaving.node == holder) targets.insert(decide->joining.node);
+  }
+  return !targets.empty() && !targets.contains(successor);
+}
+
 // False if too few other seats vote; then a wait says so.
 bool PlanAdmission(Planning& all, const quorum::Voter& current, const NodeId& to) {
   const NodeHealth& target = all.health.nodes.at(to);
@@ -123,6 +134,8 @@ void SeatPlanner::Plan(Planning& all, Instant now) {
     const auto successor =
         ShouldMove(all, voter, now) ? SuccessorFor(all.view, all.health, voter.seat) : std::nullopt;
     if (successor.has_value()) {
+      // The next plan sees the new member, so that the vote can follow the data.
+      if (SegmentsGoElsewhere(all.plan, id, *successor)) continue;
       // A seat has no vote while it moves, so those that have none anyway go first.
       moves.emplace(holder.votes ? moves.end() : moves.begin(), voter, *successor);
     } else if (holder.state == NodeState::kUp && holder.seat == voter.seat && !holder.votes) {

@@ -40,6 +40,15 @@ class MountPoints(harness.ClusterTest):
             self.hexad("volume", "create", volume)
         self.hexad("node", "remove", "n7")  # refused if it has a segment
 
+    def test_the_vote_goes_to_the_spare_that_has_room(self):
+        self.start()
+        self.sql("create table t(b bytea); insert into t select randomblob(100000) from generate_series(1, 30)")
+        self.mount_new_disk("n7", "65m")
+        for spare in "n7", "n8":
+            self.hexad("node", "add", spare, "--az", "c")
+        self.hexad("replace", "n6")
+        self.assertEqual(self.node("n8")["seat"], "n6")
+
     def test_replace_names_a_spare_that_is_too_small_or_fills_up(self):
         self.start("--fill-rate", "1")
         self.sql("create table t(b bytea); insert into t select randomblob(100000) from generate_series(1, 60)")
