@@ -5,10 +5,13 @@
 
 #include <iostream>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/mutex.h"
 #include "cli/table.h"
 #include "launcher/machine/explain.h"
 
@@ -16,6 +19,9 @@ namespace hexad::cli {
 namespace {
 
 using launcher::ExitCode;
+
+absl::Mutex interrupt_mutex(absl::kConstInit);
+std::optional<std::string> interrupt_message ABSL_GUARDED_BY(interrupt_mutex);
 
 nlohmann::ordered_json ErrorJson(const absl::Status& ended) {
   const launcher::Story story = launcher::StoryOf(ended);
@@ -65,8 +71,19 @@ void SayInterrupted(bool json) {
 }
 
 absl::Status AsInterrupted(const absl::Status& ended) {
-  return absl::CancelledError(absl::IsCancelled(ended) ? launcher::StoryOf(ended).what
-                                                       : "interrupted");
+  if (absl::IsCancelled(ended)) return absl::CancelledError(launcher::StoryOf(ended).what);
+  const absl::MutexLock lock(&interrupt_mutex);
+  return absl::CancelledError(interrupt_message.value_or("interrupted"));
+}
+
+InterruptMessage::InterruptMessage(std::string text) {
+  const absl::MutexLock lock(&interrupt_mutex);
+  interrupt_message = std::move(text);
+}
+
+InterruptMessage::~InterruptMessage() {
+  const absl::MutexLock lock(&interrupt_mutex);
+  interrupt_message.reset();
 }
 
 }  // namespace hexad::cli

@@ -2,6 +2,8 @@
 // one object to stdout; and its exit code.
 #pragma once
 
+#include <string>
+
 #include "absl/status/status.h"
 #include "cli/session.h"
 
@@ -16,5 +18,14 @@ absl::Status AsInterrupted(const absl::Status& ended);
 // The same from a thread that ends the process while the command may be printing: it takes no lock
 // of a stream, and gives up on a reader that does not read.
 void SayInterrupted(bool json);
+
+// While it lives, `text` replaces "interrupted", for a command that cannot stop in time to explain.
+class InterruptMessage {
+ public:
+  explicit InterruptMessage(std::string text);
+  ~InterruptMessage();
+  InterruptMessage(const InterruptMessage&) = delete;
+  InterruptMessage& operator=(const InterruptMessage&) = delete;
+};
 
 }  // namespace hexad::cli

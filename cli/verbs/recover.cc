@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
 #include "cli/progress.h"
+#include "cli/report.h"
 #include "cli/table.h"
 #include "cli/target.h"
 #include "cli/verbs/inner_verb.h"
@@ -255,6 +256,7 @@ absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (options.dry_run) return ShowDryRecovery(session, *launcher);
+  const InterruptMessage message("interrupted; to continue: " + launcher::Command({"recover"}));
   auto progress =
       std::make_unique<Progress>("rebuilding", "segments", session.progress && !session.json);
   const auto show = [&](uint64_t rebuilt, uint64_t of) { progress->Set(rebuilt, of); };

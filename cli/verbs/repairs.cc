@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/progress.h"
+#include "cli/report.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::cli {
@@ -60,6 +61,7 @@ absl::Status AwaitRepair(const Session& session, launcher::Repairs& repairs,
   const auto begin = std::chrono::steady_clock::now();
   absl::Status ended;
   {
+    const InterruptMessage message(repairs.InterruptedText());
     Progress progress("copying", "kB", session.progress);
     ended = repairs.RunUntil(goal, [&progress](uint64_t copied, uint64_t of) {
       progress.SetShare(copied, of, copied / 1'000);

@@ -91,6 +91,8 @@ absl::Status WriteReport(const ClusterDir& dir, const control::Plan& plan,
 absl::Status NotFinished(const absl::Status& cause) {
   const Story story = StoryOf(cause);
   std::string next = "resume it: " + Command({"recover"});
+  if (absl::IsCancelled(cause))
+    return absl::CancelledError("the recovery is not finished; " + next);
   if (absl::IsResourceExhausted(cause)) {
     next = absl::StrCat("repair the node, or add a spare: ",
                         Command({"node", "add", "ID", "--az", "AZ"}), "; then ", next);

@@ -87,13 +87,6 @@ absl::Status Stalled(const RepairGoal& goal, const compute::RepairTurn& turn) {
                  absl::StrJoin(reasons, "; "), Command({"doctor"})});
 }
 
-absl::Status LeftToOthers(const Launcher& launcher) {
-  return absl::CancelledError(
-      launcher.WriterState() == ProcessState::kUp
-          ? "interrupted; the repair continues in the background.  Watch it: " + Command({"status"})
-          : "interrupted; the repair resumes after " + Command({"up"}));
-}
-
 }  // namespace
 
 RepairGoal NodesAreWhole(const ProcessNames& nodes) {
@@ -159,7 +152,14 @@ absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
     std::this_thread::sleep_for(
         std::chrono::milliseconds(std::min(turn.pause.millis(), kLongestPauseMs)));
   }
-  return LeftToOthers(*launcher_);
+  return absl::CancelledError(InterruptedText());
+}
+
+std::string Repairs::InterruptedText() const {
+  return launcher_->WriterState() == ProcessState::kUp
+             ? "interrupted; the repair continues in the background.  Watch it: " +
+                   Command({"status"})
+             : "interrupted; the repair resumes after " + Command({"up"});
 }
 
 absl::Status RepairAll(const Launcher& launcher, const HearCopied& hear) {

@@ -39,6 +39,7 @@ class Repairs {
   // Needs no lock of the folder. CANCELLED when interrupted; DEADLINE_EXCEEDED, with the reasons,
   // after a minute without progress.
   absl::Status RunUntil(const RepairGoal& goal, const HearCopied& hear = {});
+  std::string InterruptedText() const;
 
  private:
   Repairs(const Launcher& launcher, std::shared_ptr<compute::NodeCalls> calls,
