@@ -137,6 +137,10 @@ void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& 
                                        : "it was killed or stopped",
                   absl::StrCat(node.ended_by_itself ? "fix the error in its log, then: " : "",
                                launcher::Command({"restart", node.id}))));
+      if (node.pgs == 0 && node.seat.empty()) {
+        absl::StrAppend(&findings.back().next, "; if it is no longer needed: ",
+                        launcher::Command({"node", "remove", node.id}));
+      }
       return;
     case NodeState::kPaused:
       findings.push_back(
@@ -149,7 +153,7 @@ void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& 
                                               launcher::Command({"restart", node.id}))));
       return;
     case NodeState::kAmnesiac:
-      findings.push_back(AmnesiaOf(launcher, node));
+      if (!node.rollback) findings.push_back(AmnesiaOf(launcher, node));
       return;
     case NodeState::kQuarantined:
     case NodeState::kMisaddressed:
@@ -332,6 +336,12 @@ Findings Examine(launcher::Launcher& launcher) {
     return {Problem(story.what, story.why, story.next)};
   }
   Findings findings;
+  if (access(launcher.dir().rebuilding_file().c_str(), F_OK) == 0) {
+    findings.push_back(
+        {Severity::kNote, "a recovery has not written its report",
+         "it is still rebuilding volumes, or was interrupted; the cluster can be used",
+         launcher::Command({"recover"})});
+  }
   const launcher::ClusterPicture cluster = launcher::LookUntil(launcher, [](const auto& seen) {
     return std::ranges::all_of(seen.unhealthy, [](const launcher::UnhealthyCopy& copy) {
       return copy.IsHealing() || copy.state == launcher::CopyState::kFull ||

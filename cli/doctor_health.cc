@@ -51,7 +51,7 @@ Finding ExplainCopies(const launcher::UnhealthyCopy& copy, const std::vector<std
   } else if (copy.state == launcher::CopyState::kCutOff) {
     finding.why = "the writer or its peers do not reach it, or their address for it is wrong";
     finding.next = cluster.faults.links.rules.empty()
-                       ? absl::StrCat("check the network and the cluster file; ",
+                       ? absl::StrCat("if it persists, check the network and the cluster file; ",
                                       launcher::Command({"logs", cluster.writer}))
                        : launcher::Command({"heal"});
   } else if (copy.state == launcher::CopyState::kUnknown) {
@@ -108,7 +108,15 @@ void CheckIdentity(const launcher::NodePicture& node, Findings& findings) {
         {Severity::kProblem,
          node.id + " is quarantined: its directory was restored from an old copy",
          "it is erased and rebuilt once the other nodes have a write quorum of healthy copies",
-         RestoreOrRecover()});
+         absl::StrCat("start any that are down: ", launcher::Command({"up"}),
+                      "; if too few intact nodes are left: ", launcher::Command({"recover"}))});
+  } else if (node.rollback &&
+             (node.state == launcher::NodeState::kAmnesiac || node.filling || node.abstains)) {
+    findings.push_back(
+        {Severity::kProblem,
+         node.id + "'s directory was an old copy, so it was erased and is being rebuilt",
+         "the other nodes have every commit; the compute drives the rebuild",
+         launcher::Command({"up"})});
   }
   if (node.rollback && node.rollback->served) {
     findings.push_back(

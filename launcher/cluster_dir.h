@@ -156,6 +156,7 @@ class ClusterDir {
   std::string recovery_file() const { return recovery_folder() + "/unfinished.json"; }
   // Fails while that file exists: no volume may be opened before the recovery has ended.
   absl::Status CheckNotRecovering() const;
+  std::string rebuilding_file() const { return recovery_folder() + "/rebuilding.json"; }
   std::string temporary_folder(const std::string& server) const;
   std::string floor_folder() const;  // of `hexad bench write --with-floor`, while it runs
 

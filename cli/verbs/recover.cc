@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -113,8 +114,24 @@ nlohmann::ordered_json ShownPlan(const control::Plan& plan) {
   return json;
 }
 
-void ShowRecoveryPlan(const Session& session, const control::Plan& plan, bool dry_run) {
-  if (!session.json) return PrintRecoveryPlan(session, plan);
+// Such a node may need only a small fix, such as moving two swapped directories back.
+void PrintLostNodesWithData(const launcher::Launcher& launcher, const control::Plan& plan) {
+  for (const control::PlannedNode& node : plan.nodes) {
+    const std::string& id = node.node.value();
+    if (node.state != control::DiskState::kLost || node.kept_at.has_value()) continue;
+    std::error_code error;
+    if (!std::filesystem::exists(launcher.dir().data_folder(id) + "/CURRENT", error)) continue;
+    std::cout << id << " still has data. Its log ends with: " << launcher.LastLogLines(id, 1)
+              << "\n";
+  }
+}
+
+void ShowRecoveryPlan(const Session& session, const launcher::Launcher& launcher,
+                      const control::Plan& plan, bool dry_run) {
+  if (!session.json) {
+    PrintRecoveryPlan(session, plan);
+    return PrintLostNodesWithData(launcher, plan);
+  }
   session.Print(ShownPlan(plan));
   if (dry_run) session.Add("dry_run", true);
 }
@@ -201,7 +218,7 @@ absl::StatusOr<control::Plan> RecoverCluster(const Session& session, const Recov
   if (!choice.ok()) return choice.status();
   if (choice->step == RecoveryChoice::Step::kFinish) return choice->plan;
   if (choice->step == RecoveryChoice::Step::kBegin) {
-    ShowRecoveryPlan(session, choice->plan, false);
+    ShowRecoveryPlan(session, launcher, choice->plan, false);
     if (absl::Status consent = GetConsent(session, options, choice->plan); !consent.ok())
       return consent;
     session.Take();
@@ -230,9 +247,14 @@ absl::Status ShowDryRecovery(const Session& session, launcher::Launcher& launche
                           ? RecoveryChoice{RecoveryChoice::Step::kReconfigure, *stored->unfinished}
                           : ChooseRecovery(launcher, *stored);
   if (!choice.ok()) return choice.status();
+  if (choice->step == RecoveryChoice::Step::kFinish && !session.json) {
+    session.Say("would finish an earlier recovery: wait for its volumes and write its report");
+    session.Say("Apply:  " + launcher::Command({"recover"}));
+    return absl::OkStatus();
+  }
   const bool resumes = choice->step != RecoveryChoice::Step::kBegin;
   if (resumes) session.Say("would resume this unfinished recovery:");
-  ShowRecoveryPlan(session, choice->plan, true);
+  ShowRecoveryPlan(session, launcher, choice->plan, true);
   const bool needs_flag = choice->plan.IsUnsafe() && !resumes;
   session.Say("Apply:  " + (needs_flag ? launcher::Command({"recover", "--unsafe"})
                                        : launcher::Command({"recover"})));

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/repair/core/tolerance.h"
+#include "launcher/machine/paste.h"
 
 namespace hexad::launcher {
 namespace {
@@ -107,7 +108,8 @@ std::optional<RepairWait> WaitOf(const compute::RepairWait& wait, const compute:
     case Reason::kNoDisk:
       if (!wait.other.value().empty()) {
         return told(For::kDisk, wait.other.value(), " was named to replace ", wait.node.value(),
-                    ", and cannot");
+                    ", and cannot: it is down, full or drained; choose another with ",
+                    Command({"replace", wait.node.value(), "--by", "NODE"}));
       }
       return told(For::kDisk, "AZ ", wait.az.value(), " has no other node with room to replace ",
                   wait.node.value());

@@ -22,10 +22,6 @@ namespace {
 constexpr Millis kAskCompute{2'000};
 constexpr Millis kMountStopTimeout{3'000};  // without a quorum it cannot flush
 
-std::string RebuildingFile(const ClusterDir& dir) {
-  return dir.recovery_folder() + "/rebuilding.json";
-}
-
 absl::StatusOr<std::optional<control::Plan>> ReadPlanFile(const std::string& file) {
   std::error_code error;
   if (!std::filesystem::exists(file, error)) return std::optional<control::Plan>();
@@ -67,7 +63,7 @@ absl::Status AdoptNewCluster(Launcher& launcher, const control::Plan& plan) {
   }
   if (absl::Status saved = launcher.Save(record); !saved.ok()) return saved;
   std::error_code error;
-  std::filesystem::rename(launcher.dir().recovery_file(), RebuildingFile(launcher.dir()), error);
+  std::filesystem::rename(launcher.dir().recovery_file(), launcher.dir().rebuilding_file(), error);
   return absl::ErrnoToStatus(error.value(), "cannot rename " + launcher.dir().recovery_file());
 }
 
@@ -84,8 +80,8 @@ absl::Status WriteReport(const ClusterDir& dir, const control::Plan& plan,
   absl::Status written = WriteFileAtomically(ReportFile(dir, plan), report.dump(1) + "\n");
   if (!written.ok() || outcome.cut_pending) return written;
   std::error_code error;
-  std::filesystem::remove(RebuildingFile(dir), error);
-  return absl::ErrnoToStatus(error.value(), "cannot remove " + RebuildingFile(dir));
+  std::filesystem::remove(dir.rebuilding_file(), error);
+  return absl::ErrnoToStatus(error.value(), "cannot remove " + dir.rebuilding_file());
 }
 
 absl::Status NotFinished(const absl::Status& cause) {
@@ -113,7 +109,7 @@ absl::StatusOr<StoredPlans> ReadStoredPlans(const ClusterDir& dir) {
   auto unfinished = ReadPlanFile(dir.recovery_file());
   if (!unfinished.ok()) return unfinished.status();
   if (unfinished->has_value()) return StoredPlans{*std::move(unfinished), std::nullopt};
-  auto rebuilding = ReadPlanFile(RebuildingFile(dir));
+  auto rebuilding = ReadPlanFile(dir.rebuilding_file());
   if (!rebuilding.ok()) return rebuilding.status();
   return StoredPlans{std::nullopt, *std::move(rebuilding)};
 }

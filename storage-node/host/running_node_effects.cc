@@ -300,7 +300,7 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
     });
     // Until stamps are exchanged, the report could present an old copy as healthy.
     if (absl::IsUnavailable(serving)) return described(serving);
-    if (!report.quarantined && options_.erase.has_value() && options_.erase->rollback.served) {
+    if (!report.quarantined && options_.erase.has_value()) {
       report.rollback = options_.erase->rollback;
     }
     report.free_bytes = FreeBytesAboveReserve(*store_, options_.data_dir);

@@ -225,6 +225,8 @@ std::optional<Member> PgPlanner::FindDisk(int place) {
     const auto own = all_.health.nodes.find(leaving.node);
     // The node's fresh disk joins the cluster in this turn, and the PG in the next one.
     if (own != all_.health.nodes.end() && own->second.state == NodeState::kFresh) return {};
+    // A quarantined disk becomes a fresh one, and has a wait of its own until then.
+    if (own != all_.health.nodes.end() && own->second.state == NodeState::kQuarantined) return {};
     RepairWait& wait = Wait(Reason::kNoDisk, leaving.node);
     wait.az = leaving.az;
     wait.bytes = pg_.bytes;
