@@ -115,9 +115,30 @@ Lsn HeardOn(const std::vector<PgCopies>& pgs, const Path& path) {
     for (const Copy& copy : pg.copies) {
       const Lsn shared = quorum::SharedUpTo(path, copy.held->begun.path);
       heard = std::max(heard, std::min(shared, copy.held->vdl_heard));
+      // If only some PGs know of a backtrack, `path` continues on the branch that it left.
+      for (const quorum::Branch& branch : copy.held->begun.branches) {
+        heard = std::max(heard, std::min(quorum::SharedUpTo(path, branch.path), branch.end.at));
+      }
     }
   }
   return heard;
+}
+
+// Gossip carries log but no manifest. Above this LSN, records may be in a PG that no survivor lists.
+Lsn ManifestCoversUpTo(const PgCopies& first, const Path& path, Lsn floor) {
+  if (first.proven) return Lsn::Max();
+  EpochId written_in;
+  for (const Copy& copy : first.copies) {
+    const auto& manifest = copy.held->manifest;
+    if (manifest.has_value()) written_in = std::max(written_in, manifest->written_in);
+  }
+  Lsn covered = floor;
+  for (const quorum::PathStep& step : path.steps()) {
+    if (step.timeline != path.timeline() || step.epoch < written_in) {
+      covered = std::max(covered, step.last_lsn);
+    }
+  }
+  return covered;
 }
 
 }  // namespace
@@ -144,7 +165,7 @@ absl::StatusOr<WholeLog> FindWholeLog(const std::vector<PgCopies>& pgs, Lsn reta
   if (!floor.ok()) return floor.status();
   const Path& path = histories->front().path;
   const Lsn heard = HeardOn(pgs, path);
-  Lsn start = heard;
+  Lsn start = std::min(heard, ManifestCoversUpTo(pgs.front(), path, *floor));
   bool idle = true;
   for (size_t i = 0; i < pgs.size(); ++i) {
     const PgPath& history = (*histories)[i];

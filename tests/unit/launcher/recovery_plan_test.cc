@@ -178,6 +178,25 @@ TEST_F(RecoveryPlan, AnEpochThatOnePgMissedCutsTheVolumeAtItsFork) {
   EXPECT_EQ(Main().commit.lsn, Lsn(3));
 }
 
+TEST_F(RecoveryPlan, ABacktrackThatOnePgMissedCutsTheVolumeAtItsFork) {
+  Write("aBA");
+  LoseFrom(2);
+  quorum::PgPath& begun = Held(1, 0).begun;
+  begun = begun.TryBacktrack(begun, {3, 1}, {Lsn(3), Lsn(3)}, Lsn(100), {Lsn(9), Lsn(9)}).value();
+  EXPECT_EQ(Main().fate, Fate::kCut) << "volume recovery would open it at LSN 9";
+  EXPECT_EQ(Main().commit.lsn, Lsn(3));
+}
+
+TEST_F(RecoveryPlan, APgThatNoSurvivorKnowsCutsTheVolumeBeforeItsFirstRecord) {
+  Write("aAabAA");
+  LoseFrom(2);
+  Held(1, 0).manifest->pgs.pop_back();
+  Node(1).report->segments.pop_back();
+  Node(1).timelines.erase(Pg(1));
+  EXPECT_EQ(Main().fate, Fate::kCut);
+  EXPECT_EQ(Main().commit.lsn, Lsn(2));
+}
+
 TEST_F(RecoveryPlan, BelowWhatIsRetainedAPgIsTakenForIdleOnlyIfItHasHeardSoFar) {
   Write("BAAAAA");
   LoseFrom(2);
