@@ -72,6 +72,7 @@ void Segment::Done(AfterRepair& then, SegmentOutlet& out) {
 void Segment::StreamClosed(ConnId conn) {
   for (auto& [id, timeline] : timelines_) {
     if (timeline.writer_conn == conn) timeline.writer_conn.reset();
+    if (timeline.begin_conn == conn) timeline.begin_conn.reset();
   }
 }
 

@@ -280,7 +280,8 @@ void SegmentOpenings::Done(AfterRefill& then, SegmentOutlet& out) {
 
 // --- begin ---------------------------------------------------------------------------------------
 
-void SegmentOpenings::On(ConnId conn, const quorum::Begin& request, Instant, SegmentOutlet& out) {
+void SegmentOpenings::On(ConnId conn, const quorum::Begin& request, Instant now,
+                         SegmentOutlet& out) {
   Refused refusal;
   SegmentTimeline* timeline = timelines_.Admit(request.to, refusal);
   if (timeline == nullptr) {
@@ -309,6 +310,8 @@ void SegmentOpenings::On(ConnId conn, const quorum::Begin& request, Instant, Seg
                                             "the history forks below what is coalesced here")});
     return;
   }
+  timeline->begin_conn = conn;
+  timeline->begin_heard = now;
   timeline->promised = std::max(timeline->promised, request.to.epoch);
   ++timeline->adopting;
   StoreBatch batch;

@@ -57,6 +57,8 @@ struct SegmentTimeline {
   bool held = false;  // by a fill or rebuild, or as this disk is out: no coalescing starts either
   Lsn awaited;        // a joining disk waits until the page store here holds everything up to it
   std::optional<ConnId> writer_conn;  // the stream on which the writer was heard, while that lasts
+  std::optional<ConnId> begin_conn;   // the same for the last Begin, which came at `begin_heard`
+  Instant begin_heard;
   bool rebasing = false;  // a rebuild is writing its history or mark: Begin is refused meanwhile
   std::optional<Instant> leased_until;  // a peer copies from it: its GC floor and log stay
   CopyCondition condition;

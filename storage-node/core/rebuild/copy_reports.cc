@@ -60,6 +60,10 @@ quorum::CopyReport ReportCopy(const SegmentTimelines& timelines, const SegmentTi
   copy.hears_writer =
       timeline.writer_conn.has_value() && now - timeline.writer_heard < AppendPace::kRecent;
   copy.keeps_up = copy.hears_writer && !log.has_gap() && !timeline.condition.pace.Lags(now);
+  // A member that begins after its peers waits up to a second for its first heartbeat.
+  if (timeline.begin_conn.has_value() && now - timeline.begin_heard < AppendPace::kRecent) {
+    copy.hears_writer = true;
+  }
   copy.active = timeline.condition.pace.IsActive(now);
   return copy;
 }

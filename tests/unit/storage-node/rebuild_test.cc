@@ -314,6 +314,16 @@ TEST_F(RebuildTest, ASourceHoldsItsFloorUntilTheLeaseEnds) {
   EXPECT_EQ(floor_after(kSourceLease), Lsn(120));
 }
 
+TEST_F(RebuildTest, ACopyHearsItsWriterBeforeTheFirstHeartbeat) {
+  CreateVolume();
+  node(0).Tick(AppendPace::kRecent);
+  ASSERT_FALSE(CopyAt(0)->hears_writer);
+  Begin(path_.Fork(Epoch(2), last_, Lsn(1000), last_));
+  EXPECT_TRUE(CopyAt(0)->hears_writer);
+  node(0).Tick(AppendPace::kRecent);
+  EXPECT_FALSE(CopyAt(0)->hears_writer);
+}
+
 TEST_F(RebuildTest, ReportsWhetherACopyFollowsItsWriter) {
   CreateVolume();
   EXPECT_TRUE(CopyAt(0)->keeps_up && CopyAt(0)->active);
