@@ -66,10 +66,9 @@ absl::Status ChooseDisks(RecoveryHost& host, Plan& plan) {
   return host.Store(plan);
 }
 
-}  // namespace
-
-absl::StatusOr<Plan> PlanRecovery(RecoveryHost& host, const WriterPositions& writers,
-                                  const std::optional<Plan>& unfinished) {
+// ABORTED if a disk changes between two requests.
+absl::StatusOr<Plan> SurveyAndPlan(RecoveryHost& host, const WriterPositions& writers,
+                                   const std::optional<Plan>& unfinished) {
   const Deployment deployment = host.Describe();
   DiskReports reports =
       ReadReports(*host.Connect(deployment.cluster, deployment.roster), deployment.running);
@@ -95,6 +94,20 @@ absl::StatusOr<Plan> PlanRecovery(RecoveryHost& host, const WriterPositions& wri
     return FetchRecords(*calls, copy, history, from);
   };
   return MakePlan(survey, deployment.cluster, calls->Random(), unfinished);
+}
+
+}  // namespace
+
+// Memberships still spread by gossip after a repair or an earlier run has stopped.
+absl::StatusOr<Plan> PlanRecovery(RecoveryHost& host, const WriterPositions& writers,
+                                  const std::optional<Plan>& unfinished) {
+  const Deployment deployment = host.Describe();
+  const auto calls = host.Connect(deployment.cluster, deployment.roster);
+  const Instant deadline = calls->port().Now() + kNodeTimeout;
+  for (;;) {
+    auto plan = SurveyAndPlan(host, writers, unfinished);
+    if (!absl::IsAborted(plan.status()) || !PauseBeforeRetry(*calls, deadline)) return plan;
+  }
 }
 
 std::vector<NodeId> NodesInUse(const Plan& plan) {
