@@ -218,14 +218,19 @@ std::set<NodeIndex> SimRepairs::Hurt() {
   return hurt;
 }
 
+bool SimRepairs::HasUndetectedRollback() const {
+  for (NodeIndex node = 0; node < world_.nodes(); ++node) {
+    const bool restored = world_.disks().restored(world_.fabric().node(node).disk_number());
+    if (restored && !IsQuarantined(node)) return true;
+  }
+  return false;
+}
+
 bool SimRepairs::MayHurt(NodeIndex node) {
   if (destroyed_.contains(node)) return false;
   std::set<NodeIndex> hurt = Hurt();
-  for (const NodeIndex other : hurt) {
-    // An undetected rollback counts twice: the disk has lost data, and still votes.
-    const bool restored = world_.disks().restored(world_.fabric().node(other).disk_number());
-    if (restored && !hurt.contains(node) && !IsQuarantined(other)) return false;
-  }
+  // An undetected rollback counts twice: the disk has lost data, and still votes.
+  if (HasUndetectedRollback() && !hurt.contains(node)) return false;
   hurt.insert(node);
   // A seat has no vote while it moves, and the registers can do without two.
   std::set<NodeIndex> without_vote = world_.disks().HoldersWithoutVote(founders_);

@@ -203,7 +203,8 @@ void World::Supervise() {
     if (compute.over() && !compute.process().paused()) compute.Stop();
     const bool down = compute.down();
     if (slot == kWriters) {
-      if (down) StartCompute(slot, OpenMode::kSnapshot);
+      const bool may_be_stale = repairs_ != nullptr && repairs_->HasUndetectedRollback();
+      if (down && !may_be_stale) StartCompute(slot, OpenMode::kSnapshot);
     } else if (!down) {
       ++tries;
     }

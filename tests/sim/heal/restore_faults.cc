@@ -26,6 +26,7 @@ void RestoreNodeLater(World& world, const Fault& fault) {
     world.Say(absl::StrCat("n", index + 1, " is restored from an old copy"));
     world.HoldNode(index);
     world.StopNode(index, /*power=*/true);
+    world.compute(World::kWriters).Stop();  // it takes snapshots: see HasUndetectedRollback
     world.fabric().RollBack(index, *copy);
     world.ReleaseNode(index);
   });
