@@ -148,11 +148,11 @@ std::string ToleranceCheck::LoseNodesAndProbe() {
   Volumes volumes = repairs.catalog().volumes();
   const compute::ClusterHealth health = Look();
   StopComputes();
-  std::string violation = FindOvercountedCopy(health, volumes);
   if (compute::CanLose(health, compute::Access::kWrite).nodes < 0) {
     world_.Say("a write quorum is already lost");
     volumes.clear();
   }
+  std::string violation = FindOvercountedCopy(health, volumes);
   const std::vector<NodeIndex> victims = DrawVictims(health);
   std::string names;
   for (const NodeIndex node : victims) {
