@@ -10,6 +10,7 @@
 #include "absl/synchronization/mutex.h"
 #include "compute/io/gather.h"
 #include "compute/repair/catalog.h"
+#include "compute/repair/core/tolerance.h"
 #include "compute/repair/core/voters.h"
 #include "compute/repair/repair_registers.h"
 
@@ -18,7 +19,16 @@ namespace {
 
 constexpr Duration kReportTimeout = Duration::Seconds(1);
 constexpr Duration kLaggardsMoment = Duration::Millis(20);
+constexpr Duration kPauseAfterRace = Duration::Millis(100);
 constexpr Duration kCopiesTimeout = Duration::Seconds(3);  // for all PGs together
+
+// Nodes report at slightly different times. While a volume opens or closes, most of its copies can
+// therefore look worse than one that reported earlier or later.
+bool MayHaveRacedWithAWriter(ClusterHealth health) {
+  if (Survives(health, {}, Access::kWrite)) return false;
+  AssumeHealed({CopyState::kBehind, CopyState::kCutOff, CopyState::kMissing}, health);
+  return Survives(health, {}, Access::kWrite);
+}
 
 // Too few voters for any register to be read: asking them would only take time.
 bool TooFewVoters(const ClusterView& view) {
@@ -185,7 +195,13 @@ ClusterView ClusterSurvey::TakeOnce() {
 // name was there both before and after the reports.
 ClusterView ClusterSurvey::Take() {
   ClusterView first = TakeOnce();
-  if (AssessHealth(first).vanished.empty()) return first;
+  ClusterHealth health = AssessHealth(first);
+  if (MayHaveRacedWithAWriter(health)) {
+    calls_->port().NewEvent()->WaitUntil(calls_->port().Now() + kPauseAfterRace);
+    first = TakeOnce();
+    health = AssessHealth(first);
+  }
+  if (health.vanished.empty()) return first;
   ClusterView second = TakeOnce();
   if (!second.catalog.has_value()) return first;
   const std::vector<std::string> vanished = AssessHealth(second).vanished;
