@@ -289,6 +289,8 @@ void PgLane::OnRefused(int index, const Refused& refused, LaneTurn& turn) {
       return Ask(member, turn);
     }
     case RefusalReason::kAmnesiac:
+      // A new PG may be placed on a disk just before that joins the cluster. It has forgotten nothing.
+      if (!member.begun_once) return RetryAt(member, turn.now + options_.resend_after);
       return Distrust(index, member.trouble);
     case RefusalReason::kNotPromised:
     case RefusalReason::kBadRequest:

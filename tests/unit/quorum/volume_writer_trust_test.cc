@@ -300,6 +300,18 @@ TEST(WriterTrust, NowAndThenADamagedHeartbeatIsForgiven) {
   EXPECT_TRUE(StateOf(world, 0).trusted);
 }
 
+TEST(WriterTrust, ADiskThatJoinsTheClusterLateIsUsed) {
+  const WriterOptions options;
+  WriterWorld world(options);
+  world.SegmentAt("n2").RefuseWith(RefusalReason::kAmnesiac);
+  world.BeginAll();
+  EXPECT_FALSE(StateOf(world, 1).begun);
+  world.SegmentAt("n2").RefuseWith(std::nullopt);
+  world.Tick(options.heartbeat);
+  world.DeliverAll();
+  EXPECT_TRUE(StateOf(world, 1).begun && StateOf(world, 1).trusted);
+}
+
 TEST(WriterTrust, StaleMembershipAndAmnesiaAreNotTrusted) {
   for (const RefusalReason reason : {RefusalReason::kStaleMembership, RefusalReason::kAmnesiac}) {
     WriterWorld world;
