@@ -22,12 +22,14 @@ enable_testing()
 add_subdirectory(process)
 add_subdirectory(storage-node)
 add_subdirectory(compute)
+add_subdirectory(control)
 add_subdirectory(launcher)
 add_subdirectory(cli)
 add_subdirectory(tests)
 add_subdirectory(bench)
 
-hexad_optimise_less(hexad_launcher hexad_launcher_repair hexad_recovery hexad_engines hexad_cli hexad-compute hexad-mount
+hexad_optimise_less(hexad_launcher hexad_launcher_repair hexad_launcher_recovery hexad_recovery
+                    hexad_engines hexad_cli hexad-compute hexad-mount
                     hexad-storage-node hexad_sim_main)
 
 # `hexad` and all that it starts: what cluster-scripts/quickstart builds.
@@ -35,6 +37,9 @@ add_custom_target(runtime DEPENDS hexad hexad-storage-node hexad-compute hexad-b
 # What is installed, and the default of cluster-scripts/build.
 add_custom_target(programs DEPENDS hexad-sim)
 add_dependencies(programs runtime)
-if(NOT HEXAD_SANITIZE) # those builds are for tests
+if(HEXAD_SANITIZE) # these builds are for tests, and are not installed
+  include(HexadPrecompiled)
+  hexad_precompile_headers(${PROJECT_SOURCE_DIR})
+else()
   include(HexadInstall)
 endif()

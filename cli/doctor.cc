@@ -126,7 +126,8 @@ void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& 
       if (!node.disk_full) return;
       findings.push_back(
           Problem(node.id + " cannot write: its disk is full or rejects writes",
-                  "it serves reads; its log ends with: " + launcher.LastLogLines(node.id, 1),
+                  "it serves reads, and needs 64 MiB free to write; its log ends with: " +
+                      launcher.LastLogLines(node.id, 1),
                   "free space or fix the disk; the node resumes automatically"));
       return;
     case NodeState::kDown:
@@ -136,6 +137,10 @@ void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& 
                                        : "it was killed or stopped",
                   absl::StrCat(node.ended_by_itself ? "fix the error in its log, then: " : "",
                                launcher::Command({"restart", node.id}))));
+      if (node.pgs == 0 && node.seat.empty()) {
+        absl::StrAppend(&findings.back().next, "; if it is no longer needed: ",
+                        launcher::Command({"node", "remove", node.id}));
+      }
       return;
     case NodeState::kPaused:
       findings.push_back(
@@ -148,8 +153,11 @@ void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& 
                                               launcher::Command({"restart", node.id}))));
       return;
     case NodeState::kAmnesiac:
-      findings.push_back(AmnesiaOf(launcher, node));
+      if (!node.rollback) findings.push_back(AmnesiaOf(launcher, node));
       return;
+    case NodeState::kQuarantined:
+    case NodeState::kMisaddressed:
+      return;  // CheckHealth reports these
   }
 }
 
@@ -297,13 +305,14 @@ void CheckRepairs(const launcher::ClusterPicture& cluster, Findings& findings) {
 void CheckVolumes(const launcher::ClusterPicture& cluster, Findings& findings) {
   for (const launcher::VolumePicture& volume : cluster.volumes) {
     const launcher::VolumeSlack slack = launcher::SlackOf(volume, cluster);
-    if (!slack.can_write) {
+    if (!slack.can_write && !volume.vanished) {
       const std::string full =
           slack.full == 0 ? "" : absl::StrCat(", ", slack.full, " of them with a full disk");
       findings.push_back(
           Problem(absl::StrCat("volume ", volume.name, " cannot write"),
-                  absl::StrCat(slack.up, " of ", slack.of, " copies are up", full, ", and ",
-                               slack.write_need, " must acknowledge a write",
+                  absl::StrCat(slack.up, " of ", slack.of,
+                               slack.quorum_responds ? " copies are healthy" : " copies are up",
+                               full, ", and ", slack.write_need, " must acknowledge a write",
                                slack.can_read ? "" : "; too few even to read"),
                   WayToAQuorum(slack, cluster)));
     }
@@ -327,13 +336,25 @@ Findings Examine(launcher::Launcher& launcher) {
     return {Problem(story.what, story.why, story.next)};
   }
   Findings findings;
-  const launcher::ClusterPicture cluster = launcher::Look(launcher);
+  if (access(launcher.dir().rebuilding_file().c_str(), F_OK) == 0) {
+    findings.push_back(
+        {Severity::kNote, "a recovery has not written its report",
+         "it is still rebuilding volumes, or was interrupted; the cluster can be used",
+         launcher::Command({"recover"})});
+  }
+  const launcher::ClusterPicture cluster = launcher::LookUntil(launcher, [](const auto& seen) {
+    return std::ranges::all_of(seen.unhealthy, [](const launcher::UnhealthyCopy& copy) {
+      return copy.IsHealing() || copy.state == launcher::CopyState::kFull ||
+             copy.state == launcher::CopyState::kDamaged;
+    });
+  });
   CheckPrograms(launcher, findings);
   CheckLimits(launcher, findings);
   CheckProcesses(launcher, cluster, findings);
   CheckFaults(launcher, cluster, findings);
   CheckStrays(launcher, findings);
   CheckPorts(launcher, findings);
+  CheckHealth(cluster, findings);
   if (cluster.UpNodes().empty()) return findings;
   CheckRepairs(cluster, findings);
   CheckVolumes(cluster, findings);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/copy_codec.h"
 #include "proto/node_codec.h"
 #include "proto/parts_codec.h"
 #include "quorum/log/record.h"
@@ -37,19 +38,31 @@ absl::StatusOr<quorum::PgShape> ShapeFromWire(const Wire& wire) {
   return quorum::PgShape{wire.page_size(), PageNo(wire.first_page()), wire.page_count()};
 }
 
+void ProgressToWire(const quorum::FillProgress& fill, v1::FillProgress* out) {
+  out->set_pages(fill.pages);
+  out->set_pages_left(fill.pages_left);
+  out->set_bytes(fill.bytes);
+  out->set_running_ms(static_cast<uint64_t>(fill.running.millis()));
+  out->set_caught_up(fill.caught_up);
+  out->set_trouble(fill.trouble);
+}
+
+quorum::FillProgress ProgressFromWire(const v1::FillProgress& fill) {
+  return {fill.pages(),     std::min(fill.pages_left(), fill.pages()),
+          fill.bytes(),     MillisFromWire(fill.running_ms()),
+          fill.caught_up(), fill.trouble()};
+}
+
 void SegmentToWire(const quorum::SegmentReport& segment, v1::PgReport* out) {
   out->set_membership(EncodeMembership(segment.membership));
   ShapeToWire(segment.shape, out);
   out->set_timelines(segment.timelines);
   out->set_bytes(segment.bytes);
-  if (!segment.fill.has_value()) return;
-  v1::FillProgress* fill = out->mutable_fill();
-  fill->set_pages(segment.fill->pages);
-  fill->set_pages_left(segment.fill->pages_left);
-  fill->set_bytes(segment.fill->bytes);
-  fill->set_running_ms(static_cast<uint64_t>(segment.fill->running.millis()));
-  fill->set_caught_up(segment.fill->caught_up);
-  fill->set_trouble(segment.fill->trouble);
+  if (segment.fill.has_value()) ProgressToWire(*segment.fill, out->mutable_fill());
+  ToWire(segment.copies, out->mutable_copies());
+  out->set_unlisted_digest(segment.unlisted_digest);
+  out->set_rebuilding(segment.rebuilding.value());
+  ProgressToWire(segment.rebuild, out->mutable_rebuild());
 }
 
 absl::StatusOr<quorum::SegmentReport> SegmentFromWire(const v1::PgReport& wire) {
@@ -59,11 +72,13 @@ absl::StatusOr<quorum::SegmentReport> SegmentFromWire(const v1::PgReport& wire) 
   if (!shape.ok()) return shape.status();
   quorum::SegmentReport segment{*std::move(membership), *shape, wire.timelines(), std::nullopt,
                                 wire.bytes()};
-  if (!wire.has_fill()) return segment;
-  const v1::FillProgress& fill = wire.fill();
-  segment.fill = {fill.pages(),     std::min(fill.pages_left(), fill.pages()),
-                  fill.bytes(),     MillisFromWire(fill.running_ms()),
-                  fill.caught_up(), fill.trouble()};
+  if (wire.has_fill()) segment.fill = ProgressFromWire(wire.fill());
+  auto copies = FromWire(wire.copies());
+  if (!copies.ok()) return copies.status();
+  segment.copies = *std::move(copies);
+  segment.unlisted_digest = wire.unlisted_digest();
+  segment.rebuilding = TimelineId(wire.rebuilding());
+  segment.rebuild = ProgressFromWire(wire.rebuild());
   return segment;
 }
 
@@ -84,7 +99,8 @@ absl::StatusOr<quorum::Membership> DecodeMembership(const std::string& bytes) {
 void ToWire(const std::vector<quorum::Voter>& voters, WireVoters* out) {
   for (const quorum::Voter& voter : voters) {
     v1::Voter* wire = out->Add();
-    wire->set_node(voter.node.value());
+    wire->set_node(voter.seat.value());
+    wire->set_moved_to(voter.moved_to.value());
     wire->set_incarnation(voter.incarnation.value());
     wire->set_healing(voter.healing);
   }
@@ -97,9 +113,16 @@ void ToWire(const quorum::DiskReport& report, v1::NodeDescription* out) {
   out->set_cluster(report.cluster.value());
   for (const quorum::RosterNode& node : report.roster) ToWire(node, out->add_roster());
   out->set_can_repair(report.can_repair);
+  out->set_can_rebuild(report.can_rebuild);
+  out->set_seat(report.seat.value());
   out->set_abstains(!report.votes);
   ToWire(report.voters, out->mutable_voters());
   out->set_disk_full(report.disk_full);
+  out->set_quarantined(report.quarantined);
+  if (report.rollback.has_value()) {
+    out->mutable_rollback()->set_witness(report.rollback->witness.value());
+    out->mutable_rollback()->set_served(report.rollback->served);
+  }
   if (report.free_bytes.has_value()) out->set_free_bytes(std::max<uint64_t>(*report.free_bytes, 1));
   for (const quorum::SilentPeer& peer : report.silent) {
     v1::SilentPeer* wire = out->add_silent();
@@ -116,6 +139,24 @@ void ToWire(const quorum::InstallMembership& order, v1::InstallMembershipRequest
   ShapeToWire(order.shape, out);
   out->set_let_go(order.let_go);
   out->set_fill_from(order.fill_from);
+}
+
+void ToWire(const quorum::RebuildCopies& order, v1::RebuildCopiesRequest* out) {
+  out->set_cluster(order.cluster.value());
+  out->set_membership(EncodeMembership(order.membership));
+  ShapeToWire(order.shape, out);
+  for (const TimelineId timeline : order.timelines) out->add_timelines(timeline.value());
+}
+
+void ToWire(const quorum::DropCopies& order, v1::DropSegmentsRequest* out) {
+  out->set_cluster(order.cluster.value());
+  out->set_timeline(order.timeline.value());
+  for (const PgId pg : order.pgs) out->add_pgs(pg.value());
+}
+
+void ToWire(const quorum::DiscardDisk& order, v1::DiscardDiskRequest* out) {
+  out->set_cluster(order.cluster.value());
+  out->set_incarnation(order.disk.value());
 }
 
 void ToWire(const quorum::RaiseFloor& order, v1::RaiseFloorRequest* out) {
@@ -139,8 +180,11 @@ absl::StatusOr<std::vector<quorum::Voter>> FromWire(const WireVoters& wire) {
   std::vector<quorum::Voter> voters;
   for (const v1::Voter& voter : wire) {
     if (auto status = CheckName("a voter's node", voter.node()); !status.ok()) return status;
-    quorum::MergeVoters(
-        voters, {{NodeId(voter.node()), Incarnation(voter.incarnation()), voter.healing()}});
+    if (!voter.moved_to().empty()) {
+      if (auto status = CheckName("a seat's holder", voter.moved_to()); !status.ok()) return status;
+    }
+    quorum::MergeVoters(voters, {{NodeId(voter.node()), Incarnation(voter.incarnation()),
+                                  voter.healing(), NodeId(voter.moved_to())}});
   }
   return voters;
 }
@@ -159,11 +203,17 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
     report.roster = *std::move(roster);
   }
   report.can_repair = wire.can_repair();
+  report.can_rebuild = wire.can_rebuild();
+  report.seat = NodeId(wire.seat());
   report.votes = !wire.abstains();
   auto voters = FromWire(wire.voters());
   if (!voters.ok()) return voters.status();
   report.voters = *std::move(voters);
   report.disk_full = wire.disk_full();
+  report.quarantined = wire.quarantined();
+  if (wire.has_rollback()) {
+    report.rollback = quorum::Rollback{NodeId(wire.rollback().witness()), wire.rollback().served()};
+  }
   if (wire.free_bytes() != 0) report.free_bytes = wire.free_bytes();
   for (const v1::SilentPeer& peer : wire.silent()) {
     report.silent.push_back({NodeId(peer.node()), MillisFromWire(peer.silent_ms())});
@@ -172,6 +222,11 @@ absl::StatusOr<quorum::DiskReport> FromWire(const v1::NodeDescription& wire) {
     auto segment = SegmentFromWire(pg);
     if (!segment.ok()) return segment.status();
     report.segments.push_back(*std::move(segment));
+  }
+  if (report.can_rebuild) return report;
+  auto copies = CopiesOfOlderNode(wire);
+  for (quorum::SegmentReport& segment : report.segments) {
+    segment.copies = std::move(copies[segment.membership.pg]);
   }
   return report;
 }
@@ -186,6 +241,23 @@ absl::StatusOr<quorum::InstallMembership> FromWire(const v1::InstallMembershipRe
   }
   return quorum::InstallMembership{ClusterId(wire.cluster()), *std::move(membership), *shape,
                                    wire.let_go(), wire.fill_from()};
+}
+
+absl::StatusOr<quorum::RebuildCopies> FromWire(const v1::RebuildCopiesRequest& wire) {
+  auto membership = DecodeMembership(wire.membership());
+  if (!membership.ok()) return membership.status();
+  const auto shape = ShapeFromWire(wire);
+  if (!shape.ok()) return shape.status();
+  quorum::RebuildCopies order{ClusterId(wire.cluster()), *std::move(membership), *shape, {}};
+  for (const uint64_t timeline : wire.timelines()) {
+    if (timeline == 0) return absl::InvalidArgumentError("timeline 0 cannot be rebuilt");
+    order.timelines.emplace_back(timeline);
+  }
+  return order;
+}
+
+absl::StatusOr<quorum::DiscardDisk> FromWire(const v1::DiscardDiskRequest& wire) {
+  return quorum::DiscardDisk{ClusterId(wire.cluster()), Incarnation(wire.incarnation())};
 }
 
 absl::StatusOr<quorum::RaiseFloor> FromWire(const v1::RaiseFloorRequest& wire) {

@@ -8,8 +8,10 @@
 #include <vector>
 
 #include "quorum/base/instant.h"
+#include "quorum/copy_report.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/register.h"
+#include "quorum/stamps.h"
 
 namespace hexad::quorum {
 
@@ -39,6 +41,14 @@ struct SegmentReport {
   uint32_t timelines = 0;  // none at a disk that has let go, or that missed the PG's creation
   std::optional<FillProgress> fill;  // while it is not whole
   uint64_t bytes = 0;                // on the disk, roughly
+  // By timeline; none while the segment fills. See kCopiesListedInFull.
+  std::vector<CopyReport> copies = {};
+  uint64_t unlisted_digest = 0;  // of the other copies; 0 if there are none
+  // The timeline that is being rebuilt in place; 0 if none.
+  TimelineId rebuilding = {};
+  FillProgress rebuild = {};
+
+  bool HasUnlistedCopies() const { return !fill.has_value() && timelines > copies.size(); }
 };
 
 // A peer that has not answered this node's gossip for so long.
@@ -54,12 +64,17 @@ struct DiskReport {
   ClusterId cluster;               // 0: fresh
   std::vector<RosterNode> roster;  // the founders, with the disks that they had then
   bool can_repair = false;         // false: a program that knows no changes of membership
-  bool votes = true;               // false: it joined later, and was not healed or is no founder
-  std::vector<Voter> voters;       // founders that vote with another disk by now
+  bool votes = true;               // false: it was admitted to no seat, or knows that it lost it
+  std::vector<Voter> voters;       // seats that another disk holds by now
+  NodeId seat = {};                // that it votes for; empty: the one with its own id
+  bool can_rebuild = false;        // false: an older program, which does not know RebuildCopies
+  bool quarantined = false;        // its directory went back in time: it serves and votes no more
   bool disk_full = false;
   std::optional<uint64_t> free_bytes;
   std::vector<SilentPeer> silent;
   std::vector<SegmentReport> segments;  // if they were asked for
+  // Why it is quarantined. One that was found late stays after the discard, until the process ends.
+  std::optional<Rollback> rollback = {};
 };
 
 // --- orders --------------------------------------------------------------------------------------
@@ -76,6 +91,23 @@ struct InstallMembership {
   // Not 0, after a lost quorum: this member has no segment yet. It is silent until it holds all that
   // so many whole members hold.
   uint32_t fill_from = 0;
+};
+
+// A member copies what it lacks of these timelines, and of their ancestors, from its peers. It makes
+// the segment if it has none. The response comes at once; reports show the progress. The repairer
+// repeats the order while a copy is unhealthy, so the member need not remember it across a restart.
+struct RebuildCopies {
+  ClusterId cluster;
+  Membership membership;
+  PgShape shape;
+  std::vector<TimelineId> timelines;
+};
+
+// Deletes a dropped timeline in these PGs. What its clones inherit stays. Idempotent.
+struct DropCopies {
+  ClusterId cluster;
+  TimelineId timeline;
+  std::vector<PgId> pgs;
 };
 
 // Promise BallotFloor(healing) for every register, and remember these voters. Answered when that is

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "compute/io/clocks.h"
+#include "proto/copy_codec.h"
+#include "proto/fill_codec.h"
 #include "proto/node_codec.h"
 #include "proto/repair_codec.h"
 
@@ -29,19 +31,26 @@ absl::StatusOr<quorum::DiskReport> Plain(const v1::NodeDescription& wire) {
   return proto::FromWire(wire);
 }
 
+absl::StatusOr<quorum::CopiesPage> Plain(const v1::ReadCopiesAnswer& wire) {
+  auto copies = proto::FromWire(wire.copies());
+  if (!copies.ok()) return copies.status();
+  return quorum::CopiesPage{*std::move(copies), wire.more()};
+}
+
 absl::StatusOr<RegisterVote> Plain(const v1::RegisterAnswer& wire) {
   auto state = proto::FromWire(wire.state());
   if (!state.ok()) return state.status();
   auto voters = proto::FromWire(wire.voters());
   if (!voters.ok()) return voters.status();
   return RegisterVote{wire.granted(), *std::move(state), Incarnation(wire.incarnation()),
-                      *std::move(voters)};
+                      *std::move(voters), NodeId(wire.seat())};
 }
 
 absl::StatusOr<RegisterPage> Plain(const v1::ReadRegistersAnswer& wire) {
   auto voters = proto::FromWire(wire.voters());
   if (!voters.ok()) return voters.status();
-  RegisterPage page{{}, wire.more(), Incarnation(wire.incarnation()), *std::move(voters)};
+  RegisterPage page{
+      {}, wire.more(), Incarnation(wire.incarnation()), *std::move(voters), NodeId(wire.seat())};
   for (const auto& entry : wire.entries()) {
     auto state = proto::FromWire(entry.state());
     if (!state.ok()) return state.status();
@@ -110,7 +119,19 @@ void GrpcNodeCalls::Report(const NodeId& node, Duration timeout, Done<quorum::Di
   if (!channel.ok()) return done(channel.status());
   v1::DescribeRequest wire;
   wire.set_with_pgs(true);
+  wire.set_with_segments(true);
+  wire.set_copies_suffice(true);
   (*channel)->Describe(wire, timeout, Plainly(std::move(done)));
+}
+
+void GrpcNodeCalls::ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration timeout,
+                               Done<quorum::CopiesPage> done) {
+  const auto channel = nodes_->ChannelOf(node);
+  if (!channel.ok()) return done(channel.status());
+  v1::ReadCopiesRequest wire;
+  wire.set_pg(ask.pg.value());
+  wire.set_after(ask.after.value());
+  (*channel)->ReadCopies(wire, timeout, Plainly(std::move(done)));
 }
 
 void GrpcNodeCalls::Vote(const NodeId& node, const BallotAsk& ask, Duration timeout,
@@ -141,7 +162,19 @@ void GrpcNodeCalls::ReadRegisters(const NodeId& node, const RegistersAsk& ask, D
   wire.set_prefix(ask.prefix);
   wire.set_after(ask.after);
   wire.set_most(ask.most);
+  wire.set_salvage(ask.salvage);
   (*channel)->ReadRegisters(wire, timeout, Plainly(std::move(done)));
+}
+
+void GrpcNodeCalls::Fill(const NodeId& node, const quorum::FillAsk& ask, Duration timeout,
+                         Done<quorum::FillAnswer> done) {
+  const auto channel = nodes_->ChannelOf(node);
+  if (!channel.ok()) return done(channel.status());
+  const auto decode = [done = std::move(done)](absl::StatusOr<v1::FillPart> wire) {
+    if (!wire.ok()) return done(wire.status());
+    done(proto::FromWire(*std::move(wire)));
+  };
+  (*channel)->Fill(AsRequest<v1::FillAsk>(ask), timeout, decode);
 }
 
 void GrpcNodeCalls::Order(const NodeId& node, const DiskOrder& order, Duration timeout,
@@ -154,6 +187,12 @@ void GrpcNodeCalls::Order(const NodeId& node, const DiskOrder& order, Duration t
     channel.Form(AsRequest(*join), timeout, taken);
   } else if (const auto* install = std::get_if<quorum::InstallMembership>(&order)) {
     channel.Install(AsRequest<v1::InstallMembershipRequest>(*install), timeout, taken);
+  } else if (const auto* rebuild = std::get_if<quorum::RebuildCopies>(&order)) {
+    channel.RebuildCopies(AsRequest<v1::RebuildCopiesRequest>(*rebuild), timeout, taken);
+  } else if (const auto* drop = std::get_if<quorum::DropCopies>(&order)) {
+    channel.DropSegments(AsRequest<v1::DropSegmentsRequest>(*drop), timeout, taken);
+  } else if (const auto* discard = std::get_if<quorum::DiscardDisk>(&order)) {
+    channel.Discard(AsRequest<v1::DiscardDiskRequest>(*discard), timeout, taken);
   } else if (const auto* floor = std::get_if<quorum::RaiseFloor>(&order)) {
     channel.RaiseFloor(AsRequest<v1::RaiseFloorRequest>(*floor), timeout, taken);
   } else {

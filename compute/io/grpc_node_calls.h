@@ -8,7 +8,7 @@
 
 namespace hexad::compute {
 
-class GrpcNodeCalls final : public NodeCalls {
+class GrpcNodeCalls : public NodeCalls {
  public:
   explicit GrpcNodeCalls(std::shared_ptr<const ClusterNodes> nodes);
 
@@ -24,10 +24,14 @@ class GrpcNodeCalls final : public NodeCalls {
   uint64_t Random() override;
   bool stopped() const override;
   void Report(const NodeId& node, Duration timeout, Done<quorum::DiskReport> done) override;
+  void ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration timeout,
+                  Done<quorum::CopiesPage> done) override;
   void Vote(const NodeId& node, const BallotAsk& ask, Duration timeout,
             Done<RegisterVote> done) override;
   void ReadRegisters(const NodeId& node, const RegistersAsk& ask, Duration timeout,
                      Done<RegisterPage> done) override;
+  void Fill(const NodeId& node, const quorum::FillAsk& ask, Duration timeout,
+            Done<quorum::FillAnswer> done) override;
   void Order(const NodeId& node, const DiskOrder& order, Duration timeout,
              std::function<void(absl::Status)> done) override;
 

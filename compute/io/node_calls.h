@@ -13,6 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "compute/io/blocking_port.h"
+#include "quorum/fill_messages.h"
 #include "quorum/node_messages.h"
 
 namespace hexad::compute {
@@ -29,6 +30,7 @@ struct RegisterVote {
   quorum::RegisterState state;
   Incarnation disk;                   // that answers
   std::vector<quorum::Voter> voters;  // that this disk knows
+  NodeId seat = {};                   // that it votes for; empty: the one with its node's id
 };
 
 // The registers whose keys start with `prefix` and lie behind `after`; at most `most` of them.
@@ -36,6 +38,7 @@ struct RegistersAsk {
   std::string prefix;
   std::string after;
   uint32_t most = 0;
+  bool salvage = false;  // for `hexad recover`: a quarantined disk responds too
 };
 
 struct RegisterPage {
@@ -43,6 +46,7 @@ struct RegisterPage {
   bool more = false;  // the next page begins behind the last entry
   Incarnation disk;   // as in RegisterVote
   std::vector<quorum::Voter> voters;
+  NodeId seat = {};
 };
 
 // Form with `joins`: a fresh disk joins a cluster that exists.
@@ -52,7 +56,8 @@ struct JoinCluster {
 };
 
 using DiskOrder =
-    std::variant<JoinCluster, quorum::InstallMembership, quorum::RaiseFloor, quorum::Reform>;
+    std::variant<JoinCluster, quorum::InstallMembership, quorum::RebuildCopies, quorum::DropCopies,
+                 quorum::RaiseFloor, quorum::Reform, quorum::DiscardDisk>;
 
 // Thread-safe. Every call ends exactly once, with an error after `timeout` at the latest. `done` may
 // run on any thread, also before the call returns, and must not block.
@@ -76,6 +81,11 @@ class NodeCalls {
 
   // With the node's segments.
   virtual void Report(const NodeId& node, Duration timeout, Done<quorum::DiskReport> done) = 0;
+  virtual void ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration timeout,
+                          Done<quorum::CopiesPage> done) = 0;
+  // Asks a segment what a learner would: its timelines, their indexes and their log.
+  virtual void Fill(const NodeId& node, const quorum::FillAsk& ask, Duration timeout,
+                    Done<quorum::FillAnswer> done) = 0;
   // These two ask in the name of cluster().
   virtual void Vote(const NodeId& node, const BallotAsk& ask, Duration timeout,
                     Done<RegisterVote> done) = 0;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/repair/core/tolerance.h"
 
 namespace hexad::compute {
 
@@ -29,7 +30,8 @@ void RepairThread::Run() {
     const auto waits = std::ranges::count_if(turn.state.plan.waits, [](const RepairWait& wait) {
       return wait.reason != RepairWait::Reason::kFilling;
     });
-    metrics_.Set(turn.state.health.PgsNotWhole(), static_cast<size_t>(waits));
+    metrics_.Set(turn.state.health.PgsNotWhole(), static_cast<size_t>(waits),
+                 CanLose(turn.state.health, Access::kWrite).nodes);
     calls_->port().NewEvent()->WaitUntil(calls_->port().Now() + turn.pause);
   }
 }
@@ -45,7 +47,7 @@ void RepairThread::Log(const RepairTurn& turn) {
         (taken.status.ok() && std::holds_alternative<InstallStep>(taken.step))) {
       spdlog::debug("repair: {}: {}", what, taken.status.ToString());
     } else if (taken.status.ok()) {
-      spdlog::info("repair: {}", what);
+      if (is_new(what + " done")) spdlog::info("repair: {}", what);
     } else if (is_new(what)) {
       spdlog::warn("repair: failed, and is tried again: {}: {}", what, taken.status.ToString());
     }
@@ -55,6 +57,7 @@ void RepairThread::Log(const RepairTurn& turn) {
     using Reason = RepairWait::Reason;
     const bool passes = wait.reason == Reason::kQueued || wait.reason == Reason::kNotInForce ||
                         wait.reason == Reason::kUnconfirmed ||
+                        (wait.copy == CopyState::kBehind && wait.fill.trouble.empty()) ||
                         (wait.reason == Reason::kFilling && wait.fill.trouble.empty());
     if (!passes && is_new(absl::StrCat(static_cast<int>(wait.reason), wait.node.value()))) {
       spdlog::info("repair waits: {}", Describe(wait));

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "compute/repair/repairer.h"
 #include "launcher/launcher.h"
+#include "launcher/picture.h"
 
 namespace hexad::launcher {
 
@@ -19,15 +20,16 @@ struct RepairCost {
   absl::Status impossible = {};   // refused, also with --force
   absl::Status unwise = {};       // refused without --force
   bool stuck = false;             // a quorum is lacking: a forced repair cannot end for now
+  bool moves_vote = false;        // the node holds a seat, and another one can take it
 
   absl::Status Check(bool force) const { return !impossible.ok() || force ? impossible : unwise; }
   // A rough figure, for people.
   int64_t ExpectedMs(const ClusterRecord& record) const;
 };
 
-// Unwise unless every PG of these nodes keeps a write quorum of whole copies that are up, and every
+// Unwise unless every timeline on these nodes keeps a write quorum of healthy copies, and every
 // register a write quorum of voters. `target` is as the user wrote it.
-RepairCost CostOfWipe(const compute::RepairState& now, const ProcessNames& nodes,
+RepairCost CostOfWipe(const ClusterPicture& cluster, const ProcessNames& nodes,
                       const std::string& target);
 
 // A node gives its segments to other nodes of its AZ.
@@ -41,7 +43,7 @@ struct Move {
 // healthy node. REQUIRES: `now` knows the node.
 RepairCost CostOfMove(const compute::RepairState& now, const Move& move);
 
-// The disk that the node has; while it is down, the one that memberships name. 0: none is known.
+// The disk that the node has; while it is down, the one that memberships or its seat name; or 0.
 Incarnation DiskOf(const compute::ClusterHealth& health, const std::string& node);
 
 }  // namespace hexad::launcher

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "compute/io/grpc_node_calls.h"
 #include "launcher/machine/explain.h"
+#include "launcher/repair/space_watch.h"
 
 namespace hexad::launcher {
 namespace {
@@ -35,6 +36,7 @@ class CopyMeter {
       double copied = 0;
       marks.push_back(pg.membership.epoch.value());
       for (const compute::MemberHealth& member : pg.members) {
+        if (member.rebuild.trouble.empty()) marks.push_back(member.rebuild.pages_left);
         if (member.state != compute::MemberState::kFilling) continue;
         marks.push_back(member.fill.bytes);
         if (member.fill.pages == 0) continue;
@@ -85,13 +87,6 @@ absl::Status Stalled(const RepairGoal& goal, const compute::RepairTurn& turn) {
                  absl::StrJoin(reasons, "; "), Command({"doctor"})});
 }
 
-absl::Status LeftToOthers(const Launcher& launcher) {
-  return absl::CancelledError(
-      launcher.WriterState() == ProcessState::kUp
-          ? "interrupted; the repair continues in the background.  Watch it: " + Command({"status"})
-          : "interrupted; the repair resumes after " + Command({"up"}));
-}
-
 }  // namespace
 
 RepairGoal NodesAreWhole(const ProcessNames& nodes) {
@@ -99,11 +94,7 @@ RepairGoal NodesAreWhole(const ProcessNames& nodes) {
     for (int i = 0; i < std::ssize(pg.members); ++i) {
       if (std::ranges::count(nodes, pg.membership.members[i].node.value()) == 0) continue;
       if (pg.membership.Joining(i) != nullptr || pg.membership.Leaving(i) != nullptr) return false;
-      // No repair fills an empty member: the next opening of its volume does.
-      const compute::MemberState state = pg.members[i].state;
-      if (state != compute::MemberState::kWhole && state != compute::MemberState::kEmpty) {
-        return false;
-      }
+      if (!pg.healthy.Has(i)) return false;
     }
     return true;
   };
@@ -135,12 +126,12 @@ absl::StatusOr<Repairs> Repairs::Connect(const Launcher& launcher, compute::Repa
                                           std::string(nodes.status().message()), Command({"up"})});
   }
   if (record.repair_after_ms != 0) options.repair_after = Duration::Millis(record.repair_after_ms);
-  return Repairs(launcher, std::make_unique<compute::Repairer>(
-                               std::make_shared<compute::GrpcNodeCalls>(*nodes), options));
+  return Repairs(launcher, std::make_shared<compute::GrpcNodeCalls>(*nodes), options);
 }
 
 absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
   CopyMeter meter;
+  SpaceWatch space;
   auto moved_at = steady_clock::now();
   auto unfinished_at = moved_at;
   while (!launcher_->options().interrupted()) {
@@ -150,6 +141,7 @@ absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
     if (hear) hear(meter.done(), meter.of());
     const absl::StatusOr<bool> rest = goal.rest_is_done(turn.state);
     if (!rest.ok()) return rest.status();
+    if (absl::Status fits = space.Check(goal, turn.state); !fits.ok()) return fits;
     // If the orders cannot be read, so few nodes answer that a PG may be missing from the reports.
     if (!meter.all_done() || !*rest || !turn.state.view.orders) {
       unfinished_at = now;
@@ -160,7 +152,14 @@ absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
     std::this_thread::sleep_for(
         std::chrono::milliseconds(std::min(turn.pause.millis(), kLongestPauseMs)));
   }
-  return LeftToOthers(*launcher_);
+  return absl::CancelledError(InterruptedText());
+}
+
+std::string Repairs::InterruptedText() const {
+  return launcher_->WriterState() == ProcessState::kUp
+             ? "interrupted; the repair continues in the background.  Watch it: " +
+                   Command({"status"})
+             : "interrupted; the repair resumes after " + Command({"up"});
 }
 
 absl::Status RepairAll(const Launcher& launcher, const HearCopied& hear) {

@@ -24,7 +24,7 @@ struct RepairGoal {
   std::function<absl::StatusOr<bool>(const compute::RepairState&)> rest_is_done;
 };
 
-// These nodes are up, founders among them vote, and no PG lacks a copy because of them.
+// These nodes are up, those with a seat vote, and no PG lacks a copy because of them.
 RepairGoal NodesAreWhole(const ProcessNames& nodes);
 
 class Repairs {
@@ -34,16 +34,22 @@ class Repairs {
                                          compute::RepairOptions options = {});
 
   compute::Repairer& repairer() { return *repairer_; }
+  const std::shared_ptr<compute::NodeCalls>& calls() const { return calls_; }
 
   // Needs no lock of the folder. CANCELLED when interrupted; DEADLINE_EXCEEDED, with the reasons,
   // after a minute without progress.
   absl::Status RunUntil(const RepairGoal& goal, const HearCopied& hear = {});
+  std::string InterruptedText() const;
 
  private:
-  Repairs(const Launcher& launcher, std::unique_ptr<compute::Repairer> repairer)
-      : launcher_(&launcher), repairer_(std::move(repairer)) {}
+  Repairs(const Launcher& launcher, std::shared_ptr<compute::NodeCalls> calls,
+          compute::RepairOptions options)
+      : launcher_(&launcher),
+        calls_(std::move(calls)),
+        repairer_(std::make_unique<compute::Repairer>(calls_, options)) {}
 
   const Launcher* launcher_;
+  std::shared_ptr<compute::NodeCalls> calls_;
   std::unique_ptr<compute::Repairer> repairer_;
 };
 

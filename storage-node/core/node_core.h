@@ -25,6 +25,7 @@
 #include "quorum/sets/register.h"
 #include "storage-node/core/fill_share.h"
 #include "storage-node/core/node_messages.h"
+#include "storage-node/core/stamps/stamp_guard.h"
 #include "storage-node/log/segment_state.h"
 
 namespace hexad::storage_node {
@@ -49,6 +50,7 @@ struct NodeOptions {
   int scrub_rest = 49;
   int scrub_rest_under_load = 199;  // while log arrives
   FillOptions fill = {};
+  StampOptions stamps = {};
 };
 
 // What the scrub has done since the node started.
@@ -132,10 +134,15 @@ class NodeCore {
   ClusterId cluster() const { return identity_.cluster; }
   const std::vector<quorum::RosterNode>& roster() const { return identity_.roster; }
   const std::vector<quorum::Voter>& voters() const { return identity_.voters; }
+  const NodeId& seat() const { return identity_.seat; }
   // FAILED_PRECONDITION unless this disk votes in that cluster: then its registers prove nothing.
-  absl::Status CheckVoter(ClusterId cluster) const;
+  // With `salvage`, a quarantined disk passes.
+  absl::Status CheckVoter(ClusterId cluster, bool salvage = false) const;
+  const StampGuard& stamps() const { return stamps_; }
   // Without what only the disk knows: bytes, free bytes, whether it is full.
   quorum::DiskReport Report(Instant now, bool with_segments) const;
+  // NOT_FOUND if the segment is absent, or still being filled.
+  absl::StatusOr<quorum::CopiesPage> Copies(const quorum::CopiesAsk& ask, Instant now) const;
   std::vector<SegmentDescription> Describe(Instant now) const;
   const ScrubProgress& scrub() const;
   // Registers whose key starts with `prefix`, in the order of their keys: the first `most` behind
@@ -176,12 +183,15 @@ class NodeCore {
     std::vector<PgId> whole;
     std::vector<std::pair<PgId, TimelineDrop>> parts;
   };
-  using Wait = std::variant<SegmentWait, CreateWait, IdentityWait, RegisterWait, DropWait>;
+  struct StampWait {};  // StampGuard knows its own ticket
+  using Wait =
+      std::variant<SegmentWait, CreateWait, IdentityWait, RegisterWait, DropWait, StampWait>;
   struct Pending {
     Ticket ticket;
     Wait wait;
   };
 
+  void Dispatch(const Input& in, Instant now, Effects& out);
   void On(const Tick& tick, Instant now, Effects& out);
   void On(const RequestReceived& received, Instant now, Effects& out);
   void On(const StreamClosed& closed, Instant now, Effects& out);
@@ -195,6 +205,7 @@ class NodeCore {
   void On(const ScrubAsked& asked, Instant now, Effects& out);
   void On(const Scrubbed& scrubbed, Instant now, Effects& out);
   void On(const Repaired& repaired, Instant now, Effects& out);
+  void On(const PageUnreadable& read, Instant now, Effects& out);
   void On(const FormAsked& asked, Instant now, Effects& out);
   void On(const RegisterAsked& asked, Instant now, Effects& out);
   void On(const DropSegmentsAsked& asked, Instant now, Effects& out);
@@ -206,6 +217,9 @@ class NodeCore {
   void On(const FillAsked& asked, Instant now, Effects& out);
   void On(const FillAnswered& answered, Instant now, Effects& out);
   void On(const InstallAsked& asked, Instant now, Effects& out);
+  void On(const RebuildAsked& asked, Instant now, Effects& out);
+  // Is a write under way that creates or drops a timeline of this PG?
+  bool IsCreatingOrDropping(PgId pg) const;
   // Makes a segment without timelines, unless one of that PG is on its way.
   void CreateEmpty(SegmentConfig config, uint32_t fill_from, Effects& out);
   // Lets each segment that fills, or gives its data up, do what it can do now.
@@ -217,6 +231,7 @@ class NodeCore {
   void Finish(IdentityWait& wait, bool persisted, Effects& out);
   void Finish(RegisterWait& wait, bool persisted, Effects& out);
   void Finish(DropWait& wait, bool persisted, Effects& out);
+  void Finish(StampWait& /*wait*/, bool /*persisted*/, Effects& /*out*/) {}
 
   void PersistFor(Wait wait, StoreBatch batch, Effects& out);
   void Complete(Ticket ticket, bool persisted, Effects& out);
@@ -243,6 +258,7 @@ class NodeCore {
   void WithSegment(Segment& segment, Effects& out, Act act);
 
   NodeOptions options_;
+  StampGuard stamps_{options_.node, options_.incarnation, options_.stamps};
   NodeIdentity identity_;         // durable
   NodeIdentity latest_identity_;  // with what is on its way to the disk
   std::map<PgId, std::unique_ptr<Segment>> segments_;
@@ -273,7 +289,7 @@ class NodeCore {
   Instant gossip_due_;
   PgId gossiped_last_;
   std::map<NodeId, Instant> silent_since_;  // peers that did not answer the last gossip
-  std::set<PgId> changing_;                 // segments that fill, or give their data up
+  std::set<PgId> changing_;                 // segments that fill, rebuild, or give their data up
   FillShare fill_share_;
 };
 

@@ -89,6 +89,12 @@ struct Repaired {
   absl::Status status;
 };
 
+// A ServeRead failed with DATA_LOSS.
+struct PageUnreadable {
+  quorum::Envelope copy;
+  PageNo page;
+};
+
 struct FormAsked {
   CallId call;
   ClusterId cluster;
@@ -115,6 +121,8 @@ struct OrderAsked {
   Order order;
 };
 using InstallAsked = OrderAsked<quorum::InstallMembership>;
+using DiscardAsked = OrderAsked<quorum::DiscardDisk>;
+using RebuildAsked = OrderAsked<quorum::RebuildCopies>;
 using FloorAsked = OrderAsked<quorum::RaiseFloor>;
 using ReformAsked = OrderAsked<quorum::Reform>;
 
@@ -134,10 +142,27 @@ struct DropSegmentsAsked {
   std::vector<PgId> pgs;
 };
 
-using NodeInput = std::variant<Tick, RequestReceived, StreamClosed, Persisted, NotPersisted,
-                               ReadAsked, GossipAsked, PeerAnswered, Coalesced, ScrubAsked,
-                               Scrubbed, Repaired, FormAsked, RegisterAsked, DropSegmentsAsked,
-                               FillAsked, FillAnswered, InstallAsked, FloorAsked, ReformAsked>;
+// A peer's request; it ends with StampsDone.
+struct StampsReceived {
+  CallId call;
+  quorum::StampExchange message;
+};
+
+// The response to SendStamps; empty if the call failed.
+struct StampsAnswered {
+  NodeId peer;
+  std::optional<quorum::StampExchange> message;
+};
+
+// The process is about to stop cleanly.
+struct StopAnnounced {};
+
+using NodeInput =
+    std::variant<Tick, RequestReceived, StreamClosed, Persisted, NotPersisted, ReadAsked,
+                 GossipAsked, PeerAnswered, Coalesced, ScrubAsked, Scrubbed, Repaired, FormAsked,
+                 RegisterAsked, DropSegmentsAsked, FillAsked, FillAnswered, InstallAsked,
+                 RebuildAsked, PageUnreadable, FloorAsked, StampsReceived, StampsAnswered,
+                 StopAnnounced, DiscardAsked, ReformAsked>;
 
 // ---- effects ------------------------------------------------------------------------------------
 
@@ -261,9 +286,32 @@ struct OrderDone {
   absl::Status status;
 };
 
+// Exactly one StampsAnswered must follow.
+struct SendStamps {
+  NodeId peer;
+  quorum::StampExchange message;
+};
+
+struct StampsDone {
+  CallId call;
+  quorum::StampExchange message;
+};
+
+// For the log.
+struct DiskQuarantined {
+  quorum::Rollback rollback;
+};
+
+// Stop this core, erase the disk, and start again with a new incarnation.
+struct EraseDisk {
+  Incarnation disk;
+  quorum::Rollback rollback;
+};
+
 using NodeEffect =
     std::variant<Persist, Reply, ServeRead, ServeGossip, ServeFetch, ServeFind, AskPeer, Coalesce,
                  ServeScrub, ScrubOwn, ScrubPeer, Repair, CallRefused, FormDone, RegisterDone,
-                 DropSegmentsDone, AskFill, ServeFill, CheckFill, OrderDone>;
+                 DropSegmentsDone, AskFill, ServeFill, CheckFill, OrderDone, SendStamps, StampsDone,
+                 DiskQuarantined, EraseDisk>;
 
 }  // namespace hexad::storage_node

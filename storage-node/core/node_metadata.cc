@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "storage-node/core/node_core.h"
+#include "storage-node/core/node_outlet.h"
 #include "storage-node/core/scrub.h"
 #include "storage-node/core/segment.h"
 #include "storage-node/log/meta_keys.h"
@@ -14,6 +15,7 @@ namespace hexad::storage_node {
 struct NodeCore::Loading {
   std::map<PgId, SegmentConfig> configs;
   std::map<PgId, FillRecord> fills;
+  std::map<std::pair<PgId, TimelineId>, PartialCopy> partial;
   struct TimelineParts {
     EpochId promise;
     std::optional<quorum::PgPath> path;
@@ -52,6 +54,7 @@ absl::Status Keep(absl::StatusOr<T> decoded, std::string_view key, Target& targe
 
 absl::Status NodeCore::LoadMeta(std::string_view key, std::string_view value) {
   INVARIANT(loading_ != nullptr);
+  if (IsStampKey(key)) return stamps_.Load(key, value);
   const auto name = ParseMetaKey(key);
   if (!name.ok()) return name.status();
   const auto timeline = [&]() -> Loading::TimelineParts& {
@@ -78,6 +81,8 @@ absl::Status NodeCore::LoadMeta(std::string_view key, std::string_view value) {
       latest_identity_ = identity_;
       return status;
     }
+    case MetaKind::kPartial:
+      return Keep(DecodePartial(value), key, loading_->partial[{name->pg, name->timeline}]);
     case MetaKind::kFill:
       return Keep(DecodeFill(value), key, loading_->fills[name->pg]);
   }
@@ -114,10 +119,17 @@ absl::StatusOr<std::vector<NodeCore::LogToLoad>> NodeCore::LogsToLoad() {
                                   {parts.promise, *std::move(parts.path), std::move(parts.manifest),
                                    std::move(parts.coalesced), parts.dropped});
   }
+  for (auto& [key, partial] : loading_->partial) {
+    if (!segments_.contains(key.first) || loading_->timelines.contains(key)) continue;
+    segments_[key.first]->rebuild().LoadPartial(key.second, std::move(partial));
+    changing_.insert(key.first);
+  }
   loading_.reset();
+  stamps_.FinishLoading(identity_.cluster);
   std::vector<LogToLoad> logs;
   for (const auto& [pg, segment] : segments_) {
     segment->LoadedTimelines();
+    if (segment->clones().UnusedAncestor().has_value()) changing_.insert(pg);
     for (const LogToLoad& log : segment->LogsToLoad()) logs.push_back(log);
   }
   return logs;
@@ -152,10 +164,11 @@ absl::Status NodeCore::CheckCluster(ClusterId cluster) const {
                                                     ", not to ", absl::Hex(cluster.value())));
 }
 
-absl::Status NodeCore::CheckVoter(ClusterId cluster) const {
+absl::Status NodeCore::CheckVoter(ClusterId cluster, bool salvage) const {
+  if (auto status = stamps_.CheckServing(); !status.ok() && !salvage) return status;
   if (auto status = CheckCluster(cluster); !status.ok() || identity_.votes) return status;
   return absl::FailedPreconditionError(
-      absl::StrCat(options_.node.value(), " does not vote: its disk has joined the cluster later"));
+      absl::StrCat(options_.node.value(), " does not vote: its disk holds no seat"));
 }
 
 void NodeCore::On(const FormAsked& asked, Instant, Effects& out) {
@@ -180,26 +193,53 @@ void NodeCore::On(const FormAsked& asked, Instant, Effects& out) {
   PersistIdentity({asked.call, {}, /*forms=*/true, absl::OkStatus()}, out);
 }
 
+namespace {
+
+// A disk's entry for its own seat is its proof of admission, so only an admission may renew it.
+absl::StatusOr<NodeIdentity> WithFloor(const NodeIdentity& old, const quorum::RaiseFloor& order,
+                                       const NodeOptions& self) {
+  const auto refuse = [&self](const char* why, const NodeId& seat) {
+    return absl::FailedPreconditionError(absl::StrCat(self.node.value(), why, seat.value()));
+  };
+  NodeIdentity next = old;
+  quorum::MergeVoters(next.voters, order.voters);
+  next.healing = std::max(next.healing, order.healing);
+  for (const quorum::Voter& voter : next.voters)
+    next.healing = std::max(next.healing, voter.healing);
+  if (next.healing > quorum::kMaxHealing || next.cluster != order.cluster) {
+    return absl::InvalidArgumentError("a healing that none could follow, or of another cluster");
+  }
+  const NodeId& held = old.seat == NodeId() ? self.node : old.seat;
+  next.votes = old.votes && LastHealing(next.voters, held) == LastHealing(old.voters, held);
+  if (!order.admit) {
+    if (next.votes || IsSuperseded(next.voters, held, self.incarnation)) return next;
+    return refuse(" is not yet admitted to seat ", held);
+  }
+  const auto admitted = std::ranges::find_if(next.voters, [&](const quorum::Voter& voter) {
+    return voter.healing == order.healing && voter.IsHeldBy(self.node, self.incarnation);
+  });
+  if (admitted == next.voters.end()) {
+    return absl::AbortedError("the admission is outdated, or names another disk");
+  }
+  if (next.votes && admitted->seat != held) return refuse(" already holds seat ", held);
+  next.votes = true;
+  next.seat = admitted->seat == self.node ? NodeId() : admitted->seat;
+  return next;
+}
+
+}  // namespace
+
 void NodeCore::On(const FloorAsked& asked, Instant, Effects& out) {
   const quorum::RaiseFloor& order = asked.order;
-  NodeIdentity next = latest_identity_;
-  quorum::MergeVoters(next.voters, order.voters);
-  const bool superseded = quorum::IsSuperseded(next.voters, options_.node, options_.incarnation);
-  const bool named =
-      !superseded && std::ranges::count(next.voters, options_.node, &quorum::Voter::node) > 0;
-  absl::Status status =
-      order.admit && named ? CheckCluster(order.cluster) : CheckVoter(order.cluster);
-  if (status.ok() && (order.healing > quorum::kMaxHealing || next.cluster != order.cluster)) {
-    status = absl::InvalidArgumentError("a healing that none could follow, or of another cluster");
-  }
+  absl::Status status = order.admit ? CheckCluster(order.cluster) : CheckVoter(order.cluster);
+  auto next = WithFloor(latest_identity_, order, options_);
+  status.Update(next.status());
   if (!status.ok()) {
     out.push_back(OrderDone{asked.call, std::move(status)});
     return;
   }
-  next.healing = std::max(next.healing, order.healing);
-  next.votes = !superseded;
-  latest_identity_ = std::move(next);
-  if (superseded) {
+  latest_identity_ = *std::move(next);
+  if (!latest_identity_.votes) {
     status = absl::FailedPreconditionError(
         absl::StrCat("another disk votes for ", options_.node.value(), " by now"));
   }
@@ -317,8 +357,12 @@ void NodeCore::On(const DropSegmentsAsked& asked, Instant now, Effects& out) {
     return;
   }
   for (const PgId pg : asked.pgs) {
+    fill_share_.NoteDrop(pg, asked.timeline);
     Segment* segment = Find(pg);
     if (segment == nullptr) continue;
+    WithSegment(*segment, out, [&](Segment& s, SegmentOutlet& outlet) {
+      s.rebuild().Drop(asked.timeline, outlet);
+    });
     if (Fill* fill = segment->membership().fill()) fill->Strike(asked.timeline);
     if (!IsLeftAlone(*segment)) segment->clones().StartDrop(asked.timeline);
   }

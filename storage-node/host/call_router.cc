@@ -5,9 +5,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "proto/copy_codec.h"
 #include "proto/node_codec.h"
 #include "proto/parts_codec.h"
 #include "proto/repair_codec.h"
+#include "proto/stamp_codec.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -54,8 +56,12 @@ const std::map<std::string, CallRouter::Method>& CallRouter::Methods() {
       {"/hexad.v1.NodeService/PrepareRegister", &CallRouter::PrepareRegister},
       {"/hexad.v1.NodeService/AcceptRegister", &CallRouter::AcceptRegister},
       {"/hexad.v1.NodeService/ReadRegisters", &CallRouter::ReadRegisters},
+      {"/hexad.v1.NodeService/ReadCopies", &CallRouter::ReadCopies},
+      {"/hexad.v1.NodeService/RebuildCopies", &CallRouter::Order<v1::RebuildCopiesRequest>},
       {"/hexad.v1.NodeService/DropSegments", &CallRouter::DropSegments},
       {"/hexad.v1.SegmentService/Fill", &CallRouter::Fill},
+      {"/hexad.v1.SegmentService/ExchangeStamps", &CallRouter::ExchangeStamps},
+      {"/hexad.v1.NodeService/DiscardDisk", &CallRouter::Order<v1::DiscardDiskRequest>},
       {"/hexad.v1.NodeService/InstallMembership", &CallRouter::Order<v1::InstallMembershipRequest>},
       {"/hexad.v1.NodeService/RaiseFloor", &CallRouter::Order<v1::RaiseFloorRequest>},
       {"/hexad.v1.NodeService/Reform", &CallRouter::Order<v1::ReformRequest>},
@@ -148,6 +154,14 @@ void CallRouter::Scrub(UnaryCall& call) {
   Ask(call, Kind::kScrub, ScrubAsked{{}, proto::FromWire(request)});
 }
 
+void CallRouter::ExchangeStamps(UnaryCall& call) {
+  v1::StampExchange request;
+  if (!Parse(call, request)) return;
+  auto message = proto::FromWire(request);
+  if (!message.ok()) return call.Fail(message.status());
+  Ask(call, Kind::kStamps, StampsReceived{{}, *std::move(message)});
+}
+
 void CallRouter::Fill(UnaryCall& call) {
   v1::FillAsk request;
   if (!Parse(call, request)) return;
@@ -169,6 +183,7 @@ template <class Wire>
 void CallRouter::Sign(Wire& answer) const {
   driver_.Look([&](const NodeCore& core, Instant) {
     answer.set_incarnation(core.incarnation().value());
+    answer.set_seat(core.seat().value());
     proto::ToWire(core.voters(), answer.mutable_voters());
   });
 }
@@ -176,13 +191,14 @@ void CallRouter::Sign(Wire& answer) const {
 void CallRouter::DescribeNode(UnaryCall& call) {
   v1::DescribeRequest request;
   if (!Parse(call, request)) return;
+  if (request.copies_suffice()) request.set_with_segments(false);
   AnswerDescription(call, request);
 }
 
 void CallRouter::AnswerDescription(UnaryCall& call, const v1::DescribeRequest& request) {
   describe_(request, [&call](absl::StatusOr<v1::NodeDescription> description) {
     if (description.ok()) {
-      call.Answer(*description);
+      call.AnswerListing(*description);
     } else {
       call.Fail(description.status());
     }
@@ -234,7 +250,7 @@ void CallRouter::ReadRegisters(UnaryCall& call) {
   absl::Status votes;
   std::vector<std::pair<std::string, quorum::RegisterState>> registers;
   driver_.Look([&](const NodeCore& core, Instant) {
-    votes = core.CheckVoter(ClusterId(request.cluster()));
+    votes = core.CheckVoter(ClusterId(request.cluster()), request.salvage());
     registers = core.Registers(request.prefix(), request.after(), most + 1);
   });
   if (!votes.ok()) return call.Fail(votes);
@@ -255,7 +271,21 @@ void CallRouter::ReadRegisters(UnaryCall& call) {
     return call.Fail(absl::ResourceExhaustedError(
         "too many registers for one message; name a longer prefix, or ask for pages"));
   }
-  call.Answer(answer);
+  call.AnswerListing(answer);
+}
+
+void CallRouter::ReadCopies(UnaryCall& call) {
+  v1::ReadCopiesRequest request;
+  if (!Parse(call, request)) return;
+  absl::StatusOr<quorum::CopiesPage> page;
+  driver_.Look([&](const NodeCore& core, Instant now) {
+    page = core.Copies({PgId(request.pg()), TimelineId(request.after())}, now);
+  });
+  if (!page.ok()) return call.Fail(page.status());
+  v1::ReadCopiesAnswer answer;
+  proto::ToWire(page->copies, answer.mutable_copies());
+  answer.set_more(page->more);
+  call.AnswerListing(answer);
 }
 
 void CallRouter::DropSegments(UnaryCall& call) {
@@ -348,6 +378,10 @@ void CallRouter::Done(const OrderDone& done) {
   if (!done.status.ok()) return Fail(done.call, done.status);
   const Waiting waiting = Take(done.call);
   if (waiting.call != nullptr) waiting.call->Answer(v1::OrderTaken());
+}
+
+void CallRouter::Done(const StampsDone& done) {
+  AnswerAs<v1::StampExchange>(done.call, done.message);
 }
 
 void CallRouter::Fail(CallId call, const absl::Status& status) {

@@ -47,6 +47,7 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   bool OnFrame(ConnId conn, std::vector<quorum::SegmentRequest> requests, size_t bytes) override;
   void OnStreamClosed(ConnId conn) override;
   void OnCall(UnaryCall& call) override;
+  proto::Receiver Identity() const override;  // any thread
 
   // What the core wants; any thread.
   void QueueReply(Reply reply) override;
@@ -64,10 +65,11 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   void On(Coalesce coalesce);
   void On(ScrubPeer ask);
   void On(const AskFill& ask);
+  void On(const SendStamps& send);
+  void On(const DiskQuarantined& found) const;
+  void On(const EraseDisk& erase) const;
   void On(const CallRefused& refused) { router_->Refuse(refused); }
   void On(const FormDone& done);
-  [[noreturn]] void On(const Persist&);
-  [[noreturn]] void On(const Reply&);
 
   // Work threads. AnswerOnStream: run(plan) is the answer, or why there is none.
   template <class Asked, class Run>

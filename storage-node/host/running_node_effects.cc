@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <thread>
+#include <type_traits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -74,8 +75,8 @@ void Describe(const RecentWrites::Summary& writes, v1::RecentWrites* out) {
 }
 
 // What the core does not know of the disk.
-void AddSizes(const SegmentStore& store, const std::string& folder,
-              const std::vector<SegmentDescription>& timelines, quorum::DiskReport& report) {
+void AddSizes(const SegmentStore& store, const std::vector<SegmentDescription>& timelines,
+              quorum::DiskReport& report) {
   std::map<PgId, quorum::SegmentReport*> of;
   for (quorum::SegmentReport& segment : report.segments) of[segment.membership.pg] = &segment;
   for (const SegmentDescription& timeline : timelines) {
@@ -85,9 +86,15 @@ void AddSizes(const SegmentStore& store, const std::string& folder,
     segment->second->bytes += std::max<uint64_t>(
         store.ApproximateBytes(timeline.pg, timeline.timeline), timeline.hot_log_bytes);
   }
+}
+
+// The space that is left for log. Nothing if the file system does not say.
+std::optional<uint64_t> FreeBytesAboveReserve(const SegmentStore& store,
+                                              const std::string& folder) {
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(folder, error);
-  if (!error) report.free_bytes = space.available;
+  if (error) return std::nullopt;
+  return space.available - std::min<uint64_t>(space.available, store.ReservedBytes());
 }
 
 }  // namespace
@@ -121,8 +128,10 @@ void RunningNode::DiskRefuses(const absl::Status& cause) {
 
 void RunningNode::CarryOut(std::vector<NodeEffect> effects) {
   std::vector<ServeRead> reads;
-  const auto carry_out = [&](auto& wanted) {
-    if constexpr (requires { reads.push_back(std::move(wanted)); }) {
+  const auto carry_out = [&]<class Effect>(Effect& wanted) {
+    if constexpr (std::is_same_v<Effect, Persist> || std::is_same_v<Effect, Reply>) {
+      InvariantFailed("the driver handles writes and replies", __FILE__, __LINE__);
+    } else if constexpr (requires { reads.push_back(std::move(wanted)); }) {
       reads.push_back(std::move(wanted));
     } else if constexpr (requires { scrub_->On(std::move(wanted)); }) {
       scrub_->On(std::move(wanted));
@@ -137,10 +146,6 @@ void RunningNode::CarryOut(std::vector<NodeEffect> effects) {
   for (NodeEffect& effect : effects) std::visit(carry_out, effect);
   if (!reads.empty()) reads_->On(std::move(reads));
 }
-
-// The driver keeps these two for itself.
-void RunningNode::On(const Persist&) { InvariantFailed("Persist", __FILE__, __LINE__); }
-void RunningNode::On(const Reply&) { InvariantFailed("Reply", __FILE__, __LINE__); }
 
 void RunningNode::On(const FormDone& done) {
   if (done.status.ok()) spdlog::info("{}: belongs to its cluster now", options_.node.value());
@@ -229,6 +234,26 @@ void RunningNode::On(const AskFill& ask) {
   driver_->Step(FillAnswered{ask.question, std::nullopt});
 }
 
+// ---- stamps -------------------------------------------------------------------------------------
+
+void RunningNode::On(const SendStamps& send) {
+  if (stopping_ || peers_->Ask(send)) return;
+  driver_->Step(StampsAnswered{send.peer, std::nullopt});
+}
+
+void RunningNode::On(const DiskQuarantined& found) const {
+  spdlog::error(
+      "{} is quarantined: {} is an old copy ({} has seen a later state){}; run hexad doctor",
+      options_.node.value(), options_.data_dir, found.rollback.witness.value(),
+      found.rollback.served ? ", and it has served requests, so data may be lost" : "");
+}
+
+void RunningNode::On(const EraseDisk& erase) const {
+  spdlog::warn("{}: the other nodes have a write quorum, so the quarantined data is discarded",
+               options_.node.value());
+  if (options_.on_discard != nullptr) options_.on_discard(erase);
+}
+
 // ---- background ---------------------------------------------------------------------------------
 
 void RunningNode::On(Coalesce coalesce) {
@@ -266,13 +291,21 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
     out.set_version(HEXAD_VERSION);
     quorum::DiskReport report;
     std::vector<SegmentDescription> segments;
+    absl::Status serving;
     driver_->Look([&](const NodeCore& core, Instant now) {
+      serving = core.stamps().CheckServing();
       report = core.Report(now, request.with_pgs());
       storage_node::Describe(core.scrub(), out.mutable_scrub());
       if (request.with_segments() || request.with_pgs()) segments = core.Describe(now);
     });
-    report.disk_full = !driver_->takes_log();
-    AddSizes(*store_, options_.data_dir, segments, report);
+    // Until stamps are exchanged, the report could present an old copy as healthy.
+    if (absl::IsUnavailable(serving)) return described(serving);
+    if (!report.quarantined && options_.erase.has_value()) {
+      report.rollback = options_.erase->rollback;
+    }
+    report.free_bytes = FreeBytesAboveReserve(*store_, options_.data_dir);
+    report.disk_full = !driver_->takes_log() || report.free_bytes == 0U;
+    AddSizes(*store_, segments, report);
     proto::ToWire(report, &out);
     if (!request.with_segments()) segments.clear();
     for (const SegmentDescription& segment : segments) {
@@ -297,7 +330,8 @@ void RunningNode::ShowMetrics() {
       if (segment.fill.has_value()) state.fill_pages_left += segment.fill->pages_left;
     }
   });
-  state.disk_full = !driver_->takes_log();
+  state.disk_full =
+      !driver_->takes_log() || FreeBytesAboveReserve(*store_, options_.data_dir) == 0U;
   state.disk_bytes = store_->ApproximateBytes();
   state.persist_queue_bytes = driver_->queued_bytes();
   state.work_queue = work_->queued();

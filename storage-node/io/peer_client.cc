@@ -7,6 +7,7 @@
 #include "proto/fill_codec.h"
 #include "proto/read_codec.h"
 #include "proto/scrub_codec.h"
+#include "proto/stamp_codec.h"
 #include "quorum/base/check.h"
 
 namespace hexad::storage_node {
@@ -22,6 +23,7 @@ class PeerClient::Call {
   virtual void Start(v1::SegmentService::Stub& stub) = 0;
   virtual bool is_limited() const { return true; }  // by kMaxAsksPerPeer
   bool arrived() const { return status_.ok(); }
+  bool unreachable() const { return status_.error_code() == grpc::StatusCode::UNAVAILABLE; }
   void Cancel() { context_.TryCancel(); }
   const NodeId& peer() const { return peer_; }
 
@@ -119,9 +121,38 @@ class PeerClient::FillCall : public Call {
   std::unique_ptr<grpc::ClientAsyncResponseReader<v1::FillPart>> reader_;
 };
 
+class PeerClient::StampCall : public Call {
+ public:
+  StampCall(PeerClient& client, const SendStamps& ask) : Call(client, ask.peer) {
+    proto::ToWire(ask.message, &request_);
+  }
+
+  void Start(v1::SegmentService::Stub& stub) override {
+    reader_ = stub.AsyncExchangeStamps(&context_, request_, &client_.queue_);
+    reader_->Finish(&response_, &status_, &finished_);
+  }
+  bool is_limited() const override { return false; }
+
+ private:
+  NodeInput TakeAnswer(bool arrived) override {
+    StampsAnswered answered{peer_, std::nullopt};
+    if (!arrived) return answered;
+    if (auto message = proto::FromWire(response_); message.ok())
+      answered.message = *std::move(message);
+    return answered;
+  }
+
+  v1::StampExchange request_;
+  v1::StampExchange response_;
+  std::unique_ptr<grpc::ClientAsyncResponseReader<v1::StampExchange>> reader_;
+};
+
 PeerClient::PeerClient(Addresses addresses, grpc::CompletionQueue& queue, Answered answered,
-                       ReadAddresses read_again)
-    : queue_(queue), answered_(std::move(answered)), read_again_(std::move(read_again)) {
+                       ReadAddresses read_again, proto::CurrentCluster cluster)
+    : queue_(queue),
+      answered_(std::move(answered)),
+      read_again_(std::move(read_again)),
+      cluster_(std::move(cluster)) {
   absl::MutexLock lock(&mutex_);
   TakeAddresses(std::move(addresses));
 }
@@ -161,6 +192,10 @@ bool PeerClient::Ask(const AskFill& ask) {
   return Start(ask.peer, std::make_unique<FillCall>(*this, ask));
 }
 
+bool PeerClient::Ask(const SendStamps& ask) {
+  return Start(ask.peer, std::make_unique<StampCall>(*this, ask));
+}
+
 bool PeerClient::Start(const NodeId& peer_id, std::unique_ptr<Call> call) {
   absl::MutexLock lock(&mutex_);
   LookUp(peer_id);
@@ -169,7 +204,8 @@ bool PeerClient::Start(const NodeId& peer_id, std::unique_ptr<Call> call) {
   Peer& peer = found->second;
   if (call->is_limited() && peer.asks == kMaxAsksPerPeer) return false;
   if (peer.stub == nullptr) {
-    peer.stub = v1::SegmentService::NewStub(proto::Connect(peer.address));
+    peer.stub = v1::SegmentService::NewStub(proto::ConnectToNode(peer.address, peer_id, cluster_));
+    peer.connected_at = std::chrono::steady_clock::now();
   }
   Call& started = *call;
   calls_.emplace(&started, std::move(call));
@@ -184,6 +220,9 @@ void PeerClient::Ended(Call* call, NodeInput answered) {
     Peer& peer = peers_.at(call->peer());
     if (call->is_limited()) --peer.asks;
     peer.silent = !call->arrived();
+    const std::chrono::nanoseconds age = std::chrono::steady_clock::now() - peer.connected_at;
+    if (call->unreachable() && age.count() >= proto::kReplaceChannelAfter.nanos())
+      peer.stub.reset();
     calls_.erase(call);
   }
   answered_(std::move(answered));

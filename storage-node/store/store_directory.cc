@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <filesystem>
 #include <system_error>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -32,7 +33,8 @@ struct Contents {
   std::string foreign;  // the first name that does not belong to a store
 };
 
-// "lost+found" is what a fresh file system holds.
+// "lost+found" is what a fresh file system holds. `hexad recover` keeps the earlier store of a mount
+// point in "HEXAD.old".
 Contents List(const std::string& directory, std::error_code& error) {
   Contents contents;
   for (fs::directory_iterator it(directory, error), end; !error && it != end; it.increment(error)) {
@@ -46,7 +48,8 @@ Contents List(const std::string& directory, std::error_code& error) {
     } else if (absl::EndsWith(name, ".log")) {
       contents.log = true;
     }
-    if (name != "lost+found" && contents.foreign.empty()) contents.foreign = name;
+    if (name == "lost+found" || name.starts_with("HEXAD.old")) continue;
+    if (contents.foreign.empty()) contents.foreign = name;
   }
   return contents;
 }
@@ -136,7 +139,9 @@ absl::StatusOr<LogFiles> LogBytes(const std::string& directory) {
 
 uint64_t DirectoryBytes(const std::string& directory) {
   uint64_t sum = 0;
-  ForEachFile(directory, [&](const fs::directory_entry&, uint64_t bytes) { sum += bytes; });
+  // An estimate: what cannot be listed counts as empty.
+  std::ignore =
+      ForEachFile(directory, [&](const fs::directory_entry&, uint64_t bytes) { sum += bytes; });
   return sum;
 }
 

@@ -33,6 +33,7 @@ hexad_test_needs(cluster_engine_repair_test LINK hexad_local_cluster hexad_compu
 hexad_test_needs(cluster_restarts_test LINK hexad_local_cluster)
 hexad_test_needs(cluster_many_clones_test LINK hexad_local_cluster hexad_compute_server)
 hexad_test_needs(cluster_backtracks_test LINK hexad_local_cluster)
+hexad_test_needs(cluster_survey_size_test LINK hexad_local_cluster)
 hexad_test_needs(cluster_volume_drop_test LINK hexad_local_cluster)
 
 # A writer in the test's own process, and the compute's service.
@@ -105,6 +106,18 @@ hexad_runs_in_pairs(right cluster.crash_points_test cluster.links_test cluster.c
 add_test(NAME cluster.tour_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tour_test.py $<TARGET_FILE:hexad>)
 set_tests_properties(cluster.tour_test PROPERTIES TIMEOUT 900)
 hexad_runs_alone(cluster.tour_test)
+
+# healing/copies_test.py is cluster.healing.copies_test. The files alternate between the two sides.
+file(GLOB healing_tests CONFIGURE_DEPENDS healing/*_test.py)
+set(sides left right)
+foreach(script ${healing_tests})
+  get_filename_component(stem ${script} NAME_WE)
+  add_test(NAME cluster.healing.${stem} COMMAND python3 ${script} $<TARGET_FILE:hexad>)
+  set_tests_properties(cluster.healing.${stem} PROPERTIES TIMEOUT 600)
+  list(REVERSE sides)
+  list(GET sides 0 side)
+  hexad_runs_in_pairs(${side} cluster.healing.${stem})
+endforeach()
 
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.tour_test)

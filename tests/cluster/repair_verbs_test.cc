@@ -89,7 +89,7 @@ TEST_F(RepairVerbs, BadInputIsRefusedWithTheReasonAndChangesNothing) {
   ExpectRefused({"replace", "n6"}, "n6 is healthy");
   ExpectRefused({"replace", "n1", "--by", "n7", "--force"}, "must stay in AZ a");
   ExpectRefused({"replace", "n6", "--by", "n5", "--force"}, "n5 already has a copy");
-  ExpectRefused({"node", "remove", "n6"}, "is a voter");
+  ExpectRefused({"node", "remove", "n6"}, "n6 holds segments");
   ExpectEnds(0, {"replace", "n6", "--dry-run"}, "n7 copies");
 
   const std::string file = cluster_.launcher().dir().topology_file();
@@ -107,7 +107,7 @@ TEST_F(RepairVerbs, BadInputIsRefusedWithTheReasonAndChangesNothing) {
   }
 
   Do({"kill", "az:a"});
-  ExpectRefused({"wipe", "n3"}, "3 of 6 copies up and complete");
+  ExpectRefused({"wipe", "n3"}, "3 of 6 copies up and healthy");
   Do({"kill", "n3", "--force"});
   ExpectRefused({"wipe", "n3"}, "3 voters up");
   ExpectRefused({"replace", "n6", "--force"}, "has no quorum");

@@ -15,6 +15,7 @@
 #include "quorum/base/bytes.h"
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
+#include "quorum/stamps.h"
 #include "quorum/writer/volume_writer.h"
 #include "storage-node/log/store_batch.h"
 #include "storage-node/store/segment_store.h"
@@ -156,6 +157,7 @@ struct OpeningHeard {
 struct SegmentReplied {
   NodeIndex node = 0;
   const quorum::SegmentAnswer* answer = nullptr;
+  bool restored = false;  // its disk went back in time, so it may contradict its earlier responses
 };
 
 // The node's disk holds this batch, fsynced.
@@ -178,6 +180,26 @@ struct DiskHarmed {
   NodeIndex node = 0;
 };
 
+// The disk went back to an earlier copy of itself. DiskHarmed precedes this.
+struct DiskRestored {
+  NodeIndex node = 0;
+};
+
+struct StampsSent {
+  NodeIndex node = 0;
+  const quorum::StampHistory* history = nullptr;
+};
+
+struct RollbackFound {
+  NodeIndex node = 0;
+  bool served = false;
+};
+
+// The node asks for an empty disk in place of this quarantined one.
+struct DiskDiscarded {
+  NodeIndex node = 0;
+};
+
 // Faults have stopped; `everywhere`: for all nodes, otherwise for a core of them.
 struct Healed {
   bool everywhere = false;
@@ -186,7 +208,7 @@ struct Healed {
 // A write quorum of every PG holds this clone of `parent`, the volume or another clone.
 struct CloneMade {
   TimelineId timeline;
-  TimelineId parent;
+  TimelineId parent;  // 0: it is a new, empty volume
   const quorum::Manifest* manifest = nullptr;
   Lsn forked_at;  // None(): the parent had no commit
 };
@@ -327,7 +349,8 @@ struct Event
                    OpeningAsked, OpeningHeard, OpeningBegins, BacktrackAsked, BacktrackEnded,
                    CloneMade, CloneFailed, CloneDropped, OfClone, SqlBegun, SqlEnded, SqlAnswered,
                    SqlDatabaseSeen, FileDone, FilesSynced, FileRead, FilesSeen, MembershipTold,
-                   FillBegan, FillEnded, NameAsked, NameTold, FilesMounted> {
+                   FillBegan, FillEnded, NameAsked, NameTold, FilesMounted, DiskRestored,
+                   StampsSent, RollbackFound, DiskDiscarded> {
   using variant::variant;
 };
 

@@ -49,6 +49,8 @@ void SimDisks::Tell(const Event& event, const Fabric::Tell& show) {
     news = NewsOf(*started);
   } else if (const auto* harm = std::get_if<DiskHarmed>(&event)) {
     harmed_.insert(harm->node);
+  } else if (const auto* restore = std::get_if<DiskRestored>(&event)) {
+    restored_.insert(restore->node);
   } else if (const auto* made = std::get_if<CloneMade>(&event)) {
     timelines_.insert(made->timeline);
   } else if (const auto* dropped = std::get_if<CloneDropped>(&event)) {
@@ -115,6 +117,8 @@ bool SimDisks::IsMember(NodeIndex number, PgId pg) const {
 
 SimDisks::Kept SimDisks::Read() const {
   Kept kept;
+  // A volume has no manifest until it is opened.
+  for (const TimelineId timeline : timelines_) kept.in_use.insert(quorum::MakePgId(timeline, 0));
   for (NodeIndex index = 0; index < fabric_.nodes(); ++index) {
     const SimNode& node = fabric_.node(index);
     (void)node.disk().ScanMeta("", [&](std::string_view key, std::string_view value) {
@@ -159,19 +163,30 @@ std::string SimDisks::WhatIsNotWhole(const std::vector<quorum::RosterNode>& foun
     if (lacks.empty()) continue;
     return absl::StrCat("membership epoch ", pg.epoch.value(), " of PG ", id.value(), " ", lacks);
   }
+  const std::set<NodeIndex> waiting = HoldersWithoutVote(founders);
+  return waiting.empty() ? ""
+                         : absl::StrCat("the disk of n", *waiting.begin() + 1, " does not vote");
+}
+
+std::set<NodeIndex> SimDisks::HoldersWithoutVote(
+    const std::vector<quorum::RosterNode>& founders) const {
+  const Kept kept = Read();
+  std::set<NodeIndex> waiting;
   std::vector<quorum::Voter> voters;
   for (const auto& [node, identity] : kept.identities) MergeVoters(voters, identity.voters);
   for (const quorum::RosterNode& founder : founders) {
-    const auto identity = kept.identities.find(founder.node);
-    const Incarnation disk = fabric_.node(fabric_.IndexOf(founder.node)).options().incarnation;
-    const auto newest = std::ranges::find(voters, founder.node, &quorum::Voter::node);
+    const quorum::Voter* newest = quorum::FindVoter(voters, founder.node);
+    const NodeId& holder = newest == nullptr ? founder.node : newest->holder();
+    const auto identity = kept.identities.find(holder);
+    const Incarnation disk = fabric_.node(fabric_.IndexOf(holder)).options().incarnation;
     const bool votes =
         identity != kept.identities.end() && identity->second.votes &&
-        (newest == voters.end() ||
+        identity->second.seat == (holder == founder.node ? NodeId() : founder.node) &&
+        (newest == nullptr ||
          (newest->incarnation == disk && std::ranges::count(identity->second.voters, *newest) > 0));
-    if (!votes) return absl::StrCat("the disk of ", founder.node.value(), " does not vote");
+    if (!votes) waiting.insert(fabric_.IndexOf(holder));
   }
-  return "";
+  return waiting;
 }
 
 }  // namespace hexad::sim

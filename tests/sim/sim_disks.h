@@ -31,8 +31,10 @@ class SimDisks : public WorldView {
   // The newest membership of each PG that the disks in the nodes keep.
   std::map<PgId, quorum::Membership> NewestMemberships() const;
   // What a repair has left to do; empty if every PG of the volume and its clones has six whole
-  // members and no change, and every founder's disk votes.
+  // members and no change, and every seat has a vote.
   std::string WhatIsNotWhole(const std::vector<quorum::RosterNode>& founders) const;
+  // The nodes that hold a seat, or are being admitted to one, and do not vote for it.
+  std::set<NodeIndex> HoldersWithoutVote(const std::vector<quorum::RosterNode>& founders) const;
 
   Instant now() const override { return fabric_.scheduler().now(); }
   size_t nodes() const override { return node_of_.size(); }
@@ -45,6 +47,7 @@ class SimDisks : public WorldView {
     return disk(number).AfterPowerCut();
   }
   bool harmed(NodeIndex disk) const override { return harmed_.contains(disk); }
+  bool restored(NodeIndex disk) const { return restored_.contains(disk); }
 
  private:
   // What the disks in the nodes keep.
@@ -75,6 +78,7 @@ class SimDisks : public WorldView {
   std::vector<NodeIndex> node_of_;         // by disk
   std::map<NodeIndex, NodeIndex> before_;  // by node: its last disk but one
   std::set<NodeIndex> harmed_;
+  std::set<NodeIndex> restored_;
   std::set<TimelineId> timelines_ = {kVolume};
   std::map<std::pair<NodeIndex, PgId>, bool> filling_;  // true: it still holds what is void
 };

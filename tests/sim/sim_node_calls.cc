@@ -15,6 +15,10 @@ storage_node::NodeInput InputOf(storage_node::CallId call, const compute::JoinCl
   return storage_node::FormAsked{call, join.cluster, join.founders, /*joins=*/true};
 }
 
+storage_node::NodeInput InputOf(storage_node::CallId call, const quorum::DropCopies& drop) {
+  return storage_node::DropSegmentsAsked{call, drop.cluster, drop.timeline, drop.pgs};
+}
+
 template <class Order>
 storage_node::NodeInput InputOf(storage_node::CallId call, const Order& order) {
   return storage_node::OrderAsked<Order>{call, order};
@@ -72,20 +76,31 @@ void SimNodeCalls::Call(const NodeId& node, Duration timeout,
 
 void SimNodeCalls::Report(const NodeId& node, Duration timeout, Done<quorum::DiskReport> done) {
   const auto serve = [](SimNode& at, const Done<quorum::DiskReport>& back) {
+    const absl::Status serving = at.core()->stamps().CheckServing();
+    if (absl::IsUnavailable(serving)) return back(serving);
     back(at.core()->Report(at.process().now(), /*with_segments=*/true));
   };
   Call<quorum::DiskReport>(node, timeout, serve, std::move(done));
 }
 
+void SimNodeCalls::ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration timeout,
+                              Done<quorum::CopiesPage> done) {
+  const auto serve = [ask](SimNode& at, const Done<quorum::CopiesPage>& back) {
+    back(at.core()->Copies(ask, at.process().now()));
+  };
+  Call<quorum::CopiesPage>(node, timeout, serve, std::move(done));
+}
+
 void SimNodeCalls::Vote(const NodeId& node, const compute::BallotAsk& ask, Duration timeout,
                         Done<compute::RegisterVote> done) {
-  const auto serve = [ask](SimNode& at, const Done<compute::RegisterVote>& back) {
+  const auto serve = [ask, cluster = machine_.cluster](SimNode& at,
+                                                       const Done<compute::RegisterVote>& back) {
     const storage_node::CallId call = at.Expect([&at, back](const SimNode::CallEnd& end) {
       if (!end.status.ok()) return back(end.status);
       back(compute::RegisterVote{end.granted, end.state, at.options().incarnation,
-                                 at.core()->voters()});
+                                 at.core()->voters(), at.core()->seat()});
     });
-    at.Give(storage_node::RegisterAsked{call, kClusterId, ask.key, ask.ballot, ask.value});
+    at.Give(storage_node::RegisterAsked{call, cluster, ask.key, ask.ballot, ask.value});
   };
   CountMessage();
   Call<compute::RegisterVote>(node, timeout, serve, std::move(done));
@@ -93,18 +108,31 @@ void SimNodeCalls::Vote(const NodeId& node, const compute::BallotAsk& ask, Durat
 
 void SimNodeCalls::ReadRegisters(const NodeId& node, const compute::RegistersAsk& ask,
                                  Duration timeout, Done<compute::RegisterPage> done) {
-  const auto serve = [ask](SimNode& at, const Done<compute::RegisterPage>& back) {
+  const auto serve = [ask, cluster = machine_.cluster](SimNode& at,
+                                                       const Done<compute::RegisterPage>& back) {
     const storage_node::NodeCore& core = *at.core();
-    if (absl::Status votes = core.CheckVoter(kClusterId); !votes.ok()) return back(votes);
+    if (absl::Status votes = core.CheckVoter(cluster, ask.salvage); !votes.ok()) return back(votes);
     const size_t most =
         ask.most == 0 ? kRegistersPerPage : std::min<size_t>(ask.most, kRegistersPerPage);
     auto entries = core.Registers(ask.prefix, ask.after, most + 1);
     const bool more = entries.size() > most;
     if (more) entries.pop_back();
-    back(compute::RegisterPage{
-        {entries.begin(), entries.end()}, more, at.options().incarnation, core.voters()});
+    back(compute::RegisterPage{{entries.begin(), entries.end()},
+                               more,
+                               at.options().incarnation,
+                               core.voters(),
+                               core.seat()});
   };
   Call<compute::RegisterPage>(node, timeout, serve, std::move(done));
+}
+
+void SimNodeCalls::Fill(const NodeId& node, const quorum::FillAsk& ask, Duration timeout,
+                        Done<quorum::FillAnswer> done) {
+  const auto serve = [ask, fabric = machine_.fabric](SimNode& at,
+                                                     const Done<quorum::FillAnswer>& back) {
+    fabric->GiveFill(at.index(), ask, back);
+  };
+  Call<quorum::FillAnswer>(node, timeout, serve, std::move(done));
 }
 
 void SimNodeCalls::Order(const NodeId& node, const compute::DiskOrder& order, Duration timeout,

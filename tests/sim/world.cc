@@ -15,6 +15,7 @@ using backtrack::OpenMode;
 namespace {
 
 constexpr Duration kLookEvery = Duration::Millis(250);
+constexpr Duration kStampPeriod = Duration::Millis(500);
 constexpr Duration kSuperviseEvery = Duration::Millis(300);
 
 }  // namespace
@@ -67,9 +68,12 @@ void World::MakeCluster() {
     node.scrub_pages = options_.scrub_pages;
     node.scrub_rest = node.scrub_rest_under_load = 9;  // more turns meet more faults
     node.fill = options_.repair.fill;
+    node.stamps.period = kStampPeriod;
+    for (size_t peer = 0; options_.repair.heal && peer < options_.nodes; ++peer) {
+      node.stamps.peers.emplace_back(absl::StrCat("n", peer + 1));
+    }
     const bool founder = !options_.repair.added_nodes || i % 3 != 2;
     if (founder) roster_.push_back({node.node, node.az, node.incarnation});
-    listed_.push_back({node.node, node.az, founder ? node.incarnation : Incarnation()});
     nodes.push_back(std::move(node));
   }
   const auto tell = [this](const Event& event) { Tell(event); };
@@ -106,7 +110,7 @@ void World::MakeCluster() {
 ComputeOptions World::MakeComputeOptions() const {
   ComputeOptions compute;
   compute.named = named_;
-  compute.roster = listed_;
+  compute.roster = roster_;
   compute.writer = options_.writer;
   compute.load = options_.load;
   compute.sql = options_.sql;
@@ -199,7 +203,8 @@ void World::Supervise() {
     if (compute.over() && !compute.process().paused()) compute.Stop();
     const bool down = compute.down();
     if (slot == kWriters) {
-      if (down) StartCompute(slot, OpenMode::kSnapshot);
+      const bool may_be_stale = repairs_ != nullptr && repairs_->HasUndetectedRollback();
+      if (down && !may_be_stale) StartCompute(slot, OpenMode::kSnapshot);
     } else if (!down) {
       ++tries;
     }
@@ -246,8 +251,14 @@ void World::Show(const Event& event) {
 }
 
 void World::Tell(const Event& event) {
+  const auto* replied = std::get_if<SegmentReplied>(&event);
+  if (replied != nullptr && !replied->restored && disks_->restored(replied->node)) {
+    return Tell(SegmentReplied{replied->node, replied->answer, /*restored=*/true});
+  }
   ++verdict_.events;
   scheduler_.Trace(event.index());
+  if (const auto* discarded = std::get_if<DiskDiscarded>(&event))
+    repairs_->Discard(discarded->node);
   if (const TimelineId timeline = TimelineOf(event); timeline != kVolume) {
     return Show(OfClone{timeline, &event});
   }

@@ -12,9 +12,12 @@ foreach(pair
         disk_identity:hexad_storage_node_host page_runs:hexad_storage_node_store short_page:hexad_storage_node_store work_threads:hexad_storage_node_host
         commit_queue:hexad_compute_core volume_core:hexad_compute_core compute_parts:hexad_compute_core
         compute_service:hexad_compute_server open_volumes:hexad_compute_server compute_metrics:hexad_compute_host
-        volume_watch:hexad_compute_host orphan_clones:hexad_compute_host retention_marks:hexad_compute_core clone_places:hexad_compute_host
+        volume_watch:hexad_compute_host orphan_clones:hexad_compute_host retention_marks:hexad_compute_core
         volume_names:hexad_compute_host succession:hexad_compute_server
-        placement:hexad_compute_host repair_watch:hexad_repair_core repairer:hexad_repair repairer:hexad_storage_node_core
+        placement:hexad_repair_core repair_watch:hexad_repair_core repairer:hexad_repair repairer:hexad_storage_node_core
+        seats:hexad_repair seats:hexad_storage_node_core
+        tolerance:hexad_repair_core health_text:hexad_cli
+        copy_health:hexad_repair_core drops:hexad_repair drops:hexad_storage_node_core
         file_tree:hexad_files_core file_system_size:hexad_files_core file_system_log:hexad_files_core file_system:hexad_files_core file_system_random:hexad_files_core mounted_files:hexad_files_mount
         write_parts:hexad_files_mount sync_pause:hexad_files_mount call_thread:hexad_compute_io timer_thread:hexad_compute_io change_counter:hexad_compute_vfs
         sqlite_vfs:hexad_compute_vfs database:hexad_compute_vfs pending_pages:hexad_compute_vfs expected_writers:hexad_compute_vfs
@@ -34,8 +37,9 @@ foreach(pair
         page_builder:hexad_storage_node_store page_index:hexad_storage_node_store
         segment:hexad_storage_node_store segment_gossip:hexad_storage_node_store
         segment_clone:hexad_storage_node_store segment_clone_drop:hexad_storage_node_store
+        stamps:hexad_storage_node_memory stamps:hexad_proto quarantine:hexad_repair_core
         segment_damage:hexad_storage_node_store
-        scrub:hexad_storage_node_store fill:hexad_storage_node_store
+        scrub:hexad_storage_node_store fill:hexad_storage_node_store rebuild:hexad_storage_node_memory
         segment_state:hexad_storage_node_store timeline_log:hexad_storage_node_store
         timeline_log_branches:hexad_storage_node_store chain_index:hexad_storage_node_core
         opening:hexad_storage_node_core opening_fold:hexad_storage_node_core opening_manifest:hexad_storage_node_core

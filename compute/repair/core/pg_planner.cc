@@ -15,6 +15,37 @@ using quorum::Member;
 using quorum::Membership;
 using quorum::Replacement;
 
+namespace {
+
+bool HasPermanentDamage(const MemberHealth& member) {
+  return std::ranges::any_of(member.faults, [](const auto& at) {
+    return at.second.damage == quorum::CopyDamage::kPermanent;
+  });
+}
+
+// In place of an absent member, the new disk needs every volume that can be copied.
+bool IsWorseThan(const MemberHealth& leaving, const PgHealth& pg, TimelineId id,
+                 const CopyFault& fault) {
+  const CopyState old = leaving.StateOf(id);
+  if (old == CopyState::kMissing) return false;
+  if (fault.state == CopyState::kMissing)
+    return old != CopyState::kAbsent || !pg.HealthyFor(id).empty();
+  if (old == CopyState::kAbsent) return false;
+  const auto own = leaving.faults.find(id);
+  const bool had_log = own == leaving.faults.end() || !own->second.lacks_log;
+  return fault.state > old || (fault.lacks_log && had_log);
+}
+
+// Would some volume have a worse copy after the handover?
+bool WouldLoseACopy(const PgHealth& pg, const Replacement& change) {
+  return pg.unchecked.Has(change.joining) || pg.unchecked.Has(change.leaving) ||
+         std::ranges::any_of(pg.members[change.joining].faults, [&](const auto& at) {
+           return IsWorseThan(pg.members[change.leaving], pg, at.first, at.second);
+         });
+}
+
+}  // namespace
+
 void PgPlanner::Run() {
   const int copies = static_cast<int>(now_.copies());
   if (pg_.lost) {
@@ -53,10 +84,11 @@ void PgPlanner::Continue(const Replacement& change) {
   const MemberHealth& joining = pg_.members[change.joining];
   const NodeId by = OrderOf(change.leaving).by;
   const bool misdirected = by != NodeId() && by != now_.members[change.joining].node;
-  const bool out_of_room = pg_.up.Has(change.joining) && joining.state != MemberState::kWhole &&
+  const bool complete = joining.state == MemberState::kWhole && !WouldLoseACopy(pg_, change);
+  const bool out_of_room = pg_.up.Has(change.joining) && !complete &&
                            all_.view.reports.at(now_.members[change.joining].node).disk_full;
   if (misdirected || out_of_room || CauseToGo(change.joining).has_value()) return Abandon(change);
-  if (change.both && joining.state == MemberState::kWhole && joining.installed) {
+  if (change.both && complete && joining.installed) {
     if (!MayDecide()) return;
     return Decide(Kind::kHandOver, Cause::kProgress, change.leaving,
                   quorum::HandOver(now_, change.leaving));
@@ -115,7 +147,6 @@ void PgPlanner::Begin(int place, Cause cause) {
 void PgPlanner::TellWhyItStays(int member) {
   const MemberHealth& health = pg_.members[member];
   const NodeId& node = now_.members[member].node;
-  if (health.state == MemberState::kEmpty) Wait(Reason::kEmpty, node);
   if (health.state == MemberState::kFilling) {
     RepairWait& wait = Wait(Reason::kFilling, node);
     wait.other = node;
@@ -141,6 +172,7 @@ std::optional<DecideStep::Cause> PgPlanner::CauseToGo(int member) const {
   const NodeOrder order = OrderOf(member);
   if (order.replaced != Incarnation()) return Cause::kReplaced;
   if (order.drained) return Cause::kDrained;
+  if (HasPermanentDamage(health)) return Cause::kDamaged;
   if (!health.silent.has_value() || order.held_until > all_.view.time) return std::nullopt;
   if (*health.silent < Patience(now_.members[member].node)) return std::nullopt;
   return Cause::kSilent;
@@ -193,6 +225,8 @@ std::optional<Member> PgPlanner::FindDisk(int place) {
     const auto own = all_.health.nodes.find(leaving.node);
     // The node's fresh disk joins the cluster in this turn, and the PG in the next one.
     if (own != all_.health.nodes.end() && own->second.state == NodeState::kFresh) return {};
+    // A quarantined disk becomes a fresh one, and has a wait of its own until then.
+    if (own != all_.health.nodes.end() && own->second.state == NodeState::kQuarantined) return {};
     RepairWait& wait = Wait(Reason::kNoDisk, leaving.node);
     wait.az = leaving.az;
     wait.bytes = pg_.bytes;

@@ -25,6 +25,8 @@ std::string WhyItMoves(const DecideStep& step) {
       return "it is drained";
     case DecideStep::Cause::kReplaced:
       return "an order replaces it";
+    case DecideStep::Cause::kDamaged:
+      return "its disk is damaged";
     case DecideStep::Cause::kJoiningLost:
       return "the joining disk is gone, or an order excludes it";
     case DecideStep::Cause::kReturned:
@@ -58,13 +60,28 @@ struct StepText {
     return StrCat("the fresh disk of ", step.node.value(), " joins the cluster");
   }
   std::string operator()(const HealStep& step) const {
-    return StrCat("the disk of ", step.voter.node.value(), " gets its vote for the registers");
+    return StrCat("the disk of ", step.voter.holder().value(), " gets its vote for the registers",
+                  step.voter.moved_to == NodeId() ? "" : ", in seat " + step.voter.seat.value());
+  }
+  std::string operator()(const DiscardStep& step) const {
+    return StrCat(step.node.value(), " erases its quarantined data, which is an old copy");
   }
   std::string operator()(const InstallStep& step) const {
     const quorum::Membership& pg = step.order.membership;
     return StrCat(PgName(pg.pg), ": ", step.node.value(),
                   step.order.let_go ? " gives its data up under" : " installs", " membership ",
                   pg.epoch.value());
+  }
+  std::string operator()(const RebuildStep& step) const {
+    const size_t count = step.order.timelines.size();
+    return StrCat(PgName(step.order.membership.pg), ": ", step.node.value(), " rebuilds ", count,
+                  count == 1 ? " copy" : " copies");
+  }
+  std::string operator()(const DropStep& step) const {
+    std::string text =
+        StrCat("dropped timeline ", absl::Hex(step.timeline.value()), " is deleted on");
+    for (const auto& [node, pgs] : step.copies) absl::StrAppend(&text, " ", node.value());
+    return text;
   }
   std::string operator()(const DecideStep& step) const {
     return StrCat(PgName(step.next.pg), ", membership ", step.next.epoch.value(), ": ",
@@ -74,6 +91,31 @@ struct StepText {
     return StrCat("the replacement of ", step.node.value(), " is finished");
   }
 };
+
+std::string QuarantineText(const RepairWait& wait) {
+  return StrCat(
+      wait.node.value(), " is quarantined: its data directory is an old copy. It is rebuilt ",
+      wait.left > Duration()
+          ? StrCat("after its hold ends in ", SpanText(wait.left))
+          : "once the other nodes have a healthy write quorum; start them, or run hexad recover");
+}
+
+const char* FaultText(CopyState state) {
+  switch (state) {
+    case CopyState::kBehind:
+      return " lacks log";
+    case CopyState::kCutOff:
+      return " does not hear the writer or its peers";
+    case CopyState::kFull:
+      return " has a full disk";
+    case CopyState::kMissing:
+      return " lacks a volume";
+    case CopyState::kDamaged:
+      return " has damaged data";
+    default:
+      return " has not listed its copies";
+  }
+}
 
 std::string WaitText(const RepairWait& wait) {
   using Reason = RepairWait::Reason;
@@ -112,10 +154,13 @@ std::string WaitText(const RepairWait& wait) {
     case Reason::kFilling:
       return StrCat(other, " fills, ", wait.fill.pages_left, " of ", wait.fill.pages,
                     " pages are left", wait.fill.trouble.empty() ? "" : "; ", wait.fill.trouble);
-    case Reason::kEmpty:
-      return StrCat(node, " has no segment yet; the next opening of the volume makes it");
+    case Reason::kUnhealthy:
+      return StrCat(node, FaultText(wait.copy), wait.fill.trouble.empty() ? "" : "; ",
+                    wait.fill.trouble);
     case Reason::kNoOrders:
-      return "the orders cannot be read, so no repair is decided; start the founding nodes";
+      return "the orders cannot be read, so no repair is decided; start the voters";
+    case Reason::kQuarantined:
+      return QuarantineText(wait);
     case Reason::kMisplaced:
       return StrCat("the fresh disk at the address of ", node, " does not join: it must run as ",
                     node, " in AZ ", wait.az.value(), "; correct the cluster file");

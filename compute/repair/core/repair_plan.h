@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "compute/repair/core/health.h"
 #include "quorum/node_messages.h"
 
 namespace hexad::compute {
@@ -15,15 +16,33 @@ struct JoinStep {
   NodeId node;
 };
 
-// A founder's disk gets its vote. A healing that is not 0 has begun, and is finished under its number.
+// A disk is admitted to a seat. A healing that is not 0 has begun, and is finished under its number.
 struct HealStep {
   quorum::Voter voter;
+};
+
+// A quarantined disk is erased, and its node restarts with a fresh one.
+struct DiscardStep {
+  NodeId node;
+  quorum::DiscardDisk order;
 };
 
 // A disk learns a decided membership; with `order.let_go` it gives its data up.
 struct InstallStep {
   NodeId node;
   quorum::InstallMembership order;
+};
+
+// A member rebuilds copies in place.
+struct RebuildStep {
+  NodeId node;
+  quorum::RebuildCopies order;
+};
+
+// These nodes delete a dropped timeline, once the registers have confirmed the drop.
+struct DropStep {
+  TimelineId timeline;
+  std::map<NodeId, std::vector<PgId>> copies;
 };
 
 // The register "members/<PG>" goes to `next` from the epoch before, and the nodes `tell` install it.
@@ -35,6 +54,7 @@ struct DecideStep {
     kSilent,       // kStartFilling
     kDrained,      // kStartFilling
     kReplaced,     // kStartFilling: by an order
+    kDamaged,      // kStartFilling: no rebuild can repair its disk
     kProgress,     // kCountBoth, kHandOver
     kJoiningLost,  // kRedirect, kTakeBack: the joining disk is gone, or an order excludes it
     kReturned,     // kTakeBack: the leaving disk is whole, and no order moves it
@@ -55,7 +75,8 @@ struct FinishOrderStep {
   Incarnation disk;
 };
 
-using RepairStep = std::variant<JoinStep, InstallStep, DecideStep, HealStep, FinishOrderStep>;
+using RepairStep = std::variant<JoinStep, InstallStep, RebuildStep, DropStep, DecideStep, HealStep,
+                                FinishOrderStep, DiscardStep>;
 
 struct RepairWait {
   enum class Reason : uint8_t {
@@ -72,9 +93,10 @@ struct RepairWait {
     kThirdChange,  // two other places of the PG are changing
     kMostMembers,  // a joining disk would be one too many
     kFilling,      // `other` copies: `fill`. A member that fills after a lost quorum is both nodes
-    kEmpty,        // it missed the PG's creation; the next opening of the volume makes its segment
+    kUnhealthy,    // the worst of its copies is in the state `copy`; `fill` is their rebuild
     // No `pg`.
-    kNoOrders,   // the register "orders" cannot be read, so nothing is decided
+    kQuarantined,  // `node` keeps its old data: a write quorum is missing, or it is held for `left`
+    kNoOrders,     // the register "orders" cannot be read, so nothing is decided
     kMisplaced,  // the fresh disk at the address of `node` says that it is `other`, or not in `az`
     kForeign,    // `node` belongs to another cluster
     kNoVoters,   // `node` cannot get its vote: `have` voters are up, and a healing needs `need`
@@ -90,6 +112,7 @@ struct RepairWait {
   Duration left = {};
   uint64_t bytes = 0;
   quorum::FillProgress fill = {};
+  CopyState copy = CopyState::kHealthy;
 };
 
 struct RepairPlan {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "compute/repair/core/pg_planner.h"
+#include "compute/repair/core/quarantine.h"
 #include "compute/repair/core/voters.h"
 
 namespace hexad::compute {
@@ -31,26 +32,6 @@ void PlanJoins(Planning& all) {
   }
 }
 
-void PlanHealings(Planning& all) {
-  std::set<NodeId> voting;
-  for (const auto& [id, node] : all.health.nodes) {
-    if (node.votes && all.view.reports.at(id).can_repair) voting.insert(id);
-  }
-  const int have = FewestAcceptors(all.view.founders, voting);
-  const int need = RegisterWriteQuorum(RegisterCopies(all.view.founders));
-  for (const auto& [id, node] : all.health.nodes) {
-    if (node.state != NodeState::kUp || !node.founder || node.votes) continue;
-    if (have < need) {
-      all.plan.waits.push_back(
-          {.reason = RepairWait::Reason::kNoVoters, .node = id, .have = have, .need = need});
-      continue;
-    }
-    const quorum::Voter* begun = FindVoter(all.health.voters, id);
-    const bool resumes = begun != nullptr && begun->incarnation == node.disk;
-    all.plan.steps.emplace_back(HealStep{{id, node.disk, resumes ? begun->healing : 0}});
-  }
-}
-
 bool Concerns(const PgHealth& pg, const NodeId& node, Incarnation disk) {
   return pg.membership.IndexOf(node, disk).has_value() ||
          std::ranges::any_of(
@@ -60,11 +41,13 @@ bool Concerns(const PgHealth& pg, const NodeId& node, Incarnation disk) {
 void PlanFinishedOrders(Planning& all, const NodeOrders& orders) {
   // Silent nodes could hide a PG that lists the disk.
   const int silent = CountNodes(all.health, NodeState::kSilent);
-  if (silent >= RegisterWriteQuorum(RegisterCopies(all.view.founders))) return;
+  const bool all_seen = all.view.catalog.has_value() && all.health.vanished.empty();
+  if (!all_seen && silent >= RegisterWriteQuorum(RegisterCopies(all.view.founders))) return;
   for (const auto& entry : orders) {
     const Incarnation disk = entry.second.replaced;
     const auto concerns = [&](const PgHealth& pg) { return Concerns(pg, entry.first, disk); };
     if (disk == Incarnation() || std::ranges::any_of(all.health.pgs, concerns)) continue;
+    if (HasMovableSeat(all.view, all.health, entry.first, disk)) continue;
     all.plan.steps.emplace_back(FinishOrderStep{entry.first, disk});
   }
 }
@@ -83,29 +66,32 @@ void CountLoad(const PgHealth& pg, Planning& all) {
 RepairPlan RepairWatch::Plan(const ClusterView& view, const ClusterHealth& health, Instant now) {
   Planning all{view, health, options_.repair_after};
   PlanJoins(all);
+  PlanDiscards(view, health, all.plan);
   std::vector<const PgHealth*> by_need;
   for (const PgHealth& pg : health.pgs) {
     CountLoad(pg, all);
     by_need.push_back(&pg);
   }
-  std::ranges::stable_sort(by_need, {}, [](const PgHealth* pg) { return pg->whole.size(); });
+  std::ranges::stable_sort(by_need, {}, [](const PgHealth* pg) { return pg->healthy.size(); });
   const auto before = std::exchange(whole_since_, {});
   for (const PgHealth* pg : by_need) {
     quorum::MemberSet returned;
     for (const quorum::Replacement& change : pg->membership.replacing) {
-      if (!pg->whole.Has(change.leaving)) continue;
+      if (!pg->healthy.Has(change.leaving)) continue;
       const auto key = std::pair(pg->membership.pg, change.since);
       const Instant since = whole_since_[key] = before.contains(key) ? before.at(key) : now;
       if (now - since >= options_.take_back_after) returned.Add(change.leaving);
     }
     PgPlanner(all, *pg, returned).Run();
   }
-  PlanHealings(all);
+  seats_.Plan(all, now);
   if (view.orders.has_value()) {
     PlanFinishedOrders(all, *view.orders);
   } else {
     all.plan.waits.push_back({.reason = RepairWait::Reason::kNoOrders});
   }
+  rebuilds_.Plan(view, health, now, all.plan);
+  for (DropStep& drop : PlanDrops(health)) all.plan.steps.emplace_back(std::move(drop));
   return std::move(all.plan);
 }
 

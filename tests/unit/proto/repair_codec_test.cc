@@ -24,7 +24,7 @@ Membership Stable() {
 Membership Dual() {
   return CountBoth(*StartFilling(Stable(), 0, {NodeId("n2"), AzId("a"), Incarnation(6)}), 0);
 }
-std::vector<quorum::Voter> Voters() { return {{NodeId("n1"), Incarnation(9), 3}}; }
+std::vector<quorum::Voter> Voters() { return {{NodeId("n1"), Incarnation(9), 3, NodeId("n7")}}; }
 std::vector<quorum::RosterNode> Roster() { return {{NodeId("n1"), AzId("a"), Incarnation(5)}}; }
 
 template <class Wire, class Value>
@@ -50,6 +50,7 @@ quorum::DiskReport Report() {
   report.roster = Roster();
   report.can_repair = report.disk_full = true;
   report.votes = false;
+  report.seat = NodeId("n1");
   report.voters = Voters();
   report.free_bytes = 1000;
   report.silent = {{NodeId("n1"), Duration::Seconds(3)}};
@@ -65,6 +66,40 @@ TEST(RepairCodec, AStableMembershipHasTheBytesOfOlderPrograms) {
             "1801"                                    // write
             "22100a026e31120161190500000000000000");  // member
   EXPECT_EQ(DecodeMembership(EncodeMembership(Stable())).value(), Stable());
+}
+
+TEST(RepairCodec, CopiesComeBackAsTheyWereAndMalformedOnesAreRefused) {
+  quorum::DiskReport report = Report();
+  report.can_rebuild = true;
+  quorum::CopyReport& copy = report.segments[1].copies.emplace_back();
+  copy.timeline = TimelineId(2);
+  copy.parent = TimelineId(1);
+  copy.name = "dev";
+  copy.pg_count = 2;
+  copy.own_pgs = {PgId(8)};
+  copy.begun = {3, 4};
+  copy.log_end = Lsn(6);
+  copy.committed = Lsn(5);
+  copy.damage = quorum::CopyDamage::kLog;
+  copy.dropped = copy.incomplete = copy.hears_writer = copy.keeps_up = copy.active = true;
+  const auto wire = WireOf<v1::NodeDescription>(report);
+  EXPECT_TRUE(FromWire(wire).value().segments[1].copies == report.segments[1].copies);
+  EXPECT_TRUE(
+      IsRefused(wire, [](auto& w) { w.mutable_pgs(1)->mutable_copies(0)->set_damage(99); }));
+  EXPECT_TRUE(
+      IsRefused(wire, [](auto& w) { w.mutable_pgs(1)->mutable_copies(0)->set_pg_count(0); }));
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.mutable_pgs(1)->add_copies()->set_timeline(2); }));
+}
+
+TEST(RepairCodec, AnOlderNodeIsJudgedByItsSegmentDescriptions) {
+  auto wire = WireOf<v1::NodeDescription>(Report());
+  v1::SegmentDescription& segment = *wire.add_segments();
+  segment.set_pg(7);
+  segment.set_scl(42);
+  segment.set_writer_silent_ms(-1);
+  const quorum::CopyReport copy = FromWire(wire).value().segments[0].copies.at(0);
+  EXPECT_EQ(copy.log_end, Lsn(42));
+  EXPECT_FALSE(copy.hears_writer);
 }
 
 TEST(RepairCodec, AProgramThatKnowsNoChangesRefusesAMembershipWithOne) {
@@ -89,7 +124,7 @@ TEST(RepairCodec, AReportComesBack) {
   const quorum::DiskReport got = FromWire(WireOf<v1::NodeDescription>(sent)).value();
   const auto plain = [](const quorum::DiskReport& r) {
     return std::tie(r.node, r.az, r.incarnation, r.cluster, r.roster, r.can_repair, r.votes,
-                    r.voters, r.disk_full, r.free_bytes, r.silent.at(0).node,
+                    r.voters, r.seat, r.disk_full, r.free_bytes, r.silent.at(0).node,
                     r.silent.at(0).silent);
   };
   const auto filling = [](const quorum::SegmentReport& s) {

@@ -42,6 +42,18 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
     }
     return std::exchange(disks_[Name(n)], std::move(disk));
   }
+  void Create(int n, const quorum::SegmentRequest& request) {
+    const auto reply =
+        Ask<storage_node::Reply>(Name(n), storage_node::RequestReceived{{}, request});
+    INVARIANT(std::holds_alternative<quorum::Created>(reply.answer));
+  }
+
+  // These two edit the cluster file.
+  void Add(int n, const std::string& az) {
+    azs_[Name(n)] = AzId(az);
+    Swap(n, nullptr);
+  }
+  void Remove(int n) { azs_.erase(Name(n)); }
   // These nodes hang, and all others answer.
   void Hang(const std::set<int>& nodes) {
     hanging_.clear();
@@ -49,6 +61,7 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
   }
 
   std::function<void(const NodeId&, const BallotAsk&)> before_vote;
+  std::function<void(const NodeId&)> before_read;
   std::function<void(const NodeId&, const DiskOrder&)> before_order;
   std::function<void(quorum::DiskReport&)> edit_report;
   std::string unreachable_key;  // no vote on it is answered
@@ -69,6 +82,11 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
     if (edit_report) edit_report(report);
     done(std::move(report));
   }
+  void ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration,
+                  Done<quorum::CopiesPage> done) override {
+    if (!hanging_.contains(node)) done(disks_.at(node)->Copies(ask, now_));
+  }
+
   void Vote(const NodeId& node, const BallotAsk& ask, Duration, Done<RegisterVote> done) override {
     if (before_vote) before_vote(node, ask);
     if (hanging_.contains(node) || ask.key == unreachable_key) return;
@@ -76,10 +94,11 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
         node, storage_node::RegisterAsked{{}, cluster(), ask.key, ask.ballot, ask.value});
     if (!vote.status.ok()) return done(vote.status);
     const quorum::DiskReport disk = disks_.at(node)->Report(now_, false);
-    done(RegisterVote{vote.granted, vote.state, disk.incarnation, disk.voters});
+    done(RegisterVote{vote.granted, vote.state, disk.incarnation, disk.voters, disk.seat});
   }
   void ReadRegisters(const NodeId& node, const RegistersAsk& ask, Duration,
                      Done<RegisterPage> done) override {
+    if (before_read) before_read(node);
     if (hanging_.contains(node)) return;
     const storage_node::NodeCore& core = *disks_.at(node);
     if (const absl::Status votes = core.CheckVoter(cluster()); !votes.ok()) return done(votes);
@@ -88,7 +107,12 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
     done(RegisterPage{{found.begin(), found.end()},
                       found.size() == most,
                       core.Report(now_, false).incarnation,
-                      core.voters()});
+                      core.voters(),
+                      core.seat()});
+  }
+  void Fill(const NodeId&, const quorum::FillAsk&, Duration,
+            Done<quorum::FillAnswer> done) override {
+    done(absl::UnimplementedError("these nodes have no store to read"));
   }
   void Order(const NodeId& node, const DiskOrder& order, Duration,
              std::function<void(absl::Status)> done) override {
@@ -97,6 +121,12 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
     if (const auto* join = std::get_if<JoinCluster>(&order)) {
       const storage_node::FormAsked asked{{}, join->cluster, join->founders, true};
       done(Ask<storage_node::FormDone>(node, asked).status);
+    } else if (const auto* drop = std::get_if<quorum::DropCopies>(&order)) {
+      const storage_node::DropSegmentsAsked asked{{}, drop->cluster, drop->timeline, drop->pgs};
+      done(Ask<storage_node::DropSegmentsDone>(node, asked).status);
+    } else if (const auto* rebuild = std::get_if<quorum::RebuildCopies>(&order)) {
+      const storage_node::OrderAsked<quorum::RebuildCopies> asked{{}, *rebuild};
+      done(Ask<storage_node::OrderDone>(node, asked).status);
     } else if (const auto* floor = std::get_if<quorum::RaiseFloor>(&order)) {
       done(Ask<storage_node::OrderDone>(node, storage_node::FloorAsked{{}, *floor}).status);
     } else {

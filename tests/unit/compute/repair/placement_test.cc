@@ -1,10 +1,13 @@
-#include "compute/host/placement.h"
+#include "compute/repair/core/placement.h"
 
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "compute/repair/node_list.h"
+#include "tests/unit/compute/repair/nodes_in_memory.h"
 
 namespace hexad::compute {
 namespace {
@@ -45,14 +48,54 @@ TEST_F(PlacementTest, ASilentNodeIsLeftOutWhileTheOthersAreEnough) {
   EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123457");
   view_.reports.erase(NodeId("n7"));
   EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123456");
-  EXPECT_EQ(Disks(DisksForGrowth(view_, 6)), "1234560");
 }
 
 TEST_F(PlacementTest, ADrainedNodeIsLeftOutWhileTheOthersAreEnough) {
   view_.orders = {{NodeId("n6"), {.drained = true}}};
-  EXPECT_EQ(Disks(DisksForGrowth(view_, 6)), "123457");
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123457");
   view_.reports.erase(NodeId("n7"));
   EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123456");
+}
+
+TEST_F(PlacementTest, AnOutageInOneZoneDoesNotAffectTheChoiceInAnother) {
+  for (const char* node : {"n1", "n2", "n6"}) view_.reports.erase(NodeId(node));
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123457");
+}
+
+TEST_F(PlacementTest, AnUnreachableSuccessorIsUsedInsteadOfItsRemovedFounder) {
+  view_.reports[NodeId("n1")].voters = {{NodeId("n6"), Incarnation(7), 1, NodeId("n7")}};
+  view_.nodes.erase(NodeId("n6"));
+  for (const char* node : {"n5", "n6", "n7"}) view_.reports.erase(NodeId(node));
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123457");
+}
+
+TEST_F(PlacementTest, AFullDiskIsLeftOut) {
+  view_.reports[NodeId("n7")].disk_full = true;
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123456");
+}
+
+TEST(ListNodes, MarksAFullDiskAsDrained) {
+  const auto nodes = std::make_shared<NodesInMemory>();
+  nodes->edit_report = [](quorum::DiskReport& report) {
+    report.disk_full = report.node == NodeId("n2");
+  };
+  const quorum::NodesListed listed = ListNodes(nodes, /*copies=*/3);
+  ASSERT_EQ(listed.nodes.size(), 6u);
+  for (const auto& [id, node] : listed.nodes) EXPECT_EQ(node.drained, id == NodeId("n2")) << id;
+}
+
+TEST_F(PlacementTest, OfFourZonesTheWorstIsLeftOut) {
+  for (const uint64_t n : {8, 9}) {
+    const NodeId node(absl::StrCat("n", n));
+    quorum::DiskReport& disk = view_.reports[node];
+    disk.node = node;
+    disk.az = view_.nodes[node] = AzId("d");
+    disk.incarnation = Incarnation(n);
+    disk.cluster = view_.cluster;
+  }
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "123456789");
+  for (const char* node : {"n1", "n3", "n4"}) view_.reports.erase(NodeId(node));
+  EXPECT_EQ(Disks(DisksForNewPg(view_, 6)), "1256789");
 }
 
 }  // namespace
