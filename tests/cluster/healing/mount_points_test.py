@@ -1,14 +1,23 @@
 """A node's directory may be a file system of its own, of limited size."""
 import concurrent.futures
 import os
+import shutil
 
 import harness
+
+RESERVE = 64 << 20  # a node keeps this much free
 
 
 class MountPoints(harness.ClusterTest):
     def mount_new_disk(self, node, size="300m"):
         self.mount_tmpfs(node, size)
         (self.data(node) / "lost+found").mkdir()
+
+    def leave_room(self, node, room):
+        """Fills the node's disk with a file, and returns that."""
+        ballast = self.data(node) / "lost+found" / "ballast"
+        ballast.write_bytes(bytes(shutil.disk_usage(self.data(node)).free - RESERVE - room))
+        return ballast
 
     def test_every_subcommand_leaves_the_mount_point_in_place(self):
         self.start()
@@ -43,9 +52,11 @@ class MountPoints(harness.ClusterTest):
     def test_the_vote_goes_to_the_spare_that_has_room(self):
         self.start()
         self.sql("create table t(b bytea); insert into t select randomblob(100000) from generate_series(1, 30)")
-        self.mount_new_disk("n7", "65m")
+        self.mount_new_disk("n7", "100m")
         for spare in "n7", "n8":
             self.hexad("node", "add", spare, "--az", "c")
+        self.leave_room("n7", 1 << 20)
+        self.hexad("kill", "n6")
         self.hexad("replace", "n6")
         self.assertEqual(self.node("n8")["seat"], "n6")
 
@@ -55,9 +66,7 @@ class MountPoints(harness.ClusterTest):
         self.mount_new_disk("n7", "100m")
         self.hexad("node", "add", "n7", "--az", "c")
         self.hexad("kill", "n6")
-        ballast = self.data("n7") / "lost+found" / "ballast"
-
-        ballast.write_bytes(bytes(33 << 20))
+        ballast = self.leave_room("n7", 3 << 20)
         self.assertRegex(self.hexad("replace", "n6", code=harness.REFUSED), r"n7 has only \d+ kB free[^$]*node add")
 
         ballast.unlink()
