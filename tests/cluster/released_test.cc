@@ -17,16 +17,17 @@ std::string Row(const ScratchFolder& folder, const std::string& volume, const st
   return asked.Json().at("results").at(0).at(0).dump();
 }
 
-TEST(Released, AClusterOfFormat2OpensWhole) {
-  const ScratchFolder folder;
+// Returns what `up` printed.
+std::string Start(const ScratchFolder& folder, const std::string& archive) {
   const Outcome unpacked = RunProgram({"/bin/tar", "--no-same-owner", "-C", folder.root(), "-xf",
-                                       "tests/cluster/released/format-2-5e8ccd4.tar.xz"});
-  ASSERT_EQ(unpacked.exit_code, 0) << unpacked.Said();
+                                       "tests/cluster/released/" + archive});
+  EXPECT_EQ(unpacked.exit_code, 0) << unpacked.Said();
   const Outcome up = folder.Run({"up"});
-  ASSERT_EQ(up.exit_code, 0) << up.Said();
-  EXPECT_THAT(up.out, testing::Not(testing::HasSubstr("at most 3.2 GB per node")))
-      << "its volumes keep the retention that they were made with";
+  EXPECT_EQ(up.exit_code, 0) << up.Said();
+  return up.out;
+}
 
+void ExpectContents(const ScratchFolder& folder, int acknowledged) {
   const std::string orders = "select count(*) as n, sum(id) as s from orders";
   EXPECT_EQ(Row(folder, "main", orders), R"({"n":5000,"s":12502500})");
   EXPECT_EQ(Row(folder, "dev", orders), R"({"n":100,"s":5050})");
@@ -36,11 +37,30 @@ TEST(Released, AClusterOfFormat2OpensWhole) {
   const Outcome verify =
       folder.Run({"verify", "bench", "--ack-log", folder.root() + "/acks", "--json"});
   ASSERT_EQ(verify.exit_code, 0) << verify.Said();
-  EXPECT_EQ(verify.Json().at("present"), 3136);
+  EXPECT_EQ(verify.Json().at("present"), acknowledged);
 
   const Outcome added = folder.Run({"sql", "insert into customer (id, name) values (502, 'new')"});
   EXPECT_EQ(added.exit_code, 0) << added.Said();
   EXPECT_EQ(Row(folder, "main", "select count(*) as n from customer"), R"({"n":502})");
+}
+
+TEST(Released, AClusterOfFormat2OpensWhole) {
+  const ScratchFolder folder;
+  EXPECT_THAT(Start(folder, "format-2-5e8ccd4.tar.xz"),
+              testing::Not(testing::HasSubstr("at most 3.2 GB per node")))
+      << "its volumes keep the retention that they were made with";
+  ExpectContents(folder, 3136);
+}
+
+// n7 has replaced n6 there, and n6 still has its vote.
+TEST(Released, AClusterOfFormat3OpensAndCanRetireItsReplacedFounder) {
+  const ScratchFolder folder;
+  Start(folder, "format-3-77912a6.tar.xz");
+  for (const char* step : {"drain", "remove"}) {
+    const Outcome done = folder.Run({"node", step, "n6"});
+    ASSERT_EQ(done.exit_code, 0) << done.Said();
+  }
+  ExpectContents(folder, 200);
 }
 
 }  // namespace
