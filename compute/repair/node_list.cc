@@ -5,6 +5,13 @@
 #include "compute/repair/repair_registers.h"
 
 namespace hexad::compute {
+namespace {
+
+bool TakesNewPgs(const quorum::DiskReport& disk, ClusterId cluster) {
+  return disk.cluster == cluster && !disk.quarantined && !disk.disk_full;
+}
+
+}  // namespace
 
 quorum::NodesListed ListNodes(const std::shared_ptr<NodeCalls>& calls, size_t copies) {
   quorum::NodesListed listed;
@@ -19,19 +26,20 @@ quorum::NodesListed ListNodes(const std::shared_ptr<NodeCalls>& calls, size_t co
   const auto gather = std::make_shared<Gather<bool>>(listed.nodes.size(), calls->port().NewEvent(),
                                                      [](const auto&) { return false; });
   for (size_t i = 0; const auto& [id, node] : listed.nodes) {
-    calls->Report(id, kReportTimeout,
-                  [gather, i](const absl::StatusOr<quorum::DiskReport>& report) {
-                    gather->Add(i, report.ok() && report->disk_full);
-                  });
+    calls->Report(
+        id, kReportTimeout,
+        [gather, i, cluster = calls->cluster()](const absl::StatusOr<quorum::DiskReport>& report) {
+          gather->Add(i, report.ok() && !TakesNewPgs(*report, cluster));
+        });
     ++i;
   }
   RegisterClient registers(calls);
   NodeOrders orders = ReadOrders(registers, Duration::Millis(300)).value_or(NodeOrders());
-  const auto full_disks = gather->WaitUntil(deadline);
+  const auto unusable_disks = gather->WaitUntil(deadline);
   for (size_t i = 0; auto& [id, node] : listed.nodes) {
-    const auto& full = full_disks[i++];
-    // A full disk is avoided like a drained one.
-    node.drained = orders[id].drained || (full.has_value() && **full);
+    const auto& unusable = unusable_disks[i++];
+    // An unusable disk is avoided like a drained one.
+    node.drained = orders[id].drained || (unusable.has_value() && **unusable);
     node.replaced = orders[id].replaced;
   }
   return listed;

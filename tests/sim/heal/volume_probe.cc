@@ -81,7 +81,18 @@ void VolumeProbe::WriteAndGrow() {
 std::string VolumeProbe::Describe() const {
   const char* const steps[] = {"cannot be opened", "cannot be read", "cannot write and grow",
                                "works"};
-  return absl::StrCat(steps[static_cast<size_t>(step_)], " (", compute_.Describe(), ") ",
+  std::string members;
+  if (compute_.Is(SimCompute::Phase::kWriting)) {
+    for (const quorum::PgDescription& pg : compute_.core().Describe()) {
+      absl::StrAppend(&members, "; PG ", pg.pg.value(), " ends at ", pg.last_lsn.value(), ":");
+      for (const auto& member : pg.members) {
+        if (!member.up) continue;
+        absl::StrAppend(&members, " ", member.node.value(), " ", member.scl.value(), " ",
+                        member.trouble);
+      }
+    }
+  }
+  return absl::StrCat(steps[static_cast<size_t>(step_)], " (", compute_.Describe(), members, ") ",
                       error_.message());
 }
 
