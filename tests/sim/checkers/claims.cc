@@ -61,6 +61,8 @@ void ClaimsChecker::OnInventory(NodeIndex node, const quorum::InventoryTaken& ta
                                taken.history.number));
     }
     end = branch->end.at;
+    // As in AckQuorumChecker::IsOver. I9 checks that no backtrack goes there.
+    if (end < disks_->retained_from()) return;
     parent = quorum::PgPath::Of(*branch);
   }
   const Lsn kept = disks_->SclOf(node, from.pg, parent.path, Lsn::None());
