@@ -1,4 +1,5 @@
 // The third-party headers that most sources include (HexadPrecompiled.cmake).
+#define GTEST_HAS_PTHREAD 1  // as on the tests' command lines; GoogleTest's default would conflict
 #include <gmock/gmock.h>
 #include <google/protobuf/generated_message_reflection.h>
 #include <google/protobuf/message.h>
