@@ -43,9 +43,15 @@ foreach(bug ${bugs})
     string(REGEX REPLACE "^test: unit_([^ ]+) .*" "\\1" test "${test}")
     file(GLOB_RECURSE test_source ${PROJECT_SOURCE_DIR}/tests/unit/${test}.cc)
     hexad_test_program(hexad-sim-bug-${name} EXCLUDE_FROM_ALL ${test_source} ${copies})
+    if(files MATCHES "\\.h(;|$)")
+      target_include_directories(hexad-sim-bug-${name} BEFORE PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/${name})
+    endif()
+    get_target_property(test_program unit_${test} HEXAD_PROGRAM)
+    get_target_property(test_libraries ${test_program} LINK_LIBRARIES)
+    list(REMOVE_ITEM test_libraries hexad_together_main)
     # Linked by its name, an object library would come before the changed file.
     target_link_libraries(hexad-sim-bug-${name} PRIVATE $<TARGET_OBJECTS:hexad_replaceable_cores> ${sim_core_libraries}
-                                                        hexad_storage_node_store rapidcheck GTest::gtest_main)
+                                                        ${test_libraries} GTest::gtest_main)
     # A library may have the file in one object with others: the first definition counts.
     target_link_options(hexad-sim-bug-${name} PRIVATE LINKER:--allow-multiple-definition)
     add_dependencies(sim_bugs hexad-sim-bug-${name} unit_${test})
