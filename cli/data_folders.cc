@@ -92,10 +92,10 @@ std::string WhyRefused(const launcher::Launcher& launcher, const std::string& no
 }
 
 ProcessNames CheckDataFolders(const launcher::Launcher& launcher,
-                              const launcher::ClusterPicture& cluster, Findings& findings) {
+                              const control::ClusterPicture& cluster, Findings& findings) {
   ProcessNames refused;
-  for (const launcher::NodePicture& node : cluster.nodes) {
-    if (node.state != launcher::NodeState::kDown) continue;
+  for (const control::NodePicture& node : cluster.nodes) {
+    if (node.state != control::NodeState::kDown) continue;
     const std::string reason = WhyRefused(launcher, node.id);
     if (reason.empty()) continue;
     refused.push_back(node.id);

@@ -11,9 +11,9 @@
 #include "cli/data_folders.h"
 #include "cli/format.h"
 #include "cli/repair_text.h"
-#include "launcher/machine/paste.h"
+#include "control/status/slack.h"
+#include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
-#include "launcher/slack.h"
 #include "launcher/targets.h"
 #include "quorum/base/log_codes.h"
 
@@ -21,7 +21,7 @@ namespace hexad::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using launcher::NodeState;
+using control::NodeState;
 using launcher::ProcessState;
 
 // A node needs some tens of descriptors for connections, and RocksDB one per open file.
@@ -32,7 +32,7 @@ Finding Problem(std::string what, std::string why, std::string next) {
   return {Severity::kProblem, std::move(what), std::move(why), std::move(next)};
 }
 
-Finding AmnesiaOf(const launcher::Launcher& launcher, const launcher::NodePicture& node) {
+Finding AmnesiaOf(const launcher::Launcher& launcher, const control::NodePicture& node) {
   const std::string folder = launcher.dir().data_folder(node.id);
   if (node.other_cluster != 0) {
     return Problem(
@@ -52,8 +52,8 @@ Finding AmnesiaOf(const launcher::Launcher& launcher, const launcher::NodePictur
 }
 
 Finding FindingOf(const WaitText& wait) {
-  using For = launcher::RepairWait::For;
-  const launcher::RepairWait& first = wait.first;
+  using For = control::RepairWait::For;
+  const control::RepairWait& first = wait.first;
   switch (first.what) {
     case For::kDisk:
       return Problem(
@@ -73,7 +73,7 @@ Finding FindingOf(const WaitText& wait) {
   return {Severity::kNote, wait.what, first.why, launcher::Command({"status", "--watch"})};
 }
 
-void CheckRepairOf(const launcher::NodePicture& node, Findings& findings) {
+void CheckRepairOf(const control::NodePicture& node, Findings& findings) {
   const std::string watch = launcher::Command({"status", "--watch"});
   if (node.filling && !node.filling->trouble.empty()) {
     findings.push_back(Problem(
@@ -111,7 +111,7 @@ void CheckRepairOf(const launcher::NodePicture& node, Findings& findings) {
   }
 }
 
-void CheckNode(const launcher::Launcher& launcher, const launcher::NodePicture& node,
+void CheckNode(const launcher::Launcher& launcher, const control::NodePicture& node,
                Findings& findings) {
   if (node.ended_by_itself &&
       absl::StrContains(launcher.LastLogLines(node.id, 2), kLostSyncedWritesCode)) {
@@ -203,18 +203,18 @@ void CheckLimits(const launcher::Launcher& launcher, Findings& findings) {
   }
 }
 
-void CheckProcesses(const launcher::Launcher& launcher, const launcher::ClusterPicture& cluster,
+void CheckProcesses(const launcher::Launcher& launcher, const control::ClusterPicture& cluster,
                     Findings& findings) {
   const launcher::ProcessNames refusing = CheckDataFolders(launcher, cluster, findings);
   const size_t down =
-      std::ranges::count(cluster.nodes, NodeState::kDown, &launcher::NodePicture::state);
+      std::ranges::count(cluster.nodes, NodeState::kDown, &control::NodePicture::state);
   const bool none_remembered =
-      std::ranges::none_of(cluster.nodes, &launcher::NodePicture::ended_by_itself);
+      std::ranges::none_of(cluster.nodes, &control::NodePicture::ended_by_itself);
   if (down == cluster.nodes.size() && none_remembered) {
     findings.push_back({Severity::kNote, "the cluster is down", "", launcher::Command({"up"})});
     return;
   }
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  for (const control::NodePicture& node : cluster.nodes) {
     if (std::ranges::find(refusing, node.id) == refusing.end()) CheckNode(launcher, node, findings);
   }
   if (cluster.compute == ProcessState::kDown) {
@@ -226,7 +226,7 @@ void CheckProcesses(const launcher::Launcher& launcher, const launcher::ClusterP
     findings.push_back(Problem(cluster.writer + " is paused", "SIGSTOP",
                                launcher::Command({"resume", cluster.writer})));
   }
-  for (const launcher::ComputePicture& compute : cluster.computes) {
+  for (const control::ComputePicture& compute : cluster.computes) {
     const std::string& id = compute.record.id;
     if (id == cluster.writer || compute.role == "writer" || compute.role == "standby") continue;
     findings.push_back(
@@ -235,10 +235,10 @@ void CheckProcesses(const launcher::Launcher& launcher, const launcher::ClusterP
   }
 }
 
-void CheckFaults(const launcher::Launcher& launcher, const launcher::ClusterPicture& cluster,
+void CheckFaults(const launcher::Launcher& launcher, const control::ClusterPicture& cluster,
                  Findings& findings) {
   const size_t down =
-      std::ranges::count(cluster.nodes, NodeState::kDown, &launcher::NodePicture::state);
+      std::ranges::count(cluster.nodes, NodeState::kDown, &control::NodePicture::state);
   if (launcher.record().faults && down < cluster.nodes.size() &&
       launcher.StateOf(launcher::kRelay) == ProcessState::kDown) {
     findings.push_back(Problem("the relay of this test cluster is down",
@@ -272,15 +272,15 @@ void CheckPorts(const launcher::Launcher& launcher, Findings& findings) {
 }
 
 // What brings a write quorum back. To start what runs already would change nothing.
-std::string WayToAQuorum(const launcher::VolumeSlack& slack,
-                         const launcher::ClusterPicture& cluster) {
-  if (std::ranges::count(cluster.waits, launcher::RepairWait::For::kRecover,
-                         &launcher::RepairWait::what) > 0) {
+std::string WayToAQuorum(const control::VolumeSlack& slack,
+                         const control::ClusterPicture& cluster) {
+  if (std::ranges::count(cluster.waits, control::RepairWait::For::kRecover,
+                         &control::RepairWait::what) > 0) {
     return launcher::Command({"recover"});
   }
   if (slack.full != 0) return "free space on their disks; writes resume automatically";
   const bool some_can_start =
-      std::ranges::any_of(cluster.nodes, [](const launcher::NodePicture& node) {
+      std::ranges::any_of(cluster.nodes, [](const control::NodePicture& node) {
         return node.state == NodeState::kDown || node.state == NodeState::kPaused;
       });
   return some_can_start
@@ -289,10 +289,10 @@ std::string WayToAQuorum(const launcher::VolumeSlack& slack,
              : "fix the node problems above; writes resume automatically";
 }
 
-void CheckRepairs(const launcher::ClusterPicture& cluster, Findings& findings) {
-  for (const launcher::NodePicture& node : cluster.nodes) CheckRepairOf(node, findings);
+void CheckRepairs(const control::ClusterPicture& cluster, Findings& findings) {
+  for (const control::NodePicture& node : cluster.nodes) CheckRepairOf(node, findings);
   for (const WaitText& wait : WaitsInWords(cluster)) findings.push_back(FindingOf(wait));
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  for (const control::NodePicture& node : cluster.nodes) {
     if (!node.slow) continue;
     const SlowText slow = SlowInWords(node);
     findings.push_back(
@@ -302,9 +302,9 @@ void CheckRepairs(const launcher::ClusterPicture& cluster, Findings& findings) {
   }
 }
 
-void CheckVolumes(const launcher::ClusterPicture& cluster, Findings& findings) {
-  for (const launcher::VolumePicture& volume : cluster.volumes) {
-    const launcher::VolumeSlack slack = launcher::SlackOf(volume, cluster);
+void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings) {
+  for (const control::VolumePicture& volume : cluster.volumes) {
+    const control::VolumeSlack slack = control::SlackOf(volume, cluster);
     if (!slack.can_write && !volume.vanished) {
       const std::string full =
           slack.full == 0 ? "" : absl::StrCat(", ", slack.full, " of them with a full disk");
@@ -342,10 +342,10 @@ Findings Examine(launcher::Launcher& launcher) {
          "it is still rebuilding volumes, or was interrupted; the cluster can be used",
          launcher::Command({"recover"})});
   }
-  const launcher::ClusterPicture cluster = launcher::LookUntil(launcher, [](const auto& seen) {
-    return std::ranges::all_of(seen.unhealthy, [](const launcher::UnhealthyCopy& copy) {
-      return copy.IsHealing() || copy.state == launcher::CopyState::kFull ||
-             copy.state == launcher::CopyState::kDamaged;
+  const control::ClusterPicture cluster = launcher::LookUntil(launcher, [](const auto& seen) {
+    return std::ranges::all_of(seen.unhealthy, [](const control::UnhealthyCopy& copy) {
+      return copy.IsHealing() || copy.state == control::CopyState::kFull ||
+             copy.state == control::CopyState::kDamaged;
     });
   });
   CheckPrograms(launcher, findings);

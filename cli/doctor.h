@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "control/status/picture.h"
 #include "launcher/launcher.h"
-#include "launcher/picture.h"
 
 namespace hexad::cli {
 
@@ -23,15 +23,15 @@ using Findings = std::vector<Finding>;
 
 void CheckPrograms(const launcher::Launcher& launcher, Findings& findings);
 void CheckLimits(const launcher::Launcher& launcher, Findings& findings);
-void CheckProcesses(const launcher::Launcher& launcher, const launcher::ClusterPicture& cluster,
+void CheckProcesses(const launcher::Launcher& launcher, const control::ClusterPicture& cluster,
                     Findings& findings);
 void CheckStrays(const launcher::Launcher& launcher, Findings& findings);
 void CheckPorts(const launcher::Launcher& launcher, Findings& findings);
 // Unhealthy copies, restored or deleted directories, votes, and timelines without a name.
-void CheckHealth(const launcher::ClusterPicture& cluster, Findings& findings);
+void CheckHealth(const control::ClusterPicture& cluster, Findings& findings);
 // Fills, PGs that wait, silent nodes, people's orders, and slow nodes.
-void CheckRepairs(const launcher::ClusterPicture& cluster, Findings& findings);
-void CheckVolumes(const launcher::ClusterPicture& cluster, Findings& findings);
+void CheckRepairs(const control::ClusterPicture& cluster, Findings& findings);
+void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings);
 
 // Everything above, in that order.
 Findings Examine(launcher::Launcher& launcher);

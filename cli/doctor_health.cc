@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/doctor.h"
-#include "launcher/machine/paste.h"
-#include "launcher/slack.h"
+#include "control/status/slack.h"
+#include "launcher/machine/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -31,12 +31,12 @@ std::string RestoreOrRecover() {
                       "; if they are permanently lost: ", launcher::Command({"recover"}));
 }
 
-Finding ExplainCopies(const launcher::UnhealthyCopy& copy, const std::vector<std::string>& volumes,
-                      const launcher::ClusterPicture& cluster) {
+Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std::string>& volumes,
+                      const control::ClusterPicture& cluster) {
   const bool one = volumes.size() == 1;
   Finding finding{copy.IsHealing() ? Severity::kNote : Severity::kProblem,
                   absl::StrCat(copy.node, one ? "'s copy of " : "'s copies of ", FirstFew(volumes),
-                               one ? " is " : " are ", launcher::NameOf(copy.state)),
+                               one ? " is " : " are ", control::NameOf(copy.state)),
                   "an unhealthy copy adds no fault tolerance until it has caught up or is rebuilt",
                   cluster.compute == launcher::ProcessState::kUp
                       ? absl::StrCat(launcher::Command({"status", "--watch"}),
@@ -48,13 +48,13 @@ Finding ExplainCopies(const launcher::UnhealthyCopy& copy, const std::vector<std
         absl::StrCat("check the disk, then: ", launcher::Command({"wipe", copy.node}),
                      " (refused unless every volume has enough healthy copies elsewhere); or ",
                      launcher::Command({"node", "add", "--help"}));
-  } else if (copy.state == launcher::CopyState::kCutOff) {
+  } else if (copy.state == control::CopyState::kCutOff) {
     finding.why = "the writer or its peers do not reach it, or their address for it is wrong";
     finding.next = cluster.faults.links.rules.empty()
                        ? absl::StrCat("if it persists, check the network and the cluster file; ",
                                       launcher::Command({"logs", cluster.writer}))
                        : launcher::Command({"heal"});
-  } else if (copy.state == launcher::CopyState::kUnknown) {
+  } else if (copy.state == control::CopyState::kUnknown) {
     finding.why = "the node did not list its copies in time, or runs an older version";
   } else if (copy.rebuild && copy.rebuild->trouble.empty()) {
     absl::StrAppend(&finding.what, "; rebuilding, ", copy.rebuild->percent, " %");
@@ -62,7 +62,7 @@ Finding ExplainCopies(const launcher::UnhealthyCopy& copy, const std::vector<std
     absl::StrAppend(&finding.what, "; the rebuild is stalled");
     finding.why = copy.rebuild->trouble;
   }
-  const auto node = std::ranges::find(cluster.nodes, copy.node, &launcher::NodePicture::id);
+  const auto node = std::ranges::find(cluster.nodes, copy.node, &control::NodePicture::id);
   if (node != cluster.nodes.end() && !node->writer_error.empty()) {
     absl::StrAppend(&finding.why, "; the writer reports: ", node->writer_error);
   }
@@ -70,14 +70,14 @@ Finding ExplainCopies(const launcher::UnhealthyCopy& copy, const std::vector<std
 }
 
 // One finding per node and state. A full disk is reported with its node.
-void CheckCopies(const launcher::ClusterPicture& cluster, Findings& findings) {
+void CheckCopies(const control::ClusterPicture& cluster, Findings& findings) {
   struct Group {
-    const launcher::UnhealthyCopy* example = nullptr;
+    const control::UnhealthyCopy* example = nullptr;
     std::vector<std::string> volumes;
   };
-  std::map<std::tuple<std::string, launcher::CopyState, bool, bool>, Group> groups;
-  for (const launcher::UnhealthyCopy& copy : cluster.unhealthy) {
-    if (copy.state == launcher::CopyState::kFull) continue;
+  std::map<std::tuple<std::string, control::CopyState, bool, bool>, Group> groups;
+  for (const control::UnhealthyCopy& copy : cluster.unhealthy) {
+    if (copy.state == control::CopyState::kFull) continue;
     Group& group = groups[{copy.node, copy.state, copy.permanent, copy.IsHealing()}];
     if (group.example == nullptr || copy.rebuild) group.example = &copy;
     group.volumes.push_back(copy.volume.empty() ? "timeline " + TimelineInHex(copy.timeline)
@@ -88,9 +88,9 @@ void CheckCopies(const launcher::ClusterPicture& cluster, Findings& findings) {
   }
 }
 
-void CheckIdentity(const launcher::NodePicture& node, Findings& findings) {
-  const bool quarantined = node.state == launcher::NodeState::kQuarantined;
-  if (node.state == launcher::NodeState::kMisaddressed) {
+void CheckIdentity(const control::NodePicture& node, Findings& findings) {
+  const bool quarantined = node.state == control::NodeState::kQuarantined;
+  if (node.state == control::NodeState::kMisaddressed) {
     findings.push_back({Severity::kProblem,
                         absl::StrCat("the address of ", node.id, " leads to ", node.responds_as),
                         absl::StrCat(node.responds_as, " responds at ", node.address, ", so ",
@@ -111,7 +111,7 @@ void CheckIdentity(const launcher::NodePicture& node, Findings& findings) {
          absl::StrCat("start any that are down: ", launcher::Command({"up"}),
                       "; if too few intact nodes are left: ", launcher::Command({"recover"}))});
   } else if (node.rollback &&
-             (node.state == launcher::NodeState::kAmnesiac || node.filling || node.abstains)) {
+             (node.state == control::NodeState::kAmnesiac || node.filling || node.abstains)) {
     findings.push_back(
         {Severity::kProblem,
          node.id + "'s directory was an old copy, so it was erased and is being rebuilt",
@@ -130,7 +130,7 @@ void CheckIdentity(const launcher::NodePicture& node, Findings& findings) {
   }
 }
 
-void CheckNames(const launcher::ClusterPicture& cluster, Findings& findings) {
+void CheckNames(const control::ClusterPicture& cluster, Findings& findings) {
   if (!cluster.health.vanished.empty()) {
     findings.push_back(
         {Severity::kProblem,
@@ -147,7 +147,7 @@ void CheckNames(const launcher::ClusterPicture& cluster, Findings& findings) {
          "a volume is being created, or a creation or drop did not finish; it only uses disk space",
          launcher::Command({"volume", "drop", "--timeline", hex})});
   }
-  if (!launcher::HasVoteQuorum(cluster)) {
+  if (!control::HasVoteQuorum(cluster)) {
     std::vector<std::string> absent;
     for (const auto& [id, node] : cluster.health.nodes) {
       if (node.founder && !node.votes) absent.push_back(id.value());
@@ -165,8 +165,8 @@ void CheckNames(const launcher::ClusterPicture& cluster, Findings& findings) {
 
 }  // namespace
 
-void CheckHealth(const launcher::ClusterPicture& cluster, Findings& findings) {
-  for (const launcher::NodePicture& node : cluster.nodes) CheckIdentity(node, findings);
+void CheckHealth(const control::ClusterPicture& cluster, Findings& findings) {
+  for (const control::NodePicture& node : cluster.nodes) CheckIdentity(node, findings);
   if (cluster.UpNodes().empty() || cluster.health.nodes.empty()) return;
   CheckCopies(cluster, findings);
   CheckNames(cluster, findings);

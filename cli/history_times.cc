@@ -12,7 +12,7 @@ namespace {
 constexpr size_t kMostAsked = 64;  // epochs: each costs a question or two, of a few milliseconds
 
 // The first commit on the epoch's visible part.
-int64_t FirstCommitTime(launcher::VolumeView& view, const EpochNode& node) {
+int64_t FirstCommitTime(control::VolumeView& view, const EpochNode& node) {
   if (!node.visible_to || *node.visible_to < node.first_lsn) return 0;
   const auto found = LocateLsn(view, node.first_lsn);
   if (!found.ok()) return 0;
@@ -23,13 +23,13 @@ int64_t FirstCommitTime(launcher::VolumeView& view, const EpochNode& node) {
 
 }  // namespace
 
-int64_t TimeAt(launcher::VolumeView& view, uint64_t lsn) {
+int64_t TimeAt(control::VolumeView& view, uint64_t lsn) {
   if (lsn == 0 || BranchWith(view.state(), lsn) != nullptr) return 0;
   const auto found = LocateLsn(view, lsn);
   return found.ok() ? found->before().time_us() : 0;
 }
 
-void AddTimes(launcher::VolumeView& view, EpochNode& root) {
+void AddTimes(control::VolumeView& view, EpochNode& root) {
   std::vector<EpochNode*> newest;
   ForEach(root, [&](EpochNode& node) { newest.push_back(&node); });
   std::ranges::sort(newest, std::ranges::greater(),

@@ -2,9 +2,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/past.h"
+#include "control/volume_view.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/volume_view.h"
 
 namespace hexad::cli {
 
@@ -16,7 +16,7 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
   if (absl::Status named = launcher::CheckVolumeName(spec.volume); !named.ok()) return named;
   if (at == std::string::npos) return spec;
   const std::string when = text.substr(at + 1);
-  auto view = launcher::VolumeView::Of(launcher, spec.volume);
+  auto view = control::VolumeView::Of(launcher, spec.volume);
   if (!view.ok()) return view.status();
   const auto read_point = ReadPointOf(*view, when);
   if (launcher::ExitCodeOf(read_point.status()) == launcher::ExitCode::kUsage) {

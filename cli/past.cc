@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/target.h"
-#include "launcher/machine/paste.h"
-#include "launcher/slack.h"
+#include "control/status/slack.h"
+#include "launcher/machine/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -24,11 +24,11 @@ bool Holds(const Steps& steps, uint64_t end, uint64_t lsn) {
          });
 }
 
-absl::Status OutOfRange(launcher::VolumeView& view, const std::string& why) {
+absl::Status OutOfRange(control::VolumeView& view, const std::string& why) {
   return absl::OutOfRangeError(absl::StrCat(why, "; ", RangeText(view)));
 }
 
-absl::Status CheckLsn(launcher::VolumeView& view, uint64_t lsn, PastOf of) {
+absl::Status CheckLsn(control::VolumeView& view, uint64_t lsn, PastOf of) {
   const v1::VolumeState& state = view.state();
   const std::string place = absl::StrCat("LSN ", Thousands(lsn));
   const v1::HistoryBranch* branch = BranchWith(state, lsn);
@@ -50,7 +50,7 @@ absl::Status CheckLsn(launcher::VolumeView& view, uint64_t lsn, PastOf of) {
 
 }  // namespace
 
-absl::StatusOr<v1::LocateAnswer> LocateLsn(launcher::VolumeView& view, uint64_t lsn) {
+absl::StatusOr<v1::LocateAnswer> LocateLsn(control::VolumeView& view, uint64_t lsn) {
   v1::Target target;
   target.set_lsn(lsn);
   return view.Locate(target);
@@ -70,13 +70,13 @@ const v1::HistoryBranch* BranchWith(const v1::VolumeState& state, uint64_t lsn) 
   return nullptr;
 }
 
-v1::Commit OldestCommit(launcher::VolumeView& view) {
+v1::Commit OldestCommit(control::VolumeView& view) {
   const auto found = LocateLsn(view, view.state().history().retained_from());
   if (!found.ok()) return {};
   return found->has_before() ? found->before() : found->after();
 }
 
-std::string RangeText(launcher::VolumeView& view) {
+std::string RangeText(control::VolumeView& view) {
   const v1::VolumeState& state = view.state();
   if (state.vdl() == 0) return "nothing was committed to it yet";
   v1::Commit oldest = OldestCommit(view);
@@ -88,7 +88,7 @@ std::string RangeText(launcher::VolumeView& view) {
                       " and later; its newest commit is ", CommitText(newest));
 }
 
-absl::Status CheckTarget(launcher::VolumeView& view, const v1::Target& target,
+absl::Status CheckTarget(control::VolumeView& view, const v1::Target& target,
                          const std::string& text, PastOf of) {
   if (target.has_time_us() && target.time_us() > NowMicros()) {
     return OutOfRange(view, absl::StrCat(text, " is in the future"));
@@ -108,15 +108,15 @@ absl::Status CheckTarget(launcher::VolumeView& view, const v1::Target& target,
   return absl::OkStatus();
 }
 
-void FindOldest(launcher::Launcher& launcher, launcher::ClusterPicture& cluster) {
+void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster) {
   // Opening each of a thousand closed volumes would take too long; `volume show` asks for one.
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
-  for (launcher::VolumePicture& volume : cluster.volumes) {
+  for (control::VolumePicture& volume : cluster.volumes) {
     if (cluster.volumes.size() > kAlwaysInspected && volume.writer.empty() &&
         std::chrono::steady_clock::now() >= deadline)
       continue;
-    if (volume.vdl == 0 || !launcher::SlackOf(volume, cluster).can_read) continue;
-    auto view = launcher::VolumeView::Of(launcher, volume.name, kGlance);
+    if (volume.vdl == 0 || !control::SlackOf(volume, cluster).can_read) continue;
+    auto view = control::VolumeView::Of(launcher, volume.name, kGlance);
     if (!view.ok()) continue;
     const v1::Commit oldest = OldestCommit(*view);
     if (oldest.lsn() == 0) continue;
@@ -125,7 +125,7 @@ void FindOldest(launcher::Launcher& launcher, launcher::ClusterPicture& cluster)
   }
 }
 
-absl::StatusOr<uint64_t> ReadPointOf(launcher::VolumeView& view, const std::string& text) {
+absl::StatusOr<uint64_t> ReadPointOf(control::VolumeView& view, const std::string& text) {
   const auto target = ParseTarget(text, NowMicros());
   if (!target.ok()) return target.status();
   const absl::Status possible = CheckTarget(view, *target, text, PastOf::kHead);

@@ -7,8 +7,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "launcher/picture.h"
-#include "launcher/volume_view.h"
+#include "control/status/picture.h"
+#include "control/volume_view.h"
 #include "proto/compute.pb.h"
 
 namespace hexad::cli {
@@ -21,7 +21,7 @@ enum class PastOf {
 // OK if `target`, which the user wrote as `text`, is an LSN of one of those histories or a time
 // that is not to come, and not older than what is retained. OUT_OF_RANGE says what is wrong with it
 // and what the volume can go back to. Other codes: nobody can tell now.
-absl::Status CheckTarget(launcher::VolumeView& view, const v1::Target& target,
+absl::Status CheckTarget(control::VolumeView& view, const v1::Target& target,
                          const std::string& text, PastOf of);
 
 // The branch that the LSN lies on; nullptr: the head, or none.
@@ -29,22 +29,22 @@ const v1::HistoryBranch* BranchWith(const v1::VolumeState& state, uint64_t lsn);
 
 // "it can go back to LSN 1 (2026-01-31T12:00:00.000000Z) and later, its newest commit is LSN 812
 // (...)".
-std::string RangeText(launcher::VolumeView& view);
+std::string RangeText(control::VolumeView& view);
 
 // The read point that a target means, as the user wrote it: the last visible commit at or before
 // it. CheckTarget's errors.
-absl::StatusOr<uint64_t> ReadPointOf(launcher::VolumeView& view, const std::string& text);
+absl::StatusOr<uint64_t> ReadPointOf(control::VolumeView& view, const std::string& text);
 
 // The first commit that the volume can go back to; without an LSN if it has none, or nobody can
 // tell now.
-v1::Commit OldestCommit(launcher::VolumeView& view);
+v1::Commit OldestCommit(control::VolumeView& view);
 
 // The commits around an LSN of the visible history.
-absl::StatusOr<v1::LocateAnswer> LocateLsn(launcher::VolumeView& view, uint64_t lsn);
+absl::StatusOr<v1::LocateAnswer> LocateLsn(control::VolumeView& view, uint64_t lsn);
 
 // Fills in what the picture cannot tell: each volume's first commit that it can go back to, with
 // its time. For people: a volume that cannot be looked at for the moment stays without.
-void FindOldest(launcher::Launcher& launcher, launcher::ClusterPicture& cluster);
+void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster);
 
 // Now, in microseconds since 1970, by this machine's clock.
 int64_t NowMicros();

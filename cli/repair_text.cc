@@ -9,15 +9,15 @@
 namespace hexad::cli {
 namespace {
 
-const char* AwaitedThing(launcher::RepairWait::For what) {
+const char* AwaitedThing(control::RepairWait::For what) {
   switch (what) {
-    case launcher::RepairWait::For::kDisk:
+    case control::RepairWait::For::kDisk:
       return " for a disk";
-    case launcher::RepairWait::For::kQuorum:
+    case control::RepairWait::For::kQuorum:
       return " for a write quorum";
-    case launcher::RepairWait::For::kRecover:
+    case control::RepairWait::For::kRecover:
       return " for hexad recover";
-    case launcher::RepairWait::For::kOther:
+    case control::RepairWait::For::kOther:
       return "";
   }
   return "";
@@ -32,8 +32,8 @@ std::string Roughly(uint64_t ms) {
   return minutes < 120 ? absl::StrCat(minutes, " min") : absl::StrCat((minutes + 30) / 60, " h");
 }
 
-std::string FillText(const launcher::NodePicture& node) {
-  const launcher::FillPicture& fill = *node.filling;
+std::string FillText(const control::NodePicture& node) {
+  const control::FillPicture& fill = *node.filling;
   std::string text = absl::StrCat(node.id, " is rebuilding ", node.pgs_to_fill, " of ",
                                   Count(node.pgs, "PG"), ", ", fill.percent, " %");
   if (!fill.trouble.empty()) return absl::StrCat(text, ", stalled: ", fill.trouble);
@@ -42,10 +42,10 @@ std::string FillText(const launcher::NodePicture& node) {
   return text;
 }
 
-std::vector<WaitText> WaitsInWords(const launcher::ClusterPicture& cluster) {
+std::vector<WaitText> WaitsInWords(const control::ClusterPicture& cluster) {
   std::vector<WaitText> texts;
-  for (const launcher::RepairWait& wait : cluster.waits) {
-    const auto alike = [&wait](const launcher::RepairWait& other) {
+  for (const control::RepairWait& wait : cluster.waits) {
+    const auto alike = [&wait](const control::RepairWait& other) {
       return other.what == wait.what && other.node == wait.node && other.why == wait.why;
     };
     if (std::ranges::any_of(texts, alike, &WaitText::first)) continue;
@@ -58,9 +58,9 @@ std::vector<WaitText> WaitsInWords(const launcher::ClusterPicture& cluster) {
   return texts;
 }
 
-std::string RepairText(const launcher::ClusterPicture& cluster) {
+std::string RepairText(const control::ClusterPicture& cluster) {
   std::vector<std::string> sentences;
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  for (const control::NodePicture& node : cluster.nodes) {
     if (node.filling) sentences.push_back(FillText(node) + ".");
   }
   for (const WaitText& wait : WaitsInWords(cluster)) {
@@ -68,8 +68,8 @@ std::string RepairText(const launcher::ClusterPicture& cluster) {
   }
   std::vector<std::string> abstaining;
   std::vector<std::string> silent;
-  const launcher::NodePicture* next = nullptr;
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  const control::NodePicture* next = nullptr;
+  for (const control::NodePicture& node : cluster.nodes) {
     if (node.abstains) abstaining.push_back(node.id);
     if (!node.replaced_in_ms) continue;
     silent.push_back(node.id);
@@ -89,10 +89,10 @@ std::string RepairText(const launcher::ClusterPicture& cluster) {
   return absl::StrJoin(sentences, " ");
 }
 
-SlowText SlowInWords(const launcher::NodePicture& node) {
+SlowText SlowInWords(const control::NodePicture& node) {
   const std::string own = Micros(node.slow->us);
   const std::string peers = Micros(node.slow->peers_us);
-  if (node.slow->of == launcher::Slowness::Of::kDisk) {
+  if (node.slow->of == control::Slowness::Of::kDisk) {
     return {"disk", node.id + " has a slow disk",
             absl::StrCat("a synced write takes ", own, ", on its peers ", peers)};
   }

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "launcher/picture.h"
+#include "control/status/picture.h"
 
 namespace hexad::cli {
 
@@ -13,18 +13,18 @@ namespace hexad::cli {
 std::string Roughly(uint64_t ms);
 
 // "n6 gets 3 of 12 PGs, 41 %, 52 MB/s, 18 s left". REQUIRES: node.filling.
-std::string FillText(const launcher::NodePicture& node);
+std::string FillText(const control::NodePicture& node);
 
 // The PGs that wait for one reason, told once.
 struct WaitText {
-  launcher::RepairWait first;
+  control::RepairWait first;
   std::string what;  // "PG main/3 waits for a disk", "12 PGs wait for a disk"
 };
-std::vector<WaitText> WaitsInWords(const launcher::ClusterPicture& cluster);
+std::vector<WaitText> WaitsInWords(const control::ClusterPicture& cluster);
 
 // A sentence for each disk that is filled, each reason to wait and each silent node; empty if no
 // repair is under way or ahead.
-std::string RepairText(const launcher::ClusterPicture& cluster);
+std::string RepairText(const control::ClusterPicture& cluster);
 
 // "n3 has a slow disk", and "a synced write takes 52 ms, on its peers 0.9 ms".
 struct SlowText {
@@ -32,6 +32,6 @@ struct SlowText {
   std::string what;
   std::string figure;
 };
-SlowText SlowInWords(const launcher::NodePicture& node);  // REQUIRES: node.slow
+SlowText SlowInWords(const control::NodePicture& node);  // REQUIRES: node.slow
 
 }  // namespace hexad::cli

@@ -18,7 +18,7 @@ std::string Hex(uint64_t value) { return absl::StrCat(absl::Hex(value, absl::kZe
 
 Json TextOrNull(const std::string& text) { return text.empty() ? Json(nullptr) : Json(text); }
 
-Json ToJson(const std::optional<launcher::RefillPicture>& refill) {
+Json ToJson(const std::optional<control::RefillPicture>& refill) {
   if (!refill) return nullptr;
   return {{"records", refill->records},
           {"left", refill->left},
@@ -30,16 +30,16 @@ Json NumberOrNull(const std::optional<uint64_t>& number) {
   return number ? Json(*number) : Json(nullptr);
 }
 
-Json ToJson(const launcher::FillPicture& fill) {
+Json ToJson(const control::FillPicture& fill) {
   return {{"percent", fill.percent},
           {"bytes_per_s", fill.bytes_per_s},
           {"left_s", NumberOrNull(fill.left_s)},
           {"trouble", TextOrNull(fill.trouble)}};
 }
 
-Json ToJson(const std::vector<launcher::ReplacingPicture>& changes) {
+Json ToJson(const std::vector<control::ReplacingPicture>& changes) {
   Json list = Json::array();
-  for (const launcher::ReplacingPicture& change : changes) {
+  for (const control::ReplacingPicture& change : changes) {
     list.push_back(
         {{"leaving", change.leaving}, {"joining", change.joining}, {"both", change.both}});
     list.back().update(ToJson(change.fill));
@@ -47,7 +47,7 @@ Json ToJson(const std::vector<launcher::ReplacingPicture>& changes) {
   return list;
 }
 
-Json ToJson(const launcher::NodePicture& node) {
+Json ToJson(const control::NodePicture& node) {
   Json filling = nullptr;
   if (node.filling) {
     filling = ToJson(*node.filling);
@@ -67,7 +67,7 @@ Json ToJson(const launcher::NodePicture& node) {
           {"address", node.address},
           {"metrics", node.metrics},
           {"pid", node.pid == 0 ? Json(nullptr) : Json(node.pid)},
-          {"state", launcher::NameOf(node.state)},
+          {"state", control::NameOf(node.state)},
           {"disk_bytes", node.disk_bytes == 0 ? Json(nullptr) : Json(node.disk_bytes)},
           {"incarnation", node.incarnation == 0 ? Json(nullptr) : Json(Hex(node.incarnation))},
           {"pgs", node.pgs},
@@ -84,9 +84,9 @@ Json ToJson(const launcher::NodePicture& node) {
           {"rollback", rollback}};
 }
 
-Json ToJson(const std::vector<launcher::RepairWait>& waits) {
+Json ToJson(const std::vector<control::RepairWait>& waits) {
   Json list = Json::array();
-  for (const launcher::RepairWait& wait : waits) {
+  for (const control::RepairWait& wait : waits) {
     list.push_back({{"pg", wait.pg == 0 ? Json(nullptr) : Json(Hex(wait.pg))},
                     {"node", TextOrNull(wait.node)},
                     {"why", wait.why}});
@@ -95,15 +95,15 @@ Json ToJson(const std::vector<launcher::RepairWait>& waits) {
 }
 
 // A volume's name for its PGs, as people count them: main/0, main/1.
-Json ToJson(const launcher::PgPicture& pg) {
+Json ToJson(const control::PgPicture& pg) {
   Json segments = Json::array();
-  for (const launcher::SegmentPicture& segment : pg.segments) {
+  for (const control::SegmentPicture& segment : pg.segments) {
     segments.push_back(
         {{"node", segment.node},
          {"scl", segment.scl},
          {"lag_records", NumberOrNull(segment.lag_records)},
          {"state", segment.state},
-         {"health", launcher::NameOf(segment.health)},
+         {"health", control::NameOf(segment.health)},
          {"last_ack_us", segment.last_ack_us == 0 ? Json(nullptr) : Json(segment.last_ack_us)},
          {"refill", ToJson(segment.refill)}});
   }
@@ -114,19 +114,19 @@ Json ToJson(const launcher::PgPicture& pg) {
           {"replacing", ToJson(pg.replacing)}};
 }
 
-Json ServerJson(const launcher::VolumePicture& volume) {
+Json ServerJson(const control::VolumePicture& volume) {
   return {{"engine", volume.server},
           {"address", volume.server_address},
           {"state", volume.mounted_at.empty() ? "down" : "up"}};
 }
 
-Json ToJson(const launcher::VolumePicture& volume, const launcher::ClusterPicture& cluster) {
-  const launcher::VolumeSlack slack = launcher::SlackOf(volume, cluster);
-  const bool writable = launcher::TakesWrites(volume, cluster);
+Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture& cluster) {
+  const control::VolumeSlack slack = control::SlackOf(volume, cluster);
+  const bool writable = control::TakesWrites(volume, cluster);
   Json pgs = Json::array();
-  for (const launcher::PgPicture& pg : volume.pgs) pgs.push_back(ToJson(pg));
+  for (const control::PgPicture& pg : volume.pgs) pgs.push_back(ToJson(pg));
   Json leases = Json::array();
-  for (const launcher::LeasePicture& lease : volume.leases) {
+  for (const control::LeasePicture& lease : volume.leases) {
     leases.push_back({{"read_point", lease.read_point}, {"ends_in_ms", lease.ends_in_ms}});
   }
   return {
@@ -175,9 +175,9 @@ Json ToJson(const launcher::FaultsInForce& faults) {
   return {{"links", links}, {"disks", disks}};
 }
 
-Json ToJson(const std::vector<launcher::UnhealthyCopy>& copies) {
+Json ToJson(const std::vector<control::UnhealthyCopy>& copies) {
   Json list = Json::array();
-  for (const launcher::UnhealthyCopy& copy : copies) {
+  for (const control::UnhealthyCopy& copy : copies) {
     Json rebuild = nullptr;
     if (copy.rebuild) {
       rebuild = {{"percent", copy.rebuild->percent},
@@ -186,7 +186,7 @@ Json ToJson(const std::vector<launcher::UnhealthyCopy>& copies) {
     list.push_back({{"volume", TextOrNull(copy.volume)},
                     {"timeline", Hex(copy.timeline)},
                     {"node", copy.node},
-                    {"state", launcher::NameOf(copy.state)},
+                    {"state", control::NameOf(copy.state)},
                     {"pgs", copy.pgs},
                     {"permanent", copy.permanent},
                     {"rebuild", rebuild}});
@@ -212,22 +212,22 @@ Json ToJson(const quorum::Slack& slack) {
   return {{"nodes", slack.nodes}, {"azs", slack.azs}, {"az_plus_nodes", slack.az_plus_nodes}};
 }
 
-Json StatusJson(const launcher::ClusterPicture& cluster) {
+Json StatusJson(const control::ClusterPicture& cluster) {
   Json nodes = Json::array();
-  for (const launcher::NodePicture& node : cluster.nodes) nodes.push_back(ToJson(node));
+  for (const control::NodePicture& node : cluster.nodes) nodes.push_back(ToJson(node));
   Json volumes = Json::array();
-  for (const launcher::VolumePicture& volume : cluster.volumes) {
+  for (const control::VolumePicture& volume : cluster.volumes) {
     volumes.push_back(ToJson(volume, cluster));
   }
   Json computes = Json::array();
-  for (const launcher::ComputePicture& compute : cluster.computes) {
+  for (const control::ComputePicture& compute : cluster.computes) {
     computes.push_back({{"id", compute.record.id},
                         {"az", compute.record.az},
                         {"role", compute.role},
                         {"pid", compute.pid == 0 ? Json(nullptr) : Json(compute.pid)},
                         {"sql", compute.record.sql}});
   }
-  const launcher::ClusterSlack slack = launcher::SlackOf(cluster);
+  const control::ClusterSlack slack = control::SlackOf(cluster);
   return {{"nodes", nodes},
           {"volumes", volumes},
           {"can_lose", {{"write", ToJson(slack.write)}, {"read", ToJson(slack.read)}}},

@@ -8,14 +8,14 @@
 #include "cli/status_view.h"
 #include "cli/table.h"
 #include "cli/target.h"
-#include "launcher/machine/paste.h"
+#include "launcher/machine/explain.h"
 
 namespace hexad::cli {
 namespace {
 
-using launcher::NodeState;
+using control::NodeState;
 
-Colour ColourOf(const launcher::NodePicture& node) {
+Colour ColourOf(const control::NodePicture& node) {
   switch (node.state) {
     case NodeState::kUp:
       if (node.directory_deleted) return Colour::kBad;
@@ -33,16 +33,16 @@ Colour ColourOf(const launcher::NodePicture& node) {
 }
 
 // People want to know why a running process counts as down.
-std::string ConditionOf(const launcher::NodePicture& node) {
+std::string ConditionOf(const control::NodePicture& node) {
   if (node.state == NodeState::kSilent) return "silent";
-  if (node.state != NodeState::kUp) return launcher::NameOf(node.state);
+  if (node.state != NodeState::kUp) return control::NameOf(node.state);
   if (node.directory_deleted) return "directory deleted";
   if (node.disk_full) return "disk full";
   if (node.filling) return absl::StrCat("filling ", node.filling->percent, " %");
   return node.slow ? absl::StrCat("slow ", SlowInWords(node).part) : "up";
 }
 
-std::string Shown(const launcher::NodePicture& node) {
+std::string Shown(const control::NodePicture& node) {
   std::string shown = ConditionOf(node);
   if (node.held_for_ms != 0) absl::StrAppend(&shown, ", held for ", Roughly(node.held_for_ms));
   if (node.drained) absl::StrAppend(&shown, node.pgs == 0 ? ", drained" : ", draining");
@@ -58,11 +58,11 @@ struct NodeTotals {
   uint64_t last_ack_us = 0;
 };
 
-NodeTotals TotalsOf(const launcher::ClusterPicture& cluster, const std::string& node) {
+NodeTotals TotalsOf(const control::ClusterPicture& cluster, const std::string& node) {
   NodeTotals totals;
-  for (const launcher::VolumePicture& volume : cluster.volumes) {
-    for (const launcher::PgPicture& pg : volume.pgs) {
-      for (const launcher::SegmentPicture& segment : pg.segments) {
+  for (const control::VolumePicture& volume : cluster.volumes) {
+    for (const control::PgPicture& pg : volume.pgs) {
+      for (const control::SegmentPicture& segment : pg.segments) {
         if (segment.node != node || !segment.whole) continue;
         totals.scl = std::max(totals.scl, segment.scl);
         totals.lag_records += segment.lag_records.value_or(0);
@@ -73,7 +73,7 @@ NodeTotals TotalsOf(const launcher::ClusterPicture& cluster, const std::string& 
   return totals;
 }
 
-void PrintNodes(const launcher::ClusterPicture& cluster, bool colour, std::ostream& out) {
+void PrintNodes(const control::ClusterPicture& cluster, bool colour, std::ostream& out) {
   Table table({{"NODE"},
                {"AZ"},
                {"STATE"},
@@ -83,7 +83,7 @@ void PrintNodes(const launcher::ClusterPicture& cluster, bool colour, std::ostre
                {"LAG", Align::kRight},
                {"DISK", Align::kRight},
                {"LAST ACK", Align::kRight}});
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  for (const control::NodePicture& node : cluster.nodes) {
     const NodeTotals totals = TotalsOf(cluster, node.id);
     const bool answers = node.state == NodeState::kUp || node.state == NodeState::kAmnesiac;
     const auto known = [&](bool is_known, const std::string& text) {
@@ -103,7 +103,7 @@ void PrintNodes(const launcher::ClusterPicture& cluster, bool colour, std::ostre
   table.Print(out, colour);
 }
 
-std::string WriterOf(const launcher::VolumePicture& volume) {
+std::string WriterOf(const control::VolumePicture& volume) {
   if (!volume.server.empty()) {
     return volume.mounted_at.empty() ? absl::StrCat(volume.server, " is down")
                                      : absl::StrCat(volume.server, " at ", volume.server_address,
@@ -125,30 +125,29 @@ std::string Verdict(bool ok, bool colour) {
 }
 
 // "ok": a write would succeed now.
-std::string WriteVerdict(const launcher::VolumePicture& volume, const launcher::VolumeSlack& slack,
-                         const launcher::ClusterPicture& cluster, bool colour) {
-  if (launcher::TakesWrites(volume, cluster) || !slack.can_write) {
+std::string WriteVerdict(const control::VolumePicture& volume, const control::VolumeSlack& slack,
+                         const control::ClusterPicture& cluster, bool colour) {
+  if (control::TakesWrites(volume, cluster) || !slack.can_write) {
     return Verdict(slack.can_write, colour);
   }
   return Paint("without a writer", Colour::kWarning, colour);
 }
 
 // Does a quorum of the PG count on a disk of this node that cannot serve?
-bool LacksCopy(const launcher::PgPicture& pg, const launcher::NodePicture& node) {
+bool LacksCopy(const control::PgPicture& pg, const control::NodePicture& node) {
   for (size_t i = 0; i < pg.segments.size(); ++i) {
     if (pg.segments[i].node != node.id || !pg.membership.Counts(static_cast<int>(i))) continue;
-    const launcher::CopyState health = pg.segments[i].health;
-    if (health != launcher::CopyState::kHealthy && health != launcher::CopyState::kFull)
-      return true;
+    const control::CopyState health = pg.segments[i].health;
+    if (health != control::CopyState::kHealthy && health != control::CopyState::kFull) return true;
   }
   return false;
 }
 
-void PrintRepairs(const launcher::ClusterPicture& cluster, bool colour, std::ostream& out) {
+void PrintRepairs(const control::ClusterPicture& cluster, bool colour, std::ostream& out) {
   if (const std::string repair = RepairText(cluster); !repair.empty()) {
     out << "  " << Paint("Repair:", Colour::kWarning, colour) << " " << repair << "\n";
   }
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  for (const control::NodePicture& node : cluster.nodes) {
     if (!node.slow) continue;
     const SlowText slow = SlowInWords(node);
     out << "  " << Paint("Slow:", Colour::kWarning, colour) << " " << slow.what << ": "
@@ -165,9 +164,9 @@ void PrintHealth(const Findings& findings, bool colour, std::ostream& out) {
   if (findings.size() > kShown) out << "  and " << findings.size() - kShown << " more\n";
 }
 
-void PrintVolume(const launcher::VolumePicture& volume, const launcher::ClusterPicture& cluster,
+void PrintVolume(const control::VolumePicture& volume, const control::ClusterPicture& cluster,
                  bool colour, std::ostream& out) {
-  const launcher::VolumeSlack slack = launcher::SlackOf(volume, cluster);
+  const control::VolumeSlack slack = control::SlackOf(volume, cluster);
   out << "Volume " << volume.name << "   epoch " << volume.epoch << "   VDL "
       << Thousands(volume.vdl) << "   VCL " << Thousands(volume.vcl) << "   "
       << Count(volume.pgs.size(), "PG") << "   " << WriterOf(volume);
@@ -179,8 +178,8 @@ void PrintVolume(const launcher::VolumePicture& volume, const launcher::ClusterP
       << ")   Read quorum " << slack.read_need << "/" << slack.of << " "
       << Verdict(slack.can_read, colour) << "   copies below " << slack.of << ": ";
   std::vector<std::string> missing;
-  for (const launcher::NodePicture& node : cluster.nodes) {
-    const auto lacks = [&](const launcher::PgPicture& pg) { return LacksCopy(pg, node); };
+  for (const control::NodePicture& node : cluster.nodes) {
+    const auto lacks = [&](const control::PgPicture& pg) { return LacksCopy(pg, node); };
     if (std::ranges::any_of(volume.pgs, lacks)) missing.push_back(node.id);
   }
   out << (missing.empty() ? "none" : absl::StrCat("on ", absl::StrJoin(missing, ", "))) << "\n";
@@ -188,10 +187,10 @@ void PrintVolume(const launcher::VolumePicture& volume, const launcher::ClusterP
   PrintPast(volume, out);
 }
 
-void PrintComputes(const launcher::ClusterPicture& cluster, bool colour, std::ostream& out) {
+void PrintComputes(const control::ClusterPicture& cluster, bool colour, std::ostream& out) {
   if (cluster.computes.empty()) return;
   Table table({{"COMPUTE"}, {"AZ"}, {"ROLE"}, {"PID", Align::kRight}, {"SQL"}});
-  for (const launcher::ComputePicture& compute : cluster.computes) {
+  for (const control::ComputePicture& compute : cluster.computes) {
     const bool good = compute.role == "writer" || compute.role == "standby";
     table.AddRow({compute.record.id,
                   compute.record.az,
@@ -214,25 +213,25 @@ void PrintFaults(const launcher::FaultsInForce& faults, bool colour, std::ostrea
   if (lines.size() > kShown) out << "           and " << lines.size() - kShown << " more\n";
 }
 
-std::string Suggestions(const launcher::ClusterPicture& cluster, const Findings& health) {
+std::string Suggestions(const control::ClusterPicture& cluster, const Findings& health) {
   std::vector<std::string> lines;
   const auto suggest = [&](const std::vector<std::string>& words) {
     lines.push_back(launcher::Command(words));
   };
-  const auto down = std::ranges::find_if(cluster.nodes, [](const launcher::NodePicture& node) {
+  const auto down = std::ranges::find_if(cluster.nodes, [](const control::NodePicture& node) {
     return node.state == NodeState::kDown;
   });
   const auto paused =
-      std::ranges::find(cluster.nodes, NodeState::kPaused, &launcher::NodePicture::state);
+      std::ranges::find(cluster.nodes, NodeState::kPaused, &control::NodePicture::state);
   const bool healthy = std::ranges::all_of(cluster.nodes,
-                                           [](const launcher::NodePicture& node) {
+                                           [](const control::NodePicture& node) {
                                              return node.state == NodeState::kUp &&
                                                     !node.disk_full && !node.filling && !node.slow;
                                            }) &&
                        cluster.waits.empty() && health.empty() &&
                        std::ranges::all_of(cluster.volumes,
-                                           [&](const launcher::VolumePicture& volume) {
-                                             return launcher::TakesWrites(volume, cluster);
+                                           [&](const control::VolumePicture& volume) {
+                                             return control::TakesWrites(volume, cluster);
                                            }) &&
                        cluster.compute == launcher::ProcessState::kUp;
   if (!cluster.faults.none()) suggest({"heal"});
@@ -240,7 +239,7 @@ std::string Suggestions(const launcher::ClusterPicture& cluster, const Findings&
   if (paused != cluster.nodes.end()) suggest({"resume", paused->id});
   if (down != cluster.nodes.end()) suggest({"restart", down->id});
   if (cluster.compute == launcher::ProcessState::kPaused) suggest({"resume", cluster.writer});
-  for (const launcher::ComputePicture& compute : cluster.computes) {
+  for (const control::ComputePicture& compute : cluster.computes) {
     if (compute.record.id == cluster.writer) continue;
     if (compute.role == "down") suggest({"restart", compute.record.id});
     if (compute.role == "paused") suggest({"resume", compute.record.id});
@@ -252,7 +251,7 @@ std::string Suggestions(const launcher::ClusterPicture& cluster, const Findings&
     suggest({"sql", "-c", "select 1"});
     suggest({"bench", "write", "--seconds", "5"});
   }
-  for (const launcher::VolumePicture& volume : cluster.volumes) {
+  for (const control::VolumePicture& volume : cluster.volumes) {
     if (volume.vdl != 0) {
       suggest({"verify", volume.name});
       break;
@@ -289,7 +288,7 @@ std::string CanLoseInWords(const quorum::Slack& write, const quorum::Slack& read
   return absl::StrCat(words, " and still read");
 }
 
-void PrintPast(const launcher::VolumePicture& volume, std::ostream& out) {
+void PrintPast(const control::VolumePicture& volume, std::ostream& out) {
   if (volume.retained_from != 0) {
     v1::Commit oldest;
     oldest.set_lsn(volume.retained_from);
@@ -299,7 +298,7 @@ void PrintPast(const launcher::VolumePicture& volume, std::ostream& out) {
   if (!volume.leases.empty()) {
     uint64_t lowest = volume.leases.front().read_point;
     uint64_t last_ms = 0;
-    for (const launcher::LeasePicture& lease : volume.leases) {
+    for (const control::LeasePicture& lease : volume.leases) {
       lowest = std::min(lowest, lease.read_point);
       last_ms = std::max(last_ms, lease.ends_in_ms);
     }
@@ -310,10 +309,9 @@ void PrintPast(const launcher::VolumePicture& volume, std::ostream& out) {
   if (volume.retained_from != 0 || !volume.leases.empty()) out << "\n";
 }
 
-void PrintStatus(const launcher::ClusterPicture& cluster, const StatusText& how,
-                 std::ostream& out) {
+void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, std::ostream& out) {
   std::vector<std::string> azs;
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  for (const control::NodePicture& node : cluster.nodes) {
     if (std::ranges::find(azs, node.az) == azs.end()) azs.push_back(node.az);
   }
   out << "Cluster " << how.folder << "   " << Count(cluster.nodes.size(), "node") << ", "
@@ -324,7 +322,7 @@ void PrintStatus(const launcher::ClusterPicture& cluster, const StatusText& how,
   PrintHealth(health, how.colour, out);
   PrintRepairs(cluster, how.colour, out);
   PrintComputes(cluster, how.colour, out);
-  for (const launcher::VolumePicture& volume : cluster.volumes) {
+  for (const control::VolumePicture& volume : cluster.volumes) {
     PrintVolume(volume, cluster, how.colour, out);
   }
   PrintFaults(cluster.faults, how.colour, out);

@@ -5,12 +5,12 @@
 #include <ostream>
 #include <string>
 
-#include "launcher/picture.h"
-#include "launcher/slack.h"
+#include "control/status/picture.h"
+#include "control/status/slack.h"
 
 namespace hexad::cli {
 
-nlohmann::ordered_json StatusJson(const launcher::ClusterPicture& cluster);
+nlohmann::ordered_json StatusJson(const control::ClusterPicture& cluster);
 
 // So many more nodes, or whole AZs, may be lost; and after any one AZ so many nodes. -1: not even
 // none.
@@ -21,10 +21,10 @@ struct StatusText {
   bool colour = false;
   bool suggestions = true;  // the last line: commands to paste
 };
-void PrintStatus(const launcher::ClusterPicture& cluster, const StatusText& how, std::ostream& out);
+void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, std::ostream& out);
 
 // "Can go back to LSN ...", and who holds garbage collection back; nothing if neither is known.
-void PrintPast(const launcher::VolumePicture& volume, std::ostream& out);
+void PrintPast(const control::VolumePicture& volume, std::ostream& out);
 
 // "any 2 nodes or one AZ and still write; one AZ and one node and still read".
 std::string CanLoseInWords(const quorum::Slack& write, const quorum::Slack& read);

@@ -1,15 +1,15 @@
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 
 #include <functional>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/ask_all.h"
-#include "launcher/machine/explain.h"
-#include "launcher/name_list.h"
+#include "control/ask_all.h"
+#include "control/base/explain.h"
+#include "control/name_list.h"
 #include "proto/channel.h"
 #include "proto/status.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 AdminClient::AdminClient(const ClusterDir& dir) : dir_(dir) {
   for (const NodeRecord& node : dir.record().nodes) {
@@ -202,4 +202,4 @@ absl::StatusOr<v1::ReadPagesAnswer> AdminClient::ReadPage(const v1::ReadPagesReq
   return page;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -11,13 +11,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "control/base/wait.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/machine/wait.h"
 #include "proto/compute.grpc.pb.h"
 #include "proto/node.grpc.pb.h"
 #include "quorum/base/types.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 class AdminClient {
  public:
@@ -83,4 +83,4 @@ class AdminClient {
   std::map<std::string, std::unique_ptr<v1::ComputeService::Stub>> computes_;  // by id
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

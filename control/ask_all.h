@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 #include "proto/status.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 // One call's context, answer and outcome, kept in one place while it is under way.
 template <class Answer>
@@ -52,4 +52,4 @@ std::vector<absl::StatusOr<Answer>> AskAll(size_t nodes, const std::vector<bool>
   return outcomes;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -1,4 +1,4 @@
-#include "launcher/name_list.h"
+#include "control/name_list.h"
 
 #include <algorithm>
 #include <map>
@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "absl/strings/strip.h"
-#include "launcher/ask_all.h"
+#include "control/ask_all.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 // The prefix of the registers that hold volume names (proto/node.proto, NameValue).
@@ -68,4 +68,4 @@ AdminClient::Names ReadNames(const std::vector<v1::NodeService::Stub*>& nodes, u
   return names;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -1,4 +1,4 @@
-#include "launcher/time_travel.h"
+#include "control/time_travel.h"
 
 #include <algorithm>
 #include <chrono>
@@ -6,13 +6,13 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/explain.h"
-#include "launcher/machine/micros_since.h"
+#include "control/base/explain.h"
+#include "control/base/micros_since.h"
+#include "control/volume_view.h"
 #include "launcher/mounts.h"
-#include "launcher/volume_view.h"
 #include "launcher/volumes.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 constexpr Millis kDescribe{2'000};
@@ -37,7 +37,7 @@ absl::StatusOr<v1::CloneVolumeAnswer> CloneHere(Launcher& launcher,
   v1::CloneVolumeAnswer answer;
   answer.mutable_forked_at()->set_lsn(cloned->forked_at.lsn.value());
   answer.mutable_forked_at()->set_time_us(cloned->forked_at.time.value());
-  answer.set_clone_us(cli::MicrosSince(began));
+  answer.set_clone_us(control::MicrosSince(began));
   return answer;
 }
 
@@ -66,7 +66,7 @@ absl::StatusOr<v1::BacktrackAnswer> BacktrackHere(Launcher& launcher, const std:
   const quorum::Branch* left =
       status.history.has_value() ? quorum::BranchLeftBy(*status.history, status.epoch) : nullptr;
   if (left != nullptr) answer.set_newest_left(left->end.at.value());
-  answer.set_backtrack_us(cli::MicrosSince(began));
+  answer.set_backtrack_us(control::MicrosSince(began));
   (*opened)->Close();
   return answer;
 }
@@ -192,4 +192,4 @@ absl::Status ForgetClone(Launcher& launcher, const std::string& clone) {
   return Remember(launcher, clone, false);
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

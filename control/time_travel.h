@@ -7,10 +7,10 @@
 
 #include "absl/status/statusor.h"
 #include "compute/engine.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 #include "launcher/launcher.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 // The volume as the compute process has it open, with its histories step by step if they are asked
 // for. FAILED_PRECONDITION explains that it has not. UNAVAILABLE: nobody can tell now, and it may
@@ -44,4 +44,4 @@ absl::StatusOr<bool> HoldsFiles(Launcher& launcher, const std::string& volume);
 // Closes a clone that the compute process has open, and lets the folder forget it.
 absl::Status ForgetClone(Launcher& launcher, const std::string& clone);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -1,15 +1,15 @@
-#include "launcher/volume_view.h"
+#include "control/volume_view.h"
 
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "compute/host/volume_state.h"
-#include "launcher/admin_client.h"
-#include "launcher/machine/explain.h"
-#include "launcher/time_travel.h"
+#include "control/admin_client.h"
+#include "control/base/explain.h"
+#include "control/time_travel.h"
 #include "launcher/volumes.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 absl::StatusOr<VolumeView> VolumeView::Of(Launcher& launcher, const std::string& volume,
                                           Duration patience) {
@@ -84,4 +84,4 @@ absl::StatusOr<v1::ReadPagesAnswer> VolumeView::ReadPage(uint32_t page, uint64_t
   return answer;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

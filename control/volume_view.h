@@ -11,7 +11,7 @@
 #include "launcher/launcher.h"
 #include "proto/compute.pb.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 class VolumeView {
  public:
@@ -38,4 +38,4 @@ class VolumeView {
   std::shared_ptr<compute::Volume> volume_;
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 #include "launcher/launcher.h"
 #include "launcher/machine/explain.h"
 #include "proto/node_codec.h"

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
@@ -74,7 +74,7 @@ Story TakenPortStory(const Launcher& launcher, const std::string& name, int port
 Launcher::Launcher(ClusterDir dir, LauncherOptions options)
     : dir_(std::move(dir)),
       options_(std::move(options)),
-      client_(std::make_unique<AdminClient>(dir_)) {}
+      client_(std::make_unique<control::AdminClient>(dir_)) {}
 
 Launcher::~Launcher() = default;
 Launcher::Launcher(Launcher&&) noexcept = default;
@@ -84,13 +84,13 @@ absl::StatusOr<DirLock> Launcher::Lock() {
   auto lock = dir_.Lock();
   if (!lock.ok()) return lock.status();
   if (absl::Status reloaded = dir_.Reload(); !reloaded.ok()) return reloaded;
-  client_ = std::make_unique<AdminClient>(dir_);
+  client_ = std::make_unique<control::AdminClient>(dir_);
   return lock;
 }
 
 absl::Status Launcher::Save(const ClusterRecord& record) {
   absl::Status saved = dir_.Save(record);
-  client_ = std::make_unique<AdminClient>(dir_);
+  client_ = std::make_unique<control::AdminClient>(dir_);
   return saved;
 }
 

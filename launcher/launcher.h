@@ -55,7 +55,7 @@ class Launcher {
   ClusterDir& dir() { return dir_; }
   const ClusterDir& dir() const { return dir_; }
   const ClusterRecord& record() const { return dir_.record(); }
-  AdminClient& client() { return *client_; }
+  control::AdminClient& client() { return *client_; }
   const LauncherOptions& options() const { return options_; }
 
   ProcessState StateOf(const std::string& name) const;
@@ -118,7 +118,7 @@ class Launcher {
 
   ClusterDir dir_;
   LauncherOptions options_;
-  std::unique_ptr<AdminClient> client_;
+  std::unique_ptr<control::AdminClient> client_;
   ProcessNames started_;
   std::vector<absl::Status> troubles_;
 };

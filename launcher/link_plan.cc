@@ -37,36 +37,38 @@ bool Linked(const ClusterRecord& record, const std::string& a, const std::string
 }
 
 // Each writer counts the nodes that it cannot reach as lost.
-std::vector<VolumeCost> CostsForWriters(const ClusterRecord& record, const ClusterPicture& cluster,
-                                        const faults::LinkRules& rules) {
-  std::vector<VolumeCost> costs;
-  for (const VolumePicture& volume : cluster.volumes) {
+std::vector<control::VolumeCost> CostsForWriters(const ClusterRecord& record,
+                                                 const control::ClusterPicture& cluster,
+                                                 const faults::LinkRules& rules) {
+  std::vector<control::VolumeCost> costs;
+  for (const control::VolumePicture& volume : cluster.volumes) {
     if (volume.writer.empty()) continue;
     const ProcessNames was = CutOffFrom(record, cluster.faults.links, volume.writer);
     const ProcessNames is = CutOffFrom(record, rules, volume.writer);
     if (was == is) continue;
-    costs.push_back({SlackOf(volume, cluster, {was.begin(), was.end()}),
-                     SlackOf(volume, cluster, {is.begin(), is.end()})});
+    costs.push_back({control::SlackOf(volume, cluster, {was.begin(), was.end()}),
+                     control::SlackOf(volume, cluster, {is.begin(), is.end()})});
   }
   return costs;
 }
 
 void AddCosts(Launcher& launcher, Millis catch_up, LinkPlan& plan) {
   const ClusterRecord& record = launcher.record();
-  const auto is_safe = [&](const ClusterPicture& seen) {
+  const auto is_safe = [&](const control::ClusterPicture& seen) {
     return !Costs{CostsForWriters(record, seen, plan.rules)}.BreakAPromise();
   };
-  const ClusterPicture cluster = LookUntil(launcher, is_safe, catch_up);
+  const control::ClusterPicture cluster = LookUntil(launcher, is_safe, catch_up);
   plan.costs.volumes = CostsForWriters(record, cluster, plan.rules);
-  for (const VolumeCost& cost : plan.costs.volumes) {
+  for (const control::VolumeCost& cost : plan.costs.volumes) {
     const std::string& writer =
-        std::ranges::find(cluster.volumes, cost.after.volume, &VolumePicture::name)->writer;
+        std::ranges::find(cluster.volumes, cost.after.volume, &control::VolumePicture::name)
+            ->writer;
     plan.remarks.push_back(
         absl::StrCat(writer, " writes to volume ", cost.after.volume, " and will not reach ",
                      absl::StrJoin(CutOffFrom(record, plan.rules, writer), ", ")));
   }
   if (!plan.costs.volumes.empty()) {
-    plan.costs.known = CheckVolumesKnown(cluster);
+    plan.costs.known = control::CheckVolumesKnown(cluster);
   } else {
     plan.remarks.emplace_back("no writer loses a node by it; gossip takes other ways round");
   }
@@ -101,13 +103,13 @@ absl::Status PlanDiskDelay(const ClusterRecord& record, uint64_t delay_us, LinkP
 }
 
 void AddPace(Launcher& launcher, LinkPlan& plan) {
-  const ClusterPicture cluster = Look(launcher);
+  const control::ClusterPicture cluster = Look(launcher);
   FaultsInForce faults{.links = plan.rules, .disks = cluster.faults.disks};
   for (const DiskFault& disk : plan.disks) {
     std::erase_if(faults.disks, [&](const DiskFault& old) { return old.node == disk.node; });
     faults.disks.push_back(disk);
   }
-  for (const VolumePicture& volume : cluster.volumes) {
+  for (const control::VolumePicture& volume : cluster.volumes) {
     const Pace pace = PaceOf(volume, cluster, faults);
     if (!plan.pace || pace.waits_us > plan.pace->waits_us) plan.pace = pace;
   }
@@ -124,14 +126,14 @@ ProcessNames CutOffFrom(const ClusterRecord& record, const faults::LinkRules& ru
   return cut;
 }
 
-Pace PaceOf(const VolumePicture& volume, const ClusterPicture& cluster,
+Pace PaceOf(const control::VolumePicture& volume, const control::ClusterPicture& cluster,
             const FaultsInForce& faults) {
   const std::string writer = volume.writer.empty() ? kCompute : volume.writer;
-  const VolumeSlack slack = SlackOf(volume, cluster);
+  const control::VolumeSlack slack = control::SlackOf(volume, cluster);
   Pace pace{.of = slack.of};
   std::vector<uint64_t> delays;
-  for (const NodePicture& node : cluster.nodes) {
-    if (node.state != NodeState::kUp) continue;
+  for (const control::NodePicture& node : cluster.nodes) {
+    if (node.state != control::NodeState::kUp) continue;
     if (faults.links.Of(writer, node.id).cut || faults.links.Of(node.id, writer).cut) continue;
     uint64_t delay =
         faults.links.Of(writer, node.id).delay_us + faults.links.Of(node.id, writer).delay_us;

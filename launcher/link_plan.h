@@ -47,13 +47,13 @@ struct LinkPlan {
 
 // Wrong usage for a cluster without --faults, for unknown targets, and if no link is meant.
 absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
-                                 Millis catch_up = kCatchUpTimeout);
+                                 Millis catch_up = control::kCatchUpTimeout);
 absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request);
 
 absl::Status Execute(Launcher& launcher, const LinkPlan& plan);
 
 // The pace of a volume's commits while its writer and nodes suffer from these faults.
-Pace PaceOf(const VolumePicture& volume, const ClusterPicture& cluster,
+Pace PaceOf(const control::VolumePicture& volume, const control::ClusterPicture& cluster,
             const FaultsInForce& faults);
 
 // The nodes that a process cannot reach, or not be answered by, under these rules.

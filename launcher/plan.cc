@@ -63,10 +63,10 @@ void AddZoneMates(const ClusterDir& dir, const Plan& plan, ProcessNames& names) 
   }
 }
 
-void AddRemarks(const ClusterPicture& cluster, Plan& plan) {
+void AddRemarks(const control::ClusterPicture& cluster, Plan& plan) {
   for (const PlannedProcess& process : plan.processes) {
     if (process.state == ProcessState::kDown) continue;
-    for (const VolumePicture& volume : cluster.volumes) {
+    for (const control::VolumePicture& volume : cluster.volumes) {
       if (volume.writer != process.name || plan.action == Action::kResume) continue;
       plan.ends_a_writer = true;
       plan.remarks.push_back(absl::StrCat(
@@ -76,15 +76,17 @@ void AddRemarks(const ClusterPicture& cluster, Plan& plan) {
     }
   }
   const ProcessNames hurt = plan.Names();
-  const auto heir = std::ranges::find_if(cluster.computes, [&](const ComputePicture& compute) {
-    return compute.role == "standby" && std::ranges::count(hurt, compute.record.id) == 0;
-  });
+  const auto heir =
+      std::ranges::find_if(cluster.computes, [&](const control::ComputePicture& compute) {
+        return compute.role == "standby" && std::ranges::count(hurt, compute.record.id) == 0;
+      });
   if (plan.ends_a_writer && heir != cluster.computes.end() &&
       std::ranges::count(hurt, cluster.writer) != 0) {
     plan.remarks.push_back(absl::StrCat(heir->record.id, " takes over from ", cluster.writer));
   }
-  for (const VolumeCost& cost : plan.costs.volumes) {
-    const auto volume = std::ranges::find(cluster.volumes, cost.after.volume, &VolumePicture::name);
+  for (const control::VolumeCost& cost : plan.costs.volumes) {
+    const auto volume =
+        std::ranges::find(cluster.volumes, cost.after.volume, &control::VolumePicture::name);
     if (volume == cluster.volumes.end() || volume->writer.empty()) continue;
     const ProcessNames names = plan.Names();
     if (std::ranges::find(names, volume->writer) != names.end()) continue;
@@ -129,7 +131,7 @@ ProcessNames Plan::Running() const {
 }
 
 bool Costs::BreakAPromise() const {
-  return std::ranges::any_of(volumes, [](const VolumeCost& cost) {
+  return std::ranges::any_of(volumes, [](const control::VolumeCost& cost) {
     return cost.BreaksWrite() || cost.BreaksRead() || cost.BreaksVotes();
   });
 }
@@ -162,14 +164,14 @@ absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::stri
   }
   if (plan.processes.empty()) return NothingToDo(launcher, action, target, *names);
   const std::set<std::string> lost = NodesLost(launcher, plan);
-  const auto is_safe = [&](const ClusterPicture& seen) {
-    if (action != Action::kWipe) return !Costs{CostOfLosing(seen, lost)}.BreakAPromise();
-    return compute::Survives(seen.health, NodeIdsOf(lost), compute::Access::kWrite);
+  const auto is_safe = [&](const control::ClusterPicture& seen) {
+    if (action != Action::kWipe) return !Costs{control::CostOfLosing(seen, lost)}.BreakAPromise();
+    return compute::Survives(seen.health, control::NodeIdsOf(lost), compute::Access::kWrite);
   };
   plan.cluster = LookUntil(launcher, is_safe, catch_up);
-  const ClusterPicture& cluster = plan.cluster;
-  plan.costs.volumes = CostOfLosing(cluster, lost);
-  if (!lost.empty()) plan.costs.known = CheckVolumesKnown(cluster);
+  const control::ClusterPicture& cluster = plan.cluster;
+  plan.costs.volumes = control::CostOfLosing(cluster, lost);
+  if (!lost.empty()) plan.costs.known = control::CheckVolumesKnown(cluster);
   AddRemarks(cluster, plan);
   return plan;
 }
@@ -185,9 +187,9 @@ absl::Status CheckCosts(const std::vector<std::string>& command, const Costs& co
   constexpr size_t kMostListed = 6;
   std::vector<std::string> broken;
   bool unhealthy = false;
-  for (const VolumeCost& cost : costs.volumes) {
+  for (const control::VolumeCost& cost : costs.volumes) {
     if (broken.size() >= kMostListed) break;
-    const VolumeSlack& after = cost.after;
+    const control::VolumeSlack& after = cost.after;
     if (cost.BreaksWrite()) {
       unhealthy = unhealthy || after.quorum_responds;
       broken.push_back(absl::StrCat("volume ", after.volume, " would keep ", after.up, " of ",

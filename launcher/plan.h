@@ -7,8 +7,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "control/status/slack.h"
 #include "launcher/launcher.h"
-#include "launcher/slack.h"
 
 namespace hexad::launcher {
 
@@ -22,7 +22,7 @@ struct PlannedProcess {
 };
 
 struct Costs {
-  std::vector<VolumeCost> volumes;
+  std::vector<control::VolumeCost> volumes;
   // Not OK: something would stop serving, and too few nodes answered to know what that costs.
   absl::Status known = absl::OkStatus();
   bool BreakAPromise() const;
@@ -32,10 +32,10 @@ struct Plan {
   Action action;
   std::string target;  // as the user wrote it
   std::vector<PlannedProcess> processes;
-  Costs costs;                       // of the nodes that stop serving, even for a moment
-  std::vector<std::string> remarks;  // consequences that are no matter of quorums
-  bool ends_a_writer = false;        // of some volume, if only for a while
-  ClusterPicture cluster = {};       // from which the costs were computed
+  Costs costs;                           // of the nodes that stop serving, even for a moment
+  std::vector<std::string> remarks;      // consequences that are no matter of quorums
+  bool ends_a_writer = false;            // of some volume, if only for a while
+  control::ClusterPicture cluster = {};  // from which the costs were computed
 
   ProcessNames Names() const;
   ProcessNames Running() const;  // those of them that are not down already
@@ -45,7 +45,7 @@ struct Plan {
 // act on (kill, pause, resume). The bench is not restarted: its own command starts it.
 // It waits up to `catch_up` for copies without which the plan would be refused.
 absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target,
-                              Millis catch_up = kCatchUpTimeout);
+                              Millis catch_up = control::kCatchUpTimeout);
 
 // Refused if the plan breaks write or read quorum of some volume, and UNAVAILABLE if that cannot be
 // told, unless `force`.

@@ -7,11 +7,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
+#include "control/status/picture.h"
+#include "control/status/slack.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
-#include "launcher/picture.h"
-#include "launcher/slack.h"
 
 namespace hexad::launcher {
 namespace {
@@ -81,15 +81,16 @@ class Opening {
   bool HaveTooFewCopies() {
     if (Clock::now() - counted_ < kCountEvery) return false;
     counted_ = Clock::now();
-    const ClusterPicture cluster = launcher::Look(launcher_);
-    if (std::ranges::find(cluster.nodes, NodeState::kSilent, &NodePicture::state) !=
-        cluster.nodes.end()) {
+    const control::ClusterPicture cluster = launcher::Look(launcher_);
+    if (std::ranges::find(cluster.nodes, control::NodeState::kSilent,
+                          &control::NodePicture::state) != cluster.nodes.end()) {
       return false;  // it may still begin to answer
     }
     return std::ranges::all_of(why_, [&](const auto& waiting) {
-      const auto volume = std::ranges::find(cluster.volumes, waiting.first, &VolumePicture::name);
-      if (volume == cluster.volumes.end()) return !CheckVolumesKnown(cluster).ok();
-      const VolumeSlack slack = SlackOf(*volume, cluster);
+      const auto volume =
+          std::ranges::find(cluster.volumes, waiting.first, &control::VolumePicture::name);
+      if (volume == cluster.volumes.end()) return !control::CheckVolumesKnown(cluster).ok();
+      const control::VolumeSlack slack = control::SlackOf(*volume, cluster);
       return only_read_.contains(waiting.first) ? !slack.quorum_responds : !slack.can_read;
     });
   }

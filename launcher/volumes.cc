@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 
@@ -35,7 +35,7 @@ absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectToNodes(const ClusterDi
 }
 
 absl::StatusOr<std::string> SqlAddressOf(const ClusterDir& dir) {
-  const ComputeRecord writer = AdminClient(dir).Writer();
+  const ComputeRecord writer = control::AdminClient(dir).Writer();
   if (dir.StateOf(writer.id) != ProcessState::kDown) return writer.sql;
   return Failed(absl::StatusCode::kUnavailable,
                 {absl::StrCat("SQL is unavailable: the compute of ", dir.shown(), " is down"), "",

@@ -18,7 +18,7 @@ constexpr launcher::Millis kCommit{10'000};
 
 absl::StatusOr<uint64_t> BacktrackByCommand(launcher::Launcher& launcher, const std::string& volume,
                                             uint64_t lsn) {
-  const auto before = launcher::OpenInCompute(launcher, volume);
+  const auto before = control::OpenInCompute(launcher, volume);
   if (!before.ok()) return before.status();
   v1::WritePagesRequest write;
   write.set_volume(volume);
@@ -42,7 +42,7 @@ absl::StatusOr<uint64_t> BacktrackByCommand(launcher::Launcher& launcher, const 
   const auto passed = std::chrono::steady_clock::now() - begin;
   if (!written.ok()) return written.status();
 
-  const auto after = launcher::OpenInCompute(launcher, volume);
+  const auto after = control::OpenInCompute(launcher, volume);
   if (!after.ok()) return after.status();
   if (after->epoch_number() == before->epoch_number()) {
     return absl::InternalError(absl::StrCat("the backtrack of ", volume, " to LSN ", lsn,

@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/bench/median.h"
 #include "cli/interrupt.h"
-#include "launcher/admin_client.h"
-#include "launcher/machine/micros_since.h"
-#include "launcher/machine/paste.h"
+#include "control/admin_client.h"
+#include "control/base/micros_since.h"
+#include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
 #include "launcher/volumes.h"
 
@@ -123,7 +123,7 @@ class DeepClone {
     absl::StatusOr<uint64_t> Micros(uint32_t page) const {
       const auto begin = std::chrono::steady_clock::now();
       const auto read = volume->ReadPage(PageNo(page), view->read_point());
-      const uint64_t micros = MicrosSince(begin);
+      const uint64_t micros = control::MicrosSince(begin);
       if (!read.ok()) return read.status();
       return micros;
     }

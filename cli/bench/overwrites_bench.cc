@@ -16,8 +16,8 @@
 #include "cli/bench/report_page.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
+#include "control/status/picture.h"
 #include "launcher/machine/explain.h"
-#include "launcher/picture.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {
@@ -30,9 +30,9 @@ constexpr quorum::Retention kHeld{.window_ms = kDayMs, .log_bytes = uint64_t{1} 
 constexpr quorum::Retention kCollected{.window_ms = 1'000, .log_bytes = uint64_t{1} << 40};
 
 // What the processes of all nodes have written to their disks since they started.
-absl::StatusOr<uint64_t> WrittenByNodes(const launcher::ClusterPicture& cluster) {
+absl::StatusOr<uint64_t> WrittenByNodes(const control::ClusterPicture& cluster) {
   uint64_t written = 0;
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  for (const control::NodePicture& node : cluster.nodes) {
     std::ifstream io(absl::StrCat("/proc/", node.pid, "/io"));
     std::string key;
     uint64_t value = 0;
@@ -141,9 +141,9 @@ class OverwritesRun {
 
   Sample LookAtSpace() {
     Sample sample{.log_bytes = figures_.log_bytes};
-    const launcher::ClusterPicture cluster = launcher::Look(launcher_);
-    for (const launcher::NodePicture& node : cluster.nodes) sample.disk_bytes += node.disk_bytes;
-    for (const launcher::VolumePicture& volume : cluster.volumes) {
+    const control::ClusterPicture cluster = launcher::Look(launcher_);
+    for (const control::NodePicture& node : cluster.nodes) sample.disk_bytes += node.disk_bytes;
+    for (const control::VolumePicture& volume : cluster.volumes) {
       if (volume.name == kVolume) sample.volume_bytes = volume.own_bytes;
     }
     return sample;

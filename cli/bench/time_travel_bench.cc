@@ -19,10 +19,10 @@
 #include "cli/bench/report_page.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
+#include "control/base/micros_since.h"
+#include "control/status/picture.h"
 #include "launcher/machine/explain.h"
-#include "launcher/machine/micros_since.h"
-#include "launcher/picture.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {
@@ -178,7 +178,7 @@ class SizeRun {
     const auto lsn = volume.Commit(std::move(mtr));
     if (!lsn.ok()) return lsn.status();
     if (absl::Status durable = volume.WaitDurable(*lsn, kCommit); !durable.ok()) return durable;
-    figures_.backtrack.us.push_back(MicrosSince(begin));
+    figures_.backtrack.us.push_back(control::MicrosSince(begin));
     return absl::OkStatus();
   }
 
@@ -190,14 +190,14 @@ class SizeRun {
     const auto begin = std::chrono::steady_clock::now();
     const auto made = volume_->cluster().Clone(spec);
     if (!made.ok()) return made.status();
-    figures_.clone.us.push_back(MicrosSince(begin));
+    figures_.clone.us.push_back(control::MicrosSince(begin));
     clones_.push_back(spec.name);
     return absl::OkStatus();
   }
 
   uint64_t CopiedBytes() {
     uint64_t copied = 0;
-    for (const launcher::VolumePicture& volume : launcher::Look(launcher_).volumes) {
+    for (const control::VolumePicture& volume : launcher::Look(launcher_).volumes) {
       if (std::ranges::count(clones_, volume.name) > 0) copied += volume.own_bytes;
     }
     return copied;

@@ -21,9 +21,9 @@ constexpr milliseconds kSecond{1'000};
 constexpr milliseconds kSearchEvery{30'000};  // it reads every process of the machine
 constexpr milliseconds kLookPatience{1'000};
 
-Json GreetedNodes(const launcher::ClusterPicture& cluster) {
+Json GreetedNodes(const control::ClusterPicture& cluster) {
   Json nodes = Json::array();
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  for (const control::NodePicture& node : cluster.nodes) {
     nodes.push_back({{"id", node.id},
                      {"az", node.az},
                      {"pid", node.pid == 0 ? Json(nullptr) : Json(node.pid)},
@@ -116,7 +116,7 @@ void ClusterWatcher::TellHistory(int64_t now) {
 
 void ClusterWatcher::TellState(int64_t now) {
   const auto volume =
-      std::ranges::find(cluster_.volumes, watched_.volume, &launcher::VolumePicture::name);
+      std::ranges::find(cluster_.volumes, watched_.volume, &control::VolumePicture::name);
   if (volume != cluster_.volumes.end()) rows_.SetNewest(volume->vdl);
   Json state = {{"t", now}};
   state.update(StateOf(cluster_, launcher_.record(), watched_.volume,
@@ -126,7 +126,7 @@ void ClusterWatcher::TellState(int64_t now) {
 
 void ClusterWatcher::Greet(const EventHub::PagePtr& page, int64_t now) {
   Json volumes = Json::array();
-  for (const launcher::VolumePicture& volume : cluster_.volumes) volumes.push_back(volume.name);
+  for (const control::VolumePicture& volume : cluster_.volumes) volumes.push_back(volume.name);
   std::string greeting = EventText("hello", now,
                                    {{"v", 1},
                                     {"hexad", HEXAD_VERSION},

@@ -11,9 +11,9 @@
 #include "cli/console/fault_feed.h"
 #include "cli/console/row_counter.h"
 #include "cli/console/writer.h"
+#include "control/status/node_answers.h"
+#include "control/status/picture.h"
 #include "launcher/launcher.h"
-#include "launcher/look/node_answers.h"
-#include "launcher/picture.h"
 
 namespace hexad::console {
 
@@ -53,8 +53,8 @@ class ClusterWatcher {
   RowCounter& rows_;
   EventHub& hub_;
   FaultFeed faults_;
-  launcher::NodeAnswers answers_;
-  launcher::ClusterPicture cluster_;
+  control::NodeAnswers answers_;
+  control::ClusterPicture cluster_;
   std::string record_text_;  // of cluster.json, when it was last followed
   Clock::time_point next_search_ = {};
   Clock::time_point next_second_ = {};

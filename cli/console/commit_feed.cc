@@ -95,8 +95,8 @@ void CommitFeed::AddUnreported(int64_t t_ms, bool idle, std::optional<int64_t> r
   seconds_.push_back({t_ms, std::move(second)});
 }
 
-CommitFeed::News CommitFeed::Ask(launcher::AdminClient& client, const Writer& writer,
-                                 int64_t now_ms, std::optional<int64_t> rows) {
+CommitFeed::News CommitFeed::Ask(control::AdminClient& client, const Writer& writer, int64_t now_ms,
+                                 std::optional<int64_t> rows) {
   v1::RecentCommitsRequest request;
   request.set_volume(volume_);
   {

@@ -13,7 +13,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "cli/console/writer.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 
 namespace hexad::console {
 
@@ -28,7 +28,7 @@ class CommitFeed {
   };
   // To be called about once a second. `rows`: what the probe found last. A second has
   // `commits` null if a writer may have committed and nobody reported it.
-  News Ask(launcher::AdminClient& client, const Writer& writer, int64_t now_ms,
+  News Ask(control::AdminClient& client, const Writer& writer, int64_t now_ms,
            std::optional<int64_t> rows);
 
   // Of the last hour those that ended after this time.

@@ -30,9 +30,9 @@ HttpAnswer NotFound(const HttpRequest& request) {
 absl::StatusOr<VolumeMark> MarkOf(launcher::ClusterDir dir, const std::string& name) {
   if (absl::Status reloaded = dir.Reload(); !reloaded.ok()) return reloaded;
   launcher::Launcher launcher(std::move(dir), {});
-  const launcher::ClusterPicture cluster = launcher::Look(launcher);
-  if (absl::Status known = launcher::CheckVolumesKnown(cluster); !known.ok()) return known;
-  const auto volume = std::ranges::find(cluster.volumes, name, &launcher::VolumePicture::name);
+  const control::ClusterPicture cluster = launcher::Look(launcher);
+  if (absl::Status known = control::CheckVolumesKnown(cluster); !known.ok()) return known;
+  const auto volume = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
   if (volume == cluster.volumes.end()) {
     return absl::NotFoundError(absl::StrCat("there is no volume ", name));
   }

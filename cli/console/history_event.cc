@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/history_times.h"
 #include "cli/history_tree.h"
-#include "launcher/volume_view.h"
+#include "control/volume_view.h"
 
 namespace hexad::console {
 namespace {
@@ -27,7 +27,7 @@ struct Origin {
   cli::EpochBegan how = cli::EpochBegan::kCreated;
 };
 
-Json EpochJson(const launcher::VolumePicture& volume, const EpochNode& node, const Origin& origin) {
+Json EpochJson(const control::VolumePicture& volume, const EpochNode& node, const Origin& origin) {
   Json from = nullptr;
   if (const EpochNode* parent = origin.parent; parent != nullptr) {
     from = {{"volume", parent->timeline == volume.timeline ? volume.name : volume.parent},
@@ -43,7 +43,7 @@ Json EpochJson(const launcher::VolumePicture& volume, const EpochNode& node, con
 
 // The epochs that belong to the volume itself: a clone's history begins with its parent's. Each
 // volume begins with an empty epoch 0, which is no more than the reason of the next one.
-void AddEpochs(const launcher::VolumePicture& volume, const EpochNode& node, const Origin& origin,
+void AddEpochs(const control::VolumePicture& volume, const EpochNode& node, const Origin& origin,
                std::vector<Json>& epochs) {
   const bool is_empty = node.epoch == 0;
   if (!is_empty && node.timeline == volume.timeline) {
@@ -54,9 +54,9 @@ void AddEpochs(const launcher::VolumePicture& volume, const EpochNode& node, con
   }
 }
 
-absl::Status AddVolume(launcher::Launcher& launcher, const launcher::VolumePicture& volume,
+absl::Status AddVolume(launcher::Launcher& launcher, const control::VolumePicture& volume,
                        std::vector<Json>& epochs) {
-  auto view = launcher::VolumeView::Of(launcher, volume.name, kHistoryPatience);
+  auto view = control::VolumeView::Of(launcher, volume.name, kHistoryPatience);
   if (!view.ok()) return view.status();
   EpochNode root = cli::TreeOf(view->state().history(), view->state().vdl());
   cli::AddTimes(*view, root);
@@ -68,13 +68,13 @@ absl::Status AddVolume(launcher::Launcher& launcher, const launcher::VolumePictu
 }
 
 // The volume, and what was cloned from it, however indirectly.
-std::vector<const launcher::VolumePicture*> FamilyOf(const launcher::ClusterPicture& cluster,
-                                                     const std::string& volume) {
-  std::vector<const launcher::VolumePicture*> family;
-  const auto first = std::ranges::find(cluster.volumes, volume, &launcher::VolumePicture::name);
+std::vector<const control::VolumePicture*> FamilyOf(const control::ClusterPicture& cluster,
+                                                    const std::string& volume) {
+  std::vector<const control::VolumePicture*> family;
+  const auto first = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
   if (first != cluster.volumes.end()) family.push_back(&*first);
   for (size_t i = 0; i < family.size(); ++i) {
-    for (const launcher::VolumePicture& clone : cluster.volumes) {
+    for (const control::VolumePicture& clone : cluster.volumes) {
       if (clone.parent_timeline == family[i]->timeline) family.push_back(&clone);
     }
   }
@@ -83,18 +83,18 @@ std::vector<const launcher::VolumePicture*> FamilyOf(const launcher::ClusterPict
 
 }  // namespace
 
-std::string HistoryMark(const launcher::ClusterPicture& cluster, const std::string& volume) {
+std::string HistoryMark(const control::ClusterPicture& cluster, const std::string& volume) {
   std::string mark;
-  for (const launcher::VolumePicture* member : FamilyOf(cluster, volume)) {
+  for (const control::VolumePicture* member : FamilyOf(cluster, volume)) {
     absl::StrAppend(&mark, member->name, " ", member->timeline, " ", member->epoch, " ");
   }
   return mark;
 }
 
-absl::StatusOr<Json> HistoryOf(launcher::Launcher& launcher,
-                               const launcher::ClusterPicture& cluster, const std::string& volume) {
+absl::StatusOr<Json> HistoryOf(launcher::Launcher& launcher, const control::ClusterPicture& cluster,
+                               const std::string& volume) {
   std::vector<Json> epochs;
-  for (const launcher::VolumePicture* member : FamilyOf(cluster, volume)) {
+  for (const control::VolumePicture* member : FamilyOf(cluster, volume)) {
     absl::Status added = AddVolume(launcher, *member, epochs);
     if (!added.ok() && member->name == volume) return added;
   }

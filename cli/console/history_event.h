@@ -5,17 +5,17 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "control/status/picture.h"
 #include "launcher/launcher.h"
-#include "launcher/picture.h"
 
 namespace hexad::console {
 
 // Changes when the volume's history, or that of a clone, has a new epoch.
-std::string HistoryMark(const launcher::ClusterPicture& cluster, const std::string& volume);
+std::string HistoryMark(const control::ClusterPicture& cluster, const std::string& volume);
 
 // {volume, epochs}, by epoch. Asks the compute, and a few segments.
 absl::StatusOr<nlohmann::ordered_json> HistoryOf(launcher::Launcher& launcher,
-                                                 const launcher::ClusterPicture& cluster,
+                                                 const control::ClusterPicture& cluster,
                                                  const std::string& volume);
 
 }  // namespace hexad::console

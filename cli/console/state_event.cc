@@ -8,15 +8,15 @@
 #include "cli/console/json_values.h"
 #include "cli/doctor.h"
 #include "cli/repair_text.h"
+#include "control/status/slack.h"
 #include "launcher/link_plan.h"
-#include "launcher/slack.h"
 
 namespace hexad::console {
 namespace {
 
 using Json = nlohmann::ordered_json;
-using launcher::ClusterPicture;
-using launcher::VolumePicture;
+using control::ClusterPicture;
+using control::VolumePicture;
 
 Json VolumeJson(const VolumePicture* volume, const std::string& name, const Course& course) {
   Json json = {{"name", name}, {"epoch", nullptr}, {"vdl", nullptr}};
@@ -37,13 +37,13 @@ struct Copy {
   uint64_t scl = 0;
   std::optional<uint64_t> lag = 0;
   uint64_t last_ack_us = 0;
-  launcher::CopyState health = launcher::CopyState::kHealthy;
-  std::optional<launcher::RefillPicture> refill = {};  // that began last
+  control::CopyState health = control::CopyState::kHealthy;
+  std::optional<control::RefillPicture> refill = {};  // that began last
 };
 
 Copy CopyOn(const std::string& node, const VolumePicture& volume) {
   Copy copy{.scl = volume.vdl};
-  for (const launcher::PgPicture& pg : volume.pgs) {
+  for (const control::PgPicture& pg : volume.pgs) {
     const auto segment = std::ranges::find_if(pg.segments, [&](const auto& candidate) {
       return candidate.node == node && candidate.whole;
     });
@@ -74,7 +74,7 @@ Json RefillJson(const Copy& copy) {
 Json RepairedJson(const ClusterPicture& cluster, const VolumePicture* volume) {
   Json repaired = nullptr;
   int64_t last_ms = 0;
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  for (const control::NodePicture& node : cluster.nodes) {
     const auto refill = volume == nullptr ? std::nullopt : CopyOn(node.id, *volume).refill;
     if (!refill.has_value() || refill->ended_ms <= last_ms) continue;
     last_ms = refill->ended_ms;
@@ -97,13 +97,13 @@ Json RepairJson(const ClusterPicture& cluster) {
   }
   if (text.empty()) return nullptr;
   std::optional<int> lowest;
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  for (const control::NodePicture& node : cluster.nodes) {
     if (node.filling) lowest = std::min(lowest.value_or(100), node.filling->percent);
   }
   return {{"text", text}, {"percent", NullIfNone(lowest)}};
 }
 
-Json SlowJson(const launcher::NodePicture& node) {
+Json SlowJson(const control::NodePicture& node) {
   if (!node.slow) return nullptr;
   const cli::SlowText slow = cli::SlowInWords(node);
   return {{"what", slow.part}, {"text", slow.what + ": " + slow.figure}};
@@ -125,18 +125,18 @@ Json NodesJson(const ClusterPicture& cluster, const launcher::ClusterRecord& rec
                const VolumePicture* volume) {
   const auto cut_off = launcher::CutOffFrom(record, cluster.faults.links, cluster.writer);
   Json nodes = Json::array();
-  for (const launcher::NodePicture& node : cluster.nodes) {
+  for (const control::NodePicture& node : cluster.nodes) {
     const Copy copy = volume == nullptr ? Copy{} : CopyOn(node.id, *volume);
     Json json = {{"id", node.id},
                  {"az", node.az},
                  {"address", node.address},
-                 {"state", launcher::NameOf(node.state)},
+                 {"state", control::NameOf(node.state)},
                  {"pid", NullIfZero(static_cast<uint64_t>(node.pid))},
                  {"slow_ms", SlownessMs(cluster, node.id)},
                  {"cut", std::ranges::find(cut_off, node.id) != cut_off.end()},
                  {"scl", copy.known ? Json(copy.scl) : Json(nullptr)},
                  {"lag", copy.known ? NullIfNone(copy.lag) : Json(nullptr)},
-                 {"health", copy.known ? Json(launcher::NameOf(copy.health)) : Json(nullptr)},
+                 {"health", copy.known ? Json(control::NameOf(copy.health)) : Json(nullptr)},
                  {"last_ack_us", NullIfZero(copy.last_ack_us)},
                  {"disk", NullIfZero(node.disk_bytes)},
                  {"refill", RefillJson(copy)},
@@ -160,7 +160,7 @@ bool Survives(const quorum::Slack& slack, const Loss& loss) {
 
 Json CanLoseJson(const ClusterPicture& cluster, const VolumePicture* volume) {
   if (volume == nullptr) return nullptr;
-  const launcher::VolumeSlack slack = launcher::SlackOf(*volume, cluster);
+  const control::VolumeSlack slack = control::SlackOf(*volume, cluster);
   Json losses = Json::array();
   for (const Loss& loss : kLosses) {
     losses.push_back({{"nodes", loss.nodes},

@@ -8,8 +8,8 @@
 #include <string>
 
 #include "cli/console/writer.h"
+#include "control/status/picture.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/picture.h"
 
 namespace hexad::console {
 
@@ -21,7 +21,7 @@ struct Course {
 };
 
 // What is not known is null.
-nlohmann::ordered_json StateOf(const launcher::ClusterPicture& cluster,
+nlohmann::ordered_json StateOf(const control::ClusterPicture& cluster,
                                const launcher::ClusterRecord& record, const std::string& volume,
                                const Course& course);
 

@@ -35,9 +35,9 @@ const char* Writer::state_name() const {
   return "none";
 }
 
-Writer WriterOf(const launcher::ClusterPicture& cluster, const launcher::ClusterDir& dir,
+Writer WriterOf(const control::ClusterPicture& cluster, const launcher::ClusterDir& dir,
                 const std::string& volume) {
-  const auto seen = std::ranges::find(cluster.volumes, volume, &launcher::VolumePicture::name);
+  const auto seen = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
   const std::string process = seen == cluster.volumes.end() ? "" : seen->writer;
   if (!process.empty() && !dir.record().FindCompute(process)) {
     return {.state = WriterStateOf(dir.StateOf(process), /*answers=*/true)};

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "control/status/picture.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/picture.h"
 
 namespace hexad::console {
 
@@ -24,7 +24,7 @@ struct Writer {
   const char* state_name() const;
 };
 
-Writer WriterOf(const launcher::ClusterPicture& cluster, const launcher::ClusterDir& dir,
+Writer WriterOf(const control::ClusterPicture& cluster, const launcher::ClusterDir& dir,
                 const std::string& volume);
 
 }  // namespace hexad::console

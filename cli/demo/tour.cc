@@ -14,10 +14,10 @@
 #include "cli/demo/load_process.h"
 #include "cli/format.h"
 #include "cli/verify/verification.h"
+#include "control/status/picture.h"
 #include "launcher/bring_up.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
-#include "launcher/picture.h"
 #include "launcher/plan.h"
 
 namespace hexad::cli {
@@ -159,9 +159,9 @@ class Tour {
   // The workload volume's SCL at each node, as the nodes tell it.
   std::map<std::string, uint64_t> Scls() {
     std::map<std::string, uint64_t> scls;
-    for (const launcher::VolumePicture& volume : launcher::Look(*launcher_).volumes) {
+    for (const control::VolumePicture& volume : launcher::Look(*launcher_).volumes) {
       if (volume.name != kVolume) continue;
-      for (const launcher::SegmentPicture& segment : volume.pgs[0].segments) {
+      for (const control::SegmentPicture& segment : volume.pgs[0].segments) {
         scls[segment.node] = segment.scl;
       }
     }

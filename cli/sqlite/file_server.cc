@@ -13,10 +13,10 @@
 #include "cli/sqlite/frames.h"
 #include "cli/sqlite/read_lease.h"
 #include "compute/sqlite/database_file.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
+#include "control/volume_view.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
-#include "launcher/volume_view.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {
@@ -80,7 +80,7 @@ bool AnswerOne(compute::DatabaseFile& file) {
 
 absl::StatusOr<Lsn> FindReadPoint(launcher::Launcher& launcher, const std::string& volume,
                                   const std::string& at) {
-  auto view = launcher::VolumeView::Of(launcher, volume);
+  auto view = control::VolumeView::Of(launcher, volume);
   if (!view.ok()) return view.status();
   if (at.empty()) return Lsn(view->state().vdl());
   const auto read_point = ReadPointOf(*view, at);

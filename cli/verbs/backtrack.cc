@@ -9,11 +9,11 @@
 #include "cli/past.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "control/volume_view.h"
 #include "launcher/engines/travel.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
-#include "launcher/volume_view.h"
 
 namespace hexad::cli {
 namespace {
@@ -54,7 +54,7 @@ void PrintReturn(const Session& session, const BacktrackOptions& options, uint64
 }
 
 // What would become invisible, and how to look at it first.
-absl::Status RunDry(const Session& session, launcher::VolumeView& view,
+absl::Status RunDry(const Session& session, control::VolumeView& view,
                     const BacktrackOptions& options, const v1::Target& target) {
   const v1::VolumeState& state = view.state();
   const auto* branch = target.has_lsn() ? BranchWith(state, target.lsn()) : nullptr;
@@ -118,7 +118,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   if (!target.ok()) return target.status();
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto view = launcher::VolumeView::Of(*launcher, options.volume);
+  auto view = control::VolumeView::Of(*launcher, options.volume);
   if (!view.ok()) return view.status();
   const absl::Status possible = CheckTarget(*view, *target, options.to, PastOf::kBranches);
   if (!possible.ok()) return CannotGoBack(options, possible);

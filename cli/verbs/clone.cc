@@ -11,13 +11,13 @@
 #include "cli/status_view.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
+#include "control/status/picture.h"
+#include "control/volume_view.h"
 #include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
-#include "launcher/picture.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
-#include "launcher/volume_view.h"
 
 namespace hexad::cli {
 namespace {
@@ -40,8 +40,8 @@ absl::Status CannotClone(const CloneOptions& options, const absl::Status& why) {
 
 // What the clone's own keys hold on all disks; nothing if its segments do not tell.
 std::optional<uint64_t> CopiedBytes(launcher::Launcher& launcher, const std::string& clone) {
-  const launcher::ClusterPicture cluster = launcher::Look(launcher);
-  const auto volume = std::ranges::find(cluster.volumes, clone, &launcher::VolumePicture::name);
+  const control::ClusterPicture cluster = launcher::Look(launcher);
+  const auto volume = std::ranges::find(cluster.volumes, clone, &control::VolumePicture::name);
   if (volume == cluster.volumes.end()) return std::nullopt;
   return volume->own_bytes;
 }
@@ -66,7 +66,7 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
               << launcher::Command({"up"}) << "\n";
     return;
   }
-  std::cout << "writer: compute at " << launcher::AdminClient(launcher.dir()).Writer().address
+  std::cout << "writer: compute at " << control::AdminClient(launcher.dir()).Writer().address
             << ", epoch " << made.volume().epoch_number() << ", opened in "
             << Micros(made.opening_us()) << "\n";
 }
@@ -93,7 +93,7 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (request.has_target()) {
-    auto view = launcher::VolumeView::Of(*launcher, options.volume);
+    auto view = control::VolumeView::Of(*launcher, options.volume);
     if (!view.ok()) return view.status();
     const absl::Status possible =
         CheckTarget(*view, request.target(), options.at, PastOf::kBranches);

@@ -15,8 +15,8 @@
 #include "cli/interrupt.h"
 #include "cli/verbs/inner_verb.h"
 #include "cli/verbs/verbs.h"
+#include "control/status/picture.h"
 #include "launcher/machine/ports.h"
-#include "launcher/picture.h"
 #include "launcher/plan_cluster.h"
 
 namespace hexad::cli {
@@ -32,10 +32,10 @@ struct ConsoleOptions {
 
 // A cluster that is down may have any volume: the page can start it.
 absl::Status CheckExists(launcher::Launcher& launcher, const std::string& volume) {
-  const launcher::ClusterPicture cluster = launcher::Look(launcher);
-  const bool found = std::ranges::find(cluster.volumes, volume, &launcher::VolumePicture::name) !=
+  const control::ClusterPicture cluster = launcher::Look(launcher);
+  const bool found = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name) !=
                      cluster.volumes.end();
-  if (found || !launcher::CheckVolumesKnown(cluster).ok()) return absl::OkStatus();
+  if (found || !control::CheckVolumesKnown(cluster).ok()) return absl::OkStatus();
   return launcher::Failed(absl::StatusCode::kNotFound, {absl::StrCat("there is no volume ", volume),
                                                         "", launcher::Command({"volume", "list"})});
 }

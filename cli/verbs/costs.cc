@@ -13,7 +13,7 @@ namespace hexad::cli {
 namespace {
 
 std::string QuorumAfter(const char* name, bool ok_before, bool ok_after, int need,
-                        const launcher::VolumeSlack& after) {
+                        const control::VolumeSlack& after) {
   return absl::StrCat(name, " quorum ", need, "/", after.of, " ",
                       ok_after    ? "ok"
                       : ok_before ? "LOST"
@@ -21,14 +21,14 @@ std::string QuorumAfter(const char* name, bool ok_before, bool ok_after, int nee
                       " (", after.up, " up)");
 }
 
-int Breaks(const launcher::VolumeCost& cost) {
+int Breaks(const control::VolumeCost& cost) {
   return cost.BreaksRead() ? 2 : cost.BreaksWrite() ? 1 : 0;
 }
 
 // The volume that suffers most.
-const launcher::VolumeCost* WorstOf(const launcher::Costs& costs) {
+const control::VolumeCost* WorstOf(const launcher::Costs& costs) {
   const auto worst = std::ranges::max_element(
-      costs.volumes, [](const launcher::VolumeCost& a, const launcher::VolumeCost& b) {
+      costs.volumes, [](const control::VolumeCost& a, const control::VolumeCost& b) {
         return std::pair(Breaks(a), -a.after.up) < std::pair(Breaks(b), -b.after.up);
       });
   return worst == costs.volumes.end() ? nullptr : &*worst;
@@ -38,11 +38,11 @@ CostInShort OfQuorums(const launcher::Costs& costs) {
   if (!costs.known.ok()) {
     return {.text = "too few nodes respond to assess the impact", .bad = true};
   }
-  const launcher::VolumeCost* worst = WorstOf(costs);
+  const control::VolumeCost* worst = WorstOf(costs);
   if (worst == nullptr) return {.text = "no volume is affected"};
-  const launcher::VolumeSlack& after = worst->after;
+  const control::VolumeSlack& after = worst->after;
   const std::string remain = absl::StrCat(after.up, " of ", after.of, " remain");
-  if (after.can_write && std::ranges::any_of(costs.volumes, &launcher::VolumeCost::BreaksVotes)) {
+  if (after.can_write && std::ranges::any_of(costs.volumes, &control::VolumeCost::BreaksVotes)) {
     return {.text = "too few voters remain for a new writer or a repair",
             .bad = true,
             .breaks = "writes"};
@@ -112,8 +112,8 @@ nlohmann::ordered_json ToJson(const CostInShort& cost) {
 }
 
 void PrintCosts(const launcher::Costs& costs, const std::vector<std::string>& remarks) {
-  for (const launcher::VolumeCost& cost : costs.volumes) {
-    const launcher::VolumeSlack& after = cost.after;
+  for (const control::VolumeCost& cost : costs.volumes) {
+    const control::VolumeSlack& after = cost.after;
     std::cout << "volume " << after.volume << ":  "
               << QuorumAfter("write", cost.before.can_write, after.can_write, after.write_need,
                              after)
@@ -132,7 +132,7 @@ void PrintCosts(const launcher::Costs& costs, const std::vector<std::string>& re
 
 nlohmann::ordered_json CostsJson(const launcher::Costs& costs) {
   nlohmann::ordered_json volumes = nlohmann::ordered_json::array();
-  for (const launcher::VolumeCost& cost : costs.volumes) {
+  for (const control::VolumeCost& cost : costs.volumes) {
     volumes.push_back(
         {{"name", cost.after.volume},
          {"up", cost.after.up},

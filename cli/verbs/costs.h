@@ -23,7 +23,7 @@ nlohmann::ordered_json ToJson(const CostInShort& cost);
 // How long a guard waits for copies to catch up. A dry run predicts the real one, but stays quick.
 inline launcher::Millis CatchUpTimeout(const auto& flags) {
   if (flags.force) return launcher::Millis(0);
-  return flags.dry_run ? launcher::Millis(1'500) : launcher::kCatchUpTimeout;
+  return flags.dry_run ? launcher::Millis(1'500) : control::kCatchUpTimeout;
 }
 
 void PrintCosts(const launcher::Costs& costs, const std::vector<std::string>& remarks);

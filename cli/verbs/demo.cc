@@ -7,7 +7,7 @@
 #include "cli/demo/tour.h"
 #include "cli/interrupt.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/machine/paste.h"
+#include "launcher/machine/explain.h"
 
 namespace hexad::cli {
 namespace {

@@ -8,10 +8,10 @@
 #include "cli/fault_marks.h"
 #include "cli/format.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 #include "launcher/engines/servers.h"
 #include "launcher/faults.h"
-#include "launcher/machine/paste.h"
+#include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/targets.h"
 

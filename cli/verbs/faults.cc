@@ -94,9 +94,9 @@ absl::Status RunFault(const Session& session, Action action, const FaultOptions&
 }
 
 // While no node answers, nobody can tell whether other copies exist.
-launcher::RepairCost WipeCost(const absl::StatusOr<launcher::Repairs>& repairs, const Plan& plan) {
+control::RepairCost WipeCost(const absl::StatusOr<control::Repairs>& repairs, const Plan& plan) {
   if (!repairs.ok()) return {.unwise = repairs.status(), .stuck = true};
-  return launcher::CostOfWipe(plan.cluster, plan.Names(), plan.target);
+  return control::CostOfWipe(plan.cluster, plan.Names(), plan.target);
 }
 
 absl::Status RunWipe(const Session& session, const std::string& target, const RepairFlags& flags) {
@@ -107,8 +107,8 @@ absl::Status RunWipe(const Session& session, const std::string& target, const Re
   auto plan = launcher::MakePlan(launcher, Action::kWipe, target,
                                  CatchUpTimeout(flags.dry_run ? flags : RepairFlags()));
   if (!plan.ok()) return plan.status();
-  auto repairs = launcher::Repairs::Connect(launcher);
-  const launcher::RepairCost cost = WipeCost(repairs, *plan);
+  auto repairs = control::Repairs::Connect(launcher);
+  const control::RepairCost cost = WipeCost(repairs, *plan);
   const std::string copying = "its peers copy " + CopyText(cost, launcher.record());
   if (!cost.stuck) plan->remarks.insert(plan->remarks.begin(), copying);
   nlohmann::ordered_json json = PlanJson(*plan, flags.dry_run);
@@ -137,7 +137,7 @@ absl::Status RunWipe(const Session& session, const std::string& target, const Re
     return absl::OkStatus();
   }
   return AwaitRepair(
-      session, *repairs, launcher::NodesAreWhole(plan->Names()),
+      session, *repairs, control::NodesAreWhole(plan->Names()),
       absl::StrCat("every copy and vote of ", absl::StrJoin(plan->Names(), ", "), " is restored"));
 }
 

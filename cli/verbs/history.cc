@@ -12,10 +12,10 @@
 #include "cli/past.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "control/status/picture.h"
+#include "control/volume_view.h"
 #include "launcher/machine/explain.h"
-#include "launcher/picture.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/volume_view.h"
 
 namespace hexad::cli {
 namespace {
@@ -28,14 +28,14 @@ nlohmann::ordered_json TimeJson(int64_t time_us) {
 }
 
 // The volume that a timeline belongs to; null for one that was dropped.
-nlohmann::ordered_json VolumeJson(const launcher::ClusterPicture& cluster, uint64_t timeline) {
+nlohmann::ordered_json VolumeJson(const control::ClusterPicture& cluster, uint64_t timeline) {
   const auto volume =
-      std::ranges::find(cluster.volumes, timeline, &launcher::VolumePicture::timeline);
+      std::ranges::find(cluster.volumes, timeline, &control::VolumePicture::timeline);
   if (volume == cluster.volumes.end()) return nullptr;
   return volume->name;
 }
 
-nlohmann::ordered_json NodeJson(const EpochNode& node, const launcher::ClusterPicture& cluster) {
+nlohmann::ordered_json NodeJson(const EpochNode& node, const control::ClusterPicture& cluster) {
   nlohmann::ordered_json json{{"epoch", node.epoch},
                               {"volume", VolumeJson(cluster, node.timeline)},
                               {"how", NameOf(node.how)},
@@ -53,10 +53,10 @@ nlohmann::ordered_json NodeJson(const EpochNode& node, const launcher::ClusterPi
   return json;
 }
 
-nlohmann::ordered_json ClonesJson(launcher::VolumeView& view,
-                                  const launcher::ClusterPicture& cluster) {
+nlohmann::ordered_json ClonesJson(control::VolumeView& view,
+                                  const control::ClusterPicture& cluster) {
   nlohmann::ordered_json clones = nlohmann::ordered_json::array();
-  for (const launcher::VolumePicture& volume : cluster.volumes) {
+  for (const control::VolumePicture& volume : cluster.volumes) {
     if (volume.parent_timeline != view.state().timeline()) continue;
     clones.push_back({{"name", volume.name},
                       {"forked_at", volume.forked_at},
@@ -65,10 +65,10 @@ nlohmann::ordered_json ClonesJson(launcher::VolumeView& view,
   return clones;
 }
 
-void PrintJson(const Session& session, launcher::Launcher& launcher, launcher::VolumeView& view,
+void PrintJson(const Session& session, launcher::Launcher& launcher, control::VolumeView& view,
                EpochNode root) {
   AddTimes(view, root);
-  const launcher::ClusterPicture cluster = launcher::Look(launcher);
+  const control::ClusterPicture cluster = launcher::Look(launcher);
   const v1::VolumeState& state = view.state();
   const v1::History& history = state.history();
   const v1::Commit oldest = OldestCommit(view);
@@ -95,7 +95,7 @@ absl::Status RunHistory(const Session& session, const std::string& volume, const
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto view = launcher::VolumeView::Of(*launcher, volume);
+  auto view = control::VolumeView::Of(*launcher, volume);
   if (!view.ok()) return view.status();
   const v1::VolumeState& state = view->state();
   const EpochNode root = TreeOf(state.history(), state.vdl());

@@ -25,7 +25,7 @@ absl::StatusOr<int64_t> HoldMillis(const HoldOptions& options) {
   if (options.length.empty())
     return launcher::WrongUsage({"hold needs --for or --cancel", "", example});
   auto ms = ParseWindow(options.length);
-  if (!ms.ok() || (*ms > 0 && *ms <= launcher::kLongestHold.millis())) return ms;
+  if (!ms.ok() || (*ms > 0 && *ms <= control::kLongestHold.millis())) return ms;
   return launcher::WrongUsage({absl::StrCat("a hold cannot last ", options.length),
                                "the limit is 24h, so that a forgotten hold expires", example});
 }
@@ -36,12 +36,12 @@ absl::Status RunHold(const Session& session, const HoldOptions& options) {
   const auto cluster = LockCluster(session);
   if (!cluster.ok()) return cluster.status();
   const std::string& node = options.node;
-  if (absl::Status known = launcher::CheckIsNode(cluster->launcher->record(), node); !known.ok()) {
+  if (absl::Status known = control::CheckIsNode(cluster->launcher->record(), node); !known.ok()) {
     return known;
   }
-  auto repairs = launcher::Repairs::Connect(*cluster->launcher);
+  auto repairs = control::Repairs::Connect(*cluster->launcher);
   if (!repairs.ok()) return repairs.status();
-  const auto now = launcher::LookForOrders(*repairs);
+  const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();
   if (options.cancel && now->health.nodes.at(NodeId(node)).held <= Duration()) {
     return launcher::Failed(absl::StatusCode::kNotFound,
@@ -50,7 +50,7 @@ absl::Status RunHold(const Session& session, const HoldOptions& options) {
   }
   const CommitTime until(options.cancel ? 0 : now->view.time.value() + *ms * 1'000);
   if (!options.dry_run) {
-    if (absl::Status held = launcher::Hold(*repairs, node, until); !held.ok()) return held;
+    if (absl::Status held = control::Hold(*repairs, node, until); !held.ok()) return held;
   }
   nlohmann::ordered_json json = {
       {"action", "hold"}, {"node", node}, {"held_until", nullptr}, {"dry_run", options.dry_run}};

@@ -34,7 +34,7 @@ absl::Status RunNodeAdd(const Session& session, const NodeOptions& options) {
   launcher::Launcher& launcher = *cluster->launcher;
   const auto node = launcher::PlanNode(launcher, options.id, options.az);
   if (!node.ok()) return node.status();
-  if (const auto up = launcher::Repairs::Connect(launcher); !up.ok()) return up.status();
+  if (const auto up = control::Repairs::Connect(launcher); !up.ok()) return up.status();
   if (!options.flags.dry_run) {
     if (absl::Status added = launcher::AddNode(launcher, *node); !added.ok()) return added;
   }
@@ -46,21 +46,20 @@ absl::Status RunNodeAdd(const Session& session, const NodeOptions& options) {
 }
 
 absl::Status RunNodeDrain(const Session& session, const NodeOptions& options) {
-  return RunMove(session, {.kind = launcher::Move::Kind::kDrain, .node = options.id},
-                 options.flags);
+  return RunMove(session, {.kind = control::Move::Kind::kDrain, .node = options.id}, options.flags);
 }
 
 absl::Status RunNodeRemove(const Session& session, const NodeOptions& options) {
   const auto cluster = LockCluster(session);
   if (!cluster.ok()) return cluster.status();
   launcher::Launcher& launcher = *cluster->launcher;
-  if (absl::Status known = launcher::CheckIsNode(launcher.record(), options.id); !known.ok()) {
+  if (absl::Status known = control::CheckIsNode(launcher.record(), options.id); !known.ok()) {
     return known;
   }
   const launcher::NodeRecord node = *launcher.record().FindNode(options.id);
-  auto repairs = launcher::Repairs::Connect(launcher);
+  auto repairs = control::Repairs::Connect(launcher);
   if (!repairs.ok()) return repairs.status();
-  const auto now = launcher::LookForOrders(*repairs);
+  const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();
   if (absl::Status free = launcher::CheckRemovable(*now, node); !free.ok()) return free;
   PrintNode(session, "remove", node, options.flags.dry_run);
@@ -73,7 +72,7 @@ absl::Status RunNodeRemove(const Session& session, const NodeOptions& options) {
   NoteRemoved(session, launcher, node.id);
   session.Say(absl::StrCat("removed ", node.id, ", and deleted its directory"));
   // A later node of this id would be drained from its start.
-  return launcher::ForgetOrders(*repairs, node.id);
+  return control::ForgetOrders(*repairs, node.id);
 }
 
 }  // namespace

@@ -11,10 +11,10 @@
 #include "cli/past.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "control/volume_view.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
-#include "launcher/volume_view.h"
 
 namespace hexad::cli {
 namespace {
@@ -51,7 +51,7 @@ void PrintHex(const std::string& bytes) {
   }
 }
 
-absl::StatusOr<v1::ReadPagesAnswer> Read(launcher::VolumeView& view, const PageOptions& options) {
+absl::StatusOr<v1::ReadPagesAnswer> Read(control::VolumeView& view, const PageOptions& options) {
   if (options.at.empty()) return view.ReadPage(options.page, 0);
   const auto read_point = ReadPointOf(view, options.at);
   if (!read_point.ok()) return read_point.status();
@@ -63,7 +63,7 @@ absl::Status RunWrite(const Session& session, const PageOptions& options) {
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  const auto state = launcher::OpenInCompute(*launcher, options.volume);
+  const auto state = control::OpenInCompute(*launcher, options.volume);
   if (!state.ok()) return state.status();
   v1::WritePagesRequest request;
   request.set_volume(options.volume);
@@ -92,7 +92,7 @@ absl::Status RunRead(const Session& session, const PageOptions& options) {
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto view = launcher::VolumeView::Of(*launcher, options.volume);
+  auto view = control::VolumeView::Of(*launcher, options.volume);
   if (!view.ok()) return view.status();
   const absl::StatusOr<v1::ReadPagesAnswer> page = Read(*view, options);
   if (launcher::ExitCodeOf(page.status()) == launcher::ExitCode::kUsage) return page.status();

@@ -30,12 +30,12 @@ absl::StatusOr<LockedCluster> LockCluster(const Session& session) {
   return LockedCluster{std::move(launcher), *std::move(lock)};
 }
 
-std::string CopyText(const launcher::RepairCost& cost, const launcher::ClusterRecord& record) {
+std::string CopyText(const control::RepairCost& cost, const launcher::ClusterRecord& record) {
   return absl::StrCat(Bytes(cost.bytes), " of ", Count(cost.pgs, "PG"), ", about ",
                       Seconds(static_cast<double>(cost.ExpectedMs(record)) / 1'000));
 }
 
-nlohmann::ordered_json RepairJson(const launcher::RepairCost& cost,
+nlohmann::ordered_json RepairJson(const control::RepairCost& cost,
                                   const launcher::ClusterRecord& record) {
   nlohmann::ordered_json json = {
       {"copy",
@@ -49,15 +49,15 @@ nlohmann::ordered_json RepairJson(const launcher::RepairCost& cost,
   return json;
 }
 
-void PrintRefusal(const launcher::RepairCost& cost) {
+void PrintRefusal(const control::RepairCost& cost) {
   const absl::Status refusal = cost.Check(false);
   if (refusal.ok()) return;
   std::cout << "it would be refused" << (cost.impossible.ok() ? " without --force: " : ": ")
             << refusal.message() << "\n";
 }
 
-absl::Status AwaitRepair(const Session& session, launcher::Repairs& repairs,
-                         const launcher::RepairGoal& goal, const std::string& done) {
+absl::Status AwaitRepair(const Session& session, control::Repairs& repairs,
+                         const control::RepairGoal& goal, const std::string& done) {
   const auto begin = std::chrono::steady_clock::now();
   absl::Status ended;
   {
@@ -77,7 +77,7 @@ absl::Status AwaitRepair(const Session& session, launcher::Repairs& repairs,
 }
 
 void LeaveRepair(const Session& session, const launcher::Launcher& launcher,
-                 const launcher::RepairCost& cost) {
+                 const control::RepairCost& cost) {
   if (session.json) session.Add("finished", false);
   if (cost.stuck) {
     session.Say("the repair is waiting for a quorum.  Details: " + launcher::Command({"doctor"}));

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "cli/session.h"
-#include "launcher/repair/orders.h"
+#include "control/repair/orders.h"
 
 namespace hexad::cli {
 
@@ -30,22 +30,22 @@ struct LockedCluster {
 absl::StatusOr<LockedCluster> LockCluster(const Session& session);
 
 // "1.2 GB of 3 PGs, about 25 s".
-std::string CopyText(const launcher::RepairCost& cost, const launcher::ClusterRecord& record);
+std::string CopyText(const control::RepairCost& cost, const launcher::ClusterRecord& record);
 // The fields "copy" and "refused".
-nlohmann::ordered_json RepairJson(const launcher::RepairCost& cost,
+nlohmann::ordered_json RepairJson(const control::RepairCost& cost,
                                   const launcher::ClusterRecord& record);
 // The last line of a dry run, if the verb would be refused.
-void PrintRefusal(const launcher::RepairCost& cost);
+void PrintRefusal(const control::RepairCost& cost);
 
 // Waits for the goal with progress, says `done`, and adds "finished" and "took_ms" to the JSON.
-absl::Status AwaitRepair(const Session& session, launcher::Repairs& repairs,
-                         const launcher::RepairGoal& goal, const std::string& done);
+absl::Status AwaitRepair(const Session& session, control::Repairs& repairs,
+                         const control::RepairGoal& goal, const std::string& done);
 // Says who goes on with a repair that the verb does not wait for, and adds "finished" to the JSON.
 void LeaveRepair(const Session& session, const launcher::Launcher& launcher,
-                 const launcher::RepairCost& cost);
+                 const control::RepairCost& cost);
 
 // hexad replace, and hexad node drain.
-absl::Status RunMove(const Session& session, const launcher::Move& move, const RepairFlags& flags);
+absl::Status RunMove(const Session& session, const control::Move& move, const RepairFlags& flags);
 
 // For hexad up: orders the replacement of each node whose store has stopped for good, if another
 // node can take its segments; else says what to do. Returns an entry for each such node.

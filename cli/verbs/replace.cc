@@ -14,13 +14,13 @@
 namespace hexad::cli {
 namespace {
 
-using launcher::Move;
+using control::Move;
 
 const char* VerbOfMove(const Move& move) {
   return move.kind == Move::Kind::kDrain ? "drain" : "replace";
 }
 
-std::string MoveText(const Move& move, const launcher::RepairCost& cost,
+std::string MoveText(const Move& move, const control::RepairCost& cost,
                      const launcher::ClusterRecord& record) {
   if (cost.pgs == 0) return move.node + " holds no segments";
   return absl::StrCat(cost.to.empty() ? "another node" : absl::StrJoin(cost.to, " or "), " copies ",
@@ -29,8 +29,8 @@ std::string MoveText(const Move& move, const launcher::RepairCost& cost,
 
 // A move takes no copy away, so each volume can lose as much meanwhile as it can now.
 void DescribeMove(const Session& session, launcher::Launcher& launcher, const Move& move,
-                  const launcher::RepairCost& cost) {
-  const launcher::Costs costs{.volumes = launcher::CostOfLosing(launcher::Look(launcher), {})};
+                  const control::RepairCost& cost) {
+  const launcher::Costs costs{.volumes = control::CostOfLosing(launcher::Look(launcher), {})};
   if (session.json) {
     session.Add("volumes_after", CostsJson(costs).at("volumes_after"));
     return;
@@ -43,12 +43,12 @@ void DescribeMove(const Session& session, launcher::Launcher& launcher, const Mo
 
 absl::Status RunCancel(const Session& session, LockedCluster& cluster, const Move& move,
                        const RepairFlags& flags) {
-  auto repairs = launcher::Repairs::Connect(*cluster.launcher, {.take_back_after = Duration()});
+  auto repairs = control::Repairs::Connect(*cluster.launcher, {.take_back_after = Duration()});
   if (!repairs.ok()) return repairs.status();
-  const auto now = launcher::LookForOrders(*repairs);
+  const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();
   const std::string order = absl::StrCat("request to ", VerbOfMove(move), " ", move.node);
-  if (!launcher::IsOrdered(*now, move)) {
+  if (!control::IsOrdered(*now, move)) {
     return launcher::Failed(absl::StatusCode::kNotFound,
                             {"nothing to cancel: there is no " + order,
                              "an automatic replacement is cancelled when the node returns",
@@ -59,7 +59,7 @@ absl::Status RunCancel(const Session& session, LockedCluster& cluster, const Mov
     session.Say(absl::StrCat("would cancel the ", order, "; segments that have moved stay there"));
     return absl::OkStatus();
   }
-  const auto goal = launcher::CancelMove(*repairs, move);
+  const auto goal = control::CancelMove(*repairs, move);
   if (!goal.ok()) return goal.status();
   cluster.lock.reset();
   session.Say(absl::StrCat("the ", order, " is cancelled; segments that have moved stay there"));
@@ -72,15 +72,15 @@ absl::Status RunCancel(const Session& session, LockedCluster& cluster, const Mov
 }
 
 absl::Status OrderReplacement(const launcher::Launcher& launcher, const std::string& node) {
-  auto repairs = launcher::Repairs::Connect(launcher);
+  auto repairs = control::Repairs::Connect(launcher);
   if (!repairs.ok()) return repairs.status();
-  const auto now = launcher::LookForOrders(*repairs);
+  const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();
   const Move move{.node = node};
-  const launcher::RepairCost cost = launcher::PlanMove(*repairs, *now, move);
+  const control::RepairCost cost = control::PlanMove(*repairs, *now, move);
   if (absl::Status allowed = cost.Check(false); !allowed.ok()) return allowed;
   if (cost.pgs == 0 && !cost.moves_vote) return absl::NotFoundError("it holds no segments");
-  return launcher::OrderMove(*repairs, *now, move).status();
+  return control::OrderMove(*repairs, *now, move).status();
 }
 
 }  // namespace
@@ -89,19 +89,19 @@ absl::Status RunMove(const Session& session, const Move& move, const RepairFlags
   auto cluster = LockCluster(session);
   if (!cluster.ok()) return cluster.status();
   launcher::Launcher& launcher = *cluster->launcher;
-  absl::Status known = launcher::CheckIsNode(launcher.record(), move.node);
-  if (known.ok() && !move.by.empty()) known = launcher::CheckIsNode(launcher.record(), move.by);
+  absl::Status known = control::CheckIsNode(launcher.record(), move.node);
+  if (known.ok() && !move.by.empty()) known = control::CheckIsNode(launcher.record(), move.by);
   if (!known.ok()) return known;
   if (session.json) {
     session.Print({{"action", VerbOfMove(move)}, {"node", move.node}, {"dry_run", flags.dry_run}});
   }
   if (flags.cancel) return RunCancel(session, *cluster, move, flags);
 
-  auto repairs = launcher::Repairs::Connect(launcher);
+  auto repairs = control::Repairs::Connect(launcher);
   if (!repairs.ok()) return repairs.status();
-  const auto now = launcher::LookForOrders(*repairs);
+  const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();
-  const launcher::RepairCost cost = launcher::PlanMove(*repairs, *now, move);
+  const control::RepairCost cost = control::PlanMove(*repairs, *now, move);
   if (session.json) {
     const nlohmann::ordered_json fields = RepairJson(cost, launcher.record());
     for (const auto& [field, value] : fields.items()) session.Add(field, value);
@@ -126,7 +126,7 @@ absl::Status RunMove(const Session& session, const Move& move, const RepairFlags
     if (session.json) session.Add("finished", true);
     return absl::OkStatus();
   }
-  const auto goal = launcher::OrderMove(*repairs, *now, move);
+  const auto goal = control::OrderMove(*repairs, *now, move);
   if (!goal.ok()) return goal.status();
   cluster->lock.reset();
   if (flags.no_wait || cost.stuck) {

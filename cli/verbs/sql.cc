@@ -20,10 +20,10 @@
 #include "cli/sql_rows.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
+#include "control/volume_view.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/volume_view.h"
 #include "launcher/volumes.h"
 #include "process/read_file.h"
 
@@ -198,7 +198,7 @@ absl::Status RunScript(Answers& answers, PGconn* connection, const std::string& 
 // "main", or "main@812": as of the last commit at or before the target.
 absl::StatusOr<std::string> DatabaseOf(launcher::Launcher& launcher, const SqlOptions& options) {
   if (options.at.empty()) return options.volume;
-  auto view = launcher::VolumeView::Of(launcher, options.volume);
+  auto view = control::VolumeView::Of(launcher, options.volume);
   if (!view.ok()) return view.status();
   const auto read_point = ReadPointOf(*view, options.at);
   if (!read_point.ok()) return read_point.status();

@@ -9,7 +9,7 @@
 #include "cli/past.h"
 #include "cli/status_view.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/picture.h"
+#include "control/status/picture.h"
 
 namespace hexad::cli {
 namespace {
@@ -18,7 +18,7 @@ constexpr std::chrono::milliseconds kWatchEvery{1'000};
 constexpr char kClearScreen[] = "\033[H\033[2J";
 
 void ShowOnce(const Session& session, launcher::Launcher& launcher) {
-  launcher::ClusterPicture cluster = launcher::Look(launcher);
+  control::ClusterPicture cluster = launcher::Look(launcher);
   FindOldest(launcher, cluster);
   if (session.json) return session.Print(StatusJson(cluster));
   PrintStatus(cluster, {.folder = session.dir, .colour = session.colour}, std::cout);

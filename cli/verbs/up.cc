@@ -14,13 +14,13 @@
 #include "cli/target.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
+#include "control/status/picture.h"
+#include "control/status/slack.h"
 #include "launcher/bring_up.h"
 #include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
-#include "launcher/picture.h"
 #include "launcher/serving.h"
-#include "launcher/slack.h"
 
 namespace hexad::cli {
 namespace {
@@ -36,11 +36,11 @@ std::string WhatStarted(const launcher::Launcher& launcher, size_t servers, doub
 }
 
 // Old log stays on the disks, so that volumes can go back: how much that may become.
-std::string RetainedLog(const launcher::ClusterPicture& cluster) {
+std::string RetainedLog(const control::ClusterPicture& cluster) {
   uint64_t on_each_node = 0;
   uint64_t on_all = 0;
-  const launcher::VolumePicture* most = nullptr;
-  for (const launcher::VolumePicture& volume : cluster.volumes) {
+  const control::VolumePicture* most = nullptr;
+  for (const control::VolumePicture& volume : cluster.volumes) {
     on_each_node += volume.retained_log_limit;
     on_all += volume.retained_log_limit * (volume.pgs.empty() ? 0 : volume.pgs[0].segments.size());
     if (most == nullptr || volume.retained_log_limit > most->retained_log_limit) most = &volume;
@@ -53,22 +53,21 @@ std::string RetainedLog(const launcher::ClusterPicture& cluster) {
 }
 
 // A client may have asked for a database since: its volume is being opened, and is not waited for.
-bool IsOpenedOnDemand(const launcher::VolumePicture& volume,
-                      const launcher::ClusterPicture& cluster,
+bool IsOpenedOnDemand(const control::VolumePicture& volume, const control::ClusterPicture& cluster,
                       const std::vector<std::string>& awaited) {
   return volume.mode == "opening" && std::ranges::count(awaited, volume.name) == 0 &&
-         launcher::SlackOf(volume, cluster).can_write;
+         control::SlackOf(volume, cluster).can_write;
 }
 
 // A process that did not start is no failure of the whole while every volume takes writes.
-absl::Status CheckServes(const launcher::ClusterPicture& cluster,
+absl::Status CheckServes(const control::ClusterPicture& cluster,
                          const std::vector<std::string>& awaited) {
   std::string why;
   if (cluster.compute != launcher::ProcessState::kUp) why = "the compute is not running";
-  if (why.empty() && !launcher::CheckVolumesKnown(cluster).ok()) why = "too few nodes respond";
-  for (const launcher::VolumePicture& volume : cluster.volumes) {
+  if (why.empty() && !control::CheckVolumesKnown(cluster).ok()) why = "too few nodes respond";
+  for (const control::VolumePicture& volume : cluster.volumes) {
     if (!why.empty()) break;
-    if (!launcher::TakesWrites(volume, cluster) && !IsOpenedOnDemand(volume, cluster, awaited)) {
+    if (!control::TakesWrites(volume, cluster) && !IsOpenedOnDemand(volume, cluster, awaited)) {
       why = absl::StrCat("volume ", volume.name, " is not writable");
     }
   }
@@ -78,12 +77,11 @@ absl::Status CheckServes(const launcher::ClusterPicture& cluster,
 }
 
 // Nodes that just started need a moment. Wait longer only if a volume cannot write without them.
-launcher::ClusterPicture LookAfterCatchUp(launcher::Launcher& launcher) {
+control::ClusterPicture LookAfterCatchUp(launcher::Launcher& launcher) {
   const auto soon = std::chrono::steady_clock::now() + std::chrono::seconds(2);
-  return launcher::LookUntil(launcher, [&](const launcher::ClusterPicture& cluster) {
+  return launcher::LookUntil(launcher, [&](const control::ClusterPicture& cluster) {
     const bool settled = std::ranges::all_of(cluster.unhealthy, [](const auto& copy) {
-      return copy.state == launcher::CopyState::kFull ||
-             copy.state == launcher::CopyState::kDamaged;
+      return copy.state == control::CopyState::kFull || copy.state == control::CopyState::kDamaged;
     });
     return CheckServes(cluster, launcher::VolumesToOpen(launcher.record())).ok() &&
            (settled || std::chrono::steady_clock::now() >= soon);
@@ -92,16 +90,16 @@ launcher::ClusterPicture LookAfterCatchUp(launcher::Launcher& launcher) {
 
 // A node whose disk refused a write asks it again each second: whoever has just mended the cause
 // shall not be told that writes have stopped.
-launcher::ClusterPicture LookOnceDisksWereAsked(const Session& session,
-                                                launcher::Launcher& launcher) {
+control::ClusterPicture LookOnceDisksWereAsked(const Session& session,
+                                               launcher::Launcher& launcher) {
   constexpr launcher::Millis kAsked{3'000};
-  launcher::ClusterPicture cluster;
+  control::ClusterPicture cluster;
   launcher::WaitUntil(
       {"disks to accept writes again", kAsked, "", session.LauncherOptions().interrupted},
       [&]() -> absl::StatusOr<bool> {
         cluster = LookAfterCatchUp(launcher);
         return CheckServes(cluster, launcher::VolumesToOpen(launcher.record())).ok() ||
-               std::ranges::none_of(cluster.nodes, &launcher::NodePicture::disk_full);
+               std::ranges::none_of(cluster.nodes, &control::NodePicture::disk_full);
       })
       .IgnoreError();  // the picture says how it ended
   return cluster;
@@ -142,7 +140,7 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
   session.Say(WhatStarted(*launcher, *servers, took.count()));
   const nlohmann::ordered_json stopped_stores = ReplaceStoppedStores(session, *launcher);
-  const launcher::ClusterPicture cluster = LookOnceDisksWereAsked(session, *launcher);
+  const control::ClusterPicture cluster = LookOnceDisksWereAsked(session, *launcher);
   if (session.json) {
     nlohmann::ordered_json status = StatusJson(cluster);
     status["stopped_stores"] = stopped_stores;

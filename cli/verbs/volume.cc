@@ -14,10 +14,10 @@
 #include "cli/verbs/verbs.h"
 #include "cli/verbs/volume_drop.h"
 #include "cli/verbs/volume_retain.h"
+#include "control/status/picture.h"
+#include "control/status/slack.h"
 #include "launcher/machine/explain.h"
-#include "launcher/picture.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/slack.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 
@@ -71,9 +71,9 @@ absl::Status Explained(const absl::Status& status, const std::string& what,
 }
 
 // Every volume that there is: UNAVAILABLE if so few nodes answer that one may be missed.
-absl::StatusOr<launcher::ClusterPicture> LookAt(launcher::Launcher& launcher) {
-  launcher::ClusterPicture cluster = launcher::Look(launcher);
-  if (absl::Status known = launcher::CheckVolumesKnown(cluster); !known.ok()) return known;
+absl::StatusOr<control::ClusterPicture> LookAt(launcher::Launcher& launcher) {
+  control::ClusterPicture cluster = launcher::Look(launcher);
+  if (absl::Status known = control::CheckVolumesKnown(cluster); !known.ok()) return known;
   return cluster;
 }
 
@@ -102,7 +102,7 @@ absl::Status RunList(const Session& session) {
   if (!launcher.ok()) return launcher.status();
   const auto looked = LookAt(*launcher);
   if (!looked.ok()) return looked.status();
-  const launcher::ClusterPicture& cluster = *looked;
+  const control::ClusterPicture& cluster = *looked;
   if (session.json) {
     session.Print({{"volumes", StatusJson(cluster)["volumes"]}});
     return absl::OkStatus();
@@ -115,14 +115,14 @@ absl::Status RunList(const Session& session) {
                {"QUORUM"},
                {"WRITER"},
                {"CLONE OF"}});
-  for (const launcher::VolumePicture& volume : cluster.volumes) {
-    const launcher::VolumeSlack slack = launcher::SlackOf(volume, cluster);
+  for (const control::VolumePicture& volume : cluster.volumes) {
+    const control::VolumeSlack slack = control::SlackOf(volume, cluster);
     table.AddRow({volume.name, Thousands(volume.page_size), Thousands(volume.pgs.size()),
                   Thousands(volume.epoch), Thousands(volume.vdl),
                   absl::StrCat(slack.write_need, "/", slack.of,
-                               launcher::TakesWrites(volume, cluster) ? " ok"
-                               : slack.can_write                      ? ""
-                                                                      : " LOST"),
+                               control::TakesWrites(volume, cluster) ? " ok"
+                               : slack.can_write                     ? ""
+                                                                     : " LOST"),
                   volume.writer.empty() ? "-" : volume.writer,
                   volume.parent.empty()
                       ? "-"
@@ -136,20 +136,20 @@ absl::Status RunList(const Session& session) {
   return absl::OkStatus();
 }
 
-void PrintPg(size_t index, const launcher::PgPicture& pg, uint32_t pages_per_pg, bool colour) {
+void PrintPg(size_t index, const control::PgPicture& pg, uint32_t pages_per_pg, bool colour) {
   const uint64_t first = static_cast<uint64_t>(index) * pages_per_pg;
   std::cout << "PG " << index << "   pages " << Thousands(first) << " to "
             << Thousands(first + pages_per_pg - 1) << "   membership epoch "
             << pg.membership.epoch.value() << "   PGCL " << Thousands(pg.pgcl) << "\n";
   Table table({{"NODE"}, {"AZ"}, {"SEGMENT"}, {"SCL", Align::kRight}, {"LAG", Align::kRight}});
   for (size_t i = 0; i < pg.segments.size(); ++i) {
-    const launcher::SegmentPicture& segment = pg.segments[i];
+    const control::SegmentPicture& segment = pg.segments[i];
     table.AddRow({segment.node, pg.membership.members[i].az.value(), segment.state,
                   Thousands(segment.scl),
                   segment.lag_records ? Thousands(*segment.lag_records) : "-"});
   }
   table.Print(std::cout, colour);
-  for (const launcher::ReplacingPicture& change : pg.replacing) {
+  for (const control::ReplacingPicture& change : pg.replacing) {
     std::cout << "  " << (change.joining == change.leaving ? "a new disk" : change.joining)
               << " is replacing " << change.leaving << ": " << change.fill.percent << " %"
               << (change.both ? "; quorums count in both sets" : "") << "\n";
@@ -162,7 +162,7 @@ absl::Status RunShow(const Session& session, const std::string& name) {
   if (!launcher.ok()) return launcher.status();
   auto looked = LookAt(*launcher);
   if (!looked.ok()) return looked.status();
-  launcher::ClusterPicture& cluster = *looked;
+  control::ClusterPicture& cluster = *looked;
   std::erase_if(cluster.volumes, [&](const auto& volume) { return volume.name != name; });
   if (cluster.volumes.empty()) return launcher::UnknownVolume(name);
   FindOldest(*launcher, cluster);
@@ -170,7 +170,7 @@ absl::Status RunShow(const Session& session, const std::string& name) {
     session.Print(StatusJson(cluster)["volumes"][0]);
     return absl::OkStatus();
   }
-  const launcher::VolumePicture& volume = cluster.volumes[0];
+  const control::VolumePicture& volume = cluster.volumes[0];
   std::cout << "Volume " << volume.name << "   timeline "
             << absl::StrCat(absl::Hex(volume.timeline, absl::kZeroPad16)) << "   epoch "
             << volume.epoch << "   VDL " << Thousands(volume.vdl) << "   pages of "

@@ -8,12 +8,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
+#include "control/repair/orphans.h"
+#include "control/status/picture.h"
 #include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
-#include "launcher/picture.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/repair/orphans.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 
@@ -30,9 +30,9 @@ struct DropOptions {
 // What a drop would take away. Whether a writer is heard is found out by the drop itself.
 absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
                       const std::string& name) {
-  const launcher::ClusterPicture cluster = launcher::Look(launcher);
-  if (absl::Status known = launcher::CheckVolumesKnown(cluster); !known.ok()) return known;
-  const auto volume = std::ranges::find(cluster.volumes, name, &launcher::VolumePicture::name);
+  const control::ClusterPicture cluster = launcher::Look(launcher);
+  if (absl::Status known = control::CheckVolumesKnown(cluster); !known.ok()) return known;
+  const auto volume = std::ranges::find(cluster.volumes, name, &control::VolumePicture::name);
   if (volume == cluster.volumes.end()) return launcher::UnknownVolume(name);
   const std::string& writer = volume->writer;
   if (session.json) {
@@ -121,7 +121,7 @@ absl::Status RunDropTimeline(const Session& session, const DropOptions& options)
   }
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  absl::Status dropped = launcher::DropOrphanTimeline(*launcher, TimelineId(id), options.dry_run);
+  absl::Status dropped = control::DropOrphanTimeline(*launcher, TimelineId(id), options.dry_run);
   if (!dropped.ok()) return dropped;
   if (session.json) {
     session.Print(

@@ -7,11 +7,11 @@
 #include "cli/format.h"
 #include "cli/past.h"
 #include "cli/target.h"
+#include "control/status/picture.h"
+#include "control/volume_view.h"
 #include "launcher/machine/explain.h"
-#include "launcher/picture.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
-#include "launcher/volume_view.h"
 
 namespace hexad::cli {
 namespace {
@@ -22,7 +22,7 @@ std::string RetentionText(const quorum::Retention& retention) {
 }
 
 // The newest commit that a window leaves behind: what is below it goes. 0: nothing does.
-absl::StatusOr<uint64_t> LeftBehindBy(launcher::VolumeView& view, int64_t window_ms) {
+absl::StatusOr<uint64_t> LeftBehindBy(control::VolumeView& view, int64_t window_ms) {
   v1::Target target;
   target.set_lsn(view.state().vdl());
   const auto newest = view.Locate(target);
@@ -35,7 +35,7 @@ absl::StatusOr<uint64_t> LeftBehindBy(launcher::VolumeView& view, int64_t window
   return left->has_before() ? left->before().lsn() : 0;
 }
 
-absl::Status CheckClones(launcher::Launcher& launcher, launcher::VolumeView& view,
+absl::Status CheckClones(launcher::Launcher& launcher, control::VolumeView& view,
                          quorum::Retention now, quorum::Retention asked) {
   if (asked.window_ms >= now.window_ms || view.state().vdl() == 0) return absl::OkStatus();
   const std::string& name = view.state().name();
@@ -43,7 +43,7 @@ absl::Status CheckClones(launcher::Launcher& launcher, launcher::VolumeView& vie
   if (!left_now.ok()) return left_now.status();
   const auto left_then = LeftBehindBy(view, asked.window_ms);
   if (!left_then.ok()) return left_then.status();
-  for (const launcher::VolumePicture& clone : launcher::Look(launcher).volumes) {
+  for (const control::VolumePicture& clone : launcher::Look(launcher).volumes) {
     if (clone.parent != name || clone.forked_at < *left_now || clone.forked_at >= *left_then) {
       continue;
     }
@@ -82,7 +82,7 @@ absl::Status RunRetain(const Session& session, const std::string& volume,
   if (const auto legal = RetentionOf(options, {}); !legal.ok()) return legal.status();
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto view = launcher::VolumeView::Of(*launcher, volume);
+  auto view = control::VolumeView::Of(*launcher, volume);
   if (!view.ok()) return view.status();  // there is no such volume, or nobody can tell
   const v1::History& history = view->state().history();
   const quorum::Retention now{history.retention_window_ms(), history.retention_log_bytes()};

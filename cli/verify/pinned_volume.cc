@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
 #include "launcher/volumes.h"

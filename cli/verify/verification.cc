@@ -17,16 +17,16 @@ namespace {
 
 // How far the volume was ever written, as a read quorum of its segments knows it; and at least as
 // far as the ack log. UNAVAILABLE if too few answer to tell: nothing must pass for compared then.
-absl::StatusOr<uint64_t> PagesToCompare(const launcher::ClusterPicture& cluster,
+absl::StatusOr<uint64_t> PagesToCompare(const control::ClusterPicture& cluster,
                                         const std::string& volume, const workload::AckCheck* acks) {
-  if (absl::Status known = launcher::CheckVolumesKnown(cluster); !known.ok()) return known;
-  const auto found = std::ranges::find(cluster.volumes, volume, &launcher::VolumePicture::name);
+  if (absl::Status known = control::CheckVolumesKnown(cluster); !known.ok()) return known;
+  const auto found = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
   if (found == cluster.volumes.end()) {
     return launcher::Failed(absl::StatusCode::kNotFound,
                             {absl::StrCat("there is no volume ", volume, " any more"), "",
                              launcher::Command({"volume", "list"})});
   }
-  if (absl::Status heard = launcher::CheckSegmentsHeard(cluster, *found); !heard.ok()) return heard;
+  if (absl::Status heard = control::CheckSegmentsHeard(cluster, *found); !heard.ok()) return heard;
   uint64_t pages = found->pages_seen;
   if (acks == nullptr) return pages;
   for (const PageNo page : acks->PagesNeeded()) {
@@ -65,21 +65,21 @@ void SettleAcks(PinnedVolume& pinned, workload::AckCheck& acks) {
 }
 
 // A manifest only says where to ask first.
-void TellMembers(const launcher::ClusterPicture& cluster, SegmentReader& reader) {
-  for (const launcher::VolumePicture& volume : cluster.volumes) {
-    for (const launcher::PgPicture& pg : volume.pgs) reader.Learn(pg.membership);
+void TellMembers(const control::ClusterPicture& cluster, SegmentReader& reader) {
+  for (const control::VolumePicture& volume : cluster.volumes) {
+    for (const control::PgPicture& pg : volume.pgs) reader.Learn(pg.membership);
   }
-  for (const launcher::NodePicture& node : cluster.nodes) {
-    if (node.state != launcher::NodeState::kUp) reader.NoteDown(node.id);
+  for (const control::NodePicture& node : cluster.nodes) {
+    if (node.state != control::NodeState::kUp) reader.NoteDown(node.id);
   }
 }
 
-launcher::ScrubPicture ScrubOf(const launcher::ClusterPicture& cluster) {
-  launcher::ScrubPicture all;
+control::ScrubPicture ScrubOf(const control::ClusterPicture& cluster) {
+  control::ScrubPicture all;
   bool first = true;
-  for (const launcher::NodePicture& node : cluster.nodes) {
-    if (node.state != launcher::NodeState::kUp) continue;
-    const launcher::ScrubPicture& scrub = node.scrub;
+  for (const control::NodePicture& node : cluster.nodes) {
+    if (node.state != control::NodeState::kUp) continue;
+    const control::ScrubPicture& scrub = node.scrub;
     all.rounds = first ? scrub.rounds : std::min(all.rounds, scrub.rounds);
     all.pages += scrub.pages;
     all.damaged += scrub.damaged;
@@ -125,7 +125,7 @@ absl::StatusOr<Verification> Verify(launcher::Launcher& launcher, const VerifyRe
   hooks.progress = [&](uint64_t done, uint64_t of) { progress.Set(done, of); };
   if (acks) hooks.seen = [&](PageNo page, std::string_view bytes) { acks->Show(page, bytes); };
   SegmentReader reader(launcher.record().Topology(), pinned->cluster->id(), pinned->read_point);
-  const launcher::ClusterPicture cluster = launcher::Look(launcher);
+  const control::ClusterPicture cluster = launcher::Look(launcher);
   const auto pages = PagesToCompare(cluster, request.volume, acks ? &*acks : nullptr);
   if (!pages.ok()) return pages.status();
   TellMembers(cluster, reader);
@@ -211,7 +211,7 @@ void PrintVerification(const Verification& verification, std::ostream& out) {
     out << "not compared, because a repair is rebuilding or replacing them: "
         << absl::StrJoin(comparison.in_repair, ", ") << "\n";
   }
-  const launcher::ScrubPicture& scrub = verification.scrub;
+  const control::ScrubPicture& scrub = verification.scrub;
   out << "scrub since the nodes started: " << Count(scrub.rounds, "round") << ", "
       << Thousands(scrub.pages) << " pages checked, " << scrub.damaged << " damaged, "
       << scrub.different << " different, " << scrub.repaired << " repaired, " << scrub.unrepaired

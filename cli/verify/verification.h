@@ -13,8 +13,8 @@
 #include "absl/status/statusor.h"
 #include "bench/workload/ack_check.h"
 #include "cli/verify/compare.h"
+#include "control/status/picture.h"
 #include "launcher/launcher.h"
-#include "launcher/picture.h"
 
 namespace hexad::cli {
 
@@ -34,7 +34,7 @@ struct Verification {
   Lsn read_point;
   Comparison comparison;
   std::optional<workload::AckVerdict> acks;
-  launcher::ScrubPicture scrub;  // of all nodes together, but for `rounds`: of the slowest
+  control::ScrubPicture scrub;  // of all nodes together, but for `rounds`: of the slowest
   double seconds = 0;
 };
 

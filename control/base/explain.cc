@@ -1,11 +1,11 @@
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 #include <cstdio>
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 // The payload's key; its value is the exit code as a digit.
@@ -72,4 +72,4 @@ ExitCode ExitCodeOf(const absl::Status& status) {
   return ExitCode::kFailed;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

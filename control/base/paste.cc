@@ -1,4 +1,4 @@
-#include "launcher/machine/paste.h"
+#include "control/base/paste.h"
 
 #include <algorithm>
 #include <string_view>
@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 // Set once, while the command line is read.
@@ -41,4 +41,4 @@ std::string Command(const std::vector<std::string>& words) {
   return absl::StrCat(command, " --dir ", Quoted(Folder()));
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 inline constexpr char kDefaultFolder[] = ".hexad";
 
@@ -20,4 +20,4 @@ std::string Command(const std::vector<std::string>& words);
 // As one word of a POSIX shell.
 std::string Quoted(const std::string& word);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

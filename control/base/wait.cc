@@ -1,11 +1,11 @@
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 absl::Status WaitUntil(const Wait& wait, const std::function<absl::StatusOr<bool>()>& done) {
   constexpr std::chrono::milliseconds kAskEvery{10};
@@ -25,4 +25,4 @@ absl::Status WaitUntil(const Wait& wait, const std::function<absl::StatusOr<bool
   }
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

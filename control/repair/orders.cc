@@ -1,4 +1,4 @@
-#include "launcher/repair/orders.h"
+#include "control/repair/orders.h"
 
 #include <algorithm>
 
@@ -7,10 +7,10 @@
 #include "compute/repair/core/seat_planner.h"
 #include "compute/repair/core/seats.h"
 #include "compute/repair/core/voters.h"
-#include "launcher/machine/explain.h"
-#include "launcher/repair/space_watch.h"
+#include "control/base/explain.h"
+#include "control/repair/space_watch.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 absl::Status EditOrder(Repairs& repairs, const std::string& node,
@@ -147,4 +147,4 @@ absl::Status ForgetOrders(Repairs& repairs, const std::string& node) {
   return EditOrder(repairs, node, [](compute::NodeOrder& order) { order = {}; });
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

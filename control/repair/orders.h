@@ -5,10 +5,10 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "launcher/repair/repair_cost.h"
-#include "launcher/repair/repairs.h"
+#include "control/repair/repair_cost.h"
+#include "control/repair/repairs.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 inline constexpr Duration kLongestHold = Duration::Seconds(int64_t{24} * 60 * 60);
 
@@ -35,4 +35,4 @@ absl::Status Hold(Repairs& repairs, const std::string& node, CommitTime until);
 
 absl::Status ForgetOrders(Repairs& repairs, const std::string& node);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

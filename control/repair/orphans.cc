@@ -1,14 +1,14 @@
-#include "launcher/repair/orphans.h"
+#include "control/repair/orphans.h"
 
 #include <algorithm>
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "compute/repair/drops.h"
-#include "launcher/machine/explain.h"
-#include "launcher/repair/repairs.h"
+#include "control/base/explain.h"
+#include "control/repair/repairs.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 absl::Status DropOrphanTimeline(const Launcher& launcher, TimelineId timeline, bool dry_run) {
   auto repairs = Repairs::Connect(launcher);
@@ -38,4 +38,4 @@ absl::Status DropOrphanTimeline(const Launcher& launcher, TimelineId timeline, b
   return Failed(dropped.code(), {what, std::string(dropped.message()), Command({"doctor"})});
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

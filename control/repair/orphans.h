@@ -5,9 +5,9 @@
 #include "launcher/launcher.h"
 #include "quorum/base/types.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 // Refuses a timeline that has a name. NOT_FOUND if no responding node stores it.
 absl::Status DropOrphanTimeline(const Launcher& launcher, TimelineId timeline, bool dry_run);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

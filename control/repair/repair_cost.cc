@@ -1,4 +1,4 @@
-#include "launcher/repair/repair_cost.h"
+#include "control/repair/repair_cost.h"
 
 #include <algorithm>
 
@@ -8,10 +8,10 @@
 #include "compute/repair/core/seats.h"
 #include "compute/repair/core/tolerance.h"
 #include "compute/repair/core/voters.h"
-#include "launcher/machine/explain.h"
-#include "launcher/slack.h"
+#include "control/base/explain.h"
+#include "control/status/slack.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 constexpr uint64_t kUsualMegabytesPerSecond = 50;  // of six nodes on one machine
@@ -237,4 +237,4 @@ Incarnation DiskOf(const compute::ClusterHealth& health, const std::string& node
   return disk;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -8,10 +8,10 @@
 
 #include "absl/status/status.h"
 #include "compute/repair/repairer.h"
+#include "control/status/picture.h"
 #include "launcher/launcher.h"
-#include "launcher/picture.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 struct RepairCost {
   size_t pgs = 0;
@@ -46,4 +46,4 @@ RepairCost CostOfMove(const compute::RepairState& now, const Move& move);
 // The disk that the node has; while it is down, the one that memberships or its seat name; or 0.
 Incarnation DiskOf(const compute::ClusterHealth& health, const std::string& node);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

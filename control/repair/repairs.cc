@@ -1,4 +1,4 @@
-#include "launcher/repair/repairs.h"
+#include "control/repair/repairs.h"
 
 #include <algorithm>
 #include <chrono>
@@ -9,10 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/io/grpc_node_calls.h"
-#include "launcher/machine/explain.h"
-#include "launcher/repair/space_watch.h"
+#include "control/base/explain.h"
+#include "control/repair/space_watch.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 using std::chrono::steady_clock;
@@ -172,4 +172,4 @@ absl::Status RepairAll(const Launcher& launcher, const HearCopied& hear) {
   return repairs->RunUntil(NodesAreWhole(running), hear);
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

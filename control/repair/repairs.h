@@ -12,7 +12,7 @@
 #include "compute/repair/repairer.h"
 #include "launcher/launcher.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 // Hears how many bytes of all unfinished PGs are copied. It is called several times a second.
 using HearCopied = std::function<void(uint64_t done, uint64_t of)>;
@@ -56,4 +56,4 @@ class Repairs {
 // Runs the repairs until every node that runs is whole. Errors as above.
 absl::Status RepairAll(const Launcher& launcher, const HearCopied& hear = {});
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

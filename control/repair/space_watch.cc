@@ -1,13 +1,13 @@
-#include "launcher/repair/space_watch.h"
+#include "control/repair/space_watch.h"
 
 #include <algorithm>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 constexpr int kTurnsWithoutSpace = 20;  // a node may still be deleting data
@@ -74,4 +74,4 @@ absl::Status SpaceWatch::Check(const RepairGoal& goal, const compute::RepairStat
   return absl::OkStatus();
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "launcher/repair/repairs.h"
+#include "control/repair/repairs.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 // For a kNoDisk wait: the nodes that could take the copy but for their free space. Empty if none.
 std::string DescribeLackOfSpace(const compute::RepairState& state, const compute::RepairWait& wait);
@@ -25,4 +25,4 @@ class SpaceWatch {
   std::map<std::pair<PgId, NodeId>, std::set<MembershipEpoch>> failed_attempts_;
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

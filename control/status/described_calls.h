@@ -9,7 +9,7 @@
 #include "absl/synchronization/mutex.h"
 #include "compute/io/grpc_node_calls.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 class DescribedCalls final : public compute::GrpcNodeCalls {
  public:
@@ -35,4 +35,4 @@ class DescribedCalls final : public compute::GrpcNodeCalls {
   std::map<NodeId, quorum::DiskReport> reports_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

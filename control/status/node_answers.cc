@@ -1,13 +1,13 @@
-#include "launcher/look/node_answers.h"
+#include "control/status/node_answers.h"
 
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/look/described_calls.h"
+#include "control/status/described_calls.h"
 #include "launcher/machine/folder_processes.h"
 #include "proto/repair_codec.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 constexpr Millis kDescriptionsKept{900};
@@ -104,4 +104,4 @@ void NodeAnswers::Update(Launcher& launcher, const std::vector<NodePicture>& nod
   }
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -10,14 +10,14 @@
 #include <vector>
 
 #include "compute/repair/repairer.h"
-#include "launcher/admin_client.h"
-#include "launcher/picture.h"
+#include "control/admin_client.h"
+#include "control/status/picture.h"
 
 namespace hexad::compute {
 struct ClusterNodes;
 }
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 struct NodeAnswers {
   // Asks the nodes whose processes run. Descriptions that are younger than a second are kept, unless a
@@ -37,4 +37,4 @@ struct NodeAnswers {
   std::vector<std::string> connected;
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

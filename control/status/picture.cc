@@ -1,4 +1,4 @@
-#include "launcher/picture.h"
+#include "control/status/picture.h"
 
 #include <algorithm>
 #include <map>
@@ -6,16 +6,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/engine.h"
-#include "launcher/admin_client.h"
-#include "launcher/look/node_answers.h"
-#include "launcher/look/repair_picture.h"
-#include "launcher/look/slow_nodes.h"
-#include "launcher/look/unhealthy_copies.h"
-#include "launcher/machine/explain.h"
+#include "control/admin_client.h"
+#include "control/base/explain.h"
+#include "control/status/node_answers.h"
+#include "control/status/repair_picture.h"
+#include "control/status/slow_nodes.h"
+#include "control/status/unhealthy_copies.h"
 #include "launcher/mounts.h"
 #include "quorum/base/types.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 // A name is at four of its six keepers, and any nodes may be those: with four silent it may be
@@ -483,4 +483,4 @@ ClusterPicture Look(Launcher& launcher, const LookOptions& options) {
   return picture;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

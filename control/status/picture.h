@@ -13,13 +13,13 @@
 
 #include "absl/status/status.h"
 #include "compute/repair/core/health.h"
+#include "control/base/wait.h"
 #include "launcher/faults.h"
 #include "launcher/launcher.h"
-#include "launcher/machine/wait.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/quorum_set.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 enum class NodeState {
   kUp,
@@ -54,7 +54,7 @@ struct FillPicture {
   std::string trouble = {};             // why it does not get on; empty if it does
 };
 
-// A node that takes much longer than its peers (launcher/look/slow_nodes.h).
+// A node that takes much longer than its peers (control/status/slow_nodes.h).
 struct Slowness {
   enum class Of {
     kDisk,  // its synced writes
@@ -256,9 +256,9 @@ struct LookOptions {
   Millis patience{3'000};
   // Also finds processes whose files in pids/ are lost. It looks at every process of the machine.
   bool search_processes = true;
-  // The answers to the last look, for a process that looks often (launcher/look/node_answers.h).
+  // The answers to the last look, for a process that looks often (control/status/node_answers.h).
   NodeAnswers* kept = nullptr;
 };
 ClusterPicture Look(Launcher& launcher, const LookOptions& options = {});
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -1,13 +1,13 @@
-#include "launcher/look/repair_picture.h"
+#include "control/status/repair_picture.h"
 
 #include <algorithm>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "compute/repair/core/tolerance.h"
-#include "launcher/machine/paste.h"
+#include "control/base/paste.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 using compute::MemberState;
@@ -265,4 +265,4 @@ std::vector<RepairWait> RepairPicture::Waits(const ClusterPicture& cluster) cons
   return waits;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "compute/repair/core/repair_watch.h"
-#include "launcher/look/node_answers.h"
-#include "launcher/picture.h"
+#include "control/status/node_answers.h"
+#include "control/status/picture.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 class RepairPicture {
  public:
@@ -39,4 +39,4 @@ class RepairPicture {
   const compute::RepairPlan& plan_;
 };
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -1,4 +1,4 @@
-#include "launcher/slack.h"
+#include "control/status/slack.h"
 
 #include <algorithm>
 #include <map>
@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "compute/repair/core/tolerance.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 // A PG that the survey did not see has no copy that counts.
@@ -149,4 +149,4 @@ ClusterPicture LookUntil(Launcher& launcher,
   }
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

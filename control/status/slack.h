@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "launcher/picture.h"
+#include "control/status/picture.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 // One volume, over all its PGs: the worst of them.
 struct VolumeSlack {
@@ -71,4 +71,4 @@ ClusterPicture LookUntil(Launcher& launcher,
                          const std::function<bool(const ClusterPicture&)>& acceptable,
                          Millis timeout = kCatchUpTimeout);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

@@ -1,8 +1,8 @@
-#include "launcher/look/slow_nodes.h"
+#include "control/status/slow_nodes.h"
 
 #include <algorithm>
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 constexpr uint32_t kFewestWrites = 5;
@@ -59,4 +59,4 @@ std::vector<std::optional<Slowness>> FindSlowNodes(const std::vector<NodeTimes>&
   return found;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

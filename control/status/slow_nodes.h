@@ -8,9 +8,9 @@
 #include <optional>
 #include <vector>
 
-#include "launcher/picture.h"
+#include "control/status/picture.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 // One node's times of the last seconds. 0: not known.
 struct NodeTimes {
@@ -25,4 +25,4 @@ struct NodeTimes {
 // Answer i is about nodes[i]. A slow disk makes slow acks, and is named as their cause.
 std::vector<std::optional<Slowness>> FindSlowNodes(const std::vector<NodeTimes>& nodes);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

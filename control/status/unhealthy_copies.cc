@@ -1,4 +1,4 @@
-#include "launcher/look/unhealthy_copies.h"
+#include "control/status/unhealthy_copies.h"
 
 #include <algorithm>
 #include <map>
@@ -9,7 +9,7 @@
 
 #include "compute/repair/core/tolerance.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 namespace {
 
 using CopiesByNode = std::map<std::tuple<std::string, std::string, TimelineId>, UnhealthyCopy>;
@@ -67,4 +67,4 @@ std::vector<UnhealthyCopy> ListUnhealthyCopies(const ClusterPicture& cluster) {
   return list;
 }
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

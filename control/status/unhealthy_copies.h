@@ -3,11 +3,11 @@
 
 #include <vector>
 
-#include "launcher/picture.h"
+#include "control/status/picture.h"
 
-namespace hexad::launcher {
+namespace hexad::control {
 
 // Sorted by node, then by volume. REQUIRES: the cluster's health and volumes are filled in.
 std::vector<UnhealthyCopy> ListUnhealthyCopies(const ClusterPicture& cluster);
 
-}  // namespace hexad::launcher
+}  // namespace hexad::control

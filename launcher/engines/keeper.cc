@@ -15,7 +15,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "compute/engine.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 #include "launcher/engines/servers.h"
 #include "launcher/mounts.h"
 #include "launcher/volumes.h"

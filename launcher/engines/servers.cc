@@ -13,7 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 #include "launcher/engines/knock.h"
 #include "launcher/engines/knock_times.h"
 #include "launcher/engines/serve_script.h"

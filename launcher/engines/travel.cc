@@ -3,9 +3,9 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
+#include "control/base/micros_since.h"
 #include "launcher/engines/servers.h"
 #include "launcher/machine/explain.h"
-#include "launcher/machine/micros_since.h"
 #include "launcher/mounts.h"
 #include "launcher/time_travel.h"
 
@@ -22,12 +22,12 @@ absl::StatusOr<ServerWentBack> BacktrackServer(Launcher& launcher, const std::st
   ServerWentBack went;
   auto began = std::chrono::steady_clock::now();
   if (absl::Status stopped = StopServer(launcher, server); !stopped.ok()) return stopped;
-  went.stop_us = cli::MicrosSince(began);
+  went.stop_us = control::MicrosSince(began);
   auto back = Backtrack(launcher, volume, target);
   began = std::chrono::steady_clock::now();
   // That was the server's mount, or this process.
   const absl::Status started = StartServer(launcher, server, LastWriter::kHasLeft);
-  went.start_us = cli::MicrosSince(began);
+  went.start_us = control::MicrosSince(began);
   if (!back.ok()) {
     if (!started.ok()) launcher.options().say(std::string(started.message()));
     return back.status();

@@ -9,7 +9,7 @@
 #include <memory>
 #include <thread>
 
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 #include "launcher/machine/wait.h"
 #include "launcher/record_json.h"
 #include "tests/cluster/scratch_cluster.h"
@@ -83,7 +83,7 @@ class Cli : public testing::Test {
     const uint64_t vdl = MainVolume().at("vdl");
     v1::RecentCommitsRequest ask;
     ask.set_volume("main");
-    launcher::AdminClient client(cluster_->launcher().dir());
+    control::AdminClient client(cluster_->launcher().dir());
     return launcher::WaitUntil({"a sample", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
       const Outcome sql = Run({"sql", "-c", statement});
       if (sql.exit_code != 0) return absl::InternalError(sql.Said());
@@ -245,7 +245,7 @@ TEST_F(Cli, ANodeThatMissedCommitsIsSeenToBeFilledAgain) {
 
   ASSERT_TRUE(CommitUntilSampled(insert).ok());
   const auto seen_away = std::chrono::steady_clock::now();
-  launcher::AdminClient client(cluster_->launcher().dir());
+  control::AdminClient client(cluster_->launcher().dir());
   absl::StatusOr<v1::RecentCommitsAnswer> recent = client.RecentCommits(ask, kEventTimeout);
   ASSERT_TRUE(recent.ok()) << recent.status();
   EXPECT_EQ(recent->receipts_size(), 0) << "none was asked for";

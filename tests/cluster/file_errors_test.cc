@@ -30,9 +30,9 @@
 namespace hexad::cluster_test {
 namespace {
 
+using control::NodePicture;
+using control::NodeState;
 using launcher::Millis;
-using launcher::NodePicture;
-using launcher::NodeState;
 using launcher::ProcessNames;
 
 constexpr int kErrors = 14;

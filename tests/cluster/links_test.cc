@@ -264,7 +264,7 @@ TEST_F(Links, ZzAWipedNodeIsFilledAgainAndCostsNoCommit) {
     EXPECT_EQ(result.failed + result.unknown, 0u);
     acked = result.acked;
   }
-  EXPECT_EQ(cluster_->Look().nodes[3].state, launcher::NodeState::kUp);
+  EXPECT_EQ(cluster_->Look().nodes[3].state, control::NodeState::kUp);
   const workload::AckVerdict kept = CheckAcks(**volume_, AckLog());
   EXPECT_TRUE(kept.ok()) << Complaint(kept);
   EXPECT_EQ(kept.present, acked);

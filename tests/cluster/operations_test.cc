@@ -22,7 +22,7 @@
 namespace hexad::cluster_test {
 namespace {
 
-using launcher::NodePicture;
+using control::NodePicture;
 using testing::AllOf;
 using testing::HasSubstr;
 

@@ -9,7 +9,7 @@
 #include "compute/io/cluster_nodes.h"
 #include "compute/io/grpc_node_calls.h"
 #include "compute/io/register_client.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/wait.h"
 #include "launcher/volumes.h"

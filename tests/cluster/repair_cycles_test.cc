@@ -18,9 +18,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "control/repair/repair_cost.h"
+#include "control/repair/repairs.h"
 #include "launcher/repair/empty_folder.h"
-#include "launcher/repair/repair_cost.h"
-#include "launcher/repair/repairs.h"
 #include "quorum/base/prng.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/cluster/steady_load.h"
@@ -81,7 +81,7 @@ class RepairCycles : public testing::Test {
 
   const absl::Status kOk;
   ScratchCluster cluster_;
-  std::optional<launcher::Repairs> repairs_;  // only looks: the verbs and the compute decide
+  std::optional<control::Repairs> repairs_;  // only looks: the verbs and the compute decide
   std::unique_ptr<SteadyLoad> load_;
   Prng prng_{std::getenv("HEXAD_SEED") == nullptr
                  ? 1
@@ -116,7 +116,7 @@ void RepairCycles::SetUp() {
   ASSERT_TRUE(cluster_.launcher().Lock().ok()) << "it reads the new record";
   Do({"volume", "create", "bench", "--pages-per-pg", "64", "--retention", "2s"});
   Do({"sql", "create table t(id int primary key)"});
-  auto repairs = launcher::Repairs::Connect(cluster_.launcher());
+  auto repairs = control::Repairs::Connect(cluster_.launcher());
   ASSERT_TRUE(repairs.ok()) << repairs.status();
   repairs_.emplace(*std::move(repairs));
 }
@@ -182,8 +182,8 @@ void RepairCycles::Disturb(Middle middle, const quorum::Membership& changing) {
       ++happened_["clones"];
       return Clone();
     case Middle::kBacktrack: {
-      const launcher::ClusterPicture picture = cluster_.Look();
-      const auto main = std::ranges::find(picture.volumes, "main", &launcher::VolumePicture::name);
+      const control::ClusterPicture picture = cluster_.Look();
+      const auto main = std::ranges::find(picture.volumes, "main", &control::VolumePicture::name);
       ASSERT_NE(main, picture.volumes.end());
       Do({"sql", "delete from t"});
       Do({"backtrack", "main", "--to", absl::StrCat(main->vdl)});
@@ -262,7 +262,7 @@ void RepairCycles::Cycle(int number) {
   ASSERT_TRUE(load_->AwaitMore(kSomeMtrs, 40)) << cluster_.Run({"status"}).out;
   const compute::RepairState before = Look();
   const std::string node = ChooseVictim(before);
-  const bool has_spare = launcher::CostOfMove(before, {.node = node}).impossible.ok();
+  const bool has_spare = control::CostOfMove(before, {.node = node}).impossible.ok();
   Kind kind = Draw(kinds_, static_cast<int>(Kind::kReturn) + 1);
   if (has_spare && !happened_.contains("replacements")) kind = Kind::kReplace;
   if (kind == Kind::kReplace && !has_spare) kind = Kind::kWipe;
@@ -288,7 +288,7 @@ void RepairCycles::Cycle(int number) {
     const auto was = std::ranges::find(before.health.pgs, pg.membership.pg,
                                        [](const auto& old) { return old.membership.pg; });
     if (was == before.health.pgs.end()) continue;
-    EXPECT_FALSE(pg.membership.IndexOf(NodeId(node), launcher::DiskOf(before.health, node)));
+    EXPECT_FALSE(pg.membership.IndexOf(NodeId(node), control::DiskOf(before.health, node)));
   }
 }
 

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "absl/cleanup/cleanup.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
 #include "proto/repair_codec.h"
 #include "tests/cluster/compute_client.h"
 

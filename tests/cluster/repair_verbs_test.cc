@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "control/repair/repairs.h"
 #include "launcher/faults.h"
-#include "launcher/repair/repairs.h"
 #include "process/read_file.h"
 #include "tests/cluster/scratch_cluster.h"
 
@@ -32,7 +32,7 @@ class RepairVerbs : public testing::Test {
   }
   compute::RepairState Look() {
     EXPECT_TRUE(cluster_.launcher().Lock().ok()) << "it reads the record again";
-    auto repairs = launcher::Repairs::Connect(cluster_.launcher());
+    auto repairs = control::Repairs::Connect(cluster_.launcher());
     EXPECT_TRUE(repairs.ok()) << repairs.status();
     return repairs.ok() ? repairs->repairer().Look() : compute::RepairState();
   }

@@ -6,7 +6,7 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/repair/repairs.h"
+#include "control/repair/repairs.h"
 
 namespace hexad::cluster_test {
 namespace {
@@ -63,7 +63,7 @@ int ScratchCluster::sql_port() const {
 }
 
 void ScratchCluster::AwaitWhole() {
-  auto repairs = launcher::Repairs::Connect(*launcher_);
+  auto repairs = control::Repairs::Connect(*launcher_);
   ASSERT_TRUE(repairs.ok()) << repairs.status();
   compute::RepairState now;
   const absl::Status whole = launcher::WaitUntil(

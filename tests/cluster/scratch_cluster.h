@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "control/status/picture.h"
 #include "launcher/bring_up.h"
-#include "launcher/picture.h"
 #include "tests/cluster/guardian.h"
 #include "tests/cluster/hexad_command.h"
 
@@ -49,7 +49,7 @@ class ScratchCluster {
     return folder_.Run(std::move(arguments), deadline_seconds);
   }
   int sql_port() const;  // of the SQL endpoint, on loopback
-  launcher::ClusterPicture Look() { return launcher::Look(*launcher_); }
+  control::ClusterPicture Look() { return launcher::Look(*launcher_); }
   // Expects every node to be up and to vote if it is a founder, and every PG to be whole, within a
   // minute. It only looks: a verb or the compute must do the repairs.
   void AwaitWhole();

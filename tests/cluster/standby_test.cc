@@ -16,10 +16,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "launcher/admin_client.h"
+#include "control/admin_client.h"
+#include "control/status/picture.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/wait.h"
-#include "launcher/picture.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/cluster/sql_load.h"
 
@@ -229,8 +229,8 @@ TEST_F(Standby, AVolumeWithoutAReadQuorumDoesNotKeepTheOthersClosed) {
     Do({"volume", "create", others.back()});
     Do({"sql", others.back(), "-c", "create table t (a integer)"});
   }
-  const launcher::ClusterPicture cluster = launcher::Look(launcher());
-  const auto main = std::ranges::find(cluster.volumes, "main", &launcher::VolumePicture::name);
+  const control::ClusterPicture cluster = launcher::Look(launcher());
+  const auto main = std::ranges::find(cluster.volumes, "main", &control::VolumePicture::name);
   for (size_t i = 0; i < 4; ++i) Do({"kill", main->pgs.at(0).segments.at(i).node, "--force"});
   Do({"kill", "compute"});
   const auto is_open = [&](const std::string& volume) { return EpochOf(volume) != 0; };

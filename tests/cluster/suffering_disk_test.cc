@@ -15,8 +15,8 @@
 namespace hexad::cluster_test {
 namespace {
 
-using launcher::NodePicture;
-using launcher::NodeState;
+using control::NodePicture;
+using control::NodeState;
 
 constexpr uint64_t kManyMtrs = 2000;
 

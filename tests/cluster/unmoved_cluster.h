@@ -27,11 +27,11 @@ class UnmovedCluster : public testing::Test {
     ASSERT_EQ(before_.UpNodes().size(), 6u);
   }
   void TearDown() override {
-    const launcher::ClusterPicture after = cluster_->Look();
+    const control::ClusterPicture after = cluster_->Look();
     ASSERT_EQ(after.nodes.size(), before_.nodes.size());
     for (size_t i = 0; i < after.nodes.size(); ++i) {
-      const launcher::NodePicture& node = after.nodes[i];
-      EXPECT_EQ(node.state, launcher::NodeState::kUp) << node.id;
+      const control::NodePicture& node = after.nodes[i];
+      EXPECT_EQ(node.state, control::NodeState::kUp) << node.id;
       EXPECT_EQ(node.pid, before_.nodes[i].pid) << node.id << " was started again";
       EXPECT_LT(node.resident_bytes, before_.nodes[i].resident_bytes + kMayGrowBytes) << node.id;
     }
@@ -51,7 +51,7 @@ class UnmovedCluster : public testing::Test {
   }
 
   inline static std::unique_ptr<ScratchCluster> cluster_;
-  launcher::ClusterPicture before_;
+  control::ClusterPicture before_;
 };
 
 }  // namespace hexad::cluster_test

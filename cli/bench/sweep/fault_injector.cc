@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
+#include "control/status/picture.h"
 #include "launcher/faults.h"
 #include "launcher/machine/wait.h"
-#include "launcher/picture.h"
 
 namespace hexad::sweep {
 namespace {
@@ -93,14 +93,14 @@ absl::Status FaultInjector::End(Fault fault) {
 }
 
 FaultInjector::Refill FaultInjector::LookAtRefill() {
-  const launcher::ClusterPicture cluster = launcher::Look(launcher_, {.search_processes = false});
-  const auto node = std::ranges::find(cluster.nodes, node_, &launcher::NodePicture::id);
-  const auto volume = std::ranges::find(cluster.volumes, kVolume, &launcher::VolumePicture::name);
+  const control::ClusterPicture cluster = launcher::Look(launcher_, {.search_processes = false});
+  const auto node = std::ranges::find(cluster.nodes, node_, &control::NodePicture::id);
+  const auto volume = std::ranges::find(cluster.volumes, kVolume, &control::VolumePicture::name);
   if (volume == cluster.volumes.end() || volume->pgs.empty()) return Refill::kWaiting;
-  const launcher::PgPicture& pg = volume->pgs.front();
+  const control::PgPicture& pg = volume->pgs.front();
   if (!pg.replacing.empty()) return pg.replacing.front().both ? Refill::kEnding : Refill::kCopying;
   const bool member =
-      node->state == launcher::NodeState::kUp &&
+      node->state == control::NodeState::kUp &&
       pg.membership.IndexOf(NodeId(node_), Incarnation(node->incarnation)).has_value();
   if (!member) return Refill::kWaiting;
   return node->abstains || node->pgs_to_fill > 0 ? Refill::kEnding : Refill::kWhole;

@@ -13,10 +13,10 @@
 #include "absl/strings/str_format.h"
 #include "cli/format.h"
 #include "cli/verify/verification.h"
+#include "control/repair/repairs.h"
+#include "control/status/picture.h"
 #include "launcher/bring_up.h"
 #include "launcher/machine/wait.h"
-#include "launcher/picture.h"
-#include "launcher/repair/repairs.h"
 #include "tests/cluster/chaos/history.h"
 #include "tests/cluster/chaos/inflict.h"
 
@@ -229,11 +229,11 @@ absl::Status ChaosRun::AwaitCaughtUp() {
   std::optional<uint64_t> goal;
   return launcher::WaitUntil(
       {"the nodes to catch up", kCatchesUpWithin, "hexad status"}, [&]() -> absl::StatusOr<bool> {
-        for (const launcher::VolumePicture& volume : launcher::Look(*launcher_).volumes) {
+        for (const control::VolumePicture& volume : launcher::Look(*launcher_).volumes) {
           if (volume.name != kVolume) continue;
           uint64_t lowest = UINT64_MAX;
           uint64_t highest = 0;
-          for (const launcher::SegmentPicture& segment : volume.pgs[0].segments) {
+          for (const control::SegmentPicture& segment : volume.pgs[0].segments) {
             lowest = std::min(lowest, segment.scl);
             highest = std::max(highest, segment.scl);
           }
@@ -281,7 +281,7 @@ absl::Status ChaosRun::Play(int number, const Episode& episode) {
   told.good = violations_.empty();
   Tell(told);
   // A disk that was lost and found may have been replaced meanwhile, and must be filled anew.
-  absl::Status filled = launcher::RepairAll(*launcher_);
+  absl::Status filled = control::RepairAll(*launcher_);
   if (absl::IsCancelled(filled)) return absl::OkStatus();
   if (filled.ok()) filled = AwaitCaughtUp();
   if (!filled.ok()) {

@@ -8,14 +8,14 @@
 #include "cli/console/state_event.h"
 #include "cli/doctor.h"
 #include "cli/status_view.h"
+#include "control/repair/repair_cost.h"
 #include "launcher/plan.h"
-#include "launcher/repair/repair_cost.h"
 #include "tests/unit/launcher/picture_health.h"
 
 namespace hexad::cli {
 namespace {
 
-using launcher::CopyState;
+using control::CopyState;
 using testing::ContainsRegex;
 using testing::HasSubstr;
 
@@ -25,12 +25,12 @@ class HealthTextTest : public testing::Test {
   static constexpr uint64_t kClone = 2;
 
   HealthTextTest() {
-    launcher::PgPicture pg;
+    control::PgPicture pg;
     for (int i = 0; i < 6; ++i) {
-      launcher::NodePicture& node = cluster_.nodes.emplace_back();
+      control::NodePicture& node = cluster_.nodes.emplace_back();
       node.id = "n" + std::to_string(i + 1);
       node.az = "abc"[i / 2];
-      node.state = launcher::NodeState::kUp;
+      node.state = control::NodeState::kUp;
       pg.membership.members.push_back({NodeId(node.id), AzId(node.az), Incarnation(1)});
       pg.segments.push_back({.node = node.id});
     }
@@ -44,7 +44,7 @@ class HealthTextTest : public testing::Test {
   void SetFault(const std::vector<int>& nodes, uint64_t timeline, const compute::CopyFault& fault) {
     for (const int n : nodes)
       cluster_.health.pgs[0].members[n - 1].faults[TimelineId(timeline)] = fault;
-    cluster_.unhealthy = launcher::ListUnhealthyCopies(cluster_);
+    cluster_.unhealthy = control::ListUnhealthyCopies(cluster_);
   }
   std::string Doctor() const {
     Findings findings;
@@ -57,13 +57,13 @@ class HealthTextTest : public testing::Test {
     return out.str();
   }
   bool MayKill(const std::set<std::string>& nodes) const {
-    return !launcher::Costs{launcher::CostOfLosing(cluster_, nodes)}.BreakAPromise();
+    return !launcher::Costs{control::CostOfLosing(cluster_, nodes)}.BreakAPromise();
   }
   std::string WipeRefusal(const std::string& node) const {
-    return std::string(launcher::CostOfWipe(cluster_, {node}, node).Check(false).message());
+    return std::string(control::CostOfWipe(cluster_, {node}, node).Check(false).message());
   }
 
-  launcher::ClusterPicture cluster_;
+  control::ClusterPicture cluster_;
 };
 
 TEST_F(HealthTextTest, AMissingCopyIsNamedAndCostsOnlyItsVolume) {
@@ -97,7 +97,7 @@ TEST_F(HealthTextTest, ARebuildIsAProblemOnlyIfItStalls) {
 
 TEST_F(HealthTextTest, AVolumeThatIsShortOfHealthyCopiesKeepsThem) {
   SetFault({1, 2, 3}, kMain, {CopyState::kDamaged, quorum::CopyDamage::kPages});
-  EXPECT_TRUE(launcher::SlackOf(cluster_.volumes[0], cluster_).can_write);
+  EXPECT_TRUE(control::SlackOf(cluster_.volumes[0], cluster_).can_write);
   EXPECT_FALSE(MayKill({"n4"}));
   EXPECT_TRUE(MayKill({"n1"}));
 }
@@ -126,9 +126,9 @@ TEST_F(HealthTextTest, NothingIsWipedWhileAVolumeIsUnaccountedFor) {
 }
 
 TEST_F(HealthTextTest, NodesAndOrphansAreNamedWithTheNextCommand) {
-  cluster_.nodes[0].state = launcher::NodeState::kQuarantined;
+  cluster_.nodes[0].state = control::NodeState::kQuarantined;
   cluster_.nodes[1].rollback = quorum::Rollback{NodeId("n6"), true};
-  cluster_.nodes[2].state = launcher::NodeState::kMisaddressed;
+  cluster_.nodes[2].state = control::NodeState::kMisaddressed;
   cluster_.nodes[2].responds_as = "n4";
   cluster_.health.orphans.emplace_back().timeline = TimelineId(0xab);
   for (const char* line : {"n1 is quarantined[^\n]*recover", "data loss: n2[^\n]*restart n2",

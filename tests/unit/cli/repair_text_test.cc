@@ -12,42 +12,43 @@
 #include "cli/status_view.h"
 #include "cli/verify/compare.h"
 #include "compute/host/ack_times.h"
-#include "launcher/look/slow_nodes.h"
+#include "control/status/slow_nodes.h"
 #include "quorum/sets/membership_change.h"
 #include "tests/unit/launcher/picture_health.h"
 
 namespace hexad::cli {
 namespace {
 
-using launcher::NodeTimes;
-using launcher::Slowness;
+using control::NodeTimes;
+using control::Slowness;
+using launcher::WithHealth;
 using testing::HasSubstr;
 
 class RepairTextTest : public testing::Test {
  protected:
   RepairTextTest() {
-    launcher::PgPicture pg;
+    control::PgPicture pg;
     for (int i = 0; i < 6; ++i) AddMember(pg, AddNode("abc"[i / 2]));
     cluster_.volumes.push_back({.name = "main", .pgs = {pg}});
     cluster_.compute = launcher::ProcessState::kUp;
     cluster_.compute_answers = true;
   }
 
-  launcher::NodePicture& AddNode(char az) {
-    launcher::NodePicture& node = cluster_.nodes.emplace_back();
+  control::NodePicture& AddNode(char az) {
+    control::NodePicture& node = cluster_.nodes.emplace_back();
     node.id = "n" + std::to_string(cluster_.nodes.size());
     node.az = az;
-    node.state = launcher::NodeState::kUp;
+    node.state = control::NodeState::kUp;
     node.founder = cluster_.nodes.size() <= 6;
     return node;
   }
-  static void AddMember(launcher::PgPicture& pg, const launcher::NodePicture& node) {
+  static void AddMember(control::PgPicture& pg, const control::NodePicture& node) {
     pg.membership.members.push_back({NodeId(node.id), AzId(node.az), Incarnation(1)});
     pg.segments.push_back({.node = node.id, .state = "up"});
   }
-  launcher::PgPicture& pg() { return cluster_.volumes[0].pgs[0]; }
+  control::PgPicture& pg() { return cluster_.volumes[0].pgs[0]; }
   // A disk of this node joins for n6's.
-  void StartFilling(launcher::NodePicture& node) {
+  void StartFilling(control::NodePicture& node) {
     pg().membership =
         *quorum::StartFilling(pg().membership, 5, {NodeId(node.id), AzId("c"), Incarnation(2)});
     pg().segments[5].whole = node.id != "n6";
@@ -57,8 +58,8 @@ class RepairTextTest : public testing::Test {
     node.pgs_to_fill = 3;
     pg().replacing = {{.leaving = "n6", .joining = node.id, .fill = *node.filling}};
   }
-  launcher::VolumeSlack Slack(const std::set<std::string>& lost = {}) const {
-    return launcher::SlackOf(cluster_.volumes[0], WithHealth(cluster_), lost);
+  control::VolumeSlack Slack(const std::set<std::string>& lost = {}) const {
+    return control::SlackOf(cluster_.volumes[0], WithHealth(cluster_), lost);
   }
   std::string Status() const {
     std::ostringstream out;
@@ -76,7 +77,7 @@ class RepairTextTest : public testing::Test {
     return text;
   }
 
-  launcher::ClusterPicture cluster_;
+  control::ClusterPicture cluster_;
 };
 
 TEST_F(RepairTextTest, AWholeClusterHasNothingToTell) {
@@ -121,18 +122,18 @@ TEST_F(RepairTextTest, AMoveCostsNothingUntilBothSetsCount) {
 TEST_F(RepairTextTest, AnAbstainingDiskHoldsItsCopyAndHasNoVote) {
   cluster_.nodes[5].abstains = true;
   EXPECT_EQ(Slack().write.nodes, 1);
-  const launcher::VolumeCost cost =
-      launcher::CostOfLosing(WithHealth(cluster_), {"n1", "n2"}).front();
+  const control::VolumeCost cost =
+      control::CostOfLosing(WithHealth(cluster_), {"n1", "n2"}).front();
   EXPECT_FALSE(cost.BreaksWrite());
   EXPECT_TRUE(cost.BreaksVotes());
-  EXPECT_FALSE(launcher::CostOfLosing(WithHealth(cluster_), {"n5", "n6"}).front().BreaksVotes());
+  EXPECT_FALSE(control::CostOfLosing(WithHealth(cluster_), {"n5", "n6"}).front().BreaksVotes());
   cluster_.silent = {"n1", "n2", "n3"};
-  EXPECT_THAT(launcher::CheckVolumesKnown(WithHealth(cluster_)).ToString(),
+  EXPECT_THAT(control::CheckVolumesKnown(WithHealth(cluster_)).ToString(),
               HasSubstr("n6 (a new disk)"));
 }
 
 TEST_F(RepairTextTest, DoctorSaysWhatHappensNextAndWhatToType) {
-  using For = launcher::RepairWait::For;
+  using For = control::RepairWait::For;
   StartFilling(cluster_.nodes[5]);
   cluster_.nodes[5].filling->trouble = "no source answers";
   cluster_.nodes[0].silent_ms = 240'000;
@@ -178,7 +179,7 @@ TEST(ExcusedCopyTest, ADiskThatFillsIsNoDifference) {
 std::optional<Slowness> AmongPeers(const NodeTimes& node) {
   std::vector<NodeTimes> nodes(6, {100, 2'000, 80'000, 0, 3'000, 5'000});
   nodes[0] = node;
-  const auto found = launcher::FindSlowNodes(nodes);
+  const auto found = control::FindSlowNodes(nodes);
   for (size_t i = 1; i < found.size(); ++i) EXPECT_FALSE(found[i].has_value());
   return found[0];
 }
@@ -189,7 +190,7 @@ TEST(SlowNodesTest, SingleDelaysAndSmallDifferencesAreNoAlarm) {
   EXPECT_FALSE(AmongPeers({1, 70'000, 70'000, 0, 0, 0})) << "its peers had such a write too";
   EXPECT_FALSE(AmongPeers({}));
   const std::vector<NodeTimes> all_stuck(6, {0, 0, 0, 5'000'000, 0, 0});
-  EXPECT_FALSE(launcher::FindSlowNodes(all_stuck)[0]);
+  EXPECT_FALSE(control::FindSlowNodes(all_stuck)[0]);
 }
 
 TEST(SlowNodesTest, TheDiskIsBlamedBeforeTheLink) {

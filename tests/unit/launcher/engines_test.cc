@@ -14,7 +14,7 @@
 #include "launcher/engines/engine.h"
 #include "launcher/engines/knock_times.h"
 #include "launcher/engines/serve_script.h"
-#include "launcher/machine/paste.h"
+#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 namespace {

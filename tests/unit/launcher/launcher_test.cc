@@ -7,13 +7,13 @@
 #include <filesystem>
 #include <fstream>
 
+#include "control/status/slack.h"
 #include "launcher/cluster_dir.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
 #include "launcher/plan.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/record_json.h"
-#include "launcher/slack.h"
 #include "launcher/targets.h"
 #include "tests/unit/launcher/picture_health.h"
 
@@ -231,19 +231,19 @@ TEST(WaitTest, SaysWhatItWaitedFor) {
 }
 
 // A volume with one PG of six segments, some nodes of which are down.
-ClusterPicture PictureWithDown(const std::vector<std::string>& down) {
-  ClusterPicture cluster;
-  PgPicture pg;
+control::ClusterPicture PictureWithDown(const std::vector<std::string>& down) {
+  control::ClusterPicture cluster;
+  control::PgPicture pg;
   for (const NodeRecord& record : SixNodes().nodes) {
-    NodePicture node;
+    control::NodePicture node;
     node.id = record.id;
     node.az = record.az;
     const bool is_down = std::ranges::find(down, record.id) != down.end();
-    node.state = is_down ? NodeState::kDown : NodeState::kUp;
+    node.state = is_down ? control::NodeState::kDown : control::NodeState::kUp;
     cluster.nodes.push_back(node);
     pg.membership.members.push_back({NodeId(record.id), AzId(record.az), Incarnation(1)});
   }
-  VolumePicture volume;
+  control::VolumePicture volume;
   volume.name = "main";
   volume.pgs.push_back(pg);
   cluster.volumes.push_back(volume);
@@ -251,8 +251,8 @@ ClusterPicture PictureWithDown(const std::vector<std::string>& down) {
 }
 
 TEST(SlackTest, AWholeClusterCanLoseAnAzAndANodeAndStillRead) {
-  const ClusterPicture cluster = PictureWithDown({});
-  const VolumeSlack slack = SlackOf(cluster.volumes[0], cluster);
+  const control::ClusterPicture cluster = PictureWithDown({});
+  const control::VolumeSlack slack = control::SlackOf(cluster.volumes[0], cluster);
   EXPECT_EQ(slack.write.nodes, 2);
   EXPECT_EQ(slack.write.azs, 1);
   EXPECT_EQ(slack.read.nodes, 3);
@@ -261,23 +261,25 @@ TEST(SlackTest, AWholeClusterCanLoseAnAzAndANodeAndStillRead) {
 }
 
 TEST(SlackTest, AnAmnesiacNodeCountsForNothing) {
-  ClusterPicture cluster = PictureWithDown({"n1", "n2"});
-  cluster.nodes[2].state = NodeState::kAmnesiac;
+  control::ClusterPicture cluster = PictureWithDown({"n1", "n2"});
+  cluster.nodes[2].state = control::NodeState::kAmnesiac;
   cluster = WithHealth(cluster);
-  const VolumeSlack slack = SlackOf(cluster.volumes[0], cluster);
+  const control::VolumeSlack slack = control::SlackOf(cluster.volumes[0], cluster);
   EXPECT_FALSE(slack.can_write);
   EXPECT_TRUE(slack.can_read);
 }
 
 TEST(SlackTest, AFullDiskIsReadAndStoresNothing) {
-  ClusterPicture cluster = PictureWithDown({});
+  control::ClusterPicture cluster = PictureWithDown({});
   cluster.compute_answers = true;
-  const auto takes_writes = [&] { return TakesWrites(cluster.volumes[0], WithHealth(cluster)); };
+  const auto takes_writes = [&] {
+    return control::TakesWrites(cluster.volumes[0], WithHealth(cluster));
+  };
   for (size_t i = 0; i < 2; ++i) cluster.nodes[i].disk_full = true;
   EXPECT_TRUE(takes_writes());
   cluster.nodes[2].disk_full = true;
   cluster = WithHealth(cluster);
-  const VolumeSlack slack = SlackOf(cluster.volumes[0], cluster);
+  const control::VolumeSlack slack = control::SlackOf(cluster.volumes[0], cluster);
   EXPECT_EQ(slack.up, 6);
   EXPECT_EQ(slack.full, 3);
   EXPECT_TRUE(slack.can_read);
@@ -285,24 +287,25 @@ TEST(SlackTest, AFullDiskIsReadAndStoresNothing) {
 }
 
 TEST(SlackTest, NoWriteSucceedsWithoutAWriter) {
-  ClusterPicture cluster = PictureWithDown({});
-  EXPECT_FALSE(TakesWrites(cluster.volumes[0], cluster)) << "the compute is down";
+  control::ClusterPicture cluster = PictureWithDown({});
+  EXPECT_FALSE(control::TakesWrites(cluster.volumes[0], cluster)) << "the compute is down";
   cluster.compute_answers = true;
-  EXPECT_TRUE(TakesWrites(cluster.volumes[0], cluster)) << "it opens the volume for who asks";
+  EXPECT_TRUE(control::TakesWrites(cluster.volumes[0], cluster))
+      << "it opens the volume for who asks";
   cluster.volumes[0].mode = "fenced";
-  EXPECT_FALSE(TakesWrites(cluster.volumes[0], cluster));
+  EXPECT_FALSE(control::TakesWrites(cluster.volumes[0], cluster));
   cluster.volumes[0].writer = kBench;
-  EXPECT_TRUE(TakesWrites(cluster.volumes[0], cluster));
+  EXPECT_TRUE(control::TakesWrites(cluster.volumes[0], cluster));
 }
 
 TEST(PlanTest, LosingAnAzIsAllowedAndTheNextNodeIsRefused) {
   Plan plan{.action = Action::kKill, .target = "az:a", .processes = {}, .costs = {}, .remarks = {}};
-  plan.costs.volumes = CostOfLosing(PictureWithDown({}), {"n1", "n2"});
+  plan.costs.volumes = control::CostOfLosing(PictureWithDown({}), {"n1", "n2"});
   EXPECT_FALSE(plan.costs.BreakAPromise());
   EXPECT_TRUE(CheckAllowed(plan, false).ok());
 
   plan.target = "n3";
-  plan.costs.volumes = CostOfLosing(PictureWithDown({"n1", "n2"}), {"n3"});
+  plan.costs.volumes = control::CostOfLosing(PictureWithDown({"n1", "n2"}), {"n3"});
   EXPECT_TRUE(plan.costs.volumes[0].BreaksWrite());
   EXPECT_FALSE(plan.costs.volumes[0].BreaksRead());
   const absl::Status refused = CheckAllowed(plan, false);
@@ -313,7 +316,8 @@ TEST(PlanTest, LosingAnAzIsAllowedAndTheNextNodeIsRefused) {
 
 TEST(PlanTest, WhatIsBrokenAlreadyIsNotBrokenAgain) {
   Plan plan{.action = Action::kKill, .target = "n6", .processes = {}, .costs = {}, .remarks = {}};
-  plan.costs.volumes = CostOfLosing(PictureWithDown({"n1", "n2", "n3", "n4", "n5"}), {"n6"});
+  plan.costs.volumes =
+      control::CostOfLosing(PictureWithDown({"n1", "n2", "n3", "n4", "n5"}), {"n6"});
   EXPECT_FALSE(plan.costs.BreakAPromise());
 }
 

@@ -1,6 +1,4 @@
 // What is suggested can be pasted: a real shell takes it apart into the words that were meant.
-#include "launcher/machine/paste.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -11,6 +9,8 @@
 #include <regex>
 #include <string>
 #include <vector>
+
+#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 namespace {

@@ -3,21 +3,23 @@
 
 #include <algorithm>
 
-#include "launcher/look/unhealthy_copies.h"
-#include "launcher/picture.h"
+#include "control/status/picture.h"
+#include "control/status/unhealthy_copies.h"
 
 namespace hexad::launcher {
 
-inline compute::PgHealth HealthOfPicture(PgPicture& pg, const ClusterPicture& cluster) {
+inline compute::PgHealth HealthOfPicture(control::PgPicture& pg,
+                                         const control::ClusterPicture& cluster) {
   compute::PgHealth health;
   health.membership = pg.membership;
   health.members.resize(pg.membership.members.size());
   pg.segments.resize(pg.membership.members.size());
   for (int i = 0; i < std::ssize(pg.segments); ++i) {
-    const auto node =
-        std::ranges::find(cluster.nodes, pg.membership.members[i].node.value(), &NodePicture::id);
-    if (node->state != NodeState::kUp || !pg.segments[i].whole) continue;
-    pg.segments[i].health = node->disk_full ? CopyState::kFull : CopyState::kHealthy;
+    const auto node = std::ranges::find(cluster.nodes, pg.membership.members[i].node.value(),
+                                        &control::NodePicture::id);
+    if (node->state != control::NodeState::kUp || !pg.segments[i].whole) continue;
+    pg.segments[i].health =
+        node->disk_full ? control::CopyState::kFull : control::CopyState::kHealthy;
     health.members[i].all_copies = pg.segments[i].health;
     health.whole.Add(i);
   }
@@ -25,24 +27,24 @@ inline compute::PgHealth HealthOfPicture(PgPicture& pg, const ClusterPicture& cl
 }
 
 // All volumes share the PGs of the first, as clones do.
-inline ClusterPicture WithHealth(ClusterPicture cluster) {
+inline control::ClusterPicture WithHealth(control::ClusterPicture cluster) {
   cluster.health = {};
   cluster.names_checked = true;
-  for (NodePicture& node : cluster.nodes) {
+  for (control::NodePicture& node : cluster.nodes) {
     compute::NodeHealth& health = cluster.health.nodes[NodeId(node.id)];
     health.az = AzId(node.az);
     if (!node.founder) continue;
     node.seat = node.id;
     health.founder = true;
     health.seat = NodeId(node.id);
-    health.votes = node.state == NodeState::kUp && !node.abstains;
+    health.votes = node.state == control::NodeState::kUp && !node.abstains;
     cluster.health.founders.push_back({health.seat, health.az, Incarnation(1)});
   }
-  for (PgPicture& pg : cluster.volumes.front().pgs) {
+  for (control::PgPicture& pg : cluster.volumes.front().pgs) {
     cluster.health.pgs.push_back(HealthOfPicture(pg, cluster));
   }
-  for (VolumePicture& volume : cluster.volumes) volume.pgs = cluster.volumes.front().pgs;
-  cluster.unhealthy = ListUnhealthyCopies(cluster);
+  for (control::VolumePicture& volume : cluster.volumes) volume.pgs = cluster.volumes.front().pgs;
+  cluster.unhealthy = control::ListUnhealthyCopies(cluster);
   return cluster;
 }
 

@@ -9,7 +9,7 @@
 
 #include "compute/io/grpc_node_calls.h"
 #include "compute/io/register_client.h"
-#include "launcher/name_list.h"
+#include "control/name_list.h"
 #include "proto/channel.h"
 #include "proto/node.grpc.pb.h"
 
@@ -92,7 +92,7 @@ TEST_F(RegisterPagesTest, TheCommandLineReadsAllNames) {
     stubs.push_back(v1::NodeService::NewStub(proto::Connect(address)));
     nodes.push_back(stubs.back().get());
   }
-  const auto names = launcher::ReadNames(nodes, 1, std::chrono::seconds(10));
+  const auto names = control::ReadNames(nodes, 1, std::chrono::seconds(10));
   EXPECT_EQ(names.answered, std::vector(kNodes, true));
   ASSERT_EQ(names.values.size(), static_cast<size_t>(kNames));
   EXPECT_EQ("name/" + names.values.back().first, Key(kNames - 1));
