@@ -217,6 +217,9 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const Launcher& launcher,
   std::error_code absent;
   fs::remove(EndFile(dir, name), absent);
   if (!spec.serves.empty()) command.insert(command.end(), {"--serves", spec.serves});
+  if (!spec.lineage_file.empty()) {
+    command.insert(command.end(), {"--lineage-file", spec.lineage_file});
+  }
   if (spec.at) command.insert(command.end(), {"--at", absl::StrCat(spec.at->value())});
   if (!spec.at) {
     command.insert(command.end(),

@@ -29,9 +29,10 @@ struct MountSpec {
   std::string user = {};                  // whom the command runs as; empty: who runs this
   std::vector<std::string> command = {};  // runs in `folder`; may be empty
   std::string log_level = "info";
-  bool force = false;         // even if another writer has the volume, which is fenced
-  std::string serves = {};    // the engine, if `command` is a database server (engines/)
-  bool pauses_syncs = false;  // compute/files/mount/sync_pause.h
+  bool force = false;             // even if another writer has the volume, which is fenced
+  std::string serves = {};        // the engine, if `command` is a database server (engines/)
+  bool pauses_syncs = false;      // compute/files/mount/sync_pause.h
+  std::string lineage_file = {};  // compute/files/mount/lineage.h
 };
 
 struct Mount {

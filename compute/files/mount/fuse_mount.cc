@@ -19,6 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
+#include "compute/files/mount/fuse_names.h"
 #include "compute/files/mount/fuse_operations.h"
 #include "process/read_file.h"
 
@@ -190,8 +191,10 @@ absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& pla
   std::string flag = "-o";
   std::array<char*, 3> words = {program.data(), flag.data(), options.data()};
   fuse_args arguments = FUSE_ARGS_INIT(static_cast<int>(words.size()), words.data());
+  fuse_lowlevel_ops operations = FuseOperations();
+  if (!place.absolute_links) RefuseAbsoluteLinks(operations);
   fuse_session* session =
-      fuse_session_new(&arguments, &FuseOperations(), sizeof(fuse_lowlevel_ops), &files);
+      fuse_session_new(&arguments, &operations, sizeof(fuse_lowlevel_ops), &files);
   fuse_opt_free_args(&arguments);
   if (session == nullptr) {
     return absl::InternalError(absl::StrCat("libfuse: ", LastFuseMessage()));

@@ -18,6 +18,7 @@ struct FusePlace {
   std::string folder;  // absolute, and empty
   std::string volume;  // as mount(8) shows it
   bool read_only = false;
+  bool absolute_links = true;  // see RefuseAbsoluteLinks
 };
 
 class FuseMount {

@@ -1,6 +1,7 @@
 #include "compute/files/mount/fuse_names.h"
 
 #include <linux/fs.h>
+#include <spdlog/spdlog.h>
 #include <sys/stat.h>
 
 #include <cerrno>
@@ -146,6 +147,15 @@ void AddNameOperations(fuse_lowlevel_ops& ops) {
   ops.symlink = MakeSymbolicLink;
   ops.rename = Rename;
   ops.link = LinkName;
+}
+
+void RefuseAbsoluteLinks(fuse_lowlevel_ops& ops) {
+  ops.symlink = [](fuse_req_t request, const char* target, fuse_ino_t folder, const char* name) {
+    if (target[0] != '/') return MakeSymbolicLink(request, target, folder, name);
+    spdlog::warn("refused the link {} to {}: a server's data must stay in its volume", name,
+                 target);
+    fuse_reply_err(request, EPERM);
+  };
 }
 
 }  // namespace hexad::compute::files

@@ -8,4 +8,8 @@ namespace hexad::compute::files {
 // Sets the handlers of these requests in `ops`.
 void AddNameOperations(fuse_lowlevel_ops& ops);
 
+// Makes symlink() to an absolute path fail with EPERM. Database servers use such links to put tables
+// outside the volume.
+void RefuseAbsoluteLinks(fuse_lowlevel_ops& ops);
+
 }  // namespace hexad::compute::files

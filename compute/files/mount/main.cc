@@ -23,6 +23,7 @@
 #include "absl/synchronization/mutex.h"
 #include "compute/files/mount/fuse_mount.h"
 #include "compute/files/mount/housekeeping.h"
+#include "compute/files/mount/lineage.h"
 #include "compute/files/mount/opened_volume.h"
 #include "compute/files/mount/owned_command.h"
 #include "compute/files/mount/serving.h"
@@ -45,6 +46,7 @@ struct Flags {
   uint64_t most_pages = MountOptions().most_pages;
   std::string end_file;
   std::string serves;
+  std::string lineage_file;
   std::string log_level = "info";
   std::vector<std::string> command;
 };
@@ -86,6 +88,10 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   const process::FreedMemory freed_memory(process::FreedMemory::kForMuchLog);
   auto opened = OpenForMount(flags.open);
   if (!opened.ok()) return {kFailed, opened.status()};
+  if (!flags.lineage_file.empty()) {
+    const absl::Status written = WriteLineage(*opened->volume, flags.lineage_file);
+    if (!written.ok()) return {kFailed, written};
+  }
 
   // They live until the process ends: threads of libfuse and of the volume may still use them.
   auto* events = new Events;
@@ -110,7 +116,8 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   if (absl::Status whole = OpenFiles(*files, flags.open.volume, command); !whole.ok()) {
     return {kFailed, whole};
   }
-  const FusePlace place{flags.folder, flags.open.volume, flags.open.at.has_value()};
+  const FusePlace place{flags.folder, flags.open.volume, flags.open.at.has_value(),
+                        flags.serves.empty()};
   auto mounted = FuseMount::Mount(place, *files, [events] {
     events->unmounted = true;
     Events::Wake();
@@ -188,7 +195,9 @@ int main(int argc, char** argv) {
   app.add_option("--end-file", flags.end_file,
                  "On exit, append a line to this file: the pid, a colon and the error, if any");
   app.add_option("--serves", flags.serves,
-                 "Database engine that COMMAND runs, as reported to hexad");
+                 "Database engine that COMMAND runs; it cannot create absolute symbolic links");
+  app.add_option("--lineage-file", flags.lineage_file,
+                 "Write the volume's timeline and backtracks to this file before COMMAND starts");
   app.add_option("--most-pages", flags.most_pages, "Capacity of the file system, in pages")
       ->check(CLI::Range(uint64_t{64}, flags.most_pages));
   app.add_option("--log-level", flags.log_level, "Minimum severity to log")

@@ -1,0 +1,22 @@
+// Tells a mount's command whether its volume was cloned or backtracked. The files cannot show that,
+// and only the opened volume knows it without a race.
+#pragma once
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "compute/engine.h"
+
+namespace hexad::compute::files {
+
+// One line: "TIMELINE IS_CLONE JUST_BACKTRACKED LSN...", with "true" or "false" for the flags.
+//
+// Each LSN is the first one after a backtrack of this timeline, in ascending order. Restarts and path
+// folding do not change it. Abandoned backtracks are listed if anything was written after them: they
+// are then retained for as long as any earlier target is.
+std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl);
+
+// REQUIRES: the volume was just opened for writing.
+absl::Status WriteLineage(const Volume& volume, const std::string& path);
+
+}  // namespace hexad::compute::files
