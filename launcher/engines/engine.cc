@@ -4,11 +4,6 @@
 
 #include <algorithm>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
-
 namespace hexad::launcher {
 
 std::string LastOf(const std::string& pattern) {
@@ -22,13 +17,10 @@ std::string LastOf(const std::string& pattern) {
 bool Engine::IsInstalled() const { return !LastOf(program).empty(); }
 
 std::vector<std::string> Engine::OptionsOfClone(const std::vector<std::string>& of_parent) const {
-  const std::string named =
-      absl::StrReplaceAll(absl::AsciiStrToLower(absl::StrJoin(of_parent, " ")), {{"-", "_"}});
-  std::vector<std::string> options = of_parent;
-  for (const Setting& setting : in_a_clone) {
-    if (!absl::StrContains(named, setting.name)) continue;
-    const std::vector<std::string> last = words(setting.name, setting.value);
-    options.insert(options.end(), last.begin(), last.end());
+  std::vector<std::string> options;
+  for (const ServerOption& option : parse(of_parent)) {
+    if (std::ranges::count(in_a_clone, option.name, &Setting::name) > 0) continue;
+    options.insert(options.end(), option.words.begin(), option.words.end());
   }
   return options;
 }

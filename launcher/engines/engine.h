@@ -1,6 +1,6 @@
 // Database servers that run unchanged on the files of a volume: what each needs in order to be made,
 // started, asked whether it serves, stopped and checked. One recipe each (postgres.cc, mariadb.cc,
-// redis.cc); servers.h carries them out.
+// redis.cc); serve_script.h runs them.
 //
 // A volume is a prefix of what was written to it, whatever ended its mount, and no write() is torn
 // (docs/engines.md). Several settings follow from that, and each says how.
@@ -19,17 +19,27 @@ struct Setting {
   std::string why;
 };
 
+// One option that the user gave after "--" (server_options.h).
+struct ServerOption {
+  std::string name;                // canonical: all spellings of a setting have the same name
+  std::vector<std::string> words;  // as typed
+  std::string line = {};           // the same setting in the engine's configuration file
+  std::string refusal = {};        // why it cannot be used; empty if it can
+};
+
 enum class Greeting { kServes, kNotYet, kIsNoSuchServer };
 
 struct Engine {
   std::string name;  // its verb, its volume unless another one is named, and the folder of its data
-  std::string title;    // "PostgreSQL"
-  std::string user;     // of its Debian package
-  std::string program;  // a pattern of paths; nothing matches it: not installed
-  std::string install;  // the command that installs it
-  std::vector<Setting> settings;
-  // A setting as words of the server's command line; the last one of a name counts.
-  std::vector<std::string> (*words)(const std::string& name, const std::string& value);
+  std::string title;              // "PostgreSQL"
+  std::string user;               // of its Debian package
+  std::string program;            // a pattern of paths; nothing matches it: not installed
+  std::string install;            // the command that installs it
+  std::vector<Setting> settings;  // defaults; the engine's own configuration overrides them
+  // Formats a setting as a line of the engine's configuration file, without the newline.
+  std::string (*line)(const std::string& name, const std::string& value);
+  // Splits arguments into options. Every word belongs to one, and a malformed one has a refusal.
+  std::vector<ServerOption> (*parse)(const std::vector<std::string>& words);
   int stop_signal = SIGTERM;
   // Shell functions for serve_script.h.
   std::string script;
@@ -41,12 +51,13 @@ struct Engine {
   // The engine's own check of all its data. On files: run in the volume's root while no server runs.
   std::vector<std::string> (*check)(int port);
   bool checks_files = false;
-  // A clone overrides these, where its parent's options name them.
+  // Settings that refer to the parent's archive or peers, by canonical name, with neutral values.
   std::vector<Setting> in_a_clone = {};
   // Its commits share syncs, but it cannot wait for more of them: its mount does.
   bool pauses_syncs = false;
 
   bool IsInstalled() const;
+  // The parent's options, without those of `in_a_clone`.
   std::vector<std::string> OptionsOfClone(const std::vector<std::string>& of_parent) const;
 };
 

@@ -1,61 +1,102 @@
 // PostgreSQL of any major version that Debian or apt.postgresql.org installs, several beside each
 // other: data of one version is served by that version.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "launcher/engines/engine.h"
+#include "launcher/engines/postgres_script.h"
 
 namespace hexad::launcher {
 namespace {
 
-constexpr char kPostgresScript[] = R"sh(
-find_programs() {
-  if [ -f data/PG_VERSION ]; then
-    version=$(cat data/PG_VERSION)
-    [ -x "/usr/lib/postgresql/$version/bin/postgres" ] ||
-      refuse "volume $volume holds data of PostgreSQL $version, which is not installed" \
-             "apt-get install postgresql-$version"
-  else
-    version=$(ls -d /usr/lib/postgresql/*/bin/postgres | cut -d/ -f5 | sort -V | tail -n 1)
-  fi
-  programs=/usr/lib/postgresql/$version/bin
+std::string PostgresLine(const std::string& name, const std::string& value) {
+  const std::string escaped =
+      absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"'", "''"}, {"\n", "\\n"}, {"\r", "\\r"}});
+  return absl::StrCat(name == "config_file" ? "include" : name + " =", " '", escaped, "'");
 }
 
-# The order of a C.UTF-8 text is the same on every machine: indexes outlive a new libc. With checksums
-# a page is written from a private copy, which the kernel hands over in one piece.
-make_data() {
-  as_user "$programs/initdb" --pgdata="$PWD/$1" --username=postgres --auth=trust \
-          --encoding=UTF8 --locale=C.UTF-8 --data-checksums --no-sync
+ServerOption PostgresOption(const std::string& assignment, std::vector<std::string> words) {
+  const size_t equals = assignment.find('=');
+  const std::string name =
+      absl::StrReplaceAll(absl::AsciiStrToLower(assignment.substr(0, equals)), {{"-", "_"}});
+  ServerOption option{.name = name, .words = std::move(words)};
+  const bool is_identifier = std::ranges::all_of(name, [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c == '_' || c == '.' || c == '$';
+  });
+  if (equals == std::string::npos || !is_identifier) {
+    option.refusal = "write options as -c NAME=VALUE";
+  } else if (name == "port") {
+    option.refusal = "set the port with --port, before the --";
+  } else if (name == "data_directory") {
+    option.refusal = absl::StrCat("the data must be in the volume; import ",
+                                  assignment.substr(equals + 1), " instead (docs/postgres.md)");
+  } else {
+    option.line = PostgresLine(name, assignment.substr(equals + 1));
+  }
+  return option;
 }
 
-# The parent's archive and replicas are none of the clone's business, and a slot that nobody reads
-# would keep its WAL for ever.
-leave_parent() {
-  as_user sh -c 'rm -rf data/pg_replslot/*'
-  printf '%s\n' "archive_mode = 'off'" "primary_conninfo = ''" |
-    as_user tee -a data/postgresql.auto.conf >/dev/null
+std::vector<ServerOption> ParsePostgresOptions(const std::vector<std::string>& words) {
+  // The short options of postgres(1), as the settings that they stand for.
+  static const std::map<std::string, std::string> kWithValue = {{"--", ""},
+                                                                {"-c", ""},
+                                                                {"-B", "shared_buffers="},
+                                                                {"-D", "data_directory="},
+                                                                {"-d", "log_min_messages=debug"},
+                                                                {"-h", "listen_addresses="},
+                                                                {"-k", "unix_socket_directories="},
+                                                                {"-N", "max_connections="},
+                                                                {"-p", "port="},
+                                                                {"-S", "work_mem="},
+                                                                {"-W", "post_auth_delay="}};
+  static const std::map<std::string, std::string> kSwitches = {{"-E", "log_statement=all"},
+                                                               {"-e", "datestyle=euro"},
+                                                               {"-F", "fsync=off"},
+                                                               {"-i", "listen_addresses=*"},
+                                                               {"-l", "ssl=on"},
+                                                               {"-O", "allow_system_table_mods=on"},
+                                                               {"-P", "ignore_system_indexes=on"},
+                                                               {"-s", "log_statement_stats=on"}};
+  std::vector<ServerOption> options;
+  for (size_t i = 0; i < words.size(); ++i) {
+    const std::string& word = words[i];
+    const auto flag = kWithValue.find(word.substr(0, 2));
+    if (kSwitches.contains(word)) {
+      options.push_back(PostgresOption(kSwitches.at(word), {word}));
+    } else if (flag != kWithValue.end() && word.size() > 2) {
+      options.push_back(PostgresOption(flag->second + word.substr(2), {word}));
+    } else if (flag != kWithValue.end() && i + 1 < words.size()) {
+      ++i;
+      options.push_back(PostgresOption(flag->second + words[i], {word, words[i]}));
+    } else {
+      options.push_back({.name = word.substr(0, word.find('=')),
+                         .words = {word},
+                         .refusal = "write options as -c NAME=VALUE"});
+    }
+  }
+  return options;
 }
 
-# postmaster.pid names a process of the server before, or of the parent. Only one mount writes to a
-# volume: nobody else can be at work on these files.
-prepare() {
-  as_user rm -f data/postmaster.pid
-  [ -L data/base/pgsql_tmp ] || as_user rm -rf data/base/pgsql_tmp
-  as_user ln -sfn "$temporary" data/base/pgsql_tmp
+std::vector<Setting> PostgresCloneSettings() {
+  return {{"archive_mode", "off", "the parent's archive"},
+          {"archive_command", "", "the parent's archive"},
+          {"archive_library", "", "the parent's archive"},
+          {"archive_cleanup_command", "", "the parent's archive"},
+          {"restore_command", "", "the parent's archive"},
+          {"recovery_end_command", "", "the parent's archive"},
+          {"primary_conninfo", "", "the parent's primary"},
+          {"primary_slot_name", "", "the parent's primary"},
+          {"synchronous_standby_names", "", "the parent's standbys"},
+          {"synchronized_standby_slots", "", "the parent's standbys"},
+          {"promote_trigger_file", "", "the parent's files"},
+          {"external_pid_file", "", "the parent's files"},
+          {"log_directory", "log", "the parent's files"},
+          {"stats_temp_directory", "pg_stat_tmp", "the parent's files"}};
 }
-
-# What a crash has left on a volume is durable: there is nothing to sync, file by file. The replay asks for
-# as many pages at once as the mount takes. Data without checksums was made elsewhere, and the kernel may
-# send its pages in parts.
-serve() {
-  if as_user env LC_ALL=C "$programs/pg_controldata" data | grep -q 'checksum version: *0$'; then
-    set -- "$@" -c full_page_writes=on
-  fi
-  if [ "${version%%.*}" -ge 14 ]; then
-    set -- -c recovery_init_sync_method=syncfs -c maintenance_io_concurrency=64 "$@"
-  fi
-  give_way
-  become "$programs/postgres" -D "$PWD/data" "$@"
-}
-)sh";
 
 // A client that asks for protocol 3.0 as postgres: answered by 'R' once the server takes logins.
 std::string HelloPostgres() {
@@ -97,9 +138,8 @@ Engine Postgres() {
                    {"checkpoint_flush_after", "0", "the kernel holds no dirty pages to flush"},
                    {"bgwriter_flush_after", "0", "the kernel holds no dirty pages to flush"},
                    {"logging_collector", "off", "server output goes to the mount's log"}},
-      .words = [](const std::string& name, const std::string& value) -> std::vector<std::string> {
-        return {"-c", absl::StrCat(name, "=", value)};
-      },
+      .line = PostgresLine,
+      .parse = ParsePostgresOptions,
       .stop_signal = SIGINT,  // fast: clients are disconnected, not waited for
       .script = kPostgresScript,
       .hello = HelloPostgres(),
@@ -117,9 +157,7 @@ Engine Postgres() {
                 "--install-missing",
                 "--heapallindexed"};
       },
-      .in_a_clone = {{"archive_mode", "off", "the archive is the parent's"},
-                     {"primary_conninfo", "", "so is the primary"},
-                     {"synchronous_standby_names", "", "and so are the standbys"}},
+      .in_a_clone = PostgresCloneSettings(),
   };
 }
 

@@ -1,97 +1,303 @@
 #include "launcher/engines/serve_script.h"
 
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "launcher/engines/server_options.h"
+#include "launcher/machine/explain.h"
+#include "process/read_file.h"
 
 namespace hexad::launcher {
 namespace {
 
-// Each engine's data has a folder of its own: ENGINE/data. Beside it stand `version`, which wrote it,
-// and `volume`, as it was called then: in a clone that is the parent's name.
-//
-// What is made is renamed into its place. A volume keeps the order of what is written to it, so data
-// that is there is whole, and needs no fsync before.
-//
-// `data` is the server's, whose clients may put links there that lead anywhere: only as_user touches
-// what is in it.
-constexpr char kServeBegin[] = R"sh(
+// Functions for recipes. Files are renamed into place, which needs no fsync because a volume orders
+// all writes. The server's clients can create links in data/, so only as_user writes there.
+constexpr char kRecipeLibrary[] = R"sh(
 set -eu
-engine=$1 volume=$2 user=$3 temporary=$4
-shift 4
+umask 022
+tab=$(printf '\t')
+data_files='' temporary_links=''
 
+# refuse WHY NEXT
 refuse() {
-  echo "hexad: $1.  Next: $2" >&2
+  printf '%s\0%s' "$1" "$2" >"$recipe_dir/refusal"
+  printf 'hexad: %s.  Next: %s\n' "$1" "$2" >&2
   exit 78
 }
+notice() {
+  printf '%s\n' "$1" >>"$recipe_dir/notices"
+  printf 'hexad: %s\n' "$1" >&2
+}
+# Prints a command for this cluster.
+suggest() { printf '%s' "hexad $*$cluster_flag"; }
+quoted() { printf "'%s'" "$(printf '%s' "$1" | sed "s/'/'\\\\''/g")"; }
 as_user() {
   if [ -z "$user" ]; then "$@"; else setpriv --reuid="$user" --regid="$group" --init-groups "$@"; fi
 }
-# A thread of the server that wakes does not push the mount's aside, which all commits wait for.
+# store FILE TEXT: replaces a file next to data/ atomically. Only the server's user can read it.
+store() {
+  if [ -f "$1" ] && [ "$(cat "$1")" = "$2" ]; then return; fi
+  rm -f "$1.new"
+  (umask 077 && printf '%s\n' "$2" >"$1.new")
+  [ -z "$user" ] || chown "$user:$group" "$1.new"
+  mv "$1.new" "$1"
+}
+# option_lines [NAME]: prints the configuration lines of one saved option, or of all.
+option_lines() {
+  printf '%s\n' "$options" | while IFS=$tab read -r name line; do
+    if [ -n "$name" ] && [ "${1-$name}" = "$name" ]; then printf '%s\n' "$line"; fi
+  done
+}
+inside_volume() {
+  case $(realpath -m -- "$1")/ in "$root"/*) return 0 ;; *) return 1 ;; esac
+}
+# Keeps the server's threads from preempting the mount, which every commit waits for.
 give_way() {
   chrt --batch --pid 0 $$ || echo "hexad: the server keeps its scheduling policy, and commits less" >&2
 }
 become() {
+  umask 077
   if [ -z "$user" ]; then exec "$@"; fi
   exec setpriv --reuid="$user" --regid="$group" --init-groups --pdeathsig keep "$@"
 }
 )sh";
 
-constexpr char kServeEnd[] = R"sh(
-for other in $engines; do
-  [ "$other" = "$engine" ] || [ ! -d "$other/data" ] ||
-    refuse "volume $volume holds data of $other, not of $engine" "hexad $other $volume"
-done
-if [ -n "$user" ]; then
-  group=$(id -g "$user")
-  mount --bind "$temporary" /run/hexad/temporary
-  temporary=/run/hexad/temporary
-  chown "$user:$group" "$temporary"
-fi
-mkdir -p "$engine"
-cd "$engine"
-find_programs
-# Another machine may call the same user by another number.
-[ -z "$user" ] || [ ! -d data ] || [ "$(stat -c %U data)" = "$user" ] || chown -R "$user:$group" data
-if [ ! -d data ]; then
-  echo "hexad: volume $volume is new to $engine: its data is made" >&2
-  rm -rf new
+constexpr char kRecipeSteps[] = R"sh(
+enter_volume() {
+  root=$(pwd -P)
+  for other in $engines; do
+    [ "$other" = "$engine" ] || [ ! -d "$other/data" ] ||
+      refuse "volume $volume holds data of $other, not of $engine" "$(suggest "$other" "$volume")"
+  done
+  check_link "$engine"
+  check_link "$engine/data"
+  [ -d "$engine" ] || mkdir "$engine"
+  if [ -n "$user" ]; then
+    group=$(id -g "$user")
+    mount --bind "$temporary" /run/hexad/temporary
+    temporary=/run/hexad/temporary
+    chown "$user:$group" "$temporary"
+    chown 0:0 "$engine"
+    chmod a+rx,go-w . "$engine"
+  fi
+  cd -P "$engine"
+}
+
+# Data behind a link that leaves the volume is not replicated, is shared with clones, and is not
+# backtracked. The mount refuses to create such links for a server, but an import can contain them.
+check_link() {
+  if [ ! -L "$root/$1" ] || inside_volume "$root/$1"; then return; fi
+  copy=moved-$(printf '%s' "$1" | tr -c 'A-Za-z0-9_' -)
+  case $1 in */*) copy=$engine/$copy ;; esac
+  refuse "$1 links to $(readlink "$root/$1"), which is outside volume $volume" \
+         "$(suggest run "$volume") -- sh -c 'cp -aLT \"\$0\" $copy && ln -srfT $copy \"\$0\"' $(quoted "$1")"
+}
+
+check_links() {
+  links=$(find . -mindepth 2 -type l -printf '%P\n')
+  printf '%s\n' "$links" | while IFS= read -r link; do
+    case " $temporary_links " in *" $link "*) continue ;; esac
+    [ -z "$link" ] || check_link "$engine/$link"
+  done
+}
+
+check_no_stray_data() {
+  set -f
+  for pattern in $data_files; do
+    stray=$(find "$root" -maxdepth 4 -name "$pattern" -printf '%d %P\n' | sort -n | sed -n '1s/^[0-9]* //p')
+    [ -z "$stray" ] ||
+      refuse "volume $volume contains $stray, but the server's data must be in $engine/data" \
+             "move the complete data there, or remove it: $(suggest run "$volume") -- sh"
+  done
+  set +f
+}
+
+create_data() {
+  rm -rf new lineage options
+  check_no_stray_data
+  echo "hexad: initializing $engine data in volume $volume" >&2
   mkdir -m 700 new
   [ -z "$user" ] || chown "$user:$group" new
   make_data new >&2
-  echo "$version" >version
-  echo "$volume" >volume
-  mv new data
-elif [ "$(cat volume)" != "$volume" ]; then
-  leave_parent
-  echo "$volume" >volume.new
-  mv volume.new volume
-fi
+  store version "$version"
+  store lineage "$timeline 0 $(stat -c %i new)"
+  mv -T new data
+}
+
+# Compares the mount's lineage with the one that the last start stored. Inode numbers are never reused,
+# so another number means that the user replaced data/.
+classify_data() {
+  imported=false cloned=false backtracks=0
+  inode=$(stat -Lc %i data)
+  if [ -f lineage ]; then
+    read -r known_timeline known_backtrack known_inode <lineage
+    [ "$known_inode" = "$inode" ] || imported=true
+    [ "$known_timeline" = "$timeline" ] || cloned=true
+  else
+    known_backtrack=$last_backtrack
+    if $just_backtracked; then known_backtrack=0; fi
+    if [ -f volume ]; then # from a release that stored only the name
+      [ "$(cat volume)" = "$volume" ] || cloned=true
+    else
+      imported=true cloned=$is_clone
+    fi
+  fi
+  for lsn in $backtrack_lsns; do
+    [ "$lsn" -le "$known_backtrack" ] || backtracks=$((backtracks + 1))
+  done
+}
+
+# The user's number differs between hosts. data/ changes last, so that a crash repeats the rest.
+own_data() {
+  if [ -n "$user" ] && { $imported || [ "$(stat -Lc %U data)" != "$user" ]; }; then
+    find . -mindepth 1 ! -path ./data -execdir chown -h "$user:$group" {} +
+    chown "$user:$group" data
+  fi
+  if $imported; then chmod 700 data; fi
+}
+
+# An option is applied once, so that the engine's own commands can change the setting afterwards.
+# Names are marked first: if the start fails, the next one applies them again, whatever its options.
+apply_options() {
+  applied=''
+  [ ! -f options ] || applied=$(cat options)
+  if [ "$applied" = "$options" ] && ! $cloned && ! $imported; then return; fi
+  changed=$({
+    { printf '%s\n' "$applied" | sort -u; printf '%s\n' "$options" | sort -u; } | sort | uniq -u
+    if $imported; then printf '%s\n' "$options"; fi
+    if $cloned; then printf '%s\n' "$options" | cut -f 1 | grep -xF "$clone_names" || [ $? = 1 ]; fi
+  } | cut -f 1 | sort -u)
+  store options "$(printf '%s\n' "$applied" "$changed")"
+  printf '%s\n' "$changed" | while IFS= read -r option; do
+    [ -z "$option" ] || change_option "$option" </dev/null
+  done
+  store options "$options"
+}
+
+read -r timeline is_clone just_backtracked backtrack_lsns <"$recipe_dir/lineage"
+last_backtrack=${backtrack_lsns##* }
+last_backtrack=${last_backtrack:-0}
+enter_volume
+find_programs
+if [ ! -e data ] || [ -n "$(find data -maxdepth 0 -type d -empty)" ]; then create_data; fi
+check_links
+classify_data
+own_data
+if $imported; then adopt_data; fi
+if $cloned; then leave_parent; fi
+apply_options
 prepare
-echo "$version" >version.new
-mv version.new version
-serve "$@"
+[ "$backtracks" = 0 ] || leave_history
+store version "$version"
+store lineage "$timeline $last_backtrack $inode"
+store volume "$volume"
+serve
 )sh";
+
+void AddScriptLine(std::string& text, const std::string& line) {
+  absl::StrAppend(&text, text.empty() ? "" : "\n", line);
+}
+
+absl::Status RefusedToServe(const Engine& engine, const Serving& serving, const std::string& why,
+                            const std::string& next) {
+  return Failed(absl::StatusCode::kFailedPrecondition,
+                {absl::StrCat(engine.title, " does not serve volume ", serving.volume), why, next});
+}
+
+// Shell variables are not exported, so options appear in no process's arguments or environment.
+std::string ScriptVariables(const Engine& engine, const Serving& serving,
+                            const std::string& options) {
+  std::string engines;
+  for (const Engine& known : AllEngines()) AddScriptLine(engines, known.name);
+  std::string defaults;
+  for (const Setting& setting : engine.settings) {
+    AddScriptLine(defaults, engine.line(setting.name, setting.value));
+  }
+  std::string clone_names;
+  std::string clone_settings;
+  for (const Setting& setting : engine.in_a_clone) {
+    AddScriptLine(clone_names, setting.name);
+    AddScriptLine(clone_settings, engine.line(setting.name, setting.value));
+  }
+  std::string text;
+  const auto assign = [&text](const char* name, const std::string& value) {
+    absl::StrAppend(&text, name, "=", Quoted(value), "\n");
+  };
+  assign("engines", engines);
+  assign("engine", engine.name);
+  assign("volume", serving.volume);
+  assign("user", serving.user);
+  assign("temporary", serving.temporary);
+  assign("recipe_dir", serving.recipe_dir);
+  assign("port", absl::StrCat(serving.port));
+  assign("cluster_flag", Command({}).substr(std::string_view("hexad").size()));
+  assign("defaults", defaults);
+  assign("options", options);
+  assign("clone_names", clone_names);
+  assign("clone_settings", clone_settings);
+  return text;
+}
+
+absl::Status ResetRecipeDirectory(const std::filesystem::path& directory) {
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  if (!error) std::filesystem::permissions(directory, std::filesystem::perms::owner_all, error);
+  for (const char* file : {"serve.sh", "lineage", "refusal", "notices"}) {
+    if (!error) std::filesystem::remove(directory / file, error);
+  }
+  if (!error) return absl::OkStatus();
+  return absl::ErrnoToStatus(error.value(), absl::StrCat("cannot prepare ", directory.string()));
+}
 
 }  // namespace
 
-std::vector<std::string> CommandToServe(const Engine& engine, const Serving& serving) {
-  std::string engines;
-  for (const Engine& known : AllEngines()) absl::StrAppend(&engines, " ", known.name);
-  std::vector<std::string> command = {
+absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
+                                                        const Serving& serving) {
+  if (absl::Status reset = ResetRecipeDirectory(serving.recipe_dir); !reset.ok()) return reset;
+  std::string options;
+  for (const ServerOption& option : ParseOptions(engine, serving.options)) {
+    if (!option.refusal.empty()) {
+      return RefusedToServe(
+          engine, serving,
+          absl::StrCat("its saved option ", option.name, " cannot be used: ", option.refusal),
+          Command({engine.name, serving.volume, "--reset=" + option.name}));
+    }
+    AddScriptLine(options, absl::StrCat(option.name, "\t", option.line));
+  }
+  const std::string path = serving.recipe_dir + "/serve.sh";
+  std::ofstream script(path);
+  script << ScriptVariables(engine, serving, options) << kRecipeLibrary << engine.script
+         << kRecipeSteps;
+  script.close();
+  if (script.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));
+  std::error_code error;
+  std::filesystem::permissions(path, std::filesystem::perms::owner_read, error);
+  if (error) return absl::ErrnoToStatus(error.value(), absl::StrCat("cannot protect ", path));
+  return std::vector<std::string>{
+      "/usr/bin/env",
+      "-i",
+      "PATH=/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/sbin:/usr/local/bin",
+      "LANG=C.UTF-8",
       "/bin/sh",
-      "-c",
-      absl::StrCat("engines='", engines, "'", kServeBegin, engine.script, kServeEnd),
-      "hexad",
-      engine.name,
-      serving.volume,
-      serving.user,
-      serving.temporary};
-  const auto add = [&command](const std::vector<std::string>& words) {
-    command.insert(command.end(), words.begin(), words.end());
-  };
-  for (const Setting& setting : engine.settings) add(engine.words(setting.name, setting.value));
-  add(engine.words("port", absl::StrCat(serving.port)));
-  add(serving.options);
-  return command;
+      path};
+}
+
+std::string LineageFile(const std::string& recipe_dir) { return recipe_dir + "/lineage"; }
+
+absl::Status RecipeRefusal(const Engine& engine, const Serving& serving) {
+  const auto text = hexad::process::ReadFile(serving.recipe_dir + "/refusal");
+  if (!text.ok()) return absl::IsNotFound(text.status()) ? absl::OkStatus() : text.status();
+  const std::pair<std::string, std::string> parts = absl::StrSplit(*text, absl::ByChar('\0'));
+  return RefusedToServe(engine, serving, parts.first, parts.second);
+}
+
+std::vector<std::string> RecipeNotices(const std::string& recipe_dir) {
+  const std::string text = hexad::process::ReadFile(recipe_dir + "/notices").value_or("");
+  return absl::StrSplit(text, '\n', absl::SkipEmpty());
 }
 
 }  // namespace hexad::launcher

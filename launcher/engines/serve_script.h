@@ -1,12 +1,28 @@
-// What runs in a volume's mount to serve its data: a shell script that makes the data unless it is
-// there, removes what a crash, a clone or a backtrack leaves behind, and becomes the server.
+// The shell script that runs in a volume's mount, prepares the data and becomes the server.
 //
-// A script, and no program of ours: the server's user may not reach the folder where those are.
+// It runs in the volume's directory ENGINE/ (docs/formats.md, Server volumes) and calls these
+// functions of Engine::script in this order. A crash can repeat any of them.
+//
+//   find_programs       always: sets $version, and refuses data of an unusable version
+//   make_data DIR       there is no data yet
+//   adopt_data          the user copied the data into the volume
+//   leave_parent        the first start of a clone
+//   change_option NAME  the option was added, changed or removed since this data was last served
+//   prepare             always: writes the configuration, and removes what a crash left
+//   leave_history       the first start after a backtrack; $backtracks says how many it missed
+//   serve               always: ends with `become`
+//
+// The recipe also sets two lists: $data_files, name patterns that identify the engine's data, and
+// $temporary_links, the symbolic links in data/ that it points to $temporary.
+//
+// It is a script because the server's user may not be able to reach Hexad's programs.
 #pragma once
 
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "launcher/engines/engine.h"
 
 namespace hexad::launcher {
@@ -15,13 +31,14 @@ struct Serving {
   std::string volume;
   // The server runs as this user; empty: as whoever runs the script, who then is not root.
   std::string user;
-  std::string temporary;  // a folder outside of the volume
+  // Two absolute paths outside the volume, neither inside the other, used by one mount at a time.
+  std::string temporary;   // an empty directory for the server's temporary files
+  std::string recipe_dir;  // for the script, its input and its reports; created with mode 700
   int port = 0;
-  std::vector<std::string> options = {};  // of the server, behind ours: they win
+  std::vector<std::string> options = {};  // all saved options, secrets included
 };
 
-// With this exit code the script refuses data that it must not touch; its last line says why, and
-// what to do.
+// The script's exit code when it refuses to start the server. See RecipeRefusal.
 inline constexpr int kRefusesData = 78;
 
 // Where root's servers see the volume and their temporary files. In a mount namespace of its own each
@@ -29,7 +46,16 @@ inline constexpr int kRefusesData = 78;
 inline constexpr char kServerFolder[] = "/run/hexad/volume";
 inline constexpr char kServerTemporary[] = "/run/hexad/temporary";
 
-// REQUIRES: it runs in the volume's root; with a user, in a mount namespace of its own.
-std::vector<std::string> CommandToServe(const Engine& engine, const Serving& serving);
+// Writes the script for one start, and returns the command that runs it in a fixed environment. The
+// command contains no option. FAILED_PRECONDITION if a saved option is unusable.
+// REQUIRES: hexad-mount runs it, with --private, --serves and --lineage-file LineageFile().
+absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
+                                                        const Serving& serving);
+std::string LineageFile(const std::string& recipe_dir);
+
+// Why the last start was refused, with the next command (FAILED_PRECONDITION); OK if it was not.
+absl::Status RecipeRefusal(const Engine& engine, const Serving& serving);
+// What the user should know about the last start, such as a subscription that it disabled.
+std::vector<std::string> RecipeNotices(const std::string& recipe_dir);
 
 }  // namespace hexad::launcher

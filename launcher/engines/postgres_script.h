@@ -1,0 +1,256 @@
+// PostgreSQL's functions for serve_script.h. docs/postgres.md describes what they do.
+#pragma once
+
+namespace hexad::launcher {
+
+inline constexpr char kPostgresScript[] = R"sh(
+data_files=PG_VERSION temporary_links=data/base/pgsql_tmp
+
+find_programs() {
+  if [ -f data/PG_VERSION ]; then
+    version=$(head -c 8 data/PG_VERSION | tr -cd 0-9.)
+    [ -x "/usr/lib/postgresql/$version/bin/postgres" ] ||
+      refuse "volume $volume holds data of PostgreSQL $version, which is not installed" \
+             "apt-get install postgresql-$version"
+  else
+    version=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | cut -d/ -f5 | sort -V | tail -n 1)
+  fi
+  programs=/usr/lib/postgresql/$version/bin
+}
+
+setting() { as_user "$programs/postgres" -C "$1" -D "$PWD/data" -c config_file="$PWD/hexad.conf"; }
+control() { as_user "$programs/pg_controldata" data | sed -n "s/^$1: *//p"; }
+in_recovery() { [ -e data/standby.signal ] || [ -e data/recovery.signal ]; }
+errors() {
+  sed -E '/skipping missing/d; s/^.*(LOG|FATAL|ERROR|HINT|DETAIL):  //' "$recipe_dir/errors" |
+    tail -n 3 | sed '$!s/$/;/' | paste -sd ' '
+}
+
+# comment_out 'NAME|NAME' [FILE_PATTERN]
+comment_out() {
+  as_user find data/ -maxdepth 2 -type f -name "${2-*.conf}" \
+          -exec sed -Ei "s/^[[:space:]]*($1)[[:space:]=']/#&/I" {} +
+}
+
+# single_user SQL [OPTION...]: recovers the data and runs SQL, with no listener, archiver or worker.
+# Either database may have been dropped.
+single_user() {
+  sql=$1
+  shift
+  [ -z "$(find data/pg_tblspc/ -mindepth 1 -maxdepth 1 -type d)" ] ||
+    set -- "$@" -c allow_in_place_tablespaces=on
+  for database in template1 postgres; do
+    if printf '%s\n' "$sql" | as_user "$programs/postgres" --single -D "$PWD/data" "$@" \
+         -c config_file="$PWD/hexad.conf" -c exit_on_error=on -c fsync=on \
+         -c full_page_writes=on -c synchronous_commit=local -c default_transaction_read_only=off \
+         -c statement_timeout=0 -c search_path=pg_catalog -c log_destination=stderr "$database"; then
+      return
+    fi
+  done
+  return 1
+}
+
+# C.UTF-8 sorts the same on every machine, so indexes survive a new libc. With checksums a page is
+# written from a private copy, which the kernel sends in one request.
+make_data() {
+  rm -f clone.conf inherited-subscriptions base-timeline
+  as_user "$programs/initdb" --pgdata="$PWD/$1" --username=postgres --auth=trust \
+          --encoding=UTF8 --locale=C.UTF-8 --data-checksums --no-sync
+}
+
+adopt_data() {
+  for file in PG_VERSION global/pg_control base pg_wal; do
+    [ -e "data/$file" ] ||
+      refuse "postgres/data in volume $volume is not a complete data directory: $file is missing" \
+             "copy it again: $(suggest run "$volume") -- sh"
+  done
+  [ ! -e data/postmaster.pid ] || [ -e data/backup_label ] ||
+    refuse "postgres/data was copied from a running or crashed server, so it may be inconsistent" \
+           "stop that server and copy again; if the source did not change during the copy: $(suggest run "$volume") -- rm postgres/data/postmaster.pid"
+  [ ! -s data/tablespace_map ] ||
+    refuse "postgres/data/tablespace_map names tablespaces outside volume $volume" \
+           "import with pg_basebackup --format=plain"
+  [ -e data/postgresql.conf ] || [ -n "$(option_lines config_file)" ] ||
+    refuse "postgres/data has no postgresql.conf; Debian keeps it in /etc/postgresql" \
+           "$(suggest run "$volume") -- cp -RL /etc/postgresql/$version/main/. postgres/data"
+  rm -f clone.conf inherited-subscriptions base-timeline
+  comment_out 'data_directory|external_pid_file|stats_temp_directory'
+  comment_out 'port|listen_addresses|unix_socket_directories|logging_collector' postgresql.auto.conf
+  configure
+  adopt_access_rules hba_file pg_hba.conf
+  adopt_access_rules ident_file pg_ident.conf
+  notice "imported PostgreSQL $version data; its roles, passwords and pg_hba.conf still apply"
+  report_synchronous_standbys
+}
+
+# A different file in data/ may be a leftover that trusts everybody, so it never replaces the one in use.
+adopt_access_rules() {
+  file=$(setting "$1")
+  if [ -n "$(option_lines "$1")" ] || inside_volume "$file"; then return; fi
+  if [ ! -e "data/$2" ] && as_user test -r "$file"; then as_user cp "$file" "data/$2"; fi
+  if ! as_user test -r "$file"; then
+    notice "$1: cannot read $file; using postgres/data/$2"
+  elif ! as_user cmp -s "$file" "data/$2"; then
+    notice "$1 remains $file, because postgres/data/$2 differs from it"
+    return
+  fi
+  comment_out "$1"
+}
+
+report_synchronous_standbys() {
+  [ -z "$(setting synchronous_standby_names)" ] || in_recovery ||
+    notice "commits wait until a standby of synchronous_standby_names follows this server"
+}
+
+drop_slots() {
+  slots=$(find data/pg_replslot/ -mindepth 1 -maxdepth 1 -printf ' %f')
+  [ -z "$slots" ] || notice "dropped replication slots, $1:$slots"
+  as_user find data/pg_replslot/ -mindepth 1 -delete
+}
+
+# clone.conf masks the parent's postgresql.conf, also after ALTER SYSTEM RESET. It leaves out settings
+# that this version lacks, and external_pid_file, which has no neutral value.
+leave_parent() {
+  drop_slots "which belong to the parent"
+  comment_out "$(printf '%s\n' "$clone_names" | paste -sd '|')" postgresql.auto.conf
+  comment_out external_pid_file
+  known=$("$programs/postgres" --describe-config | cut -f 1 | sed '/^external_pid_file$/d; s/.*/^& =/')
+  store clone.conf "$(printf '%s\n' "$clone_settings" | grep "$known")"
+  store inherited-subscriptions ''
+}
+
+# A new value replaces that of ALTER SYSTEM, but only after PostgreSQL has accepted it.
+change_option() {
+  lines=$(option_lines "$1")
+  if [ -z "$lines" ] || [ "$1" = config_file ]; then return; fi
+  store option.conf "$lines"
+  as_user "$programs/postgres" -C port -D "$temporary" -c config_file="$PWD/option.conf" \
+          >/dev/null 2>"$recipe_dir/errors" ||
+    refuse "the option $1 is invalid: $(errors)" "$(suggest postgres "$volume") -- -c $1=VALUE"
+  rm option.conf
+  comment_out "$(printf '%s' "$1" | sed 's/[.$]/[&]/g')" postgresql.auto.conf
+}
+
+# Later lines win, and postgresql.auto.conf is read last. The file is outside data/, so that
+# pg_basebackup does not carry full_page_writes=off to an ordinary disk.
+configure() {
+  main_file=$(option_lines config_file | tail -n 1)
+  store hexad.conf "$(
+    printf '%s\n' '# Generated at each start. Use ALTER SYSTEM or data/postgresql.conf.' "$defaults"
+    [ "${version%%.*}" -lt 14 ] ||
+      printf '%s\n' 'recovery_init_sync_method = syncfs' 'maintenance_io_concurrency = 64'
+    printf '%s\n' "${main_file:-include 'data/postgresql.conf'}"
+    printf '%s\n' "$defaults" | grep -E '^(listen_addresses|unix_socket_directories|logging_collector) '
+    [ ! -f clone.conf ] || echo "include 'clone.conf'"
+    option_lines | sed "/^include '/d"
+    echo "port = $port"
+  )"
+  directory=$(setting data_directory 2>"$recipe_dir/errors") ||
+    refuse "its configuration is invalid: $(errors)" \
+           "correct the file in postgres/data: $(suggest run "$volume") -- sh"
+  [ "$(realpath -m "$directory")" = "$(realpath data)" ] ||
+    refuse "data_directory is $directory instead of postgres/data in volume $volume" \
+           "import that directory into a new volume, or remove the setting: $(suggest run "$volume") -- sh"
+}
+
+# A volume has one writer, so postmaster.pid is always stale.
+prepare() {
+  as_user rm -rf data/postmaster.pid data/base/pgsql_tmp
+  as_user ln -sr "$temporary" data/base/pgsql_tmp
+  if grep -qsx hexad data/recovery.signal; then as_user rm data/recovery.signal; fi
+  configure
+  if [ -e inherited-subscriptions ] && ! in_recovery; then detach_subscriptions; fi
+}
+
+# update_subscriptions 'SET ...' MESSAGE [OPTION...]: one shared catalog holds those of all databases.
+update_subscriptions() {
+  update="UPDATE pg_subscription $1 RETURNING subname" message=$2
+  shift 2
+  rows=$(single_user "$update" "$@")
+  names=$(printf '%s\n' "$rows" | sed -n 's/.*subname = "\(.*\)".*/\1/p' | paste -sd ' ')
+  [ -z "$names" ] || notice "$message: $names"
+}
+
+# Without a slot name, DROP SUBSCRIPTION still connects to drop the slots of unfinished table copies.
+detach_subscriptions() {
+  update_subscriptions "SET subenabled = false, subslotname = NULL, subconninfo = 'host=/detached'" \
+                       "disabled subscriptions and detached them from the parent's slots"
+  rm inherited-subscriptions
+}
+
+# Logical replication ignores timelines: both directions would skip changes without an error.
+# A server in recovery writes no WAL of its own, and with wal_level=minimal nobody reads it.
+leave_history() {
+  if in_recovery; then return; fi
+  drop_slots "whose readers may be ahead of the backtrack"
+  set --
+  if [ "$(control 'wal_level setting')" != minimal ] && [ "$(setting wal_level)" != minimal ]; then
+    request_timeline
+    set -- -c restore_command=false -c recovery_target_timeline=current -c hot_standby=off \
+           -c recovery_end_command= -c archive_cleanup_command= -c recovery_min_apply_delay=0
+    for kind in '' _lsn _name _time _xid; do set -- "$@" -c "recovery_target$kind="; done
+  fi
+  update_subscriptions "SET subenabled = false WHERE subenabled" \
+    "disabled subscriptions, whose publishers will not resend what the backtrack removed" "$@"
+  [ $# = 0 ] || finish_timeline
+  report_synchronous_standbys
+}
+
+# Archive recovery ends on the first timeline that has no history file. Each backtrack that this data
+# missed has used one, so empty files stand in for theirs. base-timeline makes a retry choose the same.
+request_timeline() {
+  current=$(control "Latest checkpoint's TimeLineID")
+  if ! grep -qs "^$timeline/$known_backtrack " base-timeline; then
+    newest=$(find data/pg_wal/ -maxdepth 1 -name '????????.history' -printf '%.8f\n' | sort | tail -n 1)
+    newest=$((0x${newest:-1}))
+    store base-timeline "$timeline/$known_backtrack $((newest > current ? newest : current))"
+  fi
+  wanted=$(($(cut -d ' ' -f 2 base-timeline) + backtracks))
+  prefix=$(printf %08X "$wanted")
+  if [ "$current" -ge "$wanted" ]; then return; fi
+  as_user find data/pg_wal/ -name "$prefix*" -delete
+  for used in $(seq $((current + 1)) $((wanted - 1))); do
+    printf 'data/pg_wal/%08X.history\n' "$used"
+  done | as_user xargs -r touch
+  echo hexad | as_user tee data/recovery.new >/dev/null
+  as_user mv data/recovery.new data/recovery.signal
+}
+
+# The old timeline's last segment must not be archived, even as .partial: the abandoned history or
+# another backtrack may have used the name. The new timeline's first segment has the same records.
+finish_timeline() {
+  as_user find data/pg_wal/ \( -name '*.history' -empty -o -name '*.partial*' \) -delete
+  for new in data/pg_wal/"$prefix"????????????????; do
+    for old in data/pg_wal/????????"${new#*/"$prefix"}"; do
+      status=data/pg_wal/archive_status/${old##*/}
+      [ "$old" = "$new" ] || [ ! -e "$old" ] || [ -e "$status.ready" ] || as_user touch "$status.done"
+    done
+  done
+  [ "$(setting archive_mode)" = off ] || notice "the WAL archive continues on timeline $wanted"
+}
+
+# Without checksums PostgreSQL writes pages from shared memory, which the kernel may send in parts.
+serve() {
+  set -- -c port="$port" -c fsync=on
+  [ "$(control 'Data page checksum version')" != 0 ] || set -- "$@" -c full_page_writes=on
+  [ "$(setting fsync)" = on ] ||
+    notice "fsync=off is ignored: a crash of the mount would lose acknowledged commits"
+  [ "$(setting synchronous_commit)" != off ] ||
+    notice "synchronous_commit is off: a crash or a clone can miss acknowledged commits"
+  if grep -qsi '^port[ =]' data/postgresql.auto.conf; then
+    notice "ALTER SYSTEM SET port is ignored; use $(suggest postgres "$volume" --port PORT)"
+  fi
+  if [ -e inherited-subscriptions ]; then
+    notice "this clone is in recovery; after promoting it, restart it to detach its subscriptions"
+    set -- "$@" -c max_logical_replication_workers=0
+    # Archive recovery requires a command. The parent's is gone, so it ends at the clone's own WAL.
+    if [ ! -e data/standby.signal ] && [ -z "$(setting restore_command)" ]; then
+      set -- "$@" -c restore_command=false
+    fi
+  fi
+  give_way
+  become "$programs/postgres" -D "$PWD/data" -c config_file="$PWD/hexad.conf" "$@"
+}
+)sh";
+
+}  // namespace hexad::launcher
