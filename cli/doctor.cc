@@ -12,6 +12,8 @@
 #include "cli/format.h"
 #include "cli/repair_text.h"
 #include "control/status/slack.h"
+#include "launcher/faults.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/targets.h"

@@ -16,7 +16,7 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
   if (absl::Status named = launcher::CheckVolumeName(spec.volume); !named.ok()) return named;
   if (at == std::string::npos) return spec;
   const std::string when = text.substr(at + 1);
-  auto view = control::VolumeView::Of(launcher, spec.volume);
+  auto view = control::VolumeView::Of(launcher.cluster(), spec.volume);
   if (!view.ok()) return view.status();
   const auto read_point = ReadPointOf(*view, when);
   if (launcher::ExitCodeOf(read_point.status()) == launcher::ExitCode::kUsage) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "launcher/launcher.h"
 #include "launcher/mounts.h"
 
 namespace hexad::cli {

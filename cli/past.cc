@@ -116,7 +116,7 @@ void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster) 
         std::chrono::steady_clock::now() >= deadline)
       continue;
     if (volume.vdl == 0 || !control::SlackOf(volume, cluster).can_read) continue;
-    auto view = control::VolumeView::Of(launcher, volume.name, kGlance);
+    auto view = control::VolumeView::Of(launcher.cluster(), volume.name, kGlance);
     if (!view.ok()) continue;
     const v1::Commit oldest = OldestCommit(*view);
     if (oldest.lsn() == 0) continue;

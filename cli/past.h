@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "control/status/picture.h"
 #include "control/volume_view.h"
+#include "launcher/launcher.h"
 #include "proto/compute.pb.h"
 
 namespace hexad::cli {

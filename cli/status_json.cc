@@ -157,7 +157,7 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture&
       {"server", volume.server.empty() ? Json(nullptr) : ServerJson(volume)}};
 }
 
-Json ToJson(const launcher::FaultsInForce& faults) {
+Json ToJson(const control::FaultsInForce& faults) {
   Json links = Json::array();
   for (const auto& [direction, rule] : faults.links.rules) {
     links.push_back({{"from", direction.first},
@@ -166,7 +166,7 @@ Json ToJson(const launcher::FaultsInForce& faults) {
                      {"delay_us", rule.delay_us}});
   }
   Json disks = Json::array();
-  for (const launcher::DiskFault& disk : faults.disks) {
+  for (const control::DiskFault& disk : faults.disks) {
     disks.push_back({{"node", disk.node},
                      {"fsync_delay_us", disk.sync_delay_us},
                      {"full", disk.full},

@@ -8,6 +8,7 @@
 #include "cli/status_view.h"
 #include "cli/table.h"
 #include "cli/target.h"
+#include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::cli {

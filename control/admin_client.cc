@@ -1,32 +1,37 @@
 #include "control/admin_client.h"
 
+#include <grpcpp/channel.h>
+
 #include <functional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "control/ask_all.h"
 #include "control/base/explain.h"
-#include "control/name_list.h"
-#include "proto/channel.h"
 #include "proto/status.h"
 
 namespace hexad::control {
 
-AdminClient::AdminClient(const ClusterDir& dir) : dir_(dir) {
-  for (const NodeRecord& node : dir.record().nodes) {
+AdminClient::AdminClient(Connections connections) : connections_(std::move(connections)) {
+  for (const topology::TopologyNode& node : connections_.spec().topology.nodes) {
     // The requests name the cluster themselves: its id changes when it is formed or recovered.
-    const auto channel = proto::ConnectToNode(node.address, NodeId(node.id));
-    nodes_.push_back({node.id, v1::NodeService::NewStub(channel)});
+    nodes_.push_back({node.id.value(), v1::NodeService::NewStub(connections_.ToNode(node))});
   }
-  for (const ComputeRecord& compute : dir.record().Computes()) {
-    computes_[compute.id] = v1::ComputeService::NewStub(proto::Connect(compute.address));
+  for (const ComputeRecord& compute : connections_.spec().computes) {
+    computes_[compute.id] = v1::ComputeService::NewStub(connections_.ToCompute(compute));
   }
 }
 
 AdminClient::~AdminClient() = default;
 
 absl::Status AdminClient::CheckRuns(const std::string& process) const {
-  if (dir_.StateOf(process) != ProcessState::kDown) return absl::OkStatus();
+  if (connections_.StateOf(process) != ProcessState::kDown) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat(process, " is down"));
+}
+
+absl::Status AdminClient::CheckComputeRuns(const std::string& compute) const {
+  if (computes_.contains(compute)) return CheckRuns(compute);
+  return absl::UnavailableError(absl::StrCat("the address of ", compute, " is not known"));
 }
 
 std::vector<bool> AdminClient::Running(std::vector<bool> asked) const {
@@ -82,7 +87,7 @@ AdminClient::Names AdminClient::ListNames(uint64_t cluster, const std::vector<bo
 }
 
 absl::StatusOr<v1::ComputeRole> AdminClient::RoleOf(const std::string& compute, Millis timeout) {
-  if (absl::Status runs = CheckRuns(compute); !runs.ok()) return runs;
+  if (absl::Status runs = CheckComputeRuns(compute); !runs.ok()) return runs;
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + timeout);
   v1::ComputeRole role;
@@ -94,12 +99,13 @@ absl::StatusOr<v1::ComputeRole> AdminClient::RoleOf(const std::string& compute, 
 ComputeRecord AdminClient::Writer() {
   enum Claim { kIsDown, kStandsBy, kIsSilent, kWrites };
   constexpr Millis kRoleTimeout{1'000};
-  const std::vector<ComputeRecord> computes = dir_.record().Computes();
+  const std::vector<ComputeRecord>& computes = connections_.spec().computes;
+  if (computes.empty()) return {.id = kCompute, .az = ""};
   ComputeRecord writer = computes.front();
   if (computes.size() == 1) return writer;
   Claim best = kIsDown;
   for (const ComputeRecord& compute : computes) {
-    const ProcessState state = dir_.StateOf(compute.id);
+    const ProcessState state = connections_.StateOf(compute.id);
     Claim claim = state == ProcessState::kDown ? kIsDown : kIsSilent;
     if (state == ProcessState::kUp) {
       const auto role = RoleOf(compute.id, kRoleTimeout);
@@ -117,7 +123,7 @@ ComputeRecord AdminClient::Writer() {
 template <class Answer, class Request, class Method>
 absl::StatusOr<Answer> AdminClient::Ask(Method method, const Request& request, Millis timeout) {
   const std::string writer = Writer().id;
-  if (absl::Status runs = CheckRuns(writer); !runs.ok()) return runs;
+  if (absl::Status runs = CheckComputeRuns(writer); !runs.ok()) return runs;
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + timeout);
   Answer answer;
@@ -191,7 +197,7 @@ absl::Status AdminClient::SetRetention(const v1::SetRetentionRequest& request, M
 absl::StatusOr<v1::ReadPagesAnswer> AdminClient::ReadPage(const v1::ReadPagesRequest& request,
                                                           Millis timeout) {
   const std::string writer = Writer().id;
-  if (absl::Status runs = CheckRuns(writer); !runs.ok()) return runs;
+  if (absl::Status runs = CheckComputeRuns(writer); !runs.ok()) return runs;
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() + timeout);
   const auto reader = computes_.at(writer)->ReadPages(&context, request);

@@ -1,6 +1,5 @@
-// What the launcher and the command line ask of running processes over gRPC. Only processes that
-// work in the cluster's folder are asked (UNAVAILABLE for others): a port that answers may be
-// somebody else's, and that of a folder's original answers for its copy. Every call has a
+// Administrative calls to nodes and computes. A process that its supervisor reports down is not
+// asked (UNAVAILABLE), because its address may belong to another cluster. Every call has a
 // deadline; calls to many nodes go out at once, so that a hung node costs one deadline and not six.
 // Thread-safety: one thread at a time.
 #pragma once
@@ -12,7 +11,8 @@
 
 #include "absl/status/statusor.h"
 #include "control/base/wait.h"
-#include "launcher/cluster_dir.h"
+#include "control/connections.h"
+#include "control/name_list.h"
 #include "proto/compute.grpc.pb.h"
 #include "proto/node.grpc.pb.h"
 #include "quorum/base/types.h"
@@ -21,11 +21,11 @@ namespace hexad::control {
 
 class AdminClient {
  public:
-  explicit AdminClient(const ClusterDir& dir);
+  explicit AdminClient(Connections connections);
   ~AdminClient();
 
   using Descriptions = std::vector<absl::StatusOr<v1::NodeDescription>>;
-  // Answer i is that of record.nodes[i]; `asked[i]` false leaves it out (UNAVAILABLE).
+  // Answer i is that of node i of the spec; `asked[i]` false leaves it out (UNAVAILABLE).
   Descriptions DescribeNodes(const std::vector<bool>& asked, bool with_segments, Millis timeout);
   absl::StatusOr<v1::NodeDescription> DescribeNode(size_t node, Millis timeout);
   // Sends the same roster to each node in `to`; OK when all of them belong to the cluster.
@@ -33,14 +33,12 @@ class AdminClient {
   // Every name that some node of `asked` knows to be registered, with its value, and which nodes
   // answered. The ballots of a write quorum are not counted, so this is for showing, never for
   // deciding what a register holds.
-  struct Names {
-    std::vector<std::pair<std::string, v1::NameValue>> values;
-    std::vector<bool> answered;  // by node
-  };
+  using Names = NameList;
   Names ListNames(uint64_t cluster, const std::vector<bool>& asked, Millis timeout);
   // What the compute with this id says of itself.
   absl::StatusOr<v1::ComputeRole> RoleOf(const std::string& compute, Millis timeout);
   // The compute that writes now, which gets all calls below. During a takeover it is one that runs.
+  // It has no address if the spec lists no compute.
   ComputeRecord Writer();
   // `history_of`: the volume whose histories are wanted, step by step.
   absl::StatusOr<v1::ComputeDescription> DescribeCompute(Millis timeout,
@@ -67,8 +65,9 @@ class AdminClient {
   absl::StatusOr<Lsn> PinReadPoint(const std::string& volume, Millis ttl, Millis timeout);
 
  private:
-  // OK if the process runs in the folder.
+  // OK unless the process is known to be down.
   absl::Status CheckRuns(const std::string& process) const;
+  absl::Status CheckComputeRuns(const std::string& compute) const;
   // Without the nodes that do not run.
   std::vector<bool> Running(std::vector<bool> asked) const;
   template <class Answer, class Request, class Method>
@@ -78,7 +77,7 @@ class AdminClient {
     std::string id;
     std::unique_ptr<v1::NodeService::Stub> stub;
   };
-  const ClusterDir dir_;
+  const Connections connections_;
   std::vector<NodeStub> nodes_;
   std::map<std::string, std::unique_ptr<v1::ComputeService::Stub>> computes_;  // by id
 };

@@ -26,14 +26,14 @@ void KeepNewest(const v1::ReadRegistersAnswer::Entry& entry,
 
 }  // namespace
 
-AdminClient::Names ReadNames(const std::vector<v1::NodeService::Stub*>& nodes, uint64_t cluster,
-                             Millis timeout) {
+NameList ReadNames(const std::vector<v1::NodeService::Stub*>& nodes, uint64_t cluster,
+                   Millis timeout) {
   v1::ReadRegistersRequest request;
   request.set_cluster(cluster);
   request.set_prefix(kNamePrefix);
   request.set_most(kNamesPerPage);
   std::map<std::string, v1::RegisterState> newest;
-  AdminClient::Names names;
+  NameList names;
   names.answered.resize(nodes.size());
   std::vector<bool> unread;
   unread.reserve(nodes.size());

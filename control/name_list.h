@@ -2,15 +2,23 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <utility>
 #include <vector>
 
-#include "control/admin_client.h"
+#include "control/base/wait.h"
+#include "proto/node.grpc.pb.h"
 
 namespace hexad::control {
 
+struct NameList {
+  std::vector<std::pair<std::string, v1::NameValue>> values;
+  std::vector<bool> answered;  // by node
+};
+
 // Asks these nodes, in pages; nullptr stands for one that is not asked. The highest accepted ballot
 // that anybody shows wins; a name whose value is empty was dropped.
-AdminClient::Names ReadNames(const std::vector<v1::NodeService::Stub*>& nodes, uint64_t cluster,
-                             Millis timeout);
+NameList ReadNames(const std::vector<v1::NodeService::Stub*>& nodes, uint64_t cluster,
+                   Millis timeout);
 
 }  // namespace hexad::control

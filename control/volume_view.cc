@@ -1,20 +1,53 @@
 #include "control/volume_view.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "compute/host/volume_state.h"
 #include "control/admin_client.h"
 #include "control/base/explain.h"
-#include "control/time_travel.h"
-#include "launcher/volumes.h"
 
 namespace hexad::control {
 
-absl::StatusOr<VolumeView> VolumeView::Of(Launcher& launcher, const std::string& volume,
+backtrack::ForkTarget TargetOf(const v1::Target& target) {
+  return target.has_lsn() ? backtrack::ForkTarget(Lsn(target.lsn()))
+                          : backtrack::ForkTarget(CommitTime(target.time_us()));
+}
+
+absl::StatusOr<v1::VolumeState> OpenInCompute(const Cluster& cluster, const std::string& volume,
+                                              Histories histories) {
+  constexpr Millis kDescribe{2'000};
+  AdminClient client(cluster);  // an older channel may still be backing off after a restart
+  const auto compute =
+      client.DescribeCompute(kDescribe, histories == Histories::kTell ? volume : "");
+  if (!compute.ok() && cluster.WriterState() != ProcessState::kDown) {
+    return Failed(absl::StatusCode::kUnavailable,
+                  {absl::StrCat("cannot ask the compute whether it has volume ", volume, " open"),
+                   std::string(compute.status().message()), Command({"status"})});
+  }
+  if (compute.ok()) {
+    const auto& volumes = compute->volumes();
+    const auto found = std::find_if(volumes.begin(), volumes.end(),
+                                    [&](const auto& open) { return open.name() == volume; });
+    if (found != volumes.end() && found->mode() == "read-write") return *found;
+    if (found != volumes.end()) {
+      const bool is_opening = found->mode() == "opening";
+      return Failed(
+          is_opening ? absl::StatusCode::kUnavailable : absl::StatusCode::kFailedPrecondition,
+          {absl::StrCat("the compute has volume ", volume, " ", found->mode(), " only"),
+           found->mode_reason(), Command({"status"})});
+    }
+  }
+  return Failed(absl::StatusCode::kFailedPrecondition,
+                {absl::StrCat("no compute process has volume ", volume, " open"),
+                 compute.ok() ? "" : std::string(compute.status().message()), Command({"up"})});
+}
+
+absl::StatusOr<VolumeView> VolumeView::Of(const Cluster& cluster, const std::string& volume,
                                           Duration patience) {
-  VolumeView view(launcher, patience);
-  if (auto state = OpenInCompute(launcher, volume, Histories::kTell); state.ok()) {
+  VolumeView view(cluster, patience);
+  if (auto state = OpenInCompute(cluster, volume, Histories::kTell); state.ok()) {
     view.state_ = *std::move(state);
     return view;
   }
@@ -23,13 +56,13 @@ absl::StatusOr<VolumeView> VolumeView::Of(Launcher& launcher, const std::string&
 }
 
 absl::Status VolumeView::OpenHere(const std::string& volume) {
-  auto cluster = ConnectToNodes(launcher_->dir());
-  if (!cluster.ok()) return cluster.status();
-  cluster_ = *std::move(cluster);
+  auto engine = cluster_.ConnectEngine();
+  if (!engine.ok()) return engine.status();
+  engine_ = *std::move(engine);
   compute::OpenOptions options;
   options.read_only = true;
   options.open_timeout = patience_;
-  auto opened = cluster_->Open(volume, options);
+  auto opened = engine_->Open(volume, options);
   if (absl::IsNotFound(opened.status())) {
     return Failed(absl::StatusCode::kNotFound,
                   {absl::StrCat("there is no volume ", volume), "", Command({"volume", "list"})});
@@ -52,7 +85,7 @@ absl::StatusOr<v1::LocateAnswer> VolumeView::Locate(const v1::Target& target) {
     v1::LocateRequest request;
     request.set_volume(state_.name());
     *request.mutable_target() = target;
-    return launcher_->client().Locate(request, Millis(patience_.millis()));
+    return cluster_.client().Locate(request, Millis(patience_.millis()));
   }
   const auto around = volume_->Locate(TargetOf(target));
   if (!around.ok()) return around.status();
@@ -69,7 +102,7 @@ absl::StatusOr<v1::ReadPagesAnswer> VolumeView::ReadPage(uint32_t page, uint64_t
     request.set_first_page(page);
     request.set_page_count(1);
     request.set_read_point(read_point);
-    return launcher_->client().ReadPage(request, Millis(patience_.millis()));
+    return cluster_.client().ReadPage(request, Millis(patience_.millis()));
   }
   const Lsn at = read_point == 0 ? volume_->vdl() : Lsn(read_point);
   const auto pinned = volume_->PinReadPointAt(at);

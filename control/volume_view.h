@@ -5,19 +5,30 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "compute/engine.h"
-#include "launcher/launcher.h"
+#include "control/cluster.h"
 #include "proto/compute.pb.h"
 
 namespace hexad::control {
+
+// The volume as the compute process has it open, with its histories step by step if they are asked
+// for. FAILED_PRECONDITION explains that it has not. UNAVAILABLE: nobody can tell now, and it may
+// be the volume's writer.
+enum class Histories : uint8_t { kLeaveOut, kTell };
+absl::StatusOr<v1::VolumeState> OpenInCompute(const Cluster& cluster, const std::string& volume,
+                                              Histories histories = Histories::kLeaveOut);
+
+// What the engine calls it.
+backtrack::ForkTarget TargetOf(const v1::Target& target);
 
 class VolumeView {
  public:
   // NOT_FOUND without such a volume; FAILED_PRECONDITION explains why it cannot be looked at.
   // `patience` is for the opening and for each question.
-  static absl::StatusOr<VolumeView> Of(Launcher& launcher, const std::string& volume,
+  static absl::StatusOr<VolumeView> Of(const Cluster& cluster, const std::string& volume,
                                        Duration patience = Duration::Seconds(10));
 
   const v1::VolumeState& state() const { return state_; }
@@ -27,14 +38,15 @@ class VolumeView {
   absl::StatusOr<v1::ReadPagesAnswer> ReadPage(uint32_t page, uint64_t read_point);
 
  private:
-  VolumeView(Launcher& launcher, Duration patience) : launcher_(&launcher), patience_(patience) {}
+  VolumeView(Cluster cluster, Duration patience)
+      : cluster_(std::move(cluster)), patience_(patience) {}
   absl::Status OpenHere(const std::string& volume);
 
-  Launcher* launcher_;
+  Cluster cluster_;
   Duration patience_;
   v1::VolumeState state_;
   // If this process has opened it.
-  std::unique_ptr<compute::Cluster> cluster_;
+  std::unique_ptr<compute::Cluster> engine_;
   std::shared_ptr<compute::Volume> volume_;
 };
 

@@ -1,14 +1,14 @@
 # Runs a cluster on this machine: for the command line, and for tests/cluster.
-file(GLOB launcher_sources CONFIGURE_DEPENDS *.cc machine/*.cc look/*.cc)
+file(GLOB launcher_sources CONFIGURE_DEPENDS *.cc machine/*.cc)
 hexad_library(hexad_launcher SOURCES ${launcher_sources}
-              LINK hexad_process hexad_proto hexad_topology hexad_compute_host hexad_faults nlohmann_json::nlohmann_json
+              LINK hexad_control hexad_process hexad_topology hexad_faults nlohmann_json::nlohmann_json
               OWN_NAMES Absolute kServeTimeout)
 target_compile_definitions(hexad_launcher PUBLIC HEXAD_VERSION="${PROJECT_VERSION}")
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang) # from version 18, it mangles absl::Cord(std::string&&) unlike Debian's library
   target_compile_options(hexad_launcher PRIVATE -fclang-abi-compat=17)
 endif()
 
-# Repairs that a person orders: wipe, replace, hold, and nodes that come and go.
+# The local side of repairs: adding and removing nodes, and setting their data aside.
 file(GLOB repair_sources CONFIGURE_DEPENDS repair/*.cc)
 hexad_library(hexad_launcher_repair SOURCES ${repair_sources} LINK hexad_launcher)
 

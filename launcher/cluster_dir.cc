@@ -10,13 +10,10 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/faults.h"
 #include "launcher/machine/data_directory.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
-#include "launcher/mounts.h"
 #include "launcher/record_json.h"
-#include "launcher/targets.h"
 #include "process/read_file.h"
 #include "topology/topology.h"
 
@@ -31,11 +28,6 @@ constexpr const char* kMadeFolders[] = {"pids", "data", "logs"};
 constexpr const char* kFloorFolder = "floor";
 constexpr const char* kFaultsFolder = "faults";
 constexpr const char* kTemporaryFolder = "temporary";
-
-// Loopback, whole, is 127.0.0.0/8: addresses of it cost nothing and need no setting up.
-constexpr const char* kRelayNetwork = "127.7.0.";
-constexpr int kFirstAddedHost = 100;  // in that network; adding a node moves no other process
-constexpr int kFirstStandbyHost = 90;
 
 constexpr auto kLockTimeout = std::chrono::seconds(30);
 
@@ -125,106 +117,6 @@ void ChoosePorts(int block, bool nodes_too, ClusterRecord& record) {
 }
 
 }  // namespace
-
-const NodeRecord* ClusterRecord::FindNode(const std::string& id) const {
-  const auto found = std::ranges::find(nodes, id, &NodeRecord::id);
-  return found == nodes.end() ? nullptr : &*found;
-}
-
-std::vector<ComputeRecord> ClusterRecord::Computes() const {
-  std::vector<ComputeRecord> computes = {{kCompute, standbys.empty() ? "" : nodes.front().az,
-                                          compute_address, compute_metrics, compute_sql}};
-  computes.insert(computes.end(), standbys.begin(), standbys.end());
-  return computes;
-}
-
-std::optional<ComputeRecord> ClusterRecord::FindCompute(const std::string& id) const {
-  for (const ComputeRecord& compute : Computes()) {
-    if (compute.id == id) return compute;
-  }
-  return std::nullopt;
-}
-
-const ServerRecord* ClusterRecord::FindServer(const std::string& volume) const {
-  const auto found = std::ranges::find(servers, volume, &ServerRecord::volume);
-  return found == servers.end() ? nullptr : &*found;
-}
-
-std::vector<std::string> ClusterRecord::Azs() const {
-  std::vector<std::string> azs;
-  for (const NodeRecord& node : nodes) {
-    if (std::ranges::find(azs, node.az) == azs.end()) azs.push_back(node.az);
-  }
-  return azs;
-}
-
-ClusterRecord ClusterRecord::Founders() const {
-  ClusterRecord first = *this;
-  if (!founders.empty()) first.nodes = founders;
-  std::erase_if(first.nodes, [](const NodeRecord& node) { return node.added != 0; });
-  return first;
-}
-
-std::vector<quorum::RosterNode> ClusterRecord::Roster() const {
-  if (!roster.empty()) return roster;
-  const ClusterRecord first = Founders();
-  std::vector<quorum::RosterNode> seats;
-  seats.reserve(first.nodes.size());
-  for (const NodeRecord& node : first.nodes) {
-    seats.push_back({NodeId(node.id), AzId(node.az), Incarnation(node.incarnation)});
-  }
-  return seats;
-}
-
-topology::Topology ClusterRecord::Topology() const {
-  topology::Topology topology;
-  for (const NodeRecord& node : nodes) {
-    topology.nodes.push_back({NodeId(node.id), AzId(node.az), node.address});
-  }
-  return topology;
-}
-
-topology::Topology ClusterRecord::TopologyOf(const std::string& process) const {
-  topology::Topology topology = Topology();
-  if (!faults) return topology;
-  ClusterRecord first = Founders();
-  first.standbys.clear();
-  const std::vector<std::string> processes = AllProcesses(first);
-  // A mount has the links of the bench, which is last: there are mounts of any name.
-  auto index =
-      std::min(std::ranges::find(processes, process), processes.end() - 1) - processes.begin();
-  if (const NodeRecord* own = FindNode(process); own != nullptr && own->added != 0) {
-    index = kFirstAddedHost + own->added;
-  }
-  if (const auto own = std::ranges::find(standbys, process, &ComputeRecord::id);
-      own != standbys.end()) {
-    index = kFirstStandbyHost + (own - standbys.begin());
-  }
-  for (topology::TopologyNode& node : topology.nodes) {
-    if (node.id.value() == process) continue;
-    // HOST:PORT was checked when the cluster was planned.
-    const int port = ParseAddress(node.address).value_or(HostPort()).port;
-    node.address = absl::StrCat(kRelayNetwork, index + 1, ":", port);
-  }
-  return topology;
-}
-
-absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::string& file,
-                               const ClusterRecord& record) {
-  for (const NodeRecord& node : record.nodes) {
-    const topology::TopologyNode* listed = topology.Find(NodeId(node.id));
-    if (listed != nullptr && listed->az.value() == node.az) continue;
-    return Refused(
-        {absl::StrCat(file, " contradicts the cluster's segments"),
-         listed == nullptr
-             ? absl::StrCat("it lacks ", node.id, ", a member in AZ ", node.az)
-             : absl::StrCat("it has ", node.id, " in AZ ", listed->az.value(),
-                            ", and the segments were placed with ", node.id, " in AZ ", node.az),
-         absl::StrCat("undo the edit; to add or remove nodes, see: ",
-                      Command({"node", "--help"}))});
-  }
-  return absl::OkStatus();
-}
 
 DirLock::~DirLock() {
   if (fd_ >= 0) close(fd_);
@@ -468,6 +360,26 @@ absl::Status ClusterDir::Wipe() {
   }
   fs::remove(folder_, error);  // fails if something else is in it, which is then kept
   return absl::OkStatus();
+}
+
+ProcessNames MountNames(const ClusterDir& dir) {
+  ProcessNames others = AllProcesses(dir.record());
+  others.emplace_back(kRelay);
+  ProcessNames names;
+  std::error_code error;
+  for (fs::directory_iterator files(dir.folder() + "/pids", error), end; !error && files != end;
+       files.increment(error)) {
+    const fs::path& file = files->path();
+    if (file.extension() != ".json" || std::ranges::count(others, file.stem().string()) != 0) {
+      continue;
+    }
+    names.push_back(file.stem());
+  }
+  for (const ServerRecord& server : dir.record().servers) {
+    if (std::ranges::count(names, server.volume) == 0) names.push_back(server.volume);
+  }
+  std::ranges::sort(names);
+  return names;
 }
 
 }  // namespace hexad::launcher

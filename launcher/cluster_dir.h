@@ -30,86 +30,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "launcher/cluster_record.h"
 #include "launcher/machine/folder_processes.h"
 #include "launcher/machine/process.h"
-#include "quorum/sets/membership.h"
-#include "topology/topology.h"
 
 namespace hexad::launcher {
-
-struct NodeRecord {
-  std::string id;
-  std::string az;
-  std::string address = {};  // HOST:PORT of its gRPC services
-  std::string metrics = {};  // HOST:PORT of its Prometheus endpoint
-  uint64_t incarnation =
-      0;  // of the disk that formed the cluster; the node may have another by now
-  // 0: a founder. Else `hexad node add` gave it this number, from 1.
-  int added = 0;
-};
-
-// A database server that runs on a volume's files (engines/servers.h). `hexad up` starts it again.
-struct ServerRecord {
-  std::string volume;
-  std::string engine;                     // postgres, mariadb, redis
-  std::string address;                    // HOST:PORT
-  std::vector<std::string> options = {};  // the user's, for the server
-  bool retired = false;                   // the user stopped it: `hexad up` leaves it down
-};
-
-// A compute process. Any of them may be the writer: AdminClient::Writer says which one is.
-struct ComputeRecord {
-  std::string id;
-  std::string az;  // empty: the compute of a cluster without standbys lies in no AZ
-  std::string address = {};
-  std::string metrics = {};
-  std::string sql = {};
-};
-
-// Forming gives every fresh node the cluster's id and roster, once. kForming is written before the
-// first node is told: an interrupted forming is completed with the same id.
-enum class Forming { kFresh, kForming, kFormed };
-
-struct ClusterRecord {
-  int format = 0;  // of the file that it was read from; 0: of none
-  int port_block = 0;
-  std::vector<NodeRecord> nodes;
-  std::string compute_address;
-  std::string compute_metrics;
-  std::string compute_sql;  // of PostgreSQL's protocol
-  std::string bench_metrics;
-  std::string volume;               // what the compute opens,
-  std::vector<std::string> clones;  // and the clones that hexad clone made, as long as they exist
-  Forming forming = Forming::kFresh;
-  uint64_t cluster = 0;     // 0 while kFresh
-  bool faults = false;      // a test cluster: its links and disks can be hurt (faults.h)
-  bool direct_log = false;  // of its nodes
-  std::vector<ServerRecord> servers;
-  std::vector<ComputeRecord> standbys;  // the computes beyond the first
-  int64_t repair_after_ms = 0;  // a node that is silent for so long is replaced; 0: the default
-  uint32_t fill_rate = 0;       // MB/s that a node copies at most; 0: the default
-  std::vector<NodeRecord> founders = {};        // all of them, once one was removed from `nodes`
-  std::vector<quorum::RosterNode> roster = {};  // if `hexad recover` has chosen one
-
-  const NodeRecord* FindNode(const std::string& id) const;
-  std::vector<ComputeRecord> Computes() const;  // "compute", then the standbys
-  std::optional<ComputeRecord> FindCompute(const std::string& id) const;
-  const ServerRecord* FindServer(const std::string& volume) const;
-  std::vector<std::string> Azs() const;            // each once, in the order of the nodes
-  ClusterRecord Founders() const;                  // with the nodes that it was created with
-  std::vector<quorum::RosterNode> Roster() const;  // the seats; their holders may differ
-  topology::Topology Topology() const;
-  // The nodes as one process reaches them: through the relay in a test cluster.
-  topology::Topology TopologyOf(const std::string& process) const;
-};
-
-// Refuses `topology` (read from `file`) if it lacks a node of the record, or has one in another AZ.
-absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::string& file,
-                               const ClusterRecord& record);
-
-// The names of processes besides the nodes' ids.
-inline constexpr char kCompute[] = "compute";
-inline constexpr char kBench[] = "bench";
 
 // Held while a command changes processes; released when destroyed, or by the kernel at our death.
 class DirLock {
@@ -196,5 +121,8 @@ class ClusterDir {
   // The folder, open for as long as a command works in it, so that others can see that.
   std::shared_ptr<const int> open_;
 };
+
+// What the folder remembers of mounts by name, also of those that ended, and of servers.
+ProcessNames MountNames(const ClusterDir& dir);
 
 }  // namespace hexad::launcher

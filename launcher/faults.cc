@@ -9,9 +9,7 @@
 #include "absl/strings/strip.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
-#include "launcher/mounts.h"
 #include "launcher/record_json.h"
-#include "launcher/targets.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -103,7 +101,7 @@ std::vector<std::string> InWords(const FaultsInForce& faults) {
   return lines;
 }
 
-absl::Status SetLinkRules(Launcher& launcher, faults::LinkRules rules) {
+absl::Status SetLinkRules(LocalCluster& launcher, faults::LinkRules rules) {
   const std::string file = RulesFile(launcher.dir());
   rules.version = RulesIn(launcher.dir()).version + 1;
   if (absl::Status written = WriteFileAtomically(file, faults::FormatRules(rules)); !written.ok()) {
@@ -126,7 +124,7 @@ absl::StatusOr<faults::ProcessFaults> FaultsOfProcess(const ClusterDir& dir,
   return faults::ProcessFaults::Make(BlockFile(dir, name));
 }
 
-absl::Status HealFaults(Launcher& launcher) {
+absl::Status HealFaults(LocalCluster& launcher) {
   const ClusterDir& dir = launcher.dir();
   if (!dir.record().faults) return absl::OkStatus();
   for (const std::string& name : AllProcesses(dir.record())) {
@@ -160,7 +158,7 @@ absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name) {
       topology::FormatTopology(dir.record().TopologyOf(beside.empty() ? name : beside)));
 }
 
-absl::Status RenewLinks(Launcher& launcher) {
+absl::Status RenewLinks(LocalCluster& launcher) {
   const ClusterDir& dir = launcher.dir();
   if (!dir.record().faults) return absl::OkStatus();
   absl::Status done =
@@ -174,7 +172,7 @@ absl::Status RenewLinks(Launcher& launcher) {
   return done;
 }
 
-std::vector<std::string> EnvironmentOf(const Launcher& launcher, const std::string& name) {
+std::vector<std::string> EnvironmentOf(const LocalCluster& launcher, const std::string& name) {
   if (!launcher.record().faults || name == kRelay) return {};
   return {absl::StrCat("LD_PRELOAD=", launcher.options().bin_dir, "/hexad-faults-preload.so"),
           absl::StrCat(faults::kProcessFaultsVariable, "=", BlockFile(launcher.dir(), name))};

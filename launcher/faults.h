@@ -20,26 +20,18 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "control/base/injected_faults.h"
 #include "launcher/faults/link_rules.h"
 #include "launcher/faults/process_faults.h"
-#include "launcher/launcher.h"
+#include "launcher/local_cluster.h"
 
 namespace hexad::launcher {
 
 // Every link of a test cluster: from each process to each node.
 std::vector<faults::Link> LinksOf(const ClusterRecord& record);
 
-struct DiskFault {
-  std::string node;
-  uint64_t sync_delay_us = 0;
-  bool full = false;
-  bool failing = false;  // fsync ends with an error
-};
-struct FaultsInForce {
-  faults::LinkRules links;
-  std::vector<DiskFault> disks;  // of nodes that have one
-  bool none() const { return links.rules.empty() && disks.empty(); }
-};
+using control::DiskFault;
+using control::FaultsInForce;
 // Empty for a cluster that is no test cluster.
 FaultsInForce FaultsOf(const ClusterDir& dir);
 // One line for each pair of processes or disk, for people: "n1 x n3: cut", "n3: fsync +50 ms".
@@ -49,20 +41,20 @@ std::vector<std::string> InWords(const FaultsInForce& faults);
 absl::Status CheckTakesFaults(const ClusterDir& dir);
 
 // Puts these rules in force, and returns when the relay obeys them. REQUIRES: a test cluster.
-absl::Status SetLinkRules(Launcher& launcher, faults::LinkRules rules);
+absl::Status SetLinkRules(LocalCluster& launcher, faults::LinkRules rules);
 // The block of one process; made if it does not exist.
 absl::StatusOr<faults::ProcessFaults> FaultsOfProcess(const ClusterDir& dir,
                                                       const std::string& name);
 // No link is cut or slow any more, and no disk suffers. OK for any cluster.
-absl::Status HealFaults(Launcher& launcher);
+absl::Status HealFaults(LocalCluster& launcher);
 
 // Writes the files that `name` is started with. REQUIRES: a test cluster.
 absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name);
 // After nodes were added or removed: writes every process's cluster file anew, and returns when the
 // relay listens for the new links. OK for any cluster.
-absl::Status RenewLinks(Launcher& launcher);
+absl::Status RenewLinks(LocalCluster& launcher);
 std::string TopologyFileOf(const ClusterDir& dir, const std::string& name);
 // KEY=VALUE that `name` is started with, beyond what is inherited.
-std::vector<std::string> EnvironmentOf(const Launcher& launcher, const std::string& name);
+std::vector<std::string> EnvironmentOf(const LocalCluster& launcher, const std::string& name);
 
 }  // namespace hexad::launcher

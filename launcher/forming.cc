@@ -13,6 +13,7 @@
 #include "control/admin_client.h"
 #include "launcher/launcher.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/wait.h"
 #include "proto/node_codec.h"
 
 namespace hexad::launcher {
@@ -56,29 +57,29 @@ absl::StatusOr<ProcessNames> Launcher::Join(const std::vector<bool>& fresh) {
   request.set_joins(true);
   ProcessNames joined;
   for (const size_t i : IndicesOf(fresh)) {
-    if (absl::Status taken = client_->Form(request, {i}, kFormTimeout); !taken.ok()) return taken;
+    if (absl::Status taken = client().Form(request, {i}, kFormTimeout); !taken.ok()) return taken;
     joined.push_back(record().nodes[i].id);
-    options_.say(joined.back() +
-                 " joined with an empty disk, and counts toward quorums once it is rebuilt");
+    options().say(joined.back() +
+                  " joined with an empty disk, and counts toward quorums once it is rebuilt");
   }
   return joined;
 }
 
 absl::Status Launcher::CompleteForming(const std::vector<bool>& fresh) {
-  absl::Status formed = client_->Form(FoundersOf(record()), IndicesOf(fresh), kFormTimeout);
+  absl::Status formed = client().Form(FoundersOf(record()), IndicesOf(fresh), kFormTimeout);
   if (!formed.ok()) return formed;
   ClusterRecord done = record();
   done.forming = Forming::kFormed;
-  options_.say(absl::StrCat("cluster formed, id ", absl::Hex(done.cluster, absl::kZeroPad16)));
-  return dir_.Save(done);
+  options().say(absl::StrCat("cluster formed, id ", absl::Hex(done.cluster, absl::kZeroPad16)));
+  return dir().Save(done);
 }
 
 absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
   // During a recovery the nodes belong to two clusters.
-  if (absl::Status idle = dir_.CheckNotRecovering(); !idle.ok()) return idle;
+  if (absl::Status idle = dir().CheckNotRecovering(); !idle.ok()) return idle;
   const size_t count = record().nodes.size();
   const auto described =
-      client_->DescribeNodes(std::vector<bool>(count, true), false, kFormTimeout);
+      client().DescribeNodes(std::vector<bool>(count, true), false, kFormTimeout);
   std::vector<bool> fresh(count, false);
   ClusterRecord next = record();
   for (size_t i = 0; i < count; ++i) {
@@ -87,7 +88,7 @@ absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
     fresh[i] = described[i]->cluster() == 0;
     if (!fresh[i] &&
         (record().forming == Forming::kFresh || described[i]->cluster() != next.cluster)) {
-      absl::Status foreign = BelongsElsewhere(node.id, dir_);
+      absl::Status foreign = BelongsElsewhere(node.id, dir());
       if (record().forming != Forming::kFormed) return foreign;
       // Beside the others it would make every client doubt which cluster this is.
       Add(std::move(foreign));
@@ -113,7 +114,7 @@ absl::StatusOr<ProcessNames> Launcher::EnsureFormed() {
   if (record().forming == Forming::kFresh) {
     next.cluster = DrawClusterId();
     next.forming = Forming::kForming;
-    if (absl::Status saved = dir_.Save(next); !saved.ok()) return saved;
+    if (absl::Status saved = dir().Save(next); !saved.ok()) return saved;
   }
   if (absl::Status formed = CompleteForming(fresh); !formed.ok()) return formed;
   return ProcessNames{};

@@ -6,8 +6,6 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "control/admin_client.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
@@ -17,8 +15,6 @@
 #include "launcher/record_json.h"
 #include "launcher/serving.h"
 #include "launcher/starter.h"
-#include "launcher/targets.h"
-#include "process/read_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -30,7 +26,6 @@ constexpr Millis kAtLeast{5'000};        // and for each of them
 constexpr Millis kAskTimeout{200};
 constexpr int kStopTimeoutMs = 10'000;
 constexpr int kKillTimeoutMs = 5'000;
-constexpr size_t kLogTailBytes = size_t{16} << 10;
 
 std::string Pid(const ProcessIdentity& identity) { return absl::StrCat("pid ", identity.pid); }
 
@@ -71,46 +66,13 @@ Story TakenPortStory(const Launcher& launcher, const std::string& name, int port
 
 }  // namespace
 
-Launcher::Launcher(ClusterDir dir, LauncherOptions options)
-    : dir_(std::move(dir)),
-      options_(std::move(options)),
-      client_(std::make_unique<control::AdminClient>(dir_)) {}
-
-Launcher::~Launcher() = default;
-Launcher::Launcher(Launcher&&) noexcept = default;
-Launcher& Launcher::operator=(Launcher&&) noexcept = default;
-
-absl::StatusOr<DirLock> Launcher::Lock() {
-  auto lock = dir_.Lock();
-  if (!lock.ok()) return lock.status();
-  if (absl::Status reloaded = dir_.Reload(); !reloaded.ok()) return reloaded;
-  client_ = std::make_unique<control::AdminClient>(dir_);
-  return lock;
-}
-
-absl::Status Launcher::Save(const ClusterRecord& record) {
-  absl::Status saved = dir_.Save(record);
-  client_ = std::make_unique<control::AdminClient>(dir_);
-  return saved;
-}
-
-ProcessState Launcher::StateOf(const std::string& name) const { return dir_.StateOf(name); }
-
-ProcessState Launcher::WriterState() const { return StateOf(client_->Writer().id); }
-
 ProcessNames Launcher::InState(ProcessState state) const {
   ProcessNames names = AllProcesses(record());
   if (state != ProcessState::kDown) {
-    for (const Mount& mount : MountsOf(dir_)) names.push_back(mount.name);
+    for (const Mount& mount : MountsOf(dir())) names.push_back(mount.name);
   }
   std::erase_if(names, [&](const std::string& name) { return StateOf(name) != state; });
   return names;
-}
-
-std::string Launcher::BenchVolume() const {
-  const auto identity = dir_.Remembered(kBench);
-  const bool lives = identity && launcher::StateOf(*identity) != ProcessState::kDown;
-  return lives ? identity->writes_to : "";
 }
 
 std::optional<Story> Launcher::TakenPortOf(const std::string& name) const {
@@ -127,12 +89,12 @@ absl::Status Launcher::CheckPortFree(const std::string& name) const {
 
 absl::Status Launcher::EnsureRelay() {
   if (!record().faults || StateOf(kRelay) != ProcessState::kDown) return absl::OkStatus();
-  const std::string applied = dir_.folder() + "/faults/rules.applied";
+  const std::string applied = dir().folder() + "/faults/rules.applied";
   std::error_code error;
   std::filesystem::remove(applied, error);
   if (absl::Status begun = Starter(*this, started_).StartOne(kRelay); !begun.ok()) return begun;
   absl::Status serving = WaitUntil(
-      {"the relay to listen", kServeTimeout, Command({"logs", "relay"}), options_.interrupted},
+      {"the relay to listen", kServeTimeout, Command({"logs", "relay"}), options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         if (StateOf(kRelay) == ProcessState::kDown) {
           return Failed(absl::StatusCode::kAborted,
@@ -142,8 +104,8 @@ absl::Status Launcher::EnsureRelay() {
         return std::filesystem::exists(applied);
       });
   if (serving.ok()) {
-    options_.say(absl::StrCat("relay started, ", Pid(*dir_.Remembered(kRelay)), ": ",
-                              LinksOf(record()).size(), " links"));
+    options().say(absl::StrCat("relay started, ", Pid(*dir().Remembered(kRelay)), ": ",
+                               LinksOf(record()).size(), " links"));
   }
   return serving;
 }
@@ -165,19 +127,28 @@ absl::Status Launcher::Start(const ProcessNames& names) {
 
 absl::Status Launcher::StartEach(const ProcessNames& names) {
   if (absl::Status relayed = EnsureRelay(); !relayed.ok()) return relayed;
-  if (absl::Status written = dir_.EnsureTopologyFile(); !written.ok()) return written;
-  if (absl::Status written = dir_.WriteComputesFile(); !written.ok()) return written;
+  if (absl::Status written = dir().EnsureTopologyFile(); !written.ok()) return written;
+  if (absl::Status written = dir().WriteComputesFile(); !written.ok()) return written;
   // What starts now may store what an older hexad cannot read.
   if (record().format != kRecordFormat) {
-    if (absl::Status renewed = dir_.Save(record()); !renewed.ok()) return renewed;
+    if (absl::Status renewed = dir().Save(record()); !renewed.ok()) return renewed;
   }
   ProcessNames nodes;
   ProcessNames others;
-  for (const std::string& name : names) (record().FindNode(name) ? nodes : others).push_back(name);
+  for (const std::string& name : names) {
+    if (record().FindNode(name) == nullptr) {
+      others.push_back(name);
+    } else if (absl::Status free = CheckPortFree(name); free.ok()) {
+      nodes.push_back(name);
+    } else {
+      Add(std::move(free));
+    }
+  }
   Starter starter(*this, started_);
-  ProcessNames begun = starter.StartNodes(nodes);
+  ProcessNames begun = starter.StartNodes(nodes, troubles_);
   for (const std::string& name : others) {
-    absl::Status status = starter.StartOne(name);
+    absl::Status status = CheckPortFree(name);
+    if (status.ok()) status = starter.StartOne(name);
     if (status.ok()) begun.push_back(name);
     if (!status.ok()) Add(std::move(status));
   }
@@ -197,26 +168,26 @@ absl::StatusOr<bool> Launcher::Answers(const std::string& name) {
                   {absl::StrCat(name, " exited during startup"),
                    absl::StrCat("its log says: ", LastLogLines(name, 3)), Command({"logs", name})});
   }
-  if (record().FindCompute(name)) return client_->RoleOf(name, kAskTimeout).ok();
+  if (record().FindCompute(name)) return client().RoleOf(name, kAskTimeout).ok();
   const NodeRecord* node = record().FindNode(name);
-  return client_->DescribeNode(node - record().nodes.data(), kAskTimeout).ok();
+  return client().DescribeNode(node - record().nodes.data(), kAskTimeout).ok();
 }
 
 // A node serves when it says who it is; a compute when its volumes are open.
 absl::Status Launcher::WaitUntilServing(const std::string& name, Clock::time_point until) {
   const auto left = std::chrono::duration_cast<Millis>(until - Clock::now());
   absl::Status answers = WaitUntil({absl::StrCat(name, " to respond at ", AddressOf(*this, name)),
-                                    left, Command({"logs", name}), options_.interrupted},
+                                    left, Command({"logs", name}), options().interrupted},
                                    [&] { return Answers(name); });
   if (!answers.ok()) return answers;
-  const auto identity = dir_.Remembered(name);
-  options_.say(absl::StrCat(name, " started", identity ? ", " + Pid(*identity) : ""));
+  const auto identity = dir().Remembered(name);
+  options().say(absl::StrCat(name, " started", identity ? ", " + Pid(*identity) : ""));
   return record().FindCompute(name) ? AwaitVolumes(*this, VolumesToOpen(record()))
                                     : absl::OkStatus();
 }
 
 absl::StatusOr<ProcessIdentity> Launcher::Running(const std::string& name) const {
-  const auto identity = dir_.Remembered(name);
+  const auto identity = dir().Remembered(name);
   if (identity && launcher::StateOf(*identity) != ProcessState::kDown) return *identity;
   return Failed(absl::StatusCode::kNotFound,
                 {absl::StrCat(name, " is not running"), "",
@@ -256,21 +227,21 @@ absl::Status Launcher::Stop(const ProcessNames& names) {
                 [&](const std::string& name) { return StateOf(name) == ProcessState::kDown; });
   const absl::Status polite = EndAll(names, SIGTERM, kStopTimeoutMs);
   if (absl::IsDeadlineExceeded(polite)) {
-    options_.say("killing the processes that did not stop in time");
+    options().say("killing the processes that did not stop in time");
     if (absl::Status killed = EndAll(names, SIGKILL, kKillTimeoutMs); !killed.ok()) return killed;
   }
-  for (const std::string& name : running) options_.say(name + " stopped");
-  for (const std::string& name : names) dir_.Forget(name);
+  for (const std::string& name : running) options().say(name + " stopped");
+  for (const std::string& name : names) dir().Forget(name);
   return absl::OkStatus();
 }
 
 absl::Status Launcher::StopStrays() {
-  const std::vector<FolderProcess> strays = dir_.Strays();
+  const std::vector<FolderProcess> strays = dir().Strays();
   absl::Status ended = End(strays, SIGTERM, kStopTimeoutMs);
   if (absl::IsDeadlineExceeded(ended)) ended = End(strays, SIGKILL, kKillTimeoutMs);
   if (!ended.ok()) return ended;
   for (const FolderProcess& stray : strays) {
-    options_.say(
+    options().say(
         absl::StrCat(Pid(stray.identity), " stopped; it ran in this directory as ", stray.name));
   }
   return absl::OkStatus();
@@ -288,9 +259,9 @@ absl::Status Launcher::Kill(const ProcessNames& names) {
   if (absl::Status ended = EndAll(names, SIGKILL, kKillTimeoutMs); !ended.ok()) return ended;
   for (const std::string& name : names) {
     // A keeper tells a killed server from a stopped one by the identity that is left.
-    if (dir_.ComputeBeside(name).empty()) dir_.Forget(name);
+    if (dir().ComputeBeside(name).empty()) dir().Forget(name);
   }
-  for (const std::string& line : lines) options_.say(line);
+  for (const std::string& line : lines) options().say(line);
   return absl::OkStatus();
 }
 
@@ -303,7 +274,7 @@ absl::Status Launcher::Pause(const ProcessNames& names) {
         WaitUntil({name + " to stop", Millis(2'000), Command({"doctor"})},
                   [&]() -> absl::StatusOr<bool> { return StateOf(name) != ProcessState::kUp; });
     if (!stopped.ok()) return stopped;
-    options_.say(absl::StrCat(name, " paused (", Pid(*identity), ")"));
+    options().say(absl::StrCat(name, " paused (", Pid(*identity), ")"));
   }
   return absl::OkStatus();
 }
@@ -313,7 +284,7 @@ absl::Status Launcher::Resume(const ProcessNames& names) {
     const auto identity = Running(name);
     if (!identity.ok()) return identity.status();
     if (absl::Status sent = Signal(*identity, SIGCONT); !sent.ok()) return sent;
-    options_.say(absl::StrCat(name, " resumed (", Pid(*identity), ")"));
+    options().say(absl::StrCat(name, " resumed (", Pid(*identity), ")"));
   }
   return absl::OkStatus();
 }
@@ -330,22 +301,12 @@ absl::Status Launcher::Restart(const ProcessNames& names) {
 absl::Status Launcher::Wipe(const ProcessNames& nodes) {
   if (absl::Status ended = EndAll(nodes, SIGKILL, kKillTimeoutMs); !ended.ok()) return ended;
   for (const std::string& node : nodes) {
-    dir_.Forget(node);
-    if (absl::Status wiped = dir_.WipeData(node); !wiped.ok()) return wiped;
-    options_.say(node + " killed, and its data deleted");
+    dir().Forget(node);
+    if (absl::Status wiped = dir().WipeData(node); !wiped.ok()) return wiped;
+    options().say(node + " killed, and its data deleted");
   }
   if (absl::Status started = Start(nodes); !started.ok()) return started;
   return EnsureFormed().status();
-}
-
-std::string Launcher::LastLogLines(const std::string& name, size_t lines) const {
-  auto text = hexad::process::ReadFile(dir_.log_file(name));
-  if (!text.ok() || text->empty()) return "(nothing)";
-  const absl::string_view tail =
-      absl::string_view(*text).substr(text->size() - std::min(text->size(), kLogTailBytes));
-  std::vector<std::string> all = absl::StrSplit(tail, '\n', absl::SkipWhitespace());
-  if (all.size() > lines) all.erase(all.begin(), all.end() - static_cast<ptrdiff_t>(lines));
-  return absl::StrJoin(all, "\n        ");
 }
 
 }  // namespace hexad::launcher

@@ -25,53 +25,22 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "launcher/cluster_dir.h"
+#include "launcher/local_cluster.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/process.h"
 
 namespace hexad::launcher {
 
-class AdminClient;
-
-using ProcessNames = std::vector<std::string>;
-
-struct LauncherOptions {
-  std::string bin_dir;  // where hexad-storage-node and hexad-compute are
-  std::string log_level = "info";
-  bool scrub = true;  // false: the nodes that it starts verify only what they read
-  std::function<void(const std::string& line)> say = [](const std::string&) {};
-  std::function<bool()> interrupted = [] { return false; };
-};
-
-class Launcher {
+class Launcher : public LocalCluster {
  public:
-  Launcher(ClusterDir dir, LauncherOptions options);
-  ~Launcher();
-  Launcher(Launcher&&) noexcept;
-  Launcher& operator=(Launcher&&) noexcept;
+  using LocalCluster::LocalCluster;
 
-  // Waits for another command at work here, and then reads again what that one decided.
-  absl::StatusOr<DirLock> Lock();
-
-  ClusterDir& dir() { return dir_; }
-  const ClusterDir& dir() const { return dir_; }
-  const ClusterRecord& record() const { return dir_.record(); }
-  control::AdminClient& client() { return *client_; }
-  const LauncherOptions& options() const { return options_; }
-
-  ProcessState StateOf(const std::string& name) const;
-  // Of the compute that writes, or else of one that will: kDown only if no compute runs.
-  ProcessState WriterState() const;
   // Of the nodes, computes and bench, and of the mounts that live.
   ProcessNames InState(ProcessState state) const;
-  // The volume that a bench of this folder writes to (or would, were it not paused); empty if none.
-  std::string BenchVolume() const;
   // What Start() started, in order, for whoever cleans up after an interruption.
   const ProcessNames& started() const { return started_; }
   // What StartEach() could not start, and volumes that cannot be opened: each with the reason.
   const std::vector<absl::Status>& troubles() const { return troubles_; }
-
-  // Changes what is remembered of the cluster, and where its processes are asked.
-  absl::Status Save(const ClusterRecord& record);
 
   // REQUIRES: none of them runs. Ports are checked before the first process is started. In a test
   // cluster (faults.h) the relay is started first, unless it runs.
@@ -104,9 +73,6 @@ class Launcher {
   std::optional<Story> TakenPortOf(const std::string& name) const;
   absl::Status CheckPortFree(const std::string& name) const;
 
-  // The last lines that a process wrote, for error messages.
-  std::string LastLogLines(const std::string& name, size_t lines) const;
-
  private:
   absl::Status WaitUntilServing(const std::string& name, std::chrono::steady_clock::time_point);
   absl::StatusOr<bool> Answers(const std::string& name);
@@ -116,9 +82,6 @@ class Launcher {
   absl::Status CompleteForming(const std::vector<bool>& fresh);
   absl::StatusOr<ProcessNames> Join(const std::vector<bool>& fresh);
 
-  ClusterDir dir_;
-  LauncherOptions options_;
-  std::unique_ptr<control::AdminClient> client_;
   ProcessNames started_;
   std::vector<absl::Status> troubles_;
 };

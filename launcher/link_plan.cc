@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/targets.h"
 

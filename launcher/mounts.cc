@@ -14,8 +14,6 @@
 #include "absl/strings/strip.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
-#include "launcher/serving.h"
-#include "launcher/targets.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -105,7 +103,7 @@ Mount Describe(const ClusterDir& dir, const std::string& name) {
 }
 
 // What hexad-mount said last, which is why it ended.
-std::string LastWords(const Launcher& launcher, const std::string& name) {
+std::string LastWords(const LocalCluster& launcher, const std::string& name) {
   const std::string line = launcher.LastLogLines(name, 1);
   return std::string(absl::StripPrefix(line, "hexad-mount: "));
 }
@@ -129,7 +127,7 @@ absl::Status Kill(const Mount& mount) {
 }
 
 // What a mount that was told to end comes to.
-absl::Status SeeItEnd(Launcher& launcher, const Mount& mount, Millis patience) {
+absl::Status SeeItEnd(LocalCluster& launcher, const Mount& mount, Millis patience) {
   absl::Status ended = AwaitEnd(mount, patience);
   const bool killed = absl::IsDeadlineExceeded(ended);
   if (killed) ended = Kill(mount);
@@ -161,7 +159,7 @@ absl::StatusOr<std::string> MountFolder(const ClusterDir& dir, const std::string
                 {absl::StrCat("cannot create the directory ", folder), error.message(), ""});
 }
 
-absl::Status CheckMayMount(const Launcher& launcher, const MountSpec& spec) {
+absl::Status CheckMayMount(const LocalCluster& launcher, const MountSpec& spec) {
   if (absl::Status idle = launcher.dir().CheckNotRecovering(); !idle.ok()) return idle;
   const ClusterRecord& record = launcher.record();
   const ProcessNames others = AllProcesses(record);
@@ -194,7 +192,7 @@ absl::Status CheckMayMount(const Launcher& launcher, const MountSpec& spec) {
                     Command({"volume", "create", "files", "--page-size", "8192"}))});
 }
 
-absl::StatusOr<std::vector<std::string>> MountCommand(const Launcher& launcher,
+absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launcher,
                                                       const MountSpec& spec) {
   const ClusterDir& dir = launcher.dir();
   const std::string name = NameOf(spec);
@@ -236,7 +234,7 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const Launcher& launcher,
   return command;
 }
 
-absl::StatusOr<Mount> StartMount(Launcher& launcher, const MountSpec& spec) {
+absl::StatusOr<Mount> StartMount(LocalCluster& launcher, const MountSpec& spec) {
   if (absl::Status may = CheckMayMount(launcher, spec); !may.ok()) return may;
   const auto command = MountCommand(launcher, spec);
   if (!command.ok()) return command.status();
@@ -276,26 +274,6 @@ absl::StatusOr<Mount> StartMount(Launcher& launcher, const MountSpec& spec) {
   return mount;
 }
 
-ProcessNames MountNames(const ClusterDir& dir) {
-  ProcessNames others = AllProcesses(dir.record());
-  others.emplace_back(kRelay);
-  ProcessNames names;
-  std::error_code error;
-  for (fs::directory_iterator files(dir.folder() + "/pids", error), end; !error && files != end;
-       files.increment(error)) {
-    const fs::path& file = files->path();
-    if (file.extension() != ".json" || std::ranges::count(others, file.stem().string()) != 0) {
-      continue;
-    }
-    names.push_back(file.stem());
-  }
-  for (const ServerRecord& server : dir.record().servers) {
-    if (std::ranges::count(names, server.volume) == 0) names.push_back(server.volume);
-  }
-  std::ranges::sort(names);
-  return names;
-}
-
 bool WasKilled(const ClusterDir& dir, const std::string& name) {
   const auto identity = dir.Remembered(name);
   return identity && StateOf(*identity) == ProcessState::kDown &&
@@ -320,7 +298,7 @@ std::optional<Mount> FindMount(const ClusterDir& dir, const std::string& name_or
   return std::nullopt;
 }
 
-absl::Status StopMount(Launcher& launcher, const Mount& mount, Millis patience) {
+absl::Status StopMount(LocalCluster& launcher, const Mount& mount, Millis patience) {
   Tell(mount, SIGTERM);
   return SeeItEnd(launcher, mount, patience);
 }
@@ -337,7 +315,7 @@ absl::Status ForgetMount(const ClusterDir& dir, const Mount& mount) {
        trouble, Command({"logs", mount.name})});
 }
 
-absl::Status StopMounts(Launcher& launcher) {
+absl::Status StopMounts(LocalCluster& launcher) {
   const std::vector<Mount> mounts = MountsOf(launcher.dir());
   for (const Mount& mount : mounts) Tell(mount, SIGTERM);
   absl::Status first;

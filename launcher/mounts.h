@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/launcher.h"
+#include "launcher/local_cluster.h"
 #include "launcher/machine/wait.h"
 #include "quorum/base/types.h"
 
@@ -48,14 +48,14 @@ std::string NameOf(const MountSpec& spec);
 absl::StatusOr<std::string> MountFolder(const ClusterDir& dir, const std::string& name);
 
 // Refused if another process of the cluster has that name, or the volume.
-absl::Status CheckMayMount(const Launcher& launcher, const MountSpec& spec);
+absl::Status CheckMayMount(const LocalCluster& launcher, const MountSpec& spec);
 // argv of hexad-mount; it may be exec'd instead of StartMount, after Remember(NameOf(spec)).
-absl::StatusOr<std::vector<std::string>> MountCommand(const Launcher& launcher,
+absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launcher,
                                                       const MountSpec& spec);
 
 // Starts a process that outlives this one, and returns when the files are there and the command, if
 // any, is being started. The error says why they are not.
-absl::StatusOr<Mount> StartMount(Launcher& launcher, const MountSpec& spec);
+absl::StatusOr<Mount> StartMount(LocalCluster& launcher, const MountSpec& spec);
 
 // Those that run or are paused.
 std::vector<Mount> MountsOf(const ClusterDir& dir);
@@ -66,12 +66,10 @@ std::optional<Mount> FindMount(const ClusterDir& dir, const std::string& name_or
 
 // SIGTERM: its command ends first, and then all that was written becomes durable. Whatever is left
 // after `patience` is killed. DATA_LOSS: it has ended, and writes that nobody synced may be lost.
-absl::Status StopMount(Launcher& launcher, const Mount& mount, Millis patience = Millis(75'000));
+absl::Status StopMount(LocalCluster& launcher, const Mount& mount,
+                       Millis patience = Millis(75'000));
 // REQUIRES: it has ended. Forgets it. DATA_LOSS as StopMount says it.
 absl::Status ForgetMount(const ClusterDir& dir, const Mount& mount);
-absl::Status StopMounts(Launcher& launcher);  // all of them, side by side
-
-// What the folder remembers of mounts by name, also of those that ended, and of servers.
-ProcessNames MountNames(const ClusterDir& dir);
+absl::Status StopMounts(LocalCluster& launcher);  // all of them, side by side
 
 }  // namespace hexad::launcher

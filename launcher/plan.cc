@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/repair/core/tolerance.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/targets.h"

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "control/status/slack.h"
 #include "launcher/launcher.h"
+#include "launcher/machine/wait.h"
 
 namespace hexad::launcher {
 

@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "launcher/cluster_dir.h"
+#include "launcher/cluster_record.h"
 #include "launcher/machine/process.h"
 
 namespace hexad::launcher {

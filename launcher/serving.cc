@@ -10,6 +10,7 @@
 #include "control/admin_client.h"
 #include "control/status/picture.h"
 #include "control/status/slack.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
 
@@ -26,7 +27,7 @@ constexpr Millis kListedWithin{2'000};
 
 class Opening {
  public:
-  Opening(Launcher& launcher, std::vector<std::string> volumes)
+  Opening(LocalCluster& launcher, std::vector<std::string> volumes)
       : launcher_(launcher), volumes_(std::move(volumes)) {}
 
   // True: nothing is left that is worth waiting for.
@@ -103,7 +104,7 @@ class Opening {
   }
   std::string Reasons() const { return why_.begin()->second; }
 
-  Launcher& launcher_;
+  LocalCluster& launcher_;
   const std::vector<std::string> volumes_;
   std::map<std::string, std::string> why_;  // of those that are not open for writing
   std::set<std::string> only_read_;         // of these, those that are open for reading
@@ -114,13 +115,7 @@ class Opening {
 
 }  // namespace
 
-std::vector<std::string> VolumesToOpen(const ClusterRecord& record) {
-  std::vector<std::string> volumes = {record.volume};
-  volumes.insert(volumes.end(), record.clones.begin(), record.clones.end());
-  return volumes;
-}
-
-absl::Status AwaitVolumes(Launcher& launcher, std::vector<std::string> volumes) {
+absl::Status AwaitVolumes(LocalCluster& launcher, std::vector<std::string> volumes) {
   Opening opening(launcher, std::move(volumes));
   const absl::Status waited = WaitUntil(
       {"the compute to open its volumes", kOpenTimeout, "", launcher.options().interrupted},

@@ -5,16 +5,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "launcher/launcher.h"
+#include "launcher/local_cluster.h"
 
 namespace hexad::launcher {
-
-// The volumes that the compute of this folder is started with.
-std::vector<std::string> VolumesToOpen(const ClusterRecord& record);
 
 // Waits until the compute has opened `volumes`, and whatever else it is opening, and says meanwhile
 // what it waits for. A volume with too few copies up to be read is not waited for. The error names
 // those that are not open; the compute goes on trying.
-absl::Status AwaitVolumes(Launcher& launcher, std::vector<std::string> volumes);
+absl::Status AwaitVolumes(LocalCluster& launcher, std::vector<std::string> volumes);
 
 }  // namespace hexad::launcher

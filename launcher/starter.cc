@@ -7,13 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "launcher/faults.h"
-#include "launcher/serving.h"
 
 namespace hexad::launcher {
 namespace {
 
 // Only a compute that starts alone opens its volumes at once: it would fence any other.
-std::vector<std::string> CommandLine(const Launcher& launcher, const ComputeRecord& compute) {
+std::vector<std::string> CommandLine(const LocalCluster& launcher, const ComputeRecord& compute) {
   std::vector<std::string> command = {launcher.options().bin_dir + "/hexad-compute",
                                       "--id",
                                       compute.id,
@@ -37,7 +36,7 @@ std::vector<std::string> CommandLine(const Launcher& launcher, const ComputeReco
   return command;
 }
 
-std::vector<std::string> CommandLine(const Launcher& launcher, const std::string& name) {
+std::vector<std::string> CommandLine(const LocalCluster& launcher, const std::string& name) {
   if (name == kRelay) {
     const std::string folder = launcher.dir().folder() + "/faults";
     return {launcher.options().bin_dir + "/hexad-relay", folder + "/links", folder + "/rules"};
@@ -72,7 +71,6 @@ std::vector<std::string> CommandLine(const Launcher& launcher, const std::string
 }  // namespace
 
 absl::StatusOr<SpawnOptions> Starter::Prepare(const std::string& name) const {
-  if (absl::Status free = launcher_.CheckPortFree(name); !free.ok()) return free;
   if (name != kRelay && launcher_.record().FindNode(name) == nullptr) {
     if (absl::Status idle = launcher_.dir().CheckNotRecovering(); !idle.ok()) return idle;
   }
@@ -103,13 +101,13 @@ absl::Status Starter::StartOne(const std::string& name) {
 }
 
 // In one session, a node's background work gives way to the others' answers (decision 0016).
-ProcessNames Starter::StartNodes(const ProcessNames& nodes) {
+ProcessNames Starter::StartNodes(const ProcessNames& nodes, std::vector<absl::Status>& errors) {
   ProcessNames prepared;
   std::vector<SpawnOptions> all;
   for (const std::string& node : nodes) {
     auto options = Prepare(node);
     if (!options.ok()) {
-      launcher_.Add(options.status());
+      errors.push_back(options.status());
       continue;
     }
     prepared.push_back(node);
@@ -120,12 +118,12 @@ ProcessNames Starter::StartNodes(const ProcessNames& nodes) {
   for (size_t i = 0; i < prepared.size(); ++i) {
     absl::Status status = Adopt(prepared[i], identities[i]);
     if (status.ok()) begun.push_back(prepared[i]);
-    if (!status.ok()) launcher_.Add(std::move(status));
+    if (!status.ok()) errors.push_back(std::move(status));
   }
   return begun;
 }
 
-absl::Status StartKeeper(const Launcher& launcher, const std::string& compute) {
+absl::Status StartKeeper(const LocalCluster& launcher, const std::string& compute) {
   const auto identity = launcher.dir().Remembered(compute);
   if (launcher.record().standbys.empty() || !identity) return absl::OkStatus();
   return Spawn({{launcher.options().bin_dir + "/hexad", "--dir", launcher.dir().folder(),

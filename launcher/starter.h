@@ -5,30 +5,30 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "launcher/launcher.h"
+#include "launcher/local_cluster.h"
 #include "launcher/machine/process.h"
 
 namespace hexad::launcher {
 
-// Starts processes and remembers them. It does not wait until they serve.
+// Starts processes and remembers them. It neither checks their ports nor waits until they serve.
 class Starter {
  public:
   // The name of each process that is started is added to `started`.
-  Starter(Launcher& launcher, ProcessNames& started) : launcher_(launcher), started_(started) {}
+  Starter(LocalCluster& launcher, ProcessNames& started) : launcher_(launcher), started_(started) {}
 
   absl::Status StartOne(const std::string& name);
-  // Returns the nodes that were started. Each other one adds a trouble to the launcher.
-  ProcessNames StartNodes(const ProcessNames& nodes);
+  // Returns the nodes that were started. Each other one adds to `errors`.
+  ProcessNames StartNodes(const ProcessNames& nodes, std::vector<absl::Status>& errors);
 
  private:
   absl::StatusOr<SpawnOptions> Prepare(const std::string& name) const;
   absl::Status Adopt(const std::string& name, const absl::StatusOr<ProcessIdentity>& identity);
 
-  Launcher& launcher_;
+  LocalCluster& launcher_;
   ProcessNames& started_;
 };
 
 // Starts the keeper of a running compute (engines/keeper.h), if the cluster has standbys.
-absl::Status StartKeeper(const Launcher& launcher, const std::string& compute);
+absl::Status StartKeeper(const LocalCluster& launcher, const std::string& compute);
 
 }  // namespace hexad::launcher

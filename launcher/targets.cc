@@ -6,7 +6,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "launcher/machine/explain.h"
-#include "launcher/mounts.h"
 
 namespace hexad::launcher {
 namespace {
@@ -53,14 +52,6 @@ std::vector<std::string> ComputesIn(const ClusterRecord& record, const std::stri
   for (const ComputeRecord& compute : record.Computes()) {
     if (!compute.az.empty() && text == kAzPrefix + compute.az) names.push_back(compute.id);
   }
-  return names;
-}
-
-std::vector<std::string> AllProcesses(const ClusterRecord& record) {
-  std::vector<std::string> names;
-  for (const NodeRecord& node : record.nodes) names.push_back(node.id);
-  for (const ComputeRecord& compute : record.Computes()) names.push_back(compute.id);
-  names.push_back(kBench);
   return names;
 }
 

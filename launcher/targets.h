@@ -19,9 +19,6 @@ absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterRecord& reco
 absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterDir& dir,
                                                        const std::string& text);
 
-// Every process that this folder may remember: the nodes, compute and bench. Mounts come and go besides.
-std::vector<std::string> AllProcesses(const ClusterRecord& record);
-
 // The computes that lie in the AZ which `text` names ("az:b"); none for any other target.
 std::vector<std::string> ComputesIn(const ClusterRecord& record, const std::string& text);
 

@@ -1,6 +1,6 @@
 #include "launcher/volumes.h"
 
-#include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
@@ -8,34 +8,17 @@
 #include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
-namespace {
-
-constexpr Duration kConnectTimeout = Duration::Seconds(5);
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectToNodes(const ClusterDir& dir,
                                                                  const std::string& as) {
-  if (absl::Status idle = dir.CheckNotRecovering(); !idle.ok()) return idle;
-  const ClusterRecord& record = dir.record();
-  if (std::ranges::all_of(record.nodes, [&](const NodeRecord& node) {
-        return dir.StateOf(node.id) == ProcessState::kDown;
-      })) {
-    return Failed(absl::StatusCode::kUnavailable,
-                  {absl::StrCat("the cluster in ", dir.shown(), " is down"), "", Command({"up"})});
-  }
-  topology::Topology nodes = as.empty() ? record.Topology() : record.TopologyOf(as);
-  // A long run, such as the bench, finds nodes that are added meanwhile in this file.
-  nodes.file = as.empty() ? dir.topology_file() : TopologyFileOf(dir, as);
-  auto cluster = compute::Cluster::Connect(nodes, kConnectTimeout);
-  if (cluster.ok()) return cluster;
-  return Failed(cluster.status().code(),
-                {"cannot reach the cluster's storage nodes",
-                 std::string(cluster.status().message()), Command({"up"})});
+  if (as.empty()) return ConnectionsOf(dir).ConnectEngine();
+  topology::Topology nodes = dir.record().TopologyOf(as);
+  nodes.file = TopologyFileOf(dir, as);
+  return ConnectionsOf(dir, std::move(nodes)).ConnectEngine();
 }
 
 absl::StatusOr<std::string> SqlAddressOf(const ClusterDir& dir) {
-  const ComputeRecord writer = control::AdminClient(dir).Writer();
+  const ComputeRecord writer = control::AdminClient(ConnectionsOf(dir)).Writer();
   if (dir.StateOf(writer.id) != ProcessState::kDown) return writer.sql;
   return Failed(absl::StatusCode::kUnavailable,
                 {absl::StrCat("SQL is unavailable: the compute of ", dir.shown(), " is down"), "",

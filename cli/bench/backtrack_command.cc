@@ -4,7 +4,10 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "control/admin_client.h"
+#include "control/volume_view.h"
 #include "launcher/machine/process.h"
+#include "launcher/machine/wait.h"
 #include "launcher/time_travel.h"
 
 namespace hexad::cli {
@@ -18,7 +21,7 @@ constexpr launcher::Millis kCommit{10'000};
 
 absl::StatusOr<uint64_t> BacktrackByCommand(launcher::Launcher& launcher, const std::string& volume,
                                             uint64_t lsn) {
-  const auto before = control::OpenInCompute(launcher, volume);
+  const auto before = control::OpenInCompute(launcher.cluster(), volume);
   if (!before.ok()) return before.status();
   v1::WritePagesRequest write;
   write.set_volume(volume);
@@ -42,7 +45,7 @@ absl::StatusOr<uint64_t> BacktrackByCommand(launcher::Launcher& launcher, const 
   const auto passed = std::chrono::steady_clock::now() - begin;
   if (!written.ok()) return written.status();
 
-  const auto after = control::OpenInCompute(launcher, volume);
+  const auto after = control::OpenInCompute(launcher.cluster(), volume);
   if (!after.ok()) return after.status();
   if (after->epoch_number() == before->epoch_number()) {
     return absl::InternalError(absl::StrCat("the backtrack of ", volume, " to LSN ", lsn,

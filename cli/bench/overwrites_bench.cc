@@ -17,6 +17,7 @@
 #include "cli/format.h"
 #include "cli/interrupt.h"
 #include "control/status/picture.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/volumes.h"
 

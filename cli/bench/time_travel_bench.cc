@@ -22,6 +22,7 @@
 #include "control/admin_client.h"
 #include "control/base/micros_since.h"
 #include "control/status/picture.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/volumes.h"
 

@@ -7,6 +7,7 @@
 #include "cli/console/clock.h"
 #include "cli/console/history_event.h"
 #include "cli/console/state_event.h"
+#include "launcher/look.h"
 #include "launcher/record_json.h"
 #include "process/read_file.h"
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "cli/console/json_values.h"
+#include "launcher/machine/wait.h"
 
 namespace hexad::console {
 namespace {

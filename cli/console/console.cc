@@ -11,6 +11,7 @@
 #include "cli/console/answers.h"
 #include "cli/console/clock.h"
 #include "cli/console/page_files.h"
+#include "launcher/look.h"
 
 namespace hexad::console {
 namespace {

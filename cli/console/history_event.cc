@@ -56,7 +56,7 @@ void AddEpochs(const control::VolumePicture& volume, const EpochNode& node, cons
 
 absl::Status AddVolume(launcher::Launcher& launcher, const control::VolumePicture& volume,
                        std::vector<Json>& epochs) {
-  auto view = control::VolumeView::Of(launcher, volume.name, kHistoryPatience);
+  auto view = control::VolumeView::Of(launcher.cluster(), volume.name, kHistoryPatience);
   if (!view.ok()) return view.status();
   EpochNode root = cli::TreeOf(view->state().history(), view->state().vdl());
   cli::AddTimes(*view, root);

@@ -4,7 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
+#include "launcher/local_cluster.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/wait.h"
 
 namespace hexad::console {
 namespace {
@@ -24,7 +26,8 @@ absl::StatusOr<uint64_t> PastMoments::CommitAt(int64_t t_ms) const {
   request.mutable_target()->set_time_us(t_ms * 1'000);
   launcher::ClusterDir dir = dir_;  // the compute may have another port by now
   if (absl::Status reloaded = dir.Reload(); !reloaded.ok()) return reloaded;
-  const auto found = control::AdminClient(dir).Locate(request, kLocatePatience);
+  const auto found =
+      control::AdminClient(launcher::ConnectionsOf(dir)).Locate(request, kLocatePatience);
   if (!found.ok()) return found.status();
   if (found->has_before()) return found->before().lsn();
   return absl::OutOfRangeError(absl::StrCat("volume ", volume_, " has no commit that is so old"));

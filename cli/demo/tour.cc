@@ -16,6 +16,7 @@
 #include "cli/verify/verification.h"
 #include "control/status/picture.h"
 #include "launcher/bring_up.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
 #include "launcher/plan.h"

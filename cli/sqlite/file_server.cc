@@ -80,7 +80,7 @@ bool AnswerOne(compute::DatabaseFile& file) {
 
 absl::StatusOr<Lsn> FindReadPoint(launcher::Launcher& launcher, const std::string& volume,
                                   const std::string& at) {
-  auto view = control::VolumeView::Of(launcher, volume);
+  auto view = control::VolumeView::Of(launcher.cluster(), volume);
   if (!view.ok()) return view.status();
   if (at.empty()) return Lsn(view->state().vdl());
   const auto read_point = ReadPointOf(*view, at);
@@ -95,7 +95,7 @@ absl::StatusOr<Lsn> FindReadPoint(launcher::Launcher& launcher, const std::strin
 }
 
 absl::Status ServeFile(launcher::Launcher& launcher, const std::string& volume, Lsn read_point) {
-  ReadLease lease(launcher.client().Writer().address, volume, read_point);
+  ReadLease lease(launcher.cluster(), volume, read_point);
   lease.Keep();
   const auto past = Open(launcher.dir(), volume, read_point);
   const absl::StatusOr<uint64_t> size = past.ok() ? past->file->Size() : past.status();

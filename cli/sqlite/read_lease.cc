@@ -1,6 +1,8 @@
 #include "cli/sqlite/read_lease.h"
 
-#include "proto/channel.h"
+#include <grpcpp/channel.h>
+
+#include "control/admin_client.h"
 
 namespace hexad::cli {
 namespace {
@@ -10,8 +12,8 @@ constexpr std::chrono::seconds kTimeout{1};
 
 }  // namespace
 
-ReadLease::ReadLease(const std::string& compute_address, const std::string& volume, Lsn read_point)
-    : compute_(v1::ComputeService::NewStub(proto::Connect(compute_address))) {
+ReadLease::ReadLease(const control::Cluster& cluster, const std::string& volume, Lsn read_point)
+    : compute_(v1::ComputeService::NewStub(cluster.ToCompute(cluster.client().Writer()))) {
   request_.set_volume(volume);
   request_.set_read_point(read_point.value());
   request_.set_ttl_ms(kLasts.count());

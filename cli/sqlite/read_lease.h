@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "control/cluster.h"
 #include "proto/compute.grpc.pb.h"
 #include "quorum/base/types.h"
 
@@ -14,7 +15,7 @@ class ReadLease {
  public:
   static constexpr std::chrono::minutes kRenewEvery{1};
 
-  ReadLease(const std::string& compute_address, const std::string& volume, Lsn read_point);
+  ReadLease(const control::Cluster& cluster, const std::string& volume, Lsn read_point);
   // To be called at least so often; asks when it is time. Only who writes to a volume merges old
   // versions away: if that is not the compute, or nobody, there is no lease, and what the volume
   // retains anyway can be read.

@@ -118,7 +118,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   if (!target.ok()) return target.status();
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto view = control::VolumeView::Of(*launcher, options.volume);
+  auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
   if (!view.ok()) return view.status();
   const absl::Status possible = CheckTarget(*view, *target, options.to, PastOf::kBranches);
   if (!possible.ok()) return CannotGoBack(options, possible);

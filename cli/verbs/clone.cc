@@ -15,6 +15,7 @@
 #include "control/status/picture.h"
 #include "control/volume_view.h"
 #include "launcher/engines/servers.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
@@ -66,7 +67,7 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
               << launcher::Command({"up"}) << "\n";
     return;
   }
-  std::cout << "writer: compute at " << control::AdminClient(launcher.dir()).Writer().address
+  std::cout << "writer: compute at " << control::AdminClient(launcher.cluster()).Writer().address
             << ", epoch " << made.volume().epoch_number() << ", opened in "
             << Micros(made.opening_us()) << "\n";
 }
@@ -93,7 +94,7 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (request.has_target()) {
-    auto view = control::VolumeView::Of(*launcher, options.volume);
+    auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
     if (!view.ok()) return view.status();
     const absl::Status possible =
         CheckTarget(*view, request.target(), options.at, PastOf::kBranches);

@@ -16,6 +16,7 @@
 #include "cli/verbs/inner_verb.h"
 #include "cli/verbs/verbs.h"
 #include "control/status/picture.h"
+#include "launcher/look.h"
 #include "launcher/machine/ports.h"
 #include "launcher/plan_cluster.h"
 

@@ -107,7 +107,7 @@ absl::Status RunWipe(const Session& session, const std::string& target, const Re
   auto plan = launcher::MakePlan(launcher, Action::kWipe, target,
                                  CatchUpTimeout(flags.dry_run ? flags : RepairFlags()));
   if (!plan.ok()) return plan.status();
-  auto repairs = control::Repairs::Connect(launcher);
+  auto repairs = control::Repairs::Connect(launcher.cluster());
   const control::RepairCost cost = WipeCost(repairs, *plan);
   const std::string copying = "its peers copy " + CopyText(cost, launcher.record());
   if (!cost.stuck) plan->remarks.insert(plan->remarks.begin(), copying);

@@ -14,6 +14,7 @@
 #include "cli/verbs/verbs.h"
 #include "control/status/picture.h"
 #include "control/volume_view.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 
@@ -95,7 +96,7 @@ absl::Status RunHistory(const Session& session, const std::string& volume, const
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto view = control::VolumeView::Of(*launcher, volume);
+  auto view = control::VolumeView::Of(launcher->cluster(), volume);
   if (!view.ok()) return view.status();
   const v1::VolumeState& state = view->state();
   const EpochNode root = TreeOf(state.history(), state.vdl());

@@ -36,10 +36,10 @@ absl::Status RunHold(const Session& session, const HoldOptions& options) {
   const auto cluster = LockCluster(session);
   if (!cluster.ok()) return cluster.status();
   const std::string& node = options.node;
-  if (absl::Status known = control::CheckIsNode(cluster->launcher->record(), node); !known.ok()) {
+  if (absl::Status known = control::CheckIsNode(cluster->launcher->cluster(), node); !known.ok()) {
     return known;
   }
-  auto repairs = control::Repairs::Connect(*cluster->launcher);
+  auto repairs = control::Repairs::Connect(cluster->launcher->cluster());
   if (!repairs.ok()) return repairs.status();
   const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();

@@ -94,7 +94,7 @@ absl::Status RunHeal(const Session& session, bool dry_run) {
   auto lock = launcher->Lock();
   if (!lock.ok()) return lock.status();
   if (absl::Status takes = launcher::CheckTakesFaults(launcher->dir()); !takes.ok()) return takes;
-  const std::vector<std::string> ending = InWords(launcher::FaultsOf(launcher->dir()));
+  const std::vector<std::string> ending = launcher::InWords(launcher::FaultsOf(launcher->dir()));
   if (!dry_run) {
     const absl::Status healed = launcher::HealFaults(*launcher);
     NoteFaults(session, *launcher);

@@ -34,7 +34,7 @@ absl::Status RunNodeAdd(const Session& session, const NodeOptions& options) {
   launcher::Launcher& launcher = *cluster->launcher;
   const auto node = launcher::PlanNode(launcher, options.id, options.az);
   if (!node.ok()) return node.status();
-  if (const auto up = control::Repairs::Connect(launcher); !up.ok()) return up.status();
+  if (const auto up = control::Repairs::Connect(launcher.cluster()); !up.ok()) return up.status();
   if (!options.flags.dry_run) {
     if (absl::Status added = launcher::AddNode(launcher, *node); !added.ok()) return added;
   }
@@ -53,11 +53,11 @@ absl::Status RunNodeRemove(const Session& session, const NodeOptions& options) {
   const auto cluster = LockCluster(session);
   if (!cluster.ok()) return cluster.status();
   launcher::Launcher& launcher = *cluster->launcher;
-  if (absl::Status known = control::CheckIsNode(launcher.record(), options.id); !known.ok()) {
+  if (absl::Status known = control::CheckIsNode(launcher.cluster(), options.id); !known.ok()) {
     return known;
   }
   const launcher::NodeRecord node = *launcher.record().FindNode(options.id);
-  auto repairs = control::Repairs::Connect(launcher);
+  auto repairs = control::Repairs::Connect(launcher.cluster());
   if (!repairs.ok()) return repairs.status();
   const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();

@@ -11,8 +11,10 @@
 #include "cli/past.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "control/admin_client.h"
 #include "control/volume_view.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/wait.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
 
@@ -63,7 +65,7 @@ absl::Status RunWrite(const Session& session, const PageOptions& options) {
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  const auto state = control::OpenInCompute(*launcher, options.volume);
+  const auto state = control::OpenInCompute(launcher->cluster(), options.volume);
   if (!state.ok()) return state.status();
   v1::WritePagesRequest request;
   request.set_volume(options.volume);
@@ -92,7 +94,7 @@ absl::Status RunRead(const Session& session, const PageOptions& options) {
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto view = control::VolumeView::Of(*launcher, options.volume);
+  auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
   if (!view.ok()) return view.status();
   const absl::StatusOr<v1::ReadPagesAnswer> page = Read(*view, options);
   if (launcher::ExitCodeOf(page.status()) == launcher::ExitCode::kUsage) return page.status();

@@ -32,15 +32,16 @@ absl::StatusOr<LockedCluster> LockCluster(const Session& session) {
 
 std::string CopyText(const control::RepairCost& cost, const launcher::ClusterRecord& record) {
   return absl::StrCat(Bytes(cost.bytes), " of ", Count(cost.pgs, "PG"), ", about ",
-                      Seconds(static_cast<double>(cost.ExpectedMs(record)) / 1'000));
+                      Seconds(static_cast<double>(cost.ExpectedMs(record.fill_rate)) / 1'000));
 }
 
 nlohmann::ordered_json RepairJson(const control::RepairCost& cost,
                                   const launcher::ClusterRecord& record) {
-  nlohmann::ordered_json json = {
-      {"copy",
-       {{"pgs", cost.pgs}, {"bytes", cost.bytes}, {"expected_ms", cost.ExpectedMs(record)}}},
-      {"refused", nullptr}};
+  nlohmann::ordered_json json = {{"copy",
+                                  {{"pgs", cost.pgs},
+                                   {"bytes", cost.bytes},
+                                   {"expected_ms", cost.ExpectedMs(record.fill_rate)}}},
+                                 {"refused", nullptr}};
   if (const absl::Status refusal = cost.Check(false); !refusal.ok()) {
     const launcher::Story story = launcher::StoryOf(refusal);
     json["refused"] = {

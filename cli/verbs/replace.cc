@@ -9,6 +9,7 @@
 #include "cli/verbs/costs.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::cli {
@@ -43,7 +44,8 @@ void DescribeMove(const Session& session, launcher::Launcher& launcher, const Mo
 
 absl::Status RunCancel(const Session& session, LockedCluster& cluster, const Move& move,
                        const RepairFlags& flags) {
-  auto repairs = control::Repairs::Connect(*cluster.launcher, {.take_back_after = Duration()});
+  auto repairs =
+      control::Repairs::Connect(cluster.launcher->cluster(), {.take_back_after = Duration()});
   if (!repairs.ok()) return repairs.status();
   const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();
@@ -72,7 +74,7 @@ absl::Status RunCancel(const Session& session, LockedCluster& cluster, const Mov
 }
 
 absl::Status OrderReplacement(const launcher::Launcher& launcher, const std::string& node) {
-  auto repairs = control::Repairs::Connect(launcher);
+  auto repairs = control::Repairs::Connect(launcher.cluster());
   if (!repairs.ok()) return repairs.status();
   const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();
@@ -89,15 +91,15 @@ absl::Status RunMove(const Session& session, const Move& move, const RepairFlags
   auto cluster = LockCluster(session);
   if (!cluster.ok()) return cluster.status();
   launcher::Launcher& launcher = *cluster->launcher;
-  absl::Status known = control::CheckIsNode(launcher.record(), move.node);
-  if (known.ok() && !move.by.empty()) known = control::CheckIsNode(launcher.record(), move.by);
+  absl::Status known = control::CheckIsNode(launcher.cluster(), move.node);
+  if (known.ok() && !move.by.empty()) known = control::CheckIsNode(launcher.cluster(), move.by);
   if (!known.ok()) return known;
   if (session.json) {
     session.Print({{"action", VerbOfMove(move)}, {"node", move.node}, {"dry_run", flags.dry_run}});
   }
   if (flags.cancel) return RunCancel(session, *cluster, move, flags);
 
-  auto repairs = control::Repairs::Connect(launcher);
+  auto repairs = control::Repairs::Connect(launcher.cluster());
   if (!repairs.ok()) return repairs.status();
   const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();

@@ -198,7 +198,7 @@ absl::Status RunScript(Answers& answers, PGconn* connection, const std::string& 
 // "main", or "main@812": as of the last commit at or before the target.
 absl::StatusOr<std::string> DatabaseOf(launcher::Launcher& launcher, const SqlOptions& options) {
   if (options.at.empty()) return options.volume;
-  auto view = control::VolumeView::Of(launcher, options.volume);
+  auto view = control::VolumeView::Of(launcher.cluster(), options.volume);
   if (!view.ok()) return view.status();
   const auto read_point = ReadPointOf(*view, options.at);
   if (!read_point.ok()) return read_point.status();

@@ -10,6 +10,7 @@
 #include "cli/status_view.h"
 #include "cli/verbs/verbs.h"
 #include "control/status/picture.h"
+#include "launcher/look.h"
 
 namespace hexad::cli {
 namespace {

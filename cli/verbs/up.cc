@@ -18,6 +18,7 @@
 #include "control/status/slack.h"
 #include "launcher/bring_up.h"
 #include "launcher/engines/servers.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
 #include "launcher/serving.h"

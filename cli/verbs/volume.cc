@@ -16,6 +16,7 @@
 #include "cli/verbs/volume_retain.h"
 #include "control/status/picture.h"
 #include "control/status/slack.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"

@@ -11,6 +11,7 @@
 #include "control/repair/orphans.h"
 #include "control/status/picture.h"
 #include "launcher/engines/servers.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/plan_cluster.h"
@@ -121,7 +122,8 @@ absl::Status RunDropTimeline(const Session& session, const DropOptions& options)
   }
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  absl::Status dropped = control::DropOrphanTimeline(*launcher, TimelineId(id), options.dry_run);
+  absl::Status dropped =
+      control::DropOrphanTimeline(launcher->cluster(), TimelineId(id), options.dry_run);
   if (!dropped.ok()) return dropped;
   if (session.json) {
     session.Print(

@@ -9,6 +9,7 @@
 #include "cli/target.h"
 #include "control/status/picture.h"
 #include "control/volume_view.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
@@ -82,7 +83,7 @@ absl::Status RunRetain(const Session& session, const std::string& volume,
   if (const auto legal = RetentionOf(options, {}); !legal.ok()) return legal.status();
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto view = control::VolumeView::Of(*launcher, volume);
+  auto view = control::VolumeView::Of(launcher->cluster(), volume);
   if (!view.ok()) return view.status();  // there is no such volume, or nobody can tell
   const v1::History& history = view->state().history();
   const quorum::Retention now{history.retention_window_ms(), history.retention_log_bytes()};

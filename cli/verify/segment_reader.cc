@@ -1,9 +1,10 @@
 #include "cli/verify/segment_reader.h"
 
+#include <grpcpp/channel.h>
+
 #include <atomic>
 
 #include "absl/strings/str_cat.h"
-#include "proto/channel.h"
 #include "proto/status.h"
 #include "quorum/base/check.h"
 
@@ -36,12 +37,11 @@ struct SegmentReader::PageInFlight {
   std::atomic<size_t> missing;
 };
 
-SegmentReader::SegmentReader(const topology::Topology& topology, ClusterId cluster,
+SegmentReader::SegmentReader(const control::Connections& connections, ClusterId cluster,
                              ReadPoint read_point)
     : read_point_(std::move(read_point)) {
-  for (const topology::TopologyNode& node : topology.nodes) {
-    stubs_[node.id.value()] = v1::SegmentService::NewStub(
-        proto::ConnectToNode(node.address, node.id, [cluster] { return cluster; }));
+  for (const topology::TopologyNode& node : connections.spec().topology.nodes) {
+    stubs_[node.id.value()] = v1::SegmentService::NewStub(connections.ToNode(node, cluster));
   }
   for (const quorum::Membership& pg : read_point_.manifest.pgs) {
     pgs_.push_back(std::make_shared<const quorum::Membership>(pg));

@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "control/connections.h"
 #include "proto/read_codec.h"
 #include "proto/segment.grpc.pb.h"
 #include "quorum/sets/membership.h"
@@ -46,7 +47,7 @@ class SegmentReader {
   // `copies` is in the order of the PG's members.
   using Done = std::function<void(PageNo page, std::vector<SegmentCopy> copies)>;
 
-  SegmentReader(const topology::Topology& topology, ClusterId cluster, ReadPoint read_point);
+  SegmentReader(const control::Connections& connections, ClusterId cluster, ReadPoint read_point);
   ~SegmentReader();  // waits for what is in flight
 
   const ReadPoint& read_point() const { return read_point_; }

@@ -10,6 +10,7 @@
 #include "cli/progress.h"
 #include "cli/verify/pinned_volume.h"
 #include "cli/verify/undone.h"
+#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::cli {
@@ -124,7 +125,7 @@ absl::StatusOr<Verification> Verify(launcher::Launcher& launcher, const VerifyRe
   hooks.interrupted = how.interrupted;
   hooks.progress = [&](uint64_t done, uint64_t of) { progress.Set(done, of); };
   if (acks) hooks.seen = [&](PageNo page, std::string_view bytes) { acks->Show(page, bytes); };
-  SegmentReader reader(launcher.record().Topology(), pinned->cluster->id(), pinned->read_point);
+  SegmentReader reader(launcher.cluster(), pinned->cluster->id(), pinned->read_point);
   const control::ClusterPicture cluster = launcher::Look(launcher);
   const auto pages = PagesToCompare(cluster, request.volume, acks ? &*acks : nullptr);
   if (!pages.ok()) return pages.status();

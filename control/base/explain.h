@@ -1,7 +1,7 @@
 // Errors for people: what happened, why, and what to do next.
 //
-// Everything the launcher or a verb reports is an absl::Status whose message has up to three lines
-// in this order. What the process exits with travels in the status, so that a library function
+// Every error that control/, the launcher or the CLI reports is an absl::Status whose message has up
+// to three lines in this order. The exit code travels in the status, so that a library function
 // decides it once and main() only obeys.
 #pragma once
 

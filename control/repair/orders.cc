@@ -44,10 +44,11 @@ bool IsInTransit(const compute::ClusterHealth& health, const NodeId& seat, const
 
 }  // namespace
 
-absl::Status CheckIsNode(const ClusterRecord& record, const std::string& id) {
-  if (record.FindNode(id) != nullptr) return absl::OkStatus();
+absl::Status CheckIsNode(const Cluster& cluster, const std::string& id) {
+  const auto& listed = cluster.spec().topology;
+  if (listed.Find(NodeId(id)) != nullptr) return absl::OkStatus();
   const std::string all = absl::StrJoin(
-      record.nodes, ", ", [](std::string* out, const NodeRecord& node) { *out += node.id; });
+      listed.nodes, ", ", [](std::string* out, const auto& node) { *out += node.id.value(); });
   return WrongUsage({absl::StrCat("there is no node '", id, "' here"), "", "one of " + all});
 }
 

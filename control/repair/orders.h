@@ -13,7 +13,7 @@ namespace hexad::control {
 inline constexpr Duration kLongestHold = Duration::Seconds(int64_t{24} * 60 * 60);
 
 // Wrong usage unless the cluster has this node.
-absl::Status CheckIsNode(const ClusterRecord& record, const std::string& id);
+absl::Status CheckIsNode(const Cluster& cluster, const std::string& id);
 
 // One look, with the orders. Refused if their register lacks a quorum: no order could be stored.
 absl::StatusOr<compute::RepairState> LookForOrders(Repairs& repairs);

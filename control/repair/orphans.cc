@@ -10,8 +10,8 @@
 
 namespace hexad::control {
 
-absl::Status DropOrphanTimeline(const Launcher& launcher, TimelineId timeline, bool dry_run) {
-  auto repairs = Repairs::Connect(launcher);
+absl::Status DropOrphanTimeline(const Cluster& cluster, TimelineId timeline, bool dry_run) {
+  auto repairs = Repairs::Connect(cluster);
   if (!repairs.ok()) return repairs.status();
   const compute::RepairState state = repairs->repairer().Look();
   const std::string what =

@@ -2,12 +2,12 @@
 #pragma once
 
 #include "absl/status/status.h"
-#include "launcher/launcher.h"
+#include "control/cluster.h"
 #include "quorum/base/types.h"
 
 namespace hexad::control {
 
 // Refuses a timeline that has a name. NOT_FOUND if no responding node stores it.
-absl::Status DropOrphanTimeline(const Launcher& launcher, TimelineId timeline, bool dry_run);
+absl::Status DropOrphanTimeline(const Cluster& cluster, TimelineId timeline, bool dry_run);
 
 }  // namespace hexad::control

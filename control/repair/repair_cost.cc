@@ -186,10 +186,9 @@ bool IsHealthy(const compute::RepairState& now, const std::string& node) {
 
 }  // namespace
 
-int64_t RepairCost::ExpectedMs(const ClusterRecord& record) const {
-  const uint64_t rate = record.fill_rate == 0
-                            ? kUsualMegabytesPerSecond
-                            : std::min<uint64_t>(record.fill_rate, kUsualMegabytesPerSecond);
+int64_t RepairCost::ExpectedMs(uint32_t fill_rate) const {
+  const uint64_t rate = fill_rate == 0 ? kUsualMegabytesPerSecond
+                                       : std::min<uint64_t>(fill_rate, kUsualMegabytesPerSecond);
   return kDecisionsMs + static_cast<int64_t>(bytes / (rate * 1'000));
 }
 

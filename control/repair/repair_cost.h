@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "compute/repair/repairer.h"
+#include "control/base/processes.h"
 #include "control/status/picture.h"
-#include "launcher/launcher.h"
 
 namespace hexad::control {
 
@@ -23,8 +23,8 @@ struct RepairCost {
   bool moves_vote = false;        // the node holds a seat, and another one can take it
 
   absl::Status Check(bool force) const { return !impossible.ok() || force ? impossible : unwise; }
-  // A rough figure, for people.
-  int64_t ExpectedMs(const ClusterRecord& record) const;
+  // A rough figure, for people. `fill_rate` is the nodes' limit in MB/s; 0: the default.
+  int64_t ExpectedMs(uint32_t fill_rate) const;
 };
 
 // Unwise unless every timeline on these nodes keeps a write quorum of healthy copies, and every

@@ -8,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "compute/io/grpc_node_calls.h"
 #include "control/base/explain.h"
 #include "control/repair/space_watch.h"
 
@@ -108,25 +107,12 @@ RepairGoal NodesAreWhole(const ProcessNames& nodes) {
   return {absl::StrCat(absl::StrJoin(nodes, ", "), " to be rebuilt"), pg_is_done, all_vote};
 }
 
-absl::StatusOr<Repairs> Repairs::Connect(const Launcher& launcher, compute::RepairOptions options) {
-  const ClusterRecord& record = launcher.record();
-  // The ports of a node that does not run may be those of this folder's original.
-  if (std::ranges::all_of(record.nodes, [&](const NodeRecord& node) {
-        return launcher.StateOf(node.id) == ProcessState::kDown;
-      })) {
-    return Failed(
-        absl::StatusCode::kUnavailable,
-        {absl::StrCat("the cluster in ", launcher.dir().shown(), " is down"), "", Command({"up"})});
-  }
-  topology::Topology topology = record.Topology();
-  topology.file = launcher.dir().topology_file();
-  const auto nodes = compute::ConnectNodes(topology, Duration::Seconds(5));
-  if (!nodes.ok()) {
-    return Failed(nodes.status().code(), {"cannot reach the cluster's storage nodes",
-                                          std::string(nodes.status().message()), Command({"up"})});
-  }
-  if (record.repair_after_ms != 0) options.repair_after = Duration::Millis(record.repair_after_ms);
-  return Repairs(launcher, std::make_shared<compute::GrpcNodeCalls>(*nodes), options);
+absl::StatusOr<Repairs> Repairs::Connect(const Cluster& cluster, compute::RepairOptions options) {
+  auto nodes = cluster.ConnectNodes();
+  if (!nodes.ok()) return nodes.status();
+  const int64_t after_ms = cluster.spec().repair_after_ms;
+  if (after_ms != 0) options.repair_after = Duration::Millis(after_ms);
+  return Repairs(cluster, *std::move(nodes), options);
 }
 
 absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
@@ -134,7 +120,7 @@ absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
   SpaceWatch space;
   auto moved_at = steady_clock::now();
   auto unfinished_at = moved_at;
-  while (!launcher_->options().interrupted()) {
+  while (!cluster_.progress().interrupted()) {
     const compute::RepairTurn turn = repairer_->Turn();
     const auto now = steady_clock::now();
     if (meter.Measure(goal, turn.state.health)) moved_at = now;
@@ -156,18 +142,18 @@ absl::Status Repairs::RunUntil(const RepairGoal& goal, const HearCopied& hear) {
 }
 
 std::string Repairs::InterruptedText() const {
-  return launcher_->WriterState() == ProcessState::kUp
+  return cluster_.WriterState() == ProcessState::kUp
              ? "interrupted; the repair continues in the background.  Watch it: " +
                    Command({"status"})
              : "interrupted; the repair resumes after " + Command({"up"});
 }
 
-absl::Status RepairAll(const Launcher& launcher, const HearCopied& hear) {
-  auto repairs = Repairs::Connect(launcher);
+absl::Status RepairAll(const Cluster& cluster, const HearCopied& hear) {
+  auto repairs = Repairs::Connect(cluster);
   if (!repairs.ok()) return repairs.status();
   ProcessNames running;
-  for (const NodeRecord& node : launcher.record().nodes) {
-    if (launcher.StateOf(node.id) == ProcessState::kUp) running.push_back(node.id);
+  for (const auto& node : cluster.spec().topology.nodes) {
+    if (cluster.StateOf(node.id.value()) == ProcessState::kUp) running.push_back(node.id.value());
   }
   return repairs->RunUntil(NodesAreWhole(running), hear);
 }

@@ -6,54 +6,49 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "compute/repair/repairer.h"
-#include "launcher/launcher.h"
+#include "control/cluster.h"
+#include "control/repair/repair_goal.h"
 
 namespace hexad::control {
 
 // Hears how many bytes of all unfinished PGs are copied. It is called several times a second.
 using HearCopied = std::function<void(uint64_t done, uint64_t of)>;
 
-struct RepairGoal {
-  std::string what_for;  // "n4 to be whole"
-  std::function<bool(const compute::PgHealth&)> pg_is_done;
-  // What must hold besides. An error ends the wait.
-  std::function<absl::StatusOr<bool>(const compute::RepairState&)> rest_is_done;
-};
-
 // These nodes are up, those with a seat vote, and no PG lacks a copy because of them.
 RepairGoal NodesAreWhole(const ProcessNames& nodes);
 
 class Repairs {
  public:
-  // With the record's --repair-after. UNAVAILABLE if no node of the cluster answers.
-  static absl::StatusOr<Repairs> Connect(const Launcher& launcher,
+  // With the cluster's --repair-after. UNAVAILABLE if no node of the cluster answers.
+  static absl::StatusOr<Repairs> Connect(const Cluster& cluster,
                                          compute::RepairOptions options = {});
 
   compute::Repairer& repairer() { return *repairer_; }
   const std::shared_ptr<compute::NodeCalls>& calls() const { return calls_; }
 
-  // Needs no lock of the folder. CANCELLED when interrupted; DEADLINE_EXCEEDED, with the reasons,
+  // CANCELLED when interrupted; DEADLINE_EXCEEDED, with the reasons,
   // after a minute without progress.
   absl::Status RunUntil(const RepairGoal& goal, const HearCopied& hear = {});
   std::string InterruptedText() const;
 
  private:
-  Repairs(const Launcher& launcher, std::shared_ptr<compute::NodeCalls> calls,
+  Repairs(Cluster cluster, std::shared_ptr<compute::NodeCalls> calls,
           compute::RepairOptions options)
-      : launcher_(&launcher),
+      : cluster_(std::move(cluster)),
         calls_(std::move(calls)),
         repairer_(std::make_unique<compute::Repairer>(calls_, options)) {}
 
-  const Launcher* launcher_;
+  Cluster cluster_;
   std::shared_ptr<compute::NodeCalls> calls_;
   std::unique_ptr<compute::Repairer> repairer_;
 };
 
 // Runs the repairs until every node that runs is whole. Errors as above.
-absl::Status RepairAll(const Launcher& launcher, const HearCopied& hear = {});
+absl::Status RepairAll(const Cluster& cluster, const HearCopied& hear = {});
 
 }  // namespace hexad::control

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "control/repair/repairs.h"
+#include "control/repair/repair_goal.h"
 
 namespace hexad::control {
 

@@ -1,4 +1,4 @@
-// NodeCalls for the health survey of launcher::Look, which has just asked every node to describe
+// NodeCalls for the health survey of Look, which has just asked every node to describe
 // itself. It reuses those responses, and does not wait again for a node that gave none.
 #pragma once
 

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/status/described_calls.h"
-#include "launcher/machine/folder_processes.h"
 #include "proto/repair_codec.h"
 
 namespace hexad::control {
@@ -28,12 +27,13 @@ bool NamesFit(const AdminClient::Names& names, const AdminClient::Descriptions& 
   return held == named;
 }
 
-std::map<NodeId, quorum::DiskReport> ReportsOf(const std::vector<NodePicture>& nodes,
+std::map<NodeId, quorum::DiskReport> ReportsOf(const Supervisor* supervisor,
+                                               const std::vector<NodePicture>& nodes,
                                                NodeAnswers& answers) {
   std::map<NodeId, quorum::DiskReport> reports;
   for (size_t i = 0; i < nodes.size(); ++i) {
     if (!answers.said[i].ok()) continue;
-    if (HoldsDeletedStore(nodes[i].pid)) {
+    if (supervisor != nullptr && supervisor->HasDeletedStore(nodes[i].id)) {
       answers.deleted.insert(nodes[i].id);
     } else if (auto report = proto::FromWire(*answers.said[i]); report.ok()) {
       reports[NodeId(nodes[i].id)] = *std::move(report);
@@ -45,13 +45,14 @@ std::map<NodeId, quorum::DiskReport> ReportsOf(const std::vector<NodePicture>& n
   return reports;
 }
 
-absl::Status SurveyHealth(const ClusterRecord& record, const std::vector<NodePicture>& nodes,
+absl::Status SurveyHealth(const Cluster& cluster, const std::vector<NodePicture>& nodes,
                           NodeAnswers& answers) {
   answers.survey = {};
   answers.deleted.clear();
   answers.errors.clear();
-  if (record.forming != Forming::kFormed) return absl::OkStatus();
-  auto reports = ReportsOf(nodes, answers);
+  const ClusterSpec& spec = cluster.spec();
+  if (!spec.formed) return absl::OkStatus();
+  auto reports = ReportsOf(cluster.supervisor(), nodes, answers);
   std::map<NodeId, AzId> all;
   std::vector<std::string> responding;
   for (const NodePicture& node : nodes) {
@@ -59,18 +60,18 @@ absl::Status SurveyHealth(const ClusterRecord& record, const std::vector<NodePic
     if (reports.contains(NodeId(node.id))) responding.push_back(node.id);
   }
   if (answers.channels == nullptr || answers.connected != responding) {
-    auto timer = compute::TimerThread::Start();
-    if (!timer.ok()) return timer.status();
-    auto reached = record.Topology();
-    std::erase_if(reached.nodes, [&](const auto& node) { return !reports.contains(node.id); });
-    answers.channels = std::make_shared<compute::ClusterNodes>(reached, *std::move(timer));
-    answers.channels->id = ClusterId(record.cluster);
+    auto reached = spec.topology.nodes;
+    std::erase_if(reached, [&](const auto& node) { return !reports.contains(node.id); });
+    auto channels = cluster.ToNodes(std::move(reached));
+    if (!channels.ok()) return channels.status();
+    answers.channels = *std::move(channels);
+    answers.channels->id = spec.id;
     answers.channels->directory->SetCluster(answers.channels->id);
-    answers.channels->roster = record.Roster();
+    answers.channels->roster = spec.roster;
     answers.connected = std::move(responding);
   }
   compute::RepairOptions options;
-  if (record.repair_after_ms != 0) options.repair_after = Duration::Millis(record.repair_after_ms);
+  if (spec.repair_after_ms != 0) options.repair_after = Duration::Millis(spec.repair_after_ms);
   const auto calls =
       std::make_shared<DescribedCalls>(answers.channels, std::move(all), std::move(reports));
   answers.survey = compute::Repairer(calls, options).Look();
@@ -79,27 +80,28 @@ absl::Status SurveyHealth(const ClusterRecord& record, const std::vector<NodePic
 
 }  // namespace
 
-void NodeAnswers::Update(Launcher& launcher, const std::vector<NodePicture>& nodes,
+void NodeAnswers::Update(const Cluster& cluster, const std::vector<NodePicture>& nodes,
                          Millis patience) {
   const auto now = std::chrono::steady_clock::now();
-  std::vector<std::pair<pid_t, NodeState>> running;
+  const Supervisor* supervisor = cluster.supervisor();
+  std::vector<std::pair<uint64_t, NodeState>> running;
   std::vector<bool> asked;
   for (const NodePicture& node : nodes) {
-    running.emplace_back(node.pid, node.state);
+    running.emplace_back(supervisor == nullptr ? 0 : supervisor->InstanceOf(node.id), node.state);
     asked.push_back(node.state == NodeState::kSilent);
   }
   const bool same_processes = std::exchange(processes, running) == running;
   if (same_processes && now - described_at < kDescriptionsKept) return;
-  said = launcher.client().DescribeNodes(asked, true, patience);
+  said = cluster.client().DescribeNodes(asked, true, patience);
   described_at = now;
   if (!same_processes || now - named_at >= kNamesKept || !NamesFit(names, said)) {
     // A node that did not answer once is not waited for again.
     for (size_t i = 0; i < said.size(); ++i) asked[i] = said[i].ok();
-    names = launcher.client().ListNames(launcher.record().cluster, asked, patience);
+    names = cluster.client().ListNames(cluster.spec().id.value(), asked, patience);
     named_at = now;
   }
   if (!same_processes) channels.reset();
-  if (const absl::Status status = SurveyHealth(launcher.record(), nodes, *this); !status.ok()) {
+  if (const absl::Status status = SurveyHealth(cluster, nodes, *this); !status.ok()) {
     errors.push_back(absl::StrCat("health was not checked: ", status.message()));
   }
 }

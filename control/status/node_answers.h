@@ -11,6 +11,7 @@
 
 #include "compute/repair/repairer.h"
 #include "control/admin_client.h"
+#include "control/cluster.h"
 #include "control/status/picture.h"
 
 namespace hexad::compute {
@@ -22,15 +23,15 @@ namespace hexad::control {
 struct NodeAnswers {
   // Asks the nodes whose processes run. Descriptions that are younger than a second are kept, unless a
   // process has started, stopped or ended. Names are kept longer while they fit the segments.
-  void Update(Launcher& launcher, const std::vector<NodePicture>& nodes, Millis patience);
+  void Update(const Cluster& cluster, const std::vector<NodePicture>& nodes, Millis patience);
 
-  AdminClient::Descriptions said;  // as the record's nodes
+  AdminClient::Descriptions said;  // as the spec's nodes
   AdminClient::Names names;
   compute::RepairState survey;      // empty until the cluster is formed
   std::set<std::string> deleted;    // nodes that run without their directory
   std::vector<std::string> errors;  // why the survey is incomplete
 
-  std::vector<std::pair<pid_t, NodeState>> processes;
+  std::vector<std::pair<uint64_t, NodeState>> processes;  // with Supervisor::InstanceOf
   std::chrono::steady_clock::time_point described_at;
   std::chrono::steady_clock::time_point named_at;
   std::shared_ptr<compute::ClusterNodes> channels;  // to the nodes `connected`

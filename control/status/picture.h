@@ -1,6 +1,6 @@
-// The cluster as it is now, seen from outside: the launcher's own knowledge (who should run, who
-// does) joined with what the processes say. `hexad status`, doctor, --dry-run and tests/cluster
-// read it.
+// The status of a cluster, as data. `hexad status`, doctor, --dry-run and tests/cluster read it.
+// look.h collects it over gRPC. For a local cluster, launcher/look.h adds pids, mounts and injected
+// faults; nothing in control/ reads or sets a pid.
 //
 // What the compute says of its open volume counts before what the segments say: it knows VDL, while
 // a segment has only heard it. A volume that no compute has open is shown from its segments alone.
@@ -13,9 +13,9 @@
 
 #include "absl/status/status.h"
 #include "compute/repair/core/health.h"
-#include "control/base/wait.h"
-#include "launcher/faults.h"
-#include "launcher/launcher.h"
+#include "control/base/injected_faults.h"
+#include "control/base/processes.h"
+#include "control/cluster_spec.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/quorum_set.h"
 
@@ -71,7 +71,7 @@ struct NodePicture {
   std::string address;
   std::string metrics;
   NodeState state = NodeState::kDown;
-  pid_t pid = 0;             // 0: no process
+  int pid = 0;               // 0: no process
   uint64_t incarnation = 0;  // 0: unknown
   uint64_t disk_bytes = 0;
   uint64_t resident_bytes = 0;
@@ -169,7 +169,7 @@ struct VolumePicture {
   // is the writer if it says so, a bench for as long as it lives: who opened last has fenced
   // others.
   std::string writer = {};
-  pid_t writer_pid = 0;
+  int writer_pid = 0;
   std::string writer_metrics = {};
   std::string mounted_at = {};  // if its writer is a mount
   // A database server of the record that works, or would work, on its files; empty: none.
@@ -215,7 +215,7 @@ struct UnhealthyCopy {
 
 struct ComputePicture {
   ComputeRecord record;
-  pid_t pid = 0;
+  int pid = 0;
   std::string role;  // writer, standby, silent, paused, down
 };
 
@@ -247,18 +247,5 @@ absl::Status CheckVolumesKnown(const ClusterPicture& cluster);
 // The same for one volume's segments: OK if a read quorum of every PG was heard, so that what was
 // acknowledged is in the picture.
 absl::Status CheckSegmentsHeard(const ClusterPicture& cluster, const VolumePicture& volume);
-
-struct NodeAnswers;
-
-struct LookOptions {
-  // For each answer. A node whose disk is busy may take a second or two; one that takes longer is as
-  // good as gone for whoever looks.
-  Millis patience{3'000};
-  // Also finds processes whose files in pids/ are lost. It looks at every process of the machine.
-  bool search_processes = true;
-  // The answers to the last look, for a process that looks often (control/status/node_answers.h).
-  NodeAnswers* kept = nullptr;
-};
-ClusterPicture Look(Launcher& launcher, const LookOptions& options = {});
 
 }  // namespace hexad::control

@@ -122,7 +122,7 @@ std::vector<VolumeCost> CostOfLosing(const ClusterPicture& cluster,
   return costs;
 }
 
-ClusterPicture LookUntil(Launcher& launcher,
+ClusterPicture LookUntil(const std::function<ClusterPicture()>& look, const Progress& progress,
                          const std::function<bool(const ClusterPicture&)>& acceptable,
                          Millis timeout) {
   constexpr Millis kPollEvery{200};
@@ -130,20 +130,20 @@ ClusterPicture LookUntil(Launcher& launcher,
   const auto begin = std::chrono::steady_clock::now();
   auto reported = begin;
   std::map<std::pair<std::string, uint64_t>, uint64_t> first_log_end;
-  for (bool first = true;; first = false) {
-    ClusterPicture cluster = Look(launcher, {.search_processes = first});
+  while (true) {
+    ClusterPicture cluster = look();
     for (UnhealthyCopy& copy : cluster.unhealthy) {
       const auto seen = first_log_end.try_emplace({copy.node, copy.timeline}, copy.log_end).first;
       copy.advancing = copy.log_end > seen->second;
     }
     const auto now = std::chrono::steady_clock::now();
     if (cluster.unhealthy.empty() || acceptable(cluster) || !acceptable(AfterCatchUp(cluster)) ||
-        now - begin >= timeout || launcher.options().interrupted()) {
+        now - begin >= timeout || progress.interrupted()) {
       return cluster;
     }
     if (now - reported >= kProgressEvery) {
       reported = now;
-      launcher.options().say(CatchUpLine(cluster));
+      progress.say(CatchUpLine(cluster));
     }
     std::this_thread::sleep_for(kPollEvery);
   }

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "control/base/wait.h"
+#include "control/cluster.h"
 #include "control/status/picture.h"
 
 namespace hexad::control {
@@ -67,7 +69,7 @@ std::vector<VolumeCost> CostOfLosing(const ClusterPicture& cluster,
 // copies are the only reason that `acceptable` is false. It returns the last picture, also after the
 // timeout or an interrupt. `acceptable` is also called with pictures in which they have caught up.
 inline constexpr Millis kCatchUpTimeout{12'000};
-ClusterPicture LookUntil(Launcher& launcher,
+ClusterPicture LookUntil(const std::function<ClusterPicture()>& look, const Progress& progress,
                          const std::function<bool(const ClusterPicture&)>& acceptable,
                          Millis timeout = kCatchUpTimeout);
 

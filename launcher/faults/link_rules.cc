@@ -32,19 +32,6 @@ bool TakeRule(const Words& words, LinkRules& rules) {
 
 }  // namespace
 
-LinkRule LinkRules::Of(const std::string& from, const std::string& to) const {
-  const auto found = rules.find({from, to});
-  return found == rules.end() ? LinkRule() : found->second;
-}
-
-void LinkRules::Set(const Direction& direction, const LinkRule& rule) {
-  if (rule == LinkRule()) {
-    rules.erase(direction);
-  } else {
-    rules[direction] = rule;
-  }
-}
-
 std::string FormatLinks(const std::vector<Link>& links) {
   std::string text;
   for (const Link& link : links) {

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "control/base/injected_faults.h"
 
 namespace hexad::faults {
 
@@ -28,23 +29,9 @@ struct Link {
   friend bool operator==(const Link&, const Link&) = default;
 };
 
-struct LinkRule {
-  bool cut = false;
-  uint64_t delay_us = 0;
-  friend bool operator==(const LinkRule&, const LinkRule&) = default;
-};
-
-// From whom to whom bytes travel.
-using Direction = std::pair<std::string, std::string>;
-
-struct LinkRules {
-  uint64_t version = 0;  // rises with every change: who applied it can be asked
-  std::map<Direction, LinkRule> rules = {};
-
-  LinkRule Of(const std::string& from, const std::string& to) const;
-  // Forgets a direction that is neither cut nor slow.
-  void Set(const Direction& direction, const LinkRule& rule);
-};
+using control::Direction;
+using control::LinkRule;
+using control::LinkRules;
 
 std::string FormatLinks(const std::vector<Link>& links);
 std::string FormatRules(const LinkRules& rules);

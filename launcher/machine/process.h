@@ -17,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "control/base/processes.h"
 
 namespace hexad::launcher {
 
@@ -34,7 +35,7 @@ struct ProcessIdentity {
   }
 };
 
-enum class ProcessState { kDown, kUp, kPaused };
+using control::ProcessState;
 
 // What runs as `pid` now. Nothing if no process does, or only a zombie.
 struct RunningProcess {

@@ -17,13 +17,12 @@
 namespace hexad::launcher {
 
 absl::StatusOr<LocalHost> LocalHost::Create(Launcher& launcher, ShowProgress progress) {
-  auto timer = compute::TimerThread::Start();
-  if (!timer.ok()) return timer.status();
+  auto nodes = launcher.cluster().ToNodes(launcher.record().Topology().nodes);
+  if (!nodes.ok()) return nodes.status();
   LocalHost host;
   host.launcher_ = &launcher;
   host.progress_ = std::move(progress);
-  host.nodes_ =
-      std::make_shared<compute::ClusterNodes>(launcher.record().Topology(), *std::move(timer));
+  host.nodes_ = *std::move(nodes);
   return host;
 }
 
@@ -98,7 +97,8 @@ absl::StatusOr<Lsn> LocalHost::Open(const std::string& volume) {
   const auto lock = launcher_->Lock();
   if (!lock.ok()) return lock.status();
   const ClusterRecord& record = launcher_->record();
-  const auto cluster = compute::Cluster::Connect(record.Topology(), control::kNodeTimeout);
+  const auto cluster = ConnectionsOf(launcher_->dir(), record.Topology())
+                           .ConnectEngineUnchecked(control::kNodeTimeout);
   if (!cluster.ok()) return cluster.status();
   compute::OpenOptions options;
   // A writer that was started during the rebuild must not be fenced.

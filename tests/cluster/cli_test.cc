@@ -83,7 +83,7 @@ class Cli : public testing::Test {
     const uint64_t vdl = MainVolume().at("vdl");
     v1::RecentCommitsRequest ask;
     ask.set_volume("main");
-    control::AdminClient client(cluster_->launcher().dir());
+    control::AdminClient client(cluster_->launcher().cluster());
     return launcher::WaitUntil({"a sample", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
       const Outcome sql = Run({"sql", "-c", statement});
       if (sql.exit_code != 0) return absl::InternalError(sql.Said());
@@ -245,7 +245,7 @@ TEST_F(Cli, ANodeThatMissedCommitsIsSeenToBeFilledAgain) {
 
   ASSERT_TRUE(CommitUntilSampled(insert).ok());
   const auto seen_away = std::chrono::steady_clock::now();
-  control::AdminClient client(cluster_->launcher().dir());
+  control::AdminClient client(cluster_->launcher().cluster());
   absl::StatusOr<v1::RecentCommitsAnswer> recent = client.RecentCommits(ask, kEventTimeout);
   ASSERT_TRUE(recent.ok()) << recent.status();
   EXPECT_EQ(recent->receipts_size(), 0) << "none was asked for";

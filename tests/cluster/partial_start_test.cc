@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "launcher/faults.h"
 #include "launcher/machine/ports.h"
 #include "tests/cluster/port_holder.h"
 #include "tests/cluster/scratch_cluster.h"

@@ -116,7 +116,7 @@ void RepairCycles::SetUp() {
   ASSERT_TRUE(cluster_.launcher().Lock().ok()) << "it reads the new record";
   Do({"volume", "create", "bench", "--pages-per-pg", "64", "--retention", "2s"});
   Do({"sql", "create table t(id int primary key)"});
-  auto repairs = control::Repairs::Connect(cluster_.launcher());
+  auto repairs = control::Repairs::Connect(cluster_.launcher().cluster());
   ASSERT_TRUE(repairs.ok()) << repairs.status();
   repairs_.emplace(*std::move(repairs));
 }

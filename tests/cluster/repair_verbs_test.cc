@@ -32,7 +32,7 @@ class RepairVerbs : public testing::Test {
   }
   compute::RepairState Look() {
     EXPECT_TRUE(cluster_.launcher().Lock().ok()) << "it reads the record again";
-    auto repairs = control::Repairs::Connect(cluster_.launcher());
+    auto repairs = control::Repairs::Connect(cluster_.launcher().cluster());
     EXPECT_TRUE(repairs.ok()) << repairs.status();
     return repairs.ok() ? repairs->repairer().Look() : compute::RepairState();
   }

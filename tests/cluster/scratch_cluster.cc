@@ -63,7 +63,7 @@ int ScratchCluster::sql_port() const {
 }
 
 void ScratchCluster::AwaitWhole() {
-  auto repairs = control::Repairs::Connect(*launcher_);
+  auto repairs = control::Repairs::Connect(launcher_->cluster());
   ASSERT_TRUE(repairs.ok()) << repairs.status();
   compute::RepairState now;
   const absl::Status whole = launcher::WaitUntil(

@@ -10,6 +10,7 @@
 
 #include "control/status/picture.h"
 #include "launcher/bring_up.h"
+#include "launcher/look.h"
 #include "tests/cluster/guardian.h"
 #include "tests/cluster/hexad_command.h"
 

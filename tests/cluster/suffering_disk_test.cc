@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "launcher/faults.h"
+#include "launcher/faults/process_faults.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/wait.h"
 #include "tests/cluster/background_load.h"

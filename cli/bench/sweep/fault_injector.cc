@@ -8,6 +8,7 @@
 #include "cli/format.h"
 #include "control/status/picture.h"
 #include "launcher/faults.h"
+#include "launcher/look.h"
 #include "launcher/machine/wait.h"
 
 namespace hexad::sweep {

@@ -16,6 +16,7 @@
 #include "control/repair/repairs.h"
 #include "control/status/picture.h"
 #include "launcher/bring_up.h"
+#include "launcher/look.h"
 #include "launcher/machine/wait.h"
 #include "tests/cluster/chaos/history.h"
 #include "tests/cluster/chaos/inflict.h"
@@ -281,7 +282,7 @@ absl::Status ChaosRun::Play(int number, const Episode& episode) {
   told.good = violations_.empty();
   Tell(told);
   // A disk that was lost and found may have been replaced meanwhile, and must be filled anew.
-  absl::Status filled = control::RepairAll(*launcher_);
+  absl::Status filled = control::RepairAll(launcher_->cluster());
   if (absl::IsCancelled(filled)) return absl::OkStatus();
   if (filled.ok()) filled = AwaitCaughtUp();
   if (!filled.ok()) {

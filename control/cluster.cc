@@ -1,0 +1,25 @@
+#include "control/cluster.h"
+
+#include "compute/io/node_calls.h"
+#include "control/admin_client.h"
+
+namespace hexad::control {
+
+absl::StatusOr<Cluster> Cluster::Open(const std::string& cluster_file, Progress progress) {
+  auto listed = topology::LoadTopology(cluster_file);
+  if (!listed.ok()) return listed.status();
+  ClusterSpec found;
+  found.source = cluster_file;
+  found.topology = *std::move(listed);
+  const auto nodes = Connections(found).ConnectNodes();
+  if (!nodes.ok()) return nodes.status();
+  found.formed = true;
+  found.id = (*nodes)->cluster();
+  found.roster = (*nodes)->founders();
+  const Connections connections(std::move(found));
+  return Cluster(connections, std::make_shared<AdminClient>(connections), std::move(progress));
+}
+
+ProcessState Cluster::WriterState() const { return StateOf(client_->Writer().id); }
+
+}  // namespace hexad::control

@@ -1,0 +1,82 @@
+#include "control/connections.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "compute/engine.h"
+#include "compute/io/grpc_node_calls.h"
+#include "control/base/explain.h"
+#include "proto/channel.h"
+
+namespace hexad::control {
+namespace {
+
+constexpr Duration kConnectTimeout = Duration::Seconds(5);
+
+absl::Status NodesUnreachable(const absl::Status& cause) {
+  return Failed(cause.code(), {"cannot reach the cluster's storage nodes",
+                               std::string(cause.message()), Command({"up"})});
+}
+
+}  // namespace
+
+Connections::Connections(ClusterSpec spec, std::shared_ptr<const Supervisor> supervisor)
+    : spec_(std::make_shared<ClusterSpec>(std::move(spec))), supervisor_(std::move(supervisor)) {}
+
+ProcessState Connections::StateOf(const std::string& process) const {
+  if (supervisor_ != nullptr) return supervisor_->StateOf(process);
+  const bool listed = spec_->topology.Find(NodeId(process)) != nullptr ||
+                      std::ranges::count(spec_->computes, process, &ComputeRecord::id) != 0;
+  return listed ? ProcessState::kUp : ProcessState::kDown;
+}
+
+absl::Status Connections::CheckSomeNodeRuns() const {
+  for (const topology::TopologyNode& node : spec_->topology.nodes) {
+    if (StateOf(node.id.value()) != ProcessState::kDown) return absl::OkStatus();
+  }
+  return Failed(absl::StatusCode::kUnavailable,
+                {absl::StrCat("the cluster in ", spec_->source, " is down"), "", Command({"up"})});
+}
+
+absl::StatusOr<std::unique_ptr<compute::Cluster>> Connections::ConnectEngine() const {
+  if (supervisor_ != nullptr) {
+    if (absl::Status idle = supervisor_->CheckNotRecovering(); !idle.ok()) return idle;
+  }
+  if (absl::Status runs = CheckSomeNodeRuns(); !runs.ok()) return runs;
+  auto engine = ConnectEngineUnchecked(kConnectTimeout);
+  if (!engine.ok()) return NodesUnreachable(engine.status());
+  return engine;
+}
+
+absl::StatusOr<std::unique_ptr<compute::Cluster>> Connections::ConnectEngineUnchecked(
+    Duration timeout) const {
+  return compute::Cluster::Connect(spec_->topology, timeout);
+}
+
+absl::StatusOr<std::shared_ptr<compute::NodeCalls>> Connections::ConnectNodes() const {
+  if (absl::Status runs = CheckSomeNodeRuns(); !runs.ok()) return runs;
+  const auto nodes = compute::ConnectNodes(spec_->topology, kConnectTimeout);
+  if (!nodes.ok()) return NodesUnreachable(nodes.status());
+  return std::shared_ptr<compute::NodeCalls>(std::make_shared<compute::GrpcNodeCalls>(*nodes));
+}
+
+absl::StatusOr<std::shared_ptr<compute::ClusterNodes>> Connections::ToNodes(
+    std::vector<topology::TopologyNode> nodes) const {
+  auto timer = compute::TimerThread::Start();
+  if (!timer.ok()) return timer.status();
+  topology::Topology subset;  // without the file, from which the other nodes would be read
+  subset.nodes = std::move(nodes);
+  return std::make_shared<compute::ClusterNodes>(subset, *std::move(timer));
+}
+
+std::shared_ptr<grpc::Channel> Connections::ToNode(const topology::TopologyNode& node,
+                                                   ClusterId cluster) const {
+  return proto::ConnectToNode(node.address, node.id, [cluster] { return cluster; });
+}
+
+std::shared_ptr<grpc::Channel> Connections::ToCompute(const ComputeRecord& compute) const {
+  return proto::Connect(compute.address);
+}
+
+}  // namespace hexad::control

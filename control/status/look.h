@@ -1,0 +1,26 @@
+// Collects the status of a cluster from its nodes and computes.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "control/base/wait.h"
+#include "control/cluster.h"
+#include "control/status/picture.h"
+
+namespace hexad::control {
+
+struct NodeAnswers;
+
+// A node whose disk is busy may take a second or two to respond.
+inline constexpr Millis kLookTimeout{3'000};
+
+struct LookOptions {
+  Millis patience = kLookTimeout;  // for each response
+  NodeAnswers* kept = nullptr;     // a cache, for a caller that looks often
+  // By volume, the writers other than a compute. The compute's view of such a volume is stale.
+  std::map<std::string, std::string> known_writers = {};
+};
+ClusterPicture Look(const Cluster& cluster, const LookOptions& options = {});
+
+}  // namespace hexad::control

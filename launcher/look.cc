@@ -1,0 +1,82 @@
+#include "launcher/look.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "launcher/faults.h"
+#include "launcher/mounts.h"
+
+namespace hexad::launcher {
+namespace {
+
+// By name, including processes that exited without being stopped.
+std::map<std::string, pid_t> RememberedPids(const ClusterDir& dir,
+                                            const std::vector<Mount>& mounts) {
+  std::map<std::string, pid_t> pids;
+  for (const std::string& name : AllProcesses(dir.record())) {
+    if (const auto identity = dir.Remembered(name)) pids[name] = identity->pid;
+  }
+  for (const Mount& mount : mounts) pids[mount.name] = mount.process.pid;
+  return pids;
+}
+
+void AddPids(std::map<std::string, pid_t> pids, control::ClusterPicture& picture) {
+  for (control::NodePicture& node : picture.nodes) {
+    if (node.state == control::NodeState::kDown) {
+      node.ended_by_itself = pids.contains(node.id);
+    } else {
+      node.pid = pids[node.id];
+    }
+  }
+  for (control::ComputePicture& compute : picture.computes) {
+    if (compute.role != "down") compute.pid = pids[compute.record.id];
+  }
+  for (control::VolumePicture& volume : picture.volumes) volume.writer_pid = pids[volume.writer];
+}
+
+void AddLocalWriter(const ClusterRecord& record, const std::vector<Mount>& mounts,
+                    control::VolumePicture& volume) {
+  if (volume.writer == kBench) volume.writer_metrics = record.bench_metrics;
+  const auto mount = std::ranges::find(mounts, volume.name, &Mount::name);
+  if (mount != mounts.end()) volume.mounted_at = mount->folder;
+  const ServerRecord* server = record.FindServer(volume.name);
+  const bool is_plain_mount = mount != mounts.end() && mount->serves.empty();
+  if (server != nullptr && !server->address.empty() && !is_plain_mount) {
+    volume.server = server->engine;
+    volume.server_address = server->address;
+  }
+}
+
+}  // namespace
+
+control::ClusterPicture Look(const LocalCluster& local, const LookOptions& options) {
+  const ClusterRecord& record = local.record();
+  if (options.search_processes) local.dir().LookForProcesses();
+  // Read before the calls, which may take seconds, so that pids and states are of the same moment.
+  const std::vector<Mount> mounts = MountsOf(local.dir());
+  auto pids = RememberedPids(local.dir(), mounts);
+  control::LookOptions remote{.patience = options.patience, .kept = options.kept};
+  if (const std::string volume = local.BenchVolume(); !volume.empty()) {
+    remote.known_writers[volume] = kBench;
+  }
+  for (const Mount& mount : mounts) remote.known_writers[mount.name] = mount.name;
+
+  control::ClusterPicture picture = control::Look(local.cluster(), remote);
+  picture.faults = FaultsOf(local.dir());
+  picture.test_cluster = record.faults;
+  for (control::NodePicture& node : picture.nodes) node.metrics = record.FindNode(node.id)->metrics;
+  for (control::VolumePicture& volume : picture.volumes) AddLocalWriter(record, mounts, volume);
+  AddPids(std::move(pids), picture);
+  return picture;
+}
+
+control::ClusterPicture LookUntil(
+    const LocalCluster& local,
+    const std::function<bool(const control::ClusterPicture&)>& acceptable, Millis timeout) {
+  bool first = true;
+  const auto look = [&] { return Look(local, {.search_processes = std::exchange(first, false)}); };
+  return control::LookUntil(look, local.cluster().progress(), acceptable, timeout);
+}
+
+}  // namespace hexad::launcher

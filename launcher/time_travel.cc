@@ -1,0 +1,68 @@
+#include "launcher/time_travel.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "control/admin_client.h"
+#include "launcher/machine/explain.h"
+#include "launcher/mounts.h"
+
+namespace hexad::launcher {
+namespace {
+
+constexpr Millis kClose{15'000};
+
+// The compute opens what the folder remembers.
+absl::Status Remember(Launcher& launcher, const std::string& clone, bool exists) {
+  auto lock = launcher.Lock();
+  if (!lock.ok()) return lock.status();
+  ClusterRecord record = launcher.record();
+  std::erase(record.clones, clone);
+  if (exists) record.clones.push_back(clone);
+  return launcher.dir().Save(record);
+}
+
+}  // namespace
+
+absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::string& volume,
+                                              const v1::Target& target) {
+  if (const auto mount = FindMount(launcher.dir(), volume)) {
+    return Failed(absl::StatusCode::kFailedPrecondition,
+                  {absl::StrCat("volume ", volume, " is mounted at ", mount->folder),
+                   "a backtrack would change files while programs have them open",
+                   Command({"umount", volume})});
+  }
+  return control::Backtrack(launcher.cluster(), volume, target);
+}
+
+absl::Status SetRetention(Launcher& launcher, const std::string& volume,
+                          const quorum::Retention& retention) {
+  if (const auto mount = FindMount(launcher.dir(), volume)) {
+    return Failed(absl::StatusCode::kFailedPrecondition,
+                  {absl::StrCat("volume ", volume, " is mounted at ", mount->folder),
+                   "only the writer can change the retention, and a mount does not support that",
+                   mount->serves.empty() ? Command({"umount", volume})
+                                         : Command({mount->serves, volume, "--stop"})});
+  }
+  return control::SetRetention(launcher.cluster(), volume, retention);
+}
+
+absl::StatusOr<v1::CloneVolumeAnswer> CloneVolume(Launcher& launcher,
+                                                  const v1::CloneVolumeRequest& request) {
+  auto clone = control::CloneVolume(launcher.cluster(), request);
+  if (!clone.ok()) return clone.status();
+  if (!clone->holds_files) {
+    if (absl::Status saved = Remember(launcher, request.name(), true); !saved.ok()) return saved;
+  }
+  return std::move(clone->answer);
+}
+
+absl::Status ForgetClone(Launcher& launcher, const std::string& clone) {
+  if (launcher.WriterState() == ProcessState::kUp) {
+    absl::Status closed = launcher.client().CloseVolume(clone, kClose);
+    if (!closed.ok() && !absl::IsNotFound(closed)) return closed;
+  }
+  return Remember(launcher, clone, false);
+}
+
+}  // namespace hexad::launcher

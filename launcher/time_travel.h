@@ -1,0 +1,26 @@
+// Adds to control/time_travel.h what only a local cluster knows: its mounts, and the clones that its
+// compute opens at startup.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "control/time_travel.h"
+#include "launcher/launcher.h"
+
+namespace hexad::launcher {
+
+// Both refuse a mounted volume.
+absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::string& volume,
+                                              const v1::Target& target);
+absl::Status SetRetention(Launcher& launcher, const std::string& volume,
+                          const quorum::Retention& retention);
+
+// Records the clone, unless it holds files.
+absl::StatusOr<v1::CloneVolumeAnswer> CloneVolume(Launcher& launcher,
+                                                  const v1::CloneVolumeRequest& request);
+
+// Closes a clone that the compute process has open, and lets the folder forget it.
+absl::Status ForgetClone(Launcher& launcher, const std::string& clone);
+
+}  // namespace hexad::launcher
