@@ -3,7 +3,7 @@ hexad_library(hexad_cluster_testing SOURCES guardian.cc hexad_command.cc scratch
               LINK hexad_launcher hexad_launcher_repair GTest::gtest)
 target_compile_definitions(hexad_cluster_testing PRIVATE HEXAD_BIN_DIR="${hexad_bin}")
 add_dependencies(hexad_cluster_testing runtime)
-set(first_tier demo_test engine_test engine_fencing_test engine_pages_test links_test psql_test recover_test
+set(first_tier control_test demo_test engine_test engine_fencing_test engine_pages_test links_test psql_test recover_test
                released_test repair_verbs_test servers_test usage_test verify_test)
 hexad_tests(LABELS cluster TIMEOUT 600 LINK hexad_cluster_testing FIRST ${first_tier})
 

@@ -139,6 +139,40 @@ std::vector<std::string> WrongIncludes(const std::string& path, const std::strin
   return wrong;
 }
 
+using TextByPath = std::map<std::string, std::string>;
+
+// The modules that include themselves through other modules. A module is x.h with x.cc.
+std::vector<std::string> ModulesInCycles(const TextByPath& files) {
+  const auto module_of = [](const std::string& path) { return path.substr(0, path.rfind('.')); };
+  std::map<std::string, std::set<std::string>> reachable;
+  for (const auto& [path, text] : files) {
+    for (const std::string& include : IncludesOf(text, '"', '"')) {
+      if (module_of(include) == module_of(path)) continue;
+      reachable[module_of(path)].insert(module_of(include));
+    }
+  }
+  // Warshall's transitive closure.
+  for (const auto& [via, onward] : reachable) {
+    for (auto& [from, targets] : reachable) {
+      if (from != via && targets.contains(via)) targets.insert(onward.begin(), onward.end());
+    }
+  }
+  std::vector<std::string> found;
+  for (const auto& [from, targets] : reachable) {
+    if (targets.contains(from)) found.push_back(from);
+  }
+  return found;
+}
+
+// The first word of code that assumes that the cluster runs on this machine; empty if none.
+std::string LocalOnlyWord(const std::string& text) {
+  static const std::regex kLocal(
+      R"(\b(launcher|Launcher|LocalCluster|ClusterDir|ClusterRecord|(\w+_|get)?pid(s|_t)?)\b|/proc/)");
+  const std::string code = WithoutComments(text);
+  std::smatch match;
+  return std::regex_search(code, match, kLocal) ? match[0].str() : "";
+}
+
 // What ring 0 must not say. Each is a word of code, not a part of another word.
 const std::vector<std::string> kBannedTokens = {
     R"(std::(thread|jthread|mutex|shared_mutex|recursive_mutex|condition_variable|atomic|future))",
@@ -217,6 +251,22 @@ TEST(LayeringCheckers, CatchAPlantedCircle) {
   EXPECT_THAT(Circles(RowsOf(lines)), ElementsAre("b includes c"));
 }
 
+TEST(LayeringCheckers, CatchAPlantedModuleCycle) {
+  TextByPath files = {{"a.cc", "#include \"a.h\"\n#include \"c.h\"\n"},
+                      {"c.h", "#include \"b.h\"\n"},
+                      {"d.h", "#include \"a.h\"\n"}};
+  EXPECT_THAT(ModulesInCycles(files), IsEmpty());
+  files["b.cc"] = "#include \"a.h\"\n";
+  EXPECT_THAT(ModulesInCycles(files), ElementsAre("a", "b", "c"));
+}
+
+TEST(LayeringCheckers, CatchAPlantedLocalProcess) {
+  EXPECT_EQ(LocalOnlyWord("if (volume.writer_pid == 0) return;"), "writer_pid");
+  EXPECT_EQ(LocalOnlyWord("class ClusterDir;"), "ClusterDir");
+  EXPECT_EQ(LocalOnlyWord("#include \"launcher/mounts.h\""), "launcher");
+  EXPECT_EQ(LocalOnlyWord("bool rapid;  // no pid"), "");
+}
+
 TEST(LayeringCheckers, CatchAPlantedWord) {
   EXPECT_THAT(BannedWords("quorum/x.cc", "static std::mutex m;"), SizeIs(1));
   EXPECT_THAT(BannedWords("quorum/x.cc", "#include <chrono>\n"),
@@ -265,6 +315,35 @@ TEST(Layering, TheMatrixHasNoCircleAndNothingThatNobodyUses) {
     }
   }
   EXPECT_THAT(unused, IsEmpty());
+}
+
+TEST(Layering, TheLauncherHasNoIncludeCycle) {
+  TextByPath files;
+  for (const std::string& path : Sources({"launcher"})) files[path] = ReadFile(path);
+  ASSERT_GT(files.size(), 40u);
+  EXPECT_THAT(ModulesInCycles(files), IsEmpty());
+}
+
+TEST(Layering, ControlKnowsNoLocalProcess) {
+  const std::vector<std::string> sources = Sources({"control"});
+  ASSERT_GT(sources.size(), 40u);
+  for (const std::string& path : sources) {
+    std::string text = ReadFile(path);
+    if (path == "control/status/picture.h") {  // declares fields that only the launcher fills in
+      text = std::regex_replace(text, std::regex(R"(int \w*pid = 0;)"), "");
+    }
+    EXPECT_EQ(LocalOnlyWord(text), "") << path;
+  }
+}
+
+TEST(Layering, OnlyConnectionsOpensAdministrativeChannels) {
+  const std::regex opens(
+      R"(proto::Connect|compute::ConnectNodes|Cluster::Connect\(|make_shared<compute::ClusterNodes>\([^*])");
+  std::vector<std::string> found = Sources({"control", "launcher", "cli"});
+  std::erase_if(found, [&](const std::string& path) {
+    return !std::regex_search(WithoutComments(ReadFile(path)), opens);
+  });
+  EXPECT_THAT(found, ElementsAre("control/connections.cc"));
 }
 
 TEST(Layering, ArchitectureHasTheSameTable) {

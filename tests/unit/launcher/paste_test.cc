@@ -82,7 +82,7 @@ TEST_F(Paste, OneFunctionWritesEveryCommand) {
               ElementsAre("\"next: hexad up\""));
   std::vector<std::string> spelt_out;
   size_t files = 0;
-  for (const char* folder : {"cli", "launcher"}) {
+  for (const char* folder : {"cli", "launcher", "control"}) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(folder)) {
       if (entry.path().extension() != ".cc" && entry.path().extension() != ".h") continue;
       if (entry.path() == "cli/verbs/help.cc") continue;  // examples refer to no particular cluster
