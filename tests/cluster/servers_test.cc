@@ -71,13 +71,14 @@ TEST_F(Servers, ACloneAsksForItsParentsPassword) {
   EXPECT_NE(port, parent);
   EXPECT_THAT(Ask(port, "ping"), HasSubstr("NOAUTH"));
   EXPECT_EQ(Ask(port, "-a word ping"), "PONG\n");
-  EXPECT_EQ(Ask(Serve("copy", {"--", "--maxclients", "77"}), "ping"), "PONG\n");
+  EXPECT_THAT(Ask(Serve("copy", {"--", "--maxclients", "77"}), "ping"), HasSubstr("NOAUTH"));
+  EXPECT_EQ(Ask(Serve("copy", {"--reset", "requirepass"}), "ping"), "PONG\n");
 }
 
 TEST_F(Servers, ACloneDoesNotInheritTheArchive) {
   const launcher::Engine postgres = launcher::Postgres();
-  EXPECT_THAT(postgres.OptionsOfClone({"--archive-mode=on"}),
-              testing::ElementsAre("--archive-mode=on", "-c", "archive_mode=off"));
+  EXPECT_THAT(postgres.OptionsOfClone({"--archive-mode=on", "-c", "jit=off"}),
+              testing::ElementsAre("-c", "jit=off"));
   EXPECT_THAT(postgres.OptionsOfClone({}), testing::IsEmpty());
 }
 

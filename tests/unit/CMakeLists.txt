@@ -19,7 +19,7 @@ foreach(pair
         tolerance:hexad_repair_core health_text:hexad_cli
         copy_health:hexad_repair_core drops:hexad_repair drops:hexad_storage_node_core
         file_tree:hexad_files_core file_system_size:hexad_files_core file_system_log:hexad_files_core file_system:hexad_files_core file_system_random:hexad_files_core mounted_files:hexad_files_mount
-        write_parts:hexad_files_mount sync_pause:hexad_files_mount call_thread:hexad_compute_io timer_thread:hexad_compute_io change_counter:hexad_compute_vfs
+        write_parts:hexad_files_mount sync_pause:hexad_files_mount lineage:hexad_files_mount call_thread:hexad_compute_io timer_thread:hexad_compute_io change_counter:hexad_compute_vfs
         sqlite_vfs:hexad_compute_vfs database:hexad_compute_vfs pending_pages:hexad_compute_vfs expected_writers:hexad_compute_vfs
         sql_wire:hexad_compute_sql
         sql_dialect:hexad_compute_sql sql_catalog:hexad_compute_sql

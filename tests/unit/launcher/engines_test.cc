@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <filesystem>
@@ -14,6 +15,7 @@
 #include "launcher/engines/engine.h"
 #include "launcher/engines/knock_times.h"
 #include "launcher/engines/serve_script.h"
+#include "launcher/engines/server_options.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
@@ -22,25 +24,25 @@ namespace {
 using namespace std::string_literals;
 using testing::ElementsAre;
 using testing::HasSubstr;
-using testing::IsSubsetOf;
+using testing::IsEmpty;
 using testing::Not;
 
-// Writes what it does into its data.
+// Prints the name of each step.
 constexpr char kScript[] = R"sh(
+data_files='*.rows'
 find_programs() { version=7; }
-make_data() { echo made >"$1/log"; [ ! -e ../fail ]; }
-leave_parent() { echo "left $(cat volume)" >>data/log; }
-prepare() { echo prepared >>data/log; }
-serve() { become /bin/echo serves "$@"; }
+make_data() { touch "$1/t.rows"; [ ! -e ../fail ]; }
+adopt_data() { printf 'adopt '; }
+leave_parent() { printf 'clone '; }
+change_option() { printf '%s[%s] ' "$1" "$(option_lines "$1")"; [ ! -e ../fail ]; }
+prepare() { :; }
+leave_history() { printf 'backtracks=%s ' "$backtracks"; notice 'went back'; }
+serve() { become printf '%s' "serve${LEAKED-}"; }
 )sh";
 
 Engine Fake() {
-  Engine engine;
+  Engine engine = Postgres();
   engine.name = "fake";
-  engine.settings = {{"safe", "yes", "always"}};
-  engine.words = [](const std::string& name, const std::string& value) -> std::vector<std::string> {
-    return {absl::StrCat("--", name, "=", value)};
-  };
   engine.script = kScript;
   return engine;
 }
@@ -48,81 +50,167 @@ Engine Fake() {
 class ServeScript : public testing::Test {
  protected:
   void SetUp() override {
-    std::string pattern = testing::TempDir() + "/hexad-engines-XXXXXX";
+    std::string pattern = testing::TempDir() + "/hexad engines-XXXXXX";
     root_ = mkdtemp(pattern.data());
+    std::filesystem::create_directory(root_ + "/volume");
+    serving_.volume = "shop";
+    serving_.temporary = root_ + "/temporary";
+    serving_.recipe_dir = root_ + "/recipe";
   }
   void TearDown() override { std::filesystem::remove_all(root_); }
 
-  // What it prints, and how it ends.
-  std::string Serve(const std::string& volume, const std::vector<std::string>& options = {},
-                    const Engine& engine = Fake()) {
-    std::string line = absl::StrCat("cd ", root_, " && ");
-    const Serving serving{
-        .volume = volume, .user = "", .temporary = root_, .port = 17, .options = options};
-    for (const std::string& word : CommandToServe(engine, serving)) {
-      absl::StrAppend(&line, " ", Quoted(word));
-    }
-    FILE* run = popen(absl::StrCat("(", line, ") 2>&1").c_str(), "r");
+  // Runs in the volume's root, and returns stdout.
+  std::string Shell(const std::string& line) {
+    FILE* run = popen(absl::StrCat("cd ", Quoted(root_), "/volume && ", line).c_str(), "r");
     std::array<char, 4096> read{};
-    std::string said;
-    while (fgets(read.data(), read.size(), run) != nullptr) said += read.data();
+    std::string output;
+    while (fgets(read.data(), read.size(), run) != nullptr) output += read.data();
     exit_code_ = WEXITSTATUS(pclose(run));
-    return said;
+    return output;
   }
-  std::string Log() const {
-    std::ifstream in(root_ + "/fake/data/log");
-    return {std::istreambuf_iterator<char>(in), {}};
+  std::string Serve(const std::string& lineage = "1 false false") {
+    const std::vector<std::string> command = CommandToServe(engine_, serving_).value();
+    std::ofstream(LineageFile(serving_.recipe_dir)) << lineage << "\n";
+    std::string line = "LEAKED=yes";
+    for (const std::string& word : command) absl::StrAppend(&line, " ", Quoted(word));
+    return Shell(line);
+  }
+  Story ExpectRefusal() {
+    EXPECT_EQ(Serve(), "");
+    EXPECT_EQ(exit_code_, kRefusesData);
+    return StoryOf(RecipeRefusal(engine_, serving_));
   }
 
   std::string root_;
+  Engine engine_ = Fake();
+  Serving serving_;
   int exit_code_ = -1;
 };
 
 TEST_F(ServeScript, MakesDataOnceAndThenServesIt) {
-  EXPECT_THAT(Serve("shop", {"--safe=no"}), HasSubstr("serves --safe=yes --port=17 --safe=no\n"));
-  EXPECT_EQ(Log(), "made\nprepared\n");
-  EXPECT_EQ(Serve("shop"), "serves --safe=yes --port=17\n");
-  EXPECT_EQ(Log(), "made\nprepared\nprepared\n");
+  Shell("mkdir -p fake/data");
+  EXPECT_EQ(Serve(), "serve");
+  Shell("touch fail");
+  EXPECT_EQ(Serve(), "serve");
+  EXPECT_EQ(Shell("ls fake/data"), "t.rows\n");
 }
 
 TEST_F(ServeScript, DataThatIsHalfMadeIsMadeAgain) {
-  std::ofstream(root_ + "/fail") << "";
-  EXPECT_THAT(Serve("shop"), Not(HasSubstr("serves")));
+  Shell("touch fail");
+  EXPECT_EQ(Serve(), "");
   EXPECT_NE(exit_code_, 0);
-  EXPECT_EQ(Log(), "");
-  std::filesystem::remove(root_ + "/fail");
-  EXPECT_THAT(Serve("shop"), HasSubstr("serves"));
-  EXPECT_EQ(Log(), "made\nprepared\n");
+  Shell("rm fail");
+  EXPECT_EQ(Serve(), "serve");
 }
 
 TEST_F(ServeScript, ACloneLeavesItsParentOnce) {
-  Serve("shop");
-  Serve("dev");
-  Serve("dev");
-  EXPECT_EQ(Log(), "made\nprepared\nleft shop\nprepared\nprepared\n");
+  Serve();
+  EXPECT_EQ(Serve("2 true false"), "clone serve");
+  EXPECT_EQ(Serve("2 true false"), "serve");
+}
+
+TEST_F(ServeScript, AnImportIsNotAClone) {
+  Shell("mkdir -p fake/data/old");
+  EXPECT_EQ(Serve(), "adopt serve");
+  EXPECT_EQ(Serve(), "serve");
+  Shell("mv fake/data replaced && mkdir -p fake/data/other");
+  EXPECT_EQ(Serve(), "adopt serve");
+}
+
+TEST_F(ServeScript, CountsTheBacktracksThatTheDataMissed) {
+  Serve();
+  EXPECT_EQ(Serve("1 false true 90"), "backtracks=1 serve");
+  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), ElementsAre("went back"));
+  EXPECT_EQ(Serve("1 false false 90"), "serve");
+  EXPECT_THAT(RecipeNotices(serving_.recipe_dir), IsEmpty());
+  EXPECT_EQ(Serve("1 false true 90 200 300"), "backtracks=2 serve");
+}
+
+TEST_F(ServeScript, ClassifiesVolumesOfEarlierReleases) {
+  Shell("mkdir -p fake/data/old && echo shop >fake/volume");
+  EXPECT_EQ(Serve("2 true false 90"), "serve");
+  Shell("rm fake/lineage");
+  EXPECT_EQ(Serve("2 true true 90"), "backtracks=1 serve");
+  Shell("rm fake/lineage && echo parent >fake/volume");
+  EXPECT_EQ(Serve("2 true false"), "clone serve");
+}
+
+TEST_F(ServeScript, AppliesEachChangeOfAnOptionOnce) {
+  serving_.options = {"--a=it's $1", "--b=1"};
+  EXPECT_EQ(Serve(), "a[a = 'it''s $1'] b[b = '1'] serve");
+  EXPECT_EQ(Serve(), "serve");
+  serving_.options = {"--b=1", "--archive_mode=on"};
+  EXPECT_EQ(Serve(), "a[] archive_mode[archive_mode = 'on'] serve");
+  EXPECT_EQ(Serve("2 true false"), "clone archive_mode[archive_mode = 'on'] serve");
+}
+
+TEST_F(ServeScript, UndoesAnOptionOfAFailedStart) {
+  Serve();
+  Shell("touch fail");
+  serving_.options = {"--bad=1"};
+  EXPECT_EQ(Serve(), "bad[bad = '1'] ");
+  Shell("rm fail");
+  serving_.options.clear();
+  EXPECT_EQ(Serve(), "bad[] serve");
+}
+
+TEST_F(ServeScript, KeepsOptionsOutOfItsArguments) {
+  serving_.options = {"--primary_conninfo=password=secret"};
+  EXPECT_THAT(CommandToServe(engine_, serving_).value(), testing::Each(Not(HasSubstr("secret"))));
+}
+
+TEST_F(ServeScript, RefusesALinkOutOfTheVolumeUntilItsTargetIsCopiedIn) {
+  Serve();
+  Shell("mkdir ../out && echo row >../out/t && ln -s ../../../out \"fake/data/it's here\"");
+  const Story refusal = ExpectRefusal();
+  EXPECT_THAT(refusal.why, HasSubstr("../../../out, which is outside volume shop"));
+  Shell(refusal.next.substr(refusal.next.find(" -- ") + 4));
+  EXPECT_EQ(Serve(), "serve");
+  EXPECT_TRUE(RecipeRefusal(engine_, serving_).ok());
+  EXPECT_EQ(Shell("rm -r ../out && cat fake/data/it*/t"), "row\n");
+}
+
+TEST_F(ServeScript, RefusesToIgnoreMisplacedData) {
+  Shell("mkdir copy && touch copy/t.rows");
+  EXPECT_THAT(ExpectRefusal().why, HasSubstr("copy/t.rows"));
 }
 
 TEST_F(ServeScript, DataOfAnotherEngineIsRefused) {
-  std::filesystem::create_directories(root_ + "/redis/data");
-  EXPECT_EQ(Serve("shop"),
-            "hexad: volume shop holds data of redis, not of fake.  Next: hexad redis shop\n");
-  EXPECT_EQ(exit_code_, kRefusesData);
-  EXPECT_FALSE(std::filesystem::exists(root_ + "/fake"));
+  Shell("mkdir -p redis/data");
+  EXPECT_EQ(ExpectRefusal().next, "hexad redis shop");
+  EXPECT_EQ(Shell("ls"), "redis\n");
 }
 
 TEST_F(ServeScript, AFolderOfNoEngineIsLeftAlone) {
-  std::filesystem::create_directories(root_ + "/photos/data");
-  Serve("shop");
-  EXPECT_EQ(exit_code_, 0);
+  Shell("mkdir -p photos/data");
+  EXPECT_EQ(Serve(), "serve");
 }
 
 TEST_F(ServeScript, DataOfAVersionThatIsNotInstalledIsRefused) {
-  std::filesystem::create_directories(root_ + "/postgres/data");
-  std::ofstream(root_ + "/postgres/data/PG_VERSION") << "8\n";
-  EXPECT_EQ(Serve("shop", {}, Postgres()),
-            "hexad: volume shop holds data of PostgreSQL 8, which is not installed.  "
-            "Next: apt-get install postgresql-8\n");
-  EXPECT_EQ(exit_code_, kRefusesData);
+  engine_ = Postgres();
+  Shell("mkdir -p postgres/data && echo 8 >postgres/data/PG_VERSION");
+  EXPECT_EQ(ExpectRefusal().next, "apt-get install postgresql-8");
+}
+
+TEST(MergedOptions, ReplaceOnlyTheNamedSettings) {
+  const std::vector<std::string> saved = {"-c", "work_mem=1MB", "-N", "9"};
+  const OptionChange change{.set = {"-cjit=off", "--Work-Mem=2MB"}};
+  const std::vector<std::string> merged = MergeOptions(Postgres(), saved, change).value();
+  EXPECT_THAT(merged, ElementsAre("--Work-Mem=2MB", "-N", "9", "-cjit=off"));
+  EXPECT_EQ(MergeOptions(Postgres(), merged, change).value(), merged);
+  EXPECT_THAT(MergeOptions(Postgres(), saved, {.reset = {"max-connections"}}).value(),
+              ElementsAre("-c", "work_mem=1MB"));
+  EXPECT_THAT(MergeOptions(Postgres(), saved, {.reset = {"all"}}).value(), IsEmpty());
+  EXPECT_EQ(ExitCodeOf(MergeOptions(Postgres(), saved, {.reset = {"jit"}}).status()),
+            ExitCode::kUsage);
+}
+
+TEST(MergedOptions, RejectUnusableOnes) {
+  for (const char* word :
+       {"-D/srv", "--data-directory=/srv", "-p1", "-c", "--jit", "--=1", "--a b=1", "x", ""}) {
+    EXPECT_EQ(ExitCodeOf(MergeOptions(Postgres(), {}, {.set = {word}}).status()), ExitCode::kUsage)
+        << word;
+  }
 }
 
 TEST(Engines, UnderstandWhatServersSay) {
@@ -160,19 +248,9 @@ TEST(Engines, SettingsStandInTheirDocument) {
 
 TEST(Engines, ListenOnLoopbackOnly) {
   for (const Engine& engine : AllEngines()) {
-    const auto command =
-        CommandToServe(engine, {.volume = "v", .user = "", .temporary = "/t", .port = 7081});
-    const std::vector<std::string> words(command.begin() + 8, command.end());
-    if (engine.name == "postgres") {
-      EXPECT_THAT((std::vector<std::string>{"listen_addresses=127.0.0.1", "port=7081"}),
-                  IsSubsetOf(words));
-    } else if (engine.name == "mariadb") {
-      EXPECT_THAT((std::vector<std::string>{"--bind-address=127.0.0.1", "--port=7081"}),
-                  IsSubsetOf(words));
-    } else {
-      EXPECT_THAT((std::vector<std::string>(words.begin(), words.begin() + 2)),
-                  ElementsAre("--bind", "127.0.0.1"));
-    }
+    const auto address = std::ranges::find(engine.settings, "127.0.0.1"s, &Setting::value);
+    ASSERT_TRUE(address != engine.settings.end()) << engine.name;
+    EXPECT_THAT(address->name, testing::AnyOf("listen_addresses", testing::StartsWith("bind")));
   }
   EXPECT_EQ(FindEngine("oracle"), nullptr);
 }
