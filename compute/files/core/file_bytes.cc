@@ -14,9 +14,7 @@ namespace {
 constexpr uint32_t kMostFreed = 16384;
 constexpr int kMostExtentsFreed = 2048;
 constexpr int kMostExtentsPassed = 4096;  // by NextHole
-// Of a file that goes on without them: together they are one change, of some 60 bytes of log each.
-constexpr int kMostExtentsMoved = 250'000;
-constexpr uint64_t kGrowing = 8;  // pages, from which on a file has room kept behind it
+constexpr uint64_t kGrowing = 8;          // pages, from which on a file has room kept behind it
 constexpr uint64_t kMostAhead = 1024;
 constexpr uint64_t kEnd = std::numeric_limits<uint64_t>::max();
 
@@ -185,12 +183,24 @@ void FileBytes::Cut(uint64_t first, uint64_t end) {
   // The rest is freed bit by bit, under another number.
   const uint32_t rest = ++inode_.last_body;
   Extents given_up(tree_, ino_, rest);
-  for (int moved = 0; const auto cut = extents_.Cut(first, end, UINT32_MAX); ++moved) {
-    if (moved == kMostExtentsMoved) return turn_.Fail(EFBIG);
+  while (const auto cut = extents_.Cut(first, end, UINT32_MAX)) {
     given_up.Add(*cut);
     inode_.pages -= std::min<uint64_t>(inode_.pages, cut->count);
   }
   PutGivenUp(tree_, ino_, rest);
+}
+
+uint64_t FileBytes::LastStep(uint64_t offset, uint64_t end, uint64_t max_extents) {
+  if (inode_.pages <= max_extents) return offset;
+  uint64_t start = offset;
+  uint64_t page = (offset + page_size_ - 1) / page_size_;
+  for (uint64_t seen = 0; page < end / page_size_; ++seen) {
+    const auto extent = extents_.FindFrom(page);
+    if (!extent.has_value() || extent->at >= end / page_size_) break;
+    if (seen > 0 && seen % max_extents == 0) start = extent->at * page_size_;
+    page = extent->end();
+  }
+  return start;
 }
 
 void FileBytes::Resize(uint64_t size) {

@@ -26,6 +26,8 @@ class FileBytes {
   // REQUIRES: offset <= end. What lies behind the file's end counts as written over.
   void Zero(uint64_t offset, uint64_t end);
   void Resize(uint64_t size);
+  // Divides the bytes [offset, end) into steps of `max_extents`, and returns where the last one starts.
+  uint64_t LastStep(uint64_t offset, uint64_t end, uint64_t max_extents);
   uint64_t NextData(uint64_t offset);  // ENXIO: none
   uint64_t NextHole(uint64_t offset);
 

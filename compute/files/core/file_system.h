@@ -6,7 +6,8 @@
 //
 // An operation happens whole and at once, or not at all. If it needs pages of the volume that are
 // not here it answers kWantsPages and changes nothing: read what TakeWanted names, Give it, and call
-// the operation again.
+// the operation again. The exception is an Alter or Punch that removes very many extents: it proceeds
+// from the end of its range, and answers kHasMoreSteps until it is done.
 //
 // Deterministic: no clock, no thread, no I/O. Not thread-safe.
 #pragma once

@@ -29,9 +29,15 @@ Answer<Attributes> FileSystem::Alter(Ino file, const Alteration& alteration, Fil
   const bool resizes = alteration.size.has_value();
   Operation operation = Begin(resizes ? Purpose::kFree : Purpose::kWrite);
   Inode inode = resizes ? LoadFile(operation, file) : operation.inodes.Load(file);
+  bool has_more = false;
   if (resizes) {
     if (IsTooLarge(*alteration.size, 0)) operation.turn.Fail(EFBIG);
-    FileBytes(operation.tree, room_, file, inode).Resize(*alteration.size);
+    FileBytes body(operation.tree, room_, file, inode);
+    uint64_t size = *alteration.size;
+    // Emptying a file moves no extents.
+    if (size > 0) size = body.LastStep(size, inode.size, options_.max_extents_per_step);
+    has_more = size != *alteration.size;
+    body.Resize(size);
     inode.modified = now;
   }
   if (alteration.permissions.has_value()) {
@@ -44,7 +50,7 @@ Answer<Attributes> FileSystem::Alter(Ino file, const Alteration& alteration, Fil
   operation.inodes.Store(file, inode);
   const int error = End(operation);
   if (error == 0 && inode.last_body > 0) has_given_up_ = true;
-  return {error, AttributesOf(file, inode)};
+  return {error == 0 && has_more ? kHasMoreSteps : error, AttributesOf(file, inode)};
 }
 
 Answer<std::string> FileSystem::Read(Ino file, uint64_t offset, size_t size, Reading how) {
@@ -98,12 +104,15 @@ Answer<Done> FileSystem::Punch(Ino file, uint64_t offset, uint64_t size, FileTim
   Operation operation = Begin(Purpose::kFree);
   Inode inode = LoadFile(operation, file);
   if (IsTooLarge(offset, size)) operation.turn.Fail(EFBIG);
-  FileBytes(operation.tree, room_, file, inode).Zero(offset, offset + size);
+  FileBytes body(operation.tree, room_, file, inode);
+  const uint64_t start = body.LastStep(offset, offset + size, options_.max_extents_per_step);
+  body.Zero(start, offset + size);
+  const bool has_more = start != offset && start < inode.size;
   inode.modified = inode.changed = now;
   operation.inodes.Store(file, inode);
   const int error = End(operation);
   if (error == 0 && inode.last_body > 0) has_given_up_ = true;
-  return {error};
+  return {error == 0 && has_more ? kHasMoreSteps : error};
 }
 
 Answer<uint64_t> FileSystem::NextData(Ino file, uint64_t offset) {

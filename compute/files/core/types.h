@@ -16,10 +16,12 @@ using FileTime = Strong<struct FileTimeTag, int64_t>;  // nanoseconds since 1970
 
 // An operation needs pages; no errno has this value.
 inline constexpr int kWantsPages = -1;
+// An operation too large for one MTR has made progress. Take the changes, then call it again.
+inline constexpr int kHasMoreSteps = -2;
 
 template <class T>
 struct Answer {
-  int error = 0;  // 0, an errno, or kWantsPages
+  int error = 0;  // 0, an errno, kWantsPages or kHasMoreSteps
   T value = {};
   bool ok() const { return error == 0; }
 };
@@ -82,6 +84,7 @@ struct FileSystemOptions {
   bool read_only = false;
   uint64_t most_pages = uint64_t{1} << 27;  // beyond it: ENOSPC
   size_t cache_bytes = 64 << 20;            // of pages that are as the volume has them
+  uint64_t max_extents_per_step = 250'000;  // removing one takes about 60 bytes of log
 };
 
 }  // namespace hexad::compute::files

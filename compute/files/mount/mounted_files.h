@@ -186,6 +186,11 @@ class MountedFiles {
       waits = state_.removals.MayFree(Now(), space_by);
       if (waits) WakeBy(space_by);
     }
+    if (answer.error == kHasMoreSteps) {
+      waits = true;
+      order = Depart(Now()) || order;
+      WakeBy(Instant());
+    }
     if (part != nullptr && !waits) Note(*part, is_rest, answer.error);
     if (waits || answer.error == kWantsPages) {
       if constexpr (requires { attempt.Keep(); }) attempt.Keep();

@@ -122,5 +122,33 @@ TEST_F(FileSystemSize, AFileOfAHundredGigabytes) {
   EXPECT_EQ(PageCensus(volume).extents, 0u);
 }
 
+TEST_F(FileSystemSize, ManyExtentsAreRemovedInSteps) {
+  constexpr uint64_t kStride = 16384;
+  const Ino file = Make(mount, "image").value.ino;
+  for (uint64_t i = 0; i < 100; ++i) {
+    const auto write = [&](FileSystem& f) { return f.Write(file, i * kStride, "ab", kNow); };
+    ASSERT_EQ(mount.Do(write).error, 0);
+  }
+  mount.Commit();
+  MountedPages cold(volume, {.max_extents_per_step = 10});
+  ASSERT_EQ(cold.Open().error, 0);
+  const auto expect_steps = [&](int steps, const auto& operation) {
+    for (int step = 1; step <= steps; ++step) {
+      EXPECT_EQ(cold.Do(operation).error, step < steps ? kHasMoreSteps : 0) << step;
+      EXPECT_TRUE(cold.Commit());
+    }
+  };
+  Alteration shorter;
+  shorter.size = (50 * kStride) + 1;
+  expect_steps(5, [&](FileSystem& f) { return f.Alter(file, shorter, kNow); });
+  expect_steps(5, [&](FileSystem& f) { return f.Punch(file, 1, 49 * kStride, kNow); });
+
+  std::string expected(*shorter.size, '\0');
+  expected.front() = expected.back() = 'a';
+  expected[(49 * kStride) + 1] = 'b';
+  EXPECT_TRUE(cold.Do([&](FileSystem& f) { return f.Read(file, 0, kGigabyte); }).value == expected);
+  EXPECT_EQ(PageCensus(volume).extents, 3u);
+}
+
 }  // namespace
 }  // namespace hexad::compute::files
