@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "compute/files/mount/write_calls.h"
+#include "compute/files/mount/caller_threads.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -28,7 +28,8 @@ void ReadBytes(fuse_req_t request, fuse_ino_t file, size_t size, off_t offset,
       [request](const Answer<std::string>& bytes) {
         if (!bytes.ok()) return (void)fuse_reply_err(request, bytes.error);
         fuse_reply_buf(request, bytes.value.data(), bytes.value.size());
-      });
+      },
+      fuse_req_ctx(request)->pid);
 }
 
 // The bytes lie in the request's buffer, which is used again once the handler has returned.
@@ -48,25 +49,45 @@ struct WriteAttempt {
   }
 };
 
-void WriteBytes(fuse_req_t request, fuse_ino_t file, const char* bytes, size_t size, off_t offset,
-                fuse_file_info* info) {
-  WritePart part{.thread = fuse_req_ctx(request)->pid,
-                 .file = Ino(file),
-                 .offset = static_cast<uint64_t>(offset),
-                 .size = size,
-                 .is_whole = info->writepage != 0 || (info->flags & O_DIRECT) != 0};
-  // Before the answer: until then the thread cannot leave its call.
-  if (part.MayHaveRest()) part.calls = WriteCallsOf(part.thread);
-  FilesOf(request).Change(WriteAttempt{part, {bytes, size}, Now()},
-                          [request, size](const Answer<Done>& written) {
-                            if (!written.ok()) return (void)fuse_reply_err(request, written.error);
-                            fuse_reply_write(request, size);
-                          });
+void ApplyWrite(fuse_req_t request, const WriteAttempt& attempt) {
+  FuseContext& context = ContextOf(request);
+  context.files.Change(
+      attempt,
+      [request, &context, part = attempt.part](const Answer<Done>& written) {
+        if (written.ok()) {
+          fuse_reply_write(request, part.size);
+        } else {
+          fuse_reply_err(request, written.error);
+        }
+        context.write_order.Answered(part);
+      },
+      attempt.part.thread);
 }
 
-void Sync(fuse_req_t request, fuse_ino_t, int, fuse_file_info*) {
-  Asked(request).Sync([request](int error) { fuse_reply_err(request, error); },
-                      fuse_req_ctx(request)->pid);
+void WriteBytes(fuse_req_t request, fuse_ino_t file, const char* bytes, size_t size, off_t offset,
+                fuse_file_info* info) {
+  WritePart part{.file = Ino(file), .offset = static_cast<uint64_t>(offset), .size = size};
+  if (info->writepage != 0) {
+    part.kind = WritePart::Kind::kMapped;
+  } else {
+    part.thread = fuse_req_ctx(request)->pid;
+    if ((info->flags & O_DIRECT) != 0) part.kind = WritePart::Kind::kDirect;
+  }
+  // Before the answer: until then the thread cannot leave its call.
+  if (part.MayHaveRest()) part.calls = WriteCallsOf(part.thread);
+  WriteAttempt attempt{part, {bytes, size}, Now()};
+  const auto defer = [&]() -> WriteOrder::Resume {
+    attempt.Keep();
+    return [request, attempt] { ApplyWrite(request, attempt); };
+  };
+  if (ContextOf(request).write_order.Admit(part, defer)) ApplyWrite(request, attempt);
+}
+
+void Sync(fuse_req_t request, fuse_ino_t file, int, fuse_file_info*) {
+  MountedFiles& files = FilesOf(request);
+  const pid_t thread = fuse_req_ctx(request)->pid;
+  files.Heard(CallerOf(thread, Ino(file)));
+  files.Sync([request](int error) { fuse_reply_err(request, error); }, thread);
 }
 
 // Each close(), that of a process which ends as well: its write() calls have returned.

@@ -193,8 +193,10 @@ absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& pla
   fuse_args arguments = FUSE_ARGS_INIT(static_cast<int>(words.size()), words.data());
   fuse_lowlevel_ops operations = FuseOperations();
   if (!place.absolute_links) RefuseAbsoluteLinks(operations);
+  auto* context = new FuseContext(files);  // libfuse's threads use it until the process exits
   fuse_session* session =
-      fuse_session_new(&arguments, &operations, sizeof(fuse_lowlevel_ops), &files);
+      fuse_session_new(&arguments, &operations, sizeof(fuse_lowlevel_ops), context);
+  context->session = session;
   fuse_opt_free_args(&arguments);
   if (session == nullptr) {
     return absl::InternalError(absl::StrCat("libfuse: ", LastFuseMessage()));

@@ -10,14 +10,12 @@
 namespace hexad::compute::files {
 namespace {
 
-constexpr unsigned kLargestRequest = 1 << 20;
-
 // The kernel asks once, and never again for any file or folder: there is nothing to open.
 void Open(fuse_req_t request, fuse_ino_t, fuse_file_info*) { fuse_reply_err(request, ENOSYS); }
 
 void Begin(void*, fuse_conn_info* connection) {
-  connection->max_write = kLargestRequest;
-  connection->max_readahead = kLargestRequest;
+  connection->max_write = kMaxRequestBytes;
+  connection->max_readahead = kMaxRequestBytes;
   connection->max_background = 64;
   const unsigned wanted = FUSE_CAP_ASYNC_READ | FUSE_CAP_ASYNC_DIO | FUSE_CAP_PARALLEL_DIROPS |
                           FUSE_CAP_READDIRPLUS | FUSE_CAP_READDIRPLUS_AUTO |

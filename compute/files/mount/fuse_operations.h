@@ -9,7 +9,7 @@
 
 namespace hexad::compute::files {
 
-// Their user data is a MountedFiles*.
+// Their user data is a FuseContext*.
 const fuse_lowlevel_ops& FuseOperations();
 
 }  // namespace hexad::compute::files

@@ -31,14 +31,16 @@ struct ForgetStep {
 
 }  // namespace
 
-MountedFiles& FilesOf(fuse_req_t request) {
-  return *static_cast<MountedFiles*>(fuse_req_userdata(request));
+FuseContext& ContextOf(fuse_req_t request) {
+  return *static_cast<FuseContext*>(fuse_req_userdata(request));
 }
 
-MountedFiles& Asked(fuse_req_t request) {
-  MountedFiles& files = FilesOf(request);
-  files.Heard(fuse_req_ctx(request)->pid);
-  return files;
+MountedFiles& FilesOf(fuse_req_t request) { return ContextOf(request).files; }
+
+FuseCaller Asked(fuse_req_t request) {
+  const FuseCaller caller{FilesOf(request), fuse_req_ctx(request)->pid};
+  caller.files.Heard(caller.thread);
+  return caller;
 }
 
 FileTime Now() {

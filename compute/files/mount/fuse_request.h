@@ -8,17 +8,44 @@
 
 #include <cstdint>
 #include <ctime>
+#include <utility>
 
 #include "compute/files/mount/mounted_files.h"
+#include "compute/files/mount/write_order.h"
 
 namespace hexad::compute::files {
 
 // How long the kernel may keep a name or attributes.
 inline constexpr double kForEver = 1e9;  // seconds
 
+// The user data of a session.
+struct FuseContext {
+  explicit FuseContext(MountedFiles& mounted) : files(mounted) {}
+
+  MountedFiles& files;
+  fuse_session* session = nullptr;
+  WriteOrder write_order;
+};
+
+// Runs operations on behalf of a request's thread.
+struct FuseCaller {
+  MountedFiles& files;
+  pid_t thread;
+
+  template <class Attempt, class Reply>
+  void Read(Attempt attempt, Reply reply) const {
+    files.Read(std::move(attempt), std::move(reply), thread);
+  }
+  template <class Attempt, class Reply>
+  void Change(Attempt attempt, Reply reply) const {
+    files.Change(std::move(attempt), std::move(reply), thread);
+  }
+};
+
+FuseContext& ContextOf(fuse_req_t request);
 MountedFiles& FilesOf(fuse_req_t request);
-// As FilesOf, for any request but a write: it shows that the thread's last write() has returned.
-MountedFiles& Asked(fuse_req_t request);
+// For any request but a write: it shows that the thread's last write() has returned.
+FuseCaller Asked(fuse_req_t request);
 
 FileTime Now();
 FileTime TimeOf(const timespec& time);

@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "compute/files/mount/caller_threads.h"
+
 namespace hexad::compute::files {
 namespace {
 
@@ -58,6 +60,7 @@ void Housekeeping::Run() {
     if (Clock::now() >= ask_at) {
       ask_at = Clock::now() + kAskWhoWritesEvery;
       files_.EndIfFenced();
+      files_.Interrupt(HasFatalSignal);
     }
     const Clock::time_point until = std::min({next, tidy_at, ask_at});
     const absl::MutexLock lock(&mutex_);

@@ -21,6 +21,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
+#include "compute/files/mount/caller_threads.h"
 #include "compute/files/mount/fuse_mount.h"
 #include "compute/files/mount/housekeeping.h"
 #include "compute/files/mount/lineage.h"
@@ -28,7 +29,6 @@
 #include "compute/files/mount/owned_command.h"
 #include "compute/files/mount/serving.h"
 #include "compute/files/mount/sync_pause.h"
-#include "compute/files/mount/write_calls.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 
@@ -98,6 +98,7 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   MountOptions options;
   options.most_pages = flags.most_pages;
   options.write_calls = WriteCallsOf;
+  options.activity = ActivityOf;
   if (flags.open.pauses_syncs) {
     auto machine = SyncPause::ThisMachine();
     if (!machine.ok()) return {kFailed, machine.status()};

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "compute/core/gapless.h"
@@ -181,15 +182,35 @@ void MountedFiles::EndIfFenced() {
   if (status.mode == VolumeMode::kFenced) End(MakeUserError(UserError::kFenced, status.reason));
 }
 
-void MountedFiles::Close() {
-  EndAll([] {});
+void MountedFiles::Interrupt(const std::function<bool(pid_t)>& is_killed) {
+  syncs_.Interrupt(is_killed);
+  std::set<pid_t> killed;
+  {
+    const absl::MutexLock lock(&mutex_);
+    for (const auto& one : for_pages_) killed.insert(one->request.thread);
+    for (const auto& one : for_room_) killed.insert(one->request.thread);
+  }
+  std::erase_if(killed, [&](pid_t thread) { return thread == 0 || !is_killed(thread); });
+  WaitingList interrupted;
+  {
+    const absl::MutexLock lock(&mutex_);
+    for (WaitingList* list : {&for_pages_, &for_room_}) {
+      for (auto& one : std::exchange(*list, {})) {
+        WaitingList& into = killed.contains(one->request.thread) ? interrupted : *list;
+        into.push_back(std::move(one));
+      }
+    }
+  }
+  for (const auto& one : interrupted) one->Fail(EINTR);
+}
+
+std::vector<Ino> MountedFiles::Close() {
+  End(absl::OkStatus());
+  const absl::MutexLock lock(&mutex_);
+  return state_.lookups.All();
 }
 
 void MountedFiles::End(const absl::Status& why) {
-  EndAll([&] { end_(why); });
-}
-
-void MountedFiles::EndAll(const std::function<void()>& tell) {
   WaitingList waiting;
   std::vector<Synced> syncs;
   const auto take = [&syncs](std::vector<Synced>& from) {
@@ -206,7 +227,7 @@ void MountedFiles::EndAll(const std::function<void()>& tell) {
     for (Unsure& one : ask_again_) take(one.syncs);
     take(next_syncs_);
   }
-  tell();
+  if (!why.ok()) end_(why);
   for (const auto& one : waiting) one->TryAgain();
   for (const Synced& sync : syncs) sync(EIO);
 }

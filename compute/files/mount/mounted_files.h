@@ -39,6 +39,7 @@
 #include "compute/engine.h"
 #include "compute/files/core/file_system.h"
 #include "compute/files/mount/lookups.h"
+#include "compute/files/mount/pending_syncs.h"
 #include "compute/files/mount/removals.h"
 #include "compute/files/mount/sync_pause.h"
 #include "compute/files/mount/write_parts.h"
@@ -57,8 +58,9 @@ struct MountOptions {
   size_t most_bytes = 48 << 20;  // that were written and not ordered; beyond it writers wait
   Duration retry_after = Duration::Millis(100);
   std::function<Instant()> clock = SteadyNow;  // the simulator has its own
-  // As write_calls.h, for parts that come with a count.
+  // As caller_threads.h, for parts that come with a count.
   std::function<std::optional<uint64_t>(pid_t thread)> write_calls;
+  std::function<ThreadActivity(pid_t thread)> activity;
   // As SyncPause::Run.
   std::function<void(pid_t thread, const SyncPause::Sync& sync, SyncPause::Synced answer)> run_sync;
 };
@@ -84,29 +86,33 @@ class MountedFiles {
   // `attempt` takes a MountState& and gives an Answer<T>. It is called under the mutex, and again
   // when pages that it wanted are here. `reply` takes that answer, once, outside the mutex, on
   // this thread or on one of the volume's. An attempt that points to what does not outlive this call
-  // has a method Keep(), which is called before it has to wait.
+  // has a method Keep(), which is called before it has to wait. `thread` is for Interrupt.
   template <class Attempt, class Reply>
-  void Read(Attempt attempt, Reply reply) {
-    Run(false, std::move(attempt), std::move(reply));
+  void Read(Attempt attempt, Reply reply, pid_t thread = 0) {
+    Run({false, thread, Instant::Never()}, std::move(attempt), std::move(reply));
   }
   // The same for what adds to the window: it may have to wait for room. An attempt that is a part of
   // a write() has a member `part` (write_parts.h).
   template <class Attempt, class Reply>
-  void Change(Attempt attempt, Reply reply) {
-    Run(true, std::move(attempt), std::move(reply));
+  void Change(Attempt attempt, Reply reply, pid_t thread = 0) {
+    Run({true, thread, Instant::Never()}, std::move(attempt), std::move(reply));
   }
   // As Change, after this call has returned: long work goes in steps, with requests served between them.
   template <class Attempt, class Reply>
   void ChangeLater(Attempt attempt, Reply reply) {
-    Postpone(std::make_unique<WaitingFor<Attempt, Reply>>(*this, true, std::move(attempt),
-                                                          std::move(reply)));
+    Postpone(std::make_unique<WaitingFor<Attempt, Reply>>(*this, Request{true, 0, Instant::Never()},
+                                                          std::move(attempt), std::move(reply)));
   }
 
   // Told 0 when everything that was answered before this call is durable, or EIO.
   using Synced = std::function<void(int error)>;
   void Sync(Synced done, pid_t thread = 0);
   // This thread asks for something else than to write: see write_parts.h.
-  void Heard(pid_t thread);
+  void Heard(CallerId caller);
+  // Answers the waiting requests of killed threads with EINTR, so that they can exit. A change that is
+  // interrupted is not applied. FUSE's own interrupts do not serve: the kernel sends one for the first
+  // signal, fatal or not, and none for a later SIGKILL (request_wait_answer in fs/fuse/dev.c).
+  void Interrupt(const std::function<bool(pid_t)>& is_killed);
 
   // Who writes nothing gets no refusal from which it would learn that the volume has another writer.
   void EndIfFenced();
@@ -116,8 +122,9 @@ class MountedFiles {
   void RefuseChanges();
   // No write() has begun whose rest may still come.
   bool WritesAreWhole();
-  // Every operation ends with EIO from now on; nobody is told the reason.
-  void Close();
+  // Every operation ends with EIO from now on; nobody is told the reason. Returns the files that the
+  // kernel may have cached.
+  std::vector<Ino> Close();
 
   // Does what is due, and says when to come again. `wake` is called, under the mutex, if that has to
   // be earlier than what was said last.
@@ -132,30 +139,32 @@ class MountedFiles {
   Instant Now() const { return options_.clock(); }
 
  private:
+  struct Request {
+    bool changes;
+    pid_t thread;      // 0: it cannot be interrupted
+    Instant space_by;  // see Removals::MayFree
+  };
   class Waiting {
    public:
+    explicit Waiting(Request of) : request(of) {}
     virtual ~Waiting() = default;
     virtual void TryAgain() = 0;
-    PageNo page;                          // in for_pages_: one of those that it waits for
-    Instant space_by = Instant::Never();  // see Removals::MayFree
+    virtual void Fail(int error) = 0;
+    const Request request;
+    PageNo page;  // in for_pages_: one of those that it waits for
   };
   using WaitingList = std::vector<std::unique_ptr<Waiting>>;
 
   template <class Attempt, class Reply>
   class WaitingFor final : public Waiting {
    public:
-    WaitingFor(MountedFiles& files, bool changes, Attempt attempt, Reply reply)
-        : files_(files),
-          changes_(changes),
-          attempt_(std::move(attempt)),
-          reply_(std::move(reply)) {}
-    void TryAgain() override {
-      files_.Run(changes_, std::move(attempt_), std::move(reply_), space_by);
-    }
+    WaitingFor(MountedFiles& files, Request of, Attempt attempt, Reply reply)
+        : Waiting(of), files_(files), attempt_(std::move(attempt)), reply_(std::move(reply)) {}
+    void TryAgain() override { files_.Run(request, std::move(attempt_), std::move(reply_)); }
+    void Fail(int error) override { reply_(std::invoke_result_t<Attempt&, MountState&>{error}); }
 
    private:
     MountedFiles& files_;
-    const bool changes_;
     Attempt attempt_;
     Reply reply_;
   };
@@ -168,7 +177,8 @@ class MountedFiles {
   };
 
   template <class Attempt, class Reply>
-  void Run(bool changes, Attempt attempt, Reply reply, Instant space_by = Instant::Never()) {
+  void Run(Request request, Attempt attempt, Reply reply) {
+    const bool changes = request.changes;
     using Answered = std::invoke_result_t<Attempt&, MountState&>;
     Answered answer;
     bool order = false;
@@ -178,13 +188,13 @@ class MountedFiles {
     // A rest waits for nothing but pages: the window cannot leave without it.
     const bool is_rest = part != nullptr && state_.parts.Continues(*part, Now());
     const bool is_refused = is_over_ || (changes && refuses_changes_ && !is_rest);
-    bool waits = part != nullptr && !is_rest && MustWait(part->thread, order);
+    bool waits = part != nullptr && !is_rest && MustWait(part->caller(), order);
     waits = !is_refused && !is_rest && (waits || (changes && !HasRoom()));
     if (!waits) answer = is_refused ? Answered{EIO} : attempt(state_);
     while (changes && answer.error == ENOSPC && MakeSpace(answer.error)) answer = attempt(state_);
     if (changes && !is_rest && answer.error == ENOSPC) {
-      waits = state_.removals.MayFree(Now(), space_by);
-      if (waits) WakeBy(space_by);
+      waits = state_.removals.MayFree(Now(), request.space_by);
+      if (waits) WakeBy(request.space_by);
     }
     if (answer.error == kHasMoreSteps) {
       waits = true;
@@ -194,10 +204,10 @@ class MountedFiles {
     if (part != nullptr && !waits) Note(*part, is_rest, answer.error);
     if (waits || answer.error == kWantsPages) {
       if constexpr (requires { attempt.Keep(); }) attempt.Keep();
+      if (is_rest || answer.error == kHasMoreSteps) request.thread = 0;  // it is partly applied
       auto waiting = std::make_unique<WaitingFor<Attempt, Reply>>(
-          *this, changes, std::move(attempt), std::move(reply));
+          *this, request, std::move(attempt), std::move(reply));
       waiting->page = state_.files.last_wanted();
-      waiting->space_by = space_by;
       (waits ? for_room_ : for_pages_).push_back(std::move(waiting));
       std::vector<WantedPage> wanted;
       if (!waits) wanted = state_.files.TakeWanted();
@@ -225,7 +235,7 @@ class MountedFiles {
   bool HasRoom() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // A window that is due waits for the rest of each write(), and none begins meanwhile: whoever syncs
   // would wait for ever. `order` as Depart says it.
-  bool MustWait(pid_t thread, bool& order) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool MustWait(CallerId caller, bool& order) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Tells state_.parts how the attempt has ended.
   void Note(const WritePart& part, bool is_rest, int error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Asks the kernel which write() calls have returned. Never on a thread that serves requests: the
@@ -245,12 +255,13 @@ class MountedFiles {
   void AwaitDurable(Lsn lsn, std::vector<Synced> syncs);
   Instant NextDeadline(Instant now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void WakeBy(Instant when) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void End(const absl::Status& why);
-  void EndAll(const std::function<void()>& tell);
+  void End(const absl::Status& why);  // OK: `end` is not called
 
   const std::shared_ptr<Volume> volume_;
   const MountOptions options_;
   const std::function<void(const absl::Status&)> end_;
+
+  PendingSyncs syncs_;
 
   mutable absl::Mutex mutex_;
   MountState state_ ABSL_GUARDED_BY(mutex_);

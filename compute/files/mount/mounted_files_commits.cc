@@ -3,7 +3,7 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <map>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "compute/files/mount/mounted_files.h"
@@ -12,6 +12,8 @@ namespace hexad::compute::files {
 namespace {
 
 constexpr Duration kWorthSaying = Duration::Seconds(1);
+// By then, the count has closed nearly every ordinary write().
+constexpr Duration kInspectThreadAfter = Duration::Millis(2);
 
 }  // namespace
 
@@ -19,8 +21,8 @@ bool MountedFiles::HasRoom() {
   return is_over_ || line_bytes_ + state_.files.changed_bytes() < options_.most_bytes;
 }
 
-bool MountedFiles::MustWait(pid_t thread, bool& order) {
-  state_.parts.Heard(thread);  // its last write() has returned
+bool MountedFiles::MustWait(CallerId caller, bool& order) {
+  state_.parts.Heard(caller);  // its last write() has returned
   if (is_held_) order = Depart(Now());
   return is_held_;
 }
@@ -29,24 +31,27 @@ void MountedFiles::Note(const WritePart& part, bool is_rest, int error) {
   if (error == 0) {
     state_.parts.Wrote(part, Now());
   } else if (error == kWantsPages && is_rest) {
-    state_.parts.Waits(part.thread);
+    state_.parts.Waits(part.caller());
   } else {
-    state_.parts.Heard(part.thread);
+    state_.parts.Heard(part.caller());
   }
 }
 
 void MountedFiles::CountCalls() {
   if (!has_parts_ || !options_.write_calls) return;
-  std::map<pid_t, uint64_t> counted;
+  std::vector<WriteParts::Call> counted;
   {
     const absl::MutexLock lock(&mutex_);
     counted = state_.parts.Counted();
   }
-  std::erase_if(counted, [this](const auto& open) {
-    return options_.write_calls(open.first) == open.second;
-  });
-  const absl::MutexLock lock(&mutex_);
-  for (const auto& [thread, calls] : counted) state_.parts.Returned(thread, calls);
+  for (const WriteParts::Call& call : counted) {
+    ThreadActivity activity{.left_call = options_.write_calls(call.last.thread) != call.last.calls};
+    if (!activity.left_call && options_.activity && Now() >= call.arrived + kInspectThreadAfter) {
+      activity = options_.activity(call.last.thread);
+    }
+    const absl::MutexLock lock(&mutex_);
+    state_.parts.Observed(call, activity);
+  }
 }
 
 bool MountedFiles::WritesAreWhole() {
@@ -113,12 +118,12 @@ void MountedFiles::TakeWindow() {
   if (!for_room_.empty()) WakeBy(Instant());
 }
 
-void MountedFiles::Heard(pid_t thread) {
+void MountedFiles::Heard(CallerId caller) {
   if (!has_parts_) return;
   bool order = false;
   {
     const absl::MutexLock lock(&mutex_);
-    state_.parts.Heard(thread);
+    state_.parts.Heard(caller);
     has_parts_ = !state_.parts.empty();
     order = !has_parts_ && Depart(Now());
   }
@@ -126,6 +131,7 @@ void MountedFiles::Heard(pid_t thread) {
 }
 
 void MountedFiles::Sync(Synced done, pid_t thread) {
+  if (thread != 0) done = syncs_.Add(thread, std::move(done));
   if (!options_.run_sync) return StartSync(std::move(done));
   options_.run_sync(
       thread, [this](Synced synced) { StartSync(std::move(synced)); }, std::move(done));

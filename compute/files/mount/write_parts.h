@@ -1,29 +1,24 @@
-// Which write() calls the kernel may still be sending the rest of.
+// Tracks write() calls of which the kernel may still send further requests. No MTR is taken while one
+// is open, so that a crash cannot tear it. docs/files.md states the resulting guarantee.
 //
-// A write() with more than one request would be torn by a crash, if an MTR were taken in between:
-// those of a database's pages, too. What Linux does without the writeback cache (fuse_perform_write
-// and fuse_fill_write_pages in fs/fuse/file.c, read from 5.10 to 6.18), with pages of 4 KiB:
+// Without the writeback cache, Linux ends a request early in these cases (fuse_fill_write_pages and
+// fuse_get_user_pages in fs/fuse/file.c, 5.10 to 6.18, with 4 KiB pages):
 //
-//   - It copies page after page from the caller's memory, and sends what it has copied as one
-//     request: so 8 or 16 KiB at a page's start arrive whole, as long as the copy is not cut short.
-//   - Since 5.13 it stops behind a page that it wrote only in part and does not have in its cache. So
-//     a write() that begins within a page comes as the rest of that page, and then the others.
-//   - The copy is cut short by memory that is not mapped at that moment: a page of shared buffers that
-//     this process has not touched, for example. If the source begins within a page as well, the
-//     request ends anywhere. Kernels up to 6.13 touch the memory first, and so this is rare there.
-//   - A request has at most max_write bytes and max_pages pages: 1 MiB here. Larger writes are torn.
-//   - With O_DIRECT the caller's pages are pinned first: one request for each MiB.
+//   - Buffered, since 5.13: after a partly written page that is not cached. A write() that starts
+//     inside a page then arrives as the remainder of that page, followed by the other pages.
+//   - Buffered: inside a page, if copying from the caller's memory faults there. This is rare up to
+//     6.13, which touches the memory first.
+//   - Buffered: after 256 pages of the file, which is less than 1 MiB from an unaligned offset.
+//   - O_DIRECT: after 256 fragments of memory. Each page of each iovec is a fragment.
 //
-// So a request may have a rest if it ends within a page, or is only the end of one page; and that rest
-// may be cut again. The rest comes from the same thread, and continues where the request ended. No MTR
-// is taken until the write() has returned. One of these shows that it has:
+// The rest comes from the same thread and starts where the request ended. A call is closed when
 //
-//   - The kernel's count of the thread's write calls has grown (write_calls.h).
-//   - The thread asks for something else.
-//   - Its rest arrives, and cannot have a rest itself.
+//   - a rest arrives that cannot have a rest itself,
+//   - the thread sends any other request,
+//   - /proc shows that the thread has left the call (caller_threads.h), or
+//   - it exceeds a time or size limit.
 //
-// Where none of them comes, the write() is taken for whole after a while. Requests that end with a page
-// and hold a whole one have no rest: nobody waits for the usual writes of databases.
+// Buffered writes of whole pages and small O_DIRECT writes, as databases make them, are never open.
 #pragma once
 
 #include <sys/types.h>
@@ -32,71 +27,124 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "compute/files/core/types.h"
 #include "quorum/base/instant.h"
 
 namespace hexad::compute::files {
 
+// A thread, or all callers outside the mount's PID namespace that use one file. FUSE reports those as
+// thread 0, but the inode lock serializes their writes and fsyncs.
+using CallerId = int64_t;
+inline CallerId CallerOf(pid_t thread, Ino file) {
+  return thread != 0 ? CallerId{thread} : static_cast<CallerId>(~file.value());
+}
+
+inline constexpr uint32_t kMaxRequestBytes = 1 << 20;
+
 // One request of a write().
 struct WritePart {
+  enum class Kind : uint8_t { kBuffered, kDirect, kMapped };
+  static constexpr uint64_t kKernelPage = 4096;
+  static constexpr uint64_t kSmallestDirectSplit = uint64_t{256} * 512;
+
   pid_t thread = 0;
   Ino file;
   uint64_t offset = 0;
   uint64_t size = 0;
   // The thread's write calls that had returned before this one; nothing: the kernel does not tell.
   std::optional<uint64_t> calls = std::nullopt;
-  bool is_whole = false;  // O_DIRECT, or a page of a memory map
+  Kind kind = Kind::kBuffered;
 
-  bool MayHaveRest() const {
-    constexpr uint64_t kPage = 4096;  // of the kernel's cache
-    return !is_whole && ((offset + size) % kPage != 0 || size < kPage);
+  // Write-back of a memory map belongs to no call.
+  CallerId caller() const { return kind == Kind::kMapped ? 0 : CallerOf(thread, file); }
+  uint64_t end() const { return offset + size; }
+
+  // It ends where the kernel routinely splits a write().
+  bool LikelyHasRest() const {
+    if (kind == Kind::kMapped || size >= kMaxRequestBytes) return false;
+    const bool is_full = size > kMaxRequestBytes - kKernelPage;
+    if (kind == Kind::kDirect) return is_full;
+    return end() % kKernelPage == 0 && (is_full || size < kKernelPage);
   }
+  bool MayHaveRest() const {
+    if (kind == Kind::kMapped || size >= kMaxRequestBytes) return false;
+    if (kind == Kind::kDirect) return size >= kSmallestDirectSplit;
+    return end() % kKernelPage != 0 || LikelyHasRest();
+  }
+};
+
+// Evidence for calls that the kernel does not count, such as splice().
+struct ThreadActivity {
+  bool left_call = false;                             // it sleeps somewhere else
+  std::optional<uint64_t> user_ticks = std::nullopt;  // CPU time in user mode, in units of 10 ms
 };
 
 // Not thread-safe.
 class WriteParts {
  public:
   static constexpr Duration kSilence = Duration::Millis(50);  // without a count of calls
-  // With a count, which writes by io_uring do not raise.
   static constexpr Duration kLongestCall = Duration::Seconds(2);
 
-  void Wrote(const WritePart& part, Instant now) {
-    Instant until = now + (part.calls.has_value() ? kLongestCall : kSilence);
-    // A thread that appends without end looks like one write(), and must not hold syncs back for ever.
-    if (Continues(part, now) && open_[part.thread].until != Instant::Never()) {
-      until = open_[part.thread].until;
-    }
-    open_.erase(part.thread);
-    if (!part.MayHaveRest()) return;
-    open_[part.thread] = {part.file, part.offset + part.size, part.calls, until};
-  }
-  // The part may be the rest of what its thread began.
-  bool Continues(const WritePart& part, Instant now) const {
-    const auto known = open_.find(part.thread);
-    if (known == open_.end()) return false;
-    const Open& open = known->second;
-    const bool is_later_call = part.calls && open.calls && *part.calls != *open.calls;
-    return open.file == part.file && open.end == part.offset && !is_later_call && now < open.until;
-  }
-  // The thread's rest has arrived and waits for pages: its write() has not returned, however long
-  // that takes. REQUIRES: Continues.
-  void Waits(pid_t thread) { open_.at(thread).until = Instant::Never(); }
-  // Its write() has returned.
-  void Heard(pid_t thread) { open_.erase(thread); }
+  // An open call, as of its latest request.
+  struct Call {
+    WritePart last;
+    Instant arrived;
+    uint64_t serial = 0;
+  };
 
-  // Thread -> the count of calls, for each open write() that has a count.
-  std::map<pid_t, uint64_t> Counted() const {
-    std::map<pid_t, uint64_t> counted;
-    for (const auto& [thread, open] : open_) {
-      if (open.calls.has_value()) counted[thread] = *open.calls;
+  void Wrote(const WritePart& part, Instant now) {
+    const bool is_likely = part.LikelyHasRest();
+    const bool is_patient =
+        part.calls.has_value() && (is_likely || part.kind == WritePart::Kind::kBuffered);
+    const Instant timeout = now + (is_patient ? kLongestCall : kSilence);
+    Open next{{part, now, ++serial_}, part.size, timeout, timeout};
+    // Uncounted appends look like one endless call, which must neither block syncs nor outgrow an MTR.
+    // Close it where a real call has probably ended.
+    if (Continues(part, now)) {
+      const Open& before = open_.at(part.caller());
+      next.bytes += before.bytes;
+      if (before.until != Instant::Never()) next.first_timeout = before.first_timeout;
+      if (!is_likely) next.until = next.first_timeout;
+    }
+    open_.erase(part.caller());
+    const uint64_t max_bytes = uint64_t{kMaxRequestBytes} * (is_likely ? 4 : 1);
+    if (part.MayHaveRest() && next.bytes < max_bytes) open_.emplace(part.caller(), next);
+  }
+  // The part may be the rest of an open call.
+  bool Continues(const WritePart& part, Instant now) const {
+    const auto known = open_.find(part.caller());
+    if (known == open_.end()) return false;
+    const WritePart& last = known->second.call.last;
+    const bool is_later_call = part.calls && last.calls && *part.calls != *last.calls;
+    return last.file == part.file && last.end() == part.offset && !is_later_call &&
+           now < known->second.until;
+  }
+  // The rest has arrived and waits for pages, however long that takes. REQUIRES: Continues.
+  void Waits(CallerId caller) { open_.at(caller).until = Instant::Never(); }
+  // Its write() has returned.
+  void Heard(CallerId caller) { open_.erase(caller); }
+
+  // The open calls whose threads can be inspected.
+  std::vector<Call> Counted() const {
+    std::vector<Call> counted;
+    for (const auto& [caller, open] : open_) {
+      if (open.call.last.calls && open.until != Instant::Never()) counted.push_back(open.call);
     }
     return counted;
   }
-  // The call with this count has returned. The thread may have begun another one since.
-  void Returned(pid_t thread, uint64_t calls) {
-    const auto known = open_.find(thread);
-    if (known != open_.end() && known->second.calls == calls) open_.erase(known);
+  // Ignored if the thread has sent another request since Counted.
+  void Observed(const Call& call, const ThreadActivity& activity) {
+    constexpr uint64_t kConclusiveTicks = 3;  // the kernel only estimates the share of user mode
+    const auto known = open_.find(call.last.caller());
+    if (known == open_.end()) return;
+    Open& open = known->second;
+    if (open.call.serial != call.serial || open.until == Instant::Never()) return;
+    if (!open.user_ticks.has_value()) open.user_ticks = activity.user_ticks;
+    const bool ran_user_code =
+        activity.user_ticks && *activity.user_ticks >= *open.user_ticks + kConclusiveTicks;
+    if (activity.left_call || ran_user_code) open_.erase(known);
   }
 
   // Every write() has arrived, as far as anybody can know.
@@ -109,21 +157,23 @@ class WriteParts {
   Instant deadline(Instant now) const {
     constexpr Duration kCountAgain = Duration::Millis(1);
     Instant first = Instant::Never();
-    for (const auto& [thread, open] : open_) {
+    for (const auto& [caller, open] : open_) {
       if (open.until == Instant::Never()) continue;
-      first = std::min(first, open.calls.has_value() ? now + kCountAgain : open.until);
+      first = std::min(first, open.call.last.calls.has_value() ? now + kCountAgain : open.until);
     }
     return first;
   }
 
  private:
   struct Open {
-    Ino file;
-    uint64_t end = 0;
-    std::optional<uint64_t> calls;
+    Call call;
+    uint64_t bytes = 0;  // of all its requests
+    Instant first_timeout;
     Instant until;
+    std::optional<uint64_t> user_ticks = std::nullopt;  // when first observed
   };
-  std::map<pid_t, Open> open_;
+  std::map<CallerId, Open> open_;
+  uint64_t serial_ = 0;
 };
 
 }  // namespace hexad::compute::files

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "compute/files/mount/write_order.h"
 #include "tests/unit/compute/files/mounted_fixture.h"
 
 namespace hexad::compute::files {
@@ -33,6 +34,7 @@ class WritePartsTest : public MountedFilesTest {
     MountOptions options;
     options.clock = [this] { return now_; };
     options.write_calls = [this](pid_t thread) { return CallsOf(thread); };
+    options.activity = [this](pid_t) { return activity_; };
     Mount(options);
     files_->Read([](MountState& state) { return state.files.Find(kRoot, "a"); },
                  [this](const Answer<Attributes>& found) { file_ = found.value.ino; });
@@ -53,6 +55,7 @@ class WritePartsTest : public MountedFilesTest {
 
   Instant now_ = Instant() + Duration::Seconds(1);
   std::map<pid_t, uint64_t> calls_;  // of the threads that the kernel tells of
+  ThreadActivity activity_;
   Ino file_;
 };
 
@@ -158,6 +161,73 @@ TEST_F(WritePartsTest, AtTheEndOnlyRestsAreTaken) {
   EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
 }
 
+TEST_F(WritePartsTest, ARequestOf256PagesMayHaveARest) {
+  for (const auto kind : {WritePart::Kind::kBuffered, WritePart::Kind::kDirect}) {
+    answers_.clear();
+    const uint64_t start = kind == WritePart::Kind::kBuffered ? 512 : 0;
+    const WritePart head{1, file_, start, kMaxRequestBytes - 512, std::nullopt, kind};
+    EXPECT_EQ(Do(Piece{head}), 0);
+    Sync(1);
+    EXPECT_THAT(answers_, IsEmpty());
+    EXPECT_EQ(Do(Piece{{1, file_, head.end(), 512, std::nullopt, kind}}), 0);
+    EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
+  }
+}
+
+TEST_F(WritePartsTest, CallersWithoutAThreadIdAreToldApartByFile) {
+  EXPECT_EQ(Send(0, 100, 4096), 0);
+  EXPECT_EQ(Do(Piece{{0, file_, 16384, 4096, std::nullopt, WritePart::Kind::kMapped}}), 0);
+  files_->Heard(0);
+  files_->Heard(CallerOf(0, kRoot));
+  Sync(1);
+  EXPECT_THAT(answers_, IsEmpty());
+  files_->Heard(CallerOf(0, file_));
+  EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
+}
+
+TEST_F(WritePartsTest, AnEndlessAppenderIsNotCutAtAPageBoundary) {
+  EXPECT_EQ(Send(0, 0, 8000), 0);
+  Sync(1);
+  Pass(Duration::Millis(49));
+  EXPECT_EQ(Send(0, 8000, 8192), 0);
+  Pass(Duration::Millis(2));
+  EXPECT_THAT(answers_, IsEmpty());
+  EXPECT_EQ(Send(0, 8192, 16000), 0);
+  EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
+}
+
+TEST_F(WritePartsTest, AnUncountedCallEndsWhenItsThreadIsSeenElsewhere) {
+  calls_[1] = 7;
+  uint64_t at = 0;
+  for (const auto& later : {ThreadActivity{true, 20}, ThreadActivity{false, 23}}) {
+    answers_.clear();
+    activity_ = {false, 20};
+    at += 100;
+    EXPECT_EQ(Send(1, at, at + 5), 0);
+    Sync(1);
+    Pass(Duration::Millis(10));
+    EXPECT_THAT(answers_, IsEmpty());
+    activity_ = later;
+    Pass(Duration::Millis(1));
+    EXPECT_THAT(answers_, ElementsAre(Answered(1, 0)));
+  }
+}
+
+TEST(WriteOrderTest, ADirectRestWaitsForItsFirstPart) {
+  const WritePart head{
+      1, Ino(2), 0, kMaxRequestBytes - 512, std::nullopt, WritePart::Kind::kDirect};
+  const WritePart rest{1, Ino(2), head.end(), 512, std::nullopt, WritePart::Kind::kDirect};
+  WriteOrder order;
+  int resumed = 0;
+  const auto defer = [&]() -> WriteOrder::Resume { return [&resumed] { ++resumed; }; };
+  EXPECT_TRUE(order.Admit(head, defer));
+  EXPECT_FALSE(order.Admit(rest, defer));
+  EXPECT_EQ(resumed, 0);
+  order.Answered(head);
+  EXPECT_EQ(resumed, 1);
+  EXPECT_TRUE(order.Admit(rest, defer));
+}
+
 using ColdFileTest = WritePartsTest;
 
 TEST_F(ColdFileTest, PagesThatOnlyOneReadHasNeededAreDropped) {
@@ -191,6 +261,24 @@ TEST_F(ColdFileTest, AReadIsTriedAgainOnlyWhenItsOwnPageHasCome) {
   volume_->Answer();
   EXPECT_EQ(read, "oooo");
   EXPECT_EQ(attempts, 8);
+}
+
+TEST_F(ColdFileTest, OnlyKilledThreadsAreInterrupted) {
+  volume_->durable_at_once = false;
+  EXPECT_EQ(Make("b"), 0);
+  volume_->reads_wait = true;
+  for (const pid_t thread : {1, 2}) {
+    files_->Sync([this, thread](int error) { answers_.emplace_back(thread, error); }, thread);
+  }
+  files_->Change(
+      Piece{{3, file_, 0, 5}},
+      [this](const Answer<Done>& done) { answers_.emplace_back(3, done.error); }, 3);
+  for (int i = 0; i < 2; ++i) files_->Interrupt([](pid_t thread) { return thread != 2; });
+  volume_->reads_wait = false;
+  volume_->Answer();
+  volume_->MakeDurable();
+  EXPECT_THAT(answers_, ElementsAre(Answered(3, EINTR), Answered(1, EINTR), Answered(2, 0)));
+  EXPECT_EQ(Read("a").substr(0, 5), "ooooo");
 }
 
 TEST_F(ColdFileTest, AfterARemovalAChangeWaitsForSpaceOnce) {
