@@ -109,6 +109,13 @@ Answer<Done> FileSystem::KeepTime(Ino file) {
   return {End(operation)};
 }
 
+Answer<Done> FileSystem::KeepTimes() {
+  while (!times_.empty()) {
+    if (const Answer<Done> kept = KeepTime(times_.begin()->first); !kept.ok()) return kept;
+  }
+  return {};
+}
+
 Space FileSystem::space() const {
   const uint64_t usable = options_.most_pages - PagesForFreeing(options_.most_pages);
   return {usable, usable - std::min(usable, superblock_.used_pages), superblock_.files};

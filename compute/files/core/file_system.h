@@ -86,6 +86,7 @@ class FileSystem {
   Answer<bool> Tidy();
   // A file's exact time of change, if it was only kept here until now, joins the window.
   Answer<Done> KeepTime(Ino file);
+  Answer<Done> KeepTimes();  // of all files
   Space space() const;
 
   // Everything since the last call, added to `mtr`. False: nothing has changed. The pages stay here

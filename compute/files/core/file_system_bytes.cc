@@ -78,10 +78,10 @@ Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes
   Inode inode = before;
   if (operation.turn.ok()) FileBytes(operation.tree, room_, file, inode).Write(offset, bytes);
   inode.modified = inode.changed = now;
-  const int64_t age = now.value() - inode.stored.value();
+  const bool is_recent =
+      inode.stored <= now && inode.stored.value() > now.value() - kTimeIsStoredAfter;
   const bool is_in_place = inode.size == before.size && inode.pages == before.pages;
-  const bool stays_here =
-      is_in_place && age >= 0 && age < kTimeIsStoredAfter && times_.size() < kMostTimes;
+  const bool stays_here = is_in_place && is_recent && times_.size() < kMostTimes;
   if (!stays_here) operation.inodes.Store(file, inode);
   const int error = End(operation);
   if (error == 0 && stays_here) times_[file] = now;

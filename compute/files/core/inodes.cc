@@ -54,8 +54,8 @@ bool Inode::IsFolder() const { return S_ISDIR(mode); }
 bool Inode::IsFile() const { return S_ISREG(mode); }
 
 Attributes AttributesOf(Ino ino, const Inode& inode) {
-  return {ino,          inode.mode, inode.links, inode.uid,      inode.gid,
-          inode.device, inode.size, inode.pages, inode.modified, inode.changed};
+  return {ino,        inode.mode,  inode.links,    inode.uid,     inode.gid,   inode.device,
+          inode.size, inode.pages, inode.modified, inode.changed, inode.parent};
 }
 
 Inode Inodes::Load(Ino ino) {

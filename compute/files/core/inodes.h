@@ -2,8 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "compute/files/core/tree.h"
@@ -38,7 +38,7 @@ struct Inode {
 Attributes AttributesOf(Ino ino, const Inode& inode);
 
 // Times of change that are not in the tree yet, of files whose bytes were written in place.
-using KeptTimes = std::unordered_map<Ino, FileTime>;
+using KeptTimes = std::map<Ino, FileTime>;
 
 // Belongs to one operation.
 class Inodes {

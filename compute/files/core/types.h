@@ -40,6 +40,7 @@ struct Attributes {
   uint64_t pages = 0;  // of the volume, that hold its bytes
   FileTime modified;
   FileTime changed;
+  Ino parent = Ino();  // of a directory
 };
 
 struct NewFile {

@@ -83,11 +83,17 @@ void WriteBytes(fuse_req_t request, fuse_ino_t file, const char* bytes, size_t s
   if (ContextOf(request).write_order.Admit(part, defer)) ApplyWrite(request, attempt);
 }
 
-void Sync(fuse_req_t request, fuse_ino_t file, int, fuse_file_info*) {
+void Sync(fuse_req_t request, fuse_ino_t file, int data_only, fuse_file_info*) {
   MountedFiles& files = FilesOf(request);
   const pid_t thread = fuse_req_ctx(request)->pid;
   files.Heard(CallerOf(thread, Ino(file)));
-  files.Sync([request](int error) { fuse_reply_err(request, error); }, thread);
+  const auto sync = [request, &files, thread](const Answer<Done>& ready) {
+    if (!ready.ok()) return (void)fuse_reply_err(request, ready.error);
+    files.Sync([request](int error) { fuse_reply_err(request, error); }, thread);
+  };
+  if (data_only != 0) return sync(Answer<Done>());
+  // As a read, which neither waits for room nor is refused during an unmount.
+  files.Read([file](MountState& state) { return state.files.KeepTime(Ino(file)); }, sync, thread);
 }
 
 // Each close(), that of a process which ends as well: its write() calls have returned.

@@ -17,6 +17,7 @@ constexpr size_t kLeastEntry = 32;
 constexpr size_t kLeastEntryPlus = 152;
 
 struct Listed {
+  Ino parent;
   std::vector<Entry> entries;
   std::vector<Attributes> attributes;  // of each, if they were asked for
 };
@@ -47,7 +48,10 @@ class Listing {
 };
 
 Answer<Listed> List(MountState& state, Ino folder, uint64_t after, size_t most, bool plus) {
+  const Answer<Attributes> self = state.files.Describe(folder);
+  if (!self.ok()) return {self.error};
   Answer<Listed> answer;
+  answer.value.parent = self.value.parent;
   Answer<std::vector<Entry>> entries = state.files.List(folder, after, most);
   answer.error = entries.error;
   answer.value.entries = std::move(entries.value);
@@ -75,6 +79,7 @@ void ReplyListed(fuse_req_t request, Ino folder, size_t size, off_t offset, bool
   self.attr.st_mode = S_IFDIR;
   bool has_room = true;
   if (offset < kBehindDot) has_room = listing.Add(".", self, kBehindDot);
+  self.attr.st_ino = listed.value.parent.value();
   if (has_room && offset < kBehindDotDot) has_room = listing.Add("..", self, kBehindDotDot);
   const std::vector<Entry>& entries = listed.value.entries;
   size_t told = 0;

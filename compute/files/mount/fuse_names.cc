@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace hexad::compute::files {
 namespace {
@@ -108,6 +109,14 @@ void RemoveFolder(fuse_req_t request, fuse_ino_t folder, const char* name) {
   Remove(request, folder, name, true);
 }
 
+// Adds the entry's inode if it is a directory. False if pages are missing.
+bool CollectDirectory(FileSystem& files, Ino folder, const std::string& name,
+                      std::vector<Ino>& found) {
+  const Answer<Attributes> entry = files.Find(folder, name);
+  if (entry.ok() && S_ISDIR(entry.value.mode)) found.push_back(entry.value.ino);
+  return entry.error != kWantsPages;
+}
+
 void Rename(fuse_req_t request, fuse_ino_t from, const char* name, fuse_ino_t to, const char* as,
             unsigned flags) {
   if ((flags & ~(RENAME_NOREPLACE | RENAME_EXCHANGE)) != 0) {
@@ -118,11 +127,22 @@ void Rename(fuse_req_t request, fuse_ino_t from, const char* name, fuse_ino_t to
                                                          : Renaming::kReplace;
   Asked(request).Change(
       [from = Ino(from), name = std::string(name), to = Ino(to), as = std::string(as), how,
-       now = Now()](MountState& state) {
+       now = Now()](MountState& state) -> Answer<std::vector<Ino>> {
+        std::vector<Ino> moved;
+        if (from != to && (!CollectDirectory(state.files, from, name, moved) ||
+                           !CollectDirectory(state.files, to, as, moved))) {
+          return {kWantsPages};
+        }
         state.removals.Note(SteadyNow());
-        return state.files.Rename(from, name, to, as, how, now);
+        return {state.files.Rename(from, name, to, as, how, now).error, std::move(moved)};
       },
-      ReplyDone(request));
+      [request](const Answer<std::vector<Ino>>& moved) {
+        // The kernel's cached listing of a moved directory has the old "..".
+        for (const Ino ino : moved.value) {
+          fuse_lowlevel_notify_inval_inode(ContextOf(request).session, ino.value(), 0, 0);
+        }
+        fuse_reply_err(request, moved.error);
+      });
 }
 
 void ReadLink(fuse_req_t request, fuse_ino_t link) {

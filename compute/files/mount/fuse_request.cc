@@ -1,5 +1,7 @@
 #include "compute/files/mount/fuse_request.h"
 
+#include <algorithm>
+
 namespace hexad::compute::files {
 namespace {
 
@@ -50,7 +52,9 @@ FileTime Now() {
 }
 
 FileTime TimeOf(const timespec& time) {
-  return FileTime(time.tv_sec * 1'000'000'000 + time.tv_nsec);
+  constexpr int64_t kSecond = 1'000'000'000;
+  constexpr int64_t kLimit = (INT64_MAX / kSecond) - 1;  // the years 1677 to 2262
+  return FileTime((std::clamp<int64_t>(time.tv_sec, -kLimit, kLimit) * kSecond) + time.tv_nsec);
 }
 
 struct stat StatOf(const Attributes& file, uint32_t page_size) {

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "compute/files/mount/caller_threads.h"
 
@@ -45,6 +44,7 @@ Housekeeping::~Housekeeping() {
 
 void Housekeeping::Run() {
   const auto tidy_again = std::make_shared<std::atomic<bool>>(false);
+  const auto stores_times = std::make_shared<std::atomic<bool>>(false);
   Clock::time_point tidy_at = Clock::now();
   Clock::time_point ask_at = tidy_at;
   for (;;) {
@@ -61,6 +61,11 @@ void Housekeeping::Run() {
       ask_at = Clock::now() + kAskWhoWritesEvery;
       files_.EndIfFenced();
       files_.Interrupt(HasFatalSignal);
+      if (!stores_times->exchange(true)) {
+        // A time that cannot be stored stays in memory, and the file's next fsync reports the error.
+        files_.Change([](MountState& state) { return state.files.KeepTimes(); },
+                      [stores_times](const Answer<Done>&) { *stores_times = false; });
+      }
     }
     const Clock::time_point until = std::min({next, tidy_at, ask_at});
     const absl::MutexLock lock(&mutex_);
@@ -70,24 +75,12 @@ void Housekeeping::Run() {
   }
 }
 
-void KeepTimes(MountedFiles& files, std::function<void()> done) {
-  struct Left {
-    std::vector<Ino> files;
-    bool is_known = false;
-  };
-  const auto left = std::make_shared<Left>();
-  // As a read, which neither waits for room nor is refused at the end: the caller syncs next.
-  files.Read(
-      [left](MountState& state) -> Answer<Done> {
-        if (!std::exchange(left->is_known, true)) left->files = state.lookups.All();
-        while (!left->files.empty()) {
-          // One that is gone has no time to keep.
-          if (state.files.KeepTime(left->files.back()).error == kWantsPages) return {kWantsPages};
-          left->files.pop_back();
-        }
-        return {};
-      },
-      [done = std::move(done)](const Answer<Done>&) { done(); });
+void SyncWithTimes(MountedFiles& files, MountedFiles::Synced done) {
+  // As a read, which neither waits for room nor is refused during an unmount.
+  files.Read([](MountState& state) { return state.files.KeepTimes(); },
+             [&files, done = std::move(done)](const Answer<Done>& kept) {
+               files.Sync([done, kept](int error) { done(error != 0 ? error : kept.error); });
+             });
 }
 
 }  // namespace hexad::compute::files

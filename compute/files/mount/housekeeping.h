@@ -28,7 +28,7 @@ class Housekeeping {
   std::thread thread_;
 };
 
-// The exact times of change of all files that the kernel knows join the window.
-void KeepTimes(MountedFiles& files, std::function<void()> done);
+// As MountedFiles::Sync, including the modification times that are still only in memory.
+void SyncWithTimes(MountedFiles& files, MountedFiles::Synced done);
 
 }  // namespace hexad::compute::files

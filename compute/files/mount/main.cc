@@ -51,7 +51,7 @@ struct Flags {
   std::vector<std::string> command;
 };
 
-// The file system is there, and an empty one belongs to whom it is mounted for.
+// The file system is there, and an empty one that nobody has claimed goes to the command's user.
 absl::Status OpenFiles(MountedFiles& files, const std::string& volume,
                        const OwnedCommand& command) {
   const auto opened = std::make_shared<std::atomic<int>>(-1);
@@ -61,7 +61,9 @@ absl::Status OpenFiles(MountedFiles& files, const std::string& volume,
         if (const auto open = state.files.Open(now); !open.ok()) return open;
         const auto root = state.files.Describe(kRoot);
         if (!root.ok() || state.files.space().files > 1) return {root.error};
-        if (root.value.uid == user) return {};
+        const bool is_claimed =
+            root.value.uid != 0 || root.value.gid != 0 || root.value.changed != root.value.modified;
+        if (is_claimed || user == 0) return {};
         Alteration owner;
         owner.uid = user;
         owner.gid = group;

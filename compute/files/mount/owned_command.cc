@@ -74,6 +74,7 @@ void ResetSignals() {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != parent) _exit(0);
   if (chdir(folder.data()) != 0) Fail(folder.data(), kCannotRun);
+  setenv("PWD", folder.data(), 1);
   std::vector<char*> argv;
   argv.reserve(words.size() + 1);
   for (std::string& word : words) argv.push_back(word.data());

@@ -121,11 +121,9 @@ Ending Serving::Finish(std::optional<int> code) {
 absl::Status Serving::StoreAll(Clock::time_point give_up) {
   constexpr int kNotYet = -1;
   const auto error = std::make_shared<std::atomic<int>>(kNotYet);
-  KeepTimes(files_, [&files = files_, error] {
-    files.Sync([error](int synced) {
-      *error = synced;
-      Events::Wake();
-    });
+  SyncWithTimes(files_, [error](int synced) {
+    *error = synced;
+    Events::Wake();
   });
   auto say_at = Clock::now() + kStoringIsWorthSaying;
   if (is_hurried_) give_up = std::min(give_up, say_at);
