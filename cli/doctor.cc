@@ -12,6 +12,7 @@
 #include "cli/format.h"
 #include "cli/repair_text.h"
 #include "control/status/slack.h"
+#include "launcher/failed_mounts.h"
 #include "launcher/faults.h"
 #include "launcher/look.h"
 #include "launcher/machine/explain.h"
@@ -254,6 +255,12 @@ void CheckFaults(const launcher::Launcher& launcher, const control::ClusterPictu
 
 void CheckStrays(const launcher::Launcher& launcher, Findings& findings) {
   for (const launcher::FolderProcess& stray : launcher.dir().Strays()) {
+    if (const auto failed = launcher::FailedMountOf(stray.identity)) {
+      findings.push_back(Problem(
+          absl::StrCat("the mount of ", failed->volume, " at ", failed->folder, " has failed"),
+          failed->reason, launcher::Command({"umount", failed->folder})));
+      continue;
+    }
     const pid_t pid = stray.identity.pid;
     findings.push_back(
         Problem(absl::StrCat("pid ", pid, " runs in this directory as '", stray.name, "'"),

@@ -74,7 +74,8 @@ list(FILTER mount_sources EXCLUDE REGEX "/(main|mounted_files.*)\\.cc$")
 hexad_library(hexad_files_mount SOURCES ${mount_sources}
               LINK hexad_mounted_files hexad_compute_engine hexad_compute_io hexad_topology hexad_process absl::synchronization
                    spdlog::spdlog PkgConfig::fuse3 Threads::Threads
-              APART files/mount/opened_volume.cc) # it alone needs the engine's host
+              APART files/mount/placeholder.cc # the kernel's FUSE header instead of libfuse's
+                    files/mount/opened_volume.cc) # it alone needs the engine's host
 add_executable(hexad-mount files/mount/main.cc)
 target_link_libraries(hexad-mount PRIVATE hexad_files_mount hexad_compute_host hexad_process CLI11::CLI11)
 

@@ -1,7 +1,6 @@
 #include "launcher/mounts.h"
 
 #include <signal.h>
-#include <sys/mount.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,8 +11,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "launcher/failed_mounts.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
+#include "process/mount_table.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -23,49 +24,40 @@ namespace fs = std::filesystem;
 
 constexpr char kMountsFolder[] = "mounts";
 constexpr char kNoLastWords[] = "it was killed";
-constexpr char kMountedAs[] = " - fuse.hexad ";
 constexpr Millis kServeTimeout{25'000};  // an opening may wait for a writer that has just ended
 constexpr Millis kKillTimeout{5'000};
 constexpr Millis kStopTimeout{75'000};
 
-// As the kernel names a mount's place: without symbolic links. What a killed mount has left there cannot
-// be looked at, but the folders above it can.
-std::string Absolute(const std::string& folder) {
-  std::string path = fs::absolute(folder).lexically_normal().string();
-  while (path.size() > 1 && path.back() == '/') path.pop_back();
-  std::error_code error;
-  if (fs::path real = fs::canonical(path, error); !error) return real;
-  const fs::path above = fs::canonical(fs::path(path).parent_path(), error);
-  return error ? path : (above / fs::path(path).filename()).string();
+// In the process's own mount namespace. A failed mount looks the same in the table, and may be replaced
+// at any moment, so the table is read on both sides of the probe.
+bool HasMounted(pid_t pid, const std::string& folder, const std::string& volume) {
+  const auto is_listed = [&] {
+    const auto top = hexad::process::MountTable::Of(pid).At(folder);
+    return top.has_value() && top->is_hexad() && top->source == volume;
+  };
+  return is_listed() && !hexad::process::HasFailed(absl::StrCat("/proc/", pid, "/root", folder)) &&
+         is_listed();
 }
 
-// As /proc/PID/mountinfo writes it.
-std::string Escaped(const std::string& path) {
-  std::string escaped;
-  for (const char c : path) {
-    if (c == ' ' || c == '\t' || c == '\n' || c == '\\') {
-      const auto byte = static_cast<unsigned char>(c);
-      absl::StrAppend(&escaped, "\\", byte >> 6, (byte >> 3) & 7, byte & 7);
-    } else {
-      escaped += c;
-    }
-  }
-  return escaped;
+absl::Status CheckMountPointIsFree(const ClusterDir& dir, const std::string& folder) {
+  const auto top = hexad::process::MountTable::Of().At(folder);
+  if (!top.has_value() || !top->is_hexad()) return absl::OkStatus();
+  // A paused mount would not answer the probe.
+  const bool is_ours = FindMount(dir, folder).has_value();
+  if (!is_ours && hexad::process::HasFailed(folder)) return absl::OkStatus();
+  return Failed(absl::StatusCode::kFailedPrecondition,
+                {absl::StrCat("cannot mount at ", folder),
+                 absl::StrCat("volume ", top->source, " is mounted there"),
+                 is_ours ? Command({"umount", folder}) : "choose another directory"});
 }
 
-// In the process's own mount namespace, which nobody else may see. What a killed mount has left there
-// looks the same in the list, but does not answer.
-bool HasMounted(pid_t pid, const std::string& folder) {
-  std::error_code error;
-  const fs::directory_iterator files(absl::StrCat("/proc/", pid, "/root", folder), error);
-  if (error == std::errc::not_connected) return false;
-  const auto mounts = hexad::process::ReadFile(absl::StrCat("/proc/", pid, "/mountinfo"));
-  if (!mounts.ok()) return false;
-  const std::string place = absl::StrCat(" ", Escaped(folder), " ");
-  for (const absl::string_view line : absl::StrSplit(*mounts, '\n')) {
-    if (absl::StrContains(line, place) && absl::StrContains(line, kMountedAs)) return true;
+// Clears what a mount has left behind, if it failed or was killed while being stopped.
+absl::Status ClearMountPoint(const ClusterDir& dir, const std::string& folder) {
+  for (const FailedMount& failed : FailedMountsIn(dir.folder())) {
+    if (failed.folder != folder) continue;
+    if (absl::Status cleared = ClearFailedMount(failed); !cleared.ok()) return cleared;
   }
-  return false;
+  return hexad::process::DetachFailedMounts(folder);
 }
 
 // The value of a flag that the process was started with.
@@ -133,6 +125,10 @@ absl::Status SeeItEnd(LocalCluster& launcher, const Mount& mount, Millis patienc
   if (killed) ended = Kill(mount);
   if (!ended.ok()) return ended;
   absl::Status stored = ForgetMount(launcher.dir(), mount);
+  if (!stored.ok()) {
+    const absl::Status cleared = ClearMountPoint(launcher.dir(), mount.folder);
+    if (!cleared.ok()) launcher.options().say(std::string(cleared.message()));
+  }
   if (killed) {
     return Failed(
         absl::StatusCode::kDataLoss,
@@ -144,6 +140,15 @@ absl::Status SeeItEnd(LocalCluster& launcher, const Mount& mount, Millis patienc
 }
 
 }  // namespace
+
+std::string MountPointOf(const std::string& folder) {
+  std::string path = fs::absolute(folder).lexically_normal().string();
+  while (path.size() > 1 && path.back() == '/') path.pop_back();
+  std::error_code error;
+  if (fs::path real = fs::canonical(path, error); !error) return real;
+  const fs::path above = fs::canonical(fs::path(path).parent_path(), error);
+  return error ? path : (above / fs::path(path).filename()).string();
+}
 
 std::string NameOf(const MountSpec& spec) {
   return spec.at ? absl::StrCat(spec.volume, "@", spec.at->value()) : spec.volume;
@@ -172,12 +177,16 @@ absl::Status CheckMayMount(const LocalCluster& launcher, const MountSpec& spec) 
   }
   const Mount known = Describe(launcher.dir(), NameOf(spec));
   // Even by force: two mounts cannot show in one folder.
-  const bool is_in_the_way = !spec.hidden && known.folder == Absolute(spec.folder);
+  const bool is_in_the_way = !spec.hidden && known.folder == MountPointOf(spec.folder);
   if (known.state != ProcessState::kDown && (!spec.force || is_in_the_way)) {
     return Refused({absl::StrCat("volume ", known.name, " is mounted already"),
                     absl::StrCat("at ", known.folder, ", by pid ", known.process.pid),
                     known.serves.empty() ? Command({"umount", known.name})
                                          : Command({known.serves, known.name, "--stop"})});
+  }
+  if (!spec.hidden) {
+    absl::Status vacant = CheckMountPointIsFree(launcher.dir(), MountPointOf(spec.folder));
+    if (!vacant.ok()) return vacant;
   }
   if (spec.at || spec.force) return absl::OkStatus();
   const std::vector<std::string> opened = VolumesToOpen(record);
@@ -207,7 +216,7 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launch
                                       "--volume",
                                       spec.volume,
                                       "--dir",
-                                      Absolute(spec.folder),
+                                      MountPointOf(spec.folder),
                                       "--log-level",
                                       spec.log_level,
                                       "--end-file",
@@ -241,7 +250,8 @@ absl::StatusOr<Mount> StartMount(LocalCluster& launcher, const MountSpec& spec) 
   const ClusterDir& dir = launcher.dir();
   const std::string name = NameOf(spec);
   const Mount before = Describe(dir, name);  // with `force` it may run, and outlive this one
-  Mount mount{.name = name, .folder = Absolute(spec.folder), .process = {}, .serves = spec.serves};
+  Mount mount{
+      .name = name, .folder = MountPointOf(spec.folder), .process = {}, .serves = spec.serves};
   auto identity =
       Spawn({*command, dir.log_file(name), EnvironmentOf(launcher, name), dir.folder()});
   if (!identity.ok()) return identity.status();
@@ -255,7 +265,7 @@ absl::StatusOr<Mount> StartMount(LocalCluster& launcher, const MountSpec& spec) 
       WaitUntil({absl::StrCat("volume ", name, " to be mounted at ", spec.folder), kServeTimeout,
                  Command({"logs", name}), launcher.options().interrupted},
                 [&]() -> absl::StatusOr<bool> {
-                  if (HasMounted(mount.process.pid, mount.folder)) return true;
+                  if (HasMounted(mount.process.pid, mount.folder, spec.volume)) return true;
                   if (StateOf(mount.process) != ProcessState::kDown) return false;
                   return Failed(absl::StatusCode::kAborted,
                                 {absl::StrCat("volume ", name, " is not mounted"),
@@ -269,6 +279,11 @@ absl::StatusOr<Mount> StartMount(LocalCluster& launcher, const MountSpec& spec) 
       dir.Remember(name, before.process).IgnoreError();  // `serving` is the error to tell
     }
     return serving;
+  }
+  // A fenced mount serves cached files until its next heartbeat is rejected.
+  if (!spec.at && before.state == ProcessState::kUp && !AwaitEnd(before, kKillTimeout).ok()) {
+    launcher.options().say(absl::StrCat("the fenced mount at ", before.folder,
+                                        " still runs and may show stale files"));
   }
   mount.state = ProcessState::kUp;
   return mount;
@@ -291,7 +306,7 @@ std::vector<Mount> MountsOf(const ClusterDir& dir) {
 
 std::optional<Mount> FindMount(const ClusterDir& dir, const std::string& name_or_folder) {
   for (Mount& mount : MountsOf(dir)) {
-    if (mount.name == name_or_folder || mount.folder == Absolute(name_or_folder)) {
+    if (mount.name == name_or_folder || mount.folder == MountPointOf(name_or_folder)) {
       return std::move(mount);
     }
   }

@@ -43,6 +43,9 @@ struct Mount {
   std::string serves = {};  // as in its MountSpec
 };
 
+// As the kernel names a mount point: absolute, without symbolic links. It may hold a failed mount.
+std::string MountPointOf(const std::string& folder);
+
 std::string NameOf(const MountSpec& spec);
 // A folder for this mount inside the cluster's own; made if it does not exist.
 absl::StatusOr<std::string> MountFolder(const ClusterDir& dir, const std::string& name);

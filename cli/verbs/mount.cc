@@ -1,10 +1,5 @@
 // hexad mount VOLUME[@WHEN] FOLDER: a volume as a file system, now or as it was. hexad umount ends
 // it, and returns when all that was written there is durable.
-#include <sys/mount.h>
-
-#include <cerrno>
-#include <cstring>
-#include <filesystem>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -12,8 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "cli/mount_target.h"
 #include "cli/verbs/verbs.h"
+#include "launcher/failed_mounts.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
+#include "process/mount_table.h"
 
 namespace hexad::cli {
 namespace {
@@ -50,11 +47,28 @@ absl::Status RunMount(const Session& session, const MountOptions& options) {
   return absl::OkStatus();
 }
 
-// What a killed mount leaves: the kernel keeps its place, and nobody answers there.
-bool ClearDeadMount(const std::string& folder) {
-  std::error_code error;
-  const std::filesystem::directory_iterator files(folder, error);
-  return error == std::errc::not_connected && umount2(folder.c_str(), MNT_DETACH) == 0;
+// Clears the mount point of a mount that has failed or was killed.
+absl::Status ClearDeadMount(const launcher::ClusterDir& dir, const std::string& name) {
+  const std::string folder = launcher::MountPointOf(name);
+  for (const launcher::FailedMount& failed : launcher::FailedMountsIn(dir.folder())) {
+    const bool is_named =
+        failed.read_only ? name.starts_with(failed.volume + "@") : name == failed.volume;
+    if (!is_named && failed.folder != folder) continue;
+    absl::Status cleared = launcher::ClearFailedMount(failed);
+    if (!cleared.ok() || failed.read_only) return cleared;
+    return Failed(
+        absl::StatusCode::kDataLoss,
+        {absl::StrCat(failed.folder,
+                      " is unmounted, but its mount had failed, and unsynced writes may be lost"),
+         failed.reason, launcher::Command({"logs", failed.volume})});
+  }
+  const auto top = process::MountTable::Of().At(folder);
+  if (top.has_value() && top->is_hexad() && process::HasFailed(folder)) {
+    return process::DetachFailedMounts(folder);
+  }
+  return Failed(absl::StatusCode::kNotFound,
+                {absl::StrCat("nothing is mounted as or at ", name), "",
+                 absl::StrCat("list the mounts: ", launcher::Command({"status"}))});
 }
 
 absl::Status RunUmount(const Session& session, const std::string& name) {
@@ -67,12 +81,9 @@ absl::Status RunUmount(const Session& session, const std::string& name) {
     if (absl::Status stopped = launcher::StopMount(*launcher, *mount); !stopped.ok()) {
       return stopped;
     }
-  } else if (ClearDeadMount(name)) {
-    session.Say(absl::StrCat(name, " was a stale mount point and has been cleared"));
   } else {
-    return Failed(absl::StatusCode::kNotFound,
-                  {absl::StrCat("nothing is mounted as or at ", name), "",
-                   absl::StrCat("list the mounts: ", launcher::Command({"status"}))});
+    if (absl::Status gone = ClearDeadMount(launcher->dir(), name); !gone.ok()) return gone;
+    session.Say(absl::StrCat(name, " was a stale mount point and has been cleared"));
   }
   if (session.json) session.Print({{"unmounted", mount ? mount->name : name}});
   return absl::OkStatus();

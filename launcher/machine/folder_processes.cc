@@ -46,6 +46,7 @@ std::optional<std::string> NameOf(const std::vector<std::string>& arguments) {
     return found == arguments.end() || found + 1 == arguments.end() ? "" : *(found + 1);
   };
   if (program != "hexad-mount") return value("--id");
+  if (arguments.size() > 2 && arguments[1] == "--failed") return "failed mount of " + arguments[2];
   const std::string at = value("--at");
   return at.empty() ? value("--volume") : absl::StrCat(value("--volume"), "@", at);
 }

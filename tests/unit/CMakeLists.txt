@@ -3,7 +3,7 @@ hexad_tests(LABELS fast LINK hexad_backtrack rapidcheck)
 # What a test needs beyond the cores of ring 0.
 foreach(pair
         memory_limit:hexad_process cond_var:hexad_process read_file:hexad_process
-        line_file:hexad_process computes_file:hexad_compute_server
+        line_file:hexad_process mount_table:hexad_process computes_file:hexad_compute_server
         topology:hexad_topology codec:hexad_proto codec_hostile:hexad_proto
         repair_codec:hexad_proto opening_membership:hexad_storage_node_core
         channel:hexad_proto register_pages:hexad_control metrics_server:hexad_metrics

@@ -12,7 +12,7 @@ auto ReplyAttributes(fuse_req_t request) {
   return [request](const Answer<Attributes>& answer) {
     if (!answer.ok()) return (void)fuse_reply_err(request, answer.error);
     const struct stat stat = StatOf(answer.value, FilesOf(request).page_size());
-    fuse_reply_attr(request, &stat, kForEver);
+    fuse_reply_attr(request, &stat, AttributeTimeout(answer.value));
   };
 }
 

@@ -4,6 +4,7 @@
 #include <sched.h>
 #include <spdlog/spdlog.h>
 #include <sys/mount.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,14 +15,13 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/synchronization/mutex.h"
 #include "compute/files/mount/fuse_names.h"
 #include "compute/files/mount/fuse_operations.h"
-#include "process/read_file.h"
+#include "compute/files/mount/placeholder.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -72,30 +72,11 @@ absl::Status CannotMount(const std::string& folder) {
       absl::StrCat("the kernel mounts nothing at ", folder, ": ", why, "; ", needed));
 }
 
-// "0:52", of what is mounted at `folder`: asked of the kernel, not of the files.
-std::string DeviceOf(const std::string& folder) {
-  const auto mounts = process::ReadFile("/proc/self/mountinfo");
-  if (!mounts.ok()) return "";
-  std::istringstream lines(*mounts);
-  std::string device;
-  for (std::string line; std::getline(lines, line);) {
-    std::istringstream words(line);
-    std::string id;
-    std::string parent;
-    std::string number;
-    std::string root;
-    std::string place;
-    words >> id >> parent >> number >> root >> place;
-    if (place == folder) device = number;
-  }
-  return device;
-}
-
 // The kernel's own default is 128 KiB, whatever a file system asks for.
-void RaiseReadAhead(const std::string& folder) {
-  const std::string device = DeviceOf(folder);
-  if (device.empty()) return;
-  std::ofstream("/sys/class/bdi/" + device + "/read_ahead_kb") << kReadAheadKib;
+void RaiseReadAhead(dev_t device) {
+  std::ofstream(
+      absl::StrCat("/sys/class/bdi/", major(device), ":", minor(device), "/read_ahead_kb"))
+      << kReadAheadKib;
 }
 
 absl::Status WriteTo(const std::string& file, const std::string& text) {
@@ -127,17 +108,13 @@ absl::Status CheckDevice() {
 }
 
 absl::Status PrepareFolder(const std::string& folder) {
-  std::error_code error;
-  fs::directory_iterator inside(folder, error);
-  if (error == std::errc::not_connected) {
-    spdlog::info("{} was mounted by a process that has died: cleared away", folder);
-    if (umount2(folder.c_str(), MNT_DETACH) != 0) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(folder, " is the place of a mount whose process has died: umount -l ",
-                       folder, ", as who mounted it"));
-    }
-    inside = fs::directory_iterator(folder, error);
+  if (const auto top = process::MountTable::Of().At(folder); top.has_value() && top->is_hexad()) {
+    if (process::HasFailed(folder)) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat("volume ", top->source, " is mounted at ",
+                                                      folder, "; choose another directory"));
   }
+  std::error_code error;
+  const fs::directory_iterator inside(folder, error);
   if (error == std::errc::no_such_file_or_directory) {
     return absl::FailedPreconditionError(
         absl::StrCat("there is no folder ", folder, ": mkdir -p ", folder));
@@ -183,6 +160,9 @@ absl::Status HideMounts() {
 absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& place,
                                                             MountedFiles& files,
                                                             std::function<void()> ended) {
+  // Only now, so that the directory below is not exposed while the volume opens, or if that fails.
+  if (absl::Status gone = process::DetachFailedMounts(place.folder); !gone.ok()) return gone;
+  if (absl::Status usable = PrepareFolder(place.folder); !usable.ok()) return usable;
   fuse_set_log_func(HearFuse);
   std::string options = absl::StrCat("fsname=", place.volume, ",subtype=hexad,default_permissions");
   if (geteuid() == 0) absl::StrAppend(&options, ",allow_other");
@@ -207,8 +187,13 @@ absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& pla
     fuse_session_destroy(session);
     return why;
   }
-  RaiseReadAhead(place.folder);
-  auto mounted = std::unique_ptr<FuseMount>(new FuseMount(place, session));
+  const auto entry = process::MountTable::Of().At(place.folder);
+  if (!entry.has_value() || !entry->is_hexad()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("/proc/self/mountinfo does not list the new mount at ", place.folder));
+  }
+  RaiseReadAhead(entry->device);
+  auto mounted = std::unique_ptr<FuseMount>(new FuseMount(place, *entry, session));
   mounted->loop_ = std::thread([session, ended = std::move(ended)] {
     fuse_loop_config* config = fuse_loop_cfg_create();
     fuse_loop_cfg_set_clone_fd(config, 1);
@@ -222,14 +207,28 @@ absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& pla
 }
 
 void FuseMount::Detach() {
-  if (umount2(place_.folder.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW) == 0 || errno == EINVAL) return;
-  fuse_session_unmount(session_);  // by fusermount3, for who may not do it
+  if (!IsConnected(fuse_session_fd(session_))) return;
+  const absl::Status detached = process::DetachMount(entry_.id, entry_.device);
+  if (!detached.ok()) spdlog::warn("{}", std::string(detached.message()));
 }
 
-void FuseMount::Abort() {
-  // MNT_FORCE ends the connection at once, even if files are open.
-  umount2(place_.folder.c_str(), MNT_FORCE | UMOUNT_NOFOLLOW);
-  Detach();
+// Names need no invalidation: each step of a path checks its directory's attributes. An error means
+// that the kernel has already forgotten the file.
+void FuseMount::DropCaches(const std::vector<Ino>& cached) {
+  if (!IsConnected(fuse_session_fd(session_))) return;
+  fuse_lowlevel_notify_inval_inode(session_, kRoot.value(), 0, 0);
+  for (const Ino ino : cached) fuse_lowlevel_notify_inval_inode(session_, ino.value(), 0, 0);
+}
+
+void FuseMount::Fail(const std::vector<Ino>& cached, const absl::Status& why) {
+  if (place_.is_private) return;
+  DropCaches(cached);
+  const int connection = fuse_session_fd(session_);
+  const auto entry = process::MountTable::Of().Find(entry_.id, entry_.device);
+  if (!entry.has_value() || !IsConnected(connection)) return;
+  const absl::Status started = StartPlaceholder(connection, place_, *entry, why);
+  if (!started.ok()) spdlog::warn("{}", std::string(started.message()));
+  spdlog::warn("{} returns errors until it is unmounted or mounted again", entry->path);
 }
 
 // The last thing that a process does: threads of libfuse may still wait for the kernel.

@@ -5,10 +5,13 @@
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "compute/files/mount/mounted_files.h"
+#include "process/mount_table.h"
 
 struct fuse_session;
 
@@ -19,6 +22,7 @@ struct FusePlace {
   std::string volume;  // as mount(8) shows it
   bool read_only = false;
   bool absolute_links = true;  // see RefuseAbsoluteLinks
+  bool is_private = false;     // it vanishes with its mount namespace
 };
 
 class FuseMount {
@@ -32,13 +36,21 @@ class FuseMount {
 
   // Nobody finds the files any more; who has some open goes on with them while this process lives.
   void Detach();
-  // Whoever waits for an answer gets an error, and so does everybody after them.
-  void Abort();
+  // Makes the kernel write back and drop what it has cached of these files. Only for a mount that is
+  // ending: a concurrent read may cache the bytes that a pending write replaces. It waits for requests
+  // uninterruptibly, so the process must not exit before it returns.
+  void DropCaches(const std::vector<Ino>& cached);
+  // Leaves the mount in place, returning EIO (placeholder.h). REQUIRES: the files are closed.
+  void Fail(const std::vector<Ino>& cached, const absl::Status& why);
+
+  dev_t device() const { return entry_.device; }
 
  private:
-  FuseMount(FusePlace place, fuse_session* session) : place_(std::move(place)), session_(session) {}
+  FuseMount(FusePlace place, process::MountEntry entry, fuse_session* session)
+      : place_(std::move(place)), entry_(std::move(entry)), session_(session) {}
 
   const FusePlace place_;
+  const process::MountEntry entry_;
   fuse_session* const session_;
   std::thread loop_;
 };
@@ -46,8 +58,7 @@ class FuseMount {
 // This process can open /dev/fuse. FAILED_PRECONDITION says what is missing.
 absl::Status CheckDevice();
 
-// The folder can be mounted on: it is there, and empty. What a killed mount left in its place is
-// cleared away.
+// The folder can be mounted on: it is empty, or holds a failed mount, which Mount replaces.
 absl::Status PrepareFolder(const std::string& folder);
 
 // From now on this process, and all that it starts, has mounts of its own, which nobody else sees.

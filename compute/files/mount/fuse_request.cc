@@ -78,7 +78,7 @@ fuse_entry_param EntryOf(const Attributes& file, uint32_t page_size) {
   fuse_entry_param entry{};
   entry.ino = file.ino.value();
   entry.attr = StatOf(file, page_size);
-  entry.attr_timeout = kForEver;
+  entry.attr_timeout = AttributeTimeout(file);
   entry.entry_timeout = kForEver;
   return entry;
 }

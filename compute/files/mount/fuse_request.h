@@ -17,6 +17,8 @@ namespace hexad::compute::files {
 
 // How long the kernel may keep a name or attributes.
 inline constexpr double kForEver = 1e9;  // seconds
+// A killed mount cannot invalidate the kernel's caches. Directories expire, so that paths stop working.
+inline double AttributeTimeout(const Attributes& file) { return S_ISDIR(file.mode) ? 1 : kForEver; }
 
 // The user data of a session.
 struct FuseContext {

@@ -27,6 +27,7 @@
 #include "compute/files/mount/lineage.h"
 #include "compute/files/mount/opened_volume.h"
 #include "compute/files/mount/owned_command.h"
+#include "compute/files/mount/placeholder.h"
 #include "compute/files/mount/serving.h"
 #include "compute/files/mount/sync_pause.h"
 #include "process/freed_memory.h"
@@ -120,7 +121,7 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
     return {kFailed, whole};
   }
   const FusePlace place{flags.folder, flags.open.volume, flags.open.at.has_value(),
-                        flags.serves.empty()};
+                        flags.serves.empty(), flags.is_private};
   auto mounted = FuseMount::Mount(place, *files, [events] {
     events->unmounted = true;
     Events::Wake();
@@ -175,6 +176,9 @@ void Report(const Ending& ending, const std::string& end_file) {
 }  // namespace hexad::compute::files
 
 int main(int argc, char** argv) {
+  if (argc > 1 && std::string(argv[1]) == hexad::compute::files::kPlaceholderFlag) {
+    _exit(hexad::compute::files::RunPlaceholder(std::vector<std::string>(argv, argv + argc)));
+  }
   // What test clusters load into their processes is not for the command.
   if (const char* preloaded = getenv("LD_PRELOAD");
       preloaded != nullptr && absl::StrContains(preloaded, "hexad-faults-preload")) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "compute/files/mount/housekeeping.h"
@@ -22,6 +23,7 @@ constexpr std::chrono::seconds kOpenFilesMayTake{2};
 constexpr std::chrono::seconds kWritesMayTake{3};  // to arrive whole
 constexpr std::chrono::seconds kStoringIsWorthSaying{2};
 constexpr std::chrono::seconds kStoringAfterAKillMayTake{10};
+constexpr std::chrono::seconds kWriteBackTimeout{30};
 constexpr timespec kLookEvery{0, 200'000'000};
 
 }  // namespace
@@ -81,8 +83,10 @@ void Serving::Stop() {
 }
 
 Ending Serving::GiveUp(const absl::Status& why) {
-  command_.KillAll();
-  mount_.Abort();
+  command_.Signal(SIGKILL);
+  const std::vector<Ino> cached = files_.Close();
+  command_.KillAll(kDyingMayTake);  // one that waits for an fsync exits when the volume is closed
+  mount_.Fail(cached, why);
   if (UserErrorOf(why) != UserError::kFenced) return {kFailed, why};
   return {kFenced, absl::AbortedError(
                        absl::StrCat("this mount can no longer write its volume: ", why.message(),
@@ -109,12 +113,41 @@ Ending Serving::Finish(std::optional<int> code) {
     is_hurried_ = Events::Pause();
   }
   if (!events_.unmounted) spdlog::warn("files are still open, and cannot be used any more");
+  const auto give_up =
+      code.has_value() ? Clock::time_point::max() : Clock::now() + kStoringAfterAKillMayTake;
+  const bool is_in_use = !events_.unmounted && !has_command_;
+  // Wait for a write quorum first, because the write-back cannot be interrupted.
+  absl::Status stored = is_in_use ? StoreAll(give_up) : absl::OkStatus();
+  if (is_in_use && stored.ok()) stored = WriteBackMappedPages();
   EndChanges();
-  const absl::Status stored = StoreAll(code.has_value() ? Clock::time_point::max()
-                                                        : Clock::now() + kStoringAfterAKillMayTake);
+  if (stored.ok()) stored = StoreAll(give_up);
   if (const absl::Status why = events_.WhyOver(); !why.ok()) return GiveUp(why);
+  if (is_in_use) mount_.DropCaches(files_.Close());
   if (!stored.ok()) return {kFailed, stored};
   return {code.has_value() ? *code : command_.Ended().value_or(kKilled), absl::OkStatus()};
+}
+
+absl::Status Serving::WriteBackMappedPages() {
+  std::vector<Ino> cached;
+  // It needs no pages, so it is answered at once.
+  files_.Read(
+      [](MountState& state) {
+        return Answer<std::vector<Ino>>{0, state.lookups.All()};
+      },
+      [&cached](const Answer<std::vector<Ino>>& known) { cached = known.value; });
+  std::atomic<bool> is_done = false;
+  const std::jthread write_back([&] {
+    mount_.DropCaches(cached);
+    is_done = true;
+    Events::Wake();
+  });
+  const auto deadline = Clock::now() + kWriteBackTimeout;
+  while (!is_done && Clock::now() < deadline && !Events::Pause()) {
+  }
+  if (is_done) return absl::OkStatus();
+  files_.Close();  // fails the requests that the thread waits for
+  return absl::DataLossError(
+      "the write-back of open files did not finish: unsynced changes to memory maps may be lost");
 }
 
 // A further signal ends the wait.

@@ -59,6 +59,7 @@ class Serving {
   Ending Finish(std::optional<int> code);
   void EndChanges();
   absl::Status StoreAll(Clock::time_point give_up);
+  absl::Status WriteBackMappedPages();
 
   Events& events_;
   MountedFiles& files_;
