@@ -1,12 +1,33 @@
 #include "cli/mount_target.h"
 
+#include <iostream>
+
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/past.h"
+#include "control/mount_flush.h"
 #include "control/volume_view.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/wait.h"
 #include "launcher/plan_cluster.h"
 
 namespace hexad::cli {
+namespace {
+
+// Afterwards a reader sees everything that was written to the volume's mount.
+absl::Status FlushForSnapshot(const control::Cluster& cluster, const std::string& volume) {
+  const auto flushed = control::FlushMount(cluster, volume);
+  if (!flushed.ok() || !flushed->has_value()) return flushed.status();
+  return launcher::WaitUntil(
+      {"the nodes to learn of the flush", launcher::Millis(10'000), launcher::Command({"doctor"})},
+      [&]() -> absl::StatusOr<bool> {
+        const auto view = control::VolumeView::Of(cluster, volume);
+        if (!view.ok()) return view.status();
+        return Lsn(view->state().vdl()) >= **flushed;
+      });
+}
+
+}  // namespace
 
 absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launcher,
                                                      const std::string& text) {
@@ -16,6 +37,14 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
   if (absl::Status named = launcher::CheckVolumeName(spec.volume); !named.ok()) return named;
   if (at == std::string::npos) return spec;
   const std::string when = text.substr(at + 1);
+  if (absl::EqualsIgnoreCase(when, "now")) {
+    absl::Status flushed = FlushForSnapshot(launcher.cluster(), spec.volume);
+    if (absl::IsCancelled(flushed)) return flushed;
+    // A snapshot must stay available without a write quorum.
+    if (!flushed.ok()) {
+      std::cerr << "warning: the snapshot may lack recent writes: " << flushed.message() << "\n";
+    }
+  }
   auto view = control::VolumeView::Of(launcher.cluster(), spec.volume);
   if (!view.ok()) return view.status();
   const auto read_point = ReadPointOf(*view, when);

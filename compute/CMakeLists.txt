@@ -76,8 +76,10 @@ hexad_library(hexad_files_mount SOURCES ${mount_sources}
                    spdlog::spdlog PkgConfig::fuse3 Threads::Threads
               APART files/mount/placeholder.cc # the kernel's FUSE header instead of libfuse's
                     files/mount/opened_volume.cc) # it alone needs the engine's host
+file(GLOB mount_service_sources CONFIGURE_DEPENDS files/mount/service/*.cc)
+hexad_library(hexad_mount_service SOURCES ${mount_service_sources} LINK hexad_files_mount hexad_proto)
 add_executable(hexad-mount files/mount/main.cc)
-target_link_libraries(hexad-mount PRIVATE hexad_files_mount hexad_compute_host hexad_process CLI11::CLI11)
+target_link_libraries(hexad-mount PRIVATE hexad_mount_service hexad_compute_host hexad_process CLI11::CLI11)
 
 # hexad-compute alone needs these. They write a log, and the engine does not.
 file(GLOB server_sources CONFIGURE_DEPENDS server/*.cc)

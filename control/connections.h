@@ -46,6 +46,8 @@ class Connections {
   std::shared_ptr<grpc::Channel> ToNode(const topology::TopologyNode& node,
                                         ClusterId cluster = ClusterId()) const;
   std::shared_ptr<grpc::Channel> ToCompute(const ComputeRecord& compute) const;
+  // Null if no writable mount of the volume is known to run.
+  std::shared_ptr<grpc::Channel> ToMount(const std::string& volume) const;
 
  private:
   absl::Status CheckSomeNodeRuns() const;

@@ -9,6 +9,7 @@
 #include "control/admin_client.h"
 #include "control/base/explain.h"
 #include "control/base/micros_since.h"
+#include "control/mount_flush.h"
 #include "control/volume_view.h"
 
 namespace hexad::control {
@@ -19,13 +20,15 @@ constexpr Millis kClone{50'000};
 constexpr Millis kRetain{15'000};
 
 absl::StatusOr<v1::CloneVolumeAnswer> CloneHere(const Cluster& cluster,
-                                                const v1::CloneVolumeRequest& request) {
+                                                const v1::CloneVolumeRequest& request,
+                                                Lsn at_least) {
   auto engine = cluster.ConnectEngine();
   if (!engine.ok()) return engine.status();
   const auto began = std::chrono::steady_clock::now();
   compute::CloneSpec spec;
   spec.parent = request.volume();
   spec.name = request.name();
+  spec.at_least = at_least;
   if (request.has_target()) {
     std::visit([&](const auto& at) { spec.at = at; }, TargetOf(request.target()));
   }
@@ -115,14 +118,21 @@ absl::StatusOr<bool> HoldsFiles(const Cluster& cluster, const std::string& volum
 
 absl::StatusOr<CloneResult> CloneVolume(const Cluster& cluster,
                                         const v1::CloneVolumeRequest& request) {
-  // A mount tells the nodes of its last sync within 15 ms. The clone must contain that sync.
+  std::optional<Lsn> flushed;
+  if (!request.has_target()) {
+    const auto vdl = FlushMount(cluster, request.volume());
+    if (!vdl.ok()) return vdl.status();
+    flushed = *vdl;
+  }
+  // A mount that was not flushed tells the nodes of its last sync within 15 ms.
   const auto told = std::chrono::steady_clock::now() + Millis(20);
   // Where nobody can tell, cloning says why.
-  const bool has_files = HoldsFiles(cluster, request.volume()).value_or(false);
-  if (has_files) std::this_thread::sleep_until(told);
+  const bool has_files =
+      flushed.has_value() || HoldsFiles(cluster, request.volume()).value_or(false);
+  if (has_files && !flushed.has_value()) std::this_thread::sleep_until(told);
   const bool by_compute = !has_files && cluster.WriterState() == ProcessState::kUp;
-  auto answer =
-      by_compute ? cluster.client().CloneVolume(request, kClone) : CloneHere(cluster, request);
+  auto answer = by_compute ? cluster.client().CloneVolume(request, kClone)
+                           : CloneHere(cluster, request, flushed.value_or(Lsn()));
   if (!answer.ok()) return answer.status();
   return CloneResult{*std::move(answer), has_files};
 }

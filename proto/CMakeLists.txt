@@ -1,6 +1,6 @@
 # The wire: generated messages and services (into the build tree), and the codec between them and the
 # plain structs of quorum/.
-set(protos node segment compute)
+set(protos node segment compute mount)
 set(generated)
 foreach(name ${protos})
   set(out ${PROJECT_BINARY_DIR}/proto/${name})

@@ -5,6 +5,7 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/past.h"
@@ -86,7 +87,7 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
   v1::CloneVolumeRequest request;
   request.set_volume(options.volume);
   request.set_name(options.name);
-  if (!options.at.empty()) {
+  if (!options.at.empty() && !absl::EqualsIgnoreCase(options.at, "now")) {
     const auto target = ParseTarget(options.at, NowMicros());
     if (!target.ok()) return target.status();
     *request.mutable_target() = *target;

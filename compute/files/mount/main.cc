@@ -28,6 +28,7 @@
 #include "compute/files/mount/opened_volume.h"
 #include "compute/files/mount/owned_command.h"
 #include "compute/files/mount/placeholder.h"
+#include "compute/files/mount/service/mount_server.h"
 #include "compute/files/mount/serving.h"
 #include "compute/files/mount/sync_pause.h"
 #include "process/freed_memory.h"
@@ -46,6 +47,7 @@ struct Flags {
   std::string user;
   uint64_t most_pages = MountOptions().most_pages;
   std::string end_file;
+  std::string address_file;
   std::string serves;
   std::string lineage_file;
   std::string log_level = "info";
@@ -89,6 +91,7 @@ absl::Status OpenFiles(MountedFiles& files, const std::string& volume,
 Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals) {
   process::RaiseFileLimit();
   const process::FreedMemory freed_memory(process::FreedMemory::kForMuchLog);
+  MountServer server;
   auto opened = OpenForMount(flags.open);
   if (!opened.ok()) return {kFailed, opened.status()};
   if (!flags.lineage_file.empty()) {
@@ -120,6 +123,10 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   if (absl::Status whole = OpenFiles(*files, flags.open.volume, command); !whole.ok()) {
     return {kFailed, whole};
   }
+  if (!flags.address_file.empty()) {
+    const absl::Status listening = server.Start(opened->volume, *files, flags.address_file);
+    if (!listening.ok()) return {kFailed, listening};
+  }
   const FusePlace place{flags.folder, flags.open.volume, flags.open.at.has_value(),
                         flags.serves.empty(), flags.is_private};
   auto mounted = FuseMount::Mount(place, *files, [events] {
@@ -127,6 +134,7 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
     Events::Wake();
   });
   if (!mounted.ok()) return {kFailed, mounted.status()};
+  server.set_device((*mounted)->device());
   spdlog::info(
       "volume {} (epoch {}, LSN {}) is mounted at {}", flags.open.volume,
       opened->volume->Status().epoch.number,
@@ -201,6 +209,8 @@ int main(int argc, char** argv) {
                  "for that writer");
   app.add_option("--end-file", flags.end_file,
                  "On exit, append a line to this file: the pid, a colon and the error, if any");
+  app.add_option("--address-file", flags.address_file,
+                 "Accept flush requests on a loopback port, and write its address to this file");
   app.add_option("--serves", flags.serves,
                  "Database engine that COMMAND runs; it cannot create absolute symbolic links");
   app.add_option("--lineage-file", flags.lineage_file,

@@ -1,0 +1,34 @@
+// Serves proto/mount.proto on a loopback port.
+#pragma once
+
+#include <sys/types.h>
+
+#include <memory>
+#include <string>
+
+#include "absl/status/status.h"
+#include "compute/engine.h"
+#include "compute/files/mount/mounted_files.h"
+
+namespace hexad::compute::files {
+
+// Its destructor cancels the calls in progress.
+class MountServer {
+ public:
+  // REQUIRES: the process has made no gRPC call yet. The server shares the call thread, because a second
+  // polling thread would slow down commits (compute/io/call_thread.h).
+  MountServer();
+  ~MountServer();
+
+  // Listens, and writes "PID HOST:PORT" to `address_file`. `files` must live until the process exits.
+  absl::Status Start(std::shared_ptr<Volume> volume, MountedFiles& files,
+                     const std::string& address_file);
+  // Once the files are mounted.
+  void set_device(dev_t device);
+
+ private:
+  struct Handlers;
+  const std::unique_ptr<Handlers> service_;
+};
+
+}  // namespace hexad::compute::files
