@@ -119,6 +119,11 @@ foreach(script ${healing_tests})
   hexad_runs_in_pairs(${side} cluster.healing.${stem})
 endforeach()
 
+add_test(NAME cluster.mounts.files_test
+         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/mounts/files_test.py $<TARGET_FILE:hexad>)
+set_tests_properties(cluster.mounts.files_test PROPERTIES TIMEOUT 600)
+hexad_runs_in_pairs(left cluster.mounts.files_test)
+
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.tour_test)
 hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test cluster.tour_test)
