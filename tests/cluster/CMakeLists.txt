@@ -107,22 +107,19 @@ add_test(NAME cluster.tour_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tour_test.py
 set_tests_properties(cluster.tour_test PROPERTIES TIMEOUT 900)
 hexad_runs_alone(cluster.tour_test)
 
-# healing/copies_test.py is cluster.healing.copies_test. The files alternate between the two sides.
-file(GLOB healing_tests CONFIGURE_DEPENDS healing/*_test.py)
+# healing/copies_test.py is cluster.healing.copies_test. All use healing/harness.py, and alternate between the two sides.
 set(sides left right)
-foreach(script ${healing_tests})
-  get_filename_component(stem ${script} NAME_WE)
-  add_test(NAME cluster.healing.${stem} COMMAND python3 ${script} $<TARGET_FILE:hexad>)
-  set_tests_properties(cluster.healing.${stem} PROPERTIES TIMEOUT 600)
-  list(REVERSE sides)
-  list(GET sides 0 side)
-  hexad_runs_in_pairs(${side} cluster.healing.${stem})
+foreach(group healing mounts servers)
+  file(GLOB scripts CONFIGURE_DEPENDS ${group}/*_test.py)
+  foreach(script ${scripts})
+    get_filename_component(stem ${script} NAME_WE)
+    add_test(NAME cluster.${group}.${stem} COMMAND python3 ${script} $<TARGET_FILE:hexad>)
+    set_tests_properties(cluster.${group}.${stem} PROPERTIES TIMEOUT ${many_cycles})
+    list(REVERSE sides)
+    list(GET sides 0 side)
+    hexad_runs_in_pairs(${side} cluster.${group}.${stem})
+  endforeach()
 endforeach()
-
-add_test(NAME cluster.mounts.files_test
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/mounts/files_test.py $<TARGET_FILE:hexad>)
-set_tests_properties(cluster.mounts.files_test PROPERTIES TIMEOUT 600)
-hexad_runs_in_pairs(left cluster.mounts.files_test)
 
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.tour_test)
