@@ -20,19 +20,11 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "compute/engine.h"
+#include "compute/failover/core/roles.h"
 #include "compute/server/volume_checks.h"
 #include "process/cond_var.h"
 
 namespace hexad::compute {
-
-// A volume that a compute has opened for writing, or is opening.
-struct ServedVolume {
-  std::string name;
-  TimelineId timeline = {};  // none: it is not open yet
-  uint32_t epoch = 0;
-  bool kept = true;
-  bool fenced = false;
-};
 
 // Thread-safe.
 class OpenVolumes {

@@ -16,6 +16,16 @@ namespace {
 constexpr Duration kPeerAnswers = Duration::Millis(250);
 constexpr Duration kPeerWaits = Duration::Seconds(1);
 
+PeerRole DecodeRole(const v1::ComputeRole& wire) {
+  PeerRole role{wire.standby(), wire.well(), wire.reaches_nodes(), wire.taking_over(),
+                wire.changes()};
+  for (const v1::ServedVolume& volume : wire.volumes()) {
+    role.volumes.push_back({volume.name(), TimelineId(volume.timeline()), volume.epoch_number(),
+                            volume.kept(), volume.fenced()});
+  }
+  return role;
+}
+
 }  // namespace
 
 PeerComputes::PeerComputes(std::string own_id, std::string file, ClusterId cluster)
@@ -42,8 +52,8 @@ void PeerComputes::ReadFileAgain() {
   for (const auto& [id, address] : addresses) peers_[id].address = address;
 }
 
-absl::StatusOr<v1::ComputeRole> PeerComputes::Ask(Peer& peer, const v1::RoleRequest& request,
-                                                  Duration timeout, const std::stop_token& stop) {
+absl::StatusOr<PeerRole> PeerComputes::Ask(Peer& peer, const v1::RoleRequest& request,
+                                           Duration timeout, const std::stop_token& stop) {
   if (peer.stub == nullptr) peer.stub = v1::ComputeService::NewStub(proto::Connect(peer.address));
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() +
@@ -54,7 +64,7 @@ absl::StatusOr<v1::ComputeRole> PeerComputes::Ask(Peer& peer, const v1::RoleRequ
     peer.stub = nullptr;  // its channel would go on trying to connect
     return proto::FromGrpc(status);
   }
-  if (ClusterId(role.cluster()) == cluster_) return role;
+  if (ClusterId(role.cluster()) == cluster_) return DecodeRole(role);
   return absl::FailedPreconditionError(absl::StrCat(peer.address, " belongs to another cluster"));
 }
 
@@ -67,8 +77,8 @@ PeerRoles PeerComputes::AskAll(const std::stop_token& stop) {
   return roles;
 }
 
-absl::StatusOr<v1::ComputeRole> PeerComputes::Watch(const std::string& id, uint64_t known,
-                                                    const std::stop_token& stop) {
+absl::StatusOr<PeerRole> PeerComputes::Watch(const std::string& id, uint64_t known,
+                                             const std::stop_token& stop) {
   const auto peer = peers_.find(id);
   if (peer == peers_.end()) return absl::NotFoundError(absl::StrCat(file_, " does not list ", id));
   v1::RoleRequest request;

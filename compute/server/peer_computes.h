@@ -10,13 +10,12 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "compute/failover/core/roles.h"
 #include "proto/compute.grpc.pb.h"
 #include "quorum/base/instant.h"
 #include "quorum/base/types.h"
 
 namespace hexad::compute {
-
-using PeerRoles = std::map<std::string, v1::ComputeRole>;  // by id
 
 // Blocking; one thread at a time.
 class PeerComputes {
@@ -26,8 +25,8 @@ class PeerComputes {
   // The roles of the peers that answer at once.
   PeerRoles AskAll(const std::stop_token& stop);
   // Returns when the peer's role differs from `known`, after a second, or when the peer is lost.
-  absl::StatusOr<v1::ComputeRole> Watch(const std::string& id, uint64_t known,
-                                        const std::stop_token& stop);
+  absl::StatusOr<PeerRole> Watch(const std::string& id, uint64_t known,
+                                 const std::stop_token& stop);
 
  private:
   struct Peer {
@@ -36,8 +35,8 @@ class PeerComputes {
   };
 
   void ReadFileAgain();
-  absl::StatusOr<v1::ComputeRole> Ask(Peer& peer, const v1::RoleRequest& request, Duration timeout,
-                                      const std::stop_token& stop);
+  absl::StatusOr<PeerRole> Ask(Peer& peer, const v1::RoleRequest& request, Duration timeout,
+                               const std::stop_token& stop);
 
   const std::string own_id_;
   const std::string file_;
