@@ -13,6 +13,7 @@ namespace {
 constexpr const char* kRelayNetwork = "127.7.0.";
 constexpr int kFirstAddedHost = 100;  // in that network; adding a node moves no other process
 constexpr int kFirstStandbyHost = 90;
+constexpr const char* kServerNetwork = "127.7.2.";
 
 }  // namespace
 
@@ -77,6 +78,14 @@ topology::Topology ClusterRecord::Topology() const {
 topology::Topology ClusterRecord::TopologyOf(const std::string& process) const {
   topology::Topology topology = Topology();
   if (!faults) return topology;
+  for (topology::TopologyNode& node : topology.nodes) {
+    if (node.id.value() != process) node.address = RelayAddress(process, node.address);
+  }
+  return topology;
+}
+
+std::string ClusterRecord::RelayAddress(const std::string& process,
+                                        const std::string& address) const {
   ClusterRecord first = Founders();
   first.standbys.clear();
   const std::vector<std::string> processes = AllProcesses(first);
@@ -90,13 +99,15 @@ topology::Topology ClusterRecord::TopologyOf(const std::string& process) const {
       own != standbys.end()) {
     index = kFirstStandbyHost + (own - standbys.begin());
   }
-  for (topology::TopologyNode& node : topology.nodes) {
-    if (node.id.value() == process) continue;
-    // HOST:PORT was checked when the cluster was planned.
-    const int port = ParseAddress(node.address).value_or(HostPort()).port;
-    node.address = absl::StrCat(kRelayNetwork, index + 1, ":", port);
+  // HOST:PORT was checked when the cluster was planned.
+  const int port = ParseAddress(address).value_or(HostPort()).port;
+  const std::vector<ComputeRecord> computes = Computes();
+  for (size_t i = 0; i < computes.size(); ++i) {
+    if (!standbys.empty() && process == ServersIn(computes[i].az)) {
+      return absl::StrCat(kServerNetwork, i + 1, ":", port);
+    }
   }
-  return topology;
+  return absl::StrCat(kRelayNetwork, index + 1, ":", port);
 }
 
 absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::string& file,

@@ -74,7 +74,12 @@ struct ClusterRecord {
   topology::Topology Topology() const;
   // The nodes as one process reaches them: through the relay in a test cluster.
   topology::Topology TopologyOf(const std::string& process) const;
+  // Where the relay accepts the connections of `process` to `address`.
+  std::string RelayAddress(const std::string& process, const std::string& address) const;
 };
+
+// In a test cluster with standbys, the name under which a zone's database servers reach the nodes.
+inline std::string ServersIn(const std::string& az) { return "servers-" + az; }
 
 // Refuses `topology` (read from `file`) if it lacks a node of the record, or has one in another AZ.
 absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::string& file,

@@ -2,12 +2,14 @@
 
 #include <signal.h>
 
+#include <algorithm>
 #include <filesystem>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/process.h"
 #include "launcher/machine/wait.h"
 #include "launcher/record_json.h"
 #include "process/read_file.h"
@@ -49,14 +51,41 @@ std::string InWords(const DiskFault& disk) {
 
 }  // namespace
 
+ProcessNames LinkEndpoints(const ClusterRecord& record) {
+  ProcessNames endpoints = AllProcesses(record);
+  for (const ComputeRecord& compute : record.Computes()) {
+    if (!compute.az.empty()) endpoints.push_back(ServersIn(compute.az));
+  }
+  return endpoints;
+}
+
+std::string EndpointOf(const ClusterDir& dir, const std::string& name) {
+  if (std::ranges::count(MountNames(dir), name) == 0) return name;
+  const auto mount = dir.Remembered(name);
+  if (!mount.has_value()) return name;
+  const std::vector<std::string> arguments = ArgumentsOf(mount->pid);
+  const auto flag = std::ranges::find(arguments, "--topology");
+  if (arguments.end() - flag < 2) return name;
+  const auto reached = topology::LoadTopology(flag[1]);
+  if (!reached.ok() || reached->nodes.empty()) return name;
+  const std::vector<faults::Link> links = LinksOf(dir.record());
+  const auto link = std::ranges::find(links, reached->nodes.front().address, &faults::Link::listen);
+  return link == links.end() ? name : link->from;
+}
+
 std::vector<faults::Link> LinksOf(const ClusterRecord& record) {
   std::vector<faults::Link> links;
-  for (const std::string& from : AllProcesses(record)) {
+  for (const std::string& from : LinkEndpoints(record)) {
     const topology::Topology reached = record.TopologyOf(from);
     for (size_t i = 0; i < record.nodes.size(); ++i) {
       const NodeRecord& to = record.nodes[i];
       if (to.id == from) continue;
       links.push_back({from, to.id, reached.nodes[i].address, to.address});
+    }
+    if (!record.FindCompute(from)) continue;
+    for (const ComputeRecord& to : record.Computes()) {
+      if (to.id == from) continue;
+      links.push_back({from, to.id, record.RelayAddress(from, to.address), to.address});
     }
   }
   return links;
@@ -139,6 +168,11 @@ std::string TopologyFileOf(const ClusterDir& dir, const std::string& name) {
                              : dir.topology_file();
 }
 
+std::string ComputesFileOf(const ClusterDir& dir, const std::string& compute) {
+  return dir.record().faults ? absl::StrCat(FaultsFolder(dir), "/", compute, ".computes")
+                             : dir.computes_file();
+}
+
 absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name) {
   std::error_code error;
   fs::create_directories(FaultsFolder(dir), error);
@@ -149,6 +183,15 @@ absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name) {
     if (!healed.ok()) return healed;
     return WriteFileAtomically(FaultsFolder(dir) + "/links",
                                faults::FormatLinks(LinksOf(dir.record())));
+  }
+  if (dir.record().FindCompute(name)) {
+    std::string lines;
+    for (const ComputeRecord& peer : dir.record().Computes()) {
+      const std::string relayed = dir.record().RelayAddress(name, peer.address);
+      absl::StrAppend(&lines, peer.id, " ", peer.id == name ? peer.address : relayed, "\n");
+    }
+    absl::Status written = WriteFileAtomically(ComputesFileOf(dir, name), lines);
+    if (!written.ok()) return written;
   }
   const auto block = FaultsOfProcess(dir, name);
   if (!block.ok()) return block.status();
@@ -164,7 +207,7 @@ absl::Status RenewLinks(LocalCluster& launcher) {
   absl::Status done =
       WriteFileAtomically(FaultsFolder(dir) + "/links", faults::FormatLinks(LinksOf(dir.record())));
   if (done.ok()) done = SetLinkRules(launcher, RulesIn(dir));
-  for (const ProcessNames& names : {AllProcesses(dir.record()), MountNames(dir)}) {
+  for (const ProcessNames& names : {LinkEndpoints(dir.record()), MountNames(dir)}) {
     for (const std::string& name : names) {
       if (done.ok()) done = PrepareFaults(dir, name);
     }

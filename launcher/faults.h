@@ -9,6 +9,7 @@
 //
 //   faults/links, rules, rules.applied    the relay's (launcher/faults/link_rules.h)
 //   faults/NAME.toml                      the nodes' addresses as NAME reaches them
+//   faults/NAME.computes                  likewise the computes' addresses
 //   faults/NAME.block                     what NAME suffers from its disk
 //
 // Faults are in force until HealFaults, or until the cluster is stopped.
@@ -27,7 +28,11 @@
 
 namespace hexad::launcher {
 
-// Every link of a test cluster: from each process to each node.
+// All processes, and the database servers of each zone that has a compute (ServersIn).
+ProcessNames LinkEndpoints(const ClusterRecord& record);
+// The endpoint whose links the running mount `name` uses. Any other name is returned unchanged.
+std::string EndpointOf(const ClusterDir& dir, const std::string& name);
+// Every link of a test cluster: from each endpoint to each node, and between the computes.
 std::vector<faults::Link> LinksOf(const ClusterRecord& record);
 
 using control::DiskFault;
@@ -54,6 +59,7 @@ absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name);
 // relay listens for the new links. OK for any cluster.
 absl::Status RenewLinks(LocalCluster& launcher);
 std::string TopologyFileOf(const ClusterDir& dir, const std::string& name);
+std::string ComputesFileOf(const ClusterDir& dir, const std::string& compute);
 // KEY=VALUE that `name` is started with, beyond what is inherited.
 std::vector<std::string> EnvironmentOf(const LocalCluster& launcher, const std::string& name);
 

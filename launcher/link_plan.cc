@@ -19,12 +19,31 @@ absl::Status CheckRelayed(const Launcher& launcher) {
                 {"the cluster is down: there is no link to hurt", "", Command({"up"})});
 }
 
-absl::StatusOr<ProcessNames> ResolveAll(const ClusterRecord& record, const std::string& by_comma) {
+// The computes and database servers of the zone that `target` names, if it names one.
+ProcessNames WritersIn(const ClusterRecord& record, const std::string& target) {
+  ProcessNames writers;
+  for (const std::string& compute : ComputesIn(record, target)) {
+    writers.push_back(compute);
+    writers.push_back(ServersIn(record.FindCompute(compute)->az));
+  }
+  return writers;
+}
+
+absl::StatusOr<ProcessNames> ResolveEndpoints(const ClusterDir& dir, const std::string& target) {
+  const std::string endpoint = EndpointOf(dir, target);
+  if (std::ranges::count(LinkEndpoints(dir.record()), endpoint) != 0) return ProcessNames{endpoint};
+  if (std::ranges::count(MountNames(dir), target) != 0) {
+    return WrongUsage({target + " has no links", "its mount is not running", Command({"status"})});
+  }
+  return ResolveTarget(dir.record(), target);
+}
+
+absl::StatusOr<ProcessNames> ResolveAll(const ClusterDir& dir, const std::string& by_comma) {
   ProcessNames all;
   for (const std::string& one : std::vector<std::string>(absl::StrSplit(by_comma, ','))) {
-    auto names = ResolveTarget(record, one);
+    auto names = ResolveEndpoints(dir, one);
     if (!names.ok()) return names.status();
-    for (const std::string& compute : ComputesIn(record, one)) names->push_back(compute);
+    for (const std::string& writer : WritersIn(dir.record(), one)) names->push_back(writer);
     for (const std::string& name : *names) {
       if (std::ranges::find(all, name) == all.end()) all.push_back(name);
     }
@@ -32,20 +51,21 @@ absl::StatusOr<ProcessNames> ResolveAll(const ClusterRecord& record, const std::
   return all;
 }
 
-// Only nodes are connected to: compute and bench have no link between them.
 bool Linked(const ClusterRecord& record, const std::string& a, const std::string& b) {
-  return a != b && (record.FindNode(a) != nullptr || record.FindNode(b) != nullptr);
+  const bool computes = record.FindCompute(a) && record.FindCompute(b);
+  return a != b && (computes || record.FindNode(a) != nullptr || record.FindNode(b) != nullptr);
 }
 
 // Each writer counts the nodes that it cannot reach as lost.
-std::vector<control::VolumeCost> CostsForWriters(const ClusterRecord& record,
+std::vector<control::VolumeCost> CostsForWriters(const ClusterDir& dir,
                                                  const control::ClusterPicture& cluster,
                                                  const faults::LinkRules& rules) {
   std::vector<control::VolumeCost> costs;
   for (const control::VolumePicture& volume : cluster.volumes) {
     if (volume.writer.empty()) continue;
-    const ProcessNames was = CutOffFrom(record, cluster.faults.links, volume.writer);
-    const ProcessNames is = CutOffFrom(record, rules, volume.writer);
+    const std::string endpoint = EndpointOf(dir, volume.writer);
+    const ProcessNames was = CutOffFrom(dir.record(), cluster.faults.links, endpoint);
+    const ProcessNames is = CutOffFrom(dir.record(), rules, endpoint);
     if (was == is) continue;
     costs.push_back({control::SlackOf(volume, cluster, {was.begin(), was.end()}),
                      control::SlackOf(volume, cluster, {is.begin(), is.end()})});
@@ -54,19 +74,19 @@ std::vector<control::VolumeCost> CostsForWriters(const ClusterRecord& record,
 }
 
 void AddCosts(Launcher& launcher, Millis catch_up, LinkPlan& plan) {
-  const ClusterRecord& record = launcher.record();
+  const ClusterDir& dir = launcher.dir();
   const auto is_safe = [&](const control::ClusterPicture& seen) {
-    return !Costs{CostsForWriters(record, seen, plan.rules)}.BreakAPromise();
+    return !Costs{CostsForWriters(dir, seen, plan.rules)}.BreakAPromise();
   };
   const control::ClusterPicture cluster = LookUntil(launcher, is_safe, catch_up);
-  plan.costs.volumes = CostsForWriters(record, cluster, plan.rules);
+  plan.costs.volumes = CostsForWriters(dir, cluster, plan.rules);
   for (const control::VolumeCost& cost : plan.costs.volumes) {
     const std::string& writer =
         std::ranges::find(cluster.volumes, cost.after.volume, &control::VolumePicture::name)
             ->writer;
-    plan.remarks.push_back(
-        absl::StrCat(writer, " writes to volume ", cost.after.volume, " and will not reach ",
-                     absl::StrJoin(CutOffFrom(record, plan.rules, writer), ", ")));
+    plan.remarks.push_back(absl::StrCat(
+        writer, " writes to volume ", cost.after.volume, " and will not reach ",
+        absl::StrJoin(CutOffFrom(dir.record(), plan.rules, EndpointOf(dir, writer)), ", ")));
   }
   if (!plan.costs.volumes.empty()) {
     plan.costs.known = control::CheckVolumesKnown(cluster);
@@ -77,7 +97,7 @@ void AddCosts(Launcher& launcher, Millis catch_up, LinkPlan& plan) {
 
 void PlanNetDelay(const ClusterRecord& record, uint64_t delay_us, LinkPlan& plan) {
   for (const std::string& target : plan.hurt) {
-    for (const std::string& other : AllProcesses(record)) {
+    for (const std::string& other : LinkEndpoints(record)) {
       if (!Linked(record, target, other)) continue;
       for (const faults::Direction& way : {faults::Direction(target, other), {other, target}}) {
         faults::LinkRule rule = plan.rules.Of(way.first, way.second);
@@ -92,7 +112,7 @@ void PlanNetDelay(const ClusterRecord& record, uint64_t delay_us, LinkPlan& plan
 
 absl::Status PlanDiskDelay(const ClusterRecord& record, uint64_t delay_us, LinkPlan& plan) {
   for (const std::string& target : plan.hurt) {
-    if (std::ranges::count(ComputesIn(record, plan.command.back()), target) != 0) continue;
+    if (std::ranges::count(WritersIn(record, plan.command.back()), target) != 0) continue;
     if (record.FindNode(target) == nullptr) {
       return WrongUsage({target + " has no disk", "only storage nodes keep anything", ""});
     }
@@ -152,9 +172,9 @@ Pace PaceOf(const control::VolumePicture& volume, const control::ClusterPicture&
 absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request, Millis catch_up) {
   if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
   const ClusterRecord& record = launcher.record();
-  const auto side_a = ResolveAll(record, request.a);
+  const auto side_a = ResolveAll(launcher.dir(), request.a);
   if (!side_a.ok()) return side_a.status();
-  const auto side_b = ResolveAll(record, request.b);
+  const auto side_b = ResolveAll(launcher.dir(), request.b);
   if (!side_b.ok()) return side_b.status();
   const faults::LinkRules before = FaultsOf(launcher.dir()).links;
   LinkPlan plan{.command = {"cut", request.a, request.b},
@@ -181,7 +201,7 @@ absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request, 
   }
   if (plan.steps.empty()) {
     return WrongUsage({absl::StrCat("there is no link between ", request.a, " and ", request.b),
-                       "links lead from every process to the nodes, and none to itself", ""});
+                       "links lead from every process to the nodes, and between computes", ""});
   }
   AddCosts(launcher, catch_up, plan);
   return plan;
@@ -194,7 +214,7 @@ absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request
                        absl::StrCat(Command({"slow", request.target, "--disk", "50ms"}),
                                     ", or --net 20ms, or both")});
   }
-  const auto targets = ResolveAll(launcher.record(), request.target);
+  const auto targets = ResolveAll(launcher.dir(), request.target);
   if (!targets.ok()) return targets.status();
   LinkPlan plan{.command = {"slow", request.target},
                 .hurt = *targets,

@@ -27,7 +27,7 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const Compute
                                       "--volume",
                                       absl::StrJoin(VolumesToOpen(launcher.record()), ","),
                                       "--computes",
-                                      launcher.dir().computes_file()};
+                                      ComputesFileOf(launcher.dir(), compute.id)};
   if (launcher.record().repair_after_ms != 0) {
     command.insert(command.end(),
                    {"--repair-after", absl::StrCat(launcher.record().repair_after_ms, "ms")});

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/faults.h"
+#include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/record_json.h"
@@ -105,8 +106,9 @@ absl::Status LeaveTakenPorts(Launcher& launcher) {
     if (absl::Status moved = MoveToAnotherBlock(launcher, record); !moved.ok()) return moved;
   }
   MoveSinglePorts(launcher, all_down, record);
-  return EncodeRecord(record) == EncodeRecord(launcher.record()) ? absl::OkStatus()
-                                                                 : launcher.Save(record);
+  if (EncodeRecord(record) == EncodeRecord(launcher.record())) return absl::OkStatus();
+  if (absl::Status saved = launcher.Save(record); !saved.ok()) return saved;
+  return launcher.StateOf(kRelay) == ProcessState::kUp ? RenewLinks(launcher) : absl::OkStatus();
 }
 
 }  // namespace hexad::launcher
