@@ -111,6 +111,9 @@ std::string WriterOf(const control::VolumePicture& volume) {
                                                     ", pid ", volume.writer_pid);
   }
   if (volume.writer.empty()) return "no writer";
+  if (volume.mount.has_value() && volume.writer_pid == 0) {
+    return absl::StrCat("mounted at ", volume.mounted_at, " on ", volume.mount->host);
+  }
   if (!volume.mounted_at.empty()) {
     return absl::StrCat("mounted at ", volume.mounted_at, ", pid ", volume.writer_pid);
   }

@@ -77,7 +77,7 @@ hexad_library(hexad_files_mount SOURCES ${mount_sources}
               APART files/mount/placeholder.cc # the kernel's FUSE header instead of libfuse's
                     files/mount/opened_volume.cc) # it alone needs the engine's host
 file(GLOB mount_service_sources CONFIGURE_DEPENDS files/mount/service/*.cc)
-hexad_library(hexad_mount_service SOURCES ${mount_service_sources} LINK hexad_files_mount hexad_proto)
+hexad_library(hexad_mount_service SOURCES ${mount_service_sources} LINK hexad_files_mount hexad_compute_host hexad_proto)
 add_executable(hexad-mount files/mount/main.cc)
 target_link_libraries(hexad-mount PRIVATE hexad_mount_service hexad_compute_host hexad_process CLI11::CLI11)
 

@@ -44,6 +44,7 @@ AdminClient::Descriptions AdminClient::DescribeNodes(const std::vector<bool>& as
   v1::DescribeRequest request;
   request.set_with_segments(with_segments);
   request.set_with_pgs(with_segments);
+  request.set_with_callers(true);
   return AskAll<v1::DescribeRequest, v1::NodeDescription>(
       nodes_.size(), Running(asked), request, timeout,
       [this](size_t i, auto* context, auto* ask, auto* answer, auto done) {

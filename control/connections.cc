@@ -79,9 +79,9 @@ std::shared_ptr<grpc::Channel> Connections::ToCompute(const ComputeRecord& compu
   return proto::Connect(compute.address);
 }
 
-std::shared_ptr<grpc::Channel> Connections::ToMount(const std::string& volume) const {
-  const std::string address = supervisor_ == nullptr ? "" : supervisor_->MountAddress(volume);
-  return address.empty() ? nullptr : proto::Connect(address);
+std::shared_ptr<grpc::Channel> Connections::ToMount(const topology::HostPort& address) const {
+  // The explicit scheme keeps an announced host such as "unix" from selecting another one.
+  return proto::Connect(absl::StrCat("dns:///", address.host, ":", address.port));
 }
 
 }  // namespace hexad::control

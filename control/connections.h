@@ -11,6 +11,7 @@
 #include "control/cluster_spec.h"
 #include "control/supervisor.h"
 #include "quorum/base/instant.h"
+#include "topology/address.h"
 
 namespace grpc {
 class Channel;
@@ -46,8 +47,7 @@ class Connections {
   std::shared_ptr<grpc::Channel> ToNode(const topology::TopologyNode& node,
                                         ClusterId cluster = ClusterId()) const;
   std::shared_ptr<grpc::Channel> ToCompute(const ComputeRecord& compute) const;
-  // Null if no writable mount of the volume is known to run.
-  std::shared_ptr<grpc::Channel> ToMount(const std::string& volume) const;
+  std::shared_ptr<grpc::Channel> ToMount(const topology::HostPort& address) const;
 
  private:
   absl::Status CheckSomeNodeRuns() const;

@@ -21,8 +21,6 @@ class Supervisor {
   virtual uint64_t InstanceOf(const std::string& process) const = 0;
   // The node still runs, but its data directory was deleted.
   virtual bool HasDeletedStore(const std::string& node) const = 0;
-  // Of the volume's writable mount; empty if none runs.
-  virtual std::string MountAddress(const std::string& volume) const = 0;
   // Fails during an unfinished recovery, when no volume may be opened.
   virtual absl::Status CheckNotRecovering() const = 0;
 };

@@ -362,10 +362,6 @@ absl::Status ClusterDir::Wipe() {
   return absl::OkStatus();
 }
 
-std::string MountAddressFile(const ClusterDir& dir, const std::string& volume) {
-  return absl::StrCat(dir.folder(), "/pids/", volume, ".address");
-}
-
 ProcessNames MountNames(const ClusterDir& dir) {
   ProcessNames others = AllProcesses(dir.record());
   others.emplace_back(kRelay);

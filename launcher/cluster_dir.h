@@ -124,7 +124,5 @@ class ClusterDir {
 
 // What the folder remembers of mounts by name, also of those that ended, and of servers.
 ProcessNames MountNames(const ClusterDir& dir);
-// The volume's latest writable mount writes "PID HOST:PORT" there.
-std::string MountAddressFile(const ClusterDir& dir, const std::string& volume);
 
 }  // namespace hexad::launcher

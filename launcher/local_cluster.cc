@@ -1,7 +1,6 @@
 #include "launcher/local_cluster.h"
 
 #include <algorithm>
-#include <fstream>
 #include <utility>
 
 #include "absl/strings/str_join.h"
@@ -26,14 +25,6 @@ class DirectorySupervisor final : public control::Supervisor {
   bool HasDeletedStore(const std::string& node) const override {
     const auto identity = dir_.Remembered(node);
     return identity && HoldsDeletedStore(identity->pid);
-  }
-  std::string MountAddress(const std::string& volume) const override {
-    pid_t pid = 0;
-    std::string address;
-    std::ifstream(MountAddressFile(dir_, volume)) >> pid >> address;
-    const auto mount = dir_.Remembered(volume);
-    const bool runs = mount && mount->pid == pid && StateOf(volume) != ProcessState::kDown;
-    return runs ? address : "";
   }
   absl::Status CheckNotRecovering() const override { return dir_.CheckNotRecovering(); }
 

@@ -229,7 +229,6 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launch
   }
   if (spec.at) command.insert(command.end(), {"--at", absl::StrCat(spec.at->value())});
   if (!spec.at) {
-    command.insert(command.end(), {"--address-file", MountAddressFile(dir, name)});
     command.insert(command.end(),
                    {"--epoch-file", absl::StrCat(dir.folder(), "/pids/", name, ".epoch")});
   }

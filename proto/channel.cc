@@ -6,9 +6,11 @@
 #include <grpcpp/support/channel_arguments.h>
 #include <grpcpp/support/client_interceptor.h>
 
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "proto/caller.h"
 #include "proto/frame_codec.h"
 #include "proto/peer_version.h"
 #include "proto/receiver.h"
@@ -41,6 +43,9 @@ class ReceiverMetadata final : public InterceptorFactory {
       grpc::experimental::ClientRpcInfo* call) override {
     const Receiver receiver{node_, cluster_ == nullptr ? ClusterId() : cluster_()};
     call->client_context()->AddMetadata(kReceiverKey, EncodeReceiver(receiver));
+    if (std::string_view(call->method()).starts_with("/hexad.v1.NodeService/")) {
+      AddCallerMetadata(*call->client_context());  // page reads do not pay for it
+    }
     return nullptr;
   }
 

@@ -2,12 +2,39 @@
 
 #include <algorithm>
 
+#include "compute/io/clocks.h"
+
 namespace hexad::compute {
 namespace {
 
 constexpr Duration kSecond = Duration::Seconds(1);
 constexpr Duration kForget = Duration::Seconds(3'600);  // what is not open any more
 constexpr size_t kMostEpochs = 1'024;
+
+void ReceiptToWire(const CommitReceipt& receipt, CommitTime ordered, v1::CommitReceipt* out) {
+  out->set_lsn(receipt.lsn.value());
+  out->set_epoch_number(receipt.epoch.number);
+  out->set_time_us(ordered.value());
+  if (receipt.durable_after.has_value()) {
+    out->set_durable_us(static_cast<uint64_t>(receipt.durable_after->micros()));
+  }
+  for (const CommitReceipt::Ack& ack : receipt.acks) {
+    v1::CommitReceipt::Ack* told = out->add_acks();
+    told->set_node(ack.node.value());
+    told->set_after_us(static_cast<uint64_t>(ack.after.micros()));
+    told->set_pg(ack.pg.value());
+  }
+}
+
+void SecondToWire(const CommitSecond& second, v1::CommitSecond* out) {
+  out->set_t_ms(second.t_ms);
+  out->set_commits(second.commits);
+  out->set_p50_us(second.p50_us);
+  out->set_p99_us(second.p99_us);
+  for (const uint64_t rank : second.rank_us) out->add_rank_us(rank);
+  out->set_epoch_number(second.epoch);
+  out->set_vdl(second.vdl.value());
+}
 
 }  // namespace
 
@@ -53,6 +80,24 @@ std::vector<CommitSecond> VolumeWatch::SecondsAfter(const std::string& volume, i
   const auto watched = volumes_.find(volume);
   return watched == volumes_.end() ? std::vector<CommitSecond>()
                                    : watched->second.seconds.After(t_ms);
+}
+
+void VolumeWatch::ReportCommits(const Volume& volume, const v1::RecentCommitsRequest& request,
+                                v1::RecentCommitsAnswer* answer) const {
+  const size_t most = std::min(request.receipts(), kMaxReceipts);
+  const Instant now = MonotonicNow();
+  const CommitTime wall = WallClockNow();
+  if (most > 0) {
+    for (const CommitReceipt& receipt : volume.ReceiptsAfter(Lsn(request.after_lsn()), most)) {
+      ReceiptToWire(receipt, CommitTime(wall.value() - (now - receipt.ordered).micros()),
+                    answer->add_receipts());
+    }
+  }
+  for (const CommitSecond& second : SecondsAfter(request.volume(), request.after_ms())) {
+    SecondToWire(second, answer->add_seconds());
+  }
+  const VolumeStatistics statistics = volume.Statistics();
+  answer->mutable_fourth_ack()->insert(statistics.fourth_ack.begin(), statistics.fourth_ack.end());
 }
 
 void VolumeWatch::AddTo(const VolumeStatus& status, v1::VolumeState& described) {

@@ -19,12 +19,17 @@ namespace hexad::compute {
 
 class VolumeWatch {
  public:
+  static constexpr uint32_t kMaxReceipts = 256;
+
   // To be called a few times a second with the volumes that are open, by name.
   void Look(const std::map<std::string, std::shared_ptr<Volume>>& open, Instant now,
             CommitTime wall);
 
   // Seconds that ended after this Unix time, the newest last.
   std::vector<CommitSecond> SecondsAfter(const std::string& volume, int64_t t_ms) const;
+  // The response to RecentCommits, of a compute or a mount.
+  void ReportCommits(const Volume& volume, const v1::RecentCommitsRequest& request,
+                     v1::RecentCommitsAnswer* answer) const;
   // Adds to the description of `status` what only time tells: refills, and when epochs began.
   void AddTo(const VolumeStatus& status, v1::VolumeState& described);
 

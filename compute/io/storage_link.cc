@@ -9,6 +9,7 @@
 #include "compute/io/call_thread.h"
 #include "compute/io/clocks.h"
 #include "process/completion.h"
+#include "proto/caller.h"
 #include "proto/receiver.h"
 #include "quorum/base/check.h"
 
@@ -36,6 +37,7 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
          const proto::Receiver& receiver)
       : link_(std::move(link)), channel_(std::move(channel)), stub_(channel_->log_channel()) {
     context_.AddMetadata(proto::kReceiverKey, proto::EncodeReceiver(receiver));
+    proto::AddCallerMetadata(context_);
   }
 
   // REQUIRES: link_->writing_ is set, until the stream has started.

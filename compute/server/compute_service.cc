@@ -18,31 +18,6 @@ uint64_t MicrosSince(Instant start) {
   return static_cast<uint64_t>((MonotonicNow() - start).micros());
 }
 
-void Tell(const CommitReceipt& receipt, CommitTime ordered, v1::CommitReceipt* out) {
-  out->set_lsn(receipt.lsn.value());
-  out->set_epoch_number(receipt.epoch.number);
-  out->set_time_us(ordered.value());
-  if (receipt.durable_after.has_value()) {
-    out->set_durable_us(static_cast<uint64_t>(receipt.durable_after->micros()));
-  }
-  for (const CommitReceipt::Ack& ack : receipt.acks) {
-    v1::CommitReceipt::Ack* told = out->add_acks();
-    told->set_node(ack.node.value());
-    told->set_after_us(static_cast<uint64_t>(ack.after.micros()));
-    told->set_pg(ack.pg.value());
-  }
-}
-
-void Tell(const CommitSecond& second, v1::CommitSecond* out) {
-  out->set_t_ms(second.t_ms);
-  out->set_commits(second.commits);
-  out->set_p50_us(second.p50_us);
-  out->set_p99_us(second.p99_us);
-  for (const uint64_t rank : second.rank_us) out->add_rank_us(rank);
-  out->set_epoch_number(second.epoch);
-  out->set_vdl(second.vdl.value());
-}
-
 }  // namespace
 
 grpc::Status ComputeService::WaitingCall::Admit() const {
@@ -180,20 +155,7 @@ grpc::Status ComputeService::RecentCommits(grpc::ServerContext*,
                                            v1::RecentCommitsAnswer* answer) {
   const auto volume = volumes_.Find(ask->volume());
   if (!volume.ok()) return proto::ToGrpc(volume.status());
-  const size_t most = std::min(ask->receipts(), kMaxReceipts);
-  const Instant now = MonotonicNow();
-  const CommitTime wall = WallClockNow();
-  if (most > 0) {
-    for (const CommitReceipt& receipt : (*volume)->ReceiptsAfter(Lsn(ask->after_lsn()), most)) {
-      Tell(receipt, CommitTime(wall.value() - (now - receipt.ordered).micros()),
-           answer->add_receipts());
-    }
-  }
-  for (const CommitSecond& second : watch_.SecondsAfter(ask->volume(), ask->after_ms())) {
-    Tell(second, answer->add_seconds());
-  }
-  const VolumeStatistics statistics = (*volume)->Statistics();
-  answer->mutable_fourth_ack()->insert(statistics.fourth_ack.begin(), statistics.fourth_ack.end());
+  watch_.ReportCommits(**volume, *ask, answer);
   return grpc::Status::OK;
 }
 

@@ -22,7 +22,6 @@ class ComputeService final : public v1::ComputeService::Service {
   static constexpr int kMaxRanges = 4096;
   static constexpr uint64_t kMaxLeaseMs = 10 * 60 * 1000;
   static constexpr size_t kMaxLeases = 1024;
-  static constexpr uint32_t kMaxReceipts = 256;
   // Calls that may wait for storage at once. One more is told to RETRY: threads are left for
   // Describe, which must answer above all when storage does not. (The server has 64.)
   static constexpr int kMaxWaiting = 40;

@@ -7,6 +7,8 @@
 #include "absl/strings/str_join.h"
 #include "compute/engine.h"
 #include "control/admin_client.h"
+#include "control/callers.h"
+#include "control/mount_client.h"
 #include "control/status/node_answers.h"
 #include "control/status/repair_picture.h"
 #include "control/status/slow_nodes.h"
@@ -259,6 +261,31 @@ void MarkSlowNodes(const AdminClient::Descriptions& said, std::vector<NodeTimes>
   for (size_t i = 0; i < slow.size(); ++i) picture.nodes[i].slow = slow[i];
 }
 
+void AddMounts(const Cluster& cluster, const LookOptions& options, ClusterPicture& picture,
+               std::vector<NodeTimes>& times) {
+  std::vector<proto::Caller> asked = picture.callers;
+  std::erase_if(asked, [&](const proto::Caller& caller) {
+    return caller.kind != proto::kMountCaller ||
+           (!caller.connected && !options.known_writers.contains(caller.volume)) ||
+           cluster.StateOf(caller.volume) == ProcessState::kPaused;
+  });
+  const std::vector<MountReport> mounts = DescribeMounts(cluster, asked, options.patience);
+  for (VolumePicture& volume : picture.volumes) {
+    const MountReport* mount = WritingMount(mounts, volume.name);
+    if (mount == nullptr) continue;
+    const v1::VolumeState& said = mount->description->volume();
+    // A mount that is cut off does not know that it was replaced.
+    if (said.timeline() != volume.timeline || said.epoch_number() < volume.epoch) continue;
+    volume.mount = mount->caller;
+    volume.writer = volume.name;
+    volume.writer_metrics = mount->description->metrics();
+    volume.mounted_at = mount->description->directory();
+    AddComputeView(said, volume);
+    AddAckTimes(said, picture, times);
+    AddWriterErrors(said, picture.nodes);
+  }
+}
+
 void AddWriters(const Cluster& cluster, const LookOptions& options, ClusterPicture& picture,
                 std::vector<NodeTimes>& times) {
   for (VolumePicture& volume : picture.volumes) {
@@ -345,6 +372,8 @@ ClusterPicture Look(const Cluster& cluster, const LookOptions& options) {
   }
   NameParents(picture);
   std::vector<NodeTimes> times(said.size());
+  picture.callers = MergeCallers(said, spec.id);
+  AddMounts(cluster, options, picture, times);
   AddWriters(cluster, options, picture, times);
   MarkSlowNodes(said, std::move(times), picture);
   repairs.AddHealth(picture);

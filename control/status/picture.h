@@ -16,6 +16,7 @@
 #include "control/base/injected_faults.h"
 #include "control/base/processes.h"
 #include "control/cluster_spec.h"
+#include "proto/caller.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/quorum_set.h"
 
@@ -176,7 +177,7 @@ struct VolumePicture {
   std::string server = {};
   std::string server_address = {};
   std::string sql = {};   // where PostgreSQL's clients find it; empty if nowhere
-  std::string mode = {};  // of the compute: read-write, read-only, fenced; empty if it cannot tell
+  std::string mode = {};  // of the writer: read-write, read-only, fenced; empty if it cannot tell
   std::string reason = {};
   // Of a clone: its parent's name (the timeline's number if it has none any more), and where it
   // left it.
@@ -192,7 +193,8 @@ struct VolumePicture {
   uint64_t retained_log_limit = 0;  // log that each node may keep, so that it can go back
   std::vector<LeasePicture> leases = {};
   std::vector<PgPicture> pgs = {};
-  bool vanished = false;  // no responding node stores one of its PGs
+  bool vanished = false;                    // no responding node stores one of its PGs
+  std::optional<proto::Caller> mount = {};  // its writer, if that is a mount that responds
 };
 
 // One timeline on one responding node, over all PGs in which it is not healthy.
@@ -236,6 +238,7 @@ struct ClusterPicture {
   compute::ClusterHealth health = {};  // the only source of quorum counts
   bool names_checked = false;          // `health` knows which timelines are live
   std::vector<UnhealthyCopy> unhealthy = {};
+  std::vector<proto::Caller> callers = {};
 
   std::vector<std::string> UpNodes() const;
 };

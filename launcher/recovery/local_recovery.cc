@@ -2,11 +2,14 @@
 
 #include <filesystem>
 #include <nlohmann/json.hpp>
+#include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "control/admin_client.h"
+#include "control/callers.h"
+#include "control/mount_client.h"
 #include "control/recovery/plan_json.h"
 #include "control/recovery/recovery.h"
 #include "launcher/faults.h"
@@ -98,6 +101,34 @@ absl::Status NotFinished(const absl::Status& cause) {
                  absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why), next});
 }
 
+// Of two writers of a volume, the newer one counts.
+void AddPosition(const v1::VolumeState& volume, control::WriterPositions& writers) {
+  control::WriterPosition position{{volume.epoch_number(), volume.epoch_claimant()},
+                                   Lsn(volume.vdl())};
+  for (const v1::PgState& pg : volume.pgs()) position.pgcls[PgId(pg.pg())] = Lsn(pg.pgcl());
+  control::WriterPosition& known = writers[TimelineId(volume.timeline())];
+  if (std::tie(known.epoch, known.vdl) <= std::tie(position.epoch, position.vdl)) known = position;
+}
+
+control::WriterPositions AskMounts(const control::Cluster& cluster) {
+  control::WriterPositions writers;
+  const auto callers = control::ListCallers(cluster, kAskCompute);
+  if (!callers.ok()) {
+    cluster.progress().say("no node responds, so the VDLs of mounts are not checked");
+    return writers;
+  }
+  for (const control::MountReport& mount :
+       control::DescribeMounts(cluster, *callers, kAskCompute)) {
+    if (mount.unresponsive) {
+      cluster.progress().say(absl::StrCat("the mount of ", mount.caller.volume,
+                                          " does not respond, so its VDL is not checked"));
+    } else if (mount.description.ok() && mount.description->has_volume()) {
+      AddPosition(mount.description->volume(), writers);
+    }
+  }
+  return writers;
+}
+
 }  // namespace
 
 std::string ReportFile(const ClusterDir& dir, const control::Plan& plan) {
@@ -115,19 +146,14 @@ absl::StatusOr<StoredPlans> ReadStoredPlans(const ClusterDir& dir) {
 }
 
 control::WriterPositions AskWriters(Launcher& launcher) {
-  control::WriterPositions writers;
+  control::WriterPositions writers = AskMounts(launcher.cluster());
   if (launcher.WriterState() != ProcessState::kUp) return writers;
   const auto compute = launcher.client().DescribeCompute(kAskCompute);
   if (!compute.ok()) {
     launcher.options().say("the compute does not respond, so its VDL is not checked");
     return writers;
   }
-  for (const v1::VolumeState& volume : compute->volumes()) {
-    control::WriterPosition& writer = writers[TimelineId(volume.timeline())];
-    writer.epoch = {volume.epoch_number(), volume.epoch_claimant()};
-    writer.vdl = Lsn(volume.vdl());
-    for (const v1::PgState& pg : volume.pgs()) writer.pgcls[PgId(pg.pg())] = Lsn(pg.pgcl());
-  }
+  for (const v1::VolumeState& volume : compute->volumes()) AddPosition(volume, writers);
   return writers;
 }
 

@@ -316,6 +316,9 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
     storage_node::Describe(driver_->recent_writes(), out.mutable_recent_writes());
     out.set_disk_bytes(store_->ApproximateBytes());
     out.set_resident_bytes(process::ResidentBytes());
+    if (request.with_callers()) {
+      for (const auto& caller : server_->Callers()) proto::CallerToWire(caller, out.add_callers());
+    }
     described(std::move(out));
   };
   if (!work_->Post(describe)) described(absl::UnavailableError("too busy to describe itself"));

@@ -52,6 +52,15 @@ absl::Status CheckAddressee(const grpc::GenericServerContext& context,
   return proto::CheckReceiver(*intended, handler.Identity());
 }
 
+void RecordCaller(const grpc::GenericServerContext& context, std::optional<uint64_t> stream,
+                  CallerList& callers) {
+  const auto& metadata = context.client_metadata();
+  const auto named = metadata.find(proto::kCallerKey);
+  if (named == metadata.end()) return;
+  callers.OnCall(std::string(named->second.data(), named->second.size()), stream,
+                 CallerList::Clock::now());
+}
+
 }  // namespace
 
 RpcServer::RpcServer(const RpcServerOptions& options, Handler& handler)
@@ -113,6 +122,7 @@ void RpcServer::OnAccepted(bool ok) {
   if (unary_calls_ >= options_.max_unary_calls) {
     return Refuse(std::move(call), absl::ResourceExhaustedError("too many calls at once"));
   }
+  RecordCaller(call->context, std::nullopt, callers_);
   ++unary_calls_;
   UnaryCall::Start(
       std::move(call), [this](UnaryCall& unary) { handler_.OnCall(unary); },
@@ -132,6 +142,7 @@ void RpcServer::StartStream(std::unique_ptr<IncomingCall> call) {
     absl::MutexLock lock(&mutex_);
     if (streams_.size() < static_cast<size_t>(options_.max_streams)) {
       const ConnId id(++last_conn_);
+      RecordCaller(call->context, id.value(), callers_);
       LogStream::Owner& owner = *this;
       stream = std::make_shared<LogStream>(id, std::move(call), owner);
       streams_.emplace(id, stream);
@@ -162,6 +173,7 @@ bool RpcServer::ReadNext() {
 
 void RpcServer::OnGone(ConnId id) {
   handler_.OnStreamClosed(id);
+  callers_.OnStreamClosed(id.value(), CallerList::Clock::now());
   {
     absl::MutexLock lock(&mutex_);
     streams_.erase(id);

@@ -23,6 +23,7 @@
 #include "proto/receiver.h"
 #include "quorum/base/instant.h"
 #include "storage-node/core/node_core.h"
+#include "storage-node/io/caller_list.h"
 #include "storage-node/io/incoming_call.h"
 #include "storage-node/io/log_stream.h"
 #include "storage-node/io/unary_call.h"
@@ -60,6 +61,8 @@ class RpcServer : private LogStream::Owner {
   ~RpcServer() override;
 
   int port() const { return port_; }
+  // Any thread.
+  std::vector<proto::Caller> Callers() { return callers_.List(CallerList::Clock::now()); }
   // For operations of the loop thread's own, whose tags are Completions.
   grpc::CompletionQueue& queue() { return *queue_; }
 
@@ -99,6 +102,7 @@ class RpcServer : private LogStream::Owner {
   const RpcServerOptions options_;
   Handler& handler_;
   int port_ = 0;
+  CallerList callers_;
   grpc::AsyncGenericService service_;
   std::unique_ptr<grpc::ServerCompletionQueue> queue_;
   std::unique_ptr<grpc::Server> server_;

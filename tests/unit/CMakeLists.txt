@@ -6,6 +6,7 @@ foreach(pair
         line_file:hexad_process mount_table:hexad_process computes_file:hexad_compute_server
         topology:hexad_topology codec:hexad_proto codec_hostile:hexad_proto
         repair_codec:hexad_proto opening_membership:hexad_storage_node_core
+        callers:hexad_storage_node_io callers:hexad_control
         channel:hexad_proto register_pages:hexad_control metrics_server:hexad_metrics
         page_cache:hexad_compute_core page_read:hexad_compute_core read_ahead:hexad_compute_core page_calls:hexad_compute_io owed_answers:hexad_compute_io commit_receipts:hexad_compute_core redo_generator:hexad_compute_core
         moved_bytes:hexad_compute_core page_difference:hexad_compute_core

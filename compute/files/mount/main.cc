@@ -47,7 +47,7 @@ struct Flags {
   std::string user;
   uint64_t most_pages = MountOptions().most_pages;
   std::string end_file;
-  std::string address_file;
+  std::string metrics = "127.0.0.1:0";
   std::string serves;
   std::string lineage_file;
   std::string log_level = "info";
@@ -92,6 +92,10 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   process::RaiseFileLimit();
   const process::FreedMemory freed_memory(process::FreedMemory::kForMuchLog);
   MountServer server;
+  if (!flags.open.at.has_value()) {
+    const absl::Status listening = server.Start(flags.open.volume, flags.folder, flags.metrics);
+    if (!listening.ok()) return {kFailed, listening};
+  }
   auto opened = OpenForMount(flags.open);
   if (!opened.ok()) return {kFailed, opened.status()};
   if (!flags.lineage_file.empty()) {
@@ -123,10 +127,7 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   if (absl::Status whole = OpenFiles(*files, flags.open.volume, command); !whole.ok()) {
     return {kFailed, whole};
   }
-  if (!flags.address_file.empty()) {
-    const absl::Status listening = server.Start(opened->volume, *files, flags.address_file);
-    if (!listening.ok()) return {kFailed, listening};
-  }
+  server.Attach(opened->volume, *files);
   const FusePlace place{flags.folder, flags.open.volume, flags.open.at.has_value(),
                         flags.serves.empty(), flags.is_private};
   auto mounted = FuseMount::Mount(place, *files, [events] {
@@ -209,8 +210,9 @@ int main(int argc, char** argv) {
                  "for that writer");
   app.add_option("--end-file", flags.end_file,
                  "On exit, append a line to this file: the pid, a colon and the error, if any");
-  app.add_option("--address-file", flags.address_file,
-                 "Accept flush requests on a loopback port, and write its address to this file");
+  app.add_option("--metrics", flags.metrics,
+                 "HOST:PORT for Prometheus metrics; port 0 picks a free one")
+      ->capture_default_str();
   app.add_option("--serves", flags.serves,
                  "Database engine that COMMAND runs; it cannot create absolute symbolic links");
   app.add_option("--lineage-file", flags.lineage_file,

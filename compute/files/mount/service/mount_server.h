@@ -1,4 +1,4 @@
-// Serves proto/mount.proto on a loopback port.
+// Serves proto/mount.proto on a loopback port, and Prometheus metrics.
 #pragma once
 
 #include <sys/types.h>
@@ -20,9 +20,12 @@ class MountServer {
   MountServer();
   ~MountServer();
 
-  // Listens, and writes "PID HOST:PORT" to `address_file`. `files` must live until the process exits.
-  absl::Status Start(std::shared_ptr<Volume> volume, MountedFiles& files,
-                     const std::string& address_file);
+  // Listens, and announces the address to the nodes. An empty `metrics_address` disables metrics.
+  // REQUIRES: before the volume is opened, because the Log streams carry the announcement.
+  absl::Status Start(const std::string& volume, const std::string& directory,
+                     const std::string& metrics_address);
+  // Called at most once. `files` must live until the process exits.
+  void Attach(std::shared_ptr<Volume> volume, MountedFiles& files);
   // Once the files are mounted.
   void set_device(dev_t device);
 
