@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <atomic>
+#include <cstring>
 #include <exception>
 #include <iostream>
 #include <string>
@@ -21,6 +22,7 @@
 #include "cli/suggest.h"
 #include "cli/verbs/help.h"
 #include "cli/verbs/verbs.h"
+#include "launcher/engines/engine.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::cli {
@@ -67,6 +69,19 @@ std::string DescribeStray(const CLI::App* at, const std::vector<std::string>& st
   const std::string meant = Nearest(word, flag ? FlagsOf(at) : VerbsOf(at));
   return absl::StrCat(flag ? "unknown flag " : "unexpected argument ", word,
                       meant.empty() ? "" : absl::StrCat(": did you mean ", meant, "?"));
+}
+
+// Server options may contain a password, and every user can read a process's arguments.
+void HideServerOptions(const CLI::App& app, int argc, char** argv) {
+  const auto is_chosen = [&app](const launcher::Engine& engine) {
+    return app.got_subcommand(engine.name);
+  };
+  if (std::ranges::none_of(launcher::AllEngines(), is_chosen)) return;
+  bool is_option = false;
+  for (int i = 1; i < argc; ++i) {
+    if (is_option) std::fill_n(argv[i], std::strlen(argv[i]), ' ');
+    is_option = is_option || argv[i] == "--"s;
+  }
 }
 
 // Parsing has not got as far as the flag, perhaps.
@@ -166,6 +181,7 @@ int Run(int argc, char** argv) {
     session.json = AsksForJson(argc, argv);
     return ReportParseError(app, error, session);
   }
+  HideServerOptions(app, argc, argv);
   launcher::SuggestCommandsFor(session.dir);
   // A cluster that is half up is of no use; what other verbs start of it stays.
   return RunToTheEnd(session, app.got_subcommand("up") ? Started::kAll : Started::kHelpers);

@@ -207,7 +207,7 @@ absl::Status ClusterDir::Reload() {
 absl::Status ClusterDir::Save(const ClusterRecord& record) {
   record_ = record;
   record_.format = kRecordFormat;
-  return WriteFileAtomically(RecordFile(folder_), EncodeRecord(record));
+  return WriteFileAtomically(RecordFile(folder_), EncodeRecord(record), 0600);
 }
 
 std::string ClusterDir::floor_folder() const { return absl::StrCat(folder_, "/", kFloorFolder); }
@@ -299,7 +299,7 @@ void ClusterDir::Forget(const std::string& process) const {
 }
 
 absl::StatusOr<DirLock> ClusterDir::Lock() const {
-  const int fd = open((folder_ + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  const int fd = open((folder_ + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot open ", folder_, "/lock"));
   DirLock lock(fd);
   const auto deadline = std::chrono::steady_clock::now() + kLockTimeout;
@@ -350,8 +350,9 @@ absl::Status ClusterDir::Wipe() {
   }
   fs::remove(folder_ + "/mounts", error);
   // Ours only, so that a file that somebody put beside them survives. cluster.json goes last.
-  for (const char* part : {"pids", "data", "logs", kFloorFolder, kFaultsFolder, kTemporaryFolder,
-                           "faults.jsonl", "recovery", "topology.toml", "lock", "cluster.json"}) {
+  for (const char* part :
+       {"pids", "data", "logs", kFloorFolder, kFaultsFolder, kTemporaryFolder, "faults.jsonl",
+        "recovery", "secrets", "topology.toml", "lock", "cluster.json"}) {
     RemoveAllButMountPoints(fs::path(folder_) / part, error);
     if (error) {
       return Failed(absl::StatusCode::kInternal,

@@ -14,6 +14,7 @@
 //   recovery/        the plan of a `hexad recover` that has not ended, and reports of earlier ones
 //   mounts/NAME/     where a volume is mounted if nobody names another folder (mounts.h)
 //   temporary/NAME/  what a database server needs while it runs, and its volume does not
+//   secrets/NAME/    those options of a database server that may contain a password
 //   floor/           the bare floor's databases, while a bench measures it
 //   lock             held by the command that changes processes
 //
@@ -76,6 +77,7 @@ class ClusterDir {
   absl::Status PutBeside(const std::string& server, const std::string& compute) const;
   std::string data_folder(const std::string& node) const { return folder_ + "/data/" + node; }
   std::string log_file(const std::string& process) const;
+  std::string secrets_folder() const { return folder_ + "/secrets"; }
   std::string fault_journal() const { return folder_ + "/faults.jsonl"; }
   std::string recovery_folder() const { return folder_ + "/recovery"; }
   std::string recovery_file() const { return recovery_folder() + "/unfinished.json"; }

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "control/admin_client.h"
+#include "launcher/machine/private_files.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -62,6 +63,9 @@ absl::StatusOr<DirLock> LocalCluster::Lock() {
   auto lock = dir_.Lock();
   if (!lock.ok()) return lock.status();
   if (absl::Status reloaded = dir_.Reload(); !reloaded.ok()) return reloaded;
+  // Only a warning: a file system without modes must not prevent stopping the cluster.
+  const absl::Status restricted = MakeClusterFilesPrivate(dir_.folder());
+  if (!restricted.ok()) options_.say(std::string(restricted.message()));
   client_ = std::make_shared<control::AdminClient>(ConnectionsOf(dir_));
   return lock;
 }

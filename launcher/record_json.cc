@@ -195,9 +195,9 @@ absl::StatusOr<ProcessIdentity> DecodeIdentity(const std::string& text) {
   }
 }
 
-absl::Status WriteFileAtomically(const std::string& path, const std::string& text) {
+absl::Status WriteFileAtomically(const std::string& path, const std::string& text, mode_t mode) {
   const std::string draft = absl::StrCat(path, ".new.", getpid());
-  const int fd = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  const int fd = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
   if (fd < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));
   const bool written = write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size());
   const bool synced = written && fsync(fd) == 0;

@@ -2,6 +2,8 @@
 // that does not parse, misses a field or is of a newer format is an error that names it.
 #pragma once
 
+#include <sys/types.h>
+
 #include <string>
 
 #include "absl/status/status.h"
@@ -23,6 +25,7 @@ std::string EncodeIdentity(const ProcessIdentity& identity);
 absl::StatusOr<ProcessIdentity> DecodeIdentity(const std::string& text);
 
 // Replaces the file in one step, durably: a crash leaves the old text or the new one.
-absl::Status WriteFileAtomically(const std::string& path, const std::string& text);
+absl::Status WriteFileAtomically(const std::string& path, const std::string& text,
+                                 mode_t mode = 0644);
 
 }  // namespace hexad::launcher

@@ -19,6 +19,8 @@ namespace {
 constexpr char kRecipeLibrary[] = R"sh(
 set -eu
 umask 022
+# The caller's soft limits on memory, file size, open files and CPU time do not apply to a server.
+for limit in d f n t v; do ulimit -S -$limit "$(ulimit -H -$limit)"; done
 tab=$(printf '\t')
 data_files='' temporary_links=''
 
@@ -76,6 +78,7 @@ enter_volume() {
   check_link "$engine"
   check_link "$engine/data"
   [ -d "$engine" ] || mkdir "$engine"
+  chmod 700 "$temporary"
   if [ -n "$user" ]; then
     group=$(id -g "$user")
     mount --bind "$temporary" /run/hexad/temporary

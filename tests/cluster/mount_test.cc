@@ -218,7 +218,7 @@ TEST_F(MountTest, RunsWithoutRootOrSaysWhatIsMissing) {
   const std::string folder = cluster->folder().cluster();
   fs::permissions(cluster->folder().root(), fs::perms(0755));
   fs::create_directories(folder + "/mounts");
-  for (const char* part : {"/lock", "/pids", "/mounts"}) {
+  for (const char* part : {"/cluster.json", "/lock", "/pids", "/mounts"}) {
     ASSERT_EQ(chown((folder + part).c_str(), 65534, 65534), 0) << part;
   }
   const Outcome ran = as_nobody({BinDir() + "/hexad", "--dir", folder, "run", "user", "--", "sh",

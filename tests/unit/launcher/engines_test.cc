@@ -55,6 +55,7 @@ class ServeScript : public testing::Test {
     std::filesystem::create_directory(root_ + "/volume");
     serving_.volume = "shop";
     serving_.temporary = root_ + "/temporary";
+    std::filesystem::create_directory(serving_.temporary);
     serving_.recipe_dir = root_ + "/recipe";
   }
   void TearDown() override { std::filesystem::remove_all(root_); }
