@@ -1,5 +1,6 @@
 # The hexad command.
-file(GLOB cli_sources CONFIGURE_DEPENDS *.cc verbs/*.cc verify/*.cc bench/*.cc demo/*.cc console/*.cc)
+file(GLOB cli_sources CONFIGURE_DEPENDS *.cc verbs/*.cc verify/*.cc bench/*.cc demo/*.cc console/*.cc
+     console/sessions/*.cc console/volumes/*.cc)
 list(FILTER cli_sources EXCLUDE REGEX "/main\\.cc$")
 file(GLOB sweep_sources CONFIGURE_DEPENDS bench/sweep/*.cc)
 

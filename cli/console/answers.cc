@@ -75,13 +75,17 @@ absl::StatusOr<Order> OrderOf(const std::string& body) {
   return Order{.argv = argv, .dry_run = dry_run};
 }
 
-std::optional<int64_t> NumberOf(const HttpRequest& request, const std::string& name) {
+std::string ParameterOf(const HttpRequest& request, const std::string& name) {
   for (absl::string_view pair : absl::StrSplit(request.query, '&')) {
-    int64_t number = 0;
-    if (absl::ConsumePrefix(&pair, absl::StrCat(name, "=")) && absl::SimpleAtoi(pair, &number))
-      return number;
+    if (absl::ConsumePrefix(&pair, absl::StrCat(name, "="))) return std::string(pair);
   }
-  return std::nullopt;
+  return "";
+}
+
+std::optional<int64_t> NumberOf(const HttpRequest& request, const std::string& name) {
+  int64_t number = 0;
+  if (!absl::SimpleAtoi(ParameterOf(request, name), &number)) return std::nullopt;
+  return number;
 }
 
 }  // namespace hexad::console

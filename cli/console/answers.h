@@ -28,6 +28,8 @@ struct Order {
 };
 absl::StatusOr<Order> OrderOf(const std::string& body);
 
+// A parameter of the query, not decoded. Empty if it is absent.
+std::string ParameterOf(const HttpRequest& request, const std::string& name);
 // A number of the query: 12 of "since=12". Nothing: it has none, or that is no number.
 std::optional<int64_t> NumberOf(const HttpRequest& request, const std::string& name);
 

@@ -7,6 +7,7 @@
 #include "cli/console/clock.h"
 #include "cli/console/history_event.h"
 #include "cli/console/state_event.h"
+#include "launcher/faults.h"
 #include "launcher/look.h"
 #include "launcher/record_json.h"
 #include "process/read_file.h"
@@ -75,6 +76,28 @@ Writer ClusterWatcher::WriterNow() const {
   return WriterOf(cluster_, launcher_.dir(), watched_.volume);
 }
 
+void ClusterWatcher::FollowVolume() {
+  const auto volume =
+      std::ranges::find(cluster_.volumes, watched_.volume, &control::VolumePicture::name);
+  if (volume == cluster_.volumes.end()) return;
+  const bool mounted = !volume->mounted_at.empty();
+  if (mounted || !volume->server.empty()) files_timeline_ = volume->timeline;
+  prober_.set_applies(files_timeline_ != volume->timeline);
+  sessions_.SetServer(mounted && volume->server == "postgres" ? volume->server_address : "");
+}
+
+void ClusterWatcher::TellVolumes(int64_t now) {
+  Json volumes = Json::array();
+  for (const control::VolumePicture& volume : cluster_.volumes) {
+    std::string writer = volume.writer;
+    if (!volume.mounted_at.empty()) writer = volume.server.empty() ? "mount" : volume.server;
+    volumes.push_back({{"name", volume.name}, {"writer", writer}});
+  }
+  if (volumes == volumes_) return;
+  volumes_ = std::move(volumes);
+  hub_.Publish(EventText("volumes", now, volumes_));
+}
+
 void ClusterWatcher::LookOnce() {
   const auto newcomers = hub_.Newcomers();
   const bool each_second = IsDue(next_second_, kSecond) || !newcomers.empty();
@@ -83,9 +106,11 @@ void ClusterWatcher::LookOnce() {
                                         .search_processes = IsDue(next_search_, kSearchEvery),
                                         .kept = &answers_});
   prober_.MoveTo(launcher_.record().FindCompute(cluster_.writer)->sql);
+  FollowVolume();
   const int64_t now = NowMillis();
   TellFaults(now);
   if (each_second) {
+    TellVolumes(now);
     TellCommits(now);
     TellHistory(now);
   }
@@ -100,14 +125,19 @@ void ClusterWatcher::TellFaults(int64_t now) {
 }
 
 void ClusterWatcher::TellCommits(int64_t now) {
-  const CommitFeed::News news = commits_.Ask(launcher_.client(), WriterNow(), now, rows_.rows());
+  const CommitFeed::News news = commits_.Ask(launcher_.cluster(), WriterNow(), now, rows_.rows());
   for (const Json& second : news.seconds) hub_.Publish(EventText("second", now, second));
   for (const Json& commit : news.commits) hub_.Publish(EventText("commit", now, commit));
 }
 
 void ClusterWatcher::TellHistory(int64_t now) {
-  const std::string mark = HistoryMark(cluster_, watched_.volume);
-  if (!cluster_.compute_answers || mark == history_mark_) return;
+  std::string mark = HistoryMark(cluster_, watched_.volume);
+  // A mount's epoch is dated by its first commit, so look again once there is one.
+  const bool mounted = WriterNow().mount.has_value();
+  if (const Json second = commits_.SecondAt(now); mounted && second.is_object()) {
+    mark += second["epoch"].dump();
+  }
+  if ((!cluster_.compute_answers && !mounted) || mark == history_mark_) return;
   const auto history = HistoryOf(launcher_, cluster_, watched_.volume);
   if (!history.ok()) return;  // the volume is being opened: the next second tells
   history_mark_ = mark;
@@ -119,9 +149,16 @@ void ClusterWatcher::TellState(int64_t now) {
   const auto volume =
       std::ranges::find(cluster_.volumes, watched_.volume, &control::VolumePicture::name);
   if (volume != cluster_.volumes.end()) rows_.SetNewest(volume->vdl);
+  const bool relayed =
+      cluster_.test_cluster && volume != cluster_.volumes.end() && volume->writer_pid != 0;
+  const std::string endpoint = relayed ? launcher::EndpointOf(launcher_.dir(), volume->writer) : "";
   Json state = {{"t", now}};
   state.update(StateOf(cluster_, launcher_.record(), watched_.volume,
-                       {.writer = WriterNow(), .fourth = commits_.fourth(), .rows = rows_.rows()}));
+                       {.writer = WriterNow(),
+                        .fourth = commits_.fourth(),
+                        .rows = rows_.rows(),
+                        .holds_files = !prober_.applies(),
+                        .endpoint = endpoint}));
   hub_.Publish(EventText("state", now, state));
 }
 
@@ -144,6 +181,8 @@ void ClusterWatcher::Greet(const EventHub::PagePtr& page, int64_t now) {
     greeting += EventText("commit", now, commit);
   }
   greeting += history_;
+  greeting += sessions_.EventsAfter(page->since());
+  greeting += EventText("volumes", now, volumes_);
   hub_.Greet(page, std::move(greeting));
 }
 

@@ -10,6 +10,7 @@
 #include "cli/console/event_hub.h"
 #include "cli/console/fault_feed.h"
 #include "cli/console/row_counter.h"
+#include "cli/console/sessions/session_sampler.h"
 #include "cli/console/writer.h"
 #include "control/status/node_answers.h"
 #include "control/status/picture.h"
@@ -18,9 +19,9 @@
 namespace hexad::console {
 
 struct Watched {
-  std::string volume;
-  std::string probe;  // the query that is asked of each moment; empty: the number of rows
-  bool look = false;  // the page cannot act
+  std::string volume;  // empty for Console::Start: each new page gets the busiest
+  std::string probe;   // the query that is asked of each moment; empty: the number of rows
+  bool look = false;   // the page cannot act
 };
 
 class ClusterWatcher {
@@ -30,6 +31,7 @@ class ClusterWatcher {
 
   // Until the hub is closed.
   void Run();
+  SessionSampler& sessions() { return sessions_; }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -38,6 +40,9 @@ class ClusterWatcher {
   // `hexad up` chooses other ports if the cluster's were taken while it was down.
   void FollowRecord();
   Writer WriterNow() const;
+  // Points the probe and the sampler at what the volume holds.
+  void FollowVolume();
+  void TellVolumes(int64_t now);
   void TellFaults(int64_t now);
   void TellCommits(int64_t now);
   void TellHistory(int64_t now);
@@ -53,6 +58,9 @@ class ClusterWatcher {
   RowCounter& rows_;
   EventHub& hub_;
   FaultFeed faults_;
+  SessionSampler sessions_{hub_};
+  uint64_t files_timeline_ = 0;     // the volume's, once it was seen mounted
+  nlohmann::ordered_json volumes_;  // as last published
   control::NodeAnswers answers_;
   control::ClusterPicture cluster_;
   std::string record_text_;  // of cluster.json, when it was last followed

@@ -69,9 +69,11 @@ VerbEnd CommandRunner::RunNow(const std::vector<std::string>& words) {
   return end;
 }
 
-absl::StatusOr<nlohmann::ordered_json> CommandRunner::Run(const std::vector<std::string>& argv,
+absl::StatusOr<nlohmann::ordered_json> CommandRunner::Run(const std::string& volume,
+                                                          const std::vector<std::string>& argv,
                                                           bool dry_run, Clock::time_point now) {
   absl::MutexLock lock(&mutex_);
+  ground_.volume = volume;
   const auto command = Allow(argv, ground_);
   if (!command.ok()) return command.status();
   dry_run = dry_run || command->dry_run;

@@ -34,12 +34,12 @@ class CommandRunner {
   // --force works for so long after a dry run has said what the same command costs.
   static constexpr std::chrono::seconds kConsent{60};
 
-  CommandRunner(std::string volume, RunVerb run, FindVolume find)
-      : run_(std::move(run)), find_(std::move(find)), ground_{std::move(volume), {}} {}
+  CommandRunner(RunVerb run, FindVolume find) : run_(std::move(run)), find_(std::move(find)) {}
 
   // {rc, argv, dry_run, says, cost, undo}. A verb that failed has an rc, as on the command line; an error
-  // says that it was not run.
-  absl::StatusOr<nlohmann::ordered_json> Run(const std::vector<std::string>& argv, bool dry_run,
+  // says that it was not run. `volume` is the one that the page shows.
+  absl::StatusOr<nlohmann::ordered_json> Run(const std::string& volume,
+                                             const std::vector<std::string>& argv, bool dry_run,
                                              Clock::time_point now = Clock::now());
 
   const OwnRuns& own_runs() const { return own_runs_; }

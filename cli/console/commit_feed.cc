@@ -5,14 +5,12 @@
 #include <utility>
 
 #include "cli/console/json_values.h"
-#include "launcher/machine/wait.h"
 
 namespace hexad::console {
 namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr launcher::Millis kAskPatience{300};
 constexpr size_t kKept = 3'600;
 constexpr uint32_t kKeptCommits = 70;
 constexpr uint32_t kNewestCommits = 16;
@@ -96,8 +94,8 @@ void CommitFeed::AddUnreported(int64_t t_ms, bool idle, std::optional<int64_t> r
   seconds_.push_back({t_ms, std::move(second)});
 }
 
-CommitFeed::News CommitFeed::Ask(control::AdminClient& client, const Writer& writer, int64_t now_ms,
-                                 std::optional<int64_t> rows) {
+CommitFeed::News CommitFeed::Ask(const control::Cluster& cluster, const Writer& writer,
+                                 int64_t now_ms, std::optional<int64_t> rows) {
   v1::RecentCommitsRequest request;
   request.set_volume(volume_);
   {
@@ -106,13 +104,12 @@ CommitFeed::News CommitFeed::Ask(control::AdminClient& client, const Writer& wri
     request.set_receipts(newest_receipt_ == 0 ? kKeptCommits : kNewestCommits);
     request.set_after_ms(seconds_.empty() ? 0 : seconds_.back().t_ms);
   }
-  absl::StatusOr<v1::RecentCommitsAnswer> answer;
-  if (writer.is_compute) answer = client.RecentCommits(request, kAskPatience);
+  const auto answer = writer.RecentCommits(cluster, request);
   const bool idle = answer.ok() || !writer.runs();
   News news;
   absl::MutexLock lock(&mutex_);
   if (answer.ok()) Take(*answer, now_ms, rows, news);
-  if (!writer.is_compute) fourth_.clear();
+  if (!writer.reports()) fourth_.clear();
   // After a long pause only its end is told.
   while (seconds_.empty() || now_ms - seconds_.back().t_ms > kLatestMillis) {
     const int64_t next = seconds_.empty() ? 0 : seconds_.back().t_ms + kSecondMillis;

@@ -1,4 +1,4 @@
-// The commits of a volume as its compute tells of them: what each second was like, and the newest
+// The commits of a volume as its writer tells of them: what each second was like, and the newest
 // receipt.
 #pragma once
 
@@ -28,7 +28,7 @@ class CommitFeed {
   };
   // To be called about once a second. `rows`: what the probe found last. A second has
   // `commits` null if a writer may have committed and nobody reported it.
-  News Ask(control::AdminClient& client, const Writer& writer, int64_t now_ms,
+  News Ask(const control::Cluster& cluster, const Writer& writer, int64_t now_ms,
            std::optional<int64_t> rows);
 
   // Of the last hour those that ended after this time.

@@ -8,13 +8,9 @@
 #include "absl/status/statusor.h"
 #include "cli/console/cluster_watcher.h"
 #include "cli/console/command_runner.h"
-#include "cli/console/commit_feed.h"
-#include "cli/console/event_hub.h"
 #include "cli/console/guards.h"
 #include "cli/console/http_server.h"
-#include "cli/console/past_moment.h"
-#include "cli/console/prober.h"
-#include "cli/console/row_counter.h"
+#include "cli/console/volumes/volume_feeds.h"
 #include "launcher/launcher.h"
 
 namespace hexad::console {
@@ -22,7 +18,7 @@ namespace hexad::console {
 class Console {
  public:
   // Port 0: one that is free. Without `run` the page cannot act.
-  static absl::StatusOr<std::unique_ptr<Console>> Start(launcher::Launcher launcher,
+  static absl::StatusOr<std::unique_ptr<Console>> Start(const launcher::Launcher& launcher,
                                                         Watched watched, RunVerb run, int port);
   // Ends all streams. REQUIRES that the process ends soon: a look or a command that is under way is
   // left behind.
@@ -34,7 +30,7 @@ class Console {
  private:
   // Used by threads that may outlive the console for a moment.
   struct Parts {
-    Parts(launcher::Launcher launcher, Watched watched, RunVerb run);
+    Parts(const launcher::Launcher& launcher, Watched watched, RunVerb run);
     HttpAnswer Answer(const HttpRequest& request);
     HttpAnswer Stream(const HttpRequest& request);
     HttpAnswer At(const HttpRequest& request);
@@ -43,13 +39,7 @@ class Console {
     const std::string token = NewToken();
     const Guards guards{token};
     const bool can_act;
-    Prober prober;
-    EventHub hub;
-    CommandRunner runner;
-    CommitFeed commits;
-    PastMoments past;
-    RowCounter rows{prober, hub};
-    ClusterWatcher watcher;
+    VolumeFeeds feeds;
   };
   Console(std::shared_ptr<Parts> parts, std::unique_ptr<HttpServer> server);
 

@@ -24,10 +24,16 @@ void EventHub::ForgetGone() {
   });
 }
 
-absl::StatusOr<EventHub::PagePtr> EventHub::Join(int64_t since) {
+size_t EventHub::CountPages() {
   absl::MutexLock lock(&mutex_);
   ForgetGone();
-  if (pages_.size() >= kMostPages) {
+  return pages_.size();
+}
+
+absl::StatusOr<EventHub::PagePtr> EventHub::Join(int64_t since, size_t pages_of_other_hubs) {
+  absl::MutexLock lock(&mutex_);
+  ForgetGone();
+  if (pages_.size() + pages_of_other_hubs >= kMostPages) {
     return launcher::Failed(
         absl::StatusCode::kResourceExhausted,
         {absl::StrCat(kMostPages, " pages of this console are open"),

@@ -32,7 +32,8 @@ class EventHub {
   using PagePtr = std::shared_ptr<PageQueue>;
 
   // The page is open until the caller forgets it. RESOURCE_EXHAUSTED: too many are open.
-  absl::StatusOr<PagePtr> Join(int64_t since);
+  absl::StatusOr<PagePtr> Join(int64_t since, size_t pages_of_other_hubs = 0);
+  size_t CountPages();
   // To every page that was greeted.
   void Publish(std::string event);
 

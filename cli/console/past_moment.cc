@@ -3,15 +3,14 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
-#include "control/admin_client.h"
-#include "launcher/local_cluster.h"
+#include "control/volume_view.h"
+#include "launcher/launcher.h"
 #include "launcher/machine/explain.h"
-#include "launcher/machine/wait.h"
 
 namespace hexad::console {
 namespace {
 
-constexpr launcher::Millis kLocatePatience{1'000};
+constexpr Duration kLocatePatience = Duration::Seconds(1);
 
 std::string InWords(const absl::Status& error) {
   const launcher::Story story = launcher::StoryOf(error);
@@ -21,13 +20,14 @@ std::string InWords(const absl::Status& error) {
 }  // namespace
 
 absl::StatusOr<uint64_t> PastMoments::CommitAt(int64_t t_ms) const {
-  v1::LocateRequest request;
-  request.set_volume(volume_);
-  request.mutable_target()->set_time_us(t_ms * 1'000);
+  v1::Target target;
+  target.set_time_us(t_ms * 1'000);
   launcher::ClusterDir dir = dir_;  // the compute may have another port by now
   if (absl::Status reloaded = dir.Reload(); !reloaded.ok()) return reloaded;
-  const auto found =
-      control::AdminClient(launcher::ConnectionsOf(dir)).Locate(request, kLocatePatience);
+  const launcher::Launcher local(std::move(dir), {});
+  auto view = control::VolumeView::Of(local.cluster(), volume_, kLocatePatience);
+  if (!view.ok()) return view.status();
+  const auto found = view->Locate(target);
   if (!found.ok()) return found.status();
   if (found->has_before()) return found->before().lsn();
   return absl::OutOfRangeError(absl::StrCat("volume ", volume_, " has no commit that is so old"));
@@ -49,6 +49,7 @@ nlohmann::ordered_json PastMoments::At(int64_t t_ms) const {
     }
     moment["lsn"] = *lsn;
   }
+  if (!prober_.applies()) return moment;
   const auto found = prober_.AsOf(moment["lsn"].get<uint64_t>());
   if (found.ok()) {
     moment.update(*found);

@@ -74,7 +74,8 @@ absl::StatusOr<std::string> Prober::CountAllTables(SqlReader& reader,
 
 absl::StatusOr<Json> Prober::AsOf(uint64_t lsn) const {
   const auto deadline = std::chrono::steady_clock::now() + kLongest;
-  auto reader = SqlReader::Connect(address(), absl::StrCat(volume_, "@", lsn), kLongest, deadline);
+  auto reader =
+      SqlReader::Connect({address(), "hexad", absl::StrCat(volume_, "@", lsn)}, kLongest, deadline);
   if (!reader.ok()) return reader.status();
   const auto query =
       query_.empty() ? CountAllTables(*reader, deadline) : absl::StatusOr<std::string>(query_);

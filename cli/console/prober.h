@@ -1,6 +1,7 @@
 // Answers the probe: one query, as of any LSN. There SQL is read-only, whatever the query is.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -27,6 +28,10 @@ class Prober {
   // The SQL endpoint has another address from now on.
   void MoveTo(std::string address);
 
+  // The SQL endpoint cannot read a volume that holds a file system.
+  void set_applies(bool applies) { applies_ = applies; }
+  bool applies() const { return applies_; }
+
   // The query for people.
   static std::string TextOf(const std::string& query);
   // {rows}: the number that the query found, if that is all, else how many rows it has; and those
@@ -40,6 +45,7 @@ class Prober {
 
   mutable absl::Mutex mutex_;
   std::string address_ ABSL_GUARDED_BY(mutex_);
+  std::atomic<bool> applies_ = true;
   const std::string volume_;
   const std::string query_;
 };

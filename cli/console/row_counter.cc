@@ -24,7 +24,7 @@ void RowCounter::Run() {
   std::chrono::milliseconds rest = kAskEvery;
   for (uint64_t asked = 0; hub_.WaitForPages();) {
     const auto begin = Clock::now();
-    if (const uint64_t lsn = newest_; lsn != asked) {
+    if (const uint64_t lsn = newest_; lsn != asked && prober_.applies()) {
       const auto found = prober_.AsOf(lsn);
       asked = found.ok() ? lsn : 0;
       absl::MutexLock lock(&mutex_);

@@ -52,7 +52,7 @@ bool WaitFor(const PGconn* connection, short events, SqlReader::Deadline deadlin
 
 void Add(const PGresult* result, Found& found) {
   const int columns = PQnfields(result);
-  for (int i = 0; found.columns.empty() && i < columns; ++i)
+  for (int i = static_cast<int>(found.columns.size()); i < columns; ++i)
     found.columns.emplace_back(PQfname(result, i));
   for (int row = 0; row < PQntuples(result); ++row) {
     auto& values = found.rows.emplace_back();
@@ -66,17 +66,16 @@ void Add(const PGresult* result, Found& found) {
 
 }  // namespace
 
-absl::StatusOr<SqlReader> SqlReader::Connect(const std::string& address,
-                                             const std::string& database,
-                                             std::chrono::milliseconds longest, Deadline deadline) {
-  const auto endpoint = launcher::ParseAddress(address);
+absl::StatusOr<SqlReader> SqlReader::Connect(const Login& login, std::chrono::milliseconds longest,
+                                             Deadline deadline) {
+  const auto endpoint = launcher::ParseAddress(login.address);
   if (!endpoint.has_value()) return Silent();
   const std::string port = absl::StrCat(endpoint->port);
-  const std::string options = absl::StrCat("-c statement_timeout=", longest.count());
+  const std::string options = absl::StrCat("-c statement_timeout=", longest.count(), login.options);
   const std::array<const char*, 7> names{"hostaddr", "port",    "user", "dbname",
                                          "sslmode",  "options", nullptr};
   const std::array<const char*, 7> values{
-      endpoint->host.c_str(), port.c_str(), "hexad", database.c_str(), "disable",
+      endpoint->host.c_str(), port.c_str(), login.user.c_str(), login.database.c_str(), "disable",
       options.c_str(),        nullptr};
   Connection connection(PQconnectStartParams(names.data(), values.data(), /*expand_dbname=*/0));
   for (auto next = PGRES_POLLING_WRITING; next != PGRES_POLLING_OK;
@@ -87,6 +86,9 @@ absl::StatusOr<SqlReader> SqlReader::Connect(const std::string& address,
     const short events = next == PGRES_POLLING_READING ? POLLIN : POLLOUT;
     if (!WaitFor(connection.get(), events, deadline)) return Silent();
   }
+  // libpq would print a restarting server's warnings to the terminal.
+  PQsetNoticeProcessor(
+      connection.get(), [](void*, const char*) {}, nullptr);
   return SqlReader(std::move(connection));
 }
 

@@ -26,10 +26,15 @@ class SqlReader {
  public:
   using Deadline = std::chrono::steady_clock::time_point;
 
-  // `database`: main, or main@812 as of that LSN. The endpoint itself ends a statement that takes
-  // longer than `longest`.
-  static absl::StatusOr<SqlReader> Connect(const std::string& address, const std::string& database,
-                                           std::chrono::milliseconds longest, Deadline deadline);
+  struct Login {
+    std::string address;
+    std::string user;
+    std::string database;      // at the SQL endpoint: main, or main@812 as of that LSN
+    std::string options = {};  // " -c NAME=VALUE" for each setting
+  };
+  // The server itself cancels a statement that takes longer than `longest`.
+  static absl::StatusOr<SqlReader> Connect(const Login& login, std::chrono::milliseconds longest,
+                                           Deadline deadline);
 
   // At most `most` rows. After an error, and if there are more, the connection is of no use any
   // more.

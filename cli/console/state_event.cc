@@ -28,6 +28,10 @@ Json VolumeJson(const VolumePicture* volume, const std::string& name, const Cour
   json["writer_name"] = volume == nullptr ? Json(nullptr) : NullIfEmpty(volume->writer);
   json["mode"] = volume == nullptr ? Json(nullptr) : NullIfEmpty(volume->mode);
   json["rows"] = NullIfNone(course.rows);
+  json["endpoint"] = NullIfEmpty(course.endpoint);
+  json["files"] = course.holds_files;
+  json["engine"] = volume == nullptr ? Json(nullptr) : NullIfEmpty(volume->server);
+  json["unreported"] = course.writer.runs() && !course.writer.reports();
   return json;
 }
 
@@ -109,21 +113,23 @@ Json SlowJson(const control::NodePicture& node) {
   return {{"what", slow.part}, {"text", slow.what + ": " + slow.figure}};
 }
 
-uint64_t SlownessMs(const ClusterPicture& cluster, const std::string& node) {
+uint64_t SlownessMs(const ClusterPicture& cluster, const std::string& writer,
+                    const std::string& node) {
   const launcher::FaultsInForce& faults = cluster.faults;
   uint64_t us = 0;
   for (const launcher::DiskFault& disk : faults.disks) {
     if (disk.node == node) us = std::max(us, disk.sync_delay_us);
   }
-  for (const auto& way : {faults::Direction(cluster.writer, node), {node, cluster.writer}}) {
+  for (const auto& way : {faults::Direction(writer, node), {node, writer}}) {
     us = std::max(us, faults.links.Of(way.first, way.second).delay_us);
   }
   return us / 1'000;
 }
 
 Json NodesJson(const ClusterPicture& cluster, const launcher::ClusterRecord& record,
-               const VolumePicture* volume) {
-  const auto cut_off = launcher::CutOffFrom(record, cluster.faults.links, cluster.writer);
+               const VolumePicture* volume, const std::string& endpoint) {
+  const std::string& writer = endpoint.empty() ? cluster.writer : endpoint;
+  const auto cut_off = launcher::CutOffFrom(record, cluster.faults.links, writer);
   Json nodes = Json::array();
   for (const control::NodePicture& node : cluster.nodes) {
     const Copy copy = volume == nullptr ? Copy{} : CopyOn(node.id, *volume);
@@ -132,7 +138,7 @@ Json NodesJson(const ClusterPicture& cluster, const launcher::ClusterRecord& rec
                  {"address", node.address},
                  {"state", control::NameOf(node.state)},
                  {"pid", NullIfZero(static_cast<uint64_t>(node.pid))},
-                 {"slow_ms", SlownessMs(cluster, node.id)},
+                 {"slow_ms", SlownessMs(cluster, writer, node.id)},
                  {"cut", std::ranges::find(cut_off, node.id) != cut_off.end()},
                  {"scl", copy.known ? Json(copy.scl) : Json(nullptr)},
                  {"lag", copy.known ? NullIfNone(copy.lag) : Json(nullptr)},
@@ -180,7 +186,7 @@ Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& recor
   const auto found = std::ranges::find(cluster.volumes, volume, &VolumePicture::name);
   const VolumePicture* seen = found == cluster.volumes.end() ? nullptr : &*found;
   return {{"volume", VolumeJson(seen, volume, course)},
-          {"nodes", NodesJson(cluster, record, seen)},
+          {"nodes", NodesJson(cluster, record, seen, course.endpoint)},
           {"fourth", course.fourth},
           {"repair", RepairJson(cluster)},
           {"repaired", RepairedJson(cluster, seen)},

@@ -18,6 +18,8 @@ struct Course {
   Writer writer = {};
   std::map<std::string, uint64_t> fourth = {};  // how many boxcars each node made durable
   std::optional<int64_t> rows = {};             // that the probe found
+  bool holds_files = false;
+  std::string endpoint = {};  // in a test cluster: whose links the writer uses
 };
 
 // What is not known is null.

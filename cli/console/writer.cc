@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "control/mount_client.h"
+
 namespace hexad::console {
 namespace {
 
@@ -35,10 +37,22 @@ const char* Writer::state_name() const {
   return "none";
 }
 
+absl::StatusOr<v1::RecentCommitsAnswer> Writer::RecentCommits(
+    const control::Cluster& cluster, const v1::RecentCommitsRequest& request) const {
+  constexpr control::Millis kCommitsTimeout{300};
+  if (mount.has_value())
+    return control::RecentMountCommits(cluster, *mount, request, kCommitsTimeout);
+  if (is_compute) return cluster.client().RecentCommits(request, kCommitsTimeout);
+  return absl::UnimplementedError("this writer reports no commits");
+}
+
 Writer WriterOf(const control::ClusterPicture& cluster, const launcher::ClusterDir& dir,
                 const std::string& volume) {
   const auto seen = std::ranges::find(cluster.volumes, volume, &control::VolumePicture::name);
   const std::string process = seen == cluster.volumes.end() ? "" : seen->writer;
+  if (!process.empty() && seen->mount.has_value()) {
+    return {.state = Writer::State::kUp, .mount = seen->mount};
+  }
   if (!process.empty() && !dir.record().FindCompute(process)) {
     return {.state = WriterStateOf(dir.StateOf(process), /*answers=*/true)};
   }

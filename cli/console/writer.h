@@ -2,8 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
+#include "control/admin_client.h"
+#include "control/cluster.h"
 #include "control/status/picture.h"
 #include "launcher/cluster_dir.h"
 
@@ -18,10 +21,14 @@ struct Writer {
     kNone,  // no process has the volume, and `hexad up` starts none for it
   };
   State state = State::kNone;
-  bool is_compute = false;  // only the compute reports its commits
+  bool is_compute = false;
+  std::optional<proto::Caller> mount = {};  // if it is a mount that responds
 
   bool runs() const { return state == State::kUp || state == State::kStarting; }
   const char* state_name() const;
+  bool reports() const { return is_compute || mount.has_value(); }  // a bench does not
+  absl::StatusOr<v1::RecentCommitsAnswer> RecentCommits(
+      const control::Cluster& cluster, const v1::RecentCommitsRequest& request) const;
 };
 
 Writer WriterOf(const control::ClusterPicture& cluster, const launcher::ClusterDir& dir,

@@ -57,12 +57,13 @@ absl::StatusOr<std::unique_ptr<console::Console>> Start(const Session& session,
       port = launcher::ConsolePort(block, i);
   }
   console::Watched watched = options.watched;
-  if (watched.volume.empty()) watched.volume = launcher->record().volume;
+  // A probe is written for one schema.
+  if (watched.volume.empty() && !watched.probe.empty()) watched.volume = launcher->record().volume;
   console::RunVerb run;
   if (!watched.look) {
     run = [dir = session.dir](const auto& words) { return RunInnerVerb(dir, words); };
   }
-  return console::Console::Start(*std::move(launcher), std::move(watched), std::move(run), port);
+  return console::Console::Start(*launcher, std::move(watched), std::move(run), port);
 }
 
 // Until Ctrl-C, or until the cluster was wiped.
@@ -106,7 +107,7 @@ void AddConsole(CLI::App& app, Session& session) {
       app.add_subcommand("console", "Open a web console to watch the cluster and inject faults");
   auto options = std::make_shared<ConsoleOptions>();
   verb->add_option("VOLUME", options->watched.volume,
-                   "Volume name (default: the cluster's main volume)");
+                   "Volume to show first (default: the busiest)");
   verb->add_option("--port", options->port, "Port on 127.0.0.1; 0 picks a free one")
       ->check(CLI::Range(0, 65'535));
   verb->add_option("--probe", options->watched.probe,

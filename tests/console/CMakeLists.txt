@@ -10,5 +10,6 @@ set_tests_properties(console.page_test PROPERTIES LABELS fast TIMEOUT ${patience
 add_test(NAME cluster.console_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_test.py $<TARGET_FILE:hexad>)
 add_test(NAME cluster.console_server_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/server_test.py $<TARGET_FILE:hexad>)
 add_test(NAME cluster.reports_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/reports_test.py $<TARGET_FILE:hexad>)
-set_tests_properties(cluster.console_test cluster.console_server_test cluster.reports_test PROPERTIES TIMEOUT ${patience})
-hexad_runs_alone(cluster.console_test cluster.console_server_test cluster.reports_test)
+add_test(NAME cluster.console_postgres_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/postgres_test.py $<TARGET_FILE:hexad>)
+set_tests_properties(cluster.console_test cluster.console_postgres_test cluster.console_server_test cluster.reports_test PROPERTIES TIMEOUT ${patience})
+hexad_runs_alone(cluster.console_test cluster.console_postgres_test cluster.console_server_test cluster.reports_test)

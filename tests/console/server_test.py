@@ -102,6 +102,16 @@ class Server(unittest.TestCase):
         found = self.probe(self.console("--probe", NUMBERS.format(500, "n")), lambda moment: moment["found"])["found"]
         self.assertEqual((len(found["rows"]), found["more"]), (100, True))
 
+    def test_a_probe_names_all_its_columns(self):
+        found = self.probe(self.console("--probe", "select 1 as a, 2 as b"), lambda moment: moment["found"])["found"]
+        self.assertEqual(found["columns"], ["a", "b"])
+
+    def test_rejects_an_unknown_volume(self):
+        console = self.console()
+        for volume, status in (("missing", 404), ("No%20name", 400)):
+            with console.open(f"/events?volume={volume}") as response:
+                self.assertEqual(response.status, status)
+
     def test_a_probe_cannot_write(self):
         self.probe(self.console("--probe", "delete from visits"), lambda moment: "read-only" in moment["error"])
         self.assertGreater(self.cluster.rows(), 0)

@@ -109,7 +109,8 @@ class Unknown(page_case.PageCase):
 
     def test_names_a_writer_that_is_not_the_compute(self):
         def mounted(name, data):
-            return {**data, "volume": {**data["volume"], "writer_name": "files"}} if name == "state" else data
+            writer = {"writer_name": "files", "unreported": True}
+            return {**data, "volume": {**data["volume"], **writer}} if name == "state" else data
 
         self.open(edit=mounted)
         self.page.expect("#receipt-zones", "Not known: files writes")

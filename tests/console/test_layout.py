@@ -63,6 +63,19 @@ class Layout(page_case.PageCase):
         self.page.expect("#mode", "read-only")
         self.check_all_sizes()
 
+    def test_fits_with_active_sessions_and_averages_only_successful_samples(self):
+        server = self.open()
+        statement = 'select "<b id=marked>"' + ", a_column" * 40
+        active = [["CPU", statement, 6], *([f"Lock:kind{number}", f"update t{number}", 1] for number in range(9))]
+        with server.lock:
+            for age, groups in ((2000, active), (1000, None), (0, [])):
+                server.tell("sessions", {"t": server.cluster.now - age, "active": groups, "error": None})
+        self.page.expect("#statements li b", "3.00")
+        self.page.expect("#statements", statement)
+        self.page.expect("#waits", "other")
+        self.assertIsNone(self.page.run("document.getElementById('marked')"))
+        self.check_all_sizes()
+
     def test_fits_while_the_cluster_is_down(self):
         def down(name, data):
             if name != "state":

@@ -1,4 +1,5 @@
 // The last minutes on one time axis: faults as bands over commits and acknowledgements, the tree of epochs below them.
+import {drawSessions, hasSessions} from './activity.js';
 import {fill, prepare, roundSteps, write} from './canvas.js';
 import {byId} from './dom.js';
 import {clock, milliseconds, number, targetName} from './format.js';
@@ -139,11 +140,13 @@ function draw() {
   const faults = placeFaults(context);
   const top = 4 + FAULT_ROW * (faults.some(fault => fault.row === 1) ? 2 : 1);
   const room = height - top - AXIS;
-  const treeHeight = Math.min(room * 0.45, wantedHeight(axis.from, view.minutes));
-  const commitsEnd = top + (room - treeHeight) * 0.36;
+  const treeHeight = Math.min(room * (hasSessions() ? 0.3 : 0.45), wantedHeight(axis.from, view.minutes));
   const acksEnd = top + room - treeHeight;
+  const sessionsEnd = hasSessions() ? Math.round(top + (acksEnd - top) * 0.42) : top;
+  const commitsEnd = sessionsEnd + (acksEnd - sessionsEnd) * 0.36;
   drawFaults(context, faults, top, acksEnd);
-  drawCommits(context, points, top + 4, commitsEnd);
+  if (hasSessions()) drawSessions(axis, top + 8, sessionsEnd);
+  drawCommits(context, points, sessionsEnd + 4, commitsEnd);
   drawAcks(context, points, commitsEnd + 8, acksEnd);
   drawTree(axis, acksEnd, treeHeight);
   drawTimes(context, height - AXIS);

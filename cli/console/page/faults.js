@@ -20,6 +20,7 @@ function writerActions({writer, writer_name: name, epoch}) {
 function nodeActions(target, nodes) {
   const actions = [];
   const others = model.state.nodes.filter(node => !nodes.includes(node)).map(node => node.id);
+  const writers = new Set(['compute', model.state.volume.endpoint ?? 'compute']);
   const testOnly = model.hello.test_cluster ? {} : {reason: NEEDS_TEST_CLUSTER};
   if (nodes.some(node => node.state === 'down')) {
     actions.push(action('s', 'Start', ['up'], {known: 'starts all that is down; peers give it what it missed'}));
@@ -33,7 +34,7 @@ function nodeActions(target, nodes) {
   if (nodes.some(node => node.state === 'up')) {
     actions.push(action('k', 'Kill', ['kill', target]), action('p', 'Pause', ['pause', target]),
                  action('l', 'Slow', ['slow', target, '--disk', DISK_DELAY], testOnly),
-                 action('x', 'Cut', ['cut', target, [...others, 'compute'].join(',')], testOnly));
+                 action('x', 'Cut', ['cut', target, [...others, ...writers].join(',')], testOnly));
   }
   if (!target.startsWith('az:')) actions.push(action('e', 'Wipe', ['wipe', target], {deletes: true}));
   return actions;

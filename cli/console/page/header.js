@@ -21,6 +21,7 @@ drawOn(['state', 'hello'], () => {
   setClass(byId('writer'), 'bad', volume.writer && volume.writer !== 'up');
   byId('mode').hidden = !volume.mode || volume.mode === 'read-write';
   setText(byId('mode'), volume.mode ?? '');
+  setClass(document.body, 'files', volume.files);
   const title = `${name} · Hexad`;
   if (document.title !== title) document.title = title;
 });

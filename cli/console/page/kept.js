@@ -38,10 +38,10 @@ function otherVolumes() {
   const others = volumes.filter(name => name !== volume && !clones.has(name));
   if (!others.length) return null;
   return make('li', {class: 'others'}, make('span', {}, `${number(others.length)} more: ${others.join(', ')}. `,
-                                            make('code', {}, 'hexad console NAME'), ' opens one.'));
+                                            make('kbd', {}, 'V'), ' switches volumes.'));
 }
 
-drawOn(['history', 'hello', 'connection'], () => {
+drawOn(['history', 'hello', 'volumes', 'connection'], () => {
   if (!model.hello) return;
   const {clones, branches} = currentTree();
   const items = [

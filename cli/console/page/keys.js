@@ -51,6 +51,7 @@ const keys = {
   u: undo,
   h: healAll,
   w: () => openTarget('compute'),
+  v: press('volume-button'),
   t: startTour,
   d: switchTheme,
   '?': press('open-help'),
@@ -78,6 +79,7 @@ function mayRepeat({key}) {
 
 document.addEventListener('keydown', event => {
   if (event.ctrlKey || event.metaKey || event.altKey || byId('help').open) return;
+  if (byId('volumes').matches(':popover-open')) return;
   if (event.repeat && !mayRepeat(event)) {
     event.preventDefault();  // else Enter clicks the button again
     return;

@@ -10,6 +10,7 @@ import './timeline.js';
 import './travel.js';
 import './kept.js';
 import './keys.js';
+import './volumes.js';
 
 new ResizeObserver(() => changed('size', {soon: true})).observe(byId('lanes'));
 connect(takeEvent, takeConnection);

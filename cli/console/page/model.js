@@ -9,6 +9,8 @@ export const model = {
   state: null,
   seconds: [],   // oldest first, of the last hour
   commits: [],   // oldest first
+  sessions: [],  // samples of pg_stat_activity, oldest first
+  volumes: [],   // {name, writer}
   faults: [],
   epochs: [],
   ran: null,     // the last command that somebody ran
@@ -20,8 +22,8 @@ let offset = 0;  // the server's clock may differ from the browser's, as through
 export const serverNow = () => Date.now() + offset;
 export const mayAct = () => Boolean(model.hello) && !model.hello.look && model.connection.live;
 
-// The name of a bench or a mount that writes to the volume. Only the compute reports its commits.
-export const otherWriter = state => (state?.volume.writer_name === 'compute' ? null : state?.volume.writer_name);
+// The name of a writer that does not report its commits, such as a bench.
+export const otherWriter = state => (state?.volume.unreported ? state.volume.writer_name : null);
 
 const handlers = {
   // Comes again with each connection, then only with what is new.
@@ -40,6 +42,15 @@ const handlers = {
     if (second.t <= (model.seconds.at(-1)?.t ?? 0)) return;
     model.seconds.push(second);
     if (model.seconds.length > KEPT_SECONDS) model.seconds.shift();
+  },
+  sessions(sample) {
+    if (sample.t <= (model.sessions.at(-1)?.t ?? 0)) return;
+    model.sessions.push(sample);
+    if (model.sessions.length > KEPT_SECONDS) model.sessions.shift();
+  },
+  volumes(volumes) {
+    model.volumes = volumes;
+    model.hello.volumes = volumes.map(volume => volume.name);
   },
   commit(commit) {
     model.commits.push(commit);

@@ -63,6 +63,7 @@ function difference(then, now) {
 
 function advice(then, now) {
   if (then.error) return then.error;
+  if (view.at === null && model.state?.volume.files) return 'Drag the line to the left, or press ←, to choose a moment.';
   if (view.at === null) return 'Drag the line to the left, or press ←, to see what the query found before.';
   const fewer = isKnown(then.rows) && isKnown(now) ? now - then.rows : 0;
   const hidden = fewer > 0 ? count(fewer, 'row') : 'what came later';
@@ -77,8 +78,13 @@ drawOn(['hello', 'state', 'second', 'at', 'found', 'connection'], () => {
   setText(byId('past-title'), isPast ? `At ${clock(view.at)}` : 'Now');
   setText(byId('past-lsn'), `LSN ${number(then.lsn)}`);
   setText(byId('probe'), model.hello.probe ?? 'no query: the volume has no table');
-  setText(byId('rows'), number(then.rows));
-  setText(byId('difference'), isPast ? difference(then, now) : 'rows');
+  if (model.state?.volume.files) {  // the probe cannot read a file system
+    setText(byId('rows'), number(secondAt(model.seconds, view.at ?? Infinity)?.commits));
+    setText(byId('difference'), 'volume commits/s');
+  } else {
+    setText(byId('rows'), number(then.rows));
+    setText(byId('difference'), isPast ? difference(then, now) : 'rows');
+  }
   showFound(then.found);
   setText(byId('advice'), advice(then, now));
   setClass(byId('advice'), 'bad', then.error);

@@ -1,4 +1,5 @@
 // The three requests that the page makes. Each carries the token; each error says what happened, why, and what to do.
+import {model} from './model.js';
 import {readToken} from './token.js';
 
 export class Refused extends Error {
@@ -16,7 +17,9 @@ function unreachable(error) {
 
 async function ask(path, options = {}) {
   const headers = {...options.headers, Authorization: `Bearer ${readToken() ?? ''}`};
-  const answer = await fetch(path, {...options, headers, cache: 'no-store'}).catch(unreachable);
+  const volume = model.hello?.volume ?? new URLSearchParams(location.search).get('volume');
+  const url = volume ? `${path}${path.includes('?') ? '&' : '?'}volume=${encodeURIComponent(volume)}` : path;
+  const answer = await fetch(url, {...options, headers, cache: 'no-store'}).catch(unreachable);
   if (answer.ok) return answer;
   const said = await answer.json().catch(() => null);
   throw new Refused(answer.status, said?.error ?? {what: `the console answered with HTTP status ${answer.status}`});

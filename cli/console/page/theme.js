@@ -4,7 +4,8 @@ import {changed} from './redraw.js';
 import {keep, recall} from './storage.js';
 
 const KEY = 'hexad-console-theme';
-const NAMES = ['back', 'card', 'ink', 'mid', 'dim', 'line', 'soft', 'ok', 'bad', 'bad-back', 'clone', 'bar'];
+const NAMES = ['back', 'card', 'ink', 'mid', 'dim', 'line', 'soft', 'ok', 'bad', 'bad-back', 'clone', 'bar',
+               'cpu', 'wait-1', 'wait-2', 'wait-3', 'wait-4'];
 const systemIsDark = matchMedia('(prefers-color-scheme: dark)');
 
 export const colors = {};

@@ -73,7 +73,7 @@ TEST(AllowedCommandTest, TooManyOrTooFewNamesAreWrongUsage) {
 class CommandRunnerTest : public testing::Test {
  protected:
   nlohmann::ordered_json Run(const Words& words, bool dry_run = false) {
-    const auto ran = runner_.Run(words, dry_run, now_);
+    const auto ran = runner_.Run("main", words, dry_run, now_);
     if (ran.ok()) return *ran;
     return {{"error", std::string(ran.status().message())}};
   }
@@ -82,8 +82,7 @@ class CommandRunnerTest : public testing::Test {
   VerbEnd end_{.status = absl::OkStatus(), .lines = {"n3 killed", "n4 killed"}, .printed = {}};
   VolumeMark clone_{.timeline = 7, .vdl = 100};
   CommandRunner::Clock::time_point now_ = CommandRunner::Clock::now();
-  CommandRunner runner_{"main",
-                        [this](const Words& words) {
+  CommandRunner runner_{[this](const Words& words) {
                           ran_.push_back(words);
                           return end_;
                         },

@@ -1,0 +1,25 @@
+// The volume menu. Its entries are links, so the browser's history and tabs work with them.
+import {byId, make} from './dom.js';
+import {model} from './model.js';
+
+const menu = byId('volumes');
+
+function link({name, writer}) {
+  const isShown = name === model.hello.volume;
+  return make('a', {href: `?volume=${encodeURIComponent(name)}`, 'aria-current': isShown && 'page', autofocus: isShown},
+              make('b', {}, name), make('span', {class: 'note'}, writer || 'no writer'));
+}
+
+menu.addEventListener('beforetoggle', ({newState}) => {
+  if (newState !== 'open') return;
+  const {left, bottom} = byId('volume-button').getBoundingClientRect();
+  menu.style.inset = `${bottom + 8}px auto auto ${left - 16}px`;
+  menu.replaceChildren(...(model.volumes.length ? model.volumes.map(link) : ['No node lists a volume.']));
+});
+
+menu.addEventListener('keydown', event => {
+  const next = {ArrowDown: event.target.nextElementSibling, ArrowUp: event.target.previousElementSibling}[event.key];
+  if (!next) return;
+  event.preventDefault();
+  next.focus();
+});

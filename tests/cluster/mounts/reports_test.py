@@ -1,0 +1,46 @@
+"""A mount that the launcher did not start is found through the nodes, and reports its state."""
+import contextlib
+import http.client
+import os
+import pathlib
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
+import harness  # noqa: E402
+
+
+class Reports(harness.ClusterTest):
+    def test_status_clone_and_recover_ask_the_mount(self):
+        self.start()
+        self.hexad("volume", "create", "files", "--page-size", 8192)
+        root = self.scratch / "files"
+        root.mkdir()
+        topology = self.scratch / "topology.toml"  # a copy, so that the launcher does not adopt the process
+        topology.write_text((self.directory / "topology.toml").read_text())
+        mount = self.enterContext(subprocess.Popen(
+            [self.cluster.hexad.with_name("hexad-mount"), "--topology", topology, "--volume", "files", "--dir", root]))
+        self.addCleanup(mount.kill)
+        self.wait_for("the mount", lambda: os.path.ismount(root))
+        self.addCleanup(subprocess.run, ["umount", "--lazy", root], check=True)
+
+        (root / "unsynced").write_text("in the clone")
+        self.hexad("clone", "files", "copy")
+        self.assertIn("in the clone", self.hexad("run", "copy", "--", "cat", "unsynced"))
+
+        volume = self.cluster.volume("files")
+        self.assertEqual((volume["writer"], volume["writer_pid"]), ("files", None))
+        self.assertEqual(volume["mounted_at"], str(root.resolve()))
+        self.assertTrue(any(segment["last_ack_us"] for segment in volume["pgs"][0]["segments"]))
+        with contextlib.closing(http.client.HTTPConnection(volume["writer_metrics"])) as metrics:
+            metrics.request("GET", "/metrics")
+            self.assertRegex(metrics.getresponse().read().decode(),
+                             r'hexad_compute_commit_seconds_count\{volume="files"\} [1-9]')
+
+        self.lose_disks("n1", "n2", "n3", "n4")
+        planned = {entry["name"]: entry for entry in self.json("recover", "--dry-run")["volumes"]}
+        self.assertGreaterEqual(planned["files"]["writer_vdl"], volume["vdl"])
+
+
+if __name__ == "__main__":
+    harness.main(private_mounts=True)
