@@ -147,6 +147,7 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::Polled& polled) {
   if (!brief && !IsUsable(polled.begun, polled.manifest, options_.named.timeline)) return;
   highest_seen_ =
       std::max({highest_seen_, polled.from.epoch.number, polled.begun.path.epoch().number});
+  if (phase_ == Phase::kRefilling && !lease_.OnPolled(member, polled, now_)) return StartOver();
   if (phase_ != Phase::kPolling && phase_ != Phase::kPollingAgain) return;
   if (polled.round != poll_round_) {
     SOMETIMES(opening_leaves_out_a_stale_poll);
@@ -323,6 +324,8 @@ void OpeningRun::AfterPromises() {
       member.told_parent = member.promised.has_value() && member.promised->begun == parent;
     }
   }
+  const EpochId parent_epoch = histories->front().path.epoch();
+  lease_ = LeaseWait(options_, parent_epoch, EnvelopeFor(pgs_[0]), pgs_[0].membership);
   next_.emplace(manifest_.name, epoch_, *std::move(histories), options_.lal);
   provisional_ = !pgs_.WriteQuorums([](const Member& m) { return m.promised.has_value(); });
   Enter(Phase::kInventory);

@@ -16,6 +16,8 @@
 // A backtrack to a branch goes from [refilling] to [taking inventory] once more: the branch is made
 // whole like the head.
 //
+// [refilling] also lasts until the previous writer's lease has ended (lease_wait.h).
+//
 // What is proved at each arrow is argued in docs/recovery.md.
 #pragma once
 
@@ -60,6 +62,8 @@ struct OpeningOptions {
   Duration answer_grace = Duration::Millis(30);     // after a read quorum, wait this for the rest
   Duration retry_after = Duration::Millis(400);     // ask again what was not answered
   Duration read_only_after = Duration::Seconds(2);  // without write quorum: serve reads at VDL'
+  // The opener's own last epoch, whose lease passes to the new one.
+  EpochId previous = EpochId::Root();
 };
 
 struct OpeningStart {};

@@ -161,6 +161,11 @@ void OpeningRun::AfterRefills() {
     }
     return StartOver();  // it recovers again, from the others alone
   }
+  if (!ready) lease_.Suspend();
+  if (ready && !lease_.Advance(pgs_.Those(pgs_[0], HasInventory), now_, *out_)) {
+    phase_since_ = now_;  // waiting for a lease is no reason to open read-only
+    return;
+  }
   if (!ready) return OfferReadOnly();
   if (options_.backtrack.has_value()) return LookForTarget();
   Enter(Phase::kBeginning);
@@ -279,7 +284,7 @@ Instant OpeningRun::NextDeadline() const {
   }
   if (phase_ != Phase::kRefilling) return next;
   for (const Pg& pg : pgs_) next = std::min(next, pg.refills.NextDeadline(now_));
-  return next;
+  return std::min(next, lease_.NextDeadline());
 }
 
 void OpeningRun::CheckInvariants() const {
@@ -304,6 +309,7 @@ std::vector<OpeningCount> OpeningRun::Count() const {
 
 std::string OpeningRun::Describe() const {
   std::string text = absl::StrCat(NameOf(phase_), " epoch ", epoch_.number);
+  if (phase_ == Phase::kRefilling && lease_.polling()) text += ", waiting for the previous lease";
   const bool writing = phase_ == Phase::kRefilling || phase_ == Phase::kBeginning;
   const auto answered = [this](const Member& member) { return member.HasAnswered(phase_); };
   for (const Pg& pg : pgs_) {

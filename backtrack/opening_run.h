@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "backtrack/asked_segments.h"
+#include "backtrack/lease_wait.h"
 #include "backtrack/new_epoch.h"
 #include "backtrack/opening.h"
 #include "backtrack/pg_refills.h"
@@ -135,6 +136,7 @@ class OpeningRun {
   std::set<NodeId> distrusted_;   // sources that failed: recovered without, where the rest suffices
   bool provisional_ = false;  // `next_` comes from less than a write quorum (opening_evidence.h)
   bool offered_read_only_ = false;
+  LeaseWait lease_;  // of `next_`'s parent
   Instant phase_since_;
   Instant resume_at_;  // kBackingOff
   Duration pause_ = kFirstPause;

@@ -2,6 +2,9 @@
 file(GLOB core_sources CONFIGURE_DEPENDS core/*.cc)
 hexad_library(hexad_compute_core SOURCES ${core_sources} LINK hexad_quorum hexad_backtrack)
 
+file(GLOB failover_core_sources CONFIGURE_DEPENDS failover/core/*.cc)
+hexad_library(hexad_failover_core SOURCES ${failover_core_sources} LINK hexad_compute_core)
+
 # What an engine needs: compute/engine.h, and the texts that go with it.
 hexad_library(hexad_compute_engine SOURCES engine.cc place_text.cc LINK hexad_compute_core absl::time)
 
@@ -23,7 +26,7 @@ hexad_library(hexad_blocking_volume SOURCES host/blocking_volume.cc LINK hexad_c
 file(GLOB host_sources CONFIGURE_DEPENDS host/*.cc)
 list(FILTER host_sources EXCLUDE REGEX "/blocking_volume\\.cc$")
 hexad_library(hexad_compute_host SOURCES ${host_sources}
-              LINK hexad_compute_io hexad_repair hexad_blocking_volume hexad_compute_engine hexad_metrics)
+              LINK hexad_compute_io hexad_repair hexad_blocking_volume hexad_compute_engine hexad_metrics hexad_failover_core)
 target_compile_definitions(hexad_compute_host PUBLIC HEXAD_VERSION="${PROJECT_VERSION}")
 
 # What programs of others link: compute/engine.h, and all that is behind it.

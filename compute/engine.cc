@@ -1,6 +1,17 @@
 #include "compute/engine.h"
 
+#include <ctime>
+
+#include "quorum/base/check.h"
+
 namespace hexad::compute {
+
+Instant LeaseClockNow() {
+  timespec now = {};
+  const int result = clock_gettime(CLOCK_BOOTTIME, &now);
+  INVARIANT(result == 0);
+  return Instant(now.tv_nsec) + Duration::Seconds(now.tv_sec);
+}
 
 std::string_view NameOf(VolumeMode mode) {
   switch (mode) {

@@ -40,6 +40,7 @@
 #include "compute/core/mtr.h"
 #include "compute/core/page_snapshot.h"
 #include "compute/core/user_error.h"
+#include "compute/failover/core/lease_terms.h"
 #include "quorum/base/instant.h"
 #include "quorum/base/types.h"
 #include "quorum/sets/membership.h"
@@ -60,6 +61,9 @@ struct OpenOptions {
   std::optional<backtrack::ForkTarget> backtrack;
   quorum::WriterOptions writer;
   std::stop_token stop;  // ends an opening that is under way: UNAVAILABLE
+  // See WriterLease. Ignored if `read_only`. With or without a lease of its own, a writer opens only
+  // after its predecessor's has ended, which can take 5 s of `open_timeout`.
+  LeaseOptions lease = {};
 };
 
 enum class VolumeMode : uint8_t { kOpening, kReadWrite, kReadOnly, kFenced };
@@ -120,6 +124,32 @@ class ReadView {
   virtual Lsn read_point() const = 0;
 };
 
+// The clock of lease deadlines: CLOCK_BOOTTIME, which all processes of a machine share.
+Instant LeaseClockNow();
+
+// While a writer's lease is valid, no other writer can open the volume, so its reads are current
+// (docs/leases.md). Commits need no lease. Thread-safe; may outlive its volume. Callbacks run on
+// some thread that must not be blocked, perhaps the caller's.
+class WriterLease {
+ public:
+  virtual ~WriterLease() = default;
+
+  virtual LeaseState state() const = 0;
+  // Never blocks. Starts a renewal if less than half of the lease is left.
+  virtual bool IsValid() = 0;
+  // OK: at the time of this call, no other writer had taken over. So call it after a request has
+  // arrived, and before responding. If the lease has expired, this takes a round trip. RETRY after
+  // the timeout; FENCED; CANCELLED if the volume was closed.
+  virtual absl::Status Await(Duration timeout) = 0;
+  // Await without a thread that waits.
+  using ConfirmCallback = std::function<void(const absl::Status&)>;
+  virtual void Confirm(Duration timeout, ConfirmCallback done) = 0;
+  // Reports the current state and then each change, in order; expiry is no change. Replaces the last
+  // listener, which may still get earlier changes. nullptr removes it.
+  using Listener = std::function<void(const LeaseState&)>;
+  virtual void Listen(Listener listener) = 0;
+};
+
 class Volume {
  public:
   virtual ~Volume() = default;
@@ -171,7 +201,7 @@ class Volume {
   virtual absl::Status SetRetention(const quorum::Retention& retention) = 0;
   // OUT_OF_RANGE if the read point lies above VDL or below what is retained. A snapshot, without a
   // promise that it is the newest: a writer that was replaced, or is cut off, reads what it has
-  // cached until a segment tells it that it is fenced. What must be fresh is read by who commits.
+  // cached until a segment tells it that it is fenced. For current reads, check the lease().
   virtual absl::StatusOr<PageSnapshot> ReadPage(PageNo page, Lsn read_point) = 0;
   // The page as this writer last left it (its own undurable changes included).
   virtual absl::StatusOr<PageSnapshot> ReadNewest(PageNo page) = 0;
@@ -217,6 +247,8 @@ class Volume {
   // cannot tell its acks.
   using AckListener = std::function<void(const quorum::AckTimed&)>;
   virtual bool ListenToAcks(const AckListener& /*listener*/) { return false; }
+  // Null if it was opened without a lease. Closing the volume ends renewals, but returns no lease.
+  virtual std::shared_ptr<WriterLease> lease() { return nullptr; }
 };
 
 struct CreateOptions {
@@ -277,6 +309,12 @@ class Cluster {
   virtual absl::Status Drop(const std::string& name, bool force) = 0;
   virtual absl::StatusOr<std::shared_ptr<Volume>> Open(const std::string& name,
                                                        const OpenOptions& options) = 0;
+  // Lets the successor of `epoch` (LeaseState::epoch) open without waiting. Any process may call it,
+  // also late or twice. REQUIRES: nothing will serve under that lease again. After an error, the
+  // lease simply expires.
+  virtual absl::Status ReturnLease(const std::string& /*name*/, EpochId /*epoch*/) {
+    return absl::UnimplementedError("this cluster has no leases");
+  }
 };
 
 }  // namespace hexad::compute

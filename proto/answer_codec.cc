@@ -42,6 +42,8 @@ struct AnswerEncoder {
     wire->set_round(in.round);
     wire->set_damaged(in.damaged);
     wire->set_writer_left(in.writer_left);
+    wire->set_lease_idle_ms(in.lease_idle_ms);
+    if (in.lease_returned != EpochId()) ToWire(in.lease_returned, wire->mutable_lease_returned());
   }
   void operator()(const quorum::Promised& in) const {
     v1::Promised* wire = out->mutable_promised();
@@ -140,7 +142,9 @@ absl::StatusOr<SegmentAnswer> Decode(Envelope from, const v1::Polled& wire) {
                         std::nullopt,
                         wire.round(),
                         wire.damaged(),
-                        wire.writer_left()};
+                        wire.writer_left(),
+                        wire.lease_idle_ms(),
+                        FromWire(wire.lease_returned())};
   if (auto status = KeepManifest(wire, polled.manifest); !status.ok()) return status;
   return polled;
 }

@@ -25,6 +25,7 @@ struct RequestEncoder {
   void operator()(const quorum::Poll& in) const {
     out->mutable_poll()->set_round(in.round);
     out->mutable_poll()->set_brief(in.brief);
+    out->mutable_poll()->set_lease(static_cast<v1::Poll::LeaseAction>(in.lease));
   }
   void operator()(const quorum::Seal&) const { out->mutable_seal(); }
   void operator()(const quorum::TakeInventory& in) const {
@@ -87,6 +88,14 @@ absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::CreateSegment& wire
   }
   return quorum::CreateSegment{to, *std::move(membership), wire.page_size(),
                                PageNo(wire.first_page()), wire.page_count()};
+}
+
+absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::Poll& wire) {
+  if (!v1::Poll::LeaseAction_IsValid(wire.lease())) {
+    return absl::InvalidArgumentError("a lease action that this version does not know");
+  }
+  return quorum::Poll{to, wire.round(), wire.brief(),
+                      static_cast<quorum::LeaseAction>(wire.lease())};
 }
 
 absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::TakeInventory& wire) {
@@ -181,7 +190,7 @@ absl::StatusOr<SegmentRequest> FromWire(v1::SegmentRequest&& wire) {
     case v1::SegmentRequest::kCreateSegment:
       return Decode(to, wire.create_segment());
     case v1::SegmentRequest::kPoll:
-      return quorum::Poll{to, wire.poll().round(), wire.poll().brief()};
+      return Decode(to, wire.poll());
     case v1::SegmentRequest::kSeal:
       return quorum::Seal{to};
     case v1::SegmentRequest::kTakeInventory:

@@ -47,12 +47,21 @@ struct CreateTimeline {
   std::optional<Manifest> manifest;  // of the clone, at the family's first PG: the pin
 };
 
-// "Who holds the lock, and who has been heard?" Changes nothing. Answered by Polled.
+// What a poll of the first PG does for the writer lease (docs/leases.md). Older nodes ignore it.
+enum class LeaseAction : uint8_t {
+  kNone = 0,
+  kRenew = 1,   // from the writer of to.epoch
+  kAwait = 2,   // from a volume recovery that has this segment's promise
+  kReturn = 3,  // nobody uses the lease of to.epoch any more
+};
+
+// "Who holds the lock, and who has been heard?" Stores nothing. Answered by Polled.
 struct Poll {
   Envelope to;
   uint64_t round = 0;  // given back: an answer to an earlier poll, late or doubled, proves less
   // Only who and when: the answer leaves out history and manifest.
   bool brief = false;
+  LeaseAction lease = LeaseAction::kNone;
 };
 
 // An opening seals: promise to.epoch and refuse everything older. Answered by Promised.
@@ -143,6 +152,9 @@ struct Polled {
   uint64_t round = 0;                // of the poll that this answers
   bool damaged = false;              // boxcars that were stored here are lost: scl says too little
   bool writer_left = false;          // the stream on which it last heard a writer has ended
+  // Only in response to a LeaseAction. The defaults, which older nodes imply, are always safe.
+  uint32_t lease_idle_ms = 0;          // it has echoed no renewal for at least this long
+  EpochId lease_returned = EpochId();  // the newest epoch whose lease was returned here
 };
 
 struct Promised {

@@ -170,7 +170,8 @@ struct VolumeCoreOptions {
   uint64_t lal = quorum::kMaxLal;  // that openings assume of earlier writers
   Duration commit_timeout = Duration::Seconds(10);
   Duration mark_every = RetentionMarks::kShortestStep;
-  uint64_t seed = 1;  // random: claimants are drawn from it, and never twice in a cluster
+  uint64_t seed = 1;           // random: claimants are drawn from it, and never twice in a cluster
+  Duration lease_length = {};  // that its epochs declare (quorum/lease.h)
 };
 
 class VolumeCore {

@@ -8,6 +8,7 @@
 #include "compute/core/volume_core.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "quorum/lease.h"
 
 namespace hexad::compute {
 
@@ -29,7 +30,8 @@ void VolumeCore::StartOpening(Instant now, Effects& out) {
   opening.backtrack = backtrack_;
   opening.named = options_.named;
   opening.known = manifest_.pgs;
-  opening.claimant = prng_.Next();
+  opening.claimant = quorum::MakeClaimant(prng_.Next(), options_.lease_length);
+  opening.previous = written_epoch_;
   opening.seed = prng_.Next();
   opening.lal = options_.lal;
   if (mode_ == OpenMode::kSnapshot) opening.at_least = vdl_;

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/host/clone_run.h"
+#include "compute/host/lease_return.h"
 #include "compute/host/volume_host.h"
 #include "compute/host/volume_names.h"
 #include "compute/io/clocks.h"
@@ -18,6 +19,7 @@
 #include "compute/repair/repair_registers.h"
 #include "compute/repair/survey.h"
 #include "proto/repair_codec.h"
+#include "quorum/lease.h"
 #include "quorum/log/record.h"
 
 namespace hexad::compute {
@@ -28,6 +30,7 @@ constexpr Duration kNameTimeout = Duration::Seconds(5);
 constexpr Duration kCreateTimeout = Duration::Seconds(5);
 constexpr Duration kCreateGrace = Duration::Seconds(1);
 constexpr Duration kDescribeTimeout = Duration::Seconds(2);
+constexpr Duration kLeaseReturnTimeout = Duration::Seconds(1);
 constexpr Duration kDisksTimeout = Duration::Millis(300);
 
 absl::Status CheckOptions(const CreateOptions& options) {
@@ -273,6 +276,11 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
                                                    quorum::kMaxLal,
                                                    ", which every opening counts on"));
   }
+  if (!quorum::IsValidLeaseLength(options.lease.length)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "a lease of ", options.lease.length.millis(), " ms: it must be a multiple of ",
+        quorum::kLeaseUnit.millis(), " ms, up to ", quorum::kMaxLeaseLength.millis(), " ms"));
+  }
   auto entry = Find(name);
   if (!entry.ok()) return entry.status();
   nodes_->directory->Refresh();
@@ -280,6 +288,13 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   if (const absl::Status status = host->Open(); !status.ok()) return status;
   // The user's handle closes the host: its streams and timers hold it only while they run.
   return std::shared_ptr<Volume>(host.get(), [host](Volume*) { host->Close(); });
+}
+
+absl::Status ClusterClient::ReturnLease(const std::string& name, EpochId epoch) {
+  if (quorum::LeaseLengthOf(epoch) == Duration()) return absl::OkStatus();  // nobody waits for it
+  const auto entry = Find(name);
+  if (!entry.ok()) return entry.status();
+  return SendLeaseReturn(nodes_, *entry, epoch, kLeaseReturnTimeout);
 }
 
 }  // namespace hexad::compute

@@ -29,6 +29,7 @@ class ClusterClient final : public Cluster {
   absl::Status Drop(const std::string& name, bool force) override;
   absl::StatusOr<std::shared_ptr<Volume>> Open(const std::string& name,
                                                const OpenOptions& options) override;
+  absl::Status ReturnLease(const std::string& name, EpochId epoch) override;
 
  private:
   // What the name's register holds; ALREADY_EXISTS unless it is nobody's.

@@ -19,6 +19,7 @@ VolumeCoreOptions CoreOptions(const VolumeEntry& entry, const OpenOptions& optio
   core.writer = options.writer;
   core.commit_timeout = options.commit_timeout;
   core.seed = RandomNumber();
+  core.lease_length = options.lease.length;
   return core;
 }
 
@@ -30,6 +31,9 @@ VolumeHost::VolumeHost(std::shared_ptr<const ClusterNodes> nodes, VolumeEntry en
       nodes_(std::move(nodes)),
       entry_(std::move(entry)),
       options_(std::move(options)),
+      lease_(options_.read_only || options_.lease.length == Duration()
+                 ? nullptr
+                 : std::make_shared<LeaseHost>(nodes_, entry_.name, options_.lease, links_)),
       volume_(CoreOptions(entry_, options_), options_.cache_bytes) {}
 
 VolumeHost::~VolumeHost() = default;
@@ -63,16 +67,23 @@ void VolumeHost::OnLinkUp(StorageLink& link, Incarnation incarnation) {
   if (volume_.closed() || volume_.core().phase() == VolumeCore::Phase::kFenced) return;
   link.Accept();
   turn.Step(quorum::NodeUp{link.node(), incarnation});
+  turn.ShareWithLease(quorum::NodeUp{link.node(), incarnation});
 }
 
 void VolumeHost::OnLinkDown(StorageLink& link) {
   Turn turn(*this);
   turn.Step(quorum::NodeDown{link.node()});
+  turn.ShareWithLease(quorum::NodeDown{link.node()});
 }
 
 void VolumeHost::OnAnswers(StorageLink& link, std::vector<quorum::SegmentAnswer> answers) {
   Turn turn(*this);
-  for (auto& answer : answers) turn.Step(quorum::NodeAnswered{link.node(), std::move(answer)});
+  for (auto& answer : answers) {
+    if (std::holds_alternative<quorum::Polled>(answer)) {
+      turn.ShareWithLease(quorum::NodeAnswered{link.node(), answer});
+    }
+    turn.Step(quorum::NodeAnswered{link.node(), std::move(answer)});
+  }
 }
 
 void VolumeHost::OnDeadline(Instant armed) {

@@ -18,6 +18,7 @@
 #include "compute/engine.h"
 #include "compute/host/blocking_volume.h"
 #include "compute/host/callback_lane.h"
+#include "compute/host/lease_host.h"
 #include "compute/io/cluster_nodes.h"
 #include "compute/io/storage_links.h"
 
@@ -41,6 +42,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   VolumeStatus Status() const override;
   VolumeStatistics Statistics() const override;
   bool ListenToAcks(const AckListener& listener) override;
+  std::shared_ptr<WriterLease> lease() override { return lease_; }
 
   void OnLinkUp(StorageLink& link, Incarnation incarnation) override;
   void OnLinkDown(StorageLink& link) override;
@@ -60,7 +62,8 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   const VolumeEntry entry_;
   const OpenOptions options_;
   const std::shared_ptr<StorageLinks> links_ = std::make_shared<StorageLinks>(nodes_);
-  std::shared_ptr<Event> open_event_;  // fixed after Open
+  const std::shared_ptr<LeaseHost> lease_;  // may be null
+  std::shared_ptr<Event> open_event_;       // fixed after Open
   CallbackLane callbacks_;
 
   mutable absl::Mutex mutex_;

@@ -32,6 +32,7 @@ absl::Status VolumeHost::Open() {
     turn.Step(open);
   }
   links_->Start(Weak());
+  if (lease_ != nullptr) lease_->Start();
   const std::stop_callback wake(options_.stop, [event = open_event_] { event->Set(); });
   open_event_->WaitUntil(nodes_->port->Now() + options_.open_timeout);
   std::string misrouted;
@@ -131,6 +132,11 @@ void VolumeHost::Close() {
     volume_.Close(turn.now(), turn.out());
     turn.out().volume.emplace_back(
         BacktrackEnded{absl::CancelledError("the volume was closed"), {}, {}});
+  }
+  if (lease_ != nullptr) {
+    const auto ended = nodes_->port->NewEvent();
+    lease_->End(absl::CancelledError(absl::StrCat("volume ", entry_.name, " was closed")), ended);
+    ended->WaitUntil(nodes_->port->Now() + kCloseTimeout);
   }
   const auto all_ended = nodes_->port->NewEvent();
   links_->Stop([all_ended] { all_ended->Set(); });

@@ -38,6 +38,18 @@ void VolumeHost::Turn::NoteNewEpoch() {
   host_.begun_ = {core.epoch(), WallClockNow()};
 }
 
+void VolumeHost::Turn::ShareWithLease(LeaseHolder::Input input) {
+  if (host_.lease_ == nullptr || !host_.lease_->shares_links()) return;
+  out_.told.emplace_back([held = host_.lease_, input = std::move(input)] { held->Step(input); });
+}
+
+// The lane keeps epochs in order.
+void VolumeHost::Turn::UpdateLease() {
+  if (host_.lease_ == nullptr) return;
+  const LeaseEpoch epoch = LeaseEpochOf(host_.volume_.core());
+  host_.callbacks_.Push([held = host_.lease_, epoch] { held->Step(epoch); });
+}
+
 void VolumeHost::Turn::ArmTimer() {
   if (host_.volume_.closed()) return;
   const Instant next = host_.volume_.NextDeadline(now_);
@@ -104,7 +116,8 @@ void VolumeHost::Turn::On(CommitsEnded& ended) {
 
 void VolumeHost::Turn::On(const OpenEnded& ended) {
   host_.open_status_ = ended.status;
-  out_.told.push_back([event = host_.open_event_] { event->Set(); });
+  // After UpdateLease, so that the lease knows its epoch when Open returns.
+  host_.callbacks_.Push([event = host_.open_event_] { event->Set(); });
 }
 
 void VolumeHost::Turn::On(const BacktrackEnded& ended) {
@@ -123,10 +136,14 @@ void VolumeHost::Turn::On(const Located& located) {
 
 void VolumeHost::Turn::On(const BecameFenced&) {
   out_.told.push_back([links = host_.links_] { links->Stop([] {}); });
+  if (host_.lease_ == nullptr) return;
+  const absl::Status reason = MakeUserError(UserError::kFenced, host_.volume_.core().reason());
+  out_.told.emplace_back([held = host_.lease_, reason] { held->End(reason, nullptr); });
 }
 
 void VolumeHost::Turn::On(const quorum::MembershipChanged& changed) {
   for (const quorum::Member& member : changed.membership.members) host_.links_->To(member.node);
+  UpdateLease();
 }
 
 // Listing blocks, so it gets a thread. The timer delivers the result: the host joins that thread, which

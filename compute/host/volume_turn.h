@@ -23,6 +23,8 @@ class ABSL_SCOPED_LOCKABLE VolumeHost::Turn {
     host_.mutex_.AssertHeld();  // by this object
     host_.volume_.Step(input, now_, out_);
   }
+  // Passes an event of the volume's streams to a lease that shares them.
+  void ShareWithLease(LeaseHolder::Input input);
 
  private:
   void On(quorum::Send& send) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
@@ -32,14 +34,18 @@ class ABSL_SCOPED_LOCKABLE VolumeHost::Turn {
   void On(const OpenEnded& ended) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void On(const BacktrackEnded& ended) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void On(const Located& located) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
-  void On(const BecameFenced& fenced);
-  void On(const quorum::MembershipChanged& changed);
+  void On(const BecameFenced& fenced) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
+  void On(const quorum::MembershipChanged& changed) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
+  void On(const ReadsRestart& /*restart*/) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_) {
+    UpdateLease();
+  }
   void On(const quorum::NodesWanted& wanted) ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   template <class Other>
   void On(const Other&) {}  // the core has done all that follows from it
 
   void CountBoxcar(const quorum::SegmentRequest& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
+  void UpdateLease() ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void NoteNewEpoch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void ArmTimer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void AskForPages();

@@ -233,6 +233,7 @@ void NodeCore::On(const Tick&, Instant now, Effects& out) {
   TickScrub(now, out);
   if (now < gossip_due_) return;
   gossip_due_ = now + options_.gossip_every;
+  for (const auto& [pg, segment] : segments_) segment->timelines().MemberSince(now);
   has_urgent_ = std::any_of(segments_.begin(), segments_.end(), [](const auto& entry) {
     return entry.second->coalescing().IsUrgent();
   });

@@ -78,6 +78,12 @@ void Segment::StreamClosed(ConnId conn) {
 
 void Segment::Handle(ConnId conn, const quorum::SegmentRequest& request, Instant now,
                      SegmentOutlet& out) {
+  // A return holds under any membership, so its sender need not know the current one.
+  const auto* poll = std::get_if<quorum::Poll>(&request);
+  if (poll != nullptr && poll->lease == quorum::LeaseAction::kReturn) {
+    SegmentTimeline* const timeline = timelines_.Alive(poll->to.timeline);
+    if (timeline != nullptr) timeline->writer_lease.Return(poll->to.epoch, timeline->promised);
+  }
   if (!PassesMembership(conn, request, now, out)) return;
   std::visit(
       [&](const auto& r) {

@@ -28,7 +28,7 @@ absl::Status FillIn(const TimelineLog& log, PgPath& history) {
 
 void SegmentOpenings::On(ConnId conn, const quorum::Poll& request, Instant now,
                          SegmentOutlet& out) {
-  const SegmentTimeline* const found = timelines_.Alive(request.to.timeline);
+  SegmentTimeline* const found = timelines_.Alive(request.to.timeline);
   if (found == nullptr) {
     out.Emit(Reply{
         conn, timelines_.Refusal(request.to, RefusalReason::kUnknownSegment, "no such timeline")});
@@ -50,6 +50,9 @@ void SegmentOpenings::On(ConnId conn, const quorum::Poll& request, Instant now,
     polled.writer_silent_ms = (now - timeline.writer_heard).millis();
     polled.writer_left = !timeline.writer_conn.has_value();
   }
+  const SegmentLease::Context context{timeline.promised, timeline.log.begun().path.epoch(),
+                                      timelines_.MemberSince(now)};
+  found->writer_lease.OnPoll(request, context, now, polled);
   out.Emit(Reply{conn, std::move(polled)});
 }
 

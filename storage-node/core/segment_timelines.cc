@@ -47,11 +47,17 @@ void SegmentTimelines::Become(quorum::Membership membership, bool filling) {
   config_.membership = std::move(membership);
   place_ = FindPlace();
   filling_ = filling;
+  member_since_.reset();
   for (auto& [id, timeline] : timelines_) {
     Hold(timeline);
     // What a node's old disk has told would let this one drop log that its new disk needs.
     timeline.peer_scl.clear();
   }
+}
+
+Instant SegmentTimelines::MemberSince(Instant now) {
+  if (!member_since_.has_value()) member_since_ = now;
+  return *member_since_;
 }
 
 std::optional<Refused> SegmentTimelines::RefuseMembership(const Envelope& envelope) const {

@@ -12,6 +12,7 @@
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
 #include "storage-node/core/rebuild/copy_condition.h"
+#include "storage-node/core/segment_lease.h"
 #include "storage-node/core/segment_outlet.h"
 #include "storage-node/log/segment_state.h"
 #include "storage-node/log/timeline_log.h"
@@ -62,6 +63,7 @@ struct SegmentTimeline {
   bool rebasing = false;  // a rebuild is writing its history or mark: Begin is refused meanwhile
   std::optional<Instant> leased_until;  // a peer copies from it: its GC floor and log stay
   CopyCondition condition;
+  SegmentLease writer_lease;
 };
 
 // A history that came from outside: not empty, of this timeline, and whole in itself.
@@ -84,6 +86,8 @@ class SegmentTimelines {
   bool serves() const { return place_.has_value() && !filling_; }
   // REQUIRES: both are durable.
   void Become(quorum::Membership membership, bool filling);
+  // The time of the first call since the node started, or since Become.
+  Instant MemberSince(Instant now);
   // Nothing if this disk serves, under the envelope's membership.
   std::optional<quorum::Refused> RefuseMembership(const quorum::Envelope& envelope) const;
 
@@ -149,6 +153,7 @@ class SegmentTimelines {
   SegmentConfig config_;
   std::optional<int> place_;
   bool filling_ = false;
+  std::optional<Instant> member_since_;
   std::map<TimelineId, SegmentTimeline> timelines_;
   std::map<TimelineId, PartialCopy> partial_;
 };

@@ -1,12 +1,13 @@
 # The product's libraries that the simulator runs.
 set(sim_core_libraries hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_compute_vfs
-                       hexad_repair_core hexad_registers hexad_repair hexad_files_core hexad_mounted_files hexad_recovery)
+                       hexad_repair_core hexad_registers hexad_repair hexad_files_core hexad_mounted_files hexad_recovery
+                       hexad_failover_core)
 
 file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc heal/*.cc recover/*.cc)
 list(FILTER sim_sources EXCLUDE REGEX "(_test|/main|/heap)\\.cc$")
 hexad_library(hexad_sim_world SOURCES ${sim_sources}
               LINK hexad_storage_node_memory hexad_compute_vfs hexad_mounted_files hexad_blocking_volume hexad_proto
-                   hexad_process hexad_repair hexad_recovery nlohmann_json::nlohmann_json)
+                   hexad_process hexad_repair hexad_recovery hexad_failover_core nlohmann_json::nlohmann_json)
 
 add_library(hexad_sim_main OBJECT main.cc)
 if(NOT HEXAD_SANITIZE)

@@ -70,7 +70,8 @@ endforeach()
 
 # The archives of ring 0, whose undefined symbols are read.
 set(ring0_archives)
-foreach(core hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_repair_core hexad_files_core)
+foreach(core hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_repair_core hexad_files_core
+             hexad_failover_core)
   get_target_property(kind ${core} TYPE)
   if(kind STREQUAL "STATIC_LIBRARY")
     list(APPEND ring0_archives $<TARGET_FILE:${core}>)
