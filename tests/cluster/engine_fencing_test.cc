@@ -1,6 +1,7 @@
 // Who may write: one handle fences another for ever, and only then. A contender that dies half-way
 // costs a writer an epoch, and no more.
 #include <algorithm>
+#include <atomic>
 #include <optional>
 #include <utility>
 
@@ -32,6 +33,40 @@ TEST_F(EngineTest, ASecondWriterFencesTheFirstForEver) {
   EXPECT_EQ(UserErrorOf(Put(*first, 1, "zombie").status()), UserError::kFenced);
   EXPECT_EQ(Text(*second->ReadNewest(PageNo(1)), 6), "second");
   EXPECT_TRUE(Put(*second, 2, "goes on").ok());
+}
+
+TEST_F(EngineTest, ASuccessorOpensOnlyAfterTheLeaseHasEnded) {
+  Create();
+  for (const LeaseRenewal renewal : {LeaseRenewal::kOnDemand, LeaseRenewal::kContinuous}) {
+    OpenOptions options;
+    options.lease = {Duration::Millis(500), renewal};
+    options.writer.heartbeat = Duration::Seconds(1000);  // it does not learn that it is fenced
+    const auto first = OpenTestVolume(*cluster_, options);
+    ASSERT_NE(first, nullptr);
+    ASSERT_TRUE(first->lease()->Await(kPatience).ok());
+    const Instant deadline = first->lease()->state().deadline;
+    ASSERT_NE(OpenTestVolume(*cluster_), nullptr);
+    EXPECT_GT(LeaseClockNow(), deadline);
+    EXPECT_FALSE(first->lease()->Await(Duration::Millis(100)).ok());
+  }
+}
+
+TEST_F(EngineTest, AnotherClientCanReturnALease) {
+  Create();
+  OpenOptions options;
+  options.lease = {Duration::Millis(501), LeaseRenewal::kContinuous};
+  EXPECT_TRUE(absl::IsInvalidArgument(cluster_->Open("main", options).status()));
+  options.lease.length = Duration::Millis(500);
+  const auto volume = OpenTestVolume(*cluster_, options);
+  ASSERT_NE(volume, nullptr);
+  const auto ended = std::make_shared<std::atomic<bool>>(false);
+  volume->lease()->Listen([ended](const LeaseState& state) { *ended = state.ended; });
+  ASSERT_TRUE(volume->lease()->Await(kPatience).ok());
+  const auto elsewhere = nodes_.Connect();
+  const EpochId epoch = volume->lease()->state().epoch;
+  ASSERT_TRUE(Eventually([&] { return elsewhere->ReturnLease("main", epoch).ok(); }));
+  EXPECT_TRUE(Eventually([&] { return ended->load(); }));
+  EXPECT_EQ(UserErrorOf(volume->lease()->Await(kPatience)), UserError::kFenced);
 }
 
 TEST_F(EngineTest, AZombieLearnsFromAReadThatItIsFenced) {

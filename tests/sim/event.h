@@ -342,6 +342,36 @@ struct NameTold {
   const std::string* value = nullptr;
 };
 
+// --- only with --lease; instants are world time
+
+struct TermBegan {
+  ProcessId process = 0;
+  EpochId epoch;
+  Instant at;
+};
+
+struct LeaseExtended {
+  EpochId epoch;
+  Instant until;
+};
+
+// Nothing serves under this process's leases any more.
+struct LeaseReturned {
+  ProcessId process = 0;
+};
+
+struct LeasedReadStarted {
+  ProcessId process = 0;
+  uint64_t read = 0;
+};
+
+struct LeasedReadServed {
+  ProcessId process = 0;
+  uint64_t read = 0;
+  EpochId epoch;
+  Lsn vdl;
+};
+
 struct Event
     : std::variant<MtrIssued, MtrAcked, MtrUnknown, VdlMoved, EpochOpened, ReadPointOffered,
                    OpeningGivenUp, WriterFenced, PageAnswered, SegmentReplied, BatchPersisted,
@@ -350,7 +380,8 @@ struct Event
                    CloneMade, CloneFailed, CloneDropped, OfClone, SqlBegun, SqlEnded, SqlAnswered,
                    SqlDatabaseSeen, FileDone, FilesSynced, FileRead, FilesSeen, MembershipTold,
                    FillBegan, FillEnded, NameAsked, NameTold, FilesMounted, DiskRestored,
-                   StampsSent, RollbackFound, DiskDiscarded> {
+                   StampsSent, RollbackFound, DiskDiscarded, TermBegan, LeaseExtended,
+                   LeaseReturned, LeasedReadStarted, LeasedReadServed> {
   using variant::variant;
 };
 

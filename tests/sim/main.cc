@@ -13,6 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "tests/sim/campaign.h"
+#include "tests/sim/lease/lease_workload.h"
 #include "tests/sim/options.h"
 #include "tests/sim/recover/recovery_run.h"
 #include "tests/sim/runner.h"
@@ -34,8 +35,9 @@ constexpr char kExplanation[] =
   hexad-sim --repair --seeds 1..200   lose and replace disks during the page workload
   hexad-sim --heal --seeds 1..200     also create, clone and drop volumes during outages
   hexad-sim --recover --seeds 1..200  lose a quorum, and kill `hexad recover` at random steps
+  hexad-sim --lease --seeds 1..200    replace live writers that hold leases, under clock drift
   hexad-sim --sweep --seed 7          crash each process at each send and write, in turn
-  hexad-sim --campaign standard       run 2,800 seeds, check coverage probes and measure speed
+  hexad-sim --campaign standard       run 2,900 seeds, check coverage probes and measure speed
 
 Exit codes: 0 passed; 2 usage error; 10 safety violation; 11 liveness violation; 12 no convergence;
 13 virtual time stalled; 14 failed invariant; 15 crash or timeout; 16 nondeterministic run;
@@ -46,6 +48,7 @@ constexpr uint64_t kStandardSeeds = 2000;
 constexpr uint64_t kStandardRepairSeeds = 400;  // they follow the others
 constexpr uint64_t kStandardHealSeeds = 300;
 constexpr uint64_t kStandardRecoverSeeds = 100;
+constexpr uint64_t kStandardLeaseSeeds = 100;
 
 struct Arguments {
   uint64_t seed = 0;
@@ -60,6 +63,7 @@ struct Arguments {
   bool repair = false;
   bool heal = false;
   bool recover = false;
+  bool lease = false;
   bool sweep = false;
   uint64_t points = 0;
   uint64_t point = 0;
@@ -74,6 +78,7 @@ int Wrong(const std::string& what) {
 }
 
 SimOptions OptionsOf(uint64_t seed, const Arguments& arguments) {
+  if (arguments.lease) return DrawLeaseOptions(seed);
   if (arguments.recover) return DrawRecoverOptions(seed);
   if (arguments.heal) return DrawHealOptions(seed);
   if (arguments.repair) return DrawRepairOptions(seed);
@@ -86,7 +91,9 @@ SimOptions DrawStandardOptions(uint64_t seed) {
   if (seed <= kStandardSeeds) return DrawOptions(seed);
   if (seed <= kLastRepairSeed) return DrawRepairOptions(seed);
   if (seed <= kLastRepairSeed + kStandardHealSeeds) return DrawHealOptions(seed);
-  return DrawRecoverOptions(seed);
+  constexpr uint64_t kLastRecoverSeed =
+      kLastRepairSeed + kStandardHealSeeds + kStandardRecoverSeeds;
+  return seed <= kLastRecoverSeed ? DrawRecoverOptions(seed) : DrawLeaseOptions(seed);
 }
 
 int RunOne(const Scenario& scenario, const Arguments& arguments) {
@@ -160,13 +167,14 @@ int RunMany(const Arguments& arguments) {
   if (arguments.repair) options.draw = DrawRepairOptions;
   if (arguments.recover) options.draw = DrawRecoverOptions;
   if (arguments.heal) options.draw = DrawHealOptions;
+  if (arguments.lease) options.draw = DrawLeaseOptions;
   if (!arguments.campaign.empty()) {
     const bool speed = arguments.campaign == "speed";
     if (!speed && arguments.campaign != "standard") {
       return Wrong("the campaigns are \"standard\" and \"speed\"");
     }
-    options.last =
-        kStandardSeeds + kStandardRepairSeeds + kStandardHealSeeds + kStandardRecoverSeeds;
+    options.last = kStandardSeeds + kStandardRepairSeeds + kStandardHealSeeds +
+                   kStandardRecoverSeeds + kStandardLeaseSeeds;
     if (options.draw == DrawOptions) options.draw = DrawStandardOptions;
     options.marks = true;
     if (const int code = MeasureSpeed(); code != 0 || speed) return code;
@@ -204,6 +212,8 @@ int Main(int argc, char** argv) {
       ->excludes("--sql", "--files", "--repair");
   app.add_flag("--recover", arguments.recover, "lose three disks, and recover the cluster")
       ->excludes("--sql", "--files", "--repair", "--heal", "--scenario");
+  app.add_flag("--lease", arguments.lease, "replace live writers that hold leases")
+      ->excludes("--sql", "--files", "--repair", "--heal", "--recover");
   app.add_flag("--sweep", arguments.sweep,
                "repeat a short run of --seed, crashing at a different step each time");
   app.add_option("--points", arguments.points, "crash points to try in a sweep (default: all)");

@@ -314,6 +314,7 @@ SimOptions DrawHealOptions(uint64_t seed) {
 }
 
 std::string SimOptions::LoadArgument() const {
+  if (leases.has_value()) return "--lease ";
   if (recover) return "--recover ";
   if (repair.heal) return "--heal ";
   if (repair.on) return "--repair ";

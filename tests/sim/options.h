@@ -41,6 +41,7 @@ struct SimOptions {
   CloneLoad clones;
   RepairLoad repair;
   bool recover = false;  // a run of its own kind: recover/recovery_run.h
+  std::optional<compute::LeaseRenewal> leases = std::nullopt;  // lease/lease_workload.h
   quorum::Retention retention;
   Duration mark_every = Duration::Millis(100);
 

@@ -2,6 +2,12 @@
 
 namespace hexad::sim {
 
+Instant Process::WorldTime(Instant local) const {
+  if (local == Instant::Never()) return local;
+  const int64_t nanos = local.nanos() - skew_.nanos();
+  return Instant(rate_ == kExactRate ? nanos : (nanos * kExactRate + rate_ - 1) / rate_);
+}
+
 void Process::At(Instant when, Task task) {
   if (when == Instant::Never()) return;
   scheduler_.At(

@@ -21,7 +21,9 @@ class Process {
   bool running() const { return running_; }
   bool paused() const { return paused_; }
   uint64_t life() const { return life_; }
-  Instant now() const { return scheduler_.now() + skew_; }
+  Instant now() const { return Instant(scheduler_.now().nanos() * rate_ / kExactRate) + skew_; }
+  // The first world time at which its clock shows at least `local`.
+  Instant WorldTime(Instant local) const;
 
   void Start() {
     running_ = true;
@@ -36,16 +38,18 @@ class Process {
   void Pause() { paused_ = running_; }
   void Resume();
   void JumpAhead(Duration by) { skew_ = skew_ + by; }
+  // Its clock gains so many thousandths. REQUIRES: no virtual time has passed.
+  void SetDrift(int64_t per_mille) { rate_ = kExactRate + per_mille; }
 
   // Does `task` in this life, at world time `when`.
   void At(Instant when, Task task);
   void After(Duration delay, Task task) { At(scheduler_.now() + delay, std::move(task)); }
   // The same at an instant of its own clock.
-  void AtLocal(Instant when, Task task) {
-    At(when == Instant::Never() ? when : Instant(when.nanos() - skew_.nanos()), std::move(task));
-  }
+  void AtLocal(Instant when, Task task) { At(WorldTime(when), std::move(task)); }
 
  private:
+  static constexpr int64_t kExactRate = 1000;
+
   void Do(uint64_t life, Task task);
 
   Scheduler& scheduler_;
@@ -53,6 +57,7 @@ class Process {
   bool paused_ = false;
   uint64_t life_ = 0;
   Duration skew_;
+  int64_t rate_ = kExactRate;
   std::deque<Task> late_;  // while paused
 };
 

@@ -66,6 +66,10 @@ void SimCompute::Start(ProcessId id, compute::OpenVolume open) {
   core.commit_timeout = options_.load.commit_timeout;
   core.mark_every = options_.mark_every;
   core.seed = prng_.Next();
+  if (options_.leases.has_value() && open.mode != OpenMode::kSnapshot) {
+    lease_ = std::make_unique<SimLease>(fabric_, *this, *options_.leases, prng_.Next());
+    core.lease_length = lease_->length();
+  }
   volume_ = std::make_unique<compute::PagedVolume>(std::move(core), options_.cache_bytes);
   if (open.backtrack.has_value()) tell_(BacktrackAsked{id_, *open.backtrack});
   Step(open);
@@ -79,6 +83,8 @@ void SimCompute::Start(ProcessId id, compute::OpenVolume open) {
 void SimCompute::Stop() {
   if (down()) return;
   process_.Stop();
+  if (lease_ != nullptr) lease_->OnProcessEnded();
+  lease_.reset();
   sql_.reset();
   files_.reset();
   if (calls_ != nullptr) calls_->fibers().End();
@@ -144,6 +150,7 @@ void SimCompute::CarryOut(const compute::PagedVolume::Effects& effects) {
       Issued(*issued, effects.ordered[ordered++]);
     } else {
       std::visit([this](const auto& e) { On(e); }, effect);
+      if (lease_ != nullptr) lease_->OnEffect(effect);
     }
   }
   for (const auto& ask : effects.asks) Ask(ask);
@@ -170,15 +177,19 @@ void SimCompute::OnUp(NodeIndex node, Incarnation incarnation) {
   if (Is(Phase::kFenced)) return;
   disks_[fabric_.node(node).options().node] = fabric_.node(node).disk_number();
   Step(quorum::NodeUp{fabric_.node(node).options().node, incarnation});
+  if (lease_ != nullptr)
+    lease_->Step(quorum::NodeUp{fabric_.node(node).options().node, incarnation});
 }
 
 void SimCompute::OnDown(NodeIndex node) {
   if (!down()) Step(quorum::NodeDown{fabric_.node(node).options().node});
+  if (lease_ != nullptr) lease_->Step(quorum::NodeDown{fabric_.node(node).options().node});
 }
 
 void SimCompute::OnAnswer(NodeIndex node, quorum::SegmentAnswer answer) {
   const NodeId& id = fabric_.node(node).options().node;
   if (core().opening() != nullptr) tell_(OpeningHeard{id_, DiskOf(id), &answer});
+  if (lease_ != nullptr) lease_->Step(quorum::NodeAnswered{id, answer});
   Step(quorum::NodeAnswered{id, std::move(answer)});
 }
 

@@ -19,6 +19,7 @@
 #include "quorum/base/prng.h"
 #include "tests/sim/fabric.h"
 #include "tests/sim/files_workload.h"
+#include "tests/sim/lease/sim_lease.h"
 #include "tests/sim/sql_workload.h"
 
 namespace hexad::sim {
@@ -54,6 +55,7 @@ struct ComputeOptions {
   size_t cache_bytes = 16 * 4096;
   uint64_t lal = quorum::kMaxLal;
   Duration mark_every = compute::RetentionMarks::kShortestStep;
+  std::optional<compute::LeaseRenewal> leases = std::nullopt;  // lease/lease_workload.h
 };
 
 class SimCompute : public StreamOwner {
@@ -167,6 +169,7 @@ class SimCompute : public StreamOwner {
   std::deque<View> views_;  // by read point
   std::unique_ptr<SqlClients> sql_;
   std::unique_ptr<FileClients> files_;
+  std::unique_ptr<SimLease> lease_;
   std::shared_ptr<SimNodeCalls> calls_;  // from the first growth on
 };
 

@@ -100,7 +100,8 @@ void World::MakeCluster() {
   INVARIANT(members.ok());
   first.members = *std::move(members);
   named_.pgs.push_back(std::move(first));
-  const ComputeOptions compute = MakeComputeOptions();
+  ComputeOptions compute = MakeComputeOptions();
+  compute.leases = options_.leases;  // not for clones and probes
   for (size_t slot = 0; slot < kComputes; ++slot) {
     computes_.push_back(std::make_unique<SimCompute>(*fabric_, fabric_->EndpointOf(slot), compute,
                                                      tell, prng_.Next()));

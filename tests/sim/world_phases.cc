@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "tests/sim/file_clients.h"
 #include "tests/sim/injector.h"
+#include "tests/sim/lease/lease_workload.h"
 #include "tests/sim/sql_clients.h"
 #include "tests/sim/world.h"
 
@@ -43,6 +44,7 @@ bool World::RunUntilDone(Duration bound, absl::FunctionRef<bool()> done) {
 }
 
 Verdict World::Run(const FaultPlan& plan) {
+  if (options_.leases.has_value()) StartLeaseWorkload(*this);
   Form();
   formed_ = true;
   if (options_.repair.on) {

@@ -110,7 +110,7 @@ inline quorum::SegmentRequest AnyRequest() {
                                    PageNo(static_cast<uint32_t>(Below(1 << 30))),
                                    static_cast<uint32_t>(1 + Below(1 << 30))};
     case 1:
-      return quorum::Poll{to, AnyU64(), AnyBool()};
+      return quorum::Poll{to, AnyU64(), AnyBool(), static_cast<quorum::LeaseAction>(AnyU64() % 4)};
     case 2:
       return quorum::Seal{to};
     case 3:
@@ -167,7 +167,10 @@ inline quorum::SegmentAnswer AnyAnswer() {
                             static_cast<int64_t>(AnyU64() >> 1) - (AnyBool() ? 1 : 0),
                             manifest(),
                             AnyU64(),
-                            AnyBool()};
+                            AnyBool(),
+                            AnyBool(),
+                            static_cast<uint32_t>(AnyU64()),
+                            AnyEpoch()};
     case 2:
       return quorum::Promised{from, path(), manifest(), AnyEpoch()};
     case 3:

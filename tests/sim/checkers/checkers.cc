@@ -18,6 +18,7 @@
 #include "tests/sim/checkers/freshness.h"
 #include "tests/sim/checkers/gave_up.h"
 #include "tests/sim/checkers/gc_floor.h"
+#include "tests/sim/checkers/leases.h"
 #include "tests/sim/checkers/manifest.h"
 #include "tests/sim/checkers/membership.h"
 #include "tests/sim/checkers/names.h"
@@ -71,6 +72,7 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
     all.push_back(std::make_unique<SqlDatabaseChecker>(options.sql.shape));
   }
   if (options.files.clients > 0) all.push_back(std::make_unique<FilesChecker>());
+  if (options.leases.has_value()) all.push_back(std::make_unique<LeasesChecker>());
   return all;
 }
 
