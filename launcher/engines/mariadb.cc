@@ -1,39 +1,98 @@
 // MariaDB, as Debian's mariadb-server or mariadb-server-core has it.
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "launcher/engines/engine.h"
+#include "launcher/engines/mariadb_script.h"
 
 namespace hexad::launcher {
 namespace {
 
-constexpr char kMariadbScript[] = R"sh(
-find_programs() {
-  version=$(/usr/sbin/mariadbd --no-defaults --version | sed 's/.* Ver \([0-9]*\.[0-9]*\).*/\1/')
-  [ ! -f version ] || [ "$(cat version)" = "$version" ] ||
-    refuse "volume $volume holds data of MariaDB $(cat version), and $version is installed" \
-           "install MariaDB $(cat version) again; to change versions, dump there and load into a new volume"
+std::string MariadbLine(const std::string& name, const std::string& value) {
+  const std::string escaped =
+      absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}, {"\r", "\\r"}});
+  return absl::StrCat(name, "=\"", escaped, "\"");
 }
 
-make_data() {
-  as_user mariadb-install-db --no-defaults --datadir="$PWD/$1" --tmpdir="$temporary" \
-          --auth-root-authentication-method=normal --skip-test-db
+// --skip-log-bin replaces --log-bin, but some settings have "skip" in their name.
+std::string MariadbOptionName(const std::string& spelling) {
+  static const std::set<std::string> kOwnNames = {"skip-grant-tables", "skip-name-resolve",
+                                                  "skip-networking", "skip-show-database",
+                                                  "skip-slave-start"};
+  std::string name = absl::StrReplaceAll(absl::AsciiStrToLower(spelling), {{"_", "-"}});
+  for (const char* prefix : {"loose-", "enable-", "disable-", "skip-"}) {
+    if (!kOwnNames.contains(name)) name = std::string(absl::StripPrefix(name, prefix));
+  }
+  return name;
 }
 
-leave_parent() {
-  as_user rm -f data/master.info data/relay-log.info data/multi-master.info
+std::string MariadbRefusal(const std::string& name, const std::string& value) {
+  static const std::set<std::string> kNoServer = {"bootstrap", "help", "print-defaults", "version"};
+  if (name.empty() ||
+      name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-.") != std::string::npos) {
+    return "write options as --NAME=VALUE";
+  }
+  if (name == "port") return "set the port with --port, before the --";
+  if (name == "datadir" || name == "chroot") {
+    return absl::StrCat("the data must be in the volume; import ", value,
+                        " instead (docs/mariadb.md)");
+  }
+  if (name.starts_with("defaults-")) return "copy the file to mariadb/data/my.cnf in the volume";
+  if (value.empty() && (name == "skip-networking" || kNoServer.contains(name))) {
+    return "the server must accept TCP connections";
+  }
+  return "";
 }
 
-prepare() {
-  as_user rm -f "$temporary"/ibtmp1
+std::vector<ServerOption> ParseMariadbOptions(const std::vector<std::string>& words) {
+  static const std::map<std::string, std::string> kShortOptions = {
+      {"-a", "ansi"},    {"-b", "basedir"},         {"-C", "character-set-server"},
+      {"-h", "datadir"}, {"-L", "lc-messages-dir"}, {"-P", "port"},
+      {"-r", "chroot"},  {"-s", "symbolic-links"},  {"-t", "tmpdir"},
+      {"-u", "user"},    {"-W", "log-warnings"}};
+  std::vector<ServerOption> options;
+  for (size_t i = 0; i < words.size(); ++i) {
+    const std::string& word = words[i];
+    ServerOption option{.name = word.substr(0, 2), .words = {word}};
+    std::string spelling;
+    std::optional<std::string> value;
+    if (word.starts_with("--")) {
+      const size_t equals = word.find('=');
+      spelling = word.substr(0, equals).substr(2);
+      if (equals != std::string::npos) value = word.substr(equals + 1);
+    } else if (kShortOptions.contains(option.name)) {
+      spelling = kShortOptions.at(option.name);
+      if (word.size() > 2) value = word.substr(2);
+    }
+    if (!value && i + 1 < words.size() && !words[i + 1].starts_with('-')) {
+      value = words[++i];
+      option.words.push_back(*value);
+    }
+    if (!spelling.empty()) option.name = MariadbOptionName(spelling);
+    option.line = value ? MariadbLine(spelling, *value) : spelling;
+    option.refusal = MariadbRefusal(MariadbOptionName(spelling), value.value_or(""));
+    options.push_back(std::move(option));
+  }
+  return options;
 }
 
-serve() {
-  # Its place is told from the data folder on.
-  ln -sfn "$temporary" temporary
-  give_way
-  become /usr/sbin/mariadbd --no-defaults --datadir="$PWD/data" --tmpdir="$temporary" \
-         --pid-file="$temporary/pid" --innodb-temp-data-file-path=../temporary/ibtmp1:12M:autoextend "$@"
+std::vector<Setting> MariadbCloneSettings() {
+  return {{"rpl-semi-sync-master-enabled", "OFF", "the parent's replicas"},
+          {"init-rpl-role", "MASTER", "a replica's recovery truncates its binary log"},
+          {"socket", "", "the parent's address"},
+          {"extra-port", "0", "the parent's address"},
+          {"log-error", "", "the parent's files"},
+          {"general-log-file", "general.log", "the parent's files"},
+          {"slow-query-log-file", "slow.log", "the parent's files"},
+          {"log-slow-query-file", "slow.log", "the parent's files"},
+          {"server-audit-file-path", "server_audit.log", "the parent's files"}};
 }
-)sh";
 
 // The server begins: protocol 10 and its version, or an error.
 Greeting UnderstandMariadb(std::string_view answer) {
@@ -59,10 +118,14 @@ Engine Mariadb() {
                    {"innodb-flush-method", "O_DIRECT",
                     "each page is one write, and is cached only in the buffer pool"},
                    {"innodb-flush-neighbors", "0", "helps only on rotating disks"},
-                   {"innodb-flush-log-at-trx-commit", "1", "acknowledged commits are durable"}},
-      .words = [](const std::string& name, const std::string& value) -> std::vector<std::string> {
-        return {absl::StrCat("--", name, "=", value)};
-      },
+                   {"innodb-flush-log-at-trx-commit", "1", "acknowledged commits are durable"},
+                   {"sync-binlog", "1", "recovery rolls back commits that the binary log lacks"},
+                   {"sync-relay-log-info", "1", "a replica's position survives a crash"},
+                   {"flush", "ON", "acknowledged MyISAM writes are durable"},
+                   {"symbolic-links", "OFF", "DATA DIRECTORY would put tables outside the volume"},
+                   {"character-set-server", "utf8mb4", "as in Debian's configuration"}},
+      .line = MariadbLine,
+      .parse = ParseMariadbOptions,
       .script = kMariadbScript,
       .hello = "",
       .understand = UnderstandMariadb,
@@ -72,6 +135,7 @@ Engine Mariadb() {
         return {"mariadb-check", "--no-defaults", "--host=127.0.0.1", absl::StrCat("--port=", port),
                 "--user=root",   "--check",       "--extended",       "--all-databases"};
       },
+      .in_a_clone = MariadbCloneSettings(),
       .pauses_syncs = true,
   };
 }

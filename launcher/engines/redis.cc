@@ -1,36 +1,91 @@
 // Redis 7, whose append-only file is the database.
+#include <set>
+#include <utility>
+
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "launcher/engines/engine.h"
+#include "launcher/engines/redis_script.h"
 
 namespace hexad::launcher {
 namespace {
 
-constexpr char kRedisScript[] = R"sh(
-# A newer server reads what an older one wrote, not the other way round.
-find_programs() {
-  version=$(redis-server --version | sed 's/.* v=\([0-9]*\).*/\1/')
-  [ ! -f version ] || [ "$(cat version)" -le "$version" ] ||
-    refuse "volume $volume holds data of Redis $(cat version), and $version is installed" \
-           "install Redis $(cat version)"
+std::string RedisLine(const std::string& name, const std::string& value) {
+  const std::string escaped =
+      absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"\"", "\\\""}, {"\n", "\\n"}, {"\r", "\\r"}});
+  return absl::StrCat(name, " \"", escaped, "\"");
 }
 
-make_data() { :; }
-
-leave_parent() { :; }
-
-# Of rewrites that were cut short.
-prepare() {
-  as_user sh -c 'rm -f data/temp-* data/appendonlydir/temp-*'
+// Must agree with name_lines in the script.
+std::string RedisOptionName(const std::string& line) {
+  static const std::set<std::string> kRepeatable = {"user", "rename-command", "loadmodule",
+                                                    "client-output-buffer-limit"};
+  const std::vector<std::string> words =
+      absl::StrSplit(line, absl::ByAnyChar(" \t"), absl::SkipEmpty());
+  if (words.empty()) return "";
+  std::string name = absl::StrReplaceAll(
+      absl::AsciiStrToLower(words[0].substr(0, words[0].find('='))),
+      {{"slave", "replica"}, {"ziplist", "listpack"}, {"lua-time-limit", "busy-reply-threshold"}});
+  if (kRepeatable.contains(name) && words.size() > 1) absl::StrAppend(&name, " ", words[1]);
+  return absl::StrReplaceAll(name, {{"\"", ""}, {"'", ""}});
 }
 
-serve() {
-  become redis-server --dir "$PWD/data" "$@"
+ServerOption RedisOption(std::vector<std::string> words) {
+  const std::string first = words.front();
+  std::string line = first.starts_with("--") ? first.substr(2) : first.substr(0, 2);
+  for (size_t i = 1; i < words.size(); ++i) line = RedisLine(line, words[i]);
+  if (line == "save") line = RedisLine(line, "");
+  ServerOption option{.name = RedisOptionName(line), .words = std::move(words), .line = line};
+  if (!first.starts_with("--") || line.find(' ') >= line.find('=')) {
+    option.refusal = "write options as --NAME VALUE";
+  } else if (option.name == "port") {
+    option.refusal = "set the port with --port, before the --";
+  } else if (option.name == "dir") {
+    option.refusal = absl::StrCat("the data must be in the volume; import ", option.words.back(),
+                                  " instead (docs/redis.md)");
+  } else if (option.name == "daemonize" && !option.words.back().ends_with("no")) {
+    option.refusal = "the server must stay in the foreground to be supervised";
+  }
+  return option;
 }
-)sh";
+
+// As in redis-server, the first value of an option may itself start with "--".
+std::vector<ServerOption> ParseRedisOptions(const std::vector<std::string>& words) {
+  std::vector<ServerOption> options;
+  for (auto first = words.begin(); first != words.end();) {
+    auto end = first + 1;
+    const bool needs_value = *first != "--save" && first->find_first_of(" =") == std::string::npos;
+    if (needs_value && end != words.end()) ++end;
+    while (end != words.end() && !end->starts_with("--")) ++end;
+    options.push_back(RedisOption(std::vector<std::string>(first, end)));
+    first = end;
+  }
+  return options;
+}
+
+// The script removes these, so the values are Redis's defaults.
+std::vector<Setting> RedisCloneSettings() {
+  return {{"replicaof", "no one", "the parent's master"},
+          {"masterauth", "", "the parent's master"},
+          {"masteruser", "", "the parent's master"},
+          {"min-replicas-to-write", "0", "the parent's replicas"},
+          {"replica-announce-ip", "", "the parent's address"},
+          {"replica-announce-port", "0", "the parent's address"},
+          {"tls-port", "0", "the parent's address"},
+          {"unixsocket", "", "the parent's address"},
+          {"cluster-enabled", "no", "the parent's Redis Cluster"},
+          {"cluster-port", "0", "the parent's Redis Cluster"},
+          {"cluster-config-file", "nodes.conf", "the parent's Redis Cluster"},
+          {"logfile", "", "the parent's files"},
+          {"pidfile", "", "the parent's files"}};
+}
 
 Greeting UnderstandRedis(std::string_view answer) {
   if (answer.starts_with("-LOADING")) return Greeting::kNotYet;
-  const bool talks = answer.starts_with("+PONG") || answer.starts_with("-NOAUTH");
+  // PING may be forbidden or renamed.
+  const bool talks = answer.starts_with("+PONG") || answer.starts_with('-');
   return talks ? Greeting::kServes : Greeting::kIsNoSuchServer;
 }
 
@@ -49,9 +104,8 @@ Engine Redis() {
                    {"appendfsync", "always",
                     "acknowledged writes are durable; concurrent clients share an fsync"},
                    {"save", "", "the append-only file makes snapshots redundant"}},
-      .words = [](const std::string& name, const std::string& value) -> std::vector<std::string> {
-        return {absl::StrCat("--", name), value};
-      },
+      .line = RedisLine,
+      .parse = ParseRedisOptions,
       .script = kRedisScript,
       .hello = "PING\r\n",
       .understand = UnderstandRedis,
@@ -60,6 +114,7 @@ Engine Redis() {
         return {"redis-check-aof", "redis/data/appendonlydir/appendonly.aof.manifest"};
       },
       .checks_files = true,
+      .in_a_clone = RedisCloneSettings(),
   };
 }
 

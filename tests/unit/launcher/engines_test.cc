@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/engines/engine.h"
 #include "launcher/engines/knock_times.h"
+#include "launcher/engines/secret_store.h"
 #include "launcher/engines/serve_script.h"
 #include "launcher/engines/server_options.h"
 #include "launcher/machine/explain.h"
@@ -193,6 +194,59 @@ TEST_F(ServeScript, DataOfAVersionThatIsNotInstalledIsRefused) {
   EXPECT_EQ(ExpectRefusal().next, "apt-get install postgresql-8");
 }
 
+using SecretOptions = ServeScript;
+
+TEST_F(SecretOptions, AreReplacedByStableReferences) {
+  const SecretStore store(root_ + "/secrets", "shop");
+  const std::vector<std::pair<Engine, std::vector<std::string>>> cases = {
+      {Redis(), {"--requirepass", "sesame", "--hz", "5", "--user", "a", ">sesame", ""}},
+      {Mariadb(), {"--report_password", "sesame", "--log-bin"}},
+      {Postgres(), {"-c", "archive_command=upload sesame", "--app.jwt=sesame"}}};
+  for (const auto& [engine, words] : cases) {
+    const std::vector<std::string> concealed = store.Conceal(engine, words).value();
+    EXPECT_THAT(concealed, testing::Each(Not(HasSubstr("sesame"))));
+    EXPECT_EQ(store.Reveal(engine, concealed).value(), words);
+    EXPECT_EQ(store.Merge(engine, concealed, {.set = words}).value(), concealed);
+  }
+  EXPECT_EQ(Shell("find ../secrets -perm /077"), "");
+}
+
+TEST_F(SecretOptions, ALostOneMustBeReplacedOrReset) {
+  const SecretStore store(root_ + "/secrets", "shop");
+  const std::vector<std::string> saved = store.Conceal(Redis(), {"--requirepass", "old"}).value();
+  const OptionChange change{.set = {"--requirepass", "new"}};
+  EXPECT_NE(store.Merge(Redis(), saved, change).value(), saved);
+  EXPECT_THAT(store.Reveal(Redis(), saved).value(), ElementsAre("--requirepass", "old"));
+  ASSERT_TRUE(store.Remove().ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(store.Reveal(Redis(), saved).status()));
+  EXPECT_FALSE(store.Merge(Redis(), saved, {.set = {"--hz", "5"}}).ok());
+  EXPECT_THAT(store.Merge(Redis(), saved, {.reset = {"requirepass"}}).value(), IsEmpty());
+  EXPECT_EQ(store.Reveal(Redis(), store.Merge(Redis(), saved, change).value()).value(), change.set);
+}
+
+TEST(RedisOptions, FollowTheServersSyntax) {
+  EXPECT_THAT(OptionNames(Redis(), {"--save", "--SLAVEOF", "h", "1", "--requirepass", "--x",
+                                    "--hz 5", "--user", "a", "on"}),
+              ElementsAre("save", "replicaof", "requirepass", "hz", "user a"));
+  EXPECT_EQ(Redis().parse({"--requirepass", "a\"\n"}).at(0).line, "requirepass \"a\\\"\\n\"");
+  EXPECT_THAT(Redis().OptionsOfClone({"--slaveof", "h", "1", "--hz", "5"}),
+              ElementsAre("--hz", "5"));
+  for (const char* word :
+       {"--dir /srv", "--port 1", "--daemonize yes", "--hz=5", "--hz", "--", ""}) {
+    EXPECT_FALSE(MergeOptions(Redis(), {}, {.set = {word}}).ok()) << word;
+  }
+}
+
+TEST(MariadbOptions, FollowTheServersSyntax) {
+  EXPECT_THAT(OptionNames(Mariadb(), {"--loose-skip_log_bin", "--skip-name-resolve", "-C", "ascii",
+                                      "--server-id", "2"}),
+              ElementsAre("log-bin", "skip-name-resolve", "character-set-server", "server-id"));
+  for (const char* word : {"--datadir=/srv", "-h/srv", "-P1", "--skip-networking",
+                           "--defaults-file=f", "--!include f", "--", "x", ""}) {
+    EXPECT_FALSE(MergeOptions(Mariadb(), {}, {.set = {word}}).ok()) << word;
+  }
+}
+
 TEST(MergedOptions, ReplaceOnlyTheNamedSettings) {
   const std::vector<std::string> saved = {"-c", "work_mem=1MB", "-N", "9"};
   const OptionChange change{.set = {"-cjit=off", "--Work-Mem=2MB"}};
@@ -229,6 +283,7 @@ TEST(Engines, UnderstandWhatServersSay) {
   EXPECT_EQ(of("mariadb", ""), Greeting::kIsNoSuchServer);
   EXPECT_EQ(of("mariadb", "+PONG\r\n"), Greeting::kIsNoSuchServer);
   EXPECT_EQ(of("redis", "+PONG\r\n"), Greeting::kServes);
+  EXPECT_EQ(of("redis", "-NOPERM no ping\r\n"), Greeting::kServes);
   EXPECT_EQ(of("redis", "-LOADING Redis is loading the dataset in memory\r\n"), Greeting::kNotYet);
   EXPECT_EQ(of("redis", "E\0\0"s), Greeting::kIsNoSuchServer);
 }

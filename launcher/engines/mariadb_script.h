@@ -1,0 +1,239 @@
+// MariaDB's functions for serve_script.h. docs/mariadb.md describes what they do.
+#pragma once
+
+namespace hexad::launcher {
+
+inline constexpr char kMariadbScript[] = R"sh(
+data_files='ibdata1 aria_log_control *.ibd *.frm'
+
+find_programs() {
+  version=$(/usr/sbin/mariadbd --no-defaults --version | sed 's/.* Ver \([0-9]*\.[0-9]*\).*/\1/')
+  for file in version data/mariadb_upgrade_info data/mysql_upgrade_info; do
+    [ -s "$file" ] || continue
+    found=$(head -c 16 "$file" | cut -d . -f 1,2 | tr -cd 0-9.)
+    [ "$found" = "$version" ] ||
+      refuse "volume $volume holds data of MariaDB $found, and $version is installed" \
+             "install MariaDB $found again; to change versions, dump there and load into a new volume"
+    [ "$file" = version ] || break
+  done
+  export TMPDIR="$temporary"
+}
+
+setting() { printf '%s\n' "$settings" | sed -n "s/(No default value)\$//; s/^$1  *//p"; }
+
+# Later lines win. The server itself reports the result, because a setting has many spellings.
+configure() {
+  store hexad.cnf "$(
+    printf '%s\n' '# Generated at each start. Use data/my.cnf.' '[mariadbd]' "$defaults"
+    if option_lines collation-server | grep -qi '="latin1_'; then echo character-set-server=latin1; fi
+    [ ! -e data/my.cnf ] || printf '%s\n' '!include ./data/my.cnf' '[mariadbd]'
+    printf '%s\n' "$defaults" | grep -E '^(bind-address|socket)='
+    echo skip-log-error
+    if $is_clone; then printf '%s\n' "$clone_settings" | sed '/^log-error=/d; s/^/loose-/'; fi
+    option_lines
+  )"
+  # MariaDB would skip such a file without an error.
+  [ ! -e data/my.cnf ] || { as_user test -r data/my.cnf && [ -z "$(find -L data/my.cnf -perm -o=w)" ]; } ||
+    refuse "mariadb/data/my.cnf is unreadable or world-writable" \
+           "$(suggest run "$volume") -- chmod 644 mariadb/data/my.cnf"
+  as_user mkdir -p "$temporary/probe"
+  # The exit code is ignored: options of the plugins in mysql.plugin are unknown without the data.
+  settings=$(as_user /usr/sbin/mariadbd --defaults-file=./hexad.cnf --datadir="$temporary/probe" \
+                     --help --verbose 2>"$recipe_dir/errors" | sed -n '/^Variables (/,$p')
+  [ -n "$(setting innodb-page-size)" ] ||
+    refuse "its configuration is invalid: $(sed -n 's/.*\[ERROR\] //p; /^error: /p' "$recipe_dir/errors" | head -n 1)" \
+           "correct the option, or mariadb/data/my.cnf: $(suggest run "$volume") -- sh"
+  [ "$(setting wsrep-on)" != TRUE ] ||
+    refuse "Galera is not supported: a clone or a backtracked server would rejoin with diverged data" \
+           "$(suggest mariadb "$volume") -- --wsrep-on=OFF"
+  [ "$(setting skip-networking)" != TRUE ] ||
+    refuse "skip-networking is set, but the server must accept TCP connections" \
+           "$(suggest mariadb "$volume") -- --skip-networking=OFF"
+  check_path_settings
+}
+
+in_data() { case $1 in /*) printf '%s' "$1" ;; '~'*) printf '/%s' "$1" ;; *) printf 'data/%s' "$1" ;; esac; }
+
+check_path_settings() {
+  names='log-bin(-index)?|relay-log(-index|-info-file)?|master-info-file|log-tc|log-ddl-recovery'
+  names="$names|innodb-(data-home-dir|data-file-path|log-group-home-dir|undo-directory|buffer-pool-filename)"
+  names="$names|aria-log-dir-path|rocksdb-(datadir|wal-dir)|binlog-directory"
+  printf '%s\n' "$settings" | grep -E "^($names) .*(/|\.\.)" | while read -r name paths; do
+    [ "$paths" != "$temporary/probe/" ] || continue
+    printf '%s\n' "$paths" | tr ';' '\n' | while IFS= read -r path; do
+      inside_volume "$(in_data "$path")" ||
+        refuse "$name is $path, which is outside volume $volume" \
+               "copy any such files to mariadb/data, then: $(suggest mariadb "$volume") -- --$name=RELATIVE_PATH"
+    done
+  done
+}
+
+# InnoDB links to a table's DATA DIRECTORY with an .isl file.
+check_table_links() {
+  link=$(find data/ -name '*.isl' -print -quit)
+  [ -z "$link" ] ||
+    refuse "mariadb/$link links to $(as_user cat "$link"), which is outside volume $volume" \
+           "$(suggest run "$volume") -- sh -c 'cp \"\$(cat \"\$0.isl\")\" \"\$0.ibd\" && chown --reference=\"\$0.isl\" \"\$0.ibd\" && rm \"\$0.isl\"' $(quoted "mariadb/${link%.isl}")"
+}
+
+# A copied index may list the source's binary or relay logs, which PURGE would delete.
+check_log_indexes() {
+  find data/ -maxdepth 2 -type f -name '*.index' | while IFS= read -r index; do
+    as_user grep -E '^(/|\.\./)' "$index" | while IFS= read -r path; do
+      inside_volume "$(in_data "$path")" ||
+        refuse "mariadb/$index lists $path, which is outside volume $volume" \
+               "copy those logs to mariadb/data, then: $(suggest run "$volume") -- sed -i 's,.*/,./,' $(quoted "mariadb/$index")"
+    done
+  done
+}
+
+# mariadb-install-db splits paths at spaces, so it gets a relative one.
+make_data() {
+  rm -f base-binlog
+  configure
+  set -- --datadir="./$1"
+  for name in innodb-page-size innodb-data-file-path innodb-undo-tablespaces aria-block-size \
+              lower-case-table-names; do
+    set -- "$@" "--$name=$(setting "$name")"
+  done
+  as_user /usr/bin/mariadb-install-db --no-defaults "$@" --auth-root-authentication-method=normal \
+          --skip-test-db --force
+}
+
+adopt_data() {
+  configure
+  system_file=$(setting innodb-data-home-dir)/$(setting innodb-data-file-path | cut -d : -f 1)
+  for file in mysql/global_priv.frm "${system_file#/}"; do
+    [ -e "data/$file" ] ||
+      refuse "mariadb/data in volume $volume is not a complete MariaDB data directory: $file is missing" \
+             "copy it again: $(suggest run "$volume") -- sh"
+  done
+  if grep -qsE '^backup_type = (full-backuped|incremental)' data/*backup_checkpoints; then
+    refuse "mariadb/data is a backup that has not been prepared" \
+           "$(suggest run "$volume") -- mariadb-backup --prepare --target-dir=mariadb/data"
+  fi
+  [ ! -e data/ibtmp1 ] ||
+    refuse "mariadb/data was copied from a running or crashed server, so it may be inconsistent" \
+           "stop that server and copy again; if the source did not change during the copy: $(suggest run "$volume") -- rm mariadb/data/ibtmp1"
+  rm -f base-binlog
+  notice "imported MariaDB $version data; its accounts still apply, and those that use unix_socket need -- --socket=PATH"
+}
+
+# detach_replication WHY: covers named connections too. The files keep the positions for the user.
+detach_replication() {
+  for name in relay-log-info-file master-info-file; do
+    path=$(in_data "$(setting "$name")")
+    directory=${path%/*} file=${path##*/}
+    stem=${file%.*}
+    for info in "$path" "$directory/$stem"-*"${file#"$stem"}" "$directory/multi-$file"; do
+      if [ ! -f "$info" ] || [ ! -s "$info" ]; then continue; fi
+      as_user mv -T "$info" "$info.detached"
+      [ "$name" != master-info-file ] || notice "stopped replication, $1; see mariadb/$info.detached"
+    done
+  done
+}
+
+leave_parent() {
+  configure
+  detach_replication "which belongs to the parent"
+}
+
+# MariaDB cannot store settings itself, so configure writes all options at each start.
+change_option() { :; }
+
+prepare() {
+  rm -f temporary
+  configure
+  check_table_links
+  check_log_indexes
+  ln -sr "$temporary" temporary # InnoDB takes only a relative path for ibtmp1
+  as_user rm -f "$temporary"/ibtmp1
+}
+
+# run_server as_user|become [OPTION...]: the pid file's name is also the default name of the logs.
+run_server() {
+  runner=$1
+  shift
+  case $(setting innodb-flush-method) in O_DIRECT*) ;; *) set -- "$@" --innodb-doublewrite=ON ;; esac
+  "$runner" /usr/sbin/mariadbd --defaults-file=./hexad.cnf --datadir="$PWD/data" --port="$port" \
+    --pid-file="$temporary/pid" --innodb-temp-data-file-path=../temporary/ibtmp1:12M:autoextend \
+    --init-file="$temporary/init.sql" --skip-symbolic-links --sync-binlog=1 \
+    --innodb-flush-log-at-trx-commit=1 --skip-debug-no-sync "$@"
+}
+
+leave_history() {
+  detach_replication "which would undo the backtrack"
+  [ -z "$(setting log-bin)" ] || restart_binary_log
+}
+
+# The binary log has no timelines, so each backtrack gets its own range of file numbers and GTIDs. The
+# old files must leave the index, or a GTID reader would skip the gap without an error; but crash
+# recovery needs them first. With an empty index the server continues from the .state file and the
+# highest file number. base-binlog makes a retry choose the same range.
+restart_binary_log() {
+  as_user rm -f "$temporary/binlog"
+  as_user tee "$temporary/init.sql" >/dev/null <<'SQL'
+SELECT @@log_bin_basename, @@log_bin_index, @@gtid_domain_id, @@server_id
+  INTO OUTFILE '../temporary/binlog' FIELDS ESCAPED BY '';
+SHUTDOWN;
+SQL
+  run_server as_user --skip-networking --socket=../temporary/socket --skip-slave-start \
+             --event-scheduler=DISABLED --secure-file-priv=
+  IFS=$tab read -r base index domain server_id <"$temporary/binlog"
+  base=$(in_data "$base")
+  [ -e "$base.state" ] ||
+    refuse "the binary log was not closed after its recovery" "$(suggest logs "$volume")"
+  if ! grep -qs "^$timeline/$known_backtrack " base-binlog; then
+    newest=$(printf '%s\n' "$base".* | sed -En 's/.*\.([1-9][0-9]*)[0-9]{5}$/\1/p' | sort -n | tail -n 1)
+    store base-binlog "$timeline/$known_backtrack ${newest:-0}"
+  fi
+  range=$(($(cut -d ' ' -f 2 base-binlog) + backtracks))
+  as_user truncate -s 0 "$(in_data "$index")"
+  as_user touch "$base.$((range * 100000))"
+  echo "$domain-$server_id-$((range * 1000000000000))" | as_user tee "$base.state" >/dev/null
+  notice "the binary log restarts after file $((range * 100000)); its replicas and other readers need a new copy of the data"
+}
+
+# mariadb-install-db creates three more root accounts, which a password for root@localhost leaves open.
+# Without name resolution root@localhost matches no TCP client, so each start copies it.
+root_account_sql() {
+  cat <<'SQL'
+SET sql_log_bin = 0, sql_mode = '', sql_safe_updates = 0;
+SET SESSION TRANSACTION READ WRITE;
+SET @root = (SELECT Priv FROM mysql.global_priv WHERE User = 'root' AND Host = 'localhost');
+SET @wildcard = (SELECT COUNT(*) FROM mysql.global_priv WHERE User = 'root' AND Host = '%');
+DELETE FROM mysql.global_priv WHERE User = 'root' AND Host != 'localhost' AND @root IS NOT NULL
+  AND (JSON_KEYS(Priv) = '["access"]'
+       OR JSON_VALUE(Priv, '$.copied') = MD5(CONCAT_WS(' ', JSON_VALUE(Priv, '$.plugin'),
+                                                       JSON_VALUE(Priv, '$.authentication_string'))));
+INSERT IGNORE INTO mysql.global_priv SELECT '127.0.0.1', 'root',
+  JSON_SET(@root, '$.copied', MD5(CONCAT_WS(' ', JSON_VALUE(@root, '$.plugin'),
+                                            JSON_VALUE(@root, '$.authentication_string'))))
+  FROM DUAL WHERE @@skip_name_resolve AND @root IS NOT NULL AND @wildcard = 0;
+FLUSH PRIVILEGES;
+SET sql_log_bin = 1, sql_mode = DEFAULT;
+SQL
+}
+
+serve() {
+  for name in sync-binlog innodb-flush-log-at-trx-commit; do
+    [ "$(setting "$name")" = 1 ] ||
+      notice "$name=$(setting "$name") is ignored: acknowledged commits must survive a crash of the mount"
+  done
+  [ "$(setting symbolic-links)" = FALSE ] ||
+    notice "symbolic-links is ignored: DATA DIRECTORY would put tables outside the volume"
+  [ "$(setting skip-name-resolve)" = FALSE ] ||
+    notice "with skip-name-resolve, root logs in as root@127.0.0.1: a new password of root@localhost applies after a restart"
+  own_sql=$(setting init-file)
+  [ -z "$own_sql" ] || own_sql=$(as_user cat "$(in_data "$own_sql")") ||
+    refuse "cannot read the init-file $(setting init-file)" "$(suggest mariadb "$volume" --reset init-file)"
+  {
+    [ "$(setting skip-grant-tables)" = TRUE ] || root_account_sql
+    printf '%s\n' "$own_sql"
+  } | as_user tee "$temporary/init.sql" >/dev/null
+  give_way
+  run_server become
+}
+)sh";
+
+}  // namespace hexad::launcher

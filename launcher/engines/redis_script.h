@@ -1,0 +1,242 @@
+// Redis's functions for serve_script.h. docs/redis.md describes what they do.
+#pragma once
+
+namespace hexad::launcher {
+
+inline constexpr char kRedisScript[] = R"sh(
+data_files='*.rdb *.aof'
+# In another server's configuration, these describe its installation.
+foreign_names='dir|port|daemonize|supervised|pidfile|logfile'
+
+# Turns configuration lines into NAME<TAB>LINE, with the names of RedisOptionName.
+name_lines() {
+  awk '{ sub(/\r$/, ""); sub(/^[ \t]+/, "") }
+    NF && !/^#/ {
+      name = tolower($1)
+      sub(/slave/, "replica", name)
+      sub(/ziplist/, "listpack", name)
+      sub(/^lua-time-limit$/, "busy-reply-threshold", name)
+      if (name ~ /^(user|rename-command|loadmodule|client-output-buffer-limit)$/) name = name " " $2
+      gsub(/["\047]/, "", name)
+      print name "\t" $0
+    }'
+}
+named() { awk -F '\t' -v name="$1" '$1 == name' | cut -f 2-; }
+without() { sed -E "/^($1)$tab/d"; }
+arguments() { sed -E 's/^[^[:space:]]+[[:space:]]*//; s/[[:space:]]+$//'; }
+unquote() { sed -E "s/^'(.*)'\$/\\1/; t; "'s/^"(.*)"$/\1/; T; s/\\(.)/\1/g'; }
+
+# $config holds the named lines of data/redis.conf.
+load_config() {
+  config=$defaults
+  [ ! -e data/redis.conf ] || config=$(as_user cat data/redis.conf)
+  config=$(printf '%s\n' "$config" | name_lines)
+}
+save_config() {
+  store redis.conf "$(printf '%s\n' "$config" | cut -f 2-)"
+  mv -T redis.conf data/redis.conf
+}
+lines_of() { printf '%s\n' "$config" | named "$1"; }
+# setting NAME [DEFAULT]
+setting() { { echo "$1 ${2-}"; lines_of "$1"; } | tail -n 1 | arguments | unquote; }
+# set_lines NAME [LINES]: without lines, restores the default.
+set_lines() {
+  config=$(
+    printf '%s\n' "$config" | awk -F '\t' -v name="$1" '$1 != name'
+    printf '%s\n' "${2:-$(printf '%s\n' "$defaults" | name_lines | named "$1")}" | name_lines
+  )
+}
+
+# validate NAMED_LINES NEXT: Redis has no dry run, so an invalid last line stops it. Its own message
+# quotes the line, which may contain a password.
+validate() {
+  report=$(cd "$temporary" && printf '%s\nport -1\n' "$1" | cut -f 2- |
+           as_user /usr/bin/redis-server - 2>&1) || [ $? = 1 ]
+  number=$(printf '%s\n' "$report" | sed -n 's/^Reading the configuration file, at line //p')
+  invalid=$(printf '%s\n' "$1" | awk -F '\t' -v number="$number" 'NR == number { print $1 }')
+  [ -z "$invalid" ] ||
+    refuse "the setting $invalid is invalid: $(printf '%s\n' "$report" | sed -n "\${s/ '.*'//;p}")" "$2"
+}
+
+# read_includes DEPTH: replaces each include among the named lines of stdin with its files' lines.
+read_includes() {
+  while IFS=$tab read -r name line; do
+    if [ "$name" != include ]; then printf '%s\t%s\n' "$name" "$line"; continue; fi
+    pattern=$(printf '%s\n' "$line" | arguments | unquote)
+    case $pattern in /*) ;; *) pattern=data/$pattern ;; esac
+    IFS=$tab
+    for file in $pattern; do
+      case $file in *[*?]*) [ -e "$file" ] || continue ;; esac
+      [ "$1" -lt 10 ] || refuse "$file includes itself" "remove that include"
+      text=$(as_user cat "$file") ||
+        refuse "user ${user:-$(id -u)} cannot read the included file $file" \
+               "restore it, or drop its settings: $(suggest redis "$volume" --reset include)"
+      printf '%s\n' "$text" | name_lines | read_includes $(($1 + 1))
+    done
+  done
+}
+
+# Included lines become options. Redis would apply them at every start, undoing a CONFIG REWRITE.
+expand_includes() {
+  included=$(option_lines include | name_lines | read_includes 0)
+  skipped=$foreign_names
+  if $is_clone; then skipped=$skipped\|$(printf '%s\n' "$clone_names" | paste -sd '|'); fi
+  options=$({
+    printf '%s\n\n' "$options" | without include
+    printf '%s\n' "$included" | without "$skipped"
+  } | awk -F '\t' '!NF { included = 1; next } !included { given[$1] } !included || !($1 in given)')
+}
+
+# A newer server reads what an older one wrote, not the other way round. Options are checked before
+# any of them overwrites a stored setting.
+find_programs() {
+  version=$(/usr/bin/redis-server --version | sed 's/.* v=\([0-9]*\).*/\1/')
+  [ ! -f version ] || [ "$(cat version)" -le "$version" ] ||
+    refuse "volume $volume holds data of Redis $(cat version), and $version is installed" \
+           "install Redis $(cat version)"
+  kept_log=false
+  if grep -Eqsx 'appendonly "?yes"?' data/redis.conf; then kept_log=true; fi
+  [ -z "$(option_lines include)" ] || expand_includes
+  [ -z "$options" ] || validate "$options" "$(suggest redis "$volume") -- --NAME VALUE"
+}
+
+make_data() { :; }
+
+adopt_data() {
+  [ -n "$(find data/ -name '*.rdb' -o -name '*.aof' -o -name '*.manifest' -o -name '*.conf')" ] ||
+    refuse "redis/data in volume $volume contains neither a dump.rdb nor an append-only file" \
+           "copy an uncompressed dump.rdb there: $(suggest run "$volume") -- sh"
+  load_config
+  config=$(printf '%s\n' "$config" | without "$foreign_names|unixsocket")
+  set_lines bind
+  [ -n "$(lines_of save)" ] || set_lines save
+  save_config
+}
+
+leave_parent() {
+  load_config
+  [ -z "$(lines_of replicaof)" ] || notice "this clone does not follow its parent's master"
+  nodes=$(setting cluster-config-file nodes.conf)
+  (cd data && if inside_volume "$nodes"; then as_user rm -f -- "$nodes"; fi)
+  config=$(printf '%s\n' "$config" | without "$(printf '%s\n' "$clone_names" | paste -sd '|')")
+  save_config
+}
+
+change_option() {
+  load_config
+  set_lines "$1" "$(option_lines "$1")"
+  # CONFIG REWRITE stores the default user's password in a rule, which overrides requirepass.
+  rule=$(lines_of 'user default')
+  if [ "$1" = requirepass ] && [ -n "$rule" ] && [ -z "$(option_lines 'user default')" ]; then
+    password=$(lines_of requirepass | tail -n 1 | arguments | sed -E "s/^[\"']?/&>/")
+    [ -n "$(setting requirepass)" ] || password=nopass
+    set_lines 'user default' "${rule%% resetpass *} resetpass $password"
+  fi
+  save_config
+}
+
+is_unused_log() {
+  [ -e "$log.1.incr.aof" ] && [ ! -s "$log.1.incr.aof" ] && [ "$(wc -l <"$log.manifest")" = 2 ] &&
+    [ -n "$(find "$log_dir" -name '*.1.base.rdb' -size -128c)" ] &&
+    as_user /usr/bin/redis-check-rdb "$log.1.base.rdb" | grep -q ' 0 keys read'
+}
+
+# An RDB file is a valid single-file AOF, which Redis converts when it starts.
+load_snapshot() {
+  [ -z "$user" ] || chown -h "$user:$group" "$snapshot"
+  as_user /usr/bin/redis-check-rdb "$snapshot" >/dev/null ||
+    refuse "redis/$snapshot is damaged, or from a Redis newer than $version" \
+           "$(suggest run "$volume") -- redis-check-rdb $(quoted "redis/$snapshot")"
+  [ ! -e "$log_dir" ] || as_user mv -T --backup=numbered "$log_dir" data/replaced-aof
+  as_user mv -T "$snapshot" "data/$log_name"
+  notice "loading redis/$snapshot, which becomes the append-only file"
+}
+
+# Redis reads only the append-only file of the configured name, and starts empty if there is none.
+choose_data() {
+  snapshot=data/$(setting dbfilename dump.rdb)
+  log_dir=data/$(setting appenddirname appendonlydir)
+  log_name=$(setting appendfilename appendonly.aof)
+  log=$log_dir/$log_name
+  if [ ! -e "$log.manifest" ]; then
+    if [ -e "data/$log_name" ]; then return; fi
+    other=$(find data/ -name 'replaced-aof*' -prune -o -type f -size +0 \
+                 \( -name '*.manifest' -o -name '*.aof' \) -print -quit)
+    # An interrupted first start leaves a base file without keys.
+    [ -n "$other" ] || [ -e "$snapshot" ] ||
+      other=$(find data/ -name '*.rdb' ! \( -path "$log.1.base.rdb" -size -128c \) -print -quit)
+    [ -z "$other" ] ||
+      refuse "Redis would ignore redis/$other: it reads redis/$log.manifest or redis/$snapshot" \
+             "pass its name with --dbfilename, --appenddirname or --appendfilename, or move it: $(suggest run "$volume") -- sh"
+    [ ! -e "$snapshot" ] || load_snapshot
+  elif [ ! -e "$snapshot" ]; then
+    return
+  elif is_unused_log; then
+    load_snapshot
+  elif [ -n "$user" ] && [ "$(stat -c %U "$snapshot")" != "$user" ]; then
+    refuse "redis/$snapshot was copied into volume $volume, which already has data" \
+           "import it into a new volume, and remove it here: $(suggest run "$volume") -- rm $(quoted "redis/$snapshot")"
+  elif ! $imported && ! $kept_log && [ "$(setting appendonly)" = no ] &&
+       [ -z "$(find "$log_dir" -type f -newer "$snapshot")" ]; then
+    load_snapshot # the server last ran without an append-only file
+  elif $imported || [ -z "$(find "$log_dir" -type f -newercc "$snapshot")" ]; then
+    notice "redis/$snapshot is not loaded, because the append-only file takes precedence"
+  fi
+}
+
+# pin NAME VALUE WHY
+pin() {
+  value=$(setting "$1")
+  if [ "$value" = "$2" ]; then return; fi
+  [ -z "$value" ] || notice "$1 $value is ignored: $3"
+  set_lines "$1" "$1 $2"
+}
+
+prepare() {
+  load_config
+  config=$(printf '%s\n' "$config" | without 'dir|port|daemonize|supervised')
+  edit="edit redis/data/redis.conf: $(suggest run "$volume") -- sh"
+  [ -z "$(lines_of include)" ] ||
+    refuse "redis/data/redis.conf has an include, which could override where and how data is stored" \
+           "pass the file with --include instead, and $edit"
+  validate "$config" "$edit"
+  nodes=$(setting cluster-config-file nodes.conf)
+  (cd data && inside_volume "$nodes") ||
+    refuse "cluster-config-file $nodes is outside volume $volume" \
+           "copy it to redis/data, then: $(suggest redis "$volume") -- --cluster-config-file nodes.conf"
+  if $cloned; then copy_acl_file; fi
+  # Left by interrupted rewrites.
+  as_user find data/ -maxdepth 2 -type f -name 'temp-*' -delete
+  choose_data
+  lossy='a crash of the mount would lose acknowledged writes'
+  pin appendonly yes "$lossy"
+  pin appendfsync always "$lossy"
+  pin no-appendfsync-on-rewrite no "$lossy"
+  [ "$version" -lt 7 ] || pin enable-protected-configs no 'CONFIG SET dir would move the data out of the volume'
+  save_config
+}
+
+# ACL SAVE would overwrite the parent's file.
+copy_acl_file() {
+  acl=$(setting aclfile)
+  if (cd data && inside_volume "${acl:-.}"); then return; fi
+  (cd data && as_user cp -- "$acl" clone.acl)
+  set_lines aclfile 'aclfile clone.acl'
+  notice "this clone uses a copy of $acl: redis/data/clone.acl"
+}
+
+# Its replicas need nothing: a start from an append-only file gets a new replication ID.
+leave_history() {
+  if [ -z "$(lines_of replicaof)" ]; then return; fi
+  notice "stopped replication, which would undo the backtrack; to resume, run $(lines_of replicaof | tail -n 1) and CONFIG REWRITE"
+  set_lines replicaof
+  save_config
+}
+
+serve() {
+  cd data
+  become /usr/bin/redis-server ./redis.conf --port "$port"
+}
+)sh";
+
+}  // namespace hexad::launcher

@@ -1,0 +1,123 @@
+#!/usr/bin/env python3
+"""Redis's settings, clones, backtracks and imports (docs/redis.md), and what other users can read."""
+import secrets
+import subprocess
+
+from engine_case import EngineCase, main
+
+
+class RedisTest(EngineCase):
+    engine = "redis"
+
+    def redis(self, volume, command, password=None):
+        login = ["--no-auth-warning", "-a", password] if password else []
+        return self.execute("redis-cli", "-h", "127.0.0.1", "-p", self.ports[volume], *login, *command.split())
+
+    def config(self, volume, name):
+        return self.redis(volume, f"config get {name}").partition("\n")[2]
+
+    def test_settings_and_privacy(self):
+        self.check_included_file()
+        self.check_environment()
+        self.check_passwords()
+        self.check_privacy()
+
+    def check_included_file(self):
+        included = self.outside / "redis.conf"
+        included.write_text(f"maxmemory 100mb\nhz 20\n DIR {self.outside}\nappendonly no\ndaemonize yes\n")
+        included.chmod(0o644)
+        self.assertIn("appendonly no is ignored", self.serve("db", "--", "--include", included))
+        for command in ("set k v", "config set hz 30", "config set appendfsync no", "config rewrite"):
+            self.assertEqual(self.redis("db", command), "OK")
+        self.assertIn("hz", self.refusal("db", "--", "--hz", "fast"))
+        self.assertIn("would ignore", self.refusal("db", "--", "--appenddirname", "other"))
+        self.serve("db")
+        self.assertEqual([self.config("db", name) for name in ("maxmemory", "hz", "appendfsync")],
+                         [str(100 << 20), "30", "always"])
+        self.assertEqual(list(self.outside.iterdir()), [included])
+        self.serve("db", "--reset", "include")
+        self.assertEqual(self.config("db", "maxmemory"), "0")
+
+    def check_environment(self):
+        (self.outside / "redis-server").symlink_to("/bin/false")
+        self.paste(f"umask 077; PATH={self.outside}:$PATH; hexad redis db --stop; hexad redis db")
+        self.assertEqual(self.redis("db", "get k"), "v")
+
+    def check_passwords(self):
+        self.serve("db", "--", "--requirepass", "first")
+        self.serve("db", "--", "--maxclients", "50")
+        self.assertIn("NOAUTH", self.redis("db", "get k"))
+        self.assertEqual(self.redis("db", "config rewrite", "first"), "OK")
+        awkward = "it's \"$a\" \\n #"
+        self.serve("db", "--", "--requirepass", awkward)
+        self.assertIn("NOAUTH", self.redis("db", "get k", "first"))
+        self.assertEqual(self.redis("db", "get k", awkward), "v")
+        self.assertNotIn("sesame", self.refusal("db", "--", "--masterauth", "sesame", "extra"))
+        self.serve("db", "--reset", "requirepass")
+        self.assertEqual(self.redis("db", "get k"), "v")
+
+    def check_privacy(self):
+        secret = secrets.token_hex(16)
+        private = [self.directory / part for part in ("data", "logs", "cluster.json")]
+        for path in private:
+            path.chmod(0o755)  # as in an older cluster
+        self.hexad("up")
+        self.assertEqual([path for path in private if path.stat().st_mode & 0o077], [])
+        self.serve("db", "--", "--requirepass", secret)
+        self.assertEqual(self.redis("db", f"set k {secret}", secret), "OK")
+        self.assertFalse(secret.encode() in subprocess.check_output(["ps", "-eww", "-o", "args"]))
+        self.assertNotIn(secret, self.hexad("logs", "db") + self.hexad("status", "--json"))
+        self.assertEqual(self.execute("find", self.directory, "-ignore_readdir_race", "-type", "d", "!", "-perm",
+                                      "-o=x", "-prune", "-o", "-type", "f", "-perm", "-o=r",
+                                      "-exec", "grep", "-ls", secret, "{}", ";"), "")
+
+    def test_import_and_replication(self):
+        self.serve("db", "--", "--repl-diskless-sync-delay", "0")
+        self.redis("db", "mset k 1 other 2")
+        self.check_import()
+        self.serve("replica", "--", "--replicaof", "127.0.0.1", self.ports["db"])
+        self.check_backtrack()
+        self.check_clone_and_promotion()
+
+    def check_import(self):
+        self.run_documented_import({"-p 6379": f"-p {self.ports['db']}"})
+        self.serve("cache")
+        self.redis("cache", "del other")
+        self.hexad("restart", "cache")
+        self.assertEqual(self.redis("cache", "keys *"), "k")
+        self.serve("empty")
+        self.hexad("redis", "empty", "--stop")
+        self.edit("empty", f"head -c 60 {self.scratch}/dump.rdb >redis/data/dump.rdb")
+        self.assertIn("damaged", self.refusal("empty"))
+        self.edit("empty", f"cp {self.scratch}/dump.rdb redis/data")
+        self.serve("empty")
+        self.assertEqual(self.redis("empty", "dbsize"), "2")
+
+    def wait_for_replica(self, value):
+        self.wait_for(f"k = {value} on the replica", lambda: self.redis("replica", "get k") == value)
+        idle = {"aof_rewrite_in_progress:0", "aof_rewrite_scheduled:0"}
+        self.wait_for("the replica's AOF", lambda: idle <= set(self.redis("replica", "info persistence").split()))
+
+    def check_backtrack(self):
+        target = self.now()
+        self.redis("db", "set k 2")
+        self.wait_for_replica("2")
+        self.hexad("backtrack", "db", "--to", target)
+        self.wait_for_replica("1")
+
+    def check_clone_and_promotion(self):
+        self.hexad("clone", "replica", "dev")
+        self.serve("dev")
+        self.assertEqual(self.redis("dev", "incr k"), "2")
+        target = self.now()
+        for command in ("replicaof no one", "config rewrite", "set k 42"):
+            self.assertEqual(self.redis("replica", command), "OK")
+        self.hexad("kill", "replica")
+        self.serve("replica")
+        self.assertEqual(self.redis("replica", "incr k"), "43")
+        self.hexad("backtrack", "replica", "--to", target)
+        self.assertEqual(self.redis("replica", "incr k"), "2")
+
+
+if __name__ == "__main__":
+    main()
