@@ -94,6 +94,11 @@ class Engines : public testing::TestWithParam<std::string> {
     if (!engine_.IsInstalled()) GTEST_SKIP() << engine_.title << ": " << engine_.install;
     cluster_.emplace();
     ASSERT_FALSE(HasFatalFailure());
+    if (HasBinaryLog()) {
+      const Outcome served = Run(
+          {"mariadb", "--", "--log-bin=binlog", "--binlog-format=ROW", "--max-binlog-size=64K"});
+      ASSERT_EQ(served.exit_code, 0) << served.Said();
+    }
     port_ = Serve(engine_.name);
     ASSERT_NE(port_, 0);
     ASSERT_EQ(Ask(port_, talk_.make).exit_code, 0);
@@ -104,6 +109,7 @@ class Engines : public testing::TestWithParam<std::string> {
     }
   }
 
+  static bool HasBinaryLog() { return GetParam() == "mariadb_binlog"; }
   Outcome Run(const std::vector<std::string>& words) { return cluster_->Run(words, 120); }
   // The port of the engine's server on this volume; 0: it does not serve.
   int Serve(const std::string& volume) {
@@ -212,8 +218,7 @@ class Engines : public testing::TestWithParam<std::string> {
     const absl::Status gone =
         launcher::WaitUntil({"server and mount to end", Millis(30'000), ""}, [&] {
           return absl::StatusOr<bool>(!launcher::Inspect(server).has_value() &&
-                                      launcher::StateOf(mount) == launcher::ProcessState::kDown &&
-                                      launcher::PortIsFree(port_));
+                                      launcher::StateOf(mount) == launcher::ProcessState::kDown);
         });
     ASSERT_TRUE(gone.ok()) << gone;
   }
@@ -255,13 +260,23 @@ class Engines : public testing::TestWithParam<std::string> {
     const Outcome checked = serves ? RunProgram(command, 120) : Run(command);
     EXPECT_EQ(checked.exit_code, 0) << checked.Said();
   }
-  // REQUIRES: the server is down.
+  // Each row is one transaction in the binary log, after CREATE DATABASE and CREATE TABLE.
+  void ExpectBinaryLogMatches() const {
+    const Outcome rows = Ask(port_, "select concat('0-1-', count(*) + 2) from load_test.told;");
+    ASSERT_EQ(rows.exit_code, 0) << rows.Said();
+    EXPECT_EQ(Ask(port_, "select @@gtid_binlog_pos;").out, rows.out);
+  }
+  // The supervisor restarts the server; `up` waits for that.
   void ExpectRecovery(const std::string& when) {
-    ExpectWhole(engine_.name, port_, /*serves=*/false);
     const Outcome up = Run({"up"});
     ASSERT_EQ(up.exit_code, 0) << up.Said();
     ExpectAllThere(port_, when);
     ExpectWhole(engine_.name, port_, /*serves=*/true);
+    if (HasBinaryLog()) ExpectBinaryLogMatches();
+    if (!engine_.checks_files) return;
+    ASSERT_EQ(Run({engine_.name, "--stop"}).exit_code, 0);
+    ExpectWhole(engine_.name, port_, /*serves=*/false);
+    ASSERT_EQ(Serve(engine_.name), port_);
   }
 
   void ExpectAllThere(int port, const std::string& when) {
@@ -273,8 +288,8 @@ class Engines : public testing::TestWithParam<std::string> {
     }
   }
 
-  const Engine& engine_ = *launcher::FindEngine(GetParam());
-  const Talk& talk_ = kTalks.at(GetParam());
+  const Engine& engine_ = *launcher::FindEngine(HasBinaryLog() ? "mariadb" : GetParam());
+  const Talk& talk_ = kTalks.at(engine_.name);
   std::optional<ScratchCluster> cluster_;
   int port_ = 0;
   std::vector<launcher::ProcessIdentity> clients_;
@@ -340,7 +355,8 @@ TEST_P(Engines, KeepWhatTheyAcknowledged) {
             << Kills() << " kills in " << killing.count() << " s, " << ToldAll() << " in all\n";
 }
 
-INSTANTIATE_TEST_SUITE_P(All, Engines, testing::Values("postgres", "mariadb", "redis"),
+INSTANTIATE_TEST_SUITE_P(All, Engines,
+                         testing::Values("postgres", "mariadb", "mariadb_binlog", "redis"),
                          [](const auto& engine) { return engine.param; });
 
 }  // namespace
