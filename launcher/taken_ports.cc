@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/faults.h"
-#include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/record_json.h"

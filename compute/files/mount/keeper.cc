@@ -6,16 +6,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "process/read_file.h"
 
@@ -27,10 +28,12 @@ constexpr char kKeeperName[] = "hexad-keeper";
 constexpr int kKillAllSignal = SIGUSR2;
 constexpr int kSignalled = 128;
 constexpr timespec kKillAgainAfter{0, 100'000'000};
+// Bounds the delay after a suspend, which sigtimedwait does not count.
+constexpr Duration kLeaseCheckInterval = Duration::Millis(100);
+constexpr Duration kHungMountTimeout = Duration::Millis(300);
 
-std::vector<pid_t> Children() {
-  std::vector<pid_t> children;
-  const std::string parent = absl::StrCat(getpid());
+std::multimap<pid_t, pid_t> ChildrenByParent() {
+  std::multimap<pid_t, pid_t> children;
   std::error_code error;
   for (std::filesystem::directory_iterator all("/proc", error), end; !error && all != end;
        all.increment(error)) {
@@ -42,15 +45,24 @@ std::vector<pid_t> Children() {
     if (name_end == std::string::npos) continue;
     const std::vector<std::string> fields =
         absl::StrSplit(stat.substr(name_end + 1), ' ', absl::SkipEmpty());
-    if (fields.size() > 1 && fields[1] == parent) children.push_back(pid);
+    pid_t parent = 0;
+    if (fields.size() > 1 && absl::SimpleAtoi(fields[1], &parent)) children.emplace(parent, pid);
   }
   return children;
 }
 
-// Returns false if there is no child that this process may kill.
+// Kills all generations at once: a parent that waits for a hung mount does not die, and its children
+// would keep answering clients. Returns false if there is no child that this process may kill.
 bool KillChildren() {
   bool has_killed = false;
-  for (const pid_t child : Children()) has_killed |= kill(child, SIGKILL) == 0;
+  std::multimap<pid_t, pid_t> children = ChildrenByParent();
+  std::vector<pid_t> tree = {getpid()};
+  for (size_t i = 0; i < tree.size(); ++i) {
+    while (const auto child = children.extract(tree[i])) {
+      has_killed |= kill(child.mapped(), SIGKILL) == 0 && i == 0;
+      tree.push_back(child.mapped());
+    }
+  }
   return has_killed;
 }
 
@@ -90,7 +102,8 @@ void TakeKeeperName() {
 // The keeper's own side. All signals are blocked, and it takes them one by one.
 class KeeperProcess {
  public:
-  KeeperProcess(pid_t mount, int reports) : mount_(mount), reports_(reports) {
+  KeeperProcess(pid_t mount, int reports, LeaseDeadline* lease)
+      : mount_(mount), reports_(reports), lease_(lease) {
     sigfillset(&signals_);
   }
 
@@ -106,10 +119,7 @@ class KeeperProcess {
     ReleaseFiles();
     Report(command_);
     Watch();
-    // Each child that ends may leave children of its own.
-    for (Reap(); HasChildren() && KillChildren(); Reap()) {
-      sigtimedwait(&signals_, nullptr, &kKillAgainAfter);
-    }
+    KillAll();
     _exit(0);
   }
 
@@ -129,14 +139,40 @@ class KeeperProcess {
     if (chdir("/") != 0) _exit(1);
   }
 
-  // Returns when the mount has ended or asks for the end, or when no descendant is left.
+  // Returns when the mount has ended or asks for the end, the lease has expired, or no descendant
+  // is left.
   void Watch() {
-    for (; HasChildren(); Reap()) {
-      const int signal = sigwaitinfo(&signals_, nullptr);
+    for (; HasChildren() && !LeaseExpired(); Reap()) {
+      const int signal = NextSignal();
       if (signal == kKillAllSignal) return;
       const bool asks_to_stop =
           signal == SIGTERM || signal == SIGINT || signal == SIGQUIT || signal == SIGHUP;
       if (asks_to_stop && command_ > 0) kill(command_, signal);
+    }
+  }
+
+  bool LeaseExpired() const { return lease_ != nullptr && lease_->HasExpired(); }
+
+  // Returns -1 when the lease is due for a check.
+  int NextSignal() const {
+    if (lease_ == nullptr) return sigwaitinfo(&signals_, nullptr);
+    const Duration remaining = lease_->Remaining().value_or(kLeaseCheckInterval);
+    const timespec timeout{0, std::min(remaining, kLeaseCheckInterval).nanos()};
+    return sigtimedwait(&signals_, nullptr, &timeout);
+  }
+
+  // A killed process keeps its sockets until the mount answers its last request. After the lease,
+  // the next server may need that port, so a mount that does not answer is killed too.
+  void KillAll() {
+    Instant kill_mount_at = Instant::Never();
+    // Repeated, because a descendant may fork during the scan.
+    for (Reap(); HasChildren() && KillChildren(); Reap()) {
+      if (LeaseExpired() && getppid() == mount_) {
+        const Instant now = LeaseClockNow();
+        kill_mount_at = std::min(kill_mount_at, now + kHungMountTimeout);
+        kill(mount_, now < kill_mount_at ? SIGCHLD : SIGKILL);
+      }
+      sigtimedwait(&signals_, nullptr, &kKillAgainAfter);
     }
   }
 
@@ -165,13 +201,15 @@ class KeeperProcess {
 
   const pid_t mount_;
   int reports_;
+  LeaseDeadline* const lease_;
   pid_t command_ = 0;  // 0 once it is reaped
   sigset_t signals_{};
 };
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Keeper>> Keeper::Start(const std::function<void(pid_t)>& run) {
+absl::StatusOr<std::unique_ptr<Keeper>> Keeper::Start(const std::function<void(pid_t)>& run,
+                                                      LeaseDeadline* lease) {
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   std::array<int, 2> pipe{};
   if (pipe2(pipe.data(), O_CLOEXEC) != 0) return absl::ErrnoToStatus(errno, "pipe");
@@ -180,7 +218,7 @@ absl::StatusOr<std::unique_ptr<Keeper>> Keeper::Start(const std::function<void(p
   const pid_t mount = getpid();
   keeper->keeper_ = fork();
   if (keeper->keeper_ == 0) {
-    KeeperProcess(mount, pipe[1]).Run([&](pid_t parent) {
+    KeeperProcess(mount, pipe[1], lease).Run([&](pid_t parent) {
       close(pipe[1]);  // the mount must see the pipe's end if the keeper dies
       run(parent);
     });
@@ -218,6 +256,7 @@ bool Keeper::KillDescendants() {
   if (keeper_ == 0) return KillChildren();
   // The keeper ends last, so the descendants also die if this process is killed now.
   kill(keeper_, kKillAllSignal);
+  kill(keeper_, SIGCONT);
   return true;
 }
 

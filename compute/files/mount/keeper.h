@@ -10,6 +10,8 @@
 //
 // The launcher stops a server by a signal to the mount's only child. The keeper therefore passes
 // SIGTERM, SIGINT, SIGQUIT and SIGHUP on to the command, and the command dies with the keeper.
+//
+// The keeper also enforces the command's lease, because a mount that hangs cannot.
 #pragma once
 
 #include <sys/types.h>
@@ -19,6 +21,7 @@
 #include <optional>
 
 #include "absl/status/statusor.h"
+#include "compute/files/mount/lease/lease_deadline.h"
 
 namespace hexad::compute::files {
 
@@ -27,8 +30,10 @@ class Keeper {
  public:
   // Forks the keeper, which forks a process that leads a new process group and calls `run` with the
   // keeper's pid. `run` must not return. The keeper closes all files that it inherits.
+  // `lease` may be null.
   // REQUIRES: no other thread runs, and the calling thread lives as long as this process.
-  static absl::StatusOr<std::unique_ptr<Keeper>> Start(const std::function<void(pid_t)>& run);
+  static absl::StatusOr<std::unique_ptr<Keeper>> Start(const std::function<void(pid_t)>& run,
+                                                       LeaseDeadline* lease);
   ~Keeper();
   Keeper(const Keeper&) = delete;
   Keeper& operator=(const Keeper&) = delete;

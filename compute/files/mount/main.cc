@@ -24,6 +24,7 @@
 #include "compute/files/mount/caller_threads.h"
 #include "compute/files/mount/fuse_mount.h"
 #include "compute/files/mount/housekeeping.h"
+#include "compute/files/mount/lease/command_lease.h"
 #include "compute/files/mount/lineage.h"
 #include "compute/files/mount/opened_volume.h"
 #include "compute/files/mount/owned_command.h"
@@ -45,6 +46,7 @@ struct Flags {
   std::string folder;
   bool is_private = false;
   std::string user;
+  int stop_signal = 0;
   uint64_t most_pages = MountOptions().most_pages;
   std::string end_file;
   std::string metrics = "127.0.0.1:0";
@@ -88,6 +90,11 @@ absl::Status OpenFiles(MountedFiles& files, const std::string& volume,
       " cannot be mounted: ", problem.empty() ? absl::StrCat("error ", opened->load()) : problem));
 }
 
+Ending NotStarted(const absl::Status& why) {
+  if (absl::IsCancelled(why)) return {};  // by a stop signal
+  return {UserErrorOf(why) == UserError::kFenced ? kFenced : kFailed, why};
+}
+
 Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals) {
   process::RaiseFileLimit();
   const process::FreedMemory freed_memory(process::FreedMemory::kForMuchLog);
@@ -97,14 +104,16 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
     if (!listening.ok()) return {kFailed, listening};
   }
   auto opened = OpenForMount(flags.open);
-  if (!opened.ok()) return {kFailed, opened.status()};
+  if (!opened.ok()) return NotStarted(opened.status());
+  // Like `files` it is never freed: threads of libfuse and of the volume may still use it.
+  auto* events = new Events;
+  CommandLease lease(*opened, command, *events);
+  if (absl::Status leased = lease.Acquire(); !leased.ok()) return NotStarted(leased);
   if (!flags.lineage_file.empty()) {
     const absl::Status written = WriteLineage(*opened->volume, flags.lineage_file);
     if (!written.ok()) return {kFailed, written};
   }
 
-  // They live until the process ends: threads of libfuse and of the volume may still use them.
-  auto* events = new Events;
   MountOptions options;
   options.most_pages = flags.most_pages;
   options.write_calls = WriteCallsOf;
@@ -166,7 +175,8 @@ Ending Run(Flags flags) {
     if (absl::Status hidden = HideMounts(); !hidden.ok()) return {kFailed, hidden};
   }
   if (absl::Status usable = PrepareFolder(flags.folder); !usable.ok()) return {kFailed, usable};
-  const auto command = OwnedCommand::Prepare(flags.command, flags.user);
+  const auto command =
+      OwnedCommand::Prepare(flags.command, {flags.user, flags.stop_signal, flags.open.leased});
   if (!command.ok()) return {kWrongUsage, command.status()};
   sigset_t signals = process::BlockStopSignals();
   for (const int signal : {SIGUSR1, SIGCHLD}) sigaddset(&signals, signal);
@@ -179,6 +189,19 @@ void Report(const Ending& ending, const std::string& end_file) {
   const std::string why(ending.status.message());
   if (!ending.status.ok()) std::fprintf(stderr, "hexad-mount: %s\n", why.c_str());
   if (!end_file.empty()) std::ofstream(end_file, std::ios::app) << getpid() << ":" << why << "\n";
+}
+
+void AddFailoverFlags(CLI::App& app, Flags& flags) {
+  app.add_flag("--standby", flags.open.standby, "Wait until the volume has no live writer")
+      ->excludes("--at")
+      ->excludes("--force");
+  app.add_flag("--lease", flags.open.leased,
+               "Run COMMAND under a 5 s lease; kill it if that expires")
+      ->excludes("--at")
+      ->needs("COMMAND");
+  app.add_option("--stop-signal", flags.stop_signal,
+                 "Stop COMMAND with this signal number (default: SIGTERM to its process group)")
+      ->check(CLI::Range(1, NSIG - 1));
 }
 
 }  // namespace
@@ -224,6 +247,7 @@ int main(int argc, char** argv) {
       ->capture_default_str();
   app.add_option("COMMAND", flags.command,
                  "Command to run in the mount, after --; the volume is unmounted when it exits");
+  hexad::compute::files::AddFailoverFlags(app, flags);
   app.set_version_flag("--version", "hexad-mount " HEXAD_VERSION);
   try {
     app.parse(argc, argv);

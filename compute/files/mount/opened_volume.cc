@@ -1,6 +1,7 @@
 #include "compute/files/mount/opened_volume.h"
 
 #include <fcntl.h>
+#include <spdlog/spdlog.h>
 #include <sys/file.h>
 #include <unistd.h>
 
@@ -8,9 +9,11 @@
 #include <chrono>
 #include <sstream>
 #include <thread>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "compute/files/core/superblock.h"
+#include "compute/files/mount/serving.h"
 #include "compute/files/mount/sync_pause.h"
 #include "topology/topology.h"
 
@@ -23,6 +26,7 @@ constexpr Duration kConnectTimeout = Duration::Seconds(10);
 // A writer is taken for alive until it was silent for three seconds.
 constexpr std::chrono::seconds kListenFor{4};
 constexpr std::chrono::milliseconds kListenAgain{200};
+constexpr LeaseOptions kCommandLease{Duration::Seconds(5), LeaseRenewal::kContinuous};
 
 std::string TextOf(EpochId epoch) {
   std::ostringstream text;
@@ -35,14 +39,6 @@ std::string ReadEpoch(int file) {
   std::array<char, 64> text{};
   const ssize_t length = file < 0 ? 0 : pread(file, text.data(), text.size(), 0);
   return length <= 0 ? "" : std::string(text.data(), static_cast<size_t>(length));
-}
-
-// A hint: without it the next mount waits for a moment.
-void WriteEpoch(int file, EpochId epoch) {
-  if (file < 0) return;
-  const std::string text = TextOf(epoch);
-  if (ftruncate(file, 0) != 0) return;
-  (void)!pwrite(file, text.data(), text.size(), 0);
 }
 
 absl::StatusOr<int> LockEpochFile(const OpenSpec& spec) {
@@ -88,10 +84,12 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenForWriting(Cluster& cluster, const O
   }
   OpenOptions options;
   options.automatic = !spec.force;
+  if (spec.leased) options.lease = kCommandLease;
   options.writer.packs_log = true;
   // The boxcar after a pause tells the nodes the VDL: no message of its own is needed during one.
   if (spec.pauses_syncs)
     options.writer.announce_after = options.writer.announce_after + SyncPause::kLongest;
+  if (spec.standby) return cluster.Open(spec.volume, options);
   const Clock::time_point give_up = Clock::now() + kListenFor;
   for (;;) {
     auto opened = cluster.Open(spec.volume, options);
@@ -110,20 +108,15 @@ absl::Status NoSuchVolume(const std::string& volume) {
                                           volume, " --page-size 8192"));
 }
 
-}  // namespace
-
-absl::StatusOr<OpenedVolume> OpenForMount(const OpenSpec& spec) {
-  const auto topology = topology::LoadTopology(spec.topology);
-  if (!topology.ok()) return topology.status();
-  OpenedVolume opened;
-  if (!spec.at.has_value()) {
-    const auto file = LockEpochFile(spec);
-    if (!file.ok()) return file.status();
-    opened.epoch_file = *file;
+// Keeps the connection for the next attempt.
+absl::Status TryOpen(const OpenSpec& spec, OpenedVolume& opened) {
+  if (opened.cluster == nullptr) {
+    const auto topology = topology::LoadTopology(spec.topology);
+    if (!topology.ok()) return topology.status();
+    auto cluster = Cluster::Connect(*topology, kConnectTimeout);
+    if (!cluster.ok()) return cluster.status();
+    opened.cluster = *std::move(cluster);
   }
-  auto cluster = Cluster::Connect(*topology, kConnectTimeout);
-  if (!cluster.ok()) return cluster.status();
-  opened.cluster = *std::move(cluster);
   if (const absl::Status found = opened.cluster->Find(spec.volume).status(); !found.ok()) {
     return absl::IsNotFound(found) ? NoSuchVolume(spec.volume) : found;
   }
@@ -132,7 +125,7 @@ absl::StatusOr<OpenedVolume> OpenForMount(const OpenSpec& spec) {
     if (!volume.ok()) return volume.status();
     opened.volume = *std::move(volume);
     WriteEpoch(opened.epoch_file, opened.volume->Status().epoch);
-    return opened;
+    return absl::OkStatus();
   }
   OpenOptions options;
   options.read_only = true;
@@ -142,7 +135,32 @@ absl::StatusOr<OpenedVolume> OpenForMount(const OpenSpec& spec) {
   auto view = opened.volume->PinReadPointAt(*spec.at);
   if (!view.ok()) return view.status();
   opened.view = *std::move(view);
-  return opened;
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void WriteEpoch(int file, EpochId epoch) {
+  if (file < 0) return;
+  const std::string text = TextOf(epoch);
+  if (ftruncate(file, 0) != 0) return;
+  (void)!pwrite(file, text.data(), text.size(), 0);
+}
+
+absl::StatusOr<OpenedVolume> OpenForMount(const OpenSpec& spec) {
+  OpenedVolume opened;
+  if (!spec.at.has_value()) {
+    const auto file = LockEpochFile(spec);
+    if (!file.ok()) return file.status();
+    opened.epoch_file = *file;
+  }
+  for (bool logged = false;; logged = true) {
+    absl::Status status = TryOpen(spec, opened);
+    if (status.ok()) return opened;
+    if (!spec.standby || !absl::IsUnavailable(status)) return status;
+    if (!logged) spdlog::info("waiting as a standby: {}", std::string(status.message()));
+    if (Events::Pause()) return absl::CancelledError("stopped while waiting as a standby");
+  }
 }
 
 }  // namespace hexad::compute::files

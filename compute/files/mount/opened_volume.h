@@ -17,6 +17,8 @@ struct OpenSpec {
   std::string epoch_file;     // remembers which epoch was written by whom; may be empty
   bool force = false;         // whoever else writes is fenced
   bool pauses_syncs = false;  // sync_pause.h
+  bool standby = false;       // waits until the volume has no live writer
+  bool leased = false;
 };
 
 struct OpenedVolume {
@@ -28,6 +30,10 @@ struct OpenedVolume {
 
 // Does not fence a writer that lives. One that was heard a moment ago may have died since: it is
 // listened for, unless the epoch file knows that it was the last mount, which has ended.
+// A standby keeps trying while the volume or the nodes are unavailable: CANCELLED on a stop signal.
 absl::StatusOr<OpenedVolume> OpenForMount(const OpenSpec& spec);
+
+// Updates the epoch file, if there is one. A hint: without it the next mount waits for a moment.
+void WriteEpoch(int file, EpochId epoch);
 
 }  // namespace hexad::compute::files

@@ -60,7 +60,8 @@ void ResetSignals() {
 }
 
 // The keeper's child: waits for the folder's name, and is the command from then on.
-[[noreturn]] void Run(std::vector<std::string> words, const User& user, int go, pid_t parent) {
+[[noreturn]] void Run(std::vector<std::string> words, const User& user, int go, pid_t parent,
+                      LeaseDeadline* lease) {
   std::array<char, PATH_MAX> folder{};
   ssize_t length = 0;
   do {
@@ -79,6 +80,7 @@ void ResetSignals() {
   argv.reserve(words.size() + 1);
   for (std::string& word : words) argv.push_back(word.data());
   argv.push_back(nullptr);
+  if (lease != nullptr && !lease->IsValid()) _exit(kCannotRun);
   execvp(argv[0], argv.data());
   Fail(argv[0], errno == ENOENT ? kNotFound : kCannotRun);
 }
@@ -104,19 +106,26 @@ absl::StatusOr<User> FindUser(const std::string& name) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<OwnedCommand>> OwnedCommand::Prepare(std::vector<std::string> words,
-                                                                    const std::string& user) {
-  const auto as = FindUser(user);
+                                                                    const CommandOptions& options) {
+  const auto as = FindUser(options.user);
   if (!as.ok()) return as.status();
   auto command = std::unique_ptr<OwnedCommand>(new OwnedCommand);
   command->user_ = as->id;
   command->group_ = as->group;
   if (words.empty()) return command;
+  command->stop_signal_ = options.stop_signal;
+  if (options.leased) {
+    auto lease = LeaseDeadline::Create();
+    if (!lease.ok()) return lease.status();
+    command->lease_ = *std::move(lease);
+  }
   std::array<int, 2> pipe{};
   if (pipe2(pipe.data(), O_CLOEXEC) != 0) return absl::ErrnoToStatus(errno, "pipe");
-  auto keeper = Keeper::Start([&](pid_t parent) {
+  const auto run = [&](pid_t parent) {
     close(pipe[1]);
-    Run(std::move(words), *as, pipe[0], parent);
-  });
+    Run(std::move(words), *as, pipe[0], parent, command->lease_.get());
+  };
+  auto keeper = Keeper::Start(run, command->lease_.get());
   close(pipe[0]);
   command->go_ = pipe[1];
   if (!keeper.ok()) return keeper.status();
@@ -143,6 +152,11 @@ void OwnedCommand::Start(const std::string& folder) {
 
 void OwnedCommand::Signal(int signal) const {
   if (pid_ > 0 && !code_.has_value()) kill(-pid_, signal);
+}
+
+void OwnedCommand::RequestStop() const {
+  if (stop_signal_ == 0) return Signal(SIGTERM);
+  if (pid_ > 0 && !code_.has_value()) kill(pid_, stop_signal_);
 }
 
 std::optional<int> OwnedCommand::Ended() {
@@ -177,8 +191,8 @@ bool OwnedCommand::IsDying() const {
   return false;
 }
 
-void OwnedCommand::KillAll(std::chrono::milliseconds patience) {
-  if (pid_ <= 0) return;
+bool OwnedCommand::KillAll(std::chrono::milliseconds patience) {
+  if (pid_ <= 0) return true;
   Signal(SIGKILL);
   TakeTerminalBack();
   const auto give_up = std::chrono::steady_clock::now() + patience;
@@ -186,6 +200,7 @@ void OwnedCommand::KillAll(std::chrono::milliseconds patience) {
     std::this_thread::sleep_for(kPause);
   }
   Ended();
+  return !keeper_->KillDescendants();
 }
 
 }  // namespace hexad::compute::files

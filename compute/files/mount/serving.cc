@@ -50,7 +50,7 @@ Ending Serving::Run(const sigset_t& signals) {
     const timespec* pause =
         is_ending_ || dying_since_.has_value() ? &kLookEvery : &kLookAtCommandEvery;
     const int signal = sigtimedwait(&signals, nullptr, has_command_ ? pause : nullptr);
-    if (const absl::Status why = events_.WhyOver(); !why.ok()) return GiveUp(why);
+    if (const absl::Status why = Failure(); !why.ok()) return GiveUp(why);
     if (signal == SIGTERM || signal == SIGINT) Stop();
     if (has_command_) {
       if (const auto code = command_.Ended()) return Finish(code);
@@ -61,6 +61,13 @@ Ending Serving::Run(const sigset_t& signals) {
     // By umount(8). A command that still runs has lost its files.
     if (events_.unmounted) return Finish(0);
   }
+}
+
+absl::Status Serving::Failure() {
+  absl::Status over = events_.WhyOver();
+  if (!over.ok() || command_.lease() == nullptr || !command_.lease()->HasExpired()) return over;
+  return MakeUserError(UserError::kFenced,
+                       "its lease expired, because the mount hung or lost its write quorum");
 }
 
 // For a moment a command also looks so when it calls exec() with several threads.
@@ -79,13 +86,17 @@ void Serving::Stop() {
     return;
   }
   kill_at_ = Clock::now() + kCommandMayTake;
-  command_.Signal(SIGTERM);
+  command_.RequestStop();
 }
 
 Ending Serving::GiveUp(const absl::Status& why) {
   command_.Signal(SIGKILL);
+  // The keeper may kill this process before it reports its ending.
+  if (command_.lease() != nullptr) spdlog::warn("command killed: {}", std::string(why.message()));
   const std::vector<Ino> cached = files_.Close();
-  command_.KillAll(kDyingMayTake);  // one that waits for an fsync exits when the volume is closed
+  // One that waits for an fsync exits when the volume is closed. A keeper does not wait that long
+  // once the lease has expired.
+  command_.KillAll(command_.lease() == nullptr ? kDyingMayTake : std::chrono::milliseconds(0));
   mount_.Fail(cached, why);
   if (UserErrorOf(why) != UserError::kFenced) return {kFailed, why};
   return {kFenced, absl::AbortedError(
@@ -121,7 +132,7 @@ Ending Serving::Finish(std::optional<int> code) {
   if (is_in_use && stored.ok()) stored = WriteBackMappedPages();
   EndChanges();
   if (stored.ok()) stored = StoreAll(give_up);
-  if (const absl::Status why = events_.WhyOver(); !why.ok()) return GiveUp(why);
+  if (const absl::Status why = Failure(); !why.ok()) return GiveUp(why);
   if (is_in_use) mount_.DropCaches(files_.Close());
   if (!stored.ok()) return {kFailed, stored};
   return {code.has_value() ? *code : command_.Ended().value_or(kKilled), absl::OkStatus()};
@@ -160,7 +171,7 @@ absl::Status Serving::StoreAll(Clock::time_point give_up) {
   });
   auto say_at = Clock::now() + kStoringIsWorthSaying;
   if (is_hurried_) give_up = std::min(give_up, say_at);
-  while (*error == kNotYet && Clock::now() < give_up && !Events::Pause()) {
+  while (*error == kNotYet && Clock::now() < give_up && Failure().ok() && !Events::Pause()) {
     if (Clock::now() < say_at) continue;
     say_at = Clock::time_point::max();
     spdlog::warn("waiting until all that was written is durable; Ctrl-C or SIGTERM gives that up");

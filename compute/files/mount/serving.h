@@ -52,6 +52,8 @@ class Serving {
  private:
   using Clock = std::chrono::steady_clock;
 
+  // Why the mount must end at once, if it must.
+  absl::Status Failure();
   bool CommandHangsDying();
   void Stop();
   Ending GiveUp(const absl::Status& why);
