@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
@@ -91,6 +93,10 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   auto cluster = launcher::ConnectToNodes(launcher->dir());
   if (!cluster.ok()) return cluster.status();
   const absl::Status dropped = (*cluster)->Drop(options.name, options.force);
+  // A compute can no longer renew its lease, but serves cached rows until that expires.
+  if (dropped.ok() && options.force) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(compute::kComputeLease.length.millis()));
+  }
   if (absl::IsFailedPrecondition(dropped)) {
     return launcher::Refused(
         {absl::StrCat("volume ", options.name, " is in use"), std::string(dropped.message()),

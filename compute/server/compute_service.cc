@@ -103,6 +103,8 @@ grpc::Status ComputeService::ReadPages(grpc::ServerContext* context,
   if (grpc::Status refused = call.Admit(); !refused.ok()) return refused;
   const auto volume = volumes_.Find(ask->volume());
   if (!volume.ok()) return proto::ToGrpc(volume.status());
+  const absl::Status leased = ask->read_point() == 0 ? AwaitLease(**volume) : absl::OkStatus();
+  if (!leased.ok()) return proto::ToGrpc(leased);
   const auto view = (*volume)->PinReadPoint();
   const Lsn read_point = ask->read_point() == 0 ? view->read_point() : Lsn(ask->read_point());
   for (uint64_t i = 0; i < ask->page_count(); ++i) {
@@ -128,6 +130,8 @@ grpc::Status ComputeService::PinReadPoint(grpc::ServerContext*, const v1::PinRea
   if (grpc::Status refused = call.Admit(); !refused.ok()) return refused;
   const auto volume = volumes_.Find(ask->volume());
   if (!volume.ok()) return proto::ToGrpc(volume.status());
+  const absl::Status leased = ask->read_point() == 0 ? AwaitLease(**volume) : absl::OkStatus();
+  if (!leased.ok()) return proto::ToGrpc(leased);
   ReleaseEndedLeases();
   auto view = (*volume)->PinReadPoint();
   if (ask->read_point() != 0) {

@@ -12,6 +12,7 @@ namespace hexad::compute {
 namespace {
 
 constexpr std::chrono::milliseconds kRetryAfter(500);
+constexpr Duration kUsualRenewalTime = Duration::Millis(100);
 
 // What another attempt may change. An automatic opening gives up when it has met a living writer.
 bool IsWorthRetrying(const absl::Status& status, const OpenOptions& options, Instant since) {
@@ -83,6 +84,7 @@ absl::Status OpenVolumes::StartLocked(const std::string& name, const OpenOptions
   if (known != entries_.end()) known->second->opener.join();  // it has ended: it failed
   auto entry = std::make_shared<Entry>();
   entry->options = options;
+  entry->options.lease = kComputeLease;
   entry->options.stop = entry->stop.get_token();
   entry->asked = asked;
   entry->kept = !asked;
@@ -206,6 +208,7 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenVolumes::TakeBack(const std::string&
   process::PassBaton();
   const absl::MutexLock one_at_a_time(&taking_back_);
   OpenOptions options = checks_.ForClient(name);
+  options.lease = kComputeLease;
   {
     const absl::MutexLock lock(&mutex_);
     const auto known = entries_.find(name);
@@ -228,6 +231,7 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenVolumes::TakeBack(const std::string&
 absl::StatusOr<std::shared_ptr<Volume>> OpenVolumes::Serve(const std::string& name,
                                                            Instant deadline) {
   bool fenced = false;
+  bool writable = false;
   bool lost_segments = false;
   std::shared_ptr<Volume> volume;
   {
@@ -241,12 +245,15 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenVolumes::Serve(const std::string& na
       known->second->used = ++asked_for_;
       volume = entry.volume;
       fenced = volume != nullptr && entry.mode == VolumeMode::kFenced;
+      writable = entry.mode == VolumeMode::kReadWrite;
       lost_segments = entry.lost_segments;
     }
   }
   if (fenced) return TakeBack(name);
   if (volume == nullptr) return Open(name, checks_.ForClient(name), deadline);
-  if (!lost_segments || !IsDropped(name, *volume)) return volume;
+  // A failed renewal is the first sign of a drop.
+  const bool suspect = lost_segments || (writable && !AwaitLease(*volume, kUsualRenewalTime).ok());
+  if (!suspect || !IsDropped(name, *volume)) return volume;
   volume.reset();
   Close(name).IgnoreError();  // NOT_FOUND: somebody else has found out as well
   return Open(name, checks_.ForClient(name), deadline);
@@ -399,6 +406,7 @@ absl::Status OpenVolumes::TakeOver(const std::vector<ServedVolume>& volumes,
   OpenOptions options;
   options.automatic = true;
   options.stop = stop;
+  options.lease = kComputeLease;
   const auto first = std::make_shared<Entry>();  // closes its volume after the lock
   if (!volumes.empty()) {
     auto opened = cluster_->Open(volumes.front().name, options);

@@ -30,6 +30,7 @@ grpc::Status ComputeService::Locate(grpc::ServerContext*, const v1::LocateReques
   if (!volume.ok()) return proto::ToGrpc(volume.status());
   const auto target = TargetOf(ask->target());
   if (!target.ok()) return proto::ToGrpc(target.status());
+  if (absl::Status leased = AwaitLease(**volume); !leased.ok()) return proto::ToGrpc(leased);
   const auto around = (*volume)->Locate(*target);
   if (!around.ok()) return proto::ToGrpc(around.status());
   if (around->before.has_value()) Tell(*around->before, answer->mutable_before());

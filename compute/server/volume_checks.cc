@@ -14,6 +14,13 @@ constexpr std::string_view kFiles = "HEXADFS";
 
 }  // namespace
 
+absl::Status AwaitLease(Volume& volume, Duration timeout) {
+  const std::shared_ptr<WriterLease> lease = volume.lease();
+  if (lease == nullptr || lease->IsValid()) return absl::OkStatus();
+  process::PassBaton();
+  return lease->Await(timeout);
+}
+
 absl::StatusOr<std::shared_ptr<Volume>> VolumeChecks::Look(const std::string& name) {
   OpenOptions look;
   look.read_only = true;

@@ -14,6 +14,9 @@ namespace hexad::compute {
 // lives.
 inline constexpr Duration kLastWord = Duration::Seconds(4);
 
+// OK if no other writer has taken over, or if the volume is open read-only.
+absl::Status AwaitLease(Volume& volume, Duration timeout = Duration::Seconds(5));
+
 // Thread-safe. All but NoteLeft wait for storage: call them without a lock.
 class VolumeChecks {
  public:

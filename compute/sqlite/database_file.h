@@ -84,6 +84,15 @@ class DatabaseFile {
   Lsn TakeSeen() {
     return std::exchange(seen_, snapshot_.has_value() ? of_snapshot_ : Lsn::None());
   }
+  // What has happened since the last call. A snapshot may be stale unless the writer's lease
+  // confirms it. A commit does that too, because a replaced writer's commit fails.
+  struct Unconfirmed {
+    bool snapshot = false;  // was taken, and no commit followed
+    bool commit = false;
+  };
+  Unconfirmed TakeUnconfirmed() { return std::exchange(unconfirmed_, Unconfirmed()); }
+  // A snapshot that outlives the error, through a savepoint, needs the lease again.
+  void ConfirmationFailed() { unconfirmed_.snapshot = snapshot_.has_value(); }
   // Of the last Commit that changed something; None() if none did.
   Lsn committed() const { return committed_; }
   // Why the last call failed, in full: SQLite's result codes have no room for it.
@@ -123,6 +132,7 @@ class DatabaseFile {
   Lsn of_snapshot_;                         // what of it may not be durable yet
   Lsn seen_;
   Lsn committed_;
+  Unconfirmed unconfirmed_;
   absl::Status trouble_;
 };
 

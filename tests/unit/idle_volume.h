@@ -30,6 +30,8 @@ class IdleVolume : public compute::Volume {
     return absl::UnimplementedError("idle");
   }
   absl::Status SetRetention(const quorum::Retention&) override { return absl::OkStatus(); }
+  std::shared_ptr<compute::WriterLease> lease() override { return writer_lease; }
+  std::shared_ptr<compute::WriterLease> writer_lease;
   absl::StatusOr<compute::PageSnapshot> ReadPage(PageNo, Lsn) override {
     return compute::PageSnapshot{};
   }

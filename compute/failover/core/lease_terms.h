@@ -22,6 +22,9 @@ struct LeaseOptions {
   LeaseRenewal renewal = LeaseRenewal::kOnDemand;
 };
 
+// hexad-compute's. A successor may wait this long, so it is short.
+inline constexpr LeaseOptions kComputeLease{Duration::Millis(300), LeaseRenewal::kOnDemand};
+
 struct LeaseState {
   EpochId epoch = {};     // the last one that this writer began; a return must name it
   Instant deadline = {};  // valid before this instant; never decreases until the lease ends

@@ -20,6 +20,7 @@ constexpr size_t kReadBytes = 64 << 10;
 constexpr size_t kWriteBytes = 64 << 10;
 constexpr size_t kIdleBytes = 4 << 10;  // a buffer larger than this is given back
 constexpr std::chrono::seconds kStartTimeout{60};
+constexpr Duration kLeaseTimeout = Duration::Seconds(5);
 
 uint32_t RandomSecret() {
   std::random_device device;
@@ -290,8 +291,23 @@ void Connection::AwaitPlace() {
       });
 }
 
-// What Write answers; false if the answer has to wait for the log.
+// What Write answers; false if the answer has to wait for the lease or the log.
 bool Connection::Send(bool last) {
+  DatabaseFile::Unconfirmed unconfirmed;
+  if (session_->shows_data()) unconfirmed = session_->file().TakeUnconfirmed();
+  const auto lease = unconfirmed.snapshot ? session_->volume().lease() : nullptr;
+  if (lease != nullptr && !lease->IsValid()) {
+    auto resume = [self = shared_from_this(), commit = unconfirmed.commit, last,
+                   guard = asio::make_work_guard(socket_.get_executor())](
+                      const absl::Status& leased) mutable {
+      const auto executor = self->socket_.get_executor();
+      asio::post(executor, [self = std::move(self), leased, commit, last] {
+        if (!self->closed_) self->OnLease(leased, commit, last);
+      });
+    };
+    lease->Confirm(kLeaseTimeout, std::move(resume));
+    return false;
+  }
   const Lsn after = session_->durable_after();
   if (session_->volume().IsDurable(after)) {
     std::string bytes = session_->out();
@@ -316,6 +332,17 @@ bool Connection::Send(bool last) {
                    });
       });
   return false;
+}
+
+void Connection::OnLease(const absl::Status& leased, bool has_commit, bool last) {
+  if (leased.ok()) {
+    if (Send(last)) Work();
+    return;
+  }
+  if (has_commit) return Close();  // an error would tell the client that nothing was stored
+  session_->NotDurable(leased);
+  session_->file().ConfirmationFailed();
+  SendHeldBack(absl::OkStatus(), last);
 }
 
 void Connection::SendHeldBack(const absl::Status& told, bool last) {

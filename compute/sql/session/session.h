@@ -82,6 +82,7 @@ class Session {
   // What is answered, and not sent yet: may be sent once durable_after() is durable. Then: Sent().
   const std::string& out() const { return out_; }
   Lsn durable_after() const { return tells_ ? seen_ : Lsn::None(); }
+  bool shows_data() const { return tells_; }
   void Sent() {
     out_.clear();
     if (std::exchange(tells_, false)) seen_ = Lsn::None();

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "compute/io/clocks.h"
+#include "tests/unit/expired_lease.h"
 #include "tests/unit/idle_volume.h"
 
 namespace hexad::compute {
@@ -128,6 +129,20 @@ TEST_F(ComputeServiceTest, CallsThatWaitLeaveThreadsForDescribe) {
   for (std::thread& writer : writers) writer.join();
   EXPECT_EQ(told_to_retry, 5);
   EXPECT_THAT(Write().error_message(), StartsWith("READ_ONLY")) << "there is room again";
+}
+
+TEST_F(ComputeServiceTest, ReadsOfTheCurrentStateNeedTheLease) {
+  const auto lease = std::make_shared<unit::ExpiredLease>();
+  lease->renewable = false;
+  main_->writer_lease = lease;
+  ASSERT_TRUE(IsOpen());
+  v1::ReadPagesRequest pages;
+  pages.set_volume("main");
+  EXPECT_THAT(service_.ReadPages(nullptr, &pages, nullptr).error_message(), StartsWith("RETRY"));
+  v1::PinReadPointRequest pin;
+  pin.set_volume("main");
+  v1::PinReadPointAnswer pinned;
+  EXPECT_THAT(service_.PinReadPoint(nullptr, &pin, &pinned).error_message(), StartsWith("RETRY"));
 }
 
 TEST_F(ComputeServiceTest, TheEndWakesWhoWaitsForAVolume) {

@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
+#include "tests/unit/expired_lease.h"
 #include "tests/unit/idle_volume.h"
 
 namespace hexad::compute {
@@ -215,6 +216,17 @@ TEST_F(OpenVolumesTest, OneThatWasDroppedIsGoneForNewClients) {
   ASSERT_TRUE(Serve("gone").ok());
   ASSERT_TRUE(cluster_.Drop("gone", true).ok());
   EXPECT_TRUE(absl::IsNotFound(Serve("gone").status()));
+}
+
+TEST_F(OpenVolumesTest, AFailedRenewalRevealsThatANameHasANewVolume) {
+  const auto dropped = Clone("x").value();
+  const auto lease = std::make_shared<unit::ExpiredLease>();
+  lease->renewable = false;
+  Named(dropped).writer_lease = lease;
+  ASSERT_TRUE(cluster_.Drop("x", true).ok());
+  ASSERT_TRUE(cluster_.Create("x", {}).ok());
+  EXPECT_NE(Serve("x").value().get(), dropped.get());
+  EXPECT_EQ(cluster_.Of("x").opened.lease.length.millis(), kComputeLease.length.millis());
 }
 
 TEST_F(OpenVolumesTest, WhatWasDroppedIsClosed) {

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <future>
 
+#include "tests/unit/expired_lease.h"
 #include "tests/unit/raw_frames.h"
 #include "tests/unit/sql_endpoint.h"
 
@@ -33,6 +34,36 @@ TEST_F(SqlDurableTest, ACommitIsAnsweredWhenItIsDurable) {
   EXPECT_EQ(answer.wait_for(std::chrono::milliseconds(50)), std::future_status::timeout);
   volume_->MakeDurable();
   EXPECT_EQ(answer.get().tag, "INSERT 0 1");
+}
+
+TEST_F(SqlDurableTest, ReadsNeedTheLeaseAndCommitsDoNot) {
+  const auto lease = std::make_shared<unit::ExpiredLease>();
+  volume_->writer_lease = lease;
+  const auto client = Client();
+  ASSERT_TRUE(client->Ask("create table t(id integer primary key)").ok());
+  lease->renewals = 0;
+  for (const char* write : {"insert into t values (1)", "begin", "update t set id = 2", "commit"}) {
+    EXPECT_TRUE(client->Ask(write).ok()) << write;
+  }
+  EXPECT_EQ(lease->renewals, 0);
+  lease->renewable = false;
+  for (const char* query : {"select id from t", "select * from missing",
+                            "delete from t where id = 9", "insert into t values (2)"}) {
+    EXPECT_EQ(client->Ask(query).sqlstate, "40001") << query;
+  }
+  lease->renewable = true;
+  EXPECT_EQ(client->Ask("select id from t").Text(), "2");
+}
+
+TEST_F(SqlDurableTest, ALostLeaseDoesNotInviteTheRetryOfACommit) {
+  const auto lease = std::make_shared<unit::ExpiredLease>();
+  volume_->writer_lease = lease;
+  const auto client = Client();
+  ASSERT_TRUE(client->Ask("create table t(id integer)").ok());
+  lease->renewable = false;
+  EXPECT_NE(client->Ask("begin; insert into t values (1); commit; select id from t").sqlstate,
+            "40001");
+  EXPECT_FALSE(client->connected());
 }
 
 TEST_F(SqlDurableTest, TheWritersPlaceIsFreeWhileACommitTravels) {
