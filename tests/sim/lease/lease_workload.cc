@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/prng.h"
+#include "tests/sim/lease/sim_failover.h"
 #include "tests/sim/world.h"
 
 namespace hexad::sim {
@@ -79,6 +80,7 @@ void StartLeaseWorkload(World& world) {
     const uint64_t gap_ms = 5 + prng.Below(prng.OneIn(3) ? 100 : 3000);
     at = at + Duration::Millis(static_cast<int64_t>(gap_ms));
   }
+  if (prng.OneIn(2)) StartFailover(world, prng.Next());
 }
 
 }  // namespace hexad::sim
