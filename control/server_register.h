@@ -1,0 +1,50 @@
+// The register "server/VOLUME": which database server should run on a volume (docs/supervision.md).
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "control/connections.h"
+
+namespace hexad::control {
+
+struct ServerSpec {
+  uint64_t generation = 0;  // every change raises it, which restarts the server
+  std::string engine = {};
+  int port = 0;                           // 0: not assigned yet, and `stopped`
+  std::vector<std::string> options = {};  // every client can read them, so secrets are references
+  bool stopped = true;
+
+  bool operator==(const ServerSpec&) const = default;
+  bool IsValid() const;
+};
+
+// Calls block for a few seconds at most, and return UNAVAILABLE without a quorum. Not thread-safe.
+class ServerRegister {
+ public:
+  ServerRegister(Connections connections, const std::string& volume)
+      : connections_(std::move(connections)), key_("server/" + volume) {}
+
+  // NOT_FOUND if the volume has no server; DATA_LOSS if the value is damaged.
+  absl::StatusOr<ServerSpec> Read();
+  // Read, by a ballot: a response proves that a write quorum is reachable.
+  absl::StatusOr<ServerSpec> ReadByBallot();
+  // Returns the registered spec. Its generation is above that of any other spec that it replaced.
+  absl::StatusOr<ServerSpec> Write(const ServerSpec& spec);
+  absl::Status Remove();
+
+ private:
+  absl::Status Connect();
+  absl::StatusOr<ServerSpec> Decode(const absl::StatusOr<std::string>& value) const;
+
+  Connections connections_;
+  std::string key_;
+  std::shared_ptr<compute::NodeCalls> nodes_;
+};
+
+}  // namespace hexad::control
