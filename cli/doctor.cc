@@ -255,6 +255,7 @@ void CheckFaults(const launcher::Launcher& launcher, const control::ClusterPictu
 
 void CheckStrays(const launcher::Launcher& launcher, Findings& findings) {
   for (const launcher::FolderProcess& stray : launcher.dir().Strays()) {
+    if (stray.name.starts_with(launcher::kSupervisorPrefix)) continue;  // see CheckServers
     if (const auto failed = launcher::FailedMountOf(stray.identity)) {
       findings.push_back(Problem(
           absl::StrCat("the mount of ", failed->volume, " at ", failed->folder, " has failed"),
@@ -367,6 +368,7 @@ Findings Examine(launcher::Launcher& launcher) {
   if (cluster.UpNodes().empty()) return findings;
   CheckRepairs(cluster, findings);
   CheckVolumes(cluster, findings);
+  CheckServers(cluster, findings);
   return findings;
 }
 

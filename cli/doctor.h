@@ -32,6 +32,7 @@ void CheckHealth(const control::ClusterPicture& cluster, Findings& findings);
 // Fills, PGs that wait, silent nodes, people's orders, and slow nodes.
 void CheckRepairs(const control::ClusterPicture& cluster, Findings& findings);
 void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings);
+void CheckServers(const control::ClusterPicture& cluster, Findings& findings);
 
 // Everything above, in that order.
 Findings Examine(launcher::Launcher& launcher);

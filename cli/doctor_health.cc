@@ -172,4 +172,15 @@ void CheckHealth(const control::ClusterPicture& cluster, Findings& findings) {
   CheckNames(cluster, findings);
 }
 
+void CheckServers(const control::ClusterPicture& cluster, Findings& findings) {
+  for (const control::VolumePicture& volume : cluster.volumes) {
+    for (const control::Story& problem : volume.server_status.problems) {
+      findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
+    }
+    for (const control::Story& note : volume.server_status.notes) {
+      findings.push_back({Severity::kNote, note.what, note.why, note.next});
+    }
+  }
+}
+
 }  // namespace hexad::cli

@@ -183,6 +183,10 @@ int Run(int argc, char** argv) {
   }
   HideServerOptions(app, argc, argv);
   launcher::SuggestCommandsFor(session.dir);
+  if (app.got_subcommand("serve")) {  // after a signal, it needs time to stop its server
+    WatchForInterrupt();
+    return Report(session, RunVerb(session));
+  }
   // A cluster that is half up is of no use; what other verbs start of it stays.
   return RunToTheEnd(session, app.got_subcommand("up") ? Started::kAll : Started::kHelpers);
 }

@@ -115,9 +115,25 @@ Json ToJson(const control::PgPicture& pg) {
 }
 
 Json ServerJson(const control::VolumePicture& volume) {
+  const control::ServerStatus& status = volume.server_status;
+  Json supervisors = Json::array();
+  for (const control::SupervisorPicture& one : status.supervisors) {
+    supervisors.push_back({{"candidate", one.candidate}, {"pid", one.pid}, {"active", one.active}});
+  }
   return {{"engine", volume.server},
           {"address", volume.server_address},
-          {"state", volume.mounted_at.empty() ? "down" : "up"}};
+          {"state", status.state},
+          {"stopped", status.stopped},
+          {"pid", status.pid == 0 ? Json(nullptr) : Json(status.pid)},
+          {"supervisors", supervisors}};
+}
+
+Json ServerProblemsJson(const control::ServerStatus& status) {
+  Json problems = Json::array();
+  for (const control::Story& problem : status.problems) {
+    problems.push_back({{"what", problem.what}, {"why", problem.why}, {"next", problem.next}});
+  }
+  return problems;
 }
 
 Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture& cluster) {
@@ -154,6 +170,7 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture&
       {"writer_pid", volume.writer_pid == 0 ? Json(nullptr) : Json(volume.writer_pid)},
       {"writer_metrics", TextOrNull(volume.writer_metrics)},
       {"mounted_at", TextOrNull(volume.mounted_at)},
+      {"server_problems", ServerProblemsJson(volume.server_status)},
       {"server", volume.server.empty() ? Json(nullptr) : ServerJson(volume)}};
 }
 

@@ -106,9 +106,9 @@ void PrintNodes(const control::ClusterPicture& cluster, bool colour, std::ostrea
 
 std::string WriterOf(const control::VolumePicture& volume) {
   if (!volume.server.empty()) {
-    return volume.mounted_at.empty() ? absl::StrCat(volume.server, " is down")
-                                     : absl::StrCat(volume.server, " at ", volume.server_address,
-                                                    ", pid ", volume.writer_pid);
+    const control::ServerStatus& status = volume.server_status;
+    if (status.state != "up") return absl::StrCat(volume.server, " is ", status.state);
+    return absl::StrCat(volume.server, " at ", volume.server_address, ", pid ", status.pid);
   }
   if (volume.writer.empty()) return "no writer";
   if (volume.mount.has_value() && volume.writer_pid == 0) {
@@ -235,7 +235,8 @@ std::string Suggestions(const control::ClusterPicture& cluster, const Findings& 
                        cluster.waits.empty() && health.empty() &&
                        std::ranges::all_of(cluster.volumes,
                                            [&](const control::VolumePicture& volume) {
-                                             return control::TakesWrites(volume, cluster);
+                                             return control::TakesWrites(volume, cluster) &&
+                                                    volume.server_status.problems.empty();
                                            }) &&
                        cluster.compute == launcher::ProcessState::kUp;
   if (!cluster.faults.none()) suggest({"heal"});
@@ -328,6 +329,11 @@ void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, 
   PrintComputes(cluster, how.colour, out);
   for (const control::VolumePicture& volume : cluster.volumes) {
     PrintVolume(volume, cluster, how.colour, out);
+    for (const control::Story& problem : volume.server_status.problems) {
+      out << "  " << Paint("Server:", Colour::kWarning, how.colour) << " " << problem.what
+          << (problem.why.empty() ? "" : ": ") << problem.why << ".  Next: " << problem.next
+          << "\n";
+    }
   }
   PrintFaults(cluster.faults, how.colour, out);
   if (cluster.volumes.empty()) out << "The running nodes report no volumes.\n";

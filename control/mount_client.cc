@@ -85,4 +85,14 @@ absl::StatusOr<v1::MountFlushAnswer> RequestFlush(const Connections& cluster,
   return MountCall{cluster, mount, timeout}.Run(&v1::MountService::Stub::Flush, v1::MountRequest());
 }
 
+absl::Status SetMountRetention(const Connections& cluster, const proto::Caller& mount,
+                               const quorum::Retention& retention, Millis timeout) {
+  v1::MountRetentionRequest request;
+  request.set_window_ms(retention.window_ms);
+  request.set_log_bytes(retention.log_bytes);
+  return MountCall{cluster, mount, timeout}
+      .Run(&v1::MountService::Stub::SetRetention, request)
+      .status();
+}
+
 }  // namespace hexad::control

@@ -31,5 +31,7 @@ absl::StatusOr<v1::RecentCommitsAnswer> RecentMountCommits(const Connections& cl
                                                            Millis timeout);
 absl::StatusOr<v1::MountFlushAnswer> RequestFlush(const Connections& cluster,
                                                   const proto::Caller& mount, Millis timeout);
+absl::Status SetMountRetention(const Connections& cluster, const proto::Caller& mount,
+                               const quorum::Retention& retention, Millis timeout);
 
 }  // namespace hexad::control

@@ -1,5 +1,6 @@
 #include "control/time_travel.h"
 
+#include <algorithm>
 #include <chrono>
 #include <thread>
 #include <utility>
@@ -9,6 +10,8 @@
 #include "control/admin_client.h"
 #include "control/base/explain.h"
 #include "control/base/micros_since.h"
+#include "control/callers.h"
+#include "control/mount_client.h"
 #include "control/mount_flush.h"
 #include "control/volume_view.h"
 
@@ -62,7 +65,18 @@ absl::StatusOr<v1::BacktrackAnswer> BacktrackHere(const Cluster& cluster, const 
 }
 
 absl::Status RetainHere(const Cluster& cluster, const std::string& volume,
-                        const quorum::Retention& retention) {
+                        const quorum::Retention& retention, bool may_be_mounted) {
+  constexpr Millis kFindMount{2'000};
+  auto callers = ListCallers(cluster, kFindMount);
+  if (!callers.ok()) return callers.status();
+  std::erase_if(*callers, [&](const proto::Caller& caller) { return caller.volume != volume; });
+  const std::vector<MountReport> mounts = DescribeMounts(cluster, *callers, kFindMount);
+  if (const MountReport* writer = WritingMount(mounts, volume)) {
+    return SetMountRetention(cluster, writer->caller, retention, kRetain);
+  }
+  if (may_be_mounted || std::ranges::any_of(mounts, &MountReport::unresponsive)) {
+    return absl::UnavailableError("its mount is starting, failing or not responding");
+  }
   auto engine = cluster.ConnectEngine();
   if (!engine.ok()) return engine.status();
   compute::OpenOptions options;
@@ -91,7 +105,7 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(const Cluster& cluster, const std:
 }
 
 absl::Status SetRetention(const Cluster& cluster, const std::string& volume,
-                          const quorum::Retention& retention) {
+                          const quorum::Retention& retention, bool may_be_mounted) {
   absl::Status open = OpenInCompute(cluster, volume).status();
   if (absl::IsUnavailable(open)) return open;  // it may be the writer, and would be fenced
   v1::SetRetentionRequest request;
@@ -99,7 +113,7 @@ absl::Status SetRetention(const Cluster& cluster, const std::string& volume,
   request.set_window_ms(retention.window_ms);
   request.set_log_bytes(retention.log_bytes);
   absl::Status set = open.ok() ? cluster.client().SetRetention(request, kRetain)
-                               : RetainHere(cluster, volume, retention);
+                               : RetainHere(cluster, volume, retention, may_be_mounted);
   if (set.ok()) return set;
   return Failed(set.code(), {absl::StrCat("the retention of ", volume, " was not changed"),
                              std::string(set.message()), Command({"status"})});

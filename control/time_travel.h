@@ -19,8 +19,9 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(const Cluster& cluster, const std:
                                               const v1::Target& target);
 
 // How long the volume can go back from now on. By whom Backtrack does it.
+// Goes through the volume's mount if it has one. With `may_be_mounted` it never opens the volume itself.
 absl::Status SetRetention(const Cluster& cluster, const std::string& volume,
-                          const quorum::Retention& retention);
+                          const quorum::Retention& retention, bool may_be_mounted = false);
 
 struct CloneResult {
   v1::CloneVolumeAnswer answer;  // has a volume only if the compute opened the clone

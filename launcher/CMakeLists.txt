@@ -16,8 +16,8 @@ hexad_library(hexad_launcher_repair SOURCES ${repair_sources} LINK hexad_launche
 file(GLOB recovery_sources CONFIGURE_DEPENDS recovery/*.cc)
 hexad_library(hexad_launcher_recovery SOURCES ${recovery_sources} LINK hexad_launcher_repair hexad_recovery)
 
-# Database servers on the files of volumes.
-file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc)
+# Database servers on the files of volumes: their recipes and supervisors.
+file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc servers/*.cc)
 hexad_library(hexad_engines SOURCES ${engine_sources} LINK hexad_launcher)
 
 # What test clusters suffer: the relay between their processes, and what stands before libc in them.

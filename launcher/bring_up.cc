@@ -4,8 +4,8 @@
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 #include "launcher/record_json.h"
+#include "launcher/server_files.h"
 #include "launcher/serving.h"
-#include "launcher/starter.h"
 #include "launcher/taken_ports.h"
 #include "launcher/volumes.h"
 
@@ -85,16 +85,22 @@ absl::Status KeepStandbys(Launcher& launcher, const ClusterRequest& request) {
   if (request.standbys.value_or(before) == static_cast<int>(before)) return absl::OkStatus();
   auto standbys = PlanStandbys(record, *request.standbys);
   if (!standbys.ok()) return standbys.status();
+  for (const ComputeRecord& standby : *standbys) {
+    if (!HasServer(launcher.dir(), standby.id)) continue;
+    return WrongUsage(
+        {"a standby cannot be called " + standby.id, "a server of this cluster has that name", ""});
+  }
   ProcessNames removed;
-  for (size_t i = standbys->size(); i < before; ++i) removed.push_back(record.standbys[i].id);
+  for (size_t i = standbys->size(); i < before; ++i) {
+    const std::string& id = record.standbys[i].id;
+    removed.push_back(id);
+    for (const std::string& name : SupervisorNames(launcher.dir(), id)) removed.push_back(name);
+  }
   if (absl::Status stopped = launcher.Stop(removed); !stopped.ok()) return stopped;
   record.standbys = *std::move(standbys);
   absl::Status done = launcher.Save(record);
   if (done.ok()) done = launcher.dir().WriteComputesFile();
   if (done.ok() && launcher.StateOf(kRelay) != ProcessState::kDown) done = RenewLinks(launcher);
-  if (done.ok() && before == 0 && launcher.StateOf(kCompute) != ProcessState::kDown) {
-    done = StartKeeper(launcher, kCompute);
-  }
   return done;
 }
 

@@ -244,18 +244,6 @@ absl::Status ClusterDir::WriteComputesFile() const {
   return WriteFileAtomically(computes_file(), lines);
 }
 
-std::string ClusterDir::ComputeBeside(const std::string& server) const {
-  if (record_.standbys.empty()) return "";
-  std::string compute =
-      hexad::process::ReadFile(absl::StrCat(folder_, "/pids/", server, ".beside")).value_or("");
-  if (record_.FindCompute(compute)) return compute;
-  return record_.FindServer(server) == nullptr ? "" : kCompute;
-}
-
-absl::Status ClusterDir::PutBeside(const std::string& server, const std::string& compute) const {
-  return WriteFileAtomically(absl::StrCat(folder_, "/pids/", server, ".beside"), compute);
-}
-
 std::optional<ProcessIdentity> ClusterDir::Remembered(const std::string& process) const {
   const auto text = hexad::process::ReadFile(absl::StrCat(folder_, "/pids/", process, ".json"));
   const auto written = text.ok() ? DecodeIdentity(*text) : text.status();
@@ -282,7 +270,8 @@ std::vector<FolderProcess> ClusterDir::Strays() const {
   std::vector<FolderProcess> strays = *found_;
   std::erase_if(strays, [&](const FolderProcess& process) {
     if (launcher::StateOf(process.identity) == ProcessState::kDown) return true;
-    return std::ranges::find(known, process.name) != known.end() &&
+    return (process.name.starts_with(kSupervisorPrefix) ||
+            std::ranges::find(known, process.name) != known.end()) &&
            Remembered(process.name) == process.identity;
   });
   return strays;
@@ -352,7 +341,7 @@ absl::Status ClusterDir::Wipe() {
   // Ours only, so that a file that somebody put beside them survives. cluster.json goes last.
   for (const char* part :
        {"pids", "data", "logs", kFloorFolder, kFaultsFolder, kTemporaryFolder, "faults.jsonl",
-        "recovery", "secrets", "topology.toml", "lock", "cluster.json"}) {
+        "recovery", "secrets", "servers", "topology.toml", "lock", "cluster.json"}) {
     RemoveAllButMountPoints(fs::path(folder_) / part, error);
     if (error) {
       return Failed(absl::StatusCode::kInternal,
@@ -374,9 +363,23 @@ ProcessNames MountNames(const ClusterDir& dir) {
     if (file.extension() != ".json" || std::ranges::count(others, file.stem().string()) != 0) {
       continue;
     }
-    names.push_back(file.stem());
+    if (!file.stem().string().starts_with(kSupervisorPrefix)) names.push_back(file.stem());
   }
-  for (const ServerRecord& server : dir.record().servers) {
+  for (const std::string& volume : ServerNames(dir)) {
+    if (std::ranges::count(names, volume) == 0) names.push_back(volume);
+  }
+  std::ranges::sort(names);
+  return names;
+}
+
+ProcessNames ServerNames(const ClusterDir& dir) {
+  ProcessNames names;
+  std::error_code error;
+  for (fs::directory_iterator files(dir.server_folder(""), error), end; !error && files != end;
+       files.increment(error)) {
+    names.push_back(files->path().filename());
+  }
+  for (const LegacyServer& server : dir.record().legacy_servers) {
     if (std::ranges::count(names, server.volume) == 0) names.push_back(server.volume);
   }
   std::ranges::sort(names);

@@ -14,6 +14,7 @@
 //   recovery/        the plan of a `hexad recover` that has not ended, and reports of earlier ones
 //   mounts/NAME/     where a volume is mounted if nobody names another folder (mounts.h)
 //   temporary/NAME/  what a database server needs while it runs, and its volume does not
+//   servers/NAME/    the settings and state of a database server (server_files.h)
 //   secrets/NAME/    those options of a database server that may contain a password
 //   floor/           the bare floor's databases, while a bench measures it
 //   lock             held by the command that changes processes
@@ -71,10 +72,9 @@ class ClusterDir {
   absl::Status CheckTopologyFile() const;
   std::string computes_file() const { return folder_ + "/pids/computes"; }
   absl::Status WriteComputesFile() const;
-  // The compute beside which a database server runs, or ran last: the server shares its AZ and its
-  // links. Empty: none.
-  std::string ComputeBeside(const std::string& server) const;
-  absl::Status PutBeside(const std::string& server, const std::string& compute) const;
+  std::string server_folder(const std::string& volume) const {
+    return folder_ + "/servers/" + volume;
+  }
   std::string data_folder(const std::string& node) const { return folder_ + "/data/" + node; }
   std::string log_file(const std::string& process) const;
   std::string secrets_folder() const { return folder_ + "/secrets"; }
@@ -126,5 +126,7 @@ class ClusterDir {
 
 // What the folder remembers of mounts by name, also of those that ended, and of servers.
 ProcessNames MountNames(const ClusterDir& dir);
+// The volumes that have a database server, running or not.
+ProcessNames ServerNames(const ClusterDir& dir);
 
 }  // namespace hexad::launcher

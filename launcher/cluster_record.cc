@@ -36,11 +36,6 @@ std::optional<ComputeRecord> ClusterRecord::FindCompute(const std::string& id) c
   return std::nullopt;
 }
 
-const ServerRecord* ClusterRecord::FindServer(const std::string& volume) const {
-  const auto found = std::ranges::find(servers, volume, &ServerRecord::volume);
-  return found == servers.end() ? nullptr : &*found;
-}
-
 std::vector<std::string> ClusterRecord::Azs() const {
   std::vector<std::string> azs;
   for (const NodeRecord& node : nodes) {

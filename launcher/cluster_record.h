@@ -30,8 +30,8 @@ struct NodeRecord {
   int added = 0;
 };
 
-// A database server that runs on a volume's files (engines/servers.h). `hexad up` starts it again.
-struct ServerRecord {
+// A database server as earlier releases stored it, until servers/server_specs.h migrates it.
+struct LegacyServer {
   std::string volume;
   std::string engine;                     // postgres, mariadb, redis
   std::string address;                    // HOST:PORT
@@ -57,7 +57,7 @@ struct ClusterRecord {
   uint64_t cluster = 0;     // 0 while kFresh
   bool faults = false;      // a test cluster: its links and disks can be hurt (faults.h)
   bool direct_log = false;  // of its nodes
-  std::vector<ServerRecord> servers;
+  std::vector<LegacyServer> legacy_servers;
   std::vector<ComputeRecord> standbys;  // the computes beyond the first
   int64_t repair_after_ms = 0;  // a node that is silent for so long is replaced; 0: the default
   uint32_t fill_rate = 0;       // MB/s that a node copies at most; 0: the default
@@ -67,7 +67,6 @@ struct ClusterRecord {
   const NodeRecord* FindNode(const std::string& id) const;
   std::vector<ComputeRecord> Computes() const;  // "compute", then the standbys
   std::optional<ComputeRecord> FindCompute(const std::string& id) const;
-  const ServerRecord* FindServer(const std::string& volume) const;
   std::vector<std::string> Azs() const;            // each once, in the order of the nodes
   ClusterRecord Founders() const;                  // with the nodes that it was created with
   std::vector<quorum::RosterNode> Roster() const;  // the seats; their holders may differ

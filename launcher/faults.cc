@@ -12,6 +12,7 @@
 #include "launcher/machine/process.h"
 #include "launcher/machine/wait.h"
 #include "launcher/record_json.h"
+#include "launcher/server_files.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -195,10 +196,10 @@ absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name) {
   }
   const auto block = FaultsOfProcess(dir, name);
   if (!block.ok()) return block.status();
-  const std::string beside = dir.ComputeBeside(name);
+  const auto active = dir.record().FindCompute(ActiveCandidate(dir, name));
   return WriteFileAtomically(
       TopologyFileOf(dir, name),
-      topology::FormatTopology(dir.record().TopologyOf(beside.empty() ? name : beside)));
+      topology::FormatTopology(dir.record().TopologyOf(active ? ServersIn(active->az) : name)));
 }
 
 absl::Status RenewLinks(LocalCluster& launcher) {

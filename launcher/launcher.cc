@@ -13,6 +13,7 @@
 #include "launcher/machine/wait.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
+#include "launcher/server_files.h"
 #include "launcher/serving.h"
 #include "launcher/starter.h"
 
@@ -70,6 +71,7 @@ ProcessNames Launcher::InState(ProcessState state) const {
   ProcessNames names = AllProcesses(record());
   if (state != ProcessState::kDown) {
     for (const Mount& mount : MountsOf(dir())) names.push_back(mount.name);
+    for (const std::string& name : SupervisorNames(dir())) names.push_back(name);
   }
   std::erase_if(names, [&](const std::string& name) { return StateOf(name) != state; });
   return names;
@@ -198,6 +200,7 @@ absl::StatusOr<ProcessIdentity> Launcher::Running(const std::string& name) const
 absl::Status Launcher::EndAll(const ProcessNames& names, int signal, int timeout_ms) {
   std::vector<FolderProcess> ending;
   for (const std::string& name : names) {
+    if (absl::Status off = DisableRestart(dir(), name); !off.ok()) return off;
     if (const auto identity = Running(name); identity.ok()) ending.push_back({name, *identity});
   }
   return End(ending, signal, timeout_ms);
@@ -258,8 +261,8 @@ absl::Status Launcher::Kill(const ProcessNames& names) {
   }
   if (absl::Status ended = EndAll(names, SIGKILL, kKillTimeoutMs); !ended.ok()) return ended;
   for (const std::string& name : names) {
-    // A keeper tells a killed server from a stopped one by the identity that is left.
-    if (dir().ComputeBeside(name).empty()) dir().Forget(name);
+    // A supervisor may already have recorded the next mount.
+    if (!HasServer(dir(), name)) dir().Forget(name);
   }
   for (const std::string& line : lines) options().say(line);
   return absl::OkStatus();

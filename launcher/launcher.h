@@ -35,7 +35,7 @@ class Launcher : public LocalCluster {
  public:
   using LocalCluster::LocalCluster;
 
-  // Of the nodes, computes and bench, and of the mounts that live.
+  // Of the nodes, computes and bench, and of the mounts and supervisors that live.
   ProcessNames InState(ProcessState state) const;
   // What Start() started, in order, for whoever cleans up after an interruption.
   const ProcessNames& started() const { return started_; }

@@ -6,6 +6,7 @@
 
 #include "launcher/faults.h"
 #include "launcher/mounts.h"
+#include "launcher/server_status.h"
 
 namespace hexad::launcher {
 namespace {
@@ -40,12 +41,6 @@ void AddLocalWriter(const ClusterRecord& record, const std::vector<Mount>& mount
   if (volume.writer == kBench) volume.writer_metrics = record.bench_metrics;
   const auto mount = std::ranges::find(mounts, volume.name, &Mount::name);
   if (mount != mounts.end()) volume.mounted_at = mount->folder;
-  const ServerRecord* server = record.FindServer(volume.name);
-  const bool is_plain_mount = mount != mounts.end() && mount->serves.empty();
-  if (server != nullptr && !server->address.empty() && !is_plain_mount) {
-    volume.server = server->engine;
-    volume.server_address = server->address;
-  }
 }
 
 }  // namespace
@@ -66,7 +61,10 @@ control::ClusterPicture Look(const LocalCluster& local, const LookOptions& optio
   picture.faults = FaultsOf(local.dir());
   picture.test_cluster = record.faults;
   for (control::NodePicture& node : picture.nodes) node.metrics = record.FindNode(node.id)->metrics;
-  for (control::VolumePicture& volume : picture.volumes) AddLocalWriter(record, mounts, volume);
+  for (control::VolumePicture& volume : picture.volumes) {
+    AddLocalWriter(record, mounts, volume);
+    AddServerStatus(local.dir(), volume);
+  }
   AddPids(std::move(pids), picture);
   return picture;
 }

@@ -84,16 +84,6 @@ std::string TroubleAtTheEnd(const ClusterDir& dir, const Mount& mount) {
   return trouble;
 }
 
-Mount Describe(const ClusterDir& dir, const std::string& name) {
-  Mount mount{.name = name, .folder = {}, .process = {}};
-  if (const auto identity = dir.Remembered(name)) mount.process = *identity;
-  mount.state = StateOf(mount.process);
-  if (mount.state == ProcessState::kDown) return mount;
-  mount.folder = FlagOf(mount.process.pid, "--dir");
-  mount.serves = FlagOf(mount.process.pid, "--serves");
-  return mount;
-}
-
 // What hexad-mount said last, which is why it ended.
 std::string LastWords(const LocalCluster& launcher, const std::string& name) {
   const std::string line = launcher.LastLogLines(name, 1);
@@ -175,7 +165,7 @@ absl::Status CheckMayMount(const LocalCluster& launcher, const MountSpec& spec) 
          absl::StrCat("use a volume of another name: ",
                       Command({"volume", "create", "files", "--page-size", "8192"}))});
   }
-  const Mount known = Describe(launcher.dir(), NameOf(spec));
+  const Mount known = DescribeMount(launcher.dir(), NameOf(spec));
   // Even by force: two mounts cannot show in one folder.
   const bool is_in_the_way = !spec.hidden && known.folder == MountPointOf(spec.folder);
   if (known.state != ProcessState::kDown && (!spec.force || is_in_the_way)) {
@@ -229,11 +219,11 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launch
   }
   if (spec.at) command.insert(command.end(), {"--at", absl::StrCat(spec.at->value())});
   if (!spec.at) {
-    command.insert(command.end(),
-                   {"--epoch-file", absl::StrCat(dir.folder(), "/pids/", name, ".epoch")});
+    command.insert(command.end(), {"--epoch-file", EpochFile(dir, name)});
   }
   if (spec.hidden) command.emplace_back("--private");
   if (spec.pauses_syncs) command.emplace_back("--pause-syncs");
+  if (spec.lease) command.emplace_back("--lease");
   if (spec.force) command.emplace_back("--force");
   if (!spec.user.empty()) command.insert(command.end(), {"--as", spec.user});
   if (!spec.command.empty()) {
@@ -249,7 +239,7 @@ absl::StatusOr<Mount> StartMount(LocalCluster& launcher, const MountSpec& spec) 
   if (!command.ok()) return command.status();
   const ClusterDir& dir = launcher.dir();
   const std::string name = NameOf(spec);
-  const Mount before = Describe(dir, name);  // with `force` it may run, and outlive this one
+  const Mount before = DescribeMount(dir, name);  // with `force` it may run, and outlive this one
   Mount mount{
       .name = name, .folder = MountPointOf(spec.folder), .process = {}, .serves = spec.serves};
   auto identity =
@@ -289,16 +279,24 @@ absl::StatusOr<Mount> StartMount(LocalCluster& launcher, const MountSpec& spec) 
   return mount;
 }
 
-bool WasKilled(const ClusterDir& dir, const std::string& name) {
-  const auto identity = dir.Remembered(name);
-  return identity && StateOf(*identity) == ProcessState::kDown &&
-         TroubleAtTheEnd(dir, {.name = name, .folder = {}, .process = *identity}) == kNoLastWords;
+Mount DescribeMount(const ClusterDir& dir, const std::string& name) {
+  Mount mount{.name = name, .folder = {}, .process = {}};
+  if (const auto identity = dir.Remembered(name)) mount.process = *identity;
+  mount.state = StateOf(mount.process);
+  if (mount.state == ProcessState::kDown) return mount;
+  mount.folder = FlagOf(mount.process.pid, "--dir");
+  mount.serves = FlagOf(mount.process.pid, "--serves");
+  return mount;
+}
+
+std::string EpochFile(const ClusterDir& dir, const std::string& volume) {
+  return absl::StrCat(dir.folder(), "/pids/", volume, ".epoch");
 }
 
 std::vector<Mount> MountsOf(const ClusterDir& dir) {
   std::vector<Mount> mounts;
   for (const std::string& name : MountNames(dir)) {
-    Mount mount = Describe(dir, name);
+    Mount mount = DescribeMount(dir, name);
     if (mount.state != ProcessState::kDown) mounts.push_back(std::move(mount));
   }
   return mounts;

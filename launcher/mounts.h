@@ -33,6 +33,7 @@ struct MountSpec {
   std::string serves = {};        // the engine, if `command` is a database server (engines/)
   bool pauses_syncs = false;      // compute/files/mount/sync_pause.h
   std::string lineage_file = {};  // compute/files/mount/lineage.h
+  bool lease = false;             // the command runs only while no other writer can take over
 };
 
 struct Mount {
@@ -62,8 +63,10 @@ absl::StatusOr<Mount> StartMount(LocalCluster& launcher, const MountSpec& spec);
 
 // Those that run or are paused.
 std::vector<Mount> MountsOf(const ClusterDir& dir);
-// It is down, and neither a command stopped it nor did it end by itself.
-bool WasKilled(const ClusterDir& dir, const std::string& name);
+// `folder` and `serves` are empty unless it runs or is paused.
+Mount DescribeMount(const ClusterDir& dir, const std::string& name);
+// The volume's last local mount wrote its epoch there, as NUMBER.HEX_CLAIMANT.
+std::string EpochFile(const ClusterDir& dir, const std::string& volume);
 // By name, or by folder.
 std::optional<Mount> FindMount(const ClusterDir& dir, const std::string& name_or_folder);
 

@@ -8,6 +8,7 @@
 #include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
+#include "launcher/server_files.h"
 #include "launcher/targets.h"
 
 namespace hexad::launcher {
@@ -56,8 +57,9 @@ void AddZoneMates(const ClusterDir& dir, const Plan& plan, ProcessNames& names) 
   for (const std::string& compute : ComputesIn(dir.record(), plan.target)) {
     names.push_back(compute);
     if (plan.action == Action::kRestart) continue;  // no plan restarts a mount
+    for (const std::string& name : SupervisorNames(dir, compute)) names.push_back(name);
     for (const Mount& mount : MountsOf(dir)) {
-      if (!mount.serves.empty() && dir.ComputeBeside(mount.name) == compute) {
+      if (!mount.serves.empty() && ActiveCandidate(dir, mount.name) == compute) {
         names.push_back(mount.name);
       }
     }

@@ -126,9 +126,9 @@ absl::StatusOr<std::vector<ComputeRecord>> PlanStandbys(const ClusterRecord& rec
   const int block = record.port_block;
   for (int i = static_cast<int>(standbys.size()); i < count; ++i) {
     const std::string id = absl::StrCat("standby-", i + 1);
-    if (record.FindNode(id) != nullptr || record.FindServer(id) != nullptr) {
+    if (record.FindNode(id) != nullptr) {
       return WrongUsage({absl::StrCat("a standby cannot be called ", id),
-                         "a node or a server of this cluster has that name", ""});
+                         "a node of this cluster has that name", ""});
     }
     standbys.push_back({id, azs[i + 1], at(StandbyPort(block, i)), at(StandbyMetricsPort(block, i)),
                         at(StandbySqlPort(block, i))});

@@ -65,7 +65,7 @@ NodeRecord NodeFromJson(const json& from) {
           .added = from.value("added", 0)};
 }
 
-json ToJson(const ServerRecord& server) {
+json ToJson(const LegacyServer& server) {
   return {{"volume", server.volume},
           {"engine", server.engine},
           {"address", server.address},
@@ -73,7 +73,7 @@ json ToJson(const ServerRecord& server) {
           {"retired", server.retired}};
 }
 
-ServerRecord ServerFromJson(const json& from) {
+LegacyServer ServerFromJson(const json& from) {
   return {.volume = from.at("volume"),
           .engine = from.at("engine"),
           .address = from.at("address"),
@@ -100,7 +100,7 @@ ClusterRecord RecordFromJson(const json& from) {
   record.repair_after_ms = from.value("repair_after_ms", int64_t{0});
   record.fill_rate = from.value("fill_rate", uint32_t{0});
   for (const json& server : from.value("servers", json::array())) {
-    record.servers.push_back(ServerFromJson(server));
+    record.legacy_servers.push_back(ServerFromJson(server));
   }
   for (const json& standby : from.value("standbys", json::array())) {
     record.standbys.push_back({standby.at("id"), standby.at("az"), standby.at("address"),
@@ -139,7 +139,7 @@ std::string EncodeRecord(const ClusterRecord& record) {
               {"fill_rate", record.fill_rate},
               {"servers", json::array()}};
   for (const NodeRecord& node : record.nodes) out["nodes"].push_back(ToJson(node));
-  for (const ServerRecord& server : record.servers) out["servers"].push_back(ToJson(server));
+  for (const LegacyServer& server : record.legacy_servers) out["servers"].push_back(ToJson(server));
   for (const ComputeRecord& standby : record.standbys) {
     out["standbys"].push_back({{"id", standby.id},
                                {"az", standby.az},

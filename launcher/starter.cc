@@ -92,7 +92,7 @@ absl::Status Starter::Adopt(const std::string& name,
     return kept;
   }
   started_.push_back(name);
-  return launcher_.record().FindCompute(name) ? StartKeeper(launcher_, name) : absl::OkStatus();
+  return absl::OkStatus();
 }
 
 absl::Status Starter::StartOne(const std::string& name) {
@@ -121,17 +121,6 @@ ProcessNames Starter::StartNodes(const ProcessNames& nodes, std::vector<absl::St
     if (!status.ok()) errors.push_back(std::move(status));
   }
   return begun;
-}
-
-absl::Status StartKeeper(const LocalCluster& launcher, const std::string& compute) {
-  const auto identity = launcher.dir().Remembered(compute);
-  if (launcher.record().standbys.empty() || !identity) return absl::OkStatus();
-  return Spawn({{launcher.options().bin_dir + "/hexad", "--dir", launcher.dir().folder(),
-                 "keep-servers", compute, absl::StrCat(identity->pid)},
-                launcher.dir().log_file(compute),
-                {},
-                "/"})
-      .status();
 }
 
 }  // namespace hexad::launcher

@@ -28,7 +28,4 @@ class Starter {
   ProcessNames& started_;
 };
 
-// Starts the keeper of a running compute (engines/keeper.h), if the cluster has standbys.
-absl::Status StartKeeper(const LocalCluster& launcher, const std::string& compute);
-
 }  // namespace hexad::launcher

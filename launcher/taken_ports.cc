@@ -1,5 +1,6 @@
 #include "launcher/taken_ports.h"
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -10,6 +11,7 @@
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/record_json.h"
+#include "launcher/server_files.h"
 
 namespace hexad::launcher {
 namespace {
@@ -22,7 +24,12 @@ struct Door {
   bool known_to_peers = false;
 };
 
-std::vector<Door> DoorsOf(ClusterRecord& record) {
+// With the addresses of the database servers, by volume.
+struct PortOwners : ClusterRecord {
+  std::map<std::string, std::string> servers;
+};
+
+std::vector<Door> DoorsOf(PortOwners& record) {
   std::vector<Door> doors;
   for (NodeRecord& node : record.nodes) {
     doors.push_back({node.id, node.id, &node.address, /*known_to_peers=*/true});
@@ -37,9 +44,7 @@ std::vector<Door> DoorsOf(ClusterRecord& record) {
     doors.push_back({standby.id, absl::StrCat("SQL of ", standby.id), &standby.sql});
   }
   doors.push_back({kBench, "the metrics of the bench", &record.bench_metrics});
-  for (ServerRecord& server : record.servers) {
-    doors.push_back({server.volume, server.volume, &server.address});
-  }
+  for (auto& [volume, address] : record.servers) doors.push_back({volume, volume, &address});
   return doors;
 }
 
@@ -52,7 +57,7 @@ std::optional<int> ChosenPort(const std::string& address, int block) {
 
 std::string AtPort(int port) { return absl::StrCat("127.0.0.1:", port); }
 
-absl::Status MoveToAnotherBlock(Launcher& launcher, ClusterRecord& record) {
+absl::Status MoveToAnotherBlock(Launcher& launcher, PortOwners& record) {
   const auto block = ClaimPortBlock(launcher.dir().folder());
   if (!block.ok()) return block.status();
   for (const Door& door : DoorsOf(record)) {
@@ -68,7 +73,7 @@ absl::Status MoveToAnotherBlock(Launcher& launcher, ClusterRecord& record) {
 }
 
 // 0: there is none.
-int FreePortBeside(ClusterRecord& record) {
+int FreePortBeside(PortOwners& record) {
   std::set<int> in_use;
   for (const Door& door : DoorsOf(record)) {
     if (const auto port = ChosenPort(*door.address, record.port_block)) in_use.insert(*port);
@@ -79,10 +84,12 @@ int FreePortBeside(ClusterRecord& record) {
   return 0;
 }
 
-void MoveSinglePorts(Launcher& launcher, bool all_down, ClusterRecord& record) {
+void MoveSinglePorts(Launcher& launcher, bool all_down, PortOwners& record) {
   for (const Door& door : DoorsOf(record)) {
     if (door.known_to_peers && !all_down) continue;
     if (launcher.StateOf(door.process) != ProcessState::kDown) continue;
+    // Between two runs of a supervised server, its own processes may hold the port.
+    if (!LoadReports(launcher.dir(), door.process).empty()) continue;
     const auto port = ChosenPort(*door.address, record.port_block);
     if (!port || PortIsFree(*port)) continue;
     const int other = FreePortBeside(record);
@@ -93,10 +100,30 @@ void MoveSinglePorts(Launcher& launcher, bool all_down, ClusterRecord& record) {
   }
 }
 
+// The registers follow once the nodes are up.
+absl::Status SaveServerPorts(const ClusterDir& dir, PortOwners& record) {
+  for (LegacyServer& old : record.legacy_servers) {
+    if (const auto entry = record.servers.extract(old.volume)) old.address = entry.mapped();
+  }
+  for (const auto& [volume, address] : record.servers) {
+    auto server = LoadServer(dir, volume);
+    if (!server.ok()) return server.status();
+    if (server->address() == address) continue;
+    server->spec.port = ParseAddress(address)->port;
+    ++server->spec.generation;
+    if (absl::Status saved = SaveServer(dir, *server); !saved.ok()) return saved;
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status LeaveTakenPorts(Launcher& launcher) {
-  ClusterRecord record = launcher.record();
+  PortOwners record{launcher.record(), {}};
+  for (const std::string& volume : ServerNames(launcher.dir())) {
+    const auto server = LoadServer(launcher.dir(), volume);  // its start reports an error
+    if (server.ok() && server->spec.port != 0) record.servers[volume] = server->address();
+  }
   const bool all_down = launcher.InState(ProcessState::kUp).empty() &&
                         launcher.InState(ProcessState::kPaused).empty() &&
                         launcher.StateOf(kRelay) == ProcessState::kDown;
@@ -105,6 +132,7 @@ absl::Status LeaveTakenPorts(Launcher& launcher) {
     if (absl::Status moved = MoveToAnotherBlock(launcher, record); !moved.ok()) return moved;
   }
   MoveSinglePorts(launcher, all_down, record);
+  if (absl::Status saved = SaveServerPorts(launcher.dir(), record); !saved.ok()) return saved;
   if (EncodeRecord(record) == EncodeRecord(launcher.record())) return absl::OkStatus();
   if (absl::Status saved = launcher.Save(record); !saved.ok()) return saved;
   return launcher.StateOf(kRelay) == ProcessState::kUp ? RenewLinks(launcher) : absl::OkStatus();

@@ -6,6 +6,7 @@
 #include "control/admin_client.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
+#include "launcher/server_files.h"
 
 namespace hexad::launcher {
 namespace {
@@ -37,14 +38,10 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::str
 
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
                           const quorum::Retention& retention) {
-  if (const auto mount = FindMount(launcher.dir(), volume)) {
-    return Failed(absl::StatusCode::kFailedPrecondition,
-                  {absl::StrCat("volume ", volume, " is mounted at ", mount->folder),
-                   "only the writer can change the retention, and a mount does not support that",
-                   mount->serves.empty() ? Command({"umount", volume})
-                                         : Command({mount->serves, volume, "--stop"})});
-  }
-  return control::SetRetention(launcher.cluster(), volume, retention);
+  const auto server = LoadServer(launcher.dir(), volume);
+  const bool may_be_mounted =
+      FindMount(launcher.dir(), volume) || (server.ok() && !server->spec.stopped);
+  return control::SetRetention(launcher.cluster(), volume, retention, may_be_mounted);
 }
 
 absl::StatusOr<v1::CloneVolumeAnswer> CloneVolume(Launcher& launcher,

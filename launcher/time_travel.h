@@ -10,7 +10,7 @@
 
 namespace hexad::launcher {
 
-// Both refuse a mounted volume.
+// Backtrack refuses a mounted volume.
 absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::string& volume,
                                               const v1::Target& target);
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "control/mount_client.h"
+#include "launcher/server_files.h"
 
 namespace hexad::console {
 namespace {
@@ -61,8 +62,8 @@ Writer WriterOf(const control::ClusterPicture& cluster, const launcher::ClusterD
       std::ranges::count(record.clones, volume) > 0) {
     return {.state = WriterStateOf(cluster.compute, cluster.compute_answers), .is_compute = true};
   }
-  const launcher::ServerRecord* server = record.FindServer(volume);
-  const bool comes_back = server != nullptr && !server->retired;
+  const auto server = launcher::LoadServer(dir, volume);
+  const bool comes_back = server.ok() && !server->spec.stopped;
   return {.state = comes_back ? Writer::State::kDown : Writer::State::kNone};
 }
 

@@ -10,10 +10,9 @@
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "control/volume_view.h"
-#include "launcher/engines/travel.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
-#include "launcher/time_travel.h"
+#include "launcher/servers/servers.h"
 
 namespace hexad::cli {
 namespace {
@@ -91,25 +90,9 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
 }
 
 // What it took a server that works on the volume.
-void PrintServer(const launcher::ServerRecord& server, const launcher::ServerWentBack& went) {
-  std::cout << server.engine << " stopped in " << Micros(went.stop_us) << ", restarted at "
-            << server.address << " in " << Micros(went.start_us) << "\n";
-}
-
-// With a server the volume's files are everything that it knows: it begins anew on them.
-absl::StatusOr<launcher::ServerWentBack> GoBack(launcher::Launcher& launcher,
-                                                const std::string& volume,
-                                                const v1::Target& target) {
-  if (launcher::HasServer(launcher, volume)) {
-    auto lock = launcher.Lock();
-    if (!lock.ok()) return lock.status();
-    if (launcher::HasServer(launcher, volume)) {
-      return launcher::BacktrackServer(launcher, volume, target);
-    }
-  }
-  auto done = launcher::Backtrack(launcher, volume, target);
-  if (!done.ok()) return done.status();
-  return launcher::ServerWentBack{.volume = *std::move(done)};
+void PrintServer(const launcher::SavedServer& server, const launcher::BacktrackResult& went) {
+  std::cout << server.spec.engine << " stopped in " << Micros(went.stop_us) << ", restarted at "
+            << server.address() << " in " << Micros(went.start_us) << "\n";
 }
 
 absl::Status RunBacktrack(const Session& session, const BacktrackOptions& options) {
@@ -123,7 +106,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   const absl::Status possible = CheckTarget(*view, *target, options.to, PastOf::kBranches);
   if (!possible.ok()) return CannotGoBack(options, possible);
   if (options.dry_run) return RunDry(session, *view, options, *target);
-  const auto went = GoBack(*launcher, options.volume, *target);
+  const auto went = launcher::BacktrackWithServer(*launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.
   if (!went.ok() && !launcher::StoryOf(went.status()).next.empty()) return went.status();
   if (!went.ok()) return CannotGoBack(options, went.status());
@@ -134,7 +117,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
                                 {"backtrack_us", done->backtrack_us()}};
     if (done->has_first_left()) json["first_invisible"] = CommitJson(done->first_left());
     if (done->newest_left() > 0) json["newest_invisible"] = done->newest_left();
-    if (went->start_us > 0) {
+    if (went->server) {
       json["server_stop_us"] = went->stop_us;
       json["server_start_us"] = went->start_us;
     }
@@ -143,7 +126,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   }
   std::cout << "volume " << options.volume << " backtracked to " << CommitText(done->forked_at())
             << " in " << Micros(done->backtrack_us()) << "\n";
-  if (went->start_us > 0) PrintServer(*launcher->record().FindServer(options.volume), *went);
+  if (went->server) PrintServer(*went->server, *went);
   if (done->has_first_left()) {
     std::cout << "now hidden: " << CommitText(done->first_left()) << " and later\n";
   }

@@ -15,10 +15,10 @@
 #include "control/admin_client.h"
 #include "control/status/picture.h"
 #include "control/volume_view.h"
-#include "launcher/engines/servers.h"
 #include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/servers.h"
 #include "launcher/time_travel.h"
 
 namespace hexad::cli {
@@ -56,10 +56,10 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
   std::cout << "\n";
   // What holds files is for a mount, and no compute remembers it.
   if (std::ranges::count(launcher.record().clones, options.name) == 0) {
-    const launcher::ServerRecord* server = launcher.record().FindServer(options.volume);
+    const auto server = launcher::LoadServer(launcher.dir(), options.volume);
     std::cout << "Next:  "
-              << (server == nullptr ? launcher::Command({"mount", options.name, "FOLDER"})
-                                    : launcher::Command({server->engine, options.name}))
+              << (!server.ok() ? launcher::Command({"mount", options.name, "FOLDER"})
+                               : launcher::Command({server->spec.engine, options.name}))
               << "\n";
     return;
   }
@@ -71,13 +71,6 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
   std::cout << "writer: compute at " << control::AdminClient(launcher.cluster()).Writer().address
             << ", epoch " << made.volume().epoch_number() << ", opened in "
             << Micros(made.opening_us()) << "\n";
-}
-
-absl::Status InheritServer(launcher::Launcher& launcher, const CloneOptions& options) {
-  if (launcher.record().FindServer(options.volume) == nullptr) return absl::OkStatus();
-  const auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
-  return launcher::InheritServer(launcher, options.volume, options.name);
 }
 
 absl::Status RunClone(const Session& session, const CloneOptions& options) {
@@ -103,7 +96,9 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
   }
   const auto made = launcher::CloneVolume(*launcher, request);
   if (!made.ok()) return CannotClone(options, made.status());
-  if (absl::Status kept = InheritServer(*launcher, options); !kept.ok()) return kept;
+  if (absl::Status kept = launcher::InheritServer(*launcher, options.volume, options.name);
+      !kept.ok())
+    return kept;
   const auto copied = CopiedBytes(*launcher, options.name);
   if (!session.json) {
     Print(*launcher, options, *made, copied);

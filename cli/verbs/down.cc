@@ -9,10 +9,10 @@
 #include "cli/format.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
-#include "launcher/engines/servers.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
+#include "launcher/servers/servers.h"
 #include "launcher/targets.h"
 
 namespace hexad::cli {
@@ -22,7 +22,14 @@ namespace {
 // that nobody says goodbye over a link that is cut.
 absl::Status StopEverything(launcher::Launcher& launcher) {
   if (absl::Status healed = launcher::HealFaults(launcher); !healed.ok()) return healed;
-  if (absl::Status stopped = launcher::StopServers(launcher); !stopped.ok()) return stopped;
+  // If that fails, the steps below stop the same processes less gently.
+  if (absl::Status stopped = launcher::StopServers(launcher); !stopped.ok()) {
+    if (absl::IsCancelled(stopped)) return stopped;
+    launcher.options().say(std::string(stopped.message()));
+  }
+  if (absl::Status stopped = launcher.Stop(launcher::SupervisorNames(launcher.dir()));
+      !stopped.ok())
+    return stopped;
   // A mount that lost something was killed nevertheless; the others end as well.
   const absl::Status unmounted = launcher::StopMounts(launcher);
   if (!unmounted.ok() && !absl::IsDataLoss(unmounted)) return unmounted;
@@ -54,6 +61,7 @@ struct DownOptions {
 void ShowPlan(const Session& session, const launcher::Launcher& launcher, bool wipe) {
   launcher::ProcessNames names = launcher::MountNames(launcher.dir());
   for (const std::string& name : launcher::AllProcesses(launcher.record())) names.push_back(name);
+  for (const std::string& name : launcher::SupervisorNames(launcher.dir())) names.push_back(name);
   names.push_back(launcher::kRelay);
   nlohmann::ordered_json would_stop = nlohmann::ordered_json::array();
   for (const std::string& name : names) {

@@ -10,8 +10,8 @@
 #include "cli/verbs/costs.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/engines/servers.h"
 #include "launcher/plan.h"
+#include "launcher/servers/servers.h"
 
 namespace hexad::cli {
 namespace {
@@ -52,11 +52,10 @@ nlohmann::ordered_json PlanJson(const Plan& plan, bool dry_run) {
 
 // A server is stopped as it wants to be, and its volume's mount with it.
 absl::Status RestartServer(const Session& session, launcher::Launcher& launcher,
-                           const launcher::ServerRecord& server) {
-  if (absl::Status stopped = launcher::StopServer(launcher, server); !stopped.ok()) return stopped;
-  if (absl::Status started = launcher::StartServer(launcher, server); !started.ok()) {
-    return started;
-  }
+                           const launcher::SavedServer& server) {
+  const auto started = launcher::Serve(
+      launcher, {.engine = server.spec.engine, .volume = server.volume, .restart = true});
+  if (!started.ok()) return started.status();
   if (session.json) session.Print({{"action", "restart"}, {"volume", server.volume}});
   return absl::OkStatus();
 }
@@ -64,12 +63,13 @@ absl::Status RestartServer(const Session& session, launcher::Launcher& launcher,
 absl::Status RunFault(const Session& session, Action action, const FaultOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
+  if (action == Action::kRestart && !options.dry_run &&
+      launcher::HasServer(launcher->dir(), options.target)) {
+    const auto server = launcher::LoadServer(launcher->dir(), options.target);
+    return server.ok() ? RestartServer(session, *launcher, *server) : server.status();
+  }
   auto lock = launcher->Lock();
   if (!lock.ok()) return lock.status();
-  if (const auto* server = launcher->record().FindServer(options.target);
-      server != nullptr && action == Action::kRestart && !options.dry_run) {
-    return RestartServer(session, *launcher, launcher::ServerRecord(*server));
-  }
   const auto plan = launcher::MakePlan(*launcher, action, options.target, CatchUpTimeout(options));
   if (!plan.ok()) return plan.status();
   if (options.dry_run) {
@@ -86,7 +86,8 @@ absl::Status RunFault(const Session& session, Action action, const FaultOptions&
   const launcher::FaultEntry fault =
       FaultNow(session, launcher::NameOf(action), options.target,
                action == Action::kRestart ? plan->Running() : plan->Names());
-  const absl::Status done = launcher::Execute(*launcher, *plan);
+  absl::Status done = launcher::Execute(*launcher, *plan);
+  if (done.ok() && action == Action::kRestart) done = launcher::StartSupervisors(*launcher);
   NoteFaults(session, *launcher, fault);
   if (!done.ok()) return done;
   if (session.json) session.Print(PlanJson(*plan, false));

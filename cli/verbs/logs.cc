@@ -32,7 +32,8 @@ struct Tail {
   // Shows every whole line after the position; the last one also when it is not whole yet and
   // nobody waits for the rest.
   void ShowNew(bool also_partial, const Show& show) {
-    std::ifstream in(file, std::ios::binary);
+    std::ifstream in(file, std::ios::binary | std::ios::ate);
+    if (static_cast<std::streamoff>(in.tellg()) < position) position = 0;  // it was rotated
     in.seekg(position);
     for (std::string line; std::getline(in, line);) {
       if (in.eof() && !also_partial) break;

@@ -10,6 +10,7 @@
 #include "launcher/failed_mounts.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
+#include "launcher/servers/servers.h"
 #include "process/mount_table.h"
 
 namespace hexad::cli {
@@ -74,6 +75,13 @@ absl::Status ClearDeadMount(const launcher::ClusterDir& dir, const std::string& 
 absl::Status RunUmount(const Session& session, const std::string& name) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
+  // A supervisor would mount it again.
+  if (const auto served = launcher::FindMount(launcher->dir(), name);
+      served && !served->serves.empty() && launcher::HasServer(launcher->dir(), served->name)) {
+    absl::Status stopped = launcher::StopServer(*launcher, served->serves, served->name);
+    if (stopped.ok() && session.json) session.Print({{"unmounted", served->name}});
+    return stopped;
+  }
   auto lock = launcher->Lock();
   if (!lock.ok()) return lock.status();
   const auto mount = launcher::FindMount(launcher->dir(), name);

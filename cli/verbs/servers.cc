@@ -1,6 +1,6 @@
 // hexad postgres|mariadb|redis [VOLUME] [--port N] [--stop] [-- SERVER OPTIONS]: the database server
 // itself, unchanged, on the files of a volume (docs/engines.md).
-#include "launcher/engines/servers.h"
+#include "launcher/servers/servers.h"
 
 #include <iostream>
 #include <memory>
@@ -9,9 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/engines/keeper.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/supervisor.h"
 
 namespace hexad::cli {
 namespace {
@@ -20,19 +20,15 @@ struct ServerOptions {
   // [VOLUME] [-- SERVER OPTIONS]: without a volume `first` is the first option.
   std::string first;
   std::vector<std::string> rest;
+  std::vector<std::string> reset;
   int port = 0;  // 0: not given
   bool stop = false;
 };
 
 absl::Status RunStop(const Session& session, launcher::Launcher& launcher,
                      const std::string& engine, const std::string& volume) {
-  const launcher::ServerRecord* server = launcher.record().FindServer(volume);
-  if (server == nullptr || server->engine != engine) {
-    return launcher::Failed(absl::StatusCode::kNotFound,
-                            {absl::StrCat("no ", engine, " was started on volume ", volume), "",
-                             launcher::Command({"status"})});
-  }
-  if (absl::Status stopped = launcher::Retire(launcher, *server); !stopped.ok()) return stopped;
+  if (absl::Status stopped = launcher::StopServer(launcher, engine, volume); !stopped.ok())
+    return stopped;
   if (session.json) session.Print({{"volume", volume}, {"engine", engine}, {"stopped", true}});
   return absl::OkStatus();
 }
@@ -54,26 +50,23 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto lock = launcher->Lock();
-  if (!lock.ok()) return lock.status();
   if (options.stop) return RunStop(session, *launcher, engine.name, volume);
-  launcher::ServerRequest request{
-      .engine = engine.name, .volume = volume, .port = {}, .options = {}};
+  launcher::ServerRequest request{.engine = engine.name, .volume = volume};
   if (options.port != 0) request.port = options.port;
-  if (!words.empty()) request.options = std::move(words);
+  request.options = {.set = std::move(words), .reset = options.reset};
   const auto server = launcher::Serve(*launcher, request);
   if (!server.ok()) return server.status();
-  const std::string connect = launcher::ConnectCommand(*server);
+  const std::string connect = engine.connect(server->spec.port);
   if (session.json) {
     session.Print({{"volume", volume},
                    {"engine", engine.name},
-                   {"address", server->address},
+                   {"address", server->address()},
                    {"connect", connect}});
     return absl::OkStatus();
   }
   std::cout << "Connect:  " << connect << "\n"
-            << (server->options.empty()
-                    ? "It needs no password and listens on this machine only."
+            << (server->spec.options.empty()
+                    ? "By default it needs no password and listens on this machine only."
                     : "It runs with your options, which are saved for later starts.")
             << "  Backtrack:  " << launcher::Command({"backtrack", volume, "--to", "-30s"})
             << "    Clone:  "
@@ -92,6 +85,10 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
   verb->add_option("OPTIONS", options->rest, "Server options, after --; saved for later starts");
   verb->add_option("--port", options->port, "Port to listen on; saved for later starts")
       ->check(CLI::Range(1, 65535));
+  verb->add_option("--reset", options->reset,
+                   "Remove a saved server option, or all of them with 'all'")
+      ->type_name("NAME")
+      ->allow_extra_args(false);
   verb->add_flag("--stop", options->stop,
                  "Stop the server, and keep it stopped when the cluster restarts");
   verb->callback([&session, &engine, options] {
@@ -99,26 +96,33 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
   });
 }
 
-// The launcher starts this verb beside each compute; --help does not show it.
-void AddKeeper(CLI::App& app, Session& session) {
-  CLI::App* verb = app.add_subcommand("keep-servers", "Move database servers to the writer");
-  verb->group("");
-  auto compute = std::make_shared<std::pair<std::string, pid_t>>();
-  verb->add_option("COMPUTE", compute->first)->required();
-  verb->add_option("PID", compute->second)->required();
-  verb->callback([&session, compute] {
-    session.run = [&session, compute] {
-      auto launcher = session.OpenCluster();
-      if (!launcher.ok()) return launcher.status();
-      return launcher::KeepServers(*launcher, compute->first, compute->second);
-    };
+absl::Status RunSupervisor(const Session& session, const launcher::SupervisorOptions& options) {
+  if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
+  auto launcher = session.OpenCluster();
+  if (!launcher.ok()) return launcher.status();
+  absl::Status done = launcher::Supervise(*launcher, options);
+  if (done.ok() && session.json) session.Print({{"volume", options.volume}});
+  return done;
+}
+
+void AddSupervisor(CLI::App& app, Session& session) {
+  CLI::App* verb =
+      app.add_subcommand("serve", "Supervise a volume's database server in the foreground");
+  auto options = std::make_shared<launcher::SupervisorOptions>();
+  verb->add_option("VOLUME", options->volume, "Volume name")->required();
+  verb->add_option("--candidate", options->candidate,
+                   "Compute in whose zone to run the server (default: compute)");
+  verb->add_flag("--detached", options->detached, "Used by the commands that start supervisors")
+      ->group("");
+  verb->callback([&session, options] {
+    session.run = [&session, options] { return RunSupervisor(session, *options); };
   });
 }
 
 }  // namespace
 
 void AddServers(CLI::App& app, Session& session) {
-  AddKeeper(app, session);
+  AddSupervisor(app, session);
   for (const launcher::Engine& engine : launcher::AllEngines()) AddServer(app, session, engine);
 }
 

@@ -17,10 +17,10 @@
 #include "control/status/picture.h"
 #include "control/status/slack.h"
 #include "launcher/bring_up.h"
-#include "launcher/engines/servers.h"
 #include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
+#include "launcher/servers/servers.h"
 #include "launcher/serving.h"
 
 namespace hexad::cli {
@@ -106,13 +106,6 @@ control::ClusterPicture LookOnceDisksWereAsked(const Session& session,
   return cluster;
 }
 
-absl::StatusOr<size_t> ServeAgain(launcher::Launcher& launcher) {
-  if (launcher.record().servers.empty()) return 0;
-  auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
-  return launcher::StartServers(launcher);
-}
-
 absl::Status SetRepairAfter(const std::optional<std::string>& text,
                             launcher::ClusterRequest& request) {
   if (!text) return absl::OkStatus();
@@ -135,7 +128,7 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
     if (const auto halfway = session.OpenCluster(); halfway.ok()) NoteFaults(session, *halfway);
     return launcher.status();
   }
-  const auto servers = ServeAgain(*launcher);
+  const auto servers = launcher::StartServers(*launcher);
   if (!servers.ok()) return servers.status();
   NoteFaults(session, *launcher);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;

@@ -12,11 +12,11 @@
 #include "cli/format.h"
 #include "control/repair/orphans.h"
 #include "control/status/picture.h"
-#include "launcher/engines/servers.h"
 #include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/servers.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 
@@ -58,21 +58,12 @@ absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
 std::string WriterHere(const launcher::Launcher& launcher, const std::string& volume) {
   if (launcher.BenchVolume() == volume) return launcher::kBench;
   if (launcher::FindMount(launcher.dir(), volume)) return "its mount";
+  const auto server = launcher::LoadServer(launcher.dir(), volume);
+  if (server.ok() && !server->spec.stopped) return "its server";
   const launcher::ClusterRecord& record = launcher.record();
   const bool opened = volume == record.volume || std::ranges::count(record.clones, volume) > 0;
   const bool compute = opened && launcher.WriterState() != launcher::ProcessState::kDown;
   return compute ? launcher::kCompute : "";
-}
-
-// A new volume of that name shall not get its engine, port and options.
-absl::Status EndServer(launcher::Launcher& launcher, const std::string& volume) {
-  if (launcher.record().FindServer(volume) == nullptr) return absl::OkStatus();
-  const auto lock = launcher.Lock();
-  if (!lock.ok()) return lock.status();
-  const launcher::ServerRecord* server = launcher.record().FindServer(volume);
-  if (server == nullptr) return absl::OkStatus();
-  const absl::Status stopped = launcher::StopServer(launcher, *server);
-  return stopped.ok() ? launcher::ForgetServer(launcher, volume) : stopped;
 }
 
 absl::Status RunDrop(const Session& session, const DropOptions& options) {
@@ -104,7 +95,8 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
                       launcher::Command({"volume", "drop", options.name, "--force"}))});
   }
   if (dropped.ok() || absl::IsNotFound((*cluster)->Find(options.name).status())) {
-    if (absl::Status ended = EndServer(*launcher, options.name); !ended.ok()) return ended;
+    if (absl::Status ended = launcher::ForgetServer(*launcher, options.name); !ended.ok())
+      return ended;
   }
   if (absl::IsNotFound(dropped)) return launcher::UnknownVolume(options.name);
   if (!dropped.ok()) {

@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "compute/repair/core/health.h"
+#include "control/base/explain.h"
 #include "control/base/injected_faults.h"
 #include "control/base/processes.h"
 #include "control/cluster_spec.h"
@@ -157,6 +158,21 @@ struct LeasePicture {
   uint64_t ends_in_ms = 0;
 };
 
+struct SupervisorPicture {
+  std::string candidate;
+  int pid = 0;
+  bool active = false;
+};
+
+struct ServerStatus {
+  std::string state = "down";  // up, starting, unresponsive, stopping, unsupervised, down
+  bool stopped = true;         // it is not meant to run
+  int pid = 0;                 // of its mount
+  std::vector<SupervisorPicture> supervisors = {};
+  std::vector<Story> problems = {};
+  std::vector<Story> notes = {};
+};
+
 struct VolumePicture {
   std::string name = {};
   uint64_t timeline = 0;
@@ -173,9 +189,10 @@ struct VolumePicture {
   int writer_pid = 0;
   std::string writer_metrics = {};
   std::string mounted_at = {};  // if its writer is a mount
-  // A database server of the record that works, or would work, on its files; empty: none.
+  // A database server that works, or would work, on its files; empty: none.
   std::string server = {};
   std::string server_address = {};
+  ServerStatus server_status = {};
   std::string sql = {};   // where PostgreSQL's clients find it; empty if nowhere
   std::string mode = {};  // of the writer: read-write, read-only, fenced; empty if it cannot tell
   std::string reason = {};

@@ -84,6 +84,7 @@ std::vector<Setting> RedisCloneSettings() {
 
 Greeting UnderstandRedis(std::string_view answer) {
   if (answer.starts_with("-LOADING")) return Greeting::kNotYet;
+  if (answer.starts_with("-BUSY")) return Greeting::kIsNoSuchServer;  // a script blocks all clients
   // PING may be forbidden or renamed.
   const bool talks = answer.starts_with("+PONG") || answer.starts_with('-');
   return talks ? Greeting::kServes : Greeting::kIsNoSuchServer;

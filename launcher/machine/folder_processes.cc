@@ -36,9 +36,28 @@ bool LiesIn(const std::string& open, const std::string& folder) {
   return open.starts_with(folder + "/") && !open.ends_with(" (deleted)");
 }
 
+// Nothing for any other subcommand.
+std::optional<std::string> SupervisorNameIn(const std::vector<std::string>& arguments) {
+  std::vector<std::string> positional;
+  std::string candidate = control::kCompute;
+  for (size_t i = 1; i < arguments.size(); ++i) {
+    const std::string& word = arguments[i];
+    if (arguments[i - 1] == "--candidate") {
+      candidate = word;
+    } else if (word.starts_with("--candidate=")) {
+      candidate = word.substr(word.find('=') + 1);
+    } else if (arguments[i - 1] != "--dir" && !word.starts_with('-')) {
+      positional.push_back(word);
+    }
+  }
+  if (positional.size() != 2 || positional[0] != "serve") return std::nullopt;
+  return SupervisorName(positional[1], candidate);
+}
+
 // What a program of ours is called in its cluster; nothing for any other process.
 std::optional<std::string> NameOf(const std::vector<std::string>& arguments) {
   const std::string program = fs::path(arguments.front()).filename();
+  if (program == "hexad") return SupervisorNameIn(arguments);
   if (std::ranges::find(kPrograms, program) == kPrograms.end()) return std::nullopt;
   if (program == kPrograms.back()) return kRelay;
   const auto value = [&](const char* flag) {
@@ -52,6 +71,10 @@ std::optional<std::string> NameOf(const std::vector<std::string>& arguments) {
 }
 
 }  // namespace
+
+std::string SupervisorName(const std::string& volume, const std::string& candidate) {
+  return absl::StrCat(kSupervisorPrefix, volume, ":", candidate);
+}
 
 bool HoldsDeletedStore(pid_t pid) {
   std::error_code error;

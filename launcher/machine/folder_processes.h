@@ -15,6 +15,10 @@ namespace hexad::launcher {
 // The name that the folder remembers the relay by.
 inline constexpr char kRelay[] = "relay";
 
+// The name of a database server's supervisor. No volume or node can have it.
+inline constexpr char kSupervisorPrefix[] = "serve:";
+std::string SupervisorName(const std::string& volume, const std::string& candidate);
+
 // Its working directory is this folder, or something in it is open there. Both follow a folder that
 // is renamed, and neither is true for a copy of it, or for one that was put in its place.
 bool WorksIn(pid_t pid, const std::string& folder);
@@ -26,7 +30,7 @@ struct FolderProcess {
   std::string name;  // a node's id, "compute", "relay", or what a mount is called (mounts.h)
   ProcessIdentity identity;
 };
-// The storage nodes, computes, mounts and relays that work in the folder, whoever started them.
+// The storage nodes, computes, mounts, supervisors and relays that work in the folder, whoever started them.
 std::vector<FolderProcess> ProcessesIn(const std::string& folder);
 
 // FAILED_PRECONDITION names who has a node's data folder open. OK: it may be deleted.

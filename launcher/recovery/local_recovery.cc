@@ -16,6 +16,7 @@
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
+#include "launcher/server_files.h"
 #include "launcher/targets.h"
 #include "process/read_file.h"
 
@@ -39,6 +40,11 @@ absl::StatusOr<std::optional<control::Plan>> ReadPlanFile(const std::string& fil
 
 absl::Status StopWriters(Launcher& launcher) {
   if (absl::Status healed = HealFaults(launcher); !healed.ok()) return healed;
+  for (const std::string& name : SupervisorNames(launcher.dir())) {
+    absl::Status killed = DisableRestart(launcher.dir(), name);
+    if (killed.ok()) killed = launcher.Kill({name});
+    if (!killed.ok() && !absl::IsNotFound(killed)) return killed;
+  }
   for (const Mount& mount : MountsOf(launcher.dir())) {
     absl::Status stopped = StopMount(launcher, mount, kMountStopTimeout);
     if (!stopped.ok() && !absl::IsDataLoss(stopped)) return stopped;
@@ -60,10 +66,6 @@ absl::Status AdoptNewCluster(Launcher& launcher, const control::Plan& plan) {
   record.roster = plan.Roster();
   for (NodeRecord& node : record.nodes)
     node.incarnation = plan.FindNode(NodeId(node.id))->disk.value();
-  for (const control::PlannedVolume& volume : plan.volumes) {
-    if (volume.fate != control::Fate::kGone) continue;
-    std::erase_if(record.servers, [&](const auto& server) { return server.volume == volume.name; });
-  }
   if (absl::Status saved = launcher.Save(record); !saved.ok()) return saved;
   std::error_code error;
   std::filesystem::rename(launcher.dir().recovery_file(), launcher.dir().rebuilding_file(), error);

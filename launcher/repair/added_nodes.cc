@@ -32,8 +32,7 @@ absl::Status CheckIdIsFree(const Launcher& launcher, const std::string& id) {
   std::string why;
   if (const NodeRecord* node = record.FindNode(id); node != nullptr) {
     why = absl::StrCat("a node in AZ ", node->az, " has it");
-  } else if (id == kRelay || record.FindServer(id) != nullptr ||
-             std::ranges::count(AllProcesses(record), id) != 0 ||
+  } else if (id == kRelay || std::ranges::count(AllProcesses(record), id) != 0 ||
              std::ranges::count(MountNames(launcher.dir()), id) != 0) {
     why = "another process of the cluster has that name";
   } else if (!HoldsNoStore(folder)) {

@@ -279,7 +279,7 @@ TEST_F(MountTest, SaysWhatIsWrong) {
   refused({"mount", "empty", cluster->folder().root() + "/missing"}, "there is no folder");
   refused({"mount", "empty@now", Folder("second")}, "empty");
   refused({"umount", "empty"}, "nothing is mounted");
-  refused({"volume", "retain", "taken", "--retention", "2h"}, "hexad umount taken");
+  EXPECT_EQ(Run({"volume", "retain", "taken", "--retention", "3h"}).exit_code, 0);
   ASSERT_EQ(Run({"umount", "taken"}).exit_code, 0);
   const Outcome retained = Run({"volume", "retain", "taken", "--retention", "2h", "--json"});
   EXPECT_EQ(retained.Json().at("retention_window_ms"), 7'200'000);

@@ -14,7 +14,6 @@ namespace hexad::cluster_test {
 namespace {
 
 using testing::HasSubstr;
-using testing::Not;
 
 bool IsLong() { return std::getenv("HEXAD_LONG") != nullptr; }
 
@@ -103,7 +102,8 @@ TEST_F(Servers, ADroppedVolumeTakesItsServerAlong) {
   EXPECT_EQ(Run({"volume", "drop", "gone"}).exit_code, 3);
   Expect({"volume", "drop", "gone", "--force"});
   EXPECT_FALSE(Find("gone").has_value());
-  EXPECT_THAT(Text(cluster->folder().cluster() + "/cluster.json"), Not(HasSubstr("\"gone\"")));
+  EXPECT_EQ(Ask(Serve("gone"), "ping"), "PONG\n");
+  Expect({"volume", "drop", "gone", "--force"});
 }
 
 TEST_F(Servers, RefuseOnlyTheDataOfOtherEngines) {

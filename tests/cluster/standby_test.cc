@@ -20,6 +20,7 @@
 #include "control/status/picture.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/wait.h"
+#include "launcher/server_files.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/cluster/sql_load.h"
 
@@ -281,7 +282,8 @@ TEST_F(Standby, AServerMovesToTheNewWriterUnlessItWasStopped) {
   EXPECT_THAT(Do({"kill", "az:a"}), HasSubstr("moves killed"));
   // The old server answers for a moment after its mount's death.
   ASSERT_NO_FATAL_FAILURE(Await("Redis on its port, beside the new writer", [&] {
-    return launcher().dir().ComputeBeside("moves") == "standby-1" && ask("get a") == "1\n";
+    return launcher::ActiveCandidate(launcher().dir(), "moves") == "standby-1" &&
+           ask("get a") == "1\n";
   }));
   EXPECT_TRUE(launcher::PortIsFree(stopped));
   if (!IsLong()) return;
@@ -290,7 +292,8 @@ TEST_F(Standby, AServerMovesToTheNewWriterUnlessItWasStopped) {
   ASSERT_EQ(ask("set a 2"), "OK\n");
   Do({"pause", "az:b"});
   ASSERT_NO_FATAL_FAILURE(Await("Redis to leave the AZ that hangs", [&] {
-    return launcher().dir().ComputeBeside("moves") == "compute" && ask("get a") == "2\n";
+    return launcher::ActiveCandidate(launcher().dir(), "moves") == "compute" &&
+           ask("get a") == "2\n";
   }));
 }
 

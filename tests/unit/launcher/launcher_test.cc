@@ -103,19 +103,19 @@ TEST(Record, LogsAreDirectUnlessSomebodyChoseOtherwise) {
 
 TEST(Record, RemembersServersAndLoadsWithoutAny) {
   ClusterRecord record = SixNodes();
-  record.servers = {{"shop", "postgres", "127.0.0.1:7381", {"-c", "work_mem=64MB"}}};
+  record.legacy_servers = {{"shop", "postgres", "127.0.0.1:7381", {"-c", "work_mem=64MB"}}};
   const std::string text = EncodeRecord(record);
   const auto back = DecodeRecord(text);
   ASSERT_TRUE(back.ok()) << back.status();
-  ASSERT_NE(back->FindServer("shop"), nullptr);
-  EXPECT_EQ(back->FindServer("shop")->engine, "postgres");
-  EXPECT_EQ(back->FindServer("shop")->address, "127.0.0.1:7381");
-  EXPECT_THAT(back->FindServer("shop")->options, ElementsAre("-c", "work_mem=64MB"));
+  ASSERT_EQ(back->legacy_servers.size(), 1u);
+  EXPECT_EQ(back->legacy_servers[0].engine, "postgres");
+  EXPECT_EQ(back->legacy_servers[0].address, "127.0.0.1:7381");
+  EXPECT_THAT(back->legacy_servers[0].options, ElementsAre("-c", "work_mem=64MB"));
   std::string older = text;  // whoever wrote it knew no servers
   older.replace(older.find("\"servers\""), 3, "\"X_");
   const auto old = DecodeRecord(older);
   ASSERT_TRUE(old.ok()) << old.status();
-  EXPECT_EQ(old->FindServer("shop"), nullptr);
+  EXPECT_TRUE(old->legacy_servers.empty());
 }
 
 TEST(Record, EveryTruncationIsAnErrorAndNoCrash) {

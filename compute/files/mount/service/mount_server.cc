@@ -55,6 +55,14 @@ struct MountServer::Handlers final : v1::MountService::Service {
     return proto::ToGrpc(flushed.get());
   }
 
+  grpc::Status SetRetention(grpc::ServerContext*, const v1::MountRetentionRequest* request,
+                            v1::SetRetentionAnswer*) override {
+    if (grpc::Status admitted = Admit(request->mount()); !admitted.ok()) return admitted;
+    const quorum::Retention retention{request->window_ms(), request->log_bytes()};
+    const absl::Status valid = retention.Check();
+    return proto::ToGrpc(valid.ok() ? volume->SetRetention(retention) : valid);
+  }
+
   grpc::Status Admit(uint64_t mount) const {
     if (mount != id) return {grpc::StatusCode::NOT_FOUND, "another mount has this address"};
     if (!attached) return {grpc::StatusCode::UNAVAILABLE, "the volume is not open yet"};

@@ -1,0 +1,80 @@
+// What commands and supervisors share about a database server, in servers/VOLUME/ (docs/formats.md).
+// Reading it needs no quorum, so a server can be inspected and stopped during an outage.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "control/server_register.h"
+#include "launcher/cluster_dir.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::launcher {
+
+// The local copy of the register. Of the two, the higher generation applies.
+struct SavedServer {
+  std::string volume;
+  control::ServerSpec spec = {};
+  Story error = {};  // of the last command, if its start failed and it restored this spec
+
+  std::string address() const;
+};
+
+// NOT_FOUND if the volume has no server. One that is still in cluster.json lacks its options.
+absl::StatusOr<SavedServer> LoadServer(const ClusterDir& dir, const std::string& volume);
+absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server);
+bool HasServer(const ClusterDir& dir, const std::string& volume);
+
+// The latest start, so that another supervisor can adopt the server.
+struct ServerRun {
+  std::string candidate = kCompute;  // the compute whose zone and links it shares
+  uint64_t generation = 1;           // the defaults describe a server of an earlier release
+  bool has_served = false;
+  // The first start of this generation need not wait for the last writer, which was a backtrack.
+  uint64_t backtracked_for = 0;
+};
+
+ServerRun LoadServerRun(const ClusterDir& dir, const std::string& volume);
+absl::Status SaveServerRun(const ClusterDir& dir, const std::string& volume, const ServerRun& run);
+// Empty without standbys, or if the volume has no server.
+std::string ActiveCandidate(const ClusterDir& dir, const std::string& volume);
+
+// The numbers are stored.
+enum class ServerPhase {
+  kIdle,       // the server is stopped, about to start, or another supervisor's
+  kNoStorage,  // it should start, but this candidate reaches no quorum
+  kFailed,     // the last start failed
+  kStarting,   // also during the server's own crash recovery
+  kServing,
+  kUnresponsive,
+  kStopping,
+  kStopOverdue,
+};
+
+struct SupervisorReport {
+  std::string candidate = {};
+  pid_t pid = 0;
+  uint64_t generation = 0;
+  ServerPhase phase = ServerPhase::kIdle;
+  bool has_storage = true;
+  pid_t mount = 0;      // that it supervises
+  Story failure = {};   // of the last start, until one succeeds
+  Story incident = {};  // a recent crash or hang
+};
+
+std::string EncodeReport(const SupervisorReport& report);
+std::string ReportPath(const ClusterDir& dir, const std::string& volume,
+                       const std::string& candidate);
+// Of the supervisors that run and are not paused, in the order of the computes.
+std::vector<SupervisorReport> LoadReports(const ClusterDir& dir, const std::string& volume);
+
+// Every supervisor that this compute, or any compute, may have.
+ProcessNames SupervisorNames(const ClusterDir& dir, const std::string& candidate = "");
+// A supervisor that exits is started again while this file exists.
+std::string RestartMarker(const ClusterDir& dir, const std::string& supervisor);
+absl::Status DisableRestart(const ClusterDir& dir, const std::string& supervisor);
+
+}  // namespace hexad::launcher

@@ -1,0 +1,115 @@
+#include "launcher/server_status.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/mounts.h"
+#include "launcher/server_files.h"
+
+namespace hexad::launcher {
+namespace {
+
+std::string ServerTitle(const SavedServer& server) {
+  return absl::StrCat(server.spec.engine, " on volume ", server.volume);
+}
+
+void DescribeRunningServer(const SavedServer& server, ServerPhase phase,
+                           control::ServerStatus& status) {
+  const std::string logs = Command({"logs", server.volume});
+  if (phase == ServerPhase::kServing) {
+    status.state = "up";
+  } else if (phase == ServerPhase::kUnresponsive) {
+    status.state = "unresponsive";
+    status.problems.push_back(
+        {ServerTitle(server) + " does not respond",
+         "it hangs or waits for storage; its supervisor restarts it if it hangs",
+         absl::StrCat(logs, ", or ", Command({"kill", server.volume}))});
+  } else if (phase == ServerPhase::kStopOverdue) {
+    status.state = "stopping";
+    status.problems.push_back({ServerTitle(server) + " has not exited after its stop signal",
+                               "it is killed after 30 s, which loses no acknowledged write",
+                               Command({"kill", server.volume})});
+  } else {
+    status.state = phase == ServerPhase::kStopping ? "stopping" : "starting";
+    status.problems.push_back({absl::StrCat(ServerTitle(server), " is ", status.state),
+                               "it does not accept clients now", logs});
+  }
+}
+
+Story WhyServerIsDown(const SavedServer& server, const Mount& mount,
+                      const std::vector<SupervisorReport>& reports) {
+  const std::string what = ServerTitle(server) + " is down";
+  if (!mount.folder.empty()) {
+    return {what, "the volume is mounted at " + mount.folder, Command({"umount", server.volume})};
+  }
+  if (reports.empty()) return {what, "no supervisor is running", Command({"up"})};
+  if (std::ranges::none_of(reports, &SupervisorReport::has_storage)) {
+    return {what, "its supervisors reach no write quorum", Command({"up"})};
+  }
+  return {what, "its supervisor will restart it", Command({"logs", server.volume})};
+}
+
+void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,
+                      control::ServerStatus& status) {
+  const std::vector<FolderProcess> strays = dir.Strays();
+  for (const ComputeRecord& compute : dir.record().Computes()) {
+    const std::string name = SupervisorName(server.volume, compute.id);
+    const ProcessState state = dir.StateOf(name);
+    if (!server.spec.stopped && state != ProcessState::kUp) {
+      status.problems.push_back(
+          {absl::StrCat("the supervisor of volume ", server.volume, " for ", compute.id,
+                        state == ProcessState::kPaused ? " is paused" : " is down"),
+           "it cannot check or restart the server", Command({"up"})});
+    }
+    for (const FolderProcess& stray : strays) {
+      if (stray.name != name) continue;
+      status.problems.push_back(
+          {absl::StrCat("volume ", server.volume, " has a second supervisor for ", compute.id),
+           "it does nothing until the first one exits", absl::StrCat("kill ", stray.identity.pid)});
+    }
+  }
+}
+
+}  // namespace
+
+void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume) {
+  control::ServerStatus& status = volume.server_status;
+  const auto server = LoadServer(dir, volume.name);
+  if (!server.ok()) {
+    if (!absl::IsNotFound(server.status())) status.problems.push_back(StoryOf(server.status()));
+    return;
+  }
+  const Mount mount = DescribeMount(dir, volume.name);
+  if (server->spec.port != 0 && (mount.folder.empty() || !mount.serves.empty())) {
+    volume.server = server->spec.engine;
+    volume.server_address = server->address();
+  }
+  status.stopped = server->spec.stopped;
+  if (!server->error.what.empty()) {
+    (status.stopped ? status.problems : status.notes).push_back(server->error);
+  }
+  const std::vector<SupervisorReport> reports = LoadReports(dir, volume.name);
+  ServerPhase phase = ServerPhase::kIdle;
+  Story failure;
+  for (const SupervisorReport& report : reports) {
+    const bool active = !mount.serves.empty() && report.mount == mount.process.pid;
+    status.supervisors.push_back({report.candidate, report.pid, active});
+    if (active) phase = report.phase;
+    if (failure.what.empty()) failure = report.failure;
+    if (!report.incident.what.empty()) status.notes.push_back(report.incident);
+  }
+  if (!failure.what.empty() && phase != ServerPhase::kServing) status.problems.push_back(failure);
+  if (mount.serves.empty()) {
+    if (!status.stopped) status.problems.push_back(WhyServerIsDown(*server, mount, reports));
+  } else if (mount.state == ProcessState::kPaused) {
+    DescribeRunningServer(*server, ServerPhase::kUnresponsive, status);
+  } else if (reports.empty()) {
+    status.state = "unsupervised";
+  } else {
+    DescribeRunningServer(*server, phase, status);
+  }
+  if (!mount.serves.empty()) status.pid = mount.process.pid;
+  CheckSupervisors(dir, *server, status);
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,104 @@
+#include "launcher/servers/await_server.h"
+
+#include <chrono>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/mounts.h"
+#include "launcher/server_files.h"
+#include "launcher/servers/probe.h"
+#include "launcher/servers/server_process.h"
+
+namespace hexad::launcher {
+namespace {
+
+class StartWatch {
+ public:
+  StartWatch(const LocalCluster& local, const Engine& engine, pid_t earlier)
+      : local_(local), engine_(engine), earlier_(earlier) {}
+
+  absl::StatusOr<bool> Poll(const SavedServer& server) {
+    const std::string& volume = server.volume;
+    const std::string who = absl::StrCat(engine_.title, " on volume ", volume);
+    if (server.spec.stopped) {
+      return Failed(absl::StatusCode::kAborted, {who + " was stopped by another command",
+                                                 server.error.what, Command({"doctor"})});
+    }
+    const Mount mount = DescribeMount(local_.dir(), volume);
+    const bool is_down = mount.state == ProcessState::kDown;
+    const Clock::time_point now = Clock::now();
+    for (const SupervisorReport& report : LoadReports(local_.dir(), volume)) {
+      if (report.has_storage && (is_down || !mount.serves.empty())) possible_ = now;
+      if (report.generation != server.spec.generation) continue;
+      if (report.phase == ServerPhase::kFailed && is_down) {
+        return Failed(absl::StatusCode::kFailedPrecondition, report.failure);
+      }
+      if (report.phase == ServerPhase::kServing && report.mount == mount.process.pid && !is_down) {
+        return Confirm(server, report.mount);
+      }
+    }
+    probe_.reset();
+    if (now - possible_ >= kGiveUpAfter) {
+      return Failed(
+          absl::StatusCode::kUnavailable,
+          {who + " cannot start", "it lacks a supervisor, a write quorum or exclusive access",
+           Command({"doctor"})});
+    }
+    if (now - told_ >= kSayEvery) {
+      told_ = now;
+      local_.options().say(
+          absl::StrCat("waiting for ", engine_.title,
+                       " to restart, initialize its data or finish crash recovery"));
+    }
+    return false;
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr Millis kGiveUpAfter{10'000};
+  static constexpr Millis kSayEvery{5'000};
+
+  // The server may have died since its supervisor's last probe.
+  bool Confirm(const SavedServer& server, pid_t mount) {
+    if (!probe_) probe_.emplace(engine_, server.spec.port);
+    const auto greeting = probe_->Poll();
+    if (greeting) probe_.reset();
+    if (greeting != Greeting::kServes) return false;
+    if (mount != earlier_) {
+      const Serving serving = ServingOf(local_.dir(), engine_, server);
+      for (const std::string& notice : RecipeNotices(serving.recipe_dir))
+        local_.options().say(notice);
+    }
+    local_.options().say(absl::StrCat(engine_.title, mount == earlier_ ? " already" : "",
+                                      " serves volume ", server.volume, " at ", server.address(),
+                                      ", pid ", mount));
+    return true;
+  }
+
+  const LocalCluster& local_;
+  const Engine& engine_;
+  const pid_t earlier_;
+  std::optional<ServerProbe> probe_;
+  Clock::time_point possible_ = Clock::now();  // when a supervisor could last have started it
+  Clock::time_point told_ = Clock::now();
+};
+
+}  // namespace
+
+absl::Status AwaitServer(const LocalCluster& local, const std::string& volume, pid_t earlier) {
+  auto server = LoadServer(local.dir(), volume);
+  if (!server.ok()) return server.status();
+  const auto engine = EngineOf(*server);
+  if (!engine.ok()) return engine.status();
+  StartWatch watch(local, **engine, earlier);
+  return WaitUntil(
+      {absl::StrCat((*engine)->title, " to accept connections at ", server->address()),
+       SupervisorCore::kStartTimeout, Command({"logs", volume}), local.options().interrupted},
+      [&]() -> absl::StatusOr<bool> {
+        server = LoadServer(local.dir(), volume);
+        if (!server.ok()) return server.status();
+        return watch.Poll(*server);
+      });
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,136 @@
+#include "launcher/servers/local_supervisors.h"
+
+#include <signal.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/engines/engine.h"
+#include "launcher/record_json.h"
+#include "launcher/server_files.h"
+#include "launcher/servers/supervisor_core.h"
+
+namespace hexad::launcher {
+namespace {
+
+// Restarts a supervisor after any signal, but not after an error. The script is passed in the
+// environment, so that a search for supervisors by command line does not match the shell.
+constexpr char kRestartLoop[] = R"sh(HEXAD_LOOP=
+while [ -e "$HEXAD_LOOP_MARKER" ]; do
+  "$HEXAD_LOOP_PROGRAM" serve "$HEXAD_LOOP_VOLUME" --candidate "$HEXAD_LOOP_CANDIDATE" \
+    --detached --dir "$HEXAD_LOOP_CLUSTER"
+  code=$?
+  [ $code = 0 ] || [ $code -gt 128 ] || exit $code
+  [ ! -e "$HEXAD_LOOP_MARKER" ] || /bin/sleep 0.2
+done)sh";
+
+absl::Status EnsureSupervisor(const LocalCluster& local, const std::string& volume,
+                              const std::string& candidate) {
+  const ClusterDir& dir = local.dir();
+  const std::string name = SupervisorName(volume, candidate);
+  if (const auto known = dir.Remembered(name)) {
+    if (absl::Status resumed = Signal(*known, SIGCONT); !absl::IsNotFound(resumed)) return resumed;
+  }
+  const std::string marker = RestartMarker(dir, name);
+  if (absl::Status written = WriteFileAtomically(marker, ""); !written.ok()) return written;
+  const SpawnOptions shell{
+      .argv = {"/bin/sh", "-c", "eval \"$HEXAD_LOOP\"", "hexad-restarter"},
+      .log_file = dir.log_file(volume),
+      .environment = {kRestartLoop, "HEXAD_LOOP_MARKER=" + marker,
+                      "HEXAD_LOOP_PROGRAM=" + local.options().bin_dir + "/hexad",
+                      "HEXAD_LOOP_VOLUME=" + volume, "HEXAD_LOOP_CANDIDATE=" + candidate,
+                      "HEXAD_LOOP_CLUSTER=" + dir.folder()},
+      .directory = "/"};
+  // Not as our child, which an interrupted command would kill.
+  const auto spawned = SpawnTogether({shell}).front();
+  if (!spawned.ok()) return spawned.status();
+  const std::string what = "the supervisor of volume " + volume;
+  const std::string logs = Command({"logs", volume});
+  return WaitUntil({what + " to start", Millis(20'000), logs, local.options().interrupted},
+                   [&]() -> absl::StatusOr<bool> {
+                     const bool gave_up = StateOf(*spawned) == ProcessState::kDown;
+                     if (dir.StateOf(name) != ProcessState::kDown) return true;
+                     if (!gave_up) return false;
+                     return Failed(
+                         absl::StatusCode::kAborted,
+                         {what + " exited during startup", local.LastLogLines(volume, 3), logs});
+                   });
+}
+
+}  // namespace
+
+absl::Status EnsureSupervisors(const LocalCluster& local, const std::string& volume) {
+  ProcessNames candidates;
+  for (const ComputeRecord& compute : local.record().Computes()) {
+    if (local.StateOf(compute.id) == ProcessState::kUp) candidates.push_back(compute.id);
+  }
+  if (candidates.empty()) candidates.emplace_back(kCompute);
+  absl::Status started;
+  for (const std::string& id : candidates) started.Update(EnsureSupervisor(local, volume, id));
+  return started;
+}
+
+absl::StatusOr<PendingStop> BeginStop(const LocalCluster& local, const ProcessNames& volumes) {
+  PendingStop stop;
+  ProcessNames names;
+  for (const std::string& volume : volumes) {
+    const Mount mount = DescribeMount(local.dir(), volume);
+    if (!mount.serves.empty()) {
+      stop.mounts.push_back(mount);
+      if (LoadReports(local.dir(), volume).empty()) {
+        const absl::Status started = EnsureSupervisors(local, volume);
+        if (!started.ok())
+          local.options().say(std::string(started.message()));  // AwaitStop kills it
+      }
+    }
+    for (const ComputeRecord& compute : local.record().Computes()) {
+      names.push_back(SupervisorName(volume, compute.id));
+      if (absl::Status off = DisableRestart(local.dir(), names.back()); !off.ok()) return off;
+    }
+  }
+  if (names.empty()) return stop;
+  for (const FolderProcess& found : ProcessesIn(local.dir().folder())) {
+    if (std::ranges::count(names, found.name) == 0) continue;
+    stop.supervisors.push_back(found.identity);
+    for (const int number : {SIGTERM, SIGCONT}) {
+      absl::Status sent = Signal(found.identity, number);
+      if (!sent.ok() && !absl::IsNotFound(sent)) return sent;
+    }
+  }
+  return stop;
+}
+
+absl::Status AwaitStop(const LocalCluster& local, const PendingStop& stop) {
+  constexpr Millis kTimeout = SupervisorCore::kStopTimeout + 2 * SupervisorCore::kFlushTimeout;
+  const auto overdue =
+      std::chrono::steady_clock::now() + SupervisorCore::kStopTimeout - Millis(1'000);
+  std::vector<Mount> running = stop.mounts;
+  const auto is_down = [](const ProcessIdentity& one) {
+    return StateOf(one) == ProcessState::kDown;
+  };
+  const Wait wait{"database servers to stop", kTimeout, Command({"doctor"}),
+                  local.options().interrupted};
+  return WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
+    const bool have_exited = std::ranges::all_of(stop.supervisors, is_down);
+    std::erase_if(running, [&](const Mount& mount) {
+      if (!is_down(mount.process)) {
+        // Its supervisors died first. If the signal fails too, the wait times out.
+        if (have_exited && LoadReports(local.dir(), mount.name).empty()) {
+          Signal(mount.process, SIGKILL).IgnoreError();
+        }
+        return false;
+      }
+      const Engine* engine = FindEngine(mount.serves);
+      local.options().say(absl::StrCat(
+          engine == nullptr ? mount.serves : engine->title, " on volume ", mount.name,
+          std::chrono::steady_clock::now() < overdue
+              ? " stopped"
+              : " did not stop in time and was killed; no acknowledged write is lost"));
+      return true;
+    });
+    return have_exited && running.empty();
+  });
+}
+
+}  // namespace hexad::launcher

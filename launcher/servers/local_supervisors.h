@@ -1,0 +1,26 @@
+// Starts and stops the supervisors of a local cluster, as a service manager would.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "launcher/local_cluster.h"
+#include "launcher/mounts.h"
+
+namespace hexad::launcher {
+
+// Starts or resumes one for each compute that is up, and at least one. REQUIRES: the cluster's lock.
+absl::Status EnsureSupervisors(const LocalCluster& local, const std::string& volume);
+
+// In two steps, so that servers stop in parallel and the wait needs no lock.
+struct PendingStop {
+  std::vector<ProcessIdentity> supervisors = {};
+  std::vector<Mount> mounts = {};
+};
+// Tells the volumes' supervisors to stop their servers and exit. REQUIRES: the cluster's lock.
+absl::StatusOr<PendingStop> BeginStop(const LocalCluster& local, const ProcessNames& volumes);
+absl::Status AwaitStop(const LocalCluster& local, const PendingStop& stop);
+
+}  // namespace hexad::launcher

@@ -1,0 +1,55 @@
+#include "launcher/servers/register_watch.h"
+
+#include <utility>
+
+#include "launcher/servers/supervisor_core.h"
+
+namespace hexad::launcher {
+
+RegisterWatch::RegisterWatch(control::ServerRegister source)
+    : source_(std::move(source)), thread_([this] { Run(); }) {}
+
+RegisterWatch::~RegisterWatch() {
+  {
+    const absl::MutexLock lock(&mutex_);
+    stopping_ = true;
+  }
+  wake_.Signal();
+  thread_.join();
+}
+
+control::ServerSpec RegisterWatch::latest() const {
+  const absl::MutexLock lock(&mutex_);
+  return latest_;
+}
+
+bool RegisterWatch::has_storage() const {
+  constexpr std::chrono::milliseconds kValidFor{2'500};
+  static_assert(kValidFor < SupervisorCore::kStallTimeout, "an outage must not look like a hang");
+  const absl::MutexLock lock(&mutex_);
+  return Clock::now() - responded_ < kValidFor;
+}
+
+void RegisterWatch::RequireWriteQuorum(bool required) {
+  const absl::MutexLock lock(&mutex_);
+  needs_ballot_ = required;
+}
+
+void RegisterWatch::Run() {
+  for (bool by_ballot = false;;) {
+    const Clock::time_point next = Clock::now() + std::chrono::seconds(1);
+    const auto spec = by_ballot ? source_.ReadByBallot() : source_.Read();
+    // The local copy stands in for an empty or damaged register, until a command rewrites that.
+    const bool responded =
+        spec.ok() || absl::IsNotFound(spec.status()) || absl::IsDataLoss(spec.status());
+    const absl::MutexLock lock(&mutex_);
+    if (spec.ok()) latest_ = *spec;
+    if (responded && (by_ballot || !needs_ballot_)) responded_ = Clock::now();
+    while (!stopping_ && wake_.WaitUntil(&mutex_, next)) {
+    }
+    if (stopping_) return;
+    by_ballot = needs_ballot_;
+  }
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,41 @@
+// Reads a server's register each second, on its own thread so that unreachable nodes delay no restart.
+// Thread-safe.
+#pragma once
+
+#include <chrono>
+#include <thread>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "control/server_register.h"
+#include "process/cond_var.h"
+
+namespace hexad::launcher {
+
+class RegisterWatch {
+ public:
+  explicit RegisterWatch(control::ServerRegister source);
+  ~RegisterWatch();
+
+  control::ServerSpec latest() const;  // of generation 0 until one was read
+  // A quorum responded recently. Assumed for the first moments.
+  bool has_storage() const;
+  // While set, only a write quorum counts. Each check then costs the nodes two flushes.
+  void RequireWriteQuorum(bool required);
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  void Run();
+
+  control::ServerRegister source_;  // only for the thread
+  mutable absl::Mutex mutex_;
+  hexad::process::CondVar wake_;
+  control::ServerSpec latest_ ABSL_GUARDED_BY(mutex_);
+  Clock::time_point responded_ ABSL_GUARDED_BY(mutex_) = Clock::now();
+  bool needs_ballot_ ABSL_GUARDED_BY(mutex_) = false;
+  bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  std::thread thread_;
+};
+
+}  // namespace hexad::launcher

@@ -1,0 +1,277 @@
+#include "launcher/servers/server_process.h"
+
+#include <pwd.h>
+#include <signal.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "launcher/engines/secret_store.h"
+#include "launcher/faults.h"
+#include "launcher/machine/ports.h"
+#include "launcher/mounts.h"
+#include "launcher/record_json.h"
+#include "process/read_file.h"
+
+namespace hexad::launcher {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::chrono::seconds kProbeInterval{1};
+constexpr std::chrono::seconds kLoggedProbeInterval{5};
+
+size_t FileBytes(const std::string& path) {
+  std::error_code absent;
+  const auto size = fs::file_size(path, absent);
+  return absent ? 0 : size;
+}
+
+// Mount and keeper each fork their first child from the main thread.
+std::optional<ProcessIdentity> FirstChild(const std::optional<ProcessIdentity>& parent) {
+  if (!parent) return std::nullopt;
+  pid_t pid = 0;
+  std::ifstream(absl::StrCat("/proc/", parent->pid, "/task/", parent->pid, "/children")) >> pid;
+  const auto child = Inspect(pid);
+  if (!child || StateOf(*parent) == ProcessState::kDown) return std::nullopt;
+  return child->identity;
+}
+
+// Empty if the process has exited.
+std::string MountNamespaceOf(const fs::path& proc) {
+  std::error_code gone;
+  return fs::read_symlink(proc / "ns/mnt", gone).string();
+}
+
+// If a process survives, the core escalates, and status reports the overdue stop.
+void SignalIfRunning(const std::optional<ProcessIdentity>& target, int number) {
+  if (target) Signal(*target, number).IgnoreError();
+}
+
+// Returns the mount point.
+absl::StatusOr<std::string> PrepareServerDirectories(const ClusterDir& dir,
+                                                     const Serving& serving) {
+  std::error_code error;
+  fs::remove_all(serving.temporary, error);
+  if (!error) fs::create_directories(serving.temporary, error);
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + serving.temporary);
+  if (serving.user.empty()) return MountFolder(dir, serving.volume);
+  for (const char* folder : {kServerFolder, kServerTemporary}) {
+    fs::create_directories(folder, error);
+    for (const fs::path& made : {fs::path(folder).parent_path(), fs::path(folder)}) {
+      if (!error) fs::permissions(made, fs::perms(0755), error);
+    }
+    if (error) return absl::ErrnoToStatus(error.value(), absl::StrCat("cannot create ", folder));
+  }
+  return std::string(kServerFolder);
+}
+
+absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedServer& server) {
+  const auto found = EngineOf(server);
+  if (!found.ok()) return found.status();
+  const Engine& engine = **found;
+  if (absl::Status installed = CheckInstalled(engine); !installed.ok()) return installed;
+  auto options =
+      SecretStore(dir.secrets_folder(), server.volume).Reveal(engine, server.spec.options);
+  if (!options.ok()) return options.status();
+  Serving serving = ServingOf(dir, engine, server);
+  serving.options = *std::move(options);
+  const auto folder = PrepareServerDirectories(dir, serving);
+  if (!folder.ok()) return folder.status();
+  const auto command = CommandToServe(engine, serving);
+  if (!command.ok()) return command.status();
+  MountSpec spec{.volume = server.volume, .folder = *folder};
+  spec.hidden = true;
+  spec.command = *command;
+  spec.serves = engine.name;
+  spec.pauses_syncs = engine.pauses_syncs;
+  spec.lineage_file = LineageFile(serving.recipe_dir);
+  spec.lease = !dir.record().standbys.empty();
+  return spec;
+}
+
+}  // namespace
+
+absl::StatusOr<const Engine*> EngineOf(const SavedServer& server) {
+  if (const Engine* engine = FindEngine(server.spec.engine)) return engine;
+  return Failed(absl::StatusCode::kUnimplemented,
+                {"this version of Hexad does not support " + server.spec.engine, "",
+                 "use the version that created volume " + server.volume});
+}
+
+absl::Status CheckInstalled(const Engine& engine) {
+  if (engine.IsInstalled()) return absl::OkStatus();
+  return Failed(absl::StatusCode::kNotFound, {engine.title + " is not installed",
+                                              "there is no " + engine.program, engine.install});
+}
+
+absl::Status CheckServerPortFree(const SavedServer& server) {
+  const int port = server.spec.port;
+  if (PortIsFree(port)) return absl::OkStatus();
+  return Failed(
+      absl::StatusCode::kUnavailable,
+      {absl::StrCat("port ", port, " is in use by ", WhoListensOn(port)), "",
+       "choose another one: " + Command({server.spec.engine, server.volume, "--port", "PORT"})});
+}
+
+Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer& server) {
+  Serving serving;
+  serving.volume = server.volume;
+  // mariadb-server-core creates no user.
+  if (geteuid() == 0)
+    serving.user = getpwnam(engine.user.c_str()) != nullptr ? engine.user : "nobody";
+  serving.temporary = dir.temporary_folder(server.volume);
+  serving.recipe_dir = dir.server_folder(server.volume) + "/recipe";
+  serving.port = server.spec.port;
+  return serving;
+}
+
+absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const SavedServer& server,
+                                            const std::string& candidate) {
+  const ClusterDir& dir = local.dir();
+  const std::string& volume = server.volume;
+  if (absl::Status vacant = CheckServerPortFree(server); !vacant.ok()) return vacant;
+  auto spec = PrepareServerMount(dir, server);
+  if (!spec.ok()) return spec.status();
+  if (absl::Status may = CheckMayMount(local, *spec); !may.ok()) return may;
+  spec->force = LoadServerRun(dir, volume).backtracked_for == server.spec.generation;
+  const ServerRun run{.candidate = candidate, .generation = server.spec.generation};
+  if (absl::Status saved = SaveServerRun(dir, volume, run); !saved.ok()) return saved;
+  const auto command = MountCommand(local, *spec);
+  if (!command.ok()) return command.status();
+  auto mount = Spawn({*command, dir.log_file(volume), EnvironmentOf(local, volume), dir.folder()});
+  if (!mount.ok()) return mount;
+  mount->writes_to = volume;
+  if (absl::Status kept = dir.Remember(volume, *mount); !kept.ok()) {
+    SignalIfRunning(*mount, SIGKILL);
+    return kept;
+  }
+  return mount;
+}
+
+absl::Status RotateLog(const std::string& log) {
+  constexpr size_t kMaxBytes = size_t{32} << 20;
+  constexpr std::streamsize kKeptBytes = std::streamsize{8} << 20;
+  if (FileBytes(log) <= kMaxBytes) return absl::OkStatus();
+  std::string tail(kKeptBytes, '\0');
+  std::ifstream in(log, std::ios::binary);
+  in.seekg(-kKeptBytes, std::ios::end).read(tail.data(), kKeptBytes);
+  tail.resize(static_cast<size_t>(in.gcount()));
+  // First, so that it also works on a full disk.
+  if (truncate(log.c_str(), 0) != 0) return absl::ErrnoToStatus(errno, "cannot truncate " + log);
+  return WriteFileAtomically(log + ".1", tail, 0600);
+}
+
+ServerProcess::ServerProcess(const ClusterDir& dir, const Engine& engine, const SavedServer& server,
+                             ProcessIdentity mount)
+    : engine_(engine),
+      port_(server.spec.port),
+      mount_(std::move(mount)),
+      log_(dir.log_file(server.volume)),
+      epoch_file_(EpochFile(dir, server.volume)) {}
+
+// Once the server has served, the file holds this mount's latest epoch until the mount exits.
+void ServerProcess::NoteEpoch() {
+  std::ifstream in(epoch_file_);
+  EpochId epoch;
+  char dot = 0;
+  in >> epoch.number >> dot >> std::hex >> epoch.claimant;
+  if (namespace_.empty()) namespace_ = MountNamespaceOf(absl::StrCat("/proc/", mount_.pid));
+  if (in && !namespace_.empty() && StateOf(mount_) != ProcessState::kDown) epoch_ = epoch;
+}
+
+// Processes survive if mount and keeper are killed together, but stay in the mount's namespace.
+std::optional<EpochId> ServerProcess::FinishedEpoch() const {
+  if (!epoch_) return std::nullopt;
+  std::error_code error;
+  for (fs::directory_iterator all("/proc", error), end; !error && all != end;
+       all.increment(error)) {
+    if (MountNamespaceOf(all->path()) == namespace_) return std::nullopt;
+  }
+  if (error) return std::nullopt;
+  return epoch_;
+}
+
+bool ServerProcess::HasExited() {
+  if (!keeper_) keeper_ = FirstChild(mount_);
+  if (StateOf(mount_) != ProcessState::kDown) return false;
+  SignalIfRunning(keeper_, SIGCONT);
+  return !keeper_ || StateOf(*keeper_) == ProcessState::kDown;
+}
+
+std::string ServerProcess::IdleMark() const {
+  const auto server = FirstChild(keeper_);
+  if (!server) return "";
+  const std::string proc = absl::StrCat("/proc/", server->pid);
+  const std::string status = hexad::process::ReadFile(proc + "/status").value_or("");
+  const size_t switches = status.find("voluntary_ctxt_switches");
+  const bool is_busy =
+      absl::StrContains(status, "State:\tR") || absl::StrContains(status, "State:\tD") ||
+      hexad::process::ReadFile(proc + "/wchan").value_or("") == "request_wait_answer";
+  return is_busy || switches == std::string::npos ? "" : status.substr(switches);
+}
+
+void ServerProcess::PollProbe(bool has_served, size_t log_bytes) {
+  const Clock::time_point now = Clock::now();
+  if (!probe_) {
+    // A server that speaks first logs every client that does not log in.
+    const auto interval = engine_.hello.empty() ? kLoggedProbeInterval : kProbeInterval;
+    if (has_served ? now - probe_sent_ < interval : !startup_probes_.IsDue(now, log_bytes)) return;
+    idle_mark_ = IdleMark();
+    probe_sent_ = now;
+    probe_.emplace(engine_, port_);
+  }
+  if (const auto greeting = probe_->Poll()) {
+    probe_.reset();
+    startup_probes_.Knocked(now, log_bytes);
+    health_ = ServerHealth::kSilent;
+    if (greeting == Greeting::kServes) health_ = ServerHealth::kServing;
+    if (greeting == Greeting::kNotYet) health_ = ServerHealth::kRecovering;
+  } else if (now - probe_sent_ >= kProbeInterval) {
+    const bool is_idle = !idle_mark_.empty() && idle_mark_ == IdleMark();
+    health_ = is_idle ? ServerHealth::kStalled : ServerHealth::kSilent;
+  }
+}
+
+ServerHealth ServerProcess::CheckHealth(bool has_served) {
+  if (has_served) NoteEpoch();
+  const ProcessState state = StateOf(mount_);
+  if (state == ProcessState::kPaused) return ServerHealth::kFrozen;
+  if (state == ProcessState::kDown) return ServerHealth::kSilent;
+  const size_t log_bytes = FileBytes(log_);
+  const bool has_logged = std::exchange(log_bytes_, log_bytes) != log_bytes;
+  PollProbe(has_served, log_bytes);
+  if (health_ == ServerHealth::kServing) NoteEpoch();
+  const bool progresses = !has_served && has_logged && health_ != ServerHealth::kServing;
+  return progresses ? ServerHealth::kRecovering : health_;
+}
+
+void ServerProcess::Resume() const {
+  SignalIfRunning(keeper_, SIGCONT);
+  SignalIfRunning(mount_, SIGCONT);
+}
+
+// The keeper passes the signal to the server alone. The mount would signal the process group.
+void ServerProcess::Stop() {
+  if (!keeper_) keeper_ = FirstChild(mount_);
+  if (!keeper_) return KillMount();
+  SignalIfRunning(keeper_, engine_.stop_signal);
+  Resume();
+}
+
+void ServerProcess::KillServer() {
+  SignalIfRunning(FirstChild(keeper_), SIGKILL);
+  Resume();
+}
+
+void ServerProcess::KillMount() {
+  SignalIfRunning(mount_, SIGKILL);
+  Resume();
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,78 @@
+// The processes of one run of a server: hexad-mount -> hexad-keeper -> the server. They do not depend
+// on the supervisor that started them.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "launcher/engines/engine.h"
+#include "launcher/engines/knock_times.h"
+#include "launcher/engines/serve_script.h"
+#include "launcher/local_cluster.h"
+#include "launcher/server_files.h"
+#include "launcher/servers/probe.h"
+#include "launcher/servers/supervisor_core.h"
+#include "quorum/base/types.h"
+
+namespace hexad::launcher {
+
+absl::StatusOr<const Engine*> EngineOf(const SavedServer& server);
+absl::Status CheckInstalled(const Engine& engine);
+absl::Status CheckServerPortFree(const SavedServer& server);
+// Without the options.
+Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer& server);
+
+// Returns the mount, without waiting for it. REQUIRES: the start lock, and the volume is not mounted.
+absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const SavedServer& server,
+                                            const std::string& candidate);
+
+// Once the log exceeds 32 MiB, moves its last 8 MiB to LOG.1 and truncates it. The server writes to
+// the file itself, because a pipe would block it while its supervisor is down.
+absl::Status RotateLog(const std::string& log);
+
+class ServerProcess {
+ public:
+  ServerProcess(const ClusterDir& dir, const Engine& engine, const SavedServer& server,
+                ProcessIdentity mount);
+
+  const Engine& engine() const { return engine_; }
+  const ProcessIdentity& mount() const { return mount_; }
+  // The keeper exits after the server's last process.
+  bool HasExited();
+  // The epoch whose lease may be returned. Nothing if it is unknown, or a process of this run is left.
+  std::optional<EpochId> FinishedEpoch() const;
+  // Never blocks.
+  ServerHealth CheckHealth(bool has_served);
+
+  void Stop();
+  void KillServer();
+  void KillMount();
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  void NoteEpoch();
+  void PollProbe(bool has_served, size_t log_bytes);
+  // Changes whenever the server's main thread runs. Empty if it is runnable or waits for the mount.
+  std::string IdleMark() const;
+  void Resume() const;
+
+  const Engine& engine_;
+  const int port_;
+  const ProcessIdentity mount_;
+  const std::string log_;
+  const std::string epoch_file_;
+  std::optional<EpochId> epoch_;
+  std::string namespace_;
+  std::optional<ProcessIdentity> keeper_;
+  std::optional<ServerProbe> probe_;
+  Clock::time_point probe_sent_;
+  std::string idle_mark_;  // from before the probe
+  KnockTimes startup_probes_{Clock::now()};
+  size_t log_bytes_ = 0;
+  ServerHealth health_ = ServerHealth::kRecovering;
+};
+
+}  // namespace hexad::launcher

@@ -1,0 +1,70 @@
+#include "launcher/servers/server_specs.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/engines/secret_store.h"
+#include "launcher/servers/server_process.h"
+
+namespace hexad::launcher {
+namespace {
+
+absl::Status PublishServer(const LocalCluster& local, SavedServer& server) {
+  const auto written = control::ServerRegister(local.cluster(), server.volume).Write(server.spec);
+  if (!written.ok()) {
+    local.options().say(absl::StrCat(
+        "the server settings of volume ", server.volume, " are saved on this machine only (",
+        StoryOf(written.status()).what, "); to replicate them: ", Command({"up"})));
+    return absl::OkStatus();
+  }
+  if (*written == server.spec) return absl::OkStatus();
+  server.spec = *written;
+  return SaveServer(local.dir(), server);
+}
+
+}  // namespace
+
+absl::Status MigrateServers(LocalCluster& local) {
+  if (local.record().legacy_servers.empty()) return absl::OkStatus();
+  ClusterRecord record = local.record();
+  for (const LegacyServer& old : record.legacy_servers) {
+    auto server = LoadServer(local.dir(), old.volume);
+    if (!server.ok()) return server.status();
+    const auto engine = EngineOf(*server);
+    if (!engine.ok()) return engine.status();
+    auto options =
+        SecretStore(local.dir().secrets_folder(), old.volume).Conceal(**engine, old.options);
+    if (!options.ok()) return options.status();
+    server->spec.options = *std::move(options);
+    if (absl::Status saved = SaveServer(local.dir(), *server); !saved.ok()) return saved;
+  }
+  record.legacy_servers.clear();
+  return local.Save(record);
+}
+
+absl::StatusOr<SavedServer> SyncServer(LocalCluster& local, const std::string& volume) {
+  if (absl::Status migrated = MigrateServers(local); !migrated.ok()) return migrated;
+  auto copy = LoadServer(local.dir(), volume);
+  const auto registered = control::ServerRegister(local.cluster(), volume).Read();
+  if (registered.ok() && (!copy.ok() || registered->generation > copy->spec.generation)) {
+    SavedServer server{.volume = volume, .spec = *registered};
+    if (absl::Status saved = SaveServer(local.dir(), server); !saved.ok()) return saved;
+    return server;
+  }
+  if (absl::IsNotFound(copy.status())) return registered.status();
+  const bool is_outdated =
+      copy.ok() &&
+      (registered.ok() ? *registered != copy->spec : !absl::IsUnavailable(registered.status()));
+  if (is_outdated) {
+    if (absl::Status published = PublishServer(local, *copy); !published.ok()) return published;
+  }
+  return copy;
+}
+
+absl::Status CommitServer(const LocalCluster& local, SavedServer& server) {
+  ++server.spec.generation;
+  if (absl::Status saved = SaveServer(local.dir(), server); !saved.ok()) return saved;
+  return PublishServer(local, server);
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,353 @@
+#include "launcher/servers/servers.h"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "control/base/micros_since.h"
+#include "launcher/engines/secret_store.h"
+#include "launcher/machine/ports.h"
+#include "launcher/mounts.h"
+#include "launcher/servers/await_server.h"
+#include "launcher/servers/file_lock.h"
+#include "launcher/servers/local_supervisors.h"
+#include "launcher/servers/server_process.h"
+#include "launcher/servers/server_specs.h"
+#include "launcher/time_travel.h"
+#include "launcher/volumes.h"
+
+namespace hexad::launcher {
+namespace {
+
+constexpr uint32_t kServerPageSize = 8192;  // PostgreSQL's, and half of InnoDB's
+
+template <class Function>
+auto WithClusterLock(Launcher& launcher, const Function& function) -> decltype(function()) {
+  const auto lock = launcher.Lock();
+  if (!lock.ok()) return lock.status();
+  return function();
+}
+
+absl::StatusOr<int> ChooseServerPort(const ClusterDir& dir) {
+  std::set<int> taken;
+  for (const std::string& volume : ServerNames(dir)) {
+    if (const auto server = LoadServer(dir, volume); server.ok()) taken.insert(server->spec.port);
+  }
+  for (int index = 0; index < kServerPorts; ++index) {
+    const int port = ServerPort(dir.record().port_block, index);
+    if (!taken.contains(port) && PortIsFree(port)) return port;
+  }
+  return Failed(absl::StatusCode::kResourceExhausted,
+                {"this cluster has no port left for another server",
+                 absl::StrCat(kServerPorts, " are set aside for them"), "choose one: --port PORT"});
+}
+
+absl::Status CheckNotMountedByUser(const ClusterDir& dir, const std::string& volume) {
+  const Mount mount = DescribeMount(dir, volume);
+  if (mount.folder.empty() || !mount.serves.empty()) return absl::OkStatus();
+  return Refused({absl::StrCat("volume ", volume, " is mounted already"),
+                  absl::StrCat("at ", mount.folder, ", and its server needs exclusive access"),
+                  Command({"umount", volume})});
+}
+
+// A new generation ends the backoff, and makes the earlier failure obsolete.
+bool IsBackingOff(const ClusterDir& dir, const std::string& volume) {
+  return std::ranges::any_of(LoadReports(dir, volume),
+                             [](const SupervisorReport& report) {
+                               return report.mount == 0 && !report.failure.what.empty();
+                             }) &&
+         dir.StateOf(volume) == ProcessState::kDown;
+}
+
+absl::StatusOr<SavedServer> PlanServer(const Launcher& launcher, const SavedServer& before,
+                                       const ServerRequest& request) {
+  const ClusterDir& dir = launcher.dir();
+  const control::ServerSpec& old = before.spec;
+  const bool never_started =
+      old.port == 0 && old.options.empty();  // then the recipe checks the data
+  if (old.engine != request.engine && !never_started) {
+    return Failed(absl::StatusCode::kFailedPrecondition,
+                  {absl::StrCat("volume ", request.volume, " holds data of ", old.engine), "",
+                   Command({old.engine, request.volume})});
+  }
+  SavedServer server{.volume = request.volume, .spec = old};
+  server.spec.engine = request.engine;
+  server.spec.stopped = false;
+  const auto engine = EngineOf(server);
+  if (!engine.ok()) return engine.status();
+  if (absl::Status installed = CheckInstalled(**engine); !installed.ok()) return installed;
+  absl::StatusOr<int> port = request.port.value_or(old.port);
+  if (*port == 0) port = ChooseServerPort(dir);
+  if (!port.ok()) return port.status();
+  server.spec.port = *port;
+  absl::Status usable = CheckNotMountedByUser(dir, request.volume);
+  if (old.stopped)
+    usable.Update(CheckMayMount(
+        launcher, {.volume = request.volume, .folder = kServerFolder, .hidden = true}));
+  if (old.stopped || *port != old.port) usable.Update(CheckServerPortFree(server));
+  if (!usable.ok()) return usable;
+  auto options = SecretStore(dir.secrets_folder(), request.volume)
+                     .Merge(**engine, old.options, request.options);
+  if (!options.ok()) return options.status();
+  server.spec.options = *std::move(options);
+  return server;
+}
+
+struct ServerChange {
+  control::ServerSpec before;
+  SavedServer after;
+  bool has_new_settings = false;
+};
+
+absl::StatusOr<ServerChange> RequestServer(Launcher& launcher, const ServerRequest& request) {
+  const std::string& volume = request.volume;
+  const auto cluster = ConnectToNodes(launcher.dir());
+  if (!cluster.ok()) return cluster.status();
+  auto before = SyncServer(launcher, volume);
+  if (absl::IsNotFound(before.status())) {
+    before = SavedServer{.volume = volume, .spec = {.engine = request.engine}};
+  }
+  if (!before.ok()) return before.status();
+  auto after = PlanServer(launcher, *before, request);
+  if (!after.ok()) return after.status();
+  compute::CreateOptions pages;
+  pages.page_size = kServerPageSize;
+  absl::Status done = EnsureVolume(launcher, **cluster, volume, pages);
+  if (!done.ok()) return done;
+  const bool differs = after->spec != before->spec;
+  if (differs || request.restart || IsBackingOff(launcher.dir(), volume)) {
+    done = CommitServer(launcher, *after);
+  } else if (!before->error.what.empty()) {
+    done = SaveServer(launcher.dir(), *after);
+  }
+  if (done.ok()) done = EnsureSupervisors(launcher, volume);
+  if (!done.ok()) return done;
+  return ServerChange{before->spec, *std::move(after), differs};
+}
+
+absl::Status UndoServerChange(Launcher& launcher, const ServerChange& change, const Story& error) {
+  const std::string& volume = change.after.volume;
+  bool restarts = false;
+  const auto stop = WithClusterLock(launcher, [&]() -> absl::StatusOr<PendingStop> {
+    const auto current = LoadServer(launcher.dir(), volume);
+    if (!current.ok()) return current.status();
+    if (current->spec != change.after.spec) return PendingStop();  // a later command has decided
+    SavedServer restored{.volume = volume, .spec = change.before, .error = error};
+    restored.spec.generation = current->spec.generation;
+    if (absl::Status saved = CommitServer(launcher, restored); !saved.ok()) return saved;
+    restarts = !restored.spec.stopped;
+    if (restarts) return PendingStop();
+    return BeginStop(launcher, {volume});
+  });
+  if (!stop.ok()) return stop.status();
+  if (!restarts) return AwaitStop(launcher, *stop);
+  launcher.options().say(
+      "the server failed to start with these settings; restoring the previous ones");
+  return AwaitServer(launcher, volume);
+}
+
+// Returns whether the server should run.
+absl::StatusOr<bool> ResumeServer(Launcher& launcher, const std::string& volume) {
+  auto server = SyncServer(launcher, volume);
+  if (!server.ok()) return server.status();
+  if (server->spec.stopped) return false;
+  absl::Status done;
+  if (IsBackingOff(launcher.dir(), volume)) done = CommitServer(launcher, *server);
+  done.Update(EnsureSupervisors(launcher, volume));
+  done.Update(CheckNotMountedByUser(launcher.dir(), volume));
+  if (!done.ok()) return done;
+  return true;
+}
+
+// The new generation stops the server, and the start lock keeps it down.
+absl::StatusOr<SavedServer> HoldServerDown(Launcher& launcher, const std::string& volume,
+                                           FileLock& hold) {
+  PendingStop stop;
+  auto server = WithClusterLock(launcher, [&]() -> absl::StatusOr<SavedServer> {
+    auto synced = SyncServer(launcher, volume);
+    if (!synced.ok()) return synced;
+    absl::Status done = WaitUntil({"another start or backtrack of volume " + volume, Millis(10'000),
+                                   Command({"status"}), launcher.options().interrupted},
+                                  [&hold] { return hold.TryAcquire(); });
+    done.Update(CheckNotMountedByUser(launcher.dir(), volume));
+    const Mount mount = DescribeMount(launcher.dir(), volume);
+    if (mount.state != ProcessState::kDown) stop.mounts.push_back(mount);
+    if (done.ok()) done = EnsureSupervisors(launcher, volume);
+    if (done.ok()) done = CommitServer(launcher, *synced);
+    if (!done.ok()) return done;
+    return synced;
+  });
+  if (!server.ok()) return server;
+  if (absl::Status stopped = AwaitStop(launcher, stop); !stopped.ok()) return stopped;
+  return server;
+}
+
+absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
+                                   const absl::Status& cause) {
+  const Story story = StoryOf(cause);
+  return Failed(cause.code(),
+                {absl::StrCat("volume ", server.volume, " was backtracked, but ",
+                              server.spec.engine, " does not start on it"),
+                 absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
+                 undo == 0 ? story.next
+                           : "undo the backtrack: " + Command({"backtrack", server.volume, "--to",
+                                                               absl::StrCat(undo)})});
+}
+
+}  // namespace
+
+absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& request) {
+  const pid_t earlier = DescribeMount(launcher.dir(), request.volume).process.pid;
+  const auto change = WithClusterLock(launcher, [&] { return RequestServer(launcher, request); });
+  if (!change.ok()) return change.status();
+  absl::Status started = AwaitServer(launcher, request.volume, earlier);
+  if (started.ok()) return change->after;
+  // After an interruption or a timeout, the server may still be recovering.
+  if (change->has_new_settings && !absl::IsCancelled(started) &&
+      !absl::IsDeadlineExceeded(started)) {
+    const absl::Status undone = UndoServerChange(launcher, *change, StoryOf(started));
+    if (!undone.ok()) launcher.options().say(std::string(undone.message()));
+  }
+  return started;
+}
+
+absl::Status StopServer(Launcher& launcher, const std::string& engine, const std::string& volume) {
+  const auto stop = WithClusterLock(launcher, [&]() -> absl::StatusOr<PendingStop> {
+    auto server = SyncServer(launcher, volume);
+    if (!server.ok() && !absl::IsNotFound(server.status())) return server.status();
+    if (!server.ok() || server->spec.engine != engine) {
+      return Failed(absl::StatusCode::kNotFound,
+                    {absl::StrCat("no ", engine, " was started on volume ", volume), "",
+                     Command({"status"})});
+    }
+    server->spec.stopped = true;
+    server->error = {};
+    auto begun = BeginStop(launcher, {volume});
+    if (absl::Status saved = CommitServer(launcher, *server); !saved.ok()) return saved;
+    return begun;
+  });
+  return stop.ok() ? AwaitStop(launcher, *stop) : stop.status();
+}
+
+absl::Status InheritServer(Launcher& launcher, const std::string& parent,
+                           const std::string& clone) {
+  if (!HasServer(launcher.dir(), parent)) return absl::OkStatus();
+  const auto lock = launcher.Lock();
+  if (!lock.ok()) return lock.status();
+  const auto known = SyncServer(launcher, parent);
+  if (!known.ok()) return known.status();
+  const auto engine = EngineOf(*known);
+  if (!engine.ok()) return engine.status();
+  const std::string secrets = launcher.dir().secrets_folder();
+  auto options = SecretStore(secrets, parent).Reveal(**engine, known->spec.options);
+  if (options.ok())
+    options = SecretStore(secrets, clone).Conceal(**engine, (*engine)->OptionsOfClone(*options));
+  // With the parent's references, the clone refuses to start instead of dropping a password.
+  SavedServer server{.volume = clone};
+  server.spec.engine = known->spec.engine;
+  server.spec.options = options.value_or(known->spec.options);
+  absl::Status saved = CommitServer(launcher, server);
+  saved.Update(options.status());
+  return saved;
+}
+
+absl::Status ForgetServer(Launcher& launcher, const std::string& volume) {
+  if (!HasServer(launcher.dir(), volume)) return absl::OkStatus();
+  const auto stop = WithClusterLock(launcher, [&]() -> absl::StatusOr<PendingStop> {
+    if (absl::Status migrated = MigrateServers(launcher); !migrated.ok()) return migrated;
+    return BeginStop(launcher, {volume});
+  });
+  const ClusterDir& dir = launcher.dir();
+  absl::Status done = stop.ok() ? AwaitStop(launcher, *stop) : stop.status();
+  if (done.ok()) done = control::ServerRegister(launcher.cluster(), volume).Remove();
+  if (done.ok()) done = SecretStore(dir.secrets_folder(), volume).Remove();
+  if (!done.ok()) return done;
+  if (dir.StateOf(volume) == ProcessState::kDown) dir.Forget(volume);
+  std::error_code error;  // last, so that StartServers finishes an interrupted drop
+  std::filesystem::remove_all(dir.server_folder(volume), error);
+  return absl::ErrnoToStatus(error.value(), "cannot delete " + dir.server_folder(volume));
+}
+
+absl::StatusOr<size_t> StartServers(Launcher& launcher) {
+  size_t count = 0;
+  const ProcessNames volumes = ServerNames(launcher.dir());
+  if (volumes.empty()) return count;
+  const auto cluster = ConnectToNodes(launcher.dir());
+  if (!cluster.ok()) return cluster.status();
+  std::map<std::string, pid_t> awaited;  // with the earlier mount
+  for (const std::string& volume : volumes) {
+    if (absl::IsNotFound((*cluster)->Find(volume).status())) {
+      if (absl::Status gone = ForgetServer(launcher, volume); !gone.ok()) launcher.Add(gone);
+      continue;
+    }
+    const pid_t earlier = DescribeMount(launcher.dir(), volume).process.pid;
+    const auto runs = WithClusterLock(launcher, [&] { return ResumeServer(launcher, volume); });
+    if (!runs.ok()) launcher.Add(runs.status());
+    if (runs.value_or(false)) awaited[volume] = earlier;
+  }
+  for (const auto& [volume, earlier] : awaited) {
+    absl::Status started = AwaitServer(launcher, volume, earlier);
+    if (absl::IsCancelled(started)) return started;
+    if (started.ok() && DescribeMount(launcher.dir(), volume).process.pid != earlier) ++count;
+    if (!started.ok()) launcher.Add(started);
+  }
+  return count;
+}
+
+absl::Status StartSupervisors(Launcher& launcher) {
+  if (launcher.WriterState() == ProcessState::kDown) return absl::OkStatus();  // as after `down`
+  absl::Status done = MigrateServers(launcher);
+  if (!done.ok()) return done;
+  for (const std::string& volume : ServerNames(launcher.dir())) {
+    const auto server = LoadServer(launcher.dir(), volume);
+    done.Update(server.status());
+    if (server.ok() && !server->spec.stopped) done.Update(EnsureSupervisors(launcher, volume));
+  }
+  return done;
+}
+
+absl::Status StopServers(Launcher& launcher) {
+  // A supervisor needs the migrated files. A stopped cluster stays usable by its old release.
+  if (!MountsOf(launcher.dir()).empty()) {
+    if (absl::Status migrated = MigrateServers(launcher); !migrated.ok()) return migrated;
+  }
+  const auto stop = BeginStop(launcher, ServerNames(launcher.dir()));
+  return stop.ok() ? AwaitStop(launcher, *stop) : stop.status();
+}
+
+absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const std::string& volume,
+                                                    const v1::Target& target) {
+  BacktrackResult result;
+  FileLock hold = StartLock(launcher.dir(), volume);
+  auto began = std::chrono::steady_clock::now();
+  if (const auto known = LoadServer(launcher.dir(), volume); known.ok() && !known->spec.stopped) {
+    auto server = HoldServerDown(launcher, volume, hold);
+    if (!server.ok()) return server.status();
+    result.server = *std::move(server);
+    result.stop_us = control::MicrosSince(began);
+  }
+  const auto answer = Backtrack(launcher, volume, target);
+  absl::Status started;
+  if (result.server) {
+    began = std::chrono::steady_clock::now();
+    ServerRun run = LoadServerRun(launcher.dir(), volume);
+    run.backtracked_for = result.server->spec.generation;
+    if (answer.ok()) started = SaveServerRun(launcher.dir(), volume, run);
+    hold.Release();
+    started.Update(AwaitServer(launcher, volume));
+    result.start_us = control::MicrosSince(began);
+  }
+  if (!answer.ok()) {
+    if (!started.ok()) launcher.options().say(std::string(started.message()));
+    return answer.status();
+  }
+  if (!started.ok()) return NoStartAfterBacktrack(*result.server, answer->newest_left(), started);
+  result.volume = *answer;
+  return result;
+}
+
+}  // namespace hexad::launcher

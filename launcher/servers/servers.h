@@ -1,0 +1,54 @@
+// The commands that operate database servers. Each changes the server's spec and waits for its
+// supervisors. They take the cluster's lock themselves, and release it before they wait.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "launcher/engines/server_options.h"
+#include "launcher/launcher.h"
+#include "launcher/server_files.h"
+#include "proto/compute.pb.h"
+
+namespace hexad::launcher {
+
+struct ServerRequest {
+  std::string engine;
+  std::string volume;            // created if it does not exist
+  std::optional<int> port = {};  // default: the saved one, or a free one
+  OptionChange options = {};
+  bool restart = false;  // even if nothing changes
+};
+
+// Returns once the server accepts clients. If it fails to start, the previous spec is restored.
+absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& request);
+// It keeps its port and options, and stays down until the next Serve.
+absl::Status StopServer(Launcher& launcher, const std::string& engine, const std::string& volume);
+
+// Gives a new clone a stopped server with its parent's options, which may require a password.
+absl::Status InheritServer(Launcher& launcher, const std::string& parent, const std::string& clone);
+// For a volume that was dropped.
+absl::Status ForgetServer(Launcher& launcher, const std::string& volume);
+
+// Starts all that should run, in parallel, and returns how many were down and now serve. Failures
+// become the launcher's troubles.
+absl::StatusOr<size_t> StartServers(Launcher& launcher);
+// These two leave the specs unchanged. REQUIRES: the cluster's lock.
+absl::Status StartSupervisors(Launcher& launcher);
+absl::Status StopServers(Launcher& launcher);
+
+struct BacktrackResult {
+  v1::BacktrackAnswer volume = {};
+  std::optional<SavedServer> server = {};  // if one was restarted
+  uint64_t stop_us = 0;
+  uint64_t start_us = 0;
+};
+// Stops the volume's server, if it should run, for the backtrack. The server starts again even if the
+// backtrack fails or this process dies.
+absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const std::string& volume,
+                                                    const v1::Target& target);
+
+}  // namespace hexad::launcher

@@ -1,0 +1,331 @@
+#include "launcher/servers/supervisor.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <future>
+#include <memory>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "compute/engine.h"
+#include "launcher/machine/ports.h"
+#include "launcher/mounts.h"
+#include "launcher/record_json.h"
+#include "launcher/servers/file_lock.h"
+#include "launcher/servers/register_watch.h"
+#include "launcher/servers/server_process.h"
+#include "launcher/servers/server_specs.h"
+#include "launcher/servers/supervisor_core.h"
+
+namespace hexad::launcher {
+namespace {
+
+constexpr Millis kSteadyTick{100};
+constexpr Millis kTransitionTick{10};
+constexpr Millis kIncidentShownFor{600'000};
+constexpr Millis kPortReleaseTimeout{1'000};
+
+Millis MonotonicMillis() {
+  return std::chrono::duration_cast<Millis>(std::chrono::steady_clock::now().time_since_epoch());
+}
+
+const char* DescribeExit(SupervisorCore::Exit why) {
+  switch (why) {
+    case SupervisorCore::Exit::kStopped:
+      return "stopped";
+    case SupervisorCore::Exit::kIgnoredStop:
+      return "did not stop in time and was killed";
+    case SupervisorCore::Exit::kCrashed:
+      return "exited unexpectedly";
+    case SupervisorCore::Exit::kHung:
+      return "hung and was killed";
+    case SupervisorCore::Exit::kCutOff:
+      return "was cut off from its storage nodes and was killed";
+    case SupervisorCore::Exit::kStartFailed:
+      return "exited during startup";
+  }
+  return "";
+}
+
+class SupervisorLoop {
+ public:
+  SupervisorLoop(LocalCluster& local, const SavedServer& server, std::string candidate)
+      : local_(local), volume_(server.volume), candidate_(std::move(candidate)), server_(server) {
+    report_.pid = getpid();
+  }
+
+  absl::Status Run() {
+    for (;;) {
+      if (absl::Status followed = FollowCluster(); !followed.ok()) return followed;
+      if (process_ != nullptr && process_->HasExited()) HandleExit();
+      const bool is_exiting = local_.options().interrupted();
+      ServerObservation seen = Observe();
+      seen.should_run = !server_.spec.stopped && !is_exiting;
+      const Action action = core_.Step(seen, MonotonicMillis());
+      Execute(action);
+      Publish(seen);
+      if (is_exiting && process_ == nullptr) return absl::OkStatus();
+      if (seen.is_preferred) Warn(RotateLog(dir().log_file(volume_)));
+      const bool is_changing = action != Action::kNone || core_.phase() == ServerPhase::kStarting ||
+                               core_.phase() == ServerPhase::kStopping;
+      std::this_thread::sleep_for(is_changing ? kTransitionTick : kSteadyTick);
+    }
+  }
+
+ private:
+  using Action = SupervisorCore::Action;
+  using Holder = ServerObservation::Holder;
+
+  ClusterDir& dir() { return local_.dir(); }
+
+  void Log(const std::string& line) const {
+    local_.options().say(
+        absl::StrCat(absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::Now(), absl::UTCTimeZone()),
+                     " supervisor (", candidate_, "): ", line));
+  }
+
+  // Supervision continues when a file cannot be written, as on a full disk.
+  void Warn(const absl::Status& status) {
+    if (status.ok() || MonotonicMillis() < quiet_until_) return;
+    quiet_until_ = MonotonicMillis() + std::chrono::minutes(1);
+    Log(std::string(status.message()));
+  }
+
+  absl::Status FollowCluster() {
+    std::error_code gone;  // then one of the checks below fails
+    const auto written = std::filesystem::last_write_time(dir().folder() + "/cluster.json", gone);
+    if (watch_ != nullptr && written == record_written_) return absl::OkStatus();
+    record_written_ = written;
+    if (!WorksIn(getpid(), dir().folder())) {
+      return Failed(absl::StatusCode::kNotFound,
+                    {dir().shown() + " was moved or deleted", "", Command({"up"})});
+    }
+    if (absl::Status reloaded = dir().Reload(); !reloaded.ok()) return reloaded;
+    watch_ = std::make_unique<RegisterWatch>(control::ServerRegister(ZoneConnections(), volume_));
+    return absl::OkStatus();
+  }
+
+  // Through the links that our mount uses. They do not refer to the ClusterDir, which is not thread-safe.
+  control::Connections ZoneConnections() {
+    const auto own = local_.record().FindCompute(candidate_);
+    control::ClusterSpec nodes = ConnectionsOf(dir()).spec();
+    nodes.topology =
+        local_.record().TopologyOf(own && !own->az.empty() ? ServersIn(own->az) : volume_);
+    return control::Connections(std::move(nodes));
+  }
+
+  // A killed mount cannot return its lease. If this fails too, the next mount waits for the expiry.
+  void ReturnLease() {
+    if (local_.record().standbys.empty() || !AwaitLeaseReturn(Millis(0))) return;
+    const std::optional<EpochId> epoch = process_->FinishedEpoch();
+    if (!epoch) return;
+    lease_return_ = std::async(
+        std::launch::async, [nodes = ZoneConnections(), volume = volume_, epoch]() -> absl::Status {
+          const auto cluster = nodes.ConnectEngine();
+          if (!cluster.ok()) return cluster.status();
+          return (*cluster)->ReturnLease(volume, *epoch);
+        });
+    AwaitLeaseReturn(SupervisorCore::kStandbyDelay);
+  }
+
+  bool AwaitLeaseReturn(Millis timeout) {
+    if (!lease_return_.valid()) return true;
+    if (lease_return_.wait_for(timeout) != std::future_status::ready) return false;
+    Warn(lease_return_.get());
+    return true;
+  }
+
+  void FollowSpec() {
+    // In this order, because commands write the copy first.
+    const control::ServerSpec registered = watch_->latest();
+    const auto copy = LoadServer(dir(), volume_);
+    Warn(copy.status());
+    if (copy.ok() && copy->spec.generation >= server_.spec.generation) server_ = *copy;
+    if (registered.generation <= server_.spec.generation) return;
+    server_ = SavedServer{.volume = volume_, .spec = registered};
+    Warn(SaveServer(dir(), server_));
+  }
+
+  // The candidate that started the server is responsible for it. While that one is down or paused, the
+  // first of the others is.
+  ServerObservation Observe() {
+    // The reverse of the order of writing, so that neither run nor spec is older than the mount.
+    const Mount mount = DescribeMount(dir(), volume_);
+    ServerRun run = LoadServerRun(dir(), volume_);
+    FollowSpec();
+    const std::vector<SupervisorReport> reports = LoadReports(dir(), volume_);
+    ServerObservation seen{.generation = server_.spec.generation,
+                           .has_storage = watch_->has_storage()};
+    std::string responsible = reports.empty() ? candidate_ : reports.front().candidate;
+    bool suspects_outage = core_.start_failed() || core_.phase() == ServerPhase::kUnresponsive;
+    for (const SupervisorReport& report : reports) {
+      if (report.candidate == run.candidate) responsible = run.candidate;
+      if (report.candidate != candidate_ && report.has_storage) seen.peer_has_storage = true;
+      if (!report.has_storage) suspects_outage = true;
+    }
+    watch_->RequireWriteQuorum(suspects_outage);
+    seen.is_preferred = responsible == candidate_;
+    if (!seen.is_preferred) process_.reset();
+    if (seen.is_preferred && process_ == nullptr) Track(mount.serves, mount.process);
+    if (mount.state != ProcessState::kDown) seen.holder = Holder::kOther;
+    if (process_ != nullptr) {
+      seen.holder = Holder::kUs;
+      seen.health = process_->CheckHealth(run.has_served);
+      if (seen.health == ServerHealth::kServing && !std::exchange(run.has_served, true)) {
+        Warn(SaveServerRun(dir(), volume_, run));
+      }
+    }
+    seen.run_generation = run.generation;
+    seen.has_served = run.has_served;
+    return seen;
+  }
+
+  // A user's own mount has no engine, and is left alone.
+  void Track(const std::string& engine_name, const ProcessIdentity& mount) {
+    const Engine* engine = FindEngine(engine_name);
+    if (engine == nullptr) return;
+    process_ = std::make_unique<ServerProcess>(dir(), *engine, server_, mount);
+  }
+
+  void HandleExit() {
+    const Engine& engine = process_->engine();
+    const absl::Status refusal = RecipeRefusal(engine, ServingOf(dir(), engine, server_));
+    const auto why = core_.Exited(MonotonicMillis(), absl::IsFailedPrecondition(refusal));
+    const Story story{absl::StrCat(engine.title, " on volume ", volume_, " ", DescribeExit(why)),
+                      "its log says: " + local_.LastLogLines(volume_, 4),
+                      Command({"logs", volume_})};
+    Log(story.what);
+    if (why != SupervisorCore::Exit::kStopped) ReturnLease();
+    process_.reset();
+    if (core_.phase() == ServerPhase::kFailed) {
+      report_.failure = refusal.ok() ? story : StoryOf(refusal);
+    } else if (why != SupervisorCore::Exit::kStopped) {
+      report_.incident = story;
+      incident_until_ = MonotonicMillis() + kIncidentShownFor;
+    }
+  }
+
+  // Also OK if the start has to wait.
+  absl::Status Start() {
+    // Another candidate's server may still be exiting. SpawnServer reports a port that stays in use.
+    if (!PortIsFree(server_.spec.port) && MonotonicMillis() < port_free_by_)
+      return absl::OkStatus();
+    FileLock lock = StartLock(dir(), volume_);
+    const auto locked = lock.TryAcquire();
+    if (!locked.ok() || !*locked) return locked.status();
+    dir().LookForProcesses();  // a mount that took the volume by force has no pid file
+    if (dir().StateOf(volume_) != ProcessState::kDown) return absl::OkStatus();
+    const auto mount = SpawnServer(local_, server_, candidate_);
+    if (mount.ok()) Track(server_.spec.engine, *mount);
+    return mount.status();
+  }
+
+  void Execute(Action action) {
+    if (action != Action::kStart) port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
+    switch (action) {
+      case Action::kNone:
+        return;
+      case Action::kStart:
+        if (const absl::Status started = Start(); !started.ok()) {
+          core_.Exited(MonotonicMillis(), /*refused=*/false);
+          report_.failure = StoryOf(started);
+          Log(report_.failure.what);
+        }
+        return;
+      case Action::kStop:
+        return process_->Stop();
+      case Action::kKillServer:
+        return process_->KillServer();
+      case Action::kKillMount:
+        return process_->KillMount();
+    }
+  }
+
+  void Publish(const ServerObservation& seen) {
+    report_.generation = seen.generation;
+    report_.phase = core_.phase();
+    report_.has_storage = seen.has_storage;
+    report_.mount = process_ == nullptr ? 0 : process_->mount().pid;
+    if (!core_.start_failed()) report_.failure = {};
+    if (MonotonicMillis() >= incident_until_) report_.incident = {};
+    std::string text = EncodeReport(report_);
+    if (text == published_) return;
+    const std::string path = ReportPath(dir(), volume_, candidate_);
+    const absl::Status written = WriteFileAtomically(path, text, 0600);
+    Warn(written);
+    if (!written.ok()) {
+      unlink(path.c_str());  // an outdated report could claim that the server is healthy
+      text.clear();
+    }
+    published_ = std::move(text);
+  }
+
+  LocalCluster& local_;
+  const std::string volume_;
+  const std::string candidate_;
+  SavedServer server_;
+  SupervisorCore core_;
+  std::unique_ptr<RegisterWatch> watch_;
+  std::unique_ptr<ServerProcess> process_;  // that we are responsible for
+  std::filesystem::file_time_type record_written_;
+  std::future<absl::Status> lease_return_;
+  SupervisorReport report_;
+  std::string published_;
+  Millis port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
+  Millis incident_until_{};
+  Millis quiet_until_{};
+};
+
+absl::StatusOr<SavedServer> FetchServerToSupervise(LocalCluster& local, const std::string& volume) {
+  const auto lock = local.Lock();
+  if (!lock.ok()) return lock.status();
+  // In a copied directory, the nodes' addresses lead to the original cluster.
+  if (const auto nodes = local.cluster().ConnectNodes(); !nodes.ok()) return nodes.status();
+  auto server = SyncServer(local, volume);
+  if (!absl::IsNotFound(server.status())) return server;
+  return Failed(absl::StatusCode::kNotFound,
+                {absl::StrCat("volume ", volume, " has no database server"), "",
+                 "create one, for example: " + Command({"postgres", volume})});
+}
+
+}  // namespace
+
+absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
+  const ClusterDir& dir = local.dir();
+  const std::string& volume = options.volume;
+  if (!local.record().FindCompute(options.candidate)) {
+    return WrongUsage({"there is no compute " + options.candidate, "", Command({"status"})});
+  }
+  const auto server =
+      options.detached ? LoadServer(dir, volume) : FetchServerToSupervise(local, volume);
+  if (!server.ok()) return server.status();
+  FileLock lock(absl::StrCat(dir.server_folder(volume), "/", options.candidate, ".lock"));
+  for (bool first = true;; first = false) {
+    if (local.options().interrupted()) return absl::OkStatus();
+    const auto locked = lock.TryAcquire();
+    if (!locked.ok()) return locked.status();
+    if (*locked) break;
+    const std::string taken =
+        absl::StrCat("volume ", volume, " already has a supervisor for ", options.candidate);
+    if (options.detached) return Refused({taken, "", Command({"status"})});
+    if (first) local.options().say(taken + "; this one takes over if it exits");
+    std::this_thread::sleep_for(kSteadyTick);
+  }
+  const auto self = Inspect(getpid());
+  if (!self) return absl::InternalError("cannot read /proc/self");
+  const std::string name = SupervisorName(volume, options.candidate);
+  // A command that stopped the supervisors just now may not have seen this one.
+  if (options.detached && access(RestartMarker(dir, name).c_str(), F_OK) != 0)
+    return absl::OkStatus();
+  if (absl::Status kept = dir.Remember(name, self->identity); !kept.ok()) return kept;
+  return SupervisorLoop(local, *server, options.candidate).Run();
+}
+
+}  // namespace hexad::launcher
