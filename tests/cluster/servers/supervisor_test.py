@@ -1,0 +1,149 @@
+"""Restarts, bad input and migration (docs/supervision.md). Redis stands for all engines: it starts fastest."""
+import json
+import os
+import shutil
+import signal
+import socket
+import subprocess
+
+from supervised import LONG, PATIENCE_S, SupervisedTest, main, port_of, server_process
+
+
+class Supervisor(SupervisedTest):
+    def redis(self, *words):
+        return self.run_program("redis-cli", "-h", "127.0.0.1", "-p", self.port, *words)
+
+    def serve(self, *words):
+        self.hexad("redis", "db", *words)
+        self.port = port_of(self.server("db"))
+
+    def background(self, *words):
+        process = subprocess.Popen(self.command(*words), stdout=subprocess.DEVNULL)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def check_reported(self, text, next_command):
+        for subcommand, code in (("doctor", 1), ("status", 0)):
+            def report():
+                result = self.attempt(subcommand)
+                return text in result.stdout and result
+            result = self.wait_for(f"{subcommand} to report: {text}", report)
+            self.assertEqual(result.returncode, code)
+            self.assertIn(next_command, result.stdout)
+
+    def check_restarts(self, fault):
+        old = self.wait_until_up("db")
+        count = self.redis("incr", "count")
+        fault(old)
+        self.wait_for_restart("db", old)
+        self.assertEqual(self.redis("get", "count"), count)
+
+    def test_with_a_standby(self):
+        self.start("--standbys", "1")
+        self.serve()
+        self.hexad("redis", "db", "--stop")
+        self.hexad("restart", "db")
+        self.check_restarts(lambda server: self.hexad("kill", "db"))
+        self.check_restarts(lambda server: self.hexad("pause", "db"))
+        self.assertIn("hung and was killed", self.attempt("doctor").stdout)
+        self.check_adoption()
+        self.check_independence()
+        self.check_log_is_bounded()
+        before = self.server("db")["pid"]
+        self.hexad("volume", "retain", "db", "--retention", "3h")
+        self.assertEqual(self.json("volume", "retain", "db")["retention_window_ms"], 3 * 3600 * 1000)
+        self.assertEqual(self.server("db")["pid"], before)
+        self.check_down_leaves_nothing()
+
+    def check_adoption(self):
+        old = self.server("db")
+        killed = [one["pid"] for one in old["supervisors"]]
+        self.assertEqual(len(killed), 2)
+        for pid in killed:
+            os.kill(pid, signal.SIGKILL)
+        self.assertEqual(self.wait_for_new_supervisors("db", old, killed)["pid"], old["pid"])
+        second = self.background("serve", "db")
+        self.check_reported("second supervisor", f"kill {second.pid}")
+        second.terminate()
+        self.assertEqual(second.wait(PATIENCE_S), 0)
+        self.assertEqual(self.server("db")["pid"], old["pid"])
+
+    def check_independence(self):
+        """A command that waits for one server holds up neither another server nor another command."""
+        self.hexad("redis", "other", "--", "--user", "default", "on", "nopass", "~*", "+@read", "+@write", "+eval")
+        with socket.create_connection(("127.0.0.1", int(port_of(self.server("other"))))) as client:
+            client.sendall(b'eval "while true do end" 0\r\n')  # it now ignores SIGTERM too
+            self.check_reported("redis on volume other does not respond", "hexad kill other")
+        restart = self.background("restart", "other")
+        self.check_reported("has not exited after its stop signal", "hexad kill other")
+        self.check_restarts(lambda server: self.hexad("kill", "db"))
+        self.assertIsNone(restart.poll())
+        if not LONG:
+            self.hexad("kill", "other")
+        self.assertEqual(restart.wait(PATIENCE_S), 0)
+
+    def check_log_is_bounded(self):
+        log = self.directory / "logs/db.log"
+        self.redis("eval", "local line = string.rep('x', 1000) for i = 1, 40000 do redis.log(3, line) end", "0")
+        self.wait_for("the rotation", log.with_suffix(".log.1").exists)
+        self.assertLess(log.stat().st_size, 32 << 20)
+
+    def test_without_a_standby(self):
+        self.start()
+        self.assertIn("has no database server", self.hexad("serve", "db", code=1))
+        error = self.hexad("redis", "db", "--", "--maxclients", "many", code=1)
+        self.check_reported("maxclients is invalid", error.split("next: ")[1].splitlines()[0])
+        self.serve("--", "--maxclients", "77")
+        self.hexad("redis", "db", "--", "--maxclients", "many", code=1)
+        self.assertEqual(self.redis("config", "get", "maxclients"), "maxclients\n77")
+        self.check_restarts(lambda server: os.kill(server_process(server), signal.SIGKILL))
+        self.check_taken_port()
+        self.check_refusals()
+        self.check_migration()
+
+    def check_taken_port(self):
+        old = self.server("db")
+        supervisor = old["supervisors"][0]["pid"]
+        os.kill(supervisor, signal.SIGSTOP)
+        self.check_reported("for compute is paused", "hexad up")
+        self.assertEqual(self.server("db")["state"], "unsupervised")
+        os.kill(server_process(old), signal.SIGKILL)
+        self.check_reported("redis on volume db is down", "hexad up")
+        with socket.create_server(("127.0.0.1", int(self.port))):
+            os.kill(supervisor, signal.SIGCONT)
+            self.check_reported(f"port {self.port} is in use", "hexad redis db --port")
+        self.wait_for_restart("db", old)
+
+    def check_refusals(self):
+        for volume, script, text, next_command in (
+                ("newer", "echo 99 >redis/version", "data of Redis 99", "install"),
+                ("linked", f"ln -s {self.scratch} redis/data/link", "outside volume linked", "hexad run linked")):
+            self.hexad("run", volume, "--", "sh", "-c", f"mkdir -p redis/data && {script}")
+            self.assertIn(text, self.hexad("redis", volume, code=1))
+            self.check_reported(text, next_command)
+            self.hexad("volume", "drop", volume, "--force")
+
+    def check_migration(self):
+        for volume in ("old", "retired"):
+            self.hexad("volume", "create", volume, "--page-size", "8192")
+        self.hexad("down")
+        self.hexad("redis", "db", "--stop")
+        path = self.directory / "cluster.json"
+        record = json.loads(path.read_text())
+        record["servers"] = [{"volume": volume, "engine": "redis", "address": f"127.0.0.1:{int(self.port) + offset}",
+                              "options": ["--requirepass", "migrated"], "retired": volume == "retired"}
+                             for offset, volume in enumerate(("old", "retired"), 1)]
+        path.write_text(json.dumps(record))
+        self.hexad("up")
+        self.assertEqual(json.loads(path.read_text())["servers"], [])
+        self.assertEqual([self.server(name)["state"] for name in ("old", "retired", "db")], ["up", "down", "down"])
+        shutil.rmtree(self.directory / "servers/retired")  # only the register is left
+        for server in record["servers"]:
+            self.assertEqual(self.json("redis", server["volume"])["address"], server["address"])
+            self.port = port_of(server)
+            self.assertEqual(self.redis("auth", "migrated"), "OK")
+
+
+if __name__ == "__main__":
+    main()
