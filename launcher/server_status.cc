@@ -72,6 +72,8 @@ void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,
 
 }  // namespace
 
+bool RunsUnderLease(pid_t mount) { return std::ranges::count(ArgumentsOf(mount), "--lease") > 0; }
+
 void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume) {
   control::ServerStatus& status = volume.server_status;
   const auto server = LoadServer(dir, volume.name);
@@ -109,6 +111,13 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume) {
     DescribeRunningServer(*server, phase, status);
   }
   if (!mount.serves.empty()) status.pid = mount.process.pid;
+  if (status.state == "up" && !dir.record().standbys.empty() &&
+      !RunsUnderLease(mount.process.pid)) {
+    status.notes.push_back(
+        {ServerTitle(*server) + " runs without a lease",
+         "it started before the standby, and fails over more slowly in a partition",
+         Command({"restart", volume.name})});
+  }
   CheckSupervisors(dir, *server, status);
 }
 

@@ -6,6 +6,8 @@
 
 namespace hexad::launcher {
 
+bool RunsUnderLease(pid_t mount);
+
 // Does nothing if the volume has no server.
 void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume);
 

@@ -16,6 +16,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
+#include "launcher/server_status.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -25,6 +26,7 @@ namespace fs = std::filesystem;
 
 constexpr std::chrono::seconds kProbeInterval{1};
 constexpr std::chrono::seconds kLoggedProbeInterval{5};
+constexpr std::chrono::seconds kResumeInterval{2};
 
 size_t FileBytes(const std::string& path) {
   std::error_code absent;
@@ -32,11 +34,15 @@ size_t FileBytes(const std::string& path) {
   return absent ? 0 : size;
 }
 
+std::ifstream ChildrenOfMainThread(pid_t pid) {
+  return std::ifstream(absl::StrCat("/proc/", pid, "/task/", pid, "/children"));
+}
+
 // Mount and keeper each fork their first child from the main thread.
 std::optional<ProcessIdentity> FirstChild(const std::optional<ProcessIdentity>& parent) {
   if (!parent) return std::nullopt;
   pid_t pid = 0;
-  std::ifstream(absl::StrCat("/proc/", parent->pid, "/task/", parent->pid, "/children")) >> pid;
+  ChildrenOfMainThread(parent->pid) >> pid;
   const auto child = Inspect(pid);
   if (!child || StateOf(*parent) == ProcessState::kDown) return std::nullopt;
   return child->identity;
@@ -177,6 +183,7 @@ ServerProcess::ServerProcess(const ClusterDir& dir, const Engine& engine, const 
 
 // Once the server has served, the file holds this mount's latest epoch until the mount exits.
 void ServerProcess::NoteEpoch() {
+  if (!epoch_ && !RunsUnderLease(mount_.pid)) return;
   std::ifstream in(epoch_file_);
   EpochId epoch;
   char dot = 0;
@@ -216,6 +223,20 @@ std::string ServerProcess::IdleMark() const {
   return is_busy || switches == std::string::npos ? "" : status.substr(switches);
 }
 
+// The keeper resumes a stopped server, but not PostgreSQL's children, which have their own process
+// groups. One that holds a lock would block commits while the probe still succeeds.
+void ServerProcess::ResumeChildren() {
+  if (Clock::now() - children_resumed_ < kResumeInterval) return;
+  children_resumed_ = Clock::now();
+  const auto server = FirstChild(keeper_);
+  if (!server) return;
+  std::ifstream children = ChildrenOfMainThread(server->pid);
+  for (pid_t pid = 0; children >> pid;) {
+    const auto child = Inspect(pid);
+    if (child && child->stopped) SignalIfRunning(child->identity, SIGCONT);
+  }
+}
+
 void ServerProcess::PollProbe(bool has_served, size_t log_bytes) {
   const Clock::time_point now = Clock::now();
   if (!probe_) {
@@ -243,6 +264,7 @@ ServerHealth ServerProcess::CheckHealth(bool has_served) {
   const ProcessState state = StateOf(mount_);
   if (state == ProcessState::kPaused) return ServerHealth::kFrozen;
   if (state == ProcessState::kDown) return ServerHealth::kSilent;
+  ResumeChildren();
   const size_t log_bytes = FileBytes(log_);
   const bool has_logged = std::exchange(log_bytes_, log_bytes) != log_bytes;
   PollProbe(has_served, log_bytes);

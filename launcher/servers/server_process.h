@@ -41,6 +41,9 @@ class ServerProcess {
   const ProcessIdentity& mount() const { return mount_; }
   // The keeper exits after the server's last process.
   bool HasExited();
+  // REQUIRES: the server has served.
+  void NoteEpoch();
+  bool has_lease() const { return epoch_.has_value(); }  // as of the last NoteEpoch
   // The epoch whose lease may be returned. Nothing if it is unknown, or a process of this run is left.
   std::optional<EpochId> FinishedEpoch() const;
   // Never blocks.
@@ -53,7 +56,7 @@ class ServerProcess {
  private:
   using Clock = std::chrono::steady_clock;
 
-  void NoteEpoch();
+  void ResumeChildren();
   void PollProbe(bool has_served, size_t log_bytes);
   // Changes whenever the server's main thread runs. Empty if it is runnable or waits for the mount.
   std::string IdleMark() const;
@@ -69,6 +72,7 @@ class ServerProcess {
   std::optional<ProcessIdentity> keeper_;
   std::optional<ServerProbe> probe_;
   Clock::time_point probe_sent_;
+  Clock::time_point children_resumed_;
   std::string idle_mark_;  // from before the probe
   KnockTimes startup_probes_{Clock::now()};
   size_t log_bytes_ = 0;

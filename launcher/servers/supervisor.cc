@@ -122,9 +122,9 @@ class SupervisorLoop {
   }
 
   // A killed mount cannot return its lease. If this fails too, the next mount waits for the expiry.
-  void ReturnLease() {
-    if (local_.record().standbys.empty() || !AwaitLeaseReturn(Millis(0))) return;
-    const std::optional<EpochId> epoch = process_->FinishedEpoch();
+  void ReturnLease(const ServerProcess& exited) {
+    if (!AwaitLeaseReturn(Millis(0))) return;
+    const std::optional<EpochId> epoch = exited.FinishedEpoch();
     if (!epoch) return;
     lease_return_ = std::async(
         std::launch::async, [nodes = ZoneConnections(), volume = volume_, epoch]() -> absl::Status {
@@ -173,11 +173,14 @@ class SupervisorLoop {
     watch_->RequireWriteQuorum(suspects_outage);
     seen.is_preferred = responsible == candidate_;
     if (!seen.is_preferred) process_.reset();
-    if (seen.is_preferred && process_ == nullptr) Track(mount.serves, mount.process);
+    if (seen.is_preferred && process_ == nullptr) process_ = Track(mount.serves, mount.process);
+    if (!seen.is_preferred && run.has_served) FollowPeer(mount);
     if (mount.state != ProcessState::kDown) seen.holder = Holder::kOther;
     if (process_ != nullptr) {
       seen.holder = Holder::kUs;
+      peer_process_.reset();
       seen.health = process_->CheckHealth(run.has_served);
+      seen.has_lease = process_->has_lease();
       if (seen.health == ServerHealth::kServing && !std::exchange(run.has_served, true)) {
         Warn(SaveServerRun(dir(), volume_, run));
       }
@@ -188,10 +191,20 @@ class SupervisorLoop {
   }
 
   // A user's own mount has no engine, and is left alone.
-  void Track(const std::string& engine_name, const ProcessIdentity& mount) {
+  std::unique_ptr<ServerProcess> Track(const std::string& engine_name,
+                                       const ProcessIdentity& mount) {
     const Engine* engine = FindEngine(engine_name);
-    if (engine == nullptr) return;
-    process_ = std::make_unique<ServerProcess>(dir(), *engine, server_, mount);
+    if (engine == nullptr) return nullptr;
+    return std::make_unique<ServerProcess>(dir(), *engine, server_, mount);
+  }
+
+  // So that we can return the lease of a mount that is killed together with its supervisor.
+  void FollowPeer(const Mount& mount) {
+    if (mount.serves.empty()) return;
+    if (peer_process_ == nullptr || peer_process_->mount() != mount.process) {
+      peer_process_ = Track(mount.serves, mount.process);
+    }
+    if (peer_process_ != nullptr && !peer_process_->HasExited()) peer_process_->NoteEpoch();
   }
 
   void HandleExit() {
@@ -202,7 +215,7 @@ class SupervisorLoop {
                       "its log says: " + local_.LastLogLines(volume_, 4),
                       Command({"logs", volume_})};
     Log(story.what);
-    if (why != SupervisorCore::Exit::kStopped) ReturnLease();
+    if (why != SupervisorCore::Exit::kStopped) ReturnLease(*process_);
     process_.reset();
     if (core_.phase() == ServerPhase::kFailed) {
       report_.failure = refusal.ok() ? story : StoryOf(refusal);
@@ -215,15 +228,17 @@ class SupervisorLoop {
   // Also OK if the start has to wait.
   absl::Status Start() {
     // Another candidate's server may still be exiting. SpawnServer reports a port that stays in use.
-    if (!PortIsFree(server_.spec.port) && MonotonicMillis() < port_free_by_)
-      return absl::OkStatus();
+    const bool lingers =
+        !PortIsFree(server_.spec.port) || (peer_process_ != nullptr && !peer_process_->HasExited());
+    if (lingers && MonotonicMillis() < port_free_by_) return absl::OkStatus();
+    if (peer_process_ != nullptr) ReturnLease(*std::exchange(peer_process_, nullptr));
     FileLock lock = StartLock(dir(), volume_);
     const auto locked = lock.TryAcquire();
     if (!locked.ok() || !*locked) return locked.status();
     dir().LookForProcesses();  // a mount that took the volume by force has no pid file
     if (dir().StateOf(volume_) != ProcessState::kDown) return absl::OkStatus();
     const auto mount = SpawnServer(local_, server_, candidate_);
-    if (mount.ok()) Track(server_.spec.engine, *mount);
+    if (mount.ok()) process_ = Track(server_.spec.engine, *mount);
     return mount.status();
   }
 
@@ -273,7 +288,8 @@ class SupervisorLoop {
   SavedServer server_;
   SupervisorCore core_;
   std::unique_ptr<RegisterWatch> watch_;
-  std::unique_ptr<ServerProcess> process_;  // that we are responsible for
+  std::unique_ptr<ServerProcess> process_;       // that we are responsible for
+  std::unique_ptr<ServerProcess> peer_process_;  // that another candidate is responsible for
   std::filesystem::file_time_type record_written_;
   std::future<absl::Status> lease_return_;
   SupervisorReport report_;

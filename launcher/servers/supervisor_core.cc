@@ -30,7 +30,8 @@ SupervisorCore::Action SupervisorCore::Step(const ServerObservation& seen, Time 
   if (responds || !seen.has_storage) run_->responded = now;
   const bool stalls = seen.health == ServerHealth::kStalled && seen.has_served && seen.has_storage;
   if (!stalls && seen.health != ServerHealth::kFrozen) run_->active = now;
-  if (seen.has_storage || !seen.peer_has_storage) run_->connected = now;
+  // A lease ends a server that is cut off, and unlike our own reads it is renewed by the mount itself.
+  if (seen.has_lease || seen.has_storage || !seen.peer_has_storage) run_->connected = now;
   return run_->ending ? StepEnding(seen, now) : StepRunning(seen, now);
 }
 

@@ -32,9 +32,10 @@ struct ServerObservation {
   bool peer_has_storage = false;
   bool is_preferred = true;         // the other candidates let this one start first
   Holder holder = Holder::kNobody;  // who is responsible for the volume's mount
-  // Of that mount; `health` only if it is ours.
+  // Of that mount; the last two only if it is ours.
   uint64_t run_generation = 0;
   bool has_served = false;
+  bool has_lease = false;
   ServerHealth health = ServerHealth::kSilent;
 };
 

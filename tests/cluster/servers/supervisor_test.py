@@ -40,10 +40,13 @@ class Supervisor(SupervisedTest):
         self.assertEqual(self.redis("get", "count"), count)
 
     def test_with_a_standby(self):
-        self.start("--standbys", "1")
+        self.start()
         self.serve()
+        self.hexad("up", "--standbys", "1")
+        self.wait_for("a note on the lease", lambda: "runs without a lease" in self.attempt("doctor").stdout)
         self.hexad("redis", "db", "--stop")
         self.hexad("restart", "db")
+        self.assertNotIn("runs without a lease", self.attempt("doctor").stdout)
         self.check_restarts(lambda server: self.hexad("kill", "db"))
         self.check_restarts(lambda server: self.hexad("pause", "db"))
         self.assertIn("hung and was killed", self.attempt("doctor").stdout)
@@ -94,13 +97,18 @@ class Supervisor(SupervisedTest):
         self.assertIn("has no database server", self.hexad("serve", "db", code=1))
         error = self.hexad("redis", "db", "--", "--maxclients", "many", code=1)
         self.check_reported("maxclients is invalid", error.split("next: ")[1].splitlines()[0])
-        self.serve("--", "--maxclients", "77")
+        self.serve("--", "--maxclients", "77", "--enable-debug-command", "local")
         self.hexad("redis", "db", "--", "--maxclients", "many", code=1)
         self.assertEqual(self.redis("config", "get", "maxclients"), "maxclients\n77")
         self.check_restarts(lambda server: os.kill(server_process(server), signal.SIGKILL))
+        self.check_restarts(self.hang)
         self.check_taken_port()
         self.check_refusals()
         self.check_migration()
+
+    def hang(self, server):
+        client = self.enterContext(socket.create_connection(("127.0.0.1", int(self.port))))
+        client.sendall(b"debug sleep 1000\r\n")
 
     def check_taken_port(self):
         old = self.server("db")

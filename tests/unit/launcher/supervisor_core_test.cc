@@ -120,6 +120,14 @@ TEST_F(Supervision, ACutOffCandidateMakesWayForAConnectedOne) {
   EXPECT_EQ(core_.phase(), ServerPhase::kNoStorage);
 }
 
+TEST_F(Supervision, ALeasedServerOutlivesItsSupervisorsSlowReads) {
+  Observe(ServerHealth::kServing);
+  seen_.has_lease = true;
+  seen_.has_storage = false;
+  seen_.peer_has_storage = true;
+  EXPECT_EQ(Until(Action::kNone), kNever);
+}
+
 TEST_F(Supervision, EscalatesAnIgnoredStop) {
   Observe(ServerHealth::kServing);
   seen_.should_run = false;
