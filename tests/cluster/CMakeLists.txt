@@ -122,7 +122,6 @@ foreach(group healing mounts servers)
   endforeach()
 endforeach()
 set_tests_properties(cluster.servers.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: 30 minutes
-hexad_runs_alone(cluster.servers.soak_test)
 
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.tour_test)
