@@ -57,7 +57,7 @@ in_data() { case $1 in /*) printf '%s' "$1" ;; '~'*) printf '/%s' "$1" ;; *) pri
 check_path_settings() {
   names='log-bin(-index)?|relay-log(-index|-info-file)?|master-info-file|log-tc|log-ddl-recovery'
   names="$names|innodb-(data-home-dir|data-file-path|log-group-home-dir|undo-directory|buffer-pool-filename)"
-  names="$names|aria-log-dir-path|rocksdb-(datadir|wal-dir)|binlog-directory"
+  names="$names|aria-log-dir-path|rocksdb-(datadir|wal-dir)|binlog-directory|innodb-temp-data-file-path"
   printf '%s\n' "$settings" | grep -E "^($names) .*(/|\.\.)" | while read -r name paths; do
     [ "$paths" != "$temporary/probe/" ] || continue
     printf '%s\n' "$paths" | tr ';' '\n' | while IFS= read -r path; do
@@ -154,11 +154,12 @@ prepare() {
 run_server() {
   runner=$1
   shift
-  case $(setting innodb-flush-method) in O_DIRECT*) ;; *) set -- "$@" --innodb-doublewrite=ON ;; esac
+  [ -n "$(option_lines innodb-doublewrite)" ] ||
+    case $(setting innodb-flush-method) in O_DIRECT*) ;; *) set -- "$@" --innodb-doublewrite=ON ;; esac
+  [ -n "$(option_lines innodb-temp-data-file-path)" ] ||
+    set -- "$@" --innodb-temp-data-file-path=../temporary/ibtmp1:12M:autoextend
   "$runner" /usr/sbin/mariadbd --defaults-file=./hexad.cnf --datadir="$PWD/data" --port="$port" \
-    --pid-file="$temporary/pid" --innodb-temp-data-file-path=../temporary/ibtmp1:12M:autoextend \
-    --init-file="$temporary/init.sql" --skip-symbolic-links --sync-binlog=1 \
-    --innodb-flush-log-at-trx-commit=1 --skip-debug-no-sync "$@"
+    --pid-file="$temporary/pid" --init-file="$temporary/init.sql" --skip-symbolic-links "$@"
 }
 
 leave_history() {
@@ -217,9 +218,10 @@ SQL
 
 serve() {
   for name in sync-binlog innodb-flush-log-at-trx-commit; do
-    [ "$(setting "$name")" = 1 ] ||
-      notice "$name=$(setting "$name") is ignored: acknowledged commits must survive a crash of the mount"
+    [ "$(setting "$name")" = 1 ] || warn_not_durable "$name=$(setting "$name")"
   done
+  [ "$(setting debug-no-sync)" != TRUE ] || warn_not_durable debug-no-sync
+  [ -z "$(option_lines pid-file)" ] || notice "pid-file is ignored: a clone would overwrite it"
   [ "$(setting symbolic-links)" = FALSE ] ||
     notice "symbolic-links is ignored: DATA DIRECTORY would put tables outside the volume"
   [ "$(setting skip-name-resolve)" = FALSE ] ||

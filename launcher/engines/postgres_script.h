@@ -231,12 +231,11 @@ finish_timeline() {
 
 # Without checksums PostgreSQL writes pages from shared memory, which the kernel may send in parts.
 serve() {
-  set -- -c port="$port" -c fsync=on
+  set -- -c port="$port"
   [ "$(control 'Data page checksum version')" != 0 ] || set -- "$@" -c full_page_writes=on
-  [ "$(setting fsync)" = on ] ||
-    notice "fsync=off is ignored: a crash of the mount would lose acknowledged commits"
-  [ "$(setting synchronous_commit)" != off ] ||
-    notice "synchronous_commit is off: a crash or a clone can miss acknowledged commits"
+  for name in fsync synchronous_commit; do
+    [ "$(setting "$name")" != off ] || warn_not_durable "$name=off"
+  done
   if grep -qsi '^port[ =]' data/postgresql.auto.conf; then
     notice "ALTER SYSTEM SET port is ignored; use $(suggest postgres "$volume" --port PORT)"
   fi

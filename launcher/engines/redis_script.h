@@ -94,8 +94,11 @@ find_programs() {
   [ ! -f version ] || [ "$(cat version)" -le "$version" ] ||
     refuse "volume $volume holds data of Redis $(cat version), and $version is installed" \
            "install Redis $(cat version)"
-  kept_log=false
-  if grep -Eqsx 'appendonly "?yes"?' data/redis.conf; then kept_log=true; fi
+  last_appendonly='' included='' explicit=$options
+  if [ -f data/redis.conf ]; then
+    last_appendonly=yes
+    if grep -Eiqx 'appendonly "?no"?' data/redis.conf; then last_appendonly=no; fi
+  fi
   [ -z "$(option_lines include)" ] || expand_includes
   [ -z "$options" ] || validate "$options" "$(suggest redis "$volume") -- --NAME VALUE"
 }
@@ -148,6 +151,7 @@ load_snapshot() {
     refuse "redis/$snapshot is damaged, or from a Redis newer than $version" \
            "$(suggest run "$volume") -- redis-check-rdb $(quoted "redis/$snapshot")"
   [ ! -e "$log_dir" ] || as_user mv -T --backup=numbered "$log_dir" data/replaced-aof
+  if ! $uses_log; then return; fi
   as_user mv -T "$snapshot" "data/$log_name"
   notice "loading redis/$snapshot, which becomes the append-only file"
 }
@@ -176,7 +180,7 @@ choose_data() {
   elif [ -n "$user" ] && [ "$(stat -c %U "$snapshot")" != "$user" ]; then
     refuse "redis/$snapshot was copied into volume $volume, which already has data" \
            "import it into a new volume, and remove it here: $(suggest run "$volume") -- rm $(quoted "redis/$snapshot")"
-  elif ! $imported && ! $kept_log && [ "$(setting appendonly)" = no ] &&
+  elif ! $imported && [ "${last_appendonly:-$(setting appendonly)}" = no ] &&
        [ -z "$(find "$log_dir" -type f -newer "$snapshot")" ]; then
     load_snapshot # the server last ran without an append-only file
   elif $imported || [ -z "$(find "$log_dir" -type f -newercc "$snapshot")" ]; then
@@ -190,6 +194,22 @@ pin() {
   if [ "$value" = "$2" ]; then return; fi
   [ -z "$value" ] || notice "$1 $value is ignored: $3"
   set_lines "$1" "$1 $2"
+}
+
+# An imported or included file describes another server, so it cannot give up durability.
+is_chosen() {
+  [ -n "$(printf '%s\n' "$explicit" | named "$1")" ] ||
+    { ! $imported && [ -n "$(setting "$1")" ] && [ -z "$(printf '%s\n' "$included" | named "$1")" ]; }
+}
+
+# check_durable NAME VALUE
+check_durable() {
+  if [ "$(setting "$1")" = "$2" ]; then return; fi
+  if is_chosen "$1"; then
+    warn_not_durable "$1 $(setting "$1")"
+  else
+    pin "$1" "$2" "it can lose acknowledged writes; to accept that, pass it as an option"
+  fi
 }
 
 prepare() {
@@ -207,11 +227,15 @@ prepare() {
   if $cloned; then copy_acl_file; fi
   # Left by interrupted rewrites.
   as_user find data/ -maxdepth 2 -type f -name 'temp-*' -delete
+  uses_log=true
+  if setting appendonly | grep -iqx no && is_chosen appendonly; then uses_log=false; fi
   choose_data
-  lossy='a crash of the mount would lose acknowledged writes'
-  pin appendonly yes "$lossy"
-  pin appendfsync always "$lossy"
-  pin no-appendfsync-on-rewrite no "$lossy"
+  if ! $uses_log && { [ -e "data/$log_name" ] || [ -e "$log.manifest" ]; } && ! is_unused_log; then
+    pin appendonly yes "the data is in the append-only file; run CONFIG SET appendonly no, SAVE and CONFIG REWRITE"
+  fi
+  check_durable appendonly yes
+  check_durable appendfsync always
+  check_durable no-appendfsync-on-rewrite no
   [ "$version" -lt 7 ] || pin enable-protected-configs no 'CONFIG SET dir would move the data out of the volume'
   save_config
 }

@@ -34,6 +34,7 @@ notice() {
   printf '%s\n' "$1" >>"$recipe_dir/notices"
   printf 'hexad: %s\n' "$1" >&2
 }
+warn_not_durable() { notice "with $1, a crash of the server or its mount can lose acknowledged writes"; }
 # Prints a command for this cluster.
 suggest() { printf '%s' "hexad $*$cluster_flag"; }
 quoted() { printf "'%s'" "$(printf '%s' "$1" | sed "s/'/'\\\\''/g")"; }
