@@ -21,6 +21,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds kLookEvery{330};  // a kill is on the page within half a second
 constexpr milliseconds kSecond{1'000};
 constexpr milliseconds kSearchEvery{30'000};  // it reads every process of the machine
+constexpr milliseconds kHistoryRetryDelay{10'000};
 constexpr milliseconds kLookPatience{1'000};
 
 Json GreetedNodes(const control::ClusterPicture& cluster) {
@@ -137,10 +138,13 @@ void ClusterWatcher::TellHistory(int64_t now) {
   if (const Json second = commits_.SecondAt(now); mounted && second.is_object()) {
     mark += second["epoch"].dump();
   }
-  if ((!cluster_.compute_answers && !mounted) || mark == history_mark_) return;
+  if (!cluster_.compute_answers && !mounted) return;
+  if (mark == history_mark_ && Clock::now() < history_retry_) return;
   const auto history = HistoryOf(launcher_, cluster_, watched_.volume);
   if (!history.ok()) return;  // the volume is being opened: the next second tells
   history_mark_ = mark;
+  const bool complete = history->at("complete").get<bool>();
+  history_retry_ = complete ? Clock::time_point::max() : Clock::now() + kHistoryRetryDelay;
   history_ = EventText("history", now, *history);
   hub_.Publish(history_);
 }

@@ -65,6 +65,7 @@ class ClusterWatcher {
   control::ClusterPicture cluster_;
   std::string record_text_;  // of cluster.json, when it was last followed
   Clock::time_point next_search_ = {};
+  Clock::time_point history_retry_ = Clock::time_point::max();
   Clock::time_point next_second_ = {};
   std::string history_mark_;  // of what was told
   std::string history_;       // the event

@@ -42,10 +42,12 @@ Json EpochJson(const control::VolumePicture& volume, const EpochNode& node, cons
 }
 
 // The epochs that belong to the volume itself: a clone's history begins with its parent's. Each
-// volume begins with an empty epoch 0, which is no more than the reason of the next one.
+// volume begins with an empty epoch 0, which is no more than the reason of the next one. A
+// clone that no writer has opened has no other.
 void AddEpochs(const control::VolumePicture& volume, const EpochNode& node, const Origin& origin,
                std::vector<Json>& epochs) {
-  const bool is_empty = node.epoch == 0;
+  const bool is_unopened_clone = origin.how == cli::EpochBegan::kCloned && node.children.empty();
+  const bool is_empty = node.epoch == 0 && !is_unopened_clone;
   if (!is_empty && node.timeline == volume.timeline) {
     epochs.push_back(EpochJson(volume, node, origin));
   }
@@ -94,11 +96,13 @@ std::string HistoryMark(const control::ClusterPicture& cluster, const std::strin
 absl::StatusOr<Json> HistoryOf(launcher::Launcher& launcher, const control::ClusterPicture& cluster,
                                const std::string& volume) {
   std::vector<Json> epochs;
+  bool complete = true;
   for (const control::VolumePicture* member : FamilyOf(cluster, volume)) {
     absl::Status added = AddVolume(launcher, *member, epochs);
     if (!added.ok() && member->name == volume) return added;
+    complete = complete && added.ok();
   }
-  return Json{{"volume", volume}, {"epochs", epochs}};
+  return Json{{"volume", volume}, {"epochs", epochs}, {"complete", complete}};
 }
 
 }  // namespace hexad::console

@@ -21,8 +21,9 @@ function commandButton(text, argv, question = null) {
   return make('button', {onclick: press, onfocus: point, onmouseenter: point, disabled: !mayAct()}, text);
 }
 
-function cloneItem({volume, start}) {
-  return make('li', {class: 'clone'}, make('i'), make('span', {}, make('b', {}, volume), ` cloned ${clock(start)}`),
+function cloneItem({volume, start, fork}) {
+  const when = start ? clock(start) : `at LSN ${number(fork.lsn)}`;  // its first commit dates it
+  return make('li', {class: 'clone'}, make('i'), make('span', {}, make('b', {}, volume), ` cloned ${when}`),
               commandButton('Drop', ['volume', 'drop', volume, '--force'], 'Drop it for good?'));
 }
 
@@ -45,7 +46,7 @@ drawOn(['history', 'hello', 'volumes', 'connection'], () => {
   if (!model.hello) return;
   const {clones, branches} = currentTree();
   const items = [
-    ...clones.map(clone => ({since: clone.start, makeItem: () => cloneItem(clone)})),
+    ...clones.map(clone => ({since: clone.start ?? clone.fork.t, makeItem: () => cloneItem(clone)})),
     ...branches.map(branch => ({since: branch.end, makeItem: () => branchItem(branch)})),
   ];
   const newest = items.sort((a, b) => b.since - a.since).slice(0, MOST);
