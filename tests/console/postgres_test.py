@@ -3,7 +3,7 @@
 
   postgres_test.py BUILD/bin/hexad [PICTURE.png]
 
-With PICTURE.png it fills the three-minute time axis, and saves the README's picture.
+With PICTURE.png it fills the one-minute time axis, and saves the README's picture.
 """
 import re
 import subprocess
@@ -35,11 +35,11 @@ class PostgresConsoleTest(unittest.TestCase):
     def setUp(self):
         self.cluster = self.closing(Cluster(HEXAD))
         self.uri = re.search(r"postgresql://\S+", self.cluster.run("postgres")).group()
-        self.client("pgbench", "--initialize", "--quiet", f"--scale={8 if PICTURE else 1}")
-        self.pgbench = self.background("pgbench", "--no-vacuum", "--client=8", "--time=900")
+        self.client("pgbench", "--initialize", "--quiet", f"--scale={4 if PICTURE else 1}")
         self.console = self.closing(Console(self.cluster))
         self.page = self.closing(browser.Browser())
         self.page.show(1440, 900, motion="reduce")
+        self.pgbench = self.background("pgbench", "--no-vacuum", "--client=8", "--time=900")
 
     def closing(self, thing):
         self.addCleanup(thing.close)
@@ -79,7 +79,9 @@ class PostgresConsoleTest(unittest.TestCase):
 
     def check_panels(self):
         self.page.expect("#volume", "postgres")
-        self.wait_for_load(picture_seconds=125)
+        self.page.press("+")
+        self.page.expect('[data-minutes="1"][aria-pressed="true"]', "minute")
+        self.wait_for_load(picture_seconds=36)
         self.page.expect("#acks", "durable")
         self.page.expect("#zones", "%")
         self.page.expect("#verdict", "Any two nodes or a whole zone can fail")
@@ -94,7 +96,7 @@ class PostgresConsoleTest(unittest.TestCase):
         self.page.expect(browser.KILL, "writes continue")
         self.page.press("k")
         self.page.expect('[data-target="n4"] span', "down")
-        self.wait_for_load(picture_seconds=55)
+        self.wait_for_load(picture_seconds=22)
         self.page.expect("#acks", "no answer")
         self.assertIn("az:b", [fault["target"] for fault in self.model("faults")])
         self.assertIsNone(self.pgbench.poll())

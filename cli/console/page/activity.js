@@ -16,7 +16,7 @@ export const hasSessions = () => model.state?.volume.engine === 'postgres' || mo
 
 function drawLane(axis, samples, top, bottom) {
   const {context, left, right} = axis;
-  const size = (axis.to - axis.from) / BARS;
+  const size = Math.max(1000, (axis.to - axis.from) / BARS);
   const bars = [...Map.groupBy(samples, ({t}) => Math.floor(t / size) * size)].map(([t, group]) =>
     ({t, load: 0, byColor: {}, ...loadBy(group, () => '')[0]}));
   const most = Math.max(2, ...bars.map(({load}) => Math.ceil(load - 1e-6)));

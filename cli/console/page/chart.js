@@ -14,7 +14,7 @@ const LEFT = 74;
 const RIGHT = 68;
 const AXIS = 22;
 const FAULT_ROW = 13;
-const TICKS_MS = {3: 30_000, 15: 120_000, 60: 600_000};
+const TICKS_MS = {1: 10_000, 3: 30_000, 15: 120_000, 60: 600_000};
 
 // How times become pixels, for the cursor as well.
 export const axis = {
@@ -58,7 +58,7 @@ function drawCommits(context, points, top, bottom) {
   if (!points.length) return write(context, 'nothing measured yet', LEFT, bottom - 10);
   if (points.every(point => point.commits === null)) return write(context, 'commits are not reported', LEFT, bottom - 10);
   const most = Math.max(10, ...points.map(point => point.commits ?? 0));
-  const room = (axis.right - LEFT) / 180;
+  const room = (axis.right - LEFT) / Math.min(180, 60 * view.minutes);
   for (const {t, commits} of points) {
     const height = (commits ?? 0) / most * (bottom - top - 4);
     const x = axis.x(t);
@@ -100,7 +100,8 @@ function drawAcks(context, points, top, bottom) {
     fill(context, 'line', LEFT, at, axis.right - LEFT, 1);
     write(context, String(step), LEFT - 8, at + 4, {align: 'right'});
   }
-  write(context, 'acks, ms', 0, (top + bottom) / 2 + 4);
+  write(context, 'acks,', 0, (top + bottom) / 2);
+  write(context, 'ms', 0, (top + bottom) / 2 + 13);
   for (const rank of [0, 1, 2, 4, 5]) {
     drawLine(context, points, point => point.rank_us?.[rank], y, {color: 'dim', width: 0.8});
   }

@@ -2,11 +2,11 @@
 import {serverNow} from './model.js';
 import {changed} from './redraw.js';
 
-const SPANS = [3, 15, 60];  // minutes
+const SPANS = [1, 3, 15, 60];  // minutes
 const FARTHEST_MS = 60 * 60_000;
 const NOW_MS = 900;  // less than that ago is now
 
-export const view = {at: null, minutes: SPANS[0]};
+export const view = {at: null, minutes: 3};
 
 export function lookAtTime(time) {
   const now = serverNow();

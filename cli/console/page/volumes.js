@@ -1,4 +1,4 @@
-// The volume menu. Its entries are links, so the browser's history and tabs work with them.
+// The volume menu. Its entries are links, so the browser's back button works.
 import {byId, make} from './dom.js';
 import {model} from './model.js';
 
