@@ -221,6 +221,9 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launch
   if (!spec.at) {
     command.insert(command.end(), {"--epoch-file", EpochFile(dir, name)});
   }
+  if (spec.metrics_port != 0) {
+    command.insert(command.end(), {"--metrics", absl::StrCat("127.0.0.1:", spec.metrics_port)});
+  }
   if (spec.hidden) command.emplace_back("--private");
   if (spec.pauses_syncs) command.emplace_back("--pause-syncs");
   if (spec.lease) command.emplace_back("--lease");

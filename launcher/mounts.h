@@ -34,6 +34,7 @@ struct MountSpec {
   bool pauses_syncs = false;      // compute/files/mount/sync_pause.h
   std::string lineage_file = {};  // compute/files/mount/lineage.h
   bool lease = false;             // the command runs only while no other writer can take over
+  int metrics_port = 0;           // 0: any free one
 };
 
 struct Mount {

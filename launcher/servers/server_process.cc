@@ -17,6 +17,7 @@
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
 #include "launcher/server_status.h"
+#include "launcher/servers/metrics_port.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -145,6 +146,9 @@ absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const Sav
   auto spec = PrepareServerMount(dir, server);
   if (!spec.ok()) return spec.status();
   if (absl::Status may = CheckMayMount(local, *spec); !may.ok()) return may;
+  const auto metrics_port = AssignMetricsPort(dir, volume);
+  if (!metrics_port.ok()) return metrics_port.status();
+  spec->metrics_port = *metrics_port;
   spec->force = LoadServerRun(dir, volume).backtracked_for == server.spec.generation;
   const ServerRun run{.candidate = candidate, .generation = server.spec.generation};
   if (absl::Status saved = SaveServerRun(dir, volume, run); !saved.ok()) return saved;

@@ -1,8 +1,9 @@
-"""A mount that the launcher did not start is found through the nodes, and reports its state."""
+"""Mounts report their state and metrics, even if the launcher did not start them."""
 import contextlib
 import http.client
 import os
 import pathlib
+import socket
 import subprocess
 import sys
 
@@ -10,7 +11,31 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
 import harness  # noqa: E402
 
 
+def scrape(address):
+    with contextlib.closing(http.client.HTTPConnection(address, timeout=harness.PATIENCE_S)) as connection:
+        connection.request("GET", "/metrics")
+        return connection.getresponse().read().decode()
+
+
 class Reports(harness.ClusterTest):
+    def serve(self, volume):
+        """Returns the address of the server's metrics."""
+        self.hexad("redis", volume)
+        address = self.wait_for("the metrics", lambda: (self.cluster.volume(volume) or {}).get("writer_metrics"))
+        self.assertIn(f'volume="{volume}"', scrape(address))
+        return address
+
+    def test_a_server_keeps_its_metrics_port_until_it_is_taken(self):
+        self.start()
+        first = self.serve("one")
+        self.hexad("redis", "one", "--stop")
+        second = self.serve("two")
+        self.assertNotEqual(second, first)
+        self.hexad("kill", "two")
+        self.assertEqual(self.serve("two"), second)
+        with socket.create_server(("127.0.0.1", int(first.rpartition(":")[2]))):
+            self.assertNotIn(self.serve("one"), (first, second))
+
     def test_status_clone_and_recover_ask_the_mount(self):
         self.start()
         self.hexad("volume", "create", "files", "--page-size", 8192)
@@ -32,10 +57,8 @@ class Reports(harness.ClusterTest):
         self.assertEqual((volume["writer"], volume["writer_pid"]), ("files", None))
         self.assertEqual(volume["mounted_at"], str(root.resolve()))
         self.assertTrue(any(segment["last_ack_us"] for segment in volume["pgs"][0]["segments"]))
-        with contextlib.closing(http.client.HTTPConnection(volume["writer_metrics"])) as metrics:
-            metrics.request("GET", "/metrics")
-            self.assertRegex(metrics.getresponse().read().decode(),
-                             r'hexad_compute_commit_seconds_count\{volume="files"\} [1-9]')
+        self.assertRegex(scrape(volume["writer_metrics"]),
+                         r'hexad_compute_commit_seconds_count\{volume="files"\} [1-9]')
 
         self.lose_disks("n1", "n2", "n3", "n4")
         planned = {entry["name"]: entry for entry in self.json("recover", "--dry-run")["volumes"]}

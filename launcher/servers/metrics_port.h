@@ -1,0 +1,16 @@
+// Gives each database server a Prometheus port that survives restarts and failovers.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "launcher/cluster_dir.h"
+
+namespace hexad::launcher {
+
+// The server's previous port or, if that is taken or outside the cluster's block, a new one.
+// Returns 0 (any port) if the block is full.
+// REQUIRES: the volume's last mount has exited.
+absl::StatusOr<int> AssignMetricsPort(const ClusterDir& dir, const std::string& volume);
+
+}  // namespace hexad::launcher
