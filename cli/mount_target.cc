@@ -14,16 +14,23 @@
 namespace hexad::cli {
 namespace {
 
+void WarnOfUnflushedWrites(absl::string_view why) {
+  std::cerr << "warning: the snapshot may lack recent writes: " << why << "\n";
+}
+
 // Afterwards a reader sees everything that was written to the volume's mount.
 absl::Status FlushForSnapshot(const control::Cluster& cluster, const std::string& volume) {
   const auto flushed = control::FlushMount(cluster, volume);
-  if (!flushed.ok() || !flushed->has_value()) return flushed.status();
+  if (!flushed.ok()) return flushed.status();
+  if (!flushed->skipped.empty()) WarnOfUnflushedWrites(flushed->skipped);
+  if (!flushed->vdl.has_value()) return absl::OkStatus();
+  const Lsn vdl = *flushed->vdl;
   return launcher::WaitUntil(
       {"the nodes to learn of the flush", launcher::Millis(10'000), launcher::Command({"doctor"})},
       [&]() -> absl::StatusOr<bool> {
         const auto view = control::VolumeView::Of(cluster, volume);
         if (!view.ok()) return view.status();
-        return Lsn(view->state().vdl()) >= **flushed;
+        return Lsn(view->state().vdl()) >= vdl;
       });
 }
 
@@ -41,9 +48,7 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
     absl::Status flushed = FlushForSnapshot(launcher.cluster(), spec.volume);
     if (absl::IsCancelled(flushed)) return flushed;
     // A snapshot must stay available without a write quorum.
-    if (!flushed.ok()) {
-      std::cerr << "warning: the snapshot may lack recent writes: " << flushed.message() << "\n";
-    }
+    if (!flushed.ok()) WarnOfUnflushedWrites(flushed.message());
   }
   auto view = control::VolumeView::Of(launcher.cluster(), spec.volume);
   if (!view.ok()) return view.status();

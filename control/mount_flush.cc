@@ -1,5 +1,10 @@
 #include "control/mount_flush.h"
 
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <climits>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -13,42 +18,77 @@ namespace {
 
 constexpr Millis kFindMountTimeout{2'000};
 constexpr Millis kFlushTimeout{15'000};
+constexpr char kOrUseEarlierTime[] = "; an earlier time, such as -1s, needs no flush";
 
-absl::StatusOr<std::optional<Lsn>> TryFlush(const Cluster& cluster, const std::string& volume) {
+std::string NoResponseFrom(const MountReport& mount) {
+  return absl::StrCat("no response from the mount at ", mount.caller.address, " on host ",
+                      mount.caller.host);
+}
+
+// A local mount's process has the name of its volume, unless another process has that name.
+ProcessState LocalMountState(const Cluster& cluster, const std::string& volume) {
+  const bool is_taken =
+      volume == kBench || volume == "relay" ||
+      cluster.spec().topology.Find(NodeId(volume)) != nullptr ||
+      std::ranges::count(cluster.spec().computes, volume, &ComputeRecord::id) != 0;
+  return is_taken ? ProcessState::kDown : cluster.StateOf(volume);
+}
+
+// Mounts listen on loopback, so one on another host may run although the call failed.
+bool IsOnAnotherHost(const MountReport& mount) {
+  if (mount.description.ok()) return false;
+  std::array<char, HOST_NAME_MAX + 1> host{};
+  return gethostname(host.data(), host.size()) != 0 || mount.caller.host != host.data();
+}
+
+absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& volume) {
   auto callers = ListCallers(cluster, kFindMountTimeout);
   if (!callers.ok()) return absl::UnavailableError(StoryOf(callers.status()).why);
   std::erase_if(*callers, [&](const proto::Caller& caller) { return caller.volume != volume; });
   const std::vector<MountReport> mounts = DescribeMounts(cluster, *callers, kFindMountTimeout);
+  const auto hung = std::ranges::find_if(mounts, &MountReport::unresponsive);
   if (const MountReport* writer = WritingMount(mounts, volume)) {
     const auto flushed = RequestFlush(cluster, writer->caller, kFlushTimeout);
     if (!flushed.ok()) return flushed.status();
-    return std::optional(Lsn(flushed->vdl()));
+    // The one that hangs may have the newer epoch.
+    return MountFlush{Lsn(flushed->vdl()), hung == mounts.end() ? "" : NoResponseFrom(*hung)};
   }
-  for (const MountReport& mount : mounts) {
-    if (!mount.unresponsive) continue;
-    return absl::UnavailableError(
-        absl::StrCat("no response from ", mount.caller.address, " on host ", mount.caller.host));
+
+  // Nodes forget their callers when they restart, and older mounts do not announce themselves.
+  const ProcessState local = LocalMountState(cluster, volume);
+  if (local == ProcessState::kPaused) {
+    return Failed(absl::StatusCode::kUnavailable,
+                  {absl::StrCat("the mount of ", volume, " cannot flush its writes"),
+                   "it is paused", absl::StrCat(Command({"resume", volume}), kOrUseEarlierTime)});
   }
-  return std::optional<Lsn>();
+  if (hung != mounts.end()) return absl::UnavailableError(NoResponseFrom(*hung));
+  const auto responded = [](const MountReport& mount) { return mount.description.ok(); };
+  if (local == ProcessState::kUp && std::ranges::none_of(mounts, responded)) {
+    return MountFlush{.skipped = absl::StrCat("the mount of ", volume,
+                                              " runs, but no node knows its address: it is of an "
+                                              "older release, starting, or cut off")};
+  }
+  const auto unknown = std::ranges::find_if(mounts, IsOnAnotherHost);
+  return MountFlush{.skipped = unknown == mounts.end() ? "" : NoResponseFrom(*unknown)};
 }
 
 }  // namespace
 
-absl::StatusOr<std::optional<Lsn>> FlushMount(const Cluster& cluster, const std::string& volume) {
-  absl::StatusOr<std::optional<Lsn>> last;
+absl::StatusOr<MountFlush> FlushMount(const Cluster& cluster, const std::string& volume) {
+  absl::StatusOr<MountFlush> last;
   // A mount that is exiting fails the call. The next attempt finds its successor, or no mount.
-  absl::Status done = WaitUntil({"a flush", kFlushTimeout, "", cluster.progress().interrupted},
-                                [&]() -> absl::StatusOr<bool> {
-                                  last = TryFlush(cluster, volume);
-                                  return last.ok();
-                                });
+  absl::Status done =
+      WaitUntil({"a flush", kFlushTimeout, "", cluster.progress().interrupted},
+                [&]() -> absl::StatusOr<bool> {
+                  last = TryFlush(cluster, volume);
+                  return last.ok() || LocalMountState(cluster, volume) == ProcessState::kPaused;
+                });
   if (done.ok()) return last;
   if (!absl::IsDeadlineExceeded(done)) return done;
-  return Failed(
-      absl::StatusCode::kUnavailable,
-      {absl::StrCat("the mount of ", volume, " did not flush its writes"),
-       absl::StrCat("it may be paused or lack a write quorum: ", last.status().message()),
-       absl::StrCat(Command({"doctor"}), "; an earlier time, such as -1s, needs no flush")});
+  return Failed(absl::StatusCode::kUnavailable,
+                {absl::StrCat("the mount of ", volume, " did not flush its writes"),
+                 absl::StrCat("it may be paused or lack a write quorum: ", last.status().message()),
+                 absl::StrCat(Command({"doctor"}), kOrUseEarlierTime)});
 }
 
 }  // namespace hexad::control

@@ -10,8 +10,12 @@
 
 namespace hexad::control {
 
-// Returns a VDL that covers every earlier write, or nothing if the volume has no mount. UNAVAILABLE if
-// the mount hangs or has no write quorum.
-absl::StatusOr<std::optional<Lsn>> FlushMount(const Cluster& cluster, const std::string& volume);
+struct MountFlush {
+  std::optional<Lsn> vdl = std::nullopt;  // covers the mount's writes; nothing if none was flushed
+  std::string skipped = {};               // describes a mount that may still hold unsynced writes
+};
+
+// UNAVAILABLE if the mount is known to hang, or has no write quorum.
+absl::StatusOr<MountFlush> FlushMount(const Cluster& cluster, const std::string& volume);
 
 }  // namespace hexad::control

@@ -132,23 +132,26 @@ absl::StatusOr<bool> HoldsFiles(const Cluster& cluster, const std::string& volum
 
 absl::StatusOr<CloneResult> CloneVolume(const Cluster& cluster,
                                         const v1::CloneVolumeRequest& request) {
-  std::optional<Lsn> flushed;
+  MountFlush flush;
   if (!request.has_target()) {
-    const auto vdl = FlushMount(cluster, request.volume());
-    if (!vdl.ok()) return vdl.status();
-    flushed = *vdl;
+    auto flushed = FlushMount(cluster, request.volume());
+    if (!flushed.ok()) return flushed.status();
+    flush = *std::move(flushed);
   }
   // A mount that was not flushed tells the nodes of its last sync within 15 ms.
   const auto told = std::chrono::steady_clock::now() + Millis(20);
   // Where nobody can tell, cloning says why.
   const bool has_files =
-      flushed.has_value() || HoldsFiles(cluster, request.volume()).value_or(false);
-  if (has_files && !flushed.has_value()) std::this_thread::sleep_until(told);
+      flush.vdl.has_value() || HoldsFiles(cluster, request.volume()).value_or(false);
+  if (has_files && !flush.vdl.has_value()) std::this_thread::sleep_until(told);
   const bool by_compute = !has_files && cluster.WriterState() == ProcessState::kUp;
   auto answer = by_compute ? cluster.client().CloneVolume(request, kClone)
-                           : CloneHere(cluster, request, flushed.value_or(Lsn()));
+                           : CloneHere(cluster, request, flush.vdl.value_or(Lsn()));
   if (!answer.ok()) return answer.status();
-  return CloneResult{*std::move(answer), has_files};
+  CloneResult clone{*std::move(answer), has_files};
+  if (!request.has_target() && (has_files || !flush.skipped.empty()))
+    clone.flush = std::move(flush);
+  return clone;
 }
 
 }  // namespace hexad::control

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "compute/engine.h"
 #include "control/cluster.h"
+#include "control/mount_flush.h"
 #include "proto/compute.pb.h"
 
 namespace hexad::control {
@@ -26,6 +28,7 @@ absl::Status SetRetention(const Cluster& cluster, const std::string& volume,
 struct CloneResult {
   v1::CloneVolumeAnswer answer;  // has a volume only if the compute opened the clone
   bool holds_files = false;
+  std::optional<MountFlush> flush = std::nullopt;  // for files, if the request has no target
 };
 // A running compute also opens the clone, unless it holds files.
 absl::StatusOr<CloneResult> CloneVolume(const Cluster& cluster,

@@ -44,14 +44,14 @@ absl::Status SetRetention(Launcher& launcher, const std::string& volume,
   return control::SetRetention(launcher.cluster(), volume, retention, may_be_mounted);
 }
 
-absl::StatusOr<v1::CloneVolumeAnswer> CloneVolume(Launcher& launcher,
-                                                  const v1::CloneVolumeRequest& request) {
+absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,
+                                                 const v1::CloneVolumeRequest& request) {
   auto clone = control::CloneVolume(launcher.cluster(), request);
   if (!clone.ok()) return clone.status();
   if (!clone->holds_files) {
     if (absl::Status saved = Remember(launcher, request.name(), true); !saved.ok()) return saved;
   }
-  return std::move(clone->answer);
+  return clone;
 }
 
 absl::Status ForgetClone(Launcher& launcher, const std::string& clone) {

@@ -17,8 +17,8 @@ absl::Status SetRetention(Launcher& launcher, const std::string& volume,
                           const quorum::Retention& retention);
 
 // Records the clone, unless it holds files.
-absl::StatusOr<v1::CloneVolumeAnswer> CloneVolume(Launcher& launcher,
-                                                  const v1::CloneVolumeRequest& request);
+absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,
+                                                 const v1::CloneVolumeRequest& request);
 
 // Closes a clone that the compute process has open, and lets the folder forget it.
 absl::Status ForgetClone(Launcher& launcher, const std::string& clone);

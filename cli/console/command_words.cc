@@ -26,6 +26,7 @@ std::string CloneSays(const std::vector<std::string>& words, const Json& made) {
   if (made.contains("copied_bytes")) {
     absl::StrAppend(&says, "; ", cli::Bytes(NumberIn(made, "copied_bytes")), " copied");
   }
+  if (made.contains("flushed") && made["flushed"] == false) says += "; durable writes only";
   return says;
 }
 

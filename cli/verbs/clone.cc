@@ -33,6 +33,7 @@ struct CloneOptions {
 };
 
 absl::Status CannotClone(const CloneOptions& options, const absl::Status& why) {
+  if (absl::IsUnavailable(why) && !control::StoryOf(why).next.empty()) return why;
   const std::string next = absl::IsAlreadyExists(why) || absl::IsNotFound(why)
                                ? launcher::Command({"volume", "list"})
                                : launcher::Command({"history", options.volume});
@@ -49,11 +50,16 @@ std::optional<uint64_t> CopiedBytes(launcher::Launcher& launcher, const std::str
 }
 
 void Print(const launcher::Launcher& launcher, const CloneOptions& options,
-           const v1::CloneVolumeAnswer& made, std::optional<uint64_t> copied) {
+           const control::CloneResult& clone, std::optional<uint64_t> copied) {
+  const v1::CloneVolumeAnswer& made = clone.answer;
   std::cout << "volume " << options.name << " cloned from " << options.volume << " at "
             << CommitText(made.forked_at()) << " in " << Micros(made.clone_us());
   if (copied.has_value()) std::cout << ", " << Bytes(*copied) << " copied";
   std::cout << "\n";
+  if (clone.flush.has_value() && !clone.flush->vdl.has_value()) {
+    std::cout << "no mount of " << options.volume
+              << " responds; the clone has all durable writes\n";
+  }
   // What holds files is for a mount, and no compute remembers it.
   if (std::ranges::count(launcher.record().clones, options.name) == 0) {
     const auto server = launcher::LoadServer(launcher.dir(), options.volume);
@@ -94,25 +100,32 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
         CheckTarget(*view, request.target(), options.at, PastOf::kBranches);
     if (!possible.ok()) return CannotClone(options, possible);
   }
-  const auto made = launcher::CloneVolume(*launcher, request);
-  if (!made.ok()) return CannotClone(options, made.status());
+  const auto clone = launcher::CloneVolume(*launcher, request);
+  if (!clone.ok()) return CannotClone(options, clone.status());
+  const v1::CloneVolumeAnswer& made = clone->answer;
+  const std::optional<control::MountFlush>& flush = clone->flush;
+  if (flush.has_value() && !flush->skipped.empty()) {
+    std::cerr << "warning: the clone may lack unsynced writes: " << flush->skipped
+              << ". To include them, run sync on a file of that mount and clone again\n";
+  }
   if (absl::Status kept = launcher::InheritServer(*launcher, options.volume, options.name);
       !kept.ok())
     return kept;
   const auto copied = CopiedBytes(*launcher, options.name);
   if (!session.json) {
-    Print(*launcher, options, *made, copied);
+    Print(*launcher, options, *clone, copied);
     return absl::OkStatus();
   }
   nlohmann::ordered_json json{{"name", options.name},
                               {"parent", options.volume},
-                              {"forked_at", made->forked_at().lsn()},
-                              {"clone_us", made->clone_us()}};
-  if (made->forked_at().time_us() != 0) json["time"] = TimeText(made->forked_at().time_us());
+                              {"forked_at", made.forked_at().lsn()},
+                              {"clone_us", made.clone_us()}};
+  if (made.forked_at().time_us() != 0) json["time"] = TimeText(made.forked_at().time_us());
   if (copied.has_value()) json["copied_bytes"] = *copied;
-  if (made->has_volume()) {
+  if (flush.has_value()) json["flushed"] = flush->vdl.has_value() && flush->skipped.empty();
+  if (made.has_volume()) {
     json["compute"] = launcher->client().Writer().address;
-    json["opening_us"] = made->opening_us();
+    json["opening_us"] = made.opening_us();
   }
   session.Print(json);
   return absl::OkStatus();

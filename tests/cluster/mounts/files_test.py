@@ -154,14 +154,29 @@ class FilesTest(harness.ClusterTest):
         child = self.hold_dirty_map("mapped")
         for name, options in (("one", ()), ("two", ("--at", "now"))):
             (self.root / "f").write_text(name)
-            self.hexad("clone", self.volume, name, *options)
+            self.assertTrue(self.json("clone", self.volume, name, *options)["flushed"])
             self.assertEqual(self.attempt("run", name, "--", "cat", "mapped", "f").stdout, "new" + name)
         child.kill()
         (self.root / "f").write_text("three")
         self.assertEqual(self.attempt("run", f"{self.volume}@now", "--", "cat", "f").stdout, "three")
+
+    def check_skipped_flush(self):
+        sync(self.root)
         self.hexad("kill", self.volume, "--force")
-        self.hexad("clone", self.volume, "orphan")
         self.hexad("umount", self.root)
+        output = self.hexad("clone", self.volume, "orphan")
+        self.assertIn(f"no mount of {self.volume} responds", output)
+        self.assertNotIn("warning", output)
+        # Stands in for a mount that has not announced itself to the nodes.
+        unlisted = self.spawn("hexad-mount", "-c", "read line", "--volume", self.volume, executable="sh",
+                              stdin=subprocess.PIPE, cwd=self.directory)
+        output = self.hexad("clone", self.volume, "unflushed", "--json")
+        self.assertIn('"flushed": false', output)
+        self.assertIn("warning: the clone may lack", output)
+        self.assertIn("warning: the snapshot may lack", self.hexad("run", f"{self.volume}@now", "--", "true"))
+        unlisted.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, unlisted.pid, os.WSTOPPED)
+        self.assertIn(f"resume {self.volume}", self.hexad("clone", self.volume, "refused", code=1))
 
     def check_private_flush(self):
         self.hexad("umount", self.volume)
