@@ -76,11 +76,16 @@ void LeaseHolder::On(const quorum::NodeAnswered& answered, Instant now) {
   CountEchoes();
 }
 
-void LeaseHolder::On(const LeaseEpoch& next, Instant /*now*/) {
+void LeaseHolder::On(const LeaseEpoch& next, Instant now) {
   INVARIANT(quorum::LeaseLengthOf(next.epoch) == options_.length);
   if (!next.sealed) state_.epoch = next.epoch;
   if (current_.has_value() && current_->epoch == next.epoch && current_->sealed == next.sealed) {
     return Adopt(next.first_pg);
+  }
+  // Another writer may have committed between the two epochs. A waiting read may already have its
+  // result, so the new epoch must not confirm it: it times out now.
+  if (current_.has_value() && current_->sealed && current_->epoch != next.epoch) {
+    for (Waiter& waiter : waiters_) waiter.request.timeout = now - waiter.since;
   }
   current_ = next;
   ForgetEchoes();

@@ -1,6 +1,7 @@
 #include "tests/sim/lease/sim_lease.h"
 
 #include <array>
+#include <optional>
 #include <variant>
 
 #include "compute/core/user_error.h"
@@ -59,11 +60,16 @@ void SimLease::Read() {
   writer_.process().After(Duration::Millis(static_cast<int64_t>(pause_ms)), [this] { Read(); });
   const uint64_t read = ++reads_;
   fabric_.OnEvent(LeasedReadStarted{writer_.id(), read});
-  const auto serve = [this, read](const absl::Status& status) {
+  const auto position = [this, read] {
+    return LeasedReadServed{writer_.id(), read, writer_.core().epoch(), writer_.core().vdl()};
+  };
+  // SQL reads before it checks the lease, and a sealed volume can skip another writer's commits.
+  std::optional<LeasedReadServed> early;
+  if (read > 1 && writer_.core().sealed()) early = position();  // the first precedes the core
+  const auto serve = [this, position, early](const absl::Status& status) {
     if (!status.ok()) return;
     SOMETIMES(read_is_served_under_a_lease);
-    fabric_.OnEvent(
-        LeasedReadServed{writer_.id(), read, writer_.core().epoch(), writer_.core().vdl()});
+    fabric_.OnEvent(early.value_or(position()));
   };
   Step(compute::ConfirmLease{Duration::Millis(500), serve});
 }

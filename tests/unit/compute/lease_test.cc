@@ -131,6 +131,16 @@ TEST_F(LeaseTest, AnEpochThatHasNotBegunConfirmsEachRead) {
   EXPECT_FALSE(read_.has_value());
 }
 
+TEST_F(LeaseTest, ANewEpochDoesNotConfirmAReadOfASealedOne) {
+  Hold(LeaseRenewal::kOnDemand, /*sealed=*/true);
+  Succeed(cluster_.Options(2));
+  StartRead();
+  epoch_ = backtrack::OpenWith(cluster_, epoch_.claimant, all_).start.epoch;
+  Step(LeaseEpoch{cluster_.named.timeline, epoch_, /*sealed=*/false, cluster_.Pg(0)});
+  Deliver(all_);
+  EXPECT_EQ(UserErrorOf(read_.value()), UserError::kRetry);
+}
+
 TEST_F(LeaseTest, ASuccessorWaitsUntilAWriteQuorumHasExpired) {
   Hold(LeaseRenewal::kOnDemand);
   StartRead();
