@@ -28,12 +28,13 @@ void CutOffWriter(World& world, Endpoint writer, Prng& prng) {
   }
 }
 
-void ReplaceLiveWriter(World& world, uint64_t seed) {
+void ReplaceLiveWriter(World& world, uint64_t seed, bool has_standby) {
   Prng prng(seed);
   size_t slot = prng.Below(World::kWriters);
   if (!world.compute(slot).Is(SimCompute::Phase::kWriting)) slot = (slot + 1) % World::kWriters;
   const size_t other = (slot + 1) % World::kWriters;
   world.Say(absl::StrCat("TAKEOVER from compute", slot + 1));
+  if (has_standby && prng.OneIn(3)) return world.compute(slot).Stop();  // the failover core decides
   if (!prng.OneIn(4)) CutOffWriter(world, world.compute(slot).endpoint(), prng);
   compute::OpenVolume open{prng.OneIn(4) ? backtrack::OpenMode::kAutomatic
                                          : backtrack::OpenMode::kOperator};
@@ -73,14 +74,16 @@ void StartLeaseWorkload(World& world) {
     world.fabric().node(node).process().SetDrift(drift());
   for (size_t slot = 0; slot < World::kWriters; ++slot)
     world.compute(slot).process().SetDrift(drift());
+  const bool has_standby = prng.OneIn(2);
   // Short gaps make chains of epochs that never serve.
   for (Duration at = Duration::Seconds(1); at < world.options().safety;) {
     const uint64_t seed = prng.Next();
-    world.fabric().scheduler().After(at, [&world, seed] { ReplaceLiveWriter(world, seed); });
+    world.fabric().scheduler().After(
+        at, [&world, seed, has_standby] { ReplaceLiveWriter(world, seed, has_standby); });
     const uint64_t gap_ms = 5 + prng.Below(prng.OneIn(3) ? 100 : 3000);
     at = at + Duration::Millis(static_cast<int64_t>(gap_ms));
   }
-  if (prng.OneIn(2)) StartFailover(world, prng.Next());
+  if (has_standby) StartFailover(world, prng.Next());
 }
 
 }  // namespace hexad::sim
