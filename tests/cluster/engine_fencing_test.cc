@@ -51,6 +51,18 @@ TEST_F(EngineTest, ASuccessorOpensOnlyAfterTheLeaseHasEnded) {
   }
 }
 
+TEST_F(EngineTest, CommitsDoNotRenewALease) {
+  Create();
+  OpenOptions options;
+  options.lease = kComputeLease;
+  const auto volume = OpenTestVolume(*cluster_, options);
+  ASSERT_NE(volume, nullptr);
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(Put(*volume, 1, "no read").ok());
+  EXPECT_EQ(volume->lease()->state().deadline, Instant());
+  ASSERT_TRUE(volume->lease()->Await(kPatience).ok());
+  EXPECT_GT(volume->lease()->state().deadline, Instant());
+}
+
 TEST_F(EngineTest, AnotherClientCanReturnALease) {
   Create();
   OpenOptions options;
