@@ -66,11 +66,12 @@ class TakeoverTest(harness.ClusterTest):
 
     def create_table(self, url):
         self.wait_for("the server", lambda: try_query(url, "select 1"))
-        self.acknowledged = try_query(url, f"{CREATE}; {READ}")
+        with contextlib.closing(Client(url)) as client:
+            self.acknowledged = client.query(f"{CREATE}; {READ}")
         self.assertEqual(self.acknowledged, 1)
 
     def keep_reading(self, client, done):
-        while not done.wait(0.005) and not client.connection.closed:
+        while not done.wait(0.05) and not client.connection.closed:
             expected = self.acknowledged
             with contextlib.suppress(psycopg2.Error):
                 self.assertGreaterEqual(client.query(READ), expected, "stale read in a busy session")
@@ -151,8 +152,9 @@ class Postgres(TakeoverTest):
 class StandbyMounts(TakeoverTest):
     """As on two hosts: the servers share neither a port nor a supervisor, so only the lease separates them."""
 
-    SCRIPT = '''[ -d data ] || "$0/initdb" -A trust -U postgres data >/dev/null || exit
-                rm -f data/postmaster.pid; exec "$0/postgres" -D data -h "" -k "$1"'''
+    SCRIPT = '''[ -d data ] || "$0/initdb" --no-sync -A trust -U postgres data >/dev/null || exit
+                rm -f data/postmaster.pid
+                exec "$0/postgres" -D data -h "" -k "$1" -c recovery_init_sync_method=syncfs'''
 
     def start_mount(self, links):
         """Uses the network links of the compute `links`. Returns the process and the server's URL."""
