@@ -40,18 +40,18 @@ class EngineCase(ClusterTest):
         self.assertEqual(result.returncode, code, f"{command}: {result.stdout}{result.stderr}")
         return (result.stderr if code else result.stdout).strip()
 
-    def paste(self, script):
+    def paste(self, script, code=0):
         """Runs a user's commands against this test's cluster."""
         hexad = f'hexad() {{ {shlex.join(self.command())} "$@"; }}\n'
-        return self.execute("bash", "-ec", hexad + re.sub(r" --dir \S+", "", script))
+        return self.execute("bash", "-ec", hexad + re.sub(r" --dir \S+", "", script), code=code)
 
-    def run_documented_import(self, replacements):
+    def documented_import(self, replacements):
         """The replacements point the manual's commands at this test's source."""
         script = (DOCS / f"{self.engine}.md").read_text().split("```bash\n")[1].split("```")[0]
         for old, new in replacements.items():
             self.assertIn(old, script)
             script = script.replace(old, new)
-        self.paste(script)
+        return script
 
     def now(self):
         return datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")

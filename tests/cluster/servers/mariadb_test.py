@@ -19,8 +19,7 @@ class MariadbTest(EngineCase):
         return self.execute(*self.client(volume), "-NB", *options, "-e", statements, code=code)
 
     def test_settings_and_import(self):
-        output = self.serve("db", "--", SMALL_LOG, "--log-bin=binlog", "--sync-binlog=0")
-        self.assertIn("sync-binlog=0 is ignored", output)
+        self.serve("db", "--", SMALL_LOG, "--log-bin=binlog")
         self.query("db", f"create database d; create table d.t(a text) data directory '{self.outside}';"
                          "create table d.m(a int) engine=MyISAM; insert into d.t values ('Łódź 東京');"
                          "set sql_log_bin = 0; insert into d.m values (7)")
@@ -35,11 +34,11 @@ class MariadbTest(EngineCase):
 
     def check_import(self):
         source = self.scratch / "source"
-        self.run_documented_import({
+        self.paste(self.documented_import({
             "mariadb -e": shlex.join(self.client("db")) + " -e",
             "systemctl stop mariadb": f"hexad mariadb db --stop; hexad run db -- cp -a mariadb/data {source}",
             "/var/lib/mysql": str(source),
-            "hexad mariadb shop": f"hexad mariadb shop -- {SMALL_LOG}"})
+            "hexad mariadb shop": f"hexad mariadb shop -- {SMALL_LOG}"}))
         self.serve("shop")
         self.assertEqual(self.query("shop", "select * from d.t", "-pSECRET"), "Łódź 東京")
         self.edit("old", "mkdir -p mariadb/data; echo 5.5.68-MariaDB >mariadb/data/mysql_upgrade_info")
@@ -57,7 +56,8 @@ class MariadbTest(EngineCase):
             self.paste(re.search("hexad run .*", refusal)[0])
 
     def check_root_password(self):
-        self.serve("shop", "--", "--skip-name-resolve")
+        self.assertIn("with sync-binlog=0", self.serve("shop", "--", "--skip-name-resolve", "--sync-binlog=0"))
+        self.assertEqual(self.query("shop", "select @@sync_binlog", "-pSECRET"), "0")
         self.assertIn("Access denied", self.query("shop", "select 1", code=1))
         self.assertEqual(self.query("shop", "select *, @@max_connections from d.t", "-pSECRET"), "Łódź 東京\t33")
         self.query("shop", "alter user root@localhost identified by 'new'", "-pSECRET")

@@ -1,38 +1,22 @@
 #!/usr/bin/env python3
 """PostgreSQL's settings, clones, backtracks and imports (docs/postgres.md)."""
-import datetime
 import os
 import pathlib
 import re
-import shlex
 import shutil
 import socket
-import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-from harness import PATIENCE_S, ClusterTest, main  # noqa: E402
+from engine_case import EngineCase, main
 
-MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/postgres.md"
 PASSWORD = "imported"
 
 
-class PostgresTest(ClusterTest):
-    def setUp(self):
-        self.start()
-        self.scratch.chmod(0o755)
-        self.ports = {}
-
-    def postgres(self, volume, *words):
-        self.hexad("postgres", volume, *words)
-        self.ports[volume] = self.json("postgres", volume)["address"].rpartition(":")[2]
+class PostgresTest(EngineCase):
+    engine = "postgres"
 
     def psql(self, volume, *statements, code=0):
         command = ["psql", "-XAtqw", "-v", "ON_ERROR_STOP=1", self.conninfo(volume)]
-        result = subprocess.run(command + [f"--command={statement}" for statement in statements],
-                                capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-        self.assertEqual(result.returncode, code, f"{statements}: {result.stderr}")
-        return (result.stderr if code else result.stdout).strip()
+        return self.execute(*command, *(f"--command={statement}" for statement in statements), code=code)
 
     def conninfo(self, volume):
         return f"host=127.0.0.1 port={self.ports[volume]} user=postgres dbname=postgres password={PASSWORD}"
@@ -51,19 +35,13 @@ class PostgresTest(ClusterTest):
         return path
 
     def shell(self, script, code=0):
-        """Runs commands as a user would paste them. Debian's tools see only clusters in the scratch directory."""
-        hexad = f'hexad() {{ {shlex.quote(str(self.cluster.hexad))} --dir {self.directory} "$@"; }}\n'
-        result = subprocess.run(["bash", "-ec", hexad + re.sub(r" --dir \S+", "", script)], cwd=self.scratch,
-                                env={**os.environ, "PG_CLUSTER_CONF_ROOT": str(self.scratch / "etc")},
-                                stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE_S,
-                                check=False)
-        self.assertEqual(result.returncode, code, f"{script}: {result.stdout}{result.stderr}")
-        return result.stdout + result.stderr
+        """Debian's tools see only clusters in the scratch directory."""
+        return self.paste(f"export PG_CLUSTER_CONF_ROOT={self.scratch}/etc\n{script}", code=code)
 
     def test_settings_and_archive(self):
         archive = self.server_directory("archive")
         self.shell("umask 077; PGDATESTYLE=German hexad postgres db -- -c work_mem=5MB -c archive_mode=on")
-        self.postgres("db")
+        self.serve("db")
         self.assertEqual(self.show("db", "datestyle", "full_page_writes"), ["ISO, MDY", "off"])
         self.psql("db", f"alter system set archive_command = 'cp -n %p {archive}/%f; cmp %p {archive}/%f'")
         self.check_settings()
@@ -77,9 +55,11 @@ class PostgresTest(ClusterTest):
                    "lock_timeout = '1h'")
         self.psql("db", *(f"alter system set {change}" for change in changes))
         self.assertIn("max_wal_size", self.hexad("postgres", "db", "--", "-c", "max_wal_size=much", code=1))
-        self.postgres("db", "--", "--lock-timeout=2h")
+        self.assertIn("with fsync=off", self.serve("db", "--", "--lock-timeout=2h"))
         self.assertEqual(self.show("db", "archive_mode", *(change.split()[0] for change in changes)),
-                         ["on", "on", "4GB", "6MB", "on", "2h"])
+                         ["on", "on", "4GB", "6MB", "off", "2h"])
+        self.psql("db", "alter system reset fsync", "select pg_reload_conf()")
+        self.wait_for_result("db", "show fsync", "on")
 
     def archive_row(self, value):
         segment = self.psql("db", f"insert into t values ({value})", "select pg_walfile_name(pg_switch_wal())")
@@ -96,17 +76,14 @@ class PostgresTest(ClusterTest):
             self.assertEqual(self.psql("db", "select sum(a) from t"), str(timeline))
             self.assertEqual(self.psql("db", "select count(*) from pg_replication_slots"), "0")
         self.assertEqual(sorted(file.name for file in archive.glob("*.*")), ["00000002.history", "00000003.history"])
-        self.postgres("db", "--reset", "lock_timeout")
+        self.serve("db", "--reset", "lock_timeout")
         self.assertEqual(self.show("db", "lock_timeout"), ["0"])
         self.assertEqual(self.archive_row(4), 3)
-
-    def now(self):
-        return datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
     def check_clone_settings(self):
         self.psql("db", "alter system set synchronous_standby_names = 'replica'")
         self.hexad("clone", "db", "dev")
-        self.postgres("dev")
+        self.serve("dev")
         self.assertEqual(self.show("dev", "archive_mode", "work_mem"), ["off", "6MB"])
         self.psql("dev", "drop table t", "alter system set archive_mode = on")
         self.hexad("restart", "dev")
@@ -116,7 +93,7 @@ class PostgresTest(ClusterTest):
         self.import_debian_cluster()
         self.hexad("run", "db", "--", "pg_basebackup", "-d", self.conninfo("postgres"), "-c", "fast", "-N", "-R",
                    "-D", "postgres/data")
-        self.postgres("db")
+        self.serve("db")
         self.psql("postgres", "insert into t values (2)")
         self.wait_for_result("db", "select sum(a) from t", "3")
         self.assertEqual(self.psql("db", "select pg_promote()"), "t")
@@ -138,14 +115,14 @@ class PostgresTest(ClusterTest):
         self.shell(f"{control} start")
         self.psql("old", f"create tablespace s location '{space}'", "create table t tablespace s as select 1 a")
 
-        script = re.search(r"```bash\n(.*?)```", MANUAL.read_text(encoding="utf-8"), re.S)[1]
-        script = script.replace("pg_ctlcluster 15 main", control).replace("/var/lib/postgresql/15/main", f"{old}/data")
-        script = script.replace("/etc/postgresql/15/main", f"{etc}/{version}/imported")
+        script = self.documented_import({"pg_ctlcluster 15 main": control,
+                                         "/var/lib/postgresql/15/main": f"{old}/data",
+                                         "/etc/postgresql/15/main": f"{etc}/{version}/imported"})
         self.assertNotIn("main", script.replace(str(self.scratch), ""), "it must not touch the machine's own cluster")
         refusal = self.shell(script, code=1)
         self.assertIn(f"{space}, which is outside volume postgres", refusal)
         self.shell(re.search(r"hexad run .*", refusal)[0])
-        self.postgres("postgres")
+        self.serve("postgres")
         for directory in (old, space, etc):
             shutil.rmtree(directory)
         self.assertEqual(self.psql("postgres", "select a from t"), "1")
@@ -161,10 +138,10 @@ class PostgresTest(ClusterTest):
         target = self.now()
         self.hexad("clone", "db", "dev")
         self.hexad("postgres", "db", "--stop")
-        self.postgres("dev")
+        self.serve("dev")
         self.psql("postgres", "insert into t values (4)")
         self.assertEqual(self.psql("dev", "select subenabled from pg_subscription", "drop subscription s"), "f")
-        self.postgres("db")
+        self.serve("db")
         self.wait_for_result("db", "select sum(a) from t", "7")
         self.hexad("backtrack", "db", "--to", target)
         self.assertEqual(self.psql("db", "select subenabled, subslotname from pg_subscription"), "f|s")

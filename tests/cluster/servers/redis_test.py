@@ -18,6 +18,7 @@ class RedisTest(EngineCase):
 
     def test_settings_and_privacy(self):
         self.check_included_file()
+        self.check_snapshots_only()
         self.check_environment()
         self.check_passwords()
         self.check_privacy()
@@ -33,10 +34,19 @@ class RedisTest(EngineCase):
         self.assertIn("would ignore", self.refusal("db", "--", "--appenddirname", "other"))
         self.serve("db")
         self.assertEqual([self.config("db", name) for name in ("maxmemory", "hz", "appendfsync")],
-                         [str(100 << 20), "30", "always"])
+                         [str(100 << 20), "30", "no"])
         self.assertEqual(list(self.outside.iterdir()), [included])
         self.serve("db", "--reset", "include")
         self.assertEqual(self.config("db", "maxmemory"), "0")
+
+    def check_snapshots_only(self):
+        self.assertIn("the data is in the append-only file", self.serve("db", "--", "--appendonly", "no"))
+        for command in ("config set appendonly no", "set later 1", "save", "config rewrite"):
+            self.assertEqual(self.redis("db", command), "OK")
+        self.assertIn("with appendonly no", self.serve("db", "--", "--appendfsync", "everysec"))
+        self.assertEqual([self.config("db", name) for name in ("appendonly", "appendfsync")], ["no", "everysec"])
+        self.assertNotIn("can lose", self.serve("db", "--reset", "all"))
+        self.assertEqual(self.redis("db", "mget k later"), "v\n1")
 
     def check_environment(self):
         (self.outside / "redis-server").symlink_to("/bin/false")
@@ -80,7 +90,7 @@ class RedisTest(EngineCase):
         self.check_clone_and_promotion()
 
     def check_import(self):
-        self.run_documented_import({"-p 6379": f"-p {self.ports['db']}"})
+        self.paste(self.documented_import({"-p 6379": f"-p {self.ports['db']}"}))
         self.serve("cache")
         self.redis("cache", "del other")
         self.hexad("restart", "cache")

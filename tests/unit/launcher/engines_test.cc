@@ -73,7 +73,7 @@ class ServeScript : public testing::Test {
   std::string Serve(const std::string& lineage = "1 false false") {
     const std::vector<std::string> command = CommandToServe(engine_, serving_).value();
     std::ofstream(LineageFile(serving_.recipe_dir)) << lineage << "\n";
-    std::string line = "LEAKED=yes";
+    std::string line = prefix_ + "env LEAKED=yes";
     for (const std::string& word : command) absl::StrAppend(&line, " ", Quoted(word));
     return Shell(line);
   }
@@ -84,6 +84,7 @@ class ServeScript : public testing::Test {
   }
 
   std::string root_;
+  std::string prefix_;  // of the shell command that runs the script
   Engine engine_ = Fake();
   Serving serving_;
   int exit_code_ = -1;
@@ -192,6 +193,26 @@ TEST_F(ServeScript, DataOfAVersionThatIsNotInstalledIsRefused) {
   engine_ = Postgres();
   Shell("mkdir -p postgres/data && echo 8 >postgres/data/PG_VERSION");
   EXPECT_EQ(ExpectRefusal().next, "apt-get install postgresql-8");
+}
+
+// Only a server that is not started by root sees the cluster's path. No FUSE device is needed here.
+TEST_F(ServeScript, RealRecipesRunWithoutRootInAPathWithASpace) {
+  if (geteuid() == 0) {
+    prefix_ = "chown -R 65534:65534 .. && setpriv --reuid=65534 --regid=65534 --clear-groups ";
+  }
+  serving_.port = 1;  // none of these listens on it
+  const std::vector<std::pair<Engine, std::string>> checks = {
+      {Postgres(), "single_user 'SELECT 1'"},
+      {Mariadb(), R"(echo 'SHUTDOWN;' >>"$temporary/init.sql"
+                     "$@" --skip-networking --socket=../temporary/socket)"},
+      {Redis(), "grep appendfsync redis.conf"}};
+  for (const auto& [engine, check] : checks) {
+    if (!engine.IsInstalled()) GTEST_SKIP() << engine.title << ": " << engine.install;
+    engine_ = engine;
+    absl::StrAppend(&engine_.script, "become() { ", check, " >&2 && printf ready; }\n");
+    EXPECT_EQ(Serve(), "ready") << engine.name;
+    std::filesystem::remove_all(root_ + "/volume/" + engine.name);
+  }
 }
 
 using SecretOptions = ServeScript;
