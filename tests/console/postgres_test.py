@@ -3,7 +3,7 @@
 
   postgres_test.py BUILD/bin/hexad [PICTURE.png]
 
-With PICTURE.png it fills the one-minute time axis, and saves the README's picture.
+With PICTURE.png it fills the one-minute time axis, saves the README's picture, and stops there.
 """
 import re
 import subprocess
@@ -72,8 +72,11 @@ class PostgresConsoleTest(unittest.TestCase):
         self.page.open(self.console.address)
         self.check_panels()
         self.lose_a_zone()
+        if PICTURE:
+            return
         self.check_that_statements_stay_text()
         self.clone_the_past()
+        self.follow_a_restart()
         self.assertEqual(self.page.read_errors(), [])
         self.switch_volumes()
 
@@ -96,7 +99,7 @@ class PostgresConsoleTest(unittest.TestCase):
         self.page.expect(browser.KILL, "writes continue")
         self.page.press("k")
         self.page.expect('[data-target="n4"] span', "down")
-        self.wait_for_load(picture_seconds=22)
+        self.wait_for_load(picture_seconds=24)
         self.page.expect("#acks", "no answer")
         self.assertIn("az:b", [fault["target"] for fault in self.model("faults")])
         self.assertIsNone(self.pgbench.poll())
@@ -118,6 +121,14 @@ class PostgresConsoleTest(unittest.TestCase):
         self.page.press("k")
         self.page.expect("#kept", "dev cloned")
         self.assertEqual(self.cluster.volume("dev")["clone_of"], "postgres")
+
+    def follow_a_restart(self):
+        self.cluster.run("kill", "postgres")
+        self.pgbench.wait(PATIENCE_S)
+        self.cluster.run("postgres")
+        self.background("pgbench", "--no-vacuum", "--client=2", "--time=900")
+        self.wait_for_load(picture_seconds=0)
+        self.assertIn("postgres", [fault["target"] for fault in self.model("faults")])
 
     def switch_volumes(self):
         self.page.press("v")

@@ -33,7 +33,7 @@ function drawLane(axis, samples, top, bottom) {
   write(context, String(most), left - 8, top + 8, {align: 'right'});
   write(context, 'active', 0, middle);
   write(context, 'sessions', 0, middle + 13);
-  const last = bars.at(-1);
+  const last = bars.findLast(({t}) => t < axis.to);
   if (last && !problem()) write(context, last.load.toFixed(1), right + 8, middle + 4, {color: 'ink', weight: 600});
 }
 

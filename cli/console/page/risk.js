@@ -65,7 +65,7 @@ drawOn(['state'], () => {
   setClass(byId('verdict'), 'bad', isBad);
   showTable(state.can_lose?.if ?? []);
   const slow = state.nodes.filter(node => node.slow).map(node => `${node.slow.text}.`);
-  setText(byId('repair'), [...slow, repairText(state), state.repair?.text].filter(Boolean).join(' '));
+  setText(byId('repair'), [...slow, repairText(state), state.repair?.text.replace(/ s\b/g, '\xa0s')].filter(Boolean).join(' '));
   const filling = state.nodes.filter(node => node.refill);
   const left = filling.reduce((sum, node) => sum + node.refill.left, 0);
   const all = filling.reduce((sum, node) => sum + node.refill.records, 0);
