@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "launcher/server_files.h"
 
 namespace hexad::cli {
 namespace {
@@ -112,8 +113,12 @@ void NoteFaults(const Session& session, const launcher::Launcher& launcher,
   const SufferedNow now{
       .state_of = [&](const std::string& process) { return launcher.StateOf(process); },
       .faults = launcher::FaultsOf(launcher.dir())};
-  const bool over = begun && !begun->processes.empty() && IsOverAtOnce(*begun);
-  const bool begins = over || (begun && Lasts(*begun, now));
+  const bool lasts = begun && Lasts(*begun, now);
+  // A supervisor may already have restarted the killed server.
+  const bool restarted = begun && !lasts && begun->what == "kill" &&
+                         launcher::HasServer(launcher.dir(), begun->target);
+  const bool over = begun && !begun->processes.empty() && (restarted || IsOverAtOnce(*begun));
+  const bool begins = over || lasts;
   EndThoseThat(
       [&](const FaultEntry& fault) {
         return !Lasts(fault, now) || (begins && Replaces(*begun, fault));

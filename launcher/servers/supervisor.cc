@@ -15,6 +15,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "compute/engine.h"
+#include "launcher/fault_journal.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
@@ -52,6 +53,18 @@ const char* DescribeExit(SupervisorCore::Exit why) {
       return "exited during startup";
   }
   return "";
+}
+
+// Otherwise the console would show a restarted server as killed or paused until the next command.
+absl::Status EndInjectedFaults(const ClusterDir& dir, const std::string& volume) {
+  absl::Status written;
+  for (FaultEntry& fault : NewestOfEach(ReadFaults(dir.fault_journal()).entries)) {
+    if (fault.until_ms || fault.processes != ProcessNames{volume}) continue;
+    if (fault.what != "kill" && fault.what != "pause") continue;
+    fault.until_ms = absl::ToUnixMillis(absl::Now());
+    written.Update(AppendFault(dir.fault_journal(), fault));
+  }
+  return written;
 }
 
 class SupervisorLoop {
@@ -183,6 +196,7 @@ class SupervisorLoop {
       seen.has_lease = process_->has_lease();
       if (seen.health == ServerHealth::kServing && !std::exchange(run.has_served, true)) {
         Warn(SaveServerRun(dir(), volume_, run));
+        Warn(EndInjectedFaults(dir(), volume_));
       }
     }
     seen.run_generation = run.generation;

@@ -125,10 +125,11 @@ class PostgresConsoleTest(unittest.TestCase):
     def follow_a_restart(self):
         self.cluster.run("kill", "postgres")
         self.pgbench.wait(PATIENCE_S)
-        self.cluster.run("postgres")
+        self.page.wait("the fault ends", lambda: any(
+            fault["target"] == "postgres" and fault["until"] for fault in self.model("faults")))
+        self.cluster.run("postgres")  # waits until it accepts clients
         self.background("pgbench", "--no-vacuum", "--client=2", "--time=900")
         self.wait_for_load(picture_seconds=0)
-        self.assertIn("postgres", [fault["target"] for fault in self.model("faults")])
 
     def switch_volumes(self):
         self.page.press("v")
