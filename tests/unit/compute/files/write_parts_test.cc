@@ -186,6 +186,7 @@ TEST_F(WritePartsTest, CallersWithoutAThreadIdAreToldApartByFile) {
 }
 
 TEST_F(WritePartsTest, AnEndlessAppenderIsNotCutAtAPageBoundary) {
+  EXPECT_EQ(Send(1, 8192, 16384), 0);  // a rest that had to fetch a page would restart the timeout
   EXPECT_EQ(Send(0, 0, 8000), 0);
   Sync(1);
   Pass(Duration::Millis(49));
