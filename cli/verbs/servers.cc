@@ -66,7 +66,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   }
   std::cout << "Connect:  " << connect << "\n"
             << (server->spec.options.empty()
-                    ? "By default it needs no password and listens on this machine only."
+                    ? "A new database needs no password and listens on this machine only."
                     : "It runs with your options, which are saved for later starts.")
             << "  Backtrack:  " << launcher::Command({"backtrack", volume, "--to", "-30s"})
             << "    Clone:  "

@@ -100,7 +100,7 @@ find_programs() {
     if grep -Eiqx 'appendonly "?no"?' data/redis.conf; then last_appendonly=no; fi
   fi
   [ -z "$(option_lines include)" ] || expand_includes
-  [ -z "$options" ] || validate "$options" "$(suggest redis "$volume") -- --NAME VALUE"
+  [ -z "$options" ] || validate "$options" "correct that option, and repeat the command"
 }
 
 make_data() { :; }

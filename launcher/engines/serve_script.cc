@@ -208,8 +208,9 @@ void AddScriptLine(std::string& text, const std::string& line) {
 
 absl::Status RefusedToServe(const Engine& engine, const Serving& serving, const std::string& why,
                             const std::string& next) {
-  return Failed(absl::StatusCode::kFailedPrecondition,
-                {absl::StrCat(engine.title, " does not serve volume ", serving.volume), why, next});
+  return Failed(
+      absl::StatusCode::kFailedPrecondition,
+      {absl::StrCat(engine.title, " could not start on volume ", serving.volume), why, next});
 }
 
 // Shell variables are not exported, so options appear in no process's arguments or environment.
