@@ -102,6 +102,11 @@ absl::StatusOr<std::string> Database::Read(PageNo page, const Snapshot& snapshot
   return std::move(read->page);
 }
 
+absl::Status Database::CheckLineage(uint64_t lineage) const {
+  const process::PatientLock lock(mutex_);
+  return lineage == lineage_ && IsAsLeft() ? absl::OkStatus() : LineageEnded();
+}
+
 // Whoever reads the past will not find it by trying again.
 absl::Status Database::HistoryLeft() const {
   if (fixed_ == nullptr) return LineageEnded();

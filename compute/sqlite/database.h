@@ -60,6 +60,8 @@ class Database {
   absl::StatusOr<Snapshot> Begin(SnapshotKind kind);
   // The page as of the snapshot. RETRY: the snapshot's lineage has ended.
   absl::StatusOr<std::string> Read(PageNo page, const Snapshot& snapshot);
+  // RETRY: the lineage has ended, even if no transaction has noticed yet.
+  absl::Status CheckLineage(uint64_t lineage) const;
 
   enum class WriterPlace : uint8_t {
     kGiven,

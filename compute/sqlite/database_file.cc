@@ -70,6 +70,7 @@ absl::StatusOr<DatabaseFile::LockOutcome> DatabaseFile::Lock(FileLock lock) {
       return LockOutcome::kOldSchema;
     }
     unconfirmed_.snapshot = !database_->read_only();  // the past does not change
+    unconfirmed_.lineage = unconfirmed_.lineage.value_or(begun->lineage);
     schema_lineage_ = begun->lineage;
     snapshot_ = *std::move(begun);
     of_snapshot_ = kind_ == SnapshotKind::kNewest ? snapshot_->read_point : Lsn::None();
@@ -245,9 +246,7 @@ absl::Status DatabaseFile::Commit() {
   if (window_.empty()) return absl::OkStatus();
   const Lsn before = snapshot_->read_point;
   const absl::Status committed = database_->Commit(this, window_, *snapshot_);
-  if (!committed.ok() || snapshot_->read_point != before) {
-    unconfirmed_ = {.snapshot = false, .commit = true};
-  }
+  if (!committed.ok() || snapshot_->read_point != before) VolumeChanged();
   if (!committed.ok()) return committed;
   window_.Clear();
   ForgetFoundPages();

@@ -89,10 +89,21 @@ class DatabaseFile {
   struct Unconfirmed {
     bool snapshot = false;  // was taken, and no commit followed
     bool commit = false;
+    // Of the first such snapshot. The lease does not cover a lineage that has ended: this writer may
+    // have been replaced, and have taken the volume back since.
+    std::optional<uint64_t> lineage;
   };
   Unconfirmed TakeUnconfirmed() { return std::exchange(unconfirmed_, Unconfirmed()); }
   // A snapshot that outlives the error, through a savepoint, needs the lease again.
-  void ConfirmationFailed() { unconfirmed_.snapshot = snapshot_.has_value(); }
+  void ConfirmationFailed() {
+    if (snapshot_.has_value()) unconfirmed_ = {true, false, snapshot_->lineage};
+  }
+  // A response without data was sent, so no rows of a finished snapshot are pending.
+  void NothingShown() {
+    if (!snapshot_.has_value()) unconfirmed_.lineage.reset();
+  }
+  // For a commit or a backtrack by this connection.
+  void VolumeChanged() { unconfirmed_ = {false, true, std::nullopt}; }
   // Of the last Commit that changed something; None() if none did.
   Lsn committed() const { return committed_; }
   // Why the last call failed, in full: SQLite's result codes have no room for it.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <utility>
 
 #include "compute/engine.h"
@@ -10,10 +11,14 @@ namespace hexad::unit {
 
 class ExpiredLease final : public compute::WriterLease {
  public:
+  explicit ExpiredLease(std::function<void()> on_renewal = [] {})
+      : on_renewal_(std::move(on_renewal)) {}
+
   compute::LeaseState state() const override { return {}; }
   bool IsValid() override { return false; }
   absl::Status Await(Duration /*timeout*/) override {
     ++renewals;
+    on_renewal_();
     if (renewable) return absl::OkStatus();
     return compute::MakeUserError(compute::UserError::kRetry, "the lease was not renewed");
   }
@@ -24,6 +29,9 @@ class ExpiredLease final : public compute::WriterLease {
 
   std::atomic<bool> renewable = true;
   std::atomic<int> renewals = 0;
+
+ private:
+  const std::function<void()> on_renewal_;
 };
 
 }  // namespace hexad::unit

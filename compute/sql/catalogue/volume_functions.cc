@@ -77,6 +77,7 @@ Answer Backtrack(const Context& context, int, sqlite3_value** arguments) {
   if (!place.ok()) return place.status();
   const auto done = context.volume().Backtrack(*place);
   if (!done.ok()) return done.status();
+  context.file.VolumeChanged();
   std::string said = absl::StrCat("now at ", CommitText(done->forked_at));
   if (done->newest_left.has_value()) {
     absl::StrAppend(&said, "; return with hexad_backtrack('", done->newest_left->value(), "')");

@@ -294,15 +294,21 @@ void Connection::AwaitPlace() {
 // What Write answers; false if the answer has to wait for the lease or the log.
 bool Connection::Send(bool last) {
   DatabaseFile::Unconfirmed unconfirmed;
-  if (session_->shows_data()) unconfirmed = session_->file().TakeUnconfirmed();
+  if (session_->shows_data()) {
+    unconfirmed = session_->file().TakeUnconfirmed();
+  } else {
+    session_->file().NothingShown();
+  }
   const auto lease = unconfirmed.snapshot ? session_->volume().lease() : nullptr;
-  if (lease != nullptr && !lease->IsValid()) {
-    auto resume = [self = shared_from_this(), commit = unconfirmed.commit, last,
+  if (lease != nullptr && !(lease->IsValid() && CheckLineage(unconfirmed).ok())) {
+    auto resume = [self = shared_from_this(), unconfirmed, last,
                    guard = asio::make_work_guard(socket_.get_executor())](
                       const absl::Status& leased) mutable {
       const auto executor = self->socket_.get_executor();
-      asio::post(executor, [self = std::move(self), leased, commit, last] {
-        if (!self->closed_) self->OnLease(leased, commit, last);
+      asio::post(executor, [self = std::move(self), leased, unconfirmed, last] {
+        if (self->closed_) return;
+        self->OnLease(leased.ok() ? self->CheckLineage(unconfirmed) : leased, unconfirmed.commit,
+                      last);
       });
     };
     lease->Confirm(kLeaseTimeout, std::move(resume));
@@ -332,6 +338,11 @@ bool Connection::Send(bool last) {
                    });
       });
   return false;
+}
+
+absl::Status Connection::CheckLineage(const DatabaseFile::Unconfirmed& unconfirmed) {
+  if (!unconfirmed.lineage.has_value()) return absl::OkStatus();
+  return session_->file().database().CheckLineage(*unconfirmed.lineage);
 }
 
 void Connection::OnLease(const absl::Status& leased, bool has_commit, bool last) {

@@ -66,6 +66,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void AwaitPlace();
   void GoOnIfWaiting();
   bool Send(bool last);
+  absl::Status CheckLineage(const DatabaseFile::Unconfirmed& unconfirmed);
   void OnLease(const absl::Status& leased, bool has_commit, bool last);
   void SendHeldBack(const absl::Status& told, bool last);
   void ExpectBack(int passes);

@@ -55,6 +55,25 @@ TEST_F(SqlDurableTest, ReadsNeedTheLeaseAndCommitsDoNot) {
   EXPECT_EQ(client->Ask("select id from t").Text(), "2");
 }
 
+TEST_F(SqlDurableTest, ALeaseDoesNotConfirmRowsFromBeforeTheVolumeWasTakenBack) {
+  std::atomic<uint64_t> back_to = 0;
+  volume_->writer_lease = std::make_shared<unit::ExpiredLease>([&] {
+    if (const uint64_t lsn = back_to.exchange(0); lsn != 0) volume_->GoBackTo(Lsn(lsn));
+  });
+  const auto client = Client();
+  ASSERT_TRUE(client->Ask("create table t(id integer)").ok());
+  const uint64_t empty = volume_->vdl().value();
+  ASSERT_TRUE(client->Ask("insert into t values (1)").ok());
+  const auto idle = Client();
+  back_to = empty;
+  EXPECT_EQ(client->Ask("select count(*) from t").sqlstate, "40001");
+  EXPECT_EQ(client->Ask("select count(*) from t").Text(), "0");
+  EXPECT_EQ(idle->Ask("select count(*) from t").Text(), "0");
+  ASSERT_TRUE(client->Ask("insert into t values (1)").ok());
+  EXPECT_TRUE(
+      client->Ask("select hexad_backtrack((select '" + std::to_string(empty) + "' from t))").ok());
+}
+
 TEST_F(SqlDurableTest, ALostLeaseDoesNotInviteTheRetryOfACommit) {
   const auto lease = std::make_shared<unit::ExpiredLease>();
   volume_->writer_lease = lease;
