@@ -159,8 +159,53 @@ prepare() {
   as_user ln -sr "$temporary" data/base/pgsql_tmp
   if grep -qsx hexad data/recovery.signal; then as_user rm data/recovery.signal; fi
   configure
-  if [ -e inherited-subscriptions ] && ! in_recovery; then detach_subscriptions; fi
+  if in_recovery; then return; fi
+  if $imported || [ ! -f lineage ]; then replay_tablespaces; fi
+  if [ -e inherited-subscriptions ]; then detach_subscriptions; fi
 }
+
+# Prints "OID LOCATION" for each CREATE TABLESPACE that recovery will replay, outer directories first.
+# pg_waldump always ends with an error, at the end of the WAL.
+pending_tablespaces() {
+  as_user "$programs/pg_waldump" --path=data/pg_wal --rmgr=Tablespace \
+          --timeline="$(control "Latest checkpoint's TimeLineID")" \
+          --start="$(control "Latest checkpoint's REDO location")" 2>"$recipe_dir/errors" |
+    sed -n 's,.* desc: CREATE \([0-9]*\) "\(/.*\)"$,\1 \2,p' | sort -s -k 2
+}
+
+# Replaying CREATE TABLESPACE replaces the link to the volume's copy with one to the old location, which
+# the mount refuses. So recovery runs in a mount namespace where pg_tblspc is a scratch directory and
+# each location shows its copy. The real links and the files outside the volume do not change.
+replay_tablespaces() (
+  pending=$(pending_tablespaces)
+  [ -n "$pending" ] || return 0
+  links=$(as_user mktemp -d -p "$temporary")
+  add_mount() { printf 'mount -n --rbind %s %s\n' "$(quoted "$1")" "$(quoted "$2")"; }
+  {
+    printf '%s\n' "$pending" | while read -r oid location; do
+      as_user test -O "$location" ||
+        refuse "WAL replay needs the directory $location, which may be empty" \
+               "install -d -o $(as_user id -u) $(quoted "$location")"
+      copy=data/pg_tblspc/$oid
+      [ -e "$copy" ] || copy=$(as_user mktemp -d -p "$temporary") # it was dropped again
+      add_mount "$copy" "$location"
+    done
+    for entry in data/pg_tblspc/*; do
+      if [ -L "$entry" ]; then
+        as_user cp -P "$entry" "$links"
+      elif [ -d "$entry" ]; then # an in-place tablespace
+        as_user mkdir "$links/${entry##*/}"
+        add_mount "$entry" "$links/${entry##*/}"
+      fi
+    done
+    add_mount "$links" data/pg_tblspc
+    echo "exec ${user:+setpriv --reuid=$user --regid=$group --init-groups}" '"$@"'
+  } >"$recipe_dir/replay.sh"
+  flags=--mount
+  [ -n "$user" ] || flags='--mount --map-current-user --keep-caps'
+  as_user() { unshare $flags sh -e "$recipe_dir/replay.sh" "$@"; }
+  single_user CHECKPOINT >&2
+)
 
 # update_subscriptions 'SET ...' MESSAGE [OPTION...]: one shared catalog holds those of all databases.
 update_subscriptions() {
