@@ -11,6 +11,7 @@
 #include "cli/verbs/verbs.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor.h"
 
 namespace hexad::cli {
@@ -56,7 +57,10 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   request.options = {.set = std::move(words), .reset = options.reset};
   const auto server = launcher::Serve(*launcher, request);
   if (!server.ok()) return server.status();
-  const std::string connect = engine.connect(server->spec.port);
+  const bool imported = launcher::ServesImportedData(
+      launcher::ServingOf(launcher->dir(), engine, *server).recipe_dir);
+  const std::string connect =
+      engine.connect(server->spec.port) + (imported ? engine.password_flag : "");
   if (session.json) {
     session.Print({{"volume", volume},
                    {"engine", engine.name},
@@ -64,9 +68,12 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
                    {"connect", connect}});
     return absl::OkStatus();
   }
+  const char* access = imported
+                           ? "The imported database keeps its accounts and passwords."
+                           : "A new database needs no password and listens on this machine only.";
   std::cout << "Connect:  " << connect << "\n"
             << (server->spec.options.empty()
-                    ? "A new database needs no password and listens on this machine only."
+                    ? access
                     : "It runs with your options, which are saved for later starts.")
             << "  Backtrack:  " << launcher::Command({"backtrack", volume, "--to", "-30s"})
             << "    Clone:  "

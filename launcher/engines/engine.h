@@ -55,6 +55,12 @@ struct Engine {
   std::vector<Setting> in_a_clone = {};
   // Its commits share syncs, but it cannot wait for more of them: its mount does.
   bool pauses_syncs = false;
+  std::string option_syntax = {};  // for messages
+  std::string password_flag = {};  // appended to `connect` if the client does not prompt by itself
+  // The file in data/ where the server itself stores settings, if any, and whether its text may
+  // override an option.
+  std::string settings_file = {};
+  bool (*overrides)(const std::string& text, const ServerOption& option) = nullptr;
 
   bool IsInstalled() const;
   // The parent's options, without those of `in_a_clone`.

@@ -137,6 +137,8 @@ Engine Mariadb() {
       },
       .in_a_clone = MariadbCloneSettings(),
       .pauses_syncs = true,
+      .option_syntax = "--NAME=VALUE",
+      .password_flag = " -p",
   };
 }
 

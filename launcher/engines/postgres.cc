@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "launcher/engines/engine.h"
@@ -79,6 +80,10 @@ std::vector<ServerOption> ParsePostgresOptions(const std::vector<std::string>& w
     }
   }
   return options;
+}
+
+bool PostgresOverrides(const std::string& text, const ServerOption& option) {
+  return absl::StrContains("\n" + absl::AsciiStrToLower(text), "\n" + option.name + " =");
 }
 
 std::vector<Setting> PostgresCloneSettings() {
@@ -158,6 +163,9 @@ Engine Postgres() {
                 "--heapallindexed"};
       },
       .in_a_clone = PostgresCloneSettings(),
+      .option_syntax = "-c NAME=VALUE",
+      .settings_file = "postgresql.auto.conf",
+      .overrides = PostgresOverrides,
   };
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
@@ -65,6 +66,13 @@ std::vector<ServerOption> ParseRedisOptions(const std::vector<std::string>& word
   return options;
 }
 
+// Also true if CONFIG REWRITE only spelled the value differently.
+bool RedisOverrides(const std::string& text, const ServerOption& option) {
+  static const std::set<std::string> kNotStored = {"include", "daemonize", "supervised"};
+  return !kNotStored.contains(option.name) &&
+         !absl::StrContains("\n" + text, "\n" + option.line + "\n");
+}
+
 // The script removes these, so the values are Redis's defaults.
 std::vector<Setting> RedisCloneSettings() {
   return {{"replicaof", "no one", "the parent's master"},
@@ -116,6 +124,9 @@ Engine Redis() {
       },
       .checks_files = true,
       .in_a_clone = RedisCloneSettings(),
+      .option_syntax = "--SETTING VALUE",
+      .settings_file = "redis.conf",
+      .overrides = RedisOverrides,
   };
 }
 

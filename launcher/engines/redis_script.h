@@ -47,7 +47,7 @@ set_lines() {
   )
 }
 
-# validate NAMED_LINES NEXT: Redis has no dry run, so an invalid last line stops it. Its own message
+# validate NAMED_LINES [NEXT]: Redis has no dry run, so an invalid last line stops it. Its own message
 # quotes the line, which may contain a password.
 validate() {
   report=$(cd "$temporary" && printf '%s\nport -1\n' "$1" | cut -f 2- |
@@ -55,7 +55,8 @@ validate() {
   number=$(printf '%s\n' "$report" | sed -n 's/^Reading the configuration file, at line //p')
   invalid=$(printf '%s\n' "$1" | awk -F '\t' -v number="$number" 'NR == number { print $1 }')
   [ -z "$invalid" ] ||
-    refuse "the setting $invalid is invalid: $(printf '%s\n' "$report" | sed -n "\${s/ '.*'//;p}")" "$2"
+    refuse "the setting $invalid is invalid: $(printf '%s\n' "$report" | sed -n "\${s/ '.*'//;p}")" \
+           "${2-correct or omit --$invalid, and repeat the command}"
 }
 
 # read_includes DEPTH: replaces each include among the named lines of stdin with its files' lines.
@@ -100,7 +101,7 @@ find_programs() {
     if grep -Eiqx 'appendonly "?no"?' data/redis.conf; then last_appendonly=no; fi
   fi
   [ -z "$(option_lines include)" ] || expand_includes
-  [ -z "$options" ] || validate "$options" "correct that option, and repeat the command"
+  [ -z "$options" ] || validate "$options"
 }
 
 make_data() { :; }

@@ -1,5 +1,6 @@
 #include "launcher/engines/serve_script.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
@@ -9,6 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "launcher/engines/server_options.h"
 #include "launcher/machine/explain.h"
+#include "launcher/record_json.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -121,7 +123,7 @@ check_no_stray_data() {
 }
 
 create_data() {
-  rm -rf new lineage options
+  rm -rf new lineage options imported
   check_no_stray_data
   echo "hexad: initializing $engine data in volume $volume" >&2
   mkdir -m 700 new
@@ -167,12 +169,13 @@ own_data() {
 # An option is applied once, so that the engine's own commands can change the setting afterwards.
 # Names are marked first: if the start fails, the next one applies them again, whatever its options.
 apply_options() {
-  applied=''
+  applied='' repeated=$recipe_dir/repeated
   [ ! -f options ] || applied=$(cat options)
-  if [ "$applied" = "$options" ] && ! $cloned && ! $imported; then return; fi
+  if [ "$applied" = "$options" ] && [ ! -s "$repeated" ] && ! $cloned && ! $imported; then return; fi
   changed=$({
     { printf '%s\n' "$applied" | sort -u; printf '%s\n' "$options" | sort -u; } | sort | uniq -u
     if $imported; then printf '%s\n' "$options"; fi
+    if [ -s "$repeated" ]; then printf '%s\n' "$options" | grep -xFf "$repeated" || [ $? = 1 ]; fi
     if $cloned; then printf '%s\n' "$options" | cut -f 1 | grep -xF "$clone_names" || [ $? = 1 ]; fi
   } | cut -f 1 | sort -u)
   store options "$(printf '%s\n' "$applied" "$changed")"
@@ -180,6 +183,11 @@ apply_options() {
     [ -z "$option" ] || change_option "$option" </dev/null
   done
   store options "$options"
+  if [ -s "$repeated" ]; then
+    sync options
+    rm "$repeated"
+    sync "$recipe_dir"
+  fi
 }
 
 read -r timeline is_clone just_backtracked backtrack_lsns <"$recipe_dir/lineage"
@@ -191,7 +199,11 @@ if [ ! -e data ] || [ -n "$(find data -maxdepth 0 -type d -empty)" ]; then creat
 check_links
 classify_data
 own_data
-if $imported; then adopt_data; fi
+if $imported; then
+  adopt_data
+  store imported ''
+fi
+[ ! -e imported ] || : >"$recipe_dir/imported"
 if $cloned; then leave_parent; fi
 apply_options
 prepare
@@ -251,7 +263,7 @@ absl::Status ResetRecipeDirectory(const std::filesystem::path& directory) {
   std::error_code error;
   std::filesystem::create_directories(directory, error);
   if (!error) std::filesystem::permissions(directory, std::filesystem::perms::owner_all, error);
-  for (const char* file : {"serve.sh", "lineage", "refusal", "notices"}) {
+  for (const char* file : {"serve.sh", "lineage", "refusal", "notices", "imported"}) {
     if (!error) std::filesystem::remove(directory / file, error);
   }
   if (!error) return absl::OkStatus();
@@ -292,6 +304,38 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
 }
 
 std::string LineageFile(const std::string& recipe_dir) { return recipe_dir + "/lineage"; }
+
+bool MayBeOverridden(const Engine& engine, const std::vector<std::string>& words,
+                     const std::string& root) {
+  if (words.empty() || engine.overrides == nullptr) return false;
+  const auto text = hexad::process::ReadFile(
+      absl::StrCat(root, "/", engine.name, "/data/", engine.settings_file));
+  return !text.ok() || std::ranges::any_of(engine.parse(words), [&](const ServerOption& option) {
+    return engine.overrides(*text, option);
+  });
+}
+
+absl::Status RepeatOptions(const Engine& engine, const std::vector<std::string>& words,
+                           const std::string& recipe_dir) {
+  std::string lines;
+  for (const ServerOption& option : engine.parse(words)) {
+    absl::StrAppend(&lines, option.name, "\t", option.line, "\n");
+  }
+  std::error_code error;
+  std::filesystem::create_directories(recipe_dir, error);
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + recipe_dir);
+  return WriteFileAtomically(recipe_dir + "/repeated", lines, 0600);
+}
+
+bool ServesImportedData(const std::string& recipe_dir) {
+  return hexad::process::ReadFile(recipe_dir + "/imported").ok();
+}
+
+std::string NextAfterFailedStart(const Engine& engine, const std::string& volume) {
+  return absl::StrCat(Command({"logs", volume}),
+                      "; if a setting is the cause, override it: ", Command({engine.name, volume}),
+                      " -- ", engine.option_syntax);
+}
 
 absl::Status RecipeRefusal(const Engine& engine, const Serving& serving) {
   const auto text = hexad::process::ReadFile(serving.recipe_dir + "/refusal");

@@ -7,7 +7,7 @@
 //   make_data DIR       there is no data yet
 //   adopt_data          the user copied the data into the volume
 //   leave_parent        the first start of a clone
-//   change_option NAME  the option was added, changed or removed since this data was last served
+//   change_option NAME  the option was added, changed, repeated or removed since the last start
 //   prepare             always: writes the configuration, and removes what a crash left
 //   leave_history       the first start after a backtrack; $backtracks says how many it missed
 //   serve               always: ends with `become`
@@ -53,6 +53,19 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
                                                         const Serving& serving);
 std::string LineageFile(const std::string& recipe_dir);
 
+// Whether a setting that the server stored may override one of the options `words`. `root` is the
+// mounted volume; true if it cannot be read.
+bool MayBeOverridden(const Engine& engine, const std::vector<std::string>& words,
+                     const std::string& root);
+// Makes the next start apply these saved options again. Without words, cancels that.
+// REQUIRES: the caller restarts the server, or a later start would undo newer settings.
+absl::Status RepeatOptions(const Engine& engine, const std::vector<std::string>& words,
+                           const std::string& recipe_dir);
+
+// Whether the data of the last start came from an import, and so has its own accounts.
+bool ServesImportedData(const std::string& recipe_dir);
+// The next step after the server itself exited during startup.
+std::string NextAfterFailedStart(const Engine& engine, const std::string& volume);
 // Why the last start was refused, with the next command (FAILED_PRECONDITION); OK if it was not.
 absl::Status RecipeRefusal(const Engine& engine, const Serving& serving);
 // What the user should know about the last start, such as a subscription that it disabled.

@@ -15,7 +15,7 @@ struct OptionChange {
   std::vector<std::string> reset = {};  // names of saved options to remove, or "all"
 };
 
-// Returns the options to save. Repeating a change returns the same words, so it causes no restart.
+// Returns the options to save. Repeating a change returns the same words.
 // A usage error if a new option is unusable, or a name to reset is not saved.
 absl::StatusOr<std::vector<std::string>> MergeOptions(const Engine& engine,
                                                       const std::vector<std::string>& saved,

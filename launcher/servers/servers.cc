@@ -97,6 +97,26 @@ absl::StatusOr<SavedServer> PlanServer(const Launcher& launcher, const SavedServ
   return server;
 }
 
+// The server's mount is private, so its files are reached through the mount's process.
+bool RepeatsOverriddenOption(const ClusterDir& dir, const SavedServer& before,
+                             const ServerRequest& request) {
+  if (before.spec.options.empty()) return false;
+  const Mount mount = DescribeMount(dir, request.volume);
+  if (mount.state == ProcessState::kPaused) return !request.options.set.empty();
+  return MayBeOverridden(*FindEngine(request.engine), request.options.set,
+                         absl::StrCat("/proc/", mount.process.pid, "/root", mount.folder));
+}
+
+absl::Status CommitRepeatedOptions(Launcher& launcher, SavedServer& server,
+                                   const std::vector<std::string>& words) {
+  const Engine& engine = *FindEngine(server.spec.engine);
+  const std::string recipe_dir = ServingOf(launcher.dir(), engine, server).recipe_dir;
+  absl::Status done = RepeatOptions(engine, words, recipe_dir);
+  if (done.ok()) done = CommitServer(launcher, server);
+  if (!done.ok()) done.Update(RepeatOptions(engine, {}, recipe_dir));
+  return done;
+}
+
 struct ServerChange {
   control::ServerSpec before;
   SavedServer after;
@@ -119,7 +139,9 @@ absl::StatusOr<ServerChange> RequestServer(Launcher& launcher, const ServerReque
   absl::Status done = EnsureVolume(launcher, **cluster, volume, pages);
   if (!done.ok()) return done;
   const bool differs = after->spec != before->spec;
-  if (differs || request.restart || IsBackingOff(launcher.dir(), volume)) {
+  if (RepeatsOverriddenOption(launcher.dir(), *before, request)) {
+    done = CommitRepeatedOptions(launcher, *after, request.options.set);
+  } else if (differs || request.restart || IsBackingOff(launcher.dir(), volume)) {
     done = CommitServer(launcher, *after);
   } else if (!before->error.what.empty()) {
     done = SaveServer(launcher.dir(), *after);

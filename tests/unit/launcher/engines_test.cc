@@ -147,6 +147,17 @@ TEST_F(ServeScript, AppliesEachChangeOfAnOptionOnce) {
   EXPECT_EQ(Serve("2 true false"), "clone archive_mode[archive_mode = 'on'] serve");
 }
 
+TEST_F(ServeScript, AppliesARepeatedOptionOnceMore) {
+  serving_.options = {"--a=1", "--b=1"};
+  Serve();
+  Shell("echo \"A = '2'\" >fake/data/postgresql.auto.conf");
+  EXPECT_TRUE(MayBeOverridden(engine_, {"--a=1"}, root_ + "/volume"));
+  EXPECT_FALSE(MayBeOverridden(engine_, {"--b=1"}, root_ + "/volume"));
+  ASSERT_TRUE(RepeatOptions(engine_, {"--a=1", "--b=rolled back"}, serving_.recipe_dir).ok());
+  EXPECT_EQ(Serve(), "a[a = '1'] serve");
+  EXPECT_EQ(Serve(), "serve");
+}
+
 TEST_F(ServeScript, UndoesAnOptionOfAFailedStart) {
   Serve();
   Shell("touch fail");
@@ -205,7 +216,9 @@ TEST_F(ServeScript, RealRecipesRunWithoutRootInAPathWithASpace) {
       {Postgres(), "single_user 'SELECT 1'"},
       {Mariadb(), R"(echo 'SHUTDOWN;' >>"$temporary/init.sql"
                      "$@" --skip-networking --socket=../temporary/socket)"},
-      {Redis(), "grep appendfsync redis.conf"}};
+      {Redis(), R"("$@" --port 0 --unixsocket socket >&2 &
+                   until redis-cli -s socket set k v >&2; do kill -0 $!; sleep 0.05; done
+                   kill $! && wait $!)"}};
   for (const auto& [engine, check] : checks) {
     if (!engine.IsInstalled()) GTEST_SKIP() << engine.title << ": " << engine.install;
     engine_ = engine;
