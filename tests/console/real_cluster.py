@@ -13,10 +13,10 @@ GUARDIAN = 'read line; exec "$0" down --wipe --dir "$1" >/dev/null 2>&1'
 
 
 class Cluster:
-    def __init__(self, hexad, *options):
+    def __init__(self, hexad, *options, name="cluster"):
         self.hexad = pathlib.Path(hexad).absolute()
         self.root = tempfile.TemporaryDirectory(prefix="hexad-console-")
-        self.folder = f"{self.root.name}/cluster"
+        self.folder = f"{self.root.name}/{name}"
         self.guardian = subprocess.Popen(["sh", "-c", GUARDIAN, self.hexad, self.folder], stdin=subprocess.PIPE, start_new_session=True)
         self.said_by_up = self.run("up", *options)
 

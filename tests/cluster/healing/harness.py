@@ -18,9 +18,12 @@ CONCURRENT_CASES = 2  # they mostly wait
 
 
 class ClusterTest(unittest.TestCase):
+    directory_name = "cluster"
+    poll_interval_s = 0.5
+
     def start(self, *options):
         """Creates the cluster with `up OPTIONS`. It is removed when the case ends, or this process dies."""
-        self.cluster = Cluster(sys.argv[1], *options)
+        self.cluster = Cluster(sys.argv[1], *options, name=self.directory_name)
         self.addCleanup(self.cluster.close)
         self.directory = pathlib.Path(self.cluster.folder)
         self.scratch = self.directory.parent
@@ -79,7 +82,7 @@ class ClusterTest(unittest.TestCase):
         while not (result := condition()):
             if time.monotonic() > deadline:
                 self.fail(f"timed out waiting for {what}\n{self.attempt('status').stdout}")
-            time.sleep(0.5)
+            time.sleep(self.poll_interval_s)
         return result
 
     def wait_until_healthy(self):

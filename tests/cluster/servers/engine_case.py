@@ -14,6 +14,8 @@ DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
 
 class EngineCase(ClusterTest):
     engine = None
+    directory_name = "my cluster"
+    poll_interval_s = 0.1
 
     def setUp(self):
         self.start()
@@ -25,7 +27,7 @@ class EngineCase(ClusterTest):
 
     def serve(self, volume, *words):
         output = self.hexad(self.engine, volume, *words)
-        self.ports[volume] = self.json(self.engine, volume)["address"].rpartition(":")[2]
+        self.ports[volume] = re.search(rf"serves volume {volume} at \S+:(\d+)", output)[1]
         return output
 
     def refusal(self, volume, *words):
@@ -43,7 +45,7 @@ class EngineCase(ClusterTest):
     def paste(self, script, code=0):
         """Runs a user's commands against this test's cluster."""
         hexad = f'hexad() {{ {shlex.join(self.command())} "$@"; }}\n'
-        return self.execute("bash", "-ec", hexad + re.sub(r" --dir \S+", "", script), code=code)
+        return self.execute("bash", "-ec", hexad + re.sub(" --dir '[^']+'", "", script), code=code)
 
     def documented_import(self, replacements):
         """The replacements point the manual's commands at this test's source."""

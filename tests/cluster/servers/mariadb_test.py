@@ -18,8 +18,9 @@ class MariadbTest(EngineCase):
     def query(self, volume, statements, *options, code=0):
         return self.execute(*self.client(volume), "-NB", *options, "-e", statements, code=code)
 
-    def test_settings_and_import(self):
-        self.serve("db", "--", SMALL_LOG, "--log-bin=binlog")
+    def test_mariadb(self):
+        self.serve("db", "--", SMALL_LOG, "--log-bin=bin.log")
+        self.check_replication()
         self.query("db", f"create database d; create table d.t(a text) data directory '{self.outside}';"
                          "create table d.m(a int) engine=MyISAM; insert into d.t values ('Łódź 東京');"
                          "set sql_log_bin = 0; insert into d.m values (7)")
@@ -39,7 +40,7 @@ class MariadbTest(EngineCase):
             "systemctl stop mariadb": f"hexad mariadb db --stop; hexad run db -- cp -a mariadb/data {source}",
             "/var/lib/mysql": str(source),
             "hexad mariadb shop": f"hexad mariadb shop -- {SMALL_LOG}"}))
-        self.serve("shop")
+        self.assertIn("-u root -p\n", self.serve("shop"))
         self.assertEqual(self.query("shop", "select * from d.t", "-pSECRET"), "Łódź 東京")
         self.edit("old", "mkdir -p mariadb/data; echo 5.5.68-MariaDB >mariadb/data/mysql_upgrade_info")
         self.assertIn("MariaDB 5.5", self.refusal("old"))
@@ -48,9 +49,9 @@ class MariadbTest(EngineCase):
         self.hexad("mariadb", "shop", "--stop")
         self.edit("shop", f"umask 022; cd mariadb/data; mv d/t.ibd {self.outside};"
                           f"printf {self.outside}/t.ibd >d/t.isl; chown --reference=d d/t.isl;"
-                          f"sed -i 's,^[.],{self.outside},' binlog.index;"
+                          f"sed -i 's,^[.],{self.outside},' bin.index;"
                           f"printf '[mysqld]\\ndatadir={self.outside}\\nmax_connections=33\\n' >my.cnf")
-        for path in ("t.ibd", "binlog.000001"):
+        for path in ("t.ibd", "bin.200001"):
             refusal = self.refusal("shop")
             self.assertIn(f"{self.outside}/{path}", refusal)
             self.paste(re.search("hexad run .*", refusal)[0])
@@ -64,24 +65,23 @@ class MariadbTest(EngineCase):
         self.hexad("restart", "shop")
         self.assertEqual(self.query("shop", "select current_user()", "-pnew"), "root@127.0.0.1")
 
-    def test_replication(self):
-        self.serve("db", "--", SMALL_LOG, "--log-bin=bin.log")
+    def check_replication(self):
         self.hexad("clone", "db", "replica")
         self.serve("replica", "--", "--server-id=2")
         self.query("replica", f"change master 'up' to master_host='127.0.0.1', master_port={self.ports['db']},"
                               "master_user='root', master_use_gtid=slave_pos; start all slaves")
-        self.query("db", "create database d; create table d.t select 1 a")
+        self.query("db", "create database r; create table r.t select 1 a")
         target = self.now()
-        position = self.query("db", "insert into d.t values (2); select @@gtid_binlog_pos")
+        position = self.query("db", "insert into r.t values (2); select @@gtid_binlog_pos")
         self.assertEqual(self.query("replica", f"select master_gtid_wait('{position}')"), "0")
         self.hexad("clone", "replica", "dev")
         self.serve("dev")
-        self.assertEqual(self.query("dev", "show all slaves status; select sum(a) from d.t"), "3")
+        self.assertEqual(self.query("dev", "show all slaves status; select sum(a) from r.t"), "3")
         self.query("replica", "stop all slaves")
         for count, mode in enumerate(("slave_pos", "no"), 1):
             self.hexad("backtrack", "db", "--to", target)
-            self.assertEqual(self.query("db", "insert into d.t values (10); insert into d.t values (20);"
-                                              "select sum(a), @@gtid_binlog_pos from d.t"),
+            self.assertEqual(self.query("db", "insert into r.t values (10); insert into r.t values (20);"
+                                              "select sum(a), @@gtid_binlog_pos from r.t"),
                              f"31\t0-1-{count * 10**12 + 2}")
             self.assertEqual(self.query("db", "show binary logs").split()[0], f"bin.{count}00001")
             self.check_replica_is_rejected(mode)
@@ -89,7 +89,7 @@ class MariadbTest(EngineCase):
     def check_replica_is_rejected(self, mode):
         self.query("replica", f"change master 'up' to master_use_gtid={mode}; start all slaves")
         self.wait_for("error 1236", lambda: "error 1236" in self.query("replica", "show all slaves status"))
-        self.assertEqual(self.query("replica", "stop all slaves; select sum(a) from d.t"), "3")
+        self.assertEqual(self.query("replica", "stop all slaves; select sum(a) from r.t"), "3")
 
 
 if __name__ == "__main__":

@@ -38,14 +38,18 @@ class PostgresTest(EngineCase):
         """Debian's tools see only clusters in the scratch directory."""
         return self.paste(f"export PG_CLUSTER_CONF_ROOT={self.scratch}/etc\n{script}", code=code)
 
-    def test_settings_and_archive(self):
+    def test_postgres(self):
+        self.check_settings_and_archive()
+        self.check_import_and_replication()
+
+    def check_settings_and_archive(self):
         archive = self.server_directory("archive")
         self.shell("umask 077; PGDATESTYLE=German hexad postgres db -- -c work_mem=5MB -c archive_mode=on")
         self.serve("db")
         self.assertEqual(self.show("db", "datestyle", "full_page_writes"), ["ISO, MDY", "off"])
         self.psql("db", f"alter system set archive_command = 'cp -n %p {archive}/%f; cmp %p {archive}/%f'")
         self.check_settings()
-        error = self.psql("db", f"create tablespace t location '{self.server_directory('space')}'", code=1)
+        error = self.psql("db", f"create tablespace t location '{self.server_directory('refused')}'", code=1)
         self.assertIn("Operation not permitted", error)
         self.check_backtracks(archive)
         self.check_clone_settings()
@@ -55,11 +59,13 @@ class PostgresTest(EngineCase):
                    "lock_timeout = '1h'")
         self.psql("db", *(f"alter system set {change}" for change in changes))
         self.assertIn("max_wal_size", self.hexad("postgres", "db", "--", "-c", "max_wal_size=much", code=1))
-        self.assertIn("with fsync=off", self.serve("db", "--", "--lock-timeout=2h"))
+        self.assertIn("with fsync=off", self.serve("db", "--", "--lock-timeout=2h", "--shared-preload-libraries="))
         self.assertEqual(self.show("db", "archive_mode", *(change.split()[0] for change in changes)),
                          ["on", "on", "4GB", "6MB", "off", "2h"])
-        self.psql("db", "alter system reset fsync", "select pg_reload_conf()")
-        self.wait_for_result("db", "show fsync", "on")
+        self.assertIn("already serves", self.serve("db", "--", "--lock-timeout=2h"))
+        self.psql("db", "alter system reset fsync", "alter system set lock_timeout = '3h'")
+        self.serve("db", "--", "--lock-timeout=2h")
+        self.assertEqual(self.show("db", "fsync", "lock_timeout", "work_mem"), ["on", "2h", "6MB"])
 
     def archive_row(self, value):
         segment = self.psql("db", f"insert into t values ({value})", "select pg_walfile_name(pg_switch_wal())")
@@ -86,17 +92,19 @@ class PostgresTest(EngineCase):
         self.serve("dev")
         self.assertEqual(self.show("dev", "archive_mode", "work_mem"), ["off", "6MB"])
         self.psql("dev", "drop table t", "alter system set archive_mode = on")
-        self.hexad("restart", "dev")
+        self.psql("dev", "alter system set shared_preload_libraries = 'missing'")
+        self.assertIn("-- -c NAME=VALUE", self.hexad("restart", "dev", code=1))
+        self.serve("dev", "--", "--shared-preload-libraries=")
         self.assertEqual(self.show("dev", "archive_mode", "archive_command", "fsync"), ["on", "", "on"])
 
-    def test_import_and_replication(self):
+    def check_import_and_replication(self):
         self.import_debian_cluster()
-        self.hexad("run", "db", "--", "pg_basebackup", "-d", self.conninfo("postgres"), "-c", "fast", "-N", "-R",
+        self.hexad("run", "sub", "--", "pg_basebackup", "-d", self.conninfo("postgres"), "-c", "fast", "-N", "-R",
                    "-D", "postgres/data")
-        self.serve("db")
+        self.serve("sub")
         self.psql("postgres", "insert into t values (2)")
-        self.wait_for_result("db", "select sum(a) from t", "3")
-        self.assertEqual(self.psql("db", "select pg_promote()"), "t")
+        self.wait_for_result("sub", "select sum(a) from t", "3")
+        self.assertEqual(self.psql("sub", "select pg_promote()"), "t")
         self.check_subscriptions()
 
     def import_debian_cluster(self):
@@ -109,7 +117,7 @@ class PostgresTest(EngineCase):
         (old / "password").chmod(0o644)
         self.shell(f"pg_createcluster {version} imported -d {old}/data -s {old} -l {old}/log -p {self.ports['old']}"
                    f" --start-conf manual --locale C.UTF-8 -o wal_level=logical -o external_pid_file={old}/pid"
-                   f" -- -N -U postgres --pwfile {old}/password")
+                   f" -- -N --wal-segsize=1 -U postgres --pwfile {old}/password")
         control = f"pg_ctlcluster {version} imported"
         self.addCleanup(self.shell, f"[ ! -e {old}/data/postmaster.pid ] || {control} stop")
         self.shell(f"{control} start")
@@ -122,7 +130,7 @@ class PostgresTest(EngineCase):
         refusal = self.shell(script, code=1)
         self.assertIn(f"{space}, which is outside volume postgres", refusal)
         self.shell(re.search(r"hexad run .*", refusal)[0])
-        self.serve("postgres")
+        self.assertIn("keeps its accounts and passwords", self.serve("postgres"))
         for directory in (old, space, etc):
             shutil.rmtree(directory)
         self.assertEqual(self.psql("postgres", "select a from t"), "1")
@@ -133,18 +141,18 @@ class PostgresTest(EngineCase):
 
     def check_subscriptions(self):
         self.psql("postgres", "create publication p for table t")
-        self.psql("db", f"create subscription s connection '{self.conninfo('postgres')}' publication p"
+        self.psql("sub", f"create subscription s connection '{self.conninfo('postgres')}' publication p"
                         " with (copy_data = false)")
         target = self.now()
-        self.hexad("clone", "db", "dev")
-        self.hexad("postgres", "db", "--stop")
-        self.serve("dev")
+        self.hexad("clone", "sub", "copy")
+        self.hexad("postgres", "sub", "--stop")
+        self.serve("copy")
         self.psql("postgres", "insert into t values (4)")
-        self.assertEqual(self.psql("dev", "select subenabled from pg_subscription", "drop subscription s"), "f")
-        self.serve("db")
-        self.wait_for_result("db", "select sum(a) from t", "7")
-        self.hexad("backtrack", "db", "--to", target)
-        self.assertEqual(self.psql("db", "select subenabled, subslotname from pg_subscription"), "f|s")
+        self.assertEqual(self.psql("copy", "select subenabled from pg_subscription", "drop subscription s"), "f")
+        self.serve("sub")
+        self.wait_for_result("sub", "select sum(a) from t", "7")
+        self.hexad("backtrack", "sub", "--to", target)
+        self.assertEqual(self.psql("sub", "select subenabled, subslotname from pg_subscription"), "f|s")
 
 
 if __name__ == "__main__":

@@ -16,10 +16,11 @@ class RedisTest(EngineCase):
     def config(self, volume, name):
         return self.redis(volume, f"config get {name}").partition("\n")[2]
 
-    def test_settings_and_privacy(self):
+    def test_redis(self):
         self.check_included_file()
         self.check_snapshots_only()
         self.check_environment()
+        self.check_import_and_replication()
         self.check_passwords()
         self.check_privacy()
 
@@ -30,7 +31,7 @@ class RedisTest(EngineCase):
         self.assertIn("appendonly no is ignored", self.serve("db", "--", "--include", included))
         for command in ("set k v", "config set hz 30", "config set appendfsync no", "config rewrite"):
             self.assertEqual(self.redis("db", command), "OK")
-        self.assertIn("hz", self.refusal("db", "--", "--hz", "fast"))
+        self.assertIn("omit --hz", self.refusal("db", "--", "--hz", "fast"))
         self.assertIn("would ignore", self.refusal("db", "--", "--appenddirname", "other"))
         self.serve("db")
         self.assertEqual([self.config("db", name) for name in ("maxmemory", "hz", "appendfsync")],
@@ -54,6 +55,7 @@ class RedisTest(EngineCase):
         self.assertEqual(self.redis("db", "get k"), "v")
 
     def check_passwords(self):
+        self.redis("db", "set k v")
         self.serve("db", "--", "--requirepass", "first")
         self.serve("db", "--", "--maxclients", "50")
         self.assertIn("NOAUTH", self.redis("db", "get k"))
@@ -81,8 +83,14 @@ class RedisTest(EngineCase):
                                       "-o=x", "-prune", "-o", "-type", "f", "-perm", "-o=r",
                                       "-exec", "grep", "-ls", secret, "{}", ";"), "")
 
-    def test_import_and_replication(self):
-        self.serve("db", "--", "--repl-diskless-sync-delay", "0")
+    def check_import_and_replication(self):
+        option = ("--", "--repl-diskless-sync-delay", "0")
+        self.serve("db", *option)
+        self.assertIn("already serves", self.serve("db", *option))
+        for command in ("config set repl-diskless-sync-delay 9", "config rewrite", "flushall"):
+            self.assertEqual(self.redis("db", command), "OK")
+        self.serve("db", *option)
+        self.assertEqual(self.config("db", "repl-diskless-sync-delay"), "0")
         self.redis("db", "mset k 1 other 2")
         self.check_import()
         self.serve("replica", "--", "--replicaof", "127.0.0.1", self.ports["db"])

@@ -77,6 +77,10 @@ class ServeScript : public testing::Test {
     for (const std::string& word : command) absl::StrAppend(&line, " ", Quoted(word));
     return Shell(line);
   }
+  void DropRoot() {
+    if (geteuid() != 0) return;
+    prefix_ = "chown -R 65534:65534 .. && setpriv --reuid=65534 --regid=65534 --clear-groups ";
+  }
   Story ExpectRefusal() {
     EXPECT_EQ(Serve(), "");
     EXPECT_EQ(exit_code_, kRefusesData);
@@ -208,9 +212,7 @@ TEST_F(ServeScript, DataOfAVersionThatIsNotInstalledIsRefused) {
 
 // Only a server that is not started by root sees the cluster's path. No FUSE device is needed here.
 TEST_F(ServeScript, RealRecipesRunWithoutRootInAPathWithASpace) {
-  if (geteuid() == 0) {
-    prefix_ = "chown -R 65534:65534 .. && setpriv --reuid=65534 --regid=65534 --clear-groups ";
-  }
+  DropRoot();
   serving_.port = 1;  // none of these listens on it
   const std::vector<std::pair<Engine, std::string>> checks = {
       {Postgres(), "single_user 'SELECT 1'"},
@@ -226,6 +228,30 @@ TEST_F(ServeScript, RealRecipesRunWithoutRootInAPathWithASpace) {
     EXPECT_EQ(Serve(), "ready") << engine.name;
     std::filesystem::remove_all(root_ + "/volume/" + engine.name);
   }
+}
+
+TEST_F(ServeScript, ReplaysCreateTablespaceIntoTheCopy) {
+  engine_ = Postgres();
+  if (!engine_.IsInstalled()) GTEST_SKIP() << engine_.install;
+  DropRoot();
+  serving_.port = 1;
+  // Crashes before a checkpoint, and leaves no lineage file, like an earlier release.
+  engine_.script += R"sh(serve() {
+    rm lineage
+    mkdir ../../kept ../../dropped
+    single_user "CREATE TABLESPACE kept LOCATION '${root%/*}/kept'
+      CREATE TABLESPACE dropped LOCATION '${root%/*}/dropped'
+      DROP TABLESPACE dropped
+      CREATE TABLE public.t TABLESPACE kept AS SELECT 42 a
+      COPY (SELECT 1) TO PROGRAM 'kill -KILL \$PPID $$'" >&2
+  })sh";
+  Serve();
+  engine_.script = Postgres().script + "serve() { single_user 'TABLE public.t'; }";
+  const Story refusal = ExpectRefusal();
+  Shell(refusal.next.substr(refusal.next.find(" -- ") + 4) + " && rm -r ../kept");
+  Shell(ExpectRefusal().next);
+  EXPECT_THAT(Serve(), HasSubstr("a = \"42\""));
+  EXPECT_EQ(Shell("find ../kept . -lname '/*' -o -path '../kept/*'"), "");
 }
 
 using SecretOptions = ServeScript;
