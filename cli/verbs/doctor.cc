@@ -12,6 +12,7 @@
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/machine/explain.h"
+#include "launcher/servers/diagnosis.h"
 
 namespace hexad::cli {
 namespace {
@@ -30,7 +31,14 @@ absl::Status RunDoctor(const Session& session, const std::vector<std::string>& a
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (!accept.empty()) return AcceptDataFolders(session, *launcher, accept);
-  const Findings findings = Examine(*launcher);
+  Findings findings = Examine(*launcher);
+  const launcher::ServerDiagnosis servers = launcher::DiagnoseServers(launcher->dir());
+  for (const launcher::Story& problem : servers.problems) {
+    findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
+  }
+  for (const launcher::Story& note : servers.unchecked) {
+    findings.push_back({Severity::kNote, note.what, note.why, note.next});
+  }
   if (session.json) {
     nlohmann::ordered_json list = nlohmann::ordered_json::array();
     for (const Finding& finding : findings) {

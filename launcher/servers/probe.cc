@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -37,6 +38,30 @@ std::optional<Greeting> ServerProbe::Poll() {
   if (length < 0 && errno == EAGAIN) return std::nullopt;
   if (length <= 0) return Greeting::kIsNoSuchServer;
   return engine_.understand({response.data(), static_cast<size_t>(length)});
+}
+
+std::string ServerProbe::Exchange(const std::string& request) const {
+  constexpr int kTimeoutMs = 3'000;
+  pollfd ready{.fd = socket_, .events = POLLOUT, .revents = 0};
+  if (socket_ < 0 || poll(&ready, 1, kTimeoutMs) <= 0) return "";
+  // Even if this fails, the server may have sent an error before it disconnected.
+  send(socket_, request.data(), request.size(), MSG_NOSIGNAL);
+  ready.events = POLLIN;
+  if (poll(&ready, 1, kTimeoutMs) <= 0) return "";
+  std::string response(4096, '\0');
+  const ssize_t length = recv(socket_, response.data(), response.size(), 0);
+  response.resize(length < 0 ? 0 : static_cast<size_t>(length));
+  return response;
+}
+
+std::string ServerProbe::ExchangeLast(const std::string& request) const {
+  constexpr size_t kMaxBytes = 65'536;
+  std::string response;
+  for (std::string part = Exchange(request); !part.empty() && response.size() < kMaxBytes;
+       part = Exchange("")) {
+    response += part;
+  }
+  return response;
 }
 
 }  // namespace hexad::launcher

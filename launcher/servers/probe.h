@@ -3,6 +3,7 @@
 #pragma once
 
 #include <optional>
+#include <string>
 
 #include "launcher/engines/engine.h"
 
@@ -18,6 +19,11 @@ class ServerProbe {
   // Nothing while the response is pending. kIsNoSuchServer if the connection was refused or closed.
   // REQUIRES: it has not returned a result yet.
   std::optional<Greeting> Poll();
+
+  // Blocking alternatives to Poll, for short requests. Exchange returns the first bytes that arrive,
+  // or none after an error or 3 s. ExchangeLast reads on until the server disconnects.
+  std::string Exchange(const std::string& request) const;
+  std::string ExchangeLast(const std::string& request) const;
 
  private:
   const Engine& engine_;

@@ -100,9 +100,43 @@ class Supervisor(SupervisedTest):
         self.check_restarts(lambda server: os.kill(server_process(server), signal.SIGKILL))
         self.check_restarts(self.hang)
         self.assertIn("hung and was killed", self.attempt("doctor").stdout)
+        self.check_diagnosis()
         self.check_taken_port()
         self.check_refusals()
         self.check_migration()
+        if LONG:
+            self.check_sql_diagnosis()
+
+    def check_sql_diagnosis(self):
+        for engine, slots, client, query in (
+                ("postgres", 7, "psql -X -h 127.0.0.1 -U postgres -p", "-cselect pg_sleep(600)"),
+                ("mariadb", 10, "mariadb --no-defaults -h 127.0.0.1 -u root -P", "-eselect sleep(600)")):
+            self.hexad(engine, "--", "--max-connections=10")
+            self.wait_for("a clean check", lambda: f"on volume {engine}" not in self.attempt("doctor").stdout)
+            command = [*client.split(), port_of(self.server(engine)), query]
+            for count in (slots, 4):  # those of ordinary users, then the reserved ones
+                for _ in range(count):
+                    process = self.enterContext(subprocess.Popen(command, stderr=subprocess.DEVNULL))
+                    self.addCleanup(process.kill)
+                self.wait_for("a full server", lambda: f"{engine} has too many" in self.attempt("doctor").stdout)
+        self.hexad("postgres", "--", "-c", "synchronous_standby_names=gone")
+        self.wait_for("the missing standby", lambda: "postgres cannot commit" in self.attempt("doctor").stdout)
+        self.hexad("postgres", "--", "-c", "synchronous_standby_names=")
+        self.assertNotIn("cannot commit", self.attempt("doctor").stdout)
+
+    def check_diagnosis(self):
+        before = self.server("db")["pid"]
+        with socket.create_connection(("127.0.0.1", int(self.port))) as client:
+            for setting, text in (("min-replicas-to-write 1", "cannot commit"), ("maxmemory 1", "reached maxmemory"),
+                                  ("maxclients 1", "too many clients"),
+                                  ("min-replicas-to-write 0 maxmemory 0 maxclients 77", None)):
+                client.sendall(f"config set {setting}\r\n".encode())
+                self.assertEqual(client.recv(100), b"+OK\r\n")
+                if text:
+                    self.wait_for(text, lambda: text in self.attempt("doctor").stdout)
+        self.wait_for("doctor to pass", lambda: self.attempt("doctor").returncode == 0)
+        self.assertEqual(self.redis("keys", "*"), "count")
+        self.assertEqual(self.server("db")["pid"], before)
 
     def hang(self, server):
         client = self.enterContext(socket.create_connection(("127.0.0.1", int(self.port))))
@@ -149,6 +183,7 @@ class Supervisor(SupervisedTest):
             self.assertEqual(self.json("redis", server["volume"])["address"], server["address"])
             self.port = port_of(server)
             self.assertEqual(self.redis("auth", "migrated"), "OK")
+        self.assertIn("old responds, but was not checked", self.attempt("doctor").stdout)
 
 
 if __name__ == "__main__":

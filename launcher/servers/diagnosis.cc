@@ -1,0 +1,150 @@
+#include "launcher/servers/diagnosis.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "launcher/server_files.h"
+#include "launcher/servers/probe.h"
+
+namespace hexad::launcher {
+namespace {
+
+enum class ServerCondition { kOk, kUnchecked, kFull, kNoStandby, kNoMemory, kCannotPersist };
+
+// Both queries count their own session, which may use a slot that is reserved for administrators.
+constexpr std::string_view kPostgresDiagnosis = R"sql(set search_path = pg_catalog;
+select 'hexad:' || case
+  when standbys <> '' and not pg_is_in_recovery()
+    and current_setting('synchronous_commit') not in ('off', 'local')
+    and (select count(*) from pg_stat_replication where sync_state in ('sync', 'quorum'))
+      < coalesce(substring(standbys from '([0-9]+) *[(]')::int, 1) then 'standby'
+  when (select count(*) from pg_stat_activity where backend_type = 'client backend')
+    > current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+      - coalesce(current_setting('reserved_connections', true)::int, 0) then 'full'
+  else 'ok' end
+from current_setting('synchronous_standby_names') standbys)sql";
+constexpr std::string_view kMariadbDiagnosis =
+    "select concat('hexad:', if(variable_value > @@max_connections, 'full', 'ok')) as result "
+    "from information_schema.global_status where variable_name = 'THREADS_CONNECTED'";
+
+ServerCondition ConditionInResult(const std::string& result) {
+  if (absl::StrContains(result, "hexad:standby")) return ServerCondition::kNoStandby;
+  if (absl::StrContains(result, "hexad:full")) return ServerCondition::kFull;
+  return absl::StrContains(result, "hexad:ok") ? ServerCondition::kOk : ServerCondition::kUnchecked;
+}
+
+// The bodies of these two are under 64 KiB.
+std::string PostgresMessage(char type, const std::string& body) {
+  const size_t size = body.size() + 4;
+  return std::string{type, 0, 0, static_cast<char>(size >> 8), static_cast<char>(size)} + body;
+}
+
+std::string MariadbPacket(char sequence, const std::string& body) {
+  const size_t size = body.size();
+  return std::string{static_cast<char>(size), static_cast<char>(size >> 8), 0, sequence} + body;
+}
+
+ServerCondition DiagnosePostgres(const Engine& engine, const ServerProbe& probe) {
+  const std::string authentication_ok = PostgresMessage('R', std::string(4, '\0'));
+  std::string response = probe.Exchange(engine.hello);
+  if (response.starts_with(authentication_ok)) {
+    response += probe.ExchangeLast(PostgresMessage('Q', std::string(kPostgresDiagnosis) + '\0') +
+                                   PostgresMessage('X', ""));
+  }
+  if (absl::StrContains(response, "C53300")) return ServerCondition::kFull;  // too_many_connections
+  return ConditionInResult(response);
+}
+
+ServerCondition DiagnoseMariadb(const ServerProbe& probe) {
+  constexpr char kQuit = 1;
+  constexpr char kQuery = 3;
+  constexpr char kProtocolVersion = 10;
+  const auto exchange = [&probe](const std::string& packet) {
+    return probe.Exchange(packet).erase(0, 4);
+  };
+  std::string response = exchange("");
+  if (response.starts_with(kProtocolVersion)) {
+    // CLIENT_MYSQL | PROTOCOL_41 | SECURE_CONNECTION, packets of up to 16 MiB, utf8.
+    const std::string capabilities{1, '\x82', 0, 0, 0, 0, 0, 1, 33};
+    response = exchange(
+        MariadbPacket(1, capabilities + std::string(23, '\0') + "root" + std::string(2, '\0')));
+  }
+  if (response.starts_with("\xff\x10\x04")) return ServerCondition::kFull;  // ER_CON_COUNT_ERROR
+  if (!response.starts_with('\0')) return ServerCondition::kUnchecked;
+  return ConditionInResult(probe.ExchangeLast(
+      MariadbPacket(0, kQuery + std::string(kMariadbDiagnosis)) + MariadbPacket(0, {kQuit})));
+}
+
+ServerCondition DiagnoseRedis(const ServerProbe& probe) {
+  // Redis admits this like any write, but an empty value neither creates nor changes the key.
+  const std::string response = probe.Exchange("SETRANGE hexad:doctor 0 \"\"\r\n");
+  if (response.starts_with("-OOM")) return ServerCondition::kNoMemory;
+  if (response.starts_with("-NOREPLICAS")) return ServerCondition::kNoStandby;
+  if (response.starts_with("-MISCONF")) return ServerCondition::kCannotPersist;
+  // This error has no code of its own.
+  if (response.starts_with("-ERR max number of clients")) return ServerCondition::kFull;
+  const bool is_replica = response.starts_with("-READONLY");
+  return response.starts_with(':') || is_replica ? ServerCondition::kOk
+                                                 : ServerCondition::kUnchecked;
+}
+
+void DiagnoseServer(const Engine& engine, const SavedServer& server, ServerDiagnosis& diagnosis) {
+  const ServerProbe probe(engine, server.spec.port);
+  const bool is_redis = engine.name == "redis";
+  ServerCondition condition = ServerCondition::kUnchecked;
+  if (engine.name == "postgres") condition = DiagnosePostgres(engine, probe);
+  if (engine.name == "mariadb") condition = DiagnoseMariadb(probe);
+  if (is_redis) condition = DiagnoseRedis(probe);
+  const std::string who = absl::StrCat(engine.title, " on volume ", server.volume);
+  const auto restart_with = [&](const char* option, const char* redis_option) {
+    return absl::StrCat(", or restart the server: ", Command({engine.name, server.volume}), " -- ",
+                        is_redis ? redis_option : option);
+  };
+  switch (condition) {
+    case ServerCondition::kOk:
+      return;
+    case ServerCondition::kUnchecked:
+      return diagnosis.unchecked.push_back(
+          {who + " responds, but was not checked further",
+           "it requires a password, rejected the check or did not finish it in time",
+           "try it with your credentials: " + engine.connect(server.spec.port)});
+    case ServerCondition::kFull:
+      return diagnosis.problems.push_back(
+          {who + " has too many clients", "it rejects new connections of ordinary users",
+           "close idle connections" + restart_with("--max-connections=N", "--maxclients N")});
+    case ServerCondition::kNoStandby:
+      return diagnosis.problems.push_back(
+          {who + " cannot commit", "a synchronous standby that its settings require is missing",
+           "start that standby" +
+               restart_with("-c synchronous_standby_names=", "--min-replicas-to-write 0")});
+    case ServerCondition::kNoMemory:
+      return diagnosis.problems.push_back({who + " rejects writes",
+                                           "it has reached maxmemory and cannot evict keys",
+                                           "delete keys" + restart_with("", "--maxmemory SIZE")});
+    case ServerCondition::kCannotPersist:
+      return diagnosis.problems.push_back({who + " rejects writes",
+                                           "it failed to write its snapshot or append-only file",
+                                           Command({"logs", server.volume})});
+  }
+}
+
+}  // namespace
+
+ServerDiagnosis DiagnoseServers(const ClusterDir& dir) {
+  ServerDiagnosis diagnosis;
+  for (const std::string& volume : ServerNames(dir)) {
+    const auto server = LoadServer(dir, volume);
+    if (!server.ok()) continue;  // AddServerStatus reports that, and every server that is not up
+    const bool is_up = std::ranges::any_of(LoadReports(dir, volume), [&](const auto& report) {
+      return report.phase == ServerPhase::kServing && report.generation == server->spec.generation;
+    });
+    const Engine* engine = FindEngine(server->spec.engine);
+    if (is_up && engine != nullptr) DiagnoseServer(*engine, *server, diagnosis);
+  }
+  return diagnosis;
+}
+
+}  // namespace hexad::launcher
