@@ -132,7 +132,7 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
   if (!servers.ok()) return servers.status();
   NoteFaults(session, *launcher);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
-  session.Say(WhatStarted(*launcher, *servers, took.count()));
+  session.Say(WhatStarted(*launcher, servers->count, took.count()));
   const nlohmann::ordered_json stopped_stores = ReplaceStoppedStores(session, *launcher);
   const control::ClusterPicture cluster = LookOnceDisksWereAsked(session, *launcher);
   if (session.json) {
@@ -153,7 +153,12 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
       std::cerr << "hexad: " << trouble.message() << "\n";
     }
   }
-  return CheckServes(cluster, launcher::VolumesToOpen(launcher->record()));
+  absl::Status serves = CheckServes(cluster, launcher::VolumesToOpen(launcher->record()));
+  if (!serves.ok() || servers->failed.empty()) return serves;
+  return launcher::Failed(absl::StatusCode::kUnavailable,
+                          {absl::StrCat("the cluster is up, but the server of volume ",
+                                        servers->failed.front(), " did not start"),
+                           "", launcher::Command({"doctor"})});
 }
 
 }  // namespace

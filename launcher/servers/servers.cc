@@ -294,10 +294,10 @@ absl::Status ForgetServer(Launcher& launcher, const std::string& volume) {
   return absl::ErrnoToStatus(error.value(), "cannot delete " + dir.server_folder(volume));
 }
 
-absl::StatusOr<size_t> StartServers(Launcher& launcher) {
-  size_t count = 0;
+absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
+  StartedServers result;
   const ProcessNames volumes = ServerNames(launcher.dir());
-  if (volumes.empty()) return count;
+  if (volumes.empty()) return result;
   const auto cluster = ConnectToNodes(launcher.dir());
   if (!cluster.ok()) return cluster.status();
   std::map<std::string, pid_t> awaited;  // with the earlier mount
@@ -314,10 +314,14 @@ absl::StatusOr<size_t> StartServers(Launcher& launcher) {
   for (const auto& [volume, earlier] : awaited) {
     absl::Status started = AwaitServer(launcher, volume, earlier);
     if (absl::IsCancelled(started)) return started;
-    if (started.ok() && DescribeMount(launcher.dir(), volume).process.pid != earlier) ++count;
-    if (!started.ok()) launcher.Add(started);
+    if (!started.ok()) {
+      launcher.Add(started);
+      result.failed.push_back(volume);
+    } else if (DescribeMount(launcher.dir(), volume).process.pid != earlier) {
+      ++result.count;
+    }
   }
-  return count;
+  return result;
 }
 
 absl::Status StartSupervisors(Launcher& launcher) {

@@ -33,9 +33,12 @@ absl::Status InheritServer(Launcher& launcher, const std::string& parent, const 
 // For a volume that was dropped.
 absl::Status ForgetServer(Launcher& launcher, const std::string& volume);
 
-// Starts all that should run, in parallel, and returns how many were down and now serve. Failures
-// become the launcher's troubles.
-absl::StatusOr<size_t> StartServers(Launcher& launcher);
+struct StartedServers {
+  size_t count = 0;          // that were down and now serve
+  ProcessNames failed = {};  // volumes
+};
+// Starts all that should run, in parallel. The reasons for failures become the launcher's troubles.
+absl::StatusOr<StartedServers> StartServers(Launcher& launcher);
 // These two leave the specs unchanged. REQUIRES: the cluster's lock.
 absl::Status StartSupervisors(Launcher& launcher);
 absl::Status StopServers(Launcher& launcher);

@@ -153,6 +153,7 @@ class Supervisor(SupervisedTest):
         with socket.create_server(("127.0.0.1", int(self.port))):
             os.kill(supervisor, signal.SIGCONT)
             self.check_reported(f"port {self.port} is in use", "hexad redis db --port")
+            self.assertIn("volume db did not start", self.hexad("up", code=1))
         self.wait_for_restart("db", old)
 
     def check_refusals(self):
