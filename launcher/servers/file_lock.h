@@ -21,6 +21,7 @@ class FileLock {
   FileLock(const FileLock&) = delete;
   FileLock& operator=(const FileLock&) = delete;
 
+  const std::string& path() const { return path_; }
   // False if another process holds it.
   absl::StatusOr<bool> TryAcquire() {
     if (fd_ < 0) fd_ = open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);

@@ -133,4 +133,14 @@ absl::Status AwaitStop(const LocalCluster& local, const PendingStop& stop) {
   });
 }
 
+absl::Status ResumeLockHolder(const ClusterDir& dir, const std::string& lock_file) {
+  absl::Status resumed;
+  for (const std::string& name : SupervisorNames(dir)) {
+    const auto supervisor = dir.Remembered(name);
+    if (!supervisor || StateOf(*supervisor) != ProcessState::kPaused) continue;
+    if (WorksIn(supervisor->pid, lock_file)) resumed.Update(Signal(*supervisor, SIGCONT));
+  }
+  return resumed;
+}
+
 }  // namespace hexad::launcher

@@ -23,4 +23,8 @@ struct PendingStop {
 absl::StatusOr<PendingStop> BeginStop(const LocalCluster& local, const ProcessNames& volumes);
 absl::Status AwaitStop(const LocalCluster& local, const PendingStop& stop);
 
+// Resumes a paused supervisor that has this lock file open. Breaking the lock instead would let that
+// one start a second server later.
+absl::Status ResumeLockHolder(const ClusterDir& dir, const std::string& lock_file);
+
 }  // namespace hexad::launcher

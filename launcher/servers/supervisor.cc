@@ -20,6 +20,7 @@
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
 #include "launcher/servers/file_lock.h"
+#include "launcher/servers/local_supervisors.h"
 #include "launcher/servers/register_watch.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
@@ -249,7 +250,10 @@ class SupervisorLoop {
     if (peer_process_ != nullptr) ReturnLease(*std::exchange(peer_process_, nullptr));
     FileLock lock = StartLock(dir(), volume_);
     const auto locked = lock.TryAcquire();
-    if (!locked.ok() || !*locked) return locked.status();
+    if (!locked.value_or(false)) {
+      Warn(ResumeLockHolder(dir(), lock.path()));
+      return locked.status();
+    }
     dir().LookForProcesses();  // a mount that took the volume by force has no pid file
     if (dir().StateOf(volume_) != ProcessState::kDown) return absl::OkStatus();
     const auto mount = SpawnServer(local_, server_, candidate_);

@@ -1,6 +1,8 @@
 """Restarts, bad input and migration (docs/supervision.md). Redis stands for all engines: it starts fastest."""
 import json
 import os
+import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -77,11 +79,21 @@ class Supervisor(SupervisedTest):
             self.check_reported("redis on volume other does not respond", "hexad kill other")
         restart = self.background("restart", "other")
         self.check_reported("has not exited after its stop signal", "hexad kill other")
-        self.check_restarts(lambda server: self.hexad("kill", "db"))
+        self.check_restarts(self.pause_during_start)
         self.assertIsNone(restart.poll())
         if not LONG:
             self.hexad("kill", "other")
         self.assertEqual(restart.wait(PATIENCE_S), 0)
+
+    def pause_during_start(self, server):
+        port_file = self.directory / "servers/db/metrics-port"
+        saved = port_file.rename(port_file.with_suffix(".saved"))
+        os.mkfifo(port_file)  # the supervisor blocks on it while it holds the start lock
+        os.kill(server["pid"], signal.SIGKILL)
+        lock = re.compile(rf"(\d+) \w+:\w+:{port_file.with_name('start.lock').stat().st_ino} ")
+        holder = self.wait_for("the start lock", lambda: lock.search(pathlib.Path("/proc/locks").read_text()))
+        saved.rename(port_file)
+        os.kill(int(holder[1]), signal.SIGSTOP)
 
     def check_log_is_bounded(self):
         log = self.directory / "logs/db.log"
