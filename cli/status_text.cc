@@ -104,9 +104,23 @@ void PrintNodes(const control::ClusterPicture& cluster, bool colour, std::ostrea
   table.Print(out, colour);
 }
 
+std::string ServerZone(const control::ServerStatus& status,
+                       const control::ClusterPicture& cluster) {
+  const auto active =
+      std::ranges::find(status.supervisors, true, &control::SupervisorPicture::active);
+  if (active == status.supervisors.end()) return "";
+  for (const control::ComputePicture& compute : cluster.computes) {
+    if (compute.record.id == active->candidate && !compute.record.az.empty()) {
+      return "   zone " + compute.record.az;
+    }
+  }
+  return "";
+}
+
 std::string WriterOf(const control::VolumePicture& volume) {
   if (!volume.server.empty()) {
     const control::ServerStatus& status = volume.server_status;
+    if (status.state == "down" && status.stopped) return volume.server + " is stopped";
     if (status.state != "up") return absl::StrCat(volume.server, " is ", status.state);
     return absl::StrCat(volume.server, " at ", volume.server_address, ", pid ", status.pid);
   }
@@ -173,7 +187,8 @@ void PrintVolume(const control::VolumePicture& volume, const control::ClusterPic
   const control::VolumeSlack slack = control::SlackOf(volume, cluster);
   out << "Volume " << volume.name << "   epoch " << volume.epoch << "   VDL "
       << Thousands(volume.vdl) << "   VCL " << Thousands(volume.vcl) << "   "
-      << Count(volume.pgs.size(), "PG") << "   " << WriterOf(volume);
+      << Count(volume.pgs.size(), "PG") << "   " << WriterOf(volume)
+      << ServerZone(volume.server_status, cluster);
   if (!volume.sql.empty()) out << "   sql " << volume.sql;
   out << "\n";
   out << "  Write quorum " << slack.write_need << "/" << slack.of << " "

@@ -88,7 +88,9 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume) {
   }
   status.stopped = server->spec.stopped;
   if (!server->error.what.empty()) {
-    (status.stopped ? status.problems : status.notes).push_back(server->error);
+    Story error = server->error;
+    if (!status.stopped) error.what = "a change of settings was rolled back: " + error.what;
+    (status.stopped ? status.problems : status.notes).push_back(error);
   }
   const std::vector<SupervisorReport> reports = LoadReports(dir, volume.name);
   ServerPhase phase = ServerPhase::kIdle;

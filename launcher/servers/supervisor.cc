@@ -21,6 +21,7 @@
 #include "launcher/record_json.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/local_supervisors.h"
+#include "launcher/servers/mount_exit.h"
 #include "launcher/servers/register_watch.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
@@ -76,6 +77,7 @@ class SupervisorLoop {
   }
 
   absl::Status Run() {
+    Warn(WatchMountExits());
     for (;;) {
       if (absl::Status followed = FollowCluster(); !followed.ok()) return followed;
       if (process_ != nullptr && process_->HasExited()) HandleExit();
@@ -226,9 +228,9 @@ class SupervisorLoop {
     const Engine& engine = process_->engine();
     const absl::Status refusal = RecipeRefusal(engine, ServingOf(dir(), engine, server_));
     const auto why = core_.Exited(MonotonicMillis(), absl::IsFailedPrecondition(refusal));
+    const std::string log = "its log says: " + local_.LastLogLines(volume_, 4);
     const Story story{absl::StrCat(engine.title, " on volume ", volume_, " ", DescribeExit(why)),
-                      "its log says: " + local_.LastLogLines(volume_, 4),
-                      Command({"logs", volume_})};
+                      ExplainMountExit(process_->mount().pid, log), Command({"logs", volume_})};
     Log(story.what);
     if (why != SupervisorCore::Exit::kStopped) ReturnLease(*process_);
     process_.reset();
