@@ -4,12 +4,14 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "launcher/engines/secret_store.h"
 #include "launcher/faults.h"
@@ -18,6 +20,7 @@
 #include "launcher/record_json.h"
 #include "launcher/server_status.h"
 #include "launcher/servers/metrics_port.h"
+#include "process/mount_table.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -185,34 +188,54 @@ ServerProcess::ServerProcess(const ClusterDir& dir, const Engine& engine, const 
       log_(dir.log_file(server.volume)),
       epoch_file_(EpochFile(dir, server.volume)) {}
 
+// Everything in it will be killed, so it must be the mount's own. That is certain once a private mount
+// has mounted its volume.
+void ServerProcess::PinNamespace() {
+  const auto words = ArgumentsOf(mount_.pid);
+  const auto flag = std::ranges::find(words, "--dir");
+  if (words.end() - flag < 2 || std::ranges::count(words, "--private") == 0) return;
+  const auto mounted = hexad::process::MountTable::Of(mount_.pid).At(flag[1]);
+  if (!mounted || !mounted->is_hexad()) return;
+  const std::string proc = absl::StrCat("/proc/", mount_.pid);
+  const std::string name = MountNamespaceOf(proc);
+  if (name == MountNamespaceOf("/proc/self")) return;
+  namespace_pin_ = std::ifstream(proc + "/ns/mnt");
+  if (namespace_pin_.is_open() && StateOf(mount_) != ProcessState::kDown) namespace_ = name;
+}
+
 // Once the server has served, the file holds this mount's latest epoch until the mount exits.
 void ServerProcess::NoteEpoch() {
+  if (namespace_.empty()) PinNamespace();
   if (!epoch_ && !RunsUnderLease(mount_.pid)) return;
   std::ifstream in(epoch_file_);
   EpochId epoch;
   char dot = 0;
   in >> epoch.number >> dot >> std::hex >> epoch.claimant;
-  if (namespace_.empty()) namespace_ = MountNamespaceOf(absl::StrCat("/proc/", mount_.pid));
   if (in && !namespace_.empty() && StateOf(mount_) != ProcessState::kDown) epoch_ = epoch;
 }
 
 // Processes survive if mount and keeper are killed together, but stay in the mount's namespace.
-std::optional<EpochId> ServerProcess::FinishedEpoch() const {
-  if (!epoch_) return std::nullopt;
+// A PostgreSQL backend among them could serve stale rows from its buffers.
+bool ServerProcess::KillSurvivors() const {
+  if (namespace_.empty()) return false;
+  bool found = false;
   std::error_code error;
   for (fs::directory_iterator all("/proc", error), end; !error && all != end;
        all.increment(error)) {
-    if (MountNamespaceOf(all->path()) == namespace_) return std::nullopt;
+    pid_t pid = 0;
+    if (!absl::SimpleAtoi(all->path().filename().string(), &pid)) continue;
+    if (MountNamespaceOf(all->path()) != namespace_) continue;
+    found = true;
+    if (const auto survivor = Inspect(pid)) SignalIfRunning(survivor->identity, SIGKILL);
   }
-  if (error) return std::nullopt;
-  return epoch_;
+  return found || static_cast<bool>(error);
 }
 
 bool ServerProcess::HasExited() {
   if (!keeper_) keeper_ = FirstChild(mount_);
   if (StateOf(mount_) != ProcessState::kDown) return false;
   SignalIfRunning(keeper_, SIGCONT);
-  return !keeper_ || StateOf(*keeper_) == ProcessState::kDown;
+  return (!keeper_ || StateOf(*keeper_) == ProcessState::kDown) && !KillSurvivors();
 }
 
 std::string ServerProcess::IdleMark() const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <fstream>
 #include <optional>
 #include <string>
 
@@ -39,13 +40,13 @@ class ServerProcess {
 
   const Engine& engine() const { return engine_; }
   const ProcessIdentity& mount() const { return mount_; }
-  // The keeper exits after the server's last process.
+  // Whether no process of this run is left. Kills those that have outlived mount and keeper.
   bool HasExited();
   // REQUIRES: the server has served.
   void NoteEpoch();
   bool has_lease() const { return epoch_.has_value(); }  // as of the last NoteEpoch
   // The epoch whose lease may be returned. Nothing if it is unknown, or a process of this run is left.
-  std::optional<EpochId> FinishedEpoch() const;
+  std::optional<EpochId> FinishedEpoch() { return HasExited() ? epoch_ : std::nullopt; }
   // Never blocks.
   ServerHealth CheckHealth(bool has_served);
 
@@ -56,6 +57,8 @@ class ServerProcess {
  private:
   using Clock = std::chrono::steady_clock;
 
+  void PinNamespace();
+  bool KillSurvivors() const;  // false if there are none
   void ResumeChildren();
   void PollProbe(bool has_served, size_t log_bytes);
   // Changes whenever the server's main thread runs. Empty if it is runnable or waits for the mount.
@@ -69,6 +72,7 @@ class ServerProcess {
   const std::string epoch_file_;
   std::optional<EpochId> epoch_;
   std::string namespace_;
+  std::ifstream namespace_pin_;  // keeps the kernel from reusing that name
   std::optional<ProcessIdentity> keeper_;
   std::optional<ServerProbe> probe_;
   Clock::time_point probe_sent_;

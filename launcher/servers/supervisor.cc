@@ -138,7 +138,7 @@ class SupervisorLoop {
   }
 
   // A killed mount cannot return its lease. If this fails too, the next mount waits for the expiry.
-  void ReturnLease(const ServerProcess& exited) {
+  void ReturnLease(ServerProcess& exited) {
     if (!AwaitLeaseReturn(Millis(0))) return;
     const std::optional<EpochId> epoch = exited.FinishedEpoch();
     if (!epoch) return;
@@ -246,8 +246,10 @@ class SupervisorLoop {
   // Also OK if the start has to wait.
   absl::Status Start() {
     // Another candidate's server may still be exiting. SpawnServer reports a port that stays in use.
-    const bool lingers =
-        !PortIsFree(server_.spec.port) || (peer_process_ != nullptr && !peer_process_->HasExited());
+    const bool peer_runs = peer_process_ != nullptr && !peer_process_->HasExited();
+    // Without a lease, only its exit rules out stale reads.
+    if (peer_runs && !peer_process_->has_lease()) return absl::OkStatus();
+    const bool lingers = peer_runs || !PortIsFree(server_.spec.port);
     if (lingers && MonotonicMillis() < port_free_by_) return absl::OkStatus();
     if (peer_process_ != nullptr) ReturnLease(*std::exchange(peer_process_, nullptr));
     FileLock lock = StartLock(dir(), volume_);

@@ -8,7 +8,7 @@ import signal
 import socket
 import subprocess
 
-from supervised import LONG, PATIENCE_S, SupervisedTest, main, port_of, server_process
+from supervised import LONG, PATIENCE_S, SupervisedTest, first_child, main, port_of, server_process
 
 
 class Supervisor(SupervisedTest):
@@ -46,6 +46,7 @@ class Supervisor(SupervisedTest):
         self.serve()
         self.hexad("up", "--standbys", "1")
         self.wait_for("a note on the lease", lambda: "runs without a lease" in self.attempt("doctor").stdout)
+        self.check_no_survivor()
         self.hexad("redis", "db", "--stop")
         self.assertIn("redis is stopped", self.hexad("status"))
         self.hexad("restart", "db")
@@ -59,6 +60,20 @@ class Supervisor(SupervisedTest):
         self.assertEqual(self.json("volume", "retain", "db")["retention_window_ms"], 3 * 3600 * 1000)
         self.assertEqual(self.server("db")["pid"], before)
         self.check_down_leaves_nothing()
+
+    def check_no_survivor(self):
+        """A slow snapshot stands for a PostgreSQL backend: it has the old data, and does not hold the port."""
+        old = self.server("db")
+        self.redis("incr", "count")
+        self.redis("config", "set", "rdb-key-save-delay", "100000000")
+        self.redis("bgsave")
+        child = str(first_child(server_process(old)))
+        self.assertIn(child, self.processes())
+        os.kill(old["pid"], signal.SIGSTOP)
+        for pid in (first_child(old["pid"]), old["pid"]):
+            os.kill(pid, signal.SIGKILL)
+        self.wait_for_restart("db", old)
+        self.assertNotIn(child, self.processes())
 
     def check_adoption(self):
         old = self.server("db")
