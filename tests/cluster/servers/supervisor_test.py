@@ -90,7 +90,8 @@ class Supervisor(SupervisedTest):
 
     def check_independence(self):
         """A command that waits for one server holds up neither another server nor another command."""
-        self.hexad("redis", "other", "--", "--user", "default", "on", "nopass", "~*", "+@read", "+@write", "+eval")
+        self.hexad("redis", "other", "--", "--user", "default", "on", "nopass", "~*", "+@read", "+@write", "+eval",
+                   "--busy-reply-threshold", "600000")  # after that time, it would respond with NOPERM
         with socket.create_connection(("127.0.0.1", int(port_of(self.server("other"))))) as client:
             client.sendall(b'eval "while true do end" 0\r\n')  # it now ignores SIGTERM too
             self.check_reported("redis on volume other does not respond", "hexad kill other")
