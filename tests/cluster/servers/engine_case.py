@@ -1,4 +1,5 @@
 """A base class for the tests of one database engine."""
+import concurrent.futures
 import datetime
 import pathlib
 import re
@@ -24,6 +25,12 @@ class EngineCase(ClusterTest):
         self.outside.mkdir()
         self.outside.chmod(0o777)
         self.ports = {}
+
+    def concurrently(self, *checks):
+        """The checks must use different volumes."""
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for future in [pool.submit(check) for check in checks]:
+                future.result()
 
     def serve(self, volume, *words):
         output = self.hexad(self.engine, volume, *words)

@@ -39,8 +39,7 @@ class PostgresTest(EngineCase):
         return self.paste(f"export PG_CLUSTER_CONF_ROOT={self.scratch}/etc\n{script}", code=code)
 
     def test_postgres(self):
-        self.check_settings_and_archive()
-        self.check_import_and_replication()
+        self.concurrently(self.check_settings_and_archive, self.check_import_and_replication)
 
     def check_settings_and_archive(self):
         archive = self.server_directory("archive")
@@ -121,6 +120,8 @@ class PostgresTest(EngineCase):
         control = f"pg_ctlcluster {version} imported"
         self.addCleanup(self.shell, f"[ ! -e {old}/data/postmaster.pid ] || {control} stop")
         self.shell(f"{control} start")
+        self.psql("old", "update pg_database set datistemplate = false",  # two thirds fewer files to copy
+                  "drop database template0", "drop database template1")
         self.psql("old", f"create tablespace s location '{space}'", "create table t tablespace s as select 1 a")
 
         script = self.documented_import({"pg_ctlcluster 15 main": control,
@@ -142,7 +143,7 @@ class PostgresTest(EngineCase):
     def check_subscriptions(self):
         self.psql("postgres", "create publication p for table t")
         self.psql("sub", f"create subscription s connection '{self.conninfo('postgres')}' publication p"
-                        " with (copy_data = false)")
+                         " with (copy_data = false)")
         target = self.now()
         self.hexad("clone", "sub", "copy")
         self.hexad("postgres", "sub", "--stop")

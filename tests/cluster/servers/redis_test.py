@@ -17,12 +17,14 @@ class RedisTest(EngineCase):
         return self.redis(volume, f"config get {name}").partition("\n")[2]
 
     def test_redis(self):
+        self.concurrently(self.check_settings, self.check_import_and_replication)
+        self.check_privacy()
+
+    def check_settings(self):
         self.check_included_file()
         self.check_snapshots_only()
         self.check_environment()
-        self.check_import_and_replication()
         self.check_passwords()
-        self.check_privacy()
 
     def check_included_file(self):
         included = self.outside / "redis.conf"
@@ -55,7 +57,6 @@ class RedisTest(EngineCase):
         self.assertEqual(self.redis("db", "get k"), "v")
 
     def check_passwords(self):
-        self.redis("db", "set k v")
         self.serve("db", "--", "--requirepass", "first")
         self.serve("db", "--", "--maxclients", "50")
         self.assertIn("NOAUTH", self.redis("db", "get k"))
@@ -85,20 +86,20 @@ class RedisTest(EngineCase):
 
     def check_import_and_replication(self):
         option = ("--", "--repl-diskless-sync-delay", "0")
-        self.serve("db", *option)
-        self.assertIn("already serves", self.serve("db", *option))
-        for command in ("config set repl-diskless-sync-delay 9", "config rewrite", "flushall"):
-            self.assertEqual(self.redis("db", command), "OK")
-        self.serve("db", *option)
-        self.assertEqual(self.config("db", "repl-diskless-sync-delay"), "0")
-        self.redis("db", "mset k 1 other 2")
+        self.serve("source", *option)
+        self.assertIn("already serves", self.serve("source", *option))
+        for command in ("config set repl-diskless-sync-delay 9", "config rewrite"):
+            self.assertEqual(self.redis("source", command), "OK")
+        self.serve("source", *option)
+        self.assertEqual(self.config("source", "repl-diskless-sync-delay"), "0")
+        self.redis("source", "mset k 1 other 2")
         self.check_import()
-        self.serve("replica", "--", "--replicaof", "127.0.0.1", self.ports["db"])
+        self.serve("replica", "--", "--replicaof", "127.0.0.1", self.ports["source"])
         self.check_backtrack()
         self.check_clone_and_promotion()
 
     def check_import(self):
-        self.paste(self.documented_import({"-p 6379": f"-p {self.ports['db']}"}))
+        self.paste(self.documented_import({"-p 6379": f"-p {self.ports['source']}"}))
         self.serve("cache")
         self.redis("cache", "del other")
         self.hexad("restart", "cache")
@@ -118,9 +119,9 @@ class RedisTest(EngineCase):
 
     def check_backtrack(self):
         target = self.now()
-        self.redis("db", "set k 2")
+        self.redis("source", "set k 2")
         self.wait_for_replica("2")
-        self.hexad("backtrack", "db", "--to", target)
+        self.hexad("backtrack", "source", "--to", target)
         self.wait_for_replica("1")
 
     def check_clone_and_promotion(self):
