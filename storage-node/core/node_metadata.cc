@@ -86,7 +86,7 @@ absl::Status NodeCore::LoadMeta(std::string_view key, std::string_view value) {
     case MetaKind::kFill:
       return Keep(DecodeFill(value), key, loading_->fills[name->pg]);
   }
-  INVARIANT(false);
+  InvariantFailed("a known MetaKind", __FILE__, __LINE__);
 }
 
 absl::Status NodeCore::LoadRegister(const std::string& name, std::string_view key,
