@@ -166,6 +166,7 @@ TEST_F(WritePartsTest, ARequestOf256PagesMayHaveARest) {
     answers_.clear();
     const uint64_t start = kind == WritePart::Kind::kBuffered ? 512 : 0;
     const WritePart head{1, file_, start, kMaxRequestBytes - 512, std::nullopt, kind};
+    EXPECT_TRUE(head.LikelyHasRest());
     EXPECT_EQ(Do(Piece{head}), 0);
     Sync(1);
     EXPECT_THAT(answers_, IsEmpty());
