@@ -243,7 +243,7 @@ TEST_F(ServeScript, ReplaysCreateTablespaceIntoTheCopy) {
       CREATE TABLESPACE dropped LOCATION '${root%/*}/dropped'
       DROP TABLESPACE dropped
       CREATE TABLE public.t TABLESPACE kept AS SELECT 42 a
-      COPY (SELECT 1) TO PROGRAM 'kill -KILL \$PPID $$'" >&2
+      COPY (SELECT 1) TO PROGRAM 'kill -KILL $$ \$PPID'" >&2
   })sh";
   Serve();
   engine_.script = Postgres().script + "serve() { single_user 'TABLE public.t'; }";
