@@ -75,7 +75,7 @@ hexad_library(hexad_mounted_files SOURCES ${mounted_sources}
 file(GLOB mount_sources CONFIGURE_DEPENDS files/mount/*.cc files/mount/lease/*.cc)
 list(FILTER mount_sources EXCLUDE REGEX "/(main|mounted_files.*)\\.cc$")
 hexad_library(hexad_files_mount SOURCES ${mount_sources}
-              LINK hexad_mounted_files hexad_compute_engine hexad_compute_io hexad_topology hexad_process absl::synchronization
+              LINK hexad_mounted_files hexad_compute_host hexad_compute_io hexad_topology hexad_process absl::synchronization
                    spdlog::spdlog PkgConfig::fuse3 Threads::Threads
               APART files/mount/placeholder.cc # the kernel's FUSE header instead of libfuse's
                     "files/mount/opened_volume.cc files/mount/lease/command_lease.cc") # they alone need the engine's host
