@@ -143,9 +143,6 @@ absl::Status RocksDbDatabase::OpenRocksDb(const StoreOptions& options, StoreWitn
   tuning.db.listeners.push_back(std::make_shared<ManifestListener>(
       [&witness](ManifestSize synced) { witness.ManifestSynced(synced); }));
   tuning.db.env = env_.get();
-  // Compactions yield the processor and the disk to the threads that acknowledge writes.
-  tuning.db.env->LowerThreadPoolCPUPriority(rocksdb::Env::LOW, rocksdb::CpuPriority::kLow);
-  tuning.db.env->LowerThreadPoolIOPriority(rocksdb::Env::LOW);
 
   // Debian's build (which has assertions) aborts when a reader leaves this work to another thread.
   if (access == Access::kRead) tuning.db.avoid_unnecessary_blocking_io = false;

@@ -1,11 +1,15 @@
 #include "storage-node/store/rocksdb_tuning.h"
 
+#include <sys/resource.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdarg>
 
 #include "rocksdb/cache.h"
 #include "rocksdb/env.h"
 #include "rocksdb/filter_policy.h"
+#include "rocksdb/listener.h"
 #include "rocksdb/slice_transform.h"
 #include "rocksdb/table.h"
 #include "rocksdb/write_buffer_manager.h"
@@ -23,6 +27,18 @@ class NoDiary : public rocksdb::Logger {
  public:
   using rocksdb::Logger::Logv;
   void Logv(const char*, va_list) override {}
+};
+
+// Compactions yield to commits, but must not starve: a flush waits for a compaction's write to the
+// MANIFEST, and commits wait for the flush. RocksDB itself offers only nice 19 and the idle I/O class.
+class CompactionPriority : public rocksdb::EventListener {
+ public:
+  void OnCompactionBegin(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    constexpr int kNice = 5;
+    // Fails only if the thread's priority is already lower.
+    (void)setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), kNice);
+  }
+  const char* Name() const override { return "hexad.CompactionPriority"; }
 };
 
 // Asks for the compaction of a table that drops much and holds little: what it hides in lower levels
@@ -87,6 +103,7 @@ rocksdb::DBOptions DbOptions(size_t memory_bytes, const std::shared_ptr<rocksdb:
   // Background work: two threads for the whole process, smooth writeback, no periodic wake-ups.
   db.max_background_jobs = 2;
   db.max_subcompactions = 1;
+  db.listeners.push_back(std::make_shared<CompactionPriority>());
   db.bytes_per_sync = kMiB;
   db.compaction_readahead_size = 256 * kKiB;
   db.avoid_unnecessary_blocking_io = true;
