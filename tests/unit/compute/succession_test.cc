@@ -5,10 +5,12 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdio>
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/mutex.h"
 #include "absl/synchronization/notification.h"
 #include "backtrack/live_writer.h"
 #include "compute/io/clocks.h"
@@ -90,13 +92,16 @@ TEST(Succession, OnlyThePayloadOfALiveWriterKeepsAStandbyFromOtherVolumes) {
 }
 
 // Answers each call at once, as if its volumes changed all the time, and notes when it is watched.
+// The first call fails, as it does when connecting takes too long.
 class UnwellWriter final : public v1::ComputeService::Service {
  public:
   grpc::Status Role(grpc::ServerContext*, const v1::RoleRequest* request,
                     v1::ComputeRole* role) override {
+    if (!called_.exchange(true)) return {grpc::StatusCode::DEADLINE_EXCEEDED, "too slow"};
     *role = WriterOf({{"a", TimelineId(1), 1}});
     role->set_cluster(1);
     role->set_well(false);
+    const absl::MutexLock lock(&mutex_);  // a call that timed out may still be running
     if (request->wait_ms() == 0 || enough_.HasBeenNotified()) return grpc::Status::OK;
     watched_.push_back(MonotonicNow());
     if (watched_.size() == kWatches) enough_.Notify();
@@ -114,7 +119,9 @@ class UnwellWriter final : public v1::ComputeService::Service {
 
  private:
   static constexpr size_t kWatches = 20;
-  std::vector<Instant> watched_;  // one watch at a time
+  std::atomic<bool> called_ = false;
+  absl::Mutex mutex_;
+  std::vector<Instant> watched_;
   absl::Notification enough_;
 };
 
@@ -135,7 +142,7 @@ TEST(Succession, AStandbyKeepsWatchingAWriterThatIsUnwell) {
     std::ofstream(file) << "writer 127.0.0.1:" << port << "\n";
     OpenVolumes volumes(std::make_unique<HeldCluster>(found));
     volumes.StandBy();
-    Succession standby({"standby", file, {}}, volumes);
+    Succession standby({"standby", file, {"a"}}, volumes);
     standby.Start([] {});
     EXPECT_LT(writer.AwaitTimeBetweenWatches().millis(), 200) << found.status();
     const v1::ComputeRole told = standby.Tell({}).value();
