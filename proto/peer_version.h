@@ -17,7 +17,7 @@
 
 namespace hexad::proto {
 
-inline constexpr int kProtocol = 4;
+inline constexpr int kProtocol = 5;
 
 // What this process calls itself.
 std::string UserAgent();

@@ -92,6 +92,7 @@ struct SegmentDescription {
   std::vector<TimelineId> ancestors;
   Lsn forked_at;
   bool dropped = false;  // kept for its clones alone; it answers nobody
+  std::optional<TimelineUsage> usage = std::nullopt;  // nothing before this process's first sweep
 };
 
 class Scrub;

@@ -14,6 +14,7 @@
 #include "quorum/sets/register.h"
 #include "storage-node/log/plans.h"
 #include "storage-node/log/store_batch.h"
+#include "storage-node/log/timeline_usage.h"
 
 namespace hexad::storage_node {
 
@@ -157,12 +158,17 @@ struct StampsAnswered {
 // The process is about to stop cleanly.
 struct StopAnnounced {};
 
+// Free space fell below the reserve, or rose above it. While it is low, sweeps do not wait.
+struct DiskSpaceChanged {
+  bool low = false;
+};
+
 using NodeInput =
     std::variant<Tick, RequestReceived, StreamClosed, Persisted, NotPersisted, ReadAsked,
                  GossipAsked, PeerAnswered, Coalesced, ScrubAsked, Scrubbed, Repaired, FormAsked,
                  RegisterAsked, DropSegmentsAsked, FillAsked, FillAnswered, InstallAsked,
                  RebuildAsked, PageUnreadable, FloorAsked, StampsReceived, StampsAnswered,
-                 StopAnnounced, DiscardAsked, ReformAsked>;
+                 StopAnnounced, DiscardAsked, ReformAsked, DiskSpaceChanged>;
 
 // ---- effects ------------------------------------------------------------------------------------
 

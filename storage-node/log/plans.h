@@ -30,6 +30,13 @@ struct ClearedStretch {
   friend bool operator==(const ClearedStretch&, const ClearedStretch&) = default;
 };
 
+// What a clone reads of an ancestor. It stays readable after the GC floor has passed it.
+struct ForkView {
+  Lsn at;
+  std::vector<LsnRange> visible;  // along the clone's own path, newest first, up to `at`
+  friend bool operator==(const ForkView&, const ForkView&) = default;
+};
+
 // A record of the hot log, encoded; the bytes stay alive with it.
 struct HotRecord {
   TimelineId timeline;
@@ -117,6 +124,7 @@ struct CoalescePlan {
   bool only_head = true;          // the two are the same
   std::vector<quorum::Boxcar> boxcars;  // by LSN
   std::vector<TruncateMark> truncates;  // visible, by LSN
+  std::vector<ForkView> forks;          // of every clone through this timeline, released or not
   // A clone's: what it sees of its ancestors' logs and may not be in the page store yet, by LSN.
   std::vector<quorum::Boxcar> inherited;
   std::vector<ClearedStretch> cleared;  // of these boxcars: their pages wait for the floor

@@ -40,7 +40,13 @@ enum class VersionKind : uint8_t {
              // it is all zeros
   kRun = 2,  // records in LSN order, the FIRST one at `lsn`; bytes: encoded records, all above the
              // version before it and below the version after it
+  // One encoded record that replaces the page, at `lsn`: the bytes that its boxcar has, compressed
+  // or not.
+  kRecordImage = 3,
 };
+
+// A read needs nothing older than such a version.
+constexpr bool IsImage(VersionKind kind) { return kind != VersionKind::kRun; }
 
 // A version of a page into the page store, under (pg, page, timeline, lsn).
 struct PutVersion {
@@ -124,6 +130,20 @@ struct PageVersion {
   Lsn lsn;
   VersionKind kind = VersionKind::kImage;
   BytesRef bytes;
+};
+
+// A version without its value.
+struct VersionInfo {
+  Lsn lsn;
+  VersionKind kind = VersionKind::kImage;
+  uint64_t bytes = 0;  // of the value, wherever it is stored
+};
+
+// The disk space of one timeline of a segment.
+struct StoreUsage {
+  uint64_t file_bytes = 0;     // value files, garbage included
+  uint64_t log_bytes = 0;      // boxcars that are still stored
+  uint64_t garbage_bytes = 0;  // in value files, and no key points to them
 };
 
 }  // namespace hexad::storage_node

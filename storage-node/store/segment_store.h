@@ -79,6 +79,17 @@ class SegmentStore {
   using VersionVisitor = std::function<bool(PageNo page, PageVersion version)>;
   virtual absl::Status ScanVersions(const PageSpan& span, const VersionVisitor& visit) const = 0;
 
+  // The same for all pages of a timeline, without reading value files. The visitor may read and
+  // write the store; the scan need not see those writes. Damaged entries are skipped, and the scan
+  // then ends with DATA_LOSS.
+  using KeyVisitor = std::function<bool(PageNo page, const VersionInfo& version)>;
+  virtual absl::Status ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const = 0;
+
+  // Returns the space of a timeline's dropped versions and log to the file system. `urgent`: the
+  // disk is low. Errors as for Write.
+  // REQUIRES: nobody else writes or drops versions of the timeline meanwhile. Boxcars may arrive.
+  virtual absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) = 0;
+
   // Meta entries whose key starts with `prefix`, by key.
   using MetaVisitor = std::function<void(std::string_view key, std::string_view value)>;
   virtual absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const = 0;

@@ -1,0 +1,19 @@
+// What holds the disk space of one timeline of a segment, as its last sweep counted it.
+#pragma once
+
+#include <cstdint>
+
+namespace hexad::storage_node {
+
+// A version counts once, under the first cause that applies.
+struct TimelineUsage {
+  uint64_t live_bytes = 0;     // a read of the newest state uses them
+  uint64_t history_bytes = 0;  // a read at or above the PGMRPL does
+  uint64_t clone_bytes = 0;    // a read at a clone's fork does
+  uint64_t held_bytes = 0;     // kept because the GC floor is held below the PGMRPL
+  uint64_t log_bytes = 0;      // boxcars: not coalesced yet, or a peer may need them
+  uint64_t garbage_bytes = 0;  // dropped, and still in a value file
+  friend bool operator==(const TimelineUsage&, const TimelineUsage&) = default;
+};
+
+}  // namespace hexad::storage_node
