@@ -112,4 +112,20 @@ absl::StatusOr<GossipAnswer> FromWire(v1::GossipFill&& wire) {
   return fill;
 }
 
+void ToWire(const quorum::GossipSummary& summary, v1::GossipSummary* out) {
+  for (const uint64_t bucket : summary.buckets) out->add_buckets(bucket);
+}
+
+absl::StatusOr<NodeId> FromWire(const v1::SummaryRequest& wire) {
+  if (auto status = CheckName("a summary's asker", wire.asker()); !status.ok()) return status;
+  return NodeId(wire.asker());
+}
+
+absl::StatusOr<quorum::GossipSummary> FromWire(const v1::GossipSummary& wire) {
+  quorum::GossipSummary summary;
+  summary.buckets.assign(wire.buckets().begin(), wire.buckets().end());
+  if (summary.buckets.size() == quorum::kSummaryBuckets) return summary;
+  return absl::InvalidArgumentError(absl::StrCat("a summary of ", wire.buckets_size(), " buckets"));
+}
+
 }  // namespace hexad::proto

@@ -239,6 +239,7 @@ void NodeCore::On(const Tick&, Instant now, Effects& out) {
   });
   may_sweep_ = true;
   Outlet outlet(*this, out);
+  if (const auto peer = summaries_.NextPeer()) out.push_back(AskSummary{*peer, options_.node});
   // From where the last round stopped: there may be more segments than a round has questions, and
   // more of them behind than it can help.
   int asked = 0;
@@ -249,6 +250,20 @@ void NodeCore::On(const Tick&, Instant now, Effects& out) {
     if (dropping_.contains(next->first)) continue;
     asked += next->second->gossip().AskPeers(now, options_.gossip_every, prng_, outlet);
   }
+}
+
+void NodeCore::On(const SummaryAsked& asked, Instant, Effects& out) {
+  silent_since_.erase(asked.asker);
+  out.push_back(SummaryDone{asked.call, summaries_.SummaryFor(asked.asker)});
+}
+
+void NodeCore::On(const SummaryAnswered& answered, Instant now, Effects&) {
+  if (answered.summary.has_value()) {
+    silent_since_.erase(answered.peer);
+  } else {
+    silent_since_.try_emplace(answered.peer, now);
+  }
+  summaries_.OnAnswer(answered);
 }
 
 void NodeCore::On(const GossipAsked& asked, Instant, Effects& out) {

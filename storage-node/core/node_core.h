@@ -24,6 +24,7 @@
 #include "quorum/messages.h"
 #include "quorum/sets/register.h"
 #include "storage-node/core/fill_share.h"
+#include "storage-node/core/idle/gossip_summaries.h"
 #include "storage-node/core/node_messages.h"
 #include "storage-node/core/stamps/stamp_guard.h"
 #include "storage-node/log/segment_state.h"
@@ -200,6 +201,8 @@ class NodeCore {
   void On(const NotPersisted& refused, Instant now, Effects& out);
   void On(const ReadAsked& asked, Instant now, Effects& out);
   void On(const GossipAsked& asked, Instant now, Effects& out);
+  void On(const SummaryAsked& asked, Instant now, Effects& out);
+  void On(const SummaryAnswered& answered, Instant now, Effects& out);
   void On(const PeerAnswered& answered, Instant now, Effects& out);
   void On(const Coalesced& coalesced, Instant now, Effects& out);
   void TickScrub(Instant now, Effects& out);
@@ -289,6 +292,7 @@ class NodeCore {
   std::optional<ClusterId> forming_;  // asked for, not yet durable
   Instant gossip_due_;
   PgId gossiped_last_;
+  GossipSummaries summaries_{segments_};
   std::map<NodeId, Instant> silent_since_;  // peers that did not answer the last gossip
   std::set<PgId> changing_;                 // segments that fill, rebuild, or give their data up
   FillShare fill_share_;

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "quorum/fill_messages.h"
+#include "quorum/gossip_summary.h"
 #include "quorum/messages.h"
 #include "quorum/node_messages.h"
 #include "quorum/sets/register.h"
@@ -54,6 +55,18 @@ struct ReadAsked {
 struct GossipAsked {
   CallId call;
   quorum::GossipAsk ask;
+};
+
+// A peer's request; it ends with SummaryDone.
+struct SummaryAsked {
+  CallId call;
+  NodeId asker;
+};
+
+// The response to AskSummary; empty if the call failed.
+struct SummaryAnswered {
+  NodeId peer;
+  std::optional<quorum::GossipSummary> summary;
 };
 
 // What a peer answered to AskPeer; neither of the two if it did not.
@@ -168,7 +181,8 @@ using NodeInput =
                  GossipAsked, PeerAnswered, Coalesced, ScrubAsked, Scrubbed, Repaired, FormAsked,
                  RegisterAsked, DropSegmentsAsked, FillAsked, FillAnswered, InstallAsked,
                  RebuildAsked, PageUnreadable, FloorAsked, StampsReceived, StampsAnswered,
-                 StopAnnounced, DiscardAsked, ReformAsked, DiskSpaceChanged>;
+                 SummaryAsked, SummaryAnswered, StopAnnounced, DiscardAsked, ReformAsked,
+                 DiskSpaceChanged>;
 
 // ---- effects ------------------------------------------------------------------------------------
 
@@ -205,6 +219,17 @@ struct ServeFetch {
 struct ServeFind {
   ConnId conn;
   FindPlan plan;
+};
+
+// Exactly one SummaryAnswered must follow.
+struct AskSummary {
+  NodeId peer;
+  NodeId asker;
+};
+
+struct SummaryDone {
+  CallId call;
+  quorum::GossipSummary summary;
 };
 
 struct AskPeer {
@@ -318,6 +343,6 @@ using NodeEffect =
     std::variant<Persist, Reply, ServeRead, ServeGossip, ServeFetch, ServeFind, AskPeer, Coalesce,
                  ServeScrub, ScrubOwn, ScrubPeer, Repair, CallRefused, FormDone, RegisterDone,
                  DropSegmentsDone, AskFill, ServeFill, CheckFill, OrderDone, SendStamps, StampsDone,
-                 DiskQuarantined, EraseDisk>;
+                 AskSummary, SummaryDone, DiskQuarantined, EraseDisk>;
 
 }  // namespace hexad::storage_node

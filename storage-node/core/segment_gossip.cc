@@ -1,9 +1,11 @@
 #include "storage-node/core/segment_gossip.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "storage-node/core/idle/gossip_summaries.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -47,12 +49,24 @@ int SegmentGossip::AskPeers(Instant now, Duration every, Prng& prng, SegmentOutl
     if (timeline.asking || timeline.dropping || now < timeline.gossip_due) continue;
     const TimelineLog& log = timeline.log;
     if (timeline.dropped && !log.is_damaged()) continue;
-    bool behind = log.has_gap() || log.vdl_heard() > log.scl() ||
-                  log.BranchesWholeTo() < Lsn::Max() || BUGGIFY(gossip_although_whole);
+    bool behind =
+        log.has_gap() || log.BranchesWholeTo() < Lsn::Max() || BUGGIFY(gossip_although_whole);
     for (const auto& [peer, scl] : timeline.peer_scl) behind = behind || scl > log.scl();
+    const bool confirmed =
+        !behind && !log.is_damaged() && timeline.confirmed_digest == GossipDigest(timelines_, log);
+    // Only a hint: the VDL is also above the SCL if the last commit went to another PG.
+    behind = behind || (!confirmed && log.vdl_heard() > log.scl());
     const bool moving = log.scl() != timeline.scl_at_last_gossip;
     timeline.scl_at_last_gossip = log.scl();
     timeline.gossip_due = now + every * (behind && !moving ? 1 : kQuietFactor);
+    if (confirmed) {
+      const auto& peers = timeline.differing_peers;
+      if (peers.empty()) continue;
+      Ask(id, timeline, *std::next(peers.begin(), static_cast<ptrdiff_t>(prng.Below(peers.size()))),
+          out);
+      ++asked;
+      continue;
+    }
     size_t pick = prng.Below(members.size() - 1);
     if (static_cast<int>(pick) == timelines_.place()) pick = members.size() - 1;
     if (members[pick].node == timelines_.self()) continue;  // this node's other disk
@@ -141,6 +155,7 @@ void SegmentGossip::Take(const PeerAnswered& answered, SegmentOutlet& out) {
   if (found == nullptr) return;
   SegmentTimeline& timeline = *found;
   timeline.asking = false;
+  if (answered.fill || answered.refused) timeline.differing_peers.erase(answered.peer);
   if (!answered.fill.has_value() || timelines_.RefuseMembership(answered.fill->from)) return;
   quorum::GossipFill fill = *answered.fill;
   // An epoch has one history: if this one has begun here since, the answer comes too late.

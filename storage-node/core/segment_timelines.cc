@@ -52,6 +52,7 @@ void SegmentTimelines::Become(quorum::Membership membership, bool filling) {
     Hold(timeline);
     // What a node's old disk has told would let this one drop log that its new disk needs.
     timeline.peer_scl.clear();
+    timeline.differing_peers.clear();
   }
 }
 

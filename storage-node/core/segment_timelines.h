@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -47,6 +48,8 @@ struct SegmentTimeline {
   std::map<NodeId, Lsn> peer_scl;           // along the begun path, as gossip told
   Lsn scl_at_last_gossip;
   Instant gossip_due;
+  std::optional<uint64_t> confirmed_digest;  // the last GossipDigest that a peer's summary matched
+  std::set<NodeId> differing_peers;          // by their summaries, until they respond to gossip
   bool asking = false;
   // A peer that has more than there was room for in the hot log.
   std::optional<std::pair<NodeId, GossipRest>> more_at;

@@ -50,6 +50,7 @@ const std::map<std::string, CallRouter::Method>& CallRouter::Methods() {
       {kReadPage, &CallRouter::ReadPage},
       {kReadMany, &CallRouter::ReadMany},
       {kGossip, &CallRouter::Gossip},
+      {"/hexad.v1.SegmentService/Summarize", &CallRouter::Summarize},
       {kScrub, &CallRouter::Scrub},
       {"/hexad.v1.NodeService/Describe", &CallRouter::DescribeNode},
       {"/hexad.v1.NodeService/Form", &CallRouter::Form},
@@ -152,6 +153,14 @@ void CallRouter::Scrub(UnaryCall& call) {
   v1::ScrubAsk request;
   if (!Parse(call, request)) return;
   Ask(call, Kind::kScrub, ScrubAsked{{}, proto::FromWire(request)});
+}
+
+void CallRouter::Summarize(UnaryCall& call) {
+  v1::SummaryRequest request;
+  if (!Parse(call, request)) return;
+  auto asker = proto::FromWire(request);
+  if (!asker.ok()) return call.Fail(asker.status());
+  Ask(call, Kind::kSummary, SummaryAsked{{}, *std::move(asker)});
 }
 
 void CallRouter::ExchangeStamps(UnaryCall& call) {
@@ -378,6 +387,10 @@ void CallRouter::Done(const OrderDone& done) {
   if (!done.status.ok()) return Fail(done.call, done.status);
   const Waiting waiting = Take(done.call);
   if (waiting.call != nullptr) waiting.call->Answer(v1::OrderTaken());
+}
+
+void CallRouter::Done(const SummaryDone& done) {
+  AnswerAs<v1::GossipSummary>(done.call, done.summary);
 }
 
 void CallRouter::Done(const StampsDone& done) {

@@ -46,6 +46,7 @@ class CallRouter {
   void Done(const DropSegmentsDone& done);
   void Done(const OrderDone& done);
   void Done(const StampsDone& done);
+  void Done(const SummaryDone& done);
   void Fail(CallId call, const absl::Status& status);
   // No call stays without an answer at the end of the process.
   void FailAll(const absl::Status& status);
@@ -57,6 +58,7 @@ class CallRouter {
   void ReadPage(UnaryCall& call);
   void ReadMany(UnaryCall& call);
   void Gossip(UnaryCall& call);
+  void Summarize(UnaryCall& call);
   void Scrub(UnaryCall& call);
   void ExchangeStamps(UnaryCall& call);
   void DescribeNode(UnaryCall& call);
@@ -75,7 +77,18 @@ class CallRouter {
   void Sign(Wire& answer) const;
 
   // What the answer to a waiting call looks like.
-  enum class Kind { kRead, kGossip, kScrub, kFill, kForm, kRegister, kDrop, kOrder, kStamps };
+  enum class Kind {
+    kRead,
+    kGossip,
+    kSummary,
+    kScrub,
+    kFill,
+    kForm,
+    kRegister,
+    kDrop,
+    kOrder,
+    kStamps
+  };
   // A call that reads many pages, until the last one is answered. Each page waits by itself.
   struct ManyPages;
   struct Waiting {

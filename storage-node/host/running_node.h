@@ -65,6 +65,7 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   void On(Coalesce coalesce);
   void On(ScrubPeer ask);
   void On(const AskFill& ask);
+  void On(const AskSummary& ask);
   void On(const SendStamps& send);
   void On(const DiskQuarantined& found) const;
   void On(const EraseDisk& erase) const;

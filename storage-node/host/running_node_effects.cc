@@ -224,6 +224,11 @@ void RunningNode::On(AskPeer ask) {
   driver_->Step(PeerAnswered{ask.peer, ask.ask.to.pg, ask.ask.to.timeline, std::nullopt});
 }
 
+void RunningNode::On(const AskSummary& ask) {
+  if (stopping_ || peers_->Ask(ask)) return;
+  driver_->Step(SummaryAnswered{ask.peer, std::nullopt});
+}
+
 void RunningNode::On(ScrubPeer ask) {
   if (stopping_ || peers_->Ask(ask)) return;
   driver_->Step(Scrubbed{ask.question, ask.peer, std::nullopt});

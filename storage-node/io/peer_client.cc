@@ -67,6 +67,32 @@ class PeerClient::GossipCall : public Call {
   std::unique_ptr<grpc::ClientAsyncResponseReader<v1::GossipFill>> reader_;
 };
 
+class PeerClient::SummaryCall : public Call {
+ public:
+  SummaryCall(PeerClient& client, const AskSummary& ask) : Call(client, ask.peer) {
+    request_.set_asker(ask.asker.value());
+  }
+
+  void Start(v1::SegmentService::Stub& stub) override {
+    reader_ = stub.AsyncSummarize(&context_, request_, &client_.queue_);
+    reader_->Finish(&response_, &status_, &finished_);
+  }
+  bool is_limited() const override { return false; }
+
+ private:
+  NodeInput TakeAnswer(bool arrived) override {
+    SummaryAnswered answered{peer_, std::nullopt};
+    if (!arrived) return answered;
+    if (auto summary = proto::FromWire(response_); summary.ok())
+      answered.summary = *std::move(summary);
+    return answered;
+  }
+
+  v1::SummaryRequest request_;
+  v1::GossipSummary response_;
+  std::unique_ptr<grpc::ClientAsyncResponseReader<v1::GossipSummary>> reader_;
+};
+
 class PeerClient::ScrubCall : public Call {
  public:
   ScrubCall(PeerClient& client, ScrubPeer ask) : Call(client, ask.peer), ask_(std::move(ask)) {}
@@ -182,6 +208,10 @@ PeerClient::~PeerClient() {
 
 bool PeerClient::Ask(const AskPeer& ask) {
   return Start(ask.peer, std::make_unique<GossipCall>(*this, ask));
+}
+
+bool PeerClient::Ask(const AskSummary& ask) {
+  return Start(ask.peer, std::make_unique<SummaryCall>(*this, ask));
 }
 
 bool PeerClient::Ask(const ScrubPeer& ask) {

@@ -41,6 +41,7 @@ class PeerClient {
 
   // False, and no answer follows, if the peer is unknown or has kMaxAsksPerPeer unanswered.
   bool Ask(const AskPeer& ask);
+  bool Ask(const AskSummary& ask);
   bool Ask(const ScrubPeer& ask);
   bool Ask(const AskFill& ask);
   bool Ask(const SendStamps& ask);
@@ -50,6 +51,7 @@ class PeerClient {
  private:
   class Call;
   class GossipCall;
+  class SummaryCall;
   class ScrubCall;
   class FillCall;
   class StampCall;

@@ -206,10 +206,10 @@ TEST_F(BadInput, MessagesThatAreNoneAreRefusedByEveryCall) {
   const std::string node = "/hexad.v1.NodeService/";
   const std::string segment = "/hexad.v1.SegmentService/";
   const std::string compute = "/hexad.v1.ComputeService/";
-  const std::vector<std::string> of_node = {node + "Form",           node + "PrepareRegister",
-                                            node + "AcceptRegister", node + "ReadRegisters",
-                                            node + "DropSegments",   segment + "ReadPage",
-                                            segment + "Gossip",      segment + "Scrub"};
+  const std::vector<std::string> of_node = {
+      node + "Form",          node + "PrepareRegister", node + "AcceptRegister",
+      node + "ReadRegisters", node + "DropSegments",    segment + "ReadPage",
+      segment + "Gossip",     segment + "Summarize",    segment + "Scrub"};
   const std::vector<std::string> of_compute = {compute + "OpenVolume", compute + "CloseVolume",
                                                compute + "WritePages", compute + "ReadPages",
                                                compute + "PinReadPoint"};

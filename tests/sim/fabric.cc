@@ -354,6 +354,23 @@ void Fabric::OnFill(NodeIndex node, CallId call, quorum::FillAnswer answer) {
   OnOutcome(node, call, &Call::fill, std::move(answer));
 }
 
+void Fabric::OnAskSummary(NodeIndex asker, const storage_node::AskSummary& ask) {
+  SimNode& from = *nodes_[asker];
+  const auto end = [&from, peer = ask.peer](const quorum::GossipSummary* response) {
+    storage_node::SummaryAnswered answered{peer, std::nullopt};
+    if (response != nullptr) answered.summary = *response;
+    from.Give(std::move(answered));
+  };
+  const auto asked = [name = ask.asker](CallId call) {
+    return storage_node::SummaryAsked{call, name};
+  };
+  AskNode<quorum::GossipSummary>(asker, {ask.peer, &Call::summary, asked, end});
+}
+
+void Fabric::OnSummaryDone(NodeIndex node, storage_node::SummaryDone done) {
+  OnOutcome(node, done.call, &Call::summary, std::move(done.summary));
+}
+
 void Fabric::OnSendStamps(NodeIndex asker, storage_node::SendStamps send) {
   SimNode& from = *nodes_[asker];
   tell_(StampsSent{from.disk_number(), &send.message.sender.history});

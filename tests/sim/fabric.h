@@ -100,6 +100,8 @@ class Fabric : public NodeSurroundings {
   void OnScrubPeer(NodeIndex node, storage_node::ScrubPeer ask) override;
   void OnFill(NodeIndex node, storage_node::CallId call, quorum::FillAnswer answer) override;
   void OnAskFill(NodeIndex node, storage_node::AskFill ask) override;
+  void OnAskSummary(NodeIndex node, const storage_node::AskSummary& ask) override;
+  void OnSummaryDone(NodeIndex node, storage_node::SummaryDone done) override;
   void OnSendStamps(NodeIndex node, storage_node::SendStamps send) override;
   void OnStampsDone(NodeIndex node, storage_node::StampsDone done) override;
   void OnEvent(const Event& event) override { tell_(event); }
@@ -127,6 +129,7 @@ class Fabric : public NodeSurroundings {
     std::function<void(ScrubOutcome)> scrub;
     std::function<void(quorum::FillAnswer)> fill;
     std::function<void(quorum::StampExchange)> stamps;
+    std::function<void(quorum::GossipSummary)> summary;
   };
   // A node's question to another node: `asked` makes the input there, `end` hears the outcome once,
   // nothing if there was none in time.

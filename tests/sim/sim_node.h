@@ -44,6 +44,8 @@ class NodeSurroundings {
   virtual void OnScrubPeer(NodeIndex node, storage_node::ScrubPeer ask) = 0;
   virtual void OnFill(NodeIndex node, storage_node::CallId call, quorum::FillAnswer answer) = 0;
   virtual void OnAskFill(NodeIndex node, storage_node::AskFill ask) = 0;
+  virtual void OnAskSummary(NodeIndex node, const storage_node::AskSummary& ask) = 0;
+  virtual void OnSummaryDone(NodeIndex node, storage_node::SummaryDone done) = 0;
   virtual void OnSendStamps(NodeIndex node, storage_node::SendStamps send) = 0;
   virtual void OnStampsDone(NodeIndex node, storage_node::StampsDone done) = 0;
   virtual void OnEvent(const Event& event) = 0;
@@ -129,6 +131,8 @@ class SimNode {
   void Carry(storage_node::AskFill ask) { around_.OnAskFill(index_, std::move(ask)); }
   void Carry(storage_node::ServeFill serve);
   void Carry(storage_node::CheckFill check);
+  void Carry(const storage_node::AskSummary& ask) { around_.OnAskSummary(index_, ask); }
+  void Carry(storage_node::SummaryDone done) { around_.OnSummaryDone(index_, std::move(done)); }
   void Carry(storage_node::SendStamps send) { around_.OnSendStamps(index_, std::move(send)); }
   void Carry(storage_node::StampsDone done) { around_.OnStampsDone(index_, std::move(done)); }
   void Carry(const storage_node::DiskQuarantined& found) {

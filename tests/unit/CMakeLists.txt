@@ -36,7 +36,7 @@ foreach(pair
         sql_copy:hexad_compute_sql sql_volume:hexad_compute_sql sql_copy_lines:hexad_compute_sql
         coalescing:hexad_storage_node_store cleared_pages:hexad_storage_node_store node_core_rare:hexad_storage_node_store
         page_builder:hexad_storage_node_store page_index:hexad_storage_node_store
-        segment:hexad_storage_node_store segment_gossip:hexad_storage_node_store
+        segment:hexad_storage_node_store segment_gossip:hexad_storage_node_store gossip_summaries:hexad_storage_node_memory
         segment_clone:hexad_storage_node_store segment_clone_drop:hexad_storage_node_store
         stamps:hexad_storage_node_memory stamps:hexad_proto quarantine:hexad_repair_core
         lease:hexad_failover_core lease:hexad_storage_node_core segment_lease:hexad_storage_node_memory

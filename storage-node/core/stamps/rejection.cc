@@ -28,6 +28,7 @@ struct Reject {
   Response operator()(const GossipAsked& in) const {
     return CallRefused{in.call, Amnesiac(in.ask.to)};
   }
+  Response operator()(const SummaryAsked& in) const { return SummaryDone{in.call, {}}; }
   Response operator()(const ScrubAsked& in) const {
     return CallRefused{in.call, Amnesiac(in.ask.to)};
   }

@@ -182,6 +182,17 @@ RC_GTEST_PROP(Gossip, RoundTrip, ()) {
   RC_ASSERT(BytesOf<v1::GossipFill>(*decoded) == bytes);
 }
 
+TEST(GossipSummary, NeedsExactlyItsNumberOfBuckets) {
+  quorum::GossipSummary summary;
+  summary.buckets.back() = 7;
+  v1::GossipSummary wire;
+  EXPECT_FALSE(FromWire(wire).ok());
+  ToWire(summary, &wire);
+  EXPECT_EQ(FromWire(wire).value().buckets, summary.buckets);
+  wire.add_buckets(1);
+  EXPECT_FALSE(FromWire(wire).ok());
+}
+
 RC_GTEST_PROP(Scrub, RoundTrip, ()) {
   quorum::ScrubAsk ask{AnyEnvelope(), PageNo(7), 64, AnyLsn(), testing::AnyBool(), AnyLsn()};
   v1::ScrubAsk wire;
