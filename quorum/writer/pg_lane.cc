@@ -22,6 +22,12 @@ Lsn ReachedBy(size_t members, const std::vector<Lsn>& scls) {
   return reached;
 }
 
+// Rounded down, so that the heartbeats of all PGs share one frame per stream and one wake-up.
+Instant NextHeartbeat(Instant now, Duration interval) {
+  const int64_t grain = std::min(interval, Duration::Seconds(1)).nanos();
+  return Instant((now + interval).nanos() / grain * grain);
+}
+
 }  // namespace
 
 PgLane::PgLane(const WriterOptions& options, LaneStart start)
@@ -185,7 +191,7 @@ void PgLane::Tick(LaneTurn& turn) {
   if (heartbeat) {
     const bool heard = std::any_of(members_.begin(), members_.end(),
                                    [](const MemberStream& member) { return member.begun(); });
-    heartbeat_at_ = heard ? turn.now + options_.heartbeat : Instant::Never();
+    heartbeat_at_ = heard ? NextHeartbeat(turn.now, options_.heartbeat) : Instant::Never();
   }
   INVARIANT(NextDeadline() > turn.now);
 }

@@ -272,8 +272,10 @@ TEST(VolumeWriter, HeartbeatGoesToEveryBegunSegment) {
   WriterWorld world(options);
   world.BeginAll();
   world.Down("n6");
-  EXPECT_EQ(world.writer.NextDeadline(), world.now + options.heartbeat);
-  EXPECT_THAT(Sent<Append>(world.Tick(options.heartbeat)), SizeIs(5));
+  const Instant due = world.writer.NextDeadline();
+  EXPECT_LE(due, world.now + options.heartbeat);
+  EXPECT_EQ(due.nanos() % options.heartbeat.nanos(), 0) << "the same instant for all PGs";
+  EXPECT_THAT(Sent<Append>(world.Tick(due - world.now)), SizeIs(5));
   EXPECT_EQ(world.writer.NextDeadline(), world.now + options.heartbeat);
 }
 
