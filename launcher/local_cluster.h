@@ -13,10 +13,12 @@
 
 namespace hexad::launcher {
 
+enum class ScrubMode { kPeriodic, kContinuous, kOff };
+
 struct LauncherOptions {
   std::string bin_dir;  // where hexad-storage-node and hexad-compute are
   std::string log_level = "info";
-  bool scrub = true;  // false: the nodes that it starts verify only what they read
+  ScrubMode scrub = ScrubMode::kPeriodic;  // of the nodes that it starts
   std::function<void(const std::string& line)> say = [](const std::string&) {};
   std::function<bool()> interrupted = [] { return false; };
 };

@@ -64,7 +64,9 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const std::st
   if (launcher.record().fill_rate != 0) {
     command.insert(command.end(), {"--fill-rate", absl::StrCat(launcher.record().fill_rate)});
   }
-  if (!launcher.options().scrub) command.insert(command.end(), {"--scrub-pages", "0"});
+  const ScrubMode scrub = launcher.options().scrub;
+  if (scrub == ScrubMode::kContinuous) command.insert(command.end(), {"--scrub-period", "0"});
+  if (scrub == ScrubMode::kOff) command.insert(command.end(), {"--scrub-pages", "0"});
   return command;
 }
 

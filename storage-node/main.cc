@@ -38,6 +38,7 @@ struct Flags {
   std::string log_level = "info";
   bool direct_log = true;
   uint32_t scrub_pages = hexad::quorum::kMaxScrubPages;
+  int scrub_period_seconds = hexad::storage_node::NodeHostOptions().scrub_period_seconds;
   int scrub_share = hexad::storage_node::NodeHostOptions().scrub_share;
   double fill_rate = 100;  // MB/s
 };
@@ -98,6 +99,10 @@ void Declare(CLI::App& app, Flags& flags) {
                  "Pages compared with peers in each scrub step; 0 disables scrubbing")
       ->check(CLI::Range(uint32_t{0}, hexad::quorum::kMaxScrubPages))
       ->capture_default_str();
+  app.add_option("--scrub-period", flags.scrub_period_seconds,
+                 "Seconds between the starts of two scrub rounds; 0 scrubs continuously")
+      ->check(CLI::Range(0, 365 * 24 * 60 * 60))
+      ->capture_default_str();
   app.add_option("--scrub-share", flags.scrub_share,
                  "Maximum percentage of time spent scrubbing; a quarter of this under load")
       ->check(CLI::Range(1, 100))
@@ -136,6 +141,7 @@ absl::StatusOr<NodeHostOptions> OptionsFrom(const Flags& flags) {
   options.cluster_file = topology->file;
   options.fill_bytes_per_second = static_cast<uint64_t>(flags.fill_rate * 1e6);
   options.scrub_pages = flags.scrub_pages;
+  options.scrub_period_seconds = flags.scrub_period_seconds;
   options.scrub_share = flags.scrub_share;
   options.store.direct_log = flags.direct_log;
   for (const auto& [what, address] :

@@ -29,7 +29,7 @@ struct Round {
   Latency without;
 };
 
-absl::Status RestartNodes(const Session& session, bool scrub) {
+absl::Status RestartNodes(const Session& session, launcher::ScrubMode scrub) {
   auto dir = launcher::ClusterDir::Open(session.dir);
   if (!dir.ok()) return dir.status();
   launcher::LauncherOptions options = session.LauncherOptions();
@@ -61,7 +61,8 @@ absl::StatusOr<Latency> Write(const Session& session, const ScrubBenchOptions& o
 
 absl::Status RunHalf(const Session& session, const ScrubBenchOptions& options, bool scrub,
                      Round& round) {
-  if (absl::Status restarted = RestartNodes(session, scrub); !restarted.ok()) return restarted;
+  const auto mode = scrub ? launcher::ScrubMode::kContinuous : launcher::ScrubMode::kOff;
+  if (absl::Status restarted = RestartNodes(session, mode); !restarted.ok()) return restarted;
   const auto latency = Write(session, options);
   if (!latency.ok()) return latency.status();
   (scrub ? round.with : round.without) = *latency;
@@ -120,7 +121,7 @@ RunPage Report(const Session& session, const std::vector<Round>& rounds) {
 
 absl::Status RunScrubBench(const Session& session, const ScrubBenchOptions& options) {
   const auto rounds = RunRounds(session, options);
-  const absl::Status scrubs_again = RestartNodes(session, /*scrub=*/true);
+  const absl::Status scrubs_again = RestartNodes(session, launcher::ScrubMode::kPeriodic);
   if (!rounds.ok()) return rounds.status();
   if (!scrubs_again.ok()) return scrubs_again;
   return WriteReportPage(session, Report(session, *rounds), options.html);

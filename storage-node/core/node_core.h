@@ -47,6 +47,7 @@ struct NodeOptions {
   // Scrub: so many pages are checked every so often (0 = none), at most quorum::kMaxScrubPages.
   Duration scrub_every = Duration::Millis(200);
   uint32_t scrub_pages = quorum::kMaxScrubPages;
+  Duration scrub_period = {};  // between the starts of two rounds; zero: continuously
   // After a turn it rests so many times as long as the turn took.
   int scrub_rest = 49;
   int scrub_rest_under_load = 199;  // while log arrives
@@ -185,7 +186,7 @@ class NodeCore {
     std::vector<PgId> whole;
     std::vector<std::pair<PgId, TimelineDrop>> parts;
   };
-  struct StampWait {};  // StampGuard knows its own ticket
+  struct StampWait {};  // nobody: StampGuard knows its own ticket, and the scrub needs none
   using Wait =
       std::variant<SegmentWait, CreateWait, IdentityWait, RegisterWait, DropWait, StampWait>;
   struct Pending {

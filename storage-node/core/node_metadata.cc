@@ -74,6 +74,9 @@ absl::Status NodeCore::LoadMeta(std::string_view key, std::string_view value) {
     case MetaKind::kDropped:
       timeline().dropped = true;
       return absl::OkStatus();
+    case MetaKind::kScrubCursor:
+      scrub_->LoadCursor(value);
+      return absl::OkStatus();
     case MetaKind::kRegister:
       return LoadRegister(name->register_key, key, value);
     case MetaKind::kIdentity: {

@@ -59,6 +59,10 @@ class NodeCore::ScrubAround : public ScrubSite {
     if (Segment* segment = node_.Find(copy.pg))
       segment->scrub().Record(copy.timeline, page, verdict);
   }
+  // If the disk refuses it, a restart continues from an older cursor.
+  void StoreCursor(StoreBatch batch) override {
+    if (!batch.ops.empty()) node_.PersistFor(StampWait{}, std::move(batch), out_);
+  }
   void Emit(NodeEffect effect) override { out_.push_back(std::move(effect)); }
 
  private:
@@ -110,6 +114,7 @@ void NodeCore::On(const PageUnreadable& read, Instant, Effects& out) {
   ScrubAround around(*this, out);
   around.Record(read.copy, read.page, PageVerdict::kDamaged);
   around.Record(read.copy, read.page, PageVerdict::kAncestorDamaged);
+  scrub_->OnUnreadablePage();
 }
 
 bool NodeCore::LeaveToDrop(PgId pg, Instant now, Effects& out) {

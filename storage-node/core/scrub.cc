@@ -26,7 +26,8 @@ Scrub::Scrub(const NodeOptions& options, uint64_t seed)
       pages_at_once_(options.scrub_pages),
       rest_(options.scrub_rest),
       rest_under_load_(options.scrub_rest_under_load),
-      prng_(seed) {
+      prng_(seed),
+      schedule_(options.scrub_period) {
   INVARIANT(pages_at_once_ <= quorum::kMaxScrubPages);
 }
 
@@ -38,7 +39,7 @@ void Scrub::Saw(const quorum::SegmentRequest& request) {
 // ---- a range ------------------------------------------------------------------------------------
 
 void Scrub::OnTick(Instant now, ScrubSite& site) {
-  if (phase_ == Phase::kResting && now >= due_) return Start(now, site);
+  if (phase_ == Phase::kResting && now >= due_ && schedule_.IsDue(now)) return Start(now, site);
   if (phase_ == Phase::kReserving) Fetch(site);
 }
 
@@ -50,9 +51,11 @@ void Scrub::Start(Instant now, ScrubSite& site) {
     if (!first) {
       ++progress_.rounds;
       progress_.pages_this_round = 0;
+      site.StoreCursor(schedule_.EndRound(now));
     }
     return Rest(now, site);
   }
+  site.StoreCursor(schedule_.BeginRange(*range_, now));
   range_->count = std::min(range_->count, pages_at_once_);
   range_->stored_only = saw_log_;
   Check(now, site);
@@ -60,14 +63,14 @@ void Scrub::Start(Instant now, ScrubSite& site) {
 
 void Scrub::Check(Instant now, ScrubSite& site) {
   const auto ask = site.Question(*range_);
-  if (!ask.has_value()) return Rest(now, site);
+  if (!ask.has_value()) return Skip(now, site);
   ask_ = *ask;
   own_.clear();
   theirs_.clear();
   unasked_ = site.Peers(range_->pg);
   page_ = 0;
   phase_ = Phase::kReading;
-  if (!ReadOwn(ask_, site)) Rest(now, site);
+  if (!ReadOwn(ask_, site)) Skip(now, site);
 }
 
 void Scrub::On(const Scrubbed& scrubbed, Instant now, ScrubSite& site) {
@@ -76,7 +79,7 @@ void Scrub::On(const Scrubbed& scrubbed, Instant now, ScrubSite& site) {
   if (phase_ == Phase::kProving) return TakeProof(scrubbed, now, site);
   const bool right = scrubbed.fill.has_value() && scrubbed.fill->digests.size() == ask_.page_count;
   if (phase_ == Phase::kReading) {
-    if (!right) return Rest(now, site);
+    if (!right) return Skip(now, site);
     own_ = scrubbed.fill->digests;
     progress_.pages += own_.size();
     progress_.pages_this_round += own_.size();
@@ -149,8 +152,10 @@ bool Scrub::Passes(size_t page, ScrubSite& site) const {
 }
 
 void Scrub::Judge(Instant now, ScrubSite& site) {
+  if (theirs_.empty()) schedule_.MarkIncomplete();
   for (; page_ < own_.size(); ++page_) {
     const PageDigest& own = own_[page_];
+    if (own.state == State::kInheritedDamage) schedule_.MarkIncomplete();
     if (Passes(page_, site)) continue;
     const auto truth = Truth(page_);
     if (own.state == State::kDamaged) {
@@ -162,6 +167,7 @@ void Scrub::Judge(Instant now, ScrubSite& site) {
     if (!truth.has_value()) {
       if (own.state == State::kDamaged) Record(page_, PageVerdict::kDamaged, site);
       ++progress_.unrepaired;
+      schedule_.MarkIncomplete();
       continue;
     }
     truth_ = *truth;
@@ -227,6 +233,7 @@ void Scrub::TakeProof(const Scrubbed& scrubbed, Instant now, ScrubSite& site) {
 void Scrub::GiveUpPage(Instant now, ScrubSite& site) {
   Record(page_, PageVerdict::kDamaged, site);
   ++progress_.unrepaired;
+  schedule_.MarkIncomplete();
   if (std::exchange(reserved_, false)) site.Release();
   ++page_;
   Judge(now, site);
@@ -235,8 +242,13 @@ void Scrub::GiveUpPage(Instant now, ScrubSite& site) {
 bool Scrub::Leave(PgId pg, Instant now, ScrubSite& site) {
   if (phase_ == Phase::kResting || range_->pg != pg) return true;
   if (phase_ == Phase::kWriting) return false;
-  Rest(now, site);
+  Skip(now, site);
   return true;
+}
+
+void Scrub::Skip(Instant now, ScrubSite& site) {
+  schedule_.MarkIncomplete();
+  Rest(now, site);
 }
 
 void Scrub::Rest(Instant now, ScrubSite& site) {

@@ -22,19 +22,11 @@
 #include "quorum/base/instant.h"
 #include "quorum/base/prng.h"
 #include "quorum/messages.h"
+#include "storage-node/core/idle/scrub_schedule.h"
 #include "storage-node/core/node_core.h"
 #include "storage-node/core/segment_scrub.h"
 
 namespace hexad::storage_node {
-
-// Pages of one timeline in one PG.
-struct ScrubRange {
-  PgId pg;
-  TimelineId timeline;
-  PageNo first;
-  uint32_t count = 0;
-  bool stored_only = false;  // compare them as they are stored, without the hot log
-};
 
 // How the scrub reaches its node during one step.
 class ScrubSite {
@@ -53,6 +45,7 @@ class ScrubSite {
   virtual bool Reserve() = 0;
   virtual void Release() = 0;
   virtual void Record(const quorum::Envelope& copy, PageNo page, PageVerdict verdict) = 0;
+  virtual void StoreCursor(StoreBatch batch) = 0;  // ignores an empty batch
   virtual void Emit(NodeEffect effect) = 0;
 };
 
@@ -60,6 +53,8 @@ class Scrub {
  public:
   Scrub(const NodeOptions& options, uint64_t seed);
 
+  void LoadCursor(std::string_view value) { range_ = schedule_.LoadCursor(value); }
+  void OnUnreadablePage() { schedule_.StartNow(); }
   // If the request brings log, the next turn leaves the hot log out, and a longer rest follows it.
   void Saw(const quorum::SegmentRequest& request);
   void OnTick(Instant now, ScrubSite& site);
@@ -99,6 +94,8 @@ class Scrub {
   void Record(size_t page, PageVerdict verdict, ScrubSite& site) const;
   // Records the pages that need no repair in this timeline. False: this one does.
   bool Passes(size_t page, ScrubSite& site) const;
+  // Leaves the range unchecked.
+  void Skip(Instant now, ScrubSite& site);
   void Rest(Instant now, ScrubSite& site);
   quorum::ScrubAsk AskAboutOne(size_t page) const;
   // False: the range cannot be read now.
@@ -110,6 +107,7 @@ class Scrub {
   const int rest_;
   const int rest_under_load_;
   Prng prng_;
+  ScrubSchedule schedule_;
   ScrubProgress progress_;
 
   Phase phase_ = Phase::kResting;

@@ -36,6 +36,7 @@ struct NodeHostOptions {
   size_t coalesce_at_bytes = 0;         // 0: the core's default
   size_t hot_log_limit_bytes = 0;       // 0: the core's default
   std::optional<uint32_t> scrub_pages;  // in each turn of the scrub; 0 = none; default: the core's
+  int scrub_period_seconds = 24 * 60 * 60;
   int scrub_share = 2;  // percent of the time, 1 to 100; a quarter of it while log arrives
   uint64_t fill_bytes_per_second = 0;  // 0: the core's default
   std::string cluster_file;            // read again for peers that were added or moved; "" = never

@@ -47,6 +47,7 @@ NodeOptions CoreOptions(const NodeHostOptions& options, Incarnation incarnation)
   if (options.coalesce_at_bytes != 0) core.coalesce_at_bytes = options.coalesce_at_bytes;
   if (options.hot_log_limit_bytes != 0) core.hot_log_limit_bytes = options.hot_log_limit_bytes;
   core.scrub_pages = options.scrub_pages.value_or(core.scrub_pages);
+  core.scrub_period = Duration::Seconds(options.scrub_period_seconds);
   core.scrub_rest = 99 / options.scrub_share;  // 100 / share, rounded up, less the turn itself
   core.scrub_rest_under_load = 399 / options.scrub_share;
   if (options.fill_bytes_per_second != 0)

@@ -32,6 +32,10 @@ absl::StatusOr<MetaName> ParseMetaKey(std::string_view key) {
     name.kind = MetaKind::kIdentity;
     return name;
   }
+  if (key == kScrubCursorKey) {
+    name.kind = MetaKind::kScrubCursor;
+    return name;
+  }
   if (key.substr(0, 2) == "r/") {
     name.kind = MetaKind::kRegister;
     name.register_key = std::string(key.substr(2));

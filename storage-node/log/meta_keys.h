@@ -11,6 +11,7 @@
 //   pg/<pg>/t/<timeline>/dropped    nothing          it was dropped, and clones continue it
 //   pg/<pg>/t/<timeline>/partial    PartialCopy      instead of those five, until a missing copy is rebuilt
 //   n/identity                     NodeIdentity     when the node joins its cluster, and with each healing
+//   n/scrub                        a page           every five minutes during a scrub round
 //   r/<key>                        RegisterState    before a register's answer
 #pragma once
 
@@ -32,6 +33,7 @@ std::string CoalescedKey(PgId pg, TimelineId timeline);
 std::string DroppedKey(PgId pg, TimelineId timeline);
 std::string PartialKey(PgId pg, TimelineId timeline);
 inline constexpr std::string_view kIdentityKey = "n/identity";
+inline constexpr std::string_view kScrubCursorKey = "n/scrub";
 std::string RegisterKey(std::string_view key);
 
 // What a key names. INVALID_ARGUMENT for a key that this version does not know.
@@ -43,6 +45,7 @@ enum class MetaKind : uint8_t {
   kCoalesced,
   kDropped,
   kIdentity,
+  kScrubCursor,
   kRegister,
   kFill,
   kPartial

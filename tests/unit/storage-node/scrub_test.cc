@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "storage-node/log/meta_keys.h"
 #include "storage-node/work/scrub_runner.h"
 #include "tests/unit/node_under_test.h"
 
@@ -73,6 +74,17 @@ struct Cluster {
     scrubbing().now = scrubbing().now + Duration::Seconds(1);
     CarryOut(scrubbing().Step(storage_node::Tick{}));
   }
+  void RestartDaily() {
+    scrubbing().options.scrub_period = Duration::Seconds(86'400);
+    scrubbing().Scrubs(Lsn(20));
+  }
+  // The pages checked in one turn after so many seconds.
+  uint64_t PagesAfter(int64_t seconds) {
+    const uint64_t before = progress().pages;
+    scrubbing().now = scrubbing().now + Duration::Seconds(seconds);
+    CarryOut(scrubbing().Do(storage_node::Tick{}));
+    return progress().pages - before;
+  }
   void CarryOut(std::vector<NodeEffect> effects) {
     for (NodeEffect& effect : effects) {
       if (const auto* own = std::get_if<ScrubOwn>(&effect)) {
@@ -116,6 +128,50 @@ TEST(Scrub, OfWhatIsWholeAsksOnePeerAndWritesNothing) {
   EXPECT_EQ(cluster.progress().pages, 2u);  // page 0 was never written
   EXPECT_EQ(cluster.progress().damaged + cluster.progress().different, 0u);
   EXPECT_EQ(cluster.asked.size(), 1u);
+}
+
+TEST(Scrub, RunsOncePerPeriodAndAfterAFailedRead) {
+  Cluster cluster(6);
+  cluster.RestartDaily();
+  cluster.Round();
+  EXPECT_EQ(cluster.PagesAfter(86'000), 0u);
+  EXPECT_EQ(cluster.PagesAfter(400), 2u);
+  cluster.Round();
+  cluster.scrubbing().Do(PageUnreadable{cluster.scrubbing().To(Epoch(1)), kPage});
+  EXPECT_EQ(cluster.PagesAfter(1), 2u);
+}
+
+TEST(Scrub, RepeatsARoundWithoutPeersWithBackoff) {
+  Cluster cluster(1);
+  cluster.RestartDaily();
+  for (const int64_t seconds : {60, 120, 240}) {
+    cluster.Round();
+    EXPECT_EQ(cluster.PagesAfter(seconds - 1), 0u);
+    EXPECT_EQ(cluster.PagesAfter(1), 2u);
+  }
+}
+
+TEST(Scrub, ContinuesAtItsCursorAfterARestart) {
+  Cluster cluster(6);
+  Member& node = cluster.scrubbing();
+  node.options.scrub_pages = 1;
+  ASSERT_TRUE(node.Start().ok());
+  ASSERT_EQ(cluster.PagesAfter(1), 1u);
+  ASSERT_EQ(cluster.PagesAfter(300), 1u);
+  cluster.RestartDaily();
+  EXPECT_EQ(cluster.PagesAfter(1), 1u) << "only the second page";
+  EXPECT_EQ(cluster.PagesAfter(1), 0u);
+  cluster.RestartDaily();
+  EXPECT_EQ(cluster.PagesAfter(1), 2u) << "the end of the round removed the cursor";
+}
+
+TEST(Scrub, StartsOverIfItsCursorIsUnreadable) {
+  Cluster cluster(6);
+  StoreBatch batch;
+  batch.ops.emplace_back(PutMeta{std::string(kScrubCursorKey), "truncated"});
+  ASSERT_TRUE(cluster.scrubbing().store.Write({&batch}, Durability::kSynced).ok());
+  cluster.RestartDaily();
+  EXPECT_EQ(cluster.PagesAfter(1), 2u);
 }
 
 // Pages with a long past, or a busy machine, make a turn long: the next one comes so much later.
