@@ -10,7 +10,7 @@
 
 namespace hexad::storage_node {
 
-struct ScrubRange;  // core/scrub.h
+struct ScrubRange;  // core/idle/scrub_schedule.h
 
 enum class PageVerdict : uint8_t {
   kIntact,

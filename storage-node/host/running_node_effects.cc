@@ -319,7 +319,8 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
       DescribeBytes(segment, *store_, described_segment);
     }
     storage_node::Describe(driver_->recent_writes(), out.mutable_recent_writes());
-    out.set_disk_bytes(store_->ApproximateBytes());
+    // This stats every file, and the repairer, which asks every 2 s, does not use it.
+    if (!request.copies_suffice()) out.set_disk_bytes(store_->ApproximateBytes());
     out.set_resident_bytes(process::ResidentBytes());
     if (request.with_callers()) {
       for (const auto& caller : server_->Callers()) proto::CallerToWire(caller, out.add_callers());
