@@ -185,7 +185,8 @@ class Volume {
   virtual void LineStands() = 0;
 
   // The newest durable read point, pinned: PGMRPL does not pass it while the view lives. A
-  // read-only open asks the segments first, if it last did so a while ago.
+  // read-only open asks the segments first, if it last did so a while ago. Its views are read holds,
+  // which can lapse (docs/retention.md).
   virtual std::shared_ptr<const ReadView> PinReadPoint() = 0;
   // Any retained position of the history instead (docs/fork.md): time travel. OUT_OF_RANGE if it is
   // none. A view ends, for reads, when a backtrack goes below it: OUT_OF_RANGE then.

@@ -44,6 +44,10 @@ struct AnswerEncoder {
     wire->set_writer_left(in.writer_left);
     wire->set_lease_idle_ms(in.lease_idle_ms);
     if (in.lease_returned != EpochId()) ToWire(in.lease_returned, wire->mutable_lease_returned());
+    if (in.hold.has_value()) {
+      wire->mutable_hold()->set_read_point(in.hold->read_point.value());
+      wire->mutable_hold()->set_ttl_ms(in.hold->ttl_ms);
+    }
   }
   void operator()(const quorum::Promised& in) const {
     v1::Promised* wire = out->mutable_promised();
@@ -145,6 +149,8 @@ absl::StatusOr<SegmentAnswer> Decode(Envelope from, const v1::Polled& wire) {
                         wire.writer_left(),
                         wire.lease_idle_ms(),
                         FromWire(wire.lease_returned())};
+  if (wire.has_hold())
+    polled.hold = quorum::ReadHold{Lsn(wire.hold().read_point()), wire.hold().ttl_ms()};
   if (auto status = KeepManifest(wire, polled.manifest); !status.ok()) return status;
   return polled;
 }

@@ -26,6 +26,9 @@ struct RequestEncoder {
     out->mutable_poll()->set_round(in.round);
     out->mutable_poll()->set_brief(in.brief);
     out->mutable_poll()->set_lease(static_cast<v1::Poll::LeaseAction>(in.lease));
+    if (!in.hold.has_value()) return;
+    out->mutable_poll()->mutable_hold()->set_read_point(in.hold->read_point.value());
+    out->mutable_poll()->mutable_hold()->set_ttl_ms(in.hold->ttl_ms);
   }
   void operator()(const quorum::Seal&) const { out->mutable_seal(); }
   void operator()(const quorum::TakeInventory& in) const {
@@ -94,8 +97,10 @@ absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::Poll& wire) {
   if (!v1::Poll::LeaseAction_IsValid(wire.lease())) {
     return absl::InvalidArgumentError("a lease action that this version does not know");
   }
-  return quorum::Poll{to, wire.round(), wire.brief(),
-                      static_cast<quorum::LeaseAction>(wire.lease())};
+  quorum::Poll poll{to, wire.round(), wire.brief(), static_cast<quorum::LeaseAction>(wire.lease())};
+  if (wire.has_hold())
+    poll.hold = quorum::ReadHold{Lsn(wire.hold().read_point()), wire.hold().ttl_ms()};
+  return poll;
 }
 
 absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::TakeInventory& wire) {

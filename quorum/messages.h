@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "quorum/base/instant.h"
 #include "quorum/log/boxcar.h"
 #include "quorum/log/pg_path.h"
 #include "quorum/sets/membership.h"
@@ -55,6 +56,14 @@ enum class LeaseAction : uint8_t {
   kReturn = 3,  // nobody uses the lease of to.epoch any more
 };
 
+// Keeps a segment's GC floor at or below a read point, until it expires (docs/retention.md).
+struct ReadHold {
+  Lsn read_point;  // None(): release it
+  uint32_t ttl_ms = 0;
+  friend bool operator==(const ReadHold&, const ReadHold&) = default;
+};
+inline constexpr Duration kHoldTtl = Duration::Seconds(30);  // also the most that a segment grants
+
 // "Who holds the lock, and who has been heard?" Stores nothing. Answered by Polled.
 struct Poll {
   Envelope to;
@@ -62,6 +71,7 @@ struct Poll {
   // Only who and when: the answer leaves out history and manifest.
   bool brief = false;
   LeaseAction lease = LeaseAction::kNone;
+  std::optional<ReadHold> hold = std::nullopt;  // replaces the last one with this `round`
 };
 
 // An opening seals: promise to.epoch and refuse everything older. Answered by Promised.
@@ -153,8 +163,9 @@ struct Polled {
   bool damaged = false;              // boxcars that were stored here are lost: scl says too little
   bool writer_left = false;          // the stream on which it last heard a writer has ended
   // Only in response to a LeaseAction. The defaults, which older nodes imply, are always safe.
-  uint32_t lease_idle_ms = 0;          // it has echoed no renewal for at least this long
-  EpochId lease_returned = EpochId();  // the newest epoch whose lease was returned here
+  uint32_t lease_idle_ms = 0;                   // it has echoed no renewal for at least this long
+  EpochId lease_returned = EpochId();           // the newest epoch whose lease was returned here
+  std::optional<ReadHold> hold = std::nullopt;  // the poll's, with the TTL granted; 0: refused
 };
 
 struct Promised {

@@ -68,6 +68,7 @@ void VolumeCore::On(const OpenVolume& open, Instant now, Effects& out) {
 void VolumeCore::On(const quorum::NodeUp& up, Instant now, Effects& out) {
   if (phase_ == Phase::kFenced) return;
   connected_[up.node] = up.incarnation;
+  holder_.Renew(now);
   FeedEither(up, now, out);
   if (search_.has_value()) AskFor(*search_, up.node, out);
   if (going_back_.has_value()) AskFor(going_back_->lookup, up.node, out);
@@ -80,6 +81,7 @@ void VolumeCore::On(const quorum::NodeDown& down, Instant now, Effects& out) {
 }
 
 void VolumeCore::On(const quorum::NodeAnswered& answered, Instant now, Effects& out) {
+  if (holder_.Take(answered)) return;
   // Somebody else opens the volume that we could open for reading only. If it writes we are fenced;
   // to find out, do not outnumber it: look whether it is heard.
   const auto* refused = std::get_if<quorum::Refused>(&answered.answer);
@@ -240,7 +242,19 @@ void VolumeCore::Unpin(Lsn read_point, Instant now, Effects& out) {
   if (pins_.Remove(read_point)) PinsMoved(now, out);
 }
 
+bool VolumeCore::HoldPins(Instant now, Effects& out) {
+  holder_.Expedite(now);
+  SendHolds(now, out);
+  return holder_.IsSettled(manifest_, connected_);
+}
+
+void VolumeCore::SendHolds(Instant now, Effects& out) {
+  for (quorum::Send& poll : holder_.Polls(manifest_, connected_, now))
+    out.emplace_back(std::move(poll));
+}
+
 void VolumeCore::PinsMoved(Instant now, Effects& out) {
+  if (mode_ == OpenMode::kSnapshot) holder_.SetLowest(pins_.lowest(), now);
   if (writer_ == nullptr || phase_ == Phase::kFenced) return;
   Feed(quorum::ReadPointsMoved{pins_.lowest()}, now, out);
 }
@@ -255,7 +269,7 @@ Instant VolumeCore::NextDeadline(Instant now) const {
   }
   if (succeed_at_.has_value()) next = std::min(next, *succeed_at_);
   if (going_back_.has_value()) next = std::min(next, going_back_->until);
-  return std::min({next, growth_.deadline(), membership_search_.deadline()});
+  return std::min({next, growth_.deadline(), membership_search_.deadline(), holder_.deadline()});
 }
 
 void VolumeCore::On(const VolumeTick&, Instant now, Effects& out) {
@@ -273,6 +287,7 @@ void VolumeCore::On(const VolumeTick&, Instant now, Effects& out) {
     // An opening searches by itself.
     if (opening_ == nullptr && phase_ != Phase::kFenced) out.emplace_back(std::move(poll));
   }
+  SendHolds(now, out);
   CommitsEnded expired;
   commits_.Expire(now, expired.waiters);
   if (!expired.waiters.empty()) {
@@ -371,6 +386,7 @@ void VolumeCore::Got(quorum::AckTimed& acked, Instant, Effects& out) {
 // The next opening starts with the memberships of `manifest_`.
 void VolumeCore::Got(quorum::MembershipChanged& changed, Instant now, Effects& out) {
   membership_search_.Schedule(now);
+  holder_.Renew(now);
   const quorum::Membership& membership = changed.membership;
   const auto listed = std::ranges::find(manifest_.pgs, membership.pg, &quorum::Membership::pg);
   INVARIANT(listed != manifest_.pgs.end());

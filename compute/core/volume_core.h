@@ -43,6 +43,7 @@
 #include "backtrack/commit_lookup.h"
 #include "backtrack/membership_search.h"
 #include "backtrack/opening.h"
+#include "backtrack/read_holder.h"
 #include "compute/core/commit_clock.h"
 #include "compute/core/commit_queue.h"
 #include "compute/core/page_read.h"
@@ -172,6 +173,7 @@ struct VolumeCoreOptions {
   Duration mark_every = RetentionMarks::kShortestStep;
   uint64_t seed = 1;           // random: claimants are drawn from it, and never twice in a cluster
   Duration lease_length = {};  // that its epochs declare (quorum/lease.h)
+  Duration hold_ttl = quorum::kHoldTtl;
 };
 
 class VolumeCore {
@@ -207,6 +209,8 @@ class VolumeCore {
   // Counted; held back from the garbage collection while it is held here.
   void Pin(Lsn read_point, Instant now, Effects& out);
   void Unpin(Lsn read_point, Instant now, Effects& out);  // REQUIRES: pinned
+  // Of a snapshot: asks the segments at once to hold its pins. True once they have responded.
+  bool HoldPins(Instant now, Effects& out);
   // Everyone who waits: the process ends.
   void TakeAllWaiting(std::vector<CommitQueue::Waiter>& all) { commits_.TakeAll(all); }
 
@@ -278,6 +282,7 @@ class VolumeCore {
   void LearnFrom(const quorum::Refused& refused, Instant now, Effects& out);  // without a writer
   void GrowOn(Instant now, Effects& out);
   void PinsMoved(Instant now, Effects& out);
+  void SendHolds(Instant now, Effects& out);
   void RetainMore(Instant now, Effects& out);
 
   // --- the writer's effects
@@ -350,6 +355,7 @@ class VolumeCore {
   std::vector<Gone> gone_;
   bool fences_at_a_gap_ = false;
   ReadPins pins_;
+  backtrack::ReadHolder holder_{options_.seed, options_.hold_ttl};
   RetentionMarks marks_;
   CommitClock clock_;
   bool retaining_ = false;  // a Retain is on its way

@@ -10,6 +10,7 @@ namespace hexad::compute {
 namespace {
 
 constexpr Duration kSnapshotTimeout = Duration::Seconds(2);
+constexpr Duration kHoldPoll = Duration::Millis(1);
 
 absl::Status ProcessIsDead() { return absl::CancelledError("the process is dead"); }
 
@@ -157,6 +158,20 @@ void BlockingVolume::RefreshSnapshot() {
   if (changed != nullptr) changed->WaitUntil(port_->Now() + kSnapshotTimeout);
 }
 
+// A view without a hold is still readable while it is retained, so a refusal is not an error. This
+// polls because a Changed effect would end another thread's RefreshSnapshot too early.
+void BlockingVolume::AwaitHold() {
+  const Instant deadline = port_->Now() + kSnapshotTimeout;
+  for (Duration pause = kHoldPoll; port_->Now() < deadline; pause = pause * 2) {
+    bool settled = true;
+    Visit([&](PagedVolume& volume, Instant now, PagedVolume::Effects& out) {
+      settled = volume.closed() || volume.pages().core().HoldPins(now, out.volume);
+    });
+    if (settled) return;
+    port_->NewEvent()->WaitUntil(port_->Now() + pause);
+  }
+}
+
 std::shared_ptr<const ReadView> BlockingVolume::PinReadPoint() {
   RefreshSnapshot();
   Lsn read_point;
@@ -175,6 +190,7 @@ absl::StatusOr<std::shared_ptr<const ReadView>> BlockingVolume::PinReadPointAt(L
     if (status.ok()) volume.pages().Pin(read_point, now, out);
   });
   if (!status.ok()) return status;
+  AwaitHold();
   return std::make_shared<View>(shared_from_this(), read_point);
 }
 

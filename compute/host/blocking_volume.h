@@ -66,6 +66,7 @@ class BlockingVolume : public Volume,
   absl::StatusOr<Lsn> Order(Mtr mtr, std::optional<Lsn> after);
   absl::StatusOr<PageSnapshot> ReadAt(PageNo page, Lsn read_point);
   void RefreshSnapshot();
+  void AwaitHold();
   std::string Where() const;
 
   const std::shared_ptr<BlockingPort> port_;

@@ -228,7 +228,18 @@ void NodeCore::On(const ReadAsked& asked, Instant, Effects& out) {
 
 // --- background ----------------------------------------------------------------------------------
 
+void NodeCore::AdvanceHolds(Instant now) {
+  for (const auto& [pg, segment] : segments_) {
+    const auto place = segment->timelines().place();
+    if (place.has_value() && segment->config().membership.Joining(*place) != nullptr) {
+      segment->holds().StartGrace(options_.hold_grace);
+    }
+    segment->holds().Advance(now, sweeps_.disk_low());
+  }
+}
+
 void NodeCore::On(const Tick&, Instant now, Effects& out) {
+  AdvanceHolds(now);
   idle_at_bytes_.reset();
   TickScrub(now, out);
   if (now < gossip_due_) return;

@@ -53,6 +53,8 @@ struct NodeOptions {
   int scrub_rest_under_load = 199;  // while log arrives
   FillOptions fill = {};
   StampOptions stamps = {};
+  // After a start, and after joining a PG, readers get this long to renew their holds.
+  Duration hold_grace = {};
 };
 
 // What the scrub has done since the node started.
@@ -241,6 +243,7 @@ class NodeCore {
   void PersistFor(Wait wait, StoreBatch batch, Effects& out);
   void Complete(Ticket ticket, bool persisted, Effects& out);
   // Starts a coalescing if one is due and none is under way: one at a time per node.
+  void AdvanceHolds(Instant now);
   void MaybeCoalesce(Effects& out);
   // Gives back what cleared pages held, a step at a time, unless there is nothing to give.
   bool Sweep(Effects& out);

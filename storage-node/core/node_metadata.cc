@@ -132,6 +132,7 @@ absl::StatusOr<std::vector<NodeCore::LogToLoad>> NodeCore::LogsToLoad() {
   std::vector<LogToLoad> logs;
   for (const auto& [pg, segment] : segments_) {
     segment->LoadedTimelines();
+    segment->holds().StartGrace(options_.hold_grace);
     if (segment->clones().UnusedAncestor().has_value()) changing_.insert(pg);
     for (const LogToLoad& log : segment->LogsToLoad()) logs.push_back(log);
   }

@@ -256,6 +256,7 @@ void Segment::TakeAppend(ConnId conn, const quorum::Append& request, SegmentTime
     log.Cancel(*taken->first_lsn);
     return refuse(RefusalReason::kOverloaded, kCoalescerBehind);
   }
+  holds_.CountLog(request.to.timeline, request.boxcar.size());
   StoreBatch batch;
   batch.ops.push_back(
       PutBoxcar{request.to.pg, request.to.timeline, *taken->first_lsn, request.boxcar});

@@ -79,6 +79,7 @@ class Segment {
   SegmentTimelines& timelines() { return timelines_; }
   const SegmentTimelines& timelines() const { return timelines_; }
   SegmentClones& clones() { return clones_; }
+  SegmentHolds& holds() { return holds_; }
   SegmentGossip& gossip() { return gossip_; }
   SegmentCoalescing& coalescing() { return coalescing_; }
   SegmentScrub& scrub() { return scrub_; }
@@ -109,7 +110,8 @@ class Segment {
                                             const quorum::PgPath& path, Lsn scl) const;
 
   SegmentTimelines timelines_;
-  SegmentOpenings openings_{timelines_};
+  SegmentHolds holds_{timelines_};
+  SegmentOpenings openings_{timelines_, holds_};
   SegmentClones clones_{timelines_};
   SegmentGossip gossip_{timelines_};
   SegmentCoalescing coalescing_{timelines_};

@@ -53,6 +53,7 @@ void SegmentOpenings::On(ConnId conn, const quorum::Poll& request, Instant now,
   const SegmentLease::Context context{timeline.promised, timeline.log.begun().path.epoch(),
                                       timelines_.MemberSince(now)};
   found->writer_lease.OnPoll(request, context, now, polled);
+  if (request.hold.has_value()) polled.hold = holds_.Take(request, now);
   out.Emit(Reply{conn, std::move(polled)});
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "quorum/messages.h"
+#include "storage-node/core/retention/segment_holds.h"
 #include "storage-node/core/segment_outlet.h"
 #include "storage-node/core/segment_timelines.h"
 
@@ -10,7 +11,8 @@ namespace hexad::storage_node {
 
 class SegmentOpenings {
  public:
-  explicit SegmentOpenings(SegmentTimelines& timelines) : timelines_(timelines) {}
+  SegmentOpenings(SegmentTimelines& timelines, SegmentHolds& holds)
+      : timelines_(timelines), holds_(holds) {}
 
   void On(ConnId conn, const quorum::Poll& request, Instant now, SegmentOutlet& out);
   void On(ConnId conn, const quorum::Seal& request, Instant now, SegmentOutlet& out);
@@ -34,6 +36,7 @@ class SegmentOpenings {
                        const SegmentTimeline& timeline, SegmentOutlet& out);
 
   SegmentTimelines& timelines_;
+  SegmentHolds& holds_;
 };
 
 }  // namespace hexad::storage_node

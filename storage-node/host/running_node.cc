@@ -44,6 +44,7 @@ NodeOptions CoreOptions(const NodeHostOptions& options, Incarnation incarnation)
   core.az = options.az;
   core.incarnation = incarnation;
   core.seed = DrawNonZero();
+  core.hold_grace = quorum::kHoldTtl;
   if (options.coalesce_at_bytes != 0) core.coalesce_at_bytes = options.coalesce_at_bytes;
   if (options.hot_log_limit_bytes != 0) core.hot_log_limit_bytes = options.hot_log_limit_bytes;
   core.scrub_pages = options.scrub_pages.value_or(core.scrub_pages);

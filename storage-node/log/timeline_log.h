@@ -152,6 +152,9 @@ class TimelineLog {
   // While a joining disk copies pages the floor stays where it is, so that every member keeps the
   // versions that the copy began with.
   void HoldFloor(bool held) { floor_held_ = held; }
+  // The lowest read hold caps the floor. Max(): there is none.
+  void SetReadHold(Lsn lowest) { read_hold_ = lowest; }
+  Lsn read_hold() const { return read_hold_; }
   CoalescedMark Mark() const { return MarkAt(mark_.up_to, mark_.gc_floor); }
   // The marks to persist before and after that plan is carried out.
   CoalescedMark MarkBefore(const CoalescePlan& plan) const;
@@ -246,6 +249,7 @@ class TimelineLog {
   std::vector<quorum::Inherited> clones_;
   bool retired_ = false;
   bool floor_held_ = false;
+  Lsn read_hold_ = Lsn::Max();
   std::set<Lsn> lost_;  // first LSNs of boxcars that could not be read back
   bool lost_unknown_ = false;
 };

@@ -24,6 +24,10 @@ Lsn TimelineLog::LowestBranching(Lsn floor) const {
 Lsn TimelineLog::FloorAt(Lsn up_to) const {
   if (floor_held_ && BranchesWholeTo(mark_.gc_floor) == Lsn::Max()) return mark_.gc_floor;
   Lsn floor = std::min({pgmrpl_, up_to, LowestFork()});
+  if (read_hold_ < floor && !retired_ &&
+      BranchesWholeTo(mark_.gc_floor) == BranchesWholeTo(floor)) {
+    floor = read_hold_;
+  }
   // A branch that one floor lets go of, a lower one does not.
   for (Lsn lowest = LowestBranching(floor); lowest < floor; lowest = LowestBranching(floor)) {
     floor = lowest;
@@ -207,6 +211,7 @@ void TimelineLog::InstallSnapshot(const TimelineLog& snapshot) {
   next.KeepFor(clones_);
   next.retired_ = retired_;
   next.floor_held_ = floor_held_;
+  next.read_hold_ = read_hold_;
   next.pgmrpl_ = pgmrpl_;
   next.lost_ = lost_;
   next.lost_unknown_ = lost_unknown_;
