@@ -1,6 +1,7 @@
 #include "proto/copy_codec.h"
 
 #include "absl/strings/str_cat.h"
+#include "quorum/sets/membership.h"
 
 namespace hexad::proto {
 namespace {
@@ -23,6 +24,12 @@ quorum::CopyReport CopyFromWire(const v1::CopyReport& wire) {
   copy.hears_writer = wire.hears_writer();
   copy.keeps_up = wire.keeps_up();
   copy.active = wire.active();
+  if (wire.has_retention()) {
+    const auto& retention = wire.retention();
+    copy.retention = quorum::RetentionReport{Lsn(retention.vdl()), Lsn(retention.retained_from()),
+                                             retention.window_ms(), retention.writer_connected(),
+                                             retention.epoch_opened()};
+  }
   return copy;
 }
 
@@ -46,6 +53,14 @@ void ToWire(const std::vector<quorum::CopyReport>& copies, WireCopies* out) {
     wire.set_hears_writer(copy.hears_writer);
     wire.set_keeps_up(copy.keeps_up);
     wire.set_active(copy.active);
+    if (copy.retention.has_value()) {
+      auto& retention = *wire.mutable_retention();
+      retention.set_vdl(copy.retention->vdl.value());
+      retention.set_retained_from(copy.retention->retained_from.value());
+      retention.set_window_ms(copy.retention->window_ms);
+      retention.set_writer_connected(copy.retention->writer_connected);
+      retention.set_epoch_opened(copy.retention->epoch_opened);
+    }
   }
 }
 
@@ -53,7 +68,8 @@ absl::StatusOr<std::vector<quorum::CopyReport>> FromWire(const WireCopies& wire)
   std::vector<quorum::CopyReport> copies;
   for (const v1::CopyReport& copy : wire) {
     const bool in_order = copies.empty() || copies.back().timeline.value() < copy.timeline();
-    if (!in_order || copy.damage() > static_cast<uint32_t>(quorum::CopyDamage::kPermanent) ||
+    if (!in_order || !quorum::Retention{copy.retention().window_ms()}.Check().ok() ||
+        copy.damage() > static_cast<uint32_t>(quorum::CopyDamage::kPermanent) ||
         static_cast<uint32_t>(copy.own_pgs_size()) > copy.pg_count()) {
       return absl::InvalidArgumentError(
           absl::StrCat("the report of timeline ", absl::Hex(copy.timeline()), " is malformed"));

@@ -273,4 +273,32 @@ absl::StatusOr<quorum::Reform> FromWire(const v1::ReformRequest& wire) {
   return quorum::Reform{ClusterId(wire.from()), ClusterId(wire.to()), *std::move(roster)};
 }
 
+void ToWire(const quorum::ExpireHistory& order, v1::ExpireHistoryRequest* out) {
+  out->set_cluster(order.cluster.value());
+  for (const auto& volume : order.volumes) {
+    auto& wire = *out->add_volumes();
+    wire.set_timeline(volume.first_pg.timeline.value());
+    wire.set_first_pg(volume.first_pg.pg.value());
+    wire.set_epoch_number(volume.first_pg.epoch.number);
+    wire.set_epoch_claimant(volume.first_pg.epoch.claimant);
+    wire.set_membership_epoch(volume.first_pg.membership_epoch.value());
+    wire.set_retain_from(volume.retain_from.value());
+    wire.set_pgmrpl(volume.pgmrpl.value());
+  }
+}
+
+absl::StatusOr<quorum::ExpireHistory> FromWire(const v1::ExpireHistoryRequest& wire) {
+  quorum::ExpireHistory order{ClusterId(wire.cluster()), {}};
+  for (const auto& volume : wire.volumes()) {
+    if (volume.pgmrpl() > volume.retain_from()) {
+      return absl::InvalidArgumentError("PGMRPL is above the retention floor");
+    }
+    const quorum::Envelope first_pg{TimelineId(volume.timeline()), PgId(volume.first_pg()),
+                                    EpochId{volume.epoch_number(), volume.epoch_claimant()},
+                                    MembershipEpoch(volume.membership_epoch())};
+    order.volumes.push_back({first_pg, Lsn(volume.retain_from()), Lsn(volume.pgmrpl())});
+  }
+  return order;
+}
+
 }  // namespace hexad::proto

@@ -24,6 +24,7 @@ void ToWire(const quorum::DropCopies& order, v1::DropSegmentsRequest* out);
 void ToWire(const quorum::DiscardDisk& order, v1::DiscardDiskRequest* out);
 void ToWire(const quorum::RaiseFloor& order, v1::RaiseFloorRequest* out);
 void ToWire(const quorum::Reform& order, v1::ReformRequest* out);
+void ToWire(const quorum::ExpireHistory& order, v1::ExpireHistoryRequest* out);
 
 // INVALID_ARGUMENT names what cannot be.
 absl::StatusOr<std::vector<quorum::Voter>> FromWire(const WireVoters& wire);
@@ -33,5 +34,6 @@ absl::StatusOr<quorum::RebuildCopies> FromWire(const v1::RebuildCopiesRequest& w
 absl::StatusOr<quorum::DiscardDisk> FromWire(const v1::DiscardDiskRequest& wire);
 absl::StatusOr<quorum::RaiseFloor> FromWire(const v1::RaiseFloorRequest& wire);
 absl::StatusOr<quorum::Reform> FromWire(const v1::ReformRequest& wire);
+absl::StatusOr<quorum::ExpireHistory> FromWire(const v1::ExpireHistoryRequest& wire);
 
 }  // namespace hexad::proto

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,17 @@ enum class CopyDamage : uint8_t {
   kPages = 1,      // the scrub could not repair a page
   kLog = 2,        // stored log is unreadable, so the copy is in no read quorum
   kPermanent = 3,  // rewriting the data did not help: the disk must be replaced
+};
+
+// From a copy that stores a manifest and has promised no later epoch (docs/retention.md).
+struct RetentionReport {
+  Lsn vdl;
+  Lsn retained_from;  // durable
+  int64_t window_ms = 0;
+  bool writer_connected = false;
+  bool epoch_opened = false;  // it is known to have begun at a write quorum of every PG
+
+  friend bool operator==(const RetentionReport&, const RetentionReport&) = default;
 };
 
 struct CopyReport {
@@ -34,6 +46,7 @@ struct CopyReport {
   bool hears_writer = false;  // in the last few seconds, on a stream that is still open
   bool keeps_up = false;      // it stores what that writer sends, without a gap or a backlog
   bool active = false;        // a writer sent it log in the last few seconds
+  std::optional<RetentionReport> retention = {};
 
   friend bool operator==(const CopyReport&, const CopyReport&) = default;
 };

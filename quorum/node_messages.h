@@ -9,6 +9,7 @@
 
 #include "quorum/base/instant.h"
 #include "quorum/copy_report.h"
+#include "quorum/messages.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/register.h"
 #include "quorum/stamps.h"
@@ -108,6 +109,19 @@ struct DropCopies {
   ClusterId cluster;
   TimelineId timeline;
   std::vector<PgId> pgs;
+};
+
+// Expires the history of volumes that have no writer (docs/retention.md). A segment skips a volume if
+// it is in another epoch or a writer is connected. The response comes at once; reports show R.
+struct ExpireHistory {
+  struct Volume {
+    Envelope first_pg;  // its epoch has begun at a write quorum of every PG
+    Lsn retain_from;    // for the first PG: the R to store
+    Lsn pgmrpl;         // for all PGs: an R that a write quorum has stored
+    friend bool operator==(const Volume&, const Volume&) = default;
+  };
+  ClusterId cluster;
+  std::vector<Volume> volumes;
 };
 
 // Promise BallotFloor(healing) for every register, and remember these voters. Answered when that is

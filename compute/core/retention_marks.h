@@ -3,7 +3,7 @@
 // the writer. What is older than the retention window, or behind more log than is retained, may go:
 // the newest such mark is the next retention floor R (docs/fork.md).
 //
-// Time here is commit time: a volume that nobody writes to forgets nothing.
+// Time here is commit time: between commits, quorum/writer/idle_expiry.h takes over.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +34,8 @@ class RetentionMarks {
   // the word of a clock that has just jumped ahead, and may jump back.
   std::optional<quorum::Retain> Due(Lsn vdl, Duration steady);
   void SetRetention(const quorum::Retention& retention) { retention_ = retention; }
+  // The floor that the limit on log bytes allows.
+  Lsn FloorByBytes() const { return Floor(kept_, Duration()); }
   // The times of what is remembered: the earliest one, and that of the last commit. Of no commit:
   // none.
   CommitTime oldest() const;

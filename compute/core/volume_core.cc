@@ -205,7 +205,8 @@ void VolumeCore::AskFor(const backtrack::CommitLookup& lookup, const NodeId& nod
 void VolumeCore::On(const ChangeRetention& change, Instant now, Effects& out) {
   INVARIANT(phase_ == Phase::kWriting);
   marks_.SetRetention(change.retention);
-  Feed(quorum::Retain{Lsn::None(), change.retention}, now, out);
+  expiry_.SetRetention(change.retention);
+  Feed(quorum::Retain{marks_.FloorByBytes(), change.retention}, now, out);
 }
 
 void VolumeCore::On(const AskAgain&, Instant now, Effects& out) {
@@ -261,12 +262,20 @@ void VolumeCore::PinsMoved(Instant now, Effects& out) {
 
 // ---- time
 
+// Nothing expires while a PG lacks its quorum: `hexad recover` may need an older commit.
+Instant VolumeCore::ExpiryDeadline(Instant now) const {
+  if (phase_ != Phase::kWriting || going_back()) return Instant::Never();
+  const Instant deadline = expiry_.Deadline(manifest_.retained_from);
+  return deadline <= now && quorums_.ReadOnlyReason(now).has_value() ? Instant::Never() : deadline;
+}
+
 Instant VolumeCore::NextDeadline(Instant now) const {
   Instant next = std::min(commits_.NextDeadline(), quorums_.NextDeadline(now));
   if (opening_ != nullptr) next = std::min(next, opening_->NextDeadline());
   if (writer_ != nullptr && phase_ != Phase::kFenced) {
     next = std::min(next, writer_->NextDeadline());
   }
+  next = std::min(next, ExpiryDeadline(now));
   if (succeed_at_.has_value()) next = std::min(next, *succeed_at_);
   if (going_back_.has_value()) next = std::min(next, going_back_->until);
   return std::min({next, growth_.deadline(), membership_search_.deadline(), holder_.deadline()});
@@ -288,6 +297,7 @@ void VolumeCore::On(const VolumeTick&, Instant now, Effects& out) {
     if (opening_ == nullptr && phase_ != Phase::kFenced) out.emplace_back(std::move(poll));
   }
   SendHolds(now, out);
+  if (ExpiryDeadline(now) <= now) Feed(quorum::Retain{expiry_.Next(now), std::nullopt}, now, out);
   CommitsEnded expired;
   commits_.Expire(now, expired.waiters);
   if (!expired.waiters.empty()) {
@@ -325,6 +335,7 @@ void VolumeCore::Got(quorum::MtrBlocked& blocked, Instant now, Effects& out) {
 void VolumeCore::Got(quorum::VdlMoved& moved, Instant now, Effects& out) {
   INVARIANT(moved.vdl >= vdl_);
   vdl_ = moved.vdl;
+  expiry_.Committed(vdl_, now);
   out.emplace_back(moved);
   CommitsEnded durable;
   commits_.VdlMoved(vdl_, durable.waiters);

@@ -53,6 +53,7 @@
 #include "quorum/base/core.h"
 #include "quorum/base/prng.h"
 #include "quorum/writer/growth.h"
+#include "quorum/writer/idle_expiry.h"
 #include "quorum/writer/volume_writer.h"
 
 namespace hexad::compute {
@@ -283,6 +284,7 @@ class VolumeCore {
   void GrowOn(Instant now, Effects& out);
   void PinsMoved(Instant now, Effects& out);
   void SendHolds(Instant now, Effects& out);
+  Instant ExpiryDeadline(Instant now) const;
   void RetainMore(Instant now, Effects& out);
 
   // --- the writer's effects
@@ -357,6 +359,7 @@ class VolumeCore {
   ReadPins pins_;
   backtrack::ReadHolder holder_{options_.seed, options_.hold_ttl};
   RetentionMarks marks_;
+  quorum::IdleExpiry expiry_{options_.mark_every};
   CommitClock clock_;
   bool retaining_ = false;  // a Retain is on its way
   struct Submitting {

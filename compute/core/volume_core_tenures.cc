@@ -229,6 +229,7 @@ void VolumeCore::BeginTenure(quorum::WriterStart start, Instant now, Effects& ou
   quorums_.Clear();
   for (const quorum::Membership& pg : manifest_.pgs) quorums_.Expect(pg, now);
   marks_.Restart(manifest_, vdl_);
+  expiry_.BeginEpoch(manifest_.retention, vdl_, now);
   clock_.Begin(marks_.oldest(), marks_.newest());
   growing_ = retaining_ = false;
   phase_ = Phase::kWriting;

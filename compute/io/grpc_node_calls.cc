@@ -193,6 +193,8 @@ void GrpcNodeCalls::Order(const NodeId& node, const DiskOrder& order, Duration t
     channel.DropSegments(AsRequest<v1::DropSegmentsRequest>(*drop), timeout, taken);
   } else if (const auto* discard = std::get_if<quorum::DiscardDisk>(&order)) {
     channel.Discard(AsRequest<v1::DiscardDiskRequest>(*discard), timeout, taken);
+  } else if (const auto* expire = std::get_if<quorum::ExpireHistory>(&order)) {
+    channel.Expire(AsRequest<v1::ExpireHistoryRequest>(*expire), timeout, taken);
   } else if (const auto* floor = std::get_if<quorum::RaiseFloor>(&order)) {
     channel.RaiseFloor(AsRequest<v1::RaiseFloorRequest>(*floor), timeout, taken);
   } else {

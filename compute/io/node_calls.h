@@ -57,7 +57,7 @@ struct JoinCluster {
 
 using DiskOrder =
     std::variant<JoinCluster, quorum::InstallMembership, quorum::RebuildCopies, quorum::DropCopies,
-                 quorum::RaiseFloor, quorum::Reform, quorum::DiscardDisk>;
+                 quorum::RaiseFloor, quorum::Reform, quorum::DiscardDisk, quorum::ExpireHistory>;
 
 // Thread-safe. Every call ends exactly once, with an error after `timeout` at the latest. `done` may
 // run on any thread, also before the call returns, and must not block.

@@ -129,6 +129,13 @@ void NodeChannel::RaiseFloor(const v1::RaiseFloorRequest& ask, Duration timeout,
   });
 }
 
+void NodeChannel::Expire(const v1::ExpireHistoryRequest& ask, Duration timeout,
+                         Done<v1::OrderTaken> done) {
+  Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+    return nodes_->AsyncExpireHistory(context, ask, queue);
+  });
+}
+
 void NodeChannel::Reform(const v1::ReformRequest& ask, Duration timeout,
                          Done<v1::OrderTaken> done) {
   Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {

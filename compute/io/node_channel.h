@@ -50,6 +50,7 @@ class NodeChannel {
                      Done<v1::OrderTaken> done);
   void Discard(const v1::DiscardDiskRequest& ask, Duration timeout, Done<v1::OrderTaken> done);
   void RaiseFloor(const v1::RaiseFloorRequest& ask, Duration timeout, Done<v1::OrderTaken> done);
+  void Expire(const v1::ExpireHistoryRequest& ask, Duration timeout, Done<v1::OrderTaken> done);
   void Reform(const v1::ReformRequest& ask, Duration timeout, Done<v1::OrderTaken> done);
   void Prepare(const v1::PrepareRegisterRequest& ask, Duration timeout,
                Done<v1::RegisterAnswer> done);

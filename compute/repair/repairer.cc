@@ -59,7 +59,11 @@ bool RepairState::AllIsWell() const {
 }
 
 Repairer::Repairer(std::shared_ptr<NodeCalls> calls, RepairOptions options)
-    : calls_(std::move(calls)), registers_(calls_), watch_(options), survey_(calls_) {}
+    : calls_(std::move(calls)),
+      registers_(calls_),
+      watch_(options),
+      expiry_(options.expiry_period),
+      survey_(calls_) {}
 
 RepairState Repairer::Look() {
   ClusterView view = survey_.Take();
@@ -89,6 +93,7 @@ RepairTurn Repairer::Turn() {
   RepairTurn turn{Look(), {}, {}};
   if (calls_->stopped()) return turn;
   TakeOrderSteps(*calls_, turn);
+  turn.expiry = Expire(turn.state);
   for (const RepairStep& step : StuckOnesLast(turn.state.plan.steps)) {
     if (const auto* decide = std::get_if<DecideStep>(&step)) {
       turn.taken.push_back({step, Decide(*decide)});
@@ -140,6 +145,19 @@ absl::Status Repairer::Decide(const DecideStep& step) {
   if (*decided == step.next) return absl::OkStatus();
   return absl::AbortedError(
       absl::StrCat("another process has decided membership ", decided->epoch.value()));
+}
+
+absl::Status Repairer::Expire(const RepairState& state) {
+  const auto order = expiry_.Plan(state.view, state.health, calls_->port().Now());
+  if (!order.has_value()) return absl::OkStatus();
+  AddressedOrders orders;
+  for (const auto& [node, health] : state.health.nodes) {
+    if (health.state == NodeState::kUp) orders.emplace_back(node, *order);
+  }
+  absl::Status first_error;
+  for (const absl::Status& status : GiveOrders(*calls_, orders, kOrderTimeout))
+    first_error.Update(status);
+  return first_error;
 }
 
 absl::Status Repairer::Finish(const FinishOrderStep& step) {

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "compute/io/node_calls.h"
 #include "compute/io/register_client.h"
+#include "compute/repair/core/expiry_planner.h"
 #include "compute/repair/core/repair_watch.h"
 #include "compute/repair/survey.h"
 
@@ -35,7 +36,8 @@ struct TakenStep {
 struct RepairTurn {
   RepairState state;  // before the steps
   std::vector<TakenStep> taken;
-  Duration pause;  // until the next turn is due
+  Duration pause;            // until the next turn is due
+  absl::Status expiry = {};  // of ordering the nodes to expire history
 };
 
 class Repairer {
@@ -57,11 +59,13 @@ class Repairer {
   std::vector<RepairStep> StuckOnesLast(std::vector<RepairStep> steps);
   absl::Status Decide(const DecideStep& step);
   absl::Status Finish(const FinishOrderStep& step);
+  absl::Status Expire(const RepairState& state);
   Duration PauseAfter(const RepairTurn& turn);
 
   const std::shared_ptr<NodeCalls> calls_;
   RegisterClient registers_;
   RepairWatch watch_;
+  ExpiryPlanner expiry_;
   ClusterSurvey survey_;
   std::vector<std::string> last_steps_;  // of the last turn, described
   std::vector<std::string> stuck_;       // steps that ended a turn, described; the latest last

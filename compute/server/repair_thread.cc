@@ -52,6 +52,8 @@ void RepairThread::Log(const RepairTurn& turn) {
       spdlog::warn("repair: failed, and is tried again: {}: {}", what, taken.status.ToString());
     }
   }
+  if (!turn.expiry.ok())
+    spdlog::warn("expiring history failed, will retry: {}", turn.expiry.ToString());
   // One line for all PGs that wait for the same node and reason.
   for (const RepairWait& wait : turn.state.plan.waits) {
     using Reason = RepairWait::Reason;

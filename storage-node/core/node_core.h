@@ -224,6 +224,7 @@ class NodeCore {
   void On(const FillAsked& asked, Instant now, Effects& out);
   void On(const FillAnswered& answered, Instant now, Effects& out);
   void On(const InstallAsked& asked, Instant now, Effects& out);
+  void On(const ExpireAsked& asked, Instant now, Effects& out);
   void On(const RebuildAsked& asked, Instant now, Effects& out);
   // Is a write under way that creates or drops a timeline of this PG?
   bool IsCreatingOrDropping(PgId pg) const;

@@ -138,6 +138,7 @@ using InstallAsked = OrderAsked<quorum::InstallMembership>;
 using DiscardAsked = OrderAsked<quorum::DiscardDisk>;
 using RebuildAsked = OrderAsked<quorum::RebuildCopies>;
 using FloorAsked = OrderAsked<quorum::RaiseFloor>;
+using ExpireAsked = OrderAsked<quorum::ExpireHistory>;
 using ReformAsked = OrderAsked<quorum::Reform>;
 
 struct RegisterAsked {
@@ -182,7 +183,7 @@ using NodeInput =
                  RegisterAsked, DropSegmentsAsked, FillAsked, FillAnswered, InstallAsked,
                  RebuildAsked, PageUnreadable, FloorAsked, StampsReceived, StampsAnswered,
                  SummaryAsked, SummaryAnswered, StopAnnounced, DiscardAsked, ReformAsked,
-                 DiskSpaceChanged>;
+                 ExpireAsked, DiskSpaceChanged>;
 
 // ---- effects ------------------------------------------------------------------------------------
 

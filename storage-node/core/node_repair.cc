@@ -7,6 +7,7 @@
 #include "storage-node/core/node_core.h"
 #include "storage-node/core/node_outlet.h"
 #include "storage-node/core/rebuild/copy_reports.h"
+#include "storage-node/core/retention/segment_expiry.h"
 #include "storage-node/core/segment.h"
 #include "storage-node/log/meta_keys.h"
 
@@ -31,6 +32,19 @@ void NodeCore::On(const InstallAsked& asked, Instant /*now*/, Effects& out) {
   } else if (membership.IndexOf(options_.node, options_.incarnation).has_value()) {
     CreateEmpty({membership, order.shape.page_size, order.shape.first_page, order.shape.page_count},
                 order.fill_from, out);
+  }
+}
+
+void NodeCore::On(const ExpireAsked& asked, Instant /*now*/, Effects& out) {
+  const absl::Status status = CheckCluster(asked.order.cluster);
+  out.emplace_back(OrderDone{asked.call, status});
+  if (!status.ok()) return;
+  ExpiringVolumes volumes;
+  for (const auto& volume : asked.order.volumes) volumes[volume.first_pg.timeline] = volume;
+  Outlet outlet(*this, out);
+  for (const auto& [pg, segment] : segments_) {
+    if (dropping_.contains(pg) || segment->membership().is_installing()) continue;
+    ExpireVolumes(volumes, segment->timelines(), outlet);
   }
 }
 

@@ -22,6 +22,10 @@ SegmentTimeline::SegmentTimeline(TimelineId id, TimelineState state)
     manifest_epoch = manifest->written_in;
     manifest_geometry = manifest->geometry_epoch;
     retained = manifest->retained_from;
+    // R was a VDL, perhaps the last one, which no boxcar carries. A clone must not start below it.
+    const quorum::PathStep& step = log.begun().path.newest();
+    if (manifest_epoch == step.epoch && retained >= step.first_lsn)
+      log.HearVdl(step.epoch, retained);
   }
   dropped = state.dropped;
   if (dropped) log.Retire();

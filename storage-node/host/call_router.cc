@@ -65,6 +65,7 @@ const std::map<std::string, CallRouter::Method>& CallRouter::Methods() {
       {"/hexad.v1.NodeService/DiscardDisk", &CallRouter::Order<v1::DiscardDiskRequest>},
       {"/hexad.v1.NodeService/InstallMembership", &CallRouter::Order<v1::InstallMembershipRequest>},
       {"/hexad.v1.NodeService/RaiseFloor", &CallRouter::Order<v1::RaiseFloorRequest>},
+      {"/hexad.v1.NodeService/ExpireHistory", &CallRouter::Order<v1::ExpireHistoryRequest>},
       {"/hexad.v1.NodeService/Reform", &CallRouter::Order<v1::ReformRequest>},
   };
   return *methods;

@@ -74,5 +74,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   DecodeOne<v1::RebuildCopiesRequest>(bytes);
   DecodeOne<v1::RaiseFloorRequest>(bytes);
   DecodeOne<v1::ReformRequest>(bytes);
+  DecodeOne<v1::ExpireHistoryRequest>(bytes);
   return 0;
 }

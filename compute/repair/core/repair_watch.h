@@ -18,6 +18,7 @@ struct RepairOptions {
   Duration repair_after = Duration::Seconds(600);
   // A change is taken back if its leaving disk has been whole for so long, and no order moves it.
   Duration take_back_after = Duration::Seconds(60);
+  Duration expiry_period = Duration::Seconds(10);  // see ExpiryPlanner
 };
 inline constexpr int kSilentAzFactor = 6;
 inline constexpr int kMaxChangesPerDisk = 4;  // unfinished ones, of one joining disk

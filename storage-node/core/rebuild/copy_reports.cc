@@ -7,6 +7,7 @@
 #include "quorum/base/bytes.h"
 #include "quorum/base/checksum.h"
 #include "quorum/sets/placed_pg_id.h"
+#include "storage-node/core/retention/segment_expiry.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -57,6 +58,7 @@ quorum::CopyReport ReportCopy(const SegmentTimelines& timelines, const SegmentTi
   copy.dropped = timeline.dropped;
   copy.incomplete = IsIncomplete(timelines, timeline);
   if (timeline.dropped) return copy;
+  copy.retention = ReportRetention(timeline);
   copy.hears_writer =
       timeline.writer_conn.has_value() && now - timeline.writer_heard < AppendPace::kRecent;
   copy.keeps_up = copy.hears_writer && !log.has_gap() && !timeline.condition.pace.Lags(now);

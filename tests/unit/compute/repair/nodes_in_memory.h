@@ -127,6 +127,8 @@ class NodesInMemory final : public NodeCalls, public BlockingPort {
     } else if (const auto* rebuild = std::get_if<quorum::RebuildCopies>(&order)) {
       const storage_node::OrderAsked<quorum::RebuildCopies> asked{{}, *rebuild};
       done(Ask<storage_node::OrderDone>(node, asked).status);
+    } else if (const auto* expire = std::get_if<quorum::ExpireHistory>(&order)) {
+      done(Ask<storage_node::OrderDone>(node, storage_node::ExpireAsked{{}, *expire}).status);
     } else if (const auto* floor = std::get_if<quorum::RaiseFloor>(&order)) {
       done(Ask<storage_node::OrderDone>(node, storage_node::FloorAsked{{}, *floor}).status);
     } else {

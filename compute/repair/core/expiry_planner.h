@@ -1,0 +1,37 @@
+// Decides which history of volumes without a writer has expired. It takes the writer's two steps, one
+// per survey: store R in the first PG, then send the R of a write quorum as PGMRPL (docs/retention.md).
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "compute/repair/core/health.h"
+#include "quorum/sets/commit_ages.h"
+
+namespace hexad::compute {
+
+class ExpiryPlanner {
+ public:
+  // A writer has `period` to reconnect. An unchanged order is repeated after `period`, because nodes
+  // do not store PGMRPL.
+  explicit ExpiryPlanner(Duration period) : period_(period) {}
+
+  // The order that is due, for all nodes. REQUIRES: `health` is AssessHealth(view).
+  std::optional<quorum::ExpireHistory> Plan(const ClusterView& view, const ClusterHealth& health,
+                                            Instant now);
+
+ private:
+  struct Watched {
+    EpochId epoch;
+    quorum::CommitAges ages;
+    Instant idle_since = Instant::Never();
+  };
+
+  Duration period_;
+  std::map<TimelineId, Watched> watched_;
+  std::vector<quorum::ExpireHistory::Volume> ordered_;
+  Instant ordered_at_;
+};
+
+}  // namespace hexad::compute

@@ -1,0 +1,52 @@
+// When a writer that commits nothing raises the retention floor R (docs/retention.md).
+#pragma once
+
+#include <algorithm>
+
+#include "quorum/base/instant.h"
+#include "quorum/sets/commit_ages.h"
+#include "quorum/sets/membership.h"
+
+namespace hexad::quorum {
+
+class IdleExpiry {
+ public:
+  // A clone may cap R, and each attempt writes the manifest.
+  static constexpr Duration kRetryAfter = Duration::Seconds(10);
+
+  // A writer is idle after `pause` without a commit.
+  explicit IdleExpiry(Duration pause) : pause_(pause) {}
+
+  void SetRetention(const Retention& retention) {
+    ages_.SetWindow(Duration::Millis(retention.window_ms));
+  }
+  void BeginEpoch(const Retention& retention, Lsn vdl, Instant now) {
+    SetRetention(retention);
+    ages_.BeginEpoch(vdl, now);
+    last_activity_ = now;
+    requested_ = Lsn::None();
+  }
+  void Committed(Lsn vdl, Instant now) {
+    ages_.Observe(vdl, now);
+    last_activity_ = now;
+  }
+  // When Next is due, given the R that a write quorum stores.
+  Instant Deadline(Lsn retained_from) const {
+    const Duration pause = requested_ > retained_from ? kRetryAfter : pause_;
+    return std::max(ages_.Passes(retained_from), last_activity_ + pause);
+  }
+  // The R to request.
+  Lsn Next(Instant now) {
+    last_activity_ = now;
+    requested_ = ages_.Expired(now);
+    return requested_;
+  }
+
+ private:
+  Duration pause_;
+  CommitAges ages_;
+  Instant last_activity_;
+  Lsn requested_;
+};
+
+}  // namespace hexad::quorum

@@ -1,0 +1,71 @@
+#include "storage-node/core/retention/segment_expiry.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "quorum/base/check.h"
+#include "storage-node/log/meta_keys.h"
+
+namespace hexad::storage_node {
+namespace {
+
+bool HasWriterStream(const SegmentTimeline& timeline) {
+  return timeline.writer_conn.has_value() || timeline.begin_conn.has_value();
+}
+
+// Writes complete in order, so every later promise carries this R.
+void StoreRetentionFloor(TimelineId id, Lsn wanted, SegmentTimelines& timelines,
+                         SegmentOutlet& out) {
+  SegmentTimeline& timeline = timelines.At(id);
+  INVARIANT(timeline.adopting == 0);
+  if (!timeline.manifest.has_value() || wanted > timeline.log.vdl_heard()) return;
+  const Lsn floor = std::max(timeline.retained, std::min(wanted, timeline.log.LowestFork()));
+  if (floor <= timeline.manifest->retained_from) return;
+  timeline.retained = floor;
+  quorum::Manifest manifest = *timeline.manifest;
+  manifest.retained_from = floor;
+  StoreBatch batch;
+  batch.ops.emplace_back(PutMeta{ManifestKey(timelines.pg(), id), Encode(manifest)});
+  ++timeline.adopting;
+  const auto done = [&timelines, id, floor](bool stored) {
+    SegmentTimeline& written = timelines.At(id);
+    --written.adopting;
+    if (stored) written.manifest->retained_from = floor;
+  };
+  out.Persist(timelines.pg(), std::move(batch), {AfterRepair{done}});
+}
+
+}  // namespace
+
+std::optional<quorum::RetentionReport> ReportRetention(const SegmentTimeline& timeline) {
+  const quorum::Path& path = timeline.log.begun().path;
+  if (!timeline.manifest.has_value() || timeline.promised != path.epoch() ||
+      path.epoch() == EpochId::Root()) {
+    return std::nullopt;
+  }
+  const Lsn vdl = timeline.log.vdl_heard();
+  return quorum::RetentionReport{
+      .vdl = vdl,
+      .retained_from = timeline.manifest->retained_from,
+      .window_ms = timeline.manifest->retention.window_ms,
+      .writer_connected = HasWriterStream(timeline),
+      .epoch_opened = timeline.in_use == path.epoch() || vdl > path.fork_lsn()};
+}
+
+void ExpireVolumes(const ExpiringVolumes& volumes, SegmentTimelines& timelines,
+                   SegmentOutlet& out) {
+  for (auto& [id, timeline] : timelines) {
+    const auto found = volumes.find(id);
+    if (found == volumes.end() || timelines.Alive(id) == nullptr) continue;
+    const auto& [to, retain_from, pgmrpl] = found->second;
+    if (timeline.log.begun().path.epoch() != to.epoch || timeline.promised != to.epoch) continue;
+    if (HasWriterStream(timeline) || timeline.held || timeline.adopting > 0) continue;
+    timeline.log.HearVdl(to.epoch, pgmrpl);
+    timeline.log.HearPgmrpl(pgmrpl);
+    if (to.pg == timelines.pg() && !timelines.RefuseMembership(to).has_value()) {
+      StoreRetentionFloor(id, retain_from, timelines, out);
+    }
+  }
+}
+
+}  // namespace hexad::storage_node
