@@ -24,6 +24,7 @@ quorum::CopyReport CopyFromWire(const v1::CopyReport& wire) {
   copy.hears_writer = wire.hears_writer();
   copy.keeps_up = wire.keeps_up();
   copy.active = wire.active();
+  copy.unreleased = wire.unreleased();
   if (wire.has_retention()) {
     const auto& retention = wire.retention();
     copy.retention = quorum::RetentionReport{Lsn(retention.vdl()), Lsn(retention.retained_from()),
@@ -53,6 +54,7 @@ void ToWire(const std::vector<quorum::CopyReport>& copies, WireCopies* out) {
     wire.set_hears_writer(copy.hears_writer);
     wire.set_keeps_up(copy.keeps_up);
     wire.set_active(copy.active);
+    wire.set_unreleased(copy.unreleased);
     if (copy.retention.has_value()) {
       auto& retention = *wire.mutable_retention();
       retention.set_vdl(copy.retention->vdl.value());

@@ -23,6 +23,8 @@ struct QuestionEncoder {
     wire->set_coalesced(in.coalesced.value());
     wire->set_floor(in.floor.value());
     wire->set_dropped(in.dropped);
+    ToWire(in.forks, wire->mutable_forks());
+    wire->set_generation(in.generation);
     wire->set_first_page(in.first_page.value());
     wire->set_page_count(in.page_count);
     wire->set_up_to(in.up_to.value());
@@ -30,6 +32,8 @@ struct QuestionEncoder {
   void operator()(const quorum::AskDigests& in) const {
     v1::FillAsk::Digests* wire = out->mutable_digests();
     wire->set_at(in.at.value());
+    ToWire(in.forks, wire->mutable_forks());
+    wire->set_only_forks(in.only_forks);
     wire->set_floor(in.floor.value());
     wire->set_first_page(in.first_page.value());
     wire->set_page_count(in.page_count);
@@ -129,6 +133,7 @@ void ToWire(const quorum::FillAnswer& answer, v1::FillPart* out) {
   for (const quorum::PageDigest& digest : part.digests) ToWire(digest, out->add_digests());
   for (const BytesRef& boxcar : part.boxcars) out->add_boxcars(std::string(boxcar.view()));
   out->set_more(part.more);
+  out->set_generation(part.generation);
 }
 
 absl::StatusOr<quorum::FillAsk> FromWire(const v1::FillAsk& wire) {
@@ -139,11 +144,12 @@ absl::StatusOr<quorum::FillAsk> FromWire(const v1::FillAsk& wire) {
   if (wire.has_versions()) {
     const v1::FillAsk::Versions& in = wire.versions();
     ask.what = quorum::AskVersions{Lsn(in.coalesced()),     Lsn(in.floor()), in.dropped(),
-                                   PageNo(in.first_page()), in.page_count(), Lsn(in.up_to())};
+                                   PageNo(in.first_page()), in.page_count(), Lsn(in.up_to()),
+                                   FromWire(in.forks()),    in.generation()};
   } else if (wire.has_digests()) {
     const v1::FillAsk::Digests& in = wire.digests();
-    ask.what =
-        quorum::AskDigests{Lsn(in.at()), Lsn(in.floor()), PageNo(in.first_page()), in.page_count()};
+    ask.what = quorum::AskDigests{Lsn(in.at()),    Lsn(in.floor()),      PageNo(in.first_page()),
+                                  in.page_count(), FromWire(in.forks()), in.only_forks()};
   } else if (wire.has_log()) {
     const v1::FillAsk::Log& in = wire.log();
     auto history = PathOrNoneFromWire(in.history());
@@ -170,6 +176,7 @@ absl::StatusOr<quorum::FillAnswer> FromWire(v1::FillPart&& wire) {
   part.disk = Incarnation(wire.disk());
   part.floor = Lsn(wire.floor());
   part.more = wire.more();
+  part.generation = wire.generation();
   if (auto status = TakeLists(wire, part); !status.ok()) return status;
   return part;
 }

@@ -139,6 +139,7 @@ void ToWire(const quorum::InstallMembership& order, v1::InstallMembershipRequest
   ShapeToWire(order.shape, out);
   out->set_let_go(order.let_go);
   out->set_fill_from(order.fill_from);
+  for (const TimelineId clone : order.release) out->add_release(clone.value());
 }
 
 void ToWire(const quorum::RebuildCopies& order, v1::RebuildCopiesRequest* out) {
@@ -239,8 +240,13 @@ absl::StatusOr<quorum::InstallMembership> FromWire(const v1::InstallMembershipRe
   if (wire.fill_from() >= membership->copies() && wire.fill_from() != 0) {
     return absl::InvalidArgumentError("a fill from more members than the PG has");
   }
-  return quorum::InstallMembership{ClusterId(wire.cluster()), *std::move(membership), *shape,
-                                   wire.let_go(), wire.fill_from()};
+  return quorum::InstallMembership{
+      ClusterId(wire.cluster()),
+      *std::move(membership),
+      *shape,
+      wire.let_go(),
+      wire.fill_from(),
+      std::vector<TimelineId>(wire.release().begin(), wire.release().end())};
 }
 
 absl::StatusOr<quorum::RebuildCopies> FromWire(const v1::RebuildCopiesRequest& wire) {

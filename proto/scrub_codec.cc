@@ -42,6 +42,20 @@ quorum::StoredVersion TakeVersion(v1::StoredVersion& wire) {
   return {Lsn(wire.lsn()), wire.is_image(), BytesRef::Own(std::move(*wire.mutable_bytes()))};
 }
 
+void ToWire(const std::vector<quorum::ForkPoint>& forks, WireForks* out) {
+  for (const quorum::ForkPoint& fork : forks) {
+    v1::ForkPoint* wire = out->Add();
+    wire->set_at(fork.at.value());
+    wire->set_tail(fork.tail.value());
+  }
+}
+
+std::vector<quorum::ForkPoint> FromWire(const WireForks& wire) {
+  std::vector<quorum::ForkPoint> forks;
+  for (const v1::ForkPoint& fork : wire) forks.push_back({Lsn(fork.at()), Lsn(fork.tail())});
+  return forks;
+}
+
 void ToWire(const quorum::ScrubAsk& ask, v1::ScrubAsk* out) {
   ToWire(ask.to, out->mutable_to());
   out->set_first_page(ask.first_page.value());
@@ -49,6 +63,7 @@ void ToWire(const quorum::ScrubAsk& ask, v1::ScrubAsk* out) {
   out->set_at(ask.at.value());
   out->set_with_versions(ask.with_versions);
   out->set_coalesced(ask.coalesced.value());
+  ToWire(ask.forks, out->mutable_forks());
 }
 
 void ToWire(const ScrubAnswer& answer, v1::ScrubFill* out) {
@@ -72,6 +87,7 @@ quorum::ScrubAsk FromWire(const v1::ScrubAsk& wire) {
   ask.at = Lsn(wire.at());
   ask.with_versions = wire.with_versions();
   ask.coalesced = Lsn(wire.coalesced());
+  ask.forks = FromWire(wire.forks());
   return ask;
 }
 

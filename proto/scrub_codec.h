@@ -25,4 +25,8 @@ quorum::ScrubAsk FromWire(const v1::ScrubAsk& wire);
 // Takes the versions' bytes out of `wire`. What they say is for the segment that asked to check.
 absl::StatusOr<ScrubAnswer> FromWire(v1::ScrubFill&& wire);
 
+using WireForks = google::protobuf::RepeatedPtrField<v1::ForkPoint>;
+void ToWire(const std::vector<quorum::ForkPoint>& forks, WireForks* out);
+std::vector<quorum::ForkPoint> FromWire(const WireForks& wire);
+
 }  // namespace hexad::proto

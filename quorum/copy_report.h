@@ -46,6 +46,7 @@ struct CopyReport {
   bool hears_writer = false;  // in the last few seconds, on a stream that is still open
   bool keeps_up = false;      // it stores what that writer sends, without a gap or a backlog
   bool active = false;        // a writer sent it log in the last few seconds
+  bool unreleased = false;    // in the first PG: a clone that limits an ancestor's retention
   std::optional<RetentionReport> retention = {};
 
   friend bool operator==(const CopyReport&, const CopyReport&) = default;

@@ -12,6 +12,7 @@
 namespace hexad::quorum {
 
 inline constexpr uint32_t kMaxFillPages = 256;
+inline constexpr size_t kMaxDigestForks = 4;
 // A part ends with the version or boxcar that fills it.
 inline constexpr size_t kFillPartBytes = size_t{1} << 20;
 
@@ -30,6 +31,8 @@ struct AskVersions {
   PageNo first_page;
   uint32_t page_count = 0;  // at most kMaxFillPages
   Lsn up_to;                // of the first page only these: the others came with earlier parts
+  std::vector<ForkPoint> forks = {};  // the asker's: refused by a member that does not keep them
+  uint64_t generation = 0;            // of the earlier parts, if any: refused if it has changed
 };
 
 // What some pages are at `at`, a record of the newest history. `floor` as above.
@@ -38,6 +41,8 @@ struct AskDigests {
   Lsn floor;
   PageNo first_page;
   uint32_t page_count = 0;
+  std::vector<ForkPoint> forks = {};  // the same pages at each of these follow; kMaxDigestForks
+  bool only_forks = false;            // of a dropped timeline: `at` and `floor` mean nothing
 };
 
 // The boxcars with a record of `history` in (after, up_to]. With an empty history: all boxcars that
@@ -85,7 +90,8 @@ struct FillPart {
   Lsn floor;  // of the page store that gave the versions
   std::vector<PageDigest> digests;
   std::vector<BytesRef> boxcars;
-  bool more = false;  // ask again behind the last timeline, version or boxcar
+  bool more = false;        // ask again behind the last timeline, version or boxcar
+  uint64_t generation = 0;  // of the page store; it changes when versions are rewritten
 };
 
 using FillAnswer = std::variant<FillPart, Refused>;

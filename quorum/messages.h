@@ -222,7 +222,7 @@ struct Begun {
   // counts the segments that hold the new geometry by this, so that an answer to an earlier Begin,
   // late or repeated, can never be taken for one.
   GeometryEpoch geometry_epoch{0};
-  // R as this segment keeps it now: never above a clone's fork, whatever the manifest asked for. An
+  // R as this segment keeps it now: an unreleased clone limits what the manifest asked for. An
   // R counts where it is kept.
   Lsn retained_from = Lsn::None();
 };
@@ -349,6 +349,7 @@ struct ScrubAsk {
   // The versions of first_page too, from a page store that holds everything up to `coalesced`.
   bool with_versions = false;
   Lsn coalesced;
+  std::vector<ForkPoint> forks = {};  // the asker's, which those versions must serve
 };
 inline constexpr uint32_t kMaxScrubPages = 64;
 

@@ -92,6 +92,8 @@ struct InstallMembership {
   // Not 0, after a lost quorum: this member has no segment yet. It is silent until it holds all that
   // so many whole members hold.
   uint32_t fill_from = 0;
+  // Clones that all members of their PGs store. They no longer limit their ancestors' retention.
+  std::vector<TimelineId> release = {};
 };
 
 // A member copies what it lacks of these timelines, and of their ancestors, from its peers. It makes

@@ -45,6 +45,10 @@ void TakeOrderSteps(NodeCalls& calls, RepairTurn& turn) {
     }
     turn.taken.push_back({step, absl::OkStatus()});
   }
+  for (const InstallStep& release : turn.state.plan.releases) {
+    orders.emplace_back(release.node, release.order);
+    turn.taken.push_back({release, absl::OkStatus()});
+  }
   const std::vector<absl::Status> answers = GiveOrders(calls, orders, kOrderTimeout);
   for (size_t i = 0; i < answers.size(); ++i) turn.taken[i].status = answers[i];
 }

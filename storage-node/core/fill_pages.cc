@@ -8,9 +8,11 @@
 #include "quorum/base/marks.h"
 #include "storage-node/core/fill_source.h"
 #include "storage-node/core/fill_timelines.h"
+#include "storage-node/core/rebuild/fork_sample.h"
 #include "storage-node/log/chain_index.h"
 #include "storage-node/log/cleared_pages.h"
 #include "storage-node/log/foreign_version.h"
+#include "storage-node/log/kept_forks.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -120,19 +122,25 @@ absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
     return absl::OkStatus();
   }
   unconfirmed_.assign(ended->digests.begin(), ended->digests.end());
-  contradicted_.assign(count_, false);
+  contradicted_.assign(unconfirmed_.size(), false);
   return AskWitness(copy);
 }
 
 quorum::AskVersions Stretch::NextPart(const Copy& copy) const {
   const TimelineLog& log = copy.site.timelines().At(copy.wanted.id).log;
   const auto count = static_cast<uint32_t>(end() - page_);
-  return {log.coalesced(), log.gc_floor(), copy.wanted.dropped, AsPage(page_), count, up_to_};
+  return {log.coalesced(), log.gc_floor(), copy.wanted.dropped, AsPage(page_),
+          count,           up_to_,         ForksOf(log),        generation_};
+}
+
+quorum::AskDigests Stretch::Digests(const Copy& copy) const {
+  const TimelineLog& log = copy.site.timelines().At(copy.wanted.id).log;
+  return {log.scl(), log.gc_floor(), AsPage(first_), count_, forks_, copy.wanted.dropped};
 }
 
 absl::Status CheckVersionsPart(const quorum::AskVersions& ask, const quorum::FillPart& part,
                                std::optional<Lsn> floor, uint32_t page_size) {
-  if (part.floor > ask.floor || part.floor != floor.value_or(part.floor)) {
+  if ((part.floor > ask.floor && !ask.dropped) || part.floor != floor.value_or(part.floor)) {
     return absl::UnavailableError("its GC floor has moved");
   }
   if (part.more && part.versions.empty()) return absl::InvalidArgumentError("an empty part");
@@ -160,6 +168,8 @@ void Stretch::Write(Copy& copy, const quorum::FillPart& part) {
   const bool is_first = !floor_.has_value();
   floor_ = part.floor;
   more_ = part.more;
+  generation_ = part.generation;
+  SampleForks(copy.site.timelines().At(copy.wanted.id), part, forks_);
   if (part.versions.empty() && !(is_first && written_)) return Build(copy);
   StoreBatch batch;
   if (is_first && written_) DropPages(copy.site, copy.wanted.id, {first_, end()}, batch);
@@ -178,18 +188,18 @@ void Stretch::Write(Copy& copy, const quorum::FillPart& part) {
   phase_ = Phase::kWriting;
 }
 
-// Nobody can build a dropped timeline's pages; and those that a clone only inherits were checked with
+// A dropped timeline has pages only at its forks. Those that a clone only inherits were checked with
 // its ancestors.
 void Stretch::Build(Copy& copy) {
   const SegmentTimelines& timelines = copy.site.timelines();
   const TimelineLog& log = timelines.Find(copy.wanted.id)->log;
   phase_ = Phase::kDone;
-  if (IsIndex(first_) || copy.wanted.dropped || (!written_ && !log.InheritedUpTo().IsNone()))
+  if (IsIndex(first_) || (copy.wanted.dropped && forks_.empty()) ||
+      (!written_ && !log.InheritedUpTo().IsNone()))
     return;
   FillPlan plan;
   plan.envelope = {copy.wanted.id, timelines.pg(), EpochId::Root(), MembershipEpoch()};
-  plan.work =
-      PlanPages(timelines, log, plan.envelope, {log.scl(), log.gc_floor(), AsPage(first_), count_});
+  plan.work = PlanPages(timelines, log, plan.envelope, Digests(copy));
   task_ = copy.site.Check(std::move(plan));
   phase_ = Phase::kBuilding;
 }
@@ -217,17 +227,15 @@ absl::Status Stretch::AskWitness(Copy& copy) {
   }
   witnesses_.insert(source_.value_or(NodeId()));
   if (const auto witness = Choose(copy, witnesses_, turn_)) {
-    const TimelineLog& log = copy.site.timelines().At(copy.wanted.id).log;
     witnesses_.insert(witness_ = *witness);
-    task_ = copy.site.Ask(witness_, copy.wanted.id,
-                          quorum::AskDigests{log.scl(), log.gc_floor(), AsPage(first_), count_});
+    task_ = copy.site.Ask(witness_, copy.wanted.id, Digests(copy));
     phase_ = Phase::kComparing;
     return absl::OkStatus();
   }
   const auto wrong = std::find(contradicted_.begin(), contradicted_.end(), true);
   if (wrong == contradicted_.end()) return unsure_;
   SOMETIMES(fill_finds_a_source_wrong);
-  const uint64_t page = first_ + static_cast<uint64_t>(wrong - contradicted_.begin());
+  const uint64_t page = first_ + static_cast<uint64_t>(wrong - contradicted_.begin()) % count_;
   SourceFailed(copy, absl::DataLossError(absl::StrCat("other members contradict its page ", page)));
   return absl::OkStatus();
 }
@@ -240,6 +248,8 @@ void Stretch::SourceFailed(Copy& copy, const absl::Status& why) {
               absl::Status(why.code(), absl::StrCat("pages from ", first_, " at ", source.value(),
                                                     ": ", why.message())));
   floor_.reset();
+  generation_ = 0;
+  forks_.clear();
   page_ = first_;
   up_to_ = Lsn::Max();
   witnesses_.clear();
@@ -312,9 +322,10 @@ absl::Status TakeMark::Choose(FillSite& site) {
   std::vector<const Holder*> fit;
   for (const Holder& holder : wanted_.holders) {
     // A floor above the mark belongs to a coalescing that is under way.
-    if (holder.mark.gc_floor <= holder.mark.up_to) fit.push_back(&holder);
+    const bool settled = wanted_.dropped || holder.mark.gc_floor <= holder.mark.up_to;
+    if (settled && holder.keeps_forks) fit.push_back(&holder);
   }
-  if (fit.empty()) return absl::UnavailableError("every member is in the middle of a coalescing");
+  if (fit.empty()) return absl::UnavailableError("every member is coalescing, or lacks a clone");
   const Holder& base = *fit[attempt_ % fit.size()];
   TimelineState state{wanted_.promised, wanted_.path, wanted_.manifest, base.mark, wanted_.dropped};
   for (const Holder& holder : wanted_.holders) {
@@ -322,7 +333,8 @@ absl::Status TakeMark::Choose(FillSite& site) {
     state.coalesced.gc_floor = std::max(state.coalesced.gc_floor, holder.mark.gc_floor);
   }
   const TimelineLog theirs(wanted_.id, base.told.begun, state.coalesced);
-  if (base.told.begun.path.epoch() < wanted_.path.path.epoch() && !theirs.CanAdopt(wanted_.path)) {
+  if (!wanted_.dropped && base.told.begun.path.epoch() < wanted_.path.path.epoch() &&
+      !theirs.CanAdopt(wanted_.path)) {
     return absl::UnavailableError(
         absl::StrCat(base.node.value(), " has coalesced another history"));
   }

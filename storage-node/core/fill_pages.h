@@ -42,6 +42,7 @@ class Stretch {
   absl::Status Fetch(Copy& copy);
   absl::Status Take(Copy& copy, FillSite::Ended ended);
   quorum::AskVersions NextPart(const Copy& copy) const;
+  quorum::AskDigests Digests(const Copy& copy) const;
   void Write(Copy& copy, const quorum::FillPart& part);
   void Build(Copy& copy);
   void Compare(Copy& copy, const FillSite::Ended& theirs);
@@ -64,6 +65,8 @@ class Stretch {
   uint64_t page_;             // where its next part begins
   Lsn up_to_ = Lsn::Max();
   bool more_ = false;
+  uint64_t generation_ = 0;
+  std::vector<quorum::ForkPoint> forks_;                        // at which its pages are compared
   std::vector<std::optional<quorum::PageDigest>> unconfirmed_;  // by page: what it is here
   std::vector<bool> contradicted_;
   std::set<NodeId> witnesses_;  // that were asked

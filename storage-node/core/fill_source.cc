@@ -4,7 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "quorum/base/check.h"
+#include "quorum/base/marks.h"
 #include "storage-node/log/cleared_pages.h"
+#include "storage-node/log/kept_forks.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -49,18 +52,37 @@ class SourcePlanner {
         ask.first_page >= kClearedPages && ask.page_count > 0 && end <= uint64_t{1} << 32;
     if (!indexes && !AreOwnPages(ask.first_page, ask.page_count)) return NotOwnPages();
     if (timeline_.dropped && !ask.dropped) return absl::UnavailableError("it was dropped");
-    if (auto status = CheckFloor(ask.floor); !status.ok()) return status;
+    if (timeline_.sweeping || (ask.generation != 0 && ask.generation != timeline_.generation)) {
+      return absl::UnavailableError("its versions are being rewritten");
+    }
+    // Of a dropped timeline only the forks count. One that ends above the asker's mark must not have
+    // become an image, which would be left out.
+    const Lsn last_tail = LastTail(ask.forks);
+    Lsn floor = ask.dropped ? Lsn::Max() : ask.floor;
+    if (last_tail > ask.coalesced) floor = std::min(floor, ask.coalesced);
+    if (auto status = CheckFloor(floor); !status.ok()) return status;
+    if (auto status = RequireForks(ask.forks); !status.ok()) return status;
     plan_.work = ask;
-    return AwaitCoalesced(ask.coalesced);
+    return AwaitCoalesced(ask.dropped ? std::min(ask.coalesced, last_tail) : ask.coalesced);
   }
 
   absl::Status operator()(const quorum::AskDigests& ask) {
     const TimelineLog& log = timeline_.log;
     if (!AreOwnPages(ask.first_page, ask.page_count)) return NotOwnPages();
-    if (timeline_.dropped) return absl::OutOfRangeError("it was dropped");
-    if (auto status = CheckFloor(ask.floor); !status.ok()) return status;
-    if (!log.begun().path.CanForkAt(ask.at) || log.scl() < ask.at || log.is_damaged() ||
-        !timelines_.CheckAncestors(log.begun()).ok()) {
+    if (ask.forks.size() > quorum::kMaxDigestForks)
+      return absl::InvalidArgumentError("too many forks");
+    if (auto status = RequireForks(ask.forks); !status.ok()) return status;
+    bool readable = timelines_.CheckAncestors(log.begun()).ok();
+    if (!ask.only_forks) {
+      if (timeline_.dropped) return absl::OutOfRangeError("it was dropped");
+      if (auto status = CheckFloor(ask.floor); !status.ok()) return status;
+      readable = readable && log.begun().path.CanForkAt(ask.at) && log.scl() >= ask.at &&
+                 !log.is_damaged();
+    }
+    for (const quorum::ForkPoint& fork : ask.forks) {
+      readable = readable && log.SclOn({*HistoryOfFork(log, fork), {}}) >= fork.tail;
+    }
+    if (!readable) {
       return absl::OutOfRangeError(absl::StrCat("LSN ", ask.at.value(), " cannot be read here"));
     }
     plan_.work = PlanPages(timelines_, log, plan_.envelope, ask);
@@ -95,6 +117,11 @@ class SourcePlanner {
         absl::StrCat("versions are merged up to LSN ", timeline_.log.gc_floor().value()));
   }
 
+  absl::Status RequireForks(const std::vector<quorum::ForkPoint>& forks) {
+    plan_.forks = forks;
+    return CheckForksKept(timeline_.log, forks);
+  }
+
   absl::Status AwaitCoalesced(Lsn up_to) {
     if (timeline_.log.coalesced() >= up_to) return absl::OkStatus();
     // No more than is here: nobody makes this segment coalesce each boxcar by itself for ever.
@@ -113,13 +140,22 @@ class SourcePlanner {
 std::vector<ReadPlan> PlanPages(const SegmentTimelines& timelines, const TimelineLog& log,
                                 const quorum::Envelope& to, const quorum::AskDigests& ask) {
   const TimelineLog::Ancestors ancestors = timelines.AncestorsOf(log.begun().path);
-  std::vector<ReadPlan> pages(ask.page_count);
-  for (uint32_t i = 0; i < ask.page_count; ++i) {
-    pages[i].envelope = to;
-    pages[i].page = PageNo(ask.first_page.value() + i);
-    pages[i].page_size = timelines.config().page_size;
-    pages[i].read_point = ask.at;
-    log.PlanRead(log.begun().path, ask.at, pages[i], ancestors);
+  std::vector<ReadPlan> pages;
+  const auto add = [&](const quorum::Path* history, Lsn at) {
+    INVARIANT(history != nullptr);
+    for (uint32_t i = 0; i < ask.page_count; ++i) {
+      ReadPlan& page = pages.emplace_back();
+      page.envelope = to;
+      page.page = PageNo(ask.first_page.value() + i);
+      page.page_size = timelines.config().page_size;
+      page.read_point = at;
+      log.PlanRead(*history, at, page, ancestors);
+    }
+  };
+  if (!ask.only_forks) add(&log.begun().path, ask.at);
+  for (const quorum::ForkPoint& fork : ask.forks) {
+    SOMETIMES(copied_pages_are_compared_at_a_fork);
+    add(HistoryOfFork(log, fork), fork.tail);
   }
   return pages;
 }
@@ -140,6 +176,7 @@ std::variant<FillPlan, quorum::Refused> PlanFill(SegmentTimelines& timelines,
     return timelines.Refusal(ask.to, RefusalReason::kOutOfRange, "no such timeline");
   }
   plan.floor = timeline->log.gc_floor();
+  plan.generation = timeline->generation;
   const absl::Status status = std::visit(SourcePlanner(timelines, *timeline, plan), ask.what);
   if (status.ok()) return plan;
   RefusalReason reason = RefusalReason::kBadRequest;
@@ -153,7 +190,9 @@ bool MayServeFill(const SegmentTimelines& timelines, const FillPlan& plan) {
   const SegmentTimeline* timeline = timelines.Find(plan.envelope.timeline);
   if (timeline == nullptr || timeline->dropping || timelines.RefuseMembership(plan.envelope))
     return false;
-  return std::holds_alternative<LogPlan>(plan.work) || timeline->log.gc_floor() == plan.floor;
+  if (std::holds_alternative<LogPlan>(plan.work)) return true;
+  return timeline->log.gc_floor() == plan.floor && timeline->generation == plan.generation &&
+         CheckForksKept(timeline->log, plan.forks).ok();
 }
 
 }  // namespace hexad::storage_node

@@ -17,7 +17,7 @@ std::variant<FillPlan, quorum::Refused> PlanFill(SegmentTimelines& timelines,
 // After the plan was carried out: was nothing merged away or dropped meanwhile?
 bool MayServeFill(const SegmentTimelines& timelines, const FillPlan& plan);
 
-// How to build the pages that digests are asked of.
+// How to build the pages that digests are asked of. REQUIRES: the log keeps `ask.forks`.
 std::vector<ReadPlan> PlanPages(const SegmentTimelines& timelines, const TimelineLog& log,
                                 const quorum::Envelope& to, const quorum::AskDigests& ask);
 

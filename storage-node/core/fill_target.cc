@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "storage-node/log/kept_forks.h"
+
 namespace hexad::storage_node {
 namespace {
 
@@ -57,7 +59,8 @@ bool HasWhatItInherits(const WantedTimeline& clone, const WantedById& all,
     const auto ancestor = all.find(from.timeline());
     // A PG that the clone grew by itself holds nothing of its ancestors.
     if (ancestor == all.end()) return from.end.tail.IsNone();
-    if (clone.minority && !IsRetainedAnyway(from, ancestor->second)) return false;
+    if (!clone.minority) return true;
+    if (!IsRetainedAnyway(from, ancestor->second)) return false;
     const SegmentTimeline* own = here.Find(from.timeline());
     if (own != nullptr && own->log.gc_floor() > from.end.at) return false;
     return std::ranges::all_of(ancestor->second.holders, [&](const Holder& holder) {
@@ -73,9 +76,58 @@ void TellAncestors(const WantedTimeline& clone, WantedById& all) {
     WantedTimeline& parent = ancestor->second;
     if (std::ranges::find(parent.clones, from) == parent.clones.end())
       parent.clones.push_back(from);
-    // A pin holds R back, also at a disk that takes both from different members.
-    if (!parent.manifest.has_value()) continue;
-    parent.manifest->retained_from = std::min(parent.manifest->retained_from, from.end.at);
+  }
+}
+
+// Narrows the sources of each ancestor's pages to the members that keep its clones' forks.
+class ForkSources {
+ public:
+  ForkSources(const Survey& survey, WantedById& all) : survey_(survey), all_(all) {}
+
+  bool CanServe(const WantedTimeline& clone) {
+    return std::ranges::all_of(quorum::InheritedBy(clone.path), [&](const Inherited& from) {
+      const auto keeps = [&](const Holder& holder) { return Keeps(holder, from); };
+      return !all_.contains(from.timeline()) ||
+             std::ranges::any_of(all_.at(from.timeline()).holders, keeps);
+    });
+  }
+
+  void Require(const WantedTimeline& clone) {
+    for (const Inherited& from : quorum::InheritedBy(clone.path)) {
+      if (!all_.contains(from.timeline())) continue;
+      for (Holder& holder : all_.at(from.timeline()).holders)
+        holder.keeps_forks = Keeps(holder, from);
+    }
+  }
+
+ private:
+  bool Keeps(const Holder& holder, const Inherited& from) {
+    const std::pair key(from.timeline(), holder.member);
+    if (!logs_.contains(key)) logs_.emplace(key, survey_.LogOf(holder));
+    return holder.keeps_forks && HistoryOfFork(logs_.at(key), from.end) != nullptr;
+  }
+
+  const Survey& survey_;
+  WantedById& all_;
+  std::map<std::pair<TimelineId, int>, TimelineLog> logs_;
+};
+
+// If no member keeps all forks, the fill waits until rebuilds and drops make them agree. After a
+// lost quorum nothing would, so it leaves out the clones that the fewest members store.
+void ChooseForkSources(const Survey& survey, const TargetRules& rules, WantedById& all) {
+  std::vector<TimelineId> live;
+  for (const auto& [id, wanted] : all) {
+    if (!wanted.dropped) live.push_back(id);
+  }
+  std::ranges::stable_sort(live, std::greater<>(),
+                           [&](TimelineId id) { return all.at(id).holders.size(); });
+  ForkSources sources(survey, all);
+  for (const TimelineId id : live) {
+    if (rules.tellers.has_value() || sources.CanServe(all.at(id))) {
+      sources.Require(all.at(id));
+    } else {
+      all.erase(id);
+    }
   }
 }
 
@@ -113,6 +165,23 @@ absl::Status Survey::Add(int member, const NodeId& node,
   answered.Add(member);
   if (!damaged) undamaged.Add(member);
   return absl::OkStatus();
+}
+
+TimelineLog Survey::LogOf(const Holder& holder) const {
+  const TimelineId ancestor = holder.told.timeline;
+  std::vector<Inherited> clones;
+  for (const auto& [id, members] : holders) {
+    const auto clone = std::ranges::find(members, holder.member, &Holder::member);
+    if (clone == members.end() || clone->told.dropped || !clone->told.begun.path.Crosses(ancestor))
+      continue;
+    for (Inherited& from : quorum::InheritedBy(clone->told.begun)) {
+      if (from.timeline() == ancestor) clones.push_back(std::move(from));
+    }
+  }
+  TimelineLog log(ancestor, holder.told.begun, holder.mark);
+  log.KeepFor(std::move(clones));
+  if (holder.told.dropped) log.Retire();
+  return log;
 }
 
 WantedTimeline MergeHolders(TimelineId id, const std::vector<Holder>& holders,
@@ -169,6 +238,7 @@ std::vector<WantedTimeline> WantedBy(const Survey& survey, const SegmentTimeline
     if (!HasWhatItInherits(wanted, all, here)) broken.insert(id);
   }
   for (const TimelineId id : broken) all.erase(id);
+  ChooseForkSources(survey, rules, all);
   for (const auto& [id, wanted] : all) {
     if (wanted.dropped) continue;
     TellAncestors(wanted, all);

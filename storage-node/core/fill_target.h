@@ -19,6 +19,7 @@ struct Holder {
   NodeId node;
   quorum::TimelineSurvey told;
   CoalescedMark mark;
+  bool keeps_forks = true;  // of all wanted clones; otherwise it can only give log
 };
 
 // The answers of one round.
@@ -29,6 +30,8 @@ struct Survey {
 
   // INVALID_ARGUMENT, and nothing is added, if no member could have told that.
   absl::Status Add(int member, const NodeId& node, std::vector<quorum::TimelineSurvey> timelines);
+  // A holder's log with that member's clones, and without boxcars: it tells which forks are kept.
+  TimelineLog LogOf(const Holder& holder) const;
 };
 
 struct WantedTimeline {
@@ -58,9 +61,9 @@ struct TargetRules {
 WantedTimeline MergeHolders(TimelineId id, const std::vector<Holder>& holders,
                             const SegmentTimelines& here, const TargetRules& rules);
 
-// Ancestors before their clones. Left out are `rules.left_out`, clones whose fork a GC floor has passed
-// (they were never pinned), dropped timelines that no clone continues, and minority clones whose
-// history the sources of their ancestors may not keep. A rebuild adds those that have a name.
+// Ancestors before their clones. Left out are `rules.left_out`, dropped timelines that no clone
+// continues, and clones whose history the sources of their ancestors may not keep, if they are a
+// minority or a quorum was lost. A rebuild adds those that have a name.
 std::vector<WantedTimeline> WantedBy(const Survey& survey, const SegmentTimelines& here,
                                      const TargetRules& rules);
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "storage-node/log/kept_forks.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -170,10 +171,10 @@ bool MatchTimelines::StartsAnew(const WantedTimeline& wanted, const SegmentTimel
   if (hopeless_ == wanted.id) return true;
   const bool is_newer = wanted.path.path.epoch() > own.log.begun().path.epoch();
   if (is_newer && !own.log.CanAdopt(wanted.path)) return true;
-  // A dropped timeline has kept nothing for a clone that it did not know.
-  return own.dropped && std::ranges::any_of(wanted_, [&](const WantedTimeline& other) {
-           return here.Find(other.id) == nullptr && other.path.path.Crosses(wanted.id);
-         });
+  // What was copied so far may lack the pages of a clone that this disk did not know.
+  return std::ranges::any_of(wanted.clones, [&](const quorum::Inherited& clone) {
+    return HistoryOfFork(own.log, clone.end) == nullptr;
+  });
 }
 
 absl::StatusOr<bool> MatchTimelines::Advance(FillSite& site) {

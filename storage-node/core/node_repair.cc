@@ -28,6 +28,7 @@ void NodeCore::On(const InstallAsked& asked, Instant /*now*/, Effects& out) {
     WithSegment(*segment, out, [&](Segment& s, SegmentOutlet& outlet) {
       s.membership().Install(membership, outlet, order.fill_from);
       if (order.let_go) s.membership().LetGo(membership.epoch);
+      if (s.config().membership == membership) s.clones().Release(order.release);
     });
   } else if (membership.IndexOf(options_.node, options_.incarnation).has_value()) {
     CreateEmpty({membership, order.shape.page_size, order.shape.first_page, order.shape.page_count},
@@ -110,6 +111,7 @@ void NodeCore::On(const FillAsked& asked, Instant now, Effects& out) {
   if (overloaded() && !std::holds_alternative<quorum::AskSurvey>(asked.ask.what)) {
     return refuse(RefuseRequest(to, RefusalReason::kOverloaded, "the coalescer is behind"));
   }
+  segment->timelines().BeginGeneration(to.timeline, now);
   auto planned = PlanFill(segment->timelines(), asked.ask, options_.fill.part_bytes);
   if (auto* plan = std::get_if<FillPlan>(&planned)) {
     out.emplace_back(ServeFill{asked.call, std::move(*plan)});

@@ -14,11 +14,13 @@ class NodeCore::ScrubAround : public ScrubSite {
   ScrubAround(NodeCore& node, Effects& out) : node_(node), out_(out) {}
 
   std::optional<ScrubRange> Next(const std::optional<ScrubRange>& after) const override {
+    // The seed keeps a node that restarts often from always choosing the same clone.
+    const uint64_t round = node_.options_.seed + node_.scrub().rounds;
     auto it = after.has_value() ? node_.segments_.lower_bound(after->pg) : node_.segments_.begin();
     for (; it != node_.segments_.end(); ++it) {
       if (node_.dropping_.contains(it->first)) continue;
       const bool same = after.has_value() && after->pg == it->first;
-      const auto range = it->second->scrub().After(same ? after : std::nullopt);
+      const auto range = it->second->scrub().After(same ? after : std::nullopt, round);
       if (range.has_value()) return range;
     }
     return std::nullopt;
@@ -83,8 +85,9 @@ void NodeCore::TickScrub(Instant now, Effects& out) {
   scrub_->OnTick(now, around);
 }
 
-void NodeCore::On(const ScrubAsked& asked, Instant, Effects& out) {
-  const Segment* segment = Find(asked.ask.to.pg);
+void NodeCore::On(const ScrubAsked& asked, Instant now, Effects& out) {
+  Segment* segment = Find(asked.ask.to.pg);
+  if (segment != nullptr) segment->timelines().BeginGeneration(asked.ask.to.timeline, now);
   const auto plan = segment == nullptr ? absl::NotFoundError("no such segment")
                                        : segment->scrub().Plan(asked.ask);
   if (plan.ok()) {

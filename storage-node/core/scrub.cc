@@ -222,6 +222,8 @@ void Scrub::TakeProof(const Scrubbed& scrubbed, Instant now, ScrubSite& site) {
       scrubbed.fill->digests[0].state == State::kDamaged) {
     Record(page_, PageVerdict::kUnwritable, site);
   }
+  // Its own versions are a peer's now, so the difference may be inherited.
+  if (!proven && scrubbed.fill.has_value()) Record(page_, PageVerdict::kAncestorDamaged, site);
   if (!proven) return GiveUpPage(now, site);
   Record(page_, PageVerdict::kIntact, site);
   SOMETIMES(scrub_mends_a_page);
@@ -275,7 +277,9 @@ bool Scrub::ReadOwn(const ScrubAsk& ask, ScrubSite& site) {
 }
 
 void Scrub::AskPeer(const NodeId& peer, const ScrubAsk& ask, ScrubSite& site) {
-  site.Emit(ScrubPeer{++question_, peer, ask});
+  ScrubPeer request{++question_, peer, ask};
+  if (!ask.with_versions) request.ask.forks.clear();
+  site.Emit(std::move(request));
 }
 
 }  // namespace hexad::storage_node

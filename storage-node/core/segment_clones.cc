@@ -67,7 +67,7 @@ std::optional<Refused> SegmentClones::RefuseClone(const quorum::CreateTimeline& 
   const Lsn lowest = request.manifest.has_value()
                          ? std::max(parent->log.gc_floor(), parent->retained)
                          : parent->log.gc_floor();
-  if (from.end.at < lowest) {
+  if (from.end.at < lowest && (request.manifest.has_value() || !parent->log.Keeps(from))) {
     return refuse(RefusalReason::kOutOfRange,
                   absl::StrCat("LSN ", from.end.at.value(), " is older than what is retained, ",
                                lowest.value(), " and later"));
@@ -110,7 +110,7 @@ void SegmentClones::On(ConnId conn, const quorum::CreateTimeline& request, Insta
   if (request.manifest.has_value()) {
     batch.ops.push_back(PutMeta{ManifestKey(pg, id), Encode(*request.manifest)});
   }
-  // From here on no floor passes the fork, although the pin is not durable yet.
+  // From here on the fork is kept and limits R, although the pin is not durable yet.
   Creation& creation = creating_[id];
   creation.history = request.history;
   ++creation.in_flight;
@@ -166,21 +166,35 @@ void SegmentClones::UnpinAll() {
   if (!std::exchange(pins_, {}).empty()) KeepForClones();
 }
 
+void SegmentClones::Release(const std::vector<TimelineId>& clones) {
+  for (const TimelineId id : clones) {
+    if (SegmentTimeline* clone = timelines_.Alive(id)) clone->released = true;
+  }
+  if (!clones.empty()) KeepForClones();
+}
+
 void SegmentClones::KeepForClones() {
+  std::map<TimelineId, std::set<Lsn>> unreleased;
   std::map<TimelineId, std::vector<Inherited>> seen;
   std::map<Lsn, std::vector<Inherited>> by_fork;  // finds duplicates among thousands of clones
   const auto keep = [&](const Inherited& from) {
     if (AddOnce(from, by_fork[from.end.at])) seen[from.timeline()].push_back(from);
   };
-  const auto see = [&](const PgPath& history) {
-    for (const Inherited& from : quorum::InheritedBy(history)) keep(from);
+  const auto see = [&](const PgPath& history, bool released) {
+    for (const Inherited& from : quorum::InheritedBy(history)) {
+      keep(from);
+      if (!released) unreleased[from.timeline()].insert(from.end.at);
+    }
   };
   for (const auto& [id, timeline] : timelines_) {
-    if (!timeline.dropped) see(timeline.log.begun());
+    if (!timeline.dropped) see(timeline.log.begun(), timeline.released);
   }
-  for (const auto& [id, creation] : creating_) see(creation.history);
+  for (const auto& [id, creation] : creating_) see(creation.history, /*released=*/false);
   for (const Inherited& pin : pins_) keep(pin);
-  for (auto& [id, timeline] : timelines_) timeline.log.KeepFor(std::move(seen[id]));
+  for (auto& [id, timeline] : timelines_) {
+    timeline.log.KeepFor(std::move(seen[id]));
+    timeline.unreleased_forks = std::move(unreleased[id]);
+  }
 }
 
 // --- dropping ------------------------------------------------------------------------------------

@@ -24,11 +24,13 @@ class SegmentClones {
   // A timeline was written, be it a clone or the segment's first one.
   void Done(AfterCreate& then, SegmentOutlet& out);
   void NotCreated(TimelineId timeline);
-  // Tells each log what clones see of it.
+  // Tells each timeline what clones see of it, and which forks limit its R.
   void KeepForClones();
   // Keeps what clones that are about to be rebuilt inherit. REQUIRES: the ancestors hold it.
   void Pin(const std::vector<quorum::Inherited>& inherited);
   void UnpinAll();
+  // These clones no longer limit their ancestors' R. Unknown ones are ignored.
+  void Release(const std::vector<TimelineId>& clones);
 
   // --- dropping. From StartDrop on the timeline answers nobody.
   void StartDrop(TimelineId timeline);

@@ -330,9 +330,9 @@ void SegmentOpenings::On(ConnId conn, const quorum::Begin& request, Instant now,
     timeline->manifest_geometry = request.manifest->geometry_epoch;
     then.manifest = request.manifest;
     then.manifest->written_in = request.to.epoch;
-    // A clone's fork stays; and what was promised about R is never taken back.
+    // An unreleased clone's fork stays; and what was promised about R is never taken back.
     timeline->retained = std::max(
-        timeline->retained, std::min(request.manifest->retained_from, timeline->log.LowestFork()));
+        timeline->retained, std::min(request.manifest->retained_from, timeline->RetentionLimit()));
     then.manifest->retained_from = timeline->retained;
     batch.ops.push_back(PutMeta{ManifestKey(pg, timeline_id), Encode(*then.manifest)});
   }

@@ -6,6 +6,7 @@
 #include "quorum/log/boxcar.h"
 #include "storage-node/core/scrub.h"
 #include "storage-node/log/foreign_version.h"
+#include "storage-node/log/kept_forks.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -21,10 +22,25 @@ absl::Status CheckVersions(const quorum::ScrubFill& fill, PageNo page, uint32_t 
   return absl::OkStatus();
 }
 
+// A clone is complete up to its fork, even if this PG's last record is older.
+Lsn NewestReadable(const TimelineLog& log) {
+  return std::max(std::min(log.scl(), log.vdl_heard()), log.InheritedUpTo());
+}
+
+TimelineId CloneOfRound(const SegmentTimelines& timelines, uint64_t round) {
+  std::vector<TimelineId> clones;
+  for (const auto& [id, timeline] : timelines) {
+    if (!timeline.dropped && !timeline.log.InheritedUpTo().IsNone()) clones.push_back(id);
+  }
+  return clones.empty() ? TimelineId() : clones[round % clones.size()];
+}
+
 }  // namespace
 
-std::optional<ScrubRange> SegmentScrub::After(const std::optional<ScrubRange>& after) const {
+std::optional<ScrubRange> SegmentScrub::After(const std::optional<ScrubRange>& after,
+                                              uint64_t round) const {
   if (!timelines_.serves()) return std::nullopt;
+  const TimelineId clone = CloneOfRound(timelines_, round);
   const uint64_t end =
       uint64_t{timelines_.config().first_page.value()} + timelines_.config().page_count;
   for (const auto& [id, timeline] : timelines_) {
@@ -34,7 +50,8 @@ std::optional<ScrubRange> SegmentScrub::After(const std::optional<ScrubRange>& a
     if (after.has_value() && after->timeline == id) {
       first = uint64_t{after->first.value()} + after->count;
     }
-    const uint64_t last = std::min(end, timeline.log.pages_seen());
+    const uint64_t last =
+        std::min(end, id == clone ? timelines_.PagesSeen(timeline.log) : timeline.log.pages_seen());
     if (first >= last) continue;
     return ScrubRange{timelines_.pg(), id, PageNo(static_cast<uint32_t>(first)),
                       static_cast<uint32_t>(last - first)};
@@ -52,7 +69,8 @@ std::optional<quorum::ScrubAsk> SegmentScrub::Question(const ScrubRange& range) 
             timelines_.config().membership.epoch};
   ask.first_page = range.first;
   ask.page_count = range.count;
-  ask.at = std::min(log.scl(), log.vdl_heard());
+  ask.at = NewestReadable(log);
+  ask.forks = ForksOf(log);
   if (range.stored_only) {
     // A peer's GC floor may have risen up to the PGMRPL.
     const Lsn stored = std::max({log.coalesced(), log.InheritedUpTo(), log.pgmrpl()});
@@ -78,8 +96,8 @@ absl::StatusOr<ScrubPlan> SegmentScrub::Plan(const quorum::ScrubAsk& ask) const 
       first + ask.page_count > own_first + timelines_.config().page_count) {
     return absl::InvalidArgumentError("not this PG's pages");
   }
-  if (log.is_damaged() || ask.at > std::min(log.scl(), log.vdl_heard()) ||
-      ask.at < log.gc_floor() || !begun.path.CanForkAt(ask.at)) {
+  if (log.is_damaged() || ask.at > NewestReadable(log) || ask.at < log.gc_floor() ||
+      !begun.path.CanForkAt(ask.at)) {
     return absl::OutOfRangeError(absl::StrCat("LSN ", ask.at.value(), " cannot be read here"));
   }
   if (auto status = timelines_.CheckAncestors(begun); !status.ok()) return status;
@@ -88,6 +106,12 @@ absl::StatusOr<ScrubPlan> SegmentScrub::Plan(const quorum::ScrubAsk& ask) const 
     return absl::OutOfRangeError("the page store here does not hold all of it");
   }
   ScrubPlan plan;
+  if (ask.with_versions) {
+    if (timeline->sweeping) return absl::UnavailableError("its versions are being rewritten");
+    if (auto status = CheckForksKept(log, ask.forks); !status.ok()) return status;
+    plan.forks = ask.forks;
+    plan.generation = timeline->generation;
+  }
   plan.envelope = ask.to;
   plan.with_versions = ask.with_versions;
   plan.coalesced = log.coalesced();
@@ -108,8 +132,10 @@ bool SegmentScrub::MayServe(const ScrubPlan& plan) const {
   const SegmentTimeline* timeline = timelines_.Alive(plan.envelope.timeline);
   if (timeline == nullptr || !timelines_.serves()) return false;
   const Lsn floor = timeline->log.gc_floor();
+  if (!plan.with_versions) return floor <= plan.pages.front().read_point;
   // What was merged meanwhile below a floor that rose would be told under the old one.
-  return plan.with_versions ? floor == plan.gc_floor : floor <= plan.pages.front().read_point;
+  return floor == plan.gc_floor && timeline->generation == plan.generation &&
+         CheckForksKept(timeline->log, plan.forks).ok();
 }
 
 std::optional<StoreBatch> SegmentScrub::PlanRepair(const quorum::ScrubAsk& ask,
@@ -123,8 +149,10 @@ std::optional<StoreBatch> SegmentScrub::PlanRepair(const quorum::ScrubAsk& ask,
     return std::nullopt;
   }
   if (!CheckVersions(fill, ask.first_page, timelines_.config().page_size).ok()) return std::nullopt;
+  if (ask.forks != ForksOf(log)) return std::nullopt;  // the peer vouched only for those
   const auto mark = log.RaiseFloor(fill.gc_floor);
   if (!mark.has_value()) return std::nullopt;
+  timeline->generation = 0;
   const PgId pg = timelines_.pg();
   StoreBatch batch;
   batch.ops.push_back(PutMeta{CoalescedKey(pg, ask.to.timeline), Encode(*mark)});

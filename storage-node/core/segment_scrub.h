@@ -23,8 +23,9 @@ class SegmentScrub {
  public:
   explicit SegmentScrub(SegmentTimelines& timelines) : timelines_(timelines) {}
 
-  // The pages that follow `after`, on the same timeline or a later one.
-  std::optional<ScrubRange> After(const std::optional<ScrubRange>& after) const;
+  // The pages that follow `after`, on the same timeline or a later one. Inherited pages are included
+  // for one clone, which `round` selects.
+  std::optional<ScrubRange> After(const std::optional<ScrubRange>& after, uint64_t round) const;
   // What to ask about pages of a timeline. Nothing if it is not whole, or keeps no history now.
   std::optional<quorum::ScrubAsk> Question(const ScrubRange& range) const;
   absl::StatusOr<ScrubPlan> Plan(const quorum::ScrubAsk& ask) const;

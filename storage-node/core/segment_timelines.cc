@@ -47,6 +47,13 @@ void SegmentTimelines::Lease(SegmentTimeline& timeline, std::optional<Instant> u
   timeline.log.HoldFloor(until.has_value());
 }
 
+// Unlike a counter, the time also differs after a restart.
+void SegmentTimelines::BeginGeneration(TimelineId id, Instant now) {
+  SegmentTimeline* timeline = Here(id);
+  if (timeline == nullptr || timeline->generation != 0) return;
+  timeline->generation = static_cast<uint64_t>(now.nanos()) + 1;
+}
+
 void SegmentTimelines::Become(quorum::Membership membership, bool filling) {
   config_.membership = std::move(membership);
   place_ = FindPlace();

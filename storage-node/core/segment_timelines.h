@@ -35,6 +35,12 @@ struct TimelineState {
 struct SegmentTimeline {
   SegmentTimeline(TimelineId id, TimelineState state);
 
+  // The highest R that may be accepted. A fork that R has passed holds nothing back.
+  Lsn RetentionLimit() const {
+    const auto fork = unreleased_forks.lower_bound(retained);
+    return fork == unreleased_forks.end() ? Lsn::Max() : *fork;
+  }
+
   TimelineLog log;
   EpochId promised;                             // everything below it is refused
   EpochId promised_durably;                     // <= promised; what recovery's messages need
@@ -54,7 +60,13 @@ struct SegmentTimeline {
   // A peer that has more than there was room for in the hot log.
   std::optional<std::pair<NodeId, GossipRest>> more_at;
   bool coalescing = false;
-  Lsn retained;           // the highest R that was accepted, durable or on its way
+  Lsn retained;                    // the highest R that was accepted, durable or on its way
+  std::set<Lsn> unreleased_forks;  // of the clones through it
+  bool released = false;  // a clone that all members store; the repairer repeats it after a restart
+  bool sweeping = false;
+  // Versions that peers read under one generation fit together. A sweep or a page repair resets it
+  // to 0, and the next request begins another one.
+  uint64_t generation = 0;
   bool dropping = false;  // asked for, not yet durable
   bool dropped = false;
   int adopting = 0;   // histories that are being written: no coalescing starts meanwhile
@@ -117,6 +129,8 @@ class SegmentTimelines {
   const std::map<TimelineId, PartialCopy>& partial() const { return partial_; }
   // Starts, extends or ends a peer's lease.
   void Lease(SegmentTimeline& timeline, std::optional<Instant> until) const;
+  // Before a peer's request for versions is planned.
+  void BeginGeneration(TimelineId id, Instant now);
 
   // --- admission
   // The timeline if the envelope may act on it; otherwise nullptr, and `refusal` says why.

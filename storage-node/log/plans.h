@@ -85,6 +85,8 @@ struct ScrubPlan {
   bool with_versions = false;  // and give those of the first page
   Lsn coalesced;               // the page store holds all up to here
   Lsn gc_floor;
+  std::vector<quorum::ForkPoint> forks = {};  // the asker's
+  uint64_t generation = 0;                    // SegmentTimeline's
 };
 
 // What a joining disk has asked for, or what it checks of its own (docs/repair.md). A LogPlan
@@ -98,6 +100,8 @@ struct FillPlan {
   std::variant<std::vector<quorum::TimelineSurvey>, quorum::AskVersions, std::vector<ReadPlan>,
                LogPlan>
       work;
+  std::vector<quorum::ForkPoint> forks = {};  // that must be kept until the work is done
+  uint64_t generation = 0;                    // SegmentTimeline's
 };
 
 // Where a history can be forked: FindInChain (chain_index.h) carries it out.

@@ -113,8 +113,8 @@ class TimelineLog {
   Lsn whole_below() const;
 
   // --- clones ------------------------------------------------------------------------------------
-  // What the clones that are here see of this log: kept like branches, and the GC floor stays at or
-  // below the lowest of their forks. Replaces what was said before.
+  // What the clones that are here see of this log: it stays readable below the GC floor.
+  // Replaces what was said before. REQUIRES: the page store has lost nothing that they read.
   void KeepFor(std::vector<quorum::Inherited> clones);
   // The timeline was dropped: from now on only what clones see is kept.
   void Retire();
@@ -124,6 +124,9 @@ class TimelineLog {
   bool Keeps(const quorum::Inherited& clone) const;
   // Max() if there is no clone.
   Lsn LowestFork() const;
+  const std::vector<quorum::Inherited>& clones() const { return clones_; }
+  // The histories that are readable at every LSN from the GC floor on.
+  std::vector<Kept> ForkableHistories() const;
 
   // --- reading -----------------------------------------------------------------------------------
   // The logs of the timelines that a history crosses before this one, oldest first.
@@ -167,7 +170,7 @@ class TimelineLog {
   void CoalesceDone(Lsn up_to);
 
   // --- rebuilding --------------------------------------------------------------------------------
-  // A peer's floor stands in for the PGMRPL that this log missed. REQUIRES: no clone forks below it.
+  // A peer's floor stands in for the PGMRPL that this log missed.
   void AdoptFloor(Lsn floor);
   // The page store now holds a peer's snapshot. Takes its history and mark, and joins both hot logs.
   void InstallSnapshot(const TimelineLog& snapshot);

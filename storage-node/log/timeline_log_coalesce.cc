@@ -23,7 +23,11 @@ Lsn TimelineLog::LowestBranching(Lsn floor) const {
 // A log that lacks a branch is no source, and may need a higher floor to be done with that branch.
 Lsn TimelineLog::FloorAt(Lsn up_to) const {
   if (floor_held_ && BranchesWholeTo(mark_.gc_floor) == Lsn::Max()) return mark_.gc_floor;
-  Lsn floor = std::min({pgmrpl_, up_to, LowestFork()});
+  for (const quorum::Inherited& clone : clones_) {
+    if (clone.end.tail > mark_.up_to) up_to = std::min(up_to, clone.end.at);
+  }
+  if (retired_) return std::max(mark_.gc_floor, up_to);  // only its forks are read
+  Lsn floor = std::min(pgmrpl_, up_to);
   if (read_hold_ < floor && !retired_ &&
       BranchesWholeTo(mark_.gc_floor) == BranchesWholeTo(floor)) {
     floor = read_hold_;
@@ -199,10 +203,7 @@ void TimelineLog::CoalesceDone(Lsn up_to) {
   index_.DropUpTo(up_to);
 }
 
-void TimelineLog::AdoptFloor(Lsn floor) {
-  INVARIANT(floor <= LowestFork());
-  mark_.gc_floor = std::max(mark_.gc_floor, floor);
-}
+void TimelineLog::AdoptFloor(Lsn floor) { mark_.gc_floor = std::max(mark_.gc_floor, floor); }
 
 void TimelineLog::InstallSnapshot(const TimelineLog& snapshot) {
   INVARIANT(snapshot.gc_floor() >= gc_floor());

@@ -18,10 +18,7 @@ using quorum::PgPath;
 // --- for clones ----------------------------------------------------------------------------------
 
 void TimelineLog::KeepFor(std::vector<Inherited> clones) {
-  for (const Inherited& clone : clones) {
-    INVARIANT(clone.timeline() == timeline_);
-    INVARIANT(clone.end.at >= mark_.gc_floor);
-  }
+  for (const Inherited& clone : clones) INVARIANT(clone.timeline() == timeline_);
   clones_ = std::move(clones);
   if (retired_) ForgetDead();
 }
@@ -54,8 +51,19 @@ bool TimelineLog::Holds(const Inherited& clone) const {
   return Keeps(clone) && SclOn(clone.history) >= clone.end.tail;
 }
 
+std::vector<Kept> TimelineLog::ForkableHistories() const {
+  if (retired_) return {};
+  std::vector<Kept> kept = Histories();
+  std::erase_if(kept, [&](const Kept& history) {
+    return quorum::SharedUpTo(*history.path, begun_.path) < mark_.gc_floor;
+  });
+  return kept;
+}
+
 bool TimelineLog::Keeps(const Inherited& clone) const {
-  const std::vector<Kept> kept = Histories();
+  if (std::ranges::find(clones_, clone.end, &Inherited::end) != clones_.end()) return true;
+  if (clone.end.at < mark_.gc_floor) return false;
+  const std::vector<Kept> kept = ForkableHistories();
   return std::any_of(kept.begin(), kept.end(), [&](const Kept& history) {
     return std::min(quorum::SharedUpTo(*history.path, clone.history.path), history.end) >=
            clone.end.tail;

@@ -36,11 +36,12 @@ class FillRunner {
     });
   }
 
-  // Pages that the same truncate cut off see the same ranges, and are read with one look.
+  // Pages that see the same ranges are read together. Each fork starts at the first page again.
   absl::Status operator()(const std::vector<ReadPlan>& pages) {
     for (auto first = pages.begin(); first != pages.end();) {
       const auto end = std::find_if(first, pages.end(), [&](const ReadPlan& page) {
-        return page.truncated_at != first->truncated_at;
+        return page.visible != first->visible ||
+               (&page != &*first && page.page == pages.front().page);
       });
       std::vector<PageNo> numbers;
       for (auto page = first; page != end; ++page) numbers.push_back(page->page);
@@ -110,6 +111,7 @@ absl::StatusOr<quorum::FillPart> RunFill(const SegmentStore& store, const FillPl
   part.from = plan.envelope;
   part.disk = plan.disk;
   part.floor = plan.floor;
+  part.generation = plan.generation;
   absl::Status status = std::visit(FillRunner(store, plan, part), plan.work);
   if (!status.ok()) return status;
   return part;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <set>
 
+#include "compute/repair/core/clone_release.h"
 #include "compute/repair/core/copy_health.h"
 #include "compute/repair/core/seats.h"
 
@@ -203,6 +204,7 @@ ClusterHealth AssessHealth(const ClusterView& view) {
     if (!timelines.IsInUse(id)) continue;
     AssessCopies(view, timelines, of_pg, health.pgs.emplace_back(AssessPg(of_pg, own)));
   }
+  if (view.catalog.has_value()) FindReleasableClones(segments, timelines, health);
   AssessNodes(view, health);
   for (PgHealth& pg : health.pgs) AssessAbsentMembers(health, own, pg);
   return health;

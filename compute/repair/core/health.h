@@ -106,6 +106,7 @@ struct MemberHealth {
   CopyState all_copies = CopyState::kAbsent;  // no copy of this member is better
   std::map<TimelineId, CopyFault> faults;     // of single copies
   quorum::FillProgress rebuild;               // in place
+  std::vector<TimelineId> releasable;  // clones that limit retention there, and no longer need to
 
   CopyState StateOf(TimelineId timeline) const;
   CopyState Worst() const;

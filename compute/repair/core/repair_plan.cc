@@ -68,6 +68,10 @@ struct StepText {
   }
   std::string operator()(const InstallStep& step) const {
     const quorum::Membership& pg = step.order.membership;
+    if (const size_t count = step.order.release.size(); count > 0) {
+      return StrCat(PgName(pg.pg), ": ", step.node.value(), " releases ", count,
+                    count == 1 ? " clone" : " clones");
+    }
     return StrCat(PgName(pg.pg), ": ", step.node.value(),
                   step.order.let_go ? " gives its data up under" : " installs", " membership ",
                   pg.epoch.value());

@@ -118,6 +118,7 @@ struct RepairWait {
 struct RepairPlan {
   std::vector<RepairStep> steps;  // in the order in which they are taken
   std::vector<RepairWait> waits;
+  std::vector<InstallStep> releases = {};  // of clones: routine work, not a repair
 };
 
 // One line for a log or for --dry-run, without a full stop.

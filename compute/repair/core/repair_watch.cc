@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "compute/repair/core/clone_release.h"
 #include "compute/repair/core/pg_planner.h"
 #include "compute/repair/core/quarantine.h"
 #include "compute/repair/core/voters.h"
@@ -92,6 +93,7 @@ RepairPlan RepairWatch::Plan(const ClusterView& view, const ClusterHealth& healt
   }
   rebuilds_.Plan(view, health, now, all.plan);
   for (DropStep& drop : PlanDrops(health)) all.plan.steps.emplace_back(std::move(drop));
+  all.plan.releases = PlanReleases(view.cluster, health);
   return std::move(all.plan);
 }
 

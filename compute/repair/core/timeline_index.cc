@@ -86,6 +86,12 @@ bool TimelineIndex::MayBeStored(TimelineId timeline, PgId pg) const {
   return found != timelines_.end() && found->second.stored_in.contains(pg);
 }
 
+bool TimelineIndex::IsInAllItsPgs(TimelineId timeline) const {
+  const std::vector<PgId> pgs = PgsOf(timeline);
+  return !pgs.empty() && pgs.size() == timelines_.at(timeline).best->pg_count &&
+         std::ranges::all_of(pgs, [&](PgId pg) { return MayBeStored(timeline, pg); });
+}
+
 void TimelineIndex::FindVanished() {
   for (const auto& named : catalog_->named) {
     const auto is_stored = [&](PgId pg) { return MayBeStored(named.first, pg); };

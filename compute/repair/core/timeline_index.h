@@ -27,6 +27,10 @@ class TimelineIndex {
   bool HasLiveClones(TimelineId timeline) const { return inherited_.contains(timeline); }
   // False for the PGs of strays, and for a PG that a writer created but never added to its volume.
   bool IsInUse(PgId pg) const;
+  // Those that the manifests show; fewer if these were not reported.
+  std::vector<PgId> PgsOf(TimelineId timeline) const;
+  // PgsOf is complete, and the timeline has not vanished from any of them.
+  bool IsInAllItsPgs(TimelineId timeline) const;
   // Fills `dropped`, `orphans` and `vanished`.
   void ListMismatches(ClusterHealth& health) const;
 
@@ -37,8 +41,6 @@ class TimelineIndex {
     std::set<PgId> stored_in;
   };
 
-  // Those that the manifests show; fewer if these were not reported.
-  std::vector<PgId> PgsOf(TimelineId timeline) const;
   bool MayBeStored(TimelineId timeline, PgId pg) const;
   void FindVanished();
   void AddUnlistedCopies(StrayTimeline& stray) const;

@@ -26,8 +26,7 @@ absl::Status PinAncestors(FillSite& site, const quorum::PgPath& clone) {
     // A PG that the clone added holds nothing of its ancestors.
     if (site.timelines().Find(from.timeline()) == nullptr && from.end.tail.IsNone()) continue;
     const SegmentTimeline* ancestor = site.timelines().Here(from.timeline());
-    if (ancestor == nullptr || ancestor->log.gc_floor() > from.end.at ||
-        !ancestor->log.Holds(from)) {
+    if (ancestor == nullptr || !ancestor->log.Holds(from)) {
       return absl::FailedPreconditionError(absl::StrCat(
           "its ancestor ", absl::Hex(from.timeline().value()), " is incomplete on this node"));
     }
@@ -132,7 +131,7 @@ void CopyRebuild::CatchUp(FillSite& site) {
   RefreshClones(site.timelines());
   const TimelineLog& log = site.At(wanted_.id).log;
   next_ = Next::kPrepare;
-  // The coalescer may have discarded the records of a history that it did not keep.
+  // What a missed clone reads may have been collected here. A snapshot brings it back.
   if (!std::ranges::all_of(wanted_.clones, [&](const auto& clone) { return log.Keeps(clone); }))
     return;
   next_ = Next::kCaughtUp;
@@ -157,9 +156,6 @@ void CopyRebuild::RefreshClones(const SegmentTimelines& here) {
   for (quorum::Inherited& local : InheritedHere(here, wanted_.id)) {
     AddOnce(std::move(local), wanted_.clones);
   }
-  if (!was_stored_) return;
-  const Lsn floor = here.Find(wanted_.id)->log.gc_floor();
-  std::erase_if(wanted_.clones, [&](const auto& clone) { return clone.end.at < floor; });
 }
 
 // --- installing a snapshot -----------------------------------------------------------------------

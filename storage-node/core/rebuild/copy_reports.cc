@@ -38,6 +38,14 @@ bool IsIncomplete(const SegmentTimelines& timelines, const SegmentTimeline& time
          !timelines.CheckAncestors(log.begun()).ok();
 }
 
+bool LimitsRetention(const SegmentTimelines& timelines, const SegmentTimeline& clone) {
+  if (clone.released || timelines.config().first_page != PageNo(0)) return false;
+  return std::ranges::any_of(quorum::InheritedBy(clone.log.begun()), [&](const auto& from) {
+    const SegmentTimeline* ancestor = timelines.Alive(from.timeline());
+    return ancestor != nullptr && ancestor->retained <= from.end.at;
+  });
+}
+
 quorum::CopyReport ReportCopy(const SegmentTimelines& timelines, const SegmentTimeline& timeline,
                               Instant now) {
   const TimelineLog& log = timeline.log;
@@ -58,6 +66,7 @@ quorum::CopyReport ReportCopy(const SegmentTimelines& timelines, const SegmentTi
   copy.dropped = timeline.dropped;
   copy.incomplete = IsIncomplete(timelines, timeline);
   if (timeline.dropped) return copy;
+  copy.unreleased = LimitsRetention(timelines, timeline);
   copy.retention = ReportRetention(timeline);
   copy.hears_writer =
       timeline.writer_conn.has_value() && now - timeline.writer_heard < AppendPace::kRecent;

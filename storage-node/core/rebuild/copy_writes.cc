@@ -47,7 +47,7 @@ HistoryChange StartChange(PgId pg, const WantedTimeline& wanted, SegmentTimeline
     quorum::Manifest& manifest = change.manifest.emplace(*wanted.manifest);
     own.manifest_epoch = manifest.written_in;
     own.manifest_geometry = manifest.geometry_epoch;
-    own.retained = std::max(own.retained, std::min(manifest.retained_from, own.log.LowestFork()));
+    own.retained = std::max(own.retained, std::min(manifest.retained_from, own.RetentionLimit()));
     manifest.retained_from = own.retained;
     batch.ops.emplace_back(PutMeta{ManifestKey(pg, wanted.id), Encode(manifest)});
   }
@@ -87,7 +87,7 @@ FillSite::Task WriteFloor(FillSite& site, SegmentTimeline& own) {
   const TimelineId id = own.log.begun().path.timeline();
   own.log.AdoptFloor(site.staged()->log.gc_floor());
   // While its floor is above its mark, this copy is nobody's first source.
-  own.awaited = std::max(own.awaited, own.log.gc_floor());
+  if (!site.staged()->dropped) own.awaited = std::max(own.awaited, own.log.gc_floor());
   StoreBatch batch;
   batch.ops.emplace_back(PutMeta{CoalescedKey(pg, id), Encode(own.log.Mark())});
   if (own.dropped || !site.staged()->dropped) return site.Write(std::move(batch));
@@ -119,10 +119,8 @@ FillSite::Task WriteSnapshot(FillSite& site, const WantedTimeline& wanted, Store
 FillSite::Task WriteNewCopy(FillSite& site, const WantedTimeline& wanted, StoreBatch batch) {
   const PgId pg = site.timelines().pg();
   const TimelineLog& log = site.staged()->log;
-  TimelineState state{wanted.promised, wanted.path, wanted.manifest, log.Mark(), wanted.dropped};
-  if (state.manifest.has_value()) {
-    state.manifest->retained_from = std::min(state.manifest->retained_from, log.LowestFork());
-  }
+  const TimelineState state{wanted.promised, wanted.path, wanted.manifest, log.Mark(),
+                            wanted.dropped};
   PutTimeline(pg, wanted.id, state, batch);
   batch.ops.emplace_back(DropMeta{PartialKey(pg, wanted.id)});
   return site.Write(std::move(batch),

@@ -8,6 +8,8 @@
 #include "quorum/base/check.h"
 #include "storage-node/core/fill_pages.h"
 #include "storage-node/core/fill_source.h"
+#include "storage-node/core/rebuild/fork_sample.h"
+#include "storage-node/log/kept_forks.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -103,6 +105,8 @@ absl::Status ReplacePages::TakeVersions(FillSite& site, const quorum::FillPart& 
       CheckVersionsPart(NextVersions(site), part, chunk.floor, site.timelines().config().page_size);
   if (!status.ok()) return status;
   chunk.floor = part.floor;
+  chunk.generation = part.generation;
+  SampleForks(*site.staged(), part, chunk.forks);
   chunk.bytes += CopiedBytes(part);
   chunk.versions.insert(chunk.versions.end(), part.versions.begin(), part.versions.end());
   if (part.more) {
@@ -115,7 +119,7 @@ absl::Status ReplacePages::TakeVersions(FillSite& site, const quorum::FillPart& 
   const bool only_inherited = chunk.versions.empty() && !staged.log.InheritedUpTo().IsNone();
   if (only_inherited && site.timelines().Find(timeline_) == nullptr) {
     FinishChunk(site);
-  } else if (indexes_ != nullptr || staged.dropped) {
+  } else if (indexes_ != nullptr || (staged.dropped && chunk.forks.empty())) {
     Write(site);  // neither has digests
   } else {
     phase_ = Phase::kDigesting;
@@ -125,7 +129,9 @@ absl::Status ReplacePages::TakeVersions(FillSite& site, const quorum::FillPart& 
 }
 
 absl::Status ReplacePages::TakeDigests(FillSite& site, const quorum::FillPart& part) {
-  if (part.digests.size() != count()) return absl::InvalidArgumentError("wrong number of digests");
+  const size_t views = chunk_->forks.size() + (site.staged()->dropped ? 0 : 1);
+  if (part.digests.size() != views * count())
+    return absl::InvalidArgumentError("wrong number of digests");
   for (size_t i = 0; i < part.digests.size(); ++i) {
     if (part.digests[i].state != quorum::PageDigest::State::kWhole) {
       return absl::DataLossError("it is damaged there");
@@ -182,8 +188,9 @@ void ReplacePages::Write(FillSite& site) {
   StoreBatch pages;
   StoreBatch& batch = indexes_ != nullptr ? *indexes_ : pages;
   if (const SegmentTimeline* own = site.timelines().Find(timeline_)) {
+    site.timelines().At(timeline_).generation = 0;
     INVARIANT(own->held && !own->coalescing);
-    INVARIANT(own->log.gc_floor() >= *chunk_->floor);
+    INVARIANT(own->dropped || own->log.gc_floor() >= *chunk_->floor);
     batch.ops.emplace_back(DropPage{pg, first(), timeline_, count()});
   }
   for (const auto& [page, version] : std::exchange(chunk_->versions, {})) {
@@ -206,9 +213,7 @@ absl::Status ReplacePages::ReadBack(FillSite& site, const FillSite::Ended& ended
   }
   if (!ended.ok()) return ended.status();
   if (phase_ == Phase::kBuilding && ended->digests != chunk_->digests) {
-    for (uint32_t i = 0; own != nullptr && i < count(); ++i) {
-      own->condition.damaged_pages.emplace(first().value() + i);
-    }
+    MarkDifferences(site, ended->digests);
     return absl::DataLossError(absl::StrCat("pages from ", first().value(),
                                             " differ from those of ", chunk_->source.value(),
                                             " after they were copied"));
@@ -231,6 +236,19 @@ absl::Status ReplacePages::ReadBack(FillSite& site, const FillSite::Ended& ended
   return absl::OkStatus();
 }
 
+// The wrong version may be an inherited one, so the ancestors' pages are replaced as well.
+void ReplacePages::MarkDifferences(FillSite& site,
+                                   const std::vector<quorum::PageDigest>& own) const {
+  for (auto& [id, timeline] : site.timelines()) {
+    if (!site.staged()->log.begun().path.Crosses(id)) continue;
+    for (size_t i = 0; i < std::min(own.size(), chunk_->digests.size()); ++i) {
+      if (own[i] == chunk_->digests[i]) continue;
+      timeline.condition.damaged_pages.emplace(first().value() +
+                                               static_cast<uint32_t>(i % count()));
+    }
+  }
+}
+
 void ReplacePages::FinishChunk(FillSite& site) {
   if (SegmentTimeline* own = site.timelines().Here(timeline_)) {
     for (uint32_t i = 0; i < count(); ++i) own->condition.MarkIntact(PageNo(first().value() + i));
@@ -249,7 +267,8 @@ void ReplacePages::FinishChunk(FillSite& site) {
 quorum::AskVersions ReplacePages::NextVersions(FillSite& site) const {
   const SegmentTimeline& staged = *site.staged();
   quorum::AskVersions ask{
-      staged.log.coalesced(), staged.log.gc_floor(), staged.dropped, first(), count(), Lsn::Max()};
+      staged.log.coalesced(), staged.log.gc_floor(), staged.dropped, first(), count(), Lsn::Max(),
+      ForksOf(staged.log),    chunk_->generation};
   if (chunk_->versions.empty()) return ask;
   const quorum::FilledVersion& last = chunk_->versions.back();
   ask.first_page = last.page;
@@ -260,7 +279,7 @@ quorum::AskVersions ReplacePages::NextVersions(FillSite& site) const {
 
 quorum::AskDigests ReplacePages::Digests(FillSite& site) const {
   const TimelineLog& log = site.staged()->log;
-  return {log.scl(), log.gc_floor(), first(), count()};
+  return {log.scl(), log.gc_floor(), first(), count(), chunk_->forks, site.staged()->dropped};
 }
 
 std::optional<NodeId> ReplacePages::FirstExcept(const std::set<NodeId>& excluded) const {

@@ -40,6 +40,8 @@ class ReplacePages final : public FillStep {
     std::vector<quorum::FilledVersion> versions = {};
     size_t bytes = 0;
     std::optional<Lsn> floor = {};
+    uint64_t generation = 0;
+    std::vector<quorum::ForkPoint> forks = {};     // at which its pages are compared
     std::vector<quorum::PageDigest> digests = {};  // the source's
     std::set<size_t> unconfirmed = {};
     std::set<size_t> contradicted = {};
@@ -57,6 +59,7 @@ class ReplacePages final : public FillStep {
   void Compare(const FillSite::Ended& theirs);
   void Write(FillSite& site);
   absl::Status ReadBack(FillSite& site, const FillSite::Ended& ended);
+  void MarkDifferences(FillSite& site, const std::vector<quorum::PageDigest>& own) const;
   void FinishChunk(FillSite& site);
 
   quorum::AskVersions NextVersions(FillSite& site) const;

@@ -30,15 +30,9 @@ std::vector<Inherited> OwnHistories(const quorum::PgPath& begun, Lsn floor) {
 // A peer's coalescer keeps only the histories that the peer knows.
 struct SnapshotSource {
   const Holder* holder = nullptr;
-  std::vector<Inherited> kept;
+  TimelineLog log;
 
-  bool Keeps(const Inherited& clone) const {
-    return holder->mark.gc_floor <= clone.end.at &&
-           std::ranges::any_of(kept, [&](const Inherited& history) {
-             return history.end.at >= clone.end.tail &&
-                    quorum::SharedUpTo(history.history.path, clone.history.path) >= clone.end.tail;
-           });
-  }
+  bool Keeps(const Inherited& clone) const { return log.Keeps(clone); }
   bool KeepsAll(const std::vector<Inherited>& clones) const {
     return std::ranges::all_of(clones, [&](const Inherited& clone) { return Keeps(clone); });
   }
@@ -53,15 +47,8 @@ std::vector<SnapshotSource> SourcesOf(const WantedTimeline& wanted, const Survey
         !TimelineLog(wanted.id, begun, holder.mark).CanAdopt(wanted.path)) {
       continue;
     }
-    SnapshotSource& source = sources.emplace_back();
-    source.holder = &holder;
-    if (wanted.clones.empty()) continue;
-    if (!holder.told.dropped) source.kept = OwnHistories(begun, holder.mark.gc_floor);
-    for (const auto& [id, holders] : survey.holders) {
-      const auto clone = std::ranges::find(holders, holder.member, &Holder::member);
-      if (clone == holders.end() || clone->told.dropped) continue;
-      AddInheritedFrom(wanted.id, clone->told.begun, source.kept);
-    }
+    sources.push_back({&holder, wanted.clones.empty() ? TimelineLog(wanted.id, begun, holder.mark)
+                                                      : survey.LogOf(holder)});
   }
   return sources;
 }
@@ -128,6 +115,7 @@ absl::StatusOr<SnapshotPlan> PlanSnapshot(const WantedTimeline& wanted, const Su
   std::swap(sources.front(), sources[attempt % sources.size()]);
   plan.mark = sources.front().holder->mark;
   plan.needed = plan.mark.gc_floor;  // it is above the mark while the source coalesces
+  if (wanted.dropped) plan.needed = LastCoalesced(plan.clones, plan.needed);
   for (const SnapshotSource& source : sources) {
     plan.sources.push_back(source.holder->node);
     const Lsn floor = source.holder->mark.gc_floor;

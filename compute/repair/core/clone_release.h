@@ -1,0 +1,18 @@
+// When a clone stops holding back its ancestors' retention (docs/fork.md): once every member of all
+// its PGs stores it, and so keeps its pages through garbage collection.
+#pragma once
+
+#include <vector>
+
+#include "compute/repair/core/repair_plan.h"
+#include "compute/repair/core/timeline_index.h"
+
+namespace hexad::compute {
+
+// Sets MemberHealth::releasable. REQUIRES: the copies of all PGs are assessed.
+void FindReleasableClones(const ReportedPgs& reported, const TimelineIndex& timelines,
+                          ClusterHealth& health);
+
+std::vector<InstallStep> PlanReleases(ClusterId cluster, const ClusterHealth& health);
+
+}  // namespace hexad::compute
