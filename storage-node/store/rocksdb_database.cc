@@ -42,14 +42,22 @@ absl::Status CheckFiles(const std::string& directory, const StoreWitness& witnes
   return absl::OkStatus();
 }
 
-// Does the database reach as far as the witness says?
+// Does the database reach as far as the witness says? Its own sequence number does not prove that:
+// the flush of one column family advances it past the writes that others have only in the log.
 absl::Status CheckReached(const std::string& directory, const rocksdb::DB& db,
-                          const StoreWitness& witness) {
-  const uint64_t reached = db.GetLatestSequenceNumber();
-  if (reached >= witness.sequence()) return absl::OkStatus();
-  return LostSyncedWrites(
-      directory, absl::StrCat("it reaches sequence number ", reached, ", and had reached ",
-                              witness.sequence(), " (its log is cut short, damaged or missing)"));
+                          const WalOrder& replay, StoreWitness& witness) {
+  const uint64_t latest = db.GetLatestSequenceNumber();
+  const uint64_t reached = std::min(latest, replay.reached().value_or(latest));
+  const uint64_t expected = witness.sequence();
+  if (reached >= expected) return absl::OkStatus();
+  if (latest >= expected) {
+    // Recovery deletes the damaged log, so only the witness can make the next start fail too.
+    if (auto noted = witness.Opened(latest + 1, witness.manifest().number); !noted.ok())
+      return noted;
+  }
+  return LostSyncedWrites(directory,
+                          absl::StrCat("it reaches sequence number ", reached, ", and had reached ",
+                                       expected, " (its log is cut short, damaged or missing)"));
 }
 
 // What the database holds is on the disk by now.
@@ -114,7 +122,7 @@ absl::Status RocksDbDatabase::Recover(const StoreOptions& options, StoreWitness&
                                       Access access) {
   absl::Status status = CheckFiles(directory_.path(), witness);
   if (status.ok()) status = OpenRocksDb(options, witness, access);
-  return status.ok() ? CheckReached(directory_.path(), *db_, witness) : status;
+  return status.ok() ? CheckReached(directory_.path(), *db_, wal_->order(), witness) : status;
 }
 
 absl::StatusOr<std::unique_ptr<RocksDbDatabase>> RocksDbDatabase::Open(
@@ -154,7 +162,7 @@ absl::Status RocksDbDatabase::OpenRocksDb(const StoreOptions& options, StoreWitn
     }
   }
 
-  tuning.db.wal_filter = &wal_order_;
+  tuning.db.wal_filter = &wal_->order();
   rocksdb::DB* db = nullptr;
   const std::string& path = directory_.path();
   const rocksdb::DBOptions db_options(tuning.db);

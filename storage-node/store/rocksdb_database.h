@@ -21,7 +21,6 @@
 #include "storage-node/store/store_directory.h"
 #include "storage-node/store/store_witness.h"
 #include "storage-node/store/wal_file_system.h"
-#include "storage-node/store/wal_order.h"
 
 namespace hexad::storage_node {
 
@@ -94,7 +93,6 @@ class RocksDbDatabase {
   const std::unique_ptr<rocksdb::Env> env_;
   const std::shared_ptr<BackgroundErrors> background_errors_;
   std::shared_ptr<PostponedCompactions> postponed_;  // none for who only reads
-  WalOrder wal_order_;  // filters the replay, and is named in each file of options after it
   std::unique_ptr<rocksdb::DB> db_;
   FamilyHandles families_;
   mutable absl::Mutex tables_mutex_;

@@ -25,6 +25,14 @@ class OwnedByRocksDb : public rocksdb::FSWritableFileWrapper {
 
 }  // namespace
 
+IOStatus WalFileSystem::NewSequentialFile(const std::string& file, const FileOptions& options,
+                                          std::unique_ptr<rocksdb::FSSequentialFile>* result,
+                                          IODebugContext* debug) {
+  IOStatus status = FileSystemWrapper::NewSequentialFile(file, options, result, debug);
+  if (status.ok() && absl::EndsWith(file, ".log")) *result = order_.Replay(std::move(*result));
+  return status;
+}
+
 IOStatus WalFileSystem::NewWritableFile(const std::string& file, const FileOptions& options,
                                         std::unique_ptr<FSWritableFile>* result,
                                         IODebugContext* debug) {

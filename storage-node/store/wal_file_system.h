@@ -15,6 +15,7 @@
 #include "rocksdb/file_system.h"
 #include "storage-node/store/wal_accepted_log.h"
 #include "storage-node/store/wal_file.h"
+#include "storage-node/store/wal_order.h"
 #include "storage-node/store/wal_preparer.h"
 
 namespace hexad::storage_node {
@@ -36,7 +37,12 @@ class WalFileSystem : public rocksdb::FileSystemWrapper {
   // After a failed write: the log files have whatever succeeded, and nothing else, also after a power
   // cut. No write can succeed before the database is opened again.
   rocksdb::IOStatus KeepAccepted();
+  // The database's wal_filter.
+  WalOrder& order() { return order_; }
 
+  rocksdb::IOStatus NewSequentialFile(const std::string& file, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* result,
+                                      rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus NewWritableFile(const std::string& file, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* result,
                                     rocksdb::IODebugContext* debug) override;
@@ -50,6 +56,7 @@ class WalFileSystem : public rocksdb::FileSystemWrapper {
   std::vector<std::shared_ptr<AcceptedLog>> OpenLogs() ABSL_LOCKS_EXCLUDED(mutex_);
 
   std::unique_ptr<WalPreparer> preparer_;
+  WalOrder order_;
   absl::Mutex mutex_;
   std::vector<std::weak_ptr<AcceptedLog>> logs_ ABSL_GUARDED_BY(mutex_);
 };

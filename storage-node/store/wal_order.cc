@@ -1,23 +1,74 @@
 #include "storage-node/store/wal_order.h"
 
+#include <string_view>
+#include <utility>
+
 #include "quorum/base/bytes.h"
+#include "quorum/base/check.h"
 #include "rocksdb/write_batch.h"
 
 namespace hexad::storage_node {
 namespace {
 
 constexpr size_t kBatchHeaderBytes = 12;  // sequence:8 count:4, then the operations
+// From RocksDB's db/log_format.h. No record crosses a block boundary.
+constexpr size_t kWalBlockBytes = 32 << 10;
+constexpr size_t kWalHeaderBytes = 7;  // checksum:4 length:2 type:1
+constexpr size_t kWalLengthOffset = 4;
+
+// The offset of the block's first zeroed header, or its size. RocksDB would skip from there to the
+// next block, and would report one to six zeros at the end of a file as a truncated header.
+size_t EndOfRecords(std::string_view block) {
+  size_t at = 0;
+  while (at < block.size() && at + kWalHeaderBytes <= kWalBlockBytes) {
+    const std::string_view header = block.substr(at, kWalHeaderBytes);
+    const bool complete = header.size() == kWalHeaderBytes;
+    const size_t from = complete ? kWalLengthOffset : 0;  // like RocksDB, ignore the checksum
+    if (header.find_first_not_of('\0', from) == std::string_view::npos) return at;
+    if (!complete) break;
+    at += kWalHeaderBytes + LoadLe<uint16_t>(header.data() + kWalLengthOffset);
+  }
+  return block.size();
+}
+
+// RocksDB reads a log block by block, and stops after a short one.
+class ZeroTerminatedLog : public rocksdb::FSSequentialFileOwnerWrapper {
+ public:
+  using FSSequentialFileOwnerWrapper::FSSequentialFileOwnerWrapper;
+
+  rocksdb::IOStatus Read(size_t size, const rocksdb::IOOptions& options, rocksdb::Slice* result,
+                         char* scratch, rocksdb::IODebugContext* debug) override {
+    INVARIANT(size == kWalBlockBytes);
+    rocksdb::IOStatus status =
+        FSSequentialFileOwnerWrapper::Read(size, options, result, scratch, debug);
+    if (status.ok()) *result = rocksdb::Slice(result->data(), EndOfRecords(result->ToStringView()));
+    return status;
+  }
+};
 
 }  // namespace
+
+std::unique_ptr<rocksdb::FSSequentialFile> WalOrder::Replay(
+    std::unique_ptr<rocksdb::FSSequentialFile> log) {
+  ++logs_opened_;
+  return std::make_unique<ZeroTerminatedLog>(std::move(log));
+}
 
 WalOrder::WalProcessingOption WalOrder::LogRecordFound(unsigned long long, const std::string&,
                                                        const rocksdb::WriteBatch& batch,
                                                        rocksdb::WriteBatch*, bool*) {
   const std::string& bytes = batch.Data();
   if (bytes.size() < kBatchHeaderBytes) return WalProcessingOption::kStopReplay;
-  const auto sequence = LoadLe<uint64_t>(bytes.data());
-  if (next_ != 0 && sequence != next_) return WalProcessingOption::kStopReplay;
-  next_ = sequence + batch.Count();
+  if (logs_opened_ == 1) oldest_log_has_records_ = true;
+  // After a torn log, RocksDB starts the next with an empty batch numbered from the tear. The writes
+  // after it are numbered from the MANIFEST, which can be further ahead.
+  if (batch.Count() == 0) return WalProcessingOption::kContinueProcessing;
+  const uint64_t previous = LoadLe<uint64_t>(bytes.data()) - 1;
+  if (!oldest_log_has_records_) {
+    reached_ = previous - 1;  // RocksDB leaves a log only after writing to it
+  }
+  if (reached_.value_or(previous) != previous) return WalProcessingOption::kStopReplay;
+  reached_ = previous + batch.Count();
   return WalProcessingOption::kContinueProcessing;
 }
 

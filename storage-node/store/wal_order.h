@@ -7,17 +7,28 @@
 // the drop of a boxcar must not survive the page version that replaced it. Every log record carries
 // its sequence number and its count, so a hole is a jump: replay stops there. If what is cut off had
 // been synced, the witness says so afterwards.
+//
+// The first record has no predecessor to compare with. It must be at the start of the oldest log.
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 
+#include "rocksdb/file_system.h"
 #include "rocksdb/wal_filter.h"
 
 namespace hexad::storage_node {
 
+// Used only by the thread that opens the database.
 class WalOrder : public rocksdb::WalFilter {
  public:
+  // Wraps each log that RocksDB replays, oldest first, so that it ends at its first zeroed header.
+  std::unique_ptr<rocksdb::FSSequentialFile> Replay(std::unique_ptr<rocksdb::FSSequentialFile> log);
+  // An upper bound on the sequence number that replay reached without a hole. Empty if it found no write.
+  std::optional<uint64_t> reached() const { return reached_; }
+
   WalProcessingOption LogRecordFound(unsigned long long log_number,
                                      const std::string& log_file_name,
                                      const rocksdb::WriteBatch& batch,
@@ -25,7 +36,9 @@ class WalOrder : public rocksdb::WalFilter {
   const char* Name() const override { return "hexad.WalOrder"; }
 
  private:
-  uint64_t next_ = 0;  // sequence number of the next record; 0 = none seen yet
+  int logs_opened_ = 0;
+  bool oldest_log_has_records_ = false;
+  std::optional<uint64_t> reached_;
 };
 
 }  // namespace hexad::storage_node
