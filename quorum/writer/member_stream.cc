@@ -7,7 +7,7 @@
 namespace hexad::quorum {
 namespace {
 
-constexpr int kMaxResendDoublings = 2;
+constexpr int kProbesBeforeResend = 19;
 
 }  // namespace
 
@@ -17,14 +17,18 @@ Instant MemberStream::ResendAt(const BoxcarQueue& queue, Duration resend_after) 
   if (oldest >= next) return Instant::Never();
   // A segment may have been quiet for long because there was nothing to acknowledge.
   const Instant since = std::max(quiet_since, queue[oldest].sealed_at);
-  return since + resend_after * (1 << std::min(resends, kMaxResendDoublings));
+  return since + resend_after;
 }
+
+bool MemberStream::MayHaveDropped() const { return refused || probes >= kProbesBeforeResend; }
 
 void MemberStream::Rewind(Instant now) {
   next = acked;
   lagging = false;
   quiet_since = now;
   ++resends;
+  probes = 0;
+  refused = false;
 }
 
 void MemberStream::Resume(Instant now) {
@@ -54,6 +58,8 @@ void MemberStream::Start(const BoxcarQueue& queue, Lsn at, Instant now) {
   retry_at = Instant::Never();
   quiet_since = now;
   resends = 0;
+  probes = 0;
+  refused = false;
 }
 
 void MemberStream::Advance(const BoxcarQueue& queue, Lsn to, Instant now) {
@@ -64,6 +70,8 @@ void MemberStream::Advance(const BoxcarQueue& queue, Lsn to, Instant now) {
   if (scl >= queue.attach_lsn()) acked_bytes = queue.BytesBefore(acked);
   quiet_since = now;
   resends = 0;
+  probes = 0;
+  if (acked == next) refused = false;
   bad_rounds = 0;
 }
 

@@ -63,8 +63,10 @@ struct MemberStream {
   // that what a slow segment still has to work off is not forgotten with it.
   uint64_t acked_bytes = 0;
   Instant retry_at = Instant::Never();  // what is unanswered goes out again
-  Instant quiet_since;                  // its SCL has not moved since
-  int resends = 0;                      // since its SCL moved: each waits longer
+  Instant quiet_since;                  // the last progress, probe or resend
+  int resends = 0;                      // since its SCL moved
+  int probes = 0;                       // since its SCL moved, or the last resend
+  bool refused = false;                 // it rejected something that has not been resent
   int bad_rounds = 0;                   // rounds of refused bytes since it last acknowledged
   Instant bad_since;
   Duration last_ack;  // from sealing to acknowledging, of the last boxcar
@@ -89,11 +91,13 @@ struct MemberStream {
   uint64_t Window(uint64_t limit) const {
     return resends == 0 ? limit : std::min<uint64_t>(limit, kMaxBoxcarBytes);
   }
-  // When what it was sent and has not acknowledged goes out again, if that matters: if a boxcar
-  // among it lacks a write quorum, and the segment's SCL has reached what is retained. (One that is
-  // further behind can be helped by gossip only, and gossip brings it the rest too.) Each
-  // repetition waits twice as long, up to four times.
+  // When to probe the segment or resend to it, if that matters: if a boxcar that it has not
+  // acknowledged lacks a write quorum, and its SCL has reached what is retained. (One that is
+  // further behind can be helped by gossip only, and gossip brings it the rest too.)
   Instant ResendAt(const BoxcarQueue& queue, Duration resend_after) const;
+  // A stream loses nothing, so a late segment is usually just busy. It drops a boxcar without a
+  // rejection only as the duplicate of one whose write then fails; many futile probes suggest that.
+  bool MayHaveDropped() const;
 
   // The stream ended, or is worth nothing any more.
   void Stop();

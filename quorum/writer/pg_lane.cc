@@ -176,9 +176,18 @@ void PgLane::Tick(LaneTurn& turn) {
   if (queue_.in_flight() && resend_at_ <= turn.now) {
     for (MemberStream& member : members_) {
       if (member.ResendAt(queue_, options_.resend_after) > turn.now) continue;
-      SOMETIMES(writer_resends);
-      member.Rewind(turn.now);
-      Pump(member, turn);
+      if (member.MayHaveDropped()) {
+        SOMETIMES(writer_resends);
+        member.Rewind(turn.now);
+        Pump(member, turn);
+        continue;
+      }
+      // The probe asks for the SCL, which may have moved through gossip or an earlier stream.
+      SOMETIMES(writer_probes_a_late_segment);
+      ++member.probes;
+      member.quiet_since = turn.now;
+      turn.out.emplace_back(
+          Send{member.node, Append{start_.envelope, turn.vdl, turn.pgmrpl, BytesRef()}});
     }
     resend_at_ = Instant::Never();
     for (const MemberStream& member : members_) {

@@ -234,7 +234,7 @@ bool PgLane::Hear(int index, Lsn scl, Instant now) {
   }
   if (scl > member.scl) {
     member.Advance(queue_, scl, now);
-    // Its next resend may have been far off, after several in vain.
+    // It had no deadline while it was braked or left to gossip.
     resend_at_ = std::min(resend_at_, now + options_.resend_after);
     if (member.braked()) members_.MarkChanged();
     member.brake = MemberStream::Brake::kNone;
@@ -302,6 +302,7 @@ void PgLane::OnRefused(int index, const Refused& refused, LaneTurn& turn) {
 
 void PgLane::OnBadRequest(int index, LaneTurn& turn) {
   MemberStream& member = members_[index];
+  member.refused = true;
   if (member.bad_rounds > 0 && turn.now < member.bad_since + options_.resend_after) return;
   if (member.bad_rounds == kMaxBadRounds) return Distrust(index, member.trouble);
   ++member.bad_rounds;

@@ -121,6 +121,45 @@ TEST(WriterStreams, WhatASegmentMissedWhileDownIsLeftToGossip) {
 
 // ---- resending
 
+// Lets ten seconds pass, of which only the last instant may resend. Returns who gets a boxcar then.
+auto ResentAfterProbes(WriterWorld& world) {
+  const Duration interval = WriterOptions().resend_after;
+  for (int i = 0; i < 19; ++i) EXPECT_THAT(BoxcarsTo(world.Tick(interval)), IsEmpty());
+  return BoxcarsTo(world.Tick(interval));
+}
+
+TEST(WriterStreams, SlowSegmentsGetEachBoxcarOnce) {
+  WriterOptions options;
+  options.boxcar_target_bytes = 1;
+  WriterWorld world(options);
+  world.BeginAll();
+  for (int i = 0; i < 5; ++i) EXPECT_THAT(BoxcarsTo(SubmitBytes(world, 1000)), SizeIs(6));
+  for (int i = 0; i < 5; ++i) {  // four seconds for each
+    for (int tick = 0; tick < 8; ++tick) {
+      EXPECT_THAT(BoxcarsTo(world.Tick(options.resend_after)), IsEmpty());
+    }
+    for (const std::string& name : kAllNodes) {
+      world.Handle(name);
+      EXPECT_THAT(BoxcarsTo(world.Hear(name)), IsEmpty());
+    }
+  }
+  EXPECT_EQ(world.writer.vdl(), Lsn(1905));
+}
+
+TEST(WriterStreams, ProbeFindsWhatGossipDelivered) {
+  WriterOptions options;
+  options.heartbeat = Duration::Seconds(1000);
+  WriterWorld world(options);
+  world.BeginAll();
+  world.Touch({1});
+  for (const char* name : {"n1", "n2", "n3"}) world.Deliver(name);
+  LoseAll(world);
+  world.SegmentAt("n4").TakeFrom(world.SegmentAt("n1"));
+  EXPECT_THAT(BoxcarsTo(world.Tick(options.resend_after)), IsEmpty());
+  world.Deliver("n4");
+  EXPECT_EQ(world.writer.vdl(), Lsn(1901));
+}
+
 TEST(WriterStreams, FewerThanFourAcksAreMadeUpByResending) {
   WriterOptions options;
   WriterWorld world(options);
@@ -128,29 +167,24 @@ TEST(WriterStreams, FewerThanFourAcksAreMadeUpByResending) {
   world.Touch({1});
   for (const char* name : {"n1", "n2", "n3"}) world.Deliver(name);
   LoseAll(world);
-  EXPECT_THAT(BoxcarsTo(world.Tick(options.resend_after - Duration::Nanos(1))), IsEmpty());
-  EXPECT_THAT(BoxcarsTo(world.Tick(Duration::Nanos(1))), ElementsAre("n4", "n5", "n6"));
+  EXPECT_THAT(ResentAfterProbes(world), ElementsAre("n4", "n5", "n6"));
   world.Deliver("n4");
   EXPECT_EQ(world.writer.vdl(), Lsn(1901));
   // Two copies are missing still, but that is gossip's business.
   LoseAll(world);
-  EXPECT_THAT(BoxcarsTo(world.Tick(options.resend_after * 8)), IsEmpty());
+  EXPECT_THAT(ResentAfterProbes(world), IsEmpty());
 }
 
-TEST(WriterStreams, ResendingWaitsLongerEachTimeAndStartsOverWithProgress) {
+TEST(WriterStreams, EveryResendFollowsItsOwnProbes) {
   WriterOptions options;
   options.heartbeat = Duration::Seconds(1000);
   WriterWorld world(options);
   world.BeginAll();
   world.Touch({1});
-  std::vector<int64_t> waits;
   for (int i = 0; i < 4; ++i) {
     LoseAll(world);
-    const Duration wait = world.writer.NextDeadline() - world.now;
-    waits.push_back(wait.millis());
-    EXPECT_THAT(BoxcarsTo(world.Tick(wait)), SizeIs(6));
+    EXPECT_THAT(ResentAfterProbes(world), SizeIs(6));
   }
-  EXPECT_THAT(waits, ElementsAre(500, 1000, 2000, 2000));
   world.DeliverAll();
   world.Touch({1});
   EXPECT_LE(world.writer.NextDeadline(), world.now + options.resend_after);
@@ -164,9 +198,11 @@ TEST(WriterStreams, ResendsInVainAreSmallAndOneAckOpensTheWindow) {
   world.BeginAll();
   for (int i = 0; i < 40; ++i) SubmitBytes(world, 64 << 10);  // 2.5 MiB
   LoseAll(world);
-  EXPECT_THAT(BoxcarsTo(world.Tick(options.resend_after)), SizeIs(6 * 16)) << "1 MiB each";
+  EXPECT_THAT(ResentAfterProbes(world), SizeIs(6 * 16)) << "1 MiB each";
   LoseAll(world);
-  EXPECT_THAT(BoxcarsTo(world.Tick(options.resend_after * 2)), SizeIs(6 * 16));
+  EXPECT_THAT(ResentAfterProbes(world), SizeIs(6 * 16));
+  std::erase_if(world.nodes["n1"].requests,
+                [](const auto& request) { return std::get<Append>(request).boxcar.empty(); });
   world.Handle("n1");
   EXPECT_THAT(BoxcarsTo(world.Hear("n1")), SizeIs(40 - 16)) << "all that was not sent again";
   world.DeliverAll();
@@ -233,7 +269,7 @@ TEST(WriterStreams, SegmentLeftToGossipIsNotResentTo) {
   for (const char* name : {"n4", "n5"}) world.Down(name);
   SubmitBytes(world, 1000);
   for (const char* name : {"n1", "n2", "n3"}) world.Deliver(name);
-  EXPECT_THAT(BoxcarsTo(world.Tick(options.resend_after * 4)), IsEmpty());
+  EXPECT_THAT(ResentAfterProbes(world), IsEmpty());
   world.SegmentAt("n6").TakeFrom(world.SegmentAt("n1"));
   world.Deliver("n6");  // the heartbeat of that Tick
   EXPECT_EQ(world.writer.vdl(), Lsn(1906)) << "gossip had the last one too";
