@@ -9,6 +9,7 @@
 //   2  a branch is told by what it does not share (quorum/log/path_codec.h)
 //   3  records may begin a page anew (RecordKind::kNewPage)
 //   4  payloads may be compressed, and boxcars may have the short form
+//   5  an image may be a record (VersionKind::kRecordImage), and GC floors pass forks
 #pragma once
 
 #include <string>

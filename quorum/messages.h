@@ -371,6 +371,7 @@ struct StoredVersion {
   Lsn lsn;
   bool is_image = false;
   BytesRef bytes;
+  bool is_record = false;  // of an image: the bytes are one record that replaces the page
 };
 
 struct ScrubFill {

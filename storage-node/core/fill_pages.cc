@@ -10,7 +10,6 @@
 #include "storage-node/core/fill_timelines.h"
 #include "storage-node/core/rebuild/fork_sample.h"
 #include "storage-node/log/chain_index.h"
-#include "storage-node/log/cleared_pages.h"
 #include "storage-node/log/foreign_version.h"
 #include "storage-node/log/kept_forks.h"
 
@@ -23,10 +22,9 @@ using Stage = TimelineCopy::Stage;
 constexpr size_t kSourcesAtOnce = 3;
 constexpr Duration kRestAfterRefusal = Duration::Seconds(1);
 constexpr Duration kRestAfterSilence = Duration::Seconds(30);  // each try costs a timeout
-static_assert(kChainPage.value() == kClearedPages.value() + 1);
 
 PageNo AsPage(uint64_t number) { return PageNo(static_cast<uint32_t>(number)); }
-bool IsIndex(uint64_t page) { return page >= kClearedPages.value(); }
+bool IsIndex(uint64_t page) { return page == kChainPage.value(); }
 
 // Of the members that are not left out, one of the best that do not rest; else one that does.
 std::optional<NodeId> Choose(const Stretch::Copy& copy, const std::set<NodeId>& left_out,
@@ -174,7 +172,7 @@ void Stretch::Write(Copy& copy, const quorum::FillPart& part) {
   StoreBatch batch;
   if (is_first && written_) DropPages(copy.site, copy.wanted.id, {first_, end()}, batch);
   for (const auto& [page, version] : part.versions) {
-    const VersionKind kind = version.is_image ? VersionKind::kImage : VersionKind::kRun;
+    const VersionKind kind = KindOf(version);
     batch.ops.emplace_back(PutVersion{copy.site.timelines().pg(), page, copy.wanted.id, version.lsn,
                                       kind, std::string(version.bytes.view())});
     page_ = page.value();
@@ -339,7 +337,7 @@ absl::Status TakeMark::Choose(FillSite& site) {
         absl::StrCat(base.node.value(), " has coalesced another history"));
   }
   base_ = {base.node};
-  if (base.mark.up_to > theirs.InheritedUpTo()) indexes_.emplace(kClearedPages.value(), 2, 0);
+  if (base.mark.up_to > theirs.InheritedUpTo()) indexes_.emplace(kChainPage.value(), 1, 0);
   const PgId pg = site.timelines().pg();
   StoreBatch batch;
   if (site.record().unfinished.at(wanted_.id).touched != 0) {

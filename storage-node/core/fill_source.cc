@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
-#include "storage-node/log/cleared_pages.h"
+#include "storage-node/log/chain_index.h"
 #include "storage-node/log/kept_forks.h"
 
 namespace hexad::storage_node {
@@ -47,9 +47,7 @@ class SourcePlanner {
   absl::Status operator()(const quorum::AskSurvey&) const { return absl::OkStatus(); }
 
   absl::Status operator()(const quorum::AskVersions& ask) {
-    const uint64_t end = uint64_t{ask.first_page.value()} + ask.page_count;
-    const bool indexes =
-        ask.first_page >= kClearedPages && ask.page_count > 0 && end <= uint64_t{1} << 32;
+    const bool indexes = ask.first_page == kChainPage && ask.page_count == 1;
     if (!indexes && !AreOwnPages(ask.first_page, ask.page_count)) return NotOwnPages();
     if (timeline_.dropped && !ask.dropped) return absl::UnavailableError("it was dropped");
     if (timeline_.sweeping || (ask.generation != 0 && ask.generation != timeline_.generation)) {

@@ -50,13 +50,15 @@ void NodeCore::Step(const Input& in, Instant now, Effects& out) {
   if (stamps_.NeedsWrite(now)) PersistFor(StampWait{}, {}, out);
   if (stamps_.state() != StampGuard::State::kServing) return;
   if (!changing_.empty()) AdvanceChanges(now, out);
+  if (sweeps_.has_turn()) MaybeSweep(out);
   MaybeCoalesce(out);
+  MaybeSweep(out);
 }
 
 Instant NodeCore::NextDeadline() const {
   const Instant stamps = stamps_.NextDeadline();
   if (segments_.empty() || stamps_.state() != StampGuard::State::kServing) return stamps;
-  return std::min({stamps, gossip_due_, NextDeadlineOfChanges()});
+  return std::min({stamps, gossip_due_, sweeps_.deadline(), NextDeadlineOfChanges()});
 }
 
 bool NodeCore::overloaded() const { return hot_bytes_ >= options_.hot_log_limit_bytes / 4 * 3; }
@@ -241,6 +243,7 @@ void NodeCore::AdvanceHolds(Instant now) {
 void NodeCore::On(const Tick&, Instant now, Effects& out) {
   AdvanceHolds(now);
   idle_at_bytes_.reset();
+  sweeps_.OnTick(now, segments_);
   TickScrub(now, out);
   if (now < gossip_due_) return;
   gossip_due_ = now + options_.gossip_every;
@@ -248,7 +251,6 @@ void NodeCore::On(const Tick&, Instant now, Effects& out) {
   has_urgent_ = std::any_of(segments_.begin(), segments_.end(), [](const auto& entry) {
     return entry.second->coalescing().IsUrgent();
   });
-  may_sweep_ = true;
   Outlet outlet(*this, out);
   if (const auto peer = summaries_.NextPeer()) out.push_back(AskSummary{*peer, options_.node});
   // From where the last round stopped: there may be more segments than a round has questions, and
@@ -317,24 +319,17 @@ void NodeCore::StartCoalescing(CoalescePlan plan, Effects& out) {
   out.push_back(Coalesce{ticket, std::move(plan)});
 }
 
-bool NodeCore::Sweep(Effects& out) {
-  auto next = segments_.upper_bound(swept_last_);
-  for (size_t i = 0; i < segments_.size(); ++i, ++next) {
-    if (next == segments_.end()) next = segments_.begin();
-    if (dropping_.contains(next->first)) continue;
-    auto plan = next->second->coalescing().PlanSweep();
-    if (!plan.has_value()) continue;
-    SOMETIMES(cleared_pages_give_storage_back);
-    swept_last_ = next->first;
-    StartCoalescing(*std::move(plan), out);
-    return true;
-  }
-  return false;
+void NodeCore::On(const DiskSpaceChanged& space, Instant now, Effects&) {
+  sweeps_.SetDiskLow(space.low, now);
+}
+
+void NodeCore::MaybeSweep(Effects& out) {
+  if (coalescing_.has_value() || reserved_) return;
+  if (auto plan = sweeps_.Next(segments_, dropping_)) StartCoalescing(*std::move(plan), out);
 }
 
 void NodeCore::MaybeCoalesce(Effects& out) {
   if (coalescing_.has_value() || reserved_) return;
-  if (std::exchange(may_sweep_, false) && Sweep(out)) return;
   const bool early = BUGGIFY(coalescing_starts_early);
   // A first coalescing comes earlier (SegmentCoalescing::DueAt), but with as many members not before this.
   const size_t first = options_.coalesce_at_bytes / quorum::kMaxMembers;
@@ -357,6 +352,7 @@ void NodeCore::MaybeCoalesce(Effects& out) {
     auto plan = coalescing.Plan(coalescing.IsDue(due) ? due : 1);
     if (!plan.has_value()) continue;
     idle_at_bytes_.reset();
+    sweeps_.OnCoalescing(pg, plan->timeline);
     return StartCoalescing(*std::move(plan), out);
   }
   idle_at_bytes_ = hot_bytes_;
@@ -373,7 +369,7 @@ void NodeCore::On(const Coalesced& coalesced, Instant now, Effects& out) {
   // Named again: C++20 lets a lambda capture structured bindings, Clang 14 does not.
   WithSegment(*segment->second, out,
               [&, timeline = timeline, up_to = up_to](Segment& s, SegmentOutlet&) {
-                s.coalescing().Done(timeline, up_to, coalesced.status.ok());
+                s.coalescing().Done(timeline, up_to, coalesced);
               });
   StartWaitingDrops(now, out);
   Outlet outlet(*this, out);

@@ -27,6 +27,7 @@
 #include "storage-node/core/idle/gossip_summaries.h"
 #include "storage-node/core/node_messages.h"
 #include "storage-node/core/stamps/stamp_guard.h"
+#include "storage-node/core/sweep/sweep_queue.h"
 #include "storage-node/log/segment_state.h"
 
 namespace hexad::storage_node {
@@ -50,7 +51,8 @@ struct NodeOptions {
   Duration scrub_period = {};  // between the starts of two rounds; zero: continuously
   // After a turn it rests so many times as long as the turn took.
   int scrub_rest = 49;
-  int scrub_rest_under_load = 199;  // while log arrives
+  int scrub_rest_under_load = 199;               // while log arrives
+  Duration sweep_every = Duration::Seconds(10);  // how often timelines are checked for garbage
   FillOptions fill = {};
   StampOptions stamps = {};
   // After a start, and after joining a PG, readers get this long to renew their holds.
@@ -207,6 +209,7 @@ class NodeCore {
   void On(const SummaryAsked& asked, Instant now, Effects& out);
   void On(const SummaryAnswered& answered, Instant now, Effects& out);
   void On(const PeerAnswered& answered, Instant now, Effects& out);
+  void On(const DiskSpaceChanged& space, Instant now, Effects& out);
   void On(const Coalesced& coalesced, Instant now, Effects& out);
   void TickScrub(Instant now, Effects& out);
   void On(const ScrubAsked& asked, Instant now, Effects& out);
@@ -246,8 +249,7 @@ class NodeCore {
   // Starts a coalescing if one is due and none is under way: one at a time per node.
   void AdvanceHolds(Instant now);
   void MaybeCoalesce(Effects& out);
-  // Gives back what cleared pages held, a step at a time, unless there is nothing to give.
-  bool Sweep(Effects& out);
+  void MaybeSweep(Effects& out);
   void StartCoalescing(CoalescePlan plan, Effects& out);
   // The coalescer's or the scrub's last write would come after a drop and bring something back.
   bool MustWait(const DropSegmentsAsked& asked, Instant now, Effects& out);
@@ -288,8 +290,7 @@ class NodeCore {
   // After an attempt that found nothing to coalesce: what hot_bytes_ was then.
   std::optional<size_t> idle_at_bytes_;
   bool has_urgent_ = false;  // as of the last tick: a little hot log is coalesced for it, too
-  bool may_sweep_ = false;   // once for each round of gossip, so that log is coalesced meanwhile
-  PgId swept_last_;
+  SweepQueue sweeps_{options_.sweep_every};
   std::unique_ptr<Scrub> scrub_;
   bool reserved_ = false;                         // by the scrub: no coalescing starts
   std::vector<DropSegmentsAsked> waiting_drops_;  // of a segment that is being written to

@@ -82,6 +82,7 @@ struct PeerAnswered {
 struct Coalesced {
   Ticket ticket;
   absl::Status status;
+  std::optional<SweepResult> swept = std::nullopt;
 };
 
 // A peer's scrub asks.

@@ -397,6 +397,7 @@ void Segment::Describe(Instant now, std::vector<SegmentDescription>& out) const 
       d.forked_at = from.end.at;
     }
     d.dropped = timeline.dropped;
+    if (timeline.sweep.last().has_value()) d.usage = timeline.sweep.last()->usage;
     out.push_back(std::move(d));
   }
 }

@@ -64,32 +64,51 @@ std::optional<CoalescePlan> SegmentCoalescing::Plan(size_t bytes) {
   return std::nullopt;
 }
 
-// Clears that are in the hot log are folded early where that frees more than it writes: a PG that
-// only held a file which was removed gets no more log, and would keep that file's pages for ever.
-std::optional<CoalescePlan> SegmentCoalescing::PlanSweep() {
-  for (auto& [id, timeline] : timelines_) {
-    if (IsBusy(timeline)) continue;
-    auto plan = timeline.log.PlanSweep();
-    if (!plan.has_value() && timeline.log.HidesCleared(timelines_.config().page_size)) {
-      SOMETIMES(cleared_pages_leave_the_hot_log_early);
-      plan = timeline.log.PlanCoalesce(timelines_.AncestorsOf(timeline.log.begun().path));
-    }
-    if (!plan.has_value()) continue;
-    Complete(id, timeline, *plan);
-    return plan;
-  }
-  return std::nullopt;
+std::optional<CoalescePlan> SegmentCoalescing::PlanForFloor(TimelineId id) {
+  SegmentTimeline* const timeline = timelines_.Here(id);
+  if (timeline == nullptr || IsBusy(*timeline)) return std::nullopt;
+  const TimelineLog& log = timeline->log;
+  if (log.hot_bytes() == 0 || !log.HotLogHoldsFloor()) return std::nullopt;
+  auto plan = log.PlanCoalesce(timelines_.AncestorsOf(log.begun().path));
+  if (!plan.has_value()) return std::nullopt;
+  SOMETIMES(expired_log_is_coalesced_early);
+  Complete(id, *timeline, *plan);
+  return plan;
 }
 
-void SegmentCoalescing::Complete(TimelineId id, SegmentTimeline& timeline, CoalescePlan& plan) {
-  plan.pg = timelines_.pg();
-  plan.page_size = timelines_.config().page_size;
-  const std::string key = CoalescedKey(plan.pg, id);
-  plan.start.ops.push_back(PutMeta{key, Encode(timeline.log.MarkBefore(plan))});
-  plan.finish.ops.push_back(PutMeta{key, Encode(timeline.log.MarkAfter(plan))});
-  // The log on disk goes only as far as every peer is known to be, and never above what is
-  // coalesced.
-  Lsn needed = plan.up_to;
+std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTrigger trigger,
+                                                         bool disk_low) {
+  SegmentTimeline* const timeline = timelines_.Here(id);
+  if (timeline == nullptr || IsBusy(*timeline)) return std::nullopt;
+  // A peer copies the versions in several parts, which must fit together.
+  if (timeline->leased_until.has_value() || !timelines_.config().membership.replacing.empty()) {
+    return std::nullopt;
+  }
+  const TimelineLog& log = timeline->log;
+  CoalescePlan plan = log.PlanSweep(timelines_.AncestorsOf(log.begun().path));
+  SweepSchedule::Inputs inputs;
+  inputs.floor = plan.floor;
+  inputs.coalesced = plan.up_to;
+  inputs.pgmrpl = plan.pgmrpl;
+  inputs.log_needed_from = LogNeededFrom(*timeline, plan.up_to);
+  for (const TruncateMark& mark : plan.truncates) {
+    if (mark.lsn <= plan.floor) inputs.last_truncate = mark.lsn;
+  }
+  for (const ForkView& fork : plan.forks) inputs.forks.push_back(fork.at);
+  std::ranges::sort(inputs.forks);
+  inputs.hot_mib = log.hot_bytes() >> 20;
+  inputs.epoch = log.begun().path.epoch();
+  inputs.dropped = timeline->dropped;
+  inputs.disk_low = disk_low;
+  plan.sweep = timeline->sweep.Start(inputs, trigger);
+  if (plan.sweep == SweepMode::kNone) return std::nullopt;
+  Complete(id, *timeline, plan);
+  return plan;
+}
+
+// The log on disk goes only as far as every peer is known to be.
+Lsn SegmentCoalescing::LogNeededFrom(const SegmentTimeline& timeline, Lsn coalesced) const {
+  Lsn needed = coalesced;
   for (const auto& member : timelines_.config().membership.members) {
     if (member.node == timelines_.self() || timeline.dropped) continue;
     const auto peer = timeline.peer_scl.find(member.node);
@@ -98,15 +117,30 @@ void SegmentCoalescing::Complete(TimelineId id, SegmentTimeline& timeline, Coale
   // A joining disk tells no SCL, and needs the log of dropped timelines as well.
   if (!timelines_.config().membership.replacing.empty()) needed = Lsn::None();
   if (timeline.leased_until.has_value()) needed = Lsn::None();
+  return needed;
+}
+
+void SegmentCoalescing::Complete(TimelineId id, SegmentTimeline& timeline, CoalescePlan& plan) {
+  plan.pg = timelines_.pg();
+  plan.page_size = timelines_.config().page_size;
+  const std::string key = CoalescedKey(plan.pg, id);
+  plan.start.ops.push_back(PutMeta{key, Encode(timeline.log.MarkBefore(plan))});
+  if (plan.sweep == SweepMode::kNone) {
+    plan.finish.ops.push_back(PutMeta{key, Encode(timeline.log.MarkAfter(plan))});
+    timeline.sweep.CountCoalescing(plan);
+  }
+  const Lsn needed = LogNeededFrom(timeline, plan.up_to);
   if (!needed.IsNone()) plan.finish.ops.push_back(DropLog{plan.pg, id, needed});
   timeline.log.CoalesceStarted(plan);
   timeline.coalescing = true;
 }
 
-void SegmentCoalescing::Done(TimelineId id, Lsn up_to, bool done) {
+void SegmentCoalescing::Done(TimelineId id, Lsn up_to, const Coalesced& outcome) {
   SegmentTimeline& timeline = timelines_.At(id);
   INVARIANT(timeline.coalescing);
   timeline.coalescing = false;
+  const bool done = outcome.status.ok();
+  if (timeline.sweep.running()) return timeline.sweep.Finish(done ? outcome.swept : std::nullopt);
   if (!done) SOMETIMES(coalescing_fails);
   if (done) timeline.log.CoalesceDone(up_to);
 }

@@ -22,10 +22,11 @@ class SegmentCoalescing {
   bool IsDue(size_t bytes) const;
   // The timeline with the most hot log, if it is due and some of it may leave.
   std::optional<CoalescePlan> Plan(size_t bytes);
-  // One step of giving back what cleared pages held (cleared_pages.h): a timeline where the GC floor
-  // may pass that now.
-  std::optional<CoalescePlan> PlanSweep();
-  void Done(TimelineId timeline, Lsn up_to, bool done);
+  // The timeline's hot log, however small, if the GC floor waits for it.
+  std::optional<CoalescePlan> PlanForFloor(TimelineId id);
+  // A sweep of the timeline, if one is due.
+  std::optional<CoalescePlan> PlanSweep(TimelineId id, SweepTrigger trigger, bool disk_low);
+  void Done(TimelineId id, Lsn up_to, const Coalesced& outcome);
 
  private:
   static bool IsBusy(const SegmentTimeline& timeline) {
@@ -33,6 +34,8 @@ class SegmentCoalescing {
   }
   // How much hot log a coalescing of it waits for: less for its first one.
   size_t DueAt(const TimelineLog& log, size_t bytes) const;
+  // The stored log below this may go once `coalesced` is; None() if all of it stays.
+  Lsn LogNeededFrom(const SegmentTimeline& timeline, Lsn coalesced) const;
   // Fills what the log does not know: pages, marks, what may be dropped; and starts the plan.
   void Complete(TimelineId id, SegmentTimeline& timeline, CoalescePlan& plan);
 

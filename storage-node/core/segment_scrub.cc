@@ -153,14 +153,14 @@ std::optional<StoreBatch> SegmentScrub::PlanRepair(const quorum::ScrubAsk& ask,
   const auto mark = log.RaiseFloor(fill.gc_floor);
   if (!mark.has_value()) return std::nullopt;
   timeline->generation = 0;
+  timeline->sweep.VersionsReplaced();
   const PgId pg = timelines_.pg();
   StoreBatch batch;
   batch.ops.push_back(PutMeta{CoalescedKey(pg, ask.to.timeline), Encode(*mark)});
   batch.ops.push_back(DropPage{pg, ask.first_page, ask.to.timeline});
   for (const quorum::StoredVersion& version : fill.versions) {
     batch.ops.push_back(PutVersion{pg, ask.first_page, ask.to.timeline, version.lsn,
-                                   version.is_image ? VersionKind::kImage : VersionKind::kRun,
-                                   std::string(version.bytes.view())});
+                                   KindOf(version), std::string(version.bytes.view())});
   }
   return batch;
 }

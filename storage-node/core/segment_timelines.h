@@ -15,6 +15,7 @@
 #include "storage-node/core/rebuild/copy_condition.h"
 #include "storage-node/core/segment_lease.h"
 #include "storage-node/core/segment_outlet.h"
+#include "storage-node/core/sweep/sweep_schedule.h"
 #include "storage-node/log/segment_state.h"
 #include "storage-node/log/timeline_log.h"
 
@@ -59,7 +60,8 @@ struct SegmentTimeline {
   bool asking = false;
   // A peer that has more than there was room for in the hot log.
   std::optional<std::pair<NodeId, GossipRest>> more_at;
-  bool coalescing = false;
+  bool coalescing = false;  // or sweeping
+  SweepSchedule sweep;
   Lsn retained;                    // the highest R that was accepted, durable or on its way
   std::set<Lsn> unreleased_forks;  // of the clones through it
   bool released = false;  // a clone that all members store; the repairer repeats it after a restart

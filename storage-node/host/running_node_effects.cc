@@ -279,13 +279,14 @@ void RunningNode::CarryOutCoalesce(const Coalesce& coalesce) {
                     coalesce.plan.pg.value(), run->damaged_pages, run->damage.ToString());
     }
   } else if (IsPassing(run.status()) || absl::IsDataLoss(run.status())) {
-    spdlog::warn("{}: PG {:x}: coalescing failed and will be tried again: {}",
+    spdlog::warn("{}: PG {:x}: coalescing or sweeping failed and will be tried again: {}",
                  options_.node.value(), coalesce.plan.pg.value(), run.status().ToString());
     std::this_thread::sleep_for(kCoalesceBackOff);
   } else {
     FailStop(run.status());
   }
-  if (!stopping_) driver_->Step(Coalesced{coalesce.ticket, run.status()});
+  if (!stopping_)
+    driver_->Step(Coalesced{coalesce.ticket, run.status(), run.ok() ? run->swept : std::nullopt});
 }
 
 // ---- descriptions -------------------------------------------------------------------------------

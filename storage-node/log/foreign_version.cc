@@ -1,6 +1,7 @@
 #include "storage-node/log/foreign_version.h"
 
 #include <string_view>
+#include <utility>
 
 #include "quorum/log/boxcar.h"
 
@@ -19,6 +20,9 @@ absl::Status CheckRun(const quorum::StoredVersion& run, PageNo page, uint32_t pa
       return absl::InvalidArgumentError("a run with records that are not its own");
     }
     if (auto status = quorum::CheckPayload(record, page_size); !status.ok()) return status;
+    if (run.is_image && !(is_first && record.replaces_page())) {
+      return absl::InvalidArgumentError("an image that is not one record that replaces the page");
+    }
     last = record.lsn;
     rest.remove_prefix(decoded->size);
   }
@@ -28,12 +32,22 @@ absl::Status CheckRun(const quorum::StoredVersion& run, PageNo page, uint32_t pa
 }  // namespace
 
 absl::Status CheckVersion(const quorum::StoredVersion& version, PageNo page, uint32_t page_size) {
-  if (version.is_image) {
+  if (KindOf(version) == VersionKind::kImage) {
     if (version.bytes.empty() || version.bytes.size() == page_size) return absl::OkStatus();
     return absl::InvalidArgumentError("an image of another size");
   }
   if (version.bytes.empty()) return absl::InvalidArgumentError("a run without records");
   return CheckRun(version, page, page_size);
+}
+
+quorum::StoredVersion ForPeer(PageVersion version) {
+  return {version.lsn, IsImage(version.kind), std::move(version.bytes),
+          version.kind == VersionKind::kRecordImage};
+}
+
+VersionKind KindOf(const quorum::StoredVersion& version) {
+  if (!version.is_image) return VersionKind::kRun;
+  return version.is_record ? VersionKind::kRecordImage : VersionKind::kImage;
 }
 
 }  // namespace hexad::storage_node

@@ -5,10 +5,14 @@
 
 #include "absl/status/status.h"
 #include "quorum/messages.h"
+#include "storage-node/log/store_batch.h"
 
 namespace hexad::storage_node {
 
 // INVALID_ARGUMENT unless a coalescing could have written it for this page.
 absl::Status CheckVersion(const quorum::StoredVersion& version, PageNo page, uint32_t page_size);
+
+quorum::StoredVersion ForPeer(PageVersion version);
+VersionKind KindOf(const quorum::StoredVersion& version);
 
 }  // namespace hexad::storage_node

@@ -40,15 +40,19 @@ struct PageOutput {
   virtual void MayEndWrite() {}
 };
 
-// The versions to write for one page, and what they supersede, appended to `out`. Records at or
-// below plan.floor are merged into an image once their bytes exceed a quarter of the page, or one of
-// them begins the page anew, and it takes their place. The rest become runs, so that every read point
+// Whether the page's first record replaces it. If no version is stored at or above that record,
+// CoalescePage then needs no stored versions.
+bool StartsWithImage(const CoalescePlan& plan, const PageWork& work);
+
+// The versions to write for one page, appended to `out`; only a sweep drops any. Records at or
+// below plan.floor are left out if a later one there replaces the page, and merged into an image
+// once their bytes exceed a quarter of the page. The rest become runs, so that every read point
 // above the floor stays exact, with an image beside them wherever the head's chain since the last one
 // is longer than four pages: a read applies two pages' worth of records, and at most one coalescing's
-// more. A record that clears the page is an image by itself. An image never falls inside a run.
+// more. A record that replaces the page is an image by itself. An image never hides part of a run.
 //
 // One bad page does not stop the log: whatever is wrong with its versions or its chain, its records
-// are written as runs, nothing is merged or dropped, and reads of it go on reporting DATA_LOSS. The
+// are written as runs, nothing is merged, and reads of it go on reporting DATA_LOSS. The
 // status says what is wrong, for people; `out` is complete either way.
 absl::Status CoalescePage(const CoalescePlan& plan, const PageWork& work, const StoredPage& stored,
                           PageOutput& out);

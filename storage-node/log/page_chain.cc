@@ -31,8 +31,14 @@ bool InRanges(const std::vector<LsnRange>& ranges, TimelineId timeline, Lsn lsn)
                      [&](const LsnRange& range) { return range.Holds(timeline, lsn); });
 }
 
+std::string ImageOf(std::string page) {
+  if (page.find_first_not_of('\0') == std::string::npos) page.clear();
+  return page;
+}
+
 // An image of no bytes is a page of zeros.
 absl::Status PageChain::StartFrom(const PageVersion& image) {
+  if (image.kind == VersionKind::kRecordImage) return Apply(image.bytes.view());
   if (!image.bytes.empty() && image.bytes.size() != page_size_) {
     return absl::DataLossError(
         absl::StrCat("a page image of ", image.bytes.size(), " bytes, page size ", page_size_));
@@ -54,8 +60,7 @@ absl::Status PageChain::Apply(const RecordView& record) {
     quorum::PayloadBuffer buffer;
     if (const auto plain = quorum::Expand(record, buffer)) return Apply(*plain);
   }
-  const bool begins = record.kind == quorum::RecordKind::kNewPage ||
-                      (at_.IsNone() && record.page_prev <= truncated_at_);
+  const bool begins = record.replaces_page() || (at_.IsNone() && record.page_prev <= truncated_at_);
   if (!begins && record.page_prev != at_) {
     return absl::DataLossError(absl::StrCat("page ", page_.value(), ": record ", record.lsn.value(),
                                             " follows ", record.page_prev.value(), ", but ",
@@ -80,7 +85,7 @@ absl::Status PageChain::Apply(const PageMaterial& material) {
   };
   for (const PageVersion& version : material.versions) {
     absl::Status status;
-    if (version.kind == VersionKind::kImage) {
+    if (IsImage(version.kind)) {
       status = StartFrom(version);  // what came before it may be gone
     } else if (status = apply_below(version.lsn); status.ok()) {
       status = ForEachInRun(version, [&](const RecordView& view) {

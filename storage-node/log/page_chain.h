@@ -15,6 +15,9 @@ namespace hexad::storage_node {
 
 bool InRanges(const std::vector<LsnRange>& ranges, TimelineId timeline, Lsn lsn);
 
+// The bytes of a kImage: none for a page of zeros.
+std::string ImageOf(std::string page);
+
 // What a page is made of: versions, and records of hot logs that may be in none of them yet. Of a
 // clone's ancestor, these may belong between two versions.
 struct PageMaterial {

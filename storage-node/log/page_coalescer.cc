@@ -4,9 +4,9 @@
 
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
-#include "storage-node/log/cleared_pages.h"
 #include "storage-node/log/page_builder.h"
 #include "storage-node/log/page_chain.h"
+#include "storage-node/log/page_gc.h"
 
 namespace hexad::storage_node {
 
@@ -35,31 +35,30 @@ RecordView ViewOf(const PageRecord& record) {
   return view;
 }
 
-// The last truncate of `page` at or below `up_to` that `visible` sees, None() if there is none.
-Lsn LastTruncate(const CoalescePlan& plan, PageNo page, Lsn up_to,
-                 const std::vector<LsnRange>& visible) {
-  Lsn last;
-  for (const TruncateMark& mark : plan.truncates) {
-    if (mark.from_page > page || mark.lsn > up_to) continue;
-    const bool seen = std::any_of(visible.begin(), visible.end(), [&](const LsnRange& range) {
-      return range.first <= mark.lsn && mark.lsn <= range.last;
-    });
-    if (seen) last = std::max(last, mark.lsn);
-  }
-  return last;
+bool OnHead(const CoalescePlan& plan, const PageRecord& record) {
+  return InRanges(plan.head, plan.timeline, record.lsn);
 }
 
-// A page of zeros takes no storage.
-std::string ImageOf(std::string page) {
-  if (page.find_first_not_of('\0') == std::string::npos) page.clear();
-  return page;
+// Up to where the page's new records may be merged or left out. If a fork reads between them, all
+// are stored, and the sweep decides.
+Lsn MergeFloor(const CoalescePlan& plan, const PageWork& work) {
+  for (const ForkView& fork : plan.forks) {
+    if (fork.at < work.records.front().lsn) continue;
+    if (fork.at < plan.floor) return Lsn::None();
+    for (const PageRecord& record : work.records) {
+      if (record.lsn > plan.floor) break;
+      if (OnHead(plan, record) != InRanges(fork.visible, plan.timeline, record.lsn))
+        return Lsn::None();
+    }
+  }
+  return plan.floor;
 }
 
 // Records as runs, in the order of the log. A new run starts after each truncate of the page, so
 // that a read above it finds whole runs or none; after an image, which may not fall inside a run;
 // and with each epoch: a run lies under its first record's LSN, and a history that does not hold
 // that one looks for no other in it. Two epochs may have one number, on a branch and on the head:
-// then they lie in different intervals. A record that clears the page is an image, on every history
+// then they lie in different intervals. A record that replaces the page is an image, on every history
 // that has it.
 class Runs {
  public:
@@ -67,7 +66,10 @@ class Runs {
       : plan_(plan), page_(page), out_(out) {}
 
   void Add(const PageRecord& record, const RecordView& view) {
-    if (IsClear(view)) return AddImage(record.lsn, {});
+    if (view.replaces_page()) {
+      if (view.payload.empty()) return AddImage(record.lsn, {});
+      return Put(record.lsn, VersionKind::kRecordImage, std::string(record.bytes));
+    }
     const uint32_t epoch = view.epoch_number;
     const Lsn cut = LastTruncate(plan_, page_, record.lsn, plan_.visible);
     const bool same_epoch = epoch == epoch_ && range_.Holds(plan_.timeline, record.lsn);
@@ -87,13 +89,17 @@ class Runs {
 
   // In the place of the record at `lsn`: every history that holds the record holds that page.
   void AddImage(Lsn lsn, std::string page) {
-    out_.MayEndWrite();
-    open_ = false;
-    out_.batch.ops.push_back(PutVersion{plan_.pg, page_, plan_.timeline, lsn, VersionKind::kImage,
-                                        ImageOf(std::move(page))});
+    Put(lsn, VersionKind::kImage, ImageOf(std::move(page)));
   }
 
  private:
+  void Put(Lsn lsn, VersionKind kind, std::string bytes) {
+    out_.MayEndWrite();
+    open_ = false;
+    out_.batch.ops.push_back(
+        PutVersion{plan_.pg, page_, plan_.timeline, lsn, kind, std::move(bytes)});
+  }
+
   LsnRange RangeOf(Lsn lsn) const {
     const auto range =
         std::find_if(plan_.visible.begin(), plan_.visible.end(),
@@ -125,7 +131,6 @@ struct Fold {
   RecordIter split;                       // the first record that may not be merged
   std::span<const PageRecord> inherited;  // those that no truncate cut off
   size_t mergeable_bytes = 0;
-  bool renews = false;     // below the split the page begins anew: what came before can go
   size_t chain_bytes = 0;  // of runs, since the newest image of `base`
   absl::Status status;     // of the versions' bytes
 };
@@ -167,11 +172,12 @@ void Prefetch(RecordIter begin, RecordIter end) {
 
 Fold PlanFold(const CoalescePlan& plan, const PageWork& work, const StoredPage& stored) {
   Fold fold;
+  const Lsn floor = MergeFloor(plan, work);
   // What a truncate at or below the floor cut off, nobody can read any more.
-  const Lsn cut = LastTruncate(plan, work.page, plan.floor, plan.head);
+  const Lsn cut = LastTruncate(plan, work.page, floor, plan.head);
   // An image may not fall inside a run: a run that reaches above the floor keeps everything after
   // it in runs as well.
-  Lsn merge_to = plan.floor;
+  Lsn merge_to = floor;
   for (const PageVersion& version : *stored.head) {
     if (version.lsn <= cut) continue;
     fold.base.push_back(version);
@@ -197,11 +203,17 @@ Fold PlanFold(const CoalescePlan& plan, const PageWork& work, const StoredPage& 
   fold.begin = std::find_if(work.records.begin(), end, above(std::max(cut, covered.value_or(cut))));
   fold.split = std::find_if(fold.begin, end, above(merge_to));
   Prefetch(fold.begin, end);
-  bool begins = fold.base.empty() && fold.inherited.empty();
+  const auto restart_at = [&](RecordIter record) {
+    if (!ViewOf(*record).replaces_page() || !OnHead(plan, *record)) return false;
+    fold.begin = record;
+    fold.base.clear();
+    fold.inherited = {};
+    fold.mergeable_bytes = fold.chain_bytes = 0;
+    return true;
+  };
+  if (fold.begin != end) restart_at(fold.begin);
   for (auto record = fold.begin; record != fold.split; ++record) {
-    fold.mergeable_bytes += record->bytes.size();
-    fold.renews = fold.renews || (!begins && ViewOf(*record).kind == quorum::RecordKind::kNewPage);
-    begins = false;
+    if (!restart_at(record)) fold.mergeable_bytes += record->bytes.size();
   }
   return fold;
 }
@@ -221,7 +233,7 @@ absl::Status PutTail(const CoalescePlan& plan, const PageWork& work, RecordIter 
         page = PageChain(work.page, plan.page_size, cut);
         chain_bytes = 0;
       }
-      chain_bytes = IsClear(view) ? 0 : chain_bytes + record->bytes.size();
+      chain_bytes = view.replaces_page() ? 0 : chain_bytes + record->bytes.size();
       status = page.Apply(view);
     }
     if (!applies || !status.ok() || chain_bytes <= kPagesOfChain * plan.page_size) {
@@ -237,14 +249,13 @@ absl::Status PutTail(const CoalescePlan& plan, const PageWork& work, RecordIter 
 
 // Nothing is merged: all records stay, with images between them where the chain is long.
 absl::Status PutAll(const CoalescePlan& plan, const PageWork& work, Fold& fold, PageOutput& out) {
-  const auto on_head = [&](const PageRecord& record) {
-    return InRanges(plan.head, plan.timeline, record.lsn);
-  };
+  const size_t limit = size_t{kPagesOfChain} * plan.page_size;
   size_t chain_bytes = fold.chain_bytes;
-  for (auto record = fold.begin; record != work.records.end(); ++record) {
-    if (on_head(*record)) chain_bytes += record->bytes.size();
+  for (auto record = fold.begin; record != work.records.end() && chain_bytes <= limit; ++record) {
+    if (!OnHead(plan, *record)) continue;
+    chain_bytes = ViewOf(*record).replaces_page() ? 0 : chain_bytes + record->bytes.size();
   }
-  if (chain_bytes <= kPagesOfChain * plan.page_size) {
+  if (chain_bytes <= limit) {
     PutRuns(plan, work, fold.begin, out);
     return absl::OkStatus();
   }
@@ -273,6 +284,10 @@ absl::Status Merge(const CoalescePlan& plan, const Fold& fold, PageChain& page) 
 
 }  // namespace
 
+bool StartsWithImage(const CoalescePlan& plan, const PageWork& work) {
+  return ViewOf(work.records.front()).replaces_page() && OnHead(plan, work.records.front());
+}
+
 absl::Status CoalescePage(const CoalescePlan& plan, const PageWork& work, const StoredPage& stored,
                           PageOutput& out) {
   const auto end = work.records.end();
@@ -287,7 +302,7 @@ absl::Status CoalescePage(const CoalescePlan& plan, const PageWork& work, const 
     return fold.status;
   }
   // Of a dropped parent nobody reads the head any more, only clones what they share.
-  const bool is_due = fold.renews || fold.mergeable_bytes > plan.page_size / kImageFraction;
+  const bool is_due = fold.mergeable_bytes > plan.page_size / kImageFraction;
   const bool merge = !plan.head.empty() && is_due;
   if (fold.begin == fold.split || !merge) return PutAll(plan, work, fold, out);
   PageChain page(work.page, plan.page_size, LastTruncate(plan, work.page, plan.floor, plan.head));
@@ -298,11 +313,6 @@ absl::Status CoalescePage(const CoalescePlan& plan, const PageWork& work, const 
   const Lsn lsn = page.at();
   out.batch.ops.push_back(PutVersion{plan.pg, work.page, plan.timeline, lsn, VersionKind::kImage,
                                      ImageOf(fold.split == end ? page.Take() : page.Page())});
-  // All that lay below it, down to the image that ended the read.
-  for (const PageVersion& version : *stored.head) {
-    if (version.timeline != plan.timeline || version.lsn >= lsn) continue;
-    out.batch.ops.push_back(DropVersion{plan.pg, work.page, plan.timeline, version.lsn});
-  }
   return PutTail(plan, work, fold.split, std::move(page), 0, out);
 }
 

@@ -22,14 +22,6 @@ struct TruncateMark {
   friend bool operator==(const TruncateMark&, const TruncateMark&) = default;
 };
 
-// Log that was coalesced and cleared pages, at most so many: what they held before goes once the GC
-// floor is at `last` (cleared_pages.h).
-struct ClearedStretch {
-  Lsn last;
-  uint64_t pages = 0;
-  friend bool operator==(const ClearedStretch&, const ClearedStretch&) = default;
-};
-
 // What a clone reads of an ancestor. It stays readable after the GC floor has passed it.
 struct ForkView {
   Lsn at;
@@ -115,8 +107,15 @@ struct FindPlan {
   std::vector<quorum::Boxcar> hot;  // durable, by LSN
 };
 
-// Fold the hot log of one timeline up to `up_to` into the page store, and drop what cleared pages
-// held. GroupByPage (page_builder.h) turns the boxcars into work per page.
+enum class SweepMode : uint8_t {
+  kNone,
+  kBusy,    // the timeline is being written, so an image of the head would soon be garbage
+  kAtRest,  // images also replace the head's long chains
+  kUrgent,  // the same, and the disk is low
+};
+
+// Fold the hot log of one timeline up to `up_to` into the page store: GroupByPage (page_builder.h)
+// turns the boxcars into work per page. A sweep has no boxcars, and drops versions (page_gc.h).
 struct CoalescePlan {
   PgId pg;
   TimelineId timeline;
@@ -131,8 +130,8 @@ struct CoalescePlan {
   std::vector<ForkView> forks;          // of every clone through this timeline, released or not
   // A clone's: what it sees of its ancestors' logs and may not be in the page store yet, by LSN.
   std::vector<quorum::Boxcar> inherited;
-  std::vector<ClearedStretch> cleared;  // of these boxcars: their pages wait for the floor
-  std::vector<ClearedStretch> passed;   // of earlier ones: the floor has passed them
+  SweepMode sweep = SweepMode::kNone;
+  Lsn pgmrpl;  // a sweep counts what only reads below it need as held
   // Written first: the mark as it was, with the new floor. After a crash in the middle nobody is
   // admitted below images that replaced what they were made from.
   StoreBatch start;

@@ -20,7 +20,7 @@ using quorum::RosterNode;
 
 constexpr uint8_t kStateFormat = 3;
 constexpr uint8_t kPathFormat = 4;  // of paths alone, which are read in both
-// Of a coalesced mark that lists cleared pages. One that has none to list is written as before.
+// Of a coalesced mark from an older release, which ends with a list of cleared pages. Only read.
 constexpr uint8_t kClearedFormat = 4;
 // Of a config or manifest with a change of membership, and of an identity that a repair has touched.
 // All others are written as before, so that an older program opens a folder until its first repair.
@@ -233,7 +233,7 @@ std::string Encode(const Manifest& manifest) {
 
 std::string Encode(const CoalescedMark& mark) {
   std::string out;
-  AppendLe(out, mark.cleared.empty() ? kStateFormat : kClearedFormat);
+  AppendLe(out, kStateFormat);
   AppendLe(out, mark.up_to.value());
   AppendLe(out, mark.gc_floor.value());
   AppendLe(out, mark.pages_seen);
@@ -242,12 +242,6 @@ std::string Encode(const CoalescedMark& mark) {
   for (const TruncateMark& truncate : mark.truncates) {
     AppendLe(out, truncate.lsn.value());
     AppendLe(out, truncate.from_page.value());
-  }
-  if (mark.cleared.empty()) return out;
-  AppendLe<uint32_t>(out, static_cast<uint32_t>(mark.cleared.size()));
-  for (const ClearedStretch& stretch : mark.cleared) {
-    AppendLe(out, stretch.last.value());
-    AppendLe(out, stretch.pages);
   }
   return out;
 }
@@ -380,9 +374,10 @@ absl::StatusOr<CoalescedMark> DecodeCoalesced(std::string_view bytes) {
     return truncate;
   });
   if (has_cleared) {
-    mark.cleared = GetList<ClearedStretch>(*in, [](ByteReader& r) {
-      const Lsn last = GetLsn(r);
-      return ClearedStretch{last, r.Int<uint64_t>()};
+    // The sweep finds those pages without the list.
+    GetList<uint64_t>(*in, [](ByteReader& r) {
+      GetLsn(r);
+      return r.Int<uint64_t>();
     });
   }
   if (auto status = Close(*in, "coalesced mark"); !status.ok()) return status;

@@ -32,7 +32,6 @@ struct CoalescedMark {
   std::vector<TruncateMark> truncates;
   uint64_t pages_seen = 0;  // one more than the highest page that any record named
   Lsn vdl;                  // heard by then: up_to may lie inside an MTR, this does not
-  std::vector<ClearedStretch> cleared = {};  // whose pages wait for the floor, by LSN
   friend bool operator==(const CoalescedMark&, const CoalescedMark&) = default;
 };
 

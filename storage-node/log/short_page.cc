@@ -40,7 +40,7 @@ std::optional<PageRead> Newest(const ReadPlan& plan, const std::vector<PageVersi
   if (!plan.hot.empty()) return LastRecord(plan, plan.hot.back().timeline, plan.hot.back().bytes);
   if (versions.empty()) return AnswerOf(plan, Lsn::None(), PageForm::kZeros, {});
   const PageVersion& last = versions.back();
-  if (last.kind == VersionKind::kRun) return LastRecord(plan, last.timeline, last.bytes);
+  if (last.kind != VersionKind::kImage) return LastRecord(plan, last.timeline, last.bytes);
   if (last.bytes.empty()) return AnswerOf(plan, last.lsn, PageForm::kZeros, {});
   return std::nullopt;
 }
@@ -59,7 +59,7 @@ std::optional<PageRead> ShortStoredPage(const ReadPlan& plan,
                                         const std::vector<PageVersion>& versions) {
   auto page = plan.takes_any_form ? Newest(plan, versions) : std::nullopt;
   const auto is_newer = [&](const PageVersion& version) {
-    if (version.kind == VersionKind::kImage) return version.lsn > page->page_lsn;
+    if (IsImage(version.kind)) return version.lsn > page->page_lsn;
     return LastOfRun(version, plan.visible).value_or(Lsn::Max()) > page->page_lsn;
   };
   if (page.has_value() && std::ranges::any_of(versions, is_newer)) return std::nullopt;

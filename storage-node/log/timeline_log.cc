@@ -318,7 +318,6 @@ TimelineLog::HotLog::iterator TimelineLog::Forget(HotLog::iterator hot) {
   std::erase_if(mark_.truncates, [&](const TruncateMark& mark) {
     return mark.lsn > mark_.up_to && header.first_lsn <= mark.lsn && mark.lsn <= header.last_lsn;
   });
-  clears_.Forget(header.first_lsn);
   hot_bytes_ -= hot->second.boxcar.size();
   return hot_.erase(hot);
 }
@@ -399,7 +398,6 @@ void TimelineLog::ForgetMended() {
 void TimelineLog::IndexRecords(const Boxcar& boxcar) {
   RecordCursor cursor(boxcar);
   const size_t base = boxcar.size() - boxcar.records().size();
-  uint32_t cleared = 0;
   for (RecordView record; cursor.Next(record);) {
     if (record.kind == RecordKind::kTruncate) {
       const TruncateMark mark{record.lsn, record.page};
@@ -415,10 +413,8 @@ void TimelineLog::IndexRecords(const Boxcar& boxcar) {
       index_.Add(record.page,
                  {record.lsn, boxcar.header.first_lsn,
                   static_cast<uint32_t>(base + cursor.offset()), static_cast<uint32_t>(size)});
-      if (IsClear(record)) ++cleared;
     }
   }
-  clears_.Add(boxcar.header, cleared);
 }
 
 // --- reading -------------------------------------------------------------------------------------

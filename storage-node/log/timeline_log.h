@@ -24,7 +24,6 @@
 #include "quorum/log/boxcar.h"
 #include "quorum/log/pg_path.h"
 #include "quorum/sets/trackers.h"
-#include "storage-node/log/cleared_pages.h"
 #include "storage-node/log/kept_log.h"
 #include "storage-node/log/page_index.h"
 #include "storage-node/log/plans.h"
@@ -147,11 +146,10 @@ class TimelineLog {
   // Nothing if there is none. Fills up_to, floor, visible, boxcars, and what ancestors have not
   // coalesced yet of what this timeline sees.
   std::optional<CoalescePlan> PlanCoalesce(const Ancestors& ancestors = {}) const;
-  // The same without a boxcar, for pages that were cleared: what they held goes if the floor may pass
-  // that now. Nothing if it may not.
-  std::optional<CoalescePlan> PlanSweep() const;
-  // Does the hot log hold less than what pages held that it clears, and may the floor pass that?
-  bool HidesCleared(uint32_t page_size) const;
+  // A plan without boxcars, at the highest floor that the page store allows.
+  CoalescePlan PlanSweep(const Ancestors& ancestors = {}) const;
+  // Would the floor rise further if the hot log were coalesced?
+  bool HotLogHoldsFloor() const { return FloorAt(CoalesceLimit()) > mark_.up_to; }
   // While a joining disk copies pages the floor stays where it is, so that every member keeps the
   // versions that the copy began with.
   void HoldFloor(bool held) { floor_held_ = held; }
@@ -198,7 +196,9 @@ class TimelineLog {
   void ForgetIfDead(Lsn first_lsn, const KeptLog& kept);
   void ForgetDead();
   CoalescedMark MarkAt(Lsn up_to, Lsn floor) const;
-  std::vector<ClearedStretch> ClearedAfter(const CoalescePlan& plan) const;
+  std::vector<ForkView> ForkViews() const;
+  // Fills the floor and the histories of a plan that has its `up_to`.
+  void PlanHistories(const Ancestors& ancestors, CoalescePlan& plan) const;
   Lsn VdlAbove(Lsn up_to) const;
   // A branch is over when its newest commit is older than what is retained: LSNs rise with time
   // over all epochs, so the floor tells. It is kept no more, and holds nothing back.
@@ -244,11 +244,9 @@ class TimelineLog {
   Lsn pgmrpl_;
   HotLog hot_;
   size_t hot_bytes_ = 0;
-  PageIndex index_;    // of durable hot boxcars
-  HotClears clears_;   // likewise
-  Lsn coalescing_to_;  // of the plan under way; at or below mark_.up_to if none is
-  std::vector<ClearedStretch> coalescing_clears_;  // what waits once it is carried out
-  CoalescedMark mark_;                             // truncates: all that are known, by LSN
+  PageIndex index_;     // of durable hot boxcars
+  Lsn coalescing_to_;   // of the plan under way; at or below mark_.up_to if none is
+  CoalescedMark mark_;  // truncates: all that are known, by LSN
   std::vector<quorum::Inherited> clones_;
   bool retired_ = false;
   bool floor_held_ = false;

@@ -4,6 +4,7 @@
 
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "storage-node/log/page_gc.h"
 #include "storage-node/log/timeline_log.h"
 
 namespace hexad::storage_node {
@@ -47,9 +48,8 @@ std::optional<CoalescedMark> TimelineLog::RaiseFloor(Lsn floor) {
 
 void TimelineLog::TakeUpTo(Lsn limit, const KeptLog& kept, CoalescePlan& plan) const {
   plan.boxcars.clear();
-  uint64_t cleared = 0;
   for (const auto& [first, hot] : hot_) {
-    if (!hot.durable || hot.boxcar.header.last_lsn > limit || cleared >= kPagesOfStep) break;
+    if (!hot.durable || hot.boxcar.header.last_lsn > limit) break;
     const auto last = kept.LastOf(hot.boxcar);
     if (!last.has_value()) {
       SOMETIMES(coalescer_drops_a_dead_branch);
@@ -59,7 +59,6 @@ void TimelineLog::TakeUpTo(Lsn limit, const KeptLog& kept, CoalescePlan& plan) c
     if (*last <= mark_.up_to) continue;
     plan.boxcars.push_back(hot.boxcar);
     plan.up_to = *last;
-    cleared += clears_.Of(first);
   }
 }
 
@@ -86,7 +85,16 @@ std::optional<CoalescePlan> TimelineLog::PlanCoalesce(const Ancestors& ancestors
     TakeUpTo(whole, kept, plan);
   }
   if (plan.boxcars.empty()) return std::nullopt;
+  PlanHistories(ancestors, plan);
+  for (const TimelineLog* ancestor : ancestors) {
+    ancestor->AddBoxcars(begun_.path, InheritedUpTo(), plan.inherited);
+  }
+  return plan;
+}
+
+void TimelineLog::PlanHistories(const Ancestors& ancestors, CoalescePlan& plan) const {
   plan.timeline = timeline_;
+  plan.forks = ForkViews();
   plan.floor = FloorAt(plan.up_to);
   // What a branch alone sees goes with it: the floor merges one history, not two.
   const std::vector<Kept> histories = HistoriesAt(plan.floor);
@@ -95,34 +103,30 @@ std::optional<CoalescePlan> TimelineLog::PlanCoalesce(const Ancestors& ancestors
   if (!retired_) plan.head = RangesUpTo(begun_.path, plan.up_to);
   plan.only_head = !retired_ && histories.size() == 1;
   for (const TimelineLog* ancestor : ancestors) {
-    ancestor->AddBoxcars(begun_.path, InheritedUpTo(), plan.inherited);
     ancestor->AddTruncates(begun_.path, InheritedUpTo(), plan.truncates);
   }
   for (const TruncateMark& truncate : mark_.truncates) {
     if (truncate.lsn > plan.up_to || !seen.Sees(timeline_, truncate.lsn)) continue;
     plan.truncates.push_back(truncate);
   }
-  plan.cleared = clears_.Above(plan.floor, plan.boxcars);
-  return plan;
 }
 
-// A retired log is read by clones alone, whose forks hold its floor: there it stays.
-std::optional<CoalescePlan> TimelineLog::PlanSweep() const {
-  if (retired_ || mark_.cleared.empty()) return std::nullopt;
+CoalescePlan TimelineLog::PlanSweep(const Ancestors& ancestors) const {
   CoalescePlan plan;
-  plan.floor = FloorAt(mark_.up_to);
-  plan.passed = PassedBy(plan.floor, mark_.cleared);
-  if (plan.passed.empty()) return std::nullopt;
-  plan.timeline = timeline_;
+  plan.sweep = SweepMode::kAtRest;
   plan.up_to = mark_.up_to;
-  plan.head = RangesUpTo(begun_.path, plan.up_to);
+  PlanHistories(ancestors, plan);
+  plan.pgmrpl = std::min(std::max(pgmrpl_, plan.floor), plan.up_to);
   return plan;
 }
 
-bool TimelineLog::HidesCleared(uint32_t page_size) const {
-  const uint64_t pages = hot_bytes_ / page_size;
-  if (retired_ || !clears_.HasMoreThan(pages, Lsn::Max())) return false;
-  return clears_.HasMoreThan(pages, FloorAt(CoalesceLimit()));
+std::vector<ForkView> TimelineLog::ForkViews() const {
+  std::vector<ForkView> forks;
+  forks.reserve(clones_.size());
+  for (const quorum::Inherited& clone : clones_) {
+    forks.push_back({clone.end.at, RangesUpTo(clone.history.path, clone.end.at)});
+  }
+  return forks;
 }
 
 // A VDL at or above what is coalesced: the head's, or, while the head has written nothing, the end
@@ -139,23 +143,18 @@ Lsn TimelineLog::VdlAbove(Lsn up_to) const {
   return lowest == Lsn::Max() ? begun_vdl_ : lowest;
 }
 
-// A truncate at or below the floor is not needed once a later one, also at or below it, takes at
-// least the same pages: every read point that is served lies behind both. One that no history sees
-// goes now, as its record does: once steps of the history are told as one, its LSN would lie in it.
+// A truncate that no history sees goes now, as its record does: once steps of the history are told
+// as one, its LSN would lie in it.
 CoalescedMark TimelineLog::MarkAt(Lsn up_to, Lsn floor) const {
-  CoalescedMark mark{up_to, floor, {}, mark_.pages_seen, VdlAbove(up_to), mark_.cleared};
+  CoalescedMark mark{up_to, floor, {}, mark_.pages_seen, VdlAbove(up_to)};
   if (mark_.truncates.empty()) return mark;
   const KeptLog seen(HistoriesAt(floor));
-  std::optional<PageNo> covered_from;  // by a truncate between this one and the floor
-  for (auto at = mark_.truncates.rbegin(); at != mark_.truncates.rend(); ++at) {
+  for (auto at = mark_.truncates.begin(); at != mark_.truncates.end(); ++at) {
     if (at->lsn > up_to || !seen.Sees(timeline_, at->lsn)) continue;
-    if (at->lsn <= floor) {
-      if (covered_from.has_value() && *covered_from <= at->from_page) continue;
-      if (begun_.path.Visible(timeline_, at->lsn)) covered_from = at->from_page;
-    }
     mark.truncates.push_back(*at);
   }
-  std::reverse(mark.truncates.begin(), mark.truncates.end());
+  const ReadView head = RangesUpTo(begun_.path, floor);
+  KeepTruncates(floor, ReadersAt(floor, head, ForkViews()), mark.truncates);
   return mark;
 }
 
@@ -164,28 +163,17 @@ CoalescedMark TimelineLog::MarkBefore(const CoalescePlan& plan) const {
 }
 
 CoalescedMark TimelineLog::MarkAfter(const CoalescePlan& plan) const {
-  CoalescedMark mark = MarkAt(plan.up_to, plan.floor);
-  mark.cleared = ClearedAfter(plan);
-  return mark;
-}
-
-std::vector<ClearedStretch> TimelineLog::ClearedAfter(const CoalescePlan& plan) const {
-  const auto passed = static_cast<ptrdiff_t>(plan.passed.size());
-  std::vector<ClearedStretch> waiting(mark_.cleared.begin() + passed, mark_.cleared.end());
-  waiting.insert(waiting.end(), plan.cleared.begin(), plan.cleared.end());
-  return waiting;
+  return MarkAt(plan.up_to, plan.floor);
 }
 
 void TimelineLog::CoalesceStarted(const CoalescePlan& plan) {
-  coalescing_clears_ = ClearedAfter(plan);
   mark_.gc_floor = plan.floor;
-  coalescing_to_ = plan.up_to;
+  if (plan.sweep == SweepMode::kNone) coalescing_to_ = plan.up_to;
 }
 
 void TimelineLog::CoalesceDone(Lsn up_to) {
   INVARIANT(up_to >= mark_.up_to);
   mark_.up_to = up_to;
-  mark_.cleared = std::move(coalescing_clears_);
   std::vector<TruncateMark> kept = MarkAt(up_to, mark_.gc_floor).truncates;
   for (const TruncateMark& truncate : mark_.truncates) {
     if (truncate.lsn > up_to) kept.push_back(truncate);

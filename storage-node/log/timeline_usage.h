@@ -16,4 +16,11 @@ struct TimelineUsage {
   friend bool operator==(const TimelineUsage&, const TimelineUsage&) = default;
 };
 
+struct SweepResult {
+  TimelineUsage usage;
+  uint64_t versions = 0;     // that remain
+  uint64_t above_floor = 0;  // of those
+  bool postponed = false;    // a sweep at rest would free more
+};
+
 }  // namespace hexad::storage_node

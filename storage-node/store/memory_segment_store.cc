@@ -184,7 +184,7 @@ std::vector<SegmentStore::Versions> MemorySegmentStore::ReadVersions(
             ": the version at LSN ", place.lsn.value(), " fails its checksum"));
       }
       newest_first.push_back(PageVersion{place.timeline, place.lsn, version.kind, version.bytes});
-      at_image = version.kind == VersionKind::kImage;
+      at_image = IsImage(version.kind);
     }
   }
   std::reverse(newest_first.begin(), newest_first.end());
@@ -214,6 +214,45 @@ absl::Status MemorySegmentStore::ScanVersions(const PageSpan& span,
     if (!visit(place.page, {place.timeline, place.lsn, version.kind, version.bytes})) break;
   }
   return absl::OkStatus();
+}
+
+absl::Status MemorySegmentStore::ScanKeys(PgId pg, TimelineId timeline,
+                                          const KeyVisitor& visit) const {
+  absl::Status damage;
+  std::vector<std::pair<PageNo, VersionInfo>> found;
+  {
+    absl::MutexLock lock(&mutex_);
+    auto it = seen_.versions.lower_bound({pg, PageNo(0), TimelineId(), Lsn::None()});
+    for (; it != seen_.versions.end() && it->first.pg == pg; ++it) {
+      const auto& [place, version] = *it;
+      if (place.timeline != timeline) continue;
+      if (version.damaged) {
+        damage = absl::DataLossError(absl::StrCat("page ", place.page.value(), " of PG ",
+                                                  pg.value(), ": a version fails its checksum"));
+      } else {
+        found.emplace_back(place.page, VersionInfo{place.lsn, version.kind, version.bytes.size()});
+      }
+    }
+  }
+  std::ranges::sort(found, [](const auto& a, const auto& b) {
+    return std::pair(a.first, b.second.lsn) < std::pair(b.first, a.second.lsn);
+  });
+  for (const auto& [page, version] : found) {
+    if (!visit(page, version)) break;
+  }
+  return damage;
+}
+
+// A drop frees its memory at once.
+absl::StatusOr<StoreUsage> MemorySegmentStore::Reclaim(PgId pg, TimelineId timeline,
+                                                       bool /*urgent*/) {
+  absl::MutexLock lock(&mutex_);
+  StoreUsage usage;
+  const auto end = seen_.log.upper_bound({pg, timeline, Lsn::Max()});
+  for (auto it = seen_.log.lower_bound({pg, timeline, Lsn::None()}); it != end; ++it) {
+    usage.log_bytes += it->second.bytes.size();
+  }
+  return usage;
 }
 
 absl::Status MemorySegmentStore::ScanMeta(std::string_view prefix, const MetaVisitor& visit) const {

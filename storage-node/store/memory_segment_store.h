@@ -59,6 +59,8 @@ class MemorySegmentStore : public SegmentStore {
   std::vector<Versions> ReadVersions(PgId pg, std::span<const PageNo> pages,
                                      const std::vector<LsnRange>& visible) const override;
   absl::Status ScanVersions(const PageSpan& span, const VersionVisitor& visit) const override;
+  absl::Status ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const override;
+  absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) override;
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override;
   uint64_t ApproximateBytes() const override;
   uint64_t ApproximateBytes(PgId pg, TimelineId timeline) const override;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "quorum/base/checksum.h"
+#include "storage-node/log/foreign_version.h"
 #include "storage-node/log/page_builder.h"
 #include "storage-node/work/plan_runner.h"
 
@@ -30,8 +31,7 @@ class FillRunner {
     return store_.ScanVersions(span, [&](PageNo page, PageVersion version) {
       if (version.lsn > ask.coalesced) return true;
       if (!HasRoomFor(version.bytes.size())) return false;
-      const bool is_image = version.kind == VersionKind::kImage;
-      part_.versions.push_back({page, {version.lsn, is_image, std::move(version.bytes)}});
+      part_.versions.push_back({page, ForPeer(std::move(version))});
       return true;
     });
   }

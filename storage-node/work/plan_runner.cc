@@ -2,13 +2,12 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <iterator>
 #include <utility>
 
 #include "storage-node/log/chain_index.h"
-#include "storage-node/log/cleared_pages.h"
 #include "storage-node/log/page_builder.h"
 #include "storage-node/log/short_page.h"
+#include "storage-node/work/sweep_runner.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -112,10 +111,6 @@ class PageWrites : public PageOutput {
 
   const absl::Status& status() const { return status_; }
   uint64_t bytes() const { return bytes_; }  // of versions
-  int images() {
-    Count();
-    return images_;
-  }
 
  private:
   void Count() {
@@ -123,7 +118,6 @@ class PageWrites : public PageOutput {
       const auto* put = std::get_if<PutVersion>(&batch.ops[counted_]);
       if (put == nullptr) continue;
       gathered_ += std::max(put->bytes.size(), kLeastBytes);
-      if (put->kind == VersionKind::kImage) ++images_;
     }
   }
 
@@ -133,7 +127,6 @@ class PageWrites : public PageOutput {
   size_t counted_ = 0;  // of the batch's operations
   uint64_t gathered_ = 0;
   uint64_t bytes_ = 0;
-  int images_ = 0;
 };
 
 // Damage of a page is the page's; anything else is the store's.
@@ -141,6 +134,7 @@ absl::StatusOr<std::vector<StoredPage>> ReadStored(const SegmentStore& store,
                                                    const CoalescePlan& plan,
                                                    const std::vector<PageNo>& pages) {
   std::vector<StoredPage> stored;
+  if (pages.empty()) return stored;
   for (auto& head : store.ReadVersions(plan.pg, pages, plan.head)) {
     if (!head.ok() && !absl::IsDataLoss(head.status())) return head.status();
     stored.push_back({std::move(head)});
@@ -154,81 +148,22 @@ absl::StatusOr<std::vector<StoredPage>> ReadStored(const SegmentStore& store,
   return stored;
 }
 
-using PageRanges = std::vector<SegmentStore::PageRange>;
-
-void AddBelow(PageNo page, const PageVersion& version, PageRanges& ranges) {
-  if (version.lsn <= Lsn::First()) return;
-  ranges.push_back({page, {version.timeline, Lsn::First(), version.lsn.Prev()}});
-}
-
-// A read ends at an image, so each round drops one chain of each page. Damaged versions stay, for the
-// scrub to find.
-absl::Status DropRanges(const SegmentStore& store, PgId pg, PageRanges ranges, StoreBatch& batch) {
-  while (!ranges.empty()) {
-    const auto chains = store.ReadRanges(pg, ranges);
-    PageRanges older;
-    for (size_t i = 0; i < ranges.size(); ++i) {
-      if (absl::IsDataLoss(chains[i].status())) continue;
-      if (!chains[i].ok()) return chains[i].status();
-      for (const PageVersion& version : *chains[i]) {
-        batch.ops.push_back(DropVersion{pg, ranges[i].page, version.timeline, version.lsn});
-      }
-      if (!chains[i]->empty()) AddBelow(ranges[i].page, chains[i]->front(), older);
-    }
-    ranges = std::move(older);
+// The pages whose stored versions the coalescer needs, in order. One that starts with an image needs
+// them only if a crash or a peer has left versions among or above the plan's records.
+std::vector<PageNo> PagesToRead(const SegmentStore& store, const CoalescePlan& plan,
+                                std::span<const PageWork> works) {
+  std::vector<PageNo> pages;
+  std::vector<PageNo> replaced;
+  for (const PageWork& work : works)
+    (StartsWithImage(plan, work) ? replaced : pages).push_back(work.page);
+  if (replaced.empty()) return pages;
+  const LsnRange ahead{plan.timeline, plan.boxcars.front().header.first_lsn, Lsn::Max()};
+  const auto found = store.ReadVersions(plan.pg, replaced, {ahead});
+  for (size_t i = 0; i < replaced.size(); ++i) {
+    if (!found[i].ok() || !found[i]->empty()) pages.push_back(replaced[i]);
   }
-  return absl::OkStatus();
-}
-
-// Below the newest image at or below the floor nobody reads: every history shares it. A page is
-// swept when it gets another image, so its chain costs one such look per page of log; the chain
-// index with each coalescing, so that it costs one for each entry.
-absl::Status DropSuperseded(const SegmentStore& store, const CoalescePlan& plan,
-                            std::span<const PageNo> pages, StoreBatch& batch) {
-  std::vector<LsnRange> below_floor = plan.head;
-  for (LsnRange& range : below_floor) range.last = std::min(range.last, plan.floor);
-  std::erase_if(below_floor, [](const LsnRange& range) { return range.last < range.first; });
-  const auto chains = store.ReadVersions(plan.pg, pages, below_floor);
-  PageRanges superseded;
-  for (size_t i = 0; i < pages.size(); ++i) {
-    if (!chains[i].ok() && !absl::IsDataLoss(chains[i].status())) return chains[i].status();
-    if (!chains[i].ok() || chains[i]->empty()) continue;
-    const PageVersion& oldest = chains[i]->front();
-    if (oldest.kind == VersionKind::kImage && oldest.timeline == plan.timeline)
-      AddBelow(pages[i], oldest, superseded);
-  }
-  return DropRanges(store, plan.pg, std::move(superseded), batch);
-}
-
-// Drops what pages held before they were cleared, where the floor has passed that, and their entries
-// last: after a crash in the middle they are looked at again.
-absl::Status DropCleared(const SegmentStore& store, const CoalescePlan& plan, PageWrites& out) {
-  constexpr size_t kPagesOfWrite = 1024;
-  size_t pages = 0;
-  for (const ClearedStretch& stretch : plan.passed) {
-    const LsnRange at{plan.timeline, stretch.last, stretch.last};
-    const auto entry = store.ReadVersions(plan.pg, kClearedPages, {at});
-    // Without it the pages keep what they have until they are written again.
-    if (absl::IsDataLoss(entry.status())) continue;
-    if (!entry.ok()) return entry.status();
-    if (entry->empty()) continue;
-    const auto cleared = DecodeClearedPages(entry->front().bytes.view(), stretch.pages);
-    if (!cleared.ok()) continue;
-    for (std::span<const PageNo> rest(*cleared); !rest.empty();) {
-      const auto some = rest.first(std::min<size_t>(rest.size(), kPagesAtOnce));
-      rest = rest.subspan(some.size());
-      if (auto status = DropSuperseded(store, plan, some, out.batch); !status.ok()) return status;
-      pages += some.size();
-      if (pages < kPagesOfWrite) continue;
-      pages = 0;
-      out.Write();
-      if (!out.status().ok()) return out.status();
-    }
-  }
-  for (const ClearedStretch& stretch : plan.passed) {
-    out.batch.ops.push_back(DropVersion{plan.pg, kClearedPages, plan.timeline, stretch.last});
-  }
-  return absl::OkStatus();
+  std::ranges::sort(pages);
+  return pages;
 }
 
 absl::StatusOr<quorum::PageRead> PageOf(const ReadPlan& plan,
@@ -285,41 +220,28 @@ absl::StatusOr<quorum::CommitFound> RunFind(const SegmentStore& store, const Fin
 
 absl::StatusOr<CoalesceRun> RunCoalesce(SegmentStore& store, const CoalescePlan& plan,
                                         size_t write_bytes) {
+  if (plan.sweep != SweepMode::kNone) return RunSweep(store, plan, write_bytes);
   CoalesceRun run;
   PageWrites out(store, plan.start, write_bytes);
-  if (auto status = DropCleared(store, plan, out); !status.ok()) return status;
-  ClearedEntries cleared_pages(plan);
+  const StoredPage unread{std::vector<PageVersion>()};
   const PlanWork all = GroupByPage(plan);
   for (auto work = all.begin(); work != all.end();) {
     const auto end = work + std::min(all.end() - work, kPagesAtOnce);
-    std::vector<PageNo> pages;
-    std::transform(work, end, std::back_inserter(pages), [](const PageWork& w) { return w.page; });
-    auto stored = ReadStored(store, plan, pages);
+    const std::vector<PageNo> pages = PagesToRead(store, plan, {work, end});
+    const auto stored = ReadStored(store, plan, pages);
     if (!stored.ok()) return stored.status();
-    std::vector<PageNo> renewed;
-    for (auto read = stored->begin(); work != end; ++work, ++read) {
-      const int images = out.images();
-      if (auto status = CoalescePage(plan, *work, *read, out); !status.ok()) {
+    for (size_t next = 0; work != end; ++work) {
+      const bool was_read = next < pages.size() && pages[next] == work->page;
+      const StoredPage& page = was_read ? (*stored)[next++] : unread;
+      if (auto status = CoalescePage(plan, *work, page, out); !status.ok()) {
         ++run.damaged_pages;
         run.damage = std::move(status);
-      }
-      // What the page held before goes now, or once the floor has passed its clear.
-      const Lsn cleared = LastClear(*work);
-      if (cleared > plan.floor) {
-        cleared_pages.Add(work->page, cleared);
-      } else if (out.images() != images || !cleared.IsNone()) {
-        renewed.push_back(work->page);
       }
       out.MayEndWrite();
       if (!out.status().ok()) return out.status();
     }
-    if (auto status = DropSuperseded(store, plan, renewed, out.batch); !status.ok()) return status;
   }
-  // What older entries tell is the past of a past that nobody may go back to.
-  if (auto status = DropSuperseded(store, plan, {&kChainPage, 1}, out.batch); !status.ok())
-    return status;
   PutChain(plan, out.batch);
-  cleared_pages.Put(out.batch);
   out.batch.ops.insert(out.batch.ops.end(), plan.finish.ops.begin(), plan.finish.ops.end());
   out.Write();
   if (!out.status().ok()) return out.status();

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "quorum/messages.h"
 #include "storage-node/log/plans.h"
+#include "storage-node/log/timeline_usage.h"
 #include "storage-node/store/segment_store.h"
 
 namespace hexad::storage_node {
@@ -33,11 +35,12 @@ absl::StatusOr<quorum::CommitFound> RunFind(const SegmentStore& store, const Fin
 
 // Moves the plan's records into the page store, page by page, in ordered writes of `write_bytes` or
 // so; the plan's `start` comes first, its `finish` last. Whatever error
-// comes, the hot log is still there, and the plan may be carried out again.
+// comes, the hot log is still there, and the plan may be carried out again. A sweep goes to RunSweep.
 struct CoalesceRun {
   uint64_t bytes = 0;     // of versions written
   int damaged_pages = 0;  // kept as they are, see CoalescePage
   absl::Status damage;    // what is wrong with the last of them
+  std::optional<SweepResult> swept;
 };
 inline constexpr size_t kCoalesceWriteBytes = 256 * 1024;
 absl::StatusOr<CoalesceRun> RunCoalesce(SegmentStore& store, const CoalescePlan& plan,

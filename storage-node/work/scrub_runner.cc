@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/checksum.h"
+#include "storage-node/log/foreign_version.h"
 #include "storage-node/work/plan_runner.h"
 
 namespace hexad::storage_node {
@@ -62,8 +63,7 @@ absl::Status AddVersions(const SegmentStore& store, const ReadPlan& plan, quorum
   auto status = ForEachPart(store, plan, [&](std::vector<PageVersion> part) {
     for (auto version = part.rbegin(); version != part.rend(); ++version) {
       bytes += version->bytes.size();
-      fill.versions.push_back(
-          {version->lsn, version->kind == VersionKind::kImage, std::move(version->bytes)});
+      fill.versions.push_back(ForPeer(std::move(*version)));
     }
     return bytes <= quorum::kMaxScrubBytes;
   });

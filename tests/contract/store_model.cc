@@ -91,7 +91,7 @@ std::vector<PageVersion> StoreModel::Read(PgId pg, PageNo page,
       const auto& [v_pg, v_page, timeline, lsn] = key;
       if (v_pg != pg || v_page != page || timeline != range->timeline) continue;
       if (lsn < range->first || lsn > range->last) continue;
-      if (version.first == VersionKind::kImage) found.clear();
+      if (IsImage(version.first)) found.clear();
       found.push_back(PageVersion{timeline, lsn, version.first, BytesRef::Own(version.second)});
     }
   }

@@ -32,6 +32,14 @@ class RefusingStore : public storage_node::SegmentStore {
                             const VersionVisitor& /*visit*/) const override {
     return Refusal();
   }
+  absl::Status ScanKeys(PgId /*pg*/, TimelineId /*timeline*/,
+                        const KeyVisitor& /*visit*/) const override {
+    return Refusal();
+  }
+  absl::StatusOr<storage_node::StoreUsage> Reclaim(PgId /*pg*/, TimelineId /*timeline*/,
+                                                   bool /*urgent*/) override {
+    return Refusal();
+  }
   absl::Status ScanMeta(std::string_view /*prefix*/, const MetaVisitor& /*visit*/) const override {
     return Refusal();
   }

@@ -45,6 +45,11 @@ class WriteCollector : public SegmentStore {
   absl::Status ScanVersions(const PageSpan& span, const VersionVisitor& visit) const override {
     return store_.ScanVersions(span, visit);
   }
+  absl::Status ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const override {
+    return store_.ScanKeys(pg, timeline, visit);
+  }
+  // The drops are not written yet, and the simulated disk has no files to clean.
+  absl::StatusOr<StoreUsage> Reclaim(PgId, TimelineId, bool) override { return StoreUsage(); }
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override {
     return store_.ScanMeta(prefix, visit);
   }
@@ -72,6 +77,7 @@ quorum::Refused CannotServe(const quorum::Envelope& from, const absl::Status& st
 struct SimNode::Coalescing {
   Ticket ticket;
   std::deque<StoreBatch> writes;
+  std::optional<SweepResult> swept;
 };
 
 SimNode::SimNode(Scheduler& scheduler, NodeSurroundings& around, NodeIndex index,
@@ -412,6 +418,7 @@ void SimNode::Carry(Coalesce coalesce) {
                           [this, status = run.status()] { EndCoalescing(status); });
   }
   coalescing_->writes = collector.TakeWrites();
+  coalescing_->swept = run->swept;
   process_.After(Jittered(speed_.read), [this] { WriteOnCoalescing(); });
 }
 
@@ -432,9 +439,9 @@ void SimNode::WriteOnCoalescing() {
 
 void SimNode::EndCoalescing(const absl::Status& status) {
   if (!status.ok()) coalesce_not_before_ = scheduler_.now() + kCoalesceBackOff;
-  const Ticket ticket = coalescing_->ticket;
+  const Coalesced outcome{coalescing_->ticket, status, coalescing_->swept};
   coalescing_.reset();
-  Step(Coalesced{ticket, status});
+  Step(outcome);
 }
 
 }  // namespace hexad::sim

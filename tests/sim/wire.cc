@@ -7,7 +7,7 @@
 #include "proto/fill_codec.h"
 #include "proto/frame_codec.h"
 #include "quorum/base/check.h"
-#include "storage-node/log/cleared_pages.h"
+#include "storage-node/log/chain_index.h"
 
 namespace hexad::sim {
 
@@ -52,7 +52,7 @@ quorum::SegmentRequest Corrupted(quorum::SegmentRequest request, uint64_t draw) 
 void Garble(quorum::FillPart& part, uint64_t draw) {
   for (size_t i = 1; i < part.versions.size(); ++i) {
     auto& [page, version] = part.versions[i];
-    if (page >= storage_node::kClearedPages) return;  // indexes have no digests
+    if (page == storage_node::kChainPage) return;  // the index has no digests
     if (page == part.versions[i - 1].page || !version.is_image || version.bytes.empty()) continue;
     std::string bytes(version.bytes.view());
     bytes[draw % bytes.size()] ^= 1;

@@ -60,6 +60,7 @@ struct NodeUnderTest {
     options.incarnation = roster[0].incarnation;
     options.coalesce_at_bytes = 100;
     options.scrub_pages = 0;
+    options.sweep_every = Duration::Seconds(3600);  // see Sweep()
     EXPECT_TRUE(Start().ok());
   }
 
@@ -201,7 +202,15 @@ struct NodeUnderTest {
     store.writes_left = writes;
     const auto run = storage_node::RunCoalesce(store, job.plan, /*write_bytes=*/1);
     store.writes_left = INT_MAX;
-    if (run.ok()) Do(Coalesced{job.ticket, absl::OkStatus()});
+    if (run.ok()) Do(Coalesced{job.ticket, absl::OkStatus(), run->swept});
+  }
+  // Lets the sweep's timer fire, and carries out what follows. Returns the number of plans.
+  int Sweep() {
+    Tick(Duration());
+    Tick(options.sweep_every);
+    int plans = 0;
+    for (; !coalesces.empty(); ++plans) RunCoalesce();
+    return plans;
   }
   // A page read as the host serves it.
   quorum::ReadPage ReadOf(EpochId epoch, PageNo page, Lsn read_point, Lsn complete_to) const {

@@ -9,6 +9,7 @@
 #include "storage-node/core/fill_pages.h"
 #include "storage-node/core/fill_timelines.h"
 #include "storage-node/core/rebuild/copy_writes.h"
+#include "storage-node/log/chain_index.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -78,6 +79,7 @@ bool CopyRebuild::MustWait(FillSite& site) const {
   SegmentTimeline& own = site.timelines().At(wanted_.id);
   if (next_ != Next::kPrepare) return own.adopting > 0;
   own.held = true;
+  own.sweep.VersionsReplaced();
   return own.adopting > 0 || !site.turn().is_at_rest();
 }
 
@@ -96,8 +98,8 @@ absl::Status CopyRebuild::StartNext(FillSite& site) {
     case Next::kPrepare:
       return Prepare(site);
     case Next::kIndexes: {
-      const ReplacePages::Range both{kClearedPages.value(), uint64_t{kClearedPages.value()} + 2};
-      pages_.emplace(wanted_.id, std::vector{sources_.front()}, std::deque{both}, &indexes_);
+      const ReplacePages::Range chain{kChainPage.value(), uint64_t{kChainPage.value()} + 1};
+      pages_.emplace(wanted_.id, std::vector{sources_.front()}, std::deque{chain}, &indexes_);
       next_ = Next::kPages;
       break;
     }

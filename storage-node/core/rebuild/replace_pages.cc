@@ -9,6 +9,7 @@
 #include "storage-node/core/fill_pages.h"
 #include "storage-node/core/fill_source.h"
 #include "storage-node/core/rebuild/fork_sample.h"
+#include "storage-node/log/foreign_version.h"
 #include "storage-node/log/kept_forks.h"
 
 namespace hexad::storage_node {
@@ -194,7 +195,7 @@ void ReplacePages::Write(FillSite& site) {
     batch.ops.emplace_back(DropPage{pg, first(), timeline_, count()});
   }
   for (const auto& [page, version] : std::exchange(chunk_->versions, {})) {
-    const VersionKind kind = version.is_image ? VersionKind::kImage : VersionKind::kRun;
+    const VersionKind kind = KindOf(version);
     batch.ops.emplace_back(
         PutVersion{pg, page, timeline_, version.lsn, kind, std::string(version.bytes.view())});
   }

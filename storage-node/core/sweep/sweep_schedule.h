@@ -1,0 +1,58 @@
+// When one timeline of a segment is worth a sweep. A sweep scans all its keys, so under load it waits
+// for enough garbage to pay for that. At rest it runs once. Nothing here is stored: a node sweeps
+// each timeline after it starts.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "storage-node/log/plans.h"
+#include "storage-node/log/timeline_usage.h"
+
+namespace hexad::storage_node {
+
+enum class SweepTrigger : uint8_t { kCoalesced, kTimer };
+
+class SweepSchedule {
+ public:
+  // What the outcome of a sweep depends on.
+  struct Inputs {
+    Lsn floor;
+    Lsn coalesced;
+    Lsn pgmrpl;
+    Lsn log_needed_from;
+    Lsn last_truncate;  // at or below the floor
+    std::vector<Lsn> forks;  // sorted
+    uint64_t hot_mib = 0;
+    EpochId epoch;
+    bool dropped = false;
+    bool disk_low = false;
+    friend bool operator==(const Inputs&, const Inputs&) = default;
+  };
+
+  // Unless it returns kNone, a sweep is running until Finish.
+  SweepMode Start(const Inputs& now, SweepTrigger trigger);
+  // Without a result it has failed, and the timer starts another.
+  void Finish(const std::optional<SweepResult>& result);
+
+  void CountCoalescing(const CoalescePlan& plan);
+  // A peer's versions may include garbage.
+  void VersionsReplaced() { swept_.reset(); }
+
+  bool running() const { return running_.has_value(); }
+  const std::optional<SweepResult>& last() const { return last_; }
+
+ private:
+  SweepMode Choose(const Inputs& now, SweepTrigger trigger) const;
+  uint64_t RecordsPassed(const Inputs& now) const;
+
+  std::optional<Inputs> checked_;  // at the last timer
+  std::optional<Inputs> running_;
+  std::optional<Inputs> swept_;
+  std::optional<SweepResult> last_;
+  uint64_t new_records_ = 0;  // coalesced since the last sweep
+  uint64_t new_bytes_ = 0;
+};
+
+}  // namespace hexad::storage_node

@@ -1,0 +1,204 @@
+#include "storage-node/log/page_gc.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "quorum/base/check.h"
+#include "quorum/base/marks.h"
+#include "storage-node/log/chain_index.h"
+#include "storage-node/log/page_chain.h"
+
+namespace hexad::storage_node {
+namespace {
+
+ReadView ClipView(ReadView view, Lsn above, Lsn up_to) {
+  for (LsnRange& range : view) {
+    range.first = std::max(range.first, above.Next());
+    range.last = std::min(range.last, up_to);
+  }
+  std::erase_if(view, [](const LsnRange& range) { return range.last < range.first; });
+  return view;
+}
+
+// LSNs rise along a history, also from one timeline to the next.
+bool SeesTruncate(const ReadView& view, const TruncateMark& mark) {
+  return std::ranges::any_of(view, [&](const LsnRange& range) {
+    return range.first <= mark.lsn && mark.lsn <= range.last;
+  });
+}
+
+uint64_t BytesUpTo(const PageGc::Versions& versions, Lsn up_to) {
+  uint64_t bytes = 0;
+  for (const VersionInfo& version : versions) {
+    if (version.lsn <= up_to) bytes += version.bytes;
+  }
+  return bytes;
+}
+
+}  // namespace
+
+std::vector<ReadView> ReadersAt(Lsn floor, const ReadView& head,
+                                const std::vector<ForkView>& forks) {
+  std::vector<ReadView> readers = {ClipView(head, Lsn::None(), floor)};
+  for (const ForkView& fork : forks) {
+    ReadView view = ClipView(fork.visible, Lsn::None(), floor);
+    if (view != readers.front()) readers.push_back(std::move(view));
+  }
+  return readers;
+}
+
+void KeepTruncates(Lsn floor, const std::vector<ReadView>& readers,
+                   std::vector<TruncateMark>& truncates) {
+  std::set<Lsn> used;
+  for (const ReadView& reader : readers) {
+    std::optional<PageNo> covered_from;  // by a later truncate
+    for (auto mark = truncates.rbegin(); mark != truncates.rend(); ++mark) {
+      if (covered_from.has_value() && *covered_from <= mark->from_page) continue;
+      if (!SeesTruncate(reader, *mark)) continue;
+      covered_from = mark->from_page;
+      used.insert(mark->lsn);
+    }
+  }
+  std::erase_if(truncates, [&](const TruncateMark& mark) {
+    return mark.lsn <= floor && !used.contains(mark.lsn);
+  });
+}
+
+Lsn LastTruncate(const CoalescePlan& plan, PageNo page, Lsn up_to, const ReadView& visible) {
+  Lsn last;
+  if (page == kChainPage) return last;
+  for (const TruncateMark& mark : plan.truncates) {
+    if (mark.from_page > page || mark.lsn > up_to) continue;
+    if (SeesTruncate(visible, mark)) last = std::max(last, mark.lsn);
+  }
+  return last;
+}
+
+PageGc::PageGc(const CoalescePlan& plan)
+    : plan_(plan),
+      floor_(std::min(plan.floor, plan.up_to)),
+      readers_(ReadersAt(floor_, plan.head, plan.forks)),
+      oldest_retained_(ClipView(plan.head, Lsn::None(), plan.pgmrpl)) {
+  INVARIANT(plan.sweep != SweepMode::kNone);
+  INVARIANT(plan.boxcars.empty());
+}
+
+template <class Use>
+void PageGc::ForEachUsed(PageNo page, const Versions& versions, const ReadView& reader,
+                         Use use) const {
+  if (reader.empty()) return;
+  const Lsn at = reader.front().last;
+  const Lsn cut = LastTruncate(plan_, page, at, reader);
+  auto version =
+      std::ranges::partition_point(versions, [at](const VersionInfo& v) { return v.lsn > at; });
+  for (; version != versions.end() && version->lsn > cut; ++version) {
+    if (!InRanges(reader, plan_.timeline, version->lsn)) continue;
+    use(static_cast<size_t>(version - versions.begin()));
+    if (IsImage(version->kind)) return;
+  }
+}
+
+const VersionInfo* PageGc::NewestUsed(PageNo page, const Versions& versions,
+                                      const ReadView& reader) const {
+  size_t newest = versions.size();
+  ForEachUsed(page, versions, reader, [&](size_t i) { newest = std::min(newest, i); });
+  return newest == versions.size() ? nullptr : &versions[newest];
+}
+
+PageGc::Versions PageGc::Keep(PageNo page, const Versions& versions, StoreBatch& out) const {
+  std::vector<bool> used(versions.size());
+  for (const ReadView& reader : readers_) {
+    ForEachUsed(page, versions, reader, [&](size_t i) { used[i] = true; });
+  }
+  Versions kept;
+  for (size_t i = 0; i < versions.size(); ++i) {
+    INVARIANT(i == 0 || versions[i].lsn < versions[i - 1].lsn);
+    if (page != kObsoleteIndexPage && (used[i] || versions[i].lsn > floor_)) {
+      kept.push_back(versions[i]);
+    } else {
+      SOMETIMES(sweep_drops_a_version);
+      out.ops.emplace_back(DropVersion{plan_.pg, page, plan_.timeline, versions[i].lsn});
+    }
+  }
+  return kept;
+}
+
+PageGc::LongChains PageGc::FindLongChains(PageNo page, const Versions& kept) const {
+  const uint64_t least_saving = plan_.page_size / 4;
+  const uint64_t before = BytesUpTo(kept, floor_);
+  if (before <= plan_.page_size + least_saving || plan_.floor > floor_) return LongChains::kNone;
+  std::set<Lsn> images;
+  uint64_t after = 0;
+  for (const ReadView& reader : readers_) {
+    const VersionInfo* newest = NewestUsed(page, kept, reader);
+    if (newest == nullptr || !images.insert(newest->lsn).second) continue;
+    after += IsImage(newest->kind) ? newest->bytes : plan_.page_size;
+  }
+  if (before <= after + least_saving) return LongChains::kNone;
+  uint64_t head = 0;
+  ForEachUsed(page, kept, readers_.front(), [&](size_t i) { head += kept[i].bytes; });
+  return before - head > after ? LongChains::kForks : LongChains::kHead;
+}
+
+absl::StatusOr<PageGc::Versions> PageGc::Collapse(PageNo page, const Versions& kept,
+                                                  const Read& read, StoreBatch& out) const {
+  INVARIANT(plan_.floor == floor_);
+  std::map<Lsn, std::string> images;
+  for (const ReadView& reader : readers_) {
+    const VersionInfo* newest = NewestUsed(page, kept, reader);
+    if (newest == nullptr || IsImage(newest->kind)) continue;
+    const Lsn cut = LastTruncate(plan_, page, floor_, reader);
+    const ReadView visible = ClipView(reader, cut, floor_);
+    const auto versions = read(visible);
+    if (!versions.ok()) return versions.status();
+    if (versions->empty() || versions->back().lsn != newest->lsn) return kept;
+    const auto last = LastOfRun(versions->back(), {{plan_.timeline, Lsn::First(), Lsn::Max()}});
+    if (!last.ok()) return absl::DataLossError(last.status().message());
+    if (*last > floor_) return kept;  // an image inside the run would hide the rest of it
+    PageChain chain(page, plan_.page_size, cut);
+    if (auto status = chain.Apply({*versions, visible, {}}); !status.ok()) {
+      return absl::DataLossError(status.message());
+    }
+    const Lsn lsn = chain.at();
+    images[lsn] = ImageOf(chain.Take());
+  }
+  Versions all = kept;
+  std::erase_if(all, [&](const VersionInfo& version) { return images.contains(version.lsn); });
+  StoreBatch batch;
+  for (auto& [lsn, bytes] : images) {
+    all.push_back({lsn, VersionKind::kImage, bytes.size()});
+    batch.ops.emplace_back(
+        PutVersion{plan_.pg, page, plan_.timeline, lsn, VersionKind::kImage, std::move(bytes)});
+  }
+  std::ranges::sort(all, std::greater<>(), &VersionInfo::lsn);
+  Versions after = Keep(page, all, batch);
+  if (BytesUpTo(after, floor_) >= BytesUpTo(kept, floor_)) return kept;
+  SOMETIMES(sweep_replaces_chains_with_images);
+  for (StoreOp& op : batch.ops) out.ops.push_back(std::move(op));
+  return after;
+}
+
+void PageGc::Count(PageNo page, const Versions& kept, SweepResult& result) const {
+  TimelineUsage& usage = result.usage;
+  // Later causes override earlier ones.
+  std::vector<uint64_t*> cause(kept.size(), &usage.held_bytes);
+  for (const ForkView& fork : plan_.forks) {
+    ForEachUsed(page, kept, fork.visible, [&](size_t i) { cause[i] = &usage.clone_bytes; });
+  }
+  for (size_t i = 0; !plan_.head.empty() && i < kept.size() && kept[i].lsn > plan_.pgmrpl; ++i) {
+    cause[i] = &usage.history_bytes;
+  }
+  ForEachUsed(page, kept, oldest_retained_, [&](size_t i) { cause[i] = &usage.history_bytes; });
+  ForEachUsed(page, kept, plan_.head, [&](size_t i) { cause[i] = &usage.live_bytes; });
+  for (size_t i = 0; i < kept.size(); ++i) {
+    *cause[i] += kept[i].bytes;
+    if (kept[i].lsn > floor_) ++result.above_floor;
+  }
+  result.versions += kept.size();
+}
+
+}  // namespace hexad::storage_node

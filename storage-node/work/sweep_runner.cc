@@ -1,0 +1,121 @@
+#include "storage-node/work/sweep_runner.h"
+
+#include <utility>
+
+#include "storage-node/log/page_gc.h"
+
+namespace hexad::storage_node {
+namespace {
+
+class SweepRunner {
+ public:
+  SweepRunner(SegmentStore& store, const CoalescePlan& plan, size_t write_bytes)
+      : store_(store), plan_(plan), gc_(plan), write_bytes_(write_bytes) {}
+
+  absl::StatusOr<CoalesceRun> Run() && {
+    // The floor goes first: after a crash, no read below it is admitted.
+    absl::Status status = Write(plan_.start);
+    if (status.ok()) status = SweepPages();
+    if (status.ok()) status = Write(drops_);
+    if (status.ok()) status = WriteImages();
+    if (status.ok()) status = Write(plan_.finish);
+    if (!status.ok()) return status;
+    const auto space = store_.Reclaim(plan_.pg, plan_.timeline, plan_.sweep == SweepMode::kUrgent);
+    if (!space.ok()) return space.status();
+    result_.usage.log_bytes = space->log_bytes;
+    result_.usage.garbage_bytes = space->garbage_bytes;
+    run_.swept = result_;
+    return std::move(run_);
+  }
+
+ private:
+  static constexpr size_t kDropBytes = 48;  // a key and its framing
+
+  absl::Status Write(const StoreBatch& batch) {
+    return batch.ops.empty() ? absl::OkStatus() : store_.Write({&batch}, Durability::kOrdered);
+  }
+
+  absl::Status SweepPages() {
+    absl::Status status;
+    PageNo current;
+    PageGc::Versions versions;
+    absl::Status scanned =
+        store_.ScanKeys(plan_.pg, plan_.timeline, [&](PageNo page, const VersionInfo& version) {
+          if (page != current) {
+            status = SweepPage(std::exchange(current, page), versions);
+            versions.clear();
+          }
+          versions.push_back(version);
+          return status.ok();
+        });
+    if (!status.ok()) return status;
+    if (absl::IsDataLoss(scanned)) {
+      ++run_.damaged_pages;
+      run_.damage = std::move(scanned);
+    } else if (!scanned.ok()) {
+      return scanned;
+    }
+    return SweepPage(current, versions);
+  }
+
+  absl::Status SweepPage(PageNo page, const PageGc::Versions& versions) {
+    PageGc::Versions kept = gc_.Keep(page, versions, drops_);
+    if (auto status = Collapse(page, kept); !status.ok()) return status;
+    gc_.Count(page, kept, result_);
+    if (drops_.ops.size() * kDropBytes + image_bytes_ < write_bytes_) return absl::OkStatus();
+    if (auto status = Write(std::exchange(drops_, {})); !status.ok()) return status;
+    return WriteImages();
+  }
+
+  absl::Status Collapse(PageNo page, PageGc::Versions& kept) {
+    const PageGc::LongChains chains = gc_.FindLongChains(page, kept);
+    if (chains == PageGc::LongChains::kNone || no_space_) return absl::OkStatus();
+    if (chains == PageGc::LongChains::kHead && plan_.sweep == SweepMode::kBusy) {
+      result_.postponed = true;
+      return absl::OkStatus();
+    }
+    const auto read = [&](const ReadView& view) {
+      return store_.ReadVersions(plan_.pg, page, view);
+    };
+    const size_t before = images_.ops.size();
+    auto after = gc_.Collapse(page, kept, read, images_);
+    // The chain stays. Only the scrub, which also reads hot logs, can tell whether it is damaged.
+    if (absl::IsDataLoss(after.status())) return absl::OkStatus();
+    if (!after.ok()) return after.status();
+    kept = *std::move(after);
+    for (size_t i = before; i < images_.ops.size(); ++i) {
+      const auto* put = std::get_if<PutVersion>(&images_.ops[i]);
+      image_bytes_ += put == nullptr ? kDropBytes : put->bytes.size();
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status WriteImages() {
+    const size_t bytes = std::exchange(image_bytes_, 0);
+    absl::Status status = Write(std::exchange(images_, {}));
+    if (status.ok()) run_.bytes += bytes;
+    if (!absl::IsResourceExhausted(status)) return status;
+    no_space_ = result_.postponed = true;
+    return absl::OkStatus();
+  }
+
+  SegmentStore& store_;
+  const CoalescePlan& plan_;
+  const PageGc gc_;
+  const size_t write_bytes_;
+  StoreBatch drops_;
+  StoreBatch images_;  // with the drops of the chains that they replace
+  size_t image_bytes_ = 0;
+  bool no_space_ = false;
+  SweepResult result_;
+  CoalesceRun run_;
+};
+
+}  // namespace
+
+absl::StatusOr<CoalesceRun> RunSweep(SegmentStore& store, const CoalescePlan& plan,
+                                     size_t write_bytes) {
+  return SweepRunner(store, plan, write_bytes).Run();
+}
+
+}  // namespace hexad::storage_node
