@@ -15,6 +15,7 @@
 #include "quorum/base/bytes.h"
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
+#include "quorum/node_messages.h"
 #include "quorum/stamps.h"
 #include "quorum/writer/volume_writer.h"
 #include "storage-node/log/store_batch.h"
@@ -200,6 +201,16 @@ struct DiskDiscarded {
   NodeIndex node = 0;
 };
 
+// From now on the disk may ignore read holds: its clock jumped, it ran low, or it rebuilds a copy.
+struct HoldsWaived {
+  NodeIndex node = 0;
+};
+
+// A node receives this order.
+struct ExpiryOrdered {
+  const quorum::ExpireHistory* order = nullptr;
+};
+
 // Faults have stopped; `everywhere`: for all nodes, otherwise for a core of them.
 struct Healed {
   bool everywhere = false;
@@ -375,16 +386,17 @@ struct LeasedReadServed {
 struct Event
     : std::variant<MtrIssued, MtrAcked, MtrUnknown, VdlMoved, EpochOpened, ReadPointOffered,
                    OpeningGivenUp, WriterFenced, PageAnswered, SegmentReplied, BatchPersisted,
-                   NodeStarted, NodeStopped, DiskHarmed, Healed, ReadPointsHeld, PageRefused,
-                   OpeningAsked, OpeningHeard, OpeningBegins, BacktrackAsked, BacktrackEnded,
-                   CloneMade, CloneFailed, CloneDropped, OfClone, SqlBegun, SqlEnded, SqlAnswered,
-                   SqlDatabaseSeen, FileDone, FilesSynced, FileRead, FilesSeen, MembershipTold,
-                   FillBegan, FillEnded, NameAsked, NameTold, FilesMounted, DiskRestored,
-                   StampsSent, RollbackFound, DiskDiscarded, TermBegan, LeaseExtended,
-                   LeaseReturned, LeasedReadStarted, LeasedReadServed> {
+                   NodeStarted, NodeStopped, HoldsWaived, ExpiryOrdered, DiskHarmed, Healed,
+                   ReadPointsHeld, PageRefused, OpeningAsked, OpeningHeard, OpeningBegins,
+                   BacktrackAsked, BacktrackEnded, CloneMade, CloneFailed, CloneDropped, OfClone,
+                   SqlBegun, SqlEnded, SqlAnswered, SqlDatabaseSeen, FileDone, FilesSynced,
+                   FileRead, FilesSeen, MembershipTold, FillBegan, FillEnded, NameAsked, NameTold,
+                   FilesMounted, DiskRestored, StampsSent, RollbackFound, DiskDiscarded, TermBegan,
+                   LeaseExtended, LeaseReturned, LeasedReadStarted, LeasedReadServed> {
   using variant::variant;
 };
 
+inline constexpr Duration kSimHoldTtl = Duration::Millis(400);  // also the nodes' grace period
 inline constexpr ClusterId kClusterId(7);
 
 // The volume that the checkers know; other timelines are clones of it.

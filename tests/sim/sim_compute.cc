@@ -65,6 +65,7 @@ void SimCompute::Start(ProcessId id, compute::OpenVolume open) {
   core.lal = options_.lal;
   core.commit_timeout = options_.load.commit_timeout;
   core.mark_every = options_.mark_every;
+  core.hold_ttl = kSimHoldTtl;
   core.seed = prng_.Next();
   if (options_.leases.has_value() && open.mode != OpenMode::kSnapshot) {
     lease_ = std::make_unique<SimLease>(fabric_, *this, *options_.leases, prng_.Next());

@@ -164,6 +164,7 @@ NodeIndex SimNode::disk_number() const {
 }
 
 void SimNode::JumpAhead(Duration by) {
+  around_.OnEvent(HoldsWaived{disk_number()});
   process_.JumpAhead(by);
   tick_at_ = Instant::Never();
   if (core_ != nullptr) ArmTick();
@@ -176,6 +177,12 @@ void SimNode::Give(NodeInput input) {
 }
 
 void SimNode::Step(const NodeInput& input) {
+  const auto* space = std::get_if<DiskSpaceChanged>(&input);
+  if (std::holds_alternative<RebuildAsked>(input) || (space != nullptr && space->low)) {
+    around_.OnEvent(HoldsWaived{disk_number()});
+  } else if (const auto* expire = std::get_if<ExpireAsked>(&input)) {
+    around_.OnEvent(ExpiryOrdered{&expire->order});
+  }
   std::vector<NodeEffect> effects;
   core_->Step(input, process_.now(), effects);
   if (++steps_ % kCheckOneIn == 0) core_->CheckInvariants();

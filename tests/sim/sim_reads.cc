@@ -29,12 +29,13 @@ void SimCompute::ReadSomething() {
       volume.pages().Unpin(views_.front().read_point, now, out);
     }
     Lsn read_point = core().vdl();
-    if (writes && (views_.empty() || prng_.OneIn(8))) {
+    const bool keeps_views = writes || core().mode() == backtrack::OpenMode::kSnapshot;
+    if (keeps_views && (views_.empty() || prng_.OneIn(8))) {
       const auto age = static_cast<uint64_t>(options_.load.read_point_age.nanos());
       const Instant until = now + Duration::Nanos(static_cast<int64_t>(prng_.Below(age + 1)));
       views_.push_back({read_point, views_.empty() ? until : std::max(until, views_.back().until)});
       volume.pages().Pin(read_point, now, out);
-    } else if (writes) {
+    } else if (keeps_views) {
       read_point = views_[prng_.Below(views_.size())].read_point;
     }
     const auto read = [this, page, read_point](const absl::StatusOr<compute::PageSnapshot>& got) {

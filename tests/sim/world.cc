@@ -64,6 +64,7 @@ void World::MakeCluster() {
     node.coalesce_at_bytes = options_.coalesce_at_bytes;
     node.hot_log_limit_bytes = options_.hot_log_limit_bytes;
     node.gossip_every = options_.gossip_every;
+    node.hold_grace = kSimHoldTtl;
     node.scrub_every = options_.scrub_every;
     node.scrub_pages = options_.scrub_pages;
     node.scrub_rest = node.scrub_rest_under_load = 9;  // more turns meet more faults

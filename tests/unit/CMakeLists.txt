@@ -40,6 +40,7 @@ foreach(pair
         segment_clone:hexad_storage_node_store segment_clone_drop:hexad_storage_node_store
         stamps:hexad_storage_node_memory stamps:hexad_proto quarantine:hexad_repair_core
         lease:hexad_failover_core lease:hexad_storage_node_core segment_lease:hexad_storage_node_memory
+        segment_retention:hexad_storage_node_memory expiry_planner:hexad_repair_core
         segment_damage:hexad_storage_node_store
         scrub:hexad_storage_node_store fill:hexad_storage_node_store rebuild:hexad_storage_node_memory
         segment_state:hexad_storage_node_store timeline_log:hexad_storage_node_store

@@ -12,6 +12,8 @@ namespace hexad::sim {
 
 void GcFloorChecker::See(const Event& event) {
   if (const auto* persisted = std::get_if<BatchPersisted>(&event)) OnPersisted(*persisted);
+  if (const auto* expiry = std::get_if<ExpiryOrdered>(&event)) OnExpiry(*expiry->order);
+  TrackHolds(event);
   if (const auto* held = std::get_if<ReadPointsHeld>(&event)) {
     lowest_[held->reader] = held->lowest;
   } else if (const auto* opened = std::get_if<EpochOpened>(&event)) {
@@ -19,7 +21,7 @@ void GcFloorChecker::See(const Event& event) {
     newest_ = opened->start->epoch;
     // A writer that comes after another one finds the floor as that one left it, who knew nothing
     // of its read points.
-    if (writer_ != opened->writer) found_ = opened->start->manifest.retained_from;
+    if (writer_ != opened->writer) found_ = std::max(found_, opened->start->manifest.retained_from);
     writer_ = opened->writer;
   }
 }
@@ -38,6 +40,39 @@ void GcFloorChecker::OnPersisted(const BatchPersisted& persisted) {
   }
 }
 
+void GcFloorChecker::OnExpiry(const quorum::ExpireHistory& order) {
+  for (const auto& volume : order.volumes) {
+    if (volume.first_pg.timeline != root_.timeline) continue;
+    Expect(volume.pgmrpl <= HighestKept(), "the repairer sends PGMRPL ", volume.pgmrpl.value(),
+           ", but a write quorum stores only R = ", HighestKept().value());
+    found_ = std::max(found_, volume.pgmrpl);  // a disconnected writer loses its read points
+  }
+}
+
+void GcFloorChecker::TrackHolds(const Event& event) {
+  if (const auto* waived = std::get_if<HoldsWaived>(&event)) waived_.insert(waived->node);
+  if (const auto* harmed = std::get_if<DiskHarmed>(&event)) waived_.insert(harmed->node);
+  if (const auto* fill = std::get_if<FillBegan>(&event)) holds_.erase({fill->node, fill->pg});
+  backtracked_ = backtracked_ || std::holds_alternative<BacktrackAsked>(event);
+  const auto* replied = std::get_if<SegmentReplied>(&event);
+  const auto* polled = replied == nullptr ? nullptr : std::get_if<quorum::Polled>(replied->answer);
+  if (polled == nullptr || !polled->hold.has_value() || polled->from.timeline != root_.timeline)
+    return;
+  // The node's clock may run fast.
+  const Duration ttl = Duration::Millis(polled->hold->ttl_ms) * 3 / 4;
+  holds_[{replied->node, polled->from.pg}][polled->round] = {polled->hold->read_point,
+                                                             looked_at_ + ttl};
+}
+
+void GcFloorChecker::CheckHolds(NodeIndex disk, const storage_node::SegmentDescription& segment) {
+  if (backtracked_ || waived_.contains(disk)) return;
+  for (const auto& [holder, hold] : holds_[{disk, segment.pg}]) {
+    Expect(looked_at_ >= hold.until || segment.gc_floor <= hold.read_point, "disk ", disk + 1,
+           " has GC floor ", segment.gc_floor.value(), " of PG ", segment.pg.value(),
+           ", but granted a hold at ", hold.read_point.value());
+  }
+}
+
 Lsn GcFloorChecker::HighestKept() const {
   std::vector<Lsn> kept;
   for (const auto& [node, lsn] : retained_from_) kept.push_back(lsn);
@@ -47,13 +82,15 @@ Lsn GcFloorChecker::HighestKept() const {
 }
 
 void GcFloorChecker::Look(const WorldView& world) {
+  looked_at_ = world.now();
   const Lsn lowest = lowest_[writer_];
   const Lsn retained = HighestKept();
   for (NodeIndex node = 0; node < world.nodes(); ++node) {
     const storage_node::NodeCore* core = world.core(node);
     if (core == nullptr) continue;
     for (const storage_node::SegmentDescription& d : core->Describe(world.now())) {
-      if (d.timeline != root_.timeline) continue;
+      if (d.timeline != root_.timeline || d.dropped) continue;
+      CheckHolds(node, d);
       Expect(d.gc_floor <= retained, "n", node + 1, " has GC floor ", d.gc_floor.value(), " of PG ",
              d.pg.value(), ", and a write quorum keeps no manifest that retains from above ",
              retained.value());

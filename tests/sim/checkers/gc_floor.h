@@ -4,6 +4,8 @@
 #pragma once
 
 #include <map>
+#include <set>
+#include <utility>
 
 #include "tests/sim/checker.h"
 
@@ -11,6 +13,7 @@ namespace hexad::sim {
 
 // And none gives up what a fork may need: no segment's floor lies above the floor R of every
 // manifest that a write quorum of the first PG has kept (docs/fork.md).
+// Nor does a floor pass a read hold that its segment granted, even across a restart.
 class GcFloorChecker : public Checker {
  public:
   explicit GcFloorChecker(TimelineRoot root = {}) : root_(root) {}
@@ -22,6 +25,14 @@ class GcFloorChecker : public Checker {
  private:
   void OnPersisted(const BatchPersisted& persisted);
   Lsn HighestKept() const;
+  void OnExpiry(const quorum::ExpireHistory& order);
+  void TrackHolds(const Event& event);
+  void CheckHolds(NodeIndex disk, const storage_node::SegmentDescription& segment);
+
+  struct Hold {
+    Lsn read_point;
+    Instant until;  // it lasts at least this long
+  };
 
   const TimelineRoot root_;
   size_t write_ = 4;                        // of the first PG
@@ -30,6 +41,10 @@ class GcFloorChecker : public Checker {
   ProcessId writer_ = 0;
   Lsn found_;                        // R as that writer found it
   std::map<ProcessId, Lsn> lowest_;  // None(): it holds no read point
+  std::map<std::pair<NodeIndex, PgId>, std::map<uint64_t, Hold>> holds_;  // by holder
+  std::set<NodeIndex> waived_;
+  bool backtracked_ = false;  // a segment that lacks an expired branch ignores holds
+  Instant looked_at_;
 };
 
 }  // namespace hexad::sim

@@ -66,11 +66,13 @@ class VolumeCoreTest : public ::testing::Test {
       } else if (auto* ended = std::get_if<BacktrackEnded>(&effect)) {
         ended_.push_back(std::move(*ended));
       } else if (auto* located = std::get_if<Located>(&effect)) {
-        located_ = std::move(located->around);
+        located_ = located->around;
       }
     }
   }
   void Ask(const quorum::Send& send) {
+    const auto* poll = std::get_if<quorum::Poll>(&send.request);
+    if (poll != nullptr && poll->hold.has_value()) holds_.push_back(poll->hold->read_point);
     const bool looks = std::holds_alternative<quorum::FindCommit>(send.request);
     if (looks && nobody_finds_) return;
     const bool is_log = std::holds_alternative<quorum::Append>(send.request);
@@ -126,12 +128,51 @@ class VolumeCoreTest : public ::testing::Test {
   std::unique_ptr<VolumeCore> core_;
   std::deque<quorum::NodeAnswered> waiting_;
   std::vector<Lsn> commits_;
+  std::vector<Lsn> holds_;  // as sent
   std::vector<BacktrackEnded> ended_;
   std::optional<backtrack::CommitsAround> located_;
   bool nobody_finds_ = false;
   bool acks_are_lost_ = false;
   bool log_is_lost_ = false;
 };
+
+TEST_F(VolumeCoreTest, AnIdleWriterExpiresHistoryButNotForItsDowntime) {
+  Step(ChangeRetention{{.window_ms = 20'000}});
+  const Lsn first = Commit();
+  RunTo(cluster_.now + Duration::Seconds(10));
+  const Lsn second = Commit();
+  EXPECT_EQ(core_->manifest().retained_from, Lsn::None());
+  RunTo(cluster_.now + Duration::Seconds(11));
+  EXPECT_EQ(core_->manifest().retained_from, first);
+  cluster_.now = cluster_.now + Duration::Seconds(200'000);
+  OpenAnew(2);
+  RunTo(cluster_.now + Duration::Seconds(19));
+  EXPECT_EQ(core_->manifest().retained_from, first);
+  RunTo(cluster_.now + Duration::Seconds(2));
+  EXPECT_EQ(core_->manifest().retained_from, second);
+}
+
+TEST_F(VolumeCoreTest, ASnapshotRenewsItsHoldUntilItUnpins) {
+  const Lsn commit = Commit();
+  core_ = std::make_unique<VolumeCore>(Options());
+  Step(OpenVolume{backtrack::OpenMode::kSnapshot});
+  for (const auto& node : cluster_.roster) Step(quorum::NodeUp{node.node, node.incarnation});
+  RunTo(cluster_.now + Duration::Seconds(1));
+  VolumeCore::Effects out;
+  core_->Pin(commit, cluster_.now, out);
+  core_->Unpin(commit, cluster_.now, out);
+  RunTo(cluster_.now + Duration::Seconds(1));
+  EXPECT_TRUE(holds_.empty());
+  core_->Pin(commit, cluster_.now, out);
+  EXPECT_FALSE(core_->HoldPins(cluster_.now, out));
+  EXPECT_EQ(out.size(), 6U);  // and all are lost
+  RunTo(cluster_.now + Duration::Seconds(25));
+  EXPECT_TRUE(core_->HoldPins(cluster_.now, out));
+  EXPECT_EQ(std::exchange(holds_, {}), std::vector<Lsn>(12, commit));
+  core_->Unpin(commit, cluster_.now, out);
+  RunTo(cluster_.now + Duration::Seconds(60));
+  EXPECT_EQ(holds_, std::vector<Lsn>(6, Lsn::None()));
+}
 
 TEST_F(VolumeCoreTest, GoesBackInItsNextEpoch) {
   const Lsn first = Commit();
