@@ -224,8 +224,7 @@ void AddVolume(CLI::App& app, Session& session) {
                      "How much log to keep, such as 512MiB (new volumes: 1GiB)");
   }
   CLI::App* retain = volume->get_subcommand("retain");
-  retain->add_flag("--force", options->retain.force,
-                   "Proceed even if a clone keeps older history from being freed");
+  retain->add_flag("--force", options->retain.force, "Accepted for compatibility; has no effect");
   retain->callback([&session, options] {
     session.run = [&session, options] {
       return RunRetain(session, options->name, options->retain);

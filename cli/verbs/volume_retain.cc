@@ -7,9 +7,7 @@
 #include "cli/format.h"
 #include "cli/past.h"
 #include "cli/target.h"
-#include "control/status/picture.h"
 #include "control/volume_view.h"
-#include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
@@ -20,43 +18,6 @@ namespace {
 std::string RetentionText(const quorum::Retention& retention) {
   return absl::StrCat(Seconds(static_cast<double>(retention.window_ms) / 1000), " or ",
                       Bytes(retention.log_bytes), " of log, whichever is less");
-}
-
-// The newest commit that a window leaves behind: what is below it goes. 0: nothing does.
-absl::StatusOr<uint64_t> LeftBehindBy(control::VolumeView& view, int64_t window_ms) {
-  v1::Target target;
-  target.set_lsn(view.state().vdl());
-  const auto newest = view.Locate(target);
-  if (!newest.ok()) return newest.status();
-  const int64_t longest_ms = newest->before().time_us() / 1000;  // since 1970
-  if (!newest->has_before() || window_ms > longest_ms) return 0;
-  target.set_time_us(newest->before().time_us() - window_ms * 1000);
-  const auto left = view.Locate(target);
-  if (!left.ok()) return left.status();
-  return left->has_before() ? left->before().lsn() : 0;
-}
-
-absl::Status CheckClones(launcher::Launcher& launcher, control::VolumeView& view,
-                         quorum::Retention now, quorum::Retention asked) {
-  if (asked.window_ms >= now.window_ms || view.state().vdl() == 0) return absl::OkStatus();
-  const std::string& name = view.state().name();
-  const auto left_now = LeftBehindBy(view, now.window_ms);
-  if (!left_now.ok()) return left_now.status();
-  const auto left_then = LeftBehindBy(view, asked.window_ms);
-  if (!left_then.ok()) return left_then.status();
-  for (const control::VolumePicture& clone : launcher::Look(launcher).volumes) {
-    if (clone.parent != name || clone.forked_at < *left_now || clone.forked_at >= *left_then) {
-      continue;
-    }
-    return launcher::Refused(
-        {absl::StrCat("volume ", name, " would not retain less"),
-         absl::StrCat("clone ", clone.name, " forks from it at LSN ", Thousands(clone.forked_at),
-                      " and pins all later history"),
-         absl::StrCat(launcher::Command({"volume", "drop", clone.name}), ", or override: ",
-                      launcher::Command({"volume", "retain", name, "--retention",
-                                         absl::StrCat(asked.window_ms, "ms"), "--force"}))});
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace
@@ -90,9 +51,6 @@ absl::Status RunRetain(const Session& session, const std::string& volume,
   const auto retention = RetentionOf(options, now);
   if (!retention.ok()) return retention.status();
   if (!options.window.empty() || !options.log.empty()) {
-    absl::Status held =
-        options.force ? absl::OkStatus() : CheckClones(*launcher, *view, now, *retention);
-    if (!held.ok()) return held;
     if (absl::Status set = launcher::SetRetention(*launcher, volume, *retention); !set.ok())
       return set;
   }

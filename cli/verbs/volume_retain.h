@@ -20,8 +20,6 @@ struct RetainOptions {
 // number of bytes.
 absl::StatusOr<quorum::Retention> RetentionOf(const RetainOptions& options, quorum::Retention now);
 
-// Refused, without force, if a clone needs what the shorter window would no longer promise: the
-// clone goes on holding it, so the user would not get what was asked for.
 absl::Status RunRetain(const Session& session, const std::string& volume,
                        const RetainOptions& options);
 
