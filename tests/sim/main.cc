@@ -34,6 +34,7 @@ constexpr char kExplanation[] =
   hexad-sim --files --seeds 1..200    use the file system workload
   hexad-sim --repair --seeds 1..200   lose and replace disks during the page workload
   hexad-sim --heal --seeds 1..200     also create, clone and drop volumes during outages
+  hexad-sim --forks --seeds 1..200    like --heal, while garbage collection passes clones
   hexad-sim --recover --seeds 1..200  lose a quorum, and kill `hexad recover` at random steps
   hexad-sim --lease --seeds 1..200    replace live writers that hold leases, under clock drift
   hexad-sim --sweep --seed 7          crash each process at each send and write, in turn
@@ -62,6 +63,7 @@ struct Arguments {
   bool files = false;
   bool repair = false;
   bool heal = false;
+  bool forks = false;
   bool recover = false;
   bool lease = false;
   bool sweep = false;
@@ -80,6 +82,7 @@ int Wrong(const std::string& what) {
 SimOptions OptionsOf(uint64_t seed, const Arguments& arguments) {
   if (arguments.lease) return DrawLeaseOptions(seed);
   if (arguments.recover) return DrawRecoverOptions(seed);
+  if (arguments.forks) return DrawForkOptions(seed);
   if (arguments.heal) return DrawHealOptions(seed);
   if (arguments.repair) return DrawRepairOptions(seed);
   if (arguments.files) return DrawFileOptions(seed);
@@ -167,6 +170,7 @@ int RunMany(const Arguments& arguments) {
   if (arguments.repair) options.draw = DrawRepairOptions;
   if (arguments.recover) options.draw = DrawRecoverOptions;
   if (arguments.heal) options.draw = DrawHealOptions;
+  if (arguments.forks) options.draw = DrawForkOptions;
   if (arguments.lease) options.draw = DrawLeaseOptions;
   if (!arguments.campaign.empty()) {
     const bool speed = arguments.campaign == "speed";
@@ -214,6 +218,8 @@ int Main(int argc, char** argv) {
       ->excludes("--sql", "--files", "--repair", "--heal", "--scenario");
   app.add_flag("--lease", arguments.lease, "replace live writers that hold leases")
       ->excludes("--sql", "--files", "--repair", "--heal", "--recover");
+  app.add_flag("--forks", arguments.forks, "like --heal, while garbage collection passes clones")
+      ->excludes("--sql", "--files", "--repair", "--heal", "--recover", "--lease");
   app.add_flag("--sweep", arguments.sweep,
                "repeat a short run of --seed, crashing at a different step each time");
   app.add_option("--points", arguments.points, "crash points to try in a sweep (default: all)");

@@ -314,7 +314,31 @@ SimOptions DrawHealOptions(uint64_t seed) {
   return options;
 }
 
+SimOptions DrawForkOptions(uint64_t seed) {
+  SimOptions options = DrawHealOptions(seed);
+  Draws draws(seed ^ 0x666f726b73ULL);
+  options.forks = true;
+  options.safety = Duration::Seconds(20);
+  options.fault_every = draws.Micros(1'000'000, 4'000'000);  // a release needs all members
+  options.retention.window_ms = static_cast<int64_t>(draws.Between(0, 1500));
+  options.retention.log_bytes = draws.Between(1 << 10, 16 << 10);
+  options.load.read_point_age = draws.Micros(10'000, 300'000);
+  options.load.backtrack_every = draws.Micros(1'000'000, 6'000'000);
+  options.load.truncates_per_mille = static_cast<uint32_t>(draws.Between(0, 60));
+  options.clones.every = draws.Micros(500'000, 2'500'000);
+  options.clones.read_for = Duration::Seconds(3);
+  options.clones.at_most = draws.Between(4, 10);
+  std::vector<uint32_t>& weights = options.fault_weights;
+  const uint32_t heaviest = std::ranges::max(weights);
+  for (const FaultKind kind : {FaultKind::kRotPages, FaultKind::kTrimLog, FaultKind::kMissDrop,
+                               FaultKind::kMissClone, FaultKind::kWipe}) {
+    weights[static_cast<size_t>(kind)] = heaviest;
+  }
+  return options;
+}
+
 std::string SimOptions::LoadArgument() const {
+  if (forks) return "--forks ";
   if (leases.has_value()) return "--lease ";
   if (recover) return "--recover ";
   if (repair.heal) return "--heal ";

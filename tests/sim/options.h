@@ -41,6 +41,7 @@ struct SimOptions {
   CloneLoad clones;
   RepairLoad repair;
   bool recover = false;  // a run of its own kind: recover/recovery_run.h
+  bool forks = false;    // drawn by DrawForkOptions
   std::optional<compute::LeaseRenewal> leases = std::nullopt;  // lease/lease_workload.h
   quorum::Retention retention;
   Duration mark_every = Duration::Millis(100);
@@ -67,5 +68,7 @@ SimOptions DrawFileOptions(uint64_t seed);
 SimOptions DrawRepairOptions(uint64_t seed);
 // A short run with repairs and several small volumes, whose copies go missing, stall or rot.
 SimOptions DrawHealOptions(uint64_t seed);
+// The same with short retention and frequent clones, so that GC floors pass their forks.
+SimOptions DrawForkOptions(uint64_t seed);
 
 }  // namespace hexad::sim

@@ -42,7 +42,7 @@ foreach(pair
         lease:hexad_failover_core lease:hexad_storage_node_core segment_lease:hexad_storage_node_memory
         segment_retention:hexad_storage_node_memory expiry_planner:hexad_repair_core
         segment_damage:hexad_storage_node_store
-        scrub:hexad_storage_node_store fill:hexad_storage_node_store rebuild:hexad_storage_node_memory
+        scrub:hexad_storage_node_store fill:hexad_storage_node_store rebuild:hexad_storage_node_memory forks:hexad_storage_node_memory
         segment_state:hexad_storage_node_store timeline_log:hexad_storage_node_store
         timeline_log_branches:hexad_storage_node_store chain_index:hexad_storage_node_core
         opening:hexad_storage_node_core opening_fold:hexad_storage_node_core opening_manifest:hexad_storage_node_core

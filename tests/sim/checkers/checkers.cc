@@ -15,6 +15,7 @@
 #include "tests/sim/checkers/fence.h"
 #include "tests/sim/checkers/files.h"
 #include "tests/sim/checkers/fill.h"
+#include "tests/sim/checkers/forks.h"
 #include "tests/sim/checkers/freshness.h"
 #include "tests/sim/checkers/gave_up.h"
 #include "tests/sim/checkers/gc_floor.h"
@@ -45,6 +46,8 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
     all.push_back(std::make_unique<FillChecker>(
         disks, [of = clones.get()](TimelineId timeline) { return of->ReferenceOf(timeline); }));
     all.push_back(std::make_unique<CopiesChecker>(disks->memberships()));
+    all.push_back(std::make_unique<ForksChecker>(
+        [of = clones.get()](TimelineId timeline) { return of->ReferenceOf(timeline); }));
   }
   if (options.repair.heal) all.push_back(std::make_unique<StampsChecker>());
   all.push_back(std::make_unique<FenceChecker>(disks));

@@ -97,6 +97,38 @@ TEST_F(CopyHealthTest, AMissedCloneIsRebuiltAndDoesNotTaintItsParent) {
   EXPECT_THAT(StepsAt(0), IsEmpty());
 }
 
+TEST_F(CopyHealthTest, ACloneIsReleasedOnceItIsNamedAndOnEveryMemberOfEveryPg) {
+  const auto releases = [&] { return watch_.Plan(view_, AssessHealth(view_), Instant()).releases; };
+  CloneOn({1, 2, 3, 4, 5});
+  Segment(1).copies.back().unreleased = true;
+  EXPECT_THAT(releases(), IsEmpty());
+  CloneOn({6});
+  Disk(2).disk_full = true;  // that is when the space is needed
+  ASSERT_EQ(releases().size(), 1U);
+  EXPECT_EQ(Describe(releases()[0]), "PG 1: n1 releases 1 clone");
+  EXPECT_THAT(StepsAt(0), IsEmpty());
+
+  const ClusterView complete = view_;
+  view_.reports.erase(Node(6));
+  EXPECT_THAT(releases(), IsEmpty());
+  view_ = complete;
+  view_.catalog->named.erase(kClone);
+  EXPECT_THAT(releases(), IsEmpty());
+  view_ = complete;
+  for (int n = 1; n <= 6; ++n) {
+    quorum::SegmentReport second = Segment(n);
+    second.membership.pg = PgId(2);
+    second.copies.back().unreleased = false;
+    Disk(n).segments.push_back(second);
+    Main(n).own_pgs.emplace_back(2);
+    for (quorum::CopyReport& copy : Segment(n).copies) copy.pg_count = 2;
+  }
+  EXPECT_EQ(releases().size(), 1U);
+  Disk(6).segments.back().copies.pop_back();
+  --Disk(6).segments.back().timelines;
+  EXPECT_THAT(releases(), IsEmpty());
+}
+
 TEST_F(CopyHealthTest, AVolumeIsRebuiltFromItsLastTwoCopies) {
   for (const int n : {1, 2}) view_.reports.erase(Node(n));
   for (const int n : {5, 6}) Disk(n).segments.clear();
