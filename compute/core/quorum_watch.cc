@@ -45,6 +45,10 @@ std::optional<std::string> QuorumWatch::ReadOnlyReason(Instant now) const {
   return std::nullopt;
 }
 
+bool QuorumWatch::LacksMembers() const {
+  return std::ranges::any_of(lost_, [](const auto& lost) { return lost.second.disk_full.empty(); });
+}
+
 Instant QuorumWatch::NextDeadline(Instant now) const {
   Instant next = Instant::Never();
   for (const auto& [pg, loss] : lost_) {

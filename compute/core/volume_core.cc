@@ -262,11 +262,10 @@ void VolumeCore::PinsMoved(Instant now, Effects& out) {
 
 // ---- time
 
-// Nothing expires while a PG lacks its quorum: `hexad recover` may need an older commit.
-Instant VolumeCore::ExpiryDeadline(Instant now) const {
-  if (phase_ != Phase::kWriting || going_back()) return Instant::Never();
-  const Instant deadline = expiry_.Deadline(manifest_.retained_from);
-  return deadline <= now && quorums_.ReadOnlyReason(now).has_value() ? Instant::Never() : deadline;
+// Nothing expires while a PG lacks members: `hexad recover` may need an older commit.
+Instant VolumeCore::ExpiryDeadline() const {
+  if (phase_ != Phase::kWriting || going_back() || quorums_.LacksMembers()) return Instant::Never();
+  return expiry_.Deadline(manifest_.retained_from);
 }
 
 Instant VolumeCore::NextDeadline(Instant now) const {
@@ -275,7 +274,7 @@ Instant VolumeCore::NextDeadline(Instant now) const {
   if (writer_ != nullptr && phase_ != Phase::kFenced) {
     next = std::min(next, writer_->NextDeadline());
   }
-  next = std::min(next, ExpiryDeadline(now));
+  next = std::min(next, ExpiryDeadline());
   if (succeed_at_.has_value()) next = std::min(next, *succeed_at_);
   if (going_back_.has_value()) next = std::min(next, going_back_->until);
   return std::min({next, growth_.deadline(), membership_search_.deadline(), holder_.deadline()});
@@ -297,7 +296,7 @@ void VolumeCore::On(const VolumeTick&, Instant now, Effects& out) {
     if (opening_ == nullptr && phase_ != Phase::kFenced) out.emplace_back(std::move(poll));
   }
   SendHolds(now, out);
-  if (ExpiryDeadline(now) <= now) Feed(quorum::Retain{expiry_.Next(now), std::nullopt}, now, out);
+  if (ExpiryDeadline() <= now) Feed(quorum::Retain{expiry_.Next(now), std::nullopt}, now, out);
   CommitsEnded expired;
   commits_.Expire(now, expired.waiters);
   if (!expired.waiters.empty()) {

@@ -284,7 +284,7 @@ class VolumeCore {
   void GrowOn(Instant now, Effects& out);
   void PinsMoved(Instant now, Effects& out);
   void SendHolds(Instant now, Effects& out);
-  Instant ExpiryDeadline(Instant now) const;
+  Instant ExpiryDeadline() const;
   void RetainMore(Instant now, Effects& out);
 
   // --- the writer's effects

@@ -29,8 +29,7 @@ Lsn TimelineLog::FloorAt(Lsn up_to) const {
   }
   if (retired_) return std::max(mark_.gc_floor, up_to);  // only its forks are read
   Lsn floor = std::min(pgmrpl_, up_to);
-  if (read_hold_ < floor && !retired_ &&
-      BranchesWholeTo(mark_.gc_floor) == BranchesWholeTo(floor)) {
+  if (read_hold_ < floor && BranchesWholeTo(mark_.gc_floor) == BranchesWholeTo(floor)) {
     floor = read_hold_;
   }
   // A branch that one floor lets go of, a lower one does not.

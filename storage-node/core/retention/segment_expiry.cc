@@ -19,7 +19,7 @@ void StoreRetentionFloor(TimelineId id, Lsn wanted, SegmentTimelines& timelines,
   SegmentTimeline& timeline = timelines.At(id);
   INVARIANT(timeline.adopting == 0);
   if (!timeline.manifest.has_value() || wanted > timeline.log.vdl_heard()) return;
-  const Lsn floor = std::max(timeline.retained, std::min(wanted, timeline.log.LowestFork()));
+  const Lsn floor = std::max(timeline.retained, std::min(wanted, timeline.RetentionLimit()));
   if (floor <= timeline.manifest->retained_from) return;
   timeline.retained = floor;
   quorum::Manifest manifest = *timeline.manifest;
