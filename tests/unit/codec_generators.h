@@ -102,6 +102,11 @@ inline quorum::PgPath AnyClone() {
                         {path.path.fork_lsn(), path.fork_tail()});
 }
 
+inline std::optional<quorum::ReadHold> AnyHold() {
+  if (AnyBool()) return std::nullopt;
+  return quorum::ReadHold{AnyLsn(), static_cast<uint32_t>(AnyU64())};
+}
+
 inline quorum::SegmentRequest AnyRequest() {
   const quorum::Envelope to = AnyEnvelope();
   switch (Below(11)) {
@@ -110,7 +115,8 @@ inline quorum::SegmentRequest AnyRequest() {
                                    PageNo(static_cast<uint32_t>(Below(1 << 30))),
                                    static_cast<uint32_t>(1 + Below(1 << 30))};
     case 1:
-      return quorum::Poll{to, AnyU64(), AnyBool(), static_cast<quorum::LeaseAction>(AnyU64() % 4)};
+      return quorum::Poll{to, AnyU64(), AnyBool(), static_cast<quorum::LeaseAction>(AnyU64() % 4),
+                          AnyHold()};
     case 2:
       return quorum::Seal{to};
     case 3:
@@ -170,7 +176,8 @@ inline quorum::SegmentAnswer AnyAnswer() {
                             AnyBool(),
                             AnyBool(),
                             static_cast<uint32_t>(AnyU64()),
-                            AnyEpoch()};
+                            AnyEpoch(),
+                            AnyHold()};
     case 2:
       return quorum::Promised{from, path(), manifest(), AnyEpoch()};
     case 3:
