@@ -21,6 +21,10 @@ else()
 endif()
 target_link_options(hexad_storage_node_store INTERFACE LINKER:--undefined=HexadExtendCrc,${in_its_place})
 
+# Ring 1: value files, with that store as their index.
+file(GLOB value_sources CONFIGURE_DEPENDS values/*.cc)
+hexad_library(hexad_storage_node_values SOURCES ${value_sources} LINK hexad_storage_node_store)
+
 # Ring 1: everything else that touches the outside.
 file(GLOB io_sources CONFIGURE_DEPENDS io/*.cc)
 hexad_library(hexad_storage_node_io SOURCES ${io_sources}
@@ -29,7 +33,7 @@ hexad_library(hexad_storage_node_io SOURCES ${io_sources}
 # The process: threads, server, metrics; and the program.
 file(GLOB host_sources CONFIGURE_DEPENDS host/*.cc)
 hexad_library(hexad_storage_node_host SOURCES ${host_sources}
-              LINK hexad_storage_node_io hexad_storage_node_store hexad_metrics hexad_process hexad_topology spdlog::spdlog)
+              LINK hexad_storage_node_io hexad_storage_node_values hexad_metrics hexad_process hexad_topology spdlog::spdlog)
 target_compile_definitions(hexad_storage_node_host PRIVATE HEXAD_VERSION="${PROJECT_VERSION}")
 
 add_executable(hexad-storage-node main.cc)

@@ -15,6 +15,7 @@
 #include "spdlog/spdlog.h"
 #include "storage-node/host/node_host.h"
 #include "storage-node/store/rocksdb_verification.h"
+#include "storage-node/values/value_store.h"
 #include "topology/topology.h"
 
 namespace {

@@ -17,9 +17,10 @@ namespace {
 // format:1, incarnation:8, length:1 node, length:1 az
 //
 // The format is that of the whole folder. Format 2 may hold compressed payloads and short boxcars, which
-// a program of format 1 would take for damage.
+// a program of format 1 would take for damage. Format 3 adds value files, record images, and GC floors
+// above forks.
 constexpr uint8_t kFirstFormat = 1;
-constexpr uint8_t kFormat = 2;
+constexpr uint8_t kFormat = 3;
 constexpr char kDiskKey[] = "h/disk";
 
 std::string Encode(const DiskIdentity& identity) {

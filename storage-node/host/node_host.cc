@@ -4,13 +4,18 @@
 
 #include "spdlog/spdlog.h"
 #include "storage-node/host/running_node.h"
+#include "storage-node/values/value_store.h"
 
 namespace hexad::storage_node {
 
 absl::StatusOr<std::unique_ptr<NodeHost>> NodeHost::Start(const NodeHostOptions& options) {
   StoreOptions store_options = options.store;
   store_options.tell_slow_log = [](const std::string& what) { spdlog::warn("{}", what); };
-  auto store = RocksDbSegmentStore::Open(options.data_dir, store_options);
+  ValueOptions values;
+  values.warn = [node = options.node](const std::string& what) {
+    spdlog::warn("{}: {}", node.value(), what);
+  };
+  auto store = ValueStore::Open(options.data_dir, store_options, values);
   if (!store.ok()) return store.status();
   return StartOn(options, *std::move(store));
 }

@@ -97,6 +97,15 @@ std::optional<uint64_t> FreeBytesAboveReserve(const SegmentStore& store,
   return space.available - std::min<uint64_t>(space.available, store.ReservedBytes());
 }
 
+// Runs before each report. One lost file takes thousands of pages, which the scrub would need a
+// full round to find.
+void ReportDamagedPages(SegmentStore& store, NodeDriver& driver, NodeMetrics& metrics) {
+  for (const auto& [pg, timeline, page] : store.FindDamagedPages()) {
+    metrics.damaged.Increment();
+    driver.Step(PageUnreadable{{timeline, pg, EpochId::Root(), MembershipEpoch()}, page});
+  }
+}
+
 }  // namespace
 
 void RunningNode::QueueReply(Reply reply) { server_->Queue(reply.conn, std::move(reply.answer)); }
@@ -293,6 +302,7 @@ void RunningNode::CarryOutCoalesce(const Coalesce& coalesce) {
 
 void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Described described) {
   const auto describe = [this, request, described] {
+    ReportDamagedPages(*store_, *driver_, metrics_);
     v1::NodeDescription out;
     out.set_version(HEXAD_VERSION);
     quorum::DiskReport report;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
@@ -117,7 +118,7 @@ SegmentStore::Versions VersionsOf(const PagePlace& place, std::span<const LsnRan
       }
       newest_first.push_back(PageVersion{timeline, LsnOfVersionKey(it.key()), version->kind,
                                          BytesRef::Own(std::string(version->bytes))});
-      at_image = version->kind == VersionKind::kImage;
+      at_image = IsImage(ValueKind(version->kind));
       if (at_image) break;  // before Next(), which would read one more block
     }
     if (!it.status().ok()) return it.Error(damaged(timeline, ""));
@@ -161,6 +162,87 @@ std::vector<SegmentStore::Versions> VersionsOfAll(const RocksDbDatabase& databas
   }
   return read;
 }
+
+// Reads a timeline's versions in chunks, so that no lock or iterator is held while they are visited.
+class EntryScan {
+ public:
+  EntryScan(PgId pg, TimelineId timeline)
+      : pg_(pg),
+        timeline_(timeline),
+        rest_{VersionKey(pg, PageNo(0), timeline, Lsn::Max()),
+              VersionKey(pg, PageNo(UINT32_MAX), timeline, Lsn::None()) + '\0'} {}
+
+  bool done() const { return rest_.begin >= rest_.end; }
+  const absl::Status& damage() const { return damage_; }
+
+  // Damage is skipped, and is no error here.
+  absl::Status ReadChunk(const RocksDbDatabase& database) {
+    entries_.clear();
+    values_.clear();
+    const KeyRange keys = rest_;
+    Bounds bounds(keys);
+    bounds.options().total_order_seek = true;
+    bounds.options().fill_cache = false;
+    WholeIterator it(database, kPagesFamily, bounds.options(), {keys});
+    for (it.Seek(keys); it.Valid() && !IsFull(); it.Next()) Add(it.key(), it.value());
+    if (it.status().ok()) {
+      rest_.begin = it.Valid() ? std::string(it.key()) : rest_.end;
+      return absl::OkStatus();
+    }
+    absl::Status error = it.Error(Name());
+    if (!absl::IsDataLoss(error)) return error;
+    damage_ = std::move(error);
+    page_ += std::exchange(skip_, 2 * skip_);  // where a corrupt block ends is unknown
+    rest_.begin = page_ > UINT32_MAX ? rest_.end
+                                     : VersionKey(pg_, PageNo(static_cast<uint32_t>(page_)),
+                                                  timeline_, Lsn::Max());
+    return absl::OkStatus();
+  }
+
+  bool VisitChunk(const RocksDbSegmentStore::EntryVisitor& visit) const {
+    std::string_view rest = values_;
+    for (const Entry& entry : entries_) {
+      if (!visit(entry.page, entry.lsn, {entry.kind, rest.substr(0, entry.size)})) return false;
+      rest.remove_prefix(entry.size);
+    }
+    return true;
+  }
+
+ private:
+  static constexpr size_t kChunkBytes = 1 << 20;
+  struct Entry {
+    PageNo page;
+    Lsn lsn;
+    VersionKind kind;
+    size_t size;
+  };
+
+  bool IsFull() const { return values_.size() + entries_.size() * sizeof(Entry) >= kChunkBytes; }
+  std::string Name() const {
+    return absl::StrCat("pages of PG ", pg_.value(), ", timeline ", timeline_.value());
+  }
+  void Add(std::string_view key, std::string_view value) {
+    const auto version = OpenVersion(key, value);
+    if (key.size() != kVersionKeyBytes || !version) {
+      damage_ = absl::DataLossError(Name() + ": a version fails its checksum");
+      return;
+    }
+    entries_.push_back(
+        {PageOfVersionKey(key), LsnOfVersionKey(key), version->kind, version->bytes.size()});
+    values_.append(version->bytes);
+    page_ = entries_.back().page.value();
+    skip_ = 1;
+  }
+
+  const PgId pg_;
+  const TimelineId timeline_;
+  KeyRange rest_;
+  uint64_t page_ = 0;  // the last one reached
+  uint64_t skip_ = 1;
+  std::vector<Entry> entries_;
+  std::string values_;
+  absl::Status damage_;
+};
 
 }  // namespace
 
@@ -254,6 +336,24 @@ absl::Status RocksDbSegmentStore::ScanVersions(const PageSpan& span,
     if (!visit(PageOfVersionKey(it.key()), std::move(found))) return absl::OkStatus();
   }
   return it.status().ok() ? absl::OkStatus() : it.Error(what());
+}
+
+absl::Status RocksDbSegmentStore::ScanEntries(PgId pg, TimelineId timeline,
+                                              const EntryVisitor& visit) const {
+  EntryScan scan(pg, timeline);
+  do {
+    absl::ReaderMutexLock use(&database_mutex_);
+    if (database_ == nullptr) return Closed();
+    if (auto status = scan.ReadChunk(*database_); !status.ok()) return status;
+  } while (scan.VisitChunk(visit) && !scan.done());
+  return scan.damage();
+}
+
+absl::Status RocksDbSegmentStore::ScanKeys(PgId pg, TimelineId timeline,
+                                           const KeyVisitor& visit) const {
+  return ScanEntries(pg, timeline, [&](PageNo page, Lsn lsn, const OpenedVersion& stored) {
+    return visit(page, {lsn, stored.kind, stored.bytes.size()});
+  });
 }
 
 absl::Status RocksDbSegmentStore::ScanMeta(std::string_view prefix,

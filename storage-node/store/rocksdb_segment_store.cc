@@ -105,6 +105,36 @@ void FlushLargeDrop(const RocksDbDatabase& database, const std::vector<std::stri
   if (sum >= large) FlushPages(database);
 }
 
+// In tables and memtables, dropped entries included; 0 if RocksDB cannot tell.
+uint64_t StoredBytes(const RocksDbDatabase& database, ColumnFamily family,
+                     const std::string& prefix) {
+  const std::string end = VersionsEnd(prefix);
+  const rocksdb::Range range(prefix, end);
+  rocksdb::SizeApproximationOptions options;
+  options.include_memtables = true;
+  uint64_t bytes = 0;
+  const rocksdb::Status known =
+      database.db().GetApproximateSizes(options, database.family(family), &range, 1, &bytes);
+  return known.ok() ? bytes : 0;
+}
+
+// Flushes all families, because a WAL file stays while any of them has entries in it.
+rocksdb::Status CompactPrefix(const RocksDbDatabase& database, ColumnFamily family,
+                              const std::string& prefix) {
+  rocksdb::FlushOptions flush;
+  flush.allow_write_stall = true;
+  if (auto status = database.db().Flush(flush, database.families()); !status.ok()) return status;
+  rocksdb::CompactRangeOptions options;
+  options.exclusive_manual_compaction = false;
+  options.allow_write_stall = true;
+  // A table that is only moved to the last level keeps its tombstones.
+  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+  const std::string end = VersionsEnd(prefix);
+  const rocksdb::Slice first(prefix);
+  const rocksdb::Slice last(end);
+  return database.db().CompactRange(options, database.family(family), &first, &last);
+}
+
 // An opening that failed, as an error of the write that wanted it: see IsPassing.
 absl::Status Refusal(const absl::Status& opened) {
   return IsPassing(opened) ? opened : absl::UnavailableError(opened.message());
@@ -173,7 +203,6 @@ absl::Status RocksDbSegmentStore::Write(const std::vector<const StoreBatch*>& ba
   }
   if (health_ != Health::kWell) return absl::OkStatus();
   FlushLargeDrop(*database_, translated.dropped_prefixes(), options_.table_bytes);
-  if (Holds<DropVersion>(batches)) FlushManyDrops();
   return absl::OkStatus();
 }
 
@@ -183,12 +212,17 @@ void RocksDbSegmentStore::ResumeCompactions() {
   for (auto* family : database_->families()) postponed_->ResumeIfDue(database_->db(), family);
 }
 
-void RocksDbSegmentStore::FlushManyDrops() {
-  rocksdb::ColumnFamilyHandle* const pages = database_->family(kPagesFamily);
-  uint64_t drops = 0;
-  const bool known = database_->db().GetIntProperty(
-      pages, rocksdb::DB::Properties::kNumDeletesActiveMemTable, &drops);
-  if (known && drops >= kManyDrops) FlushPages(*database_);
+absl::Status RocksDbSegmentStore::Admit(const std::vector<const StoreBatch*>& batches) {
+  absl::MutexLock lock(&write_mutex_);
+  if (auto status = CheckServing(); !status.ok()) return status;
+  ResumeCompactions();
+  if (auto status = CheckSpace(batches); !status.ok()) return status;
+  return Recover(batches);
+}
+
+absl::Status RocksDbSegmentStore::StopWrites(const absl::Status& reason) {
+  absl::MutexLock lock(&write_mutex_);
+  return stopped_.ok() ? Stop(reason) : stopped_;
 }
 
 // A range tombstone alone leaves what it hides in the lowest level until more log than that has
@@ -392,21 +426,49 @@ uint64_t RocksDbSegmentStore::ApproximateBytes() const {
 uint64_t RocksDbSegmentStore::ApproximateBytes(PgId pg, TimelineId timeline) const {
   absl::ReaderMutexLock use(&database_mutex_);
   if (database_ == nullptr) return 0;
-  const std::string begin = TimelinePrefix(pg, timeline);
-  const std::string end = VersionsEnd(begin);
-  const rocksdb::Range range(begin, end);
-  rocksdb::SizeApproximationOptions options;
-  options.include_memtables = true;
-  uint64_t bytes = 0;
+  const std::string prefix = TimelinePrefix(pg, timeline);
+  return StoredBytes(*database_, kLogFamily, prefix) +
+         StoredBytes(*database_, kPagesFamily, prefix);
+}
+
+absl::StatusOr<StoreUsage> RocksDbSegmentStore::Reclaim(PgId pg, TimelineId timeline, bool urgent) {
+  StoreUsage usage;
+  LiveEntries live;
+  absl::Status status = ScanLog(pg, timeline, Lsn::None(), [&](Lsn, const BytesRef& bytes) {
+    usage.log_bytes += bytes.size();
+    live.log_bytes += LiveEntries::kOverhead + bytes.size();
+    return true;
+  });
+  status.Update(ScanKeys(pg, timeline, [&](PageNo, const VersionInfo& version) {
+    live.version_bytes += LiveEntries::kOverhead + version.bytes;
+    return true;
+  }));
+  if (status.ok()) status = CompactIfSparse(pg, timeline, live, urgent);
+  if (!status.ok()) return status;
+  return usage;
+}
+
+// Does not hold write_mutex_, so that commits continue. The next Write learns of a failure from
+// BackgroundErrors.
+absl::Status RocksDbSegmentStore::CompactIfSparse(PgId pg, TimelineId timeline,
+                                                  const LiveEntries& live, bool urgent) {
+  constexpr uint64_t kMinGain = 1 << 20;
+  const std::string prefix = TimelinePrefix(pg, timeline);
   for (const ColumnFamily family : {kLogFamily, kPagesFamily}) {
-    uint64_t size = 0;
-    if (database_->db()
-            .GetApproximateSizes(options, database_->family(family), &range, 1, &size)
-            .ok()) {
-      bytes += size;
-    }
+    absl::ReaderMutexLock use(&database_mutex_);
+    if (database_ == nullptr) return Closed();
+    const uint64_t needed = family == kLogFamily ? live.log_bytes : live.version_bytes;
+    const uint64_t tolerated = (needed + kMinGain) / (urgent ? 4 : 1);
+    if (StoredBytes(*database_, family, prefix) < needed + tolerated) continue;
+    const bool has_room = !postponed_->Holds(database_->family(family)->GetName()) &&
+                          FreeBytes(options_, directory_->path()) >= needed + kRecoveryBytes;
+    if (!has_room || !database_->background_errors().error().ok()) continue;
+    const rocksdb::Status compacted = CompactPrefix(*database_, family, prefix);
+    if (compacted.ok()) continue;
+    return Refusal(directory_->Named(
+        WriteError(compacted, database_->files(), absl::StrCat("compact ", directory_->name()))));
   }
-  return bytes;
+  return absl::OkStatus();
 }
 
 }  // namespace hexad::storage_node

@@ -59,9 +59,17 @@
 #include "storage-node/store/rocksdb_database.h"
 #include "storage-node/store/segment_store.h"
 #include "storage-node/store/store_directory.h"
+#include "storage-node/store/store_format.h"
 #include "storage-node/store/store_witness.h"
 
 namespace hexad::storage_node {
+
+// The space that a timeline's current entries need in tables.
+struct LiveEntries {
+  static constexpr uint64_t kOverhead = 40;  // key, sequence number, checksum
+  uint64_t log_bytes = 0;
+  uint64_t version_bytes = 0;
+};
 
 class RocksDbSegmentStore : public SegmentStore {
  public:
@@ -81,10 +89,23 @@ class RocksDbSegmentStore : public SegmentStore {
                                      const std::vector<LsnRange>& visible) const override;
   std::vector<Versions> ReadRanges(PgId pg, std::span<const PageRange> ranges) const override;
   absl::Status ScanVersions(const PageSpan& span, const VersionVisitor& visit) const override;
+  absl::Status ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const override;
+  absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) override;
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override;
   uint64_t ApproximateBytes() const override;
   uint64_t ApproximateBytes(PgId pg, TimelineId timeline) const override;
   uint64_t ReservedBytes() const override { return options_.reserve_bytes; }
+
+  // ScanKeys, with each version as it is stored.
+  using EntryVisitor = std::function<bool(PageNo page, Lsn lsn, const OpenedVersion& stored)>;
+  absl::Status ScanEntries(PgId pg, TimelineId timeline, const EntryVisitor& visit) const;
+  // Compacts the timeline's keys if they take much more space than `live`, and there is room.
+  absl::Status CompactIfSparse(PgId pg, TimelineId timeline, const LiveEntries& live, bool urgent);
+  // The error with which Write would refuse these batches now.
+  absl::Status Admit(const std::vector<const StoreBatch*>& batches);
+  // An fsync of another file in the directory failed. Has the same effect as one of RocksDB's.
+  absl::Status StopWrites(const absl::Status& reason);
+  const StoreDirectory& directory() const { return *directory_; }
 
   // Moves everything into tables, as happens by itself when memory fills. For tests and benches.
   absl::Status Flush();
@@ -124,7 +145,6 @@ class RocksDbSegmentStore : public SegmentStore {
   std::vector<DropLog> TakeReclaimable(const std::vector<const StoreBatch*>& batches)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_) ABSL_SHARED_LOCKS_REQUIRED(database_mutex_);
   void ResumeCompactions() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  void FlushManyDrops() ABSL_SHARED_LOCKS_REQUIRED(database_mutex_);
   void DeleteFilesOf(const std::string& begin) ABSL_SHARED_LOCKS_REQUIRED(database_mutex_);
   void DeleteFiles(ColumnFamily family, const std::string& begin, const std::string& end)
       ABSL_SHARED_LOCKS_REQUIRED(database_mutex_);

@@ -41,21 +41,13 @@ class CompactionPriority : public rocksdb::EventListener {
   const char* Name() const override { return "hexad.CompactionPriority"; }
 };
 
-// Asks for the compaction of a table that drops much and holds little: what it hides in lower levels
-// takes room until then. A table of an ordinary coalescing has an image for every few that it drops.
-// A table that drops a whole timeline or segment is always compacted.
+// Asks for the compaction of a table that drops a whole timeline or segment.
 class DropsOfTable : public rocksdb::TablePropertiesCollector {
  public:
-  rocksdb::Status AddUserKey(const rocksdb::Slice& key, const rocksdb::Slice& value,
+  rocksdb::Status AddUserKey(const rocksdb::Slice& key, const rocksdb::Slice& /*value*/,
                              rocksdb::EntryType type, rocksdb::SequenceNumber,
                              uint64_t /*file_size*/) override {
-    if (type == rocksdb::kEntryDelete) {
-      ++drops_;
-    } else if (type == rocksdb::kEntryRangeDeletion) {
-      drops_timeline_ = drops_timeline_ || key.size() < kVersionPrefixBytes;
-    } else {
-      bytes_ += key.size() + value.size();
-    }
+    drops_timeline_ |= type == rocksdb::kEntryRangeDeletion && key.size() < kVersionPrefixBytes;
     return rocksdb::Status::OK();
   }
   rocksdb::Status Finish(rocksdb::UserCollectedProperties*) override {
@@ -63,15 +55,10 @@ class DropsOfTable : public rocksdb::TablePropertiesCollector {
   }
   rocksdb::UserCollectedProperties GetReadableProperties() const override { return {}; }
   const char* Name() const override { return "hexad.DropsOfTable"; }
-  bool NeedCompact() const override {
-    constexpr uint64_t kBytesPerDrop = 256;
-    return drops_timeline_ || (drops_ >= kManyDrops && bytes_ < drops_ * kBytesPerDrop);
-  }
+  bool NeedCompact() const override { return drops_timeline_; }
 
  private:
   bool drops_timeline_ = false;
-  uint64_t drops_ = 0;
-  uint64_t bytes_ = 0;  // of what is not dropped
 };
 
 class DropsOfTables : public rocksdb::TablePropertiesCollectorFactory {
@@ -114,7 +101,7 @@ rocksdb::DBOptions DbOptions(size_t memory_bytes, const std::shared_ptr<rocksdb:
   db.write_buffer_manager =
       std::make_shared<rocksdb::WriteBufferManager>(memory_bytes / 2, cache, /*allow_stall=*/false);
   db.max_total_wal_size = memory_bytes;
-  db.max_open_files = 256;
+  db.max_open_files = 4096;  // RocksDB never closes the first quarter
   db.info_log = std::make_shared<NoDiary>();
   db.info_log_level = rocksdb::InfoLogLevel::FATAL_LEVEL;
 
@@ -157,7 +144,10 @@ StoreTuning MakeTuning(size_t memory_bytes, uint64_t table_bytes) {
 
   // Most reads ask for (page, timeline) pairs that were never written, one per step of the path.
   rocksdb::BlockBasedTableOptions pages_table = table;
-  pages_table.block_size = 8 * kKiB;
+  pages_table.block_size = 4 * kKiB;
+  // A cold read loads one partition of the index and of the filter, whatever the size of the table.
+  pages_table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  pages_table.partition_filters = true;
   pages_table.whole_key_filtering = false;
   pages_table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   rocksdb::ColumnFamilyOptions pages = Family(memory_bytes / 12, pages_table);

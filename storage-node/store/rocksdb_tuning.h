@@ -10,7 +10,7 @@
 // - block cache, M: data, index and filter blocks, and the account of the memtables, to which
 //   blocks give way;
 // - memtables: log 3 x M/6, pages 3 x M/12, meta 2 x M/96; flushed from M/2 on, so seldom all full;
-// - open tables: 256 files, some KiB each; flush and compaction: 1 MiB per file written, 256 KiB
+// - open tables: up to 4,096 files, some KiB each; flush and compaction: 1 MiB per file written, 256 KiB
 //   of readahead per file read.
 // Measured with writes and reads as fast as they go: the process grew to 92 MiB (M = 96: 141 MiB),
 // of which 15 MiB are the program. Disk: the logs that recovery replays are at most M, and the next
@@ -34,10 +34,6 @@ struct StoreTuning {
 enum ColumnFamily : size_t { kDefaultFamily, kLogFamily, kPagesFamily, kMetaFamily, kFamilies };
 
 inline constexpr uint64_t kTableBytes = 16 << 20;
-
-// So many versions that were dropped do not wait in memory: only in a table, which is compacted soon,
-// they give room back. Less is left to what comes by itself.
-inline constexpr uint64_t kManyDrops = 4096;
 
 // The size that a log (WAL) has when the next one begins: that of the largest memtable, roughly.
 constexpr uint64_t WalBytes(size_t memory_bytes) { return memory_bytes / 6; }

@@ -39,6 +39,9 @@ absl::Status ForgetCached(const fs::path& file) {
 absl::Status ForgetAllCached(const std::string& directory) {
   std::error_code error;
   for (fs::directory_iterator it(directory, error), end; !error && it != end; it.increment(error)) {
+    if (it->path().filename() == kValueDirectory) {
+      if (auto status = ForgetAllCached(it->path()); !status.ok()) return status;
+    }
     if (!it->is_regular_file()) continue;
     if (auto status = ForgetCached(it->path()); !status.ok()) return status;
   }
@@ -46,7 +49,7 @@ absl::Status ForgetAllCached(const std::string& directory) {
                : absl::OkStatus();
 }
 
-using IsWhole = std::function<bool(std::string_view key, std::string_view value)>;
+using IsWhole = std::function<absl::StatusOr<bool>(std::string_view key, std::string_view value)>;
 
 // How many entries the family has.
 absl::StatusOr<uint64_t> ReadFamily(const RocksDbDatabase& database, ColumnFamily family,
@@ -58,7 +61,9 @@ absl::StatusOr<uint64_t> ReadFamily(const RocksDbDatabase& database, ColumnFamil
   WholeIterator it(database, family, options, {all});
   uint64_t entries = 0;
   for (it.Seek(all); it.Valid(); it.Next()) {
-    if (!is_whole(it.key(), it.value())) {
+    const auto whole = is_whole(it.key(), it.value());
+    if (!whole.ok()) return whole.status();
+    if (!*whole) {
       return absl::DataLossError(absl::StrCat("a ", what, " fails its checksum"));
     }
     ++entries;
@@ -67,26 +72,41 @@ absl::StatusOr<uint64_t> ReadFamily(const RocksDbDatabase& database, ColumnFamil
   return entries;
 }
 
-bool IsWholeBoxcar(std::string_view key, std::string_view value) {
-  return key.size() == kLogKeyBytes && quorum::DecodeBoxcar(BytesRef::Own(std::string(value))).ok();
+absl::StatusOr<bool> IsWholeBoxcar(const PointerReader& read, std::string_view key,
+                                   std::string_view value) {
+  if (key.size() != kLogKeyBytes) return false;
+  const auto pointer = OpenLogPointer(key, value);
+  const absl::StatusOr<BytesRef> bytes =
+      pointer ? read(key, *pointer) : BytesRef::Own(std::string(value));
+  if (!bytes.ok()) return bytes.status();
+  return quorum::DecodeBoxcar(*bytes).ok();
 }
-bool IsWholeVersion(std::string_view key, std::string_view value) {
-  return key.size() == kVersionKeyBytes && OpenVersion(key, value).has_value();
+absl::StatusOr<bool> IsWholeVersion(const PointerReader& read, std::string_view key,
+                                    std::string_view value) {
+  const auto version = OpenVersion(key, value);
+  if (key.size() != kVersionKeyBytes || !version) return false;
+  if (!IsPointer(version->kind)) return true;
+  if (const auto bytes = read(key, version->bytes); !bytes.ok()) return bytes.status();
+  return true;
 }
 bool IsWholeMeta(std::string_view key, std::string_view value) {
   return OpenMeta(key, value).has_value();
 }
 
-absl::StatusOr<StoreContents> ReadAll(const StoreDirectory& directory, StoreWitness& witness) {
+absl::StatusOr<StoreContents> ReadAll(const StoreDirectory& directory, StoreWitness& witness,
+                                      const PointerReader& read) {
   auto database = RocksDbDatabase::OpenToRead(directory, StoreOptions(), witness);
   if (!database.ok()) return database.status();
   const rocksdb::Status tables = (*database)->db().VerifyChecksum();
   if (!tables.ok()) return directory.Named(ReadError(tables, "a table"));
   StoreContents contents;
-  contents.bytes = DirectoryBytes(directory.path());
-  const auto boxcars = ReadFamily(**database, kLogFamily, "boxcar", IsWholeBoxcar);
+  contents.bytes = DirectoryBytes(directory.path()) +
+                   DirectoryBytes(absl::StrCat(directory.path(), "/", kValueDirectory));
+  const auto boxcars =
+      ReadFamily(**database, kLogFamily, "boxcar", std::bind_front(IsWholeBoxcar, read));
   if (!boxcars.ok()) return boxcars.status();
-  const auto versions = ReadFamily(**database, kPagesFamily, "page version", IsWholeVersion);
+  const auto versions =
+      ReadFamily(**database, kPagesFamily, "page version", std::bind_front(IsWholeVersion, read));
   if (!versions.ok()) return versions.status();
   const auto meta = ReadFamily(**database, kMetaFamily, "meta entry", IsWholeMeta);
   if (!meta.ok()) return meta.status();
@@ -117,14 +137,15 @@ absl::StatusOr<std::unique_ptr<StoreDirectory>> OpenExisting(const std::string& 
 
 }  // namespace
 
-absl::StatusOr<StoreContents> VerifyStore(const std::string& name, IfWhole then) {
+absl::StatusOr<StoreContents> VerifyStore(const std::string& name, IfWhole then,
+                                          const PointerReader& read_pointer) {
   const auto directory = OpenExisting(name);
   if (!directory.ok()) return directory.status();
   const std::string& path = (*directory)->path();
   auto witness = TakeWitness(path);
   if (!witness.ok()) return (*directory)->Named(witness.status());
   if (auto status = ForgetAllCached(path); !status.ok()) return (*directory)->Named(status);
-  auto contents = ReadAll(**directory, **witness);
+  auto contents = ReadAll(**directory, **witness, read_pointer);
   if (!contents.ok()) return contents;
   contents->stopped_because = (*witness)->stop_reason();
   if (then == IfWhole::kLeave) return contents;

@@ -9,10 +9,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "quorum/base/bytes.h"
 
 namespace hexad::storage_node {
 
@@ -29,9 +32,14 @@ enum class IfWhole {
   kGiveBack,  // its node may start on it again
 };
 
+// Reads the value behind the pointer under a log key or version key.
+using PointerReader =
+    std::function<absl::StatusOr<BytesRef>(std::string_view key, std::string_view pointer)>;
+
 // DATA_LOSS: something is missing or damaged, and the directory stays as it is. FAILED_PRECONDITION:
 // its node runs, or it is no store. Others: the disk cannot be read, see FileError.
-absl::StatusOr<StoreContents> VerifyStore(const std::string& directory, IfWhole then);
+absl::StatusOr<StoreContents> VerifyStore(const std::string& directory, IfWhole then,
+                                          const PointerReader& read_pointer);
 
 // Why this directory is refused to its node; empty if it is not, or holds no store.
 absl::StatusOr<std::string> WhyStopped(const std::string& directory);

@@ -90,6 +90,15 @@ class SegmentStore {
   // REQUIRES: nobody else writes or drops versions of the timeline meanwhile. Boxcars may arrive.
   virtual absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) = 0;
 
+  // Pages with an unreadable version, in files whose damage was noticed since the last call. Cheap
+  // if there are none. A store that cannot tell leaves them to reads and the scrub.
+  struct DamagedPage {
+    PgId pg;
+    TimelineId timeline;
+    PageNo page;
+  };
+  virtual std::vector<DamagedPage> FindDamagedPages() { return {}; }
+
   // Meta entries whose key starts with `prefix`, by key.
   using MetaVisitor = std::function<void(std::string_view key, std::string_view value)>;
   virtual absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const = 0;

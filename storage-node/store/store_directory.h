@@ -9,6 +9,9 @@
 
 namespace hexad::storage_node {
 
+// The subdirectory that holds value files.
+inline constexpr char kValueDirectory[] = "values";
+
 // An open directory. Its files are reached through the descriptor, so that nothing changes for them
 // when a folder above it gets another name.
 class StoreDirectory {

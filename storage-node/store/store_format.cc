@@ -100,12 +100,31 @@ std::optional<OpenedVersion> OpenVersion(std::string_view key, std::string_view 
   const auto body = Unseal(key, value);
   if (!body || body->empty()) return std::nullopt;
   const auto kind = static_cast<VersionKind>(body->front());
-  if (kind != VersionKind::kImage && kind != VersionKind::kRun) return std::nullopt;
+  if (ValueKind(kind) < VersionKind::kImage || ValueKind(kind) > VersionKind::kRecordImage) {
+    return std::nullopt;
+  }
   return OpenedVersion{kind, body->substr(1)};
 }
 
 std::optional<std::string_view> OpenMeta(std::string_view key, std::string_view value) {
   return Unseal(key, value);
+}
+
+std::string SealLogPointer(std::string_view key, std::string_view pointer) {
+  return SealVersion(key, PointerKind(VersionKind::kRun), pointer);
+}
+
+std::optional<std::string_view> OpenLogPointer(std::string_view key, std::string_view value) {
+  if (value.size() <= kChecksumBytes ||
+      !IsPointer(static_cast<VersionKind>(value[kChecksumBytes]))) {
+    return std::nullopt;
+  }
+  const auto opened = OpenVersion(key, value);
+  return opened ? std::optional(opened->bytes) : std::nullopt;
+}
+
+std::pair<PgId, TimelineId> TimelineOfKey(std::string_view key) {
+  return {PgId(LoadBe64(key.substr(0, 8))), TimelineId(LoadBe64(key.substr(8, 8)))};
 }
 
 }  // namespace hexad::storage_node

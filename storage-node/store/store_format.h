@@ -6,6 +6,9 @@
 //   pages   key   pg:8 timeline:8 page:4 ~lsn:8    value  checksum:8 kind:1 bytes
 //   meta    key   as its owner chose it            value  checksum:8 bytes
 //
+// A value that storage-node/values keeps in a file is replaced by `checksum:8 kind:1 pointer`, in the
+// log too, with kPointerBit set in the kind.
+//
 // What one timeline of a segment holds is one range of keys in each family, so that a clone's own
 // part can be measured, and dropped, without looking at what it shares.
 //
@@ -16,6 +19,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "storage-node/log/store_batch.h"
 
@@ -57,5 +61,24 @@ struct OpenedVersion {
 };
 std::optional<OpenedVersion> OpenVersion(std::string_view key, std::string_view value);
 std::optional<std::string_view> OpenMeta(std::string_view key, std::string_view value);
+
+// No boxcar has this bit in its ninth byte, where a sealed value has its kind.
+inline constexpr uint8_t kPointerBit = 0x80;
+constexpr bool IsPointer(VersionKind kind) {
+  return (static_cast<uint8_t>(kind) & kPointerBit) != 0;
+}
+constexpr VersionKind PointerKind(VersionKind kind) {
+  return static_cast<VersionKind>(static_cast<uint8_t>(kind) | kPointerBit);
+}
+constexpr VersionKind ValueKind(VersionKind kind) {
+  return static_cast<VersionKind>(static_cast<uint8_t>(kind) & (kPointerBit - 1));
+}
+
+std::string SealLogPointer(std::string_view key, std::string_view pointer);
+// Nothing for a boxcar, and for a damaged pointer, which then fails as a boxcar.
+std::optional<std::string_view> OpenLogPointer(std::string_view key, std::string_view value);
+
+// REQUIRES: a log key or a version key.
+std::pair<PgId, TimelineId> TimelineOfKey(std::string_view key);
 
 }  // namespace hexad::storage_node

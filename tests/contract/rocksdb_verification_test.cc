@@ -7,6 +7,7 @@
 
 #include "quorum/base/check.h"
 #include "quorum/log/boxcar.h"
+#include "storage-node/values/value_store.h"
 #include "tests/contract/fault_file_system.h"
 #include "tests/contract/store_pattern.h"
 #include "tests/contract/tested_store.h"

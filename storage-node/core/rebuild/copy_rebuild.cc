@@ -37,6 +37,15 @@ absl::Status PinAncestors(FillSite& site, const quorum::PgPath& clone) {
   return absl::OkStatus();
 }
 
+std::deque<ReplacePages::Range> JoinAdjacent(const std::deque<ReplacePages::Range>& ranges) {
+  std::deque<ReplacePages::Range> joined;
+  for (const ReplacePages::Range& range : ranges) {
+    if (joined.empty() || joined.back().end != range.first) joined.push_back(range);
+    joined.back().end = range.end;
+  }
+  return joined;
+}
+
 }  // namespace
 
 CopyRebuild::CopyRebuild(WantedTimeline wanted, const Survey& survey, size_t attempt)
@@ -234,6 +243,7 @@ void CopyRebuild::StartPages(FillSite& site) {
     // A page that no peer has must not block the same others in every attempt.
     const auto skipped = static_cast<ptrdiff_t>(ranges.empty() ? 0 : attempt_ % ranges.size());
     std::rotate(ranges.begin(), ranges.begin() + skipped, ranges.end());
+    ranges = JoinAdjacent(ranges);
     next_ = Next::kDone;
   }
   page_count_ = pages_.emplace(wanted_.id, sources_, std::move(ranges)).PagesLeft();

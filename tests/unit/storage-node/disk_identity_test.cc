@@ -40,13 +40,13 @@ TEST_F(DiskFormatTest, RisesWhenItsOwnNodeOpensAnEarlierFolder) {
   EXPECT_FALSE(Claim("n2").ok());
   EXPECT_EQ(Stored(), Identity(1));
   EXPECT_TRUE(Claim("n1").ok());
-  EXPECT_EQ(Stored(), Identity(2));
+  EXPECT_EQ(Stored(), Identity(3));
 }
 
 TEST_F(DiskFormatTest, RefusesALaterFolder) {
-  Store(3);
-  EXPECT_EQ(Claim("n1").message(), "the data folder has format 3, this program knows 2");
-  EXPECT_EQ(Stored(), Identity(3));
+  Store(4);
+  EXPECT_EQ(Claim("n1").message(), "the data folder has format 4, this program knows 3");
+  EXPECT_EQ(Stored(), Identity(4));
 }
 
 TEST_F(DiskFormatTest, AResetLeavesOnlyTheNewIdentity) {

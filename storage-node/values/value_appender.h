@@ -1,0 +1,46 @@
+// Appends to one open value file per timeline. Not thread-safe.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "storage-node/values/value_files.h"
+
+namespace hexad::storage_node {
+
+// Appends are padded to this, so that a torn write cannot reach bytes that were synced earlier.
+inline constexpr size_t kValueBlockBytes = 4096;
+
+class ValueAppender {
+ public:
+  explicit ValueAppender(ValueFiles& files) : files_(files) {}
+
+  // Returns one extent per value, once the values and the file's directory entry are durable. Adds
+  // the file's new length to `batch`, which must be written with the pointers. Errors: see WriteError.
+  absl::StatusOr<std::vector<ValueExtent>> Append(const ValueOwner& owner,
+                                                  std::span<const std::string_view> values,
+                                                  StoreBatch& batch);
+  // Nothing more is appended to this file.
+  void Close(const ValueFileId& id);
+
+ private:
+  struct OpenFile {
+    ValueFileId id;
+    std::unique_ptr<rocksdb::FSWritableFile> file;
+    uint64_t bytes = 0;  // synced
+    uint64_t limit = 0;
+  };
+
+  OpenFile TakeFile(const ValueOwner& owner);
+  rocksdb::IOStatus Create(OpenFile& open);
+  void KeepOpen(OpenFile open);
+  void Abandon(OpenFile open);
+
+  ValueFiles& files_;
+  std::map<ValueOwner, OpenFile> open_;
+};
+
+}  // namespace hexad::storage_node

@@ -1,0 +1,49 @@
+// Reads and verifies extents of value files, through a cache of open files. Thread-safe.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "quorum/base/bytes.h"
+#include "storage-node/store/rocksdb_files.h"
+#include "storage-node/values/value_file_id.h"
+#include "storage-node/values/value_pointer.h"
+
+namespace hexad::storage_node {
+
+// Errors: DATA_LOSS for a file that is missing, short or corrupt, and for a malformed pointer;
+// UNAVAILABLE if the data may be intact, for example without file descriptors.
+class ValueReader {
+ public:
+  // `files` must outlive this. `store`: the node's directory.
+  ValueReader(StoreFiles& files, const std::string& store);
+
+  using DamageHandler = std::function<void(const ValueFileId&)>;
+  absl::StatusOr<BytesRef> Read(const ValueOwner& owner, std::string_view pointer,
+                                const DamageHandler& on_damage = nullptr);
+  // A hint that most of the file will be read, in any order.
+  void Prefetch(const ValueFileId& id, uint64_t bytes);
+  void Close(const ValueFileId& id);
+
+  const std::string& directory() const { return directory_; }
+  std::string PathOf(const ValueFileId& id) const { return directory_ + "/" + ValueFileName(id); }
+
+ private:
+  using File = std::shared_ptr<rocksdb::FSRandomAccessFile>;
+  absl::StatusOr<File> Open(const ValueFileId& id);
+  // Appends to `out`, whose contents are unspecified after an error.
+  absl::Status ReadExtent(const ValueOwner& owner, const ValueExtent& extent, std::string& out);
+
+  StoreFiles& files_;
+  const std::string directory_;
+  absl::Mutex mutex_;
+  std::map<ValueFileId, File> open_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace hexad::storage_node

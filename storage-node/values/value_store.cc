@@ -1,0 +1,144 @@
+#include "storage-node/values/value_store.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage-node/values/value_cleaner.h"
+
+namespace hexad::storage_node {
+
+ValueStore::ValueStore(std::unique_ptr<RocksDbSegmentStore> index, const StoreOptions& options,
+                       const ValueOptions& values)
+    : index_(std::move(index)),
+      files_(MachineOf(options), index_->directory().path(), values),
+      writer_(*index_, files_) {}
+
+absl::StatusOr<std::unique_ptr<ValueStore>> ValueStore::Open(const std::string& directory,
+                                                             const StoreOptions& options,
+                                                             const ValueOptions& values) {
+  auto index = RocksDbSegmentStore::Open(directory, options);
+  if (!index.ok()) return index.status();
+  std::unique_ptr<ValueStore> store(new ValueStore(*std::move(index), options, values));
+  const absl::Status loaded = store->files_.Load(*store->index_);
+  if (!loaded.ok()) return store->index_->directory().Named(loaded);
+  return store;
+}
+
+absl::StatusOr<BytesRef> ValueStore::Read(const ValueOwner& owner, std::string_view pointer) const {
+  auto value = files_.reader().Read(owner, pointer,
+                                    [this](const ValueFileId& id) { files_.MarkDamaged(id); });
+  if (!value.ok()) return index_->directory().Named(value.status());
+  return value;
+}
+
+absl::Status ValueStore::Resolve(PgId pg, PageVersion& version) const {
+  if (!IsPointer(version.kind)) return absl::OkStatus();
+  auto value = Read({pg, version.timeline}, version.bytes.view());
+  if (!value.ok()) return value.status();
+  version.kind = ValueKind(version.kind);
+  version.bytes = *std::move(value);
+  return absl::OkStatus();
+}
+
+absl::Status ValueStore::ScanLog(PgId pg, TimelineId timeline, Lsn from,
+                                 const BoxcarVisitor& visit) const {
+  const ValueFiles::Pin pin(files_);
+  absl::Status status;
+  const absl::Status scanned = index_->ScanLog(pg, timeline, from, [&](Lsn lsn, BytesRef stored) {
+    const auto pointer = OpenLogPointer(LogKey(pg, timeline, lsn), stored.view());
+    if (!pointer) return visit(lsn, std::move(stored));
+    const auto boxcar = Read({pg, timeline}, *pointer);
+    if (!absl::IsDataLoss(boxcar.status())) status = boxcar.status();
+    return status.ok() && visit(lsn, boxcar.value_or(BytesRef()));
+  });
+  return status.ok() ? scanned : status;
+}
+
+std::vector<SegmentStore::Versions> ValueStore::ReadVersions(
+    PgId pg, std::span<const PageNo> pages, const std::vector<LsnRange>& visible) const {
+  const ValueFiles::Pin pin(files_);
+  std::vector<Versions> chains = index_->ReadVersions(pg, pages, visible);
+  for (Versions& chain : chains) {
+    for (size_t i = 0; chain.ok() && i < chain->size(); ++i) {
+      if (auto status = Resolve(pg, (*chain)[i]); !status.ok()) chain = std::move(status);
+    }
+  }
+  return chains;
+}
+
+absl::Status ValueStore::ScanVersions(const PageSpan& span, const VersionVisitor& visit) const {
+  const ValueFiles::Pin pin(files_);
+  absl::Status status;
+  const absl::Status scanned = index_->ScanVersions(span, [&](PageNo page, PageVersion version) {
+    status = Resolve(span.pg, version);
+    return status.ok() && visit(page, std::move(version));
+  });
+  return status.ok() ? scanned : status;
+}
+
+absl::Status ValueStore::ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const {
+  absl::Status damage;
+  const absl::Status scanned =
+      index_->ScanEntries(pg, timeline, [&](PageNo page, Lsn lsn, const OpenedVersion& stored) {
+        if (!IsPointer(stored.kind)) return visit(page, {lsn, stored.kind, stored.bytes.size()});
+        const auto pointer = DecodePointer(stored.bytes);
+        if (!pointer) damage = absl::DataLossError("a pointer into a value file is malformed");
+        return !pointer || visit(page, {lsn, ValueKind(stored.kind), ValueBytes(*pointer)});
+      });
+  return scanned.ok() ? damage : scanned;
+}
+
+absl::Status ValueStore::ScanMeta(std::string_view prefix, const MetaVisitor& visit) const {
+  return index_->ScanMeta(prefix, [&](std::string_view key, std::string_view value) {
+    if (!ParseValueFileKey(key)) visit(key, value);
+  });
+}
+
+absl::StatusOr<StoreUsage> ValueStore::Reclaim(PgId pg, TimelineId timeline, bool urgent) {
+  const absl::MutexLock lock(&reclaim_mutex_);
+  return ValueCleaner(*index_, files_, writer_, {pg, timeline}).Run(urgent);
+}
+
+std::vector<SegmentStore::DamagedPage> ValueStore::FindDamagedPages() {
+  const absl::MutexLock lock(&damage_mutex_);
+  std::map<ValueOwner, std::set<uint64_t>> damaged;
+  for (const ValueFileId& id : files_.TakeDamaged()) damaged[id.owner].insert(id.number);
+  if (!damaged.empty()) writer_.AwaitVersions();  // later ones do not point into these files
+  std::vector<DamagedPage> pages;
+  for (const auto& [owner, numbers] : damaged) {
+    // Damage of the index itself is left to the scrub. After other errors the next call tries again.
+    if (!IsPassing(AddDamagedPages(owner, numbers, pages))) continue;
+    for (const uint64_t number : numbers) files_.MarkDamaged({owner, number});
+  }
+  return pages;
+}
+
+absl::Status ValueStore::AddDamagedPages(const ValueOwner& owner, const std::set<uint64_t>& files,
+                                         std::vector<DamagedPage>& pages) const {
+  const ValueFiles::Pin pin(files_);
+  const auto is_suspect = [&](const ValueExtent& extent) { return files.contains(extent.file); };
+  std::optional<PageNo> last;
+  absl::Status status;
+  const absl::Status scanned = index_->ScanEntries(
+      owner.first, owner.second, [&](PageNo page, Lsn, const OpenedVersion& stored) {
+        if (!IsPointer(stored.kind) || page == last) return true;
+        const auto pointer = DecodePointer(stored.bytes);
+        if (pointer && std::ranges::none_of(*pointer, is_suspect)) return true;
+        status = files_.reader().Read(owner, stored.bytes).status();
+        if (!absl::IsDataLoss(status)) return status.ok();
+        pages.push_back({owner.first, owner.second, page});
+        last = page;
+        return true;
+      });
+  return IsPassing(status) ? status : scanned;
+}
+
+absl::StatusOr<StoreContents> VerifyStore(const std::string& directory, IfWhole then) {
+  StoreFiles files(rocksdb::FileSystem::Default());
+  ValueReader reader(files, directory);
+  return VerifyStore(directory, then, [&](std::string_view key, std::string_view pointer) {
+    return reader.Read(TimelineOfKey(key), pointer);
+  });
+}
+
+}  // namespace hexad::storage_node
