@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -195,16 +197,19 @@ TEST_F(TimeTravelInput, StatusAndShowTellHowFarEachVolumeCanGoBack) {
   }
 }
 
-// A window of nothing, and commits until R has risen above the first ones.
+// With a window of zero, only the last commit is retained.
 TEST(TimeTravelWindow, WhatIsOlderThanTheWindowIsRefused) {
   ScratchCluster cluster;
   ASSERT_EQ(cluster.Run({"volume", "retain", "main", "--retention", "0s"}).exit_code, 0);
-  uint64_t from = 0;
-  for (int i = 0; i < 100 && from <= 4; ++i) {
+  for (int i = 0; i < 5; ++i) {
     ASSERT_EQ(cluster.Run({"page", "main", "0", "--write", "more"}).exit_code, 0);
-    from = cluster.Run({"history", "main", "--json"}).Json()["can_go_back_to"];
   }
-  ASSERT_GT(from, 4u) << "R never rose";
+  for (int attempt = 0;; ++attempt) {
+    const auto history = cluster.Run({"history", "main", "--json"}).Json();
+    if (history["can_go_back_to"] == history["vdl"]) break;
+    ASSERT_LT(attempt, 300) << "R never reached the last commit";
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
   const std::string before = cluster.Run({"history", "main", "--json"}).out;
   for (const auto& command :
        std::vector<std::vector<std::string>>{{"backtrack", "main", "--to", "3"},
