@@ -90,7 +90,7 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
   inputs.floor = plan.floor;
   inputs.coalesced = plan.up_to;
   inputs.pgmrpl = plan.pgmrpl;
-  inputs.log_needed_from = LogNeededFrom(*timeline, plan.up_to);
+  inputs.log_needed_above = LogNeededAbove(*timeline, plan.up_to);
   for (const TruncateMark& mark : plan.truncates) {
     if (mark.lsn <= plan.floor) inputs.last_truncate = mark.lsn;
   }
@@ -107,7 +107,7 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
 }
 
 // The log on disk goes only as far as every peer is known to be.
-Lsn SegmentCoalescing::LogNeededFrom(const SegmentTimeline& timeline, Lsn coalesced) const {
+Lsn SegmentCoalescing::LogNeededAbove(const SegmentTimeline& timeline, Lsn coalesced) const {
   Lsn needed = coalesced;
   for (const auto& member : timelines_.config().membership.members) {
     if (member.node == timelines_.self() || timeline.dropped) continue;
@@ -129,8 +129,8 @@ void SegmentCoalescing::Complete(TimelineId id, SegmentTimeline& timeline, Coale
     plan.finish.ops.push_back(PutMeta{key, Encode(timeline.log.MarkAfter(plan))});
     timeline.sweep.CountCoalescing(plan);
   }
-  const Lsn needed = LogNeededFrom(timeline, plan.up_to);
-  if (!needed.IsNone()) plan.finish.ops.push_back(DropLog{plan.pg, id, needed});
+  const Lsn needed = LogNeededAbove(timeline, plan.up_to);
+  if (!needed.IsNone()) plan.finish.ops.push_back(DropLog{plan.pg, id, needed.Next()});
   timeline.log.CoalesceStarted(plan);
   timeline.coalescing = true;
 }

@@ -99,7 +99,7 @@ class PageWrites : public PageOutput {
 
   void MayEndWrite() override {
     Count();
-    if (gathered_ >= write_bytes_) Write();
+    if (gathered_ >= write_bytes_ || batch.ops.size() >= kCoalesceWriteOps) Write();
   }
   void Write() {
     Count();

@@ -42,7 +42,10 @@ struct CoalesceRun {
   absl::Status damage;    // what is wrong with the last of them
   std::optional<SweepResult> swept;
 };
-inline constexpr size_t kCoalesceWriteBytes = 256 * 1024;
+// A write with large values costs a flush of a value file.
+inline constexpr size_t kCoalesceWriteBytes = size_t{2} << 20;
+// Commits wait while RocksDB takes a write's keys and small values.
+inline constexpr size_t kCoalesceWriteOps = 512;
 absl::StatusOr<CoalesceRun> RunCoalesce(SegmentStore& store, const CoalescePlan& plan,
                                         size_t write_bytes = kCoalesceWriteBytes);
 

@@ -62,7 +62,9 @@ class SweepRunner {
     PageGc::Versions kept = gc_.Keep(page, versions, drops_);
     if (auto status = Collapse(page, kept); !status.ok()) return status;
     gc_.Count(page, kept, result_);
-    if (drops_.ops.size() * kDropBytes + image_bytes_ < write_bytes_) return absl::OkStatus();
+    const size_t drops = drops_.ops.size();
+    if (drops < kCoalesceWriteOps && drops * kDropBytes + image_bytes_ < write_bytes_)
+      return absl::OkStatus();
     if (auto status = Write(std::exchange(drops_, {})); !status.ok()) return status;
     return WriteImages();
   }

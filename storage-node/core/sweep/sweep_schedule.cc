@@ -30,10 +30,17 @@ SweepMode SweepSchedule::Choose(const Inputs& now, SweepTrigger trigger) const {
   if (checked_ == now) return SweepMode::kAtRest;
   if (!swept_.has_value()) return SweepMode::kBusy;
   const TimelineUsage& usage = last_->usage;
-  const uint64_t bytes = usage.live_bytes + usage.history_bytes + usage.clone_bytes + usage.held_bytes;
-  const bool grew = new_bytes_ >= std::max(kLeastNewBytes, bytes / 4);
-  const bool lost_reader = now.dropped != swept_->dropped || !std::ranges::includes(now.forks, swept_->forks);
-  const bool floor_rose = now.last_truncate > swept_->floor || RecordsPassed(now) > last_->versions / kKeysScannedPerRecord;
+  const uint64_t bytes =
+      usage.live_bytes + usage.history_bytes + usage.clone_bytes + usage.held_bytes;
+  // Only a sweep deletes the files of log that was kept for a lagging peer.
+  const bool caught_up =
+      swept_->log_needed_above < swept_->coalesced && swept_->coalesced <= now.log_needed_above;
+  const bool grew =
+      new_bytes_ + (caught_up ? usage.log_bytes : 0) >= std::max(kLeastNewBytes, bytes / 4);
+  const bool lost_reader =
+      now.dropped != swept_->dropped || !std::ranges::includes(now.forks, swept_->forks);
+  const bool floor_rose = now.last_truncate > swept_->floor ||
+                          RecordsPassed(now) > last_->versions / kKeysScannedPerRecord;
   return grew || lost_reader || floor_rose ? SweepMode::kBusy : SweepMode::kNone;
 }
 

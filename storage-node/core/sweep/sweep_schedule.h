@@ -21,8 +21,8 @@ class SweepSchedule {
     Lsn floor;
     Lsn coalesced;
     Lsn pgmrpl;
-    Lsn log_needed_from;
-    Lsn last_truncate;  // at or below the floor
+    Lsn log_needed_above;
+    Lsn last_truncate;       // at or below the floor
     std::vector<Lsn> forks;  // sorted
     uint64_t hot_mib = 0;
     EpochId epoch;
