@@ -7,6 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "quorum/base/check.h"
 #include "quorum/base/checksum.h"
+#include "tests/sim/checkers/space.h"
 
 namespace hexad::sim {
 
@@ -63,6 +64,7 @@ void World::MakeCluster() {
     node.seed = prng_.Next();
     node.coalesce_at_bytes = options_.coalesce_at_bytes;
     node.hot_log_limit_bytes = options_.hot_log_limit_bytes;
+    node.sweep_every = kSweepPeriod;
     node.gossip_every = options_.gossip_every;
     node.hold_grace = kSimHoldTtl;
     node.scrub_every = options_.scrub_every;

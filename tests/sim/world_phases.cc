@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "tests/sim/checkers/space.h"
 #include "tests/sim/file_clients.h"
 #include "tests/sim/injector.h"
 #include "tests/sim/lease/lease_workload.h"
@@ -81,6 +82,7 @@ Verdict World::Run(const FaultPlan& plan) {
   if (!options_.repair.heal) CheckClones();
   CheckSql();
   CheckFiles();
+  if (!options_.repair.on) RunUntil(scheduler_.now() + kSpaceRest + kSweepPeriod);
   LookAround();
   verdict_.trace = scheduler_.trace();
   if (!failed()) verdict_.at = scheduler_.now();

@@ -34,7 +34,7 @@ foreach(pair
         sql_operators:hexad_compute_sql sql_queries:hexad_compute_sql sql_json:hexad_compute_sql
         sql_protocol:hexad_compute_sql sql_constraints:hexad_compute_sql
         sql_copy:hexad_compute_sql sql_volume:hexad_compute_sql sql_copy_lines:hexad_compute_sql
-        coalescing:hexad_storage_node_store cleared_pages:hexad_storage_node_store node_core_rare:hexad_storage_node_store
+        coalescing:hexad_storage_node_store node_sweep:hexad_storage_node_store node_core_rare:hexad_storage_node_store
         page_builder:hexad_storage_node_store page_index:hexad_storage_node_store
         segment:hexad_storage_node_store segment_gossip:hexad_storage_node_store gossip_summaries:hexad_storage_node_memory
         segment_clone:hexad_storage_node_store segment_clone_drop:hexad_storage_node_store

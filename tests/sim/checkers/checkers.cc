@@ -27,6 +27,7 @@
 #include "tests/sim/checkers/opening_quorum.h"
 #include "tests/sim/checkers/pages.h"
 #include "tests/sim/checkers/read_quorum.h"
+#include "tests/sim/checkers/space.h"
 #include "tests/sim/checkers/sql_database.h"
 #include "tests/sim/checkers/sql_transactions.h"
 #include "tests/sim/checkers/stamps.h"
@@ -70,6 +71,7 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
   all.push_back(std::make_unique<GcFloorChecker>());
   all.push_back(std::make_unique<GaveUpChecker>());
   all.push_back(std::make_unique<BoundsChecker>(options.hot_log_limit_bytes));
+  if (!options.repair.on) all.push_back(std::make_unique<SpaceChecker>());
   if (options.sql.clients > 0) {
     all.push_back(std::make_unique<SqlTransactionsChecker>());
     all.push_back(std::make_unique<SqlDatabaseChecker>(options.sql.shape));

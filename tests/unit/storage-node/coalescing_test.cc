@@ -88,6 +88,7 @@ TEST(Coalescing, EntriesOfTheChainBelowTheFloorGo) {
     node.Ask(node.Tell(Epoch(1), Lsn(last), Lsn(floor)));
     node.Tick();
     node.RunCoalesce();
+    node.Sweep();
   };
   for (uint64_t last = 40; last <= 200; last += 40) round(last, 1);
   EXPECT_EQ(entries(), 5) << "all of it can be gone back to";
@@ -95,7 +96,7 @@ TEST(Coalescing, EntriesOfTheChainBelowTheFloorGo) {
   EXPECT_EQ(entries(), 4) << "from 81 on, and the one that came with this round";
   round(280, 280);
   round(320, 320);
-  EXPECT_EQ(entries(), 2);
+  EXPECT_EQ(entries(), 1);
   const auto asked = node.Do(RequestReceived{
       kConn, quorum::FindCommit{node.To(Epoch(1)), node.First(), Lsn(320), Lsn(281)}});
   ASSERT_TRUE(std::holds_alternative<ServeFind>(asked.at(0)));
@@ -104,7 +105,7 @@ TEST(Coalescing, EntriesOfTheChainBelowTheFloorGo) {
   EXPECT_EQ(found->tail, Lsn(281));
 }
 
-// What an image was made from goes with the write that brings it: images, and the runs between.
+// What an image was made from goes with the next sweep: images, and the runs between.
 TEST(Coalescing, AnImageLeavesNothingBelowItself) {
   Busy node;
   for (uint64_t last = 40; last <= 160; last += 40) {
@@ -113,6 +114,7 @@ TEST(Coalescing, AnImageLeavesNothingBelowItself) {
     node.Ask(node.Tell(Epoch(1), Lsn(last), Lsn(into_a_run ? 1 : last)));
     node.Tick();
     node.RunCoalesce();
+    node.Sweep();
     const auto below =
         node.store.ReadVersions(node.pg, PageNo(1), {{node.timeline, Lsn::First(), Lsn(last - 1)}});
     ASSERT_TRUE(below.ok());

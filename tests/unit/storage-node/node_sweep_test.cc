@@ -1,12 +1,6 @@
-// What cleared pages held is given back: not before the GC floor has passed their clear, and then
-// without anybody writing them again.
-#include "storage-node/log/cleared_pages.h"
-
-#include <rapidcheck.h>
-
-#include <set>
-
-#include "storage-node/log/timeline_log.h"
+// The sweep at a whole node: old versions go once the GC floor has passed them, without further writes.
+#include "storage-node/log/page_gc.h"
+#include "tests/unit/clone_on_a_node.h"
 #include "tests/unit/node_under_test.h"
 
 namespace hexad::storage_node {
@@ -15,10 +9,10 @@ namespace {
 constexpr int kFilePages = 8;  // pages 1 to 8 hold a file
 
 // A node with a file on it, coalesced, and then removed.
-struct Cleared : NodeUnderTest {
+struct NodeWithFile : NodeUnderTest {
   Lsn last;
 
-  Cleared() {
+  NodeWithFile() {
     Open();
     for (int page = 1; page <= kFilePages; ++page) Write(page, std::string(kTestPageSize, 'x'));
     Coalesce(Lsn(1));
@@ -58,6 +52,17 @@ struct Cleared : NodeUnderTest {
   void Coalesce(Lsn floor) {
     Raise(floor);
     while (!coalesces.empty()) RunCoalesce();
+    Sweep();
+  }
+  void Overwrite(char letter) {
+    for (int page = 1; page <= kFilePages; ++page) {
+      Add(quorum::RecordKind::kPageImage, page, std::string(kTestPageSize, letter));
+    }
+  }
+  // Until the node sees that nothing changes.
+  void Rest(Lsn floor) {
+    Coalesce(floor);
+    Sweep();
   }
   void Restart() {
     store.Sync();
@@ -90,7 +95,7 @@ struct Cleared : NodeUnderTest {
 const std::string kOld(kTestPageSize, 'x');  // NOLINT(cert-err58-cpp)
 
 TEST(ClearedPages, GiveStorageBackOnceTheFloorHasPassedThem) {
-  Cleared node;
+  NodeWithFile node;
   const Lsn before = node.last;
   node.Remove();
   node.Coalesce(before);
@@ -99,19 +104,13 @@ TEST(ClearedPages, GiveStorageBackOnceTheFloorHasPassedThem) {
   EXPECT_EQ(node.At(3, node.last), "");
   EXPECT_TRUE(node.coalesces.empty());
 
-  node.Raise(node.last.Prev());
-  EXPECT_TRUE(node.coalesces.empty()) << "one of them can still be read";
-  node.Raise(node.last);
-  ASSERT_EQ(node.coalesces.size(), 1u) << "and nobody wrote anything";
-  node.RunCoalesce();
+  node.Rest(node.last.Prev());
+  EXPECT_EQ(node.At(kFilePages, node.last.Prev()), kOld);
+  EXPECT_LT(node.Held(), 2 * kTestPageSize);
+  node.Rest(node.last);
   EXPECT_EQ(node.Held(), 0u);
   for (int page = 1; page <= kFilePages; ++page) EXPECT_EQ(node.At(page, node.last), "");
-  node.Tick();
-  EXPECT_TRUE(node.coalesces.empty()) << "that is all";
-  node.store.Sync();
-  for (const VersionPlace& place : node.store.VersionPlaces()) {
-    EXPECT_NE(place.page, kClearedPages);
-  }
+  EXPECT_EQ(node.Sweep(), 0) << "an idle timeline is not scanned again";
 
   // What follows is written on zeros, whether it knows of the clear or not.
   node.Write(3, "new");
@@ -125,8 +124,8 @@ TEST(ClearedPages, GiveStorageBackOnceTheFloorHasPassedThem) {
 }
 
 TEST(ClearedPages, WaitForTheFloorOverARestart) {
-  for (int writes = 0; writes <= 2; ++writes) {
-    Cleared node;
+  for (int writes = 0; writes <= kFilePages + 1; ++writes) {
+    NodeWithFile node;
     const Lsn before = node.last;
     node.Remove();
     node.Coalesce(before);
@@ -134,9 +133,15 @@ TEST(ClearedPages, WaitForTheFloorOverARestart) {
     EXPECT_EQ(node.At(3, before), kOld);
     EXPECT_EQ(node.At(3, node.last), "");
     node.Raise(node.last);
+    node.Tick(node.options.sweep_every);
     ASSERT_EQ(node.coalesces.size(), 1u);
     node.RunCoalesce(writes);  // and dies
     node.Restart();
+    if (writes == 0) {
+      EXPECT_EQ(node.At(1, before), kOld);
+    } else {
+      EXPECT_TRUE(node.At(1, before).starts_with("OUT_OF_RANGE")) << writes;
+    }
     node.Coalesce(node.last);
     EXPECT_EQ(node.Held(), 0u) << writes;
     EXPECT_EQ(node.At(3, node.last), "");
@@ -144,7 +149,7 @@ TEST(ClearedPages, WaitForTheFloorOverARestart) {
 }
 
 TEST(ClearedPages, KeepWhatWasWrittenAfterwards) {
-  Cleared node;
+  NodeWithFile node;
   const Lsn before = node.last;
   node.Remove();
   const Lsn removed = node.last;
@@ -168,7 +173,7 @@ TEST(ClearedPages, KeepWhatWasWrittenAfterwards) {
 
 // A PG that held nothing but this file gets no more log.
 TEST(ClearedPages, AreNotLeftInALogThatNobodyWritesTo) {
-  Cleared node;
+  NodeWithFile node;
   node.options.coalesce_at_bytes = 1 << 20;
   node.Restart();
   const Lsn before = node.last;
@@ -177,110 +182,144 @@ TEST(ClearedPages, AreNotLeftInALogThatNobodyWritesTo) {
   EXPECT_TRUE(node.coalesces.empty()) << "they may as well wait there";
   EXPECT_EQ(node.At(3, before), kOld);
   node.Raise(node.last);
-  ASSERT_EQ(node.coalesces.size(), 1u);
-  node.RunCoalesce();
+  EXPECT_EQ(node.Sweep(), 2) << "a coalescing and a sweep";
   EXPECT_EQ(node.Held(), 0u);
   EXPECT_EQ(node.At(3, node.last), "");
 }
 
-// --- in steps ------------------------------------------------------------------------------------
+constexpr size_t kImageBytes = kFilePages * (kTestPageSize + quorum::kRecordHeaderBytes);
 
-quorum::Boxcar BoxcarOf(uint64_t first, uint64_t last) {
-  quorum::Boxcar boxcar;
-  boxcar.header.first_lsn = Lsn(first);
-  boxcar.header.last_lsn = Lsn(last);
-  return boxcar;
+TEST(NodeSweep, LeavesOneCopyOfAFileThatWasWrittenFourTimes) {
+  NodeWithFile node;
+  for (const char letter : {'a', 'b', 'c'}) node.Overwrite(letter);
+  const Lsn third = node.last;
+  node.Overwrite('d');
+  node.Rest(Lsn(1));
+  EXPECT_GT(node.Held(), 4 * kImageBytes);
+  node.Rest(third);
+  EXPECT_EQ(node.Held(), 2 * kImageBytes);
+  EXPECT_EQ(node.At(1, third), std::string(kTestPageSize, 'c'));
+  const TimelineUsage usage = node.core->Describe(node.now).at(0).usage.value();
+  EXPECT_NEAR(usage.live_bytes, kImageBytes, 200);  // and the chain index
+  EXPECT_NEAR(usage.history_bytes, kImageBytes, 200);
+  EXPECT_EQ(usage.held_bytes + usage.clone_bytes, 0U);
+  node.Rest(node.last);
+  EXPECT_EQ(node.Held(), kImageBytes);
+  EXPECT_EQ(node.At(1, node.last), std::string(kTestPageSize, 'd'));
 }
 
-TEST(ClearedPages, AreTakenInStepsOfSoMany) {
-  HotClears hot;
-  std::vector<quorum::Boxcar> boxcars;
-  for (uint64_t first = 1; first <= 100'000; first += 1000) {
-    boxcars.push_back(BoxcarOf(first, first + 999));
-    hot.Add(boxcars.back().header, first == 1 ? 0 : 1000);
-  }
-  const auto stretches = hot.Above(Lsn(5500), boxcars);
-  ASSERT_EQ(stretches.size(), 19u);  // of 95 boxcars
-  EXPECT_EQ(stretches[0], (ClearedStretch{Lsn(10'000), 5000}));
-  EXPECT_EQ(stretches.back(), (ClearedStretch{Lsn(100'000), 5000}));
-  EXPECT_TRUE(PassedBy(Lsn(9999), stretches).empty());
-  EXPECT_EQ(PassedBy(Lsn(14'999), stretches).size(), 1u);
-  EXPECT_EQ(PassedBy(Lsn(100'000), stretches).size(), 4u) << "the rest is for the next step";
-
-  EXPECT_TRUE(hot.HasMoreThan(3999, Lsn(5000)));
-  EXPECT_FALSE(hot.HasMoreThan(4000, Lsn(5999)));
-  EXPECT_EQ(hot.Of(Lsn(1)), 0u);
-  EXPECT_EQ(hot.Of(Lsn(1001)), 1000u);
-  for (const auto& boxcar : boxcars) hot.Forget(boxcar.header.first_lsn);
-  EXPECT_FALSE(hot.HasMoreThan(0, Lsn::Max()));
+TEST(NodeSweep, DropsTruncatedPages) {
+  NodeWithFile node;
+  node.Add(quorum::RecordKind::kTruncate, 0, {});
+  node.Coalesce(node.last);
+  EXPECT_EQ(node.Held(), 0U);
+  EXPECT_EQ(node.At(1, node.last), "");
 }
 
-// A large file is removed at once: other log is coalesced between the steps.
-TEST(ClearedPages, LeaveTheHotLogInStepsToo) {
-  constexpr uint64_t kBoxcars = 8;
-  constexpr uint64_t kEach = kPagesOfStep / 4;
-  const TimelineId timeline(1);
-  TimelineLog log(timeline, quorum::PgPath::Root(timeline).Fork(Epoch(1), Lsn(), Lsn(1), Lsn()),
-                  {});
-  Lsn last;
-  for (uint64_t i = 0; i < kBoxcars; ++i) {
-    quorum::BoxcarBuilder builder(timeline, PgId(1), Epoch(1));
-    for (uint64_t page = 0; page < kEach; ++page) {
-      quorum::RecordView record;
-      record.volume_prev = record.pg_prev = last;
-      record.lsn = last = last.Next();
-      record.page = PageNo(static_cast<uint32_t>(i * kEach + page));
-      record.epoch_number = 1;
-      record.kind = quorum::RecordKind::kNewPage;
-      builder.Add(record);
-    }
-    ASSERT_EQ(log.Load(builder.Seal(Lsn(), Lsn())), TimelineLog::Fit::kNew);
-  }
-  log.HearVdl(Epoch(1), last);
-  EXPECT_FALSE(log.HidesCleared(kTestPageSize)) << "the floor is below";
-  log.HearPgmrpl(last);
-  for (uint64_t step = 1; step <= 2; ++step) {
-    EXPECT_TRUE(log.HidesCleared(kTestPageSize));
-    const auto plan = log.PlanCoalesce();
-    ASSERT_TRUE(plan.has_value());
-    EXPECT_EQ(plan->up_to, Lsn(step * kPagesOfStep));
-    EXPECT_TRUE(plan->cleared.empty()) << "nothing waits";
-    log.CoalesceStarted(*plan);
-    log.CoalesceDone(plan->up_to);
-  }
-  EXPECT_FALSE(log.HidesCleared(kTestPageSize));
-  EXPECT_FALSE(log.PlanCoalesce().has_value());
+TEST(NodeSweep, ReplacesLongChainsOnlyAtRest) {
+  NodeWithFile node;
+  for (int page = 1; page <= kFilePages; ++page) node.Write(page, std::string(kTestPageSize, 'y'));
+  node.Rest(Lsn(1));
+  node.Coalesce(node.last);
+  EXPECT_GE(node.Held(), 2 * kImageBytes);
+  EXPECT_EQ(node.Sweep(), 1);
+  EXPECT_EQ(node.Held(), kFilePages * kTestPageSize);
+  EXPECT_EQ(node.At(1, node.last), std::string(kTestPageSize, 'y'));
+  EXPECT_EQ(node.Sweep(), 0);
 }
 
-TEST(ClearedPages, EntriesComeBackAsTheyWere) {
-  EXPECT_TRUE(rc::check("any pages", [] {
-    CoalescePlan plan;
-    plan.cleared = {{Lsn(10), 1000}};
-    ClearedEntries entries(plan);
-    std::set<PageNo> pages;
-    for (int i = *rc::gen::inRange(1, 50); i > 0; --i) {
-      const auto first = *rc::gen::oneOf(rc::gen::inRange<uint32_t>(0, 40),
-                                         rc::gen::inRange<uint32_t>(0, 0xfffffff0));
-      for (uint32_t run = *rc::gen::inRange(1, 10); run > 0; --run) {
-        pages.insert(PageNo(first + run));
-      }
-    }
-    for (const PageNo page : pages) entries.Add(page, Lsn(5));
-    StoreBatch batch;
-    entries.Put(batch);
-    RC_ASSERT(batch.ops.size() == 1U);
-    const std::string bytes = std::get<PutVersion>(batch.ops[0]).bytes;
-    const auto read = DecodeClearedPages(bytes, pages.size());
-    RC_ASSERT(read.ok());
-    RC_ASSERT(*read == std::vector<PageNo>(pages.begin(), pages.end()));
-    RC_ASSERT(!DecodeClearedPages(bytes, pages.size() - 1).ok());
-    RC_ASSERT(!DecodeClearedPages(bytes.substr(0, bytes.size() - 1), pages.size()).ok());
-  }));
-  EXPECT_FALSE(DecodeClearedPages("", 1).ok());
-  std::string beyond("\1", 1);
-  AppendVarint(beyond, 0xffffffff);
-  AppendVarint(beyond, 2);
-  EXPECT_FALSE(DecodeClearedPages(beyond, 10).ok());
+TEST(NodeSweep, StartsAtOnceOnAFullDiskAndDropsWithoutSpaceForImages) {
+  NodeWithFile node;
+  node.Write(1, kOld);
+  for (int page = 2; page <= kFilePages; ++page) node.Add(quorum::RecordKind::kNewPage, page, {});
+  node.Rest(Lsn(1));
+  node.Raise(node.last);
+  node.store.SetFull(true);
+  node.Do(DiskSpaceChanged{true});
+  node.Tick(Duration());
+  node.RunCoalesce();
+  EXPECT_LT(node.Held(), 3 * kTestPageSize);
+  EXPECT_EQ(node.At(1, node.last), kOld);
+  node.store.SetFull(false);
+  node.Sweep();
+  EXPECT_EQ(node.Held(), kTestPageSize);
+}
+
+TEST(NodeSweep, ContinuesPastADamagedVersion) {
+  NodeWithFile node;
+  node.Overwrite('a');
+  node.Rest(Lsn(1));
+  ASSERT_TRUE(node.store.CorruptVersion(node.pg, PageNo(1), node.timeline, Lsn(kFilePages + 1)));
+  node.Rest(node.last);
+  EXPECT_TRUE(node.At(1, node.last).starts_with("DATA_LOSS"));
+  const LsnRange first_copy{node.timeline, Lsn(1), Lsn(kFilePages)};
+  EXPECT_TRUE(node.store.ReadVersions(node.pg, PageNo(2), {first_copy}).value().empty());
+}
+
+TEST(NodeSweep, DropsTheClearedPageListsOfOlderReleases) {
+  NodeWithFile node;
+  const StoreBatch list{{PutVersion{node.pg, kObsoleteIndexPage, node.timeline, node.last,
+                                    VersionKind::kImage, "list"}}};
+  ASSERT_TRUE(node.store.Write({&list}, Durability::kSynced).ok());
+  node.Restart();
+  node.Sweep();
+  const LsnRange all{node.timeline, Lsn::First(), Lsn::Max()};
+  EXPECT_TRUE(node.store.ReadVersions(node.pg, kObsoleteIndexPage, {all}).value().empty());
+}
+
+using SweepBesideAClone = CloneOnANode;
+
+TEST_F(SweepBesideAClone, RunsAgainWhenTheCloneIsDropped) {
+  Open(Root(Lsn(3)));
+  Tell(node.First(), Lsn(7), Lsn(7));
+  for (int i = 0; i < 3; ++i) node.Sweep();
+  ASSERT_EQ(FloorOf(node.timeline), Lsn(7));
+  EXPECT_EQ(Read(kClone, Lsn(3)), "lsn 3");
+  EXPECT_EQ(node.Sweep(), 0);
+  ASSERT_TRUE(Drop(kClone).ok());
+  EXPECT_EQ(node.Sweep(), 1);
+}
+
+TEST(RecordImage, IsCoalescedWithoutReadingOlderVersions) {
+  NodeWithFile node;
+  ASSERT_TRUE(node.store.CorruptVersion(node.pg, PageNo(1), node.timeline, Lsn(1)));
+  node.Overwrite('a');
+  node.Raise(Lsn(1));
+  EXPECT_EQ(RunCoalesce(node.store, node.coalesces.at(0).plan).value().damaged_pages, 0);
+  const LsnRange all{node.timeline, Lsn::First(), Lsn::Max()};
+  EXPECT_EQ(node.store.ReadVersions(node.pg, PageNo(1), {all}).value().at(0).kind,
+            VersionKind::kRecordImage);
+}
+
+TEST(PageGc, AnImageThatABacktrackUndidServesOnlyAForkThatSeesIt) {
+  CoalescePlan plan;
+  plan.sweep = SweepMode::kBusy;
+  plan.floor = plan.up_to = plan.pgmrpl = Lsn(120);
+  plan.head = {{plan.timeline, Lsn(100), Lsn(120)}, {plan.timeline, Lsn(1), Lsn(10)}};
+  const PageGc::Versions versions = {{Lsn(110), VersionKind::kRun, 1},
+                                     {Lsn(20), VersionKind::kImage, 2},
+                                     {Lsn(5), VersionKind::kRecordImage, 4},
+                                     {Lsn(2), VersionKind::kImage, 8}};
+  const auto usage = [&] {
+    const PageGc gc(plan);
+    StoreBatch drops;
+    SweepResult result;
+    gc.Count(PageNo(1), gc.Keep(PageNo(1), versions, drops), result);
+    EXPECT_EQ(drops.ops.size() + result.versions, versions.size());
+    return result.usage;
+  };
+  EXPECT_EQ(usage(), (TimelineUsage{.live_bytes = 5}));
+  plan.forks = {{Lsn(25), {{plan.timeline, Lsn(1), Lsn(25)}}}};
+  EXPECT_EQ(usage(), (TimelineUsage{.live_bytes = 5, .clone_bytes = 2}));
+  plan.head.clear();  // the parent was dropped
+  EXPECT_EQ(usage(), (TimelineUsage{.clone_bytes = 2}));
+}
+
+TEST(PageGc, AForkKeepsATruncateThatALaterOneCovers) {
+  std::vector<TruncateMark> marks = {{Lsn(2), PageNo(7)}, {Lsn(4), PageNo(5)}, {Lsn(8), PageNo(0)}};
+  const auto up_to = [](uint64_t lsn) { return ReadView{{TimelineId(1), Lsn(1), Lsn(lsn)}}; };
+  KeepTruncates(Lsn(9), ReadersAt(Lsn(9), up_to(9), {{Lsn(5), up_to(5)}}), marks);
+  EXPECT_EQ(marks, (std::vector<TruncateMark>{{Lsn(4), PageNo(5)}, {Lsn(8), PageNo(0)}}));
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "storage-node/log/short_page.h"
 #include "storage-node/log/timeline_log.h"
 #include "storage-node/store/memory_segment_store.h"
+#include "storage-node/work/plan_runner.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -67,6 +68,7 @@ struct World {
   CoalescedMark stored_mark;
   std::map<PageNo, Lsn> tails;
   Lsn pgmrpl;
+  std::vector<quorum::Inherited> forks;
 
   Lsn last() const { return Lsn(written.size()); }
 
@@ -100,6 +102,7 @@ struct World {
   // The process dies: memory goes, the store stays.
   void Restart() {
     log = std::make_unique<TimelineLog>(kTimeline, History(), stored_mark);
+    log->KeepFor(forks);
     for (const auto& boxcar : boxcars) {
       if (boxcar.header.last_lsn > stored_mark.up_to) log->Load(boxcar);
     }
@@ -129,6 +132,15 @@ struct World {
     if (out.writes == 0) return Restart();
     stored_mark = after;
     log->CoalesceDone(plan->up_to);
+  }
+
+  void Sweep() {
+    CoalescePlan plan = log->PlanSweep();
+    plan.pg = kPg;
+    plan.page_size = kPageSize;
+    stored_mark = log->MarkBefore(plan);
+    log->CoalesceStarted(plan);
+    RC_ASSERT(RunCoalesce(store, plan).ok());
   }
 
   std::string Read(PageNo page, Lsn read_point) const {
@@ -191,7 +203,7 @@ Written AnyRecord() {
 }
 
 TEST(PageBuilder, EveryReadPointFromTheFloorOnIsWhatTheTwinSays) {
-  EXPECT_TRUE(rc::check("coalescings that a crash cuts short, floors that rise", [] {
+  EXPECT_TRUE(rc::check("coalescings that a crash cuts short, floors that rise, forks, sweeps", [] {
     World world;
     const int rounds = *rc::gen::inRange(1, 8);
     for (int round = 0; round < rounds; ++round) {
@@ -202,7 +214,18 @@ TEST(PageBuilder, EveryReadPointFromTheFloorOnIsWhatTheTwinSays) {
       }
       world.pgmrpl =
           std::max(world.pgmrpl, Lsn(*rc::gen::inRange<uint64_t>(0, world.last().value() + 1)));
+      if (*rc::gen::arbitrary<bool>()) {
+        const Lsn at(*rc::gen::inRange(world.log->gc_floor().value(), world.last().value() + 1));
+        world.forks.push_back({History(), {at, at}});
+        world.log->KeepFor(world.forks);
+      }
       world.Coalesce(*rc::gen::inRange<size_t>(0, 20));
+      if (*rc::gen::arbitrary<bool>()) world.Sweep();
+      for (const quorum::Inherited& fork : world.forks) {
+        for (uint32_t page = 0; page < kPages; ++page) {
+          RC_ASSERT(world.Read(PageNo(page), fork.end.at) == world.Twin(PageNo(page), fork.end.at));
+        }
+      }
       world.log->CheckInvariants();
       RC_ASSERT(world.stored_mark.gc_floor <= world.log->gc_floor());
       for (Lsn at = world.log->gc_floor(); at <= world.last(); at = at.Next()) {
@@ -226,7 +249,7 @@ TEST(PageBuilder, AClearedPageTakesNoStorageBelowTheFloor) {
     const auto stored = [&] {
       return *world.store.ReadVersions(kPg, PageNo(1), {{kTimeline, Lsn::First(), Lsn::Max()}});
     };
-    RC_ASSERT(stored().back().bytes.size() == kPageSize);
+    RC_ASSERT(stored().back().bytes.size() == quorum::kRecordHeaderBytes + kPageSize);
     write(RecordKind::kNewPage, "");
     RC_ASSERT(stored().size() == 1U);
     RC_ASSERT(stored().back().bytes.empty());

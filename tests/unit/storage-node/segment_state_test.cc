@@ -51,8 +51,13 @@ TEST(SegmentState, ComesBackWholeOrNotAtAll) {
   RoundTrip(History(), DecodePath);
   RoundTrip(CoalescedMark{Lsn(9), Lsn(4), {{Lsn(3), PageNo(2)}, {Lsn(8), PageNo(0)}}, 17, Lsn(9)},
             DecodeCoalesced);
-  const CoalescedMark clears{Lsn(9), Lsn(4), {}, 17, Lsn(9), {{Lsn(7), 4100}, {Lsn(9), 1}}};
-  RoundTrip(clears, DecodeCoalesced);
+  const CoalescedMark mark{Lsn(9), Lsn(4), {}, 17, Lsn(9)};
+  std::string with_cleared_pages = Encode(mark);  // as older releases wrote it
+  with_cleared_pages[0] = 4;
+  AppendLe<uint32_t>(with_cleared_pages, 1);
+  AppendLe<uint64_t>(with_cleared_pages, 7);
+  AppendLe<uint64_t>(with_cleared_pages, 4100);
+  EXPECT_EQ(DecodeCoalesced(with_cleared_pages).value(), mark);
   const CoalescedMark above_vdl{Lsn(9), Lsn(4), {}, 17, Lsn(8)};
   EXPECT_TRUE(absl::IsDataLoss(DecodeCoalesced(Encode(above_vdl)).status()));
   RoundTrip(NodeIdentity{ClusterId(5), {{NodeId("n1"), AzId("a"), Incarnation(9)}}},
