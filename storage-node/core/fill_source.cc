@@ -50,7 +50,8 @@ class SourcePlanner {
     const bool indexes = ask.first_page == kChainPage && ask.page_count == 1;
     if (!indexes && !AreOwnPages(ask.first_page, ask.page_count)) return NotOwnPages();
     if (timeline_.dropped && !ask.dropped) return absl::UnavailableError("it was dropped");
-    if (timeline_.sweeping || (ask.generation != 0 && ask.generation != timeline_.generation)) {
+    if (timeline_.sweep.running() ||
+        (ask.generation != 0 && ask.generation != timeline_.generation)) {
       return absl::UnavailableError("its versions are being rewritten");
     }
     // Of a dropped timeline only the forks count. One that ends above the asker's mark must not have

@@ -102,6 +102,7 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
   inputs.disk_low = disk_low;
   plan.sweep = timeline->sweep.Start(inputs, trigger);
   if (plan.sweep == SweepMode::kNone) return std::nullopt;
+  timeline->generation = 0;
   Complete(id, *timeline, plan);
   return plan;
 }

@@ -107,7 +107,8 @@ absl::StatusOr<ScrubPlan> SegmentScrub::Plan(const quorum::ScrubAsk& ask) const 
   }
   ScrubPlan plan;
   if (ask.with_versions) {
-    if (timeline->sweeping) return absl::UnavailableError("its versions are being rewritten");
+    if (timeline->sweep.running())
+      return absl::UnavailableError("its versions are being rewritten");
     if (auto status = CheckForksKept(log, ask.forks); !status.ok()) return status;
     plan.forks = ask.forks;
     plan.generation = timeline->generation;

@@ -65,7 +65,6 @@ struct SegmentTimeline {
   Lsn retained;                    // the highest R that was accepted, durable or on its way
   std::set<Lsn> unreleased_forks;  // of the clones through it
   bool released = false;  // a clone that all members store; the repairer repeats it after a restart
-  bool sweeping = false;
   // Versions that peers read under one generation fit together. A sweep or a page repair resets it
   // to 0, and the next request begins another one.
   uint64_t generation = 0;

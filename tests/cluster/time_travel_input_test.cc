@@ -172,10 +172,13 @@ TEST_F(TimeTravelInput, RetentionThatCannotBe) {
   Refuses({"volume", "create", "new", "--retention=x"}, kUsage, "90s");
 }
 
-// Less than the clone needs: the clone would hold it anyway, and the user not get what was asked.
-TEST_F(TimeTravelInput, RetentionBelowWhatACloneNeeds) {
-  Refuses({"volume", "retain", "main", "--retention", "1ms"}, kRefused,
-          "clone dev forks from it at LSN 2.*\n.*hexad volume drop dev.*--force");
+TEST_F(TimeTravelInput, ACloneDoesNotPreventShorterRetention) {
+  Must({"clone", "main", "middle"});
+  Must({"clone", "middle", "leaf"});
+  for (const char* text : {"one", "two"}) Must({"page", "middle", "0", "--write", text});
+  Must({"volume", "retain", "middle", "--retention", "1ms"});
+  EXPECT_THAT(cluster_->Run({"page", "leaf", "0"}).out, HasSubstr("after"));
+  for (const char* volume : {"leaf", "middle"}) Must({"volume", "drop", volume, "--force"});
 }
 
 // Both, always: the LSN and the time.

@@ -253,13 +253,15 @@ TEST_F(CloneOnANode, IsNotServedIfAnAncestorsLogIsDamaged) {
 
 // --- what it keeps -------------------------------------------------------------------------------
 
-TEST_F(CloneOnANode, NoFloorOfTheParentPassesTheFork) {
+TEST_F(CloneOnANode, TheParentsFloorPassesTheForkOnceThatIsCoalesced) {
   Open(Root(Lsn(4)));
   Follows(kPage, Lsn(6));
   Write(node.First(), Lsn(8), 300, Lsn(7));
   Tell(node.First(), Lsn(307), Lsn(307));
   Coalesce();
-  EXPECT_EQ(FloorOf(node.timeline), Lsn(4));
+  Write(node.First(), Lsn(308), 300, Lsn(307));
+  Coalesce();
+  EXPECT_EQ(FloorOf(node.timeline), Lsn(307));
   EXPECT_EQ(Read(kClone, Lsn(4)), "lsn 4") << "it was merged away";
   EXPECT_EQ(Read(node.timeline, Lsn(307)), "lsn 307");
 }
