@@ -303,15 +303,6 @@ std::vector<SegmentStore::Versions> RocksDbSegmentStore::ReadVersions(
                               : VersionsOfAll(*database_, wanted);
 }
 
-std::vector<SegmentStore::Versions> RocksDbSegmentStore::ReadRanges(
-    PgId pg, std::span<const PageRange> ranges) const {
-  std::vector<WantedVersions> wanted;
-  for (const PageRange& one : ranges) wanted.push_back({{pg, one.page}, {&one.range, 1}});
-  absl::ReaderMutexLock use(&database_mutex_);
-  return database_ == nullptr ? std::vector<Versions>(wanted.size(), Closed())
-                              : VersionsOfAll(*database_, wanted);
-}
-
 absl::Status RocksDbSegmentStore::ScanVersions(const PageSpan& span,
                                                const VersionVisitor& visit) const {
   absl::ReaderMutexLock use(&database_mutex_);

@@ -87,7 +87,6 @@ class RocksDbSegmentStore : public SegmentStore {
   using SegmentStore::ReadVersions;
   std::vector<Versions> ReadVersions(PgId pg, std::span<const PageNo> pages,
                                      const std::vector<LsnRange>& visible) const override;
-  std::vector<Versions> ReadRanges(PgId pg, std::span<const PageRange> ranges) const override;
   absl::Status ScanVersions(const PageSpan& span, const VersionVisitor& visit) const override;
   absl::Status ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const override;
   absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) override;

@@ -56,16 +56,6 @@ class SegmentStore {
   // kept in a cache if there are several: a coalescing replaces them, and a scan moves on.
   virtual std::vector<Versions> ReadVersions(PgId pg, std::span<const PageNo> pages,
                                              const std::vector<LsnRange>& visible) const = 0;
-  // The same where each page has a range of its own.
-  struct PageRange {
-    PageNo page;
-    LsnRange range;
-  };
-  virtual std::vector<Versions> ReadRanges(PgId pg, std::span<const PageRange> ranges) const {
-    std::vector<Versions> read;
-    for (const PageRange& one : ranges) read.push_back(ReadVersions(pg, one.page, {one.range}));
-    return read;
-  }
 
   // Every version that one timeline has of some pages, by page and newest first, until the visitor
   // says false. They are not kept in a cache.

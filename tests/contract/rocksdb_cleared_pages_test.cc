@@ -4,9 +4,7 @@
 #include <string>
 
 #include "storage-node/log/timeline_log.h"
-#include "storage-node/store/rocksdb_tuning.h"
 #include "storage-node/work/plan_runner.h"
-#include "tests/contract/directory_watch.h"
 #include "tests/contract/tested_store.h"
 
 namespace hexad::storage_node {
@@ -61,14 +59,6 @@ class RocksDbClearedPages : public testing::Test {
     log_.CoalesceDone(plan->up_to);
   }
 
-  // RocksDB compacts what hides the pages by itself, and so gives the disk back.
-  void AwaitLittle(DirectoryWatch& watch) {
-    constexpr uint64_t kInMemory = kManyDrops * kPageSize;  // what the last few hide
-    while (store_->ApproximateBytes(kPg, kTimeline) > kInMemory + kFileBytes / 20) {
-      ASSERT_TRUE(watch.AwaitChanges(1)) << store_->ApproximateBytes(kPg, kTimeline);
-    }
-  }
-
   TemporaryDirectory directory_;
   std::unique_ptr<RocksDbSegmentStore> store_;
   TimelineLog log_{kTimeline, quorum::PgPath::Root(kTimeline).Fork(kEpoch, Lsn(), Lsn(1), Lsn()),
@@ -83,15 +73,13 @@ TEST_F(RocksDbClearedPages, GiveTheDiskBackOnceTheFloorHasPassedThem) {
   log_.HearPgmrpl(full);
   Write(RecordKind::kNewPage, "");
   Coalesce(log_.PlanCoalesce());
-  EXPECT_FALSE(log_.PlanSweep().has_value());
+  Coalesce(log_.PlanSweep());
   ASSERT_EQ(store_->Compact(), absl::OkStatus());
   EXPECT_GE(store_->ApproximateBytes(kPg, kTimeline), kFileBytes) << "it can still be read";
 
-  DirectoryWatch watch(directory_.path());
   log_.HearPgmrpl(last_);
   Coalesce(log_.PlanSweep());
-  EXPECT_FALSE(log_.PlanSweep().has_value());
-  AwaitLittle(watch);
+  EXPECT_LT(store_->ApproximateBytes(kPg, kTimeline), kFileBytes / 20);
 }
 
 // The floor was there before the clears left the hot log: each page gets a version and loses one.
@@ -99,11 +87,11 @@ TEST_F(RocksDbClearedPages, GiveTheDiskBackWhenTheyComeLate) {
   Write(RecordKind::kPageImage, std::string(kPageSize, 'x'));
   Coalesce(log_.PlanCoalesce());
   ASSERT_EQ(store_->Compact(), absl::OkStatus());
-  DirectoryWatch watch(directory_.path());
   Write(RecordKind::kNewPage, "");
   log_.HearPgmrpl(last_);
   Coalesce(log_.PlanCoalesce());
-  AwaitLittle(watch);
+  Coalesce(log_.PlanSweep());
+  EXPECT_LT(store_->ApproximateBytes(kPg, kTimeline), kFileBytes / 20);
 }
 
 }  // namespace

@@ -142,16 +142,6 @@ TEST_P(SegmentStoreContract, PagesAndTheirVersionsAreNotMixedUp) {
   EXPECT_EQ(Versions(AllOf(kMain), PageNo(0xffffffff)), "");
 }
 
-TEST_P(SegmentStoreContract, EachPageMayHaveARangeOfItsOwn) {
-  Write({Image(Lsn(1)), Image(Lsn(2), kMain, kNext), Image(Lsn(3)), Image(Lsn(4), kMain, kNext)});
-  const std::vector<SegmentStore::PageRange> ranges = {{kPage, {kMain, Lsn(1), Lsn(2)}},
-                                                       {kNext, {kMain, Lsn(1), Lsn(4)}}};
-  const auto read = store().ReadRanges(kPg, ranges);
-  ASSERT_EQ(read.size(), 2U);
-  EXPECT_EQ(AsText(read[0]), "image 1/1");
-  EXPECT_EQ(AsText(read[1]), "image 1/4");
-}
-
 TEST_P(SegmentStoreContract, SeveralPagesAtOnceAreReadLikeEachAlone) {
   constexpr PageNo kThird{5};
   Write({Image(Lsn(1)), Image(Lsn(2), kMain, kNext), Run(Lsn(3), kMain, kNext), Run(Lsn(4))});
