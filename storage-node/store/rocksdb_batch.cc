@@ -18,6 +18,12 @@ void RocksDbBatch::Add(const StoreOp& op) {
   std::visit([this](const auto& o) { On(o); }, op);
 }
 
+void RocksDbBatch::MarkForCompaction(ColumnFamily family, const std::string& timeline_prefix) {
+  INVARIANT(timeline_prefix.size() == kLogPrefixBytes);
+  Expect(batch_.DeleteRange(families_[family], timeline_prefix, timeline_prefix + '\0'));
+  Expect(batch_.Delete(families_[family], timeline_prefix + std::string(kVersionKeyBytes, '\xff')));
+}
+
 void RocksDbBatch::On(const PutBoxcar& put) {
   const Lsn below = DroppedBelow(put.pg, put.timeline);
   // Again a boxcar below what was dropped: the next drop must reach down to it.

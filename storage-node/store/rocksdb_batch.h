@@ -28,6 +28,9 @@ class RocksDbBatch {
       : families_(database.families()), dropped_(dropped), batch_(bytes) {}
 
   void Add(const StoreOp& op);
+  // Adds tombstones for impossible keys at both ends of a timeline. The table that gets them overlaps
+  // all others of that timeline, and asks to be compacted (rocksdb_tuning.cc).
+  void MarkForCompaction(ColumnFamily family, const std::string& timeline_prefix);
 
   rocksdb::WriteBatch& batch() { return batch_; }
   // Of segments and timelines that are dropped whole: the prefix of their log and version keys.

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "rocksdb/convenience.h"
+#include "rocksdb/experimental.h"
 #include "rocksdb/file_system.h"
 #include "storage-node/store/rocksdb_files.h"
 #include "storage-node/store/store_directory.h"
@@ -118,21 +119,22 @@ uint64_t StoredBytes(const RocksDbDatabase& database, ColumnFamily family,
   return known.ok() ? bytes : 0;
 }
 
-// Flushes all families, because a WAL file stays while any of them has entries in it.
-rocksdb::Status CompactPrefix(const RocksDbDatabase& database, ColumnFamily family,
-                              const std::string& prefix) {
-  rocksdb::FlushOptions flush;
-  flush.allow_write_stall = true;
-  if (auto status = database.db().Flush(flush, database.families()); !status.ok()) return status;
-  rocksdb::CompactRangeOptions options;
-  options.exclusive_manual_compaction = false;
-  options.allow_write_stall = true;
-  // A table that is only moved to the last level keeps its tombstones.
-  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+// Flushes all families, because a WAL file stays while any of them has entries in it. Does not
+// wait: the next write finds a failure.
+void StartCompaction(const RocksDbDatabase& database, const std::vector<ColumnFamily>& families,
+                     const std::string& prefix) {
   const std::string end = VersionsEnd(prefix);
   const rocksdb::Slice first(prefix);
   const rocksdb::Slice last(end);
-  return database.db().CompactRange(options, database.family(family), &first, &last);
+  for (const ColumnFamily family : families) {
+    rocksdb::experimental::SuggestCompactRange(&database.db(), database.family(family), &first,
+                                               &last)
+        .PermitUncheckedError();
+  }
+  rocksdb::FlushOptions options;
+  options.wait = false;
+  options.allow_write_stall = true;
+  database.db().Flush(options, database.families()).PermitUncheckedError();
 }
 
 // An opening that failed, as an error of the write that wanted it: see IsPassing.
@@ -448,26 +450,28 @@ absl::StatusOr<StoreUsage> RocksDbSegmentStore::Reclaim(PgId pg, TimelineId time
   return usage;
 }
 
-// Does not hold write_mutex_, so that commits continue. The next Write learns of a failure from
-// BackgroundErrors.
+// CompactRange will not do. It may switch the WAL, which is safe only under write_mutex_
+// (WalFileSystem::Accept), and commits cannot wait for a compaction.
 absl::Status RocksDbSegmentStore::CompactIfSparse(PgId pg, TimelineId timeline,
                                                   const LiveEntries& live, bool urgent) {
   constexpr uint64_t kMinGain = 1 << 20;
   const std::string prefix = TimelinePrefix(pg, timeline);
+  absl::MutexLock lock(&write_mutex_);
+  if (auto status = CheckServing(); !status.ok() || health_ != Health::kWell) return status;
+  absl::ReaderMutexLock use(&database_mutex_);
+  RocksDbBatch marks(*database_, dropped_logs_, 0);
+  std::vector<ColumnFamily> sparse;
   for (const ColumnFamily family : {kLogFamily, kPagesFamily}) {
-    absl::ReaderMutexLock use(&database_mutex_);
-    if (database_ == nullptr) return Closed();
     const uint64_t needed = family == kLogFamily ? live.log_bytes : live.version_bytes;
     const uint64_t tolerated = (needed + kMinGain) / (urgent ? 4 : 1);
     if (StoredBytes(*database_, family, prefix) < needed + tolerated) continue;
-    const bool has_room = !postponed_->Holds(database_->family(family)->GetName()) &&
-                          FreeBytes(options_, directory_->path()) >= needed + kRecoveryBytes;
-    if (!has_room || !database_->background_errors().error().ok()) continue;
-    const rocksdb::Status compacted = CompactPrefix(*database_, family, prefix);
-    if (compacted.ok()) continue;
-    return Refusal(directory_->Named(
-        WriteError(compacted, database_->files(), absl::StrCat("compact ", directory_->name()))));
+    if (FreeBytes(options_, directory_->path()) < needed + kRecoveryBytes) continue;
+    marks.MarkForCompaction(family, prefix);
+    sparse.push_back(family);
   }
+  if (sparse.empty()) return absl::OkStatus();
+  if (auto status = WriteToDatabase(marks, /*sync=*/true); !status.ok()) return status;
+  StartCompaction(*database_, sparse, prefix);
   return absl::OkStatus();
 }
 

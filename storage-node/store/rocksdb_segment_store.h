@@ -98,7 +98,7 @@ class RocksDbSegmentStore : public SegmentStore {
   // ScanKeys, with each version as it is stored.
   using EntryVisitor = std::function<bool(PageNo page, Lsn lsn, const OpenedVersion& stored)>;
   absl::Status ScanEntries(PgId pg, TimelineId timeline, const EntryVisitor& visit) const;
-  // Compacts the timeline's keys if they take much more space than `live`, and there is room.
+  // Starts to compact the timeline's keys if they take much more than `live`, and there is room.
   absl::Status CompactIfSparse(PgId pg, TimelineId timeline, const LiveEntries& live, bool urgent);
   // The error with which Write would refuse these batches now.
   absl::Status Admit(const std::vector<const StoreBatch*>& batches);

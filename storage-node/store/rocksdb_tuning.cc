@@ -41,7 +41,8 @@ class CompactionPriority : public rocksdb::EventListener {
   const char* Name() const override { return "hexad.CompactionPriority"; }
 };
 
-// Asks for the compaction of a table that drops a whole timeline or segment.
+// Asks for the compaction of a table that drops a whole timeline or segment, or has the marks of
+// RocksDbBatch::MarkForCompaction.
 class DropsOfTable : public rocksdb::TablePropertiesCollector {
  public:
   rocksdb::Status AddUserKey(const rocksdb::Slice& key, const rocksdb::Slice& /*value*/,
@@ -141,6 +142,7 @@ StoreTuning MakeTuning(size_t memory_bytes, uint64_t table_bytes) {
   log_table.block_size = 32 * kKiB;  // read by scans only
   rocksdb::ColumnFamilyOptions log = Family(memory_bytes / 6, log_table);
   log.max_write_buffer_number = 3;
+  log.table_properties_collector_factories.push_back(std::make_shared<DropsOfTables>());
 
   // Most reads ask for (page, timeline) pairs that were never written, one per step of the path.
   rocksdb::BlockBasedTableOptions pages_table = table;
