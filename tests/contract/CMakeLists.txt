@@ -36,4 +36,4 @@ set_tests_properties(contract.ordinary_log_power_cut PROPERTIES TIMEOUT 180 ENVI
 hexad_runs_in_pairs(right contract.power_cut contract.ordinary_log_power_cut)
 
 hexad_run_in(first contract.power_cut)
-hexad_run_in(tsan contract.rocksdb_segment_store_test contract.rocksdb_failure_test)
+hexad_run_in(tsan contract.value_store_test contract.rocksdb_segment_store_test contract.rocksdb_failure_test)

@@ -104,16 +104,16 @@ void FaultFileSystem::Arm(Fault fault, std::string part) {
 Fault FaultFileSystem::Strike(const std::string& file, bool sync) {
   const std::lock_guard lock(mutex_);
   const Fault fault = fault_;
-  const bool of_sync =
-      fault == Fault::kSyncFails || fault == Fault::kSyncNoSpace || fault == Fault::kSyncLies;
+  const bool of_sync = fault == Fault::kSyncFails || fault == Fault::kSyncNoSpace ||
+                       fault == Fault::kSyncLies || fault == Fault::kSyncFailsSoon;
   if (fault == Fault::kNone || of_sync != sync) return Fault::kNone;
   if (file.find(part_) == std::string::npos) return Fault::kNone;
-  if (fault == Fault::kNoSpaceSoon && passing_ > 0) {
+  if ((fault == Fault::kNoSpaceSoon || fault == Fault::kSyncFailsSoon) && passing_ > 0) {
     --passing_;
     return Fault::kNone;
   }
   ++strikes_;
-  return fault;
+  return fault == Fault::kSyncFailsSoon ? Fault::kSyncFails : fault;
 }
 
 IOStatus FaultFileSystem::MayOpen(const std::string& file, const rocksdb::FileOptions& options) {

@@ -22,6 +22,7 @@ enum class Fault {
   kSyncLies,           // success, and nothing is synced
   kNoDescriptors,      // EMFILE wherever a file is made
   kNoSpaceSoon,    // ENOSPC on every append and new file, once SetPassing() of them went through
+  kSyncFailsSoon,  // kSyncFails, once SetPassing() of them went through
   kNoDirectOpen,   // EINVAL where a file is opened for direct writes
   kNoDirectWrite,  // EINVAL on every direct write
 };

@@ -1,4 +1,4 @@
-// Real power cuts and real full disks under a RocksDbSegmentStore: an ext4 of its own on a loop
+// Real power cuts and real full disks under a ValueStore: an ext4 of its own on a loop
 // device, shut down by ioctl, so that only what was fsynced survives.
 //
 // Needs root and loop devices; skipped with a reason where they are missing. Mounts live in a mount
@@ -92,7 +92,7 @@ std::vector<std::string> WriterCommand(const Machine& machine, uint64_t seed, ui
 }
 
 absl::StatusOr<uint64_t> Reached(const Machine& machine, uint64_t seed) {
-  const auto store = RocksDbSegmentStore::Open(machine.store(), SmallStore());
+  const auto store = ValueStore::Open(machine.store(), SmallStore());
   if (!store.ok()) return store.status();
   const auto all = ReadAll(**store, PatternUniverse());
   if (!all.ok()) return all.status();
@@ -107,7 +107,8 @@ TEST_F(RealDisk, APowerCutTakesNoSyncedWriteAndLeavesAWholePrefix) {
   Machine machine(128);
   uint64_t reached = 0;
   uint64_t lost = 0;  // ordered writes that a cut took: the cuts are real
-  for (int round = 0; round < 25; ++round) {
+  const int cuts = std::getenv("HEXAD_LONG") == nullptr ? 25 : 200;
+  for (int round = 0; round < cuts; ++round) {
     ASSERT_TRUE(machine.TurnOn());
     uint64_t last = reached + 1 + prng.Below(150);
     // A running writer is nearly always inside a synced write, which takes the ordered ones along.
@@ -196,7 +197,7 @@ TEST_F(RealDisk, AFullDiskIsRefusedAndGoesOnWithoutARestart) {
     ASSERT_TRUE(machine.TurnOn());
     StoreOptions options = SmallStore();
     options.reserve_bytes = reserve;
-    auto store = RocksDbSegmentStore::Open(machine.store(), options);
+    auto store = ValueStore::Open(machine.store(), options, SmallValueFiles());
     ASSERT_EQ(store.status(), absl::OkStatus());
     uint64_t done = 0;
     const auto write_next = [&] {
@@ -220,7 +221,7 @@ TEST_F(RealDisk, AFullDiskIsRefusedAndGoesOnWithoutARestart) {
       fs::remove(machine.ballast());
     }
     store->reset();
-    store = RocksDbSegmentStore::Open(machine.store(), options);
+    store = ValueStore::Open(machine.store(), options, SmallValueFiles());
     ASSERT_EQ(store.status(), absl::OkStatus());
     EXPECT_TRUE(holds());
     store->reset();
@@ -232,10 +233,10 @@ TEST_F(RealDisk, AFullDiskAtOpeningIsSaidToBeOne) {
   Machine machine(16);
   ASSERT_TRUE(machine.TurnOn());
   FillWithBallast(machine);
-  const auto store = RocksDbSegmentStore::Open(machine.store(), SmallStore());
+  const auto store = ValueStore::Open(machine.store(), SmallStore());
   EXPECT_TRUE(absl::IsResourceExhausted(store.status())) << store.status();
   fs::remove(machine.ballast());
-  EXPECT_EQ(RocksDbSegmentStore::Open(machine.store(), SmallStore()).status(), absl::OkStatus());
+  EXPECT_EQ(ValueStore::Open(machine.store(), SmallStore()).status(), absl::OkStatus());
 }
 
 }  // namespace

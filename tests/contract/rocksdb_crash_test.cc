@@ -1,4 +1,4 @@
-// The process under a RocksDbSegmentStore dies at any moment, or its system calls fail.
+// The process under a ValueStore dies at any moment, or its system calls fail.
 // What it had reported as synced must be there, whole, and nothing else but whole writes after it.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -26,7 +26,7 @@ std::vector<std::string> WriterCommand(const std::string& directory, uint64_t fi
 
 // Opens the store and returns how far it got, after comparing all of it with the model.
 uint64_t CheckReached(const std::string& directory) {
-  const auto store = RocksDbSegmentStore::Open(directory, SmallStore());
+  const auto store = ValueStore::Open(directory, SmallStore());
   EXPECT_EQ(store.status(), absl::OkStatus());
   if (!store.ok()) return 0;
   const auto all = ReadAll(**store, PatternUniverse());
@@ -97,7 +97,7 @@ TEST_F(RocksDbSystemCalls, AFailedFdatasyncEndsAllWritingAndTheDirectoryIsNotOpe
   EXPECT_THAT(report.failure, HasSubstr("INTERNAL"));
   EXPECT_THAT(report.failure, HasSubstr("Input/output error"));
   EXPECT_GT(report.written, 0u);
-  const auto again = RocksDbSegmentStore::Open(directory_.path(), SmallStore());
+  const auto again = ValueStore::Open(directory_.path(), SmallStore());
   EXPECT_TRUE(absl::IsDataLoss(again.status())) << again.status();
 }
 

@@ -28,9 +28,31 @@ class RocksDbFixture : public StoreFixture {
   std::unique_ptr<RocksDbSegmentStore> store_;
 };
 
+// Every boxcar goes to a value file.
+class ValueFixture : public StoreFixture {
+ public:
+  ValueFixture() { EXPECT_EQ(Reopen(), absl::OkStatus()); }
+  SegmentStore& store() override { return *store_; }
+  absl::Status Reopen() final {
+    store_.reset();
+    auto opened = ValueStore::Open(directory_.path(), SmallStore(), {.bulk_bytes = 1});
+    if (!opened.ok()) return opened.status();
+    store_ = *std::move(opened);
+    return absl::OkStatus();
+  }
+  absl::Status Settle() override { return store_->index().Flush(); }
+  bool CutPower() override { return false; }
+
+ private:
+  TemporaryDirectory directory_;
+  std::unique_ptr<ValueStore> store_;
+};
+
+std::unique_ptr<StoreFixture> MakeValueStore() { return std::make_unique<ValueFixture>(); }
 std::unique_ptr<StoreFixture> MakeRocksDb() { return std::make_unique<RocksDbFixture>(); }
 
-INSTANTIATE_TEST_SUITE_P(RocksDb, SegmentStoreContract, testing::Values(&MakeRocksDb));
+INSTANTIATE_TEST_SUITE_P(RocksDb, SegmentStoreContract,
+                         testing::Values(&MakeRocksDb, &MakeValueStore));
 
 }  // namespace
 }  // namespace hexad::storage_node

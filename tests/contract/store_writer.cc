@@ -4,6 +4,7 @@
 //   store_writer DIRECTORY SEED FIRST BYTES MEMORY_BYTES [synced|lying|last=N]
 //
 // synced: every write is. lying: no fsync does anything (the negative control of power cuts).
+// Larger values go to value files, which are cleaned after every few writes.
 // last=N: write N is the last, then it waits to be ended.
 //
 // Lines: "open", then "synced N" or "ordered N", or "failed MESSAGE" and the end. It never ends by
@@ -33,7 +34,7 @@ int main(int argc, char** argv) {
     files->Arm(Fault::kSyncLies, "");
     options.file_system = files;
   }
-  auto store = RocksDbSegmentStore::Open(argv[1], options);
+  auto store = ValueStore::Open(argv[1], options, SmallValueFiles());
   if (!store.ok()) {
     std::printf("failed %s\n", store.status().ToString().c_str());
     return 1;
@@ -45,7 +46,10 @@ int main(int argc, char** argv) {
   for (uint64_t n = std::strtoull(argv[3], nullptr, 10);; ++n) {
     PatternWrite write = MakeWrite(seed, n, bytes);
     if (variant == "synced") write.durability = Durability::kSynced;
-    const auto status = (*store)->Write({&write.batch}, write.durability);
+    const auto& boxcar = std::get<PutBoxcar>(write.batch.ops.front());
+    absl::Status status;
+    if (n % 8 == 0) status = (*store)->Reclaim(boxcar.pg, boxcar.timeline, n % 16 == 0).status();
+    if (status.ok()) status = (*store)->Write({&write.batch}, write.durability);
     if (!status.ok()) {
       std::printf("failed %s\n", status.ToString().c_str());
       std::fflush(stdout);

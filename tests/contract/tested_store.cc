@@ -31,7 +31,7 @@ void CopyStore(const fs::path& from, const fs::path& to) {
   std::error_code error;
   do {  // all of it again if a file went away
     fs::remove_all(to);
-    fs::copy(from, to, error);
+    fs::copy(from, to, fs::copy_options::recursive, error);
   } while (error == std::errc::no_such_file_or_directory);
   INVARIANT(!error);
 }

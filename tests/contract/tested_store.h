@@ -7,6 +7,7 @@
 #include <string>
 
 #include "storage-node/store/rocksdb_segment_store.h"
+#include "storage-node/values/value_store.h"
 
 namespace hexad::storage_node {
 
@@ -34,6 +35,9 @@ inline StoreOptions SmallStore() {
                       .reclaim_bytes = 16 << 10,
                       .direct_log = HasDirectLog()};
 }
+
+// Values of a few KB go to files, and a few of them fill one.
+inline ValueOptions SmallValueFiles() { return {.bulk_bytes = 2000, .file_bytes = 256 << 10}; }
 
 // As it is now; RocksDB's threads may rename files meanwhile.
 void CopyStore(const std::filesystem::path& from, const std::filesystem::path& to);

@@ -13,11 +13,13 @@ set(under_test_codec_fuzz hexad_proto)
 set(under_test_page_difference_fuzz hexad_compute_vfs)
 set(under_test_file_system_fuzz hexad_files_core)
 set(under_test_line_file_fuzz hexad_process hexad_base)
+set(under_test_value_file_fuzz hexad_storage_node_values)
 set(under_test_sql_frames_fuzz hexad_compute_sql)
 
 # What reads bytes from outside tells the fuzzer which branches an input takes.
 get_target_property(sql_libraries hexad_compute_sql INTERFACE_LINK_LIBRARIES)
-foreach(library hexad_base hexad_process hexad_quorum hexad_proto hexad_files_core hexad_compute_vfs ${sql_libraries})
+foreach(library hexad_base hexad_process hexad_quorum hexad_proto hexad_files_core hexad_compute_vfs
+                hexad_storage_node_values ${sql_libraries})
   target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
 endforeach()
 
