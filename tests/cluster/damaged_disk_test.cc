@@ -120,13 +120,14 @@ INSTANTIATE_TEST_SUITE_P(
 
 // ---- a flipped bit -------------------------------------------------------------------------------
 
-// In every table of the node that is larger than its small state.
+// In every table and value file of the node that is larger than its small state.
 size_t FlipBits(const fs::path& folder) {
   constexpr uintmax_t kLarge = 64 << 10;
   constexpr std::streamoff kInFirstBlock = 100;
   size_t flipped = 0;
-  for (const auto& entry : fs::directory_iterator(folder)) {
-    if (entry.path().extension() != ".sst" || entry.file_size() < kLarge) continue;
+  for (const auto& entry : fs::recursive_directory_iterator(folder)) {
+    const fs::path extension = entry.path().extension();
+    if ((extension != ".sst" && extension != ".val") || entry.file_size() < kLarge) continue;
     std::fstream table(entry.path(), std::ios::binary | std::ios::in | std::ios::out);
     table.seekg(kInFirstBlock);
     const int byte = table.get();

@@ -56,7 +56,7 @@ class Copies(harness.ClusterTest):
 
     def flushed_page_tables(self):
         self.hexad("restart", "n1")
-        tables = [table for table in self.data("n1").glob("*.sst") if table.stat().st_size > 1_000_000]
+        tables = [table for table in self.data("n1").glob("*.sst") if table.stat().st_size > 30_000]
         return [table for table in tables if b"namepages" in table.read_bytes()]  # the column family's name
 
     def test_a_corrupt_block_is_reported_and_a_wipe_removes_it(self):
@@ -67,7 +67,7 @@ class Copies(harness.ClusterTest):
         table = self.wait_for("n1 to store pages", self.flushed_page_tables)[0]
         self.hexad("kill", "n1")
         with open(table, "r+b") as file:
-            for offset in range(20_000, table.stat().st_size - 200_000, 200_000):
+            for offset in range(2_000, table.stat().st_size // 2, 10_000):
                 file.seek(offset)
                 file.write(b"XXXX")
         self.hexad("up")

@@ -55,13 +55,13 @@ class Recover(harness.ClusterTest):
 
         def page_table():
             self.hexad("restart", "n1")  # flushes its memtables
-            tables = [table for table in self.data("n1").glob("*.sst") if table.stat().st_size > 1 << 20]
+            tables = [table for table in self.data("n1").glob("*.sst") if table.stat().st_size > 30_000]
             return next((table for table in tables if b"namepages" in table.read_bytes()), None)
 
         table = self.wait_for("a table of pages", page_table)
         self.hexad("down")
         with table.open("r+b") as file:
-            file.seek(500000)
+            file.seek(table.stat().st_size // 2)
             file.write(b"XXXX")
         for node in "n2", "n3", "n4", "n5", "n6":
             shutil.rmtree(self.data(node))
