@@ -215,6 +215,7 @@ class NodeCore {
   void On(const ScrubAsked& asked, Instant now, Effects& out);
   void On(const Scrubbed& scrubbed, Instant now, Effects& out);
   void On(const Repaired& repaired, Instant now, Effects& out);
+  void On(const LogFileDamaged& damage, Instant now, Effects& out);
   void On(const PageUnreadable& read, Instant now, Effects& out);
   void On(const FormAsked& asked, Instant now, Effects& out);
   void On(const RegisterAsked& asked, Instant now, Effects& out);

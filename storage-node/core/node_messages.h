@@ -110,6 +110,13 @@ struct PageUnreadable {
   PageNo page;
 };
 
+// The log up to this boxcar is in a damaged file. Coalescing stores it again, from memory.
+struct LogFileDamaged {
+  PgId pg;
+  TimelineId timeline;
+  Lsn boxcar;
+};
+
 struct FormAsked {
   CallId call;
   ClusterId cluster;
@@ -182,9 +189,9 @@ using NodeInput =
     std::variant<Tick, RequestReceived, StreamClosed, Persisted, NotPersisted, ReadAsked,
                  GossipAsked, PeerAnswered, Coalesced, ScrubAsked, Scrubbed, Repaired, FormAsked,
                  RegisterAsked, DropSegmentsAsked, FillAsked, FillAnswered, InstallAsked,
-                 RebuildAsked, PageUnreadable, FloorAsked, StampsReceived, StampsAnswered,
-                 SummaryAsked, SummaryAnswered, StopAnnounced, DiscardAsked, ReformAsked,
-                 ExpireAsked, DiskSpaceChanged>;
+                 RebuildAsked, PageUnreadable, LogFileDamaged, FloorAsked, StampsReceived,
+                 StampsAnswered, SummaryAsked, SummaryAnswered, StopAnnounced, DiscardAsked,
+                 ReformAsked, ExpireAsked, DiskSpaceChanged>;
 
 // ---- effects ------------------------------------------------------------------------------------
 

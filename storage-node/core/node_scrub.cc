@@ -120,6 +120,14 @@ void NodeCore::On(const PageUnreadable& read, Instant, Effects& out) {
   scrub_->OnUnreadablePage();
 }
 
+void NodeCore::On(const LogFileDamaged& damage, Instant, Effects&) {
+  Segment* segment = Find(damage.pg);
+  if (segment == nullptr) return;
+  segment->coalescing().Request(damage.timeline, damage.boxcar);
+  has_urgent_ = true;
+  idle_at_bytes_.reset();
+}
+
 bool NodeCore::LeaveToDrop(PgId pg, Instant now, Effects& out) {
   ScrubAround around(*this, out);
   return scrub_->Leave(pg, now, around);

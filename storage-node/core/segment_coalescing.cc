@@ -26,6 +26,12 @@ bool SegmentCoalescing::IsUrgent() const {
          });
 }
 
+void SegmentCoalescing::Request(TimelineId id, Lsn lsn) {
+  SegmentTimeline* const timeline = timelines_.Here(id);
+  if (timeline == nullptr) return;
+  timeline->awaited = std::max(timeline->awaited, std::min(lsn, timeline->log.scl()));
+}
+
 // Six members with the same log would all coalesce it at the same time, and every write quorum
 // would have to wait for them. So the first time of each timeline comes earlier, at another place
 // for each member, and from then on they keep that distance.

@@ -18,6 +18,8 @@ class SegmentCoalescing {
   bool HasLongPath() const;
   // That, or a joining disk waits for pages that are still log here.
   bool IsUrgent() const;
+  // Makes it urgent until the timeline is coalesced up to `lsn`.
+  void Request(TimelineId id, Lsn lsn);
   // Has a timeline the hot log that a coalescing waits for: `bytes`, and less for its first one.
   bool IsDue(size_t bytes) const;
   // The timeline with the most hot log, if it is due and some of it may leave.

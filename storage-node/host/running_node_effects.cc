@@ -99,10 +99,13 @@ std::optional<uint64_t> FreeBytesAboveReserve(const SegmentStore& store,
 
 // Runs before each report. One lost file takes thousands of pages, which the scrub would need a
 // full round to find.
-void ReportDamagedPages(SegmentStore& store, NodeDriver& driver, NodeMetrics& metrics) {
-  for (const auto& [pg, timeline, page] : store.FindDamagedPages()) {
-    metrics.damaged.Increment();
-    driver.Step(PageUnreadable{{timeline, pg, EpochId::Root(), MembershipEpoch()}, page});
+void ReportDamage(SegmentStore& store, NodeDriver& driver, NodeMetrics& metrics) {
+  for (const auto& [pg, timeline, pages, last_boxcar] : store.FindDamage()) {
+    metrics.damaged.Increment(static_cast<double>(pages.size()));
+    for (const PageNo page : pages) {
+      driver.Step(PageUnreadable{{timeline, pg, EpochId::Root(), MembershipEpoch()}, page});
+    }
+    if (!last_boxcar.IsNone()) driver.Step(LogFileDamaged{pg, timeline, last_boxcar});
   }
 }
 
@@ -302,7 +305,7 @@ void RunningNode::CarryOutCoalesce(const Coalesce& coalesce) {
 
 void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Described described) {
   const auto describe = [this, request, described] {
-    ReportDamagedPages(*store_, *driver_, metrics_);
+    ReportDamage(*store_, *driver_, metrics_);
     v1::NodeDescription out;
     out.set_version(HEXAD_VERSION);
     quorum::DiskReport report;

@@ -80,14 +80,15 @@ class SegmentStore {
   // REQUIRES: nobody else writes or drops versions of the timeline meanwhile. Boxcars may arrive.
   virtual absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) = 0;
 
-  // Pages with an unreadable version, in files whose damage was noticed since the last call. Cheap
-  // if there are none. A store that cannot tell leaves them to reads and the scrub.
-  struct DamagedPage {
+  // What is in files whose damage was noticed since the last call. Cheap if there are none. A store
+  // that cannot tell leaves this to reads and the scrub.
+  struct Damage {
     PgId pg;
     TimelineId timeline;
-    PageNo page;
+    std::vector<PageNo> pages = {};  // with an unreadable version
+    Lsn last_boxcar = Lsn::None();
   };
-  virtual std::vector<DamagedPage> FindDamagedPages() { return {}; }
+  virtual std::vector<Damage> FindDamage() { return {}; }
 
   // Meta entries whose key starts with `prefix`, by key.
   using MetaVisitor = std::function<void(std::string_view key, std::string_view value)>;

@@ -99,22 +99,35 @@ absl::StatusOr<StoreUsage> ValueStore::Reclaim(PgId pg, TimelineId timeline, boo
   return ValueCleaner(*index_, files_, writer_, {pg, timeline}).Run(urgent);
 }
 
-std::vector<SegmentStore::DamagedPage> ValueStore::FindDamagedPages() {
+std::vector<SegmentStore::Damage> ValueStore::FindDamage() {
   const absl::MutexLock lock(&damage_mutex_);
   std::map<ValueOwner, std::set<uint64_t>> damaged;
   for (const ValueFileId& id : files_.TakeDamaged()) damaged[id.owner].insert(id.number);
   if (!damaged.empty()) writer_.AwaitVersions();  // later ones do not point into these files
-  std::vector<DamagedPage> pages;
+  std::vector<Damage> found;
   for (const auto& [owner, numbers] : damaged) {
+    found.push_back({owner.first, owner.second});
     // Damage of the index itself is left to the scrub. After other errors the next call tries again.
-    if (!IsPassing(AddDamagedPages(owner, numbers, pages))) continue;
-    for (const uint64_t number : numbers) files_.MarkDamaged({owner, number});
+    if (IsPassing(AddDamagedPages(numbers, found.back())) ||
+        IsPassing(AddDamagedLog(numbers, found.back()))) {
+      for (const uint64_t number : numbers) files_.MarkDamaged({owner, number});
+    }
   }
-  return pages;
+  return found;
 }
 
-absl::Status ValueStore::AddDamagedPages(const ValueOwner& owner, const std::set<uint64_t>& files,
-                                         std::vector<DamagedPage>& pages) const {
+absl::Status ValueStore::AddDamagedLog(const std::set<uint64_t>& files, Damage& damage) const {
+  const auto visit = [&](Lsn lsn, const BytesRef& stored) {
+    const auto encoded = OpenLogPointer(LogKey(damage.pg, damage.timeline, lsn), stored.view());
+    const auto pointer = DecodePointer(encoded.value_or(""));
+    if (pointer && files.contains(pointer->front().file)) damage.last_boxcar = lsn;
+    return true;
+  };
+  return index_->ScanLog(damage.pg, damage.timeline, Lsn::None(), visit);
+}
+
+absl::Status ValueStore::AddDamagedPages(const std::set<uint64_t>& files, Damage& damage) const {
+  const ValueOwner owner{damage.pg, damage.timeline};
   const ValueFiles::Pin pin(files_);
   const auto is_suspect = [&](const ValueExtent& extent) { return files.contains(extent.file); };
   std::optional<PageNo> last;
@@ -126,7 +139,7 @@ absl::Status ValueStore::AddDamagedPages(const ValueOwner& owner, const std::set
         if (pointer && std::ranges::none_of(*pointer, is_suspect)) return true;
         status = files_.reader().Read(owner, stored.bytes).status();
         if (!absl::IsDataLoss(status)) return status.ok();
-        pages.push_back({owner.first, owner.second, page});
+        damage.pages.push_back(page);
         last = page;
         return true;
       });

@@ -6,7 +6,7 @@
 // - A file is unlinked after the write that freed it is synced, and its readers are done.
 //
 // A missing, short or corrupt value file does not keep the store from opening, since the index knows
-// exactly what is lost. Reads of those versions fail with DATA_LOSS, and FindDamagedPages lists their
+// exactly what is lost. Reads of those versions fail with DATA_LOSS, and FindDamage lists their
 // pages. ScanLog yields a lost boxcar as empty bytes, which fail verification under its own LSN.
 #pragma once
 
@@ -42,7 +42,7 @@ class ValueStore final : public SegmentStore {
   absl::Status ScanVersions(const PageSpan& span, const VersionVisitor& visit) const override;
   absl::Status ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const override;
   absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) override;
-  std::vector<DamagedPage> FindDamagedPages() override;
+  std::vector<Damage> FindDamage() override;
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override;
   uint64_t ApproximateBytes() const override { return index_->ApproximateBytes() + files_.Bytes(); }
   uint64_t ApproximateBytes(PgId pg, TimelineId timeline) const override {
@@ -58,8 +58,8 @@ class ValueStore final : public SegmentStore {
              const ValueOptions& values);
   absl::StatusOr<BytesRef> Read(const ValueOwner& owner, std::string_view pointer) const;
   absl::Status Resolve(PgId pg, PageVersion& version) const;
-  absl::Status AddDamagedPages(const ValueOwner& owner, const std::set<uint64_t>& files,
-                               std::vector<DamagedPage>& pages) const;
+  absl::Status AddDamagedLog(const std::set<uint64_t>& files, Damage& damage) const;
+  absl::Status AddDamagedPages(const std::set<uint64_t>& files, Damage& damage) const;
 
   const std::unique_ptr<RocksDbSegmentStore> index_;
   mutable ValueFiles files_;

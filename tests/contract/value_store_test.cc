@@ -117,7 +117,9 @@ class ValueStoreTest : public testing::Test {
   }
   Pages Reported() {
     Pages pages;
-    for (const auto& damaged : store_->FindDamagedPages()) pages.push_back(damaged.page.value());
+    for (const auto& damage : store_->FindDamage()) {
+      for (const PageNo page : damage.pages) pages.push_back(page.value());
+    }
     return pages;
   }
   // "+" for an intact boxcar, "-" for another.

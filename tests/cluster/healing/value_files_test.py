@@ -33,6 +33,12 @@ class ValueFiles(harness.ClusterTest):
         for node in "n1", "n4", "n6":
             self.assertIn("is damaged, short or missing", (self.directory / "logs" / f"{node}.log").read_text())
 
+        shutil.rmtree(self.data("n5") / "values")  # under a running node, with log that is not coalesced
+        self.wait_for("n5 to store its data again",
+                      lambda: sum(file.stat().st_size for file in self.data("n5").glob("values/*")) > 15_000_000)
+        self.wait_until_healthy()
+        self.hexad("verify", "main")
+
 
 if __name__ == "__main__":
     harness.main()
