@@ -234,6 +234,9 @@ class Volume {
   virtual uint32_t page_size() const = 0;
   // So many pages have a PG, and can be read. A commit beyond them makes the volume grow.
   virtual uint64_t pages_with_pg() const = 0;
+  // Free space on the nodes; nothing until a write quorum has reported it to this writer. Commit does
+  // not check it, because only the engine knows which changes free space (docs/space.md).
+  virtual std::optional<quorum::VolumeSpace> FreeSpace() const { return std::nullopt; }
   virtual VolumeStatus Status() const = 0;
   virtual VolumeStatistics Statistics() const = 0;
   // Of one of this process' newest commits; nothing if it is none of them, or forgotten.

@@ -1,6 +1,10 @@
 #include "launcher/starter.h"
 
+#include <sys/stat.h>
+
+#include <algorithm>
 #include <csignal>
+#include <filesystem>
 #include <utility>
 #include <vector>
 
@@ -36,6 +40,20 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const Compute
   return command;
 }
 
+// The file system that holds the path, or will hold it once it is created.
+dev_t FileSystemOfPath(std::filesystem::path path) {
+  struct stat found = {};
+  while (stat(path.c_str(), &found) != 0 && path.has_relative_path()) path = path.parent_path();
+  return found.st_dev;
+}
+
+int64_t NodesOnDiskOf(const ClusterDir& dir, const NodeRecord& node) {
+  const dev_t own = FileSystemOfPath(dir.data_folder(node.id));
+  return std::ranges::count_if(dir.record().nodes, [&](const NodeRecord& other) {
+    return FileSystemOfPath(dir.data_folder(other.id)) == own;
+  });
+}
+
 std::vector<std::string> CommandLine(const LocalCluster& launcher, const std::string& name) {
   if (name == kRelay) {
     const std::string folder = launcher.dir().folder() + "/faults";
@@ -60,6 +78,8 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const std::st
                                       node->metrics,
                                       "--log-level",
                                       launcher.options().log_level};
+  command.insert(command.end(),
+                 {"--nodes-on-disk", absl::StrCat(NodesOnDiskOf(launcher.dir(), *node))});
   if (!launcher.record().direct_log) command.emplace_back("--no-direct-log");
   if (launcher.record().fill_rate != 0) {
     command.insert(command.end(), {"--fill-rate", absl::StrCat(launcher.record().fill_rate)});

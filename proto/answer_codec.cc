@@ -74,7 +74,12 @@ struct AnswerEncoder {
     wire->set_geometry_epoch(in.geometry_epoch.value());
     wire->set_retained_from(in.retained_from.value());
   }
-  void operator()(const quorum::Ack& in) const { out->mutable_ack()->set_scl(in.scl.value()); }
+  void operator()(const quorum::Ack& in) const {
+    auto* const ack = out->mutable_ack();
+    ack->set_scl(in.scl.value());
+    ack->set_free_kib(in.space.free_bytes >> 10);
+    ack->set_reserve_kib(in.space.reserve_bytes >> 10);
+  }
   void operator()(const quorum::CommitFound& in) const {
     v1::CommitFound* wire = out->mutable_commit_found();
     const auto put = [](const quorum::CommitPoint& commit, v1::CommitPoint* to) {
@@ -228,7 +233,9 @@ absl::StatusOr<SegmentAnswer> FromWire(v1::SegmentAnswer&& wire) {
                            GeometryEpoch(wire.begun().geometry_epoch()),
                            Lsn(wire.begun().retained_from())};
     case v1::SegmentAnswer::kAck:
-      return quorum::Ack{from, Lsn(wire.ack().scl())};
+      return quorum::Ack{from,
+                         Lsn(wire.ack().scl()),
+                         {wire.ack().free_kib() << 10, wire.ack().reserve_kib() << 10}};
     case v1::SegmentAnswer::kRefused:
       return Decode(from, wire.refused());
     case v1::SegmentAnswer::kCommitFound:

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "quorum/base/instant.h"
+#include "quorum/base/disk_space.h"
 #include "quorum/log/boxcar.h"
 #include "quorum/log/pg_path.h"
 #include "quorum/sets/membership.h"
@@ -231,6 +232,7 @@ struct Begun {
 struct Ack {
   Envelope from;
   Lsn scl;
+  DiskSpace space = {};  // set by the node's host
 };
 
 struct CommitPoint {

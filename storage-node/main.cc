@@ -14,6 +14,7 @@
 #include "quorum/messages.h"
 #include "spdlog/spdlog.h"
 #include "storage-node/host/node_host.h"
+#include "storage-node/host/space_monitor.h"
 #include "storage-node/store/rocksdb_verification.h"
 #include "storage-node/values/value_store.h"
 #include "topology/topology.h"
@@ -38,6 +39,7 @@ struct Flags {
   std::string metrics;
   std::string log_level = "info";
   bool direct_log = true;
+  uint32_t nodes_on_disk = 1;
   uint32_t scrub_pages = hexad::quorum::kMaxScrubPages;
   int scrub_period_seconds = hexad::storage_node::NodeHostOptions().scrub_period_seconds;
   int scrub_share = hexad::storage_node::NodeHostOptions().scrub_share;
@@ -111,6 +113,10 @@ void Declare(CLI::App& app, Flags& flags) {
   app.add_option("--fill-rate", flags.fill_rate, "Rebuild rate limit, in MB/s")
       ->check(CLI::Range(0.001, 100'000.0))
       ->capture_default_str();
+  app.add_option("--nodes-on-disk", flags.nodes_on_disk,
+                 "Number of nodes that share the data directory's file system")
+      ->check(CLI::Range(1, 1000))
+      ->capture_default_str();
   app.add_flag("--direct-log,!--no-direct-log", flags.direct_log,
                "Write the log with direct I/O into preallocated blocks: one disk flush per commit "
                "instead of two on a journaling file system (default: on)");
@@ -145,6 +151,8 @@ absl::StatusOr<NodeHostOptions> OptionsFrom(const Flags& flags) {
   options.scrub_period_seconds = flags.scrub_period_seconds;
   options.scrub_share = flags.scrub_share;
   options.store.direct_log = flags.direct_log;
+  options.nodes_on_disk = flags.nodes_on_disk;
+  hexad::storage_node::ConfigureReserve(options);
   for (const auto& [what, address] :
        {std::pair("--listen", options.listen), std::pair("--metrics", options.metrics_address)}) {
     if (address.empty()) continue;

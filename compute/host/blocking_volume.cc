@@ -14,6 +14,10 @@ constexpr Duration kHoldPoll = Duration::Millis(1);
 
 absl::Status ProcessIsDead() { return absl::CancelledError("the process is dead"); }
 
+std::optional<quorum::VolumeSpace> SpaceOf(const VolumeCore& core) {
+  return core.writer() == nullptr ? std::nullopt : core.writer()->Space();
+}
+
 }  // namespace
 
 // What a call waits for. Written before the event is set, and never after.
@@ -125,7 +129,10 @@ absl::Status BlockingVolume::SetRetention(const quorum::Retention& retention) {
       const VolumeCore& core = volume.core();
       outcome.reset();
       if (!deadline.has_value()) deadline = now + volume.commit_timeout();
-      if (const absl::Status why = volume.WhyNoCommit(now); !why.ok()) {
+      // Full disks refuse commits, but still store a manifest.
+      const auto space = SpaceOf(core);
+      const bool is_full = space.has_value() && space->headroom.until_full == 0;
+      if (const absl::Status why = volume.WhyNoCommit(now); !why.ok() && !is_full) {
         outcome = why;
       } else if (core.manifest().retention == retention) {
         outcome = absl::OkStatus();
@@ -290,6 +297,12 @@ uint64_t BlockingVolume::pages_with_pg() const {
     pages = manifest.pgs.size() * uint64_t{manifest.pages_per_pg};
   });
   return pages;
+}
+
+std::optional<quorum::VolumeSpace> BlockingVolume::FreeSpace() const {
+  std::optional<quorum::VolumeSpace> space;
+  Look([&](const PagedVolume& volume) { space = SpaceOf(volume.core()); });
+  return space;
 }
 
 std::optional<CommitReceipt> BlockingVolume::ReceiptOf(Lsn commit) const {

@@ -43,6 +43,7 @@ class BlockingVolume : public Volume,
   bool IsDurable(Lsn lsn) const override;
   Lsn newest() const override;
   uint64_t pages_with_pg() const override;
+  std::optional<quorum::VolumeSpace> FreeSpace() const override;
   std::optional<CommitReceipt> ReceiptOf(Lsn commit) const override;
   std::vector<CommitReceipt> ReceiptsAfter(Lsn commit, size_t most) const override;
 

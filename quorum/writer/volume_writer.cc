@@ -203,6 +203,11 @@ Lsn VolumeWriter::CompleteTo(size_t pg_index, Lsn read_point) const {
   return lanes_[pg_index]->CompleteTo(read_point, vdl());
 }
 
+std::optional<VolumeSpace> VolumeWriter::Space() const {
+  if (fenced_ || !space_.headroom().has_value()) return std::nullopt;
+  return VolumeSpace{*space_.headroom(), in_flight_bytes_};
+}
+
 void VolumeWriter::Settle(size_t lane, LaneTurn& turn) {
   lanes_[lane]->Settle(turn);
   const size_t in_flight = lanes_[lane]->in_flight_bytes();
@@ -229,6 +234,7 @@ void VolumeWriter::On(const NodeUp& up, Instant now, Effects& out) {
 void VolumeWriter::On(const NodeDown& down, Instant now, Effects& out) {
   if (fenced_) return;
   connections_[down.node].up = false;
+  space_.NodeDown(down.node, start_.manifest.pgs);
   LaneTurn turn = Turn(now, out);
   for (size_t lane = 0; lane < lanes_.size(); ++lane) {
     const auto disconnect = [&](int member) { lanes_[lane]->members().NodeDown(member); };
@@ -249,6 +255,9 @@ void VolumeWriter::On(const NodeAnswered& answered, Instant now, Effects& out) {
 
   const std::optional<int> member = lanes_[lane]->members().IndexOf(answered.node);
   if (!member || from.membership_epoch < lanes_[lane]->members()[*member].since) return;
+  if (const auto* ack = std::get_if<Ack>(&answered.answer)) {
+    space_.Report(answered.node, ack->space, start_.manifest.pgs);
+  }
   const auto* refused = std::get_if<Refused>(&answered.answer);
   // An echo: the request has gone out again under the current membership.
   if (refused != nullptr && from.membership_epoch < current) return;

@@ -31,6 +31,7 @@
 #include "quorum/writer/deadline_tree.h"
 #include "quorum/writer/lsn_allocator.h"
 #include "quorum/writer/page_linker.h"
+#include "quorum/writer/space_tracker.h"
 
 namespace hexad::quorum {
 
@@ -247,6 +248,7 @@ class VolumeWriter {
   // page at it. May be higher than needed for old read points, never lower.
   Lsn CompleteTo(size_t pg_index, Lsn read_point) const;
   std::vector<PgDescription> Describe() const;
+  std::optional<VolumeSpace> Space() const;  // see SpaceTracker::headroom
 
  private:
   struct Connection {
@@ -310,6 +312,7 @@ class VolumeWriter {
   std::vector<size_t> lane_in_flight_;  // bytes, as counted in in_flight_bytes_
   size_t in_flight_bytes_ = 0;
 
+  SpaceTracker space_;
   CommitLine line_;
   PageLinker linker_;
   struct Run {

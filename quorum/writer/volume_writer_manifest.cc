@@ -29,6 +29,7 @@ void VolumeWriter::Adopt(size_t lane, const Membership& membership, LaneTurn& tu
   if (lane < start_.manifest.pgs.size()) {  // a PG that is being added is told with Grown
     start_.manifest.pgs[lane] = membership;
     turn.out.emplace_back(MembershipChanged{membership});
+    space_.Recompute(start_.manifest.pgs);
   }
   if (lanes_[lane]->Adopt(membership, turn)) PgclMoved(lane, turn);
   ConnectNewMembers(*lanes_[lane], connections_, turn);
@@ -115,6 +116,7 @@ void VolumeWriter::ContinueChange(Instant now, Effects& out) {
   start_.manifest.retained_from = std::clamp(retained_, before, done.next.retained_from);
   if (done.grows) {
     SOMETIMES(volume_grows);
+    space_.Recompute(start_.manifest.pgs);
     out.emplace_back(Grown{start_.manifest});
     lanes_[index]->Use();
     Settle(index, turn);

@@ -160,6 +160,7 @@ class NodeCore {
   // Three quarters of the hot log's limit are in use: the host should stop reading from streams
   // that append until the coalescer has caught up.
   bool overloaded() const;
+  size_t uncoalesced_bytes() const { return hot_bytes_; }
 
  private:
   class Outlet;

@@ -265,6 +265,7 @@ void SegmentOpenings::On(ConnId conn, const quorum::Refill& asked, Instant, Segm
                                             taken.status().ToString())});
     return;
   }
+  batch.urgent = true;
   AfterRefill then{conn, request.to, request.parent, *std::move(taken)};
   if (batch.ops.empty()) {
     SOMETIMES(refill_of_what_is_here);

@@ -33,8 +33,10 @@ struct NodeHostOptions {
   std::vector<topology::TopologyNode> cluster;  // peers to gossip with; self may be among them
   std::string metrics_address;                  // host:port; "" = no metrics served
   StoreOptions store;
-  size_t coalesce_at_bytes = 0;         // 0: the core's default
-  size_t hot_log_limit_bytes = 0;       // 0: the core's default
+  uint64_t reserve_bytes = 0;      // of the file system (space_monitor.h); 0: Acks report no space
+  uint32_t nodes_on_disk = 1;      // that share the file system, this one included
+  size_t coalesce_at_bytes = 0;    // 0: the core's default
+  size_t hot_log_limit_bytes = 0;  // 0: the core's default
   std::optional<uint32_t> scrub_pages;  // in each turn of the scrub; 0 = none; default: the core's
   int scrub_period_seconds = 24 * 60 * 60;
   int scrub_share = 2;  // percent of the time, 1 to 100; a quarter of it while log arrives

@@ -46,6 +46,10 @@ NodeMetrics::NodeMetrics(metrics::MetricsServer& server)
                                 "Bytes copied from the members of PGs that this disk joins")),
       disk_full_(
           server.Gauge("hexad_node_disk_full", "1 while writes are refused for lack of space")),
+      free_bytes_(
+          server.Gauge("hexad_node_free_bytes", "This node's share of the free disk space")),
+      reserve_bytes_(
+          server.Gauge("hexad_node_reserve_bytes", "Disk space is low below this many free bytes")),
       disk_bytes_(server.Gauge("hexad_node_disk_bytes", "Bytes in the data folder")),
       persist_queue_bytes_(
           server.Gauge("hexad_node_persist_queue_bytes", "Bytes received and not yet on the disk")),
@@ -86,6 +90,8 @@ NodeMetrics::NodeMetrics(metrics::MetricsServer& server)
 void NodeMetrics::Show(const State& state) {
   for (const ScrubGauge& of : scrub_) of.gauge.Set(static_cast<double>(state.scrub.*of.value));
   disk_full_.Set(state.disk_full ? 1 : 0);
+  free_bytes_.Set(static_cast<double>(state.space.free_bytes));
+  reserve_bytes_.Set(static_cast<double>(state.space.reserve_bytes));
   disk_bytes_.Set(static_cast<double>(state.disk_bytes));
   persist_queue_bytes_.Set(static_cast<double>(state.persist_queue_bytes));
   work_queue_.Set(static_cast<double>(state.work_queue));

@@ -32,6 +32,7 @@ class NodeMetrics {
     std::vector<SegmentDescription> segments;
     ScrubProgress scrub;
     bool disk_full = false;
+    quorum::DiskSpace space;
     uint64_t disk_bytes = 0;
     size_t persist_queue_bytes = 0;
     size_t work_queue = 0;
@@ -55,6 +56,8 @@ class NodeMetrics {
   };
   std::vector<ScrubGauge> scrub_;
   prometheus::Gauge& disk_full_;
+  prometheus::Gauge& free_bytes_;
+  prometheus::Gauge& reserve_bytes_;
   prometheus::Gauge& disk_bytes_;
   prometheus::Gauge& persist_queue_bytes_;
   prometheus::Gauge& work_queue_;

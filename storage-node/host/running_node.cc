@@ -269,6 +269,7 @@ bool RunningNode::Receive(Duration wait) {
 
 void RunningNode::RunLoop() {
   DescribeThread("hexad-loop", 0);
+  space_.Poll(*driver_);
   for (;;) {
     const Duration until_tick = stopping_ ? kMaxWait : driver_->UntilTick();
     const Duration wait = std::clamp(until_tick, Duration(), kMaxWait);
@@ -282,6 +283,7 @@ void RunningNode::RunLoop() {
       driver_->Step(Tick{});
       server_->ResumeReading();  // one frame of those held back: they also tell VDL and PGMRPL
     }
+    space_.Poll(*driver_);
     const bool reads_about = std::chrono::steady_clock::now() - last_read_ < kReadsLinger;
     driver_->PersistDrained(reads_about);
   }
@@ -290,6 +292,7 @@ void RunningNode::RunLoop() {
 bool RunningNode::OnFrame(ConnId conn, std::vector<quorum::SegmentRequest> requests, size_t bytes) {
   if (stopping_) return false;
   metrics_.received_bytes.Increment(static_cast<double>(bytes));
+  space_.Received(bytes);
   bool appends = false;
   std::vector<NodeInput> inputs;
   inputs.reserve(requests.size());

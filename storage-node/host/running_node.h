@@ -18,6 +18,7 @@
 #include "storage-node/host/node_metrics.h"
 #include "storage-node/host/read_work.h"
 #include "storage-node/host/scrub_work.h"
+#include "storage-node/host/space_monitor.h"
 #include "storage-node/host/work_threads.h"
 #include "storage-node/io/listener_watch.h"
 #include "storage-node/io/peer_client.h"
@@ -86,6 +87,7 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   NodeMetrics metrics_;
   const std::unique_ptr<SegmentStore> store_;
   Incarnation incarnation_;
+  SpaceMonitor space_{options_};
   std::unique_ptr<NodeCore> core_;
   std::unique_ptr<NodeDriver> driver_;
   std::unique_ptr<CallRouter> router_;

@@ -22,6 +22,15 @@ constexpr int kExitFailStop = 70;
 // A coalescing that failed is planned again at once; so long it waits first.
 constexpr std::chrono::seconds kCoalesceBackOff{1};
 
+void Describe(const TimelineUsage& usage, v1::TimelineUsage* out) {
+  out->set_live_bytes(usage.live_bytes);
+  out->set_history_bytes(usage.history_bytes);
+  out->set_clone_bytes(usage.clone_bytes);
+  out->set_held_bytes(usage.held_bytes);
+  out->set_log_bytes(usage.log_bytes);
+  out->set_garbage_bytes(usage.garbage_bytes);
+}
+
 void Describe(const SegmentDescription& segment, v1::SegmentDescription* out) {
   out->set_pg(segment.pg.value());
   out->set_timeline(segment.timeline.value());
@@ -45,6 +54,7 @@ void Describe(const SegmentDescription& segment, v1::SegmentDescription* out) {
   for (const TimelineId ancestor : segment.ancestors) out->add_ancestors(ancestor.value());
   out->set_forked_at(segment.forked_at.value());
   out->set_dropped(segment.dropped);
+  if (segment.usage.has_value()) Describe(*segment.usage, out->mutable_usage());
 }
 
 void DescribeBytes(const SegmentDescription& segment, const SegmentStore& store,
@@ -111,7 +121,10 @@ void ReportDamage(SegmentStore& store, NodeDriver& driver, NodeMetrics& metrics)
 
 }  // namespace
 
-void RunningNode::QueueReply(Reply reply) { server_->Queue(reply.conn, std::move(reply.answer)); }
+void RunningNode::QueueReply(Reply reply) {
+  if (auto* ack = std::get_if<quorum::Ack>(&reply.answer)) ack->space = space_.space();
+  server_->Queue(reply.conn, std::move(reply.answer));
+}
 
 void RunningNode::SendReplies() { server_->Flush(); }
 
@@ -335,6 +348,9 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
     storage_node::Describe(driver_->recent_writes(), out.mutable_recent_writes());
     // This stats every file, and the repairer, which asks every 2 s, does not use it.
     if (!request.copies_suffice()) out.set_disk_bytes(store_->ApproximateBytes());
+    const quorum::DiskSpace space = space_.space();
+    out.set_free_share_bytes(space.free_bytes);
+    out.set_reserve_share_bytes(space.reserve_bytes);
     out.set_resident_bytes(process::ResidentBytes());
     if (request.with_callers()) {
       for (const auto& caller : server_->Callers()) proto::CallerToWire(caller, out.add_callers());
@@ -356,6 +372,7 @@ void RunningNode::ShowMetrics() {
   state.disk_full =
       !driver_->takes_log() || FreeBytesAboveReserve(*store_, options_.data_dir) == 0U;
   state.disk_bytes = store_->ApproximateBytes();
+  state.space = space_.space();
   state.persist_queue_bytes = driver_->queued_bytes();
   state.work_queue = work_->queued();
   metrics_.Show(state);

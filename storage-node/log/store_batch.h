@@ -112,6 +112,8 @@ using StoreOp = std::variant<PutBoxcar, DropLog, PutVersion, DropVersion, DropPa
 
 struct StoreBatch {
   std::vector<StoreOp> ops;
+  // Its boxcars may use the reserve: nothing can be deleted from a volume that cannot be opened.
+  bool urgent = false;
 };
 
 // --- what is read back --------------------------------------------------------------------------

@@ -98,7 +98,10 @@ absl::Status MemorySegmentStore::Write(const std::vector<const StoreBatch*>& bat
     if (failed_write_stored_) StoreOps(std::move(ops), durability);
     return absl::InternalError("write failed: durability unknown");
   }
-  if (full_ && (batches.empty() || std::any_of(ops.begin(), ops.end(), NeedsSpace))) {
+  const auto is_refused = [](const StoreBatch* batch) {
+    return !batch->urgent && std::ranges::any_of(batch->ops, NeedsSpace);
+  };
+  if (full_ && (batches.empty() || std::ranges::any_of(batches, is_refused))) {
     return absl::ResourceExhaustedError("no space left");
   }
   if (batches.empty()) return absl::OkStatus();
@@ -323,6 +326,11 @@ void MemorySegmentStore::FailNextWrite(bool stored) {
   absl::MutexLock lock(&mutex_);
   fail_next_ = true;
   failed_write_stored_ = stored;
+}
+
+bool MemorySegmentStore::full() const {
+  absl::MutexLock lock(&mutex_);
+  return full_;
 }
 
 void MemorySegmentStore::SetFull(bool full) {

@@ -81,6 +81,7 @@ class MemorySegmentStore : public SegmentStore {
   // While full, a Write with boxcars or versions is refused (RESOURCE_EXHAUSTED) and stores
   // nothing.
   void SetFull(bool full);
+  bool full() const;
   // The boxcar's bytes rot; ScanLog hands them out as they are. False if there is none.
   bool CorruptBoxcar(PgId pg, TimelineId timeline, Lsn first_lsn);
   // The boxcar cannot be read any more: ScanLog leaves it out and ends in DATA_LOSS.

@@ -109,7 +109,7 @@ void RocksDbDatabase::PrepareWal(const StoreOptions& options) {
   WalPreparation preparation;
   preparation.directory = directory_.path();
   preparation.file_bytes = WalBytes(options.memory_bytes);
-  preparation.keep_free = options.reserve_bytes + 4 * preparation.file_bytes;
+  preparation.keep_free = 4 * (options.reserve_bytes + preparation.file_bytes);
   preparation.tell = [name = directory_.name(),
                       tell = options.tell_slow_log](const std::string& why) {
     if (tell == nullptr) return;

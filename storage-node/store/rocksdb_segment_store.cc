@@ -37,8 +37,10 @@ bool Holds(const std::vector<const StoreBatch*>& batches) {
 
 // How much space must be free for this write to be taken: see StoreOptions::reserve_bytes.
 uint64_t ReserveFor(const std::vector<const StoreBatch*>& batches, uint64_t reserve_bytes) {
-  if (batches.empty() || Holds<PutBoxcar>(batches)) return reserve_bytes;
-  return Holds<PutVersion>(batches) ? reserve_bytes / 2 : 0;
+  if (batches.empty()) return reserve_bytes;
+  const bool has_log = Holds<PutBoxcar>(batches);
+  if (has_log && !std::ranges::all_of(batches, &StoreBatch::urgent)) return reserve_bytes;
+  return has_log || Holds<PutVersion>(batches) ? reserve_bytes / 4 : 0;
 }
 
 bool Grows(const std::vector<const StoreBatch*>& batches) {

@@ -38,7 +38,7 @@
 //   of a scan must not call Write.) If that recovery fails, the database is read as it is until a
 //   Write succeeds with it.
 //
-// Below StoreOptions::reserve_bytes of free space boxcars are refused, below half of it page
+// Below StoreOptions::reserve_bytes of free space boxcars are refused, below a quarter of it urgent ones and page
 // versions too, so that promises (meta) and drops still find room: a full node can be fenced, and
 // can coalesce itself free. While there is much more than the reserve, the look at it may be 200 ms
 // old.

@@ -31,6 +31,7 @@ TEST(RocksDbReserve, RefusesBoxcarsFirstThenVersionsAndNeverPromises) {
   const StoreBatch version{
       {PutVersion{PgId(1), PageNo(0), TimelineId(1), Lsn(1), VersionKind::kImage, "p"}}};
   const StoreBatch promise{{PutMeta{"k", "v"}, DropLog{PgId(1), TimelineId(1), Lsn(9)}}};
+  const StoreBatch refill{.ops = boxcar.ops, .urgent = true};
   const auto codes = [&](uint64_t free_bytes) {
     TemporaryDirectory directory;
     const auto files = std::make_shared<FaultFileSystem>();
@@ -38,16 +39,16 @@ TEST(RocksDbReserve, RefusesBoxcarsFirstThenVersionsAndNeverPromises) {
     EXPECT_EQ(store.status(), absl::OkStatus());
     files->SetFreeSpace(free_bytes);
     std::vector<absl::StatusCode> result;
-    for (const StoreBatch* batch : {&boxcar, &version, &promise}) {
+    for (const StoreBatch* batch : {&boxcar, &refill, &version, &promise}) {
       result.push_back((*store)->Write({batch}, Durability::kSynced).code());
     }
     return result;
   };
   using enum absl::StatusCode;
-  EXPECT_THAT(codes(kReserve), testing::ElementsAre(kOk, kOk, kOk));
-  EXPECT_THAT(codes(kReserve - 1), testing::ElementsAre(kResourceExhausted, kOk, kOk));
-  EXPECT_THAT(codes(kReserve / 2 - 1),
-              testing::ElementsAre(kResourceExhausted, kResourceExhausted, kOk));
+  EXPECT_THAT(codes(kReserve), testing::ElementsAre(kOk, kOk, kOk, kOk));
+  EXPECT_THAT(codes(kReserve - 1), testing::ElementsAre(kResourceExhausted, kOk, kOk, kOk));
+  EXPECT_THAT(codes(kReserve / 4 - 1), testing::ElementsAre(kResourceExhausted, kResourceExhausted,
+                                                            kResourceExhausted, kOk));
 }
 
 // Far from the reserve a look at the free space serves for a moment; near it every write looks.

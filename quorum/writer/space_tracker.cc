@@ -1,0 +1,64 @@
+#include "quorum/writer/space_tracker.h"
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <utility>
+
+#include "quorum/base/check.h"
+
+namespace hexad::quorum {
+namespace {
+
+// Each is ranked separately, because the nodes' reserves may differ.
+constexpr std::array kThresholds = {&Headroom::until_low, &Headroom::until_full,
+                                    &Headroom::with_reserve};
+
+}  // namespace
+
+void SpaceTracker::Report(const NodeId& node, DiskSpace space, const std::vector<Membership>& pgs) {
+  const auto [report, is_new] = reports_.try_emplace(node, space);
+  if (is_new || std::exchange(report->second, space) != space) Recompute(pgs);
+}
+
+void SpaceTracker::NodeDown(const NodeId& node, const std::vector<Membership>& pgs) {
+  if (reports_.erase(node) > 0) Recompute(pgs);
+}
+
+void SpaceTracker::Recompute(const std::vector<Membership>& pgs) {
+  headroom_.reset();
+  Headroom worst;
+  for (const Membership& pg : pgs) {
+    const std::optional<Headroom> of_pg = OfWriteQuorum(pg);
+    if (!of_pg.has_value()) return;
+    for (const auto threshold : kThresholds) {
+      worst.*threshold = std::min(worst.*threshold, (*of_pg).*threshold);
+    }
+  }
+  INVARIANT(worst.until_low <= worst.until_full && worst.until_full <= worst.with_reserve);
+  headroom_ = worst;
+}
+
+std::optional<Headroom> SpaceTracker::OfWriteQuorum(const Membership& pg) const {
+  std::vector<std::pair<int, Headroom>> members;
+  for (size_t i = 0; i < pg.members.size(); ++i) {
+    const auto report = reports_.find(pg.members[i].node);
+    if (report != reports_.end())
+      members.emplace_back(static_cast<int>(i), report->second.headroom());
+  }
+  const QuorumSet quorums = pg.Quorums();
+  Headroom result;
+  for (const auto threshold : kThresholds) {
+    std::ranges::sort(members, std::greater(),
+                      [threshold](const auto& member) { return member.second.*threshold; });
+    MemberSet roomiest;
+    for (auto next = members.begin(); !quorums.CanWrite(roomiest); ++next) {
+      if (next == members.end()) return std::nullopt;
+      roomiest.Add(next->first);
+      result.*threshold = next->second.*threshold;
+    }
+  }
+  return result;
+}
+
+}  // namespace hexad::quorum
