@@ -18,6 +18,7 @@ std::string EncodeServerSpec(const ServerSpec& spec) {
   wire.set_port(spec.port);
   for (const std::string& word : spec.options) wire.add_options(word);
   wire.set_stopped(spec.stopped);
+  wire.set_use_reserve(spec.use_reserve);
   return wire.SerializeAsString();
 }
 
@@ -44,7 +45,8 @@ absl::StatusOr<ServerSpec> ServerRegister::Decode(const absl::StatusOr<std::stri
   ServerSpec spec{.generation = wire.generation(),
                   .engine = wire.engine(),
                   .port = wire.port(),
-                  .stopped = wire.stopped()};
+                  .stopped = wire.stopped(),
+                  .use_reserve = wire.use_reserve()};
   spec.options.assign(wire.options().begin(), wire.options().end());
   if (parsed && spec.IsValid()) return spec;
   return absl::DataLossError("the register " + key_ + " is damaged");

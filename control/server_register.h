@@ -19,6 +19,7 @@ struct ServerSpec {
   int port = 0;                           // 0: not assigned yet, and `stopped`
   std::vector<std::string> options = {};  // every client can read them, so secrets are references
   bool stopped = true;
+  bool use_reserve = false;  // of the nodes' disks
 
   bool operator==(const ServerSpec&) const = default;
   bool IsValid() const;

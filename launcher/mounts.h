@@ -35,6 +35,7 @@ struct MountSpec {
   std::string lineage_file = {};  // compute/files/mount/lineage.h
   bool lease = false;             // the command runs only while no other writer can take over
   int metrics_port = 0;           // 0: any free one
+  bool use_reserve = false;       // of the nodes' disks
 };
 
 struct Mount {

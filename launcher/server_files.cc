@@ -61,6 +61,7 @@ absl::StatusOr<SavedServer> LoadServer(const ClusterDir& dir, const std::string&
     from.at("port").get_to(saved.spec.port);
     from.at("options").get_to(saved.spec.options);
     from.at("stopped").get_to(saved.spec.stopped);
+    saved.spec.use_reserve = from.value("use_reserve", false);
     saved.error = StoryFromJson(from.at("error"));
     return saved;
   });
@@ -81,6 +82,7 @@ absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server) {
                               {"port", server.spec.port},
                               {"options", server.spec.options},
                               {"stopped", server.spec.stopped},
+                              {"use_reserve", server.spec.use_reserve},
                               {"error", StoryToJson(server.error)}};
   const std::string text = DumpServerJson(out);
   if (nlohmann::json::parse(text).at("options") != out.at("options")) {

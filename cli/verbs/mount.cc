@@ -22,6 +22,7 @@ struct MountOptions {
   std::string target;
   std::string folder;
   bool force = false;
+  bool use_reserve = false;
 };
 
 absl::Status RunMount(const Session& session, const MountOptions& options) {
@@ -31,6 +32,7 @@ absl::Status RunMount(const Session& session, const MountOptions& options) {
   if (!spec.ok()) return spec.status();
   spec->folder = options.folder;
   spec->force = options.force;
+  spec->use_reserve = options.use_reserve;
   auto lock = launcher->Lock();
   if (!lock.ok()) return lock.status();
   const auto mounted = launcher::StartMount(*launcher, *spec);
@@ -108,6 +110,8 @@ void AddMount(CLI::App& app, Session& session) {
       ->required();
   verb->add_option("FOLDER", options->folder, "Mount point: an empty directory")->required();
   verb->add_flag("--force", options->force, "Take over the volume, fencing its current writer");
+  verb->add_flag("--use-reserve", options->use_reserve,
+                 "Keep writing when disk space is low, in order to delete data");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunMount(session, *options); };
   });

@@ -24,6 +24,7 @@ struct RunOptions {
   std::string target;
   std::string user;
   bool force = false;
+  bool use_reserve = false;
   std::vector<std::string> command;
 };
 
@@ -60,6 +61,7 @@ absl::Status RunCommand(const Session& session, const RunOptions& options) {
   spec->folder = *std::move(folder);
   spec->hidden = true;
   spec->force = options.force;
+  spec->use_reserve = options.use_reserve;
   spec->user = options.user;
   spec->command = options.command;
   spec->log_level = "warn";  // the terminal is the command's
@@ -95,6 +97,8 @@ void AddRun(CLI::App& app, Session& session) {
       ->required();
   verb->add_option("--as", options->user, "User to run the command as (default: the caller)");
   verb->add_flag("--force", options->force, "Take over the volume, fencing its current writer");
+  verb->add_flag("--use-reserve", options->use_reserve,
+                 "Keep writing when disk space is low, in order to delete data");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunCommand(session, *options); };
   });

@@ -24,6 +24,7 @@ struct ServerOptions {
   std::vector<std::string> reset;
   int port = 0;  // 0: not given
   bool stop = false;
+  bool use_reserve = false;
 };
 
 absl::Status RunStop(const Session& session, launcher::Launcher& launcher,
@@ -54,6 +55,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   if (options.stop) return RunStop(session, *launcher, engine.name, volume);
   launcher::ServerRequest request{.engine = engine.name, .volume = volume};
   if (options.port != 0) request.port = options.port;
+  request.use_reserve = options.use_reserve;
   request.options = {.set = std::move(words), .reset = options.reset};
   const auto server = launcher::Serve(*launcher, request);
   if (!server.ok()) return server.status();
@@ -96,6 +98,8 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
                    "Remove a saved server option, or all of them with 'all'")
       ->type_name("NAME")
       ->allow_extra_args(false);
+  verb->add_flag("--use-reserve", options->use_reserve,
+                 "Keep writing when disk space is low, in order to delete data");
   verb->add_flag("--stop", options->stop,
                  "Stop the server, and keep it stopped when the cluster restarts");
   verb->callback([&session, &engine, options] {

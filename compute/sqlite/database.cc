@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/sqlite/commit_space.h"
 #include "process/baton.h"
 #include "quorum/base/check.h"
 
@@ -166,6 +167,7 @@ bool Database::HoldsOthersUp(const void* who) const {
 
 absl::Status Database::Commit(const void* who, WriteWindow& window, Snapshot& snapshot) {
   Mtr mtr = window.Seal();
+  if (absl::Status fits = CheckCommitSpace(*volume_, window, mtr); !fits.ok()) return fits;
   {
     const absl::MutexLock lock(&mutex_);
     INVARIANT(writer_ == who && !committing_);

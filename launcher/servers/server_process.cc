@@ -99,6 +99,7 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
   spec.hidden = true;
   spec.command = *command;
   spec.serves = engine.name;
+  spec.use_reserve = server.spec.use_reserve;
   spec.pauses_syncs = engine.pauses_syncs;
   spec.lineage_file = LineageFile(serving.recipe_dir);
   spec.lease = !dir.record().standbys.empty();

@@ -76,6 +76,7 @@ absl::StatusOr<SavedServer> PlanServer(const Launcher& launcher, const SavedServ
   }
   SavedServer server{.volume = request.volume, .spec = old};
   server.spec.engine = request.engine;
+  server.spec.use_reserve = request.use_reserve.value_or(old.use_reserve);
   server.spec.stopped = false;
   const auto engine = EngineOf(server);
   if (!engine.ok()) return engine.status();

@@ -20,7 +20,8 @@ struct ServerRequest {
   std::string volume;            // created if it does not exist
   std::optional<int> port = {};  // default: the saved one, or a free one
   OptionChange options = {};
-  bool restart = false;  // even if nothing changes
+  bool restart = false;                  // even if nothing changes
+  std::optional<bool> use_reserve = {};  // default: the saved setting
 };
 
 // Returns once the server accepts clients. If it fails to start, the previous spec is restored.

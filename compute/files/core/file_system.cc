@@ -26,7 +26,9 @@ FileSystem::FileSystem(const FileSystemOptions& options)
 Operation FileSystem::Begin(Purpose purpose) const {
   const uint64_t most = options_.most_pages;
   const uint64_t kept = purpose == Purpose::kFree ? 0 : PagesForFreeing(most);
-  const int refusal = options_.read_only && purpose != Purpose::kRead ? EROFS : 0;
+  int refusal = 0;
+  if (purpose == Purpose::kWrite && disk_state_ == quorum::SpaceState::kFull) refusal = ENOSPC;
+  if (purpose != Purpose::kRead && options_.read_only) refusal = EROFS;
   return {store_, superblock_, most - kept, times_, is_open_ ? refusal : EIO};
 }
 
@@ -64,7 +66,8 @@ Answer<Done> FileSystem::Open(FileTime now) {
     }
   }
   is_open_ = true;
-  Operation operation = Begin(is_new ? Purpose::kWrite : Purpose::kRead);
+  // Formatting takes a few pages, so it is allowed on full disks.
+  Operation operation = Begin(is_new ? Purpose::kFree : Purpose::kRead);
   if (is_new) Format(operation, now);
   operation.inodes.LoadFolder(kRoot);
   int error = End(operation);

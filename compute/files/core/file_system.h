@@ -26,6 +26,7 @@
 #include "compute/files/core/room.h"
 #include "compute/files/core/superblock.h"
 #include "compute/files/core/types.h"
+#include "quorum/base/disk_space.h"
 
 namespace hexad::compute::files {
 
@@ -88,6 +89,9 @@ class FileSystem {
   Answer<Done> KeepTime(Ino file);
   Answer<Done> KeepTimes();  // of all files
   Space space() const;
+  // Of the nodes' disks. kLow: extending a large file and Reserve fail with ENOSPC. kFull: so does
+  // every change that cannot free space.
+  void set_disk_state(quorum::SpaceState state) { disk_state_ = state; }
 
   // Everything since the last call, added to `mtr`. False: nothing has changed. The pages stay here
   // until ChangesTaken.
@@ -111,6 +115,7 @@ class FileSystem {
   mutable PageStore store_;
   Superblock superblock_;
   bool is_open_ = false;
+  quorum::SpaceState disk_state_ = quorum::SpaceState::kOk;
   std::string problem_;
   Room room_;
   KeptTimes times_;

@@ -10,6 +10,8 @@ namespace {
 
 constexpr int64_t kTimeIsStoredAfter = 1'000'000'000;  // nanoseconds
 constexpr size_t kMostTimes = 65536;                   // that are only kept in memory
+// Smaller files may grow while disk space is low: a database needs them to commit and to start.
+constexpr uint64_t kLargeFileBytes = 1 << 20;
 
 Inode LoadFile(Operation& operation, Ino file) {
   const Inode inode = operation.inodes.Load(file);
@@ -75,6 +77,8 @@ Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes
   Operation operation = Begin(Purpose::kWrite);
   const Inode before = LoadFile(operation, file);
   if (IsTooLarge(offset, bytes.size())) operation.turn.Fail(EFBIG);
+  const bool grows = before.size > kLargeFileBytes && offset + bytes.size() > before.size;
+  if (grows && disk_state_ != quorum::SpaceState::kOk) operation.turn.Fail(ENOSPC);
   Inode inode = before;
   if (operation.turn.ok()) FileBytes(operation.tree, room_, file, inode).Write(offset, bytes);
   inode.modified = inode.changed = now;
@@ -93,6 +97,7 @@ Answer<Done> FileSystem::Reserve(Ino file, uint64_t size, FileTime now) {
   Inode inode = LoadFile(operation, file);
   if (IsTooLarge(size, 0)) operation.turn.Fail(EFBIG);
   if (size > inode.size) {
+    if (disk_state_ != quorum::SpaceState::kOk) operation.turn.Fail(ENOSPC);
     inode.size = size;
     inode.modified = inode.changed = now;
     operation.inodes.Store(file, inode);

@@ -3,6 +3,8 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include <algorithm>
+
 namespace hexad::compute::files {
 namespace {
 
@@ -39,8 +41,13 @@ void SetAttributes(fuse_req_t request, fuse_ino_t file, struct stat* stat, int w
 
 void DescribeSpace(fuse_req_t request, fuse_ino_t) {
   Asked(request).Read(
-      [](MountState& state) {
-        return Answer<Space>{0, state.files.space()};
+      [page_size = FilesOf(request).page_size()](MountState& state) {
+        Space space = state.files.space();
+        const uint64_t used = space.pages - space.free_pages;
+        space.free_pages =
+            std::min(space.free_pages, state.budget.reported().until_low / page_size);
+        space.pages = used + space.free_pages;
+        return Answer<Space>{0, space};
       },
       [request](const Answer<Space>& space) {
         if (!space.ok()) return (void)fuse_reply_err(request, space.error);

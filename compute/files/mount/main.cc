@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -45,6 +46,7 @@ struct Flags {
   uint64_t at = 0;
   std::string folder;
   bool is_private = false;
+  bool use_reserve = false;
   std::string user;
   int stop_signal = 0;
   uint64_t most_pages = MountOptions().most_pages;
@@ -90,6 +92,15 @@ absl::Status OpenFiles(MountedFiles& files, const std::string& volume,
       " cannot be mounted: ", problem.empty() ? absl::StrCat("error ", opened->load()) : problem));
 }
 
+// The first heartbeat brings the nodes' free space. Until then, the mount would accept any write.
+void AwaitSpaceReport(const Volume& volume) {
+  const Instant deadline = SteadyNow() + Duration::Seconds(2);
+  while (!volume.FreeSpace().has_value() && volume.Status().mode == VolumeMode::kReadWrite &&
+         SteadyNow() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+}
+
 Ending NotStarted(const absl::Status& why) {
   if (absl::IsCancelled(why)) return {};  // by a stop signal
   return {UserErrorOf(why) == UserError::kFenced ? kFenced : kFailed, why};
@@ -116,6 +127,7 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
 
   MountOptions options;
   options.most_pages = flags.most_pages;
+  options.use_reserve = flags.use_reserve;
   options.write_calls = WriteCallsOf;
   options.activity = ActivityOf;
   if (flags.open.pauses_syncs) {
@@ -125,6 +137,7 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
         std::bind_front(&SyncPause::Run, std::make_shared<SyncPause>(*std::move(machine)));
   }
   if (opened->view != nullptr) options.read_point = opened->view->read_point();
+  if (!flags.open.at.has_value()) AwaitSpaceReport(*opened->volume);
   auto* files = new MountedFiles(opened->volume, options, [events](const absl::Status& why) {
     {
       const absl::MutexLock lock(&events->mutex);
@@ -224,6 +237,8 @@ int main(int argc, char** argv) {
   app.add_option("--dir", flags.folder, "Mount point: an empty directory")->required();
   const CLI::Option* at = app.add_option("--at", flags.at, "Mount read-only as of this LSN");
   app.add_flag("--private", flags.is_private, "Make the mount visible only to COMMAND");
+  app.add_flag("--use-reserve", flags.use_reserve,
+               "Keep writing when disk space is low, in order to delete data");
   app.add_flag("--pause-syncs", flags.open.pauses_syncs,
                "Delay fsync replies by up to 10 ms while the CPUs are saturated");
   app.add_option("--as", flags.user, "User to run the command as (default: the caller)");

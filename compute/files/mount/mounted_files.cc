@@ -13,6 +13,8 @@
 namespace hexad::compute::files {
 namespace {
 
+constexpr Duration kRetryForSpaceAfter = Duration::Millis(5);
+
 FileSystemOptions CoreOptions(const Volume& volume, const MountOptions& options) {
   FileSystemOptions core;
   core.page_size = volume.page_size();
@@ -34,9 +36,10 @@ MountedFiles::MountedFiles(std::shared_ptr<Volume> volume, const MountOptions& o
     : volume_(std::move(volume)),
       options_(options),
       end_(std::move(end)),
-      state_{FileSystem(CoreOptions(*volume_, options)), {}, {}} {
+      state_{FileSystem(CoreOptions(*volume_, options)), {}, {}, SpaceBudget(options.use_reserve)} {
   // Only volumes in memory are not Gapless, and those have one epoch.
   if (auto* gapless = dynamic_cast<Gapless*>(volume_.get())) gapless->FenceAtAGap();
+  UpdateBudget();
 }
 
 std::string MountedFiles::problem() const {
@@ -114,6 +117,35 @@ bool MountedFiles::MakeSpace(int& error) {
   }
 }
 
+bool MountedFiles::AwaitSpace(quorum::SpaceState assumed, Request& request) {
+  const Instant now = Now();
+  if (assumed > state_.budget.reported().state()) {
+    // Flush now: the nodes' next report shows how much space the buffered changes really take.
+    if (window_since_ != Instant::Never())
+      window_since_ = Instant(now.nanos() - options_.flush_after.nanos());
+    awaits_report_ = true;
+    WakeBy(now + kRetryForSpaceAfter);
+    return true;
+  }
+  if (!state_.removals.MayFree(now, request.space_by)) return false;
+  WakeBy(request.space_by);
+  return true;
+}
+
+// Without a write quorum, the last report stays in force.
+void MountedFiles::UpdateBudget() {
+  uint64_t ordered_before = 0;
+  {
+    const absl::MutexLock lock(&mutex_);
+    if (is_over_) return;
+    ordered_before = state_.budget.ordered_bytes();
+  }
+  const std::optional<quorum::VolumeSpace> space = volume_->FreeSpace();
+  if (!space.has_value()) return;
+  const absl::MutexLock lock(&mutex_);
+  state_.budget.Update(*space, ordered_before);
+}
+
 // ---- time ---------------------------------------------------------------------------------------
 
 void MountedFiles::set_wake(std::function<void()> wake) {
@@ -151,6 +183,7 @@ Instant MountedFiles::Tick(Instant now) {
   bool order = false;
   Instant next;
   CountCalls();
+  UpdateBudget();
   {
     const absl::MutexLock lock(&mutex_);
     if (is_over_) return Instant::Never();
@@ -170,6 +203,8 @@ Instant MountedFiles::Tick(Instant now) {
       for_room_.clear();
     }
     next = wakes_at_ = NextDeadline(now);
+    if (std::exchange(awaits_report_, false))
+      next = wakes_at_ = std::min(next, now + kRetryForSpaceAfter);
   }
   for (const auto& waiting : again) waiting->TryAgain();
   for (Unsure& one : unsure) AwaitDurable(one.lsn, std::move(one.syncs));

@@ -38,6 +38,7 @@
 #include "absl/synchronization/mutex.h"
 #include "compute/engine.h"
 #include "compute/files/core/file_system.h"
+#include "compute/files/core/space_budget.h"
 #include "compute/files/mount/lookups.h"
 #include "compute/files/mount/pending_syncs.h"
 #include "compute/files/mount/removals.h"
@@ -52,6 +53,7 @@ Instant SteadyNow();
 struct MountOptions {
   Lsn read_point = Volume::kNewest;  // any other: to read only, and a view keeps it
   uint64_t most_pages = uint64_t{1} << 27;
+  bool use_reserve = false;  // of the nodes' disks
   size_t cache_bytes = 256 << 20;
   size_t flush_bytes = 4 << 20;  // a window of so many leaves without anybody asking for it,
   Duration flush_after = Duration::Seconds(1);  // and any window after so long
@@ -70,6 +72,7 @@ struct MountState {
   FileSystem files;
   Lookups lookups;
   WriteParts parts;
+  SpaceBudget budget;
   Removals removals = {};
 };
 
@@ -190,11 +193,16 @@ class MountedFiles {
     const bool is_refused = is_over_ || (changes && refuses_changes_ && !is_rest);
     bool waits = part != nullptr && !is_rest && MustWait(part->caller(), order);
     waits = !is_refused && !is_rest && (waits || (changes && !HasRoom()));
+    // Refusing a rest would tear its write(), and refusing write-back would lose accepted data.
+    const bool is_exempt = is_rest || (part != nullptr && part->kind == WritePart::Kind::kMapped);
+    const quorum::SpaceState disks =
+        is_exempt ? quorum::SpaceState::kOk
+                  : state_.budget.WorstCase(line_bytes_ + state_.files.changed_bytes()).state();
+    state_.files.set_disk_state(disks);
     if (!waits) answer = is_refused ? Answered{EIO} : attempt(state_);
     while (changes && answer.error == ENOSPC && MakeSpace(answer.error)) answer = attempt(state_);
     if (changes && !is_rest && answer.error == ENOSPC) {
-      waits = state_.removals.MayFree(Now(), request.space_by);
-      if (waits) WakeBy(request.space_by);
+      waits = AwaitSpace(disks, request);
     }
     if (answer.error == kHasMoreSteps) {
       waits = true;
@@ -232,6 +240,10 @@ class MountedFiles {
 
   // Gives back a part of what removed files still hold. False: nothing, or `error` is why not.
   bool MakeSpace(int& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // For a change that got ENOSPC in the `assumed` state. True: it waits, and Tick tries it again.
+  bool AwaitSpace(quorum::SpaceState assumed, Request& request)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void UpdateBudget() ABSL_LOCKS_EXCLUDED(mutex_);
   bool HasRoom() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // A window that is due waits for the rest of each write(), and none begins meanwhile: whoever syncs
   // would wait for ever. `order` as Depart says it.
@@ -270,6 +282,7 @@ class MountedFiles {
   std::atomic<bool> has_parts_{false};  // state_.parts is not empty
   WaitingList for_pages_ ABSL_GUARDED_BY(mutex_);
   WaitingList for_room_ ABSL_GUARDED_BY(mutex_);
+  bool awaits_report_ ABSL_GUARDED_BY(mutex_) = false;  // one of them does, of free space
   bool is_held_ ABSL_GUARDED_BY(mutex_) = false;  // a window is due, and a write() is not whole
 
   std::deque<Taken> line_ ABSL_GUARDED_BY(mutex_);  // the first is being ordered, or held back

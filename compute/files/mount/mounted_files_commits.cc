@@ -204,6 +204,7 @@ bool MountedFiles::Ordered(const absl::StatusOr<Lsn>& outcome) {
     undurable_.push_back(newest_);
     syncs = std::move(line_.front().syncs);
     line_bytes_ -= line_.front().bytes;
+    state_.budget.Ordered(line_.front().bytes);
     line_.pop_front();
     is_ordering_ = false;
     has_next = Depart(Now());

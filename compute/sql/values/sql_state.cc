@@ -205,7 +205,7 @@ Report ReportOf(const absl::Status& status) {
       report.hint = "another writer has the volume; connect to it";
       break;
     case UserError::kNone:
-      report.sqlstate = OfCode(status.code());
+      report.sqlstate = status.GetPayload(kDiskSpacePayload) ? "53100" : OfCode(status.code());
       break;
   }
   return report;

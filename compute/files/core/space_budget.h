@@ -1,0 +1,36 @@
+// Decides which changes a mount accepts while the nodes' disks fill up (docs/space.md).
+//
+// The nodes' last report does not include what the mount has accepted since. A change is applied if
+// it fits in the worst case, fails if the report alone forbids it, and otherwise waits for a report
+// that includes more. So an accepted write can always be synced, and buffering causes no ENOSPC.
+#pragma once
+
+#include <cstdint>
+
+#include "quorum/base/disk_space.h"
+
+namespace hexad::compute::files {
+
+// Not thread-safe.
+class SpaceBudget {
+ public:
+  explicit SpaceBudget(bool use_reserve) : use_reserve_(use_reserve) {}
+
+  // The volume has taken an MTR with this many bytes of pages.
+  void Ordered(uint64_t bytes) { ordered_bytes_ += bytes; }
+  uint64_t ordered_bytes() const { return ordered_bytes_; }
+  // `ordered_before`: ordered_bytes() from before the volume was asked.
+  void Update(const quorum::VolumeSpace& space, uint64_t ordered_before);
+
+  const quorum::Headroom& reported() const { return space_.headroom; }
+  // `buffered_bytes`: accepted, and not ordered yet.
+  quorum::Headroom WorstCase(uint64_t buffered_bytes) const;
+
+ private:
+  bool use_reserve_;
+  quorum::VolumeSpace space_;
+  uint64_t ordered_bytes_ = 0;
+  uint64_t reported_bytes_ = 0;  // of those, the ones that space_ accounts for
+};
+
+}  // namespace hexad::compute::files
