@@ -127,11 +127,11 @@ void CheckNode(const launcher::Launcher& launcher, const control::NodePicture& n
   switch (node.state) {
     case NodeState::kUp:
       if (!node.disk_full) return;
-      findings.push_back(
-          Problem(node.id + " cannot write: its disk is full or rejects writes",
-                  "it serves reads, and needs 64 MiB free to write; its log ends with: " +
-                      launcher.LastLogLines(node.id, 1),
-                  "free space or fix the disk; the node resumes automatically"));
+      findings.push_back(Problem(
+          node.id + " cannot write: its disk is full or rejects writes",
+          "it serves reads, and needs a quarter of its reserve free to write; its log ends with: " +
+              launcher.LastLogLines(node.id, 1),
+          "free space or fix the disk; the node resumes automatically"));
       return;
     case NodeState::kDown:
       findings.push_back(

@@ -163,10 +163,28 @@ void CheckNames(const control::ClusterPicture& cluster, Findings& findings) {
   }
 }
 
+void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) {
+  std::vector<std::string> low;
+  for (const control::NodePicture& node : cluster.nodes) {
+    if (!node.disk_full && node.space.headroom().until_low == 0) low.push_back(node.id);
+  }
+  if (low.empty()) return;
+  findings.push_back(
+      {Severity::kProblem,
+       absl::StrCat("disk space is low on ", absl::StrJoin(low, ", "),
+                    ", so read holds lapse there"),
+       "a volume that needs these nodes for its write quorum cannot grow; deleted data keeps its "
+       "space until retention expires",
+       absl::StrCat(launcher::Command({"volume", "list"}), "; delete data, then ",
+                    launcher::Command({"volume", "retain", "NAME", "--retention", "1s"}),
+                    " (docs/space.md)")});
+}
+
 }  // namespace
 
 void CheckHealth(const control::ClusterPicture& cluster, Findings& findings) {
   for (const control::NodePicture& node : cluster.nodes) CheckIdentity(node, findings);
+  CheckDiskSpace(cluster, findings);
   if (cluster.UpNodes().empty() || cluster.health.nodes.empty()) return;
   CheckCopies(cluster, findings);
   CheckNames(cluster, findings);

@@ -122,6 +122,7 @@ void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster) 
     if (oldest.lsn() == 0) continue;
     volume.retained_from = oldest.lsn();
     volume.retained_time_us = oldest.time_us();
+    volume.retention_window_ms = view->state().history().retention_window_ms();
   }
 }
 

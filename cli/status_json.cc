@@ -47,6 +47,28 @@ Json ToJson(const std::vector<control::ReplacingPicture>& changes) {
   return list;
 }
 
+Json SpaceJson(const control::NodePicture& node) {
+  if (node.space.reserve_bytes == 0) return nullptr;
+  return {{"state", node.disk_full ? "disk full" : quorum::NameOf(node.space.headroom().state())},
+          {"free_bytes", node.space.free_bytes},
+          {"reserve_bytes", node.space.reserve_bytes}};
+}
+
+Json SpaceJson(const control::ClusterPicture& cluster, uint64_t timeline) {
+  const auto found = cluster.usage.find(timeline);
+  if (found == cluster.usage.end()) return nullptr;
+  const control::SpaceUsage& usage = found->second;
+  const auto swept = [&](uint64_t bytes) { return usage.swept ? Json(bytes) : Json(nullptr); };
+  return {{"total_bytes", usage.total_bytes},
+          {"live_bytes", swept(usage.live_bytes)},
+          {"history_bytes", swept(usage.history_bytes)},
+          {"clone_bytes", swept(usage.clone_bytes)},
+          {"held_bytes", swept(usage.held_bytes)},
+          {"log_bytes", swept(usage.log_bytes)},
+          {"garbage_bytes", swept(usage.garbage_bytes)},
+          {"drop_frees_bytes", usage.FreedByDrop()}};
+}
+
 Json ToJson(const control::NodePicture& node) {
   Json filling = nullptr;
   if (node.filling) {
@@ -70,6 +92,7 @@ Json ToJson(const control::NodePicture& node) {
           {"state", control::NameOf(node.state)},
           {"disk_bytes", node.disk_bytes == 0 ? Json(nullptr) : Json(node.disk_bytes)},
           {"incarnation", node.incarnation == 0 ? Json(nullptr) : Json(Hex(node.incarnation))},
+          {"space", SpaceJson(node)},
           {"pgs", node.pgs},
           {"filling", filling},
           {"slow", slow},
@@ -161,6 +184,7 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture&
       {"forked_at", volume.parent.empty() ? Json(nullptr) : Json(volume.forked_at)},
       {"own_bytes", volume.own_bytes},
       {"shared_bytes", volume.shared_bytes},
+      {"space", SpaceJson(cluster, volume.timeline)},
       {"can_go_back_to", volume.retained_from == 0 ? Json(nullptr) : Json(volume.retained_from)},
       {"can_go_back_to_time",
        volume.retained_time_us == 0 ? Json(nullptr) : Json(TimeText(volume.retained_time_us))},

@@ -4,6 +4,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/doctor.h"
 #include "cli/format.h"
+#include "cli/past.h"
 #include "cli/repair_text.h"
 #include "cli/status_view.h"
 #include "cli/table.h"
@@ -20,6 +21,7 @@ Colour ColourOf(const control::NodePicture& node) {
   switch (node.state) {
     case NodeState::kUp:
       if (node.directory_deleted) return Colour::kBad;
+      if (node.disk_full || node.space.headroom().until_low == 0) return Colour::kWarning;
       return node.filling || node.slow ? Colour::kWarning : Colour::kGood;
     case NodeState::kPaused:
     case NodeState::kSilent:
@@ -45,6 +47,9 @@ std::string ConditionOf(const control::NodePicture& node) {
 
 std::string Shown(const control::NodePicture& node) {
   std::string shown = ConditionOf(node);
+  const quorum::SpaceState space = node.space.headroom().state();
+  if (space != quorum::SpaceState::kOk && !node.disk_full)
+    absl::StrAppend(&shown, ", space ", quorum::NameOf(space));
   if (node.held_for_ms != 0) absl::StrAppend(&shown, ", held for ", Roughly(node.held_for_ms));
   if (node.drained) absl::StrAppend(&shown, node.pgs == 0 ? ", drained" : ", draining");
   if (!node.seat.empty() && node.seat != node.id)
@@ -83,6 +88,7 @@ void PrintNodes(const control::ClusterPicture& cluster, bool colour, std::ostrea
                {"SCL", Align::kRight},
                {"LAG", Align::kRight},
                {"DISK", Align::kRight},
+               {"FREE", Align::kRight},
                {"LAST ACK", Align::kRight}});
   for (const control::NodePicture& node : cluster.nodes) {
     const NodeTotals totals = TotalsOf(cluster, node.id);
@@ -99,6 +105,7 @@ void PrintNodes(const control::ClusterPicture& cluster, bool colour, std::ostrea
                   known(has_log, Thousands(totals.scl)),
                   known(has_log, Thousands(totals.lag_records)),
                   known(answers, Bytes(node.disk_bytes)),
+                  known(node.space.reserve_bytes != 0, Bytes(node.space.free_bytes)),
                   known(answers && totals.last_ack_us != 0, Micros(totals.last_ack_us))});
   }
   table.Print(out, colour);
@@ -314,6 +321,11 @@ void PrintPast(const control::VolumePicture& volume, std::ostream& out) {
     oldest.set_lsn(volume.retained_from);
     oldest.set_time_us(volume.retained_time_us);
     out << "  Can backtrack to " << CommitText(oldest) << ".";
+    if (volume.retention_window_ms != 0 && volume.retained_from < volume.vdl) {
+      const int64_t age_ms = (NowMicros() - volume.retained_time_us) / 1000;
+      const int64_t left_ms = volume.retention_window_ms - age_ms;
+      if (left_ms > 0) out << "  History starts to expire in " << Roughly(left_ms) << ".";
+    }
   }
   if (!volume.leases.empty()) {
     uint64_t lowest = volume.leases.front().read_point;

@@ -14,6 +14,7 @@
 #include "cli/verbs/verbs.h"
 #include "cli/verbs/volume_drop.h"
 #include "cli/verbs/volume_retain.h"
+#include "cli/verbs/volume_space.h"
 #include "control/status/picture.h"
 #include "control/status/slack.h"
 #include "launcher/look.h"
@@ -133,6 +134,7 @@ absl::Status RunList(const Session& session) {
     std::cout << "no volumes.  Next: " << launcher::Command({"volume", "create", "NAME"}) << "\n";
   } else {
     table.Print(std::cout, session.colour);
+    PrintSpaceUsage(cluster, session.colour, std::cout);
   }
   return absl::OkStatus();
 }
@@ -224,7 +226,7 @@ void AddVolume(CLI::App& app, Session& session) {
                      "How much log to keep, such as 512MiB (new volumes: 1GiB)");
   }
   CLI::App* retain = volume->get_subcommand("retain");
-  retain->add_flag("--force", options->retain.force, "Accepted for compatibility; has no effect");
+  retain->add_flag("--force", "No effect; accepted for compatibility");
   retain->callback([&session, options] {
     session.run = [&session, options] {
       return RunRetain(session, options->name, options->retain);

@@ -1,6 +1,5 @@
 #include "cli/verbs/volume_retain.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"

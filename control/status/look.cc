@@ -12,6 +12,7 @@
 #include "control/status/node_answers.h"
 #include "control/status/repair_picture.h"
 #include "control/status/slow_nodes.h"
+#include "control/status/space_usage.h"
 #include "control/status/unhealthy_copies.h"
 #include "quorum/base/types.h"
 
@@ -45,6 +46,7 @@ void AddDescription(const v1::NodeDescription& said, const ClusterSpec& spec,
   picture.disk_bytes = said.disk_bytes();
   picture.resident_bytes = said.resident_bytes();
   picture.disk_full = said.disk_full();
+  picture.space = {said.free_share_bytes(), said.reserve_share_bytes()};
   const v1::ScrubProgress& scrub = said.scrub();
   picture.scrub = {scrub.rounds(),    scrub.pages(),    scrub.damaged(),
                    scrub.different(), scrub.repaired(), scrub.unrepaired()};
@@ -371,6 +373,7 @@ ClusterPicture Look(const Cluster& cluster, const LookOptions& options) {
     picture.volumes.push_back(VolumeFromSegments(name, value, {spec, said, repairs}, picture));
   }
   NameParents(picture);
+  AddSpaceUsage(said, picture);
   std::vector<NodeTimes> times(said.size());
   picture.callers = MergeCallers(said, spec.id);
   AddMounts(cluster, options, picture, times);

@@ -7,7 +7,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +20,7 @@
 #include "control/base/processes.h"
 #include "control/cluster_spec.h"
 #include "proto/caller.h"
+#include "quorum/base/disk_space.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/quorum_set.h"
 
@@ -89,6 +92,7 @@ struct NodePicture {
   bool directory_deleted = false;  // under its running process; it counts for nothing
   std::optional<quorum::Rollback> rollback = {};
   std::string writer_error = {};  // why a writer cannot use it
+  quorum::DiskSpace space = {};
 
   // It is to hold `pgs` PGs, and is not whole in `pgs_to_fill` of them.
   uint32_t pgs = 0;
@@ -208,6 +212,7 @@ struct VolumePicture {
   uint64_t retained_from = 0;
   int64_t retained_time_us = 0;     // of that commit; 0: not known
   uint64_t retained_log_limit = 0;  // log that each node may keep, so that it can go back
+  int64_t retention_window_ms = 0;  // 0: not known
   std::vector<LeasePicture> leases = {};
   std::vector<PgPicture> pgs = {};
   bool vanished = false;                    // no responding node stores one of its PGs
@@ -230,6 +235,23 @@ struct UnhealthyCopy {
     if (state != CopyState::kBehind && state != CopyState::kMissing) return false;
     return rebuild ? rebuild->trouble.empty() : advancing;
   }
+};
+
+// What uses the space of one timeline: its largest copy in each PG, as of that copy's last sweep.
+struct SpaceUsage {
+  uint64_t live_bytes = 0;
+  uint64_t history_bytes = 0;
+  uint64_t clone_bytes = 0;
+  uint64_t held_bytes = 0;
+  uint64_t log_bytes = 0;
+  uint64_t garbage_bytes = 0;
+  uint64_t total_bytes = 0;  // now, so it may differ from their sum
+  bool swept = false;        // in some PG; otherwise only the total is known
+  bool dropped = false;
+  std::set<uint64_t> clones = {};  // live timelines that inherit from it
+
+  // A lower bound if it has clones, which may share any page version.
+  uint64_t FreedByDrop() const { return clones.empty() ? total_bytes : garbage_bytes + held_bytes; }
 };
 
 struct ComputePicture {
@@ -256,6 +278,7 @@ struct ClusterPicture {
   bool names_checked = false;          // `health` knows which timelines are live
   std::vector<UnhealthyCopy> unhealthy = {};
   std::vector<proto::Caller> callers = {};
+  std::map<uint64_t, SpaceUsage> usage = {};  // by timeline
 
   std::vector<std::string> UpNodes() const;
 };

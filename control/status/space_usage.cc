@@ -1,0 +1,49 @@
+#include "control/status/space_usage.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace hexad::control {
+namespace {
+
+// The store's estimate may miss the newest log.
+uint64_t BytesOfCopy(const v1::SegmentDescription& copy) {
+  return std::max<uint64_t>(copy.own_bytes(), copy.hot_log_bytes());
+}
+
+void AddCopyUsage(const v1::SegmentDescription& copy, SpaceUsage& sum) {
+  sum.live_bytes += copy.usage().live_bytes();
+  sum.history_bytes += copy.usage().history_bytes();
+  sum.clone_bytes += copy.usage().clone_bytes();
+  sum.held_bytes += copy.usage().held_bytes();
+  sum.log_bytes += copy.usage().log_bytes();
+  sum.garbage_bytes += copy.usage().garbage_bytes();
+  sum.total_bytes += BytesOfCopy(copy);
+  sum.swept |= copy.has_usage();
+  sum.dropped |= copy.dropped();
+}
+
+}  // namespace
+
+void AddSpaceUsage(const AdminClient::Descriptions& descriptions, ClusterPicture& picture) {
+  const auto rank = [](const v1::SegmentDescription& copy) {
+    return std::pair(copy.has_usage(), BytesOfCopy(copy));
+  };
+  std::map<std::pair<uint64_t, uint64_t>, const v1::SegmentDescription*> largest;
+  for (size_t i = 0; i < descriptions.size(); ++i) {
+    if (!descriptions[i].ok() || picture.nodes[i].state != NodeState::kUp) continue;
+    for (const v1::SegmentDescription& copy : descriptions[i]->segments()) {
+      const v1::SegmentDescription*& chosen = largest[{copy.timeline(), copy.pg()}];
+      if (chosen == nullptr || rank(*chosen) < rank(copy)) chosen = &copy;
+    }
+  }
+  for (const auto& [key, copy] : largest) {
+    AddCopyUsage(*copy, picture.usage[copy->timeline()]);
+    if (copy->dropped()) continue;
+    for (const uint64_t ancestor : copy->ancestors())
+      picture.usage[ancestor].clones.insert(copy->timeline());
+  }
+}
+
+}  // namespace hexad::control

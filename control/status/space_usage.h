@@ -1,0 +1,12 @@
+// Sums up what the nodes' sweeps have counted.
+#pragma once
+
+#include "control/admin_client.h"
+#include "control/status/picture.h"
+
+namespace hexad::control {
+
+// Fills `picture.usage`. `descriptions` are in the order of `picture.nodes`.
+void AddSpaceUsage(const AdminClient::Descriptions& descriptions, ClusterPicture& picture);
+
+}  // namespace hexad::control
