@@ -167,6 +167,13 @@ struct BatchPersisted {
   const storage_node::StoreBatch* batch = nullptr;
 };
 
+// The node's disk had no space for this batch.
+struct BatchRefused {
+  NodeIndex node = 0;
+  const storage_node::StoreBatch* batch = nullptr;
+  bool for_recovery = false;  // it stores a Refill
+};
+
 struct NodeStarted {
   NodeIndex node = 0;
   const storage_node::SegmentStore* disk = nullptr;  // as it finds it; durable from now on
@@ -392,7 +399,7 @@ struct Event
                    SqlBegun, SqlEnded, SqlAnswered, SqlDatabaseSeen, FileDone, FilesSynced,
                    FileRead, FilesSeen, MembershipTold, FillBegan, FillEnded, NameAsked, NameTold,
                    FilesMounted, DiskRestored, StampsSent, RollbackFound, DiskDiscarded, TermBegan,
-                   LeaseExtended, LeaseReturned, LeasedReadStarted, LeasedReadServed> {
+                   LeaseExtended, LeaseReturned, LeasedReadStarted, LeasedReadServed, BatchRefused> {
   using variant::variant;
 };
 

@@ -138,6 +138,7 @@ void SimNode::Stop(bool power) {
   core_.reset();
   waiting_.clear();
   writing_.clear();
+  refills_.clear();
   expected_.clear();
   coalescing_.reset();
   tick_at_ = Instant::Never();
@@ -186,7 +187,12 @@ void SimNode::Step(const NodeInput& input) {
   std::vector<NodeEffect> effects;
   core_->Step(input, process_.now(), effects);
   if (++steps_ % kCheckOneIn == 0) core_->CheckInvariants();
+  const auto* received = std::get_if<RequestReceived>(&input);
+  const bool is_refill =
+      received != nullptr && std::holds_alternative<quorum::Refill>(received->request);
   for (NodeEffect& effect : effects) {
+    const auto* persist = std::get_if<Persist>(&effect);
+    if (is_refill && persist != nullptr) refills_.insert(persist->ticket);
     std::visit([this](auto& e) { Carry(std::move(e)); }, effect);
   }
   StartWrite();
@@ -233,9 +239,10 @@ void SimNode::Carry(Persist persist) { waiting_.push_back(std::move(persist)); }
 // It is written before its fsync ends: a power cut in between may take it or leave it.
 void SimNode::StartWrite() {
   if (!writing_.empty() || waiting_.empty()) return;
-  writing_.assign(std::make_move_iterator(waiting_.begin()),
-                  std::make_move_iterator(waiting_.end()));
-  waiting_.clear();
+  // A full disk judges each batch separately.
+  const auto end = disk_->full() ? waiting_.begin() + 1 : waiting_.end();
+  writing_.assign(std::make_move_iterator(waiting_.begin()), std::make_move_iterator(end));
+  waiting_.erase(waiting_.begin(), end);
   std::vector<const StoreBatch*> batches;
   for (const Persist& persist : writing_) batches.push_back(&persist.batch);
   const absl::Status status = Writable().Write(batches, Durability::kOrdered);
@@ -250,6 +257,9 @@ void SimNode::EndWrite(const absl::Status& status) {
   if (status.ok() && !speed_.lies) disk_->Sync();
   const std::vector<Persist> done = std::exchange(writing_, {});
   for (const Persist& persist : done) {
+    const bool is_refill = refills_.erase(persist.ticket) > 0;
+    if (absl::IsResourceExhausted(status))
+      around_.OnEvent(BatchRefused{disk_number(), &persist.batch, is_refill});
     if (status.ok()) {
       around_.OnPersisted(index_, persist.batch);
       Step(Persisted{persist.ticket});
@@ -262,7 +272,11 @@ void SimNode::EndWrite(const absl::Status& status) {
 
 // ---- answers ------------------------------------------------------------------------------------
 
-void SimNode::Carry(Reply reply) { around_.OnReply(index_, std::move(reply)); }
+void SimNode::Carry(Reply reply) {
+  auto* const ack = std::get_if<quorum::Ack>(&reply.answer);
+  if (ack != nullptr && disk_->full()) ack->space = {0, quorum::ReserveOfFileSystem(0)};
+  around_.OnReply(index_, std::move(reply));
+}
 
 void SimNode::Carry(ServeRead serve) {
   auto shared = std::make_shared<ServeRead>(std::move(serve));

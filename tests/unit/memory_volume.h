@@ -25,6 +25,15 @@ class MemoryVolume : public IdleVolume {
   // Everything that is committed is durable at once, until this is set to false.
   bool durable_at_once = true;
 
+  void SetFreeSpace(const quorum::VolumeSpace& space) {
+    const std::lock_guard lock(mutex_);
+    space_ = space;
+  }
+  std::optional<quorum::VolumeSpace> FreeSpace() const override {
+    const std::lock_guard lock(mutex_);
+    return space_;
+  }
+
   absl::StatusOr<Lsn> Commit(compute::Mtr mtr) override {
     const std::lock_guard lock(mutex_);
     return Take(mtr);
@@ -246,6 +255,7 @@ class MemoryVolume : public IdleVolume {
   Lsn vdl_;
   Lsn last_used_;
   absl::Status refuse_next_;
+  std::optional<quorum::VolumeSpace> space_;
   std::multimap<Lsn, DurableCallback> waiting_;
   std::condition_variable more_wait_;
   std::vector<size_t> mtr_bytes_;

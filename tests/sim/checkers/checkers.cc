@@ -17,6 +17,7 @@
 #include "tests/sim/checkers/fill.h"
 #include "tests/sim/checkers/forks.h"
 #include "tests/sim/checkers/freshness.h"
+#include "tests/sim/checkers/full_disk.h"
 #include "tests/sim/checkers/gave_up.h"
 #include "tests/sim/checkers/gc_floor.h"
 #include "tests/sim/checkers/leases.h"
@@ -55,6 +56,7 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
   all.push_back(std::make_unique<ClaimsChecker>(disks));
   all.push_back(std::make_unique<OpeningQuorumChecker>(disks));
   all.push_back(std::make_unique<DamageChecker>());
+  all.push_back(std::make_unique<FullDiskChecker>());
   all.push_back(std::make_unique<AckQuorumChecker>(disks));
   all.push_back(std::make_unique<TrackersChecker>(disks));
   all.push_back(std::make_unique<BeginQuorumChecker>(disks));

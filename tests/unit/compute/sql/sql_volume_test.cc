@@ -177,5 +177,22 @@ TEST_F(SqlVolumeTest, WhoFindsTheWriterFencedIsToldSo) {
   }
 }
 
+using SqlSpaceTest = unit::SqlEndpointTest;
+
+TEST_F(SqlSpaceTest, LowSpaceStopsGrowthAndFullDisksAcceptOnlyDeletions) {
+  const auto client = Client();
+  const std::string grow = "insert into big values (repeat('x', 200000))";
+  ASSERT_TRUE(client->Ask("create table big(t text); create table small(n int); " + grow).ok());
+  volume_->SetFreeSpace({{.until_low = 0}});
+  EXPECT_EQ(client->Ask(grow).sqlstate, "53100");
+  EXPECT_TRUE(client->Ask("insert into small values (1)").ok());
+  volume_->SetFreeSpace({{.until_low = 0, .until_full = 0}});
+  EXPECT_EQ(client->Ask("update small set n = 2").sqlstate, "53100");
+  EXPECT_EQ(client->Ask("select count(*) from big").Text(), "1");
+  EXPECT_TRUE(client->Ask("drop table big").ok());
+  volume_->SetFreeSpace({});
+  EXPECT_EQ(client->Ask("update small set n = n + 10 returning n").Text(), "11");
+}
+
 }  // namespace
 }  // namespace hexad::compute::sql

@@ -1,0 +1,139 @@
+"""Fills a small tmpfs that all nodes share, and recovers as docs/space.md describes."""
+import errno
+import os
+import shutil
+import subprocess
+
+import supervised
+
+MIB = 1 << 20
+RESERVE = 128 * MIB
+NODES = 6
+
+
+class SmallDiskTest(supervised.SupervisedTest):
+    def start_on_tmpfs(self, mib):
+        self.assertIn("HEXAD_PRIVATE_MOUNTS", os.environ)
+        self.start()
+        self.hexad("down")
+        self.disk = self.directory / "data"
+        saved = self.disk.rename(self.scratch / "saved")
+        self.disk.mkdir()
+        self.run_program("mount", "-t", "tmpfs", "-o", f"size={mib}m", "tmpfs", self.disk)
+        self.addCleanup(self.run_program, "umount", "--lazy", self.disk)
+        shutil.copytree(saved, self.disk, dirs_exist_ok=True)
+        self.hexad("up")
+
+    def leave_free(self, size):
+        """Takes the rest of the disk, as another program would."""
+        with open(self.disk / "ballast", "ab") as ballast:
+            os.posix_fallocate(ballast.fileno(), ballast.tell(), shutil.disk_usage(self.disk).free - size)
+
+    def wait_for_state(self, state):
+        self.wait_for(f"space to be {state}",
+                      lambda: {node["space"]["state"] for node in self.status()["nodes"]} == {state})
+
+
+class Files(SmallDiskTest):
+    def test_a_file_fills_the_disks_and_removing_it_frees_them(self):
+        self.start_on_tmpfs(300)
+        mount = self.scratch / "files"
+        mount.mkdir()
+        self.hexad("volume", "create", "v", "--page-size", 8192)
+        self.hexad("mount", "v", mount)
+        offered = shutil.disk_usage(mount).free
+        self.assertLessEqual(offered, (300 * MIB - RESERVE) / NODES)
+        with open(mount / "big", "wb", buffering=0) as big:
+            with self.assertRaises(OSError) as refused:
+                for _ in range(300 // NODES):
+                    big.write(os.urandom(MIB))
+            self.assertEqual(refused.exception.errno, errno.ENOSPC)
+            self.assertGreater(big.tell(), offered / 3)
+            os.fsync(big.fileno())
+
+        self.leave_free(RESERVE * 7 // 16)
+        self.wait_for_state("full")
+        self.assertIn("disk space is low on n1", self.hexad("status"))
+        self.wait_for("a sweep", lambda: (self.cluster.volume("v")["space"]["live_bytes"] or 0) > offered / 4)
+        self.assertIn("DROP FREES", self.hexad("volume", "list"))
+        self.hexad("umount", "v")
+        self.hexad("mount", "v", mount)
+        with self.assertRaises(OSError) as refused:
+            (mount / "small").touch()
+        self.assertEqual(refused.exception.errno, errno.ENOSPC)
+        (mount / "big").unlink()
+        self.hexad("volume", "retain", "v", "--retention", "1s")
+        self.wait_for("the file's space", lambda: shutil.disk_usage(self.disk).free > RESERVE * 3 // 4)
+        (self.disk / "ballast").unlink()
+        self.wait_for("df to recover", lambda: shutil.disk_usage(mount).free > offered * 3 / 4)
+        (mount / "again").write_bytes(os.urandom(2 * MIB))
+        self.hexad("umount", "v")
+        for node in range(1, NODES + 1):
+            self.assertNotIn("takes nothing new", (self.directory / "logs" / f"n{node}.log").read_text())
+
+        self.leave_free(RESERVE // 8)
+        self.wait_for_state("disk full")
+        for volume in ("main", "v"):
+            self.hexad("volume", "retain", volume, "--retention", "2s")
+        self.hexad("volume", "drop", "v", "--force")
+        self.wait_for("the volume's space", lambda: shutil.disk_usage(self.disk).free > RESERVE // 8 + NODES * MIB)
+
+
+class Postgres(SmallDiskTest):
+    GROW = ("insert into {} select string_agg(sha512(random()::text::bytea), '') "
+            "from generate_series(1, 16000) n group by n % 1000")  # 1 MB that does not compress
+
+    def psql(self, statement):
+        return subprocess.run(["psql", self.uri, "-XAt", "-v", "VERBOSITY=verbose", "-c", statement],
+                              capture_output=True, text=True, timeout=supervised.PATIENCE_S, check=False)
+
+    def execute(self, *statements):
+        for statement in statements:
+            result = self.psql(statement)
+            self.assertEqual(result.returncode, 0, f"{statement}: {result.stderr}")
+        return result.stdout.strip()
+
+    def check_that_pgbench_levels_off(self):
+        retained = 16 * MIB
+        self.hexad("volume", "retain", "postgres", "--retention-log", f"{retained // MIB}MiB")
+        self.run_program("pgbench", "-i", self.uri)
+        for clone in ("one", "two"):
+            self.hexad("clone", "postgres", clone)
+        start = self.execute("select pg_current_wal_lsn()")
+        used = []
+        while int(self.execute(f"select pg_current_wal_lsn() - '{start}'")) < 10 * retained:
+            self.run_program("pgbench", "-c", "16", "-t", "1000", "-M", "prepared", self.uri)
+            self.execute("checkpoint")
+            used.append(shutil.disk_usage(self.disk).used // NODES)
+        print("MiB per node:", [size // MIB for size in used])
+        half = len(used) // 2
+        self.assertLess(max(used[half:]), max(used[:half]) + 2 * retained)
+        self.hexad("volume", "retain", "postgres", "--retention-log", "1GiB")
+
+    def test_dropping_a_table_lets_writes_resume(self):
+        self.start_on_tmpfs(2500 if supervised.LONG else 400)
+        self.hexad("postgres")
+        server = self.server("postgres")
+        self.uri = f"postgresql://postgres@{server['address']}/postgres"
+        if supervised.LONG:
+            self.check_that_pgbench_levels_off()
+        self.execute("create table big(b bytea)", "create table kept(b bytea)", self.GROW.format("kept"))
+        while (result := self.psql(self.GROW.format("big"))).returncode == 0:
+            self.execute("checkpoint")
+        self.assertIn("53100", result.stderr)
+        self.assertEqual(self.execute("select count(*) from kept"), "1000")
+        self.assertEqual(self.server("postgres")["pid"], server["pid"])
+
+        self.leave_free(RESERVE * 15 // 32)
+        self.wait_for("a WAL write to fail", lambda: self.psql("select txid_current()").returncode != 0)
+        self.hexad("postgres", "--use-reserve")
+        self.execute("drop table big", "select pg_switch_wal()", "checkpoint")
+        self.hexad("volume", "retain", "postgres", "--retention", "1s")
+        self.wait_for_state("ok")
+        self.hexad("postgres")
+        self.wait_for("writes to resume", lambda: self.psql(self.GROW.format("kept")).returncode == 0)
+        self.assertEqual(self.execute("select count(*) from kept"), "2000")
+
+
+if __name__ == "__main__":
+    supervised.main(private_mounts=True)
