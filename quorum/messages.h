@@ -11,8 +11,8 @@
 #include <variant>
 #include <vector>
 
-#include "quorum/base/instant.h"
 #include "quorum/base/disk_space.h"
+#include "quorum/base/instant.h"
 #include "quorum/log/boxcar.h"
 #include "quorum/log/pg_path.h"
 #include "quorum/sets/membership.h"

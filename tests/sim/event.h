@@ -391,15 +391,15 @@ struct LeasedReadServed {
 };
 
 struct Event
-    : std::variant<MtrIssued, MtrAcked, MtrUnknown, VdlMoved, EpochOpened, ReadPointOffered,
-                   OpeningGivenUp, WriterFenced, PageAnswered, SegmentReplied, BatchPersisted,
-                   NodeStarted, NodeStopped, HoldsWaived, ExpiryOrdered, DiskHarmed, Healed,
-                   ReadPointsHeld, PageRefused, OpeningAsked, OpeningHeard, OpeningBegins,
-                   BacktrackAsked, BacktrackEnded, CloneMade, CloneFailed, CloneDropped, OfClone,
-                   SqlBegun, SqlEnded, SqlAnswered, SqlDatabaseSeen, FileDone, FilesSynced,
-                   FileRead, FilesSeen, MembershipTold, FillBegan, FillEnded, NameAsked, NameTold,
-                   FilesMounted, DiskRestored, StampsSent, RollbackFound, DiskDiscarded, TermBegan,
-                   LeaseExtended, LeaseReturned, LeasedReadStarted, LeasedReadServed, BatchRefused> {
+    : std::variant<
+          MtrIssued, MtrAcked, MtrUnknown, VdlMoved, EpochOpened, ReadPointOffered, OpeningGivenUp,
+          WriterFenced, PageAnswered, SegmentReplied, BatchPersisted, NodeStarted, NodeStopped,
+          HoldsWaived, ExpiryOrdered, DiskHarmed, Healed, ReadPointsHeld, PageRefused, OpeningAsked,
+          OpeningHeard, OpeningBegins, BacktrackAsked, BacktrackEnded, CloneMade, CloneFailed,
+          CloneDropped, OfClone, SqlBegun, SqlEnded, SqlAnswered, SqlDatabaseSeen, FileDone,
+          FilesSynced, FileRead, FilesSeen, MembershipTold, FillBegan, FillEnded, NameAsked,
+          NameTold, FilesMounted, DiskRestored, StampsSent, RollbackFound, DiskDiscarded, TermBegan,
+          LeaseExtended, LeaseReturned, LeasedReadStarted, LeasedReadServed, BatchRefused> {
   using variant::variant;
 };
 

@@ -5,7 +5,7 @@ import shutil
 
 import harness
 
-RESERVE = 64 << 20  # a node keeps this much free
+RESERVE = 32 << 20  # a node refuses log below this, and pages below a quarter of it
 
 
 class MountPoints(harness.ClusterTest):
@@ -74,7 +74,7 @@ class MountPoints(harness.ClusterTest):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             replace = pool.submit(self.hexad, "replace", "n6", code=harness.REFUSED)
             self.wait_for("the rebuild to begin", lambda: self.node("n7")["disk_bytes"] > used + 500_000)
-            ballast.write_bytes(bytes(70 << 20))
+            self.leave_room("n7", RESERVE // 5 - RESERVE)
             self.assertRegex(replace.result(), r"not enough disk space[^$]*n7('s disk| has only)[^$]*node add")
 
         ballast.unlink()
