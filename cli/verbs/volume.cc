@@ -226,7 +226,7 @@ void AddVolume(CLI::App& app, Session& session) {
                      "How much log to keep, such as 512MiB (new volumes: 1GiB)");
   }
   CLI::App* retain = volume->get_subcommand("retain");
-  retain->add_flag("--force", "No effect; accepted for compatibility");
+  retain->add_flag("--force")->description("No effect; accepted for compatibility");
   retain->callback([&session, options] {
     session.run = [&session, options] {
       return RunRetain(session, options->name, options->retain);

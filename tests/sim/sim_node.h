@@ -168,7 +168,7 @@ class SimNode {
   uint64_t next_call_ = uint64_t{1} << 62;     // beyond those of the fabric
   std::deque<storage_node::Persist> waiting_;  // not yet given to the disk
   std::vector<storage_node::Persist> writing_;
-  std::set<storage_node::Ticket> refills_;  // among those two
+  std::set<Ticket> refills_;  // among those two
   Instant tick_at_ = Instant::Never();
   // The coalescing under way: its writes, one after the other, so that a crash may fall between.
   struct Coalescing;
