@@ -88,10 +88,10 @@ std::vector<uint64_t> ValueCleaner::PickVictims(bool urgent) {
   std::vector<uint64_t> victims;
   for (const auto& [live_share, number] : by_live_share) {
     const FileUse& use = uses_.at(number);
-    // A copy would have as much padding again.
+    const uint64_t appends = 1 + use.version_bytes * kAppendsPerFile / files_.options().file_bytes;
+    const uint64_t new_padding = appends * kValueBlockBytes;
     const bool pays =
-        use.DeadBytes() > kValueBlockBytes + use.state.bytes / (2 * kUrgentDeadShare) &&
-        dead > total / (urgent ? kUrgentDeadShare : kDeadShare);
+        use.DeadBytes() > new_padding && dead > total / (urgent ? kUrgentDeadShare : kDeadShare);
     if (!pays && use.version_bytes > 0 && !use.state.damaged) continue;
     if (!writer_.Seal({owner_, number}, use.state.bytes)) continue;
     victims.push_back(number);
