@@ -5,6 +5,7 @@
 
 #include "storage-node/log/timeline_log.h"
 #include "storage-node/work/plan_runner.h"
+#include "tests/contract/directory_watch.h"
 #include "tests/contract/tested_store.h"
 
 namespace hexad::storage_node {
@@ -59,6 +60,14 @@ class RocksDbClearedPages : public testing::Test {
     log_.CoalesceDone(plan->up_to);
   }
 
+  // The sweep only starts the compaction.
+  void AwaitShrinking() {
+    DirectoryWatch watch(directory_.path());
+    while (store_->ApproximateBytes(kPg, kTimeline) >= kFileBytes / 20) {
+      ASSERT_TRUE(watch.AwaitChanges(1)) << store_->ApproximateBytes(kPg, kTimeline);
+    }
+  }
+
   TemporaryDirectory directory_;
   std::unique_ptr<RocksDbSegmentStore> store_;
   TimelineLog log_{kTimeline, quorum::PgPath::Root(kTimeline).Fork(kEpoch, Lsn(), Lsn(1), Lsn()),
@@ -79,7 +88,7 @@ TEST_F(RocksDbClearedPages, GiveTheDiskBackOnceTheFloorHasPassedThem) {
 
   log_.HearPgmrpl(last_);
   Coalesce(log_.PlanSweep());
-  EXPECT_LT(store_->ApproximateBytes(kPg, kTimeline), kFileBytes / 20);
+  AwaitShrinking();
 }
 
 // The floor was there before the clears left the hot log: each page gets a version and loses one.
@@ -91,7 +100,7 @@ TEST_F(RocksDbClearedPages, GiveTheDiskBackWhenTheyComeLate) {
   log_.HearPgmrpl(last_);
   Coalesce(log_.PlanCoalesce());
   Coalesce(log_.PlanSweep());
-  EXPECT_LT(store_->ApproximateBytes(kPg, kTimeline), kFileBytes / 20);
+  AwaitShrinking();
 }
 
 }  // namespace
