@@ -15,10 +15,7 @@ class ForksTest : public RebuildPg {
 
   void Sweep() {
     ForEachUp([&](NodeUnderTest& up) {
-      for (int i = 0; i < 4; ++i) {
-        up.Tick(Duration::Seconds(11));
-        while (!up.coalesces.empty()) up.RunCoalesce();
-      }
+      for (int i = 0; i < 2; ++i) up.Sweep();
     });
   }
   // Members that are down miss the clone. Then all of them collect far past its fork.

@@ -259,8 +259,8 @@ TEST_F(CloneOnANode, TheParentsFloorPassesTheForkOnceThatIsCoalesced) {
   Write(node.First(), Lsn(8), 300, Lsn(7));
   Tell(node.First(), Lsn(307), Lsn(307));
   Coalesce();
-  Write(node.First(), Lsn(308), 300, Lsn(307));
-  Coalesce();
+  Tell(node.First(), Lsn(307), Lsn(307));
+  node.Sweep();
   EXPECT_EQ(FloorOf(node.timeline), Lsn(307));
   EXPECT_EQ(Read(kClone, Lsn(4)), "lsn 4") << "it was merged away";
   EXPECT_EQ(Read(node.timeline, Lsn(307)), "lsn 307");
