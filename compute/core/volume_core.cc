@@ -415,6 +415,7 @@ void VolumeCore::Got(quorum::MembershipChanged& changed, Instant now, Effects& o
 
 Lsn VolumeCore::CompleteTo(size_t pg_index, Lsn read_point) const {
   if (writer_ != nullptr) return writer_->CompleteTo(pg_index, read_point);
+  if (read_point.IsNone()) return read_point;  // a view from before the first commit
   return pg_index < read_only_complete_to_.size() ? read_only_complete_to_[pg_index] : read_point;
 }
 
