@@ -70,11 +70,12 @@ std::optional<CoalescePlan> SegmentCoalescing::Plan(size_t bytes) {
   return std::nullopt;
 }
 
-std::optional<CoalescePlan> SegmentCoalescing::PlanForFloor(TimelineId id) {
+std::optional<CoalescePlan> SegmentCoalescing::PlanForFloor(TimelineId id, bool disk_low) {
   SegmentTimeline* const timeline = timelines_.Here(id);
   if (timeline == nullptr || IsBusy(*timeline)) return std::nullopt;
   const TimelineLog& log = timeline->log;
-  if (log.hot_bytes() == 0 || !log.HotLogHoldsFloor()) return std::nullopt;
+  const bool holds_space = disk_low && log.hot_bytes() >= (size_t{1} << 20);
+  if (log.hot_bytes() == 0 || (!holds_space && !log.HotLogHoldsFloor())) return std::nullopt;
   auto plan = log.PlanCoalesce(timelines_.AncestorsOf(log.begun().path));
   if (!plan.has_value()) return std::nullopt;
   SOMETIMES(expired_log_is_coalesced_early);

@@ -24,8 +24,9 @@ class SegmentCoalescing {
   bool IsDue(size_t bytes) const;
   // The timeline with the most hot log, if it is due and some of it may leave.
   std::optional<CoalescePlan> Plan(size_t bytes);
-  // The timeline's hot log, however small, if the GC floor waits for it.
-  std::optional<CoalescePlan> PlanForFloor(TimelineId id);
+  // The timeline's hot log, however small, if the GC floor waits for it. On a low disk also
+  // from 1 MiB, because hot log counts as used space.
+  std::optional<CoalescePlan> PlanForFloor(TimelineId id, bool disk_low);
   // A sweep of the timeline, if one is due.
   std::optional<CoalescePlan> PlanSweep(TimelineId id, SweepTrigger trigger, bool disk_low);
   void Done(TimelineId id, Lsn up_to, const Coalesced& outcome);

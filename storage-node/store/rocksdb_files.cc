@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <utility>
@@ -101,6 +102,11 @@ class WritableFile : public rocksdb::FSWritableFileOwnerWrapper {
     IOStatus cut = files_.Judge(FSWritableFileOwnerWrapper::Truncate(size, options, debug));
     if (cut.ok()) failure_ = IOStatus::OK();
     return cut;
+  }
+  // RocksDB would allocate over 10 MiB for each new WAL or table, however little it writes. Nodes that
+  // share a disk flush together, and would take most of a small reserve.
+  void SetPreallocationBlockSize(size_t size) override {
+    FSWritableFileOwnerWrapper::SetPreallocationBlockSize(std::min(size, size_t{1} << 20));
   }
   void SetIOPriority(rocksdb::Env::IOPriority priority) override {
     FSWritableFileOwnerWrapper::SetIOPriority(priority);

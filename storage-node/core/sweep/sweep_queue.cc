@@ -24,10 +24,12 @@ void SweepQueue::SetDiskLow(bool low, Instant now) {
   disk_low_ = low;
 }
 
-std::optional<CoalescePlan> SweepQueue::Next(const Segments& segments, const std::multiset<PgId>& dropping) {
+std::optional<CoalescePlan> SweepQueue::Next(const Segments& segments,
+                                             const std::multiset<PgId>& dropping) {
   const auto find = [&](PgId pg) -> SegmentCoalescing* {
     const auto found = segments.find(pg);
-    return found == segments.end() || dropping.contains(pg) ? nullptr : &found->second->coalescing();
+    return found == segments.end() || dropping.contains(pg) ? nullptr
+                                                            : &found->second->coalescing();
   };
   const auto coalesced = std::exchange(coalesced_, std::nullopt);
   while (!checks_.empty()) {
@@ -35,7 +37,9 @@ std::optional<CoalescePlan> SweepQueue::Next(const Segments& segments, const std
     checks_.pop_front();
     SegmentCoalescing* segment = find(check.pg);
     if (segment == nullptr) continue;
-    auto plan = check.step == Step::kCoalesce ? segment->PlanForFloor(check.timeline) : segment->PlanSweep(check.timeline, SweepTrigger::kTimer, disk_low_);
+    auto plan = check.step == Step::kCoalesce
+                    ? segment->PlanForFloor(check.timeline, disk_low_)
+                    : segment->PlanSweep(check.timeline, SweepTrigger::kTimer, disk_low_);
     if (plan.has_value()) return plan;
   }
   SegmentCoalescing* segment = coalesced.has_value() ? find(coalesced->first) : nullptr;

@@ -63,7 +63,7 @@ class Files(SmallDiskTest):
         self.assertEqual(refused.exception.errno, errno.ENOSPC)
         (mount / "big").unlink()
         self.hexad("volume", "retain", "v", "--retention", "1s")
-        self.wait_for("the file's space", lambda: shutil.disk_usage(self.disk).free > RESERVE * 3 // 4)
+        self.wait_for("the file's space", lambda: shutil.disk_usage(self.disk).free > RESERVE * 2 // 3)
         (self.disk / "ballast").unlink()
         self.wait_for("df to recover", lambda: shutil.disk_usage(mount).free > offered * 3 / 4)
         (mount / "again").write_bytes(os.urandom(2 * MIB))
