@@ -42,6 +42,7 @@
 #include "compute/files/mount/lookups.h"
 #include "compute/files/mount/pending_syncs.h"
 #include "compute/files/mount/removals.h"
+#include "compute/files/mount/stall_log.h"
 #include "compute/files/mount/sync_pause.h"
 #include "compute/files/mount/write_parts.h"
 #include "quorum/base/instant.h"
@@ -262,8 +263,6 @@ class MountedFiles {
   void OrderNext();
   // True: another MTR is to be ordered.
   bool Ordered(const absl::StatusOr<Lsn>& outcome);
-  void HoldBack(const absl::Status& why) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void GoOn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void AwaitDurable(Lsn lsn, std::vector<Synced> syncs);
   Instant NextDeadline(Instant now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void WakeBy(Instant when) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -305,8 +304,7 @@ class MountedFiles {
   Instant wakes_at_ ABSL_GUARDED_BY(mutex_) = Instant::Never();
   std::function<void()> wake_ ABSL_GUARDED_BY(mutex_);
 
-  Instant held_since_ ABSL_GUARDED_BY(mutex_) = Instant::Never();
-  bool said_held_ ABSL_GUARDED_BY(mutex_) = false;
+  StallLog stalls_ ABSL_GUARDED_BY(mutex_) = StallLog(options_.most_bytes);
   bool said_unreadable_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

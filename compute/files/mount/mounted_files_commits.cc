@@ -1,6 +1,4 @@
 // How what was written becomes MTRs, one after the other.
-#include <spdlog/spdlog.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <vector>
@@ -11,7 +9,6 @@
 namespace hexad::compute::files {
 namespace {
 
-constexpr Duration kWorthSaying = Duration::Seconds(1);
 // By then, the count has closed nearly every ordinary write().
 constexpr Duration kInspectThreadAfter = Duration::Millis(2);
 
@@ -193,13 +190,13 @@ bool MountedFiles::Ordered(const absl::StatusOr<Lsn>& outcome) {
     const absl::MutexLock lock(&mutex_);
     if (is_over_) return false;
     if (!outcome.ok()) {
-      HoldBack(outcome.status());
+      stalls_.Stalled(outcome.status(), Now());
       is_ordering_ = false;
       order_again_ = Now() + options_.retry_after;
       WakeBy(order_again_);
       return false;
     }
-    if (!said_held_) held_since_ = Instant::Never();
+    stalls_.Ordered();
     newest_ = *outcome;
     undurable_.push_back(newest_);
     syncs = std::move(line_.front().syncs);
@@ -229,10 +226,10 @@ void MountedFiles::AwaitDurable(Lsn lsn, std::vector<Synced> syncs) {
         for (; !undurable_.empty() && undurable_.front() <= lsn; undurable_.pop_front()) {
           state_.files.ChangesTaken();
         }
-        GoOn();
+        stalls_.Durable(Now());
       } else if (!is_over_ && UserErrorOf(fate) == UserError::kCommitUnknown) {
         // It is still on its way: too few nodes have confirmed it so far.
-        HoldBack(fate);
+        stalls_.Stalled(fate, Now());
         ask_again_.push_back({lsn, std::move(*waiting)});
         ask_at_ = std::min(ask_at_, Now() + options_.retry_after);
         return WakeBy(ask_at_);
@@ -243,27 +240,6 @@ void MountedFiles::AwaitDurable(Lsn lsn, std::vector<Synced> syncs) {
     if (!fate.ok()) End(fate);
     for (const Synced& sync : *waiting) sync(error);
   });
-}
-
-// Said once, and only if it lasts: a writer that follows itself with a higher epoch is back at once.
-void MountedFiles::HoldBack(const absl::Status& why) {
-  const Instant now = Now();
-  if (held_since_ == Instant::Never()) held_since_ = now;
-  const bool lasts = now - held_since_ >= kWorthSaying;
-  if (said_held_ || (!lasts && UserErrorOf(why) != UserError::kCommitUnknown)) return;
-  said_held_ = true;
-  spdlog::warn(
-      "writes cannot become durable: {}. fsync blocks until the quorum returns; writes block once "
-      "{} MiB are buffered",
-      std::string(why.message()), options_.most_bytes >> 20);
-}
-
-void MountedFiles::GoOn() {
-  if (said_held_) {
-    spdlog::info("writing goes on after {} ms", (Now() - held_since_).millis());
-  }
-  said_held_ = false;
-  held_since_ = Instant::Never();
 }
 
 }  // namespace hexad::compute::files
