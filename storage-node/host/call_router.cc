@@ -348,7 +348,7 @@ void CallRouter::Answer(CallId call, const quorum::FillAnswer& answer) {
   AnswerAs<v1::FillPart>(call, answer);
 }
 
-void CallRouter::Refuse(const CallRefused& refused) {
+void CallRouter::Done(const CallRefused& refused) {
   switch (KindOf(refused.call)) {
     case Kind::kGossip:
       return Answer(refused.call, proto::GossipAnswer(refused.refused));

@@ -40,7 +40,7 @@ class CallRouter {
   void Answer(CallId call, const proto::GossipAnswer& answer);
   void Answer(CallId call, const proto::ScrubAnswer& answer);
   void Answer(CallId call, const quorum::FillAnswer& answer);
-  void Refuse(const CallRefused& refused);
+  void Done(const CallRefused& refused);
   void Done(const FormDone& done);
   void Done(const RegisterDone& done);
   void Done(const DropSegmentsDone& done);

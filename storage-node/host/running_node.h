@@ -70,7 +70,6 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   void On(const SendStamps& send);
   void On(const DiskQuarantined& found) const;
   void On(const EraseDisk& erase) const;
-  void On(const CallRefused& refused) { router_->Refuse(refused); }
   void On(const FormDone& done);
 
   // Work threads. AnswerOnStream: run(plan) is the answer, or why there is none.
