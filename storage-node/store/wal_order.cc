@@ -60,8 +60,7 @@ WalOrder::WalProcessingOption WalOrder::LogRecordFound(unsigned long long, const
   const std::string& bytes = batch.Data();
   if (bytes.size() < kBatchHeaderBytes) return WalProcessingOption::kStopReplay;
   if (logs_opened_ == 1) oldest_log_has_records_ = true;
-  // After a torn log, RocksDB starts the next with an empty batch numbered from the tear. The writes
-  // after it are numbered from the MANIFEST, which can be further ahead.
+  // An empty batch uses no sequence number. RocksDB writes one after it has recovered a torn log.
   if (batch.Count() == 0) return WalProcessingOption::kContinueProcessing;
   const uint64_t previous = LoadLe<uint64_t>(bytes.data()) - 1;
   if (!oldest_log_has_records_) {

@@ -111,7 +111,7 @@ TEST_F(WalReplay, AZeroedOldestFileIsNotHiddenByLaterFlushes) {
   EXPECT_EQ(Open().code(), absl::StatusCode::kDataLoss) << "also once the WAL is deleted";
 }
 
-TEST_F(WalReplay, WritesAfterATornTailSurviveWhenTheManifestWasAhead) {
+TEST_F(WalReplay, WritesAfterATornTailSurviveTheNextStart) {
   FlushMeta();
   Put(kLogFamily, "a");
   Put(kLogFamily, "torn", 1000, Durability::kOrdered);
