@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <limits>
 #include <mutex>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
@@ -457,6 +458,7 @@ absl::StatusOr<StoreUsage> RocksDbSegmentStore::Reclaim(PgId pg, TimelineId time
 absl::Status RocksDbSegmentStore::CompactIfSparse(PgId pg, TimelineId timeline,
                                                   const LiveEntries& live, bool urgent) {
   constexpr uint64_t kMinGain = 1 << 20;
+  constexpr uint64_t kUpperLevelBytes = 128 << 20;
   const std::string prefix = TimelinePrefix(pg, timeline);
   absl::MutexLock lock(&write_mutex_);
   if (auto status = CheckServing(); !status.ok() || health_ != Health::kWell) return status;
@@ -466,9 +468,18 @@ absl::Status RocksDbSegmentStore::CompactIfSparse(PgId pg, TimelineId timeline,
   for (const ColumnFamily family : {kLogFamily, kPagesFamily}) {
     const uint64_t needed = family == kLogFamily ? live.log_bytes : live.version_bytes;
     const uint64_t tolerated = (needed + kMinGain) / (urgent ? 4 : 1);
-    if (StoredBytes(*database_, family, prefix) < needed + tolerated) continue;
+    const uint64_t stored = StoredBytes(*database_, family, prefix);
+    if (stored < needed + tolerated) continue;
     if (FreeBytes(options_, directory_->path()) < needed + kRecoveryBytes) continue;
-    marks.MarkForCompaction(family, prefix);
+    // Timelines share the upper levels, so they wait until rewriting those pays for all of them.
+    auto& waiting = dead_bytes_[family];
+    waiting[prefix] = stored - needed;
+    uint64_t dead = 0;
+    for (const auto& [other, bytes] : waiting) dead += bytes;
+    if (!urgent && dead < std::min(StoredBytes(*database_, family, ""), kUpperLevelBytes) / 2)
+      continue;
+    for (const auto& [other, bytes] : std::exchange(waiting, {}))
+      marks.MarkForCompaction(family, other);
     sparse.push_back(family);
   }
   if (sparse.empty()) return absl::OkStatus();

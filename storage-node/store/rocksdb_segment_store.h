@@ -159,6 +159,8 @@ class RocksDbSegmentStore : public SegmentStore {
   absl::Status stopped_ ABSL_GUARDED_BY(write_mutex_);
   Health health_ ABSL_GUARDED_BY(write_mutex_) = Health::kWell;
   DroppedLogs dropped_logs_ ABSL_GUARDED_BY(write_mutex_);
+  // By family and timeline prefix: what CompactIfSparse has found and not yet compacted.
+  std::array<std::map<std::string, uint64_t>, kFamilies> dead_bytes_ ABSL_GUARDED_BY(write_mutex_);
   uint64_t free_bytes_ ABSL_GUARDED_BY(write_mutex_) = 0;  // when it was last looked at
   std::chrono::steady_clock::time_point looked_at_ ABSL_GUARDED_BY(write_mutex_);
 
