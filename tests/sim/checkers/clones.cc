@@ -27,7 +27,8 @@ namespace {
 bool IsOfNodes(const Event& event) {
   return std::holds_alternative<BatchPersisted>(event) ||
          std::holds_alternative<NodeStarted>(event) || std::holds_alternative<DiskHarmed>(event) ||
-         std::holds_alternative<FillBegan>(event) || std::holds_alternative<ExpiryOrdered>(event);
+         std::holds_alternative<FillBegan>(event) || std::holds_alternative<ExpiryOrdered>(event) ||
+         std::holds_alternative<HoldsWaived>(event);
 }
 
 }  // namespace
