@@ -4,6 +4,7 @@
 
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "storage-node/log/kept_forks.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -117,6 +118,8 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
 // The log on disk goes only as far as every peer is known to be.
 Lsn SegmentCoalescing::LogNeededAbove(const SegmentTimeline& timeline, Lsn coalesced) const {
   Lsn needed = coalesced;
+  // What a dropped timeline logged after its last fork is never coalesced.
+  if (timeline.dropped && LastTail(ForksOf(timeline.log)) <= coalesced) needed = Lsn::Max().Prev();
   for (const auto& member : timelines_.config().membership.members) {
     if (member.node == timelines_.self() || timeline.dropped) continue;
     const auto peer = timeline.peer_scl.find(member.node);

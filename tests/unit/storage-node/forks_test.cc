@@ -87,12 +87,15 @@ TEST_F(ForksTest, ACloneLimitsRetentionUntilItIsReleased) {
   EXPECT_EQ(RetainFromLast(), last_);
 }
 
-TEST_F(ForksTest, ADroppedParentKeepsOneVersionOfEachPageForItsClone) {
+TEST_F(ForksTest, ADroppedParentKeepsOnlyWhatItsCloneReads) {
   CloneAndCollect();
+  WriteAllPages();
   member().Do(DropOf(kParent));
   Crash();
   Sweep();
-  EXPECT_EQ(std::ranges::count(member().store.VersionPlaces(), PageNo(0), &VersionPlace::page), 1);
+  member().store.Sync();
+  for (const VersionPlace& version : member().store.VersionPlaces()) EXPECT_LE(version.lsn, fork_);
+  EXPECT_TRUE(member().store.LogPlaces().empty());
   EXPECT_EQ(Page(kMember, kChild, 0, fork_), "lsn 10");
 }
 
