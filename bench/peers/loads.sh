@@ -20,6 +20,8 @@ systems_of() {
   done
 }
 
+clients_of() { if [[ $1 == pgbench-init ]]; then echo 1; else echo "$clients"; fi; }
+
 script_of() {
   case $1 in
     upsert | pgbench-*) echo "$here/upsert.lua" ;;
@@ -31,7 +33,7 @@ check_loads() {
   local load
   for load in $loads; do
     case $load in
-      upsert | pgbench-simple | pgbench-extended | pgbench-prepared) ;;
+      upsert | pgbench-simple | pgbench-extended | pgbench-prepared | pgbench-init) ;;
       *) [[ $load != pgbench-* ]] && sysbench "$load" help >/dev/null 2>&1 || refuse "unknown load $load" "bench/peers/run --help" ;;
     esac
   done
@@ -54,7 +56,7 @@ load_clean() { if has_own_client "$1"; then on "$1" clean; else sysbench_on "$1"
 
 # SYSTEM LOAD: a second with the most clients, not counted.
 load_warm_up() {
-  seconds=1 load_cell "$1" "$2" "$(printf '%s\n' $clients | sort -n | tail -n 1)" >/dev/null
+  seconds=1 scale=1 load_cell "$1" "$2" "$(printf '%s\n' $clients | sort -n | tail -n 1)" >/dev/null
   on "$1" settle
 }
 
@@ -62,6 +64,8 @@ load_warm_up() {
 load_cell() {
   if has_own_client "$1"; then
     own_client_cell "$@"
+  elif [[ $2 == pgbench-init ]]; then
+    pgbench_init_cell "$1"
   elif [[ $2 == pgbench-* ]]; then
     pgbench_cell "$@"
   else
@@ -105,6 +109,26 @@ pgbench_cell() {
   cut -d ' ' -f 3 "$work"/pgbench_log.* | sort -n | awk -v seconds="$seconds" '
     /^[0-9]+$/ { us[++done] = $1 } # the others say how they failed
     END { if (!done) exit 1; print us[int((done + 1) / 2)] / 1000, us[int(done * 0.99 + 0.5)] / 1000, (NR - done) / seconds }'
+}
+
+# SYSTEM OPTION...
+pgbench_init() {
+  local address output
+  address=($(on "$1" address))
+  output=$(PGSSLMODE=disable pgbench -i -q "${@:2}" -h "${address[0]}" -p "${address[1]}" -U bench main 2>&1) ||
+    fail "pgbench -i on $1: $output"
+}
+
+# SYSTEM: rows per second, with the total time as both percentiles. The cleanup is not timed.
+pgbench_init_cell() {
+  local began=${EPOCHREALTIME/[.,]/} ms
+  pgbench_init "$1" -s "$scale"
+  ms=$(((${EPOCHREALTIME/[.,]/} - began) / 1000))
+  pgbench_init "$1" -I d
+  if [[ $1 == postgresql* ]]; then pg_sql "$1" CHECKPOINT >/dev/null || return; fi
+  on "$1" settle
+  sync -f "$work"
+  echo "$((scale * 100000 * 1000 / ms)) $ms $ms 0"
 }
 
 # SYSTEM LOAD CLIENTS FIGURES COUNTER...: a line for bytes.awk, from the counters before the cell.

@@ -5,6 +5,7 @@ loads="upsert pgbench-prepared oltp_insert oltp_update_non_index oltp_write_only
 clients="1 16 64"
 seconds=2
 rounds=2
+scale=50
 install=
 keep=
 bytes=
@@ -14,7 +15,9 @@ usage() {
 bench/peers/run [OPTIONS]: Hexad and other replicated databases side by side; about five minutes
   --loads "LOAD ..."      of: upsert pgbench-simple pgbench-extended pgbench-prepared oltp_insert
                           oltp_update_non_index oltp_update_index oltp_write_only oltp_read_write
-                          oltp_point_select, or another of sysbench's ($loads)
+                          oltp_point_select, or another of sysbench's ($loads);
+                          pgbench-init times pgbench -i with one client, and counts rows as transactions
+  --scale N               of pgbench-init, in 100,000 rows ($scale)
   --clients "N ..."       connections at once ($clients)
   --systems "SYSTEM ..."  ($systems), also postgresql-4of6 (five standbys, three of which must have a commit),
                           etcd and dqlite (five members; they run upsert only),
@@ -74,6 +77,7 @@ take_value() {
     --systems) systems=$2 ;;
     --seconds) check_count "$@"; seconds=$2 ;;
     --rounds) check_count "$@"; rounds=$2 ;;
+    --scale) check_count "$@"; scale=$2 ;;
     --distance) distance_us=$(microseconds "$@"); delayed=1 ;;
     --disk) disk_us=$(microseconds "$@"); delayed=1 ;;
     --programs)
@@ -90,7 +94,7 @@ read_options() {
   local word
   while (($#)); do
     case $1 in
-      --loads | --clients | --systems | --seconds | --rounds | --distance | --disk | --programs | --keep)
+      --loads | --clients | --systems | --seconds | --rounds | --scale | --distance | --disk | --programs | --keep)
         [[ $# -gt 1 && -n $2 && $2 != --* ]] || refuse "$1 needs a value" "bench/peers/run --help"
         take_value "$1" "$2"
         shift ;;
@@ -112,5 +116,6 @@ read_options() {
       refuse "$word runs none of the loads $loads" "--loads upsert"
   done
   [[ -z $delayed || "$systems " != *"-floor "* ]] || refuse "the floor has no relay for --distance and --disk" "leave out the floor, or the delays"
+  [[ -z $bytes || $loads != *pgbench-init* ]] || refuse "--bytes does not support pgbench-init" "leave out one of them"
   [[ -z $bytes || " $systems " == *"hexad "* ]] || refuse "--bytes counts the log of the system hexad, and of servers on it" "add hexad to --systems"
 }

@@ -1,5 +1,5 @@
 # What every server here needs. Sourced by run.
-programs=$here/../../build/bin
+programs=$(realpath -m -- "${HEXAD_BIN:-$here/../../build/bin}")
 declare -A spawned=() spawned_logs=() # by group
 
 # PostgreSQL does not run as root, and MariaDB should not: as their own users then, or as nobody; else as who calls.

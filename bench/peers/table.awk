@@ -38,7 +38,8 @@ BEGIN {
                 "mariadb-hexad/mariadb mariadb-floor/mariadb mariadb-hexad/mariadb-floor", pair, " ")
   if (delays == "") {
     aim_at("hexad/postgresql-4of6", "upsert", 1, 2, 2.5)
-    aim_at("postgresql-hexad/postgresql-4of6", "upsert", 0.9, 1.3, 1.3)
+    aim_at("postgresql-hexad/postgresql-4of6", "upsert", 1.1, 1.5, 2)
+    aims["postgresql-hexad/postgresql-4of6", "pgbench-init", 1] = 1.5
     aim_at("mariadb-hexad/mariadb", "oltp_write_only", 0, 1.5, 1.5)
   }
   if (delays == "500/1000") aim_at("hexad/postgresql-4of6", "upsert", 1.2, 1.3, 1.3)
