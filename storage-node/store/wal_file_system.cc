@@ -29,7 +29,8 @@ IOStatus WalFileSystem::NewSequentialFile(const std::string& file, const FileOpt
                                           std::unique_ptr<rocksdb::FSSequentialFile>* result,
                                           IODebugContext* debug) {
   IOStatus status = FileSystemWrapper::NewSequentialFile(file, options, result, debug);
-  if (status.ok() && absl::EndsWith(file, ".log")) *result = order_.Replay(std::move(*result));
+  if (status.ok() && absl::EndsWith(file, ".log"))
+    *result = order_.Replay(file, std::move(*result));
   return status;
 }
 

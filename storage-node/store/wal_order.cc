@@ -1,8 +1,11 @@
 #include "storage-node/store/wal_order.h"
 
+#include <algorithm>
+#include <filesystem>
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
 #include "rocksdb/write_batch.h"
@@ -49,17 +52,35 @@ class ZeroTerminatedLog : public rocksdb::FSSequentialFileOwnerWrapper {
 }  // namespace
 
 std::unique_ptr<rocksdb::FSSequentialFile> WalOrder::Replay(
-    std::unique_ptr<rocksdb::FSSequentialFile> log) {
-  ++logs_opened_;
+    const std::string& path, std::unique_ptr<rocksdb::FSSequentialFile> log) {
+  uint64_t number = 0;
+  const bool numbered = absl::SimpleAtoi(std::filesystem::path(path).stem().string(), &number);
+  INVARIANT(numbered);  // RocksDB built the path from the number
+  oldest_log_ = oldest_log_.value_or(number);
   return std::make_unique<ZeroTerminatedLog>(std::move(log));
 }
 
-WalOrder::WalProcessingOption WalOrder::LogRecordFound(unsigned long long, const std::string&,
+std::optional<uint64_t> WalOrder::reached() const {
+  if (reached_.has_value() || oldest_log_has_records_) return reached_;
+  // RocksDB leaves a log only after writing to it, and syncs it before a flush passes it.
+  if (oldest_log_.has_value() && *oldest_log_ < flushed_below_log_) return 0;
+  return std::nullopt;
+}
+
+void WalOrder::ColumnFamilyLogNumberMap(const std::map<uint32_t, uint64_t>& first_unflushed_logs,
+                                        const std::map<std::string, uint32_t>& /*family_ids*/) {
+  for (const auto& [family, log] : first_unflushed_logs) {
+    flushed_below_log_ = std::max(flushed_below_log_, log);
+  }
+}
+
+WalOrder::WalProcessingOption WalOrder::LogRecordFound(unsigned long long log_number,
+                                                       const std::string&,
                                                        const rocksdb::WriteBatch& batch,
                                                        rocksdb::WriteBatch*, bool*) {
   const std::string& bytes = batch.Data();
   if (bytes.size() < kBatchHeaderBytes) return WalProcessingOption::kStopReplay;
-  if (logs_opened_ == 1) oldest_log_has_records_ = true;
+  if (log_number == oldest_log_) oldest_log_has_records_ = true;
   // An empty batch uses no sequence number. RocksDB writes one after it has recovered a torn log.
   if (batch.Count() == 0) return WalProcessingOption::kContinueProcessing;
   const uint64_t previous = LoadLe<uint64_t>(bytes.data()) - 1;

@@ -12,6 +12,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,10 +26,14 @@ namespace hexad::storage_node {
 class WalOrder : public rocksdb::WalFilter {
  public:
   // Wraps each log that RocksDB replays, oldest first, so that it ends at its first zeroed header.
-  std::unique_ptr<rocksdb::FSSequentialFile> Replay(std::unique_ptr<rocksdb::FSSequentialFile> log);
-  // An upper bound on the sequence number that replay reached without a hole. Empty if it found no write.
-  std::optional<uint64_t> reached() const { return reached_; }
+  std::unique_ptr<rocksdb::FSSequentialFile> Replay(const std::string& path,
+                                                    std::unique_ptr<rocksdb::FSSequentialFile> log);
+  // An upper bound on the sequence number that replay reached without a hole. Empty if the logs
+  // had no writes.
+  std::optional<uint64_t> reached() const;
 
+  void ColumnFamilyLogNumberMap(const std::map<uint32_t, uint64_t>& first_unflushed_logs,
+                                const std::map<std::string, uint32_t>& family_ids) override;
   WalProcessingOption LogRecordFound(unsigned long long log_number,
                                      const std::string& log_file_name,
                                      const rocksdb::WriteBatch& batch,
@@ -36,7 +41,8 @@ class WalOrder : public rocksdb::WalFilter {
   const char* Name() const override { return "hexad.WalOrder"; }
 
  private:
-  int logs_opened_ = 0;
+  std::optional<uint64_t> oldest_log_;  // its file number
+  uint64_t flushed_below_log_ = 0;      // the highest of any column family
   bool oldest_log_has_records_ = false;
   std::optional<uint64_t> reached_;
 };

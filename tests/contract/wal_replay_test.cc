@@ -111,6 +111,23 @@ TEST_F(WalReplay, AZeroedOldestFileIsNotHiddenByLaterFlushes) {
   EXPECT_EQ(Open().code(), absl::StatusCode::kDataLoss) << "also once the WAL is deleted";
 }
 
+TEST_F(WalReplay, AZeroedOldestFileIsFoundAlthoughNoWriteFollowsIt) {
+  Put(kLogFamily, "a");
+  FlushMeta();
+  CloseAndZeroFirstSector();
+  EXPECT_EQ(Open().code(), absl::StatusCode::kDataLoss);
+}
+
+TEST_F(WalReplay, AFullyFlushedFileIsNotNeeded) {
+  const std::filesystem::path first = Wals().front();
+  FlushMeta();
+  database_.reset();
+  std::ofstream(first).close();  // a power cut has undone its deletion
+  ASSERT_EQ(Open(), absl::OkStatus());
+  ASSERT_EQ(Open(), absl::OkStatus());
+  EXPECT_TRUE(Has(kMetaFamily, "flushed"));
+}
+
 TEST_F(WalReplay, WritesAfterATornTailSurviveTheNextStart) {
   FlushMeta();
   Put(kLogFamily, "a");
