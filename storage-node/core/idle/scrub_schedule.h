@@ -36,8 +36,11 @@ class ScrubSchedule {
   StoreBatch EndRound(Instant now);
   // This round leaves pages unchecked or damaged, so the next one starts early.
   void MarkIncomplete() { incomplete_ = true; }
-  // A read has found damage: there may be more.
-  void StartNow() { next_round_ = Instant(); }
+  // A read has found damage: there may be more, also among the pages that this round has passed.
+  void StartNow() {
+    next_round_ = Instant();
+    if (round_began_.has_value()) MarkIncomplete();
+  }
 
  private:
   const Duration period_;

@@ -141,6 +141,15 @@ TEST(Scrub, RunsOncePerPeriodAndAfterAFailedRead) {
   EXPECT_EQ(cluster.PagesAfter(1), 2u);
 }
 
+TEST(Scrub, RepeatsARoundDuringWhichAReadFailed) {
+  Cluster cluster(6);
+  cluster.RestartDaily();
+  ASSERT_EQ(cluster.PagesAfter(1), 2u);
+  cluster.scrubbing().Do(PageUnreadable{cluster.scrubbing().To(Epoch(1)), kPage});
+  cluster.Round();
+  EXPECT_EQ(cluster.PagesAfter(60), 2u);
+}
+
 TEST(Scrub, RepeatsARoundWithoutPeersWithBackoff) {
   Cluster cluster(1);
   cluster.RestartDaily();
