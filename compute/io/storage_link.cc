@@ -54,6 +54,18 @@ class StorageLink::Stream : public std::enable_shared_from_this<Stream> {
     }
     ReadOn();
   }
+  void ProbeNode() {
+    v1::DescribeRequest request;
+    request.set_copies_suffice(true);  // the node need not list its directory
+    const auto done = [weak = link_->weak_from_this()](const auto& description) {
+      const auto link = weak.lock();
+      if (link == nullptr || !description.ok()) return;
+      if (description->node() != link->node_.value()) return;
+      const absl::MutexLock lock(&link->mutex_);
+      link->silence_.OnProbeResponse(MonotonicNow());
+    };
+    channel_->Describe(request, SilenceWatch::kNodeTimeout, done);
+  }
 
   // REQUIRES: link_->writing_ is set, on behalf of this call; the link's mutex is not held; the
   // caller holds this stream.
@@ -240,7 +252,7 @@ void StorageLink::Described(std::shared_ptr<NodeChannel> channel,
     const absl::MutexLock lock(&mutex_);
     if (stopped_) return;
     stream_ = stream;
-    awaiting_ = false;
+    silence_ = {};
     owed_ = {};
     writing_ = true;  // until the stream has started
     counters_.misrouted.clear();
@@ -309,7 +321,7 @@ bool StorageLink::NextFrame(grpc::ByteBuffer& frame) {
     writing_ = !batch.empty();
     if (!writing_) return false;
     counters_.bytes_sent += bytes;
-    if (!std::exchange(awaiting_, true)) awaiting_since_ = MonotonicNow();
+    if (!silence_.waiting()) silence_.OnSent(MonotonicNow());
   }
   frame = proto::EncodeWriterFrame(batch);
   return true;
@@ -319,7 +331,7 @@ void StorageLink::Received(Stream* stream, const grpc::ByteBuffer& frame) {
   auto answers = proto::DecodeNodeFrame(frame);
   {
     const absl::MutexLock lock(&mutex_);
-    awaiting_ = false;
+    silence_.OnReceived();
     back_off_ = kMinBackOff;
     counters_.bytes_received += frame.Length();
     if (stopped_) return;
@@ -351,13 +363,14 @@ void StorageLink::WatchSilence(std::weak_ptr<Stream> watched) {
     const auto link = weak.lock();
     const auto stream = watched.lock();
     if (link == nullptr || stream == nullptr) return;
-    bool silent = false;
+    auto action = SilenceWatch::Action::kWait;
     {
       const absl::MutexLock lock(&link->mutex_);
       if (link->stream_ != stream) return;
-      silent = link->awaiting_ && MonotonicNow() - link->awaiting_since_ > kSilence;
+      action = link->silence_.Check(MonotonicNow());
     }
-    if (silent) return stream->Cancel();
+    if (action == SilenceWatch::Action::kReconnect) return stream->Cancel();
+    if (action == SilenceWatch::Action::kProbe) stream->ProbeNode();
     link->WatchSilence(watched);
   });
 }
@@ -365,7 +378,7 @@ void StorageLink::WatchSilence(std::weak_ptr<Stream> watched) {
 StorageLink::Counters StorageLink::counters() const {
   const absl::MutexLock lock(&mutex_);
   Counters counters = counters_;
-  counters.unanswered = stream_ != nullptr && (awaiting_ || !unsent_.empty()) ? 1 : 0;
+  counters.unanswered = stream_ != nullptr && (silence_.waiting() || !unsent_.empty()) ? 1 : 0;
   return counters;
 }
 

@@ -12,7 +12,7 @@
 // Each attempt looks the node up in the directory, so the link follows it to a new address.
 //
 // A node that stays silent although something was sent to it (it is paused, or cut off without a
-// reset) is treated as down after kSilence.
+// reset) is treated as down; SilenceWatch decides when.
 #pragma once
 
 #include <grpcpp/support/byte_buffer.h>
@@ -27,6 +27,7 @@
 #include "absl/synchronization/mutex.h"
 #include "compute/io/cluster_nodes.h"
 #include "compute/io/owed_answers.h"
+#include "compute/io/silence_watch.h"
 #include "compute/io/timer_thread.h"
 #include "proto/frame_codec.h"
 #include "quorum/base/prng.h"
@@ -53,7 +54,6 @@ class StorageLink : public std::enable_shared_from_this<StorageLink> {
   static constexpr Duration kMinBackOff = Duration::Millis(50);
   static constexpr Duration kMaxBackOff = Duration::Millis(500);
   static constexpr Duration kDescribeTimeout = Duration::Seconds(1);
-  static constexpr Duration kSilence = Duration::Seconds(5);
   // Unsent bytes at which the link gives up on the node: it is too slow, and gossip will fill it.
   static constexpr size_t kMaxUnsentBytes = 64 << 20;
 
@@ -110,9 +110,7 @@ class StorageLink : public std::enable_shared_from_this<StorageLink> {
   std::shared_ptr<Stream> stream_ ABSL_GUARDED_BY(mutex_);  // null while waiting
   std::deque<quorum::SegmentRequest> unsent_ ABSL_GUARDED_BY(mutex_);
   OwedAnswers owed_ ABSL_GUARDED_BY(mutex_);
-  // Something was sent since the last frame came.
-  bool awaiting_ ABSL_GUARDED_BY(mutex_) = false;
-  Instant awaiting_since_ ABSL_GUARDED_BY(mutex_);
+  SilenceWatch silence_ ABSL_GUARDED_BY(mutex_);
   Duration back_off_ ABSL_GUARDED_BY(mutex_) = kMinBackOff;
   Prng jitter_ ABSL_GUARDED_BY(mutex_);
   std::function<void()> on_ended_ ABSL_GUARDED_BY(mutex_);

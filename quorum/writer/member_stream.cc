@@ -20,7 +20,9 @@ Instant MemberStream::ResendAt(const BoxcarQueue& queue, Duration resend_after) 
   return since + resend_after;
 }
 
-bool MemberStream::MayHaveDropped() const { return refused || probes >= kProbesBeforeResend; }
+bool MemberStream::MayHaveDropped() const {
+  return refused || (responded && probes >= kProbesBeforeResend);
+}
 
 void MemberStream::Rewind(Instant now) {
   next = acked;

@@ -66,6 +66,7 @@ struct MemberStream {
   Instant quiet_since;                  // the last progress, probe or resend
   int resends = 0;                      // since its SCL moved
   int probes = 0;                       // since its SCL moved, or the last resend
+  bool responded = false;               // to one of these probes
   bool refused = false;                 // it rejected something that has not been resent
   int bad_rounds = 0;                   // rounds of refused bytes since it last acknowledged
   Instant bad_since;
@@ -96,7 +97,8 @@ struct MemberStream {
   // further behind can be helped by gossip only, and gossip brings it the rest too.)
   Instant ResendAt(const BoxcarQueue& queue, Duration resend_after) const;
   // A stream loses nothing, so a late segment is usually just busy. It drops a boxcar without a
-  // rejection only as the duplicate of one whose write then fails; many futile probes suggest that.
+  // rejection only as the duplicate of one whose write then fails; many futile probes suggest that,
+  // unless it responds to none: then it has stopped reading the stream.
   bool MayHaveDropped() const;
 
   // The stream ended, or is worth nothing any more.

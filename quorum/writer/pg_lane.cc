@@ -184,7 +184,7 @@ void PgLane::Tick(LaneTurn& turn) {
       }
       // The probe asks for the SCL, which may have moved through gossip or an earlier stream.
       SOMETIMES(writer_probes_a_late_segment);
-      ++member.probes;
+      if (member.probes++ == 0) member.responded = false;
       member.quiet_since = turn.now;
       turn.out.emplace_back(
           Send{member.node, Append{start_.envelope, turn.vdl, turn.pgmrpl, BytesRef()}});

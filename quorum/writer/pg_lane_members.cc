@@ -208,6 +208,7 @@ bool PgLane::OnBegun(int index, const Begun& begun, LaneTurn& turn) {
 bool PgLane::OnAck(int index, const Ack& ack, LaneTurn& turn) {
   MemberStream& member = members_[index];
   if (!member.begun()) return false;
+  member.responded = true;
   const BoxcarQueue::Seq before = member.acked;
   const bool moved = Hear(index, ack.scl, turn.now);
   if (member.acked == member.next) member.bad_rounds = 0;

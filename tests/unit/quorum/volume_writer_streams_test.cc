@@ -124,7 +124,10 @@ TEST(WriterStreams, WhatASegmentMissedWhileDownIsLeftToGossip) {
 // Lets ten seconds pass, of which only the last instant may resend. Returns who gets a boxcar then.
 auto ResentAfterProbes(WriterWorld& world) {
   const Duration interval = WriterOptions().resend_after;
-  for (int i = 0; i < 19; ++i) EXPECT_THAT(BoxcarsTo(world.Tick(interval)), IsEmpty());
+  for (int i = 0; i < 19; ++i) {
+    EXPECT_THAT(BoxcarsTo(world.Tick(interval)), IsEmpty());
+    if (i == 0) world.DeliverAll();
+  }
   return BoxcarsTo(world.Tick(interval));
 }
 
@@ -144,6 +147,16 @@ TEST(WriterStreams, SlowSegmentsGetEachBoxcarOnce) {
     }
   }
   EXPECT_EQ(world.writer.vdl(), Lsn(1905));
+}
+
+TEST(WriterStreams, NothingIsResentToASegmentThatHasStoppedReading) {
+  const WriterOptions options;
+  WriterWorld world(options);
+  world.BeginAll();
+  world.Touch({1});
+  for (int i = 0; i < 60; ++i) EXPECT_THAT(BoxcarsTo(world.Tick(options.resend_after)), IsEmpty());
+  world.DeliverAll();
+  EXPECT_EQ(world.writer.vdl(), Lsn(1901));
 }
 
 TEST(WriterStreams, ProbeFindsWhatGossipDelivered) {
