@@ -50,7 +50,7 @@ struct Headroom {
 
 // One node's share of its file system.
 struct DiskSpace {
-  uint64_t free_bytes = 0;     // less the log that it has yet to coalesce
+  uint64_t free_bytes = 0;     // less the log that it has yet to copy into pages
   uint64_t reserve_bytes = 0;  // 0: the node reports nothing, and limits no writer
 
   constexpr Headroom headroom() const {

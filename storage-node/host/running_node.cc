@@ -269,7 +269,7 @@ bool RunningNode::Receive(Duration wait) {
 
 void RunningNode::RunLoop() {
   DescribeThread("hexad-loop", 0);
-  space_.Poll(*driver_);
+  space_.Poll(*driver_, *store_);
   for (;;) {
     const Duration until_tick = stopping_ ? kMaxWait : driver_->UntilTick();
     const Duration wait = std::clamp(until_tick, Duration(), kMaxWait);
@@ -283,7 +283,7 @@ void RunningNode::RunLoop() {
       driver_->Step(Tick{});
       server_->ResumeReading();  // one frame of those held back: they also tell VDL and PGMRPL
     }
-    space_.Poll(*driver_);
+    space_.Poll(*driver_, *store_);
     const bool reads_about = std::chrono::steady_clock::now() - last_read_ < kReadsLinger;
     driver_->PersistDrained(reads_about);
   }

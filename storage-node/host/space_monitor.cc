@@ -10,7 +10,8 @@
 namespace hexad::storage_node {
 namespace {
 
-constexpr std::chrono::seconds kSpaceSampleInterval{1};
+constexpr std::chrono::milliseconds kSpaceSampleInterval{1000};
+constexpr std::chrono::milliseconds kLowSpaceSampleInterval{100};
 // A sample is outdated once one such part of its free space has arrived as log.
 constexpr uint64_t kSamplesUntilFull = 64;
 
@@ -30,7 +31,7 @@ void ConfigureReserve(NodeHostOptions& options) {
   }
   options.reserve_bytes = quorum::ReserveOfFileSystem(capacity);
   options.store.reserve_bytes = quorum::LogReserve(options.reserve_bytes);
-  // Uncoalesced log counts as used space, so it must stay small on a small disk.
+  // Uncoalesced log may count as used space, so it must stay small on a small disk.
   options.coalesce_at_bytes = std::min<uint64_t>(
       NodeOptions().coalesce_at_bytes, options.store.reserve_bytes / options.nodes_on_disk);
 }
@@ -41,27 +42,29 @@ quorum::DiskSpace SpaceMonitor::space() const {
   return {free_bytes, options_.reserve_bytes / options_.nodes_on_disk};
 }
 
-void SpaceMonitor::Sample(const NodeDriver& driver) {
-  uint64_t unwritten = driver.queued_bytes();
-  driver.Look([&](const NodeCore& core, Instant) { unwritten += core.uncoalesced_bytes(); });
+void SpaceMonitor::Sample(const NodeDriver& driver, const SegmentStore& store) {
+  uint64_t uncoalesced = 0;
+  driver.Look([&](const NodeCore& core, Instant) { uncoalesced = core.uncoalesced_bytes(); });
+  const uint64_t unwritten =
+      driver.queued_bytes() + quorum::BytesAbove(uncoalesced, store.ReusableLogBytes());
   std::error_code error;
   const uint64_t available = std::filesystem::space(options_.data_dir, error).available;
   free_bytes_ =
       error ? kUnknown : quorum::BytesAbove(available / options_.nodes_on_disk, unwritten);
 }
 
-void SpaceMonitor::Poll(NodeDriver& driver) {
+void SpaceMonitor::Poll(NodeDriver& driver, const SegmentStore& store) {
   if (options_.reserve_bytes == 0) return;
   const auto now = std::chrono::steady_clock::now();
   if (now < next_sample_ && received_bytes_ <= free_bytes_ / kSamplesUntilFull) return;
-  next_sample_ = now + kSpaceSampleInterval;
   received_bytes_ = 0;
-  Sample(driver);
+  Sample(driver, store);
 
   const quorum::DiskSpace sample = space();
   const quorum::SpaceState state = sample.headroom().state();
-  if (std::exchange(state_, state) == state) return;
   const bool low = state != quorum::SpaceState::kOk;
+  next_sample_ = now + (low ? kLowSpaceSampleInterval : kSpaceSampleInterval);
+  if (std::exchange(state_, state) == state) return;
   if (low) {
     spdlog::warn(
         "{}: disk space is {}: {} MiB free, reserve {} MiB. Read holds lapse, and retention is "

@@ -20,9 +20,9 @@ class SpaceMonitor {
   // `options` must outlive it.
   explicit SpaceMonitor(const NodeHostOptions& options) : options_(options) {}
 
-  // Loop thread. Poll takes a sample each second, and sooner if much log has arrived.
+  // Loop thread. Poll takes a sample each second, and sooner if space is low or much log has arrived.
   void Received(uint64_t bytes) { received_bytes_ += bytes; }
-  void Poll(NodeDriver& driver);
+  void Poll(NodeDriver& driver, const SegmentStore& store);
 
   // The last sample. Any thread.
   quorum::DiskSpace space() const;
@@ -30,7 +30,7 @@ class SpaceMonitor {
  private:
   static constexpr uint64_t kUnknown = UINT64_MAX;
 
-  void Sample(const NodeDriver& driver);
+  void Sample(const NodeDriver& driver, const SegmentStore& store);
 
   const NodeHostOptions& options_;
   std::atomic<uint64_t> free_bytes_ = kUnknown;

@@ -101,6 +101,8 @@ class SegmentStore {
   virtual uint64_t ApproximateBytes(PgId pg, TimelineId timeline) const = 0;
   // The store refuses log while its file system has less free space than this.
   virtual uint64_t ReservedBytes() const { return 0; }
+  // Stored log that becomes page versions without a second copy, coalesced or not.
+  virtual uint64_t ReusableLogBytes() const { return 0; }
 };
 
 }  // namespace hexad::storage_node

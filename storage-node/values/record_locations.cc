@@ -28,10 +28,12 @@ void RecordLocations::Add(const PutBoxcar& boxcar, const ValueExtent& stored) {
   const absl::MutexLock lock(&mutex_);
   if (count_ > kMaxRecords) {
     boxcars_.clear();
-    count_ = 0;
+    count_ = bytes_ = 0;
   }
   std::vector<Location>& known = boxcars_[{{boxcar.pg, boxcar.timeline}, boxcar.first_lsn}];
   count_ = count_ - known.size() + records.size();
+  for (const auto& [lsn, extent] : known) bytes_ -= extent.length;
+  for (const auto& [lsn, extent] : records) bytes_ += extent.length;
   known = std::move(records);
 }
 
@@ -41,7 +43,13 @@ void RecordLocations::Drop(const DropLog& drop) {
   const auto end = boxcars_.lower_bound({owner, drop.below});
   for (auto it = boxcars_.lower_bound({owner, Lsn::None()}); it != end; it = boxcars_.erase(it)) {
     count_ -= it->second.size();
+    for (const auto& [lsn, extent] : it->second) bytes_ -= extent.length;
   }
+}
+
+uint64_t RecordLocations::bytes() const {
+  const absl::MutexLock lock(&mutex_);
+  return bytes_;
 }
 
 std::optional<ValuePointer> RecordLocations::Find(const ValueOwner& owner,

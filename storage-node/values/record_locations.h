@@ -24,6 +24,8 @@ class RecordLocations {
   void Drop(const DropLog& drop);
   // Nothing unless all of `records` are known with the same length and checksum.
   std::optional<ValuePointer> Find(const ValueOwner& owner, std::string_view records) const;
+  // Total size of the known records.
+  uint64_t bytes() const;
 
  private:
   using Location = std::pair<Lsn, ValueExtent>;
@@ -32,6 +34,7 @@ class RecordLocations {
   mutable absl::Mutex mutex_;
   std::map<std::pair<ValueOwner, Lsn>, std::vector<Location>> boxcars_ ABSL_GUARDED_BY(mutex_);
   size_t count_ ABSL_GUARDED_BY(mutex_) = 0;  // of records
+  uint64_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace hexad::storage_node

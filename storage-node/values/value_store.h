@@ -49,6 +49,7 @@ class ValueStore final : public SegmentStore {
     return index_->ApproximateBytes(pg, timeline) + files_.Bytes({pg, timeline});
   }
   uint64_t ReservedBytes() const override { return index_->ReservedBytes(); }
+  uint64_t ReusableLogBytes() const override { return writer_.ReusableLogBytes(); }
 
   // For tests and benchmarks.
   RocksDbSegmentStore& index() { return *index_; }

@@ -31,6 +31,7 @@ class ValueWriter {
   absl::Status Write(const Batches& batches, Durability durability);
   // Waits until the versions that are being written are in the index.
   void AwaitVersions();
+  uint64_t ReusableLogBytes() const { return locations_.bytes(); }
 
   // Cleaning is an optimistic transaction on one timeline, and only one runs at a time. Its calls
   // fail with UNAVAILABLE once another write has changed the timeline's versions.

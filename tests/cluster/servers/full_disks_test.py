@@ -48,7 +48,7 @@ class Files(SmallDiskTest):
                 for _ in range(300 // NODES):
                     big.write(os.urandom(MIB))
             self.assertEqual(refused.exception.errno, errno.ENOSPC)
-            self.assertGreater(big.tell(), offered / 3)
+            self.assertAlmostEqual(big.tell(), offered, delta=offered / 8)
             os.fsync(big.fileno())
 
         self.leave_free(RESERVE * 7 // 16)
