@@ -10,7 +10,7 @@
 //
 // Errors, four kinds only (core/user_error.h; the first word of the message):
 //   RETRY           nothing happened; do it again
-//   READ_ONLY       nothing happened; no write quorum, or opened read-only
+//   READ_ONLY       nothing happened; no write quorum, full disks, or opened read-only
 //   COMMIT_UNKNOWN  it was sent, but a quorum did not confirm in time; it may yet become durable
 //   FENCED          another writer has taken the volume; this handle is dead for ever
 // Other codes (INVALID_ARGUMENT, OUT_OF_RANGE, NOT_FOUND, DATA_LOSS) speak of the arguments or of
@@ -234,8 +234,9 @@ class Volume {
   virtual uint32_t page_size() const = 0;
   // So many pages have a PG, and can be read. A commit beyond them makes the volume grow.
   virtual uint64_t pages_with_pg() const = 0;
-  // Free space on the nodes; nothing until a write quorum has reported it to this writer. Commit does
-  // not check it, because only the engine knows which changes free space (docs/space.md).
+  // Free space on the nodes; nothing until a write quorum has reported it to this writer. Commit refuses
+  // an MTR that would make it `full` (docs/space.md): READ_ONLY with kDiskSpacePayload. MTRs that only
+  // clear or truncate are exempt; see also Mtr::UseReserve.
   virtual std::optional<quorum::VolumeSpace> FreeSpace() const { return std::nullopt; }
   virtual VolumeStatus Status() const = 0;
   virtual VolumeStatistics Statistics() const = 0;

@@ -40,6 +40,11 @@ class Mtr {
   void set_behind(size_t behind) { behind_ = behind; }
   size_t behind() const { return behind_; }
 
+  // Commit accepts it even if the nodes' disk space is full (docs/space.md). For an MTR that frees
+  // space, or whose engine has checked Volume::FreeSpace itself.
+  void UseReserve() { uses_reserve_ = true; }
+  bool uses_reserve() const { return uses_reserve_; }
+
   bool empty() const { return changes_.empty(); }
   uint32_t page_size() const { return page_size_; }
   // Payload bytes in all changes together.
@@ -65,6 +70,7 @@ class Mtr {
 
   uint32_t page_size_;
   size_t behind_ = 0;
+  bool uses_reserve_ = false;
   std::vector<Change> changes_;
   std::string bytes_;  // of all changes, one after the other: no allocation per change
 };

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "compute/core/log_limit.h"
 #include "compute/core/user_error.h"
@@ -12,6 +13,27 @@ namespace hexad::compute {
 
 using quorum::MtrBlocked;
 using quorum::MtrIssued;
+
+namespace {
+
+// Whether the MTR would take the space that is reserved for deletions.
+bool ExceedsHeadroom(const Mtr& mtr, const quorum::Headroom& headroom) {
+  if (mtr.uses_reserve() || mtr.bytes() == 0) return false;
+  const uint64_t log_bytes = mtr.bytes() + mtr.changes().size() * quorum::kRecordHeaderBytes;
+  return headroom.AfterLog(log_bytes).state() == quorum::SpaceState::kFull;
+}
+
+absl::Status NoSpaceForMtr(const Mtr& mtr, std::string_view volume) {
+  absl::Status refused =
+      MakeUserError(UserError::kReadOnly,
+                    absl::StrCat(std::string(volume),
+                                 ": the storage nodes have too little disk space for an MTR of ",
+                                 mtr.bytes(), " bytes. hexad status names the nodes"));
+  refused.SetPayload(kDiskSpacePayload, absl::Cord());
+  return refused;
+}
+
+}  // namespace
 
 PagedVolume::PagedVolume(VolumeCoreOptions options, size_t cache_bytes)
     : options_(std::move(options)),
@@ -184,6 +206,12 @@ PagedVolume::Attempt PagedVolume::AttemptCommit(const Mtr& mtr, const PagesOfMtr
     return {absl::InvalidArgumentError(absl::StrCat("page ", pages.highest->value(),
                                                     " lies more than ", kMaxGrowthPgs,
                                                     " PGs beyond the end of ", core().Where()))};
+  }
+  if (const auto space = core().writer()->Space()) {
+    if (ExceedsHeadroom(mtr, space->headroom)) return {NoSpaceForMtr(mtr, core().Where())};
+    if (ExceedsHeadroom(mtr, space->headroom.AfterLog(space->unacknowledged_bytes))) {
+      return {std::nullopt, "the log in flight may fill the disks"};
+    }
   }
   if (pgs > manifest.pgs.size()) {
     Feed(GrowTo{pgs}, now, out);

@@ -17,7 +17,7 @@ enum class UserError : uint8_t {
   kFenced,         // ABORTED: another writer has taken the volume; this handle is dead for ever
 };
 
-// The payload of a RESOURCE_EXHAUSTED whose cause is disk space, and not the size of the commit.
+// The payload of a commit's refusal for lack of disk space.
 inline constexpr char kDiskSpacePayload[] = "hexad/disk-space";
 
 std::string_view NameOf(UserError error);  // "COMMIT_UNKNOWN"; "" for kNone

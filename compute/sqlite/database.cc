@@ -168,6 +168,7 @@ bool Database::HoldsOthersUp(const void* who) const {
 absl::Status Database::Commit(const void* who, WriteWindow& window, Snapshot& snapshot) {
   Mtr mtr = window.Seal();
   if (absl::Status fits = CheckCommitSpace(*volume_, window, mtr); !fits.ok()) return fits;
+  mtr.UseReserve();
   {
     const absl::MutexLock lock(&mutex_);
     INVARIANT(writer_ == who && !committing_);

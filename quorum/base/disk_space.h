@@ -42,6 +42,7 @@ struct Headroom {
     return {BytesAbove(until_low, stored), BytesAbove(until_full, stored),
             BytesAbove(with_reserve, stored)};
   }
+  constexpr Headroom UsingReserve() const { return {with_reserve, with_reserve, with_reserve}; }
   constexpr SpaceState state() const {
     if (until_full == 0) return SpaceState::kFull;
     return until_low == 0 ? SpaceState::kLow : SpaceState::kOk;

@@ -8,13 +8,13 @@ void SpaceBudget::Update(const quorum::VolumeSpace& space, uint64_t ordered_befo
   INVARIANT(ordered_before <= ordered_bytes_);
   space_ = space;
   reported_bytes_ = ordered_before;
-  quorum::Headroom& headroom = space_.headroom;
-  if (use_reserve_) headroom.until_low = headroom.until_full = headroom.with_reserve;
+  if (use_reserve_) space_.headroom = space.headroom.UsingReserve();
 }
 
-quorum::Headroom SpaceBudget::WorstCase(uint64_t buffered_bytes) const {
+SpaceBudget::Estimate SpaceBudget::EstimateFor(uint64_t buffered_bytes, bool is_write_back) const {
   const uint64_t unreported = space_.unacknowledged_bytes + ordered_bytes_ - reported_bytes_;
-  return space_.headroom.AfterLog(unreported + buffered_bytes);
+  const quorum::Headroom headroom = is_write_back ? reported().UsingReserve() : reported();
+  return {headroom.state(), headroom.AfterLog(unreported + buffered_bytes).state()};
 }
 
 }  // namespace hexad::compute::files

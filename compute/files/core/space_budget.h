@@ -23,8 +23,14 @@ class SpaceBudget {
   void Update(const quorum::VolumeSpace& space, uint64_t ordered_before);
 
   const quorum::Headroom& reported() const { return space_.headroom; }
-  // `buffered_bytes`: accepted, and not ordered yet.
-  quorum::Headroom WorstCase(uint64_t buffered_bytes) const;
+  struct Estimate {
+    quorum::SpaceState reported;
+    quorum::SpaceState worst_case;
+  };
+  // `buffered_bytes`: accepted, and not ordered yet. Write-back of a memory map may use the reserve,
+  // because the kernel does not repeat it. It cannot wait for deletions instead: msync holds the inode
+  // lock, which unlink needs.
+  Estimate EstimateFor(uint64_t buffered_bytes, bool is_write_back) const;
 
  private:
   bool use_reserve_;

@@ -117,9 +117,9 @@ bool MountedFiles::MakeSpace(int& error) {
   }
 }
 
-bool MountedFiles::AwaitSpace(quorum::SpaceState assumed, Request& request) {
+bool MountedFiles::AwaitSpace(SpaceBudget::Estimate disks, Request& request) {
   const Instant now = Now();
-  if (assumed > state_.budget.reported().state()) {
+  if (disks.worst_case > disks.reported) {
     // Flush now: the nodes' next report shows how much space the buffered changes really take.
     if (window_since_ != Instant::Never())
       window_since_ = Instant(now.nanos() - options_.flush_after.nanos());

@@ -194,12 +194,11 @@ class MountedFiles {
     const bool is_refused = is_over_ || (changes && refuses_changes_ && !is_rest);
     bool waits = part != nullptr && !is_rest && MustWait(part->caller(), order);
     waits = !is_refused && !is_rest && (waits || (changes && !HasRoom()));
-    // Refusing a rest would tear its write(), and refusing write-back would lose accepted data.
-    const bool is_exempt = is_rest || (part != nullptr && part->kind == WritePart::Kind::kMapped);
-    const quorum::SpaceState disks =
-        is_exempt ? quorum::SpaceState::kOk
-                  : state_.budget.WorstCase(line_bytes_ + state_.files.changed_bytes()).state();
-    state_.files.set_disk_state(disks);
+    const SpaceBudget::Estimate disks =
+        state_.budget.EstimateFor(line_bytes_ + state_.files.changed_bytes(),
+                                  part != nullptr && part->kind == WritePart::Kind::kMapped);
+    // Refusing a rest would tear its write().
+    state_.files.set_disk_state(is_rest ? quorum::SpaceState::kOk : disks.worst_case);
     if (!waits) answer = is_refused ? Answered{EIO} : attempt(state_);
     while (changes && answer.error == ENOSPC && MakeSpace(answer.error)) answer = attempt(state_);
     if (changes && !is_rest && answer.error == ENOSPC) {
@@ -241,8 +240,8 @@ class MountedFiles {
 
   // Gives back a part of what removed files still hold. False: nothing, or `error` is why not.
   bool MakeSpace(int& error) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // For a change that got ENOSPC in the `assumed` state. True: it waits, and Tick tries it again.
-  bool AwaitSpace(quorum::SpaceState assumed, Request& request)
+  // For a change that got ENOSPC in the worst case. True: it waits, and Tick tries it again.
+  bool AwaitSpace(SpaceBudget::Estimate disks, Request& request)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void UpdateBudget() ABSL_LOCKS_EXCLUDED(mutex_);
   bool HasRoom() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

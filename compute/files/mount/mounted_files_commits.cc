@@ -99,6 +99,7 @@ bool MountedFiles::LeaveToTick() {
 void MountedFiles::TakeWindow() {
   const size_t bytes = state_.files.changed_bytes();
   Mtr mtr(volume_->page_size());
+  mtr.UseReserve();  // the budget has admitted each change
   window_since_ = Instant::Never();
   std::vector<Synced> syncs = std::exchange(next_syncs_, {});
   if (state_.files.TakeChanges(mtr)) {

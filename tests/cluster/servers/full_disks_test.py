@@ -1,5 +1,6 @@
 """Fills a small tmpfs that all nodes share, and recovers as docs/space.md describes."""
 import errno
+import mmap
 import os
 import shutil
 import subprocess
@@ -35,6 +36,17 @@ class SmallDiskTest(supervised.SupervisedTest):
 
 
 class Files(SmallDiskTest):
+    def check_that_a_memory_map_leaves_room_for_its_removal(self, path):
+        size = shutil.disk_usage(self.disk).total // NODES
+        with open(path, "w+b") as file:
+            file.truncate(size)
+            with mmap.mmap(file.fileno(), size) as mapped, self.assertRaises(OSError) as refused:
+                mapped.write(os.urandom(size))
+                mapped.flush()
+        self.assertEqual(refused.exception.errno, errno.ENOSPC)
+        path.unlink()
+        self.wait_for("all of the map's space", lambda: shutil.disk_usage(self.disk).used < NODES * 4 * MIB)
+
     def test_a_file_fills_the_disks_and_removing_it_frees_them(self):
         self.start_on_tmpfs(300)
         mount = self.scratch / "files"
@@ -67,6 +79,7 @@ class Files(SmallDiskTest):
         (self.disk / "ballast").unlink()
         self.wait_for("df to recover", lambda: shutil.disk_usage(mount).free > offered * 3 / 4)
         (mount / "again").write_bytes(os.urandom(2 * MIB))
+        self.check_that_a_memory_map_leaves_room_for_its_removal(mount / "mapped")
         self.hexad("umount", "v")
         for node in range(1, NODES + 1):
             self.assertNotIn("takes nothing new", (self.directory / "logs" / f"n{node}.log").read_text())

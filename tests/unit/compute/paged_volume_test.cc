@@ -55,6 +55,7 @@ class PagedVolumeTest : public ::testing::Test {
       if (auto* opening = std::get_if<OpeningSend>(&effect)) send = &opening->send;
       if (send == nullptr) continue;
       for (auto& answer : cluster_.Ask(send->node, send->request)) {
+        if (auto* ack = std::get_if<quorum::Ack>(&answer)) ack->space = space_;
         answers_.emplace_back(quorum::NodeAnswered{send->node, std::move(answer)});
       }
     }
@@ -113,10 +114,46 @@ class PagedVolumeTest : public ::testing::Test {
   std::unique_ptr<PagedVolume> volume_;
   std::deque<VolumeInput> answers_;
   std::deque<PageReads::Ask> asks_;
+  quorum::DiskSpace space_;
   int written_ = 0;
   absl::StatusOr<Lsn> commit_;
   std::vector<absl::StatusOr<PageSnapshot>> reads_;
 };
+
+TEST_F(PagedVolumeTest, FullDisksAcceptOnlyMtrsThatFreeSpace) {
+  space_ = {.free_bytes = 500, .reserve_bytes = 1000};
+  RunFor(Duration::Seconds(2));
+  const absl::Status refused = Commit({PageNo(0)}).status();
+  EXPECT_EQ(UserErrorOf(refused), UserError::kReadOnly);
+  EXPECT_TRUE(refused.GetPayload(kDiskSpacePayload).has_value());
+
+  Mtr deletion = MtrOf({PageNo(0)});
+  deletion.UseReserve();
+  Mtr truncation = MtrOf({});
+  truncation.Truncate(PageNo(1));
+  for (const Mtr* mtr : {&deletion, &truncation}) {
+    Visit([&](PagedVolume::Effects& out) {
+      EXPECT_TRUE(
+          volume_->TryCommit(*mtr, {CommitTime(++written_), std::nullopt}, cluster_.now, out)
+              .value()
+              .ok());
+    });
+  }
+  space_.free_bytes = 900;
+  RunFor(Duration::Seconds(2));
+  EXPECT_TRUE(Commit({PageNo(0)}).ok());
+}
+
+TEST_F(PagedVolumeTest, ACommitWaitsIfOnlyTheLogInFlightMayFillTheDisks) {
+  space_ = {.free_bytes = 510 + 2 * quorum::kRecordHeaderBytes, .reserve_bytes = 1000};
+  RunFor(Duration::Seconds(2));
+  const PagedVolume::Terms terms{CommitTime(++written_), std::nullopt};
+  VisitOnce([&](PagedVolume::Effects& out) {
+    EXPECT_TRUE(volume_->TryCommit(MtrOf({PageNo(0)}), terms, cluster_.now, out).value().ok());
+    EXPECT_FALSE(volume_->TryCommit(MtrOf({PageNo(0)}), terms, cluster_.now, out).has_value());
+  });
+  EXPECT_TRUE(Commit({PageNo(0)}).ok());
+}
 
 TEST_F(PagedVolumeTest, APageIsReadOnceForEverybodyWhoWaits) {
   const Lsn vdl = volume_->core().vdl();

@@ -90,15 +90,23 @@ struct PartialWrite {
   }
 };
 
-TEST_F(MountSpaceTest, NeitherTearsAWriteNorDropsMappedPages) {
+TEST_F(MountSpaceTest, DoesNotTearAWrite) {
   const Ino file(kRoot.value() + 1);
   EXPECT_EQ(Do(PartialWrite{{.thread = 1, .file = file, .offset = 4000, .size = 96, .calls = 1}}),
             0);
   Report(0);
   EXPECT_EQ(Do(PartialWrite{{.thread = 1, .file = file, .offset = 4096, .size = 4096, .calls = 1}}),
             0);
-  EXPECT_EQ(Do(PartialWrite{{.file = file, .size = 4096, .kind = WritePart::Kind::kMapped}}), 0);
   EXPECT_EQ(Do(PartialWrite{{.thread = 1, .file = file, .size = 4096, .calls = 2}}), ENOSPC);
+}
+
+TEST_F(MountSpaceTest, WriteBackUsesTheReserveButLeavesSpaceForDeletions) {
+  const PartialWrite write_back{
+      {.file = Ino(kRoot.value() + 1), .size = 4096, .kind = WritePart::Kind::kMapped}};
+  Report(kReserve / 2);
+  EXPECT_EQ(Do(write_back), 0);
+  Report(kReserve * 5 / 16);
+  EXPECT_EQ(Do(write_back), ENOSPC);
 }
 
 }  // namespace
