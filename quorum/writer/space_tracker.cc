@@ -16,9 +16,12 @@ constexpr std::array kThresholds = {&Headroom::until_low, &Headroom::until_full,
 
 }  // namespace
 
-void SpaceTracker::Report(const NodeId& node, DiskSpace space, const std::vector<Membership>& pgs) {
+void SpaceTracker::Report(const NodeId& node, DiskSpace space, const std::vector<Membership>& pgs,
+                          Instant now) {
+  grace_ends_ = std::min(grace_ends_, now + kGrace);
+  const bool grace_ended = now >= grace_ends_ && std::exchange(in_grace_, false);
   const auto [report, is_new] = reports_.try_emplace(node, space);
-  if (is_new || std::exchange(report->second, space) != space) Recompute(pgs);
+  if (is_new || std::exchange(report->second, space) != space || grace_ended) Recompute(pgs);
 }
 
 void SpaceTracker::NodeDown(const NodeId& node, const std::vector<Membership>& pgs) {
@@ -41,19 +44,25 @@ void SpaceTracker::Recompute(const std::vector<Membership>& pgs) {
 
 std::optional<Headroom> SpaceTracker::OfWriteQuorum(const Membership& pg) const {
   std::vector<std::pair<int, Headroom>> members;
+  MemberSet reported;
   for (size_t i = 0; i < pg.members.size(); ++i) {
     const auto report = reports_.find(pg.members[i].node);
-    if (report != reports_.end())
+    if (report != reports_.end()) {
+      reported.Add(static_cast<int>(i));
       members.emplace_back(static_cast<int>(i), report->second.headroom());
+    } else if (in_grace_) {
+      members.emplace_back(static_cast<int>(i), Headroom());
+    }
   }
   const QuorumSet quorums = pg.Quorums();
+  if (!quorums.CanWrite(reported)) return std::nullopt;
   Headroom result;
   for (const auto threshold : kThresholds) {
     std::ranges::sort(members, std::greater(),
                       [threshold](const auto& member) { return member.second.*threshold; });
     MemberSet roomiest;
     for (auto next = members.begin(); !quorums.CanWrite(roomiest); ++next) {
-      if (next == members.end()) return std::nullopt;
+      INVARIANT(next != members.end());
       roomiest.Add(next->first);
       result.*threshold = next->second.*threshold;
     }

@@ -256,7 +256,7 @@ void VolumeWriter::On(const NodeAnswered& answered, Instant now, Effects& out) {
   const std::optional<int> member = lanes_[lane]->members().IndexOf(answered.node);
   if (!member || from.membership_epoch < lanes_[lane]->members()[*member].since) return;
   if (const auto* ack = std::get_if<Ack>(&answered.answer)) {
-    space_.Report(answered.node, ack->space, start_.manifest.pgs);
+    space_.Report(answered.node, ack->space, start_.manifest.pgs, now);
   }
   const auto* refused = std::get_if<Refused>(&answered.answer);
   // An echo: the request has gone out again under the current membership.
