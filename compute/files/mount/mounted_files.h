@@ -75,6 +75,7 @@ struct MountState {
   WriteParts parts;
   SpaceBudget budget;
   Removals removals = {};
+  bool refused_write_back = false;  // of a memory map, with ENOSPC
 };
 
 // Thread-safe. It must outlive the volume's callbacks: close the volume first.

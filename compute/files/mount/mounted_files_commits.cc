@@ -25,6 +25,7 @@ bool MountedFiles::MustWait(CallerId caller, bool& order) {
 }
 
 void MountedFiles::Note(const WritePart& part, bool is_rest, int error) {
+  if (error == ENOSPC && part.kind == WritePart::Kind::kMapped) state_.refused_write_back = true;
   if (error == 0) {
     state_.parts.Wrote(part, Now());
   } else if (error == kWantsPages && is_rest) {

@@ -26,6 +26,21 @@ constexpr std::chrono::seconds kStoringAfterAKillMayTake{10};
 constexpr std::chrono::seconds kWriteBackTimeout{30};
 constexpr timespec kLookEvery{0, 200'000'000};
 
+// A program that never calls msync gets no error itself.
+absl::Status CheckWriteBack(MountedFiles& files) {
+  bool refused = false;
+  // It needs no pages, so it is answered at once.
+  files.Read(
+      [](MountState& state) {
+        return Answer<bool>{0, state.refused_write_back};
+      },
+      [&refused](const Answer<bool>& answer) { refused = answer.value; });
+  if (!refused) return absl::OkStatus();
+  return absl::DataLossError(
+      "unsynced changes to memory maps were lost while there was no space for them; all other "
+      "changes are stored");
+}
+
 }  // namespace
 
 void Events::Wake() { kill(getpid(), SIGUSR1); }
@@ -132,6 +147,7 @@ Ending Serving::Finish(std::optional<int> code) {
   if (is_in_use && stored.ok()) stored = WriteBackMappedPages();
   EndChanges();
   if (stored.ok()) stored = StoreAll(give_up);
+  stored.Update(CheckWriteBack(files_));
   if (const absl::Status why = Failure(); !why.ok()) return GiveUp(why);
   if (is_in_use) mount_.DropCaches(files_.Close());
   if (!stored.ok()) return {kFailed, stored};

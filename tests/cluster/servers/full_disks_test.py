@@ -80,7 +80,7 @@ class Files(SmallDiskTest):
         self.wait_for("df to recover", lambda: shutil.disk_usage(mount).free > offered * 3 / 4)
         (mount / "again").write_bytes(os.urandom(2 * MIB))
         self.check_that_a_memory_map_leaves_room_for_its_removal(mount / "mapped")
-        self.hexad("umount", "v")
+        self.assertIn("memory maps were lost", self.hexad("umount", "v", code=1))
         for node in range(1, NODES + 1):
             self.assertNotIn("takes nothing new", (self.directory / "logs" / f"n{node}.log").read_text())
 
