@@ -1,0 +1,78 @@
+// From the nodes' descriptions to the space table of `hexad volume list`.
+#include "cli/verbs/volume_space.h"
+
+#include <gmock/gmock.h>
+
+#include <sstream>
+#include <string>
+
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "control/status/space_usage.h"
+
+namespace hexad::cli {
+namespace {
+
+class VolumeSpaceTest : public testing::Test {
+ protected:
+  // Each copy is on a node of its own.
+  v1::SegmentDescription& AddCopy(uint64_t timeline, uint64_t pg, uint64_t bytes) {
+    cluster_.nodes.emplace_back().state = control::NodeState::kUp;
+    v1::SegmentDescription& copy =
+        *descriptions_.emplace_back(v1::NodeDescription())->add_segments();
+    copy.set_timeline(timeline);
+    copy.set_pg(pg);
+    copy.set_own_bytes(bytes);
+    return copy;
+  }
+  void Name(uint64_t timeline, const std::string& name) {
+    control::VolumePicture& volume = cluster_.volumes.emplace_back();
+    volume.timeline = timeline;
+    volume.name = name;
+  }
+  // The table without its padding.
+  std::string Printed() {
+    control::AddSpaceUsage(descriptions_, cluster_);
+    std::ostringstream out;
+    PrintSpaceUsage(cluster_, /*colour=*/false, out);
+    return absl::StrJoin(absl::StrSplit(out.str(), ' ', absl::SkipEmpty()), " ");
+  }
+
+  control::AdminClient::Descriptions descriptions_;
+  control::ClusterPicture cluster_;
+};
+
+TEST_F(VolumeSpaceTest, SumsTheLargestSweptCopyOfEachPg) {
+  Name(1, "v");
+  AddCopy(1, 1, 100).mutable_usage()->set_live_bytes(10);
+  AddCopy(1, 1, 200).mutable_usage()->set_live_bytes(20);
+  AddCopy(1, 1, 900);
+  AddCopy(1, 2, 50).mutable_usage()->set_history_bytes(5);
+  AddCopy(1, 2, 700).mutable_usage()->set_history_bytes(70);
+  cluster_.nodes.back().state = control::NodeState::kDown;
+  EXPECT_THAT(Printed(), testing::HasSubstr("v 250 B 20 B 5 B 0 B 0 B 0 B 0 B 250 B"));
+}
+
+TEST_F(VolumeSpaceTest, AParentNamesItsClonesAndPromisesOnlyWhatTheyCannotShare) {
+  Name(1, "parent");
+  Name(2, "child");
+  v1::TimelineUsage& usage = *AddCopy(1, 1, 500).mutable_usage();
+  usage.set_clone_bytes(300);
+  usage.set_garbage_bytes(7);
+  AddCopy(2, 1, 40).add_ancestors(1);
+  const std::string table = Printed();
+  EXPECT_THAT(table, testing::HasSubstr("parent 500 B 0 B 0 B 300 B (child) 0 B 0 B 7 B >= 7 B"));
+  EXPECT_THAT(table, testing::HasSubstr("child 40 B - - - - - - 40 B"));
+}
+
+TEST_F(VolumeSpaceTest, ADroppedParentIsListedWithTheClonesThatKeepIt) {
+  Name(2, "child");
+  v1::SegmentDescription& parent = AddCopy(1, 1, 500);
+  parent.set_dropped(true);
+  parent.mutable_usage()->set_clone_bytes(300);
+  AddCopy(2, 1, 40).add_ancestors(1);
+  EXPECT_THAT(Printed(), testing::HasSubstr("(dropped) 500 B 0 B 0 B 300 B (child) 0 B 0 B 0 B -"));
+}
+
+}  // namespace
+}  // namespace hexad::cli
