@@ -161,6 +161,12 @@ void Fill::EndRound(Instant now, const absl::Status& how) {
   // A long round is followed at once: the log that came meanwhile only grows.
   resume_at_ =
       how.ok() && now - round_began_ >= kShortRound ? now + Duration::Millis(1) : now + kPause;
+  if (absl::IsResourceExhausted(how)) {
+    resume_at_ = now + full_disk_pause_;
+    if (full_disk_pause_ < kSourceLease) full_disk_pause_ = full_disk_pause_ * 2;
+  } else if (how.ok() && at_ == wanted_.size()) {
+    full_disk_pause_ = kPause;
+  }
   copying_ = false;
   phase_ = Phase::kResting;
 }

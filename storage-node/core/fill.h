@@ -76,6 +76,7 @@ class Fill {
   std::unique_ptr<FillStep> step_;
   Phase phase_ = Phase::kResting;
   Instant resume_at_;
+  Duration full_disk_pause_ = kPause;  // doubles until the sources' leases expire in it
 
   // Of the round:
   Instant round_began_;

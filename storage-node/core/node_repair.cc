@@ -105,7 +105,11 @@ void NodeCore::On(const FillAsked& asked, Instant now, Effects& out) {
   Outlet outlet(*this, out);
   segment->membership().Install(asked.ask.membership, outlet);
   if (auto refused = segment->timelines().RefuseMembership(to)) return refuse(*std::move(refused));
-  if (SegmentTimeline* timeline = segment->timelines().Here(to.timeline)) {
+  // A learner keeps fetching log until the replacement ends, and that log is kept anyway.
+  const bool needs_lease = segment->config().membership.replacing.empty() ||
+                           !std::holds_alternative<quorum::AskLog>(asked.ask.what);
+  SegmentTimeline* timeline = segment->timelines().Here(to.timeline);
+  if (timeline != nullptr && needs_lease) {
     segment->timelines().Lease(*timeline, now + kSourceLease);
   }
   if (overloaded() && !std::holds_alternative<quorum::AskSurvey>(asked.ask.what)) {

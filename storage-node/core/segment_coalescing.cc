@@ -89,9 +89,7 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
   SegmentTimeline* const timeline = timelines_.Here(id);
   if (timeline == nullptr || IsBusy(*timeline)) return std::nullopt;
   // A peer copies the versions in several parts, which must fit together.
-  if (timeline->leased_until.has_value() || !timelines_.config().membership.replacing.empty()) {
-    return std::nullopt;
-  }
+  if (!timelines_.UpdateFloorFreeze(*timeline, disk_low)) return std::nullopt;
   const TimelineLog& log = timeline->log;
   CoalescePlan plan = log.PlanSweep(timelines_.AncestorsOf(log.begun().path));
   SweepSchedule::Inputs inputs;
@@ -110,6 +108,7 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
   inputs.disk_low = disk_low;
   plan.sweep = timeline->sweep.Start(inputs, trigger);
   if (plan.sweep == SweepMode::kNone) return std::nullopt;
+  if (!timelines_.config().membership.replacing.empty()) SOMETIMES(sweep_during_a_replacement);
   timeline->generation = 0;
   Complete(id, *timeline, plan);
   return plan;

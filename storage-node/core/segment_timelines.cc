@@ -42,9 +42,15 @@ void SegmentTimelines::Hold(SegmentTimeline& timeline) const {
 }
 
 void SegmentTimelines::Lease(SegmentTimeline& timeline, std::optional<Instant> until) const {
-  if (!config_.membership.replacing.empty()) return;  // the change holds both anyway
   timeline.leased_until = until;
-  timeline.log.HoldFloor(until.has_value());
+  UpdateFloorFreeze(timeline, /*disk_low=*/false);
+}
+
+bool SegmentTimelines::UpdateFloorFreeze(SegmentTimeline& timeline, bool disk_low) const {
+  const bool for_learner = !config_.membership.replacing.empty() && !(disk_low && serves());
+  const bool frozen = for_learner || timeline.leased_until.has_value();
+  timeline.log.HoldFloor(frozen);
+  return !frozen;
 }
 
 // Unlike a counter, the time also differs after a restart.

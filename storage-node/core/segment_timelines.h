@@ -130,6 +130,9 @@ class SegmentTimelines {
   const std::map<TimelineId, PartialCopy>& partial() const { return partial_; }
   // Starts, extends or ends a peer's lease.
   void Lease(SegmentTimeline& timeline, std::optional<Instant> until) const;
+  // Freezes or unfreezes the GC floor, and returns whether a sweep may run. A replacement freezes it,
+  // unless the disk is low and no learner has a lease: a stalled one must not keep the disk full.
+  bool UpdateFloorFreeze(SegmentTimeline& timeline, bool disk_low) const;
   // Before a peer's request for versions is planned.
   void BeginGeneration(TimelineId id, Instant now);
 

@@ -8,6 +8,19 @@ namespace hexad::sim {
 
 using backtrack::OpenMode;
 
+namespace {
+
+// In a quarter of the runs with repairs, all disks are low on space most of the time.
+void ReportSpace(World& world, const Fault& fault) {
+  if (!world.options().repair.on || world.options().seed % 4 != 3) return;
+  const bool low = fault.draw % 5 != 0;
+  for (NodeIndex i = 0; i < world.nodes(); ++i) {
+    if (world.core(i) != nullptr) world.fabric().node(i).Give(storage_node::DiskSpaceChanged{low});
+  }
+}
+
+}  // namespace
+
 void Injector::Schedule(const FaultPlan& plan) {
   for (const Fault& fault : plan) {
     world_.fabric().scheduler().At(fault.at, [this, fault] {
@@ -20,6 +33,7 @@ void Injector::Schedule(const FaultPlan& plan) {
 }
 
 void Injector::Fall(const Fault& fault) {
+  ReportSpace(world_, fault);
   if (ended_) return;
   world_.Say(absl::StrCat("FAULT ", fault.Describe()));
   Undo undo = Begin(fault);

@@ -190,6 +190,13 @@ class FillTest : public testing::Test {
     }
   }
 
+  // Expires all history, and returns the member's GC floor after the next sweep.
+  Lsn Collect(int i) {
+    node(i).Ask(quorum::Append{To(), last_, last_, {}});
+    node(i).Sweep();
+    return node(i).core->Describe(node(i).now).at(0).gc_floor;
+  }
+
   absl::StatusOr<std::string> Page(int i, uint32_t page, Lsn at) {
     const auto read = node(i).Read({To(), PageNo(page), at, at});
     if (!read.ok()) return read.status();
@@ -343,6 +350,36 @@ TEST_F(FillTest, MembersHoldTheirFloorAndTheirLogDuringAChange) {
   EXPECT_EQ(during.gc_floor, kFloor);
   Install(quorum::TakeBack(membership_, kLeaving));
   EXPECT_GT(coalesce().gc_floor, kCoalesced);
+}
+
+TEST_F(FillTest, LowDisksAreSweptDuringAStalledReplacementWhichThenRestarts) {
+  StartFilling();
+  ASSERT_TRUE(RunUntil([&] { return sources_.size() == 3; }));
+  node(0).Do(DiskSpaceChanged{true});
+  node(0).Ask(quorum::Append{To(), last_, last_, {}});
+  node(0).Tick(kSourceLease / 2);
+  EXPECT_TRUE(node(0).coalesces.empty()) << "the learner is still copying";
+  for (int i = 0; i < kJoining; ++i) {
+    node(i).Do(DiskSpaceChanged{false});
+    EXPECT_EQ(Collect(i), kFloor);
+    node(i).Do(DiskSpaceChanged{true});
+    EXPECT_GE(Collect(i), kCoalesced);
+  }
+  CountBoth();
+  ASSERT_TRUE(RunUntil([&] { return !Progress().has_value(); }, /*turns=*/6000));
+  for (uint32_t page = 0; page < kPages; ++page) {
+    EXPECT_EQ(Page(kJoining, page, last_).value(), Page(0, page, last_).value());
+  }
+}
+
+TEST_F(FillTest, ALearnerWithAFullDiskLetsItsLeasesExpire) {
+  StartFilling();
+  joining().store.SetFull(true);
+  Instant last_request = joining().now;
+  forge_ = [&](int, quorum::FillPart&) { last_request = joining().now; };
+  EXPECT_TRUE(RunUntil([&] { return joining().now - last_request > kSourceLease; }));
+  joining().store.SetFull(false);
+  EXPECT_TRUE(CatchUp());
 }
 
 TEST_F(FillTest, MembersKeepTheirLogUntilANodesNewDiskHasToldItsScl) {
