@@ -135,7 +135,15 @@ void Fill::Finish() {
   const PgId pg = site_.timelines().pg();
   std::map<TimelineId, PartialCopy> partial;
   StoreBatch batch{{DropMeta{FillKey(pg)}}};
-  for (const auto& [id, copy] : rules_.left_out) {
+  std::map<TimelineId, PartialCopy> left_out = rules_.left_out;
+  for (const auto& [id, holders] : survey_.holders) {
+    const auto dropped = [](const Holder& holder) { return holder.told.dropped; };
+    if (site_.timelines().Find(id) != nullptr || std::ranges::any_of(holders, dropped)) continue;
+    left_out.emplace(id,
+                     PartialCopy{static_cast<uint32_t>(holders.size()),
+                                 "no surviving disk keeps its fork and those of the other clones"});
+  }
+  for (const auto& [id, copy] : left_out) {
     if (site_.record().fill_from == 0 || rules_.struck.contains(id)) continue;
     partial.emplace(id, copy);
     batch.ops.emplace_back(PutMeta{PartialKey(pg, id), Encode(copy)});

@@ -7,6 +7,7 @@
 
 #include "quorum/base/prng.h"
 #include "quorum/sets/membership_change.h"
+#include "storage-node/core/segment_timelines.h"
 #include "storage-node/log/chain_index.h"
 #include "storage-node/work/fill_runner.h"
 #include "tests/unit/node_under_test.h"
@@ -82,22 +83,22 @@ class FillTest : public testing::Test {
   }
   void CountBoth() { Install(quorum::CountBoth(membership_, kLeaving)); }
 
-  // As `hexad recover` does when n1 alone is left.
-  void FillWhatOneSurvivorHas() {
-    away_ = {1, 2, 3, 4, 5};
+  // As `hexad recover` does when only the first nodes are left.
+  void FillFromSurvivors(int survivors) {
+    for (int i = survivors; i < kJoining; ++i) away_.insert(i);
     const NodeOptions& g = joining().options;
     membership_ = node(0).Members();
     membership_.epoch = MembershipEpoch(1000);
     membership_.members[kLeaving] = {g.node, g.az, g.incarnation};
     quorum::InstallMembership order{node(0).cluster, membership_, {kTestPageSize, PageNo(0), 16}};
-    node(0).Do(InstallAsked{CallId(2), order});
-    order.fill_from = 1;
+    for (int i = 0; i < survivors; ++i) node(i).Do(InstallAsked{CallId(2), order});
+    order.fill_from = static_cast<uint32_t>(survivors);
     Queue(joining().Do(InstallAsked{CallId(2), order}));
     ASSERT_TRUE(Progress().has_value());
     ASSERT_TRUE(BecomeWhole()) << Progress()->trouble;
   }
   void FillFromOneSurvivor() {
-    FillWhatOneSurvivorHas();
+    FillFromSurvivors(1);
     EXPECT_EQ(joining().core->Describe(joining().now).at(0).scl, last_);
   }
   void BeginAtSurvivor(const quorum::PgPath& path) {
@@ -510,7 +511,7 @@ TEST_F(FillTest, DoesNotWaitForAMinorityCloneThatCannotBeCopied) {
 TEST_F(FillTest, AfterALostQuorumACorruptTimelineIsLeftOutAndNeverCreatedEmpty) {
   const VersionPlace at = node(0).store.VersionPlaces().front();
   ASSERT_TRUE(node(0).store.CorruptVersion(at.pg, at.page, at.timeline, at.lsn));
-  FillWhatOneSurvivorHas();
+  FillFromSurvivors(1);
   ASSERT_TRUE(joining().Start().ok());
   joining().Tick();
   const quorum::SegmentReport report = joining().core->Report(joining().now, true).segments.at(0);
@@ -520,6 +521,17 @@ TEST_F(FillTest, AfterALostQuorumACorruptTimelineIsLeftOutAndNeverCreatedEmpty) 
   create.to = To(EpochId::Root());
   create.membership = membership_;
   EXPECT_EQ(Reason(joining().Ask(create)), RefusalReason::kOverloaded);
+}
+
+TEST_F(FillTest, AfterALostQuorumACloneThatIsLeftOutIsReported) {
+  CloneAndDropTheParent(0);
+  CloneAndDropTheParent(1, /*with_clone=*/false);  // it has another one
+  FillFromSurvivors(2);
+  ASSERT_TRUE(joining().Start().ok());
+  joining().Tick();
+  ExpectSameClone(0);
+  const quorum::SegmentReport report = joining().core->Report(joining().now, true).segments.at(0);
+  EXPECT_THAT(report.rebuild.trouble, testing::HasSubstr("no surviving disk keeps its fork"));
 }
 
 TEST_F(FillTest, GivesUpWhenThePgIsDropped) {
