@@ -2,11 +2,11 @@
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 
+#include "absl/container/fixed_array.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
 #include "storage-node/log/chain_index.h"
@@ -29,6 +29,17 @@ bool SeesTruncate(const ReadView& view, const TruncateMark& mark) {
   return std::ranges::any_of(view, [&](const LsnRange& range) {
     return range.first <= mark.lsn && mark.lsn <= range.last;
   });
+}
+
+// The truncates that are the view's last one for some page, newest first.
+std::vector<TruncateMark> TruncatesUsedBy(const ReadView& view,
+                                          const std::vector<TruncateMark>& all) {
+  std::vector<TruncateMark> used;
+  for (auto mark = all.rbegin(); mark != all.rend(); ++mark) {
+    if (!used.empty() && used.back().from_page <= mark->from_page) continue;
+    if (SeesTruncate(view, *mark)) used.push_back(*mark);
+  }
+  return used;
 }
 
 uint64_t BytesUpTo(const PageGc::Versions& versions, Lsn up_to) {
@@ -55,13 +66,7 @@ void KeepTruncates(Lsn floor, const std::vector<ReadView>& readers,
                    std::vector<TruncateMark>& truncates) {
   std::set<Lsn> used;
   for (const ReadView& reader : readers) {
-    std::optional<PageNo> covered_from;  // by a later truncate
-    for (auto mark = truncates.rbegin(); mark != truncates.rend(); ++mark) {
-      if (covered_from.has_value() && *covered_from <= mark->from_page) continue;
-      if (!SeesTruncate(reader, *mark)) continue;
-      covered_from = mark->from_page;
-      used.insert(mark->lsn);
-    }
+    for (const TruncateMark& mark : TruncatesUsedBy(reader, truncates)) used.insert(mark.lsn);
   }
   std::erase_if(truncates, [&](const TruncateMark& mark) {
     return mark.lsn <= floor && !used.contains(mark.lsn);
@@ -78,43 +83,61 @@ Lsn LastTruncate(const CoalescePlan& plan, PageNo page, Lsn up_to, const ReadVie
   return last;
 }
 
+PageGc::Reader::Reader(ReadView visible, const CoalescePlan& plan)
+    : view(std::move(visible)), truncates(TruncatesUsedBy(view, plan.truncates)) {}
+
+Lsn PageGc::Reader::TruncatedAt(PageNo page) const {
+  const auto last = std::ranges::partition_point(
+      truncates, [page](const TruncateMark& mark) { return mark.from_page > page; });
+  return page == kChainPage || last == truncates.end() ? Lsn::None() : last->lsn;
+}
+
 PageGc::PageGc(const CoalescePlan& plan)
     : plan_(plan),
       floor_(std::min(plan.floor, plan.up_to)),
-      readers_(ReadersAt(floor_, plan.head, plan.forks)),
-      oldest_retained_(ClipView(plan.head, Lsn::None(), plan.pgmrpl)) {
+      head_(plan.head, plan),
+      oldest_retained_(ClipView(plan.head, Lsn::None(), plan.pgmrpl), plan) {
   INVARIANT(plan.sweep != SweepMode::kNone);
   INVARIANT(plan.boxcars.empty());
+  for (ReadView& view : ReadersAt(floor_, plan.head, plan.forks)) {
+    readers_.emplace_back(std::move(view), plan);
+  }
+  for (const ForkView& fork : plan.forks) forks_.emplace_back(fork.visible, plan);
 }
 
 template <class Use>
-void PageGc::ForEachUsed(PageNo page, const Versions& versions, const ReadView& reader,
+void PageGc::ForEachUsed(PageNo page, const Versions& versions, const Reader& reader,
                          Use use) const {
-  if (reader.empty()) return;
-  const Lsn at = reader.front().last;
-  const Lsn cut = LastTruncate(plan_, page, at, reader);
+  if (reader.view.empty()) return;
+  const Lsn at = reader.view.front().last;
+  const Lsn cut = reader.TruncatedAt(page);
   auto version =
       std::ranges::partition_point(versions, [at](const VersionInfo& v) { return v.lsn > at; });
   for (; version != versions.end() && version->lsn > cut; ++version) {
-    if (!InRanges(reader, plan_.timeline, version->lsn)) continue;
+    if (!InRanges(reader.view, plan_.timeline, version->lsn)) continue;
     use(static_cast<size_t>(version - versions.begin()));
     if (IsImage(version->kind)) return;
   }
 }
 
 const VersionInfo* PageGc::NewestUsed(PageNo page, const Versions& versions,
-                                      const ReadView& reader) const {
+                                      const Reader& reader) const {
   size_t newest = versions.size();
   ForEachUsed(page, versions, reader, [&](size_t i) { newest = std::min(newest, i); });
   return newest == versions.size() ? nullptr : &versions[newest];
 }
 
 PageGc::Versions PageGc::Keep(PageNo page, const Versions& versions, StoreBatch& out) const {
-  std::vector<bool> used(versions.size());
-  for (const ReadView& reader : readers_) {
-    ForEachUsed(page, versions, reader, [&](size_t i) { used[i] = true; });
+  absl::FixedArray<bool> used(versions.size(), false);
+  auto unused = std::ranges::count_if(versions, [&](const auto& v) { return v.lsn <= floor_; });
+  for (const Reader& reader : readers_) {
+    if (unused == 0) break;
+    ForEachUsed(page, versions, reader, [&](size_t i) {
+      if (!std::exchange(used[i], true)) --unused;
+    });
   }
   Versions kept;
+  kept.reserve(versions.size());
   for (size_t i = 0; i < versions.size(); ++i) {
     INVARIANT(i == 0 || versions[i].lsn < versions[i - 1].lsn);
     if (page != kObsoleteIndexPage && (used[i] || versions[i].lsn > floor_)) {
@@ -128,12 +151,14 @@ PageGc::Versions PageGc::Keep(PageNo page, const Versions& versions, StoreBatch&
 }
 
 PageGc::LongChains PageGc::FindLongChains(PageNo page, const Versions& kept) const {
+  const auto is_run = [&](const VersionInfo& v) { return v.lsn <= floor_ && !IsImage(v.kind); };
+  if (std::ranges::none_of(kept, is_run)) return LongChains::kNone;
   const uint64_t least_saving = plan_.page_size / 4;
   const uint64_t before = BytesUpTo(kept, floor_);
   if (before <= plan_.page_size + least_saving || plan_.floor > floor_) return LongChains::kNone;
   std::set<Lsn> images;
   uint64_t after = 0;
-  for (const ReadView& reader : readers_) {
+  for (const Reader& reader : readers_) {
     const VersionInfo* newest = NewestUsed(page, kept, reader);
     if (newest == nullptr || !images.insert(newest->lsn).second) continue;
     after += IsImage(newest->kind) ? newest->bytes : plan_.page_size;
@@ -148,11 +173,11 @@ absl::StatusOr<PageGc::Versions> PageGc::Collapse(PageNo page, const Versions& k
                                                   const Read& read, StoreBatch& out) const {
   INVARIANT(plan_.floor == floor_);
   std::map<Lsn, std::string> images;
-  for (const ReadView& reader : readers_) {
+  for (const Reader& reader : readers_) {
     const VersionInfo* newest = NewestUsed(page, kept, reader);
     if (newest == nullptr || IsImage(newest->kind)) continue;
-    const Lsn cut = LastTruncate(plan_, page, floor_, reader);
-    const ReadView visible = ClipView(reader, cut, floor_);
+    const Lsn cut = reader.TruncatedAt(page);
+    const ReadView visible = ClipView(reader.view, cut, floor_);
     const auto versions = read(visible);
     if (!versions.ok()) return versions.status();
     if (versions->empty() || versions->back().lsn != newest->lsn) return kept;
@@ -184,16 +209,23 @@ absl::StatusOr<PageGc::Versions> PageGc::Collapse(PageNo page, const Versions& k
 
 void PageGc::Count(PageNo page, const Versions& kept, SweepResult& result) const {
   TimelineUsage& usage = result.usage;
-  // Later causes override earlier ones.
-  std::vector<uint64_t*> cause(kept.size(), &usage.held_bytes);
-  for (const ForkView& fork : plan_.forks) {
-    ForEachUsed(page, kept, fork.visible, [&](size_t i) { cause[i] = &usage.clone_bytes; });
-  }
+  // The first cause counts, so most pages need no look at the forks.
+  absl::FixedArray<uint64_t*> cause(kept.size(), &usage.held_bytes);
+  size_t unexplained = kept.size();
+  const auto charge = [&](size_t i, uint64_t& counter) {
+    if (cause[i] != &usage.held_bytes) return;
+    cause[i] = &counter;
+    --unexplained;
+  };
+  ForEachUsed(page, kept, head_, [&](size_t i) { charge(i, usage.live_bytes); });
+  ForEachUsed(page, kept, oldest_retained_, [&](size_t i) { charge(i, usage.history_bytes); });
   for (size_t i = 0; !plan_.head.empty() && i < kept.size() && kept[i].lsn > plan_.pgmrpl; ++i) {
-    cause[i] = &usage.history_bytes;
+    charge(i, usage.history_bytes);
   }
-  ForEachUsed(page, kept, oldest_retained_, [&](size_t i) { cause[i] = &usage.history_bytes; });
-  ForEachUsed(page, kept, plan_.head, [&](size_t i) { cause[i] = &usage.live_bytes; });
+  for (const Reader& fork : forks_) {
+    if (unexplained == 0) break;
+    ForEachUsed(page, kept, fork, [&](size_t i) { charge(i, usage.clone_bytes); });
+  }
   for (size_t i = 0; i < kept.size(); ++i) {
     *cause[i] += kept[i].bytes;
     if (kept[i].lsn > floor_) ++result.above_floor;

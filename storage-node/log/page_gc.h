@@ -58,17 +58,26 @@ class PageGc {
   void Count(PageNo page, const Versions& kept, SweepResult& result) const;
 
  private:
+  struct Reader {
+    Reader(ReadView visible, const CoalescePlan& plan);
+    Lsn TruncatedAt(PageNo page) const;
+
+    ReadView view;
+    std::vector<TruncateMark> truncates;  // those that count; pages and LSNs both fall
+  };
+
   // Calls `use` with the index of each version that the reader uses, newest first.
   template <class Use>
-  void ForEachUsed(PageNo page, const Versions& versions, const ReadView& reader, Use use) const;
-  const VersionInfo* NewestUsed(PageNo page, const Versions& versions,
-                                const ReadView& reader) const;
+  void ForEachUsed(PageNo page, const Versions& versions, const Reader& reader, Use use) const;
+  const VersionInfo* NewestUsed(PageNo page, const Versions& versions, const Reader& reader) const;
 
   const CoalescePlan& plan_;
   // A crash or a rebuild can leave the plan's floor above what is coalesced; this one never is.
   const Lsn floor_;
-  const std::vector<ReadView> readers_;
-  const ReadView oldest_retained_;  // the head at the PGMRPL
+  std::vector<Reader> readers_;  // at or below the floor
+  std::vector<Reader> forks_;
+  const Reader head_;
+  const Reader oldest_retained_;  // the head at the PGMRPL
 };
 
 }  // namespace hexad::storage_node
