@@ -8,7 +8,10 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "proto/answer_codec.h"
+#include "proto/fill_codec.h"
 #include "proto/parts_codec.h"
+#include "proto/scrub_codec.h"
 #include "quorum/sets/membership_change.h"
 
 namespace hexad::proto {
@@ -82,6 +85,8 @@ TEST(RepairCodec, CopiesComeBackAsTheyWereAndMalformedOnesAreRefused) {
   copy.committed = Lsn(5);
   copy.damage = quorum::CopyDamage::kLog;
   copy.dropped = copy.incomplete = copy.hears_writer = copy.keeps_up = copy.active = true;
+  copy.unreleased = true;
+  copy.retention = quorum::RetentionReport{Lsn(5), Lsn(2), 1000, true, true};
   const auto wire = WireOf<v1::NodeDescription>(report);
   EXPECT_TRUE(FromWire(wire).value().segments[1].copies == report.segments[1].copies);
   EXPECT_TRUE(
@@ -169,6 +174,62 @@ TEST(RepairCodec, OrdersComeBack) {
   EXPECT_EQ(reform.from, ClusterId(4));
   EXPECT_EQ(reform.to, ClusterId(5));
   EXPECT_EQ(reform.roster, Roster());
+}
+
+TEST(RepairCodec, ReleasesAndExpiriesRoundTrip) {
+  quorum::InstallMembership install{ClusterId(4), Stable(), kShape};
+  install.release = {TimelineId(8), TimelineId(9)};
+  EXPECT_EQ(FromWire(WireOf<v1::InstallMembershipRequest>(install)).value().release,
+            install.release);
+
+  const quorum::Envelope to{TimelineId(1), PgId(2), EpochId{3, 4}, MembershipEpoch(5)};
+  const quorum::ExpireHistory expire{ClusterId(4), {{to, Lsn(9), Lsn(7)}}};
+  const auto wire = WireOf<v1::ExpireHistoryRequest>(expire);
+  EXPECT_TRUE(FromWire(wire).value().volumes == expire.volumes);
+  EXPECT_TRUE(IsRefused(wire, [](auto& w) { w.mutable_volumes(0)->set_pgmrpl(10); }));
+}
+
+template <class Question>
+Question AfterRoundTrip(const Question& question) {
+  quorum::FillAsk ask{{}, Stable(), question};
+  ask.to.pg = ask.membership.pg;
+  ask.to.membership_epoch = ask.membership.epoch;
+  return std::get<Question>(FromWire(WireOf<v1::FillAsk>(ask)).value().what);
+}
+
+TEST(RepairCodec, ForksRoundTrip) {
+  const std::vector<quorum::ForkPoint> forks = {{Lsn(5), Lsn(3)}, {Lsn(9), Lsn(8)}};
+  quorum::AskVersions versions;
+  versions.forks = forks;
+  versions.generation = 77;
+  EXPECT_TRUE(AfterRoundTrip(versions).forks == forks);
+  EXPECT_EQ(AfterRoundTrip(versions).generation, 77U);
+
+  quorum::AskDigests digests;
+  digests.forks = forks;
+  digests.only_forks = true;
+  EXPECT_TRUE(AfterRoundTrip(digests).forks == forks);
+  EXPECT_TRUE(AfterRoundTrip(digests).only_forks);
+
+  quorum::ScrubAsk scrub;
+  scrub.forks = forks;
+  EXPECT_TRUE(FromWire(WireOf<v1::ScrubAsk>(scrub)).forks == forks);
+}
+
+TEST(RepairCodec, APartKeepsItsGenerationAndRecordImages) {
+  quorum::FillPart sent;
+  sent.generation = 77;
+  sent.versions.push_back({PageNo(1), {Lsn(2), true, BytesRef::Own(std::string("record")), true}});
+  const auto got = std::get<quorum::FillPart>(FromWire(WireOf<v1::FillPart>(sent)).value());
+  EXPECT_EQ(got.generation, 77U);
+  EXPECT_TRUE(got.versions.at(0).version.is_record);
+}
+
+TEST(RepairCodec, AnAckKeepsItsDiskSpace) {
+  const quorum::SegmentAnswer sent = quorum::Ack{{}, Lsn(1), {2048, 1024}};
+  const auto got = std::get<quorum::Ack>(FromWire(WireOf<v1::SegmentAnswer>(sent)).value());
+  EXPECT_EQ(got.space.free_bytes, 2048U);
+  EXPECT_EQ(got.space.reserve_bytes, 1024U);
 }
 
 TEST(RepairCodec, AnInstallThatCannotBeIsRefused) {
