@@ -48,6 +48,7 @@ constexpr int kExitUsage = 2;
 constexpr uint64_t kStandardSeeds = 2000;
 constexpr uint64_t kStandardRepairSeeds = 400;  // they follow the others
 constexpr uint64_t kStandardHealSeeds = 300;
+constexpr uint64_t kStandardForkSeeds = 50;  // of the heal seeds
 constexpr uint64_t kStandardRecoverSeeds = 100;
 constexpr uint64_t kStandardLeaseSeeds = 100;
 
@@ -93,6 +94,7 @@ SimOptions DrawStandardOptions(uint64_t seed) {
   constexpr uint64_t kLastRepairSeed = kStandardSeeds + kStandardRepairSeeds;
   if (seed <= kStandardSeeds) return DrawOptions(seed);
   if (seed <= kLastRepairSeed) return DrawRepairOptions(seed);
+  if (seed <= kLastRepairSeed + kStandardForkSeeds) return DrawForkOptions(seed);
   if (seed <= kLastRepairSeed + kStandardHealSeeds) return DrawHealOptions(seed);
   constexpr uint64_t kLastRecoverSeed =
       kLastRepairSeed + kStandardHealSeeds + kStandardRecoverSeeds;
