@@ -24,7 +24,10 @@ void PrintFindings(const Findings& findings, bool colour) {
     if (!finding.why.empty()) std::cout << "  why:  " << finding.why << "\n";
     if (!finding.next.empty()) std::cout << "  next: " << finding.next << "\n";
   }
-  if (findings.empty()) std::cout << "no problems found\n";
+  if (!findings.empty()) return;
+  std::cout << "no problems found\n"
+            << "stored pages were not read: nodes scrub them periodically. To check them now: "
+            << launcher::Command({"verify", "VOLUME"}) << "\n";
 }
 
 absl::Status RunDoctor(const Session& session, const std::vector<std::string>& accept) {
