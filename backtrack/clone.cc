@@ -186,7 +186,7 @@ bool Clone::TakeManifest() {
     // The highest R bounds every GC floor, whichever manifest names it.
     const Lsn retained = std::max(parent_.retained_from, offered.retained_from);
     if (offered.IsNewerThan(parent_)) parent_ = std::move(offered);
-    parent_.retained_from = retained;
+    parent_.retained_from = options_.ignore_retention ? Lsn::None() : retained;
   }
   if (parent_.pgs.size() < pgs_.size()) parent_ = before;  // of a segment that knows less
   return pgs_.Grow(parent_.pgs);

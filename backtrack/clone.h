@@ -44,6 +44,8 @@ struct CloneOptions {
   // A VDL of the parent that the caller knows of, from its writer. The segments hear it a little
   // later: what the caller committed before it asked is in a clone of "now".
   Lsn at_least;
+  // The fork may lie below R. Only for a caller that has seen the GC floor of every copy.
+  bool ignore_retention = false;
   uint64_t seed = 1;  // of the polls' numbers
   Duration answer_grace = Duration::Millis(30);
   Duration retry_after = Duration::Millis(400);

@@ -32,7 +32,7 @@ quorum::SegmentRequest Clone::NextFor(const Pg& pg, const Member& member) const 
   quorum::Envelope to{parent_.timeline, pg.membership.pg, EpochId::Root(), pg.membership.epoch};
   if (clone_.has_value()) {
     to.timeline = options_.timeline;
-    quorum::CreateTimeline create{to, pg.root, std::nullopt};
+    quorum::CreateTimeline create{to, pg.root, std::nullopt, options_.ignore_retention};
     if (pgs_.IndexOf(pg) == 0) create.manifest = clone_;
     return create;
   }

@@ -70,6 +70,7 @@ struct RequestEncoder {
   }
   void operator()(const quorum::CreateTimeline& in) const {
     v1::CreateTimeline* wire = out->mutable_create_timeline();
+    wire->set_ignore_retention(in.ignore_retention);
     ToWire(in.history, wire->mutable_history());
     if (in.manifest) ToWire(*in.manifest, wire->mutable_manifest());
   }
@@ -167,7 +168,7 @@ absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::FindCommit& wire) {
 absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::CreateTimeline& wire) {
   auto history = FromWire(wire.history());
   if (!history.ok()) return history.status();
-  quorum::CreateTimeline create{to, *std::move(history), std::nullopt};
+  quorum::CreateTimeline create{to, *std::move(history), std::nullopt, wire.ignore_retention()};
   if (wire.has_manifest()) {
     auto manifest = FromWire(wire.manifest());
     if (!manifest.ok()) return manifest.status();

@@ -47,6 +47,7 @@ struct CreateTimeline {
   Envelope to;
   PgPath history;
   std::optional<Manifest> manifest;  // of the clone, at the family's first PG: the pin
+  bool ignore_retention = false;     // only the GC floor limits the fork, not R
 };
 
 // What a poll of the first PG does for the writer lease (docs/leases.md). Older nodes ignore it.

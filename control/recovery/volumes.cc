@@ -73,6 +73,7 @@ absl::Status CloneAtPlannedCommit(RecoveryHost& host, const Plan& plan, const Pl
   options.parent.pgs = {plan.MembershipOf(*plan.FindPg(volume.pgs.front()))};
   options.at = volume.commit.lsn;
   options.at_least = volume.commit.lsn;
+  options.ignore_retention = true;
   options.timeline = volume.clone;
   options.name = volume.name;
   options.seed = host.Connect(plan.to, plan.Roster())->Random();

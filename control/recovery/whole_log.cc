@@ -80,8 +80,9 @@ quorum::CommitPoint LastCommit(const Path& path, const std::vector<ChainRecord>&
   return commit;
 }
 
-// Below it no segment can be forked.
-absl::StatusOr<Lsn> HighestFloor(const std::vector<PgCopies>& pgs, Lsn floor) {
+// Below it some survivor cannot be forked. R may be higher: a lagging copy stores R too.
+absl::StatusOr<Lsn> HighestFloor(const std::vector<PgCopies>& pgs) {
+  Lsn floor;
   for (const PgCopies& pg : pgs) {
     for (const Copy& copy : pg.copies) {
       const auto mark = storage_node::DecodeCoalesced(copy.held->mark);
@@ -161,11 +162,12 @@ absl::StatusOr<WholeLog> FindWholeLog(const std::vector<PgCopies>& pgs, Lsn reta
     log.unusable = std::string(histories.status().message());
     return log;
   }
-  const auto floor = HighestFloor(pgs, retained_from);
+  const auto floor = HighestFloor(pgs);
   if (!floor.ok()) return floor.status();
   const Path& path = histories->front().path;
   const Lsn heard = HeardOn(pgs, path);
-  Lsn start = std::min(heard, ManifestCoversUpTo(pgs.front(), path, *floor));
+  Lsn start =
+      std::min(heard, ManifestCoversUpTo(pgs.front(), path, std::max(*floor, retained_from)));
   bool idle = true;
   for (size_t i = 0; i < pgs.size(); ++i) {
     const PgPath& history = (*histories)[i];

@@ -8,6 +8,7 @@
 #include "quorum/base/core.h"
 #include "quorum/base/marks.h"
 #include "storage-node/core/node_outlet.h"
+#include "storage-node/core/retention/segment_expiry.h"
 #include "storage-node/core/scrub.h"
 #include "storage-node/core/segment.h"
 #include "storage-node/log/segment_state.h"
@@ -261,6 +262,7 @@ void NodeCore::On(const Tick&, Instant now, Effects& out) {
     if (next == segments_.end()) next = segments_.begin();
     gossiped_last_ = next->first;
     if (dropping_.contains(next->first)) continue;
+    StoreVdlOfIdleCopies(next->second->timelines(), outlet);
     asked += next->second->gossip().AskPeers(now, options_.gossip_every, prng_, outlet);
   }
 }

@@ -64,7 +64,7 @@ std::optional<Refused> SegmentClones::RefuseClone(const quorum::CreateTimeline& 
     return refuse(RefusalReason::kBadRequest, "the parent did not leave its ancestors there");
   }
   // With the pin, R counts as well: an R and a pin that both have a write quorum meet.
-  const Lsn lowest = request.manifest.has_value()
+  const Lsn lowest = request.manifest.has_value() && !request.ignore_retention
                          ? std::max(parent->log.gc_floor(), parent->retained)
                          : parent->log.gc_floor();
   if (from.end.at < lowest && (request.manifest.has_value() || !parent->log.Keeps(from))) {

@@ -18,6 +18,7 @@ SegmentTimeline::SegmentTimeline(TimelineId id, TimelineState state)
       promised(std::max(state.promise, log.begun().path.epoch())),
       promised_durably(promised),
       manifest(std::move(state.manifest)) {
+  stored_vdl = log.vdl_heard();
   if (manifest.has_value()) {
     manifest_epoch = manifest->written_in;
     manifest_geometry = manifest->geometry_epoch;

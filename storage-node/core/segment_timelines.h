@@ -63,6 +63,7 @@ struct SegmentTimeline {
   bool coalescing = false;  // or sweeping
   SweepSchedule sweep;
   Lsn retained;                    // the highest R that was accepted, durable or on its way
+  Lsn stored_vdl;                  // the stored mark has at least this VDL
   std::set<Lsn> unreleased_forks;  // of the clones through it
   bool released = false;  // a clone that all members store; the repairer repeats it after a restart
   // Versions that peers read under one generation fit together. A sweep or a page repair resets it

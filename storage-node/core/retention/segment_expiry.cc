@@ -68,4 +68,24 @@ void ExpireVolumes(const ExpiringVolumes& volumes, SegmentTimelines& timelines,
   }
 }
 
+void StoreVdlOfIdleCopies(SegmentTimelines& timelines, SegmentOutlet& out) {
+  if (timelines.config().first_page == PageNo(0)) return;  // its stored R serves as that VDL
+  for (auto& [id, timeline] : timelines) {
+    const TimelineLog& log = timeline.log;
+    const Lsn vdl = log.vdl_heard();
+    if (std::min(log.pgmrpl(), vdl) <= std::max(log.scl(), timeline.stored_vdl)) continue;
+    if (timeline.coalescing || timeline.held || timeline.adopting > 0) continue;
+    if (timelines.Alive(id) == nullptr || log.has_gap() || log.is_damaged()) continue;
+    StoreBatch batch;
+    batch.ops.emplace_back(PutMeta{CoalescedKey(timelines.pg(), id), Encode(log.Mark())});
+    ++timeline.adopting;  // keeps the mark's other writers out
+    const auto done = [&timelines, id, vdl](bool stored) {
+      SegmentTimeline& written = timelines.At(id);
+      --written.adopting;
+      if (stored) written.stored_vdl = vdl;
+    };
+    out.Persist(timelines.pg(), std::move(batch), {AfterRepair{done}});
+  }
+}
+
 }  // namespace hexad::storage_node

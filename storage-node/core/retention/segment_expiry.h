@@ -17,4 +17,8 @@ std::optional<quorum::RetentionReport> ReportRetention(const SegmentTimeline& ti
 // Does what is possible now; the repairer repeats its order.
 void ExpireVolumes(const ExpiringVolumes& volumes, SegmentTimelines& timelines, SegmentOutlet& out);
 
+// Stores the VDL of each copy whose last record has expired. Other PGs then forget which LSNs they
+// had, and only this VDL tells a recovery from quorum loss that the copy was idle and not stale.
+void StoreVdlOfIdleCopies(SegmentTimelines& timelines, SegmentOutlet& out);
+
 }  // namespace hexad::storage_node

@@ -307,6 +307,18 @@ TEST_F(CloneTest, GrowsAndGoesBackLikeAnyVolume) {
 
 // --- R -------------------------------------------------------------------------------------------
 
+TEST_F(CloneTest, ARecoveryMayForkBelowR) {
+  manifest.retained_from = Lsn(6);
+  manifest.geometry_epoch = GeometryEpoch(3);
+  TellManifest(kAll);
+  CloneOptions options = Of(Lsn(5));
+  options.ignore_retention = true;
+  CloneDrive drive(cluster, options);
+  drive.Up(kAll).Run();
+  ASSERT_TRUE(drive.cloned.has_value());
+  EXPECT_EQ(drive.cloned->forked_at.lsn, Lsn(5));
+}
+
 TEST_F(CloneTest, BelowWhatIsRetainedNothingIsAsked) {
   manifest.retained_from = Lsn(6);
   manifest.geometry_epoch = GeometryEpoch(3);

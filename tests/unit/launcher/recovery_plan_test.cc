@@ -87,7 +87,12 @@ class RecoveryPlan : public testing::Test {
     }
   }
   void Lag(int n, int pg, uint64_t scl) { Held(n, pg).scl = Held(n, pg).newest = Lsn(scl); }
-  void RetainFrom(uint64_t lsn) { forgotten_ = Held(1, 0).manifest->retained_from = Lsn(lsn); }
+  void RetainFrom(uint64_t lsn) {
+    forgotten_ = Held(1, 0).manifest->retained_from = Lsn(lsn);
+    const Lsn scl = Held(1, 0).scl;
+    Held(1, 0).mark =
+        storage_node::Encode(storage_node::CoalescedMark{scl, forgotten_, {}, 0, scl});
+  }
   Plan Make(const std::optional<Plan>& unfinished = std::nullopt) {
     return MakePlan(survey_, kCluster, 1, unfinished).value();
   }
@@ -206,6 +211,16 @@ TEST_F(RecoveryPlan, BelowWhatIsRetainedAPgIsTakenForIdleOnlyIfItHasHeardSoFar) 
   Held(1, 1).vdl_heard = Lsn(2);
   EXPECT_EQ(Main().fate, Fate::kGone);
   EXPECT_THAT(Main().why_gone, HasSubstr("forgotten"));
+}
+
+TEST_F(RecoveryPlan, ASurvivorBehindRIsCutWhereItsLogEnds) {
+  Write("BAAaAA");
+  LoseFrom(2);
+  Lag(1, 0, 4);
+  Held(1, 0).manifest->retained_from = Lsn(6);
+  EXPECT_EQ(Main().fate, Fate::kCut);
+  EXPECT_EQ(Main().commit.lsn, Lsn(3));
+  EXPECT_EQ(Main().unchecked_below, Lsn::None());
 }
 
 TEST_F(RecoveryPlan, APgWithoutADiskEndsItsVolumeAndTheOtherPgIsStillTreated) {
