@@ -27,9 +27,9 @@ class QuorumWatch {
 
   // Why new commits must be refused now; nothing while they may go on.
   std::optional<std::string> ReadOnlyReason(Instant now) const;
-  // When ReadOnlyReason may change by itself.
   // Some PG has no write quorum, and not because of full disks.
   bool LacksMembers() const;
+  // When ReadOnlyReason may change by itself.
   Instant NextDeadline(Instant now) const;
 
  private:

@@ -9,6 +9,8 @@
 namespace hexad::compute {
 namespace {
 
+constexpr int kMaxReconnectPeriods = 30;
+
 // One timeline's copies in one PG, on the members that have its newest membership.
 struct MemberCopies {
   const quorum::Membership* membership = nullptr;
@@ -139,7 +141,8 @@ std::optional<quorum::ExpireHistory> ExpiryPlanner::Plan(const ClusterView& view
     watched.ages.Observe(state->vdl, now);
     const Lsn stored = std::min(state->retained_from, state->vdl);
     const Lsn wanted = std::max(stored, std::min(watched.ages.Expired(now), state->vdl));
-    if (now < watched.idle_since + period_ || wanted.IsNone()) continue;
+    const Duration grace = std::clamp(state->window, period_, period_ * kMaxReconnectPeriods);
+    if (now < watched.idle_since + grace || wanted.IsNone()) continue;
     order.volumes.push_back({state->first_pg, wanted, stored});
   }
   if (order.volumes.empty() || (order.volumes == ordered_ && now < ordered_at_ + period_))

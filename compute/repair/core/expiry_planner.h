@@ -13,8 +13,8 @@ namespace hexad::compute {
 
 class ExpiryPlanner {
  public:
-  // A writer has `period` to reconnect. An unchanged order is repeated after `period`, because nodes
-  // do not store PGMRPL.
+  // A writer has its retention window to reconnect, but from 1 to 30 periods. An unchanged order is
+  // repeated after `period`, because nodes do not store PGMRPL.
   explicit ExpiryPlanner(Duration period) : period_(period) {}
 
   // The order that is due, for all nodes. REQUIRES: `health` is AssessHealth(view).

@@ -62,7 +62,7 @@ TEST_F(ExpiryPlannerTest, AWriterHasTimeToReconnect) {
   Copy(5).retention->writer_connected = true;
   EXPECT_EQ(RunFor(100).retain_from, Lsn::None());
   Copy(5).retention->writer_connected = false;
-  EXPECT_EQ(RunFor(10).retain_from, Lsn::None());
+  EXPECT_EQ(RunFor(60).retain_from, Lsn::None());
   EXPECT_EQ(RunFor(1).retain_from, Lsn(9));
 }
 
