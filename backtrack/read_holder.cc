@@ -20,12 +20,14 @@ void ReadHolder::Renew(Instant now) {
 }
 
 std::vector<quorum::Send> ReadHolder::Polls(const quorum::Manifest& manifest,
-                                            const Connected& connected, Instant now) {
+                                            const Connected& connected, std::vector<Lsn> fallbacks,
+                                            Instant now) {
   std::vector<quorum::Send> polls;
   if (now < deadline_) return polls;
   if (std::exchange(sent_, lowest_) != lowest_) granted_.clear();
   deadline_ = sent_.IsNone() ? Instant::Never() : now + ttl_ / kRenewalsPerTtl;
-  const quorum::ReadHold hold{sent_, static_cast<uint32_t>(ttl_.millis())};
+  const quorum::ReadHold hold{sent_, static_cast<uint32_t>(ttl_.millis()), std::move(fallbacks),
+                              name_};
   for (const quorum::Membership& pg : manifest.pgs) {
     const quorum::Envelope to{manifest.timeline, pg.pg, EpochId::Root(), pg.epoch};
     for (const auto& [node, disk] : connected) {

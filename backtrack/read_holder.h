@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -22,7 +23,8 @@ class ReadHolder {
   using Connected = std::map<NodeId, Incarnation>;
 
   // `id` is unique among the volume's readers.
-  ReadHolder(uint64_t id, Duration ttl) : id_(id), ttl_(ttl) {}
+  ReadHolder(uint64_t id, std::string name, Duration ttl)
+      : id_(id), name_(std::move(name)), ttl_(ttl) {}
 
   // None(): nothing is pinned. A hold rises or ends only at its next renewal.
   void SetLowest(Lsn read_point, Instant now);
@@ -33,7 +35,7 @@ class ReadHolder {
   Instant deadline() const { return deadline_; }
   // The requests that are due.
   std::vector<quorum::Send> Polls(const quorum::Manifest& manifest, const Connected& connected,
-                                  Instant now);
+                                  std::vector<Lsn> fallbacks, Instant now);
   // False: the response is not about a hold.
   bool Take(const quorum::NodeAnswered& response);
   // In each PG, a write quorum has granted the hold, or all connected members have responded.
@@ -43,6 +45,7 @@ class ReadHolder {
   bool IsUncovered() const { return !lowest_.IsNone() && (sent_.IsNone() || lowest_ < sent_); }
 
   uint64_t id_;
+  std::string name_;
   Duration ttl_;
   Lsn lowest_;
   Lsn sent_;

@@ -185,6 +185,7 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture&
       {"own_bytes", volume.own_bytes},
       {"shared_bytes", volume.shared_bytes},
       {"space", SpaceJson(cluster, volume.timeline)},
+      {"held_by", volume.held_by},
       {"can_go_back_to", volume.retained_from == 0 ? Json(nullptr) : Json(volume.retained_from)},
       {"can_go_back_to_time",
        volume.retained_time_us == 0 ? Json(nullptr) : Json(TimeText(volume.retained_time_us))},

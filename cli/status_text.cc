@@ -339,6 +339,9 @@ void PrintPast(const control::VolumePicture& volume, std::ostream& out) {
         << Seconds(static_cast<double>(last_ms) / 1000) << " at most.";
   }
   if (volume.retained_from != 0 || !volume.leases.empty()) out << "\n";
+  if (!volume.held_by.empty()) {
+    out << "  Old versions are held by " << absl::StrJoin(volume.held_by, ", ") << ".\n";
+  }
 }
 
 void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, std::ostream& out) {

@@ -64,6 +64,8 @@ struct OpenOptions {
   // See WriterLease. Ignored if `read_only`. With or without a lease of its own, a writer opens only
   // after its predecessor's has ended, which can take 5 s of `open_timeout`.
   LeaseOptions lease = {};
+  // If `read_only`: how status and logs name this handle's read holds. Default: program and pid.
+  std::string reader_name = {};
 };
 
 enum class VolumeMode : uint8_t { kOpening, kReadWrite, kReadOnly, kFenced };

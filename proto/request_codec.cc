@@ -27,8 +27,11 @@ struct RequestEncoder {
     out->mutable_poll()->set_brief(in.brief);
     out->mutable_poll()->set_lease(static_cast<v1::Poll::LeaseAction>(in.lease));
     if (!in.hold.has_value()) return;
-    out->mutable_poll()->mutable_hold()->set_read_point(in.hold->read_point.value());
-    out->mutable_poll()->mutable_hold()->set_ttl_ms(in.hold->ttl_ms);
+    v1::ReadHold* hold = out->mutable_poll()->mutable_hold();
+    hold->set_read_point(in.hold->read_point.value());
+    hold->set_ttl_ms(in.hold->ttl_ms);
+    for (const Lsn fallback : in.hold->fallbacks) hold->add_fallbacks(fallback.value());
+    hold->set_reader(in.hold->reader);
   }
   void operator()(const quorum::Seal&) const { out->mutable_seal(); }
   void operator()(const quorum::TakeInventory& in) const {
@@ -99,8 +102,13 @@ absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::Poll& wire) {
     return absl::InvalidArgumentError("a lease action that this version does not know");
   }
   quorum::Poll poll{to, wire.round(), wire.brief(), static_cast<quorum::LeaseAction>(wire.lease())};
-  if (wire.has_hold())
-    poll.hold = quorum::ReadHold{Lsn(wire.hold().read_point()), wire.hold().ttl_ms()};
+  if (!wire.has_hold()) return poll;
+  const v1::ReadHold& hold = wire.hold();
+  if (static_cast<size_t>(hold.fallbacks_size()) > quorum::kMaxHoldFallbacks) {
+    return absl::InvalidArgumentError("a read hold with too many read points");
+  }
+  poll.hold = quorum::ReadHold{Lsn(hold.read_point()), hold.ttl_ms(), {}, hold.reader()};
+  for (const uint64_t fallback : hold.fallbacks()) poll.hold->fallbacks.emplace_back(fallback);
   return poll;
 }
 

@@ -62,8 +62,12 @@ enum class LeaseAction : uint8_t {
 struct ReadHold {
   Lsn read_point;  // None(): release it
   uint32_t ttl_ms = 0;
+  // Only in requests:
+  std::vector<Lsn> fallbacks = {};  // newer read points; the lowest that has not lapsed is held
+  std::string reader = {};          // for status and logs
   friend bool operator==(const ReadHold&, const ReadHold&) = default;
 };
+inline constexpr size_t kMaxHoldFallbacks = 15;
 inline constexpr Duration kHoldTtl = Duration::Seconds(30);  // also the most that a segment grants
 
 // "Who holds the lock, and who has been heard?" Stores nothing. Answered by Polled.

@@ -44,7 +44,7 @@ std::vector<Cell> UsageRow(const control::VolumePicture& volume, const control::
           swept(usage.live_bytes),
           swept(usage.history_bytes),
           swept(usage.clone_bytes) + HolderList(clones),
-          swept(usage.held_bytes),
+          swept(usage.held_bytes) + HolderList(volume.held_by),
           swept(usage.log_bytes) + HolderList(LogHolders(volume)),
           swept(usage.garbage_bytes),
           usage.dropped ? std::string("-") : freed};

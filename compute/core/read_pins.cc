@@ -21,4 +21,12 @@ bool ReadPins::Remove(Lsn read_point) {
   return lowest() != before;
 }
 
+std::vector<Lsn> ReadPins::AboveLowest(size_t limit) const {
+  std::vector<Lsn> above;
+  for (auto pin = pins_.upper_bound(lowest()); pin != pins_.end() && above.size() < limit; ++pin) {
+    above.push_back(pin->first);
+  }
+  return above;
+}
+
 }  // namespace hexad::compute

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <map>
+#include <vector>
 
 #include "quorum/base/types.h"
 
@@ -21,6 +22,8 @@ class ReadPins {
     const auto lowest = pins_.upper_bound(Lsn::None());
     return lowest == pins_.end() ? Lsn::None() : lowest->first;
   }
+  // The read points above lowest(), ascending.
+  std::vector<Lsn> AboveLowest(size_t limit) const;
   size_t size() const { return count_; }
 
  private:

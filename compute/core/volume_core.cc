@@ -250,7 +250,9 @@ bool VolumeCore::HoldPins(Instant now, Effects& out) {
 }
 
 void VolumeCore::SendHolds(Instant now, Effects& out) {
-  for (quorum::Send& poll : holder_.Polls(manifest_, connected_, now))
+  if (now < holder_.deadline()) return;
+  for (quorum::Send& poll :
+       holder_.Polls(manifest_, connected_, pins_.AboveLowest(quorum::kMaxHoldFallbacks), now))
     out.emplace_back(std::move(poll));
 }
 

@@ -175,6 +175,7 @@ struct VolumeCoreOptions {
   uint64_t seed = 1;           // random: claimants are drawn from it, and never twice in a cluster
   Duration lease_length = {};  // that its epochs declare (quorum/lease.h)
   Duration hold_ttl = quorum::kHoldTtl;
+  std::string reader_name = {};  // of its holds
 };
 
 class VolumeCore {
@@ -357,7 +358,7 @@ class VolumeCore {
   std::vector<Gone> gone_;
   bool fences_at_a_gap_ = false;
   ReadPins pins_;
-  backtrack::ReadHolder holder_{options_.seed, options_.hold_ttl};
+  backtrack::ReadHolder holder_{options_.seed, options_.reader_name, options_.hold_ttl};
   RetentionMarks marks_;
   quorum::IdleExpiry expiry_{options_.mark_every};
   CommitClock clock_;

@@ -1,12 +1,25 @@
 #include "compute/host/volume_host.h"
 
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "compute/host/volume_turn.h"
 #include "compute/io/clocks.h"
 
 namespace hexad::compute {
 namespace {
+
+std::string ReaderName(std::string name) {
+  if (name.empty()) name = absl::StrCat(program_invocation_short_name, " pid ", getpid());
+  std::array<char, 256> host{};
+  if (gethostname(host.data(), host.size() - 1) == 0) absl::StrAppend(&name, " on ", host.data());
+  return name;
+}
 
 VolumeCoreOptions CoreOptions(const VolumeEntry& entry, const OpenOptions& options) {
   VolumeCoreOptions core;
@@ -20,6 +33,7 @@ VolumeCoreOptions CoreOptions(const VolumeEntry& entry, const OpenOptions& optio
   core.commit_timeout = options.commit_timeout;
   core.seed = RandomNumber();
   core.lease_length = options.lease.length;
+  if (options.read_only) core.reader_name = ReaderName(options.reader_name);
   return core;
 }
 

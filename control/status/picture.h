@@ -210,9 +210,10 @@ struct VolumePicture {
   uint64_t shared_bytes = 0;
   // It can go back to this LSN and later; 0: not known.
   uint64_t retained_from = 0;
-  int64_t retained_time_us = 0;     // of that commit; 0: not known
-  uint64_t retained_log_limit = 0;  // log that each node may keep, so that it can go back
-  int64_t retention_window_ms = 0;  // 0: not known
+  int64_t retained_time_us = 0;        // of that commit; 0: not known
+  uint64_t retained_log_limit = 0;     // log that each node may keep, so that it can go back
+  int64_t retention_window_ms = 0;     // 0: not known
+  std::set<std::string> held_by = {};  // readers and unreleased clones that delay its GC
   std::vector<LeasePicture> leases = {};
   std::vector<PgPicture> pgs = {};
   bool vanished = false;                    // no responding node stores one of its PGs

@@ -2,7 +2,11 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
+#include <string>
 #include <utility>
+
+#include "absl/strings/str_cat.h"
 
 namespace hexad::control {
 namespace {
@@ -31,13 +35,20 @@ void AddSpaceUsage(const AdminClient::Descriptions& descriptions, ClusterPicture
     return std::pair(copy.has_usage(), BytesOfCopy(copy));
   };
   std::map<std::pair<uint64_t, uint64_t>, const v1::SegmentDescription*> largest;
+  std::map<uint64_t, std::set<std::string>> holders;
   for (size_t i = 0; i < descriptions.size(); ++i) {
     if (!descriptions[i].ok() || picture.nodes[i].state != NodeState::kUp) continue;
     for (const v1::SegmentDescription& copy : descriptions[i]->segments()) {
       const v1::SegmentDescription*& chosen = largest[{copy.timeline(), copy.pg()}];
       if (chosen == nullptr || rank(*chosen) < rank(copy)) chosen = &copy;
+      holders[copy.timeline()].insert(copy.readers().begin(), copy.readers().end());
+      for (const uint64_t ancestor : copy.held_ancestors()) {
+        if (!copy.name().empty())
+          holders[ancestor].insert(absl::StrCat("unreleased clone ", copy.name()));
+      }
     }
   }
+  for (VolumePicture& volume : picture.volumes) volume.held_by = holders[volume.timeline];
   for (const auto& [key, copy] : largest) {
     AddCopyUsage(*copy, picture.usage[copy->timeline()]);
     if (copy->dropped()) continue;

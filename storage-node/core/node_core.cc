@@ -231,18 +231,20 @@ void NodeCore::On(const ReadAsked& asked, Instant, Effects& out) {
 
 // --- background ----------------------------------------------------------------------------------
 
-void NodeCore::AdvanceHolds(Instant now) {
+void NodeCore::AdvanceHolds(Instant now, Effects& out) {
+  std::vector<HoldLapsed> lapsed;
   for (const auto& [pg, segment] : segments_) {
     const auto place = segment->timelines().place();
     if (place.has_value() && segment->config().membership.Joining(*place) != nullptr) {
       segment->holds().StartGrace(options_.hold_grace);
     }
-    segment->holds().Advance(now, sweeps_.disk_low());
+    segment->holds().Advance(now, sweeps_.disk_low(), lapsed);
   }
+  for (HoldLapsed& lapse : lapsed) out.emplace_back(std::move(lapse));
 }
 
 void NodeCore::On(const Tick&, Instant now, Effects& out) {
-  AdvanceHolds(now);
+  AdvanceHolds(now, out);
   idle_at_bytes_.reset();
   sweeps_.OnTick(now, segments_);
   TickScrub(now, out);

@@ -99,6 +99,8 @@ struct SegmentDescription {
   Lsn forked_at;
   bool dropped = false;  // kept for its clones alone; it answers nobody
   std::optional<TimelineUsage> usage = std::nullopt;  // nothing before this process's first sweep
+  std::vector<std::string> readers = {};              // that have a read hold on it
+  std::vector<TimelineId> held_ancestors = {};        // whose R waits for this clone's release
 };
 
 class Scrub;
@@ -249,7 +251,7 @@ class NodeCore {
   void PersistFor(Wait wait, StoreBatch batch, Effects& out);
   void Complete(Ticket ticket, bool persisted, Effects& out);
   // Starts a coalescing if one is due and none is under way: one at a time per node.
-  void AdvanceHolds(Instant now);
+  void AdvanceHolds(Instant now, Effects& out);
   void MaybeCoalesce(Effects& out);
   void MaybeSweep(Effects& out);
   void StartCoalescing(CoalescePlan plan, Effects& out);

@@ -348,10 +348,21 @@ struct EraseDisk {
   quorum::Rollback rollback;
 };
 
+// For the log: the segment no longer keeps this read point for its reader.
+struct HoldLapsed {
+  enum class Cause : uint8_t { kNotRenewed, kTooMuchLog, kDiskLow, kBelowFloor };
+
+  TimelineId timeline;
+  Lsn read_point;
+  Cause cause = Cause::kNotRenewed;
+  std::string reader;
+  friend bool operator==(const HoldLapsed&, const HoldLapsed&) = default;
+};
+
 using NodeEffect =
     std::variant<Persist, Reply, ServeRead, ServeGossip, ServeFetch, ServeFind, AskPeer, Coalesce,
                  ServeScrub, ScrubOwn, ScrubPeer, Repair, CallRefused, FormDone, RegisterDone,
                  DropSegmentsDone, AskFill, ServeFill, CheckFill, OrderDone, SendStamps, StampsDone,
-                 AskSummary, SummaryDone, DiskQuarantined, EraseDisk>;
+                 AskSummary, SummaryDone, DiskQuarantined, HoldLapsed, EraseDisk>;
 
 }  // namespace hexad::storage_node

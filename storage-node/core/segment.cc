@@ -395,8 +395,14 @@ void Segment::Describe(Instant now, std::vector<SegmentDescription>& out) const 
     for (const quorum::Inherited& from : quorum::InheritedBy(timeline.log.begun())) {
       d.ancestors.push_back(from.timeline());
       d.forked_at = from.end.at;
+      const SegmentTimeline* ancestor = timelines_.Alive(from.timeline());
+      if (ancestor == nullptr || timeline.released || timeline.dropped) continue;
+      if (ancestor->manifest.has_value() && ancestor->retained == from.end.at) {
+        d.held_ancestors.push_back(from.timeline());
+      }
     }
     d.dropped = timeline.dropped;
+    d.readers = holds_.Readers(id);
     if (timeline.sweep.last().has_value()) d.usage = timeline.sweep.last()->usage;
     out.push_back(std::move(d));
   }

@@ -54,6 +54,8 @@ void Describe(const SegmentDescription& segment, v1::SegmentDescription* out) {
   for (const TimelineId ancestor : segment.ancestors) out->add_ancestors(ancestor.value());
   out->set_forked_at(segment.forked_at.value());
   out->set_dropped(segment.dropped);
+  for (const std::string& reader : segment.readers) out->add_readers(reader);
+  for (const TimelineId held : segment.held_ancestors) out->add_held_ancestors(held.value());
   if (segment.usage.has_value()) Describe(*segment.usage, out->mutable_usage());
 }
 
@@ -82,6 +84,13 @@ void Describe(const RecentWrites::Summary& writes, v1::RecentWrites* out) {
   out->set_p50_us(static_cast<uint64_t>(writes.median.micros()));
   out->set_max_us(static_cast<uint64_t>(writes.longest.micros()));
   out->set_waiting_us(static_cast<uint64_t>(writes.waiting.micros()));
+}
+
+const char* LapseText(HoldLapsed::Cause cause) {
+  if (cause == HoldLapsed::Cause::kNotRenewed) return "the reader exited or is unreachable";
+  if (cause == HoldLapsed::Cause::kTooMuchLog) return "too much log was written since it began";
+  return cause == HoldLapsed::Cause::kDiskLow ? "disk space is low"
+                                              : "a repair raised the GC floor";
 }
 
 // What the core does not know of the disk.
@@ -285,6 +294,14 @@ void RunningNode::On(const EraseDisk& erase) const {
 }
 
 // ---- background ---------------------------------------------------------------------------------
+
+void RunningNode::On(const HoldLapsed& lapse) const {
+  spdlog::warn(
+      "{}: timeline {:x}: the read hold of {} at LSN {} lapsed: {}. Reads at that LSN may fail; "
+      "use hexad clone to keep a state",
+      options_.node.value(), lapse.timeline.value(), lapse.reader, lapse.read_point.value(),
+      LapseText(lapse.cause));
+}
 
 void RunningNode::On(Coalesce coalesce) {
   auto shared = std::make_shared<Coalesce>(std::move(coalesce));

@@ -179,6 +179,7 @@ Ending Run(Flags flags) {
   if (const auto real = std::filesystem::canonical(flags.folder, error); !error) {
     flags.folder = real;
   }
+  flags.open.reader_name = absl::StrCat("mount ", flags.folder);
   // Other commands find this process by what it has open in the cluster's folder.
   if (open(flags.open.topology.c_str(), O_RDONLY | O_CLOEXEC) < 0) {
     return {kFailed, absl::ErrnoToStatus(errno, absl::StrCat("cannot read ", flags.open.topology))};

@@ -129,6 +129,7 @@ absl::Status TryOpen(const OpenSpec& spec, OpenedVolume& opened) {
   }
   OpenOptions options;
   options.read_only = true;
+  options.reader_name = spec.reader_name;
   auto volume = opened.cluster->Open(spec.volume, options);
   if (!volume.ok()) return volume.status();
   opened.volume = *std::move(volume);

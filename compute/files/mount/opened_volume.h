@@ -19,6 +19,7 @@ struct OpenSpec {
   bool pauses_syncs = false;  // sync_pause.h
   bool standby = false;       // waits until the volume has no live writer
   bool leased = false;
+  std::string reader_name = {};  // OpenOptions::reader_name
 };
 
 struct OpenedVolume {

@@ -6,6 +6,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <string>
+#include <vector>
 
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
@@ -18,37 +21,43 @@ class SegmentHolds {
   // A hold lapses once the segment has received this much log while its read point stood still.
   static constexpr uint64_t kMaxLogBytes = uint64_t{4} << 30;
   static constexpr size_t kMaxHolders = 4096;  // per timeline
+  static constexpr size_t kMaxNamedReaders = 8;
 
   explicit SegmentHolds(SegmentTimelines& timelines) : timelines_(timelines) {}
 
   // Grants, moves or releases the poll's hold. REQUIRES: it has one, and its timeline is alive.
   quorum::ReadHold Take(const quorum::Poll& poll, Instant now);
   void CountLog(TimelineId timeline, uint64_t bytes);
-  // Readers may have holds that this segment does not know. No floor rises until `length` after
-  // the next Advance.
+  // Readers may have unknown holds on the timelines that exist now. Their floors do not rise until
+  // `length` after the next Advance.
   void StartGrace(Duration length);
   // Ends the holds and the grace period that are over. A low disk ends them all.
-  void Advance(Instant now, bool disk_low);
+  // Adds the lapses that `lapsed` does not list yet.
+  void Advance(Instant now, bool disk_low, std::vector<HoldLapsed>& lapsed);
+  // Who holds the timeline, lowest read point first; at most kMaxNamedReaders.
+  std::vector<std::string> Readers(TimelineId timeline) const;
 
  private:
   struct Hold {
-    Lsn read_point;
+    std::set<Lsn> read_points;  // the lowest is held; empty if all have lapsed
+    Lsn lapsed_up_to;           // a renewal cannot revive these
     Instant until;
     uint64_t log_bytes_before = 0;
+    std::string reader;
+
+    Lsn lowest() const { return read_points.empty() ? Lsn::Max() : *read_points.begin(); }
   };
   struct Holds {
-    std::map<uint64_t, Hold> by_holder;  // lapsed ones too, so that a renewal cannot revive them
+    std::map<uint64_t, Hold> by_holder;
     uint64_t log_bytes = 0;
-
-    bool HasLapsed(const Hold& hold) const {
-      return log_bytes - hold.log_bytes_before > kMaxLogBytes;
-    }
   };
   struct Grace {
     Duration length;
     Instant until = Instant::Never();
+    std::set<TimelineId> timelines = {};
   };
 
+  std::optional<HoldLapsed::Cause> WhyLapsed(TimelineId id, const Hold& hold, Instant now) const;
   Lsn Lowest(TimelineId timeline) const;
   void CapFloors();
 

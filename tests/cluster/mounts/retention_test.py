@@ -55,6 +55,8 @@ class RetentionTest(harness.ClusterTest):
         past = self.mount("v@now", "past")
         write(self.files / "held", os.urandom(MIB))
         self.expire()
+        self.assertIn(f"held by mount {past} on ", self.hexad("status"))
+        self.assertIn(f"mount {past} on ", self.hexad("volume", "list"))
         self.assertEqual((past / "held").read_bytes(), held)
 
     def test_without_a_writer(self):

@@ -86,14 +86,24 @@ TEST_F(SegmentRetention, AHoldLapsesBehindTooMuchLogUntilItMoves) {
   SegmentTimelines timelines(node.options.node, {node.Members(), kTestPageSize, PageNo(0), 16}, {});
   TimelineState state;
   state.path = node.First();
-  timelines.Add(node.timeline, std::move(state));
   SegmentHolds holds(timelines);
-  quorum::Poll poll{.to = node.To(Epoch(1)), .hold = quorum::ReadHold{Lsn(3), 1000}};
+  holds.StartGrace(quorum::kHoldTtl);  // does not cover the timeline, which comes later
+  timelines.Add(node.timeline, std::move(state));
+  quorum::Poll poll{.to = node.To(Epoch(1)),
+                    .hold = quorum::ReadHold{Lsn(3), 1000, {Lsn(7)}, "a\nb"}};
   EXPECT_EQ(holds.Take(poll, node.now).ttl_ms, 1000U);
-  holds.CountLog(node.timeline, SegmentHolds::kMaxLogBytes + 1);
-  EXPECT_EQ(holds.Take(poll, node.now).ttl_ms, 0U);
-  EXPECT_EQ(timelines.At(node.timeline).log.read_hold(), Lsn::Max());
-  poll.hold->read_point = Lsn(4);
+  EXPECT_EQ(holds.Readers(node.timeline), std::vector<std::string>{"a?b"});
+  for (const auto& [lost, next] : {std::pair(Lsn(3), Lsn(7)), std::pair(Lsn(7), Lsn::Max())}) {
+    holds.CountLog(node.timeline, SegmentHolds::kMaxLogBytes + 1);
+    std::vector<HoldLapsed> lapsed;
+    holds.Advance(node.now, /*disk_low=*/false, lapsed);
+    const HoldLapsed expected{node.timeline, lost, HoldLapsed::Cause::kTooMuchLog, "a?b"};
+    EXPECT_EQ(lapsed, std::vector{expected});
+    EXPECT_EQ(holds.Take(poll, node.now).ttl_ms, 0U);
+    EXPECT_EQ(timelines.At(node.timeline).log.read_hold(), next);
+  }
+  EXPECT_TRUE(holds.Readers(node.timeline).empty());
+  poll.hold->read_point = Lsn(8);
   EXPECT_EQ(holds.Take(poll, node.now).ttl_ms, 1000U);
 }
 
