@@ -54,6 +54,8 @@ class RetentionTest(harness.ClusterTest):
         write(self.files / "held", held)
         past = self.mount("v@now", "past")
         write(self.files / "held", os.urandom(MIB))
+        for node in range(1, 7):  # each forgets the hold
+            self.hexad("restart", f"n{node}", "--force")
         self.expire()
         self.assertIn(f"held by mount {past} on ", self.hexad("status"))
         self.assertIn(f"mount {past} on ", self.hexad("volume", "list"))

@@ -127,6 +127,21 @@ TEST_F(SegmentRetention, ExpirySkipsAConnectedWriterAndALaterPromise) {
   EXPECT_EQ(FloorAfter(30), Lsn::None());
 }
 
+TEST(IdleCopy, StoresItsVdlOnceItsRecordsHaveExpired) {
+  NodeUnderTest node;
+  node.Form();
+  quorum::CreateSegment create = node.Create();
+  create.first_page = PageNo(16);
+  node.Ask(create);
+  node.Ask(node.BeginOf(node.First()));
+  for (const Lsn vdl : {Lsn(9), Lsn(20)}) {
+    node.Ask(node.Tell(Epoch(1), vdl, Lsn(5)));
+    node.Tick();
+    ASSERT_TRUE(node.Start().ok());
+    EXPECT_EQ(node.core->Describe(node.now).at(0).vdl_heard, Lsn(9)) << "until PGMRPL passes it";
+  }
+}
+
 TEST_F(SegmentRetention, AnRThatWasNotWrittenIsNotReported) {
   node.Do(StreamClosed{kConn});
   node.Do(Expire(Lsn(10)));  // above VDL
