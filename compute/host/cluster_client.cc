@@ -31,7 +31,6 @@ constexpr Duration kCreateTimeout = Duration::Seconds(5);
 constexpr Duration kCreateGrace = Duration::Seconds(1);
 constexpr Duration kDescribeTimeout = Duration::Seconds(2);
 constexpr Duration kLeaseReturnTimeout = Duration::Seconds(1);
-constexpr Duration kDisksTimeout = Duration::Millis(300);
 
 absl::Status CheckOptions(const CreateOptions& options) {
   if (absl::Status status = options.retention.Check(); !status.ok()) return status;
@@ -63,9 +62,9 @@ absl::StatusOr<ClusterView> ClusterClient::ViewForPlacing(size_t copies) {
   for (const auto& [id, channel] : nodes_->directory->Known()) view.nodes[id] = channel->az();
   if (view.nodes.size() > copies) {  // otherwise there is no choice
     // No volume waits for orders that cannot be read: a repair moves what lands on a drained node.
-    view.orders = ReadOrders(registers_, kDisksTimeout).value_or(NodeOrders());
+    view.orders = ReadOrders(registers_, kDescribeTimeout).value_or(NodeOrders());
   }
-  for (const v1::NodeDescription& node : DescribeNodes(false, kDisksTimeout)) {
+  for (const v1::NodeDescription& node : DescribeNodes(false, kDescribeTimeout)) {
     auto report = proto::FromWire(node);
     if (!report.ok()) return report.status();
     view.reports[NodeId(node.node())] = *std::move(report);
