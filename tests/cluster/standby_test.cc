@@ -191,27 +191,31 @@ TEST_F(Standby, OneOfTwoTakesEveryVolumeThatTheWriterServedAndNoOther) {
   load_->Start();
   ASSERT_NO_FATAL_FAILURE(AwaitCommitsAt("compute"));
   EXPECT_THAT(unit::PqClient(PortOf("standby-1"), "main").error(), HasSubstr("is a standby"));
-  const uint32_t epoch = EpochOf("main");
   Do({"kill", "az:a"});
-  ASSERT_NO_FATAL_FAILURE(AwaitCommitsAt("standby-1"));
-  Await("volume dev", [&] { return EpochOf("dev") != 0; });
-  EXPECT_EQ(EpochOf("main"), epoch + 1) << "nobody else has tried";
+  // standby-1 goes first only if it responds to standby-2 in time. failover_test.cc checks the order.
+  ASSERT_NO_FATAL_FAILURE(Await("one writer", [&] {
+    return EpochOf("dev") != 0 && load_->last_port() == PortOf(Writer()) &&
+           RoleOf("standby-1") != RoleOf("standby-2");
+  }));
+  const size_t winner = RoleOf("standby-1") == "writer" ? 0 : 1;
+  const std::string& other = standbys[1 - winner];
+  ASSERT_NO_FATAL_FAILURE(AwaitCommitsAt(standbys[winner]));
   EXPECT_EQ(EpochOf("closed") + EpochOf("unused"), 0u);
   const nlohmann::json status = cluster_->Run({"status", "--json"}).Json();
-  EXPECT_EQ(status.at("computes").at(1).at("role"), "writer");
-  EXPECT_EQ(status.at("computes").at(2).at("role"), "standby");
+  EXPECT_EQ(status.at("computes").at(1 + winner).at("role"), "writer");
+  EXPECT_EQ(status.at("computes").at(2 - winner).at("role"), "standby");
   const std::string connect = status.at("connect");
   EXPECT_THAT(Do({"status"}), HasSubstr(connect));
   const std::unique_ptr<PGconn, void (*)(PGconn*)> found(PQconnectdb(connect.c_str()), PQfinish);
   EXPECT_EQ(PQstatus(found.get()), CONNECTION_OK) << PQerrorMessage(found.get());
   Do({"sql", "dev", "-c", "create table t (a integer)"});
 
-  ASSERT_NO_FATAL_FAILURE(AwaitFollowing("standby-2", "dev"));
-  KillWriter("standby-1");
-  ASSERT_NO_FATAL_FAILURE(AwaitCommitsAt("standby-2"));
+  ASSERT_NO_FATAL_FAILURE(AwaitFollowing(other, "dev"));
+  KillWriter(standbys[winner]);
+  ASSERT_NO_FATAL_FAILURE(AwaitCommitsAt(other));
   Await("volume dev", [&] { return EpochOf("dev") != 0; });
   Do({"up"});
-  EXPECT_EQ(Writer(), "standby-2");
+  EXPECT_EQ(Writer(), other);
   ExpectNothingLost();
   Do({"down"});
   EXPECT_THAT(launcher().LastLogLines("compute", 100), testing::Not(HasSubstr("the writer now")));
