@@ -139,16 +139,19 @@ TEST_F(MountTest, PacksItsLog) {
 
 TEST_F(MountTest, GivesBackAFileOfSeveralSteps) {
   const std::string at = Mount("large");
-  const auto before = fs::space(at).free;
+  const auto used = [&] {
+    const fs::space_info space = fs::space(at);
+    return space.capacity - space.free;
+  };
+  const auto before = used();
   ASSERT_EQ(
       RunProgram({"/bin/dd", "if=/dev/zero", "of=" + at + "/a", "bs=1M", "count=400"}).exit_code,
       0);
-  ASSERT_LT(fs::space(at).free + (399 << 20), before);
+  ASSERT_GT(used(), before + (399 << 20));
   fs::remove(at + "/a");
   // Sooner than the housekeeping, which tidies every ten seconds.
-  const absl::Status freed = launcher::WaitUntil({"its pages", launcher::Millis(5'000), ""}, [&] {
-    return fs::space(at).free + (1 << 20) > before;
-  });
+  const absl::Status freed = launcher::WaitUntil({"its pages", launcher::Millis(5'000), ""},
+                                                 [&] { return used() < before + (1 << 20); });
   EXPECT_TRUE(freed.ok()) << freed;
 }
 
