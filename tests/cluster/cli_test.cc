@@ -110,6 +110,7 @@ class Cli : public testing::Test {
 std::unique_ptr<ScratchCluster> Cli::cluster_;
 
 TEST_F(Cli, StatusJsonHasTheFieldsThatProgramsWereTold) {
+  cluster_->AwaitWhole();
   const nlohmann::json status = Status();
   ASSERT_EQ(status.at("nodes").size(), 6u);
   for (const char* field : {"id", "az", "address", "pid", "state", "incarnation"}) {
@@ -138,6 +139,7 @@ TEST_F(Cli, StatusJsonHasTheFieldsThatProgramsWereTold) {
 }
 
 TEST_F(Cli, StatusForPeopleHasNoColourWhenPiped) {
+  cluster_->AwaitWhole();
   const Outcome status = Run({"status"});
   EXPECT_EQ(status.exit_code, 0);
   EXPECT_THAT(status.out, Not(HasSubstr("\033")));

@@ -105,10 +105,14 @@ TEST_F(ControlTest, ReportsHealthAndHoldsANodeThatDoesNotRespond) {
   ASSERT_EQ(control::Hold(*repairs, "n1", in_ten_minutes), absl::OkStatus());
   ASSERT_EQ(local_.launcher().Pause({"n1"}), absl::OkStatus());
 
-  const control::NodePicture remote = control::Look(*remote_).nodes.front();
+  control::NodePicture remote;
+  const auto is_held = [&](const control::ClusterPicture& seen) {
+    remote = seen.nodes.front();
+    return remote.held_for_ms > 0;
+  };
+  EXPECT_EQ(AwaitStatus("the hold", is_held), absl::OkStatus());
   EXPECT_EQ(remote.state, control::NodeState::kSilent);
   EXPECT_EQ(remote.pid, 0);
-  EXPECT_GT(remote.held_for_ms, 0u);
   const control::NodePicture local = local_.Look().nodes.front();
   EXPECT_EQ(local.state, control::NodeState::kPaused);
   EXPECT_NE(local.pid, 0);

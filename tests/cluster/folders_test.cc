@@ -8,6 +8,7 @@
 #include <regex>
 
 #include "absl/strings/str_cat.h"
+#include "launcher/machine/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -51,8 +52,15 @@ class Folders : public testing::Test {
   static std::string Beside(const std::string& name) {
     return fs::path(folder_).parent_path() / name;
   }
+  // A running node may delete a file during the copy.
   static void Copy(const std::string& from, const std::string& to) {
-    fs::copy(from, to, fs::copy_options::recursive);
+    std::error_code error;
+    const absl::Status copied = launcher::WaitUntil({"a copy", launcher::Millis(60'000), ""}, [&] {
+      fs::remove_all(to);
+      fs::copy(from, to, fs::copy_options::recursive, error);
+      return !error;
+    });
+    EXPECT_TRUE(copied.ok()) << error.message();
   }
 
   inline static std::unique_ptr<ScratchFolder> scratch_;

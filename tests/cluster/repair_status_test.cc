@@ -115,6 +115,7 @@ TEST_F(RepairStatus, EqualsWhatTheNewDiskSaysAtEachStageOfAWipe) {
   });
   EXPECT_GE(percents.size(), 2u) << "the percent never moved";
 
+  cluster_.AwaitWhole();
   const nlohmann::json whole = Status();
   EXPECT_EQ(whole["volumes"][0]["pgs"][0]["membership_epoch"], AskN6().epoch);
   EXPECT_TRUE(whole["volumes"][0]["pgs"][0]["replacing"].empty());

@@ -34,7 +34,21 @@ class RepairVerbs : public testing::Test {
     EXPECT_TRUE(cluster_.launcher().Lock().ok()) << "it reads the record again";
     auto repairs = control::Repairs::Connect(cluster_.launcher().cluster());
     EXPECT_TRUE(repairs.ok()) << repairs.status();
-    return repairs.ok() ? repairs->repairer().Look() : compute::RepairState();
+    compute::RepairState now;
+    if (!repairs.ok()) return now;
+    const auto is_missing = [&](const launcher::NodeRecord& node) {
+      const bool listed = Read("topology.toml").find('"' + node.id + '"') != std::string::npos;
+      return listed && !now.view.reports.contains(NodeId(node.id)) &&
+             cluster_.launcher().StateOf(node.id) == launcher::ProcessState::kUp;
+    };
+    const absl::Status complete =
+        launcher::WaitUntil({"a survey without a timeout", launcher::Millis(60'000), ""}, [&] {
+          now = repairs->repairer().Look();
+          return now.view.orders.has_value() &&
+                 std::ranges::none_of(cluster_.launcher().record().nodes, is_missing);
+        });
+    EXPECT_TRUE(complete.ok()) << complete;
+    return now;
   }
   size_t PgsOn(const std::string& node) {
     return std::ranges::count_if(Look().health.pgs, [&](const compute::PgHealth& pg) {

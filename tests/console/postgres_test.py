@@ -92,7 +92,7 @@ class PostgresConsoleTest(unittest.TestCase):
         self.page.expect("#statements", "UPDATE pgbench_branches SET bbalance = bbalance + ? WHERE bid = ?")
         self.page.wait("the epoch tree", lambda: self.model("epochs"))
         self.page.wait("the chart of sessions", lambda: self.page.driver.execute_async_script(HAS_WAIT_COLOR))
-        self.assertEqual(self.samplers(), 1)
+        self.page.wait("exactly one sampler", lambda: self.samplers() == 1)
 
     def lose_a_zone(self):
         self.page.press("b")

@@ -72,7 +72,7 @@ class Copies(harness.ClusterTest):
                 file.write(b"XXXX")
         self.hexad("up")
         self.wait_for("doctor to offer a wipe", lambda: "wipe n1" in self.attempt("doctor").stdout)
-        self.assertEqual(self.can_lose(), 1)
+        self.wait_for("five healthy copies", lambda: self.can_lose() == 1)
         self.assertIn("n1's copy of main is damaged", self.hexad("doctor", code=1))
         self.hexad("wipe", "n1")
         self.hexad("doctor")

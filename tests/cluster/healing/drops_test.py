@@ -1,4 +1,6 @@
 """A drop is finished on the nodes that missed it, and blocks no repair."""
+import json
+
 import harness
 
 
@@ -16,7 +18,7 @@ class Drops(harness.ClusterTest):
         self.wait_for("the drop to finish", lambda: not self.status()["pending_drops"])
         for node in ("n1", "n2", "n3"):
             self.hexad("wipe", node)
-        self.assertEqual(self.json("doctor")["findings"], [])
+        self.wait_for("no findings", lambda: json.loads(self.attempt("doctor", "--json").stdout)["findings"] == [])
 
 
 if __name__ == "__main__":

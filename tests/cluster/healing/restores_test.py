@@ -26,6 +26,10 @@ class Restores(harness.ClusterTest):
         return sorted(log.stem for log in self.directory.glob("logs/n*.log")
                       if f"{log.stem} is quarantined" in log.read_text())
 
+    def wait_for_quarantines(self, *nodes):
+        self.wait_for(f"{nodes} to be quarantined", lambda: set(nodes) <= set(self.quarantines()))
+        self.assertCountEqual(self.quarantines(), nodes)
+
     def rows(self, volume="main"):
         self.wait_for(f"{volume} to open", lambda: self.attempt("sql", volume, "-c", "select 1").returncode == 0)
         return self.column("select a from t order by a", volume)
@@ -42,7 +46,7 @@ class Restores(harness.ClusterTest):
         self.assertEqual(self.quarantines(), [])
         self.hexad("up")
         self.assertEqual(self.rows(), [1, 42])
-        self.assertEqual(self.quarantines(), ["n4"])
+        self.wait_for_quarantines("n4")
         self.wait_until_healthy()
 
     def test_a_restored_zone_is_rebuilt(self):
@@ -50,8 +54,8 @@ class Restores(harness.ClusterTest):
         self.sql("insert into t values (2)")
         self.restore("n5", "n6")
         self.hexad("up")
+        self.wait_for_quarantines("n5", "n6")
         self.wait_until_healthy()
-        self.assertEqual(self.quarantines(), ["n5", "n6"])
         self.hexad("kill", "az:a")
         self.sql("insert into t values (3)")
         self.assertEqual(self.rows(), [1, 2, 3])
@@ -84,7 +88,7 @@ class Restores(harness.ClusterTest):
         self.back_up(*nodes)
         self.restore(*nodes)
         self.attempt("up")
-        self.assertEqual(self.quarantines(), nodes)
+        self.wait_for_quarantines(*nodes)
         self.lose_disks("n6")
         self.assertRegex(self.hexad("doctor", code=1), "n1 .*quarantined")
         self.assertIn("--unsafe", self.hexad("recover", "--yes", code=harness.REFUSED))

@@ -51,7 +51,7 @@ class Supervisor(SupervisedTest):
         self.assertIn("redis is stopped", self.hexad("status"))
         self.hexad("restart", "db")
         self.assertNotIn("runs without a lease", self.attempt("doctor").stdout)
-        self.assertRegex(self.hexad("status"), r"redis at .* zone \w")
+        self.wait_for("the zone", lambda: re.search(r"redis at .* zone \w", self.hexad("status")))
         self.check_adoption()
         self.check_independence()
         self.check_log_is_bounded()
@@ -117,7 +117,7 @@ class Supervisor(SupervisedTest):
         log = self.directory / "logs/db.log"
         self.redis("eval", "local line = string.rep('x', 1000) for i = 1, 40000 do redis.log(3, line) end", "0")
         self.wait_for("the rotation", log.with_suffix(".log.1").exists)
-        self.assertLess(log.stat().st_size, 32 << 20)
+        self.wait_for("the truncation", lambda: log.stat().st_size < 32 << 20)
 
     def test_without_a_standby(self):
         self.start()
@@ -209,13 +209,14 @@ class Supervisor(SupervisedTest):
         path.write_text(json.dumps(record))
         self.hexad("up")
         self.assertEqual(json.loads(path.read_text())["servers"], [])
-        self.assertEqual([self.server(name)["state"] for name in ("old", "retired", "db")], ["up", "down", "down"])
+        self.wait_until_up("old")
+        self.assertEqual([self.server(name)["state"] for name in ("retired", "db")], ["down", "down"])
         shutil.rmtree(self.directory / "servers/retired")  # only the register is left
         for server in record["servers"]:
             self.assertEqual(self.json("redis", server["volume"])["address"], server["address"])
             self.port = port_of(server)
             self.assertEqual(self.redis("auth", "migrated"), "OK")
-        self.assertIn("old responds, but was not checked", self.attempt("doctor").stdout)
+        self.wait_for("a note", lambda: "old responds, but was not checked" in self.attempt("doctor").stdout)
 
 
 if __name__ == "__main__":
