@@ -30,11 +30,6 @@ class Forwarder(socketserver.ThreadingTCPServer):
                     (target if source is request else request).sendall(data)
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
-
-
 class Addresses(harness.ClusterTest):
     def setUp(self):
         self.start()
@@ -63,7 +58,7 @@ class Addresses(harness.ClusterTest):
     def start_writer(self, **changed_ports):
         """Replaces the cluster's compute by one with its own cluster file."""
         self.hexad("kill", "compute")
-        self.sql_address = f"127.0.0.1:{free_port()}"
+        self.sql_address = f"127.0.0.1:{self.reserve_port()}"
         self.spawn("compute", "--topology", self.write_cluster_file(self.scratch, **changed_ports), "--volume", "main",
                    "--sql", self.sql_address, "--no-repair")
         self.wait_for("the first commit", lambda: self.insert().returncode == 0)
@@ -104,7 +99,7 @@ class Addresses(harness.ClusterTest):
     def test_writer_follows_a_node_to_its_new_address(self):
         for target in ("n4", "az:a"):
             self.hexad("kill", target, "--force")
-        cluster_file = self.write_cluster_file(self.directory, n4=free_port())
+        cluster_file = self.write_cluster_file(self.directory, n4=self.reserve_port())
         self.spawn("storage-node", "--id", "n4", "--data", self.data("n4"), "--topology", cluster_file)
         self.wait_for("a commit", lambda: self.attempt("sql", "insert into t values (1)").returncode == 0)
 

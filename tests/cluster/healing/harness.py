@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import shutil
+import socket
 import subprocess
 import sys
 import time
@@ -75,6 +76,13 @@ class ClusterTest(unittest.TestCase):
         self.data(node).mkdir(exist_ok=True)
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={size}", "tmpfs", self.data(node)], check=True)
         self.addCleanup(subprocess.run, ["umount", "--lazy", self.data(node)], check=True)
+
+    def reserve_port(self):
+        """The kernel assigns the port to nobody else, but a server with SO_REUSEADDR can bind it."""
+        holder = self.enterContext(socket.socket())
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        holder.bind(("127.0.0.1", 0))
+        return holder.getsockname()[1]
 
     def wait_for(self, what, condition):
         """Returns the first true result of `condition`."""

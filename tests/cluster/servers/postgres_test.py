@@ -4,7 +4,6 @@ import os
 import pathlib
 import re
 import shutil
-import socket
 
 from engine_case import EngineCase, main
 
@@ -110,8 +109,7 @@ class PostgresTest(EngineCase):
         version = max(int(path.parts[4]) for path in pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"))
         old, space = self.server_directory("old"), self.server_directory("space")
         etc = self.server_directory("etc")
-        with socket.create_server(("127.0.0.1", 0)) as unused:
-            self.ports["old"] = unused.getsockname()[1]
+        self.ports["old"] = self.reserve_port()
         (old / "password").write_text(PASSWORD)
         (old / "password").chmod(0o644)
         self.shell(f"pg_createcluster {version} imported -d {old}/data -s {old} -l {old}/log -p {self.ports['old']}"
