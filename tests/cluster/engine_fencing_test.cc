@@ -133,16 +133,16 @@ class ContenderTest : public EngineTest {
                                  [lsn](const auto& member) { return member.scl >= lsn; });
   }
 
-  // A volume with "before" in page 0; node 6 is down, 1 and 2 have promised a contender that is
+  // A volume with "before" in page 0; `stopped` are down, 1 and 2 have promised a contender that is
   // gone. Null if that failed.
-  std::shared_ptr<Volume> WrittenThenHalfPromised() {
+  std::shared_ptr<Volume> WrittenThenHalfPromised(const std::vector<int>& stopped = {6}) {
     Create();
     OpenOptions patient;
     patient.commit_timeout = Duration::Seconds(60);
     auto volume = OpenTestVolume(*cluster_, patient);
     if (volume == nullptr || !Put(*volume, 0, "before").ok()) return nullptr;
     EXPECT_TRUE(Eventually([&] { return CopiesOf(*volume, volume->vdl()) == 6; }));
-    nodes_.Stop(6);
+    for (const int node : stopped) nodes_.Stop(node);
     Promise(*volume, 1);
     Promise(*volume, 2);
     return HasFatalFailure() ? nullptr : volume;
@@ -168,10 +168,9 @@ TEST_F(ContenderTest, ThatDiedHalfWayDoesNotStopFiveNodesOfSix) {
 
 // Only nodes 3 and 4 take the second record, and the next epoch opens without them.
 TEST_F(ContenderTest, MayCostWhatWasNotDurableAndNothingElse) {
-  const auto volume = WrittenThenHalfPromised();
+  const auto volume = WrittenThenHalfPromised({5, 6});
   ASSERT_NE(volume, nullptr);
   const EpochId first = volume->Status().epoch;
-  nodes_.Stop(5);
   Mtr mtr = volume->BeginMtr();
   ASSERT_TRUE(mtr.Write(PageNo(0), 0, "doomed").ok());
   const auto doomed = volume->Commit(std::move(mtr));

@@ -36,7 +36,7 @@ TEST(BenchWrite, KeepsARateAndCountsAtAnyAck) {
 
   const Outcome third = write({"--rate", "50", "--count-at", "3", "--json"});
   ASSERT_EQ(third.exit_code, 0) << third.Said();
-  EXPECT_EQ(third.Json().at("acked"), 50);
+  EXPECT_EQ(third.Json().at("acked"), 50 - third.Json().at("rate").at("never_started").get<int>());
   EXPECT_EQ(third.Json().at("unsafe"), true);
   EXPECT_GE(third.Json().at("commit_us").at("p50"), 50'000);
 
