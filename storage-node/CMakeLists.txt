@@ -21,9 +21,13 @@ else()
 endif()
 target_link_options(hexad_storage_node_store INTERFACE LINKER:--undefined=HexadExtendCrc,${in_its_place})
 
+# Ring 0: pointers into value files, and the decisions to copy and delete these files.
+file(GLOB value_core_sources CONFIGURE_DEPENDS values/core/*.cc)
+hexad_library(hexad_values_core SOURCES ${value_core_sources} LINK hexad_storage_node_core)
+
 # Ring 1: value files, with that store as their index.
 file(GLOB value_sources CONFIGURE_DEPENDS values/*.cc)
-hexad_library(hexad_storage_node_values SOURCES ${value_sources} LINK hexad_storage_node_store)
+hexad_library(hexad_storage_node_values SOURCES ${value_sources} LINK hexad_values_core hexad_storage_node_store)
 
 # Ring 1: everything else that touches the outside.
 file(GLOB io_sources CONFIGURE_DEPENDS io/*.cc)

@@ -12,8 +12,8 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "storage-node/log/store_batch.h"
-#include "storage-node/values/value_file_id.h"
-#include "storage-node/values/value_pointer.h"
+#include "storage-node/values/core/value_file_id.h"
+#include "storage-node/values/core/value_pointer.h"
 
 namespace hexad::storage_node {
 

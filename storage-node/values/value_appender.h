@@ -11,9 +11,6 @@
 
 namespace hexad::storage_node {
 
-// Appends are padded to this, so that a torn write cannot reach bytes that were synced earlier.
-inline constexpr size_t kValueBlockBytes = 4096;
-
 class ValueAppender {
  public:
   explicit ValueAppender(ValueFiles& files) : files_(files) {}

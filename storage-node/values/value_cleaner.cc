@@ -1,21 +1,11 @@
 #include "storage-node/values/value_cleaner.h"
 
-#include <algorithm>
-#include <string>
 #include <utility>
-
-#include "quorum/base/check.h"
 
 namespace hexad::storage_node {
 namespace {
 
-// Cleaning stops when one part in so many is dead. With uniformly random overwrites, a third costs
-// 0.7 copied bytes for each byte written, and a quarter 1.2.
-constexpr uint64_t kDeadShare = 3;
-constexpr uint64_t kUrgentDeadShare = 16;
-// One index scan copies up to so many files' worth before their space is freed.
-constexpr uint64_t kFilesPerRound = 8;
-constexpr uint64_t kAppendsPerFile = 16;
+constexpr size_t kMaxCachedPointerBytes = size_t{15} << 20;  // about 550,000 versions
 
 // A malformed pointer refers to nothing; a read of it fails.
 ValuePointer ExtentsOf(std::string_view pointer) {
@@ -24,154 +14,137 @@ ValuePointer ExtentsOf(std::string_view pointer) {
 
 }  // namespace
 
-uint64_t ValueCleaner::FileUse::DeadBytes() const {
-  return state.bytes - std::min(state.bytes, log_bytes + version_bytes);
-}
+ValueCleaner::ValueCleaner(ValueWriter& writer, ValueOwner owner, bool urgent)
+    : writer_(writer),
+      index_(writer.index()),
+      files_(writer.files()),
+      owner_(std::move(owner)),
+      urgent_(urgent),
+      plan_(writer.BeginCleaning(owner_), files_.options().file_bytes, urgent) {}
 
-absl::StatusOr<StoreUsage> ValueCleaner::Run(bool urgent) && {
-  for (const auto& [id, state] : writer_.BeginCleaning(owner_)) uses_[id.number].state = state;
-  if (auto status = Count(); !status.ok()) return status;
-  absl::Status status = Clean(urgent);
+absl::StatusOr<StoreUsage> ValueCleaner::Run() && {
+  if (auto status = CountLog(); !status.ok()) return status;
+  if (auto status = CountVersions(); !status.ok()) return status;
+  absl::Status status = Clean();
   if (!status.ok() && !IsPassing(status)) return status;
-  // Also without room for copies: this may make some.
-  status.Update(index_.CompactIfSparse(owner_.first, owner_.second, entries_, urgent));
+  // Also without room for copies: this may make some. Its error comes first, since it may be fatal.
+  absl::Status compacted = index_.CompactIfSparse(owner_.first, owner_.second, entries_, urgent_);
+  if (!compacted.ok()) return compacted;
   if (!status.ok()) return status;
-  StoreUsage usage{.file_bytes = files_.Bytes(owner_), .log_bytes = log_bytes_};
-  for (const auto& [number, use] : uses_) usage.garbage_bytes += use.DeadBytes();
-  return usage;
+  return StoreUsage{.file_bytes = files_.Bytes(owner_),
+                    .log_bytes = log_bytes_,
+                    .garbage_bytes = plan_.DeadBytes()};
 }
 
-absl::Status ValueCleaner::Count() {
-  const PgId pg = owner_.first;
-  const TimelineId timeline = owner_.second;
-  absl::Status status =
-      index_.ScanLog(pg, timeline, Lsn::None(), [&](Lsn lsn, const BytesRef& stored) {
-        entries_.log_bytes += LiveEntries::kOverhead + stored.size();
-        const auto pointer = OpenLogPointer(LogKey(pg, timeline, lsn), stored.view());
-        if (!pointer) log_bytes_ += stored.size();
-        for (const ValueExtent& extent : ExtentsOf(pointer.value_or(""))) {
-          log_bytes_ += extent.length;
-          const auto use = uses_.find(extent.file);
-          if (use == uses_.end()) continue;
-          use->second.log_bytes += extent.length;
-          use->second.holds_log = true;
-        }
-        return true;
-      });
-  if (!status.ok()) return status;
-  return index_.ScanEntries(pg, timeline, [&](PageNo page, Lsn, const OpenedVersion& stored) {
-    entries_.version_bytes += LiveEntries::kOverhead + stored.bytes.size();
+absl::Status ValueCleaner::CountLog() {
+  const auto count = [&](Lsn lsn, const BytesRef& stored) {
+    entries_.log_bytes += LiveEntries::kOverhead + stored.size();
+    const auto pointer = OpenLogPointer(LogKey(owner_.first, owner_.second, lsn), stored.view());
+    const ValuePointer extents = ExtentsOf(pointer.value_or(""));
+    log_bytes_ += pointer ? ValueBytes(extents) : stored.size();
+    plan_.CountBoxcar(extents);
+    return true;
+  };
+  return index_.ScanLog(owner_.first, owner_.second, Lsn::None(), count);
+}
+
+absl::Status ValueCleaner::CountVersions() {
+  const auto count = [&](PageNo page, Lsn lsn, const OpenedVersion& stored) {
+    const size_t size = stored.bytes.size();
+    entries_.version_bytes += LiveEntries::kOverhead + size;
     if (!IsPointer(stored.kind)) {
-      if (BelongsInValueFile(page, stored.bytes.size())) inline_bytes_ += stored.bytes.size();
+      if (BelongsInValueFile(page, size)) inline_bytes_ += size;
       return true;
     }
-    for (const ValueExtent& extent : ExtentsOf(stored.bytes)) {
-      const auto use = uses_.find(extent.file);
-      if (use != uses_.end()) use->second.version_bytes += extent.length;
+    plan_.CountVersion(ExtentsOf(stored.bytes));
+    if (!pointers_ || pointers_->size() + LiveEntries::kOverhead + size > kMaxCachedPointerBytes) {
+      pointers_.reset();
+      return true;
     }
+    AppendLe(*pointers_, page.value());
+    AppendVarint(*pointers_, lsn.value());
+    pointers_->push_back(static_cast<char>(stored.kind));
+    AppendVarint(*pointers_, size);
+    pointers_->append(stored.bytes);
     return true;
+  };
+  return index_.ScanEntries(owner_.first, owner_.second, count);
+}
+
+// Moving inline versions takes space until the next compaction.
+bool ValueCleaner::MovesInline() const { return !urgent_ && inline_bytes_ >= plan_.append_bytes(); }
+
+absl::Status ValueCleaner::Clean() {
+  plan_.PickVictims([&](const ValueFileId& id, uint64_t bytes) { return writer_.Seal(id, bytes); });
+  for (;;) {
+    if (auto status = DeleteEmptyFiles(); !status.ok()) return status;
+    const ValueCatalog::Sizes sources = plan_.NextRound();
+    if (sources.empty() && !MovesInline()) return absl::OkStatus();
+    if (auto status = CopyRound(sources); !status.ok()) return status;
+    if (MovesInline()) entries_.version_bytes -= std::exchange(inline_bytes_, 0);
+  }
+}
+
+// Copies in page order, so that neighboring pages become neighbors on the disk.
+absl::Status ValueCleaner::CopyRound(const ValueCatalog::Sizes& sources) {
+  const ValueFiles::Pin pin(files_);
+  // A drop before the pin may be unlinking the files, and opening them would keep their space.
+  if (!files_.cleaning()) return CleaningConflict();
+  for (const auto& [id, bytes] : sources) files_.reader().Prefetch(id, bytes);
+  absl::Status status;
+  const absl::Status scanned = ScanCandidates([&](PageNo page, Lsn lsn, const auto& stored) {
+    status = Copy(page, lsn, stored);
+    return status.ok();
   });
+  status.Update(scanned);
+  return status.ok() ? WriteCopies() : status;
 }
 
-// Emptiest first. They are sealed.
-std::vector<uint64_t> ValueCleaner::PickVictims(bool urgent) {
-  std::multimap<double, uint64_t> by_live_share;
-  uint64_t total = 0;
-  uint64_t dead = 0;
-  for (const auto& [number, use] : uses_) {
-    if (use.holds_log) continue;
-    by_live_share.emplace(
-        static_cast<double>(use.version_bytes) / static_cast<double>(use.state.bytes + 1), number);
-    total += use.state.bytes;
-    dead += use.DeadBytes();
-  }
-  std::vector<uint64_t> victims;
-  for (const auto& [live_share, number] : by_live_share) {
-    const FileUse& use = uses_.at(number);
-    const uint64_t appends = 1 + use.version_bytes * kAppendsPerFile / files_.options().file_bytes;
-    const uint64_t new_padding = appends * kValueBlockBytes;
-    const bool pays =
-        use.DeadBytes() > new_padding && dead > total / (urgent ? kUrgentDeadShare : kDeadShare);
-    if (!pays && use.version_bytes > 0 && !use.state.damaged) continue;
-    if (!writer_.Seal({owner_, number}, use.state.bytes)) continue;
-    victims.push_back(number);
-    total -= use.DeadBytes();
-    dead -= use.DeadBytes();
-  }
-  return victims;
-}
-
-absl::Status ValueCleaner::Clean(bool urgent) {
-  const std::vector<uint64_t> victims = PickVictims(urgent);
-  auto next = std::ranges::find_if(
-      victims, [&](uint64_t number) { return uses_.at(number).version_bytes > 0; });
-  if (auto status = Delete({victims.begin(), next}); !status.ok()) return status;
-  // Moving inline versions takes space until the next compaction.
-  bool with_inline = !urgent && inline_bytes_ >= files_.options().file_bytes / kAppendsPerFile;
-  const uint64_t round_bytes = urgent ? 1 : kFilesPerRound * files_.options().file_bytes;
-  while (next != victims.end() || with_inline) {
-    Numbers round;
-    for (uint64_t bytes = 0; next != victims.end() && bytes < round_bytes; ++next) {
-      round.insert(*next);
-      bytes += uses_.at(*next).version_bytes;
-    }
-    if (auto status = Evacuate(round, with_inline); !status.ok()) return status;
-    if (std::exchange(with_inline, false)) entries_.version_bytes -= inline_bytes_;
-    if (auto status = Delete(round); !status.ok()) return status;
+absl::Status ValueCleaner::ScanCandidates(const RocksDbSegmentStore::EntryVisitor& visit) const {
+  if (!pointers_ || MovesInline()) return index_.ScanEntries(owner_.first, owner_.second, visit);
+  for (ByteReader rest(*pointers_); !rest.AtEnd();) {
+    const PageNo page(rest.Int<uint32_t>());
+    const Lsn lsn(rest.Varint());
+    const auto kind = static_cast<VersionKind>(rest.Int<uint8_t>());
+    if (!visit(page, lsn, {kind, rest.Bytes(rest.Varint())})) break;
   }
   return absl::OkStatus();
 }
 
-// Copies in page order, so that neighboring pages become neighbors on the disk.
-absl::Status ValueCleaner::Evacuate(Numbers& victims, bool with_inline) {
-  const ValueFiles::Pin pin(files_);
-  const Numbers sources = victims;
-  for (const uint64_t number : sources)
-    files_.reader().Prefetch({owner_, number}, uses_.at(number).state.bytes);
-  StoreBatch batch;
-  uint64_t bytes = 0;
-  const auto copy = [&](PageNo page, Lsn lsn, VersionKind kind, std::string_view value) {
-    batch.ops.emplace_back(
-        PutVersion{owner_.first, page, owner_.second, lsn, kind, std::string(value)});
-    bytes += value.size();
-    if (bytes < files_.options().file_bytes / kAppendsPerFile) return absl::OkStatus();
-    bytes = 0;
-    return writer_.Relocate(std::exchange(batch, {}));
-  };
-  const auto is_source = [&](const ValueExtent& extent) { return sources.contains(extent.file); };
-  const auto visit = [&](PageNo page, Lsn lsn, const OpenedVersion& stored) -> absl::Status {
-    if (!IsPointer(stored.kind)) {
-      const bool moves = with_inline && BelongsInValueFile(page, stored.bytes.size());
-      return moves ? copy(page, lsn, stored.kind, stored.bytes) : absl::OkStatus();
-    }
-    const ValuePointer extents = ExtentsOf(stored.bytes);
-    if (std::ranges::none_of(extents, is_source)) return absl::OkStatus();
-    const auto value = files_.reader().Read(owner_, stored.bytes,
-                                            [&](const ValueFileId& id) { files_.MarkDamaged(id); });
-    if (value.ok()) return copy(page, lsn, ValueKind(stored.kind), value->view());
-    if (!absl::IsDataLoss(value.status())) return index_.directory().Named(value.status());
-    for (const ValueExtent& extent : extents) victims.erase(extent.file);
-    return absl::OkStatus();
-  };
-  absl::Status status;
-  const absl::Status scanned = index_.ScanEntries(
-      owner_.first, owner_.second, [&](PageNo page, Lsn lsn, const OpenedVersion& stored) {
-        status = visit(page, lsn, stored);
-        return status.ok();
-      });
-  status.Update(scanned);
-  return status.ok() && !batch.ops.empty() ? writer_.Relocate(batch) : status;
+absl::Status ValueCleaner::Copy(PageNo page, Lsn lsn, const OpenedVersion& stored) {
+  PutVersion copy{owner_.first, page, owner_.second, lsn, ValueKind(stored.kind), {}};
+  if (IsPointer(stored.kind)) {
+    ValuePointer extents = ExtentsOf(stored.bytes);
+    if (!plan_.MustCopy(extents)) return absl::OkStatus();
+    auto value = files_.reader().ReadExtents(
+        owner_, extents, [&](const ValueFileId& id) { files_.MarkDamaged(id); });
+    if (absl::IsDataLoss(value.status())) return absl::OkStatus();  // FindDamage reports it
+    if (!value.ok()) return index_.directory().Named(value.status());
+    copy.bytes = *std::move(value);
+    originals_.push_back(std::move(extents));
+  } else {
+    if (!MovesInline() || !BelongsInValueFile(page, stored.bytes.size())) return absl::OkStatus();
+    copy.bytes = stored.bytes;
+  }
+  copy_bytes_ += copy.bytes.size();
+  copies_.ops.emplace_back(std::move(copy));
+  return copy_bytes_ < plan_.append_bytes() ? absl::OkStatus() : WriteCopies();
 }
 
-absl::Status ValueCleaner::Delete(const Numbers& numbers) {
-  std::vector<ValueFileId> ids;
-  ids.reserve(numbers.size());
-  for (const uint64_t number : numbers) {
-    INVARIANT(!uses_.at(number).holds_log);
-    ids.push_back({owner_, number});
-    uses_.erase(number);
-  }
-  return writer_.Delete(ids);
+absl::Status ValueCleaner::WriteCopies() {
+  if (copies_.ops.empty()) return absl::OkStatus();
+  if (auto status = writer_.Relocate(copies_); !status.ok()) return status;
+  for (const ValuePointer& original : originals_) plan_.Copied(original);
+  originals_.clear();
+  copies_.ops.clear();
+  copy_bytes_ = 0;
+  return absl::OkStatus();
+}
+
+absl::Status ValueCleaner::DeleteEmptyFiles() {
+  absl::Status status = writer_.Delete(plan_.TakeDeletion());
+  files_.UnlinkNow(owner_);  // the next round may need the space
+  return status;
 }
 
 }  // namespace hexad::storage_node

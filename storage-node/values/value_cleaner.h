@@ -1,12 +1,11 @@
-// Frees the dead space in one timeline's value files.
+// Frees the dead space in one timeline's value files, by carrying out a CleaningPlan.
 //
-// A run counts the live bytes of each file from the index, deletes files that have none, and copies
-// the versions out of the emptiest others. It stores no counts, so a crash cannot make them wrong.
-// It never decides that a version is obsolete: the sweep has dropped those from the index.
+// It stores no counts, so a crash cannot make them wrong. It never decides that a version is
+// obsolete: the sweep has dropped those from the index.
 #pragma once
 
-#include <map>
-#include <set>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "storage-node/values/value_writer.h"
@@ -15,37 +14,38 @@ namespace hexad::storage_node {
 
 class ValueCleaner {
  public:
-  ValueCleaner(RocksDbSegmentStore& index, ValueFiles& files, ValueWriter& writer, ValueOwner owner)
-      : index_(index), files_(files), writer_(writer), owner_(std::move(owner)) {}
+  ValueCleaner(ValueWriter& writer, ValueOwner owner, bool urgent);
 
   // SegmentStore::Reclaim. DATA_LOSS: the index is damaged, so nothing was deleted.
-  absl::StatusOr<StoreUsage> Run(bool urgent) &&;
+  absl::StatusOr<StoreUsage> Run() &&;
 
  private:
-  struct FileUse {
-    ValueFileState state;
-    uint64_t log_bytes = 0;
-    uint64_t version_bytes = 0;  // may overlap the log's
-    bool holds_log = false;
-    uint64_t DeadBytes() const;
-  };
-  using Numbers = std::set<uint64_t>;
+  absl::Status CountLog();
+  absl::Status CountVersions();
+  absl::Status Clean();
+  absl::Status CopyRound(const ValueCatalog::Sizes& sources);
+  absl::Status ScanCandidates(const RocksDbSegmentStore::EntryVisitor& visit) const;
+  absl::Status Copy(PageNo page, Lsn lsn, const OpenedVersion& stored);
+  absl::Status WriteCopies();
+  absl::Status DeleteEmptyFiles();
+  bool MovesInline() const;
 
-  absl::Status Count();
-  std::vector<uint64_t> PickVictims(bool urgent);
-  absl::Status Clean(bool urgent);
-  // Files with a version that cannot be read are removed from `victims`.
-  absl::Status Evacuate(Numbers& victims, bool with_inline);
-  absl::Status Delete(const Numbers& numbers);
-
+  ValueWriter& writer_;
   RocksDbSegmentStore& index_;
   ValueFiles& files_;
-  ValueWriter& writer_;
   const ValueOwner owner_;
-  std::map<uint64_t, FileUse> uses_;  // by number; the files that existed at the start
+  const bool urgent_;
+  CleaningPlan plan_;
   LiveEntries entries_;
   uint64_t log_bytes_ = 0;
   uint64_t inline_bytes_ = 0;  // of versions that belong in a file
+  // The counted pointers, which spare each round a scan of the index. Nothing if there are too many.
+  // (page:u32 lsn:varint kind:u8 size:varint pointer)*
+  std::optional<std::string> pointers_{std::in_place};
+
+  StoreBatch copies_;  // not yet written
+  uint64_t copy_bytes_ = 0;
+  std::vector<ValuePointer> originals_;
 };
 
 }  // namespace hexad::storage_node

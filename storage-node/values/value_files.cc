@@ -1,18 +1,19 @@
 #include "storage-node/values/value_files.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "quorum/base/check.h"
 #include "storage-node/store/store_errors.h"
 
 namespace hexad::storage_node {
 namespace {
 
-using FileSizes = std::map<ValueFileId, uint64_t>;
+using FileSizes = ValueCatalog::Sizes;
 
 absl::StatusOr<FileSizes> SyncedSizes(const SegmentStore& index) {
   FileSizes sizes;
@@ -42,93 +43,116 @@ absl::StatusOr<FileSizes> SizesOnDisk(const std::string& directory) {
 
 ValueFiles::Pin::Pin(ValueFiles& files) : files_(files) {
   const absl::MutexLock lock(&files_.mutex_);
-  entry_ = files_.pins_.insert(files_.generation_);
+  pin_ = files_.catalog_.Pin();
 }
 
 ValueFiles::Pin::~Pin() {
-  {
-    const absl::MutexLock lock(&files_.mutex_);
-    files_.pins_.erase(entry_);
-    if (files_.retired_.empty()) return;
-  }
-  files_.UnlinkUnpinned();
+  const absl::MutexLock lock(&files_.mutex_);
+  if (files_.catalog_.Unpin(pin_)) files_.wake_unlinker_.Signal();
 }
 
 ValueFiles::ValueFiles(const std::shared_ptr<rocksdb::FileSystem>& machine,
                        const std::string& store, ValueOptions options)
-    : file_system_(machine), reader_(file_system_, store), options_(std::move(options)) {}
+    : file_system_(machine), reader_(file_system_, store), options_(std::move(options)) {
+  unlinker_ = std::thread([this] {
+    pthread_setname_np(pthread_self(), "hexad-unlink");
+    while (AwaitUnpinned()) UnlinkNow(std::nullopt);
+  });
+}
+
+ValueFiles::~ValueFiles() {
+  {
+    const absl::MutexLock lock(&mutex_);
+    closing_ = true;
+    wake_unlinker_.Signal();
+  }
+  unlinker_.join();
+}
 
 absl::Status ValueFiles::Load(const SegmentStore& index) {
   const auto synced = SyncedSizes(index);
   if (!synced.ok()) return synced.status();
   auto found = SizesOnDisk(reader_.directory());
   if (!found.ok()) return found.status();
-  for (const auto& [id, bytes] : *synced) found->try_emplace(id, 0);
-  std::vector<ValueFileId> orphans;
-  for (const auto& [id, bytes] : *found) {
-    {
-      const absl::MutexLock lock(&mutex_);
-      states_[id].bytes = bytes;
-      total_bytes_ += bytes;
-      last_number_ = std::max(last_number_, id.number);
-    }
-    if (!synced->contains(id)) {
-      orphans.push_back(id);
-    } else if (bytes < synced->at(id)) {
-      MarkDamaged(id);
-    }
+  std::vector<ValueFileId> incomplete;
+  {
+    const absl::MutexLock lock(&mutex_);
+    incomplete = catalog_.Load(*synced, *std::move(found));
   }
-  Retire(orphans);
+  for (const ValueFileId& id : incomplete) MarkDamaged(id);
+  UnlinkNow(std::nullopt);
   return absl::OkStatus();
 }
 
 ValueFileId ValueFiles::Add(const ValueOwner& owner) {
   const absl::MutexLock lock(&mutex_);
-  return states_.try_emplace({owner, ++last_number_}).first->first;
+  return catalog_.Add(owner);
 }
 
 void ValueFiles::SetSize(const ValueFileId& id, uint64_t bytes) {
   const absl::MutexLock lock(&mutex_);
-  const auto file = states_.find(id);
-  INVARIANT(file != states_.end() && bytes >= file->second.bytes);
-  total_bytes_ += bytes - std::exchange(file->second.bytes, bytes);
+  catalog_.SetSize(id, bytes);
+}
+
+ValueFiles::States ValueFiles::BeginCleaning(const ValueOwner& owner) {
+  const absl::MutexLock lock(&mutex_);
+  return catalog_.BeginCleaning(owner);
+}
+
+void ValueFiles::NoteVersionWrite(const ValueOwner& first, const ValueOwner& last) {
+  const absl::MutexLock lock(&mutex_);
+  catalog_.NoteVersionWrite(first, last);
+}
+
+std::optional<ValueOwner> ValueFiles::cleaning() const {
+  const absl::MutexLock lock(&mutex_);
+  return catalog_.cleaning();
+}
+
+bool ValueFiles::Seal(const ValueFileId& id, uint64_t counted_bytes) {
+  const absl::MutexLock lock(&mutex_);
+  return catalog_.Seal(id, counted_bytes);
 }
 
 void ValueFiles::Retire(const std::vector<ValueFileId>& ids) {
-  {
-    const absl::MutexLock lock(&mutex_);
-    for (const ValueFileId& id : ids) {
-      const auto file = states_.extract(id);
-      if (file.empty()) continue;  // one write dropped both its timeline and its segment
-      total_bytes_ -= file.mapped().bytes;
-      retired_.emplace(generation_, id);
-    }
-    ++generation_;
-  }
-  UnlinkUnpinned();
+  const absl::MutexLock lock(&mutex_);
+  catalog_.Retire(ids);
+  wake_unlinker_.Signal();
 }
 
-void ValueFiles::UnlinkUnpinned() {
+bool ValueFiles::AwaitUnpinned() {
+  const absl::MutexLock lock(&mutex_);
+  while (catalog_.Unpinned().empty()) {
+    if (closing_) return false;
+    wake_unlinker_.Wait(&mutex_);
+  }
+  return true;
+}
+
+// Two threads may unlink the same file. That is harmless, since a running store reuses no name.
+void ValueFiles::UnlinkNow(const std::optional<ValueOwner>& owner) {
   std::vector<ValueFileId> unpinned;
   {
     const absl::MutexLock lock(&mutex_);
-    const auto end = pins_.empty() ? retired_.end() : retired_.lower_bound(*pins_.begin());
-    for (auto it = retired_.begin(); it != end; it = retired_.erase(it))
-      unpinned.push_back(it->second);
+    unpinned = catalog_.Unpinned();
   }
   for (const ValueFileId& id : unpinned) {
+    if (owner && id.owner != *owner) continue;
     reader_.Close(id);
     const rocksdb::IOStatus status =
         file_system_.DeleteFile(reader_.PathOf(id), rocksdb::IOOptions(), nullptr);
-    if (status.ok() || status.IsPathNotFound()) continue;
-    options_.warn(absl::StrCat("the unused value file ", ValueFileName(id),
-                               " stays until this node restarts: ", status.ToString()));
+    if (!status.ok() && !status.IsPathNotFound()) {
+      options_.warn(absl::StrCat("the unused value file ", ValueFileName(id),
+                                 " stays until this node restarts: ", status.ToString()));
+    }
+    const absl::MutexLock lock(&mutex_);
+    catalog_.Forget(id);
   }
 }
 
 ValueFiles::States ValueFiles::List(const ValueOwner& first, const ValueOwner& last) const {
   const absl::MutexLock lock(&mutex_);
-  return {states_.lower_bound({first, 0}), states_.upper_bound({last, UINT64_MAX})};
+  return catalog_.List(first, last);
 }
 
 uint64_t ValueFiles::Bytes(const ValueOwner& owner) const {
@@ -139,23 +163,22 @@ uint64_t ValueFiles::Bytes(const ValueOwner& owner) const {
 
 uint64_t ValueFiles::Bytes() const {
   const absl::MutexLock lock(&mutex_);
-  return total_bytes_;
+  return catalog_.bytes();
 }
 
 bool ValueFiles::IsUsable(const ValueFileId& id) const {
   const absl::MutexLock lock(&mutex_);
-  const auto file = states_.find(id);
-  return file != states_.end() && !file->second.damaged;
+  return catalog_.IsUsable(id);
 }
 
 void ValueFiles::MarkDamaged(const ValueFileId& id) {
   reader_.Close(id);
   {
     const absl::MutexLock lock(&mutex_);
-    const auto file = states_.find(id);
-    if (file == states_.end()) return;
+    if (!catalog_.states().contains(id)) return;
     newly_damaged_.insert(id);
-    if (std::exchange(file->second.damaged, true)) return;
+    if (!catalog_.IsUsable(id)) return;
+    catalog_.MarkDamaged(id);
   }
   options_.warn(absl::StrCat("the value file ", ValueFileName(id),
                              " is damaged, short or missing. Its data is repaired from peers; "
@@ -166,9 +189,8 @@ void ValueFiles::CheckSize(const ValueFileId& id) {
   uint64_t expected = 0;
   {
     const absl::MutexLock lock(&mutex_);
-    const auto file = states_.find(id);
-    if (file == states_.end() || file->second.damaged) return;
-    expected = file->second.bytes;
+    if (!catalog_.IsUsable(id)) return;
+    expected = catalog_.states().at(id).bytes;
   }
   uint64_t bytes = 0;
   const rocksdb::IOStatus status =
@@ -182,9 +204,10 @@ std::set<ValueFileId> ValueFiles::TakeDamaged() {
   std::vector<ValueFileId> due;
   {
     const absl::MutexLock lock(&mutex_);
-    while (due.size() < std::min(kChecksPerCall, states_.size())) {
-      const auto next = states_.upper_bound(last_checked_);
-      last_checked_ = (next == states_.end() ? states_.begin() : next)->first;
+    const States& states = catalog_.states();
+    while (due.size() < std::min(kChecksPerCall, states.size())) {
+      const auto next = states.upper_bound(last_checked_);
+      last_checked_ = (next == states.end() ? states.begin() : next)->first;
       due.push_back(last_checked_);
     }
   }

@@ -1,23 +1,20 @@
-// The catalog of a store's value files: their sizes, which are damaged, and when they are unlinked.
-// Thread-safe. No call waits for a reader.
+// A store's value files: their ValueCatalog, checks of their sizes, and a thread that unlinks them,
+// so that no commit or read waits for that. Thread-safe. No call waits for a reader.
 #pragma once
 
-#include <map>
+#include <optional>
 #include <set>
+#include <thread>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "storage-node/store/segment_store.h"
+#include "storage-node/values/core/value_catalog.h"
 #include "storage-node/values/value_options.h"
 #include "storage-node/values/value_reader.h"
 
 namespace hexad::storage_node {
-
-struct ValueFileState {
-  uint64_t bytes = 0;
-  bool damaged = false;
-};
 
 class ValueFiles {
  public:
@@ -32,28 +29,33 @@ class ValueFiles {
 
    private:
     ValueFiles& files_;
-    std::multiset<uint64_t>::iterator entry_;
+    uint64_t pin_ = 0;
   };
 
   ValueFiles(const std::shared_ptr<rocksdb::FileSystem>& machine, const std::string& store,
              ValueOptions options);
+  ~ValueFiles();  // finishes the unlinking
 
   // Compares the directory with the lengths in `index`. Missing and short files are marked as
   // damaged. Files without an entry are left over from a crash, and are unlinked.
   absl::Status Load(const SegmentStore& index);
 
+  // See ValueCatalog.
+  using States = ValueCatalog::States;
   ValueFileId Add(const ValueOwner& owner);
   void SetSize(const ValueFileId& id, uint64_t bytes);
-  // REQUIRES: no pointer into these files exists, or can come back after a crash.
-  void Retire(const std::vector<ValueFileId>& ids);
-
-  using States = std::map<ValueFileId, ValueFileState>;
-  // Of the owners from `first` to `last`, inclusive.
+  bool IsUsable(const ValueFileId& id) const;
   States List(const ValueOwner& first, const ValueOwner& last) const;
   uint64_t Bytes(const ValueOwner& owner) const;
   uint64_t Bytes() const;
-  // New pointers may refer to it: it is neither retired nor damaged.
-  bool IsUsable(const ValueFileId& id) const;
+  States BeginCleaning(const ValueOwner& owner);
+  void NoteVersionWrite(const ValueOwner& first, const ValueOwner& last);
+  std::optional<ValueOwner> cleaning() const;
+  bool Seal(const ValueFileId& id, uint64_t counted_bytes);
+  void Retire(const std::vector<ValueFileId>& ids);
+
+  // Unlinks the unpinned files of one owner, or of all, on the calling thread.
+  void UnlinkNow(const std::optional<ValueOwner>& owner) ABSL_LOCKS_EXCLUDED(mutex_);
 
   void MarkDamaged(const ValueFileId& id);
   // Marks the file if it is missing or short. Descriptors that are open would not show the former.
@@ -66,22 +68,20 @@ class ValueFiles {
   const ValueOptions& options() const { return options_; }
 
  private:
-  void UnlinkUnpinned() ABSL_LOCKS_EXCLUDED(mutex_);
+  // False once the store closes.
+  bool AwaitUnpinned() ABSL_LOCKS_EXCLUDED(mutex_);
 
   StoreFiles file_system_;
   ValueReader reader_;
   const ValueOptions options_;
 
   mutable absl::Mutex mutex_;
-  States states_ ABSL_GUARDED_BY(mutex_);
-  uint64_t total_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
-  uint64_t last_number_ ABSL_GUARDED_BY(mutex_) = 0;
+  ValueCatalog catalog_ ABSL_GUARDED_BY(mutex_);
   std::set<ValueFileId> newly_damaged_ ABSL_GUARDED_BY(mutex_);
   ValueFileId last_checked_ ABSL_GUARDED_BY(mutex_);
-  // Each Retire ends a generation. Its files wait for the pins of that and earlier generations.
-  uint64_t generation_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::multiset<uint64_t> pins_ ABSL_GUARDED_BY(mutex_);
-  std::multimap<uint64_t, ValueFileId> retired_ ABSL_GUARDED_BY(mutex_);
+  bool closing_ ABSL_GUARDED_BY(mutex_) = false;
+  absl::CondVar wake_unlinker_;
+  std::thread unlinker_;
 };
 
 }  // namespace hexad::storage_node

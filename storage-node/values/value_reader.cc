@@ -26,14 +26,22 @@ absl::StatusOr<BytesRef> ValueReader::Read(const ValueOwner& owner, std::string_
                                            const DamageHandler& on_damage) {
   const auto extents = DecodePointer(pointer);
   if (!extents) return absl::DataLossError("a pointer into a value file is malformed");
+  auto value = ReadExtents(owner, *extents, on_damage);
+  if (!value.ok()) return value.status();
+  return BytesRef::Own(*std::move(value));
+}
+
+absl::StatusOr<std::string> ValueReader::ReadExtents(const ValueOwner& owner,
+                                                     const ValuePointer& extents,
+                                                     const DamageHandler& on_damage) {
   std::string value;
-  value.reserve(ValueBytes(*extents));
-  for (const ValueExtent& extent : *extents) {
+  value.reserve(ValueBytes(extents));
+  for (const ValueExtent& extent : extents) {
     absl::Status status = ReadExtent(owner, extent, value);
     if (absl::IsDataLoss(status) && on_damage) on_damage({owner, extent.file});
     if (!status.ok()) return status;
   }
-  return BytesRef::Own(std::move(value));
+  return value;
 }
 
 absl::Status ValueReader::ReadExtent(const ValueOwner& owner, const ValueExtent& extent,

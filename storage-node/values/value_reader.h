@@ -12,8 +12,8 @@
 #include "absl/synchronization/mutex.h"
 #include "quorum/base/bytes.h"
 #include "storage-node/store/rocksdb_files.h"
-#include "storage-node/values/value_file_id.h"
-#include "storage-node/values/value_pointer.h"
+#include "storage-node/values/core/value_file_id.h"
+#include "storage-node/values/core/value_pointer.h"
 
 namespace hexad::storage_node {
 
@@ -27,6 +27,8 @@ class ValueReader {
   using DamageHandler = std::function<void(const ValueFileId&)>;
   absl::StatusOr<BytesRef> Read(const ValueOwner& owner, std::string_view pointer,
                                 const DamageHandler& on_damage = nullptr);
+  absl::StatusOr<std::string> ReadExtents(const ValueOwner& owner, const ValuePointer& extents,
+                                          const DamageHandler& on_damage);
   // A hint that most of the file will be read, in any order.
   void Prefetch(const ValueFileId& id, uint64_t bytes);
   void Close(const ValueFileId& id);

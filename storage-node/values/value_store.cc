@@ -96,7 +96,7 @@ absl::Status ValueStore::ScanMeta(std::string_view prefix, const MetaVisitor& vi
 
 absl::StatusOr<StoreUsage> ValueStore::Reclaim(PgId pg, TimelineId timeline, bool urgent) {
   const absl::MutexLock lock(&reclaim_mutex_);
-  return ValueCleaner(*index_, files_, writer_, {pg, timeline}).Run(urgent);
+  return ValueCleaner(writer_, {pg, timeline}, urgent).Run();
 }
 
 std::vector<SegmentStore::Damage> ValueStore::FindDamage() {

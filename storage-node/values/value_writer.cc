@@ -49,11 +49,11 @@ bool IsSmallCommit(const ValueWriter::Batches& batches, uint64_t bulk_bytes) {
   return bytes < bulk_bytes;
 }
 
+}  // namespace
+
 absl::Status CleaningConflict() {
   return absl::UnavailableError("the timeline's pages changed while its files were being cleaned");
 }
-
-}  // namespace
 
 bool BelongsInValueFile(PageNo page, size_t bytes) {
   return page != kChainPage && bytes >= kMinValueBytes && bytes <= kMaxValueBytes;
@@ -125,8 +125,8 @@ absl::Status ValueWriter::Write(const Batches& batches, Durability durability) {
   Plan plan = MakePlan(batches);
   if (plan.versions.empty() && plan.dropped.empty()) return WriteWithLog(plan, durability);
   const absl::MutexLock lock(&versions_mutex_);
-  if (cleaning_ && (plan.versions.contains(*cleaning_) || plan.Drops(*cleaning_)))
-    cleaning_.reset();
+  for (const auto& [owner, ops] : plan.versions) files_.NoteVersionWrite(owner, owner);
+  for (const auto& [first, last] : plan.dropped) files_.NoteVersionWrite(first, last);
   if (auto status = PlaceVersions(plan); !status.ok()) return status;
   if (auto status = WriteWithLog(plan, durability); !status.ok()) return status;
   for (const ValueFileId& id : plan.freed) versions_.Close(id);
@@ -225,14 +225,13 @@ void ValueWriter::AwaitVersions() { const absl::MutexLock lock(&versions_mutex_)
 ValueFiles::States ValueWriter::BeginCleaning(const ValueOwner& owner) {
   const absl::MutexLock versions_lock(&versions_mutex_);
   const absl::MutexLock log_lock(&log_mutex_);
-  cleaning_ = owner;
-  return files_.List(owner, owner);
+  return files_.BeginCleaning(owner);
 }
 
 bool ValueWriter::Seal(const ValueFileId& id, uint64_t bytes) {
   const absl::MutexLock versions_lock(&versions_mutex_);
   const absl::MutexLock log_lock(&log_mutex_);
-  if (files_.List(id.owner, id.owner)[id].bytes > bytes) return false;
+  if (!files_.Seal(id, bytes)) return false;
   versions_.Close(id);
   log_.Close(id);
   return true;
@@ -242,23 +241,21 @@ absl::Status ValueWriter::Relocate(const StoreBatch& versions) {
   Plan plan = MakePlan({&versions});
   if (auto status = index_.Admit(plan.batches); !status.ok()) return status;
   const absl::MutexLock lock(&versions_mutex_);
-  if (!cleaning_) return CleaningConflict();
-  const Ops& ops = plan.versions[*cleaning_];
+  const auto owner = files_.cleaning();
+  if (!owner) return CleaningConflict();
+  const Ops& ops = plan.versions[*owner];
   INVARIANT(ops.size() == versions.ops.size());
-  if (auto status = Append(versions_, *cleaning_, ops, plan); !status.ok()) return status;
+  if (auto status = Append(versions_, *owner, ops, plan); !status.ok()) return status;
   return WriteIndex(plan, Durability::kOrdered);
 }
 
-absl::Status ValueWriter::Delete(const std::vector<ValueFileId>& ids) {
-  if (ids.empty()) return absl::OkStatus();
-  StoreBatch batch;
-  for (const ValueFileId& id : ids) batch.ops.emplace_back(DropMeta{ValueFileKey(id)});
-  const ValueFiles::Pin pin(files_);  // defers the unlinking until the lock is released
+absl::Status ValueWriter::Delete(const FileDeletion& deletion) {
+  if (deletion.files.empty()) return absl::OkStatus();
   const absl::MutexLock lock(&versions_mutex_);
-  if (!cleaning_) return CleaningConflict();
-  if (auto status = index_.Write({&batch}, Durability::kSynced); !status.ok()) return status;
-  files_.Retire(ids);
-  return absl::OkStatus();
+  if (!files_.cleaning()) return CleaningConflict();
+  absl::Status status = index_.Write({&deletion.batch}, deletion.durability);
+  if (status.ok()) files_.Retire(deletion.files);
+  return status;
 }
 
 }  // namespace hexad::storage_node

@@ -13,6 +13,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "storage-node/store/rocksdb_segment_store.h"
+#include "storage-node/values/core/cleaning_plan.h"
 #include "storage-node/values/record_locations.h"
 #include "storage-node/values/value_appender.h"
 
@@ -20,6 +21,9 @@ namespace hexad::storage_node {
 
 // The chain index stays in RocksDB, because no repair would replace its entries.
 bool BelongsInValueFile(PageNo page, size_t bytes);
+
+// UNAVAILABLE: another write has changed the versions of the timeline that is being cleaned.
+absl::Status CleaningConflict();
 
 class ValueWriter {
  public:
@@ -33,8 +37,7 @@ class ValueWriter {
   void AwaitVersions();
   uint64_t ReusableLogBytes() const { return locations_.bytes(); }
 
-  // Cleaning is an optimistic transaction on one timeline, and only one runs at a time. Its calls
-  // fail with UNAVAILABLE once another write has changed the timeline's versions.
+  // Only one cleaning runs at a time. Relocate and Delete may fail with CleaningConflict.
 
   // Returns the timeline's files. All pointers into them, at these sizes, are in the index.
   ValueFiles::States BeginCleaning(const ValueOwner& owner);
@@ -42,8 +45,10 @@ class ValueWriter {
   bool Seal(const ValueFileId& id, uint64_t bytes);
   // Stores these versions again, in the open file. REQUIRES: only PutVersions, and at least one.
   absl::Status Relocate(const StoreBatch& versions);
-  // Syncs all earlier writes, then unlinks. REQUIRES: the files are sealed, and nothing points to them.
-  absl::Status Delete(const std::vector<ValueFileId>& ids);
+  absl::Status Delete(const FileDeletion& deletion);
+
+  RocksDbSegmentStore& index() { return index_; }
+  ValueFiles& files() { return files_; }
 
  private:
   struct Plan;
@@ -64,7 +69,6 @@ class ValueWriter {
 
   absl::Mutex versions_mutex_;
   ValueAppender versions_ ABSL_GUARDED_BY(versions_mutex_);
-  std::optional<ValueOwner> cleaning_ ABSL_GUARDED_BY(versions_mutex_);
   absl::Mutex log_mutex_ ABSL_ACQUIRED_AFTER(versions_mutex_);
   ValueAppender log_ ABSL_GUARDED_BY(log_mutex_);
 };

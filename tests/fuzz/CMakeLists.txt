@@ -19,7 +19,7 @@ set(under_test_sql_frames_fuzz hexad_compute_sql)
 # What reads bytes from outside tells the fuzzer which branches an input takes.
 get_target_property(sql_libraries hexad_compute_sql INTERFACE_LINK_LIBRARIES)
 foreach(library hexad_base hexad_process hexad_quorum hexad_proto hexad_files_core hexad_compute_vfs
-                hexad_storage_node_values ${sql_libraries})
+                hexad_values_core hexad_storage_node_values ${sql_libraries})
   target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
 endforeach()
 

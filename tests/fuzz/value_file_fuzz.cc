@@ -1,5 +1,6 @@
 // Any bytes as a pointer and as the file that it points into. A read returns exactly the bytes that
 // the pointer's checksums describe, or DATA_LOSS. Input: pointer_size:u8 pointer file.
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>

@@ -1,7 +1,7 @@
 # The product's libraries that the simulator runs.
 set(sim_core_libraries hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_compute_vfs
                        hexad_repair_core hexad_registers hexad_repair hexad_files_core hexad_mounted_files hexad_recovery
-                       hexad_failover_core)
+                       hexad_failover_core hexad_values_core)
 
 file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc heal/*.cc lease/*.cc recover/*.cc)
 list(FILTER sim_sources EXCLUDE REGEX "(_test|/main|/heap)\\.cc$")

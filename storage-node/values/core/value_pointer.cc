@@ -1,4 +1,4 @@
-#include "storage-node/values/value_pointer.h"
+#include "storage-node/values/core/value_pointer.h"
 
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"

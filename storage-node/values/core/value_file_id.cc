@@ -1,4 +1,4 @@
-#include "storage-node/values/value_file_id.h"
+#include "storage-node/values/core/value_file_id.h"
 
 #include <charconv>
 

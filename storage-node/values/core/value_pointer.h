@@ -16,6 +16,9 @@ namespace hexad::storage_node {
 inline constexpr size_t kMinValueBytes = 512;
 inline constexpr size_t kMaxValueBytes = size_t{2} << 20;
 
+// Appends are padded to this, so that a torn write cannot reach bytes that were synced earlier.
+inline constexpr size_t kValueBlockBytes = 4096;
+
 struct ValueExtent {
   uint64_t file = 0;  // its number
   uint64_t offset = 0;
