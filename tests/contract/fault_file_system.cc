@@ -92,6 +92,17 @@ class FaultFile : public rocksdb::FSWritableFileOwnerWrapper {
   const std::string name_;
 };
 
+class UnsyncableDirectory : public rocksdb::FSDirectory {
+ public:
+  explicit UnsyncableDirectory(std::string name) : name_(std::move(name)) {}
+  IOStatus Fsync(const IOOptions&, IODebugContext*) override {
+    return Failed("While fsync", name_);
+  }
+
+ private:
+  const std::string name_;
+};
+
 }  // namespace
 
 void FaultFileSystem::Arm(Fault fault, std::string part) {
@@ -156,6 +167,15 @@ IOStatus FaultFileSystem::ReopenWritableFile(const std::string& file,
   IOStatus status = FileSystemWrapper::ReopenWritableFile(file, options, result, debug);
   if (status.ok()) *result = std::make_unique<FaultFile>(*this, file, std::move(*result));
   return status;
+}
+
+IOStatus FaultFileSystem::NewDirectory(const std::string& name, const IOOptions& options,
+                                       std::unique_ptr<rocksdb::FSDirectory>* result,
+                                       IODebugContext* debug) {
+  if (fault_ != Fault::kDirSyncFails || Strike(name, /*sync=*/false) == Fault::kNone)
+    return FileSystemWrapper::NewDirectory(name, options, result, debug);
+  *result = std::make_unique<UnsyncableDirectory>(name);
+  return IOStatus::OK();
 }
 
 IOStatus FaultFileSystem::GetFreeSpace(const std::string& path, const IOOptions& options,

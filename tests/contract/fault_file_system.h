@@ -23,6 +23,7 @@ enum class Fault {
   kNoDescriptors,      // EMFILE wherever a file is made
   kNoSpaceSoon,    // ENOSPC on every append and new file, once SetPassing() of them went through
   kSyncFailsSoon,  // kSyncFails, once SetPassing() of them went through
+  kDirSyncFails,   // EIO on the fsync of each directory that is opened from now on
   kNoDirectOpen,   // EINVAL where a file is opened for direct writes
   kNoDirectWrite,  // EINVAL on every direct write
 };
@@ -55,6 +56,9 @@ class FaultFileSystem : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus ReopenWritableFile(const std::string& file, const rocksdb::FileOptions& options,
                                        std::unique_ptr<rocksdb::FSWritableFile>* result,
                                        rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus NewDirectory(const std::string& name, const rocksdb::IOOptions& options,
+                                 std::unique_ptr<rocksdb::FSDirectory>* result,
+                                 rocksdb::IODebugContext* debug) override;
   // None while the disk plays full; otherwise what SetFreeSpace said, or the truth. A disk that is
   // full for compactions alone has what SetFreeSpace said.
   rocksdb::IOStatus GetFreeSpace(const std::string& path, const rocksdb::IOOptions& options,

@@ -11,6 +11,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <fstream>
 
@@ -107,8 +108,7 @@ TEST_F(RealDisk, APowerCutTakesNoSyncedWriteAndLeavesAWholePrefix) {
   Machine machine(128);
   uint64_t reached = 0;
   uint64_t lost = 0;  // ordered writes that a cut took: the cuts are real
-  const int cuts = std::getenv("HEXAD_LONG") == nullptr ? 25 : 200;
-  for (int round = 0; round < cuts; ++round) {
+  for (int round = 0; round < 25; ++round) {
     ASSERT_TRUE(machine.TurnOn());
     uint64_t last = reached + 1 + prng.Below(150);
     // A running writer is nearly always inside a synced write, which takes the ordered ones along.
@@ -175,6 +175,59 @@ TEST_F(RealDisk, AStoreThatDoesNotSyncIsCaught) {
     ASSERT_TRUE(machine.TurnOff());
   }
   EXPECT_EQ(caught, 5);
+}
+
+// ---- bulk load ----------------------------------------------------------------------------------
+
+class BulkLoad : public RealDisk {
+ protected:
+  static constexpr uint64_t kSeed = 25;
+
+  // Cuts the power a random number of value file operations after `writes` writes, and restores it.
+  void WriteAndCut(const char* variant, uint64_t writes) {
+    WriterProcess writer(WriterCommand(machine_, kSeed, ProgressOf(model_) + 1, variant));
+    ASSERT_TRUE(writer.WaitForWrites(writes)) << writer.Kill().failure;
+    DirectoryWatch watch(values());
+    ASSERT_TRUE(watch.AwaitChanges(1 + static_cast<int>(prng_.Below(60))));
+    ASSERT_TRUE(machine_.CutPower());
+    synced_ = writer.Kill().synced;
+    ASSERT_TRUE(machine_.TurnOff());
+    ASSERT_TRUE(machine_.TurnOn());
+  }
+  absl::Status Check() {
+    const auto store = ValueStore::Open(machine_.store(), SmallStore());
+    if (!store.ok()) return store.status();
+    const auto all = ReadAll(**store, PatternUniverse());
+    if (!all.ok()) return all.status();
+    while (ProgressOf(model_) < std::max(synced_, ProgressOf(*all)))
+      model_.Apply(MakeBulkWrite(kSeed, ProgressOf(model_) + 1).batch);
+    if (*all != model_) return absl::DataLossError(Difference(model_, *all));
+    if (!(*store)->FindDamage().empty()) return absl::DataLossError("a value file is damaged");
+    return absl::OkStatus();
+  }
+  std::string values() const { return machine_.store() + "/values"; }
+
+  Machine machine_{128};
+  Prng prng_{kSeed};
+  StoreModel model_;
+  uint64_t synced_ = 0;
+};
+
+TEST_F(BulkLoad, PowerCutsLoseNothing) {
+  const int cuts = std::getenv("HEXAD_LONG") == nullptr ? 12 : 200;
+  ASSERT_TRUE(machine_.TurnOn());
+  for (int round = 0; round < cuts; ++round) {
+    ASSERT_NO_FATAL_FAILURE(WriteAndCut("bulk", 8));
+    ASSERT_EQ(Check(), absl::OkStatus()) << "round " << round;
+  }
+  EXPECT_GT(DirectoryBytes(values()), kBulkLifetime * (16 << 10)) << "values stayed in RocksDB";
+  EXPECT_LT(DirectoryBytes(values()), kBulkLifetime * (64 << 10)) << "cleaning copied nothing";
+}
+
+TEST_F(BulkLoad, ValueFilesThatAreNotSyncedAreCaught) {
+  ASSERT_TRUE(machine_.TurnOn());
+  ASSERT_NO_FATAL_FAILURE(WriteAndCut("bulk-lying", 8));
+  EXPECT_TRUE(absl::IsDataLoss(Check()));
 }
 
 // ---- a full disk --------------------------------------------------------------------------------

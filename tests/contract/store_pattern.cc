@@ -1,6 +1,7 @@
 #include "tests/contract/store_pattern.h"
 
 #include "quorum/base/prng.h"
+#include "quorum/log/boxcar.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -15,6 +16,28 @@ std::string Bytes(Prng& prng, size_t size) {
                   std::min<size_t>(8, size - at));
   }
   return bytes;
+}
+
+constexpr PgId kBulkPg{7};
+constexpr TimelineId kBulkTimeline{1};
+constexpr uint64_t kBulkRecords = 16;
+
+quorum::Boxcar BulkBoxcar(uint64_t seed, uint64_t first, uint64_t count) {
+  quorum::BoxcarBuilder builder(kBulkTimeline, kBulkPg, EpochId{1, 1});
+  for (uint64_t lsn = first; lsn < first + count; ++lsn) {
+    std::string page;
+    AppendLe(page, Mix64(Mix64(seed) ^ lsn));
+    while (page.size() < 4096) page += page;
+    quorum::RecordView record;
+    record.lsn = Lsn(lsn);
+    record.volume_prev = record.pg_prev = Lsn(lsn - 1);
+    record.page = PageNo(1);
+    record.epoch_number = 1;
+    record.kind = quorum::RecordKind::kPageImage;
+    record.payload = page;
+    builder.Add(record);
+  }
+  return builder.Seal(Lsn::None(), Lsn::None());
 }
 
 }  // namespace
@@ -46,6 +69,25 @@ PatternWrite MakeWrite(uint64_t seed, uint64_t n, size_t bytes) {
   if (prng.OneIn(400)) ops.push_back(DropTimeline{pg, timeline});
   ops.push_back(PutMeta{kProgressKey, std::to_string(n)});
   write.durability = prng.OneIn(3) ? Durability::kOrdered : Durability::kSynced;
+  return write;
+}
+
+PatternWrite MakeBulkWrite(uint64_t seed, uint64_t n) {
+  const uint64_t first = (kBulkLifetime + n) * kBulkRecords;
+  PatternWrite write;
+  auto& ops = write.batch.ops;
+  ops.emplace_back(
+      PutBoxcar{kBulkPg, kBulkTimeline, Lsn(first), BulkBoxcar(seed, first, kBulkRecords).bytes});
+  for (uint64_t lsn = first - kBulkRecords; lsn < first; ++lsn) {
+    ops.emplace_back(PutVersion{kBulkPg, PageNo(1), kBulkTimeline, Lsn(lsn), VersionKind::kRun,
+                                std::string(BulkBoxcar(seed, lsn, 1).records())});
+    const uint64_t lifetime = lsn % 4 == 0 ? kBulkLifetime : 2;
+    ops.emplace_back(
+        DropVersion{kBulkPg, PageNo(1), kBulkTimeline, Lsn(lsn - lifetime * kBulkRecords)});
+  }
+  ops.emplace_back(DropLog{kBulkPg, kBulkTimeline, Lsn(first)});
+  ops.emplace_back(PutMeta{kProgressKey, std::to_string(n)});
+  write.durability = n % 3 == 0 ? Durability::kOrdered : Durability::kSynced;
   return write;
 }
 

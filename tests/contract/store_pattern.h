@@ -21,6 +21,11 @@ struct PatternWrite {
 // REQUIRES: n >= 1. `bytes`: size of the larger values.
 PatternWrite MakeWrite(uint64_t seed, uint64_t n, size_t bytes);
 
+// A bulk load of 64 KiB per write. Its versions point into the log. Three in four are soon dropped,
+// and the rest after kBulkLifetime writes, so only copying keeps the value files small.
+inline constexpr uint64_t kBulkLifetime = 64;
+PatternWrite MakeBulkWrite(uint64_t seed, uint64_t n);
+
 Universe PatternUniverse();
 
 // Which n a store says it has reached, 0 if it is empty.

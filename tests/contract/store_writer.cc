@@ -1,9 +1,10 @@
 // Writes the pattern (store_pattern.h) into a store and prints one line per write that returned, so
 // that a test can kill it, or cut its power, and then check what it had been promised:
 //
-//   store_writer DIRECTORY SEED FIRST BYTES MEMORY_BYTES [synced|lying|last=N]
+//   store_writer DIRECTORY SEED FIRST BYTES MEMORY_BYTES [synced|lying|bulk|bulk-lying|last=N]
 //
 // synced: every write is. lying: no fsync does anything (the negative control of power cuts).
+// bulk: MakeBulkWrite. bulk-lying: the same, and fsyncs of value files do nothing.
 // Larger values go to value files, which are cleaned after every few writes.
 // last=N: write N is the last, then it waits to be ended.
 //
@@ -29,9 +30,9 @@ int main(int argc, char** argv) {
   options.reserve_bytes = 0;
   options.direct_log = HasDirectLog();
   const std::string variant = argc > 6 ? argv[6] : "";
-  if (variant == "lying") {
+  if (variant.ends_with("lying")) {
     const auto files = std::make_shared<FaultFileSystem>();
-    files->Arm(Fault::kSyncLies, "");
+    files->Arm(Fault::kSyncLies, variant == "lying" ? "" : ".val");
     options.file_system = files;
   }
   auto store = ValueStore::Open(argv[1], options, SmallValueFiles());
@@ -44,7 +45,8 @@ int main(int argc, char** argv) {
   const uint64_t seed = std::strtoull(argv[2], nullptr, 10);
   const size_t bytes = std::strtoull(argv[4], nullptr, 10);
   for (uint64_t n = std::strtoull(argv[3], nullptr, 10);; ++n) {
-    PatternWrite write = MakeWrite(seed, n, bytes);
+    PatternWrite write =
+        variant.starts_with("bulk") ? MakeBulkWrite(seed, n) : MakeWrite(seed, n, bytes);
     if (variant == "synced") write.durability = Durability::kSynced;
     const auto& boxcar = std::get<PutBoxcar>(write.batch.ops.front());
     absl::Status status;

@@ -132,6 +132,15 @@ class ValueStoreTest : public testing::Test {
     EXPECT_EQ(store_->ScanLog(kPg, kMain, Lsn::None(), visit), absl::OkStatus());
     return log;
   }
+  // After MakeSparse and a failed fsync.
+  void ExpectStoppedAndIntact() {
+    faults_->Disarm();
+    EXPECT_TRUE(absl::IsInternal(TryWrite({Boxcar(49)})));
+    EXPECT_TRUE(absl::IsDataLoss(Reopen()));
+    ASSERT_EQ(Verify(), absl::OkStatus());
+    ASSERT_EQ(Reopen(), absl::OkStatus());
+    EXPECT_EQ(Unreadable(4), Pages());
+  }
   std::string Values() const { return directory_.path() + "/values"; }
   std::vector<std::filesystem::path> Files() const { return FilesEnding(Values(), ".val"); }
   uint64_t FileBytes() const { return DirectoryBytes(Values()); }
@@ -208,14 +217,32 @@ TEST_F(ValueStoreTest, CleaningMovesInlineVersionsOutAndShrinksTheIndex) {
 
 TEST_F(ValueStoreTest, ADropUnlinksFilesOnceTheirReadersAreDone) {
   AppendLog();
+  DirectoryWatch watch(Values());
   const auto visit = [&](Lsn lsn, const BytesRef& bytes) {
     if (lsn == Lsn(1)) std::thread([&] { Write({DropSegment{kPg}, Boxcar(41)}); }).join();
     EXPECT_FALSE(bytes.empty());
     return true;
   };
   EXPECT_EQ(store_->ScanLog(kPg, kMain, Lsn::None(), visit), absl::OkStatus());
-  EXPECT_EQ(FileBytes(), 0U);
+  while (!Files().empty()) ASSERT_TRUE(watch.AwaitChanges(1));
   EXPECT_EQ(Log(), "+");
+}
+
+TEST_F(ValueStoreTest, ADropLeavesTheUnlinkingToAnotherThread) {
+  class NoUnlinkOnThisThread : public FaultFileSystem {
+    rocksdb::IOStatus DeleteFile(const std::string& file, const rocksdb::IOOptions& options,
+                                 rocksdb::IODebugContext* debug) override {
+      EXPECT_FALSE(file.ends_with(".val") && std::this_thread::get_id() == thread_);
+      return FaultFileSystem::DeleteFile(file, options, debug);
+    }
+    const std::thread::id thread_ = std::this_thread::get_id();
+  };
+  faults_ = std::make_shared<NoUnlinkOnThisThread>();
+  Reset();
+  AppendLog();
+  DirectoryWatch watch(Values());
+  Write({DropTimeline{kPg, kMain}});
+  while (!Files().empty()) ASSERT_TRUE(watch.AwaitChanges(1));
 }
 
 TEST_F(ValueStoreTest, OpeningDeletesOnlyValueFilesThatTheIndexDoesNotKnow) {
@@ -356,12 +383,21 @@ TEST_F(ValueStoreTest, AFailedFsyncAtEachStepStopsTheStoreAndLosesNothing) {
     if (status.ok()) status = Reclaim();
     ASSERT_TRUE(status.ok() ? steps >= 10 : absl::IsInternal(status)) << status;
     if (status.ok()) break;
-    faults_->Disarm();
-    EXPECT_TRUE(absl::IsInternal(TryWrite({Boxcar(49)})));
-    EXPECT_TRUE(absl::IsDataLoss(Reopen()));
-    ASSERT_EQ(Verify(), absl::OkStatus());
-    ASSERT_EQ(Reopen(), absl::OkStatus());
-    EXPECT_EQ(Unreadable(4), Pages());
+    ExpectStoppedAndIntact();
+  }
+}
+
+TEST_F(ValueStoreTest, AFailedDirectoryFsyncStopsTheStoreAndLosesNothing) {
+  for (const char* directory : {"/values", "/values/.."}) {
+    for (const bool cleans : {false, true}) {
+      Reset();
+      MakeSparse();
+      faults_->Arm(Fault::kDirSyncFails, directory);
+      const absl::Status status = cleans ? Reclaim() : TryWrite({Boxcar(41)});
+      EXPECT_THAT(status.ToString(), testing::HasSubstr(directory + std::string(": Input/output")));
+      ExpectStoppedAndIntact();
+      EXPECT_EQ(Log(), "");
+    }
   }
 }
 

@@ -28,10 +28,11 @@ class ValueFiles(harness.ClusterTest):
             os.pwrite(file.fileno(), bytes([byte ^ 1]), 10_000)
         self.hexad("up")
         self.assertEqual(self.hexad("sql", "main", "-c", DIGEST), expected)
+        for node in "n1", "n4", "n6":
+            log = self.directory / "logs" / f"{node}.log"
+            self.wait_for(f"{node} to find the damage", lambda: "is damaged, short or missing" in log.read_text())
         self.wait_until_healthy()
         self.hexad("verify", "main")
-        for node in "n1", "n4", "n6":
-            self.assertIn("is damaged, short or missing", (self.directory / "logs" / f"{node}.log").read_text())
 
         shutil.rmtree(self.data("n5") / "values")  # under a running node, with log that is not coalesced
         self.wait_for("n5 to store its data again",
