@@ -1,6 +1,7 @@
 #include "compute/host/volume_watch.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "compute/io/clocks.h"
 
@@ -10,6 +11,7 @@ namespace {
 constexpr Duration kSecond = Duration::Seconds(1);
 constexpr Duration kForget = Duration::Seconds(3'600);  // what is not open any more
 constexpr size_t kMostEpochs = 1'024;
+constexpr size_t kFewPgs = 8;  // a status describes every segment
 
 void ReceiptToWire(const CommitReceipt& receipt, CommitTime ordered, v1::CommitReceipt* out) {
   out->set_lsn(receipt.lsn.value());
@@ -46,7 +48,10 @@ void VolumeWatch::NoteEpoch(const VolumeStatus& status, Watched& watched) {
 
 void VolumeWatch::LookAt(const std::shared_ptr<Volume>& volume, Instant now, int64_t wall_ms,
                          Watched& watched) {
+  if (watched.large_and_idle && now < watched.due) return;
   const VolumeStatus status = volume->Status();
+  watched.large_and_idle =
+      std::exchange(watched.last_vdl, status.vdl) == status.vdl && status.pgs.size() > kFewPgs;
   if (watched.volume.lock() != volume) {
     watched.volume = volume;
     watched.counted = Instant(now.nanos() - kSecond.nanos());

@@ -39,6 +39,8 @@ class VolumeWatch {
     Instant seen;
     Instant counted;  // when the last second was added,
     Instant due;      // and when the next one will be
+    Lsn last_vdl;
+    bool large_and_idle = false;  // then it is sampled only once a second
     CommitSeconds seconds;
     AckTimes ack_times;
     Refills refills;

@@ -1,6 +1,6 @@
 // Decides when a Log stream that gets no response is given up.
 //
-// An overloaded node stops reading its streams. Reconnecting would only send it the same boxcars
+// An overloaded node throttles its streams. Reconnecting would only send it the same boxcars
 // again, so the stream is kept for as long as the node responds to probes on another connection.
 #pragma once
 

@@ -98,7 +98,7 @@ struct MemberStream {
   Instant ResendAt(const BoxcarQueue& queue, Duration resend_after) const;
   // A stream loses nothing, so a late segment is usually just busy. It drops a boxcar without a
   // rejection only as the duplicate of one whose write then fails; many futile probes suggest that,
-  // unless it responds to none: then it has stopped reading the stream.
+  // unless it responds to none: then it has not read that far.
   bool MayHaveDropped() const;
 
   // The stream ended, or is worth nothing any more.

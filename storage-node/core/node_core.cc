@@ -46,6 +46,7 @@ void NodeCore::Dispatch(const Input& in, Instant now, Effects& out) {
 }
 
 void NodeCore::Step(const Input& in, Instant now, Effects& out) {
+  pace_.OnInput(in, now);
   Dispatch(in, now, out);
   for (const Input& held : stamps_.Advance(identity_.cluster, now, out)) Dispatch(held, now, out);
   if (stamps_.NeedsWrite(now)) PersistFor(StampWait{}, {}, out);
@@ -244,18 +245,23 @@ void NodeCore::AdvanceHolds(Instant now, Effects& out) {
 }
 
 void NodeCore::On(const Tick&, Instant now, Effects& out) {
-  AdvanceHolds(now, out);
-  idle_at_bytes_.reset();
+  const bool visit = pace_.IsDue(now);
+  if (visit) {
+    AdvanceHolds(now, out);
+    idle_at_bytes_.reset();
+  }
   sweeps_.OnTick(now, segments_);
   TickScrub(now, out);
   if (now < gossip_due_) return;
   gossip_due_ = now + options_.gossip_every;
+  if (const auto peer = summaries_.NextPeer()) out.push_back(AskSummary{*peer, options_.node});
+  if (!visit) return;
+  pace_.OnVisit(now);
   for (const auto& [pg, segment] : segments_) segment->timelines().MemberSince(now);
   has_urgent_ = std::any_of(segments_.begin(), segments_.end(), [](const auto& entry) {
     return entry.second->coalescing().IsUrgent();
   });
   Outlet outlet(*this, out);
-  if (const auto peer = summaries_.NextPeer()) out.push_back(AskSummary{*peer, options_.node});
   // From where the last round stopped: there may be more segments than a round has questions, and
   // more of them behind than it can help.
   int asked = 0;

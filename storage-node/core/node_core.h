@@ -25,6 +25,7 @@
 #include "quorum/sets/register.h"
 #include "storage-node/core/fill_share.h"
 #include "storage-node/core/idle/gossip_summaries.h"
+#include "storage-node/core/idle/idle_pace.h"
 #include "storage-node/core/node_messages.h"
 #include "storage-node/core/stamps/stamp_guard.h"
 #include "storage-node/core/sweep/sweep_queue.h"
@@ -303,6 +304,7 @@ class NodeCore {
   Instant gossip_due_;
   PgId gossiped_last_;
   GossipSummaries summaries_{segments_};
+  IdlePace pace_;
   std::map<NodeId, Instant> silent_since_;  // peers that did not answer the last gossip
   std::set<PgId> changing_;                 // segments that fill, rebuild, or give their data up
   FillShare fill_share_;

@@ -120,5 +120,23 @@ TEST_F(GossipSummariesTest, KeepsLogThatOnePeerLacks) {
   EXPECT_FALSE(CoalescingDropsLog());
 }
 
+TEST(IdlePace, HeartbeatsDoNotKeepANodeBusy) {
+  IdlePace pace;
+  const auto visits_in_a_second = [&](Instant from) {
+    int visits = 0;
+    for (int round = 0; round < 5; ++round) {
+      const Instant now = from + Duration::Millis(200) * round;
+      pace.OnInput(RequestReceived{ConnId(1), quorum::Append{}}, now);
+      if (!pace.IsDue(now)) continue;
+      pace.OnVisit(now);
+      ++visits;
+    }
+    return visits;
+  };
+  pace.OnInput(Persisted{Ticket(1)}, Instant());
+  EXPECT_EQ(visits_in_a_second(Instant()), 5);
+  EXPECT_EQ(visits_in_a_second(Instant() + IdlePace::kIdleAfter), 1);
+}
+
 }  // namespace
 }  // namespace hexad::storage_node
