@@ -1,11 +1,18 @@
 #include "quorum/base/checksum.h"
 
+#include "quorum/base/checksum_avx2.h"
+
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
 namespace hexad {
 
-uint64_t Checksum(std::string_view bytes) { return XXH3_64bits(bytes.data(), bytes.size()); }
+uint64_t Checksum(std::string_view bytes) {
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("avx2")) return ChecksumAvx2(bytes.data(), bytes.size());
+#endif
+  return XXH3_64bits(bytes.data(), bytes.size());
+}
 
 uint64_t ChecksumAt(std::string_view place, std::string_view bytes) {
   return XXH3_64bits_withSeed(bytes.data(), bytes.size(), Checksum(place));

@@ -11,6 +11,9 @@
 
 #include "quorum/base/checksum.h"
 
+#define XXH_INLINE_ALL
+#include <xxhash.h>
+
 namespace hexad::quorum {
 namespace {
 
@@ -55,6 +58,15 @@ Boxcar Example() {
   builder.Add(first);
   builder.Add(second);
   return builder.Seal(Lsn(900), Lsn(850));
+}
+
+TEST(Checksum, MatchesThePortableCodeAtAnySizeAndAlignment) {
+  std::string bytes;
+  for (size_t i = 0; i < 10'000; ++i) bytes.push_back(static_cast<char>(i * i / 7));
+  for (size_t size = 0; size < 9000; size += 1 + size / 50) {
+    const std::string_view part = std::string_view(bytes).substr(size % 33, size);
+    EXPECT_EQ(Checksum(part), XXH3_64bits(part.data(), part.size())) << size;
+  }
 }
 
 TEST(Checksum, InTwoPartsIsThatOfTheWhole) {
