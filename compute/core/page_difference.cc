@@ -41,7 +41,13 @@ size_t NextDifference(std::string_view before, std::string_view after, size_t at
 // A range bridges equal bytes that are no more than a range's header. So it goes on if the byte behind
 // such a gap differs, and most of its bytes are never compared.
 size_t EndOfRange(std::string_view before, std::string_view after, size_t first) {
+  static_assert(quorum::kDeltaRangeHeaderBytes >= 3);
   for (size_t end = first + 1;;) {
+    // Long ranges advance by a fixed step, so that no load waits for the previous one.
+    while (end + 8 <= after.size() && before[end + 3] != after[end + 3] &&
+           before[end + 7] != after[end + 7]) {
+      end += 8;
+    }
     size_t next = std::min(end + quorum::kDeltaRangeHeaderBytes + 1, after.size());
     while (next > end && before[next - 1] == after[next - 1]) --next;
     if (next == end) return end;

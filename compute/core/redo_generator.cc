@@ -142,7 +142,8 @@ void RedoGenerator::AddPage(const Mtr& mtr, Writes writes, PageCache& cache) {
     kind = Rise(mtr, writes) ? JoinRising(mtr, writes, before, payload)
                              : JoinPainted(mtr, writes, before, payload);
   }
-  if (has_image || payload.size() >= page_size_) {
+  // An image ends the page's chain, so nodes need not read older versions or write their own image.
+  if (has_image || payload.size() >= page_size_ - page_size_ / 16) {
     Paint(mtr, writes, before);
     payload = canvas_;
     kind = RecordKind::kPageImage;
@@ -154,10 +155,14 @@ void RedoGenerator::AddPage(const Mtr& mtr, Writes writes, PageCache& cache) {
 void RedoGenerator::AddNewPage(const Mtr& mtr, Writes writes) {
   if (writes.empty()) return;
   std::string& payload = payloads_.emplace_back();
-  JoinPainted(mtr, writes, zeros_, payload);
-  if (payload.size() > page_size_) {
-    payload.clear();
-    quorum::AppendDeltaRange(0, canvas_, payload);
+  if (const Mtr::Change& last = mtr.changes()[writes.back()]; last.length == page_size_) {
+    quorum::AppendDeltaRange(0, mtr.BytesOf(last), payload);
+  } else {
+    JoinPainted(mtr, writes, zeros_, payload);
+    if (payload.size() > page_size_) {
+      payload.clear();
+      quorum::AppendDeltaRange(0, canvas_, payload);
+    }
   }
   changes_.back().payload = payload;
 }

@@ -2,8 +2,8 @@
 //
 // An MTR is seen whole or not at all, so its log says what it comes to, not how it went. All
 // changes of a page become one record: a delta with several ranges (later bytes win), a shift if
-// bytes among them only moved, or an image if there was one or if the ranges would be longer. A page
-// that is cleared is a new page with what is written to it afterwards. Its
+// bytes among them only moved, or an image if there was one or if the ranges take 15/16 of
+// a page. A page that is cleared is a new page with what is written to it afterwards. Its
 // truncates become one, the lowest, which comes first; what a later truncate undoes is left out.
 // Pages follow in their order, so that each PG's part of them is one run.
 //

@@ -111,6 +111,21 @@ TEST(RedoGenerator, ManySmallRangesBecomeAnImage) {
   EXPECT_EQ(changes[0].payload.substr(0, 5), "zbbbz") << "over the page as it was";
 }
 
+TEST(RedoGenerator, AWriteOfNearlyAPageBecomesAnImage) {
+  for (const uint32_t length : {3800U, 3900U}) {
+    Volume volume;
+    Mtr mtr(kPageSize);
+    ASSERT_TRUE(mtr.Write(PageNo(1), 10, std::string(length, 'z')).ok());
+    const auto changes = volume.Generate(mtr);
+    ASSERT_EQ(changes.size(), 1u);
+    EXPECT_EQ(changes[0].kind, length == 3900 ? RecordKind::kPageImage : RecordKind::kDelta);
+    std::vector<std::string> expected = volume.pages;
+    DoPlainly(mtr, expected);
+    ApplyAll(changes, volume.pages);
+    EXPECT_EQ(volume.pages, expected);
+  }
+}
+
 TEST(RedoGenerator, ATruncateIsOneRecordPerPgThatItTouches) {
   Volume volume;
   Mtr mtr(kPageSize);
