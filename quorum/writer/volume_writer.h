@@ -172,8 +172,8 @@ using WriterEffect = std::variant<Send, MtrIssued, MtrBlocked, VdlMoved, Grown, 
 // ---- the core -----------------------------------------------------------------------------------
 
 struct WriterOptions {
-  uint64_t lal = kMaxLal;                 // 1 to kMaxLal
-  size_t boxcar_target_bytes = 64 << 10;  // seal at this size even while something is in flight
+  uint64_t lal = kMaxLal;                  // 1 to kMaxLal
+  size_t boxcar_target_bytes = 256 << 10;  // seal at this size even while something is in flight
   Duration longest_wait = Duration::Millis(10);  // of an open boxcar, for more (SealPacer)
   // For benches: the next boxcar leaves after this many acks of the last one, if that is sooner than
   // its write quorum. It changes nothing about what is durable. 0: at the write quorum.
