@@ -81,7 +81,7 @@ class CopyPages final : public FillStep {
   absl::StatusOr<bool> Advance(FillSite& site) override;
 
  private:
-  static constexpr size_t kStretchesAtOnce = 4;
+  static constexpr size_t kStretchesAtOnce = 6;  // two per source
 
   // Drops what an earlier try left unchecked.
   void Resume(FillSite& site);
