@@ -1,5 +1,7 @@
 """`hexad recover` brings back each volume that can come back, and reports the rest."""
+import re
 import shutil
+import urllib.request
 
 import harness
 
@@ -15,6 +17,17 @@ class Recover(harness.ClusterTest):
         for node in nodes:
             self.data(node).symlink_to(self.scratch / "unplugged" / node)
 
+    def expire(self, name):
+        """Waits until a GC floor of n1 has reached the volume's last commit."""
+        vdl = next(volume["vdl"] for volume in self.status()["volumes"] if volume["name"] == name)
+        url = f"http://{self.node('n1')['metrics']}/metrics"
+
+        def floors():
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url) as page:
+                return map(float, re.findall(r"^hexad_node_gc_floor.* (\S+)$", page.read().decode(), re.MULTILINE))
+
+        self.wait_for("the history to be collected", lambda: vdl in floors())
+
     def test_a_writer_that_knows_more_than_the_survivors_makes_it_unsafe(self):
         self.start_with_row()
         self.hexad("kill", "az:c")
@@ -29,6 +42,20 @@ class Recover(harness.ClusterTest):
         self.assertIn("is LOST", self.hexad("recover", "--yes", code=harness.REFUSED))
         self.hexad("recover", "--yes", "--unsafe")
         self.assertEqual(self.column("select a from t"), [1])
+
+    def test_an_expired_volume_with_idle_pgs_survives_on_one_restarted_disk(self):
+        self.start()
+        self.hexad("volume", "create", "v", "--pages-per-pg", "16", "--retention", "1s")
+        self.sql("create table t(a int); create table b(x bytea); insert into b values (randomblob(100000))", "v")
+        for value in range(3):  # only in the first PG, and the last one after the other PG's sweeps
+            self.sql(f"insert into t values ({value})", "v")
+            self.expire("v")
+        self.hexad("down")
+        for node in "n2", "n3", "n4", "n5", "n6":
+            shutil.rmtree(self.data(node))
+        self.hexad("restart", "n1", "--force")
+        self.hexad("recover", "--yes", "--unsafe")
+        self.assertEqual(self.column("select a from t order by a", "v"), [0, 1, 2])
 
     def test_spares_take_the_places_and_votes_of_nodes_that_cannot_start(self):
         self.start_with_row()
