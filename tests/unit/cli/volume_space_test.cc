@@ -65,6 +65,16 @@ TEST_F(VolumeSpaceTest, AParentNamesItsClonesAndPromisesOnlyWhatTheyCannotShare)
   EXPECT_THAT(table, testing::HasSubstr("child 40 B - - - - - - 40 B"));
 }
 
+TEST_F(VolumeSpaceTest, HeldNamesTheReadersOfAllCopiesAndUnreleasedClones) {
+  Name(1, "v");
+  AddCopy(1, 1, 500).mutable_usage()->set_held_bytes(9);
+  AddCopy(1, 1, 100).add_readers("mount /m on h");
+  v1::SegmentDescription& clone = AddCopy(2, 1, 40);
+  clone.set_name("c");
+  clone.add_held_ancestors(1);
+  EXPECT_THAT(Printed(), testing::HasSubstr("9 B (mount /m on h, unreleased clone c)"));
+}
+
 TEST_F(VolumeSpaceTest, ADroppedParentIsListedWithTheClonesThatKeepIt) {
   Name(2, "child");
   v1::SegmentDescription& parent = AddCopy(1, 1, 500);
