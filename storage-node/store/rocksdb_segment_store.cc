@@ -122,6 +122,19 @@ uint64_t StoredBytes(const RocksDbDatabase& database, ColumnFamily family,
   return known.ok() ? bytes : 0;
 }
 
+// Freeing `dead` bytes costs a flush of all families, and a rewrite of this one's upper levels.
+bool CompactionPays(const RocksDbDatabase& database, ColumnFamily family, uint64_t dead,
+                    bool urgent) {
+  constexpr uint64_t kSmallBytes = 1 << 20;
+  constexpr uint64_t kUpperLevelBytes = 128 << 20;
+  const uint64_t log = StoredBytes(database, kLogFamily, "");
+  const uint64_t pages = StoredBytes(database, kPagesFamily, "");
+  const uint64_t least = std::clamp((log + pages) / 16, kSmallBytes / 16, kSmallBytes);
+  if (urgent) return dead >= std::min(least, kSmallBytes / 4);
+  const uint64_t rewritten = std::min(family == kLogFamily ? log : pages, kUpperLevelBytes);
+  return dead >= least && dead + kSmallBytes >= rewritten / 2;
+}
+
 // Flushes all families, because a WAL file stays while any of them has entries in it. Does not
 // wait: the next write finds a failure.
 void StartCompaction(const RocksDbDatabase& database, const std::vector<ColumnFamily>& families,
@@ -457,8 +470,6 @@ absl::StatusOr<StoreUsage> RocksDbSegmentStore::Reclaim(PgId pg, TimelineId time
 // (WalFileSystem::Accept), and commits cannot wait for a compaction.
 absl::Status RocksDbSegmentStore::CompactIfSparse(PgId pg, TimelineId timeline,
                                                   const LiveEntries& live, bool urgent) {
-  constexpr uint64_t kMinGain = 1 << 20;
-  constexpr uint64_t kUpperLevelBytes = 128 << 20;
   const std::string prefix = TimelinePrefix(pg, timeline);
   absl::MutexLock lock(&write_mutex_);
   if (auto status = CheckServing(); !status.ok() || health_ != Health::kWell) return status;
@@ -467,17 +478,16 @@ absl::Status RocksDbSegmentStore::CompactIfSparse(PgId pg, TimelineId timeline,
   std::vector<ColumnFamily> sparse;
   for (const ColumnFamily family : {kLogFamily, kPagesFamily}) {
     const uint64_t needed = family == kLogFamily ? live.log_bytes : live.version_bytes;
-    const uint64_t tolerated = (needed + kMinGain) / (urgent ? 4 : 1);
     const uint64_t stored = StoredBytes(*database_, family, prefix);
-    if (stored < needed + tolerated) continue;
-    if (FreeBytes(options_, directory_->path()) < needed + kRecoveryBytes) continue;
     // Timelines share the upper levels, so they wait until rewriting those pays for all of them.
     auto& waiting = dead_bytes_[family];
+    waiting.erase(prefix);
+    if (stored <= needed + needed / (urgent ? 4 : 1)) continue;
+    if (FreeBytes(options_, directory_->path()) < needed + kRecoveryBytes) continue;
     waiting[prefix] = stored - needed;
     uint64_t dead = 0;
     for (const auto& [other, bytes] : waiting) dead += bytes;
-    if (!urgent && dead < std::min(StoredBytes(*database_, family, ""), kUpperLevelBytes) / 2)
-      continue;
+    if (!CompactionPays(*database_, family, dead, urgent)) continue;
     for (const auto& [other, bytes] : std::exchange(waiting, {}))
       marks.MarkForCompaction(family, other);
     sparse.push_back(family);

@@ -215,6 +215,23 @@ TEST_F(ValueStoreTest, CleaningMovesInlineVersionsOutAndShrinksTheIndex) {
   EXPECT_EQ(Unreadable(), Pages());
 }
 
+TEST_F(ValueStoreTest, SmallTimelinesReturnTheSpaceOfTheirDroppedLog) {
+  const std::vector<TimelineId> timelines = {TimelineId(1), TimelineId(2), TimelineId(3)};
+  for (const TimelineId timeline : timelines) {
+    const StoreBatch batch{
+        {PutBoxcar{kPg, timeline, Lsn(1), BytesRef::Own(std::string(100'000, 'x'))}}};
+    ASSERT_EQ(store_->index().Write({&batch}, Durability::kOrdered), absl::OkStatus());
+  }
+  ASSERT_EQ(Reopen(), absl::OkStatus());
+  const uint64_t before = store_->ApproximateBytes();
+  DirectoryWatch watch(directory_.path());
+  for (const TimelineId timeline : timelines) {
+    Write({DropLog{kPg, timeline, Lsn(2)}});
+    ASSERT_EQ(store_->Reclaim(kPg, timeline, /*urgent=*/false).status(), absl::OkStatus());
+  }
+  while (store_->ApproximateBytes() > before - 250'000) ASSERT_TRUE(watch.AwaitChanges(1));
+}
+
 TEST_F(ValueStoreTest, ADropUnlinksFilesOnceTheirReadersAreDone) {
   AppendLog();
   DirectoryWatch watch(Values());
