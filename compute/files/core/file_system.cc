@@ -121,7 +121,8 @@ Answer<Done> FileSystem::KeepTimes() {
 
 Space FileSystem::space() const {
   const uint64_t usable = options_.most_pages - PagesForFreeing(options_.most_pages);
-  return {usable, usable - std::min(usable, superblock_.used_pages), superblock_.files};
+  return {usable, usable - std::min(usable, superblock_.used_pages), superblock_.files,
+          preallocations_.bytes()};
 }
 
 void FileSystem::DropLink(Operation& operation, Ino ino, FileTime now) {
@@ -155,7 +156,7 @@ Answer<bool> FileSystem::Forget(Ino file) {
   const bool has_more = FileBytes::FreeSome(operation.tree);
   const int error = End(operation);
   if (error == 0) {
-    nameless_.erase(file);
+    if (nameless_.erase(file) > 0) preallocations_.Release(file, 0, UINT64_MAX);
     has_given_up_ = has_more;
   }
   return {error, has_more};

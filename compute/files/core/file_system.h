@@ -23,6 +23,7 @@
 #include "compute/files/core/inodes.h"
 #include "compute/files/core/operation.h"
 #include "compute/files/core/page_store.h"
+#include "compute/files/core/preallocations.h"
 #include "compute/files/core/room.h"
 #include "compute/files/core/superblock.h"
 #include "compute/files/core/types.h"
@@ -119,6 +120,7 @@ class FileSystem {
   std::string problem_;
   Room room_;
   KeptTimes times_;
+  Preallocations preallocations_;
   std::unordered_set<Ino> nameless_;  // since Open
   Ino tidied_;                        // nameless files up to here are gone, or in use
   bool is_tidy_ = false;              // no more of them is left from before Open

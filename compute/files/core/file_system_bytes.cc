@@ -25,12 +25,18 @@ bool IsTooLarge(uint64_t offset, uint64_t size) {
   return offset > INT64_MAX || size > INT64_MAX - offset;
 }
 
+// REQUIRES: not empty. One memcmp is much faster than a loop over the bytes.
+bool IsAllZeros(std::string_view bytes) {
+  return bytes.front() == 0 && bytes.starts_with(bytes.substr(1));
+}
+
 }  // namespace
 
 Answer<Attributes> FileSystem::Alter(Ino file, const Alteration& alteration, FileTime now) {
   const bool resizes = alteration.size.has_value();
   Operation operation = Begin(resizes ? Purpose::kFree : Purpose::kWrite);
   Inode inode = resizes ? LoadFile(operation, file) : operation.inodes.Load(file);
+  const uint64_t old_size = inode.size;
   bool has_more = false;
   if (resizes) {
     if (IsTooLarge(*alteration.size, 0)) operation.turn.Fail(EFBIG);
@@ -52,6 +58,7 @@ Answer<Attributes> FileSystem::Alter(Ino file, const Alteration& alteration, Fil
   operation.inodes.Store(file, inode);
   const int error = End(operation);
   if (error == 0 && inode.last_body > 0) has_given_up_ = true;
+  if (error == 0) preallocations_.Release(file, inode.size, old_size);
   return {error == 0 && has_more ? kHasMoreSteps : error, AttributesOf(file, inode)};
 }
 
@@ -87,22 +94,30 @@ Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes
   const bool is_in_place = inode.size == before.size && inode.pages == before.pages;
   const bool stays_here = is_in_place && is_recent && times_.size() < kMostTimes;
   if (!stays_here) operation.inodes.Store(file, inode);
-  const int error = End(operation);
-  if (error == 0 && stays_here) times_[file] = now;
-  return {error};
+  if (const int error = End(operation); error != 0) return {error};
+  if (stays_here) times_[file] = now;
+  if (offset < before.size) {
+    preallocations_.Release(file, offset, offset + bytes.size());
+  } else if (IsAllZeros(bytes)) {
+    preallocations_.Add(file, offset, bytes.size());
+  }
+  return {};
 }
 
 Answer<Done> FileSystem::Reserve(Ino file, uint64_t size, FileTime now) {
   Operation operation = Begin(Purpose::kWrite);
   Inode inode = LoadFile(operation, file);
   if (IsTooLarge(size, 0)) operation.turn.Fail(EFBIG);
-  if (size > inode.size) {
+  const uint64_t old_size = inode.size;
+  if (size > old_size) {
     if (disk_state_ != quorum::SpaceState::kOk) operation.turn.Fail(ENOSPC);
     inode.size = size;
     inode.modified = inode.changed = now;
     operation.inodes.Store(file, inode);
   }
-  return {End(operation)};
+  const int error = End(operation);
+  if (error == 0) preallocations_.Add(file, old_size, inode.size - old_size);
+  return {error};
 }
 
 Answer<Done> FileSystem::Punch(Ino file, uint64_t offset, uint64_t size, FileTime now) {
@@ -117,6 +132,7 @@ Answer<Done> FileSystem::Punch(Ino file, uint64_t offset, uint64_t size, FileTim
   operation.inodes.Store(file, inode);
   const int error = End(operation);
   if (error == 0 && inode.last_body > 0) has_given_up_ = true;
+  if (error == 0 && !has_more) preallocations_.Release(file, offset, offset + size);
   return {error == 0 && has_more ? kHasMoreSteps : error};
 }
 

@@ -11,9 +11,18 @@ void SpaceBudget::Update(const quorum::VolumeSpace& space, uint64_t ordered_befo
   if (use_reserve_) space_.headroom = space.headroom.UsingReserve();
 }
 
-SpaceBudget::Estimate SpaceBudget::EstimateFor(uint64_t buffered_bytes, bool is_write_back) const {
+quorum::Headroom SpaceBudget::Reported(uint64_t preallocated_bytes) const {
+  quorum::Headroom headroom = space_.headroom;
+  if (!use_reserve_)
+    headroom.until_low = quorum::BytesAbove(headroom.until_low, preallocated_bytes);
+  return headroom;
+}
+
+SpaceBudget::Estimate SpaceBudget::EstimateFor(uint64_t buffered_bytes, uint64_t preallocated_bytes,
+                                               bool is_write_back) const {
   const uint64_t unreported = space_.unacknowledged_bytes + ordered_bytes_ - reported_bytes_;
-  const quorum::Headroom headroom = is_write_back ? reported().UsingReserve() : reported();
+  const quorum::Headroom headroom =
+      is_write_back ? space_.headroom.UsingReserve() : Reported(preallocated_bytes);
   return {headroom.state(), headroom.AfterLog(unreported + buffered_bytes).state()};
 }
 

@@ -22,7 +22,8 @@ class SpaceBudget {
   // `ordered_before`: ordered_bytes() from before the volume was asked.
   void Update(const quorum::VolumeSpace& space, uint64_t ordered_before);
 
-  const quorum::Headroom& reported() const { return space_.headroom; }
+  // The last report. Preallocated bytes count against growth, unless the mount uses the reserve.
+  quorum::Headroom Reported(uint64_t preallocated_bytes) const;
   struct Estimate {
     quorum::SpaceState reported;
     quorum::SpaceState worst_case;
@@ -30,7 +31,8 @@ class SpaceBudget {
   // `buffered_bytes`: accepted, and not ordered yet. Write-back of a memory map may use the reserve,
   // because the kernel does not repeat it. It cannot wait for deletions instead: msync holds the inode
   // lock, which unlink needs.
-  Estimate EstimateFor(uint64_t buffered_bytes, bool is_write_back) const;
+  Estimate EstimateFor(uint64_t buffered_bytes, uint64_t preallocated_bytes,
+                       bool is_write_back) const;
 
  private:
   bool use_reserve_;

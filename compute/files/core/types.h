@@ -71,6 +71,7 @@ struct Space {
   uint64_t pages = 0;  // the most that the file system may take of its volume
   uint64_t free_pages = 0;
   uint64_t files = 0;
+  uint64_t preallocated_bytes = 0;  // see Preallocations
 };
 
 enum class Renaming : uint8_t { kReplace, kKeep, kExchange };  // what of the name that is there

@@ -195,9 +195,9 @@ class MountedFiles {
     const bool is_refused = is_over_ || (changes && refuses_changes_ && !is_rest);
     bool waits = part != nullptr && !is_rest && MustWait(part->caller(), order);
     waits = !is_refused && !is_rest && (waits || (changes && !HasRoom()));
-    const SpaceBudget::Estimate disks =
-        state_.budget.EstimateFor(line_bytes_ + state_.files.changed_bytes(),
-                                  part != nullptr && part->kind == WritePart::Kind::kMapped);
+    const SpaceBudget::Estimate disks = state_.budget.EstimateFor(
+        line_bytes_ + state_.files.changed_bytes(), state_.files.space().preallocated_bytes,
+        part != nullptr && part->kind == WritePart::Kind::kMapped);
     // Refusing a rest would tear its write().
     state_.files.set_disk_state(is_rest ? quorum::SpaceState::kOk : disks.worst_case);
     if (!waits) answer = is_refused ? Answered{EIO} : attempt(state_);

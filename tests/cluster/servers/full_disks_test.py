@@ -132,8 +132,9 @@ class Postgres(SmallDiskTest):
             self.check_that_pgbench_levels_off()
         self.execute("create table big(b bytea)", "create table kept(b bytea)", self.GROW.format("kept"))
         while (result := self.psql(self.GROW.format("big"))).returncode == 0:
-            self.execute("checkpoint")
+            pass
         self.assertIn("53100", result.stderr)
+        self.execute("checkpoint")  # the rows were only in shared buffers and the WAL
         self.assertEqual(self.execute("select count(*) from kept"), "1000")
         self.assertEqual(self.server("postgres")["pid"], server["pid"])
 

@@ -42,6 +42,25 @@ TEST_F(MountSpaceTest, LowSpaceStopsOnlyTheGrowthOfLargeFiles) {
   EXPECT_EQ(Write("large", "x", kLarge), 0);
 }
 
+TEST_F(MountSpaceTest, PreallocatedSpaceIsKeptUntilItIsWrittenOrCutOff) {
+  constexpr uint64_t kLeft = 500'000;
+  Report(kReserve + kLeft);
+  EXPECT_EQ(Write("large", std::string(kLeft, '\0'), kLarge), 0);
+  EXPECT_EQ(Write("large", std::string(kLeft, 'x')), 0);
+  EXPECT_EQ(Write("large", "x", kLarge + kLeft), ENOSPC);
+  EXPECT_EQ(Write("large", std::string(kLeft, 'x'), kLarge), 0);
+  Sync(1);
+  Report(kReserve + kLeft);  // they were compressed
+  EXPECT_EQ(OnLarge([](FileSystem& f, Ino file) { return f.Reserve(file, 2 * kLarge, kNow); }), 0);
+  EXPECT_EQ(Write("large", "x", 2 * kLarge), ENOSPC);
+  Alteration truncate;
+  truncate.size = kLarge;
+  EXPECT_EQ(OnLarge([&](FileSystem& f, Ino file) { return f.Alter(file, truncate, kNow); }), 0);
+  Sync(2);
+  Report(kReserve + kLeft);
+  EXPECT_EQ(Write("large", "x", kLarge), 0);
+}
+
 TEST_F(MountSpaceTest, FullDisksAcceptDeletionsAndSyncs) {
   Report(kReserve / 2);
   EXPECT_EQ(Write("large", "x"), ENOSPC);
