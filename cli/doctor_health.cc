@@ -171,10 +171,9 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
   if (low.empty()) return;
   findings.push_back(
       {Severity::kProblem,
-       absl::StrCat("disk space is low on ", absl::StrJoin(low, ", "),
-                    ", so read holds lapse there"),
-       "a volume that needs these nodes for its write quorum cannot grow; deleted data keeps its "
-       "space until retention expires",
+       absl::StrCat("disk space is low on ", absl::StrJoin(low, ", "), ", so writes may fail"),
+       "a volume that needs these nodes for its write quorum cannot grow, and read holds lapse; "
+       "deleted data keeps its space until retention expires",
        absl::StrCat(launcher::Command({"volume", "list"}), "; delete data, then ",
                     launcher::Command({"volume", "retain", "NAME", "--retention", "1s"}),
                     " (docs/space.md)")});

@@ -324,7 +324,10 @@ void PrintPast(const control::VolumePicture& volume, std::ostream& out) {
     if (volume.retention_window_ms != 0 && volume.retained_from < volume.vdl) {
       const int64_t age_ms = (NowMicros() - volume.retained_time_us) / 1000;
       const int64_t left_ms = volume.retention_window_ms - age_ms;
-      if (left_ms > 0) out << "  History starts to expire in " << Roughly(left_ms) << ".";
+      if (left_ms > 0) {
+        out << "  History starts to expire in " << Roughly(left_ms) << ", or at "
+            << Bytes(volume.retained_log_limit) << " of log.";
+      }
     }
   }
   if (!volume.leases.empty()) {

@@ -80,6 +80,10 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
             << "  Backtrack:  " << launcher::Command({"backtrack", volume, "--to", "-30s"})
             << "    Clone:  "
             << launcher::Command({"clone", volume, volume == "dev" ? "copy" : "dev"}) << std::endl;
+  if (server->spec.use_reserve) {
+    std::cout << "It may use the disk reserve. After deleting data, run: "
+              << launcher::Command({engine.name, volume}) << "\n";
+  }
   return absl::OkStatus();
 }
 
