@@ -120,6 +120,12 @@ absl::Status SetRepairAfter(const std::optional<std::string>& text,
   return absl::OkStatus();
 }
 
+void PrintStartErrors(const launcher::Launcher& launcher) {
+  for (const absl::Status& trouble : launcher.troubles()) {
+    std::cerr << "hexad: " << trouble.message() << "\n";
+  }
+}
+
 absl::Status RunUp(const Session& session, const launcher::ClusterRequest& request) {
   const auto begin = std::chrono::steady_clock::now();
   auto launcher = launcher::BringUp(session.dir, request, session.LauncherOptions());
@@ -129,7 +135,10 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
     return launcher.status();
   }
   const auto servers = launcher::StartServers(*launcher);
-  if (!servers.ok()) return servers.status();
+  if (!servers.ok()) {
+    PrintStartErrors(*launcher);
+    return servers.status();
+  }
   NoteFaults(session, *launcher);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
   session.Say(WhatStarted(*launcher, servers->count, took.count()));
@@ -149,9 +158,7 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
     std::cout << RetainedLog(cluster) << "\n\n";
     PrintStatus(cluster, {.folder = session.dir, .colour = session.colour}, std::cout);
     std::cout << "Watch it in a browser:  " << launcher::Command({"console"}) << std::endl;
-    for (const absl::Status& trouble : launcher->troubles()) {
-      std::cerr << "hexad: " << trouble.message() << "\n";
-    }
+    PrintStartErrors(*launcher);
   }
   absl::Status serves = CheckServes(cluster, launcher::VolumesToOpen(launcher->record()));
   if (!serves.ok() || servers->failed.empty()) return serves;

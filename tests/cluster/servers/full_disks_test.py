@@ -140,9 +140,10 @@ class Postgres(SmallDiskTest):
 
         self.leave_free(RESERVE * 15 // 32)
         self.wait_for("a WAL write to fail", lambda: self.psql("select txid_current()").returncode != 0)
+        self.hexad("postgres", "--stop")
+        self.hexad("volume", "retain", "postgres", "--retention", "1s")
         self.hexad("postgres", "--use-reserve")
         self.execute("drop table big", "select pg_switch_wal()", "checkpoint")
-        self.hexad("volume", "retain", "postgres", "--retention", "1s")
         self.wait_for_state("ok")
         self.hexad("postgres")
         self.wait_for("writes to resume", lambda: self.psql(self.GROW.format("kept")).returncode == 0)
