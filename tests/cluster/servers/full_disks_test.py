@@ -2,8 +2,10 @@
 import errno
 import mmap
 import os
+import re
 import shutil
 import subprocess
+import urllib.request
 
 import supervised
 
@@ -106,16 +108,22 @@ class Postgres(SmallDiskTest):
             self.assertEqual(result.returncode, 0, f"{statement}: {result.stderr}")
         return result.stdout.strip()
 
+    def received_bytes(self):
+        with urllib.request.urlopen(f"http://{self.node('n1')['metrics']}/metrics") as metrics:
+            return float(re.search(rb"^hexad_node_received_bytes_total\S* (\S+)", metrics.read(), re.MULTILINE)[1])
+
     def check_that_pgbench_levels_off(self):
         retained = 16 * MIB
         self.hexad("volume", "retain", "postgres", "--retention-log", f"{retained // MIB}MiB")
         self.run_program("pgbench", "-i", self.uri)
+        # Blank fillers compress to almost no log.
+        self.execute("alter table pgbench_accounts alter filler type bytea using sha512(aid::text::bytea)")
         for clone in ("one", "two"):
             self.hexad("clone", "postgres", clone)
-        start = self.execute("select pg_current_wal_lsn()")
+        start = self.received_bytes()
         used = []
-        while int(self.execute(f"select pg_current_wal_lsn() - '{start}'")) < 10 * retained:
-            self.run_program("pgbench", "-c", "16", "-t", "1000", "-M", "prepared", self.uri)
+        while self.received_bytes() - start < 10 * retained:
+            self.run_program("pgbench", "-n", "-b", "simple-update", "-c", "8", "-t", "100", self.uri)
             self.execute("checkpoint")
             used.append(shutil.disk_usage(self.disk).used // NODES)
         print("MiB per node:", [size // MIB for size in used])
@@ -130,6 +138,7 @@ class Postgres(SmallDiskTest):
         self.uri = f"postgresql://postgres@{server['address']}/postgres"
         if supervised.LONG:
             self.check_that_pgbench_levels_off()
+            self.leave_free(4 * RESERVE)
         self.execute("create table big(b bytea)", "create table kept(b bytea)", self.GROW.format("kept"))
         while (result := self.psql(self.GROW.format("big"))).returncode == 0:
             pass
