@@ -43,10 +43,15 @@ quorum::DiskSpace SpaceMonitor::space() const {
 }
 
 void SpaceMonitor::Sample(const NodeDriver& driver, const SegmentStore& store) {
-  uint64_t uncoalesced = 0;
+  uint64_t reusable = store.ReusableLogBytes();
+  uint64_t uncoalesced = 0;  // includes the log that is still queued
   driver.Look([&](const NodeCore& core, Instant) { uncoalesced = core.uncoalesced_bytes(); });
+  // The store drops coalesced log before the core learns of it.
+  if (uncoalesced >= uncoalesced_bytes_) reusable = std::max(reusable, reusable_bytes_);
+  uncoalesced_bytes_ = uncoalesced;
+  reusable_bytes_ = std::min(reusable, uncoalesced);
   const uint64_t unwritten =
-      driver.queued_bytes() + quorum::BytesAbove(uncoalesced, store.ReusableLogBytes());
+      std::max<uint64_t>(driver.queued_bytes(), uncoalesced - reusable_bytes_);
   std::error_code error;
   const uint64_t available = std::filesystem::space(options_.data_dir, error).available;
   free_bytes_ =
