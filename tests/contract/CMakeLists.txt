@@ -22,7 +22,8 @@ target_link_libraries(contract_power_cut PRIVATE contract_store GTest::gtest_mai
 target_compile_definitions(contract_power_cut PRIVATE ${STORE_WRITER})
 add_dependencies(contract_power_cut contract_store_writer)
 add_test(NAME contract.power_cut COMMAND contract_power_cut)
-set_tests_properties(contract.power_cut PROPERTIES TIMEOUT 180)
+math(EXPR power_cut_timeout "180 * ${HEXAD_PATIENCE}")
+set_tests_properties(contract.power_cut PROPERTIES TIMEOUT ${power_cut_timeout})
 
 # Once more on logs that are written as any other file, which they are where direct writes are not
 # possible: what a crash, a failed write and a power cut leave of them.
@@ -32,7 +33,7 @@ foreach(test crash failure)
                        "HEXAD_ORDINARY_LOG=1;LSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan.supp")
 endforeach()
 add_test(NAME contract.ordinary_log_power_cut COMMAND contract_power_cut)
-set_tests_properties(contract.ordinary_log_power_cut PROPERTIES TIMEOUT 180 ENVIRONMENT HEXAD_ORDINARY_LOG=1)
+set_tests_properties(contract.ordinary_log_power_cut PROPERTIES TIMEOUT ${power_cut_timeout} ENVIRONMENT HEXAD_ORDINARY_LOG=1)
 hexad_runs_in_pairs(right contract.power_cut contract.ordinary_log_power_cut)
 
 hexad_run_in(first contract.power_cut)
