@@ -384,10 +384,9 @@ void SimNode::Carry(ServeFill serve) {
 void SimNode::Carry(CheckFill check) {
   auto shared = std::make_shared<CheckFill>(std::move(check));
   process_.After(Jittered(speed_.read), [this, shared] {
-    FillAnswered answered{shared->question, std::nullopt};
-    if (auto part = RunFill(Readable(), shared->plan); part.ok())
-      answered.answer = *std::move(part);
-    Step(answered);
+    auto part = RunFill(Readable(), shared->plan);
+    if (part.ok()) return Step(FillAnswered{shared->question, *std::move(part)});
+    Step(FillAnswered{shared->question, CannotServe(shared->plan.envelope, part.status())});
   });
 }
 
