@@ -122,17 +122,20 @@ uint64_t StoredBytes(const RocksDbDatabase& database, ColumnFamily family,
   return known.ok() ? bytes : 0;
 }
 
-// Freeing `dead` bytes costs a flush of all families, and a rewrite of this one's upper levels.
-bool CompactionPays(const RocksDbDatabase& database, ColumnFamily family, uint64_t dead,
-                    bool urgent) {
-  constexpr uint64_t kSmallBytes = 1 << 20;
+constexpr uint64_t kSmallCompactionBytes = 1 << 20;
+
+// A timeline with fewer dead bytes than this does not count towards a compaction.
+uint64_t MinGain(const RocksDbDatabase& database) {
+  const uint64_t index =
+      StoredBytes(database, kLogFamily, "") + StoredBytes(database, kPagesFamily, "");
+  return std::clamp(index / 48, kSmallCompactionBytes / 16, kSmallCompactionBytes);
+}
+
+// Freeing `dead` bytes rewrites the family's upper levels.
+bool CompactionPays(const RocksDbDatabase& database, ColumnFamily family, uint64_t dead) {
   constexpr uint64_t kUpperLevelBytes = 128 << 20;
-  const uint64_t log = StoredBytes(database, kLogFamily, "");
-  const uint64_t pages = StoredBytes(database, kPagesFamily, "");
-  const uint64_t least = std::clamp((log + pages) / 16, kSmallBytes / 16, kSmallBytes);
-  if (urgent) return dead >= std::min(least, kSmallBytes / 4);
-  const uint64_t rewritten = std::min(family == kLogFamily ? log : pages, kUpperLevelBytes);
-  return dead >= least && dead + kSmallBytes >= rewritten / 2;
+  return dead + kSmallCompactionBytes >=
+         std::min(StoredBytes(database, family, ""), kUpperLevelBytes) / 2;
 }
 
 // Flushes all families, because a WAL file stays while any of them has entries in it. Does not
@@ -475,6 +478,7 @@ absl::Status RocksDbSegmentStore::CompactIfSparse(PgId pg, TimelineId timeline,
   if (auto status = CheckServing(); !status.ok() || health_ != Health::kWell) return status;
   absl::ReaderMutexLock use(&database_mutex_);
   RocksDbBatch marks(*database_, dropped_logs_, 0);
+  const uint64_t min_gain = MinGain(*database_);
   std::vector<ColumnFamily> sparse;
   for (const ColumnFamily family : {kLogFamily, kPagesFamily}) {
     const uint64_t needed = family == kLogFamily ? live.log_bytes : live.version_bytes;
@@ -482,12 +486,12 @@ absl::Status RocksDbSegmentStore::CompactIfSparse(PgId pg, TimelineId timeline,
     // Timelines share the upper levels, so they wait until rewriting those pays for all of them.
     auto& waiting = dead_bytes_[family];
     waiting.erase(prefix);
-    if (stored <= needed + needed / (urgent ? 4 : 1)) continue;
+    if (stored < needed + (needed + min_gain) / (urgent ? 4 : 1)) continue;
     if (FreeBytes(options_, directory_->path()) < needed + kRecoveryBytes) continue;
     waiting[prefix] = stored - needed;
     uint64_t dead = 0;
     for (const auto& [other, bytes] : waiting) dead += bytes;
-    if (!CompactionPays(*database_, family, dead, urgent)) continue;
+    if (!urgent && !CompactionPays(*database_, family, dead)) continue;
     for (const auto& [other, bytes] : std::exchange(waiting, {}))
       marks.MarkForCompaction(family, other);
     sparse.push_back(family);
