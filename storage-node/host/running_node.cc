@@ -138,7 +138,11 @@ absl::Status RunningNode::Load() {
   if (!loaded.ok()) return loaded;
   const auto logs = core_->LogsToLoad();
   if (!logs.ok()) return logs.status();
-  if (const auto& rollback = core_->stamps().rollback()) On(DiskQuarantined{*rollback});
+  if (const auto& rollback = core_->stamps().rollback()) {
+    std::vector<NodeEffect> effects;
+    effects.emplace_back(DiskQuarantined{*rollback});
+    CarryOut(std::move(effects));
+  }
   for (const NodeCore::LogToLoad& log : *logs) {
     int damaged = 0;
     const auto status =

@@ -68,8 +68,6 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   void On(const AskFill& ask);
   void On(const AskSummary& ask);
   void On(const SendStamps& send);
-  void On(const DiskQuarantined& found) const;
-  void On(const HoldLapsed& lapse) const;
   void On(const EraseDisk& erase) const;
   void On(const FormDone& done);
 

@@ -128,6 +128,21 @@ void ReportDamage(SegmentStore& store, NodeDriver& driver, NodeMetrics& metrics)
   }
 }
 
+void Log(const NodeHostOptions& options, const DiskQuarantined& found) {
+  spdlog::error(
+      "{} is quarantined: {} is an old copy ({} has seen a later state){}; run hexad doctor",
+      options.node.value(), options.data_dir, found.rollback.witness.value(),
+      found.rollback.served ? ", and it has served requests, so data may be lost" : "");
+}
+
+void Log(const NodeHostOptions& options, const HoldLapsed& lapse) {
+  spdlog::warn(
+      "{}: timeline {:x}: the read hold of {} at LSN {} lapsed: {}. Reads at that LSN may fail; "
+      "use hexad clone to keep a state",
+      options.node.value(), lapse.timeline.value(), lapse.reader, lapse.read_point.value(),
+      LapseText(lapse.cause));
+}
+
 }  // namespace
 
 void RunningNode::QueueReply(Reply reply) {
@@ -171,6 +186,8 @@ void RunningNode::CarryOut(std::vector<NodeEffect> effects) {
       scrub_->On(std::move(wanted));
     } else if constexpr (requires { fills_->On(std::move(wanted)); }) {
       fills_->On(std::move(wanted));
+    } else if constexpr (requires { Log(options_, wanted); }) {
+      Log(options_, wanted);
     } else if constexpr (requires { this->On(std::move(wanted)); }) {
       On(std::move(wanted));
     } else {
@@ -280,13 +297,6 @@ void RunningNode::On(const SendStamps& send) {
   driver_->Step(StampsAnswered{send.peer, std::nullopt});
 }
 
-void RunningNode::On(const DiskQuarantined& found) const {
-  spdlog::error(
-      "{} is quarantined: {} is an old copy ({} has seen a later state){}; run hexad doctor",
-      options_.node.value(), options_.data_dir, found.rollback.witness.value(),
-      found.rollback.served ? ", and it has served requests, so data may be lost" : "");
-}
-
 void RunningNode::On(const EraseDisk& erase) const {
   spdlog::warn("{}: the other nodes have a write quorum, so the quarantined data is discarded",
                options_.node.value());
@@ -294,14 +304,6 @@ void RunningNode::On(const EraseDisk& erase) const {
 }
 
 // ---- background ---------------------------------------------------------------------------------
-
-void RunningNode::On(const HoldLapsed& lapse) const {
-  spdlog::warn(
-      "{}: timeline {:x}: the read hold of {} at LSN {} lapsed: {}. Reads at that LSN may fail; "
-      "use hexad clone to keep a state",
-      options_.node.value(), lapse.timeline.value(), lapse.reader, lapse.read_point.value(),
-      LapseText(lapse.cause));
-}
 
 void RunningNode::On(Coalesce coalesce) {
   auto shared = std::make_shared<Coalesce>(std::move(coalesce));
