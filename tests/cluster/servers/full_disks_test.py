@@ -32,9 +32,16 @@ class SmallDiskTest(supervised.SupervisedTest):
         with open(self.disk / "ballast", "ab") as ballast:
             os.posix_fallocate(ballast.fileno(), ballast.tell(), shutil.disk_usage(self.disk).free - size)
 
-    def wait_for_state(self, state):
-        self.wait_for(f"space to be {state}",
-                      lambda: {node["space"]["state"] for node in self.status()["nodes"]} == {state})
+    def all_nodes_are(self, state):
+        return {node["space"]["state"] for node in self.status()["nodes"]} == {state}
+
+    def fill_until(self, state, free):
+        """Also takes what the nodes free meanwhile, such as a preallocated WAL."""
+        def fill():
+            if shutil.disk_usage(self.disk).free > free + 4 * MIB:
+                self.leave_free(free)
+            return self.all_nodes_are(state)
+        self.wait_for(f"space to be {state}", fill)
 
 
 class Files(SmallDiskTest):
@@ -47,7 +54,7 @@ class Files(SmallDiskTest):
                 mapped.flush()
         self.assertEqual(refused.exception.errno, errno.ENOSPC)
         path.unlink()
-        self.wait_for("all of the map's space", lambda: shutil.disk_usage(self.disk).used < NODES * 4 * MIB)
+        self.wait_for("the map's space", lambda: self.cluster.volume("v")["space"]["total_bytes"] < 4 * MIB)
 
     def test_a_file_fills_the_disks_and_removing_it_frees_them(self):
         self.start_on_tmpfs(300)
@@ -65,8 +72,7 @@ class Files(SmallDiskTest):
             self.assertAlmostEqual(big.tell(), offered, delta=offered / 8)
             os.fsync(big.fileno())
 
-        self.leave_free(RESERVE * 7 // 16)
-        self.wait_for_state("full")
+        self.fill_until("full", RESERVE * 7 // 16)
         self.assertIn("disk space is low on n1", self.hexad("status"))
         self.wait_for("a sweep", lambda: (self.cluster.volume("v")["space"]["live_bytes"] or 0) > offered / 4)
         self.assertIn("DROP FREES", self.hexad("volume", "list"))
@@ -86,8 +92,7 @@ class Files(SmallDiskTest):
         for node in range(1, NODES + 1):
             self.assertNotIn("takes nothing new", (self.directory / "logs" / f"n{node}.log").read_text())
 
-        self.leave_free(RESERVE // 8)
-        self.wait_for_state("disk full")
+        self.fill_until("disk full", RESERVE // 8)
         for volume in ("main", "v"):
             self.hexad("volume", "retain", volume, "--retention", "2s")
         self.hexad("volume", "drop", "v", "--force")
@@ -153,7 +158,7 @@ class Postgres(SmallDiskTest):
         self.hexad("volume", "retain", "postgres", "--retention", "1s")
         self.hexad("postgres", "--use-reserve")
         self.execute("drop table big", "select pg_switch_wal()", "checkpoint")
-        self.wait_for_state("ok")
+        self.wait_for("space to be ok", lambda: self.all_nodes_are("ok"))
         self.hexad("postgres")
         self.wait_for("writes to resume", lambda: self.psql(self.GROW.format("kept")).returncode == 0)
         self.assertEqual(self.execute("select count(*) from kept"), "2000")
