@@ -70,7 +70,10 @@ void SimCloner::Quiesce() {
 void SimCloner::CreateVolume() {
   catalog_->Create(parent_.named, [this](const quorum::Manifest& volume) {
     clones_.push_back({volume, Lsn::None()});
-    if (!prng_.OneIn(4)) writers_->WriteBriefly(clones_.back());
+    if (prng_.OneIn(4)) return;
+    // Stopping the previous writer resumes its fibers, which the catalog's fiber may not do.
+    fabric_.scheduler().After(Duration(),
+                              [this, index = clones_.size() - 1] { WriteVolume(index); });
   });
 }
 
