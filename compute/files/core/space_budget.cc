@@ -18,11 +18,10 @@ quorum::Headroom SpaceBudget::Reported(uint64_t preallocated_bytes) const {
   return headroom;
 }
 
-SpaceBudget::Estimate SpaceBudget::EstimateFor(uint64_t buffered_bytes, uint64_t preallocated_bytes,
-                                               bool is_write_back) const {
+SpaceBudget::Estimate SpaceBudget::EstimateFor(uint64_t buffered_bytes,
+                                               uint64_t preallocated_bytes) const {
   const uint64_t unreported = space_.unacknowledged_bytes + ordered_bytes_ - reported_bytes_;
-  const quorum::Headroom headroom =
-      is_write_back ? space_.headroom.UsingReserve() : Reported(preallocated_bytes);
+  const quorum::Headroom headroom = Reported(preallocated_bytes);
   return {headroom.state(), headroom.AfterLog(unreported + buffered_bytes).state()};
 }
 

@@ -28,11 +28,8 @@ class SpaceBudget {
     quorum::SpaceState reported;
     quorum::SpaceState worst_case;
   };
-  // `buffered_bytes`: accepted, and not ordered yet. Write-back of a memory map may use the reserve,
-  // because the kernel does not repeat it. It cannot wait for deletions instead: msync holds the inode
-  // lock, which unlink needs.
-  Estimate EstimateFor(uint64_t buffered_bytes, uint64_t preallocated_bytes,
-                       bool is_write_back) const;
+  // `buffered_bytes`: accepted, and not ordered yet.
+  Estimate EstimateFor(uint64_t buffered_bytes, uint64_t preallocated_bytes) const;
 
  private:
   bool use_reserve_;

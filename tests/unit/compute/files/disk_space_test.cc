@@ -119,12 +119,12 @@ TEST_F(MountSpaceTest, DoesNotTearAWrite) {
   EXPECT_EQ(Do(PartialWrite{{.thread = 1, .file = file, .size = 4096, .calls = 2}}), ENOSPC);
 }
 
-TEST_F(MountSpaceTest, WriteBackUsesTheReserveButLeavesSpaceForDeletions) {
+TEST_F(MountSpaceTest, WriteBackLeavesSpaceForDeletions) {
   const PartialWrite write_back{
       {.file = Ino(kRoot.value() + 1), .size = 4096, .kind = WritePart::Kind::kMapped}};
-  Report(kReserve / 2);
+  Report(kReserve);
   EXPECT_EQ(Do(write_back), 0);
-  Report(kReserve * 5 / 16);
+  Report(kReserve / 2);
   EXPECT_EQ(Do(write_back), ENOSPC);
 }
 
