@@ -35,13 +35,16 @@ class SmallDiskTest(supervised.SupervisedTest):
     def all_nodes_are(self, state):
         return {node["space"]["state"] for node in self.status()["nodes"]} == {state}
 
-    def fill_until(self, state, free):
+    def fill_until(self, what, free, condition):
         """Also takes what the nodes free meanwhile, such as a preallocated WAL."""
         def fill():
-            if shutil.disk_usage(self.disk).free > free + 4 * MIB:
+            if shutil.disk_usage(self.disk).free > free + 2 * MIB:
                 self.leave_free(free)
-            return self.all_nodes_are(state)
-        self.wait_for(f"space to be {state}", fill)
+            return condition()
+        self.wait_for(what, fill)
+
+    def fill_to(self, state, free):
+        self.fill_until(f"space to be {state}", free, lambda: self.all_nodes_are(state))
 
 
 class Files(SmallDiskTest):
@@ -72,7 +75,7 @@ class Files(SmallDiskTest):
             self.assertAlmostEqual(big.tell(), offered, delta=offered / 8)
             os.fsync(big.fileno())
 
-        self.fill_until("full", RESERVE * 7 // 16)
+        self.fill_to("full", RESERVE * 7 // 16)
         self.assertIn("disk space is low on n1", self.hexad("status"))
         self.wait_for("a sweep", lambda: (self.cluster.volume("v")["space"]["live_bytes"] or 0) > offered / 4)
         self.assertIn("DROP FREES", self.hexad("volume", "list"))
@@ -92,7 +95,7 @@ class Files(SmallDiskTest):
         for node in range(1, NODES + 1):
             self.assertNotIn("takes nothing new", (self.directory / "logs" / f"n{node}.log").read_text())
 
-        self.fill_until("disk full", RESERVE // 8)
+        self.fill_to("disk full", RESERVE // 8)
         for volume in ("main", "v"):
             self.hexad("volume", "retain", volume, "--retention", "2s")
         self.hexad("volume", "drop", "v", "--force")
@@ -152,8 +155,8 @@ class Postgres(SmallDiskTest):
         self.assertEqual(self.execute("select count(*) from kept"), "1000")
         self.assertEqual(self.server("postgres")["pid"], server["pid"])
 
-        self.leave_free(RESERVE * 15 // 32)
-        self.wait_for("a WAL write to fail", lambda: self.psql("select txid_current()").returncode != 0)
+        self.fill_until("a WAL write to fail", RESERVE * 15 // 32,
+                        lambda: self.psql("select txid_current()").returncode != 0)
         self.hexad("postgres", "--stop")
         self.hexad("volume", "retain", "postgres", "--retention", "1s")
         self.hexad("postgres", "--use-reserve")
