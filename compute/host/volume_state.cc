@@ -56,6 +56,7 @@ void TellSteps(const VolumeStatus& status, v1::History* out) {
   told.Add(status.history->path);
   TellSteps(status.history->path, 0, out);
   for (const quorum::Branch& branch : status.history->branches) {
+    if (quorum::ContainsBranch(status.history->path, branch)) continue;
     const auto shared = told.Add(branch.path);
     v1::HistoryBranch* wire = out->add_branches();
     wire->set_parent(static_cast<uint32_t>(shared.parent));

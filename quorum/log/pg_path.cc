@@ -141,10 +141,11 @@ absl::StatusOr<PgPath> PgPath::TryBacktrack(const PgPath& target, EpochId epoch,
   auto child = target.TryFork(epoch, fork.at, first_lsn, fork.tail, ForkKind::kGoBack);
   if (!child.ok()) return child.status();
   std::vector<Branch> left = branches.items();
-  left.push_back(Branch{path, end, epoch});
-  std::erase_if(left, [&](const Branch& branch) {
-    return SharedUpTo(branch.path, child->path) >= branch.end.at;
-  });
+  const Branch head{path, end, epoch};
+  // An epoch without commits is kept too. It may be the only record of an earlier backtrack.
+  const bool continues_head = child->path.Find(path.timeline(), path.epoch()) != nullptr &&
+                              ContainsBranch(child->path, head);
+  if (!continues_head) left.push_back(head);
   child->branches = std::move(left);
   for (const Branch& branch : child->branches) {
     if (first_lsn <= std::max(branch.end.at, branch.path.newest().first_lsn)) {
@@ -227,6 +228,10 @@ bool operator==(const PgPath& a, const PgPath& b) {
                     [&](const Branch& x, const Branch& y) {
                       return x.end == y.end && x.left_by == y.left_by && same(x.path, y.path);
                     });
+}
+
+bool ContainsBranch(const Path& head, const Branch& branch) {
+  return SharedUpTo(branch.path, head) >= branch.end.at;
 }
 
 const Branch* BranchLeftBy(const PgPath& known, EpochId epoch) {

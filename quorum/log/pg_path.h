@@ -49,8 +49,9 @@ struct PgPath {
   // The same. REQUIRES: it can be.
   PgPath Fork(EpochId epoch, Lsn fork, Lsn first_lsn, Lsn tail) const;
   // The history that `epoch` continues when it backtracks to `fork` on `target`: this one, or that
-  // of one of its branches. This history, recovered up to `end`, is left behind as a branch; a
-  // branch that the new history holds whole is one no more. INVALID_ARGUMENT as above.
+  // of one of its branches. This history, recovered up to `end`, becomes a branch, unless the new
+  // one just continues it. No branch is removed: the backtrack may be interrupted, and HistoryOf
+  // must then reproduce this history exactly. INVALID_ARGUMENT as above.
   absl::StatusOr<PgPath> TryBacktrack(const PgPath& target, EpochId epoch, ForkPoint fork,
                                       Lsn first_lsn, ForkPoint end) const;
 
@@ -68,6 +69,9 @@ struct PgPath {
 
 // Up to which LSN two paths are one history; None() if they share nothing, Max() if they are equal.
 Lsn SharedUpTo(const Path& a, const Path& b);
+
+// Does `head` contain all commits of the branch? Users are not shown such a branch.
+bool ContainsBranch(const Path& head, const Branch& branch);
 
 // The branch of that history that this epoch left; nullptr if there is none.
 const Branch* BranchLeftBy(const PgPath& known, EpochId epoch);

@@ -50,7 +50,7 @@ std::string Shown(const quorum::Path& path, Lsn end = Lsn::Max()) {
     if (step.epoch == EpochId::Root()) continue;
     const Lsn last = std::min(step.last_lsn, end);
     absl::StrAppend(&text, text.empty() ? "" : " > ", "e", step.epoch.number, " [",
-                    step.first_lsn.value(), ",",
+                    last < step.first_lsn ? "empty at " : absl::StrCat(step.first_lsn.value(), ","),
                     last == Lsn::Max() ? "..." : absl::StrCat(last.value()), "]");
   }
   return text;

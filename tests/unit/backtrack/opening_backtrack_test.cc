@@ -90,8 +90,10 @@ TEST_F(OpeningBacktrack, GoesForwardAgainOnTheBranch) {
   EXPECT_EQ(again.start.vdl, Lsn(8));
   EXPECT_EQ(Tails(again), (std::vector<Lsn>{Lsn(7), Lsn(8)}));
   const auto& branches = again.start.pg_paths[0].branches;
-  ASSERT_EQ(branches.size(), 1u) << "the first branch is the head again";
-  EXPECT_EQ(branches[0].end.at, Lsn(first));
+  ASSERT_EQ(branches.size(), 2u);
+  EXPECT_TRUE(quorum::ContainsBranch(again.start.pg_paths[0].path, branches[0]));
+  EXPECT_FALSE(quorum::ContainsBranch(again.start.pg_paths[0].path, branches[1]));
+  EXPECT_EQ(branches[1].end.at, Lsn(first));
   EXPECT_GT(again.start.first_lsn, Lsn(first)) << "an LSN would be used twice";
 }
 
@@ -133,6 +135,48 @@ TEST_F(OpeningBacktrack, OneThatDiesHalfWayNeverHappened) {
   EXPECT_EQ(after.start.vdl, Lsn(8)) << "acknowledged commits are gone";
   EXPECT_EQ(Tails(after), (std::vector<Lsn>{Lsn(7), Lsn(8)}));
   EXPECT_TRUE(after.start.pg_paths[0].branches.empty());
+}
+
+// The first backtrack, to LSN 3, was acknowledged. The second one returns to the branch.
+class InterruptedReturn : public OpeningBacktrack {
+ protected:
+  // Its Begin reaches these nodes of PG 0, and none of PG 1.
+  void ReturnTo(Lsn target, int last_node) {
+    OpeningDrive drive(cluster, To(3, target));
+    drive
+        .Through(BeginsOnly([&](const quorum::Send& send) {
+          return std::get<Begin>(send.request).to.pg == cluster.Pg(0).pg &&
+                 send.node <= OpeningCluster::N(last_node);
+        }))
+        .Up(kAll)
+        .Run(nullptr, Duration::Seconds(1));
+    ASSERT_FALSE(drive.Ended());
+  }
+
+  const Opened back = BacktrackTo(2, Lsn(3));
+};
+
+TEST_F(InterruptedReturn, KeepsABacktrackWithoutCommits) {
+  ReturnTo(Lsn(6), 6);
+  EXPECT_EQ(OpenWith(cluster, 4, kAll).start.vdl, Lsn(3));
+}
+
+TEST_F(InterruptedReturn, LeavesSegmentsThatAgreeOnTheHistory) {
+  const uint64_t first = back.start.first_lsn.value() | 1;
+  Commit(back.start.epoch, first, 3, 3);
+  ReturnTo(Lsn(8), 1);
+  EXPECT_EQ(OpenWith(cluster, 4, kAll).start.vdl, Lsn(first));
+}
+
+TEST_F(InterruptedReturn, KeepsTheBranchInEveryPg) {
+  Commit(back.start.epoch, back.start.first_lsn.value() | 1, 3, 3);
+  ReturnTo(Lsn(8), 6);
+  const Opened after = OpenWith(cluster, 4, kAll);
+  for (const quorum::PgPath& path : after.start.pg_paths) {
+    ASSERT_EQ(path.branches.size(), 1u);
+    EXPECT_EQ(path.branches[0].end.at, Lsn(8));
+  }
+  EXPECT_EQ(Tails(BacktrackTo(5, Lsn(8))), (std::vector<Lsn>{Lsn(7), Lsn(8)}));
 }
 
 TEST_F(OpeningBacktrack, OneThatBeganEverywhereHappened) {

@@ -193,14 +193,14 @@ TEST_F(Backtracked, ARestartKnowsBothHistoriesFromTheMark) {
 TEST_F(Backtracked, ReturningFindsEverythingUpToTheEnd) {
   const PgPath third =
       *second.TryBacktrack(left, E(3), {Lsn(9), Lsn(9)}, Lsn(4001), {Lsn(2002), Lsn(2002)});
-  ASSERT_EQ(third.branches.size(), 1u) << "the head holds the first branch whole";
-  EXPECT_EQ(third.branches[0].path.epoch(), E(2));
+  ASSERT_EQ(third.branches.size(), 2u);
+  EXPECT_EQ(third.branches[1].path.epoch(), E(2));
   TimelineLog log = With(second, /*coalesced=*/Lsn(9));
   LoadHead(log);
   ASSERT_TRUE(log.CanAdopt(third));
   log.Adopt(third);
   EXPECT_EQ(log.scl(), Lsn(9));
-  EXPECT_EQ(log.SclOn(PgPath::Of(third.branches[0])), Lsn(2002));
+  EXPECT_EQ(log.SclOn(PgPath::Of(third.branches[1])), Lsn(2002));
 }
 
 // --- what is settled (docs/fork.md, Short paths) -------------------------------------------------
@@ -227,7 +227,7 @@ TEST_F(Restarted, WhatABranchDoesNotShareIsNotSettled) {
   const PgPath again =
       *back.TryBacktrack(PgPath::Of(back.branches.at(0)), E(5), {Lsn(2003), Lsn(2003)}, Lsn(4001),
                          {Lsn(3002), Lsn(3002)});
-  ASSERT_EQ(again.branches.size(), 1u);
+  ASSERT_EQ(again.branches.size(), 2u);
   EXPECT_EQ(With(again, Lsn(3002)).Settled(), E(1));
   EXPECT_EQ(With(again, Lsn(3002), Lsn(3003)).Settled(), E(5)) << "at that floor it is over";
 }
