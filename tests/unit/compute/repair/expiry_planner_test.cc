@@ -58,6 +58,13 @@ TEST_F(ExpiryPlannerTest, WaitsAWindowAndThenForAWriteQuorum) {
   EXPECT_EQ(RunFor(1).pgmrpl, Lsn(9)) << "repeated for restarted nodes";
 }
 
+// The window is longer than the time that a writer has to reconnect.
+TEST_F(ExpiryPlannerTest, DowntimeDoesNotCount) {
+  for (int i = 0; i < 6; ++i) Copy(i).retention->window_ms = 3'600'000;
+  EXPECT_EQ(RunFor(3600).retain_from, Lsn::None());
+  EXPECT_EQ(RunFor(1).retain_from, Lsn(9));
+}
+
 TEST_F(ExpiryPlannerTest, AWriterHasTimeToReconnect) {
   Copy(5).retention->writer_connected = true;
   EXPECT_EQ(RunFor(100).retain_from, Lsn::None());
