@@ -33,7 +33,7 @@ class StallLog {
     if (!logged_) since_ = Instant::Never();
   }
   void Durable(Instant now) {
-    if (logged_) spdlog::info("writing goes on after {} ms", (now - since_).millis());
+    if (logged_) spdlog::info("writes resumed after {} ms", (now - since_).millis());
     logged_ = false;
     since_ = Instant::Never();
   }
