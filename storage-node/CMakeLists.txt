@@ -9,7 +9,7 @@ hexad_library(hexad_storage_node_memory SOURCES store/memory_segment_store.cc ${
               LINK hexad_storage_node_core absl::synchronization)
 
 # Ring 1: the disk, behind its port. Debian builds RocksDB with RTTI, so its listeners can be subclassed.
-file(GLOB store_sources CONFIGURE_DEPENDS store/store_*.cc store/rocksdb_*.cc store/wal_*.cc)
+file(GLOB store_sources CONFIGURE_DEPENDS store/store_*.cc store/rocksdb_*.cc store/wal/wal_*.cc)
 hexad_library(hexad_storage_node_store SOURCES ${store_sources}
               LINK hexad_storage_node_memory hexad::rocksdb PkgConfig::isal Threads::Threads)
 # The function of store/rocksdb_crc.cc takes the place of RocksDB's own.

@@ -18,7 +18,7 @@
 #include "rocksdb/write_batch.h"
 #include "storage-node/store/rocksdb_tuning.h"
 #include "storage-node/store/store_format.h"
-#include "storage-node/store/wal_file_system.h"
+#include "storage-node/store/wal/wal_file_system.h"
 
 namespace hexad::floor {
 namespace {

@@ -20,7 +20,7 @@
 #include "storage-node/store/rocksdb_tuning.h"
 #include "storage-node/store/store_directory.h"
 #include "storage-node/store/store_witness.h"
-#include "storage-node/store/wal_file_system.h"
+#include "storage-node/store/wal/wal_file_system.h"
 
 namespace hexad::storage_node {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "quorum/base/check.h"
-#include "storage-node/store/wal_buffer.h"
+#include "storage-node/store/wal/wal_buffer.h"
 #include "tests/contract/tested_store.h"
 
 namespace hexad::storage_node {

@@ -1,7 +1,7 @@
 // WalFile against a dumb twin: a string of all that was appended, and how much of it was accepted and
 // synced. The disk under it fails, loses power and keeps any subset of the blocks that were not
 // synced.
-#include "storage-node/store/wal_file.h"
+#include "storage-node/store/wal/wal_file.h"
 
 #include <gtest/gtest.h>
 

@@ -18,7 +18,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "rocksdb/file_system.h"
-#include "storage-node/store/wal_buffer.h"
+#include "storage-node/store/wal/wal_buffer.h"
 
 namespace hexad::storage_node {
 

@@ -1,4 +1,4 @@
-#include "storage-node/store/wal_order.h"
+#include "storage-node/store/wal/wal_order.h"
 
 #include <algorithm>
 #include <filesystem>

@@ -13,10 +13,10 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "rocksdb/file_system.h"
-#include "storage-node/store/wal_accepted_log.h"
-#include "storage-node/store/wal_file.h"
-#include "storage-node/store/wal_order.h"
-#include "storage-node/store/wal_preparer.h"
+#include "storage-node/store/wal/wal_accepted_log.h"
+#include "storage-node/store/wal/wal_file.h"
+#include "storage-node/store/wal/wal_order.h"
+#include "storage-node/store/wal/wal_preparer.h"
 
 namespace hexad::storage_node {
 

@@ -1,4 +1,4 @@
-#include "storage-node/store/wal_preparer.h"
+#include "storage-node/store/wal/wal_preparer.h"
 
 #include <linux/magic.h>
 #include <sys/vfs.h>

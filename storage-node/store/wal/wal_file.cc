@@ -1,4 +1,4 @@
-#include "storage-node/store/wal_file.h"
+#include "storage-node/store/wal/wal_file.h"
 
 #include <algorithm>
 #include <cstring>

@@ -1,4 +1,4 @@
-#include "storage-node/store/wal_file_system.h"
+#include "storage-node/store/wal/wal_file_system.h"
 
 #include <utility>
 

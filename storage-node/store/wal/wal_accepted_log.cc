@@ -1,4 +1,4 @@
-#include "storage-node/store/wal_accepted_log.h"
+#include "storage-node/store/wal/wal_accepted_log.h"
 
 #include <utility>
 
