@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "rocksdb/convenience.h"
-#include "rocksdb/experimental.h"
 #include "rocksdb/file_system.h"
 #include "storage-node/store/rocksdb_files.h"
 #include "storage-node/store/store_directory.h"
@@ -77,83 +76,6 @@ StoreOptions TellingOnce(StoreOptions options) {
   options.tell_slow_log = [tell = options.tell_slow_log, told = std::make_shared<std::once_flag>()](
                               const std::string& what) { std::call_once(*told, tell, what); };
   return options;
-}
-
-// Does not wait for it: what fails there the next write finds.
-void FlushPages(const RocksDbDatabase& database) {
-  rocksdb::FlushOptions options;
-  options.wait = false;
-  options.allow_write_stall = true;  // rather than wait here until there is none
-  database.db().Flush(options, database.family(kPagesFamily)).PermitUncheckedError();
-}
-
-// The first key after all page versions with this prefix.
-std::string VersionsEnd(const std::string& prefix) {
-  // The prefix's end is empty for the last timeline of the last PG alone: nothing follows it.
-  std::string end = PrefixEnd(prefix);
-  return end.empty() ? std::string(kVersionKeyBytes, '\xff') : end;
-}
-
-// A drop deletes no tables of level 0. A compaction takes them once the drop is in a table.
-void FlushLargeDrop(const RocksDbDatabase& database, const std::vector<std::string>& prefixes,
-                    uint64_t large) {
-  uint64_t sum = 0;
-  for (const std::string& prefix : prefixes) {
-    const std::string end = VersionsEnd(prefix);
-    const rocksdb::Range range(prefix, end);
-    uint64_t bytes = 0;
-    const rocksdb::Status known = database.db().GetApproximateSizes(
-        rocksdb::SizeApproximationOptions(), database.family(kPagesFamily), &range, 1, &bytes);
-    if (known.ok()) sum += bytes;
-  }
-  if (sum >= large) FlushPages(database);
-}
-
-// In tables and memtables, dropped entries included; 0 if RocksDB cannot tell.
-uint64_t StoredBytes(const RocksDbDatabase& database, ColumnFamily family,
-                     const std::string& prefix) {
-  const std::string end = VersionsEnd(prefix);
-  const rocksdb::Range range(prefix, end);
-  rocksdb::SizeApproximationOptions options;
-  options.include_memtables = true;
-  uint64_t bytes = 0;
-  const rocksdb::Status known =
-      database.db().GetApproximateSizes(options, database.family(family), &range, 1, &bytes);
-  return known.ok() ? bytes : 0;
-}
-
-constexpr uint64_t kSmallCompactionBytes = 1 << 20;
-
-// A timeline with fewer dead bytes than this does not count towards a compaction.
-uint64_t MinGain(const RocksDbDatabase& database) {
-  const uint64_t index =
-      StoredBytes(database, kLogFamily, "") + StoredBytes(database, kPagesFamily, "");
-  return std::clamp(index / 48, kSmallCompactionBytes / 16, kSmallCompactionBytes);
-}
-
-// Freeing `dead` bytes rewrites the family's upper levels.
-bool CompactionPays(const RocksDbDatabase& database, ColumnFamily family, uint64_t dead) {
-  constexpr uint64_t kUpperLevelBytes = 128 << 20;
-  return dead + kSmallCompactionBytes >=
-         std::min(StoredBytes(database, family, ""), kUpperLevelBytes) / 2;
-}
-
-// Flushes all families, because a WAL file stays while any of them has entries in it. Does not
-// wait: the next write finds a failure.
-void StartCompaction(const RocksDbDatabase& database, const std::vector<ColumnFamily>& families,
-                     const std::string& prefix) {
-  const std::string end = VersionsEnd(prefix);
-  const rocksdb::Slice first(prefix);
-  const rocksdb::Slice last(end);
-  for (const ColumnFamily family : families) {
-    rocksdb::experimental::SuggestCompactRange(&database.db(), database.family(family), &first,
-                                               &last)
-        .PermitUncheckedError();
-  }
-  rocksdb::FlushOptions options;
-  options.wait = false;
-  options.allow_write_stall = true;
-  database.db().Flush(options, database.families()).PermitUncheckedError();
 }
 
 // An opening that failed, as an error of the write that wanted it: see IsPassing.
@@ -473,29 +395,15 @@ absl::StatusOr<StoreUsage> RocksDbSegmentStore::Reclaim(PgId pg, TimelineId time
 // (WalFileSystem::Accept), and commits cannot wait for a compaction.
 absl::Status RocksDbSegmentStore::CompactIfSparse(PgId pg, TimelineId timeline,
                                                   const LiveEntries& live, bool urgent) {
-  const std::string prefix = TimelinePrefix(pg, timeline);
   absl::MutexLock lock(&write_mutex_);
   if (auto status = CheckServing(); !status.ok() || health_ != Health::kWell) return status;
+  const uint64_t free_bytes = FreeBytes(options_, directory_->path());
+  if (free_bytes < kRecoveryBytes) return absl::OkStatus();
   absl::ReaderMutexLock use(&database_mutex_);
+  const std::string prefix = TimelinePrefix(pg, timeline);
   RocksDbBatch marks(*database_, dropped_logs_, 0);
-  const uint64_t min_gain = MinGain(*database_);
-  std::vector<ColumnFamily> sparse;
-  for (const ColumnFamily family : {kLogFamily, kPagesFamily}) {
-    const uint64_t needed = family == kLogFamily ? live.log_bytes : live.version_bytes;
-    const uint64_t stored = StoredBytes(*database_, family, prefix);
-    // Timelines share the upper levels, so they wait until rewriting those pays for all of them.
-    auto& waiting = dead_bytes_[family];
-    waiting.erase(prefix);
-    if (stored < needed + (needed + min_gain) / (urgent ? 4 : 1)) continue;
-    if (FreeBytes(options_, directory_->path()) < needed + kRecoveryBytes) continue;
-    waiting[prefix] = stored - needed;
-    uint64_t dead = 0;
-    for (const auto& [other, bytes] : waiting) dead += bytes;
-    if (!urgent && !CompactionPays(*database_, family, dead)) continue;
-    for (const auto& [other, bytes] : std::exchange(waiting, {}))
-      marks.MarkForCompaction(family, other);
-    sparse.push_back(family);
-  }
+  const std::vector<ColumnFamily> sparse =
+      compactions_.Plan(*database_, {prefix, live, urgent, free_bytes - kRecoveryBytes}, marks);
   if (sparse.empty()) return absl::OkStatus();
   if (auto status = WriteToDatabase(marks, /*sync=*/true); !status.ok()) return status;
   StartCompaction(*database_, sparse, prefix);

@@ -56,6 +56,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "storage-node/store/rocksdb_batch.h"
+#include "storage-node/store/rocksdb_compaction_policy.h"
 #include "storage-node/store/rocksdb_database.h"
 #include "storage-node/store/segment_store.h"
 #include "storage-node/store/store_directory.h"
@@ -63,13 +64,6 @@
 #include "storage-node/store/store_witness.h"
 
 namespace hexad::storage_node {
-
-// The space that a timeline's current entries need in tables.
-struct LiveEntries {
-  static constexpr uint64_t kOverhead = 40;  // key, sequence number, checksum
-  uint64_t log_bytes = 0;
-  uint64_t version_bytes = 0;
-};
 
 class RocksDbSegmentStore : public SegmentStore {
  public:
@@ -159,8 +153,7 @@ class RocksDbSegmentStore : public SegmentStore {
   absl::Status stopped_ ABSL_GUARDED_BY(write_mutex_);
   Health health_ ABSL_GUARDED_BY(write_mutex_) = Health::kWell;
   DroppedLogs dropped_logs_ ABSL_GUARDED_BY(write_mutex_);
-  // By family and timeline prefix: what CompactIfSparse has found and not yet compacted.
-  std::array<std::map<std::string, uint64_t>, kFamilies> dead_bytes_ ABSL_GUARDED_BY(write_mutex_);
+  CompactionPolicy compactions_ ABSL_GUARDED_BY(write_mutex_);
   uint64_t free_bytes_ ABSL_GUARDED_BY(write_mutex_) = 0;  // when it was last looked at
   std::chrono::steady_clock::time_point looked_at_ ABSL_GUARDED_BY(write_mutex_);
 
