@@ -167,9 +167,11 @@ absl::StatusOr<ClusterDir> ClusterDir::Create(const std::string& shown, ClusterR
   const auto lock = dir.Lock();
   if (!lock.ok()) return lock.status();
   if (absl::Status usable = CheckUsable(folder, shown); !usable.ok()) return usable;
-  auto block = ClaimPortBlock(folder);
-  if (!block.ok()) return block.status();
-  ChoosePorts(*block, choose_ports, record);
+  if (!record.on_hosts()) {
+    auto block = ClaimPortBlock(folder);
+    if (!block.ok()) return block.status();
+    ChoosePorts(*block, choose_ports, record);
+  }
 
   for (const char* part : kMadeFolders) {
     fs::create_directories(fs::path(folder) / part, error);
@@ -206,8 +208,12 @@ absl::Status ClusterDir::Reload() {
 
 absl::Status ClusterDir::Save(const ClusterRecord& record) {
   record_ = record;
-  record_.format = kRecordFormat;
+  record_.format = FormatOf(record);
   return WriteFileAtomically(RecordFile(folder_), EncodeRecord(record), 0600);
+}
+
+std::string ClusterDir::tls_dir() const {
+  return record_.on_hosts() && !record_.deployment.insecure ? folder_ + "/admin" : "";
 }
 
 std::string ClusterDir::floor_folder() const { return absl::StrCat(folder_, "/", kFloorFolder); }
@@ -259,6 +265,7 @@ std::optional<ProcessIdentity> ClusterDir::Remembered(const std::string& process
 }
 
 ProcessState ClusterDir::StateOf(const std::string& process) const {
+  if (record_.HostOf(process) != nullptr) return ProcessState::kUp;
   const auto identity = Remembered(process);
   return identity ? launcher::StateOf(*identity) : ProcessState::kDown;
 }

@@ -19,6 +19,9 @@
 //   floor/           the bare floor's databases, while a bench measures it
 //   lock             held by the command that changes processes
 //
+// The administrator's directory of a cluster on hosts (ClusterRecord::on_hosts) runs no nodes, and
+// adds certificates, passwords and bundles (docs/formats.md).
+//
 // A folder that exists, is not empty and has no cluster.json is somebody else's: it is never
 // touched.
 #pragma once
@@ -66,6 +69,7 @@ class ClusterDir {
   absl::Status Save(const ClusterRecord& record);
 
   std::string topology_file() const { return folder_ + "/topology.toml"; }
+  std::string tls_dir() const;  // the administrator's certificate; empty for plaintext
   // Writes the cluster file anew if it does not say what the record says.
   absl::Status EnsureTopologyFile() const;
   // Refuses a cluster file in which a person has moved a node to another AZ, or left one out.
@@ -90,6 +94,7 @@ class ClusterDir {
   // Who runs as `process`, or who ended without being stopped. A process that works here is found
   // also if its file in pids/ is lost, as of the last LookForProcesses.
   std::optional<ProcessIdentity> Remembered(const std::string& process) const;
+  // kUp for every node and compute on a host: only a call can tell more.
   ProcessState StateOf(const std::string& process) const;
   void LookForProcesses() const { *found_ = ProcessesIn(folder_); }
   // Those that work here and are none of the cluster's: started by hand, under another name.

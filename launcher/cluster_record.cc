@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
+#include "topology/address.h"
 
 namespace hexad::launcher {
 namespace {
@@ -14,8 +15,28 @@ constexpr const char* kRelayNetwork = "127.7.0.";
 constexpr int kFirstAddedHost = 100;  // in that network; adding a node moves no other process
 constexpr int kFirstStandbyHost = 90;
 constexpr const char* kServerNetwork = "127.7.2.";
+constexpr int kHostComputePort = 7400;
+constexpr const char* kHostComputeMetrics = "127.0.0.1:9400";
 
 }  // namespace
+
+std::string HostRecord::Address(int port) const {
+  const bool ipv6 = name.find(':') != std::string::npos;
+  return ipv6 ? absl::StrCat("[", name, "]:", port) : absl::StrCat(name, ":", port);
+}
+
+ComputeRecord HostRecord::Compute() const {
+  return {absl::StrCat(kCompute, number), az, Address(kHostComputePort), kHostComputeMetrics};
+}
+
+const HostRecord* ClusterRecord::HostOf(const std::string& process) const {
+  const NodeRecord* node = FindNode(process);
+  const auto address = topology::ParseAddress(node == nullptr ? "" : node->address);
+  for (const HostRecord& host : deployment.hosts) {
+    if (address ? address->BareHost() == host.name : host.Compute().id == process) return &host;
+  }
+  return nullptr;
+}
 
 const NodeRecord* ClusterRecord::FindNode(const std::string& id) const {
   const auto found = std::ranges::find(nodes, id, &NodeRecord::id);
@@ -23,6 +44,12 @@ const NodeRecord* ClusterRecord::FindNode(const std::string& id) const {
 }
 
 std::vector<ComputeRecord> ClusterRecord::Computes() const {
+  if (on_hosts()) {
+    std::vector<ComputeRecord> computes;
+    computes.reserve(deployment.hosts.size());
+    for (const HostRecord& host : deployment.hosts) computes.push_back(host.Compute());
+    return computes;
+  }
   std::vector<ComputeRecord> computes = {{kCompute, standbys.empty() ? "" : nodes.front().az,
                                           compute_address, compute_metrics, compute_sql}};
   computes.insert(computes.end(), standbys.begin(), standbys.end());

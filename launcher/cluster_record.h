@@ -39,6 +39,32 @@ struct LegacyServer {
   bool retired = false;                   // the user stopped it: `hexad up` leaves it down
 };
 
+// A machine of a cluster made by `hexad init`. It runs a compute and the nodes whose address names it.
+struct HostRecord {
+  std::string name;  // a DNS name or an IP address; IPv6 without brackets
+  std::string az;
+  int number = 0;  // from 1; names its compute, and passes to the host that replaces it
+
+  std::string Address(int port) const;
+  ComputeRecord Compute() const;
+};
+
+// A database server that `hexad init --serve` asked for. Every host is a candidate for it.
+struct HostedServer {
+  std::string volume;
+  std::string engine;
+  int port = 0;
+};
+
+// What `hexad init` decided. A local cluster has no hosts.
+struct Deployment {
+  std::vector<HostRecord> hosts;
+  std::vector<HostedServer> servers;
+  bool insecure = false;  // no certificates between Hexad's processes
+  uint64_t id = 0;        // in every bundle, so that a host recognizes another cluster's
+  int serial = 0;         // of the newest bundles
+};
+
 // Forming gives every fresh node the cluster's id and roster, once. kForming is written before the
 // first node is told: an interrupted forming is completed with the same id.
 enum class Forming { kFresh, kForming, kFormed };
@@ -63,9 +89,13 @@ struct ClusterRecord {
   uint32_t fill_rate = 0;       // MB/s that a node copies at most; 0: the default
   std::vector<NodeRecord> founders = {};        // all of them, once one was removed from `nodes`
   std::vector<quorum::RosterNode> roster = {};  // if `hexad recover` has chosen one
+  Deployment deployment = {};
 
+  // systemd runs the processes on other machines, and this is the administrator's directory.
+  bool on_hosts() const { return !deployment.hosts.empty(); }
+  const HostRecord* HostOf(const std::string& process) const;  // of a node or compute, or nullptr
   const NodeRecord* FindNode(const std::string& id) const;
-  std::vector<ComputeRecord> Computes() const;  // "compute", then the standbys
+  std::vector<ComputeRecord> Computes() const;  // "compute", then the standbys; or one per host
   std::optional<ComputeRecord> FindCompute(const std::string& id) const;
   std::vector<std::string> Azs() const;            // each once, in the order of the nodes
   ClusterRecord Founders() const;                  // with the nodes that it was created with

@@ -51,6 +51,7 @@ control::Connections ConnectionsOf(const ClusterDir& dir, topology::Topology nod
                             .id = ClusterId(record.cluster),
                             .roster = record.Roster(),
                             .repair_after_ms = record.repair_after_ms};
+  if (record.on_hosts()) return control::Connections(std::move(spec));
   return control::Connections(std::move(spec), std::make_shared<DirectorySupervisor>(dir));
 }
 

@@ -24,7 +24,7 @@ struct LauncherOptions {
 };
 
 // These report a process as down unless it runs in `dir`, so that a copied directory never reaches
-// the original. The second form uses other addresses for the nodes.
+// the original. On hosts they try every address. The second form uses other addresses for the nodes.
 control::Connections ConnectionsOf(const ClusterDir& dir);
 control::Connections ConnectionsOf(const ClusterDir& dir, topology::Topology nodes);
 

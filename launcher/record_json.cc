@@ -81,6 +81,37 @@ LegacyServer ServerFromJson(const json& from) {
           .retired = from.at("retired")};
 }
 
+json ToJson(const Deployment& deployment) {
+  json out = {{"id", Hex(deployment.id)},
+              {"serial", deployment.serial},
+              {"insecure", deployment.insecure},
+              {"hosts", json::array()},
+              {"servers", json::array()}};
+  for (const HostRecord& host : deployment.hosts) {
+    out["hosts"].push_back({{"name", host.name}, {"az", host.az}, {"number", host.number}});
+  }
+  for (const HostedServer& server : deployment.servers) {
+    out["servers"].push_back(
+        {{"volume", server.volume}, {"engine", server.engine}, {"port", server.port}});
+  }
+  return out;
+}
+
+Deployment DeploymentFromJson(const json& from) {
+  Deployment deployment;
+  deployment.id = FromHex(from.at("id"));
+  deployment.serial = from.at("serial");
+  deployment.insecure = from.at("insecure");
+  for (const json& host : from.at("hosts")) {
+    deployment.hosts.push_back({host.at("name"), host.at("az"), host.at("number")});
+  }
+  if (deployment.hosts.empty()) throw json::other_error::create(501, "no hosts", &from);
+  for (const json& server : from.at("servers")) {
+    deployment.servers.push_back({server.at("volume"), server.at("engine"), server.at("port")});
+  }
+  return deployment;
+}
+
 ClusterRecord RecordFromJson(const json& from) {
   ClusterRecord record;
   record.format = from.at("format");
@@ -114,13 +145,16 @@ ClusterRecord RecordFromJson(const json& from) {
                              AzId(seat.at("az").get<std::string>()),
                              Incarnation(FromHex(seat.at("incarnation")))});
   }
+  if (record.format == kHostsRecordFormat) {
+    record.deployment = DeploymentFromJson(from.at("deployment"));
+  }
   return record;
 }
 
 }  // namespace
 
 std::string EncodeRecord(const ClusterRecord& record) {
-  json out = {{"format", kRecordFormat},
+  json out = {{"format", FormatOf(record)},
               {"hexad", HEXAD_VERSION},
               {"cluster", Hex(record.cluster)},
               {"forming", NameOf(record.forming)},
@@ -153,6 +187,7 @@ std::string EncodeRecord(const ClusterRecord& record) {
                              {"az", seat.az.value()},
                              {"incarnation", Hex(seat.incarnation.value())}});
   }
+  if (record.on_hosts()) out["deployment"] = ToJson(record.deployment);
   return out.dump(2) + "\n";
 }
 
@@ -161,11 +196,11 @@ absl::StatusOr<ClusterRecord> DecodeRecord(const std::string& text) {
   try {
     const json from = json::parse(text);
     const int format = from.at("format");
-    if (format < kOldestRecordFormat || format > kRecordFormat) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("format ", format, ", and this hexad ", HEXAD_VERSION, " knows formats ",
-                       kOldestRecordFormat, " to ", kRecordFormat, "; it was written by hexad ",
-                       from.value("hexad", std::string("of an unknown version"))));
+    if (format < kOldestRecordFormat || format > kHostsRecordFormat) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "format ", format, ", and this hexad ", HEXAD_VERSION, " knows formats ",
+          kOldestRecordFormat, " to ", kHostsRecordFormat, "; it was written by hexad ",
+          from.value("hexad", std::string("of an unknown version"))));
     }
     return RecordFromJson(from);
   } catch (const json::exception& error) {

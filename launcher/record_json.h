@@ -17,6 +17,12 @@ namespace hexad::launcher {
 // and so may their notes of pages that were cleared.
 inline constexpr int kRecordFormat = 3;
 inline constexpr int kOldestRecordFormat = 2;
+// Of a cluster on hosts. An older hexad refuses it, instead of starting the nodes on this machine.
+inline constexpr int kHostsRecordFormat = 4;
+
+inline int FormatOf(const ClusterRecord& record) {
+  return record.on_hosts() ? kHostsRecordFormat : kRecordFormat;
+}
 
 std::string EncodeRecord(const ClusterRecord& record);
 absl::StatusOr<ClusterRecord> DecodeRecord(const std::string& text);
