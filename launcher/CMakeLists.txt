@@ -18,7 +18,7 @@ hexad_library(hexad_launcher_recovery SOURCES ${recovery_sources} LINK hexad_lau
 
 # Database servers on the files of volumes: their recipes and supervisors.
 file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc servers/*.cc)
-hexad_library(hexad_engines SOURCES ${engine_sources} LINK hexad_launcher)
+hexad_library(hexad_engines SOURCES ${engine_sources} LINK hexad_launcher OpenSSL::Crypto)
 
 # What test clusters suffer: the relay between their processes, and what stands before libc in them.
 hexad_library(hexad_faults SOURCES faults/link_rules.cc faults/pipe.cc faults/process_faults.cc

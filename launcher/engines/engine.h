@@ -27,6 +27,13 @@ struct ServerOption {
   std::string refusal = {};        // why it cannot be used; empty if it can
 };
 
+// A server with Serving::secrets_dir, as its clients see it.
+struct RemoteServer {
+  std::vector<std::string> hosts;  // at least one; the active host first, if it is known
+  int port = 0;
+  std::string dir;  // with ca.crt, password and pgpass
+};
+
 enum class Greeting { kServes, kNotYet, kIsNoSuchServer };
 
 struct Engine {
@@ -61,6 +68,11 @@ struct Engine {
   // override an option.
   std::string settings_file = {};
   bool (*overrides)(const std::string& text, const ServerOption& option) = nullptr;
+  // With Serving::secrets_dir: a command to paste, which verifies the server and shows no password;
+  // the stored form of a password; and what must precede `hello`, if anything (access_dir.h).
+  std::string (*connect_tls)(const RemoteServer& server) = nullptr;
+  std::string (*hash_password)(const std::string& password) = nullptr;
+  std::string (*log_in)(const std::string& token) = nullptr;
 
   bool IsInstalled() const;
   // The parent's options, without those of `in_a_clone`.

@@ -6,10 +6,13 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "launcher/engines/engine.h"
 #include "launcher/engines/mariadb_script.h"
+#include "launcher/engines/password_hash.h"
+#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -102,6 +105,20 @@ Greeting UnderstandMariadb(std::string_view answer) {
   return first == 10 || first == 0xff ? Greeting::kServes : Greeting::kIsNoSuchServer;
 }
 
+// Connector/C tries each host in turn, but needs the port with each.
+std::string ConnectToMariadbWithTls(const RemoteServer& server) {
+  const auto address = [&server](std::string* out, const std::string& host) {
+    const bool is_ipv6 = host.find(':') != std::string::npos;
+    absl::StrAppend(out, is_ipv6 ? "[" + host + "]" : host, ":", server.port);
+  };
+  const std::string hosts =
+      server.hosts.size() == 1 ? server.hosts.front() : absl::StrJoin(server.hosts, ",", address);
+  return absl::StrCat("MYSQL_PWD=\"$(cat <", Quoted(server.dir + "/password"), ")\" mariadb -h ",
+                      Quoted(hosts), " -P ", server.port,
+                      " -u root --connect-timeout=2 --ssl-verify-server-cert --ssl-ca=",
+                      Quoted(server.dir + "/ca.crt"));
+}
+
 }  // namespace
 
 Engine Mariadb() {
@@ -139,6 +156,8 @@ Engine Mariadb() {
       .pauses_syncs = true,
       .option_syntax = "--NAME=VALUE",
       .password_flag = " -p",
+      .connect_tls = ConnectToMariadbWithTls,
+      .hash_password = HashForMariadb,
   };
 }
 

@@ -216,6 +216,48 @@ SET sql_log_bin = 1, sql_mode = DEFAULT;
 SQL
 }
 
+# MariaDB admits clients after an error in its init-file, so the handler stops it instead, and waits
+# because SHUTDOWN is asynchronous. Accounts without a password are locked. 64 is the privilege RELOAD.
+secure_accounts_sql() {
+  native='"plugin":"mysql_native_password","password_lifetime":0,"authentication_string"'
+  cat <<SQL
+DELIMITER //
+BEGIN NOT ATOMIC
+  DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN SHUTDOWN; DO SLEEP(2); RESIGNAL; END;
+  SET sql_log_bin = 0, sql_log_off = 1, sql_mode = '', sql_safe_updates = 0, max_statement_time = 0;
+  SET SESSION TRANSACTION READ WRITE;
+  SET @root = '{"access":18446744073709551615,$native:"$password_hash"}';
+  DELETE FROM mysql.global_priv WHERE User IN ('', '$supervisor');
+  UPDATE mysql.global_priv SET Priv = @root WHERE User = 'root';
+  REPLACE INTO mysql.global_priv VALUES ('%', 'root', @root), ('localhost', 'root', @root),
+    ('localhost', '$supervisor', '{"access":64,$native:"$token_hash"}');
+  UPDATE mysql.global_priv SET Priv = JSON_SET(Priv, '\$.account_locked', TRUE)
+    WHERE NOT JSON_EXISTS(Priv, '\$.is_role')
+      AND (IFNULL(JSON_VALUE(Priv, '\$.authentication_string'), '') = ''
+             AND IFNULL(JSON_VALUE(Priv, '\$.plugin'), '') NOT IN ('unix_socket', 'pam', 'gssapi')
+           OR JSON_COMPACT(JSON_EXTRACT(Priv, '\$.auth_or'))
+             REGEXP '(_password|ed25519)"(,"authentication_string":"")?[}]');
+  FLUSH LOCAL PRIVILEGES;
+END//
+SQL
+}
+
+# The command line overrides the configuration.
+serve_with_tls() {
+  [ "$(setting skip-grant-tables)" != TRUE ] ||
+    refuse "skip-grant-tables is set, but this server requires a password" \
+           "$(suggest mariadb "$volume") -- --skip-grant-tables=OFF"
+  [ -z "$(setting init-file)" ] ||
+    refuse "an init-file could change the passwords that this server requires" \
+           "$(suggest mariadb "$volume") -- --init-file="
+  report_pinned 'bind-address|socket|ssl|ssl-(cert|key|cipher)|tls-version|require-secure-transport|proxy-protocol-networks'
+  secure_accounts_sql | (umask 077 && as_user tee "$temporary/init.sql" >/dev/null)
+  give_way
+  run_server become --bind-address='*' --socket="$access/run/socket" --require-secure-transport=ON \
+             --ssl-cert="$access/tls.pem" --ssl-key="$access/tls.pem" --ssl-cipher='HIGH:!aNULL' --ssl \
+             --tls-version=TLSv1.2,TLSv1.3 --proxy-protocol-networks=
+}
+
 serve() {
   for name in sync-binlog innodb-flush-log-at-trx-commit; do
     [ "$(setting "$name")" = 1 ] || warn_not_durable "$name=$(setting "$name")"
@@ -224,6 +266,14 @@ serve() {
   [ -z "$(option_lines pid-file)" ] || notice "pid-file is ignored: a clone would overwrite it"
   [ "$(setting symbolic-links)" = FALSE ] ||
     notice "symbolic-links is ignored: DATA DIRECTORY would put tables outside the volume"
+  if [ -n "$access" ]; then
+    serve_with_tls
+    return
+  fi
+  if [ "$(setting require-secure-transport)$(setting skip-grant-tables)" != TRUEFALSE ]; then
+    address=$(setting bind-address)
+    warn_exposed bind-address "${address:-*}"
+  fi
   [ "$(setting skip-name-resolve)" = FALSE ] ||
     notice "with skip-name-resolve, root logs in as root@127.0.0.1: a new password of root@localhost applies after a restart"
   own_sql=$(setting init-file)

@@ -7,9 +7,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "launcher/engines/engine.h"
+#include "launcher/engines/password_hash.h"
 #include "launcher/engines/postgres_script.h"
+#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -118,6 +121,21 @@ Greeting UnderstandPostgres(std::string_view answer) {
   return answer.find(kStartingUp) != answer.npos ? Greeting::kNotYet : Greeting::kServes;
 }
 
+std::string ConninfoValue(const std::string& value) {
+  if (value.find_first_of(" \t\r\n'\\") == std::string::npos) return value;
+  return absl::StrCat("'", absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"'", "\\'"}}), "'");
+}
+
+// libpq tries each host in turn.
+std::string ConnectToPostgresWithTls(const RemoteServer& server) {
+  const std::string conninfo = absl::StrCat(
+      "host=", ConninfoValue(absl::StrJoin(server.hosts, ",")), " port=", server.port,
+      " user=postgres connect_timeout=2 sslmode=verify-full sslrootcert=",
+      ConninfoValue(server.dir + "/ca.crt"), " passfile=", ConninfoValue(server.dir + "/pgpass"));
+  const bool is_plain = conninfo.find_first_of("\"$`\\!") == std::string::npos;
+  return "psql " + (is_plain ? absl::StrCat("\"", conninfo, "\"") : Quoted(conninfo));
+}
+
 }  // namespace
 
 Engine Postgres() {
@@ -166,6 +184,8 @@ Engine Postgres() {
       .option_syntax = "-c NAME=VALUE",
       .settings_file = "postgresql.auto.conf",
       .overrides = PostgresOverrides,
+      .connect_tls = ConnectToPostgresWithTls,
+      .hash_password = HashForPostgres,
   };
 }
 

@@ -4,7 +4,7 @@
 namespace hexad::launcher {
 
 inline constexpr char kPostgresScript[] = R"sh(
-data_files=PG_VERSION temporary_links=data/base/pgsql_tmp
+data_files=PG_VERSION temporary_links=data/base/pgsql_tmp socket_name=.s.PGSQL.$port
 
 find_programs() {
   if [ -f data/PG_VERSION ]; then
@@ -79,7 +79,11 @@ adopt_data() {
   configure
   adopt_access_rules hba_file pg_hba.conf
   adopt_access_rules ident_file pg_ident.conf
-  notice "imported PostgreSQL $version data; its roles, passwords and pg_hba.conf still apply"
+  if [ -n "$access" ]; then
+    notice "imported PostgreSQL $version data; its roles still apply, but not its pg_hba.conf"
+  else
+    notice "imported PostgreSQL $version data; its roles, passwords and pg_hba.conf still apply"
+  fi
   report_synchronous_standbys
 }
 
@@ -274,6 +278,45 @@ finish_timeline() {
   [ "$(setting archive_mode)" = off ] || notice "the WAL archive continues on timeline $wanted"
 }
 
+# This runs at each start, because the WAL may hold a change of the password. Imported data may have
+# another name for the superuser, whose OID is always 10.
+set_password() {
+  if in_recovery; then
+    notice "a server in recovery keeps the passwords of its source; restart it after its promotion"
+    return
+  fi
+  rows=$(single_user "UPDATE pg_authid SET rolpassword = '$password_hash', rolvaliduntil = NULL, \
+                      rolcanlogin = true WHERE oid = 10 OR rolname = 'postgres' RETURNING rolname" \
+                     -c log_statement=none -c log_min_duration_statement=-1 \
+                     -c log_min_error_statement=panic)
+  names=$(printf '%s\n' "$rows" | sed -n 's/.*rolname = "\(.*\)".*/\1/p' | paste -sd ' ')
+  [ "$names" = postgres ] || notice "the password applies to these roles: $names"
+}
+
+# The socket is for the supervisor's probes, which do not log in.
+require_tls() {
+  set_password
+  store_access pg_hba.conf 'hostssl all all all scram-sha-256
+hostssl replication all all scram-sha-256
+local postgres postgres scram-sha-256'
+  pins="listen_addresses=* hba_file=$access/pg_hba.conf password_encryption=scram-sha-256 ssl=on
+        ssl_cert_file=$access/tls.pem ssl_key_file=$access/tls.pem ssl_ca_file= ssl_crl_file=
+        ssl_min_protocol_version=TLSv1.2 ssl_ciphers=HIGH:!aNULL
+        unix_socket_directories=$access/run unix_socket_group= unix_socket_permissions=0700"
+  report_pinned "$(printf '%s\n' "$pins" | grep -o '[a-z_]*=' | tr -d = | paste -sd '|')"
+}
+
+# Only a rule for loopback may do without TLS or a password.
+report_exposure() {
+  [ -n "$(option_lines listen_addresses)" ] ||
+    grep -qsi '^listen_addresses' data/postgresql.auto.conf || return 0
+  if as_user grep -E '^[[:space:]]*host' "$(setting hba_file)" |
+     grep -Ev '[[:space:]](127\.[0-9./]+|::1/128|localhost|reject)([[:space:]]|$)' |
+     grep -Eq '^[[:space:]]*host(nossl|nogssenc)?[[:space:]]|[[:space:]]trust([[:space:]]|$)'; then
+    warn_exposed listen_addresses "$(setting listen_addresses)"
+  fi
+}
+
 # Without checksums PostgreSQL writes pages from shared memory, which the kernel may send in parts.
 serve() {
   set -- -c port="$port"
@@ -291,6 +334,13 @@ serve() {
     if [ ! -e data/standby.signal ] && [ -z "$(setting restore_command)" ]; then
       set -- "$@" -c restore_command=false
     fi
+  fi
+  if [ -n "$access" ]; then
+    require_tls
+    set -f
+    for pin in $pins; do set -- "$@" -c "$pin"; done # the command line overrides ALTER SYSTEM
+  else
+    report_exposure
   fi
   give_way
   become "$programs/postgres" -D "$PWD/data" -c config_file="$PWD/hexad.conf" "$@"

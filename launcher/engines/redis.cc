@@ -7,8 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "launcher/engines/access_dir.h"
 #include "launcher/engines/engine.h"
+#include "launcher/engines/password_hash.h"
 #include "launcher/engines/redis_script.h"
+#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -91,11 +94,25 @@ std::vector<Setting> RedisCloneSettings() {
 }
 
 Greeting UnderstandRedis(std::string_view answer) {
+  constexpr std::string_view kLoggedIn = "+OK\r\n";
+  if (answer.starts_with(kLoggedIn)) answer.remove_prefix(kLoggedIn.size());
   if (answer.starts_with("-LOADING")) return Greeting::kNotYet;
   if (answer.starts_with("-BUSY")) return Greeting::kIsNoSuchServer;  // a script blocks all clients
   // PING may be forbidden or renamed.
   const bool talks = answer.starts_with("+PONG") || answer.starts_with('-');
   return talks ? Greeting::kServes : Greeting::kIsNoSuchServer;
+}
+
+// Without a login, Redis does not say whether it is still loading.
+std::string LogInToRedis(const std::string& token) {
+  return absl::StrCat("AUTH ", kSupervisorAccount, " ", token, "\r\n");
+}
+
+// redis-cli takes only one host.
+std::string ConnectToRedisWithTls(const RemoteServer& server) {
+  return absl::StrCat("REDISCLI_AUTH=\"$(cat <", Quoted(server.dir + "/password"),
+                      ")\" redis-cli -h ", Quoted(server.hosts.front()), " -p ", server.port,
+                      " --tls --cacert ", Quoted(server.dir + "/ca.crt"));
 }
 
 }  // namespace
@@ -127,6 +144,9 @@ Engine Redis() {
       .option_syntax = "--SETTING VALUE",
       .settings_file = "redis.conf",
       .overrides = RedisOverrides,
+      .connect_tls = ConnectToRedisWithTls,
+      .hash_password = HashForRedis,
+      .log_in = LogInToRedis,
   };
 }
 

@@ -7,6 +7,9 @@ inline constexpr char kRedisScript[] = R"sh(
 data_files='*.rdb *.aof'
 # In another server's configuration, these describe its installation.
 foreign_names='dir|port|daemonize|supervised|pidfile|logfile'
+# With $access, these come from a file outside the volume.
+access_names='bind|aclfile|requirepass|user default|user hexad-supervisor|unixsocket(perm)?'
+access_names="$access_names|tls-(port|cert-file|key-file|auth-clients|protocols|ciphers)"
 
 # Turns configuration lines into NAME<TAB>LINE, with the names of RedisOptionName.
 name_lines() {
@@ -213,6 +216,13 @@ check_durable() {
   fi
 }
 
+# CONFIG REWRITE stores them in the volume.
+drop_access_settings() {
+  [ -z "$(setting aclfile)" ] || notice "aclfile is ignored; define its users with --user or ACL SETUSER"
+  config=$(printf '%s\n' "$config" | without "$access_names")
+  set_lines bind
+}
+
 prepare() {
   load_config
   config=$(printf '%s\n' "$config" | without 'dir|port|daemonize|supervised')
@@ -220,6 +230,7 @@ prepare() {
   [ -z "$(lines_of include)" ] ||
     refuse "redis/data/redis.conf has an include, which could override where and how data is stored" \
            "pass the file with --include instead, and $edit"
+  if [ -n "$access" ] || [ -n "$(lines_of 'user hexad-supervisor')" ]; then drop_access_settings; fi
   validate "$config" "$edit"
   nodes=$(setting cluster-config-file nodes.conf)
   (cd data && inside_volume "$nodes") ||
@@ -258,7 +269,42 @@ leave_history() {
   save_config
 }
 
+# Adding a password cancels nopass, however it is spelled. No password is known to have this hash.
+lock_passwordless_users() {
+  names=$(printf '%s\n' "$config" | sed -En "s/^user ([^$tab]*)$tab.*[ \"']nopass.*/\\1/Ip" | paste -sd ' ')
+  [ -z "$names" ] || notice "these users cannot log in until they have a password: $names"
+  lock=#$(printf '%064d' 0)
+  config=$(printf '%s\n' "$config" | sed "/^user /{s/ $lock\$//; s/\$/ $lock/}")
+  save_config
+}
+
+serve_with_tls() {
+  ! setting cluster-enabled | grep -iqx yes ||
+    refuse "cluster-enabled is set, but the bus of a Redis Cluster takes no password" \
+           "$(suggest redis "$volume") -- --cluster-enabled no"
+  report_pinned "$access_names"
+  lock_passwordless_users
+  store_access redis.conf "port 0
+tls-port $port
+bind * -::*
+tls-cert-file $access/tls.pem
+tls-key-file $access/tls.pem
+tls-auth-clients no
+tls-protocols 'TLSv1.2 TLSv1.3'
+tls-ciphers HIGH:!aNULL
+unixsocket $access/run/socket
+user default on $password_hash ~* &* +@all
+user $supervisor on $token_hash +@admin +@connection"
+  cd data
+  become /usr/bin/redis-server ./redis.conf --include "$access/redis.conf"
+}
+
 serve() {
+  if [ -n "$access" ]; then
+    serve_with_tls
+    return
+  fi
+  warn_exposed bind "$(setting bind '*' | tr -d \")"
   cd data
   become /usr/bin/redis-server ./redis.conf --port "$port"
 }

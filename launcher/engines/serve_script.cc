@@ -8,7 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "launcher/engines/access_dir.h"
 #include "launcher/engines/server_options.h"
+#include "launcher/engines/server_secrets.h"
 #include "launcher/machine/explain.h"
 #include "launcher/record_json.h"
 #include "process/read_file.h"
@@ -24,7 +26,7 @@ umask 022
 # The caller's soft limits on memory, file size, open files and CPU time do not apply to a server.
 for limit in d f n t v; do ulimit -S -$limit "$(ulimit -H -$limit)"; done
 tab=$(printf '\t')
-data_files='' temporary_links=''
+data_files='' temporary_links='' socket_name=socket
 
 # refuse WHY NEXT
 refuse() {
@@ -37,6 +39,23 @@ notice() {
   printf 'hexad: %s\n' "$1" >&2
 }
 warn_not_durable() { notice "with $1, a crash of the server or its mount can lose acknowledged writes"; }
+# warn_exposed NAME ADDRESSES: warns unless all addresses are loopback.
+warn_exposed() {
+  if printf '%s\n' "$2" | tr ', ' '\n\n' | tr -d '"' |
+     grep -Eivqx -e '-?(127\.[0-9.]+|::1|localhost)?'; then
+    notice "with $1 $2, other machines can connect, but the server does not require both TLS and a password"
+  fi
+}
+# report_pinned 'NAME|NAME': names the saved options that have no effect with $access.
+report_pinned() {
+  pinned=$(printf '%s\n' "$options" | cut -f 1 | grep -Ex "$1" | sort -u | paste -sd ' ')
+  [ -z "$pinned" ] || notice "ignored options, because this server requires TLS and a password: $pinned"
+}
+# store_access FILE TEXT: the server can read this file, but not change it.
+store_access() {
+  (umask 027 && printf '%s\n' "$2" >"$access/$1")
+  [ -z "$user" ] || chgrp "$group" "$access/$1"
+}
 # Prints a command for this cluster.
 suggest() { printf '%s' "hexad $*$cluster_flag"; }
 quoted() { printf "'%s'" "$(printf '%s' "$1" | sed "s/'/'\\\\''/g")"; }
@@ -91,6 +110,13 @@ enter_volume() {
     chmod a+rx,go-w . "$engine"
   fi
   cd -P "$engine"
+}
+
+open_access() {
+  exec 9<"$recipe_dir/access"
+  mkdir -p -m 700 "$access/run"
+  [ -z "$user" ] || chown "$user:$group" "$access/run"
+  ln -sf "run/$socket_name" "$access/socket"
 }
 
 # Data behind a link that leaves the volume is not replicated, is shared with clones, and is not
@@ -194,6 +220,7 @@ read -r timeline is_clone just_backtracked backtrack_lsns <"$recipe_dir/lineage"
 last_backtrack=${backtrack_lsns##* }
 last_backtrack=${last_backtrack:-0}
 enter_volume
+[ -z "$access" ] || open_access
 find_programs
 if [ ! -e data ] || [ -n "$(find data -maxdepth 0 -type d -empty)" ]; then create_data; fi
 check_links
@@ -259,6 +286,20 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   return text;
 }
 
+// Creates the AccessDir, and returns its shell variables.
+absl::StatusOr<std::string> PrepareAccess(const Engine& engine, const Serving& serving) {
+  if (serving.secrets_dir.empty()) return "access=\n";
+  const auto pem = ReadServerCertificate(serving.secrets_dir);
+  if (!pem.ok()) return pem.status();
+  const auto password = ReadServerPassword(serving.secrets_dir);
+  if (!password.ok()) return password.status();
+  const auto token = AccessDir(serving.recipe_dir, serving.user).Create(*pem);
+  if (!token.ok()) return token.status();
+  return absl::StrCat("access=", kAccessPath, "\nsupervisor=", kSupervisorAccount,
+                      "\npassword_hash=", Quoted(engine.hash_password(*password)),
+                      "\ntoken_hash=", Quoted(engine.hash_password(*token)), "\n");
+}
+
 absl::Status ResetRecipeDirectory(const std::filesystem::path& directory) {
   std::error_code error;
   std::filesystem::create_directories(directory, error);
@@ -285,9 +326,11 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
     }
     AddScriptLine(options, absl::StrCat(option.name, "\t", option.line));
   }
+  const auto access = PrepareAccess(engine, serving);
+  if (!access.ok()) return access.status();
   const std::string path = serving.recipe_dir + "/serve.sh";
   std::ofstream script(path);
-  script << ScriptVariables(engine, serving, options) << kRecipeLibrary << engine.script
+  script << ScriptVariables(engine, serving, options) << *access << kRecipeLibrary << engine.script
          << kRecipeSteps;
   script.close();
   if (script.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));

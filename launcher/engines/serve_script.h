@@ -15,6 +15,9 @@
 // The recipe also sets two lists: $data_files, name patterns that identify the engine's data, and
 // $temporary_links, the symbolic links in data/ that it points to $temporary.
 //
+// With Serving::secrets_dir, $access is the server's path to its AccessDir, and $password_hash and
+// $token_hash are the passwords of the superuser and of $supervisor. Otherwise $access is empty.
+//
 // It is a script because the server's user may not be able to reach Hexad's programs.
 #pragma once
 
@@ -36,6 +39,9 @@ struct Serving {
   std::string recipe_dir;  // for the script, its input and its reports; created with mode 700
   int port = 0;
   std::vector<std::string> options = {};  // all saved options, secrets included
+  // With tls.crt, tls.key, ca.crt and password: the server listens on all addresses, and requires TLS
+  // and a password, whatever its options and its volume say. Empty: it listens on loopback.
+  std::string secrets_dir = {};
 };
 
 // The script's exit code when it refuses to start the server. See RecipeRefusal.
@@ -47,7 +53,7 @@ inline constexpr char kServerFolder[] = "/run/hexad/volume";
 inline constexpr char kServerTemporary[] = "/run/hexad/temporary";
 
 // Writes the script for one start, and returns the command that runs it in a fixed environment. The
-// command contains no option. FAILED_PRECONDITION if a saved option is unusable.
+// command contains no option. FAILED_PRECONDITION if a saved option or a secret is unusable.
 // REQUIRES: hexad-mount runs it, with --private, --serves and --lineage-file LineageFile().
 absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
                                                         const Serving& serving);

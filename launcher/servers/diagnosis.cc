@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "launcher/server_files.h"
+#include "launcher/servers/mariadb_session.h"
 #include "launcher/servers/probe.h"
 
 namespace hexad::launcher {
@@ -36,15 +37,10 @@ ServerCondition ConditionInResult(const std::string& result) {
   return absl::StrContains(result, "hexad:ok") ? ServerCondition::kOk : ServerCondition::kUnchecked;
 }
 
-// The bodies of these two are under 64 KiB.
+// The body is under 64 KiB.
 std::string PostgresMessage(char type, const std::string& body) {
   const size_t size = body.size() + 4;
   return std::string{type, 0, 0, static_cast<char>(size >> 8), static_cast<char>(size)} + body;
-}
-
-std::string MariadbPacket(char sequence, const std::string& body) {
-  const size_t size = body.size();
-  return std::string{static_cast<char>(size), static_cast<char>(size >> 8), 0, sequence} + body;
 }
 
 ServerCondition DiagnosePostgres(const Engine& engine, const ServerProbe& probe) {
@@ -59,23 +55,10 @@ ServerCondition DiagnosePostgres(const Engine& engine, const ServerProbe& probe)
 }
 
 ServerCondition DiagnoseMariadb(const ServerProbe& probe) {
-  constexpr char kQuit = 1;
-  constexpr char kQuery = 3;
-  constexpr char kProtocolVersion = 10;
-  const auto exchange = [&probe](const std::string& packet) {
-    return probe.Exchange(packet).erase(0, 4);
-  };
-  std::string response = exchange("");
-  if (response.starts_with(kProtocolVersion)) {
-    // CLIENT_MYSQL | PROTOCOL_41 | SECURE_CONNECTION, packets of up to 16 MiB, utf8.
-    const std::string capabilities{1, '\x82', 0, 0, 0, 0, 0, 1, 33};
-    response = exchange(
-        MariadbPacket(1, capabilities + std::string(23, '\0') + "root" + std::string(2, '\0')));
-  }
+  const std::string response = LogInToMariadb(probe, "root", "");
   if (response.starts_with("\xff\x10\x04")) return ServerCondition::kFull;  // ER_CON_COUNT_ERROR
   if (!response.starts_with('\0')) return ServerCondition::kUnchecked;
-  return ConditionInResult(probe.ExchangeLast(
-      MariadbPacket(0, kQuery + std::string(kMariadbDiagnosis)) + MariadbPacket(0, {kQuit})));
+  return ConditionInResult(QueryMariadb(probe, std::string(kMariadbDiagnosis)));
 }
 
 ServerCondition DiagnoseRedis(const ServerProbe& probe) {

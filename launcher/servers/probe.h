@@ -2,16 +2,21 @@
 // of its own, so a slow server's late response still counts.
 #pragma once
 
+#include <sys/types.h>
+
 #include <optional>
 #include <string>
 
 #include "launcher/engines/engine.h"
+#include "launcher/engines/serve_script.h"
 
 namespace hexad::launcher {
 
 class ServerProbe {
  public:
   ServerProbe(const Engine& engine, int port);
+  // A server with Serving::secrets_dir is probed through its private Unix socket.
+  ServerProbe(const Engine& engine, const Serving& serving);
   ~ServerProbe();
   ServerProbe(const ServerProbe&) = delete;
   ServerProbe& operator=(const ServerProbe&) = delete;
@@ -25,8 +30,12 @@ class ServerProbe {
   std::string Exchange(const std::string& request) const;
   std::string ExchangeLast(const std::string& request) const;
 
+  // The process that listens on the Unix socket, if there is one.
+  std::optional<pid_t> Listener() const;
+
  private:
   const Engine& engine_;
+  std::string hello_ = engine_.hello;
   int socket_;
   bool sent_ = false;
 };

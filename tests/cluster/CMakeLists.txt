@@ -72,7 +72,7 @@ set_tests_properties(cluster.demo_sql PROPERTIES TIMEOUT 300)
 hexad_runs_alone(cluster.demo_sql)
 
 # HEXAD_ENGINE_KILLS may be high.
-foreach(test engines django servers)
+foreach(test engines django servers servers_tls)
   hexad_test_needs(cluster_${test}_test LINK hexad_engines)
 endforeach()
 set_tests_properties(cluster.engines_test PROPERTIES TIMEOUT ${many_cycles})

@@ -1,0 +1,22 @@
+// Passwords in the form that each engine stores. Recipes get only these, so no password reaches a
+// script, a statement or a log, and none needs quoting.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+namespace hexad::launcher {
+
+// A SCRAM-SHA-256 verifier with a random salt (RFC 5802). REQUIRES: the password is ASCII.
+std::string HashForPostgres(const std::string& password);
+// For mysql_native_password.
+std::string HashForMariadb(const std::string& password);
+// An ACL rule.
+std::string HashForRedis(const std::string& password);
+
+// A client's response to the challenge of mysql_native_password.
+std::string ScrambleForMariadb(const std::string& password, const std::string& challenge);
+
+std::string SecureRandomBytes(size_t count);
+
+}  // namespace hexad::launcher

@@ -1,0 +1,19 @@
+// Reads and validates the directory with a server's certificate and password (Serving::secrets_dir).
+// Errors are FAILED_PRECONDITION, and name the file and the cause.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+
+namespace hexad::launcher {
+
+// Returns tls.crt and tls.key as one PEM text, if the key matches, and a client that trusts ca.crt
+// would accept the certificate now.
+absl::StatusOr<std::string> ReadServerCertificate(const std::string& secrets_dir);
+
+// Returns `password` without its line ending. It must be printable ASCII, because clients differ in
+// how they encode and normalize other characters.
+absl::StatusOr<std::string> ReadServerPassword(const std::string& secrets_dir);
+
+}  // namespace hexad::launcher
