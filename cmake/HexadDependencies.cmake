@@ -1,6 +1,6 @@
 # Debian 12 packages, found where Debian puts them. First what compute/engine.h and its libraries need, which
 # those find who link them as well (hexad-config.cmake.in).
-set(hexad_engine_packages Threads absl Protobuf gRPC prometheus-cpp tomlplusplus)
+set(hexad_engine_packages Threads absl Protobuf gRPC OpenSSL prometheus-cpp tomlplusplus)
 foreach(package ${hexad_engine_packages})
   find_package(${package} REQUIRED)
 endforeach()
@@ -18,7 +18,6 @@ find_package(spdlog REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(rapidcheck REQUIRED)
-find_package(OpenSSL REQUIRED)
 find_package(SQLite3 REQUIRED)
 pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
 pkg_check_modules(fuse3 REQUIRED IMPORTED_TARGET fuse3>=3.12)

@@ -64,5 +64,5 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "postgresql-client, sqlite3, fuse3") # hexad sql, hexad sqlite, hexad mount
 # What find_package(hexad) looks for.
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS
-    "cmake, g++, libabsl-dev, libgrpc++-dev, liblz4-dev, libprotobuf-dev, libtomlplusplus-dev, prometheus-cpp-dev")
+    "cmake, g++, libabsl-dev, libgrpc++-dev, liblz4-dev, libprotobuf-dev, libssl-dev, libtomlplusplus-dev, prometheus-cpp-dev")
 include(CPack)

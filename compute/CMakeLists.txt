@@ -80,7 +80,8 @@ hexad_library(hexad_files_mount SOURCES ${mount_sources}
               APART files/mount/placeholder.cc # the kernel's FUSE header instead of libfuse's
                     "files/mount/opened_volume.cc files/mount/lease/command_lease.cc") # they alone need the engine's host
 file(GLOB mount_service_sources CONFIGURE_DEPENDS files/mount/service/*.cc)
-hexad_library(hexad_mount_service SOURCES ${mount_service_sources} LINK hexad_files_mount hexad_compute_host hexad_proto)
+hexad_library(hexad_mount_service SOURCES ${mount_service_sources} LINK hexad_files_mount hexad_compute_host hexad_proto
+                                                                     hexad_process_tls)
 add_executable(hexad-mount files/mount/main.cc)
 target_link_libraries(hexad-mount PRIVATE hexad_mount_service hexad_compute_host hexad_process CLI11::CLI11)
 
@@ -89,4 +90,4 @@ file(GLOB server_sources CONFIGURE_DEPENDS server/*.cc)
 hexad_library(hexad_compute_server SOURCES ${server_sources} LINK hexad_compute_host hexad_process spdlog::spdlog)
 
 add_executable(hexad-compute main.cc)
-target_link_libraries(hexad-compute PRIVATE hexad_compute_server hexad_compute_sql hexad_process CLI11::CLI11)
+target_link_libraries(hexad-compute PRIVATE hexad_compute_server hexad_compute_sql hexad_process hexad_process_tls CLI11::CLI11)

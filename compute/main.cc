@@ -31,6 +31,7 @@
 #include "metrics/metrics_server.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
+#include "process/tls/program_tls.h"
 #include "proto/channel.h"
 #include "topology/topology.h"
 
@@ -49,6 +50,7 @@ constexpr std::chrono::seconds kSweepEvery{20};
 struct Flags {
   std::string id = "compute";
   std::string topology;
+  std::string tls_dir;
   std::string listen = "127.0.0.1:0";
   std::string metrics;
   std::string sql;
@@ -169,20 +171,28 @@ std::unique_ptr<RepairThread> StartRepair(const Flags& flags,
   return std::make_unique<RepairThread>(nodes, options, RepairMetrics(server));
 }
 
+absl::Status CheckComputesFile(const Flags& flags) {
+  if (flags.computes.empty()) return absl::OkStatus();
+  const auto listed = ReadComputes(flags.computes);
+  if (!listed.ok()) return listed.status();
+  if (flags.standby && listed->addresses.size() == 1 && listed->addresses.contains(flags.id)) {
+    spdlog::warn("{}: no other compute is listed; add the writer's ID HOST:PORT", flags.computes);
+  }
+  return absl::OkStatus();
+}
+
 int Run(const Flags& flags, const sigset_t& signals) {
   process::RaiseFileLimit();
   const process::FreedMemory freed_memory(process::FreedMemory::kLittle);
-  const auto topology = topology::LoadTopology(flags.topology);
+  auto topology = topology::LoadTopology(flags.topology);
   if (!topology.ok()) return Fail(topology.status());
-  if (!flags.computes.empty()) {
-    const auto listed = ReadComputes(flags.computes);
-    if (!listed.ok()) return Fail(listed.status());
-    if (flags.standby && listed->addresses.size() == 1 && listed->addresses.contains(flags.id)) {
-      spdlog::warn("{}: no other compute is listed; add the writer's ID HOST:PORT", flags.computes);
-    }
-  }
+  if (absl::Status listed = CheckComputesFile(flags); !listed.ok()) return Fail(listed);
+  topology->tls_dir = flags.tls_dir;
+  const auto tls = process::StartTls(flags.tls_dir, proto::tls::Role::kCompute, flags.listen);
+  if (!tls.ok()) return Fail(tls.status());
   auto metrics_server = metrics::MetricsServer::Start(flags.metrics);
   if (!metrics_server.ok()) return Fail(metrics_server.status());
+  process::ExportCertificateExpiry(*tls, **metrics_server);
   grpc::ServerBuilder builder;
   ServeWithCallThread(builder.AddCompletionQueue());
   const auto nodes = ConnectNodes(*topology, kConnectTimeout);
@@ -191,12 +201,12 @@ int Run(const Flags& flags, const sigset_t& signals) {
   OpenVolumes volumes(std::make_unique<ClusterClient>(*nodes));
   ComputeMetrics metrics(**metrics_server, [&volumes] { return volumes.All(); });
   if (flags.standby) volumes.StandBy();
-  Succession succession({flags.id, flags.computes, flags.volumes}, volumes);
+  Succession succession({flags.id, flags.computes, flags.volumes, *tls}, volumes);
   ComputeService service(volumes, &succession);
   grpc::ResourceQuota quota("compute");
   quota.SetMaxThreads(kMaxThreads);
   int port = 0;
-  builder.AddListeningPort(flags.listen, grpc::InsecureServerCredentials(), &port);
+  proto::AddListener(builder, flags.listen, *tls, &port);
   builder.SetResourceQuota(quota);
   proto::SetServerLimits(builder);
   builder.RegisterService(&service);
@@ -238,6 +248,7 @@ int main(int argc, char** argv) {
   app.add_option("--topology", flags.topology, "Cluster file (TOML)")->required();
   app.add_option("--listen", flags.listen, "HOST:PORT for the gRPC ComputeService")
       ->capture_default_str();
+  app.add_option("--tls", flags.tls_dir, hexad::process::kTlsFlagHelp)->type_name("DIR");
   app.add_option("--metrics", flags.metrics, "HOST:PORT for Prometheus metrics (default: none)");
   app.add_option("--sql", flags.sql, "HOST:PORT for the PostgreSQL wire protocol (default: none)");
   app.add_option("--password-file", flags.password_file,

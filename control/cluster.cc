@@ -5,12 +5,14 @@
 
 namespace hexad::control {
 
-absl::StatusOr<Cluster> Cluster::Open(const std::string& cluster_file, Progress progress) {
+absl::StatusOr<Cluster> Cluster::Open(const std::string& cluster_file, Progress progress,
+                                      const std::string& tls_dir) {
   auto listed = topology::LoadTopology(cluster_file);
   if (!listed.ok()) return listed.status();
   ClusterSpec found;
   found.source = cluster_file;
   found.topology = *std::move(listed);
+  found.topology.tls_dir = tls_dir;
   const auto nodes = Connections(found).ConnectNodes();
   if (!nodes.ok()) return nodes.status();
   found.formed = true;

@@ -24,7 +24,8 @@ class Cluster : public Connections {
  public:
   // Asks the nodes in the file for the cluster's id and roster. UNAVAILABLE if none responds;
   // FAILED_PRECONDITION if they do not form a cluster.
-  static absl::StatusOr<Cluster> Open(const std::string& cluster_file, Progress progress = {});
+  static absl::StatusOr<Cluster> Open(const std::string& cluster_file, Progress progress = {},
+                                      const std::string& tls_dir = "");
 
   // REQUIRES: `client` was made for the same nodes and computes.
   Cluster(Connections connections, std::shared_ptr<AdminClient> client, Progress progress)

@@ -8,6 +8,7 @@
 #include "compute/io/grpc_node_calls.h"
 #include "control/base/explain.h"
 #include "proto/channel.h"
+#include "proto/tls/credentials.h"
 
 namespace hexad::control {
 namespace {
@@ -22,7 +23,9 @@ absl::Status NodesUnreachable(const absl::Status& cause) {
 }  // namespace
 
 Connections::Connections(ClusterSpec spec, std::shared_ptr<const Supervisor> supervisor)
-    : spec_(std::make_shared<ClusterSpec>(std::move(spec))), supervisor_(std::move(supervisor)) {}
+    : spec_(std::make_shared<ClusterSpec>(std::move(spec))),
+      supervisor_(std::move(supervisor)),
+      credentials_(proto::tls::Credentials::Open(spec_->topology.tls_dir)) {}
 
 ProcessState Connections::StateOf(const std::string& process) const {
   if (supervisor_ != nullptr) return supervisor_->StateOf(process);
@@ -63,25 +66,29 @@ absl::StatusOr<std::shared_ptr<compute::NodeCalls>> Connections::ConnectNodes() 
 
 absl::StatusOr<std::shared_ptr<compute::ClusterNodes>> Connections::ToNodes(
     std::vector<topology::TopologyNode> nodes) const {
+  if (!credentials_.ok()) return credentials_.status();
   auto timer = compute::TimerThread::Start();
   if (!timer.ok()) return timer.status();
   topology::Topology subset;  // without the file, from which the other nodes would be read
   subset.nodes = std::move(nodes);
-  return std::make_shared<compute::ClusterNodes>(subset, *std::move(timer));
+  return std::make_shared<compute::ClusterNodes>(subset, *std::move(timer), *credentials_);
 }
 
 std::shared_ptr<grpc::Channel> Connections::ToNode(const topology::TopologyNode& node,
                                                    ClusterId cluster) const {
-  return proto::ConnectToNode(node.address, node.id, [cluster] { return cluster; });
+  return proto::ConnectToNode(
+      node.address, node.id, [cluster] { return cluster; }, credentials_.value_or(nullptr));
 }
 
 std::shared_ptr<grpc::Channel> Connections::ToCompute(const ComputeRecord& compute) const {
-  return proto::Connect(compute.address);
+  return proto::Connect(compute.address, credentials_.value_or(nullptr),
+                        proto::tls::kComputeServer);
 }
 
 std::shared_ptr<grpc::Channel> Connections::ToMount(const topology::HostPort& address) const {
   // The explicit scheme keeps an announced host such as "unix" from selecting another one.
-  return proto::Connect(absl::StrCat("dns:///", address.host, ":", address.port));
+  return proto::Connect(absl::StrCat("dns:///", address.host, ":", address.port),
+                        credentials_.value_or(nullptr), proto::tls::kMountServer);
 }
 
 }  // namespace hexad::control

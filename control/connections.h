@@ -23,6 +23,10 @@ struct ClusterNodes;
 class NodeCalls;
 }  // namespace hexad::compute
 
+namespace hexad::proto::tls {
+class Credentials;
+}
+
 namespace hexad::control {
 
 class Connections {
@@ -33,6 +37,10 @@ class Connections {
   const Supervisor* supervisor() const { return supervisor_.get(); }  // may be null
   // Without a supervisor, kUp for every process in the spec: only a call can tell more.
   ProcessState StateOf(const std::string& process) const;
+
+  // Of the topology's TLS directory; null without one. If it is unusable, the calls below that return
+  // a status fail with this error, and every server with TLS rejects the other channels.
+  const absl::StatusOr<const proto::tls::Credentials*>& credentials() const { return credentials_; }
 
   // These wait for the nodes to agree on their cluster. UNAVAILABLE if all are down.
   absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectEngine() const;
@@ -54,6 +62,7 @@ class Connections {
 
   std::shared_ptr<const ClusterSpec> spec_;
   std::shared_ptr<const Supervisor> supervisor_;
+  absl::StatusOr<const proto::tls::Credentials*> credentials_;
 };
 
 }  // namespace hexad::control

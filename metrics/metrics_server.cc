@@ -15,7 +15,12 @@ class MetricsServer::Refresher : public prometheus::Collectable {
  public:
   std::vector<prometheus::MetricFamily> Collect() const override {
     std::lock_guard lock(mutex_);
+    for (const auto& [gauge, value] : computed_) gauge->Set(value());
     return refresh_ ? refresh_() : Families();
+  }
+  void Add(prometheus::Gauge& gauge, std::function<double()> value) {
+    std::lock_guard lock(mutex_);
+    computed_.emplace_back(&gauge, std::move(value));
   }
   void Set(std::function<Families()> refresh) {
     std::lock_guard lock(mutex_);
@@ -25,6 +30,7 @@ class MetricsServer::Refresher : public prometheus::Collectable {
  private:
   mutable std::mutex mutex_;
   std::function<Families()> refresh_;
+  std::vector<std::pair<prometheus::Gauge*, std::function<double()>>> computed_;
 };
 
 namespace {
@@ -74,6 +80,11 @@ prometheus::Counter& MetricsServer::Counter(const std::string& name, const std::
 prometheus::Gauge& MetricsServer::Gauge(const std::string& name, const std::string& help,
                                         const Labels& labels) {
   return prometheus::BuildGauge().Name(name).Help(help).Register(*registry_).Add(labels);
+}
+
+void MetricsServer::ComputedGauge(const std::string& name, const std::string& help,
+                                  std::function<double()> value) {
+  refresher_->Add(Gauge(name, help), std::move(value));
 }
 
 prometheus::Family<prometheus::Gauge>& MetricsServer::GaugeFamily(const std::string& name,

@@ -36,6 +36,9 @@ class MetricsServer {
                                const Labels& labels = {});
   prometheus::Gauge& Gauge(const std::string& name, const std::string& help,
                            const Labels& labels = {});
+  // `value` runs at each scrape, on any thread, for as long as the server lives.
+  void ComputedGauge(const std::string& name, const std::string& help,
+                     std::function<double()> value);
   // For gauges that come and go, one for each set of labels.
   prometheus::Family<prometheus::Gauge>& GaugeFamily(const std::string& name,
                                                      const std::string& help);

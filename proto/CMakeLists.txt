@@ -23,6 +23,7 @@ add_dependencies(hexad_proto_generated hexad_proto_sources)
 target_include_directories(hexad_proto_generated SYSTEM PUBLIC $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}>)
 target_link_libraries(hexad_proto_generated PUBLIC gRPC::grpc++ protobuf::libprotobuf)
 
-file(GLOB sources CONFIGURE_DEPENDS *.cc)
-hexad_library(hexad_proto SOURCES ${sources} LINK hexad_quorum hexad_proto_generated absl::synchronization)
+file(GLOB sources CONFIGURE_DEPENDS *.cc tls/*.cc)
+hexad_library(hexad_proto SOURCES ${sources} LINK hexad_quorum hexad_proto_generated absl::synchronization absl::cleanup
+                                                   OpenSSL::SSL)
 target_compile_definitions(hexad_proto PRIVATE HEXAD_VERSION="${PROJECT_VERSION}")

@@ -3,6 +3,7 @@
 #include <grpcpp/client_context.h>
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
+#include <grpcpp/security/server_credentials.h>
 #include <grpcpp/support/channel_arguments.h>
 #include <grpcpp/support/client_interceptor.h>
 
@@ -14,6 +15,7 @@
 #include "proto/frame_codec.h"
 #include "proto/peer_version.h"
 #include "proto/receiver.h"
+#include "proto/tls/credentials.h"
 
 namespace hexad::proto {
 namespace {
@@ -54,8 +56,14 @@ class ReceiverMetadata final : public InterceptorFactory {
   const CurrentCluster cluster_;
 };
 
-grpc::ChannelArguments ClientArguments() {
+std::shared_ptr<grpc::ChannelCredentials> ClientCredentials(const tls::Credentials* credentials) {
+  return credentials == nullptr ? grpc::InsecureChannelCredentials() : credentials->ForChannel();
+}
+
+grpc::ChannelArguments ClientArguments(const tls::Credentials* credentials,
+                                       const char* server_name) {
   grpc::ChannelArguments arguments;
+  if (credentials != nullptr) arguments.SetSslTargetNameOverride(server_name);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // a connection of its own
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kFirstRetryMs);
@@ -74,16 +82,29 @@ grpc::ChannelArguments ClientArguments() {
 
 }  // namespace
 
-std::shared_ptr<grpc::Channel> Connect(const std::string& address) {
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), ClientArguments());
+std::shared_ptr<grpc::Channel> Connect(const std::string& address,
+                                       const tls::Credentials* credentials,
+                                       const char* server_name) {
+  return grpc::CreateCustomChannel(address, ClientCredentials(credentials),
+                                   ClientArguments(credentials, server_name));
 }
 
 std::shared_ptr<grpc::Channel> ConnectToNode(const std::string& address, const NodeId& node,
-                                             CurrentCluster cluster) {
+                                             CurrentCluster cluster,
+                                             const tls::Credentials* credentials) {
   std::vector<std::unique_ptr<InterceptorFactory>> factories;
   factories.push_back(std::make_unique<ReceiverMetadata>(node, std::move(cluster)));
   return grpc::experimental::CreateCustomChannelWithInterceptors(
-      address, grpc::InsecureChannelCredentials(), ClientArguments(), std::move(factories));
+      address, ClientCredentials(credentials), ClientArguments(credentials, tls::kNodeServer),
+      std::move(factories));
+}
+
+void AddListener(grpc::ServerBuilder& builder, const std::string& address,
+                 const tls::Credentials* credentials, int* port) {
+  builder.AddListeningPort(
+      address,
+      credentials == nullptr ? grpc::InsecureServerCredentials() : credentials->ForListener(),
+      port);
 }
 
 void SetServerLimits(grpc::ServerBuilder& builder) {

@@ -37,7 +37,8 @@ hexad_library(hexad_storage_node_io SOURCES ${io_sources}
 # The process: threads, server, metrics; and the program.
 file(GLOB host_sources CONFIGURE_DEPENDS host/*.cc)
 hexad_library(hexad_storage_node_host SOURCES ${host_sources}
-              LINK hexad_storage_node_io hexad_storage_node_values hexad_metrics hexad_process hexad_topology spdlog::spdlog)
+              LINK hexad_storage_node_io hexad_storage_node_values hexad_metrics hexad_process hexad_process_tls hexad_topology
+                   spdlog::spdlog)
 target_compile_definitions(hexad_storage_node_host PRIVATE HEXAD_VERSION="${PROJECT_VERSION}")
 
 add_executable(hexad-storage-node main.cc)

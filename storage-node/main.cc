@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
+#include "process/tls/program_tls.h"
 #include "quorum/messages.h"
 #include "spdlog/spdlog.h"
 #include "storage-node/host/node_host.h"
@@ -36,6 +37,7 @@ struct Flags {
   std::string listen;
   std::string data;
   std::string topology;
+  std::string tls_dir;
   std::string metrics;
   std::string log_level = "info";
   bool direct_log = true;
@@ -97,6 +99,7 @@ void Declare(CLI::App& app, Flags& flags) {
   app.add_option("--az", flags.az, "Availability zone (default: from the cluster file)");
   app.add_option("--listen", flags.listen,
                  "HOST:PORT to listen on (default: from the cluster file)");
+  app.add_option("--tls", flags.tls_dir, hexad::process::kTlsFlagHelp)->type_name("DIR");
   app.add_option("--metrics", flags.metrics, "HOST:PORT for Prometheus metrics (default: none)");
   app.add_option("--scrub-pages", flags.scrub_pages,
                  "Pages compared with peers in each scrub step; 0 disables scrubbing")
@@ -158,6 +161,10 @@ absl::StatusOr<NodeHostOptions> OptionsFrom(const Flags& flags) {
     if (address.empty()) continue;
     if (auto status = hexad::topology::CheckAddress(what, address); !status.ok()) return status;
   }
+  const auto tls =
+      hexad::process::StartTls(flags.tls_dir, hexad::proto::tls::Role::kNode, options.listen);
+  if (!tls.ok()) return tls.status();
+  options.credentials = *tls;
   return options;
 }
 

@@ -12,6 +12,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "quorum/base/checksum.h"
 #include "quorum/sets/membership.h"
 #include "toml++/toml.h"
 #include "topology/address.h"
@@ -175,6 +176,13 @@ std::string FormatTopology(const Topology& topology) {
         << node.address << "\"\n\n";
   }
   return out.str();
+}
+
+uint64_t HashOfNodes(const Topology& topology) {
+  Topology sorted{"", topology.nodes};
+  std::sort(sorted.nodes.begin(), sorted.nodes.end(),
+            [](const TopologyNode& a, const TopologyNode& b) { return a.id < b.id; });
+  return Checksum(FormatTopology(sorted)) | 1;
 }
 
 absl::Status CheckPlacement(const Topology& topology, int copies) {

@@ -11,6 +11,7 @@
 // (node.proto).
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -34,6 +35,8 @@ struct Topology {
   std::vector<TopologyNode> nodes;  // as in the file
   // Set by LoadTopology. A process reads it again when it hears of a node that it does not know.
   std::string file = {};
+  // Not in the file: the client's directory with ca.crt, tls.crt and tls.key. Empty: no TLS.
+  std::string tls_dir = {};
 
   const TopologyNode* Find(const NodeId& id) const;  // nullptr if there is none
   friend bool operator==(const Topology& a, const Topology& b) {
@@ -53,6 +56,9 @@ absl::StatusOr<Topology> LoadTopology(const std::string& file);
 
 // The file's text for a topology; ParseTopology gives the same topology back.
 std::string FormatTopology(const Topology& topology);
+
+// Equal for files that list the same nodes, in any order. Never 0.
+uint64_t HashOfNodes(const Topology& topology);
 
 // Can a PG with `copies` segments be placed on these nodes? The rule is quorum/sets/membership.h's:
 // FAILED_PRECONDITION says which AZ has too few nodes.

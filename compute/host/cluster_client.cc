@@ -25,6 +25,8 @@
 namespace hexad::compute {
 namespace {
 
+using proto::tls::Role;
+
 constexpr uint64_t kDefaultPgBytes = uint64_t{1} << 30;
 constexpr Duration kNameTimeout = Duration::Seconds(5);
 constexpr Duration kCreateTimeout = Duration::Seconds(5);
@@ -77,6 +79,7 @@ absl::StatusOr<ClusterView> ClusterClient::ViewForPlacing(size_t copies) {
 absl::Status ClusterClient::Create(const std::string& name, const CreateOptions& options) {
   if (const absl::Status status = quorum::CheckVolumeName(name); !status.ok()) return status;
   if (const absl::Status status = CheckOptions(options); !status.ok()) return status;
+  if (auto may = nodes_->Require(Role::kWriter, "creating a volume"); !may.ok()) return may;
   if (const auto free = ReadFreeName(name); !free.ok()) return free.status();
 
   VolumeEntry entry;
@@ -139,6 +142,7 @@ absl::Status ClusterClient::ChangeName(const std::string& name,
 // between leaves a clone without a name, which somebody drops later (compute/host/orphan_clones.h).
 absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   if (const absl::Status status = quorum::CheckVolumeName(spec.name); !status.ok()) return status;
+  if (auto may = nodes_->Require(Role::kWriter, "cloning a volume"); !may.ok()) return may;
   const auto parent = Find(spec.parent);
   if (!parent.ok()) return parent.status();
   const auto before = ReadFreeName(spec.name);
@@ -263,6 +267,7 @@ absl::StatusOr<int> ClusterClient::DropOrphanClones() {
 }
 
 absl::Status ClusterClient::Drop(const std::string& name, bool force) {
+  if (auto may = nodes_->Require(Role::kCompute, "dropping a volume"); !may.ok()) return may;
   const auto entry = Find(name);
   if (!entry.ok()) return entry.status();
   return DropVolume(calls_, entry->timeline, {name, entry->first_pg.pg}, force);
@@ -280,6 +285,9 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
         "a lease of ", options.lease.length.millis(), " ms: it must be a multiple of ",
         quorum::kLeaseUnit.millis(), " ms, up to ", quorum::kMaxLeaseLength.millis(), " ms"));
   }
+  absl::Status may = options.read_only ? nodes_->Require(Role::kReader, "reading a volume")
+                                       : nodes_->Require(Role::kWriter, "writing to a volume");
+  if (!may.ok()) return may;
   auto entry = Find(name);
   if (!entry.ok()) return entry.status();
   nodes_->directory->Refresh();

@@ -10,6 +10,8 @@
 #include "compute/io/gather.h"
 #include "proto/node_codec.h"
 #include "proto/receiver.h"
+#include "proto/tls/credentials.h"
+#include "proto/tls/diagnosis.h"
 
 namespace hexad::compute {
 namespace {
@@ -96,10 +98,30 @@ absl::Status Agree(const Descriptions::Answers& answers, ClusterNodes& nodes) {
   return absl::UnavailableError(trouble);
 }
 
+// Ends at the first node that retrying might reach, and returns its trouble, if any.
+absl::Status DiagnoseNodes(const topology::Topology& topology,
+                           const proto::tls::Credentials* credentials) {
+  absl::Status first;
+  for (const topology::TopologyNode& node : topology.nodes) {
+    absl::Status status = proto::tls::DiagnoseConnection(node.address, credentials);
+    if (!absl::IsFailedPrecondition(status)) {
+      return first.ok() ? status : absl::UnavailableError(first.message());
+    }
+    first.Update(status);
+  }
+  return first;
+}
+
 }  // namespace
 
-ClusterNodes::ClusterNodes(const topology::Topology& topology, std::shared_ptr<TimerThread> started)
-    : directory(std::make_shared<NodeDirectory>(topology)),
+absl::Status ClusterNodes::Require(proto::tls::Role needed, const std::string& purpose) const {
+  const proto::tls::Credentials* credentials = directory->credentials();
+  return credentials == nullptr ? absl::OkStatus() : credentials->Require(needed, purpose);
+}
+
+ClusterNodes::ClusterNodes(const topology::Topology& topology, std::shared_ptr<TimerThread> started,
+                           const proto::tls::Credentials* credentials)
+    : directory(std::make_shared<NodeDirectory>(topology, credentials)),
       timer(std::move(started)),
       port(NewThreadBlockingPort()) {}
 
@@ -108,17 +130,29 @@ absl::StatusOr<std::shared_ptr<const ClusterNodes>> ConnectNodes(const topology:
   if (topology.nodes.empty()) return absl::InvalidArgumentError("the topology lists no nodes");
   auto timer = TimerThread::Start();
   if (!timer.ok()) return timer.status();
-  auto nodes = std::make_shared<ClusterNodes>(topology, *std::move(timer));
+  const auto credentials = proto::tls::Credentials::Open(topology.tls_dir);
+  if (!credentials.ok()) return credentials.status();
+  auto nodes = std::make_shared<ClusterNodes>(topology, *std::move(timer), *credentials);
   const Instant deadline = nodes->port->Now() + timeout;
+  std::optional<absl::Status> diagnosis;
   for (;;) {
     const Instant round = std::min(deadline, nodes->port->Now() + kRound);
-    const absl::Status agreed = Agree(DescribeAll(*nodes, round), *nodes);
+    absl::Status agreed = Agree(DescribeAll(*nodes, round), *nodes);
     if (agreed.ok()) {
       nodes->directory->SetCluster(nodes->id);
       return nodes;
     }
+    if (!absl::IsUnavailable(agreed)) return agreed;
+    if (!diagnosis.has_value() && nodes->port->Now() + kRound < deadline) {
+      diagnosis = DiagnoseNodes(topology, *credentials);
+      if (absl::IsFailedPrecondition(*diagnosis)) return *diagnosis;
+    }
     const Instant next = nodes->port->Now() + kPause;
-    if (!absl::IsUnavailable(agreed) || next >= deadline) return agreed;
+    if (next >= deadline) {
+      if (*credentials == nullptr || diagnosis.value_or(absl::OkStatus()).ok()) return agreed;
+      return absl::UnavailableError(
+          absl::StrCat("no storage node answers; ", diagnosis->message()));
+    }
     nodes->port->NewEvent()->WaitUntil(next);
   }
 }

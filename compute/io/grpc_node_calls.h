@@ -23,6 +23,7 @@ class GrpcNodeCalls : public NodeCalls {
   CommitTime WallClock() override;
   uint64_t Random() override;
   bool stopped() const override;
+  bool may_propose() const override { return nodes_->Require(proto::tls::Role::kWriter, "").ok(); }
   void Report(const NodeId& node, Duration timeout, Done<quorum::DiskReport> done) override;
   void ReadCopies(const NodeId& node, const quorum::CopiesAsk& ask, Duration timeout,
                   Done<quorum::CopiesPage> done) override;

@@ -78,6 +78,8 @@ class NodeCalls {
   virtual uint64_t Random() = 0;
   // True once the caller shall give up: its process ends.
   virtual bool stopped() const { return false; }
+  // False if the nodes refuse this caller's ballots.
+  virtual bool may_propose() const { return true; }
 
   // With the node's segments.
   virtual void Report(const NodeId& node, Duration timeout, Done<quorum::DiskReport> done) = 0;

@@ -66,12 +66,12 @@ void NodeChannel::Call(Duration timeout, Done<Answer> done, const Start& start) 
 }
 
 NodeChannel::NodeChannel(NodeId node, AzId az, const std::string& address,
-                         proto::CurrentCluster cluster)
+                         proto::CurrentCluster cluster, const proto::tls::Credentials* credentials)
     : node_(std::move(node)),
       az_(std::move(az)),
       address_(address),
-      log_channel_(proto::Connect(address)),
-      call_channel_(proto::ConnectToNode(address, node_, std::move(cluster))),
+      log_channel_(proto::Connect(address, credentials)),
+      call_channel_(proto::ConnectToNode(address, node_, std::move(cluster), credentials)),
       nodes_(v1::NodeService::NewStub(call_channel_)),
       segments_(v1::SegmentService::NewStub(call_channel_)),
       created_(MonotonicNow()) {}

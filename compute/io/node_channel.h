@@ -24,7 +24,8 @@ namespace hexad::compute {
 class NodeChannel {
  public:
   // `address`: "host:port". Does not connect yet.
-  NodeChannel(NodeId node, AzId az, const std::string& address, proto::CurrentCluster cluster);
+  NodeChannel(NodeId node, AzId az, const std::string& address, proto::CurrentCluster cluster,
+              const proto::tls::Credentials* credentials);
 
   const NodeId& node() const { return node_; }
   const AzId& az() const { return az_; }

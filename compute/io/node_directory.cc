@@ -7,8 +7,9 @@
 
 namespace hexad::compute {
 
-NodeDirectory::NodeDirectory(const topology::Topology& topology)
-    : file_(topology.file), listed_(topology.nodes) {
+NodeDirectory::NodeDirectory(const topology::Topology& topology,
+                             const proto::tls::Credentials* credentials)
+    : file_(topology.file), credentials_(credentials), listed_(topology.nodes) {
   const absl::MutexLock lock(&mutex_);
   UpdateChannels();
 }
@@ -21,7 +22,8 @@ void NodeDirectory::UpdateChannels() {
     const bool keep = old != known.end() && old->second->address() == node.address &&
                       old->second->az() == node.az && !old->second->NeedsReplacement();
     channels_[node.id] =
-        keep ? old->second : std::make_shared<NodeChannel>(node.id, node.az, node.address, cluster);
+        keep ? old->second
+             : std::make_shared<NodeChannel>(node.id, node.az, node.address, cluster, credentials_);
   }
   next_refresh_ = MonotonicNow() + kRefreshInterval;
 }

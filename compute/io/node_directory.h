@@ -24,7 +24,9 @@ class NodeDirectory {
 
   static constexpr Duration kRefreshInterval = Duration::Seconds(1);
 
-  explicit NodeDirectory(const topology::Topology& topology);
+  NodeDirectory(const topology::Topology& topology, const proto::tls::Credentials* credentials);
+
+  const proto::tls::Credentials* credentials() const { return credentials_; }  // null: plaintext
 
   // From now on, calls name this cluster as well as their node.
   void SetCluster(ClusterId cluster) { *cluster_ = cluster.value(); }
@@ -43,6 +45,7 @@ class NodeDirectory {
   void UpdateChannels() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const std::string file_;
+  const proto::tls::Credentials* const credentials_;
   const std::shared_ptr<std::atomic<uint64_t>> cluster_ =
       std::make_shared<std::atomic<uint64_t>>(0);
   absl::Mutex reading_ ABSL_ACQUIRED_BEFORE(mutex_);  // an older text never follows a newer one

@@ -274,8 +274,9 @@ absl::StatusOr<std::string> RegisterClient::Read(const std::string& key, Duratio
   }
   // Seen at fewer than a write quorum it may not be decided: somebody's change is under way, or
   // died half-way. Deciding it is what any next proposer would do. With three nodes left that
-  // cannot be done, and the value, which no one can change meanwhile, is the answer.
-  if (holders < write && responded >= write) {
+  // cannot be done, and the value, which no one can change meanwhile, is the answer. It also is
+  // for a caller that may only read: whatever it does with the value changes nothing.
+  if (holders < write && responded >= write && calls_->may_propose()) {
     return Change(key, timeout, [](const std::string& current) { return current; });
   }
   return best.value;

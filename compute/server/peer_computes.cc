@@ -28,8 +28,12 @@ PeerRole DecodeRole(const v1::ComputeRole& wire) {
 
 }  // namespace
 
-PeerComputes::PeerComputes(std::string own_id, std::string file, ClusterId cluster)
-    : own_id_(std::move(own_id)), file_(std::move(file)), cluster_(cluster) {
+PeerComputes::PeerComputes(std::string own_id, std::string file, ClusterId cluster,
+                           const proto::tls::Credentials* credentials)
+    : own_id_(std::move(own_id)),
+      file_(std::move(file)),
+      cluster_(cluster),
+      credentials_(credentials) {
   // A healthy writer never contacts its peers, but should still warn of mistakes in the file.
   if (!file_.empty()) ReadFileAgain();
 }
@@ -54,7 +58,10 @@ void PeerComputes::ReadFileAgain() {
 
 absl::StatusOr<PeerRole> PeerComputes::Ask(Peer& peer, const v1::RoleRequest& request,
                                            Duration timeout, const std::stop_token& stop) {
-  if (peer.stub == nullptr) peer.stub = v1::ComputeService::NewStub(proto::Connect(peer.address));
+  if (peer.stub == nullptr) {
+    peer.stub = v1::ComputeService::NewStub(
+        proto::Connect(peer.address, credentials_, proto::tls::kComputeServer));
+  }
   grpc::ClientContext context;
   context.set_deadline(std::chrono::system_clock::now() +
                        std::chrono::milliseconds(timeout.millis()));

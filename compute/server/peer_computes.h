@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "compute/failover/core/roles.h"
+#include "proto/channel.h"
 #include "proto/compute.grpc.pb.h"
 #include "quorum/base/instant.h"
 #include "quorum/base/types.h"
@@ -20,7 +21,8 @@ namespace hexad::compute {
 // Blocking; one thread at a time.
 class PeerComputes {
  public:
-  PeerComputes(std::string own_id, std::string file, ClusterId cluster);
+  PeerComputes(std::string own_id, std::string file, ClusterId cluster,
+               const proto::tls::Credentials* credentials);
 
   // The roles of the peers that answer at once.
   PeerRoles AskAll(const std::stop_token& stop);
@@ -41,6 +43,7 @@ class PeerComputes {
   const std::string own_id_;
   const std::string file_;
   const ClusterId cluster_;
+  const proto::tls::Credentials* const credentials_;
   std::map<std::string, Peer> peers_;
   absl::Status file_trouble_;               // logged when it changes
   std::vector<std::string> file_warnings_;  // likewise

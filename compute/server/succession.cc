@@ -18,7 +18,7 @@ constexpr uint32_t kLongestRoleWaitMs = 5000;
 Succession::Succession(SuccessionOptions options, OpenVolumes& volumes)
     : options_(std::move(options)),
       volumes_(volumes),
-      peers_(options_.id, options_.computes_file, volumes.cluster()) {}
+      peers_(options_.id, options_.computes_file, volumes.cluster(), options_.credentials) {}
 
 void Succession::Start(std::function<void()> replaced) {
   if (options_.computes_file.empty()) return;

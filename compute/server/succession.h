@@ -19,6 +19,7 @@ struct SuccessionOptions {
   std::string id;
   std::string computes_file;         // peer_computes.h; empty: this compute is alone
   std::vector<std::string> volumes;  // taken over if no writer has listed any
+  const proto::tls::Credentials* credentials = nullptr;
 };
 
 // Thread-safe.

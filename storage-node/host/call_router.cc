@@ -218,6 +218,9 @@ void CallRouter::AnswerDescription(UnaryCall& call, const v1::DescribeRequest& r
 void CallRouter::Form(UnaryCall& call) {
   v1::FormRequest request;
   if (!Parse(call, request)) return;
+  if (!request.joins() && call.role() != proto::tls::Role::kAdmin) {
+    return call.Fail(absl::PermissionDeniedError("forming a new cluster needs role admin"));
+  }
   auto roster = proto::RosterFromWire(request.roster());
   if (!roster.ok()) return call.Fail(roster.status());
   if (request.cluster() == 0) return call.Fail(absl::InvalidArgumentError("cluster 0 is none"));

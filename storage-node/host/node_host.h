@@ -23,6 +23,10 @@
 #include "storage-node/store/segment_store.h"
 #include "topology/topology.h"
 
+namespace hexad::proto::tls {
+class Credentials;
+}
+
 namespace hexad::storage_node {
 
 struct NodeHostOptions {
@@ -46,6 +50,7 @@ struct NodeHostOptions {
   // then destroys the host, and starts another with `erase` set to the argument.
   std::function<void(const EraseDisk&)> on_discard = {};
   std::optional<EraseDisk> erase = {};
+  const proto::tls::Credentials* credentials = nullptr;  // null: plaintext
 };
 
 class NodeHost {

@@ -167,6 +167,7 @@ absl::Status RunningNode::Load() {
 absl::Status RunningNode::Serve() {
   RpcServerOptions server_options;
   server_options.listen = options_.listen;
+  server_options.credentials = options_.credentials;
   work_ = std::make_unique<WorkThreads>(WorkThreadsOptions{"hexad-work", kWorkThreads});
   coalescer_ = std::make_unique<WorkThreads>(
       WorkThreadsOptions{"hexad-coalesce", /*threads=*/1, /*max_queue=*/4, kCoalescerNice});
@@ -199,7 +200,8 @@ absl::Status RunningNode::Serve() {
         CountBytes(answer, metrics_);
         if (!stopping_) driver_->Step(answer);
       },
-      [this] { return ReadPeers(options_); }, [this] { return Identity().cluster; });
+      [this] { return ReadPeers(options_); }, [this] { return Identity().cluster; },
+      options_.credentials);
   metrics_server_->OnScrape([this] {
     ShowMetrics();
     return metrics::MetricsServer::Families();
@@ -214,9 +216,9 @@ absl::Status RunningNode::Serve() {
 
 void RunningNode::WatchListener() {
   ListenerWatchOptions watch;
-  watch.host = topology::ParseListenAddress(options_.listen).value_or(topology::HostPort()).host;
+  watch.host =
+      topology::ParseListenAddress(options_.listen).value_or(topology::HostPort()).BareHost();
   watch.port = server_->port();
-  if (!ListenerWatch::CanWatch(watch.host)) return;
   listener_watch_ = std::make_unique<ListenerWatch>(
       watch, [this] { return loop_turned_.exchange(false); },
       [this] {

@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "process/freed_memory.h"
 #include "proto/repair_codec.h"
+#include "proto/tls/credentials.h"
 #include "quorum/base/check.h"
 #include "spdlog/spdlog.h"
 #include "storage-node/host/refusals.h"
@@ -371,7 +373,13 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
     out.set_free_share_bytes(space.free_bytes);
     out.set_reserve_share_bytes(space.reserve_bytes);
     out.set_resident_bytes(process::ResidentBytes());
+    out.set_clock_us(absl::ToUnixMicros(absl::Now()));
+    if (options_.credentials != nullptr) {
+      out.set_certificate_expires_s(options_.credentials->identity().expires_s);
+    }
     if (request.with_callers()) {
+      const auto listed = topology::LoadTopology(options_.cluster_file);
+      if (listed.ok()) out.set_cluster_file_hash(topology::HashOfNodes(*listed));
       for (const auto& caller : server_->Callers()) proto::CallerToWire(caller, out.add_callers());
     }
     described(std::move(out));

@@ -4,11 +4,14 @@
 
 #include <grpcpp/generic/async_generic_service.h>
 
+#include "proto/tls/roles.h"
+
 namespace hexad::storage_node {
 
 struct IncomingCall {
   grpc::GenericServerContext context;
   grpc::GenericServerAsyncReaderWriter io{&context};
+  proto::tls::Role role = proto::tls::Role::kAdmin;  // which everybody has without TLS
 };
 
 }  // namespace hexad::storage_node

@@ -1,10 +1,12 @@
 #include "storage-node/io/listener_watch.h"
 
-#include <arpa/inet.h>
+#include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <cerrno>
+#include <optional>
 #include <utility>
 
 #include "absl/time/time.h"
@@ -18,23 +20,23 @@ bool Ready(int fd, short events, std::chrono::milliseconds patience) {
   return poll(&poll_fd, 1, static_cast<int>(patience.count())) == 1;
 }
 
-// False if `host` is no IPv4 address.
-bool AddressOf(const std::string& host, int port, sockaddr_in& address) {
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<uint16_t>(port));
-  if (inet_pton(AF_INET, host.c_str(), &address.sin_addr) != 1) return false;
-  if (address.sin_addr.s_addr == htonl(INADDR_ANY)) {
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+// Nothing if this process cannot ask, or nothing listens at this one of the name's addresses.
+std::optional<bool> Reacts(const addrinfo& address, std::chrono::milliseconds patience) {
+  const int fd = socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (fd < 0) return std::nullopt;
+  std::optional<bool> reacts;
+  if (connect(fd, address.ai_addr, address.ai_addrlen) == 0 || errno == EINPROGRESS) {
+    if (!Ready(fd, POLLOUT, patience)) {
+      reacts = false;  // the backlog is full
+    } else if (shutdown(fd, SHUT_WR) == 0) {
+      reacts = Ready(fd, POLLIN, patience);
+    }
   }
-  return true;
+  close(fd);
+  return reacts;
 }
 
 }  // namespace
-
-bool ListenerWatch::CanWatch(const std::string& host) {
-  sockaddr_in address{};
-  return AddressOf(host, 0, address);
-}
 
 ListenerWatch::ListenerWatch(const ListenerWatchOptions& options, std::function<bool()> alive,
                              std::function<void()> deaf)
@@ -72,16 +74,17 @@ void ListenerWatch::Run() {
 
 // True also if this process cannot even ask: that proves nothing about the listener.
 bool ListenerWatch::Answers() const {
-  sockaddr_in address{};
-  if (!AddressOf(options_.host, options_.port, address)) return true;
-  const int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd < 0) return true;
-  (void)connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address);
-  char byte = 0;
-  const bool answers = Ready(fd, POLLOUT, options_.patience) &&
-                       Ready(fd, POLLIN, options_.patience) && recv(fd, &byte, 1, 0) == 1;
-  close(fd);
-  return answers;
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  const std::string port = std::to_string(options_.port);
+  if (getaddrinfo(options_.host.c_str(), port.c_str(), &hints, &found) != 0) return true;
+  std::optional<bool> reacts;
+  for (const addrinfo* next = found; next != nullptr && !reacts.has_value(); next = next->ai_next) {
+    reacts = Reacts(*next, options_.patience);
+  }
+  freeaddrinfo(found);
+  return reacts.value_or(true);
 }
 
 }  // namespace hexad::storage_node

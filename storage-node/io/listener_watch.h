@@ -2,9 +2,9 @@
 //
 // gRPC 1.51 gives up a listener for good when accept() once fails for want of file descriptors
 // (CVE-2023-4785): the process lives, its connections work, and nobody new is ever let in. The
-// socket stays open, so the kernel still completes connections; only the server's first bytes (its
-// HTTP/2 settings, sent to whoever connects) tell that somebody accepted. A process like that is
-// worth less than one that starts again.
+// socket stays open, so the kernel still completes connections; only a reaction tells that somebody
+// accepted. A TLS server does not speak first, so the probe closes its side and waits for bytes or for
+// the server's close. A process like that is worth less than one that starts again.
 #pragma once
 
 #include <chrono>
@@ -19,10 +19,10 @@
 namespace hexad::storage_node {
 
 struct ListenerWatchOptions {
-  std::string host = "127.0.0.1";  // an IPv4 address; 0.0.0.0 is asked as 127.0.0.1
+  std::string host = "127.0.0.1";  // without brackets; Linux routes a wildcard to loopback
   int port = 0;
   std::chrono::milliseconds every{5000};
-  std::chrono::milliseconds patience{5000};  // for the first byte
+  std::chrono::milliseconds patience{5000};  // for the reaction
   int failures = 3;                          // in a row
 };
 
@@ -35,8 +35,6 @@ class ListenerWatch {
                 std::function<void()> deaf);
   ~ListenerWatch() { Stop(); }
 
-  // Only an IPv4 address can be watched.
-  static bool CanWatch(const std::string& host);
   void Stop();  // idempotent
 
  private:

@@ -25,6 +25,20 @@ size_t FrameEntries(const std::vector<quorum::SegmentAnswer>& outbox) {
   return entries;
 }
 
+// A reader passes on a newer membership as a writer does. That is dropped; gossip brings it too.
+absl::Status LimitToReads(std::vector<quorum::SegmentRequest>& requests) {
+  std::erase_if(requests, [](const auto& request) {
+    return std::holds_alternative<quorum::Install>(request);
+  });
+  for (const quorum::SegmentRequest& request : requests) {
+    const auto* poll = std::get_if<quorum::Poll>(&request);
+    if (poll != nullptr && poll->lease == quorum::LeaseAction::kNone) continue;
+    if (std::holds_alternative<quorum::FindCommit>(request)) continue;
+    return absl::PermissionDeniedError("changing a volume needs role writer");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 LogStream::LogStream(ConnId id, std::unique_ptr<IncomingCall> call, Owner& owner)
@@ -52,7 +66,9 @@ void LogStream::OnRead(bool ok) {
     auto requests = proto::DecodeWriterFrame(received_);
     received_.Clear();
     bad = requests.status();
-    if (requests.ok()) owner_.OnFrame(id_, *std::move(requests), bytes);
+    if (bad.ok() && !Includes(call_->role, proto::tls::Role::kWriter))
+      bad = LimitToReads(*requests);
+    if (bad.ok()) owner_.OnFrame(id_, *std::move(requests), bytes);
   }
   bool gone = false;
   {

@@ -174,11 +174,13 @@ class PeerClient::StampCall : public Call {
 };
 
 PeerClient::PeerClient(Addresses addresses, grpc::CompletionQueue& queue, Answered answered,
-                       ReadAddresses read_again, proto::CurrentCluster cluster)
+                       ReadAddresses read_again, proto::CurrentCluster cluster,
+                       const proto::tls::Credentials* credentials)
     : queue_(queue),
       answered_(std::move(answered)),
       read_again_(std::move(read_again)),
-      cluster_(std::move(cluster)) {
+      cluster_(std::move(cluster)),
+      credentials_(credentials) {
   absl::MutexLock lock(&mutex_);
   TakeAddresses(std::move(addresses));
 }
@@ -234,7 +236,8 @@ bool PeerClient::Start(const NodeId& peer_id, std::unique_ptr<Call> call) {
   Peer& peer = found->second;
   if (call->is_limited() && peer.asks == kMaxAsksPerPeer) return false;
   if (peer.stub == nullptr) {
-    peer.stub = v1::SegmentService::NewStub(proto::ConnectToNode(peer.address, peer_id, cluster_));
+    peer.stub = v1::SegmentService::NewStub(
+        proto::ConnectToNode(peer.address, peer_id, cluster_, credentials_));
     peer.connected_at = std::chrono::steady_clock::now();
   }
   Call& started = *call;

@@ -36,7 +36,8 @@ class PeerClient {
 
   // `read_again` is called, once a second at most, for a peer that is unknown or does not answer.
   PeerClient(Addresses addresses, grpc::CompletionQueue& queue, Answered answered,
-             ReadAddresses read_again, proto::CurrentCluster cluster);
+             ReadAddresses read_again, proto::CurrentCluster cluster,
+             const proto::tls::Credentials* credentials);
   ~PeerClient();
 
   // False, and no answer follows, if the peer is unknown or has kMaxAsksPerPeer unanswered.
@@ -71,6 +72,7 @@ class PeerClient {
   const Answered answered_;
   const ReadAddresses read_again_;
   const proto::CurrentCluster cluster_;
+  const proto::tls::Credentials* const credentials_;
   absl::Mutex mutex_;
   std::chrono::steady_clock::time_point read_at_ ABSL_GUARDED_BY(mutex_);
   std::map<NodeId, Peer> peers_ ABSL_GUARDED_BY(mutex_);

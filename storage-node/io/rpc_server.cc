@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "proto/channel.h"
 #include "proto/peer_version.h"
+#include "proto/tls/credentials.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -74,7 +75,7 @@ absl::StatusOr<std::unique_ptr<RpcServer>> RpcServer::Listen(const RpcServerOpti
   grpc::ResourceQuota quota("hexad-storage-node");
   quota.Resize(options.memory_bytes);
   grpc::ServerBuilder builder;
-  builder.AddListeningPort(options.listen, grpc::InsecureServerCredentials(), &server->port_);
+  proto::AddListener(builder, options.listen, options.credentials, &server->port_);
   builder.SetResourceQuota(quota);
   proto::SetServerLimits(builder);
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsPerConnection);
@@ -115,6 +116,10 @@ void RpcServer::OnAccepted(bool ok) {
   if (!ok) return MaybeShutQueueDown();  // the server shuts down
   Accept();
   if (stopping_) return Refuse(std::move(call), Stopping());
+  if (options_.credentials != nullptr) {  // which have refused the methods that its role lacks
+    call->role =
+        proto::tls::RoleOfCaller(*call->context.auth_context()).value_or(proto::tls::Role::kNode);
+  }
   absl::Status admitted = CheckCaller(call->context);
   if (admitted.ok()) admitted = CheckAddressee(call->context, handler_);
   if (!admitted.ok()) return Refuse(std::move(call), std::move(admitted));

@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "process/completion.h"
+#include "proto/channel.h"
 #include "proto/receiver.h"
 #include "quorum/base/instant.h"
 #include "storage-node/core/node_core.h"
@@ -37,6 +38,7 @@ struct RpcServerOptions {
   int max_streams = 256;               // Log streams at a time
   int max_unary_calls = 1024;          // unary calls at a time
   size_t memory_bytes = 256 << 20;     // gRPC's buffers over all connections
+  const proto::tls::Credentials* credentials = nullptr;
 };
 
 class RpcServer : private LogStream::Owner {

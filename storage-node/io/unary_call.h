@@ -26,6 +26,7 @@ class UnaryCall {
   static void Start(std::unique_ptr<IncomingCall> call, Receiver receiver, Ended ended);
 
   const std::string& method() const { return call_->context.method(); }
+  proto::tls::Role role() const { return call_->role; }
   // False if the bytes are no such message. REQUIRES: called once, before answering.
   bool ParseRequest(google::protobuf::Message& request);
 

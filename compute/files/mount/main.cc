@@ -35,6 +35,7 @@
 #include "compute/files/mount/sync_pause.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
+#include "process/tls/program_tls.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -51,7 +52,7 @@ struct Flags {
   int stop_signal = 0;
   uint64_t most_pages = MountOptions().most_pages;
   std::string end_file;
-  std::string metrics = "127.0.0.1:0";
+  MountAddresses addresses;
   std::string serves;
   std::string lineage_file;
   std::string log_level = "info";
@@ -111,7 +112,8 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   const process::FreedMemory freed_memory(process::FreedMemory::kForMuchLog);
   MountServer server;
   if (!flags.open.at.has_value()) {
-    const absl::Status listening = server.Start(flags.open.volume, flags.folder, flags.metrics);
+    const absl::Status listening =
+        server.Start(flags.open.volume, flags.folder, flags.addresses, flags.open.tls_dir);
     if (!listening.ok()) return {kFailed, listening};
   }
   auto opened = OpenForMount(flags.open);
@@ -205,6 +207,19 @@ void Report(const Ending& ending, const std::string& end_file) {
   if (!end_file.empty()) std::ofstream(end_file, std::ios::app) << getpid() << ":" << why << "\n";
 }
 
+void AddNetworkFlags(CLI::App& app, Flags& flags) {
+  app.add_option("--metrics", flags.addresses.metrics,
+                 "HOST:PORT for Prometheus metrics; port 0 picks a free one")
+      ->capture_default_str();
+  app.add_option("--listen", flags.addresses.listen,
+                 "HOST:PORT for status and flush requests; port 0 picks a free one")
+      ->capture_default_str();
+  app.add_option("--advertise", flags.addresses.advertise,
+                 "Name or address of this host, for those requests (default: that of --listen)")
+      ->type_name("HOST");
+  app.add_option("--tls", flags.open.tls_dir, process::kTlsFlagHelp)->type_name("DIR");
+}
+
 void AddFailoverFlags(CLI::App& app, Flags& flags) {
   app.add_flag("--standby", flags.open.standby, "Wait until the volume has no live writer")
       ->excludes("--at")
@@ -249,9 +264,7 @@ int main(int argc, char** argv) {
                  "for that writer");
   app.add_option("--end-file", flags.end_file,
                  "On exit, append a line to this file: the pid, a colon and the error, if any");
-  app.add_option("--metrics", flags.metrics,
-                 "HOST:PORT for Prometheus metrics; port 0 picks a free one")
-      ->capture_default_str();
+  hexad::compute::files::AddNetworkFlags(app, flags);
   app.add_option("--serves", flags.serves,
                  "Database engine that COMMAND runs; it cannot create absolute symbolic links");
   app.add_option("--lineage-file", flags.lineage_file,

@@ -111,8 +111,9 @@ absl::Status NoSuchVolume(const std::string& volume) {
 // Keeps the connection for the next attempt.
 absl::Status TryOpen(const OpenSpec& spec, OpenedVolume& opened) {
   if (opened.cluster == nullptr) {
-    const auto topology = topology::LoadTopology(spec.topology);
+    auto topology = topology::LoadTopology(spec.topology);
     if (!topology.ok()) return topology.status();
+    topology->tls_dir = spec.tls_dir;
     auto cluster = Cluster::Connect(*topology, kConnectTimeout);
     if (!cluster.ok()) return cluster.status();
     opened.cluster = *std::move(cluster);

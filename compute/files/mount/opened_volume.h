@@ -20,6 +20,7 @@ struct OpenSpec {
   bool standby = false;       // waits until the volume has no live writer
   bool leased = false;
   std::string reader_name = {};  // OpenOptions::reader_name
+  std::string tls_dir = {};
 };
 
 struct OpenedVolume {

@@ -15,6 +15,7 @@
 #include "compute/host/volume_watch.h"
 #include "compute/io/call_thread.h"
 #include "compute/io/clocks.h"
+#include "process/tls/program_tls.h"
 #include "proto/caller.h"
 #include "proto/channel.h"
 #include "proto/mount.grpc.pb.h"
@@ -114,27 +115,37 @@ MountServer::~MountServer() {
 }
 
 absl::Status MountServer::Start(const std::string& volume, const std::string& directory,
-                                const std::string& metrics_address) {
+                                const MountAddresses& addresses, const std::string& tls_dir) {
+  const auto listen = topology::ParseListenAddress(addresses.listen);
+  if (!listen.has_value()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--listen '", addresses.listen, "' is not HOST:PORT"));
+  }
+  const auto tls = process::StartTls(tls_dir, proto::tls::Role::kWriter, addresses.listen);
+  if (!tls.ok()) return tls.status();
   Handlers& service = *service_;
   service.name = volume;
   service.directory = directory;
-  auto metrics_server = metrics::MetricsServer::Start(metrics_address);
+  auto metrics_server = metrics::MetricsServer::Start(addresses.metrics);
   if (!metrics_server.ok()) return metrics_server.status();
   service.metrics_server = *std::move(metrics_server);
   service.exporter = std::make_unique<ComputeMetrics>(*service.metrics_server,
                                                       [&service] { return service.Volumes(); });
-  if (const auto listen = topology::ParseListenAddress(metrics_address)) {
-    service.metrics_address = absl::StrCat(listen->host, ":", service.metrics_server->port());
+  process::ExportCertificateExpiry(*tls, *service.metrics_server);
+  if (const auto metrics = topology::ParseListenAddress(addresses.metrics)) {
+    service.metrics_address = absl::StrCat(metrics->host, ":", service.metrics_server->port());
   }
 
   int port = 0;
-  service.builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+  proto::AddListener(service.builder, addresses.listen, *tls, &port);
   proto::SetServerLimits(service.builder);
   service.builder.RegisterService(&service);
   service.server = service.builder.BuildAndStart();
-  if (service.server == nullptr) return absl::UnavailableError("cannot listen on 127.0.0.1");
+  if (service.server == nullptr)
+    return absl::UnavailableError("cannot listen on " + addresses.listen);
+  const std::string& host = addresses.advertise.empty() ? listen->host : addresses.advertise;
   service.id = proto::AnnounceCaller(
-      {.kind = proto::kMountCaller, .volume = volume, .address = absl::StrCat("127.0.0.1:", port)});
+      {.kind = proto::kMountCaller, .volume = volume, .address = absl::StrCat(host, ":", port)});
   return absl::OkStatus();
 }
 

@@ -1,4 +1,4 @@
-// Serves proto/mount.proto on a loopback port, and Prometheus metrics.
+// Serves proto/mount.proto and Prometheus metrics.
 #pragma once
 
 #include <sys/types.h>
@@ -12,6 +12,12 @@
 
 namespace hexad::compute::files {
 
+struct MountAddresses {
+  std::string listen = "127.0.0.1:0";
+  std::string advertise = {};           // the host that clients connect to; empty: that of `listen`
+  std::string metrics = "127.0.0.1:0";  // empty: none
+};
+
 // Its destructor cancels the calls in progress.
 class MountServer {
  public:
@@ -20,10 +26,10 @@ class MountServer {
   MountServer();
   ~MountServer();
 
-  // Listens, and announces the address to the nodes. An empty `metrics_address` disables metrics.
+  // Listens, and announces the address to the nodes.
   // REQUIRES: before the volume is opened, because the Log streams carry the announcement.
   absl::Status Start(const std::string& volume, const std::string& directory,
-                     const std::string& metrics_address);
+                     const MountAddresses& addresses, const std::string& tls_dir);
   // Called at most once. `files` must live until the process exits.
   void Attach(std::shared_ptr<Volume> volume, MountedFiles& files);
   // Once the files are mounted.
