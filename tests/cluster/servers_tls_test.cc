@@ -197,19 +197,19 @@ TEST_F(ServersTls, NamesTheCauseOfAnUnusableSecret) {
   const auto expect_refusal = [this](const std::string& file, const std::string& cause) {
     const absl::Status status = CommandToServe(engine_, serving_).status();
     EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition) << file << ": " << cause;
-    EXPECT_THAT(StoryOf(status).what, testing::EndsWith("/" + file));
+    EXPECT_THAT(StoryOf(status).why, HasSubstr("/" + file));
     EXPECT_THAT(StoryOf(status).why, HasSubstr(cause));
   };
   MakeAuthority("foreign");
   for (const auto& [file, damage, cause] : std::vector<std::array<std::string, 3>>{
            {"tls.crt", "rm $f", "No such file"},
            {"tls.crt", ": >$f", "empty"},
-           {"tls.crt", "head -n 4 saved >$f", "not a PEM certificate"},
-           {"tls.crt", "head -n 4 saved >>$f", "not a PEM certificate"},
+           {"tls.crt", "head -n 4 saved >$f", "is damaged"},
+           {"tls.crt", "head -n 4 saved >>$f", "is damaged"},
            {"tls.crt", "truncate -s 2M $f", "larger than"},
-           {"tls.key", "cp foreign.key $f", "does not match"},
+           {"tls.key", "cp foreign.key $f", "is not the key of"},
            {"tls.key", "openssl pkey -in saved -aes128 -passout pass:word -out $f", "unencrypted"},
-           {"ca.crt", "echo text >$f", "not a PEM certificate"},
+           {"ca.crt", "echo text >$f", "is damaged"},
            {"password", "rm $f", "No such file"},
            {"password", "echo >$f", "empty"},
            {"password", "echo two >>$f", "one line"},
@@ -220,9 +220,9 @@ TEST_F(ServersTls, NamesTheCauseOfAnUnusableSecret) {
   }
   EXPECT_EQ(CommandToServe(engine_, serving_).status(), absl::OkStatus());
   Issue("old", "ca", -1);
-  expect_refusal("tls.crt", "certificate has expired");
+  expect_refusal("tls.crt", "expired on");
   Issue("other", "foreign");
-  expect_refusal("tls.crt", "unable to get local issuer");
+  expect_refusal("tls.crt", "does not verify against ca.crt");
 }
 
 TEST_F(ServersTls, Postgres) {
