@@ -35,7 +35,7 @@ absl::StatusOr<std::string> AccessDir::Create(const std::string& pem) const {
   if (error) return absl::ErrnoToStatus(error.value(), "cannot remove " + path());
   if (mkdir(path().c_str(), 0700) != 0)
     return absl::ErrnoToStatus(errno, "cannot create " + path());
-  const std::string token = absl::BytesToHexString(SecureRandomBytes(16));
+  std::string token = absl::BytesToHexString(SecureRandomBytes(16));
   absl::Status status = ShareWithServer(path(), user_, 0750);
   if (status.ok()) status = InstallCertificate(pem);
   if (status.ok()) status = MarkLoaded(pem);

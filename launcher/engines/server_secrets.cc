@@ -46,7 +46,7 @@ absl::StatusOr<std::string> ReadServerPassword(const std::string& secrets_dir) {
   if (bytes > 2 * kMaxPasswordLength) return unusable(rule);
   const auto text = hexad::process::ReadFile(path);
   if (!text.ok()) return UnusableSecret("password", std::string(text.status().message()));
-  const std::string password(absl::StripSuffix(absl::StripSuffix(*text, "\n"), "\r"));
+  std::string password(absl::StripSuffix(absl::StripSuffix(*text, "\n"), "\r"));
   if (absl::StripAsciiWhitespace(password).empty()) return unusable(" is empty");
   if (password.size() > kMaxPasswordLength || !std::ranges::all_of(password, absl::ascii_isprint)) {
     return unusable(rule);
