@@ -22,9 +22,9 @@ std::vector<HelpGroup> HelpGroups() {
   return {
       {"Run a cluster",
        {"hexad up", "hexad up --nodes 9 --standbys 1 --faults", "hexad down",
-        "hexad down --wipe --dry-run", "hexad status --watch", "hexad doctor",
-        "hexad doctor --accept n3", "hexad logs n3 --follow", "hexad console --no-browser",
-        "hexad demo"}},
+        "hexad down --wipe --dry-run", "hexad status --watch",
+        "hexad status --wait --node n3 --timeout 1m", "hexad doctor", "hexad doctor --accept n3",
+        "hexad logs n3 --follow", "hexad console --no-browser", "hexad demo"}},
       {"Run databases",
        {"hexad postgres", "hexad postgres shop --port 5433 -- -c shared_buffers=256MB",
         "hexad postgres shop --stop", "hexad mariadb wiki --port 3307", "hexad redis cache",

@@ -1,22 +1,36 @@
-// hexad status [--watch]: nodes, volumes, quorums, what can be lost now.
+// hexad status [--watch | --wait]: nodes, volumes, quorums, what can be lost now.
 #include <chrono>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "absl/strings/str_cat.h"
 #include "cli/interrupt.h"
 #include "cli/past.h"
 #include "cli/status_view.h"
+#include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "control/status/catch_up.h"
+#include "control/status/discovery.h"
 #include "control/status/picture.h"
 #include "launcher/look.h"
+#include "proto/tls/certificate.h"
 
 namespace hexad::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kWatchEvery{1'000};
 constexpr char kClearScreen[] = "\033[H\033[2J";
+
+struct StatusFlags {
+  bool watch = false;
+  bool wait = false;
+  std::string node;
+  std::string timeout = "5m";
+  std::string topology;
+  std::string tls;
+};
 
 void ShowOnce(const Session& session, launcher::Launcher& launcher) {
   control::ClusterPicture cluster = launcher::Look(launcher);
@@ -39,15 +53,77 @@ absl::Status RunStatus(const Session& session, bool watch) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<control::Cluster> ClusterToAwait(const Session& session, const StatusFlags& flags) {
+  if (flags.topology.empty()) {
+    const auto launcher = session.OpenCluster();
+    if (!launcher.ok()) return launcher.status();
+    return launcher->cluster();
+  }
+  auto topology = topology::LoadTopology(flags.topology);
+  if (!topology.ok()) {
+    return control::WrongUsage({std::string(topology.status().message()), "",
+                                "pass the cluster file that the nodes run with"});
+  }
+  if (!flags.tls.empty()) {
+    if (const auto own = proto::tls::ReadIdentity(flags.tls); !own.ok()) {
+      return control::WrongUsage({"cannot use --tls", std::string(own.status().message()),
+                                  "pass the directory of a node or a client of this cluster"});
+    }
+  }
+  topology->tls_dir = flags.tls;
+  control::ClusterSpec spec;
+  spec.source = flags.topology;
+  spec.topology = *std::move(topology);
+  return control::DiscoverCluster(
+      std::move(spec), {[&session](const std::string& line) { session.Say(line); }, Interrupted});
+}
+
+absl::Status RunStatusWait(const Session& session, const StatusFlags& flags) {
+  const auto timeout_ms = ParseWindow(flags.timeout);
+  if (!timeout_ms.ok()) return timeout_ms.status();
+  const auto cluster = ClusterToAwait(session, flags);
+  if (!cluster.ok()) return cluster.status();
+  const std::string& node = flags.node;
+  if (!node.empty() && cluster->spec().topology.Find(NodeId(node)) == nullptr) {
+    return control::WrongUsage({absl::StrCat("no node ", node, " in ", cluster->spec().source), "",
+                                "pass the id of a [[node]] of the cluster file"});
+  }
+  const control::CatchUp result =
+      control::AwaitCatchUp(*cluster, node, control::Millis(*timeout_ms));
+  if (session.json) session.Print({{"caught_up", result.status.ok()}, {"formed", result.formed}});
+  if (!result.status.ok()) return result.status;
+  if (!result.formed) {
+    session.Say(node + " responds and is empty; no responding node belongs to a cluster yet");
+  } else {
+    session.Say(absl::StrCat("every segment", node.empty() ? "" : " of ", node,
+                             " has caught up, and hears its writer if it has one"));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void AddStatus(CLI::App& app, Session& session) {
   CLI::App* verb =
       app.add_subcommand("status", "Show nodes, volumes, quorums and remaining fault tolerance");
-  auto watch = std::make_shared<bool>(false);
-  verb->add_flag("--watch", *watch, "Refresh every second until Ctrl-C");
-  verb->callback([&session, watch] {
-    session.run = [&session, watch] { return RunStatus(session, *watch); };
+  auto flags = std::make_shared<StatusFlags>();
+  CLI::Option* watch = verb->add_flag("--watch", flags->watch, "Refresh every second until Ctrl-C");
+  CLI::Option* wait = verb->add_flag("--wait", flags->wait,
+                                     "Wait until every segment has caught up and hears its writer");
+  wait->excludes(watch);
+  verb->add_option("--node", flags->node, "Wait only for this node's segments")->needs(wait);
+  verb->add_option("--timeout", flags->timeout, "Fail after this time; 0s checks once")
+      ->capture_default_str()
+      ->needs(wait);
+  CLI::Option* topology =
+      verb->add_option("--topology", flags->topology, "Cluster file to use instead of --dir")
+          ->needs(wait);
+  verb->add_option("--tls", flags->tls, "Directory with ca.crt, tls.crt and tls.key")
+      ->needs(topology);
+  verb->callback([&session, flags] {
+    session.run = [&session, flags] {
+      return flags->wait ? RunStatusWait(session, *flags) : RunStatus(session, flags->watch);
+    };
   });
 }
 

@@ -367,7 +367,7 @@ ClusterPicture Look(const Cluster& cluster, const LookOptions& options) {
     if (!said[i].ok() || (keeps_names && !answers.names.answered[i]))
       picture.silent.push_back(node.id);
   }
-  AddComputes(cluster, options.patience, picture);
+  if (options.with_writers) AddComputes(cluster, options.patience, picture);
   for (const auto& [name, value] : answers.names.values) {
     if (repairs.IsUnnamed(value.timeline())) continue;
     picture.volumes.push_back(VolumeFromSegments(name, value, {spec, said, repairs}, picture));
@@ -376,8 +376,10 @@ ClusterPicture Look(const Cluster& cluster, const LookOptions& options) {
   AddSpaceUsage(said, picture);
   std::vector<NodeTimes> times(said.size());
   picture.callers = MergeCallers(said, spec.id);
-  AddMounts(cluster, options, picture, times);
-  AddWriters(cluster, options, picture, times);
+  if (options.with_writers) {
+    AddMounts(cluster, options, picture, times);
+    AddWriters(cluster, options, picture, times);
+  }
   MarkSlowNodes(said, std::move(times), picture);
   repairs.AddHealth(picture);
   picture.unhealthy = ListUnhealthyCopies(picture);

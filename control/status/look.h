@@ -20,6 +20,7 @@ struct LookOptions {
   NodeAnswers* kept = nullptr;     // a cache, for a caller that looks often
   // By volume, the writers other than a compute. The compute's view of such a volume is stale.
   std::map<std::string, std::string> known_writers = {};
+  bool with_writers = true;  // false: only nodes are asked
 };
 ClusterPicture Look(const Cluster& cluster, const LookOptions& options = {});
 

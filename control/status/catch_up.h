@@ -1,0 +1,28 @@
+// `hexad status --wait`: the gate between two steps of a rolling restart (docs/upgrades.md).
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "control/base/wait.h"
+#include "control/cluster.h"
+#include "control/status/picture.h"
+
+namespace hexad::control {
+
+// What keeps `node`, or every node if it is empty, from counting fully in all quorums: one phrase
+// for each cause. A healthy copy has caught up and hears its writer, if there is one.
+// REQUIRES: the picture is of a formed cluster.
+std::vector<std::string> CatchUpObstacles(const ClusterPicture& cluster, const std::string& node);
+
+struct CatchUp {
+  absl::Status status;  // DEADLINE_EXCEEDED names the obstacles
+  bool formed = false;
+};
+
+// Looks until there is no obstacle, and at least once. Before the cluster is formed, a given `node`
+// only has to respond, because an orchestrator may wait for that before it forms the cluster.
+CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, Millis timeout);
+
+}  // namespace hexad::control
