@@ -24,6 +24,7 @@
 #include "cli/verbs/verbs.h"
 #include "launcher/engines/engine.h"
 #include "launcher/machine/explain.h"
+#include "proto/release.h"
 
 namespace hexad::cli {
 namespace {
@@ -161,7 +162,7 @@ void DeclareCommandLine(CLI::App& app, Session& session) {
   UseGroupedHelp(app);
   app.add_option("--dir", session.dir, "Cluster directory")->capture_default_str();
   app.add_flag("--json", session.json, "Print one JSON object to stdout instead of text");
-  app.set_version_flag("--version", std::string("hexad ") + HEXAD_VERSION);
+  app.set_version_flag("--version", std::string("hexad ") + proto::ThisRelease().version);
   app.fallthrough();  // and so these options may also follow the verb
   app.require_subcommand(1);
   AddAllVerbs(app, session);

@@ -11,6 +11,7 @@
 #include "cli/target.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
+#include "proto/release.h"
 
 namespace hexad::cli {
 namespace {
@@ -353,7 +354,7 @@ void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, 
     if (std::ranges::find(azs, node.az) == azs.end()) azs.push_back(node.az);
   }
   out << "Cluster " << how.folder << "   " << Count(cluster.nodes.size(), "node") << ", "
-      << Count(azs.size(), "AZ") << "   hexad " << HEXAD_VERSION << "\n";
+      << Count(azs.size(), "AZ") << "   hexad " << proto::ThisRelease().version << "\n";
   PrintNodes(cluster, how.colour, out);
   Findings health;
   CheckHealth(cluster, health);

@@ -32,7 +32,9 @@
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
+#include "proto/caller.h"
 #include "proto/channel.h"
+#include "proto/release.h"
 #include "topology/topology.h"
 
 namespace hexad::compute {
@@ -182,6 +184,7 @@ absl::Status CheckComputesFile(const Flags& flags) {
 }
 
 int Run(const Flags& flags, const sigset_t& signals) {
+  proto::AnnounceCaller({.kind = "compute", .name = flags.id});
   process::RaiseFileLimit();
   const process::FreedMemory freed_memory(process::FreedMemory::kLittle);
   auto topology = topology::LoadTopology(flags.topology);
@@ -272,7 +275,8 @@ int main(int argc, char** argv) {
   app.add_option("--log-level", flags.log_level, "Minimum severity to log")
       ->check(CLI::IsMember(hexad::process::LogLevels()))
       ->capture_default_str();
-  app.set_version_flag("--version", "hexad-compute " HEXAD_VERSION);
+  app.set_version_flag("--version",
+                       std::string("hexad-compute ") + hexad::proto::ThisRelease().version);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

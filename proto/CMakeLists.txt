@@ -25,5 +25,5 @@ target_link_libraries(hexad_proto_generated PUBLIC gRPC::grpc++ protobuf::libpro
 
 file(GLOB sources CONFIGURE_DEPENDS *.cc tls/*.cc)
 hexad_library(hexad_proto SOURCES ${sources} LINK hexad_quorum hexad_proto_generated absl::synchronization absl::cleanup
-                                                   OpenSSL::SSL)
+                                                   OpenSSL::SSL APART release.cc)
 target_compile_definitions(hexad_proto PRIVATE HEXAD_VERSION="${PROJECT_VERSION}")

@@ -3,12 +3,14 @@
 #include <grpcpp/client_context.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <random>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "proto/node.pb.h"
+#include "proto/release.h"
 
 namespace hexad::proto {
 namespace {
@@ -31,7 +33,8 @@ OwnCaller& GetOwnCaller() {
 uint64_t AnnounceCaller(Caller caller) {
   std::array<char, kMaxCallerFieldBytes> host{};
   caller.host = gethostname(host.data(), host.size() - 1) == 0 ? host.data() : "unknown";
-  caller.version = HEXAD_VERSION;
+  caller.version = ThisRelease().version;
+  caller.max_level = ThisRelease().max_level;
   OwnCaller& own = GetOwnCaller();
   const absl::MutexLock lock(&own.mutex);
   if (own.id == 0) {
@@ -60,6 +63,7 @@ void CallerToWire(const Caller& caller, v1::Caller* wire) {
   wire->set_id(caller.id);
   wire->set_host(caller.host.substr(0, kMaxCallerFieldBytes));
   wire->set_version(caller.version.substr(0, kMaxCallerFieldBytes));
+  wire->set_max_level(caller.max_level);
   wire->set_connected(caller.connected);
   wire->set_idle_ms(caller.idle_ms);
 }
@@ -73,6 +77,7 @@ Caller CallerFromWire(const v1::Caller& wire) {
           .id = wire.id(),
           .host = wire.host(),
           .version = wire.version(),
+          .max_level = std::max(wire.max_level(), kFirstLevel),
           .connected = wire.connected(),
           .idle_ms = wire.idle_ms()};
 }

@@ -33,6 +33,7 @@ struct Caller {
   uint64_t id = 0;  // random, and constant for the life of the process
   std::string host = {};
   std::string version = {};
+  uint32_t max_level = 0;
 
   // Set by the node.
   bool connected = false;  // it has a Log stream open

@@ -39,8 +39,6 @@ file(GLOB host_sources CONFIGURE_DEPENDS host/*.cc)
 hexad_library(hexad_storage_node_host SOURCES ${host_sources}
               LINK hexad_storage_node_io hexad_storage_node_values hexad_metrics hexad_process hexad_process_tls hexad_topology
                    spdlog::spdlog)
-target_compile_definitions(hexad_storage_node_host PRIVATE HEXAD_VERSION="${PROJECT_VERSION}")
 
 add_executable(hexad-storage-node main.cc)
 target_link_libraries(hexad-storage-node PRIVATE hexad_storage_node_host hexad_process CLI11::CLI11)
-target_compile_definitions(hexad-storage-node PRIVATE HEXAD_VERSION="${PROJECT_VERSION}")

@@ -11,6 +11,7 @@
 #include "launcher/look.h"
 #include "launcher/record_json.h"
 #include "process/read_file.h"
+#include "proto/release.h"
 
 namespace hexad::console {
 namespace {
@@ -171,7 +172,7 @@ void ClusterWatcher::Greet(const EventHub::PagePtr& page, int64_t now) {
   for (const control::VolumePicture& volume : cluster_.volumes) volumes.push_back(volume.name);
   std::string greeting = EventText("hello", now,
                                    {{"v", 1},
-                                    {"hexad", HEXAD_VERSION},
+                                    {"hexad", proto::ThisRelease().version},
                                     {"dir", launcher_.dir().shown()},
                                     {"volume", watched_.volume},
                                     {"volumes", volumes},

@@ -44,7 +44,7 @@ std::vector<HelpGroup> HelpGroups() {
       {"Repair and maintain",
        {"hexad node add n7 --az c", "hexad node drain n7", "hexad node remove n7",
         "hexad replace n6 --by n7", "hexad hold n3 --for 1h", "hexad hold n3 --cancel",
-        "hexad recover --dry-run"}},
+        "hexad recover --dry-run", "hexad upgrade", "hexad upgrade --finish"}},
       {"Inject faults",
        {"hexad kill az:c", "hexad kill n3 --dry-run", "hexad restart az:c", "hexad pause n3",
         "hexad resume n3", "hexad wipe n3 --dry-run", "hexad cut az:c az:a,az:b,compute",

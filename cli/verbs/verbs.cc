@@ -14,6 +14,7 @@ void AddAllVerbs(CLI::App& app, Session& session) {
   AddHold(app, session);
   AddNode(app, session);
   AddRecover(app, session);
+  AddUpgrade(app, session);
   AddLinks(app, session);
   AddVolume(app, session);
   AddBacktrack(app, session);

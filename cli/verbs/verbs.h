@@ -19,6 +19,7 @@ void AddReplace(CLI::App& app, Session& session);
 void AddHold(CLI::App& app, Session& session);
 void AddNode(CLI::App& app, Session& session);
 void AddRecover(CLI::App& app, Session& session);
+void AddUpgrade(CLI::App& app, Session& session);
 void AddVolume(CLI::App& app, Session& session);
 void AddBacktrack(CLI::App& app, Session& session);
 void AddClone(CLI::App& app, Session& session);

@@ -7,6 +7,7 @@
 #include "compute/core/user_error.h"
 #include "compute/host/volume_state.h"
 #include "compute/io/clocks.h"
+#include "proto/release.h"
 #include "proto/status.h"
 
 namespace hexad::compute {
@@ -28,7 +29,7 @@ grpc::Status ComputeService::WaitingCall::Admit() const {
 
 grpc::Status ComputeService::Describe(grpc::ServerContext*, const v1::ComputeDescribeRequest* ask,
                                       v1::ComputeDescription* answer) {
-  answer->set_version(HEXAD_VERSION);
+  answer->set_version(proto::ThisRelease().version);
   answer->set_cluster(volumes_.cluster().value());
   answer->set_standby(volumes_.is_standby());
   for (const VolumeStatus& status : volumes_.Describe()) {

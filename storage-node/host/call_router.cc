@@ -32,8 +32,8 @@ bool Parse(UnaryCall& call, google::protobuf::Message& request) {
 
 }  // namespace
 
-CallRouter::CallRouter(NodeDriver& driver, Describe describe)
-    : driver_(driver), describe_(std::move(describe)) {}
+CallRouter::CallRouter(NodeDriver& driver, NodeLevel& level, Describe describe)
+    : driver_(driver), level_(level), describe_(std::move(describe)) {}
 
 struct CallRouter::ManyPages {
   absl::Mutex mutex;
@@ -66,6 +66,7 @@ const std::map<std::string, CallRouter::Method>& CallRouter::Methods() {
       {"/hexad.v1.NodeService/InstallMembership", &CallRouter::Order<v1::InstallMembershipRequest>},
       {"/hexad.v1.NodeService/RaiseFloor", &CallRouter::Order<v1::RaiseFloorRequest>},
       {"/hexad.v1.NodeService/ExpireHistory", &CallRouter::Order<v1::ExpireHistoryRequest>},
+      {"/hexad.v1.NodeService/RaiseLevel", &CallRouter::RaiseLevel},
       {"/hexad.v1.NodeService/Reform", &CallRouter::Order<v1::ReformRequest>},
   };
   return *methods;
@@ -169,8 +170,11 @@ void CallRouter::ExchangeStamps(UnaryCall& call) {
   if (!Parse(call, request)) return;
   auto message = proto::FromWire(request);
   if (!message.ok()) return call.Fail(message.status());
+  level_.OnPeerLevel(message->cluster, request.level());
   Ask(call, Kind::kStamps, StampsReceived{{}, *std::move(message)});
 }
+
+void CallRouter::RaiseLevel(UnaryCall& call) { level_.OnRaiseCall(call); }
 
 void CallRouter::Fill(UnaryCall& call) {
   v1::FillAsk request;
@@ -398,7 +402,12 @@ void CallRouter::Done(const SummaryDone& done) {
 }
 
 void CallRouter::Done(const StampsDone& done) {
-  AnswerAs<v1::StampExchange>(done.call, done.message);
+  const Waiting waiting = Take(done.call);
+  if (waiting.call == nullptr) return;
+  v1::StampExchange wire;
+  proto::ToWire(done.message, &wire);
+  wire.set_level(level_.LevelForPeers());
+  waiting.call->Answer(wire);
 }
 
 void CallRouter::Fail(CallId call, const absl::Status& status) {

@@ -17,6 +17,7 @@
 #include "proto/scrub_codec.h"
 #include "storage-node/core/node_core.h"
 #include "storage-node/host/node_driver.h"
+#include "storage-node/host/node_level.h"
 #include "storage-node/io/unary_call.h"
 
 namespace hexad::storage_node {
@@ -28,7 +29,7 @@ class CallRouter {
   using Described = std::function<void(absl::StatusOr<v1::NodeDescription>)>;
   using Describe = std::function<void(const v1::DescribeRequest& request, Described)>;
 
-  CallRouter(NodeDriver& driver, Describe describe);
+  CallRouter(NodeDriver& driver, NodeLevel& level, Describe describe);
 
   // Loop thread, inside a drain. Answers at once what needs no plan and no write.
   void Route(UnaryCall& call);
@@ -69,6 +70,7 @@ class CallRouter {
   void ReadRegisters(UnaryCall& call);
   void ReadCopies(UnaryCall& call);
   void DropSegments(UnaryCall& call);
+  void RaiseLevel(UnaryCall& call);
   void Fill(UnaryCall& call);
   template <class Request>
   void Order(UnaryCall& call);
@@ -109,6 +111,7 @@ class CallRouter {
   void Ask(UnaryCall& call, Kind kind, Asked asked);
 
   NodeDriver& driver_;
+  NodeLevel& level_;
   const Describe describe_;
   absl::Mutex mutex_;
   uint64_t last_call_ ABSL_GUARDED_BY(mutex_) = 0;

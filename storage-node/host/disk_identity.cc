@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/peer_version.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
 #include "storage-node/log/meta_keys.h"
@@ -14,18 +15,22 @@
 namespace hexad::storage_node {
 namespace {
 
-// format:1, incarnation:8, length:1 node, length:1 az
+// format:1, [level:4], incarnation:8, length:1 node, length:1 az
 //
 // The format is that of the whole folder. Format 2 may hold compressed payloads and short boxcars, which
 // a program of format 1 would take for damage. Format 3 adds value files, record images, and GC floors
-// above forks.
+// above forks, and is level 1. Format 4 stands for all later levels and names one, so that any release
+// can say what it does not speak.
 constexpr uint8_t kFirstFormat = 1;
-constexpr uint8_t kFormat = 3;
+constexpr uint8_t kFirstLevelFormat = 3;
+constexpr uint8_t kFormat = 4;
 constexpr char kDiskKey[] = "h/disk";
 
 std::string Encode(const DiskIdentity& identity) {
   std::string bytes;
-  AppendLe(bytes, kFormat);
+  const bool names_level = identity.level != proto::kFirstLevel;
+  AppendLe(bytes, names_level ? kFormat : kFirstLevelFormat);
+  if (names_level) AppendLe(bytes, identity.level);
   AppendLe(bytes, identity.incarnation.value());
   for (const std::string& name : {identity.node.value(), identity.az.value()}) {
     AppendLe(bytes, static_cast<uint8_t>(name.size()));
@@ -42,6 +47,11 @@ absl::StatusOr<DiskIdentity> Decode(std::string_view bytes) {
         absl::StrCat("the data folder has format ", format, ", this program knows ", kFormat));
   }
   DiskIdentity identity;
+  if (format == kFormat) identity.level = reader.Int<uint32_t>();
+  if (reader.ok()) {
+    if (auto spoken = CheckDiskLevel(identity.level, proto::ThisRelease()); !spoken.ok())
+      return spoken;
+  }
   identity.incarnation = Incarnation(reader.Int<uint64_t>());
   identity.node = NodeId(std::string(reader.Bytes(reader.Int<uint8_t>())));
   identity.az = AzId(std::string(reader.Bytes(reader.Int<uint8_t>())));
@@ -51,13 +61,23 @@ absl::StatusOr<DiskIdentity> Decode(std::string_view bytes) {
   return identity;
 }
 
+}  // namespace
+
+absl::Status CheckDiskLevel(uint32_t level, const proto::Release& release) {
+  if (release.Speaks(level)) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the data directory is at level ", level, ", and Hexad ", release.version, " speaks ",
+      proto::LevelsText(release.min_level, release.max_level),
+      level > release.max_level
+          ? "; an upgrade was finished and cannot be rolled back: install the newer release again"
+          : "; install the release before this one, and run hexad upgrade --finish with it first"));
+}
+
 absl::Status WriteIdentity(SegmentStore& store, const DiskIdentity& identity) {
   StoreBatch batch;
   batch.ops.push_back(PutMeta{kDiskKey, Encode(identity)});
   return store.Write({&batch}, Durability::kSynced);
 }
-
-}  // namespace
 
 absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, const AzId& az,
                                        Incarnation fresh_incarnation) {
@@ -71,7 +91,7 @@ absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, 
   if (!status.ok()) return status;
   if (!found.has_value()) {
     if (anything) return absl::DataLossError("the data folder has lost its identity");
-    DiskIdentity fresh{node, az, fresh_incarnation};
+    DiskIdentity fresh{node, az, fresh_incarnation, proto::ThisRelease().min_level};
     if (auto written = WriteIdentity(store, fresh); !written.ok()) return written;
     return fresh;
   }

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "proto/release.h"
 #include "quorum/base/types.h"
 #include "storage-node/store/segment_store.h"
 
@@ -17,14 +18,21 @@ struct DiskIdentity {
   NodeId node;
   AzId az;
   Incarnation incarnation;
+  uint32_t level = proto::kFirstLevel;  // of the cluster
 };
 
 // The identity on the disk; on a fresh one, it is made (`fresh_incarnation`, not 0) and synced
-// first. FAILED_PRECONDITION: the disk belongs to another node or AZ. DATA_LOSS: it holds segments
-// but no identity, or a damaged one. A folder of an earlier format gets today's number, so that earlier
-// programs refuse it from now on.
+// first. FAILED_PRECONDITION: the disk belongs to another node or AZ, or has a level that this release
+// does not speak. DATA_LOSS: it holds segments but no identity, or a damaged one. A folder from before
+// levels gets the format of level 1, so that earlier programs refuse it from now on.
 absl::StatusOr<DiskIdentity> ClaimDisk(SegmentStore& store, const NodeId& node, const AzId& az,
                                        Incarnation fresh_incarnation);
+
+// FAILED_PRECONDITION names both levels, and the way out.
+absl::Status CheckDiskLevel(uint32_t level, const proto::Release& release);
+
+// Synced.
+absl::Status WriteIdentity(SegmentStore& store, const DiskIdentity& identity);
 
 // Deletes everything in the store and gives it this identity, in one atomic write.
 absl::Status ResetDisk(SegmentStore& store, const DiskIdentity& identity);

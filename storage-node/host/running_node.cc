@@ -66,6 +66,7 @@ absl::StatusOr<DiskIdentity> OpenDisk(SegmentStore& store, const NodeHostOptions
   if (!found.ok() || !options.erase.has_value() || options.erase->disk != found->incarnation) {
     return found;
   }
+  fresh.level = found->level;
   if (absl::Status erased = ResetDisk(store, fresh); !erased.ok()) return erased;
   return fresh;
 }
@@ -127,8 +128,8 @@ RunningNode::RunningNode(const NodeHostOptions& options, std::unique_ptr<Segment
 absl::Status RunningNode::Load() {
   const auto identity = OpenDisk(*store_, options_);
   if (!identity.ok()) return identity.status();
-  incarnation_ = identity->incarnation;
-  core_ = std::make_unique<NodeCore>(CoreOptions(options_, incarnation_));
+  disk_ = *identity;
+  core_ = std::make_unique<NodeCore>(CoreOptions(options_, disk_.incarnation));
   absl::Status loaded;
   const auto scanned = store_->ScanMeta("", [&](std::string_view key, std::string_view value) {
     if ((key.starts_with(kHostMetaPrefix) && !IsStampKey(key)) || !loaded.ok()) return;
@@ -166,6 +167,7 @@ absl::Status RunningNode::Load() {
 
 absl::Status RunningNode::Serve() {
   RpcServerOptions server_options;
+  server_options.level = disk_.level;
   server_options.listen = options_.listen;
   server_options.credentials = options_.credentials;
   work_ = std::make_unique<WorkThreads>(WorkThreadsOptions{"hexad-work", kWorkThreads});
@@ -173,8 +175,13 @@ absl::Status RunningNode::Serve() {
       WorkThreadsOptions{"hexad-coalesce", /*threads=*/1, /*max_queue=*/4, kCoalescerNice});
   NodeDriver::Outside& outside = *this;
   driver_ = std::make_unique<NodeDriver>(*core_, *store_, metrics_, outside);
+  level_ = std::make_unique<NodeLevel>(
+      disk_, NodeLevel::Site{*store_, *work_, [this] { return Identity().cluster; },
+                             [this](uint32_t level) { server_->SetLevel(level); },
+                             [this](const absl::Status& status) { FailStop(status); }});
   router_ = std::make_unique<CallRouter>(
-      *driver_, [this](const v1::DescribeRequest& request, CallRouter::Described described) {
+      *driver_, *level_,
+      [this](const v1::DescribeRequest& request, CallRouter::Described described) {
         Describe(request, std::move(described));
       });
   const ScrubWork::Site site{options_.node.value(),

@@ -15,6 +15,7 @@
 #include "storage-node/host/fill_work.h"
 #include "storage-node/host/node_driver.h"
 #include "storage-node/host/node_host.h"
+#include "storage-node/host/node_level.h"
 #include "storage-node/host/node_metrics.h"
 #include "storage-node/host/read_work.h"
 #include "storage-node/host/scrub_work.h"
@@ -37,7 +38,7 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
 
   int port() const override { return server_->port(); }
   int metrics_port() const override { return metrics_server_->port(); }
-  Incarnation incarnation() const override { return incarnation_; }
+  Incarnation incarnation() const override { return disk_.incarnation; }
   void Stop() override;
 
  private:
@@ -84,10 +85,11 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   const std::unique_ptr<metrics::MetricsServer> metrics_server_;
   NodeMetrics metrics_;
   const std::unique_ptr<SegmentStore> store_;
-  Incarnation incarnation_;
+  DiskIdentity disk_;  // as it was loaded
   SpaceMonitor space_{options_};
   std::unique_ptr<NodeCore> core_;
   std::unique_ptr<NodeDriver> driver_;
+  std::unique_ptr<NodeLevel> level_;
   std::unique_ptr<CallRouter> router_;
   std::unique_ptr<RpcServer> server_;
   std::unique_ptr<PeerClient> peers_;

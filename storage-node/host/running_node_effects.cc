@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "process/freed_memory.h"
+#include "proto/release.h"
 #include "proto/repair_codec.h"
 #include "proto/tls/credentials.h"
 #include "quorum/base/check.h"
@@ -295,7 +296,7 @@ void RunningNode::On(const AskFill& ask) {
 // ---- stamps -------------------------------------------------------------------------------------
 
 void RunningNode::On(const SendStamps& send) {
-  if (stopping_ || peers_->Ask(send)) return;
+  if (stopping_ || peers_->Ask(send, *level_)) return;
   driver_->Step(StampsAnswered{send.peer, std::nullopt});
 }
 
@@ -341,7 +342,9 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
   const auto describe = [this, request, described] {
     ReportDamage(*store_, *driver_, metrics_);
     v1::NodeDescription out;
-    out.set_version(HEXAD_VERSION);
+    out.set_version(proto::ThisRelease().version);
+    out.set_level(level_->level());
+    out.set_max_level(proto::ThisRelease().max_level);
     quorum::DiskReport report;
     std::vector<SegmentDescription> segments;
     absl::Status serving;

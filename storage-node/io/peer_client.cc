@@ -149,8 +149,10 @@ class PeerClient::FillCall : public Call {
 
 class PeerClient::StampCall : public Call {
  public:
-  StampCall(PeerClient& client, const SendStamps& ask) : Call(client, ask.peer) {
+  StampCall(PeerClient& client, const SendStamps& ask, LevelExchange& level)
+      : Call(client, ask.peer), level_(level) {
     proto::ToWire(ask.message, &request_);
+    request_.set_level(level.LevelForPeers());
   }
 
   void Start(v1::SegmentService::Stub& stub) override {
@@ -163,11 +165,13 @@ class PeerClient::StampCall : public Call {
   NodeInput TakeAnswer(bool arrived) override {
     StampsAnswered answered{peer_, std::nullopt};
     if (!arrived) return answered;
+    level_.OnPeerLevel(ClusterId(response_.cluster()), response_.level());
     if (auto message = proto::FromWire(response_); message.ok())
       answered.message = *std::move(message);
     return answered;
   }
 
+  LevelExchange& level_;
   v1::StampExchange request_;
   v1::StampExchange response_;
   std::unique_ptr<grpc::ClientAsyncResponseReader<v1::StampExchange>> reader_;
@@ -224,8 +228,8 @@ bool PeerClient::Ask(const AskFill& ask) {
   return Start(ask.peer, std::make_unique<FillCall>(*this, ask));
 }
 
-bool PeerClient::Ask(const SendStamps& ask) {
-  return Start(ask.peer, std::make_unique<StampCall>(*this, ask));
+bool PeerClient::Ask(const SendStamps& ask, LevelExchange& level) {
+  return Start(ask.peer, std::make_unique<StampCall>(*this, ask, level));
 }
 
 bool PeerClient::Start(const NodeId& peer_id, std::unique_ptr<Call> call) {

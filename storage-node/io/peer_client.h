@@ -17,6 +17,7 @@
 #include "proto/segment.grpc.pb.h"
 #include "quorum/messages.h"
 #include "storage-node/core/node_core.h"
+#include "storage-node/io/level_exchange.h"
 
 namespace hexad::storage_node {
 
@@ -45,7 +46,7 @@ class PeerClient {
   bool Ask(const AskSummary& ask);
   bool Ask(const ScrubPeer& ask);
   bool Ask(const AskFill& ask);
-  bool Ask(const SendStamps& ask);
+  bool Ask(const SendStamps& ask, LevelExchange& level);
   // Every Ask that is under way ends soon, without a fill. No more may follow.
   void CancelAll();
 

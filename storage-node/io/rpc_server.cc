@@ -8,8 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/channel.h"
+#include "proto/node.pb.h"
 #include "proto/peer_version.h"
 #include "proto/tls/credentials.h"
+#include "quorum/base/checksum.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -26,14 +28,14 @@ gpr_timespec DeadlineAfter(Duration wait) {
                       gpr_time_from_nanos(wait.nanos(), GPR_TIMESPAN));
 }
 
-absl::Status CheckCaller(const grpc::GenericServerContext& context) {
+proto::PeerRelease ReleaseOfCaller(const grpc::GenericServerContext& context) {
   const auto& metadata = context.client_metadata();
   const auto agent = metadata.find("user-agent");
   const std::string named =
       agent == metadata.end() ? "" : std::string(agent->second.data(), agent->second.size());
   const bool histories = context.method() == kLogMethod || context.method() == kGossipMethod;
-  return proto::CheckPeer(named,
-                          histories ? proto::Unnamed::kFirstProtocol : proto::Unnamed::kTool);
+  return proto::ParseUserAgent(named,
+                               histories ? proto::Unnamed::kFirstProtocol : proto::Unnamed::kTool);
 }
 
 // Older programs name no receiver. Describe is exempt, because it shows where an address leads. Form
@@ -53,19 +55,37 @@ absl::Status CheckAddressee(const grpc::GenericServerContext& context,
   return proto::CheckReceiver(*intended, handler.Identity());
 }
 
-void RecordCaller(const grpc::GenericServerContext& context, std::optional<uint64_t> stream,
-                  CallerList& callers) {
+// Stands for all processes of one release on one host.
+std::string UnannouncedCaller(const std::string& address, const proto::PeerRelease& peer) {
+  const std::string host = address.substr(0, address.rfind(':'));  // "ipv4:10.0.0.1"
+  v1::Caller wire;
+  proto::CallerToWire({.kind = "client",
+                       .id = Checksum(absl::StrCat(host, " ", peer.version)) | 1,
+                       .host = host.substr(host.find(':') + 1),
+                       .version = peer.version,
+                       .max_level = peer.max_level},
+                      &wire);
+  return wire.SerializeAsString();
+}
+
+// A client that does not announce itself is listed only if it would hold up an upgrade.
+void RecordCaller(const grpc::GenericServerContext& context, const proto::PeerRelease& peer,
+                  std::optional<uint64_t> stream, CallerList& callers) {
   const auto& metadata = context.client_metadata();
   const auto named = metadata.find(proto::kCallerKey);
-  if (named == metadata.end()) return;
-  callers.OnCall(std::string(named->second.data(), named->second.size()), stream,
-                 CallerList::Clock::now());
+  if (named != metadata.end()) {
+    callers.OnCall(std::string(named->second.data(), named->second.size()), stream,
+                   CallerList::Clock::now());
+  } else if (peer.max_level < proto::ThisRelease().max_level &&
+             (stream.has_value() || context.method().starts_with("/hexad.v1.NodeService/"))) {
+    callers.OnCall(UnannouncedCaller(context.peer(), peer), stream, CallerList::Clock::now());
+  }
 }
 
 }  // namespace
 
 RpcServer::RpcServer(const RpcServerOptions& options, Handler& handler)
-    : options_(options), handler_(handler) {}
+    : options_(options), handler_(handler), level_(options.level) {}
 
 RpcServer::~RpcServer() = default;
 
@@ -120,14 +140,15 @@ void RpcServer::OnAccepted(bool ok) {
     call->role =
         proto::tls::RoleOfCaller(*call->context.auth_context()).value_or(proto::tls::Role::kNode);
   }
-  absl::Status admitted = CheckCaller(call->context);
+  const proto::PeerRelease peer = ReleaseOfCaller(call->context);
+  absl::Status admitted = proto::CheckPeer(peer, level_);
   if (admitted.ok()) admitted = CheckAddressee(call->context, handler_);
   if (!admitted.ok()) return Refuse(std::move(call), std::move(admitted));
-  if (call->context.method() == kLogMethod) return StartStream(std::move(call));
+  if (call->context.method() == kLogMethod) return StartStream(std::move(call), peer);
   if (unary_calls_ >= options_.max_unary_calls) {
     return Refuse(std::move(call), absl::ResourceExhaustedError("too many calls at once"));
   }
-  RecordCaller(call->context, std::nullopt, callers_);
+  RecordCaller(call->context, peer, std::nullopt, callers_);
   ++unary_calls_;
   UnaryCall::Start(
       std::move(call), [this](UnaryCall& unary) { handler_.OnCall(unary); },
@@ -141,16 +162,17 @@ void RpcServer::Refuse(std::unique_ptr<IncomingCall> call, absl::Status status) 
       [this] { OnUnaryEnded(); });
 }
 
-void RpcServer::StartStream(std::unique_ptr<IncomingCall> call) {
+void RpcServer::StartStream(std::unique_ptr<IncomingCall> call, const proto::PeerRelease& peer) {
   std::shared_ptr<LogStream> stream;
   {
     absl::MutexLock lock(&mutex_);
     if (streams_.size() < static_cast<size_t>(options_.max_streams)) {
       const ConnId id(++last_conn_);
-      RecordCaller(call->context, id.value(), callers_);
+      RecordCaller(call->context, peer, id.value(), callers_);
       LogStream::Owner& owner = *this;
       stream = std::make_shared<LogStream>(id, std::move(call), owner);
       streams_.emplace(id, stream);
+      releases_.emplace(id, peer);
     }
   }
   if (stream == nullptr) {
@@ -158,6 +180,16 @@ void RpcServer::StartStream(std::unique_ptr<IncomingCall> call) {
   }
   stream->Start();
   if (stopping_) stream->End(Stopping());  // Shutdown() may have looked before it was there
+  if (auto spoken = proto::CheckPeer(peer, level_); !spoken.ok())
+    stream->End(spoken);  // SetLevel too
+}
+
+void RpcServer::SetLevel(uint32_t level) {
+  level_ = level;
+  absl::MutexLock lock(&mutex_);
+  for (const auto& [conn, peer] : releases_) {
+    if (auto spoken = proto::CheckPeer(peer, level); !spoken.ok()) streams_.at(conn)->End(spoken);
+  }
 }
 
 void RpcServer::OnFrame(ConnId id, std::vector<quorum::SegmentRequest> requests, size_t bytes) {
@@ -182,6 +214,7 @@ void RpcServer::OnGone(ConnId id) {
   {
     absl::MutexLock lock(&mutex_);
     streams_.erase(id);
+    releases_.erase(id);
   }
   MaybeShutQueueDown();
 }

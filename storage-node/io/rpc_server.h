@@ -21,7 +21,9 @@
 #include "absl/synchronization/mutex.h"
 #include "process/completion.h"
 #include "proto/channel.h"
+#include "proto/peer_version.h"
 #include "proto/receiver.h"
+#include "proto/release.h"
 #include "quorum/base/instant.h"
 #include "storage-node/core/node_core.h"
 #include "storage-node/io/caller_list.h"
@@ -39,6 +41,7 @@ struct RpcServerOptions {
   int max_unary_calls = 1024;          // unary calls at a time
   size_t memory_bytes = 256 << 20;     // gRPC's buffers over all connections
   const proto::tls::Credentials* credentials = nullptr;
+  uint32_t level = proto::kFirstLevel;  // callers must speak it
 };
 
 class RpcServer : private LogStream::Owner {
@@ -65,6 +68,8 @@ class RpcServer : private LogStream::Owner {
   int port() const { return port_; }
   // Any thread.
   std::vector<proto::Caller> Callers() { return callers_.List(CallerList::Clock::now()); }
+  // Any thread. Also ends the streams of callers that do not speak it.
+  void SetLevel(uint32_t level);
   // For operations of the loop thread's own, whose tags are Completions.
   grpc::CompletionQueue& queue() { return *queue_; }
 
@@ -98,7 +103,7 @@ class RpcServer : private LogStream::Owner {
   void OnUnaryEnded();
   // Shuts the queue down when no call can start another operation in it: gRPC aborts for that.
   void MaybeShutQueueDown();
-  void StartStream(std::unique_ptr<IncomingCall> call);
+  void StartStream(std::unique_ptr<IncomingCall> call, const proto::PeerRelease& peer);
   void Refuse(std::unique_ptr<IncomingCall> call, absl::Status status);
 
   const RpcServerOptions options_;
@@ -113,6 +118,7 @@ class RpcServer : private LogStream::Owner {
   process::CompletionOf<RpcServer> quit_{this, &RpcServer::OnQuit};
   grpc::Alarm quit_alarm_;
   std::atomic<bool> stopping_{false};
+  std::atomic<uint32_t> level_;
   int unary_calls_ = 0;    // of the loop thread
   bool quitting_ = false;  // of the loop thread
   uint64_t last_conn_ = 0;
@@ -120,6 +126,7 @@ class RpcServer : private LogStream::Owner {
 
   absl::Mutex mutex_;
   std::map<ConnId, std::shared_ptr<LogStream>> streams_ ABSL_GUARDED_BY(mutex_);
+  std::map<ConnId, proto::PeerRelease> releases_ ABSL_GUARDED_BY(mutex_);  // of streams_
   // With something in their outbox that nobody has flushed.
   std::vector<std::shared_ptr<LogStream>> unsent_ ABSL_GUARDED_BY(mutex_);
 };

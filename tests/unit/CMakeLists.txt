@@ -17,7 +17,7 @@ foreach(pair
         volume_names:hexad_compute_host succession:hexad_compute_server failover:hexad_failover_core lease_deadline:hexad_files_mount
         placement:hexad_repair_core repair_watch:hexad_repair_core repairer:hexad_repair repairer:hexad_storage_node_core
         seats:hexad_repair seats:hexad_storage_node_core
-        catch_up:hexad_control
+        catch_up:hexad_control upgrade_plan:hexad_control
         tolerance:hexad_repair_core health_text:hexad_cli
         copy_health:hexad_repair_core drops:hexad_repair drops:hexad_storage_node_core
         file_tree:hexad_files_core file_system_size:hexad_files_core file_system_log:hexad_files_core file_system:hexad_files_core file_system_random:hexad_files_core mounted_files:hexad_files_mount

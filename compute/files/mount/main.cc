@@ -36,6 +36,7 @@
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
+#include "proto/release.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -277,7 +278,8 @@ int main(int argc, char** argv) {
   app.add_option("COMMAND", flags.command,
                  "Command to run in the mount, after --; the volume is unmounted when it exits");
   hexad::compute::files::AddFailoverFlags(app, flags);
-  app.set_version_flag("--version", "hexad-mount " HEXAD_VERSION);
+  app.set_version_flag("--version",
+                       std::string("hexad-mount ") + hexad::proto::ThisRelease().version);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

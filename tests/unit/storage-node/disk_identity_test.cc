@@ -1,6 +1,7 @@
 // The format number of a node's folder keeps programs off a log that they cannot read.
 #include "storage-node/host/disk_identity.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
@@ -44,9 +45,24 @@ TEST_F(DiskFormatTest, RisesWhenItsOwnNodeOpensAnEarlierFolder) {
 }
 
 TEST_F(DiskFormatTest, RefusesALaterFolder) {
-  Store(4);
-  EXPECT_EQ(Claim("n1").message(), "the data folder has format 4, this program knows 3");
-  EXPECT_EQ(Stored(), Identity(4));
+  Store(5);
+  EXPECT_EQ(Claim("n1").message(), "the data folder has format 5, this program knows 4");
+  EXPECT_EQ(Stored(), Identity(5));
+}
+
+TEST_F(DiskFormatTest, RefusesALevelThatTheReleaseDoesNotSpeak) {
+  ASSERT_TRUE(WriteIdentity(store_, {NodeId("n1"), AzId("a"), Incarnation(5), 9}).ok());
+  const std::string stored = absl::HexStringToBytes("0409000000") + Identity(0).substr(1);
+  EXPECT_EQ(Stored(), stored);
+  EXPECT_THAT(std::string(Claim("n1").message()),
+              testing::ContainsRegex("is at level 9, and Hexad .* install the newer release"));
+  EXPECT_EQ(Stored(), stored);
+
+  const proto::Release later{"7.0.1", 2, 3};
+  EXPECT_THAT(std::string(CheckDiskLevel(1, later).message()),
+              testing::ContainsRegex("level 1, and Hexad 7.0.1 speaks levels 2 and 3.*--finish"));
+  EXPECT_TRUE(CheckDiskLevel(2, later).ok());
+  EXPECT_TRUE(CheckDiskLevel(3, later).ok());
 }
 
 TEST_F(DiskFormatTest, AResetLeavesOnlyTheNewIdentity) {

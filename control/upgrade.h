@@ -1,0 +1,22 @@
+// The calls of `hexad upgrade`. upgrade_plan.h decides.
+#pragma once
+
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "control/base/wait.h"
+#include "control/cluster.h"
+#include "control/upgrade_plan.h"
+
+namespace hexad::control {
+
+// A caller without a connection counts for so long after its last call.
+inline constexpr Millis kCallerCountsFor{10'000};
+
+// REQUIRES: the cluster is formed.
+UpgradeView LookAtReleases(const Cluster& cluster);
+
+// OK once every node has stored `level`. Idempotent. REQUIRES: a plan with this target was ready.
+absl::Status RaiseLevel(const Cluster& cluster, uint32_t level);
+
+}  // namespace hexad::control

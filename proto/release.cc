@@ -1,0 +1,7 @@
+#include "proto/release.h"
+
+namespace hexad::proto {
+
+Release ThisRelease() { return {.version = HEXAD_VERSION, .min_level = 1, .max_level = 1}; }
+
+}  // namespace hexad::proto

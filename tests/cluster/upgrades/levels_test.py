@@ -1,0 +1,118 @@
+"""Rolling upgrades of a local cluster to the pretended next release of tests/release, and back."""
+import json
+import pathlib
+import shutil
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
+import harness  # noqa: E402
+
+NODES = [f"n{n}" for n in range(1, 7)]
+
+
+class Levels(harness.ClusterTest):
+    def setUp(self):
+        self.start()
+        self.old = self.cluster.hexad
+        self.new = self.old.parents[1] / "tests/next-release/hexad"
+        self.addCleanup(self.use, self.old)
+        self.sql("create table t(a int)")
+        self.rows = 0
+
+    def use(self, release):
+        """Later subcommands, and the processes that they start, are of this release."""
+        self.cluster.hexad = release
+
+    def restart(self, *processes):
+        for process in processes:
+            self.hexad("kill", process)
+            self.hexad("restart", process)
+            self.hexad("status", "--wait", "--timeout", "100s")
+            self.commit()
+
+    def commit(self):
+        self.rows += 1
+        self.sql(f"insert into t values ({self.rows})")
+
+    def levels(self):
+        return [node["level"] for node in self.json("upgrade")["nodes"]]
+
+    def restart_all_into_new_release(self):
+        self.hexad("down")
+        self.use(self.new)
+        self.hexad("up")
+
+    def node_command(self, release, node):
+        return ["setpriv", "--pdeathsig", "KILL", f"{release}-storage-node", "--id", node, "--data", self.data(node),
+                "--topology", self.directory / "topology.toml"]
+
+    def assert_old_node_exits(self, node):
+        result = subprocess.run(self.node_command(self.old, node), capture_output=True, text=True,
+                                timeout=harness.PATIENCE_S, check=False)
+        self.assertEqual(result.returncode, 1)
+        self.assertRegex(result.stdout + result.stderr,
+                         "is at level 2, and Hexad 0.1.0 speaks level 1.*install the newer release")
+
+    def test_upgrade_rollback_and_finish(self):
+        self.assertIn("Nothing to finish", self.hexad("upgrade", "--finish"))
+        self.use(self.new)
+        self.restart("n1", "compute")
+        self.assertIn("n2 runs Hexad 0.1.0", self.hexad("upgrade", "--finish", code=harness.REFUSED))
+        self.assertRegex(self.hexad("upgrade"), r"(?s)node n1 +0.2.0 +1 +2\n.*can be installed again")
+        self.use(self.old)
+        self.restart("n1", "compute")
+
+        self.use(self.new)
+        self.restart(*NODES)
+        self.assertRegex(self.hexad("upgrade", "--finish", code=harness.REFUSED), "compute on .* runs Hexad 0.1.0")
+        self.restart("compute")
+        self.hexad("kill", "n4")
+        self.assertIn("n4 is down", self.hexad("upgrade", "--finish", code=harness.REFUSED))
+        self.hexad("restart", "n4")
+        self.use(self.old)
+        self.assertIn("this command runs Hexad 0.1.0", self.hexad("upgrade", "--finish", code=harness.REFUSED))
+        self.use(self.new)
+        self.assertEqual(self.levels(), [1] * 6)
+        self.assertIn("is at level 2 now", self.hexad("upgrade", "--finish"))
+        self.assertEqual(self.levels(), [2] * 6)
+        self.assertEqual(self.json("upgrade", "--finish")["state"], "current")
+        self.commit()
+
+        self.use(self.old)
+        self.assertIn("Hexad 0.2.0 at level 2, the caller is Hexad 0.1.0 (level 1)", self.hexad("upgrade"))
+        self.use(self.new)
+        self.hexad("kill", "n1")
+        self.assert_old_node_exits("n1")
+        self.hexad("restart", "n1")
+        self.assertEqual(self.levels(), [2] * 6)
+        self.assertEqual(self.column("select a from t order by a"), list(range(1, self.rows + 1)))
+
+    def test_an_old_client_holds_up_the_finish_and_a_wiped_node_learns_the_level(self):
+        self.restart_all_into_new_release()
+        bench = self.enterContext(subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", self.old, "--dir", self.directory, "bench", "write", "--seconds", "600",
+             "--rate", "20"], stdout=subprocess.DEVNULL))
+        self.addCleanup(bench.kill)
+        self.wait_for("the bench to connect", lambda: any(
+            caller["kind"] == "client" and caller["connected"] for caller in self.json("upgrade")["callers"]))
+        refusal = json.loads(self.attempt("upgrade", "--finish", "--json").stdout)
+        self.assertEqual(refusal["blockers"], ["client on 127.0.0.1 runs Hexad 0.1.0, which does not speak level 2"])
+        bench.terminate()
+        bench.wait()
+        self.hexad("upgrade", "--finish")
+
+        self.hexad("wipe", "n2")
+        self.wait_for("n2 to learn the level", lambda: self.levels() == [2] * 6)
+
+        # An empty directory does not tell the old release that it is too old. Its peers do.
+        self.hexad("kill", "n3")
+        shutil.rmtree(self.data("n3"))
+        self.assert_old_node_exits("n3")
+        self.hexad("restart", "n3")
+        self.hexad("status", "--wait", "--timeout", "100s")
+        self.assertEqual(self.levels(), [2] * 6)
+
+
+if __name__ == "__main__":
+    harness.main()
