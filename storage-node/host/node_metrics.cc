@@ -55,6 +55,7 @@ NodeMetrics::NodeMetrics(metrics::MetricsServer& server)
           server.Gauge("hexad_node_persist_queue_bytes", "Bytes received and not yet on the disk")),
       work_queue_(
           server.Gauge("hexad_node_work_queue", "Reads and gossip answers waiting for a thread")),
+      level_(server.Gauge("hexad_node_level", "The cluster's level, as this node stores it")),
       fill_pages_left_(
           server.Gauge("hexad_node_fill_pages_left", "Pages that this disk has yet to copy")) {
   const auto add = [&](const char* name, const char* help,
@@ -95,6 +96,7 @@ void NodeMetrics::Show(const State& state) {
   disk_bytes_.Set(static_cast<double>(state.disk_bytes));
   persist_queue_bytes_.Set(static_cast<double>(state.persist_queue_bytes));
   work_queue_.Set(static_cast<double>(state.work_queue));
+  level_.Set(state.level);
   fill_pages_left_.Set(static_cast<double>(state.fill_pages_left));
   std::set<metrics::Labels> here;
   for (const SegmentDescription& segment : state.segments) {

@@ -36,6 +36,7 @@ class NodeMetrics {
     uint64_t disk_bytes = 0;
     size_t persist_queue_bytes = 0;
     size_t work_queue = 0;
+    uint32_t level = 0;
     uint64_t fill_pages_left = 0;
   };
   // One thread at a time.
@@ -61,6 +62,7 @@ class NodeMetrics {
   prometheus::Gauge& disk_bytes_;
   prometheus::Gauge& persist_queue_bytes_;
   prometheus::Gauge& work_queue_;
+  prometheus::Gauge& level_;
   prometheus::Gauge& fill_pages_left_;
 };
 

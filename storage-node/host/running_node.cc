@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "proto/release.h"
 #include "quorum/base/check.h"
 #include "spdlog/spdlog.h"
 #include "storage-node/host/disk_identity.h"
@@ -121,7 +122,12 @@ RunningNode::RunningNode(const NodeHostOptions& options, std::unique_ptr<Segment
     : options_(options),
       metrics_server_(std::move(metrics)),
       metrics_(*metrics_server_),
-      store_(std::move(store)) {}
+      store_(std::move(store)) {
+  const metrics::Labels labels = {{"node", options.node.value()},
+                                  {"az", options.az.value()},
+                                  {"version", proto::ThisRelease().version}};
+  metrics_server_->Gauge("hexad_node_info", "The node's id, zone and release", labels).Set(1);
+}
 
 // ---- start and stop -----------------------------------------------------------------------------
 

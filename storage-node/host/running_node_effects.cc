@@ -404,6 +404,7 @@ void RunningNode::ShowMetrics() {
   state.disk_bytes = store_->ApproximateBytes();
   state.space = space_.space();
   state.persist_queue_bytes = driver_->queued_bytes();
+  state.level = level_->level();
   state.work_queue = work_->queued();
   metrics_.Show(state);
 }
