@@ -124,7 +124,7 @@ endforeach()
 set_tests_properties(cluster.servers.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: 30 minutes
 
 list(TRANSFORM first_tier PREPEND cluster.)
-hexad_run_in(first ${first_tier} cluster.tour_test)
+hexad_run_in(first ${first_tier} cluster.upgrades.wait_test cluster.tour_test)
 hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test cluster.tour_test)
 hexad_run_in(tsan cluster.engine_test cluster.tour_test)
 if(HEXAD_SANITIZE) # slow enough to meet the product's timeouts if they had to share the cores

@@ -1,5 +1,8 @@
 # The target next_release links the programs' own objects again, with next_release.cc, into tests/next-release.
 # The linker then has no reason to take proto/release.cc from its archive.
+if(HEXAD_SANITIZE) # no upgrade test runs there
+  return()
+endif()
 add_library(hexad_next_release OBJECT next_release.cc)
 target_link_libraries(hexad_next_release PRIVATE hexad_flags)
 add_custom_target(next_release)

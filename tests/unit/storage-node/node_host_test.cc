@@ -218,6 +218,27 @@ TEST_F(NodeHostTest, ACallerOfAnotherProtocolIsRefused) {
   EXPECT_THAT(status.error_message(), HasSubstr("the caller is Hexad 99.1.0 (protocol 99)"));
 }
 
+TEST_F(NodeHostTest, RaisesItsLevelOnlyForItsClusterAndWithinItsRelease) {
+  const auto node = StartOrDie(options_);
+  NodeClient client(node->port());
+  const auto raise = [&client](ClusterId cluster, uint32_t level) {
+    grpc::ClientContext context;
+    v1::RaiseLevelRequest request;
+    request.set_cluster(cluster.value());
+    request.set_level(level);
+    v1::OrderTaken taken;
+    return client.node().RaiseLevel(&context, request, &taken).error_code();
+  };
+  const uint32_t highest = client.Describe().max_level();
+  EXPECT_EQ(raise(ClusterId(), highest), grpc::StatusCode::FAILED_PRECONDITION);
+  ASSERT_TRUE(client.Form(RosterOf(*node)).ok());
+  EXPECT_EQ(raise(ClusterId(5), highest), grpc::StatusCode::FAILED_PRECONDITION);
+  EXPECT_EQ(raise(kCluster, highest + 1), grpc::StatusCode::FAILED_PRECONDITION);
+  EXPECT_EQ(raise(kCluster, 0), grpc::StatusCode::INVALID_ARGUMENT);
+  EXPECT_EQ(raise(kCluster, highest), grpc::StatusCode::OK);
+  EXPECT_EQ(client.Describe().level(), highest);
+}
+
 TEST_F(NodeHostTest, OnlyDescribeReachesAnotherNodeOrCluster) {
   const auto node = StartOrDie(options_);
   ASSERT_TRUE(NodeClient(node->port()).Form(RosterOf(*node)).ok());

@@ -9,6 +9,7 @@
 
 #include "proto/channel.h"
 #include "proto/node.grpc.pb.h"
+#include "proto/segment.grpc.pb.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -16,12 +17,16 @@ namespace {
 // Answers no call by itself.
 class Silent : public RpcServer::Handler {
  public:
-  bool OnFrame(ConnId, std::vector<quorum::SegmentRequest>, size_t) override { return true; }
+  bool OnFrame(ConnId, std::vector<quorum::SegmentRequest>, size_t) override {
+    ++frames;
+    return true;
+  }
   void OnStreamClosed(ConnId) override {}
   void OnCall(UnaryCall& call) override { waiting = &call; }
   proto::Receiver Identity() const override { return {NodeId("n1")}; }
 
   UnaryCall* waiting = nullptr;
+  int frames = 0;
 };
 
 grpc::StatusCode Ask(int port) {
@@ -47,6 +52,34 @@ TEST(RpcServer, ADrainWithoutAWaitDoesNotSleep) {
   const int64_t before = SleepsOfThisThread();
   for (int drain = 0; drain < kDrains; ++drain) (*server)->Drain(Duration(), 1);
   EXPECT_LT(SleepsOfThisThread() - before, kDrains / 4);
+
+  const std::jthread stopping([&] {
+    (*server)->Shutdown();
+    (*server)->Quit();
+  });
+  while ((*server)->Drain(Duration::Millis(10), 1)) continue;
+}
+
+TEST(RpcServer, ANewLevelEndsTheStreamOfAnOldCaller) {
+  Silent handler;
+  auto server = RpcServer::Listen({}, handler);
+  ASSERT_TRUE(server.ok()) << server.status();
+  auto ended = std::async(std::launch::async, [port = (*server)->port()] {
+    const auto stub =
+        v1::SegmentService::NewStub(proto::Connect("127.0.0.1:" + std::to_string(port)));
+    grpc::ClientContext context;
+    context.set_wait_for_ready(true);
+    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(60));
+    const auto stream = stub->Log(&context);
+    stream->Write(v1::WriterFrame());
+    return stream->Finish().error_code();
+  });
+  while (ended.wait_for(std::chrono::seconds(0)) != std::future_status::ready) {
+    (*server)->Drain(Duration::Millis(10), 1);
+    if (handler.frames > 0) (*server)->SetLevel(proto::ThisRelease().max_level + 1);
+  }
+  EXPECT_EQ(handler.frames, 1);
+  EXPECT_EQ(ended.get(), grpc::StatusCode::FAILED_PRECONDITION);
 
   const std::jthread stopping([&] {
     (*server)->Shutdown();
