@@ -12,6 +12,7 @@
 
 #include "proto/channel.h"
 #include "proto/node.grpc.pb.h"
+#include "proto/tls/credentials.h"
 #include "quorum/base/check.h"
 
 namespace hexad::in_process {
@@ -39,8 +40,10 @@ std::string NewFolder() {
   return pattern;
 }
 
-std::unique_ptr<v1::NodeService::Stub> StubOf(const std::string& address) {
-  return v1::NodeService::NewStub(proto::Connect(address));
+std::unique_ptr<v1::NodeService::Stub> StubOf(const std::string& address,
+                                              const std::string& tls_dir) {
+  return v1::NodeService::NewStub(
+      proto::Connect(address, proto::tls::Credentials::Open(tls_dir).value()));
 }
 
 void SetDeadline(grpc::ClientContext& context) {
@@ -51,13 +54,14 @@ void SetDeadline(grpc::ClientContext& context) {
 
 }  // namespace
 
-LocalCluster::LocalCluster(int nodes) : folder_(NewFolder()) {
+LocalCluster::LocalCluster(int nodes, std::string certificates)
+    : folder_(NewFolder()), certificates_(std::move(certificates)) {
   topology_.name = "test";
+  if (!certificates_.empty()) topology_.tls_dir = certificates_ + "/admin";
   for (int i = 0; i < nodes; ++i) {
-    port_sockets_.push_back(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
     topology_.nodes.push_back({NodeId("n" + std::to_string(i + 1)),
                                AzId(std::string(1, static_cast<char>('a' + i % 3))),
-                               "127.0.0.1:" + std::to_string(ReservePort(port_sockets_.back()))});
+                               ReserveAddress()});
   }
   hosts_.resize(static_cast<size_t>(nodes));
   for (int node = 1; node <= nodes; ++node) Start(node);
@@ -70,6 +74,11 @@ LocalCluster::~LocalCluster() {
   std::filesystem::remove_all(folder_);
 }
 
+std::string LocalCluster::ReserveAddress() {
+  port_sockets_.push_back(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  return "127.0.0.1:" + std::to_string(ReservePort(port_sockets_.back()));
+}
+
 void LocalCluster::Form() {
   v1::FormRequest form;
   form.set_cluster(0x7e57);
@@ -77,7 +86,8 @@ void LocalCluster::Form() {
     grpc::ClientContext context;
     SetDeadline(context);
     v1::NodeDescription description;
-    const grpc::Status status = StubOf(node.address)->Describe(&context, {}, &description);
+    const grpc::Status status =
+        StubOf(node.address, topology_.tls_dir)->Describe(&context, {}, &description);
     ASSERT_TRUE(status.ok()) << node.id << ": " << status.error_message();
     v1::RosterNode* member = form.add_roster();
     member->set_node(node.id.value());
@@ -88,7 +98,8 @@ void LocalCluster::Form() {
     grpc::ClientContext context;
     SetDeadline(context);
     v1::NodeDescription description;
-    const grpc::Status status = StubOf(node.address)->Form(&context, form, &description);
+    const grpc::Status status =
+        StubOf(node.address, topology_.tls_dir)->Form(&context, form, &description);
     ASSERT_TRUE(status.ok()) << node.id << ": " << status.error_message();
   }
 }
@@ -109,6 +120,9 @@ void LocalCluster::Start(int node) {
   options.listen = self.address;
   options.data_dir = folder_ + "/" + self.id.value();
   options.cluster = topology_.nodes;
+  if (!certificates_.empty()) {
+    options.credentials = proto::tls::Credentials::Open(certificates_ + "/node").value();
+  }
   auto host = storage_node::NodeHost::Start(options);
   ASSERT_TRUE(host.ok()) << host.status();
   hosts_[static_cast<size_t>(node - 1)] = *std::move(host);

@@ -7,7 +7,7 @@ foreach(pair
         topology:hexad_topology codec:hexad_proto codec_hostile:hexad_proto
         repair_codec:hexad_proto opening_membership:hexad_storage_node_core
         callers:hexad_storage_node_io callers:hexad_control
-        channel:hexad_proto register_pages:hexad_control metrics_server:hexad_metrics
+        channel:hexad_proto certificate:hexad_control register_pages:hexad_control metrics_server:hexad_metrics
         page_cache:hexad_compute_core page_read:hexad_compute_core read_ahead:hexad_compute_core page_calls:hexad_compute_io owed_answers:hexad_compute_io silence_watch:hexad_compute_io commit_receipts:hexad_compute_core redo_generator:hexad_compute_core
         moved_bytes:hexad_compute_core page_difference:hexad_compute_core
         disk_identity:hexad_storage_node_host page_runs:hexad_storage_node_store short_page:hexad_storage_node_store work_threads:hexad_storage_node_host
