@@ -141,7 +141,10 @@ Json ServerJson(const control::VolumePicture& volume) {
   const control::ServerStatus& status = volume.server_status;
   Json supervisors = Json::array();
   for (const control::SupervisorPicture& one : status.supervisors) {
-    supervisors.push_back({{"candidate", one.candidate}, {"pid", one.pid}, {"active", one.active}});
+    supervisors.push_back({{"candidate", one.candidate},
+                           {"pid", one.pid == 0 ? Json(nullptr) : Json(one.pid)},
+                           {"active", one.active}});
+    if (!one.phase.empty()) supervisors.back()["phase"] = one.phase;
   }
   return {{"engine", volume.server},
           {"address", volume.server_address},

@@ -125,12 +125,22 @@ std::string ServerZone(const control::ServerStatus& status,
   return "";
 }
 
+std::string ServerStandbys(const control::ServerStatus& status) {
+  std::vector<std::string> hosts;
+  for (const control::SupervisorPicture& one : status.supervisors) {
+    if (one.phase == "standby") hosts.push_back(one.candidate);
+  }
+  return hosts.empty() ? ", no standby" : ", standby on " + absl::StrJoin(hosts, ", ");
+}
+
 std::string WriterOf(const control::VolumePicture& volume) {
   if (!volume.server.empty()) {
     const control::ServerStatus& status = volume.server_status;
     if (status.state == "down" && status.stopped) return volume.server + " is stopped";
     if (status.state != "up") return absl::StrCat(volume.server, " is ", status.state);
-    return absl::StrCat(volume.server, " at ", volume.server_address, ", pid ", status.pid);
+    return absl::StrCat(
+        volume.server, " at ", volume.server_address,
+        status.pid == 0 ? ServerStandbys(status) : absl::StrCat(", pid ", status.pid));
   }
   if (volume.writer.empty()) return "no writer";
   if (volume.mount.has_value() && volume.writer_pid == 0) {

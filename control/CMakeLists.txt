@@ -1,6 +1,7 @@
 # Operates any cluster over gRPC.
-file(GLOB control_sources CONFIGURE_DEPENDS *.cc base/*.cc certs/*.cc status/*.cc repair/*.cc)
-hexad_library(hexad_control SOURCES ${control_sources} LINK hexad_proto hexad_topology hexad_repair hexad_compute_host)
+file(GLOB control_sources CONFIGURE_DEPENDS *.cc base/*.cc certs/*.cc servers/*.cc status/*.cc repair/*.cc)
+hexad_library(hexad_control SOURCES ${control_sources} LINK hexad_proto hexad_topology hexad_repair hexad_compute_host
+              nlohmann_json::nlohmann_json)
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang) # from version 18, it mangles absl::Cord(std::string&&) unlike Debian's library
   target_compile_options(hexad_control PRIVATE -fclang-abi-compat=17)
 endif()

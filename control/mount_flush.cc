@@ -12,6 +12,7 @@
 #include "control/base/wait.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
+#include "control/servers/candidates.h"
 
 namespace hexad::control {
 namespace {
@@ -68,7 +69,12 @@ absl::StatusOr<MountFlush> TryFlush(const Cluster& cluster, const std::string& v
                                               " runs, but no node knows its address: it is of an "
                                               "older release, starting, or cut off")};
   }
-  const auto unknown = std::ranges::find_if(mounts, IsOnAnotherHost);
+  const std::vector<Candidate> candidates = CandidatesOf(*callers, volume);
+  const auto unknown = std::ranges::find_if(mounts, [&](const MountReport& mount) {
+    // A candidate knows that its mount has exited.
+    const auto owner = std::ranges::find(candidates, mount.caller.host, &Candidate::machine);
+    return IsOnAnotherHost(mount) && (owner == candidates.end() || owner->is_active());
+  });
   return MountFlush{.skipped = unknown == mounts.end() ? "" : NoResponseFrom(*unknown)};
 }
 

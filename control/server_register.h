@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -25,6 +26,10 @@ struct ServerSpec {
   bool IsValid() const;
 };
 
+// By volume, without damaged ones. It may show a value that is not decided yet.
+absl::StatusOr<std::map<std::string, ServerSpec>> ListServerSpecs(
+    std::shared_ptr<compute::NodeCalls> nodes, Duration timeout);
+
 // Calls block for a few seconds at most, and return UNAVAILABLE without a quorum. Not thread-safe.
 class ServerRegister {
  public:
@@ -37,11 +42,13 @@ class ServerRegister {
   absl::StatusOr<ServerSpec> ReadByBallot();
   // Returns the registered spec. Its generation is above that of any other spec that it replaced.
   absl::StatusOr<ServerSpec> Write(const ServerSpec& spec);
+  // Registers `spec` as the generation after `spec.generation`, which is 0 for an empty or damaged
+  // register. ABORTED if the register has another generation.
+  absl::StatusOr<ServerSpec> Advance(ServerSpec spec);
   absl::Status Remove();
 
  private:
   absl::Status Connect();
-  absl::StatusOr<ServerSpec> Decode(const absl::StatusOr<std::string>& value) const;
 
   Connections connections_;
   std::string key_;

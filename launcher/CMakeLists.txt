@@ -17,8 +17,8 @@ file(GLOB recovery_sources CONFIGURE_DEPENDS recovery/*.cc)
 hexad_library(hexad_launcher_recovery SOURCES ${recovery_sources} LINK hexad_launcher_repair hexad_recovery)
 
 # Database servers on the files of volumes: their recipes and supervisors.
-file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc servers/*.cc)
-hexad_library(hexad_engines SOURCES ${engine_sources} LINK hexad_launcher OpenSSL::Crypto)
+file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc servers/*.cc servers/hosts/*.cc)
+hexad_library(hexad_engines SOURCES ${engine_sources} LINK hexad_launcher hexad_metrics hexad_process_tls OpenSSL::Crypto)
 
 # What test clusters suffer: the relay between their processes, and what stands before libc in them.
 hexad_library(hexad_faults SOURCES faults/link_rules.cc faults/pipe.cc faults/process_faults.cc

@@ -6,7 +6,7 @@
 #include "control/admin_client.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
-#include "launcher/server_files.h"
+#include "launcher/volumes.h"
 
 namespace hexad::launcher {
 namespace {
@@ -38,14 +38,14 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::str
 
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
                           const quorum::Retention& retention) {
-  const auto server = LoadServer(launcher.dir(), volume);
-  const bool is_served = server.ok() && !server->spec.stopped;
+  const auto server = FindServerSpec(launcher, volume);
+  const bool is_served = server.ok() && !server->stopped;
   const bool may_be_mounted = FindMount(launcher.dir(), volume) || is_served;
   absl::Status set = control::SetRetention(launcher.cluster(), volume, retention, may_be_mounted);
   if (!is_served || !absl::IsUnavailable(set)) return set;
   Story story = StoryOf(set);
   absl::StrAppend(&story.next, "; if the server keeps restarting, stop it first: ",
-                  Command({server->spec.engine, volume, "--stop"}));
+                  Command({server->engine, volume, "--stop"}));
   return Failed(set.code(), story);
 }
 

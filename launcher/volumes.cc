@@ -6,6 +6,7 @@
 #include "control/admin_client.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
+#include "launcher/server_files.h"
 
 namespace hexad::launcher {
 
@@ -23,6 +24,15 @@ absl::StatusOr<std::string> SqlAddressOf(const ClusterDir& dir) {
   return Failed(absl::StatusCode::kUnavailable,
                 {absl::StrCat("SQL is unavailable: the compute of ", dir.shown(), " is down"), "",
                  Command({"up"})});
+}
+
+absl::StatusOr<control::ServerSpec> FindServerSpec(const Launcher& launcher,
+                                                   const std::string& volume) {
+  if (launcher.record().on_hosts())
+    return control::ServerRegister(launcher.cluster(), volume).Read();
+  const auto server = LoadServer(launcher.dir(), volume);
+  if (!server.ok()) return server.status();
+  return server->spec;
 }
 
 absl::Status UnknownVolume(const std::string& name) {

@@ -8,6 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "compute/engine.h"
+#include "control/server_register.h"
 #include "launcher/launcher.h"
 
 namespace hexad::launcher {
@@ -27,5 +28,9 @@ absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
 
 // NOT_FOUND, with the command that lists the volumes.
 absl::Status UnknownVolume(const std::string& name);
+
+// From the register on hosts, and otherwise from its local copy. NOT_FOUND if the volume has no server.
+absl::StatusOr<control::ServerSpec> FindServerSpec(const Launcher& launcher,
+                                                   const std::string& volume);
 
 }  // namespace hexad::launcher

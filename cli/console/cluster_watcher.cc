@@ -85,7 +85,9 @@ void ClusterWatcher::FollowVolume() {
   const bool mounted = !volume->mounted_at.empty();
   if (mounted || !volume->server.empty()) files_timeline_ = volume->timeline;
   prober_.set_applies(files_timeline_ != volume->timeline);
-  sessions_.SetServer(mounted && volume->server == "postgres" ? volume->server_address : "");
+  // The console has no password for a server on a host.
+  const bool can_log_in = mounted && volume->server == "postgres" && !launcher_.record().on_hosts();
+  sessions_.SetServer(can_log_in ? volume->server_address : "");
 }
 
 void ClusterWatcher::TellVolumes(int64_t now) {

@@ -18,6 +18,15 @@ using Json = nlohmann::ordered_json;
 using control::ClusterPicture;
 using control::VolumePicture;
 
+// "h1 serving, h2 standby". Empty for a local server.
+std::string ServerHostsText(const VolumePicture& volume) {
+  std::string text;
+  for (const control::SupervisorPicture& one : volume.server_status.supervisors) {
+    if (!one.phase.empty()) text += (text.empty() ? "" : ", ") + one.candidate + " " + one.phase;
+  }
+  return text;
+}
+
 Json VolumeJson(const VolumePicture* volume, const std::string& name, const Course& course) {
   Json json = {{"name", name}, {"epoch", nullptr}, {"vdl", nullptr}};
   if (volume != nullptr) {
@@ -31,6 +40,7 @@ Json VolumeJson(const VolumePicture* volume, const std::string& name, const Cour
   json["endpoint"] = NullIfEmpty(course.endpoint);
   json["files"] = course.holds_files;
   json["engine"] = volume == nullptr ? Json(nullptr) : NullIfEmpty(volume->server);
+  json["hosts"] = volume == nullptr ? Json(nullptr) : NullIfEmpty(ServerHostsText(*volume));
   json["unreported"] = course.writer.runs() && !course.writer.reports();
   return json;
 }

@@ -63,7 +63,9 @@ Writer WriterOf(const control::ClusterPicture& cluster, const launcher::ClusterD
     return {.state = WriterStateOf(cluster.compute, cluster.compute_answers), .is_compute = true};
   }
   const auto server = launcher::LoadServer(dir, volume);
-  const bool comes_back = server.ok() && !server->spec.stopped;
+  const bool comes_back = server.ok()
+                              ? !server->spec.stopped
+                              : seen != cluster.volumes.end() && !seen->server_status.stopped;
   return {.state = comes_back ? Writer::State::kDown : Writer::State::kNone};
 }
 

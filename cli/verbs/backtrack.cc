@@ -12,6 +12,7 @@
 #include "control/volume_view.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/servers.h"
 
 namespace hexad::cli {
@@ -92,7 +93,7 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
 // What it took a server that works on the volume.
 void PrintServer(const launcher::SavedServer& server, const launcher::BacktrackResult& went) {
   std::cout << server.spec.engine << " stopped in " << Micros(went.stop_us) << ", restarted at "
-            << server.address() << " in " << Micros(went.start_us) << "\n";
+            << went.address << " in " << Micros(went.start_us) << "\n";
 }
 
 absl::Status RunBacktrack(const Session& session, const BacktrackOptions& options) {
@@ -106,7 +107,9 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   const absl::Status possible = CheckTarget(*view, *target, options.to, PastOf::kBranches);
   if (!possible.ok()) return CannotGoBack(options, possible);
   if (options.dry_run) return RunDry(session, *view, options, *target);
-  const auto went = launcher::BacktrackWithServer(*launcher, options.volume, *target);
+  const auto backtrack =
+      launcher->record().on_hosts() ? launcher::BacktrackOnHosts : launcher::BacktrackWithServer;
+  const auto went = backtrack(*launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.
   if (!went.ok() && !launcher::StoryOf(went.status()).next.empty()) return went.status();
   if (!went.ok()) return CannotGoBack(options, went.status());

@@ -18,8 +18,10 @@
 #include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/servers.h"
 #include "launcher/time_travel.h"
+#include "launcher/volumes.h"
 
 namespace hexad::cli {
 namespace {
@@ -62,10 +64,10 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
   }
   // What holds files is for a mount, and no compute remembers it.
   if (std::ranges::count(launcher.record().clones, options.name) == 0) {
-    const auto server = launcher::LoadServer(launcher.dir(), options.volume);
+    const auto server = launcher::FindServerSpec(launcher, options.volume);
     std::cout << "Next:  "
               << (!server.ok() ? launcher::Command({"mount", options.name, "FOLDER"})
-                               : launcher::Command({server->spec.engine, options.name}))
+                               : launcher::Command({server->engine, options.name}))
               << "\n";
     return;
   }
@@ -108,9 +110,9 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
     std::cerr << "warning: the clone may lack unsynced writes: " << flush->skipped
               << ". To include them, run sync on a file of that mount and clone again\n";
   }
-  if (absl::Status kept = launcher::InheritServer(*launcher, options.volume, options.name);
-      !kept.ok())
-    return kept;
+  const auto inherit =
+      launcher->record().on_hosts() ? launcher::InheritServerOnHosts : launcher::InheritServer;
+  if (absl::Status kept = inherit(*launcher, options.volume, options.name); !kept.ok()) return kept;
   const auto copied = CopiedBytes(*launcher, options.name);
   if (!session.json) {
     Print(*launcher, options, *clone, copied);

@@ -9,8 +9,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/verbs/verbs.h"
+#include "control/servers/candidates.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/hosts/candidate.h"
+#include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor.h"
 
@@ -29,9 +32,29 @@ struct ServerOptions {
 
 absl::Status RunStop(const Session& session, launcher::Launcher& launcher,
                      const std::string& engine, const std::string& volume) {
-  if (absl::Status stopped = launcher::StopServer(launcher, engine, volume); !stopped.ok())
-    return stopped;
+  const auto stop =
+      launcher.record().on_hosts() ? launcher::StopServerOnHosts : launcher::StopServer;
+  if (absl::Status stopped = stop(launcher, engine, volume); !stopped.ok()) return stopped;
   if (session.json) session.Print({{"volume", volume}, {"engine", engine}, {"stopped", true}});
+  return absl::OkStatus();
+}
+
+absl::Status RunServerOnHosts(const Session& session, launcher::Launcher& launcher,
+                              const launcher::ServerRequest& request) {
+  const auto server = launcher::ServeOnHosts(launcher, request);
+  if (!server.ok()) return server.status();
+  if (session.json) {
+    session.Print({{"volume", server->volume},
+                   {"engine", server->engine},
+                   {"address", server->address},
+                   {"connect", server->connect}});
+  }
+  session.Say(server->summary);
+  session.Say("Connect:  " + server->connect);
+  if (request.use_reserve.value_or(false)) {
+    session.Say("It may use the disk reserve. After deleting data, run: " +
+                launcher::Command({request.engine, request.volume}));
+  }
   return absl::OkStatus();
 }
 
@@ -57,6 +80,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   if (options.port != 0) request.port = options.port;
   request.use_reserve = options.use_reserve;
   request.options = {.set = std::move(words), .reset = options.reset};
+  if (launcher->record().on_hosts()) return RunServerOnHosts(session, *launcher, request);
   const auto server = launcher::Serve(*launcher, request);
   if (!server.ok()) return server.status();
   const bool imported = launcher::ServesImportedData(
@@ -111,24 +135,66 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
   });
 }
 
-absl::Status RunSupervisor(const Session& session, const launcher::SupervisorOptions& options) {
-  if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
+struct ServeOptions {
+  launcher::SupervisorOptions local;
+  launcher::CandidateOptions host;
+};
+
+absl::Status RunLocalSupervisor(const Session& session,
+                                const launcher::SupervisorOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  absl::Status done = launcher::Supervise(*launcher, options);
-  if (done.ok() && session.json) session.Print({{"volume", options.volume}});
+  if (!launcher->record().on_hosts()) return launcher::Supervise(*launcher, options);
+  return launcher::Refused({"servers of this cluster run on its hosts", "",
+                            control::EnableCandidateCommand(options.volume)});
+}
+
+absl::Status RunSupervisor(const Session& session, ServeOptions options) {
+  const std::string& volume = options.local.volume;
+  if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
+  options.host.volume = volume;
+  absl::Status done = options.host.topology.empty()
+                          ? RunLocalSupervisor(session, options.local)
+                          : launcher::RunCandidate(options.host, session.LauncherOptions());
+  if (done.ok() && session.json) session.Print({{"volume", volume}});
   return done;
+}
+
+void AddCandidateOptions(CLI::App& verb, launcher::CandidateOptions& options) {
+  constexpr char kGroup[] = "On a host, without a cluster directory";
+  CLI::Option* topology = verb.add_option("--topology", options.topology, "Cluster file (TOML)")
+                              ->type_name("FILE")
+                              ->group(kGroup)
+                              ->excludes("--candidate")
+                              ->excludes("--detached");
+  const auto add = [&](const char* flag, const char* type, std::string& value, const char* help) {
+    return verb.add_option(flag, value, help)->type_name(type)->group(kGroup)->needs(topology);
+  };
+  topology->needs(add("--advertise", "HOST", options.advertise,
+                      "Name or address at which others reach this host"));
+  topology->needs(add("--secrets", "DIR", options.secrets_dir,
+                      "The server's ca.crt, tls.crt, tls.key and password"));
+  topology->needs(add("--state-dir", "DIR", options.state_dir,
+                      "Private directory for temporary files; created if needed"));
+  add("--tls", "DIR", options.tls_dir,
+      "A writer's ca.crt, tls.crt and tls.key, for the storage nodes");
+  add("--listen", "HOST:PORT", options.listen,
+      "Address of the mount's gRPC service (default: any port)");
+  add("--metrics", "HOST:PORT", options.metrics,
+      "Serve Prometheus metrics here, and the mount's at PORT + 100");
 }
 
 void AddSupervisor(CLI::App& app, Session& session) {
   CLI::App* verb =
       app.add_subcommand("serve", "Supervise a volume's database server in the foreground");
-  auto options = std::make_shared<launcher::SupervisorOptions>();
-  verb->add_option("VOLUME", options->volume, "Volume name")->required();
-  verb->add_option("--candidate", options->candidate,
+  auto options = std::make_shared<ServeOptions>();
+  verb->add_option("VOLUME", options->local.volume, "Volume name")->required();
+  verb->add_option("--candidate", options->local.candidate,
                    "Compute in whose zone to run the server (default: compute)");
-  verb->add_flag("--detached", options->detached, "Used by the commands that start supervisors")
+  verb->add_flag("--detached", options->local.detached,
+                 "Used by the commands that start supervisors")
       ->group("");
+  AddCandidateOptions(*verb, options->host);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunSupervisor(session, *options); };
   });

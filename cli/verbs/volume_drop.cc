@@ -16,6 +16,7 @@
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/servers.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
@@ -58,8 +59,8 @@ absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
 std::string WriterHere(const launcher::Launcher& launcher, const std::string& volume) {
   if (launcher.BenchVolume() == volume) return launcher::kBench;
   if (launcher::FindMount(launcher.dir(), volume)) return "its mount";
-  const auto server = launcher::LoadServer(launcher.dir(), volume);
-  if (server.ok() && !server->spec.stopped) return "its server";
+  const auto server = launcher::FindServerSpec(launcher, volume);
+  if (server.ok() && !server->stopped) return "its server";
   const launcher::ClusterRecord& record = launcher.record();
   const bool opened = volume == record.volume || std::ranges::count(record.clones, volume) > 0;
   const bool compute = opened && launcher.WriterState() != launcher::ProcessState::kDown;
@@ -95,8 +96,9 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
                       launcher::Command({"volume", "drop", options.name, "--force"}))});
   }
   if (dropped.ok() || absl::IsNotFound((*cluster)->Find(options.name).status())) {
-    if (absl::Status ended = launcher::ForgetServer(*launcher, options.name); !ended.ok())
-      return ended;
+    const auto forget =
+        launcher->record().on_hosts() ? launcher::ForgetServerOnHosts : launcher::ForgetServer;
+    if (absl::Status ended = forget(*launcher, options.name); !ended.ok()) return ended;
   }
   if (absl::IsNotFound(dropped)) return launcher::UnknownVolume(options.name);
   if (!dropped.ok()) {

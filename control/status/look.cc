@@ -11,6 +11,7 @@
 #include "control/mount_client.h"
 #include "control/status/node_answers.h"
 #include "control/status/repair_picture.h"
+#include "control/status/server_picture.h"
 #include "control/status/slow_nodes.h"
 #include "control/status/space_usage.h"
 #include "control/status/unhealthy_copies.h"
@@ -379,6 +380,11 @@ ClusterPicture Look(const Cluster& cluster, const LookOptions& options) {
   if (options.with_writers) {
     AddMounts(cluster, options, picture, times);
     AddWriters(cluster, options, picture, times);
+  }
+  for (VolumePicture& volume : picture.volumes) {
+    if (!answers.servers.contains(volume.name)) continue;
+    AddServerOnHosts(answers.servers.at(volume.name), CandidatesOf(picture.callers, volume.name),
+                     volume);
   }
   MarkSlowNodes(said, std::move(times), picture);
   repairs.AddHealth(picture);

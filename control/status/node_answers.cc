@@ -49,6 +49,7 @@ absl::Status SurveyHealth(const Cluster& cluster, const std::vector<NodePicture>
                           NodeAnswers& answers) {
   answers.survey = {};
   answers.deleted.clear();
+  answers.servers.clear();
   answers.errors.clear();
   const ClusterSpec& spec = cluster.spec();
   if (!spec.formed) return absl::OkStatus();
@@ -75,6 +76,14 @@ absl::Status SurveyHealth(const Cluster& cluster, const std::vector<NodePicture>
   const auto calls =
       std::make_shared<DescribedCalls>(answers.channels, std::move(all), std::move(reports));
   answers.survey = compute::Repairer(calls, options).Look();
+  if (cluster.supervisor() != nullptr) return absl::OkStatus();  // it has copies of the registers
+  auto servers = ListServerSpecs(calls, Duration::Seconds(2));
+  if (servers.ok()) {
+    answers.servers = *std::move(servers);
+  } else {
+    answers.errors.push_back(
+        absl::StrCat("database servers were not checked: ", servers.status().message()));
+  }
   return absl::OkStatus();
 }
 

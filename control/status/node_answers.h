@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -12,6 +13,7 @@
 #include "compute/repair/repairer.h"
 #include "control/admin_client.h"
 #include "control/cluster.h"
+#include "control/server_register.h"
 #include "control/status/picture.h"
 
 namespace hexad::compute {
@@ -27,9 +29,10 @@ struct NodeAnswers {
 
   AdminClient::Descriptions said;  // as the spec's nodes
   AdminClient::Names names;
-  compute::RepairState survey;      // empty until the cluster is formed
-  std::set<std::string> deleted;    // nodes that run without their directory
-  std::vector<std::string> errors;  // why the survey is incomplete
+  compute::RepairState survey;                // empty until the cluster is formed
+  std::set<std::string> deleted;              // nodes that run without their directory
+  std::map<std::string, ServerSpec> servers;  // by volume; only without a supervisor
+  std::vector<std::string> errors;            // why the survey is incomplete
 
   std::vector<std::pair<uint64_t, NodeState>> processes;  // with Supervisor::InstanceOf
   std::chrono::steady_clock::time_point described_at;

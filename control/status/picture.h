@@ -166,6 +166,7 @@ struct SupervisorPicture {
   std::string candidate;
   int pid = 0;
   bool active = false;
+  std::string phase = {};  // of a candidate on a host, which has no pid
 };
 
 struct ServerStatus {

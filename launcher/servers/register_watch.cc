@@ -23,6 +23,17 @@ control::ServerSpec RegisterWatch::latest() const {
   return latest_;
 }
 
+std::optional<absl::Status> RegisterWatch::last_read() const {
+  const absl::MutexLock lock(&mutex_);
+  return last_read_;
+}
+
+void RegisterWatch::Refresh() {
+  const absl::MutexLock lock(&mutex_);
+  is_due_ = true;
+  wake_.Signal();
+}
+
 bool RegisterWatch::has_storage() const {
   constexpr std::chrono::milliseconds kValidFor{2'500};
   static_assert(kValidFor < SupervisorCore::kStallTimeout, "an outage must not look like a hang");
@@ -44,9 +55,12 @@ void RegisterWatch::Run() {
         spec.ok() || absl::IsNotFound(spec.status()) || absl::IsDataLoss(spec.status());
     const absl::MutexLock lock(&mutex_);
     if (spec.ok()) latest_ = *spec;
+    if (absl::IsNotFound(spec.status())) latest_ = {};
+    last_read_ = spec.status();
     if (responded && (by_ballot || !needs_ballot_)) responded_ = Clock::now();
-    while (!stopping_ && wake_.WaitUntil(&mutex_, next)) {
+    while (!stopping_ && !is_due_ && wake_.WaitUntil(&mutex_, next)) {
     }
+    is_due_ = false;
     if (stopping_) return;
     by_ballot = needs_ballot_;
   }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <thread>
 
 #include "absl/base/thread_annotations.h"
@@ -17,7 +18,11 @@ class RegisterWatch {
   explicit RegisterWatch(control::ServerRegister source);
   ~RegisterWatch();
 
-  control::ServerSpec latest() const;  // of generation 0 until one was read
+  control::ServerSpec latest() const;  // of generation 0 until one was read, or if it is empty
+  // Of the latest read; nothing before the first has ended.
+  std::optional<absl::Status> last_read() const;
+  // Starts the next read at once.
+  void Refresh();
   // A quorum responded recently. Assumed for the first moments.
   bool has_storage() const;
   // While set, only a write quorum counts. Each check then costs the nodes two flushes.
@@ -34,6 +39,8 @@ class RegisterWatch {
   control::ServerSpec latest_ ABSL_GUARDED_BY(mutex_);
   Clock::time_point responded_ ABSL_GUARDED_BY(mutex_) = Clock::now();
   bool needs_ballot_ ABSL_GUARDED_BY(mutex_) = false;
+  std::optional<absl::Status> last_read_ ABSL_GUARDED_BY(mutex_);
+  bool is_due_ ABSL_GUARDED_BY(mutex_) = false;
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };

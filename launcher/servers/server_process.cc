@@ -63,24 +63,6 @@ void SignalIfRunning(const std::optional<ProcessIdentity>& target, int number) {
   if (target) Signal(*target, number).IgnoreError();
 }
 
-// Returns the mount point.
-absl::StatusOr<std::string> PrepareServerDirectories(const ClusterDir& dir,
-                                                     const Serving& serving) {
-  std::error_code error;
-  fs::remove_all(serving.temporary, error);
-  if (!error) fs::create_directories(serving.temporary, error);
-  if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + serving.temporary);
-  if (serving.user.empty()) return MountFolder(dir, serving.volume);
-  for (const char* folder : {kServerFolder, kServerTemporary}) {
-    fs::create_directories(folder, error);
-    for (const fs::path& made : {fs::path(folder).parent_path(), fs::path(folder)}) {
-      if (!error) fs::permissions(made, fs::perms(0755), error);
-    }
-    if (error) return absl::ErrnoToStatus(error.value(), absl::StrCat("cannot create ", folder));
-  }
-  return std::string(kServerFolder);
-}
-
 absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedServer& server) {
   const auto found = EngineOf(server);
   if (!found.ok()) return found.status();
@@ -91,7 +73,9 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
   if (!options.ok()) return options.status();
   Serving serving = ServingOf(dir, engine, server);
   serving.options = *std::move(options);
-  const auto folder = PrepareServerDirectories(dir, serving);
+  if (absl::Status made = PrepareServerDirectories(serving); !made.ok()) return made;
+  absl::StatusOr<std::string> folder = std::string(kServerFolder);
+  if (serving.user.empty()) folder = MountFolder(dir, server.volume);
   if (!folder.ok()) return folder.status();
   const auto command = CommandToServe(engine, serving);
   if (!command.ok()) return command.status();
@@ -130,12 +114,32 @@ absl::Status CheckServerPortFree(const SavedServer& server) {
        "choose another one: " + Command({server.spec.engine, server.volume, "--port", "PORT"})});
 }
 
+std::string ServerUser(const Engine& engine) {
+  if (geteuid() != 0) return "";
+  // mariadb-server-core creates no user.
+  return getpwnam(engine.user.c_str()) != nullptr ? engine.user : "nobody";
+}
+
+absl::Status PrepareServerDirectories(const Serving& serving) {
+  std::error_code error;
+  fs::remove_all(serving.temporary, error);
+  if (!error) fs::create_directories(serving.temporary, error);
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + serving.temporary);
+  if (serving.user.empty()) return absl::OkStatus();
+  for (const char* folder : {kServerFolder, kServerTemporary}) {
+    fs::create_directories(folder, error);
+    for (const fs::path& made : {fs::path(folder).parent_path(), fs::path(folder)}) {
+      if (!error) fs::permissions(made, fs::perms(0755), error);
+    }
+    if (error) return absl::ErrnoToStatus(error.value(), absl::StrCat("cannot create ", folder));
+  }
+  return absl::OkStatus();
+}
+
 Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer& server) {
   Serving serving;
   serving.volume = server.volume;
-  // mariadb-server-core creates no user.
-  if (geteuid() == 0)
-    serving.user = getpwnam(engine.user.c_str()) != nullptr ? engine.user : "nobody";
+  serving.user = ServerUser(engine);
   serving.temporary = dir.temporary_folder(server.volume);
   serving.recipe_dir = dir.server_folder(server.volume) + "/recipe";
   serving.port = server.spec.port;
@@ -181,13 +185,13 @@ absl::Status RotateLog(const std::string& log) {
   return WriteFileAtomically(log + ".1", tail, 0600);
 }
 
-ServerProcess::ServerProcess(const ClusterDir& dir, const Engine& engine, const SavedServer& server,
+ServerProcess::ServerProcess(const Engine& engine, Serving serving, MountFiles files,
                              ProcessIdentity mount)
     : engine_(engine),
-      port_(server.spec.port),
+      serving_(std::move(serving)),
       mount_(std::move(mount)),
-      log_(dir.log_file(server.volume)),
-      epoch_file_(EpochFile(dir, server.volume)) {}
+      log_(std::move(files.log)),
+      epoch_file_(std::move(files.epoch)) {}
 
 // Everything in it will be killed, so it must be the mount's own. That is certain once a private mount
 // has mounted its volume.
@@ -273,7 +277,7 @@ void ServerProcess::PollProbe(bool has_served, size_t log_bytes) {
     if (has_served ? now - probe_sent_ < interval : !startup_probes_.IsDue(now, log_bytes)) return;
     idle_mark_ = IdleMark();
     probe_sent_ = now;
-    probe_.emplace(engine_, port_);
+    probe_.emplace(engine_, serving_);
   }
   if (const auto greeting = probe_->Poll()) {
     probe_.reset();
@@ -311,6 +315,11 @@ void ServerProcess::Stop() {
   if (!keeper_) keeper_ = FirstChild(mount_);
   if (!keeper_) return KillMount();
   SignalIfRunning(keeper_, engine_.stop_signal);
+  Resume();
+}
+
+void ServerProcess::StopMount() {
+  SignalIfRunning(mount_, SIGTERM);
   Resume();
 }
 

@@ -22,6 +22,10 @@ namespace hexad::launcher {
 absl::StatusOr<const Engine*> EngineOf(const SavedServer& server);
 absl::Status CheckInstalled(const Engine& engine);
 absl::Status CheckServerPortFree(const SavedServer& server);
+// Empty unless this process is root.
+std::string ServerUser(const Engine& engine);
+// Empties the server's temporary directory, and creates the mount points that root's servers use.
+absl::Status PrepareServerDirectories(const Serving& serving);
 // Without the options.
 Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer& server);
 
@@ -33,24 +37,31 @@ absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const Sav
 // the file itself, because a pipe would block it while its supervisor is down.
 absl::Status RotateLog(const std::string& log);
 
+struct MountFiles {
+  std::string log;
+  std::string epoch;
+};
+
 class ServerProcess {
  public:
-  ServerProcess(const ClusterDir& dir, const Engine& engine, const SavedServer& server,
-                ProcessIdentity mount);
+  ServerProcess(const Engine& engine, Serving serving, MountFiles files, ProcessIdentity mount);
 
   const Engine& engine() const { return engine_; }
+  const Serving& serving() const { return serving_; }
   const ProcessIdentity& mount() const { return mount_; }
   // Whether no process of this run is left. Kills those that have outlived mount and keeper.
   bool HasExited();
-  // REQUIRES: the server has served.
+  // REQUIRES: the epoch file is this mount's, which is certain once the server has served.
   void NoteEpoch();
   bool has_lease() const { return epoch_.has_value(); }  // as of the last NoteEpoch
+  const std::optional<EpochId>& epoch() const { return epoch_; }
   // The epoch whose lease may be returned. Nothing if it is unknown, or a process of this run is left.
   std::optional<EpochId> FinishedEpoch() { return HasExited() ? epoch_ : std::nullopt; }
   // Never blocks.
   ServerHealth CheckHealth(bool has_served);
 
   void Stop();
+  void StopMount();  // REQUIRES: it runs with --stop-signal. Unlike Stop, this also ends a standby.
   void KillServer();
   void KillMount();
 
@@ -66,7 +77,7 @@ class ServerProcess {
   void Resume() const;
 
   const Engine& engine_;
-  const int port_;
+  const Serving serving_;
   const ProcessIdentity mount_;
   const std::string log_;
   const std::string epoch_file_;

@@ -23,8 +23,6 @@
 namespace hexad::launcher {
 namespace {
 
-constexpr uint32_t kServerPageSize = 8192;  // PostgreSQL's, and half of InnoDB's
-
 template <class Function>
 auto WithClusterLock(Launcher& launcher, const Function& function) -> decltype(function()) {
   const auto lock = launcher.Lock();
@@ -209,6 +207,8 @@ absl::StatusOr<SavedServer> HoldServerDown(Launcher& launcher, const std::string
   return server;
 }
 
+}  // namespace
+
 absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
                                    const absl::Status& cause) {
   const Story story = StoryOf(cause);
@@ -220,8 +220,6 @@ absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
                            : "undo the backtrack: " + Command({"backtrack", server.volume, "--to",
                                                                absl::StrCat(undo)})});
 }
-
-}  // namespace
 
 absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& request) {
   const pid_t earlier = DescribeMount(launcher.dir(), request.volume).process.pid;
@@ -354,6 +352,7 @@ absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const st
   if (const auto known = LoadServer(launcher.dir(), volume); known.ok() && !known->spec.stopped) {
     auto server = HoldServerDown(launcher, volume, hold);
     if (!server.ok()) return server.status();
+    result.address = server->address();
     result.server = *std::move(server);
     result.stop_us = control::MicrosSince(began);
   }

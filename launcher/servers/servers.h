@@ -15,6 +15,8 @@
 
 namespace hexad::launcher {
 
+inline constexpr uint32_t kServerPageSize = 8192;  // PostgreSQL's, and half of InnoDB's
+
 struct ServerRequest {
   std::string engine;
   std::string volume;            // created if it does not exist
@@ -47,6 +49,7 @@ absl::Status StopServers(Launcher& launcher);
 struct BacktrackResult {
   v1::BacktrackAnswer volume = {};
   std::optional<SavedServer> server = {};  // if one was restarted
+  std::string address = {};                // where it serves now
   uint64_t stop_us = 0;
   uint64_t start_us = 0;
 };
@@ -54,5 +57,9 @@ struct BacktrackResult {
 // backtrack fails or this process dies.
 absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const std::string& volume,
                                                     const v1::Target& target);
+
+// `undo` is the LSN to return to, or 0.
+absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
+                                   const absl::Status& cause);
 
 }  // namespace hexad::launcher

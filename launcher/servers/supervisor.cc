@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <future>
 #include <memory>
 #include <optional>
 #include <thread>
@@ -14,48 +13,24 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "compute/engine.h"
 #include "launcher/fault_journal.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
 #include "launcher/servers/file_lock.h"
+#include "launcher/servers/lease_return.h"
 #include "launcher/servers/local_supervisors.h"
 #include "launcher/servers/mount_exit.h"
 #include "launcher/servers/register_watch.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
 #include "launcher/servers/supervisor_core.h"
+#include "launcher/servers/supervisor_times.h"
 
 namespace hexad::launcher {
 namespace {
 
-constexpr Millis kSteadyTick{100};
-constexpr Millis kTransitionTick{10};
-constexpr Millis kIncidentShownFor{600'000};
 constexpr Millis kPortReleaseTimeout{1'000};
-
-Millis MonotonicMillis() {
-  return std::chrono::duration_cast<Millis>(std::chrono::steady_clock::now().time_since_epoch());
-}
-
-const char* DescribeExit(SupervisorCore::Exit why) {
-  switch (why) {
-    case SupervisorCore::Exit::kStopped:
-      return "stopped";
-    case SupervisorCore::Exit::kIgnoredStop:
-      return "did not stop in time and was killed";
-    case SupervisorCore::Exit::kCrashed:
-      return "exited unexpectedly";
-    case SupervisorCore::Exit::kHung:
-      return "hung and was killed";
-    case SupervisorCore::Exit::kCutOff:
-      return "was cut off from its storage nodes and was killed";
-    case SupervisorCore::Exit::kStartFailed:
-      return "exited during startup";
-  }
-  return "";
-}
 
 // Otherwise the console would show a restarted server as killed or paused until the next command.
 absl::Status EndInjectedFaults(const ClusterDir& dir, const std::string& volume) {
@@ -137,25 +112,8 @@ class SupervisorLoop {
     return control::Connections(std::move(nodes));
   }
 
-  // A killed mount cannot return its lease. If this fails too, the next mount waits for the expiry.
   void ReturnLease(ServerProcess& exited) {
-    if (!AwaitLeaseReturn(Millis(0))) return;
-    const std::optional<EpochId> epoch = exited.FinishedEpoch();
-    if (!epoch) return;
-    lease_return_ = std::async(
-        std::launch::async, [nodes = ZoneConnections(), volume = volume_, epoch]() -> absl::Status {
-          const auto cluster = nodes.ConnectEngine();
-          if (!cluster.ok()) return cluster.status();
-          return (*cluster)->ReturnLease(volume, *epoch);
-        });
-    AwaitLeaseReturn(SupervisorCore::kStandbyDelay);
-  }
-
-  bool AwaitLeaseReturn(Millis timeout) {
-    if (!lease_return_.valid()) return true;
-    if (lease_return_.wait_for(timeout) != std::future_status::ready) return false;
-    Warn(lease_return_.get());
-    return true;
+    Warn(lease_return_.Send(ZoneConnections(), volume_, exited));
   }
 
   void FollowSpec() {
@@ -212,7 +170,9 @@ class SupervisorLoop {
                                        const ProcessIdentity& mount) {
     const Engine* engine = FindEngine(engine_name);
     if (engine == nullptr) return nullptr;
-    return std::make_unique<ServerProcess>(dir(), *engine, server_, mount);
+    return std::make_unique<ServerProcess>(
+        *engine, ServingOf(dir(), *engine, server_),
+        MountFiles{dir().log_file(volume_), EpochFile(dir(), volume_)}, mount);
   }
 
   // So that we can return the lease of a mount that is killed together with its supervisor.
@@ -314,7 +274,7 @@ class SupervisorLoop {
   std::unique_ptr<ServerProcess> process_;       // that we are responsible for
   std::unique_ptr<ServerProcess> peer_process_;  // that another candidate is responsible for
   std::filesystem::file_time_type record_written_;
-  std::future<absl::Status> lease_return_;
+  LeaseReturn lease_return_;
   SupervisorReport report_;
   std::string published_;
   Millis port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;

@@ -21,6 +21,7 @@ SupervisorCore::Action SupervisorCore::Step(const ServerObservation& seen, Time 
   }
   vacant_since_.reset();
   if (!run_) run_ = Run{.began = now};
+  if (seen.health == ServerHealth::kStandby && !run_->ending) run_ = Run{.began = now};
   run_->has_served = seen.has_served;
   // Time that this process did not observe is no evidence against the server.
   if (was_paused) run_->responded = run_->active = run_->connected = now;
@@ -63,6 +64,8 @@ SupervisorCore::Action SupervisorCore::StepRunning(const ServerObservation& seen
   if (now - run_->connected >= kCutOffTimeout) return End(Exit::kCutOff, Action::kKillMount, now);
   if (seen.health == ServerHealth::kServing) {
     phase_ = ServerPhase::kServing;
+  } else if (seen.health == ServerHealth::kStandby) {
+    phase_ = ServerPhase::kIdle;
   } else {
     const bool starts = !seen.has_served || seen.health == ServerHealth::kRecovering;
     phase_ = starts ? ServerPhase::kStarting : ServerPhase::kUnresponsive;
@@ -78,7 +81,9 @@ SupervisorCore::Action SupervisorCore::StepEnding(const ServerObservation& seen,
   }
   const bool is_frozen =
       seen.health == ServerHealth::kFrozen && now - run_->active >= kStallTimeout;
-  if (is_frozen || (run_->last_signal == Action::kKillServer && waited >= kFlushTimeout)) {
+  const bool lingers = seen.health == ServerHealth::kStandby && waited >= kStandbyStopTimeout;
+  if (is_frozen || lingers ||
+      (run_->last_signal == Action::kKillServer && waited >= kFlushTimeout)) {
     return End(*run_->ending, Action::kKillMount, now);
   }
   return Action::kNone;
@@ -105,6 +110,24 @@ SupervisorCore::Exit SupervisorCore::Exited(Time now, bool refused) {
     start_at_ = now + kFirstBackoff;  // it serves between its crashes, so this delay does not grow
   }
   return why;
+}
+
+const char* DescribeExit(SupervisorCore::Exit why) {
+  switch (why) {
+    case SupervisorCore::Exit::kStopped:
+      return "stopped";
+    case SupervisorCore::Exit::kIgnoredStop:
+      return "did not stop in time and was killed";
+    case SupervisorCore::Exit::kCrashed:
+      return "exited unexpectedly";
+    case SupervisorCore::Exit::kHung:
+      return "hung and was killed";
+    case SupervisorCore::Exit::kCutOff:
+      return "was cut off from its storage nodes and was killed";
+    case SupervisorCore::Exit::kStartFailed:
+      return "exited during startup";
+  }
+  return "";
 }
 
 }  // namespace hexad::launcher

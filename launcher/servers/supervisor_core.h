@@ -21,6 +21,7 @@ enum class ServerHealth {
   kSilent,      // it does not respond, and may be busy
   kStalled,     // it does not respond, uses no CPU, and is not waiting for its mount
   kFrozen,      // its mount is paused
+  kStandby,     // its mount waits for the volume, so it has not been started
 };
 
 struct ServerObservation {
@@ -54,6 +55,7 @@ class SupervisorCore {
   static constexpr Time kSilenceTimeout{30'000};
   static constexpr Time kStartTimeout{600'000};  // without progress
   static constexpr Time kCutOffTimeout{5'000};
+  static constexpr Time kStandbyStopTimeout{1'000};  // it may be waiting for unreachable nodes
   static constexpr Time kStopOverdueAfter{5'000};
   static constexpr Time kStopTimeout{30'000};
   static constexpr Time kFlushTimeout{15'000};  // for the mount of a killed server
@@ -93,5 +95,8 @@ class SupervisorCore {
   Time backoff_{};  // zero unless the last start failed
   Time start_at_{};
 };
+
+// Completes "The server ...".
+const char* DescribeExit(SupervisorCore::Exit why);
 
 }  // namespace hexad::launcher

@@ -117,6 +117,14 @@ class Unknown(page_case.PageCase):
         self.page.press("w")
         self.page.expect("#menu-command", "hexad kill files")
 
+    def test_names_the_hosts_of_a_server(self):
+        def served(name, data):
+            server = {"engine": "redis", "hosts": "h1 serving, h2 standby"}
+            return {**data, "volume": {**data["volume"], **server}} if name == "state" else data
+
+        self.open(edit=served)
+        self.page.expect("#writer", "redis: h1 serving, h2 standby")
+
     def test_works_without_a_history(self):
         self.open(simulated_cluster.Options(minutes=0),
                   edit=lambda name, data: {**data, "epochs": []} if name == "history" else data)

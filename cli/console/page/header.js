@@ -7,7 +7,8 @@ import {drawOn} from './redraw.js';
 const NO_TOKEN = 'This page may not look at the cluster: its address lacks the token, or the console was started '
   + 'again. Run hexad console, and open the address that it prints.';
 
-function writerText({writer, writer_name: name}) {
+function writerText({writer, writer_name: name, engine, hosts}) {
+  if (engine && hosts) return `${engine}: ${hosts}`;
   return writer === 'up' ? name ?? 'up' : writer ?? DASH;
 }
 

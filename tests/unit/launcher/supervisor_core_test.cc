@@ -148,6 +148,33 @@ TEST_F(Supervision, ANewGenerationInterruptsAStartWithoutFailingIt) {
   EXPECT_FALSE(core_.start_failed());
 }
 
+TEST_F(Supervision, AStandbyWaitsForeverAndThenGetsTheFullStartTimeout) {
+  Observe(ServerHealth::kStandby);
+  EXPECT_EQ(Until(Action::kNone), kNever);
+  EXPECT_EQ(core_.phase(), ServerPhase::kIdle);
+  Observe(ServerHealth::kStandby);
+  seen_.health = ServerHealth::kSilent;
+  EXPECT_EQ(Until(Action::kKillMount), 600'000);
+}
+
+TEST_F(Supervision, StandingByDoesNotEndTheBackoff) {
+  for (const int64_t delay : {250, 500, 1'000}) {
+    Observe(ServerHealth::kStandby);
+    Observe(ServerHealth::kRecovering);
+    EXPECT_EQ(Exited(), Exit::kStartFailed);
+    EXPECT_EQ(Until(Action::kStart), delay);
+  }
+}
+
+TEST_F(Supervision, KillsAStandbyThatDoesNotStop) {
+  Observe(ServerHealth::kStandby);
+  ++seen_.generation;
+  EXPECT_EQ(Until(Action::kStop), 0);
+  EXPECT_EQ(Until(Action::kKillMount), 1'000);
+  EXPECT_EQ(Exited(), Exit::kStopped);
+  EXPECT_FALSE(core_.start_failed());
+}
+
 TEST_F(Supervision, ASecondSupervisorActsOnlyOnAVacantVolume) {
   seen_.is_preferred = false;
   seen_.holder = Holder::kOther;

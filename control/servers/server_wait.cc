@@ -1,0 +1,140 @@
+#include "control/servers/server_wait.h"
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "control/callers.h"
+
+namespace hexad::control {
+namespace {
+
+constexpr Millis kListCandidatesTimeout{1'000};
+constexpr Millis kCandidatePollInterval{50};
+constexpr Millis kServerProgressInterval{5'000};
+constexpr Millis kServerStartTimeout{600'000};
+constexpr Millis kServerStopTimeout{60'000};
+
+// Tells the user every few seconds what the active candidate does.
+class ServerWaitProgress {
+ public:
+  ServerWaitProgress(const Cluster& cluster, std::string volume)
+      : cluster_(cluster), volume_(std::move(volume)) {}
+
+  Millis waited() const {
+    return std::chrono::duration_cast<Millis>(std::chrono::steady_clock::now() - began_);
+  }
+
+  void Pause(const std::vector<Candidate>& candidates) {
+    std::this_thread::sleep_for(kCandidatePollInterval);
+    if (waited() - told_ < kServerProgressInterval) return;
+    told_ = waited();
+    const Candidate* active = ActiveCandidateOf(candidates);
+    cluster_.progress().say(absl::StrCat(
+        "waiting for the server of volume ", volume_, ": ",
+        active == nullptr ? "no host has the volume"
+                          : absl::StrCat(NameOf(active->phase), " on ", active->name)));
+  }
+
+ private:
+  const Cluster& cluster_;
+  const std::string volume_;
+  const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+  Millis told_{0};
+};
+
+}  // namespace
+
+absl::StatusOr<std::vector<Candidate>> ListCandidates(const Cluster& cluster,
+                                                      const std::string& volume) {
+  const auto callers = ListCallers(cluster, kListCandidatesTimeout);
+  if (!callers.ok()) return callers.status();
+  return CandidatesOf(*callers, volume);
+}
+
+absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates, Millis waited) {
+  const Candidate* active = ActiveCandidateOf(candidates, goal_.min_epoch);
+  const auto is_current = [this](const Candidate& one) {
+    return one.generation == goal_.generation;
+  };
+  if (!candidates.empty()) had_candidate_ = waited;
+  if (ActiveCandidateOf(candidates) != nullptr) progressed_ = waited;
+  if (active != nullptr && active->phase == CandidatePhase::kServing && is_current(*active)) {
+    const bool is_settled = std::ranges::all_of(candidates, [&](const Candidate& one) {
+      const bool waits =
+          one.phase == CandidatePhase::kStandby || one.phase == CandidatePhase::kFailed;
+      return &one == active || (is_current(one) && waits);
+    });
+    return (is_settled && candidates.size() >= goal_.candidates) ||
+           waited - lacked_server_ >= kStandbyTimeout;
+  }
+  lacked_server_ = waited;
+  const std::string what = absl::StrCat("the server of volume ", goal_.volume, " is not running");
+  if (candidates.empty()) {
+    if (waited - had_candidate_ < kNoCandidateTimeout) return false;
+    return Failed(absl::StatusCode::kNotFound,
+                  {what, "its settings are saved, but no host runs hexad serve for it",
+                   EnableCandidateCommand(goal_.volume)});
+  }
+  if (std::ranges::all_of(candidates, [&](const Candidate& one) {
+        return is_current(one) && !one.failure.what.empty();
+      })) {
+    return Failed(absl::StatusCode::kFailedPrecondition, candidates.front().failure);
+  }
+  if (waited - progressed_ < kNoProgressTimeout) return false;
+  return Failed(absl::StatusCode::kUnavailable,
+                {what, "its hosts lack a write quorum, or the volume has another writer",
+                 Command({"doctor"})});
+}
+
+absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, const StartGoal& goal) {
+  StartJudge judge(goal);
+  ServerWaitProgress progress(cluster, goal.volume);
+  ServerRegister source(cluster, goal.volume);
+  std::vector<Candidate> candidates;
+  const auto poll = [&]() -> absl::StatusOr<bool> {
+    const auto spec = source.Read();
+    if (absl::IsNotFound(spec.status()) || (spec.ok() && spec->generation != goal.generation)) {
+      return Failed(
+          absl::StatusCode::kAborted,
+          {"another command changed the server of volume " + goal.volume, "", Command({"status"})});
+    }
+    auto listed = ListCandidates(cluster, goal.volume);
+    if (!listed.ok()) return listed.status();
+    candidates = *std::move(listed);
+    auto verdict = judge.Judge(candidates, progress.waited());
+    if (verdict.ok() && !*verdict) progress.Pause(candidates);
+    return verdict;
+  };
+  absl::Status done =
+      WaitUntil({"the server of volume " + goal.volume + " to accept connections",
+                 kServerStartTimeout, Command({"status"}), cluster.progress().interrupted},
+                poll);
+  if (!done.ok()) return done;
+  const auto active = candidates.begin() + (ActiveCandidateOf(candidates) - candidates.data());
+  std::rotate(candidates.begin(), active, active + 1);
+  return candidates;
+}
+
+absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume) {
+  ServerWaitProgress progress(cluster, volume);
+  const auto spec = ServerRegister(cluster, volume).Read();
+  if (!spec.ok() && !absl::IsNotFound(spec.status())) return spec.status();
+  // A standby that has not seen the change yet would take over.
+  const auto has_stopped = [generation = spec.ok() ? spec->generation : 0](const Candidate& one) {
+    return one.generation == generation && one.phase == CandidatePhase::kIdle;
+  };
+  return WaitUntil({"the server of volume " + volume + " to stop", kServerStopTimeout,
+                    Command({"status"}), cluster.progress().interrupted},
+                   [&]() -> absl::StatusOr<bool> {
+                     const auto candidates = ListCandidates(cluster, volume);
+                     if (!candidates.ok()) return candidates.status();
+                     if (std::ranges::all_of(*candidates, has_stopped)) return true;
+                     progress.Pause(*candidates);
+                     return false;
+                   });
+}
+
+}  // namespace hexad::control

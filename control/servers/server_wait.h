@@ -1,0 +1,55 @@
+// Waits until the candidates on a cluster's hosts have followed a change of a server's register.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "control/base/wait.h"
+#include "control/cluster.h"
+#include "control/server_register.h"
+#include "control/servers/candidates.h"
+
+namespace hexad::control {
+
+absl::StatusOr<std::vector<Candidate>> ListCandidates(const Cluster& cluster,
+                                                      const std::string& volume);
+
+struct StartGoal {
+  std::string volume;
+  uint64_t generation = 0;
+  uint32_t min_epoch = 0;  // a server of an earlier epoch has been fenced
+  size_t candidates = 0;   // how many are expected, if that is known
+};
+
+// Decides when a start has succeeded or failed. No clock or I/O.
+class StartJudge {
+ public:
+  static constexpr Millis kNoCandidateTimeout{5'000};
+  static constexpr Millis kNoProgressTimeout{20'000};  // several leases
+  static constexpr Millis kStandbyTimeout{3'000};
+
+  explicit StartJudge(StartGoal goal) : goal_(std::move(goal)) {}
+
+  // True once a server responds, and the others stand by or have had time to. `waited` starts at 0.
+  //   FAILED_PRECONDITION  every candidate has failed to start this generation
+  //   NOT_FOUND            there is no candidate
+  //   UNAVAILABLE          none gets the volume
+  absl::StatusOr<bool> Judge(const std::vector<Candidate>& candidates, Millis waited);
+
+ private:
+  StartGoal goal_;
+  Millis had_candidate_{0};
+  Millis progressed_{0};
+  Millis lacked_server_{0};
+};
+
+// Returns the candidates, the serving one first. Besides StartJudge's errors: ABORTED if another
+// command changes the register.
+absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, const StartGoal& goal);
+// Until every candidate that is heard has released the volume. One that is cut off loses its lease.
+absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume);
+
+}  // namespace hexad::control

@@ -1,0 +1,43 @@
+#include "launcher/servers/hosts/candidate_metrics.h"
+
+#include <utility>
+
+#include "metrics/metrics_server.h"
+
+namespace hexad::launcher {
+
+struct CandidateMetrics::Series {
+  using Gauges = prometheus::Family<prometheus::Gauge>;
+
+  std::unique_ptr<metrics::MetricsServer> server;
+  metrics::Labels labels;
+  Gauges& up = server->GaugeFamily("hexad_server_up", "1 if this host's database server responds");
+  Gauges& wanted =
+      server->GaugeFamily("hexad_server_wanted", "1 if the server should run on some host");
+  Gauges& standby =
+      server->GaugeFamily("hexad_server_standby", "1 if this host waits to take over");
+  prometheus::Counter& failures = server->Counter(
+      "hexad_server_failures_total", "Failed starts, crashes and hangs on this host", labels);
+};
+
+absl::StatusOr<std::unique_ptr<CandidateMetrics>> CandidateMetrics::Start(
+    const std::string& address, const std::string& volume) {
+  auto server = metrics::MetricsServer::Start(address);
+  if (!server.ok()) return server.status();
+  auto series = std::make_unique<Series>(Series{*std::move(server), {{"volume", volume}}});
+  return std::unique_ptr<CandidateMetrics>(new CandidateMetrics(std::move(series)));
+}
+
+CandidateMetrics::CandidateMetrics(std::unique_ptr<Series> series) : series_(std::move(series)) {}
+
+CandidateMetrics::~CandidateMetrics() = default;
+
+void CandidateMetrics::Set(control::CandidatePhase phase, bool wanted) {
+  series_->up.Add(series_->labels).Set(phase == control::CandidatePhase::kServing ? 1 : 0);
+  series_->standby.Add(series_->labels).Set(phase == control::CandidatePhase::kStandby ? 1 : 0);
+  series_->wanted.Add(series_->labels).Set(wanted ? 1 : 0);
+}
+
+void CandidateMetrics::CountFailure() { series_->failures.Increment(); }
+
+}  // namespace hexad::launcher

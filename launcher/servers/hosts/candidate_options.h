@@ -1,0 +1,22 @@
+// The arguments of `hexad serve` on a host.
+#pragma once
+
+#include <string>
+
+namespace hexad::launcher {
+
+// The mount serves its metrics this far above the candidate's port.
+inline constexpr int kMountMetricsOffset = 100;
+
+struct CandidateOptions {
+  std::string volume = {};
+  std::string topology = {};     // the cluster file
+  std::string tls_dir = {};      // for Hexad's own connections; empty: plaintext
+  std::string secrets_dir = {};  // Serving::secrets_dir
+  std::string advertise = {};    // this host's name or address; IPv6 without brackets
+  std::string state_dir = {};    // private to this candidate; it need not survive a reboot
+  std::string listen = {};       // HOST:PORT of the mount's gRPC service; empty: any port
+  std::string metrics = {};      // HOST:PORT; empty: none
+};
+
+}  // namespace hexad::launcher

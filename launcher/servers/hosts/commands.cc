@@ -1,0 +1,264 @@
+#include "launcher/servers/hosts/commands.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "control/base/micros_since.h"
+#include "control/callers.h"
+#include "control/mount_client.h"
+#include "control/servers/server_wait.h"
+#include "control/time_travel.h"
+#include "control/volume_view.h"
+#include "launcher/servers/hosts/host_spec.h"
+#include "launcher/servers/server_process.h"
+#include "launcher/volumes.h"
+
+namespace hexad::launcher {
+namespace {
+
+using control::Candidate;
+using control::ServerRegister;
+using control::ServerSpec;
+
+// The default spec, which is stopped, if the volume has no server.
+absl::StatusOr<ServerSpec> ReadSpecOrNone(const control::Cluster& cluster,
+                                          const std::string& volume) {
+  auto spec = ServerRegister(cluster, volume).Read();
+  return absl::IsNotFound(spec.status()) ? ServerSpec() : spec;
+}
+
+// A new generation then ends their backoff.
+bool AreBackingOff(const std::vector<Candidate>& candidates) {
+  return std::ranges::count(candidates, control::CandidatePhase::kServing, &Candidate::phase) ==
+             0 &&
+         std::ranges::any_of(candidates,
+                             [](const Candidate& one) { return !one.failure.what.empty(); });
+}
+
+// REQUIRES: the first candidate serves.
+ServerOnHosts DescribeServerOnHosts(const Launcher& launcher, const SavedServer& server,
+                                    const Engine& engine,
+                                    const std::vector<Candidate>& candidates) {
+  RemoteServer remote{.hosts = {}, .port = server.spec.port, .dir = launcher.dir().shown()};
+  std::vector<std::string> standbys;
+  for (const Candidate& candidate : candidates) {
+    remote.hosts.push_back(candidate.name);
+    if (candidate.phase == control::CandidatePhase::kStandby) standbys.push_back(candidate.name);
+    if (candidate.phase == control::CandidatePhase::kFailed) {
+      launcher.options().say(
+          absl::StrCat("warning: ", candidate.failure.what, ".  Next: ", candidate.failure.next));
+    }
+  }
+  const Candidate& active = candidates.front();
+  if (!active.notice.empty()) launcher.options().say(active.notice);
+  std::string others = standbys.empty() ? "no host stands by" : standbys.back() + " stands by";
+  if (standbys.size() > 1) {
+    others = absl::StrCat(absl::StrJoin(standbys.begin(), standbys.end() - 1, ", "), " and ",
+                          standbys.back(), " stand by");
+  }
+  return {.volume = server.volume,
+          .engine = engine.name,
+          .address = active.Address(server.spec.port),
+          .summary = absl::StrCat(engine.title, " serves on ", active.name, "; ", others),
+          .connect = engine.connect_tls(remote)};
+}
+
+absl::Status RestoreSpecOnHosts(Launcher& launcher, const std::string& volume, ServerSpec before,
+                                const ServerSpec& failed) {
+  const control::Cluster cluster = launcher.cluster();
+  before.generation = failed.generation;
+  if (before.engine.empty()) before.engine = failed.engine;
+  const auto restored = ServerRegister(cluster, volume).Advance(before);
+  if (!restored.ok()) return restored.status();
+  if (restored->stopped) return control::AwaitNoServer(cluster, volume);
+  launcher.options().say(
+      "the server failed to start with these settings; restoring the previous ones");
+  return control::AwaitServing(cluster, {volume, restored->generation}).status();
+}
+
+struct SpecChange {
+  ServerSpec before;
+  ServerSpec after;
+  bool has_new_settings = false;
+};
+
+absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerRequest& request) {
+  constexpr Duration kListTimeout = Duration::Seconds(3);
+  const control::Cluster cluster = launcher.cluster();
+  const auto nodes = cluster.ConnectNodes();
+  if (!nodes.ok()) return nodes.status();
+  const auto all = control::ListServerSpecs(*nodes, kListTimeout);
+  if (!all.ok()) return all.status();
+  auto before = ReadSpecOrNone(cluster, request.volume);
+  if (absl::IsDataLoss(before.status())) before = ServerSpec();  // this command repairs it
+  if (!before.ok()) return before.status();
+  auto after = PlanServerOnHosts(*before, request, *all);
+  if (!after.ok()) return after.status();
+  const auto engine = cluster.ConnectEngine();
+  if (!engine.ok()) return engine.status();
+  compute::CreateOptions pages;
+  pages.page_size = kServerPageSize;
+  if (absl::Status made = EnsureVolume(launcher, **engine, request.volume, pages); !made.ok())
+    return made;
+  const auto candidates = control::ListCandidates(cluster, request.volume);
+  if (!candidates.ok()) return candidates.status();
+  const bool differs = *after != *before;
+  if (differs || request.restart || AreBackingOff(*candidates)) {
+    after = ServerRegister(cluster, request.volume).Advance(*after);
+  }
+  if (!after.ok()) return after.status();
+  return SpecChange{*std::move(before), *std::move(after), differs};
+}
+
+absl::StatusOr<ServerOnHosts> AwaitServerOnHosts(Launcher& launcher, const SavedServer& server,
+                                                 size_t expected) {
+  const auto engine = EngineOf(server);
+  if (!engine.ok()) return engine.status();
+  const auto candidates = control::AwaitServing(
+      launcher.cluster(),
+      {.volume = server.volume, .generation = server.spec.generation, .candidates = expected});
+  if (!candidates.ok()) return candidates.status();
+  return DescribeServerOnHosts(launcher, server, **engine, *candidates);
+}
+
+// Only a server is restarted after it was fenced.
+absl::Status CheckNoMountOnHosts(const control::Cluster& cluster, const std::string& volume) {
+  constexpr control::Millis kFindMountTimeout{2'000};
+  auto callers = control::ListCallers(cluster, kFindMountTimeout);
+  if (!callers.ok()) return callers.status();
+  const std::vector<Candidate> candidates = control::CandidatesOf(*callers, volume);
+  if (std::ranges::any_of(candidates, &Candidate::is_active)) return absl::OkStatus();
+  std::erase_if(*callers, [&](const proto::Caller& caller) {
+    return caller.volume != volume || !caller.connected;
+  });
+  const auto mounts = control::DescribeMounts(cluster, *callers, kFindMountTimeout);
+  const control::MountReport* writer = control::WritingMount(mounts, volume);
+  // A candidate's mount, whose candidate has not reported the takeover yet.
+  if (writer == nullptr || writer->description->directory() == kServerFolder)
+    return absl::OkStatus();
+  return Failed(
+      absl::StatusCode::kFailedPrecondition,
+      {absl::StrCat("volume ", volume, " is mounted at ", writer->description->directory(), " on ",
+                    writer->caller.host),
+       "a backtrack would change files while programs have them open", "unmount it there"});
+}
+
+// Returns its address.
+absl::StatusOr<std::string> AwaitSuccessor(const control::Cluster& cluster, SavedServer& server) {
+  // The backtrack's epoch, or already the successor's.
+  const auto view = control::VolumeView::Of(cluster, server.volume);
+  if (!view.ok()) return view.status();
+  auto candidates = control::ListCandidates(cluster, server.volume);
+  if (!candidates.ok()) return candidates.status();
+  const auto has_failed = [](const Candidate& one) { return !one.failure.what.empty(); };
+  if (!candidates->empty() && std::ranges::all_of(*candidates, has_failed)) {
+    const auto retried = ServerRegister(cluster, server.volume).Advance(server.spec);
+    if (!retried.ok()) return retried.status();
+    server.spec = *retried;
+  }
+  candidates = control::AwaitServing(
+      cluster, {server.volume, server.spec.generation, view->state().epoch_number()});
+  if (!candidates.ok()) return candidates.status();
+  return candidates->front().Address(server.spec.port);
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<ServerOnHosts>> BringUpServers(Launcher& launcher) {
+  const Deployment deployment = launcher.record().deployment;
+  std::vector<SavedServer> wanted;
+  for (const HostedServer& hosted : deployment.servers) {
+    const auto known = ReadSpecOrNone(launcher.cluster(), hosted.volume);
+    if (!known.ok()) return known.status();
+    const bool is_new = known->port == 0;
+    if (!is_new && known->stopped) continue;
+    ServerRequest request{.engine = is_new ? hosted.engine : known->engine,
+                          .volume = hosted.volume};
+    if (is_new) request.port = hosted.port;
+    const auto change = RegisterServer(launcher, request);
+    if (!change.ok()) return change.status();
+    wanted.push_back({.volume = hosted.volume, .spec = change->after});
+  }
+  std::vector<ServerOnHosts> servers;
+  for (const SavedServer& server : wanted) {
+    auto serving = AwaitServerOnHosts(launcher, server, deployment.hosts.size());
+    if (!serving.ok()) return serving.status();
+    servers.push_back(*std::move(serving));
+  }
+  return servers;
+}
+
+absl::StatusOr<ServerOnHosts> ServeOnHosts(Launcher& launcher, const ServerRequest& request) {
+  const auto change = RegisterServer(launcher, request);
+  if (!change.ok()) return change.status();
+  auto server = AwaitServerOnHosts(launcher, {.volume = request.volume, .spec = change->after}, 0);
+  if (change->has_new_settings && absl::IsFailedPrecondition(server.status())) {
+    const absl::Status undone =
+        RestoreSpecOnHosts(launcher, request.volume, change->before, change->after);
+    if (!undone.ok()) launcher.options().say(std::string(undone.message()));
+  }
+  return server;
+}
+
+absl::Status StopServerOnHosts(Launcher& launcher, const std::string& engine,
+                               const std::string& volume) {
+  const control::Cluster cluster = launcher.cluster();
+  auto spec = ReadSpecOrNone(cluster, volume);
+  if (!spec.ok()) return spec.status();
+  if (spec->engine != engine) {
+    return Failed(
+        absl::StatusCode::kNotFound,
+        {absl::StrCat("no ", engine, " was started on volume ", volume), "", Command({"status"})});
+  }
+  if (!std::exchange(spec->stopped, true)) spec = ServerRegister(cluster, volume).Advance(*spec);
+  absl::Status stopped = spec.ok() ? control::AwaitNoServer(cluster, volume) : spec.status();
+  if (stopped.ok()) launcher.options().say(absl::StrCat(engine, " on volume ", volume, " stopped"));
+  return stopped;
+}
+
+absl::Status InheritServerOnHosts(Launcher& launcher, const std::string& parent,
+                                  const std::string& clone) {
+  const auto known = ReadSpecOrNone(launcher.cluster(), parent);
+  if (!known.ok() || known->generation == 0) return known.status();
+  const auto engine = EngineOf({.volume = parent, .spec = *known});
+  if (!engine.ok()) return engine.status();
+  return ServerRegister(launcher.cluster(), clone)
+      .Write({.generation = 1,
+              .engine = known->engine,
+              .options = (*engine)->OptionsOfClone(known->options)})
+      .status();
+}
+
+absl::Status ForgetServerOnHosts(Launcher& launcher, const std::string& volume) {
+  const control::Cluster cluster = launcher.cluster();
+  ServerRegister source(cluster, volume);
+  if (absl::IsNotFound(source.Read().status())) return absl::OkStatus();
+  if (absl::Status removed = source.Remove(); !removed.ok()) return removed;
+  return control::AwaitNoServer(cluster, volume);
+}
+
+absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::string& volume,
+                                                 const v1::Target& target) {
+  const control::Cluster cluster = launcher.cluster();
+  const auto spec = ReadSpecOrNone(cluster, volume);
+  if (!spec.ok()) return spec.status();
+  if (absl::Status unused = CheckNoMountOnHosts(cluster, volume); !unused.ok()) return unused;
+  const auto answer = control::Backtrack(cluster, volume, target);
+  if (!answer.ok()) return answer.status();
+  BacktrackResult result{.volume = *answer};
+  if (spec->stopped) return result;
+  const auto began = std::chrono::steady_clock::now();
+  SavedServer server{.volume = volume, .spec = *spec};
+  auto address = AwaitSuccessor(cluster, server);
+  if (!address.ok()) return NoStartAfterBacktrack(server, answer->newest_left(), address.status());
+  result.server = std::move(server);
+  result.address = *std::move(address);
+  result.stop_us = answer->backtrack_us();  // which is mostly the wait for the server's lease
+  result.start_us = control::MicrosSince(began);
+  return result;
+}
+
+}  // namespace hexad::launcher

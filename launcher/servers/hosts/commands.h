@@ -1,0 +1,37 @@
+// The commands of servers.h for a cluster on hosts. Each changes the server's register, and waits for
+// the candidates. They store nothing in the administrator's directory.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "launcher/launcher.h"
+#include "launcher/servers/servers.h"
+
+namespace hexad::launcher {
+
+struct ServerOnHosts {
+  std::string volume;
+  std::string engine;
+  std::string address;  // of the active host
+  std::string summary;  // "PostgreSQL serves on h1; h2 and h3 stand by"
+  std::string connect;  // a command to paste
+};
+
+// Registers those servers of `hexad init --serve` that have no register yet, and waits for each that
+// should run.
+absl::StatusOr<std::vector<ServerOnHosts>> BringUpServers(Launcher& launcher);
+
+// If every candidate fails to start it, the previous spec is restored.
+absl::StatusOr<ServerOnHosts> ServeOnHosts(Launcher& launcher, const ServerRequest& request);
+absl::Status StopServerOnHosts(Launcher& launcher, const std::string& engine,
+                               const std::string& volume);
+absl::Status InheritServerOnHosts(Launcher& launcher, const std::string& parent,
+                                  const std::string& clone);
+absl::Status ForgetServerOnHosts(Launcher& launcher, const std::string& volume);
+// Fences the server wherever it runs, and waits for its successor.
+absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::string& volume,
+                                                 const v1::Target& target);
+
+}  // namespace hexad::launcher

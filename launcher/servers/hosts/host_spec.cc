@@ -1,0 +1,71 @@
+#include "launcher/servers/hosts/host_spec.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/engines/secret_store.h"
+#include "launcher/servers/server_process.h"
+
+namespace hexad::launcher {
+namespace {
+
+// Debian's own servers hold the usual ports.
+int FirstPortOnHosts(const std::string& engine) {
+  if (engine == "mariadb") return 7306;
+  return engine == "redis" ? 7379 : 7432;
+}
+
+absl::Status CheckOptionsArePublic(const Engine& engine, const std::vector<std::string>& words) {
+  for (const ServerOption& option : engine.parse(words)) {
+    if (!MayContainPassword(option)) continue;
+    return WrongUsage(
+        {absl::StrCat("cannot save the ", engine.title, " option ", option.name, " on hosts"),
+         "it may contain a password, and every client of the cluster can read saved options",
+         "set it in the server's own configuration (docs/engines.md, Settings)"});
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
+    const control::ServerSpec& old, const ServerRequest& request,
+    const std::map<std::string, control::ServerSpec>& all) {
+  const bool never_started =
+      old.port == 0 && old.options.empty();  // then the recipe checks the data
+  if (old.engine != request.engine && !never_started) {
+    return Failed(absl::StatusCode::kFailedPrecondition,
+                  {absl::StrCat("volume ", request.volume, " holds data of ", old.engine), "",
+                   Command({old.engine, request.volume})});
+  }
+  control::ServerSpec spec = old;
+  spec.engine = request.engine;
+  spec.stopped = false;
+  spec.use_reserve = request.use_reserve.value_or(old.use_reserve);
+  const auto engine = EngineOf({.volume = request.volume, .spec = spec});
+  if (!engine.ok()) return engine.status();
+  auto options = MergeOptions(**engine, old.options, request.options);
+  if (!options.ok()) return options.status();
+  if (absl::Status safe = CheckOptionsArePublic(**engine, *options); !safe.ok()) return safe;
+  spec.options = *std::move(options);
+
+  const auto owner_of = [&](int port) {
+    return std::ranges::find_if(all, [&](const auto& other) {
+      return other.first != request.volume && other.second.port == port;
+    });
+  };
+  spec.port = request.port.value_or(old.port);
+  if (spec.port == 0) {
+    spec.port = FirstPortOnHosts(spec.engine);
+    while (owner_of(spec.port) != all.end()) ++spec.port;
+  } else if (const auto owner = owner_of(spec.port); owner != all.end() && !owner->second.stopped) {
+    return Failed(
+        absl::StatusCode::kFailedPrecondition,
+        {absl::StrCat("port ", spec.port, " belongs to the server of volume ", owner->first), "",
+         "choose another one: " + Command({spec.engine, request.volume, "--port", "PORT"})});
+  }
+  return spec;
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,19 @@
+// Decides what a command writes to a server's register in a cluster on hosts. No I/O.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "control/server_register.h"
+#include "launcher/servers/servers.h"
+
+namespace hexad::launcher {
+
+// Keeps the generation of `old`, which is the default spec if the volume has no server. `all` is by
+// volume. Refuses a port of another server, and options that may contain a password.
+absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
+    const control::ServerSpec& old, const ServerRequest& request,
+    const std::map<std::string, control::ServerSpec>& all);
+
+}  // namespace hexad::launcher

@@ -1,0 +1,104 @@
+#include "launcher/servers/hosts/standby_mount.h"
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/machine/ports.h"
+
+namespace hexad::launcher {
+namespace {
+
+std::string MountListenAddress(const CandidateOptions& options) {
+  if (!options.listen.empty()) return options.listen;
+  const std::string& host = options.advertise;
+  if (host == "::1") return "[::1]:0";
+  if (host == "localhost") return "127.0.0.1:0";
+  const bool is_loopback =
+      host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos;
+  return is_loopback ? host + ":0" : "0.0.0.0:0";  // gRPC's wildcard includes IPv6
+}
+
+// A port that is taken must not keep the server down.
+std::string MountMetricsAddress(const CandidateOptions& options) {
+  const auto own = ParseAddress(options.metrics);  // nothing for port 0
+  if (!own || !PortIsFree(own->port + kMountMetricsOffset)) return "127.0.0.1:0";
+  return absl::StrCat(own->host, ":", own->port + kMountMetricsOffset);
+}
+
+std::string CandidateMountPoint(const CandidateOptions& options, const Serving& serving) {
+  return serving.user.empty() ? options.state_dir + "/mount" : kServerFolder;
+}
+
+std::vector<std::string> StandbyMountCommand(const CandidateOptions& options, const Engine& engine,
+                                             const Serving& serving, const std::string& bin_dir) {
+  const bool is_ipv6 = options.advertise.find(':') != std::string::npos;
+  std::vector<std::string> command = {
+      "/usr/bin/setpriv", "--pdeathsig=TERM", bin_dir + "/hexad-mount",
+      "--standby",        "--lease",          "--private"};
+  const auto add = [&command](const char* flag, const std::string& value) {
+    if (!value.empty()) command.insert(command.end(), {flag, value});
+  };
+  add("--topology", options.topology);
+  add("--tls", options.tls_dir);
+  add("--listen", MountListenAddress(options));
+  add("--advertise", is_ipv6 ? "[" + options.advertise + "]" : options.advertise);
+  add("--metrics", MountMetricsAddress(options));
+  add("--volume", options.volume);
+  add("--dir", CandidateMountPoint(options, serving));
+  add("--serves", engine.name);
+  add("--stop-signal", absl::StrCat(engine.stop_signal));
+  add("--lineage-file", LineageFile(serving.recipe_dir));
+  add("--epoch-file", MountFilesOf(options).epoch);
+  if (engine.pauses_syncs) command.emplace_back("--pause-syncs");
+  return command;
+}
+
+}  // namespace
+
+MountFiles MountFilesOf(const CandidateOptions& options) {
+  return {.log = options.state_dir + "/server.log", .epoch = options.state_dir + "/epoch"};
+}
+
+absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptions& options,
+                                                            const control::ServerSpec& spec,
+                                                            const std::string& bin_dir) {
+  const auto found = EngineOf({.volume = options.volume, .spec = spec});
+  if (!found.ok()) return found.status();
+  const Engine& engine = **found;
+  if (absl::Status installed = CheckInstalled(engine); !installed.ok()) return installed;
+  Serving serving;
+  serving.volume = options.volume;
+  serving.user = ServerUser(engine);
+  serving.temporary = options.state_dir + "/server-tmp";
+  serving.recipe_dir = options.state_dir + "/recipe";
+  serving.port = spec.port;
+  serving.options = spec.options;
+  serving.secrets_dir = options.secrets_dir;
+  if (absl::Status made = PrepareServerDirectories(serving); !made.ok()) return made;
+  MountFiles files = MountFilesOf(options);
+  std::error_code error;
+  std::filesystem::create_directories(CandidateMountPoint(options, serving), error);
+  if (!error) std::filesystem::remove(files.epoch, error);
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot prepare " + options.state_dir);
+  const auto script = CommandToServe(engine, serving);
+  if (!script.ok()) return script.status();
+  std::vector<std::string> command = StandbyMountCommand(options, engine, serving, bin_dir);
+  if (spec.use_reserve) command.emplace_back("--use-reserve");
+  command.emplace_back("--");
+  command.insert(command.end(), script->begin(), script->end());
+  auto mount = Spawn({.argv = command, .log_file = files.log, .directory = options.state_dir});
+  if (!mount.ok()) return mount.status();
+  return std::make_unique<ServerProcess>(engine, std::move(serving), std::move(files),
+                                         *std::move(mount));
+}
+
+// CommandToServe removed that file, and the mount writes it before it starts the server.
+bool HasTakenOver(const ServerProcess& run) {
+  return access(LineageFile(run.serving().recipe_dir).c_str(), F_OK) == 0;
+}
+
+}  // namespace hexad::launcher

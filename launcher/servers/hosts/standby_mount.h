@@ -1,0 +1,23 @@
+// Starts a candidate's mount, which waits for the volume and then runs the server under a lease.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "control/server_register.h"
+#include "launcher/servers/hosts/candidate_options.h"
+#include "launcher/servers/server_process.h"
+
+namespace hexad::launcher {
+
+MountFiles MountFilesOf(const CandidateOptions& options);
+
+// The mount gets SIGTERM when the calling thread exits. REQUIRES: the candidate's last mount has exited.
+absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptions& options,
+                                                            const control::ServerSpec& spec,
+                                                            const std::string& bin_dir);
+// Whether the mount has acquired the volume and its lease, now or earlier.
+bool HasTakenOver(const ServerProcess& run);
+
+}  // namespace hexad::launcher

@@ -1,0 +1,30 @@
+#include "launcher/servers/lease_return.h"
+
+#include <optional>
+
+#include "compute/engine.h"
+#include "launcher/machine/wait.h"
+
+namespace hexad::launcher {
+
+absl::Status LeaseReturn::Send(const control::Connections& nodes, const std::string& volume,
+                               ServerProcess& run) {
+  absl::Status result;
+  const auto await = [&](Millis timeout) {
+    if (pending_.valid() && pending_.wait_for(timeout) == std::future_status::ready) {
+      result.Update(pending_.get());
+    }
+  };
+  await(Millis(0));
+  const std::optional<EpochId> epoch = run.FinishedEpoch();
+  if (pending_.valid() || !epoch) return result;
+  pending_ = std::async(std::launch::async, [nodes, volume, epoch = *epoch]() -> absl::Status {
+    const auto cluster = nodes.ConnectEngine();
+    if (!cluster.ok()) return cluster.status();
+    return (*cluster)->ReturnLease(volume, epoch);
+  });
+  await(SupervisorCore::kStandbyDelay);
+  return result;
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,197 @@
+// Database servers on several hosts: what candidates report, and what commands and status make of it.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <fstream>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "control/servers/server_wait.h"
+#include "control/status/server_picture.h"
+#include "launcher/servers/hosts/host_spec.h"
+#include "launcher/servers/hosts/log_relay.h"
+
+namespace hexad::control {
+namespace {
+
+class HostServers : public testing::Test {
+ protected:
+  using Phase = CandidatePhase;
+
+  static Candidate Host(const std::string& name, Phase phase, uint32_t epoch = 0) {
+    return {.name = name, .phase = phase, .generation = 2, .epoch = epoch};
+  }
+  static Candidate FailedHost(const std::string& name, Phase phase = Phase::kFailed) {
+    Candidate host = Host(name, phase);
+    host.failure = {"no start on " + name, "why", "next"};
+    return host;
+  }
+  static proto::Caller CallerOf(const Candidate& host, uint64_t idle_ms = 0) {
+    return {.kind = kCandidateCaller,
+            .volume = "db",
+            .name = host.name,
+            .state = EncodeCandidate(host),
+            .idle_ms = idle_ms};
+  }
+  // "wait", "done" or the error's code.
+  std::string Verdict(const std::vector<Candidate>& hosts, int64_t waited_ms) {
+    const auto verdict = judge_.Judge(hosts, Millis(waited_ms));
+    if (!verdict.ok()) return absl::StatusCodeToString(verdict.status().code());
+    return *verdict ? "done" : "wait";
+  }
+  VolumePicture StatusOf(const std::vector<Candidate>& hosts) const {
+    VolumePicture volume{.name = "db", .epoch = 5};
+    AddServerOnHosts(spec_, hosts, volume);
+    return volume;
+  }
+
+  StartJudge judge_{{.volume = "db", .generation = 2, .min_epoch = 5, .candidates = 2}};
+  ServerSpec spec_{.generation = 2, .engine = "postgres", .port = 7432, .stopped = false};
+};
+
+TEST_F(HostServers, ALongReportIsShortenedAndStillDecodes) {
+  Candidate host = Host("h1", Phase::kServing, 7);
+  const std::string long_text = "\x1b[2J\xff" + std::string(5'000, '\1');
+  host.failure = host.incident = {"what", long_text, long_text};
+  host.notice = long_text;
+  const proto::Caller caller = CallerOf(host);
+  EXPECT_LE(caller.state.size(), proto::kMaxCallerStateBytes);
+  const Candidate decoded = DecodeCandidate(caller).value_or(Candidate());
+  EXPECT_EQ(decoded.phase, Phase::kServing);
+  EXPECT_EQ(decoded.generation, 2);
+  EXPECT_EQ(decoded.epoch, 7);
+  EXPECT_EQ(decoded.failure.what, "what");
+  EXPECT_THAT(decoded.failure.why, testing::StartsWith(" [2J"));
+}
+
+TEST_F(HostServers, MalformedReportsAreIgnored) {
+  proto::Caller caller = CallerOf(FailedHost("h1"));
+  const std::string valid = caller.state;
+  for (size_t i = 0; i < valid.size(); ++i) {
+    caller.state = valid.substr(0, i);
+    EXPECT_FALSE(DecodeCandidate(caller).has_value()) << caller.state;
+  }
+  const std::map<std::string, std::string> edits = {{"\"failed\"", "\"dancing\""},
+                                                    {":2", ":1e300"},
+                                                    {":0", ":-1"},
+                                                    {"\"why\",", ""},
+                                                    {"\"next\"", "[]"}};
+  for (const auto& [from, to] : edits) {
+    caller.state = std::string(valid).replace(valid.find(from), from.size(), to);
+    EXPECT_FALSE(DecodeCandidate(caller).has_value()) << caller.state;
+  }
+}
+
+TEST_F(HostServers, SilentAndReplacedProcessesAreLeftOut) {
+  proto::Caller other_volume = CallerOf(Host("h3", Phase::kServing));
+  other_volume.volume = "other";
+  const auto hosts = CandidatesOf(
+      {CallerOf(Host("h1", Phase::kServing), 3'500), CallerOf(Host("h2", Phase::kServing), 900),
+       CallerOf(Host("h2", Phase::kStandby), 100), other_volume},
+      "db");
+  ASSERT_EQ(hosts.size(), 1);
+  EXPECT_EQ(hosts[0].name, "h2");
+  EXPECT_EQ(hosts[0].phase, Phase::kStandby);
+}
+
+TEST_F(HostServers, AFencedOrOutdatedServerDoesNotEndTheWait) {
+  const Candidate standby = Host("h2", Phase::kStandby);
+  Candidate outdated = Host("h1", Phase::kServing, 5);
+  outdated.generation = 1;
+  EXPECT_EQ(Verdict({Host("h1", Phase::kServing, 4), standby}, 0), "wait");
+  EXPECT_EQ(Verdict({outdated, standby}, 10), "wait");
+  EXPECT_EQ(Verdict({Host("h1", Phase::kServing, 5), Host("h2", Phase::kStarting, 6)}, 20), "wait");
+  EXPECT_EQ(Verdict({Host("h1", Phase::kServing, 5), standby}, 30), "done");
+}
+
+TEST_F(HostServers, MissingStandbysAreAwaitedBriefly) {
+  EXPECT_EQ(Verdict({Host("h1", Phase::kStarting, 5)}, 100'000), "wait");
+  EXPECT_EQ(Verdict({Host("h1", Phase::kServing, 5)}, 102'999), "wait");
+  EXPECT_EQ(Verdict({Host("h1", Phase::kServing, 5)}, 103'000), "done");
+}
+
+TEST_F(HostServers, AStartFailsOnlyOnceEveryHostHasFailed) {
+  Candidate earlier = FailedHost("h2");
+  earlier.generation = 1;
+  EXPECT_EQ(Verdict({FailedHost("h1"), Host("h2", Phase::kStandby)}, 0), "wait");
+  EXPECT_EQ(Verdict({FailedHost("h1"), earlier}, 10), "wait");
+  EXPECT_EQ(Verdict({FailedHost("h1"), FailedHost("h2", Phase::kStandby)}, 20),
+            "FAILED_PRECONDITION");
+}
+
+TEST_F(HostServers, TheWaitEndsWithoutCandidatesOrProgress) {
+  EXPECT_EQ(Verdict({}, 4'999), "wait");
+  EXPECT_EQ(Verdict({}, 5'000), "NOT_FOUND");
+  EXPECT_EQ(Verdict({Host("h1", Phase::kStandby)}, 19'999), "wait");
+  EXPECT_EQ(Verdict({Host("h1", Phase::kStandby)}, 20'000), "UNAVAILABLE");
+}
+
+TEST_F(HostServers, StatusNamesTheActiveHost) {
+  const VolumePicture volume =
+      StatusOf({Host("h1", Phase::kServing, 4), Host("::1", Phase::kServing, 5),
+                Host("h3", Phase::kStandby)});
+  EXPECT_EQ(volume.server_status.state, "up");
+  EXPECT_EQ(volume.server_address, "[::1]:7432");
+  EXPECT_FALSE(volume.server_status.supervisors.at(0).active);
+  EXPECT_TRUE(volume.server_status.problems.empty());
+  EXPECT_TRUE(volume.server_status.notes.empty());
+}
+
+TEST_F(HostServers, StatusReportsWhatIsNotServedOrCannotFailOver) {
+  const ServerStatus fenced = StatusOf({Host("h1", Phase::kServing, 4)}).server_status;
+  EXPECT_EQ(fenced.state, "down");
+  EXPECT_EQ(fenced.problems.size(), 1);
+  EXPECT_THAT(StatusOf({}).server_status.problems.at(0).next,
+              testing::EndsWith("systemctl enable --now hexad-server@db"));
+  const ServerStatus alone =
+      StatusOf({Host("h1", Phase::kServing, 5), FailedHost("h2")}).server_status;
+  EXPECT_EQ(alone.problems.at(0).what, "no start on h2");
+  EXPECT_THAT(alone.notes.at(0).what, testing::EndsWith("has no standby"));
+  spec_.stopped = true;
+  EXPECT_TRUE(StatusOf({}).server_status.problems.empty());
+}
+
+TEST_F(HostServers, ANewServerGetsAPortOfItsOwn) {
+  launcher::ServerRequest request{.engine = "postgres", .volume = "copy"};
+  EXPECT_EQ(launcher::PlanServerOnHosts({}, request, {}).value().port, 7432);
+  EXPECT_EQ(launcher::PlanServerOnHosts({}, request, {{"db", spec_}}).value().port, 7433);
+  request.port = 7432;
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      launcher::PlanServerOnHosts({}, request, {{"db", spec_}}).status()));
+  request.volume = "db";
+  EXPECT_EQ(launcher::PlanServerOnHosts(spec_, request, {{"db", spec_}}).value(), spec_);
+  request.engine = "redis";
+  EXPECT_TRUE(absl::IsFailedPrecondition(launcher::PlanServerOnHosts(spec_, request, {}).status()));
+}
+
+TEST_F(HostServers, AnOptionWithAPasswordIsRefusedAndNotShown) {
+  launcher::ServerRequest request{.engine = "redis", .volume = "db"};
+  request.options.set = {"--maxclients", "50"};
+  EXPECT_EQ(launcher::PlanServerOnHosts({}, request, {}).value().options, request.options.set);
+  request.options.set = {"--masterauth", "hunter2"};
+  const absl::Status refused = launcher::PlanServerOnHosts({}, request, {}).status();
+  EXPECT_EQ(ExitCodeOf(refused), ExitCode::kUsage);
+  EXPECT_THAT(std::string(refused.message()),
+              testing::AllOf(testing::HasSubstr("masterauth"),
+                             testing::Not(testing::HasSubstr("hunter2"))));
+}
+
+TEST_F(HostServers, TheLogIsRelayedLineByLineAndOnce) {
+  const std::string path = testing::TempDir() + "relayed-" + std::to_string(getpid());
+  std::vector<std::string> lines;
+  launcher::LogRelay relay(path, [&lines](const std::string& line) { lines.push_back(line); });
+  EXPECT_FALSE(relay.Relay());
+  std::ofstream(path, std::ios::app) << "one\ntw";
+  EXPECT_TRUE(relay.Relay());
+  EXPECT_THAT(lines, testing::ElementsAre("one"));
+  std::ofstream(path, std::ios::app) << "o\nthree";
+  EXPECT_THAT(relay.Finish(), testing::EndsWith("three"));
+  std::ofstream(path, std::ios::app) << "next run\n";
+  EXPECT_EQ(relay.Finish(), "next run");
+  EXPECT_THAT(lines, testing::ElementsAre("one", "two", "three", "next run"));
+}
+
+}  // namespace
+}  // namespace hexad::control
