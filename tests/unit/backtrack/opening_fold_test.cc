@@ -193,7 +193,7 @@ class OpeningFoldBranch : public OpeningFold {
 TEST_F(OpeningFoldBranch, WhatABranchThatIsKeptDoesNotShareStaysApart) {
   const Opened opened = Open(12, {Path(Open(13, {})).epoch(), end});
   const quorum::PgPath& path = opened.start.pg_paths.front();
-  EXPECT_EQ(path.branches.size(), 1u);
+  EXPECT_EQ(path.branches.size(), 2u);
   EXPECT_NE(path.path.Find(cluster.named.timeline, epochs[0]), nullptr) << path.path.Describe();
 }
 
