@@ -44,15 +44,15 @@ class VolumeCoreTest : public ::testing::Test {
     return options;
   }
 
-  void Step(VolumeInput in) {
-    Feed(std::move(in));
+  void Step(const VolumeInput& in) {
+    Feed(in);
     while (!waiting_.empty()) {
-      auto next = std::move(waiting_.front());
+      const auto next = std::move(waiting_.front());
       waiting_.pop_front();
-      Feed(std::move(next));
+      Feed(next);
     }
   }
-  void Feed(VolumeInput in) {
+  void Feed(const VolumeInput& in) {
     VolumeCore::Effects out;
     core_->Step(in, cluster_.now, out);
     core_->CheckInvariants();
