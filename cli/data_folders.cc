@@ -1,69 +1,24 @@
 #include "cli/data_folders.h"
 
-#include <fcntl.h>
-#include <spawn.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <nlohmann/json.hpp>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/run_program.h"
 
 namespace hexad::cli {
 namespace {
 
 using launcher::ProcessNames;
 
-struct FolderAnswer {
-  bool ok = false;
-  std::string text;
-};
-
-std::string ReadToEnd(int fd) {
-  std::string text;
-  std::array<char, 4096> bytes{};
-  for (;;) {
-    const ssize_t size = read(fd, bytes.data(), bytes.size());
-    if (size < 0 && errno == EINTR) continue;
-    if (size <= 0) return text;
-    text.append(bytes.data(), static_cast<size_t>(size));
-  }
-}
+using FolderAnswer = launcher::ProgramResult;
 
 // What the storage node's program says of a folder.
 FolderAnswer Ask(const launcher::Launcher& launcher, std::string question, std::string folder) {
-  std::string program = launcher.options().bin_dir + "/hexad-storage-node";
-  std::array<char*, 4> arguments = {program.data(), question.data(), folder.data(), nullptr};
-  std::array<int, 2> pipe{};
-  if (pipe2(pipe.data(), O_CLOEXEC) != 0)
-    return {false, "cannot create a pipe: too many open files?"};
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, pipe[1], STDOUT_FILENO);
-  posix_spawn_file_actions_adddup2(&files, pipe[1], STDERR_FILENO);
-  pid_t process = 0;
-  const int failed =
-      posix_spawn(&process, program.c_str(), &files, nullptr, arguments.data(), environ);
-  posix_spawn_file_actions_destroy(&files);
-  close(pipe[1]);
-  FolderAnswer answer;
-  if (failed == 0) {
-    answer.text = std::string(absl::StripAsciiWhitespace(ReadToEnd(pipe[0])));
-    int status = 0;
-    while (waitpid(process, &status, 0) < 0 && errno == EINTR) {
-    }
-    answer.ok = WIFEXITED(status) && WEXITSTATUS(status) == 0;
-  } else {
-    answer.text = "cannot run " + program;
-  }
-  close(pipe[0]);
-  return answer;
+  return launcher::RunProgram(
+      {launcher.options().bin_dir + "/hexad-storage-node", std::move(question), std::move(folder)});
 }
 
 absl::StatusOr<ProcessNames> NodesOf(const launcher::Launcher& launcher,
