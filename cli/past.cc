@@ -88,10 +88,23 @@ std::string RangeText(control::VolumeView& view) {
                       " and later; its newest commit is ", CommitText(newest));
 }
 
+absl::StatusOr<v1::Target> ParseTargetAt(control::VolumeView& view, const std::string& text,
+                                         int64_t typed_us) {
+  auto target = ParseTarget(text, typed_us);
+  if (!target.ok() || target->has_lsn()) return target;
+  const auto offset_us = view.ClockOffsetUs();
+  if (!offset_us.ok()) return offset_us.status();
+  return ParseTarget(text, typed_us + *offset_us);
+}
+
 absl::Status CheckTarget(control::VolumeView& view, const v1::Target& target,
                          const std::string& text, PastOf of) {
-  if (target.has_time_us() && target.time_us() > NowMicros()) {
-    return OutOfRange(view, absl::StrCat(text, " is in the future"));
+  if (target.has_time_us()) {
+    const auto offset_us = view.ClockOffsetUs();
+    if (!offset_us.ok()) return offset_us.status();
+    if (target.time_us() > NowMicros() + *offset_us) {
+      return OutOfRange(view, absl::StrCat(text, " is in the future"));
+    }
   }
   if (target.has_lsn()) {
     if (absl::Status status = CheckLsn(view, target.lsn(), of); !status.ok()) return status;
@@ -127,7 +140,7 @@ void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster) 
 }
 
 absl::StatusOr<uint64_t> ReadPointOf(control::VolumeView& view, const std::string& text) {
-  const auto target = ParseTarget(text, NowMicros());
+  const auto target = ParseTargetAt(view, text, NowMicros());
   if (!target.ok()) return target.status();
   const absl::Status possible = CheckTarget(view, *target, text, PastOf::kHead);
   if (!possible.ok()) return possible;

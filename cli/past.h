@@ -25,6 +25,10 @@ enum class PastOf {
 absl::Status CheckTarget(control::VolumeView& view, const v1::Target& target,
                          const std::string& text, PastOf of);
 
+// ParseTarget by the nodes' clocks. `typed_us` is when the command began, by this machine's.
+absl::StatusOr<v1::Target> ParseTargetAt(control::VolumeView& view, const std::string& text,
+                                         int64_t typed_us);
+
 // The branch that the LSN lies on; nullptr: the head, or none.
 const v1::HistoryBranch* BranchWith(const v1::VolumeState& state, uint64_t lsn);
 

@@ -15,6 +15,19 @@ namespace {
 
 constexpr Duration kConnectTimeout = Duration::Seconds(5);
 
+class OffsetClockCalls final : public compute::GrpcNodeCalls {
+ public:
+  OffsetClockCalls(std::shared_ptr<const compute::ClusterNodes> nodes, int64_t offset_us)
+      : GrpcNodeCalls(std::move(nodes)), offset_us_(offset_us) {}
+
+  CommitTime WallClock() override {
+    return CommitTime(GrpcNodeCalls::WallClock().value() + offset_us_);
+  }
+
+ private:
+  const int64_t offset_us_;
+};
+
 absl::Status NodesUnreachable(const absl::Status& cause) {
   return Failed(cause.code(), {"cannot reach the cluster's storage nodes",
                                std::string(cause.message()), Command({"up"})});
@@ -57,11 +70,13 @@ absl::StatusOr<std::unique_ptr<compute::Cluster>> Connections::ConnectEngineUnch
   return compute::Cluster::Connect(spec_->topology, timeout);
 }
 
-absl::StatusOr<std::shared_ptr<compute::NodeCalls>> Connections::ConnectNodes() const {
+absl::StatusOr<std::shared_ptr<compute::NodeCalls>> Connections::ConnectNodes(
+    int64_t clock_offset_us) const {
   if (absl::Status runs = CheckSomeNodeRuns(); !runs.ok()) return runs;
   const auto nodes = compute::ConnectNodes(spec_->topology, kConnectTimeout);
   if (!nodes.ok()) return NodesUnreachable(nodes.status());
-  return std::shared_ptr<compute::NodeCalls>(std::make_shared<compute::GrpcNodeCalls>(*nodes));
+  return std::shared_ptr<compute::NodeCalls>(
+      std::make_shared<OffsetClockCalls>(*nodes, clock_offset_us));
 }
 
 absl::StatusOr<std::shared_ptr<compute::ClusterNodes>> Connections::ToNodes(

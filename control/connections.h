@@ -44,7 +44,9 @@ class Connections {
 
   // These wait for the nodes to agree on their cluster. UNAVAILABLE if all are down.
   absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectEngine() const;
-  absl::StatusOr<std::shared_ptr<compute::NodeCalls>> ConnectNodes() const;
+  // The result's WallClock() is ours plus `clock_offset_us` (node_clocks.h).
+  absl::StatusOr<std::shared_ptr<compute::NodeCalls>> ConnectNodes(
+      int64_t clock_offset_us = 0) const;
   // Does not consult the supervisor, so a recovery can use it.
   absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectEngineUnchecked(Duration timeout) const;
 

@@ -7,6 +7,7 @@
 #include "compute/host/volume_state.h"
 #include "control/admin_client.h"
 #include "control/base/explain.h"
+#include "control/node_clocks.h"
 
 namespace hexad::control {
 
@@ -53,6 +54,13 @@ absl::StatusOr<VolumeView> VolumeView::Of(const Cluster& cluster, const std::str
   }
   if (absl::Status opened = view.OpenHere(volume); !opened.ok()) return opened;
   return view;
+}
+
+absl::StatusOr<int64_t> VolumeView::ClockOffsetUs() {
+  if (clock_offset_us_) return *clock_offset_us_;
+  auto measured = control::ClockOffsetUs(cluster_);
+  if (measured.ok()) clock_offset_us_ = *measured;
+  return measured;
 }
 
 absl::Status VolumeView::OpenHere(const std::string& volume) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -32,6 +33,8 @@ class VolumeView {
                                        Duration patience = Duration::Seconds(10));
 
   const v1::VolumeState& state() const { return state_; }
+  // ClockOffsetUs (node_clocks.h), measured at the first call.
+  absl::StatusOr<int64_t> ClockOffsetUs();
   // The commits around a target. RETRY if the segments do not say in time.
   absl::StatusOr<v1::LocateAnswer> Locate(const v1::Target& target);
   // The page as of a read point; 0 is VDL.
@@ -45,6 +48,7 @@ class VolumeView {
   Cluster cluster_;
   Duration patience_;
   v1::VolumeState state_;
+  std::optional<int64_t> clock_offset_us_;
   // If this process has opened it.
   std::unique_ptr<compute::Cluster> engine_;
   std::shared_ptr<compute::Volume> volume_;

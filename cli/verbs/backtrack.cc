@@ -98,12 +98,15 @@ void PrintServer(const launcher::SavedServer& server, const launcher::BacktrackR
 
 absl::Status RunBacktrack(const Session& session, const BacktrackOptions& options) {
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
-  const auto target = ParseTarget(options.to, NowMicros());
+  const int64_t typed_us = NowMicros();
+  auto target = ParseTarget(options.to, typed_us);
   if (!target.ok()) return target.status();
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
   if (!view.ok()) return view.status();
+  target = ParseTargetAt(*view, options.to, typed_us);
+  if (!target.ok()) return target.status();
   const absl::Status possible = CheckTarget(*view, *target, options.to, PastOf::kBranches);
   if (!possible.ok()) return CannotGoBack(options, possible);
   if (options.dry_run) return RunDry(session, *view, options, *target);

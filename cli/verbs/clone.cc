@@ -88,8 +88,9 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
   v1::CloneVolumeRequest request;
   request.set_volume(options.volume);
   request.set_name(options.name);
+  const int64_t typed_us = NowMicros();
   if (!options.at.empty() && !absl::EqualsIgnoreCase(options.at, "now")) {
-    const auto target = ParseTarget(options.at, NowMicros());
+    const auto target = ParseTarget(options.at, typed_us);
     if (!target.ok()) return target.status();
     *request.mutable_target() = *target;
   }
@@ -98,6 +99,9 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
   if (request.has_target()) {
     auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
     if (!view.ok()) return view.status();
+    const auto target = ParseTargetAt(*view, options.at, typed_us);
+    if (!target.ok()) return target.status();
+    *request.mutable_target() = *target;
     const absl::Status possible =
         CheckTarget(*view, request.target(), options.at, PastOf::kBranches);
     if (!possible.ok()) return CannotClone(options, possible);

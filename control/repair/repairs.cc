@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/base/explain.h"
+#include "control/node_clocks.h"
 #include "control/repair/space_watch.h"
 
 namespace hexad::control {
@@ -108,7 +109,9 @@ RepairGoal NodesAreWhole(const ProcessNames& nodes) {
 }
 
 absl::StatusOr<Repairs> Repairs::Connect(const Cluster& cluster, compute::RepairOptions options) {
-  auto nodes = cluster.ConnectNodes();
+  const auto clock_offset_us = ClockOffsetUs(cluster);
+  if (!clock_offset_us.ok()) return clock_offset_us.status();
+  auto nodes = cluster.ConnectNodes(*clock_offset_us);
   if (!nodes.ok()) return nodes.status();
   const int64_t after_ms = cluster.spec().repair_after_ms;
   if (after_ms != 0) options.repair_after = Duration::Millis(after_ms);

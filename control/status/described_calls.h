@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/synchronization/mutex.h"
@@ -15,8 +16,16 @@ class DescribedCalls final : public compute::GrpcNodeCalls {
  public:
   // `responding` has channels only to the nodes in `reports`, so calls to others fail at once.
   DescribedCalls(std::shared_ptr<const compute::ClusterNodes> responding,
-                 std::map<NodeId, AzId> all, std::map<NodeId, quorum::DiskReport> reports)
-      : GrpcNodeCalls(std::move(responding)), all_(std::move(all)), reports_(std::move(reports)) {}
+                 std::map<NodeId, AzId> all, std::map<NodeId, quorum::DiskReport> reports,
+                 std::optional<int64_t> clock_us)
+      : GrpcNodeCalls(std::move(responding)),
+        all_(std::move(all)),
+        clock_us_(clock_us),
+        reports_(std::move(reports)) {}
+
+  CommitTime WallClock() override {
+    return clock_us_ ? CommitTime(*clock_us_) : GrpcNodeCalls::WallClock();
+  }
 
   std::map<NodeId, AzId> Nodes() override { return all_; }
 
@@ -31,6 +40,7 @@ class DescribedCalls final : public compute::GrpcNodeCalls {
 
  private:
   const std::map<NodeId, AzId> all_;
+  const std::optional<int64_t> clock_us_;  // the median of those in the responses
   absl::Mutex mutex_;
   std::map<NodeId, quorum::DiskReport> reports_ ABSL_GUARDED_BY(mutex_);
 };

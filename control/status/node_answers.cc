@@ -3,6 +3,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "control/node_clocks.h"
 #include "control/status/described_calls.h"
 #include "proto/repair_codec.h"
 
@@ -73,8 +74,14 @@ absl::Status SurveyHealth(const Cluster& cluster, const std::vector<NodePicture>
   }
   compute::RepairOptions options;
   if (spec.repair_after_ms != 0) options.repair_after = Duration::Millis(spec.repair_after_ms);
-  const auto calls =
-      std::make_shared<DescribedCalls>(answers.channels, std::move(all), std::move(reports));
+  std::vector<int64_t> clocks;
+  for (const auto& said : answers.said) {
+    if (said.ok() && said->clock_us() > 0 && cluster.supervisor() == nullptr) {
+      clocks.push_back(said->clock_us());
+    }
+  }
+  const auto calls = std::make_shared<DescribedCalls>(
+      answers.channels, std::move(all), std::move(reports), MedianOf(std::move(clocks)));
   answers.survey = compute::Repairer(calls, options).Look();
   if (cluster.supervisor() != nullptr) return absl::OkStatus();  // it has copies of the registers
   auto servers = ListServerSpecs(calls, Duration::Seconds(2));
