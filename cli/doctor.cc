@@ -339,6 +339,23 @@ void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings) {
   }
 }
 
+control::ClusterPicture LookForDoctor(const launcher::Launcher& launcher) {
+  return launcher::LookUntil(launcher, [](const auto& seen) {
+    return std::ranges::all_of(seen.unhealthy, [](const control::UnhealthyCopy& copy) {
+      return copy.IsHealing() || copy.state == control::CopyState::kFull ||
+             copy.state == control::CopyState::kDamaged;
+    });
+  });
+}
+
+void CheckStorage(const control::ClusterPicture& cluster, Findings& findings) {
+  CheckHealth(cluster, findings);
+  if (cluster.UpNodes().empty()) return;
+  CheckRepairs(cluster, findings);
+  CheckVolumes(cluster, findings);
+  CheckServers(cluster, findings);
+}
+
 Findings Examine(launcher::Launcher& launcher) {
   if (const absl::Status idle = launcher.dir().CheckNotRecovering(); !idle.ok()) {
     // Every other finding would follow from it, and advise a command that is refused.
@@ -352,23 +369,14 @@ Findings Examine(launcher::Launcher& launcher) {
          "it is still rebuilding volumes, or was interrupted; the cluster can be used",
          launcher::Command({"recover"})});
   }
-  const control::ClusterPicture cluster = launcher::LookUntil(launcher, [](const auto& seen) {
-    return std::ranges::all_of(seen.unhealthy, [](const control::UnhealthyCopy& copy) {
-      return copy.IsHealing() || copy.state == control::CopyState::kFull ||
-             copy.state == control::CopyState::kDamaged;
-    });
-  });
+  const control::ClusterPicture cluster = LookForDoctor(launcher);
   CheckPrograms(launcher, findings);
   CheckLimits(launcher, findings);
   CheckProcesses(launcher, cluster, findings);
   CheckFaults(launcher, cluster, findings);
   CheckStrays(launcher, findings);
   CheckPorts(launcher, findings);
-  CheckHealth(cluster, findings);
-  if (cluster.UpNodes().empty()) return findings;
-  CheckRepairs(cluster, findings);
-  CheckVolumes(cluster, findings);
-  CheckServers(cluster, findings);
+  CheckStorage(cluster, findings);
   return findings;
 }
 

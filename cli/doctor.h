@@ -34,6 +34,11 @@ void CheckRepairs(const control::ClusterPicture& cluster, Findings& findings);
 void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings);
 void CheckServers(const control::ClusterPicture& cluster, Findings& findings);
 
+// The last four, which hold for a cluster on hosts too.
+void CheckStorage(const control::ClusterPicture& cluster, Findings& findings);
+// Gives copies that are catching up a moment.
+control::ClusterPicture LookForDoctor(const launcher::Launcher& launcher);
+
 // Everything above, in that order.
 Findings Examine(launcher::Launcher& launcher);
 

@@ -41,13 +41,14 @@ Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std:
                   cluster.compute == launcher::ProcessState::kUp
                       ? absl::StrCat(launcher::Command({"status", "--watch"}),
                                      "; if it persists: ", launcher::Command({"logs", copy.node}))
-                      : "start the compute, which drives rebuilds: " + launcher::Command({"up"})};
+                      : "start the compute, which drives rebuilds: " +
+                            (cluster.on_hosts ? launcher::Command({"restart", "compute"})
+                                              : launcher::Command({"up"}))};
   if (copy.permanent) {
     finding.why = "rewriting the data did not repair it; a spare node in its AZ would replace it";
-    finding.next =
-        absl::StrCat("check the disk, then: ", launcher::Command({"wipe", copy.node}),
-                     " (refused unless every volume has enough healthy copies elsewhere); or ",
-                     launcher::Command({"node", "add", "--help"}));
+    finding.next = absl::StrCat("check the disk, then: ", launcher::Command({"wipe", copy.node}),
+                                " (only if every volume has enough healthy copies elsewhere); or ",
+                                launcher::Command({"node", "add", "--help"}));
   } else if (copy.state == control::CopyState::kCutOff) {
     finding.why = "the writer or its peers do not reach it, or their address for it is wrong";
     finding.next = cluster.faults.links.rules.empty()

@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "cli/hosts/subcommands.h"
 #include "cli/interrupt.h"
 #include "cli/next_words.h"
 #include "cli/report.h"
@@ -184,6 +185,10 @@ int Run(int argc, char** argv) {
   }
   HideServerOptions(app, argc, argv);
   launcher::SuggestCommandsFor(session.dir);
+  SuggestHostCommands(session.dir);
+  if (const absl::Status runs = CheckRunsOnHosts(app, session.dir); !runs.ok()) {
+    return Report(session, runs);
+  }
   if (app.got_subcommand("serve")) {  // after a signal, it needs time to stop its server
     WatchForInterrupt();
     return Report(session, RunVerb(session));

@@ -270,7 +270,7 @@ Json StatusJson(const control::ClusterPicture& cluster) {
                         {"az", compute.record.az},
                         {"role", compute.role},
                         {"pid", compute.pid == 0 ? Json(nullptr) : Json(compute.pid)},
-                        {"sql", compute.record.sql}});
+                        {"sql", TextOrNull(compute.record.sql)}});
   }
   const control::ClusterSlack slack = control::SlackOf(cluster);
   return {{"nodes", nodes},

@@ -149,10 +149,11 @@ std::string WriterOf(const control::VolumePicture& volume) {
   if (!volume.mounted_at.empty()) {
     return absl::StrCat("mounted at ", volume.mounted_at, ", pid ", volume.writer_pid);
   }
+  const std::string pid = volume.writer_pid == 0 ? "" : absl::StrCat(", pid ", volume.writer_pid);
   if (volume.mode.empty() || volume.mode == "read-write") {
-    return absl::StrCat("writer ", volume.writer, ", pid ", volume.writer_pid);
+    return absl::StrCat("writer ", volume.writer, pid);
   }
-  return absl::StrCat(volume.writer, ", pid ", volume.writer_pid, ", ", volume.mode,
+  return absl::StrCat(volume.writer, pid, ", ", volume.mode,
                       volume.reason.empty() ? "" : ": " + volume.reason);
 }
 
@@ -226,17 +227,21 @@ void PrintVolume(const control::VolumePicture& volume, const control::ClusterPic
 
 void PrintComputes(const control::ClusterPicture& cluster, bool colour, std::ostream& out) {
   if (cluster.computes.empty()) return;
-  Table table({{"COMPUTE"}, {"AZ"}, {"ROLE"}, {"PID", Align::kRight}, {"SQL"}});
+  Table table({{"COMPUTE"},
+               {"AZ"},
+               {"ROLE"},
+               {"PID", Align::kRight},
+               {cluster.on_hosts ? "ADDRESS" : "SQL"}});
   for (const control::ComputePicture& compute : cluster.computes) {
     const bool good = compute.role == "writer" || compute.role == "standby";
     table.AddRow({compute.record.id,
                   compute.record.az,
                   {compute.role, good ? Colour::kGood : Colour::kBad},
                   compute.pid == 0 ? std::string("-") : absl::StrCat(compute.pid),
-                  compute.record.sql});
+                  cluster.on_hosts ? compute.record.address : compute.record.sql});
   }
   table.Print(out, colour);
-  out << "Connect:  psql '" << cluster.connect << "'\n";
+  if (!cluster.connect.empty()) out << "Connect:  psql '" << cluster.connect << "'\n";
 }
 
 // A cut of a whole AZ is many links: said in a few lines, the rest counted.
@@ -284,8 +289,12 @@ std::string Suggestions(const control::ClusterPicture& cluster, const Findings& 
   }
   const bool compute_down = cluster.compute == launcher::ProcessState::kDown;
   if (compute_down) suggest({"up"});
-  if (healthy && !cluster.nodes.empty()) suggest({"kill", "az:" + cluster.nodes.back().az});
-  if (!compute_down) {
+  if (healthy && cluster.on_hosts) {
+    suggest({"console"});
+  } else if (healthy && !cluster.nodes.empty()) {
+    suggest({"kill", "az:" + cluster.nodes.back().az});
+  }
+  if (!compute_down && !cluster.on_hosts) {
     suggest({"sql", "-c", "select 1"});
     suggest({"bench", "write", "--seconds", "5"});
   }

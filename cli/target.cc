@@ -40,6 +40,14 @@ absl::StatusOr<int64_t> ParseWindow(const std::string& text) {
   return WrongUsage({absl::StrCat("'", text, "' is not a duration"), "", "90s   15m   24h"});
 }
 
+absl::StatusOr<int64_t> ParseRepairAfter(const std::string& text) {
+  constexpr int64_t kLongestRepairAfterMs = int64_t{720} * 60 * 60 * 1'000;
+  auto ms = ParseWindow(text);
+  if (!ms.ok() || (*ms >= 1'000 && *ms <= kLongestRepairAfterMs)) return ms;
+  return WrongUsage({absl::StrCat("--repair-after cannot be ", text),
+                     "it must be between 1s and 720h", "--repair-after 10m"});
+}
+
 absl::StatusOr<uint64_t> ParseBytes(const std::string& text) {
   const std::pair<const char*, uint64_t> units[] = {
       {"KiB", 1ULL << 10}, {"MiB", 1ULL << 20}, {"GiB", 1ULL << 30},  {"TiB", 1ULL << 40},

@@ -16,6 +16,7 @@ absl::StatusOr<v1::Target> ParseTarget(const std::string& text, int64_t now_us);
 
 // "90s", "24h", "2h30m" -> milliseconds; "512MiB", "4GB", "1000" -> bytes. Usage errors as above.
 absl::StatusOr<int64_t> ParseWindow(const std::string& text);
+absl::StatusOr<int64_t> ParseRepairAfter(const std::string& text);  // 1s to 720h
 absl::StatusOr<uint64_t> ParseBytes(const std::string& text);
 
 // "LSN 12,345 (2026-01-31T12:00:00.123456Z)"; without a time if there is none.

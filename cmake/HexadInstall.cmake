@@ -4,6 +4,7 @@
 #   bin/              links to the programs that people call
 #   include/hexad/    compute/engine.h, and what it includes
 #   lib/cmake/hexad/  find_package(hexad)
+#   lib/systemd/      the units that `hexad join` enables
 #   share/            man pages, completion, the licence
 #
 # All of it is made by the target `programs`, and by `all`.
@@ -31,7 +32,8 @@ install(FILES cli/completion/hexad.bash DESTINATION share/bash-completion/comple
 foreach(folder site-functions vendor-completions) # where zsh looks under /usr/local, and under /usr
   install(FILES cli/completion/_hexad DESTINATION share/zsh/${folder})
 endforeach()
-install(FILES cmake/copyright DESTINATION share/doc/hexad)
+install(DIRECTORY cluster-scripts/deploy/systemd/ DESTINATION lib/systemd/system)
+install(FILES cmake/copyright docs/deploy.md DESTINATION share/doc/hexad)
 if(HEXAD_ARCHIVES)
   foreach(package libgrpc-dev libabsl-dev librocksdb-dev libprotobuf-dev) # OPTIONAL: a system may keep no docs
     install(FILES /usr/share/doc/${package}/copyright DESTINATION share/doc/hexad RENAME copyright.${package} OPTIONAL)
@@ -61,6 +63,7 @@ set(CPACK_STRIP_FILES ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/cluster-scripts/deploy/debian/postinst)
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "postgresql-client, sqlite3, fuse3") # hexad sql, hexad sqlite, hexad mount
 # What find_package(hexad) looks for.
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS

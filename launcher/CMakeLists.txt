@@ -20,6 +20,13 @@ hexad_library(hexad_launcher_recovery SOURCES ${recovery_sources} LINK hexad_lau
 file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc servers/*.cc servers/hosts/*.cc)
 hexad_library(hexad_engines SOURCES ${engine_sources} LINK hexad_launcher hexad_metrics hexad_process_tls OpenSSL::Crypto)
 
+# Clusters on hosts: `hexad init`, `join` and `up`. The bundle's decoder is apart, for its fuzzer.
+hexad_library(hexad_bundle SOURCES hosts/bundle.cc hosts/tar.cc
+              LINK hexad_base absl::statusor absl::str_format nlohmann_json::nlohmann_json)
+file(GLOB hosts_sources CONFIGURE_DEPENDS hosts/*.cc)
+list(FILTER hosts_sources EXCLUDE REGEX "/(bundle|tar)\\.cc$")
+hexad_library(hexad_hosts SOURCES ${hosts_sources} LINK hexad_bundle hexad_engines)
+
 # What test clusters suffer: the relay between their processes, and what stands before libc in them.
 hexad_library(hexad_faults SOURCES faults/link_rules.cc faults/pipe.cc faults/process_faults.cc
               faults/relay.cc

@@ -15,6 +15,10 @@ namespace {
 absl::StatusOr<ClusterDir> OpenOrCreate(const std::string& folder, const ClusterRequest& request,
                                         const LauncherOptions& options) {
   auto dir = ClusterDir::Open(folder);
+  if (dir.ok() && dir->record().on_hosts()) {
+    return Refused(
+        {folder + " holds a cluster on hosts", "its processes cannot be started here", ""});
+  }
   if (dir.ok()) {
     if (absl::Status same = CheckSameCluster(request, dir->record()); !same.ok()) return same;
     return dir;

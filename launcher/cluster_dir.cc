@@ -174,6 +174,7 @@ absl::StatusOr<ClusterDir> ClusterDir::Create(const std::string& shown, ClusterR
   }
 
   for (const char* part : kMadeFolders) {
+    if (record.on_hosts() && part == std::string_view("data")) continue;
     fs::create_directories(fs::path(folder) / part, error);
     if (error) return CannotMake(shown, error.message());
   }

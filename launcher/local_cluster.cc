@@ -43,6 +43,7 @@ control::Connections ConnectionsOf(const ClusterDir& dir) {
 
 control::Connections ConnectionsOf(const ClusterDir& dir, topology::Topology nodes) {
   const ClusterRecord& record = dir.record();
+  nodes.tls_dir = dir.tls_dir();
   control::ClusterSpec spec{.source = dir.shown(),
                             .topology = std::move(nodes),
                             .computes = record.Computes(),
@@ -65,7 +66,8 @@ absl::StatusOr<DirLock> LocalCluster::Lock() {
   if (!lock.ok()) return lock.status();
   if (absl::Status reloaded = dir_.Reload(); !reloaded.ok()) return reloaded;
   // Only a warning: a file system without modes must not prevent stopping the cluster.
-  const absl::Status restricted = MakeClusterFilesPrivate(dir_.folder());
+  const absl::Status restricted =
+      record().on_hosts() ? absl::OkStatus() : MakeClusterFilesPrivate(dir_.folder());
   if (!restricted.ok()) options_.say(std::string(restricted.message()));
   client_ = std::make_shared<control::AdminClient>(ConnectionsOf(dir_));
   return lock;

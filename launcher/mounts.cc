@@ -213,6 +213,7 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launch
                                       EndFile(dir, name)};
   std::error_code absent;
   fs::remove(EndFile(dir, name), absent);
+  if (!dir.tls_dir().empty()) command.insert(command.end(), {"--tls", dir.tls_dir()});
   if (!spec.serves.empty()) command.insert(command.end(), {"--serves", spec.serves});
   if (!spec.lineage_file.empty()) {
     command.insert(command.end(), {"--lineage-file", spec.lineage_file});

@@ -52,7 +52,8 @@ absl::StatusOr<std::unique_ptr<console::Console>> Start(const Session& session,
   }
   int port = options.port.value_or(0);
   const int block = launcher->record().port_block;
-  for (int i = 0; !options.port.has_value() && port == 0 && i < launcher::kConsolePorts; ++i) {
+  const bool in_block = !options.port.has_value() && !launcher->record().on_hosts();
+  for (int i = 0; in_block && port == 0 && i < launcher::kConsolePorts; ++i) {
     if (launcher::PortIsFree(launcher::ConsolePort(block, i)))
       port = launcher::ConsolePort(block, i);
   }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/data_folders.h"
 #include "cli/format.h"
+#include "cli/hosts/doctor_hosts.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/machine/explain.h"
@@ -33,8 +34,15 @@ void PrintFindings(const Findings& findings, bool colour) {
 absl::Status RunDoctor(const Session& session, const std::vector<std::string>& accept) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
+  const bool on_hosts = launcher->record().on_hosts();
+  if (on_hosts && !accept.empty()) {
+    return launcher::Refused(
+        {"--accept cannot read a data directory on another host", "",
+         "there: runuser -u hexad -- hexad-storage-node --give-back /var/lib/hexad/NODE && "
+         "systemctl start hexad-node@NODE"});
+  }
   if (!accept.empty()) return AcceptDataFolders(session, *launcher, accept);
-  Findings findings = Examine(*launcher);
+  Findings findings = on_hosts ? ExamineHosts(*launcher) : Examine(*launcher);
   const launcher::ServerDiagnosis servers = launcher::DiagnoseServers(launcher->dir());
   for (const launcher::Story& problem : servers.problems) {
     findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <exception>
 
+#include "cli/hosts/subcommands.h"
 #include "cli/session.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/machine/explain.h"
@@ -34,6 +35,7 @@ console::VerbEnd RunInnerVerb(const std::string& dir, const std::vector<std::str
   app.require_subcommand(1);
   AddAllVerbs(app, session);
   end.status = Parse(app, words);
+  if (end.status.ok()) end.status = CheckRunsOnHosts(app, dir);
   if (!end.status.ok()) return end;
   try {
     end.status = session.run();

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/fault_marks.h"
+#include "cli/hosts/commands.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/machine/explain.h"
@@ -63,6 +64,14 @@ absl::Status RunNodeRemove(const Session& session, const NodeOptions& options) {
   if (!now.ok()) return now.status();
   if (absl::Status free = launcher::CheckRemovable(*now, node); !free.ok()) return free;
   PrintNode(session, "remove", node, options.flags.dry_run);
+  if (launcher.record().on_hosts()) {
+    if (options.flags.dry_run) {
+      session.Say(absl::StrCat("would remove ", node.id, " from the cluster file"));
+      return absl::OkStatus();
+    }
+    const absl::Status removed = RemoveHostedNode(session, launcher, node.id);
+    return removed.ok() ? control::ForgetOrders(*repairs, node.id) : removed;
+  }
   if (options.flags.dry_run) {
     session.Say(
         absl::StrCat("would stop ", node.id, " and delete its directory: it holds no segments"));

@@ -19,6 +19,7 @@
 #include "cli/verbs/verbs.h"
 #include "control/recovery/plan_json.h"
 #include "launcher/machine/explain.h"
+#include "launcher/recovery/hosts_guard.h"
 #include "launcher/recovery/local_recovery.h"
 
 namespace hexad::cli {
@@ -82,7 +83,7 @@ std::string VerdictOn(const control::PlannedVolume& volume) {
   return text;
 }
 
-void PrintRecoveryPlan(const Session& session, const control::Plan& plan) {
+void PrintRecoveryPlan(const Session& session, const control::Plan& plan, bool on_hosts) {
   using control::DiskState;
   for (const auto& [state, words] :
        {std::pair(DiskState::kSurvives, "Survive: "), std::pair(DiskState::kEmpty, "Empty:   "),
@@ -98,6 +99,11 @@ void PrintRecoveryPlan(const Session& session, const control::Plan& plan) {
   if (!plan.registers_proven) {
     std::cout << "Names have no read quorum: a volume of which no disk is left may not be listed,"
                  " and a dropped one may return.\n";
+  }
+  if (on_hosts) {
+    std::cout << "The cluster gets a new id, and empty disks are rebuilt. Every node must run, and "
+                 "no compute or server.\n";
+    return;
   }
   std::cout
       << "Computes and mounts stop, the cluster gets a new id, and empty disks are rebuilt.\n";
@@ -129,7 +135,7 @@ void PrintLostNodesWithData(const launcher::Launcher& launcher, const control::P
 void ShowRecoveryPlan(const Session& session, const launcher::Launcher& launcher,
                       const control::Plan& plan, bool dry_run) {
   if (!session.json) {
-    PrintRecoveryPlan(session, plan);
+    PrintRecoveryPlan(session, plan, launcher.record().on_hosts());
     return PrintLostNodesWithData(launcher, plan);
   }
   session.Print(ShownPlan(plan));
@@ -219,6 +225,11 @@ absl::StatusOr<control::Plan> RecoverCluster(const Session& session, const Recov
   if (choice->step == RecoveryChoice::Step::kFinish) return choice->plan;
   if (choice->step == RecoveryChoice::Step::kBegin) {
     ShowRecoveryPlan(session, launcher, choice->plan, false);
+    if (launcher.record().on_hosts()) {
+      absl::Status ready = launcher::CheckHostNodesRun(choice->plan);
+      if (ready.ok()) ready = launcher::CheckHostWritersStopped(launcher);
+      if (!ready.ok()) return ready;
+    }
     if (absl::Status consent = GetConsent(session, options, choice->plan); !consent.ok())
       return consent;
     session.Take();
@@ -284,8 +295,10 @@ absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
   const auto show = [&](uint64_t rebuilt, uint64_t of) { progress->Set(rebuilt, of); };
   const auto plan = RecoverCluster(session, options, *launcher, show);
   if (!plan.ok()) return plan.status();
-  session.Say("each volume can open once it is rebuilt; to serve them meanwhile: " +
-              launcher::Command({"up"}));
+  const bool on_hosts = launcher->record().on_hosts();
+  const std::string serve =
+      (on_hosts ? "hexad join on each host, then " : "") + launcher::Command({"up"});
+  session.Say("each volume can open once it is rebuilt; to serve them meanwhile: " + serve);
   const auto outcome = launcher::FinishRecovery(*launcher, *plan, show);
   progress.reset();
   if (!outcome.ok()) return outcome.status();
@@ -303,7 +316,8 @@ absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
         node.node.value(), " cannot start and was left out; see: ", launcher::Command({"doctor"})));
   }
   session.Say("recovered; the report is " + report);
-  const console::VerbEnd up = RunInnerVerb(session.dir, {"up"});
+  if (on_hosts) session.Say("Next:  " + serve);
+  const console::VerbEnd up = on_hosts ? console::VerbEnd() : RunInnerVerb(session.dir, {"up"});
   for (const std::string& line : up.lines) session.Say(line);
   return outcome->troubles.empty() ? up.status : VolumesNotRecovered(*outcome, report);
 }

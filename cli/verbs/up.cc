@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/fault_marks.h"
 #include "cli/format.h"
+#include "cli/hosts/commands.h"
 #include "cli/status_view.h"
 #include "cli/target.h"
 #include "cli/verbs/repairs.h"
@@ -25,8 +26,6 @@
 
 namespace hexad::cli {
 namespace {
-
-constexpr int64_t kLongestRepairAfterMs = int64_t{720} * 60 * 60 * 1'000;
 
 std::string WhatStarted(const launcher::Launcher& launcher, size_t servers, double seconds) {
   const size_t started = launcher.started().size() + servers;
@@ -109,15 +108,9 @@ control::ClusterPicture LookOnceDisksWereAsked(const Session& session,
 absl::Status SetRepairAfter(const std::optional<std::string>& text,
                             launcher::ClusterRequest& request) {
   if (!text) return absl::OkStatus();
-  const auto ms = ParseWindow(*text);
-  if (!ms.ok()) return ms.status();
-  if (*ms < 1'000 || *ms > kLongestRepairAfterMs) {
-    return launcher::WrongUsage({absl::StrCat("--repair-after cannot be ", *text),
-                                 "it must be between 1s and 720h",
-                                 launcher::Command({"up", "--repair-after", "10m"})});
-  }
-  request.repair_after_ms = *ms;
-  return absl::OkStatus();
+  const auto ms = ParseRepairAfter(*text);
+  if (ms.ok()) request.repair_after_ms = *ms;
+  return ms.status();
 }
 
 void PrintStartErrors(const launcher::Launcher& launcher) {
@@ -128,6 +121,9 @@ void PrintStartErrors(const launcher::Launcher& launcher) {
 
 absl::Status RunUp(const Session& session, const launcher::ClusterRequest& request) {
   const auto begin = std::chrono::steady_clock::now();
+  if (auto existing = session.OpenCluster(); existing.ok() && existing->record().on_hosts()) {
+    return RunUpOnHosts(session, *existing, request);
+  }
   auto launcher = launcher::BringUp(session.dir, request, session.LauncherOptions());
   if (!launcher.ok()) {
     // Some of what was down may run now.

@@ -1,10 +1,15 @@
 #include "cli/verbs/verbs.h"
 
+#include "cli/hosts/commands.h"
+
 namespace hexad::cli {
 
 void AddAllVerbs(CLI::App& app, Session& session) {
   AddUp(app, session);
   AddDown(app, session);
+  AddInit(app, session);
+  AddJoin(app, session);
+  AddCert(app, session);
   AddStatus(app, session);
   AddConsole(app, session);
   AddDoctor(app, session);

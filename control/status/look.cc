@@ -330,6 +330,11 @@ void AddComputes(const Cluster& cluster, Millis patience, ClusterPicture& pictur
     const auto role = cluster.client().RoleOf(compute.id, patience);
     if (role.ok()) seen.role = role->standby() ? "standby" : "writer";
   }
+  const auto is_silent = [](const ComputePicture& seen) { return seen.role == "silent"; };
+  if (picture.on_hosts && std::ranges::all_of(picture.computes, is_silent)) {
+    picture.compute = ProcessState::kDown;
+  }
+  if (addresses.front().empty()) return;
   picture.connect =
       absl::StrCat("postgresql://", absl::StrJoin(addresses, ","), "/", cluster.spec().sql_volume,
                    "?target_session_attrs=read-write&connect_timeout=2");
@@ -352,6 +357,7 @@ void NameParents(ClusterPicture& picture) {
 ClusterPicture Look(const Cluster& cluster, const LookOptions& options) {
   const ClusterSpec& spec = cluster.spec();
   ClusterPicture picture;
+  picture.on_hosts = cluster.supervisor() == nullptr;
   for (const topology::TopologyNode& node : spec.topology.nodes) {
     picture.nodes.push_back(UnaskedNode(cluster, node));
   }

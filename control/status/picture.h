@@ -275,6 +275,7 @@ struct ClusterPicture {
   // Of a test cluster: its links and disks that suffer now.
   FaultsInForce faults = {};
   bool test_cluster = false;  // made with --faults: its links and disks can be hurt
+  bool on_hosts = false;  // no supervisor: there are no pids, and a process is up if it responds
   std::vector<RepairWait> waits = {};
   compute::ClusterHealth health = {};  // the only source of quorum counts
   bool names_checked = false;          // `health` knows which timelines are live

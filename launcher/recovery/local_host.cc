@@ -51,6 +51,9 @@ absl::StatusOr<std::string> LocalHost::SetDataAside(const NodeId& node) {
   if (launcher_->record().FindNode(name) == nullptr) {
     return absl::NotFoundError(name + " was removed from the cluster");
   }
+  if (launcher_->record().on_hosts()) {
+    return absl::FailedPreconditionError(name + " is on another host, where its data stays");
+  }
   if (launcher_->StateOf(name) != ProcessState::kDown) {
     if (absl::Status killed = launcher_->Kill({name}); !killed.ok()) return killed;
   }
@@ -59,6 +62,7 @@ absl::StatusOr<std::string> LocalHost::SetDataAside(const NodeId& node) {
 }
 
 absl::Status LocalHost::Start(const std::vector<NodeId>& nodes) {
+  if (launcher_->record().on_hosts()) return absl::OkStatus();  // systemd starts them
   // A taken port is easy to free, so the first run stops for it.
   for (const std::string& name : emptied_) {
     const absl::Status free = launcher_->CheckPortFree(name);

@@ -16,6 +16,7 @@
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
+#include "launcher/recovery/hosts_guard.h"
 #include "launcher/server_files.h"
 #include "launcher/targets.h"
 #include "process/read_file.h"
@@ -39,6 +40,7 @@ absl::StatusOr<std::optional<control::Plan>> ReadPlanFile(const std::string& fil
 }
 
 absl::Status StopWriters(Launcher& launcher) {
+  if (launcher.record().on_hosts()) return CheckHostWritersStopped(launcher);
   if (absl::Status healed = HealFaults(launcher); !healed.ok()) return healed;
   for (const std::string& name : SupervisorNames(launcher.dir())) {
     absl::Status killed = DisableRestart(launcher.dir(), name);
@@ -196,6 +198,9 @@ absl::StatusOr<control::Plan> BeginRecovery(Launcher& launcher, const control::P
   if (control::IsWorse(*plan, agreed)) {
     return Refused({"the cluster has changed since the plan was shown",
                     "writers were stopped, and no disk was changed", Command({"recover"})});
+  }
+  if (launcher.record().on_hosts()) {
+    if (absl::Status run = CheckHostNodesRun(*plan); !run.ok()) return run;
   }
   if (absl::Status stored = host->Store(*plan); !stored.ok()) return stored;
   return plan;

@@ -124,6 +124,14 @@ foreach(group healing mounts servers upgrades)
 endforeach()
 set_tests_properties(cluster.servers.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: 30 minutes
 
+foreach(case lifecycle recover)
+  add_test(NAME cluster.deploy.${case}
+           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/deploy/deploy_test.py $<TARGET_FILE:hexad> DeployTest.test_${case})
+  set_tests_properties(cluster.deploy.${case} PROPERTIES TIMEOUT ${many_cycles})
+  hexad_runs_in_pairs(left cluster.deploy.${case})
+endforeach()
+hexad_run_in(first cluster.deploy.lifecycle)
+
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.upgrades.wait_test cluster.tour_test)
 hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test cluster.tour_test)

@@ -1,0 +1,65 @@
+// hexad cert ROLE NAME: a certificate for a client of the storage nodes.
+#include <memory>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "cli/hosts/commands.h"
+#include "launcher/hosts/admin_directory.h"
+#include "launcher/machine/explain.h"
+#include "proto/tls/certificate.h"
+
+namespace hexad::cli {
+namespace {
+
+struct CertOptions {
+  std::string role;
+  std::string name;
+  std::string out;
+};
+
+absl::Status RunCert(const Session& session, const CertOptions& options) {
+  constexpr size_t kMaxNameBytes = 48;
+  const std::string& name = options.name;
+  const auto role = proto::tls::ParseRole(options.role);
+  if (!role || name.empty() || name.size() > kMaxNameBytes ||
+      name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
+    return launcher::WrongUsage({"the client's name is invalid",
+                                 "a name is 1 to 48 characters of a-z, 0-9, - and _",
+                                 launcher::Command({"cert", options.role, "app"})});
+  }
+  const auto dir = launcher::ClusterDir::Open(session.dir);
+  if (!dir.ok()) return dir.status();
+  const std::string out =
+      options.out.empty() ? absl::StrCat(session.dir, "/clients/", name) : options.out;
+  const auto expires_s = launcher::IssueClientCertificate(*dir, *role, name, out);
+  if (!expires_s.ok()) return expires_s.status();
+  if (session.json) {
+    session.Print(
+        {{"role", options.role}, {"name", name}, {"directory", out}, {"expires_s", *expires_s}});
+  }
+  session.Say(absl::StrCat("wrote ", options.role, ".", name, " to ", out, "; valid until ",
+                           proto::tls::FormatUnixSeconds(*expires_s)));
+  session.Say(absl::StrCat("Use it with:  --tls ", launcher::Quoted(out), " --topology ",
+                           launcher::Quoted(out + "/topology.toml")));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddCert(CLI::App& app, Session& session) {
+  CLI::App* verb = app.add_subcommand("cert", "Issue a client certificate for a cluster on hosts");
+  auto options = std::make_shared<CertOptions>();
+  verb->add_option("ROLE", options->role, "What the client may do")
+      ->required()
+      ->check(CLI::IsMember({"reader", "writer", "admin"}));
+  verb->add_option("NAME", options->name, "Name of the client")->required();
+  verb->add_option("--out", options->out,
+                   "Directory for the certificate, its key and the cluster file (default: "
+                   "clients/NAME in the cluster directory)")
+      ->type_name("DIR");
+  verb->callback([&session, options] {
+    session.run = [&session, options] { return RunCert(session, *options); };
+  });
+}
+
+}  // namespace hexad::cli

@@ -1,0 +1,186 @@
+// hexad init: the cluster file, certificates and bundles of a cluster on hosts.
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/format.h"
+#include "cli/hosts/commands.h"
+#include "cli/target.h"
+#include "launcher/hosts/admin_directory.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::cli {
+namespace {
+
+using launcher::ClusterRecord;
+using launcher::HostRecord;
+
+struct InitOptions {
+  launcher::InitRequest request;
+  std::optional<std::string> repair_after;
+  bool dry_run = false;
+};
+
+std::vector<std::string> NodeIdsOn(const ClusterRecord& record, const HostRecord& host) {
+  std::vector<std::string> ids;
+  for (const launcher::NodeRecord& node : launcher::NodesOn(record, host)) ids.push_back(node.id);
+  return ids;
+}
+
+std::string BundlePath(const Session& session, const HostRecord& host) {
+  return absl::StrCat(session.dir, "/", launcher::BundleFileOf(host.name));
+}
+
+// The command that stops everything on a host that leaves the cluster.
+std::string RetireCommand(const std::string& name, const std::vector<std::string>& nodes,
+                          const ClusterRecord& record) {
+  std::string command = absl::StrCat("ssh root@", name, " systemctl disable --now hexad-compute");
+  for (const std::string& node : nodes) absl::StrAppend(&command, " hexad-node@", node);
+  for (const launcher::HostedServer& server : record.deployment.servers) {
+    absl::StrAppend(&command, " hexad-server@", server.volume);
+  }
+  return command;
+}
+
+nlohmann::ordered_json InitJson(const Session& session, const launcher::HostsPlan& plan) {
+  const ClusterRecord& record = plan.record;
+  nlohmann::ordered_json json = {{"hosts", nlohmann::ordered_json::array()},
+                                 {"servers", nlohmann::ordered_json::array()},
+                                 {"tls", !record.deployment.insecure},
+                                 {"new_ca", plan.new_authority},
+                                 {"new_password", plan.new_password},
+                                 {"added", plan.added},
+                                 {"replaced", nullptr}};
+  for (const HostRecord& host : record.deployment.hosts) {
+    json["hosts"].push_back({{"name", host.name},
+                             {"az", host.az},
+                             {"nodes", NodeIdsOn(record, host)},
+                             {"bundle", BundlePath(session, host)}});
+  }
+  for (const launcher::HostedServer& server : record.deployment.servers) {
+    json["servers"].push_back(
+        {{"volume", server.volume}, {"engine", server.engine}, {"port", server.port}});
+  }
+  if (!plan.replaced.empty())
+    json["replaced"] = {{"host", plan.replaced}, {"by", plan.replacement}};
+  return json;
+}
+
+void SayLayout(const Session& session, const launcher::HostsPlan& plan) {
+  const ClusterRecord& record = plan.record;
+  session.Say(absl::StrCat(
+      Count(record.nodes.size(), "node"), " on ", Count(record.deployment.hosts.size(), "host"),
+      record.deployment.insecure
+          ? ", without TLS: anyone who reaches them can read and change all data"
+          : ", with mutual TLS"));
+  for (const HostRecord& host : record.deployment.hosts) {
+    std::string line = absl::StrCat("  ", host.name, ": zone ", host.az, ", ",
+                                    absl::StrJoin(NodeIdsOn(record, host), " and "), ", bundle ",
+                                    BundlePath(session, host));
+    if (host.name == plan.replacement) absl::StrAppend(&line, " (replaces ", plan.replaced, ")");
+    if (std::ranges::count(plan.added, host.name) != 0) line += " (new)";
+    session.Say(line);
+  }
+  for (const launcher::HostedServer& server : record.deployment.servers) {
+    session.Say(
+        absl::StrCat("  ", server.engine, " on volume ", server.volume, ", port ", server.port));
+  }
+}
+
+void SayNextSteps(const Session& session, const launcher::HostsPlan& plan) {
+  const ClusterRecord& record = plan.record;
+  for (const HostRecord& host : record.deployment.hosts) {
+    if (host.name != plan.replacement) continue;
+    session.Say(absl::StrCat("First, if ", plan.replaced, " still runs:  ",
+                             RetireCommand(plan.replaced, NodeIdsOn(record, host), record)));
+  }
+  if (plan.new_authority) {
+    session.Say(
+        "This is a NEW CA: hosts and clients that have the old one reject it. See "
+        "docs/security.md.");
+  }
+  if (plan.new_password)
+    session.Say("This is a NEW password: each server uses it from its next start.");
+  session.Say("Next:  copy each bundle to its host, and run there as root:  hexad join HOST.tar");
+  session.Say("Then:  " + launcher::Command({"up"}));
+  if (record.deployment.serial > 1) return;
+  session.Say(absl::StrCat("Back up ", session.dir,
+                           " and keep it private: it holds the CA's key and the password."));
+}
+
+absl::Status RunInit(const Session& session, InitOptions options) {
+  if (options.repair_after) {
+    const auto ms = ParseRepairAfter(*options.repair_after);
+    if (!ms.ok()) return ms.status();
+    options.request.repair_after_ms = *ms;
+  }
+  const auto plan = launcher::InitDirectory(session.dir, options.request, options.dry_run);
+  if (!plan.ok()) return plan.status();
+  if (session.json) {
+    session.Print(InitJson(session, *plan));
+    session.Add("dry_run", options.dry_run);
+  }
+  SayLayout(session, *plan);
+  if (options.dry_run) {
+    session.Say("dry run: nothing was written");
+  } else {
+    SayNextSteps(session, *plan);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status RemoveHostedNode(const Session& session, launcher::Launcher& launcher,
+                              const std::string& id) {
+  const ClusterRecord before = launcher.record();
+  const HostRecord* host = before.HostOf(id);
+  if (host == nullptr) return absl::DataLossError("cluster.json lists no host for " + id);
+  absl::Status done = launcher.Save(launcher::WithoutHostedNode(before, id));
+  if (done.ok()) done = launcher.dir().EnsureTopologyFile();
+  const bool host_leaves = launcher::NodesOn(before, *host).size() == 1;
+  if (done.ok() && host_leaves) done = launcher::DeleteBundle(launcher.dir(), host->name);
+  if (!done.ok()) return done;
+  session.Say(absl::StrCat("removed ", id, " from the cluster file; /var/lib/hexad/", id, " on ",
+                           host->name, " is left as it is"));
+  if (host_leaves) session.Say("Stop its host:  " + RetireCommand(host->name, {id}, before));
+  session.Say(absl::StrCat("Next:  ", launcher::Command({"init"}),
+                           ", then hexad join on each host with its new bundle"));
+  return absl::OkStatus();
+}
+
+void AddInit(CLI::App& app, Session& session) {
+  CLI::App* verb = app.add_subcommand(
+      "init", "Create or update a cluster on hosts: certificates, and a bundle per host");
+  auto options = std::make_shared<InitOptions>();
+  launcher::InitRequest& request = options->request;
+  verb->add_option("--hosts", request.hosts,
+                   "All hosts, comma-separated: three as one zone each, or ZONE=HOST (default: as "
+                   "before, which only renews the certificates)")
+      ->type_name("LIST");
+  verb->add_option("--serve", request.serve,
+                   "Add a server that any host can run: postgres, mariadb or redis")
+      ->type_name("ENGINE[:VOLUME[:PORT]]")
+      ->allow_extra_args(false);
+  verb->add_option("--no-serve", request.no_serve,
+                   "Stop running this volume's server; keep its data")
+      ->type_name("VOLUME")
+      ->allow_extra_args(false);
+  verb->add_flag("--insecure", request.insecure,
+                 "No TLS between Hexad's processes in a new cluster; database servers keep it");
+  verb->add_option("--repair-after", options->repair_after,
+                   "Replace a node that is unreachable for this long, such as 90s (default: 10m)");
+  verb->add_option("--fill-rate", request.fill_rate,
+                   "Rebuild rate limit per node, in MB/s (default: 100)")
+      ->check(CLI::Range(1, 100'000));
+  verb->add_flag("--dry-run", options->dry_run, "Show the layout; change nothing");
+  verb->callback([&session, options] {
+    session.run = [&session, options] { return RunInit(session, *options); };
+  });
+}
+
+}  // namespace hexad::cli

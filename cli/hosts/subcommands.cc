@@ -1,0 +1,212 @@
+#include "cli/hosts/subcommands.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <filesystem>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "launcher/hosts/host_list.h"
+#include "launcher/machine/explain.h"
+#include "launcher/plan_cluster.h"
+#include "launcher/record_json.h"
+#include "launcher/targets.h"
+#include "process/read_file.h"
+#include "proto/tls/certificate.h"
+
+namespace hexad::cli {
+namespace {
+
+enum class OnHosts : uint8_t {
+  kWorks,
+  kOffline,    // works without the administrator's certificate
+  kSystemd,    // `text` is the command for a unit; mounts and benches started here are still ours
+  kLocalOnly,  // `text` says what to do instead
+  kAddHost,
+};
+
+struct SubcommandRow {
+  std::string_view path;
+  OnHosts handling = OnHosts::kWorks;
+  const char* text = "";
+  const char* why = "systemd runs its processes on other hosts";
+};
+
+constexpr char kTestCluster[] = "use a local test cluster: hexad up --faults --dir lab";
+
+constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
+    {"init", OnHosts::kOffline},
+    {"join", OnHosts::kOffline},
+    {"cert", OnHosts::kOffline},
+    {"up"},
+    {"status"},
+    {"doctor"},
+    {"console"},
+    {"replace"},
+    {"hold"},
+    {"recover"},
+    {"upgrade"},
+    {"node drain"},
+    {"node remove"},
+    {"volume create"},
+    {"volume list"},
+    {"volume show"},
+    {"volume retain"},
+    {"volume drop"},
+    {"backtrack"},
+    {"clone"},
+    {"history"},
+    {"postgres"},
+    {"mariadb"},
+    {"redis"},
+    {"serve", OnHosts::kOffline},  // its form for hosts ignores the directory
+    {"sqlite"},
+    {"page"},
+    {"verify"},
+    {"mount"},
+    {"umount", OnHosts::kOffline},
+    {"run"},
+    {"bench write"},
+    {"bench time-travel"},
+    {"bench overwrites"},
+    {"bench sweep", OnHosts::kOffline},  // on a local cluster of its own
+    {"node add", OnHosts::kAddHost, "", "nodes come with their host"},
+    {"logs", OnHosts::kSystemd, "journalctl -u"},
+    {"kill", OnHosts::kSystemd, "systemctl kill -s KILL"},
+    {"pause", OnHosts::kSystemd, "systemctl kill -s STOP"},
+    {"resume", OnHosts::kSystemd, "systemctl kill -s CONT"},
+    {"restart", OnHosts::kSystemd, "systemctl restart"},
+    {"down", OnHosts::kLocalOnly, "on each host: systemctl stop 'hexad-*'"},
+    {"wipe", OnHosts::kLocalOnly, "follow \"Replace a disk\" in docs/deploy.md"},
+    {"sql", OnHosts::kLocalOnly, "use hexad postgres, or read the volume with hexad sqlite",
+     "its computes have no SQL endpoint, which would let any local user backtrack a volume"},
+    {"cut", OnHosts::kLocalOnly, kTestCluster},
+    {"slow", OnHosts::kLocalOnly, kTestCluster},
+    {"heal", OnHosts::kLocalOnly, kTestCluster},
+    {"demo", OnHosts::kLocalOnly, "use a local cluster: hexad demo --dir lab"},
+    {"bench scrub", OnHosts::kLocalOnly, kTestCluster, "it restarts the nodes, which systemd runs"},
+});
+
+const SubcommandRow* RowOf(const std::vector<std::string>& words) {
+  const std::string line = absl::StrJoin(words, " ") + " ";
+  const auto* const row = std::ranges::find_if(kSubcommandRows, [&](const SubcommandRow& one) {
+    return line.starts_with(std::string(one.path) + " ");
+  });
+  return row == kSubcommandRows.end() ? nullptr : &*row;
+}
+
+// Opening a directory looks at every process, which a local command should not pay for twice. The
+// subcommand reports a directory that cannot be opened.
+std::optional<launcher::ClusterDir> OpenIfOnHosts(const std::string& directory) {
+  const auto text = process::ReadFile(directory + "/cluster.json");
+  const auto record = text.ok() ? launcher::DecodeRecord(*text) : text.status();
+  if (!record.ok() || !record->on_hosts()) return std::nullopt;
+  auto dir = launcher::ClusterDir::Open(directory);
+  return dir.ok() ? std::optional(*std::move(dir)) : std::nullopt;
+}
+
+// A mount or bench that was started from this directory.
+bool IsLocalProcess(const launcher::ClusterDir& dir, const std::string& name) {
+  std::error_code error;
+  return name == launcher::kBench || dir.StateOf(name) != launcher::ProcessState::kDown ||
+         std::filesystem::exists(dir.log_file(name), error);
+}
+
+std::optional<std::string> SystemdCommand(const launcher::ClusterDir& dir, const char* command,
+                                          const std::string& target) {
+  const launcher::ClusterRecord& record = dir.record();
+  std::vector<std::string> lines;
+  for (const std::string& process :
+       launcher::ResolveTarget(record, target).value_or(launcher::ProcessNames())) {
+    const launcher::HostRecord* host = record.HostOf(process);
+    if (host == nullptr) continue;
+    const bool is_node = record.FindNode(process) != nullptr;
+    lines.push_back(
+        absl::StrCat("ssh ", launcher::Quoted("root@" + host->name), " ", command, " ",
+                     is_node ? launcher::Quoted("hexad-node@" + process) : "hexad-compute"));
+  }
+  if (!lines.empty()) return absl::StrJoin(lines, "; ");
+  if (target == launcher::kCompute)
+    return absl::StrCat("on each host: ", command, " hexad-compute");
+  if (IsLocalProcess(dir, target)) return std::nullopt;
+  const std::string volume = launcher::CheckVolumeName(target).ok() ? target : "VOLUME";
+  return absl::StrCat("for a server, on its host: ", command, " hexad-server@", volume);
+}
+
+// The subcommand's path, and its first positional argument if it has one.
+std::vector<std::string> ParsedWords(const CLI::App& app) {
+  std::vector<std::string> words;
+  const CLI::App* at = &app;
+  while (!at->get_subcommands().empty()) {
+    at = at->get_subcommands().front();
+    words.push_back(at->get_name());
+  }
+  for (const CLI::Option* option : at->get_options()) {
+    if (!option->get_positional() || option->results().empty()) continue;
+    words.push_back(option->results().front());
+    break;
+  }
+  return words;
+}
+
+}  // namespace
+
+std::vector<std::string> ClassifiedSubcommands() {
+  std::vector<std::string> paths;
+  paths.reserve(kSubcommandRows.size());
+  for (const SubcommandRow& row : kSubcommandRows) paths.emplace_back(row.path);
+  return paths;
+}
+
+std::optional<std::string> InsteadOnHosts(const launcher::ClusterDir& dir,
+                                          const std::vector<std::string>& words) {
+  const SubcommandRow* row = RowOf(words);
+  if (row == nullptr || std::ranges::count(words, "--dir") != 0) return std::nullopt;
+  if (row->handling == OnHosts::kLocalOnly) return row->text;
+  if (row->handling == OnHosts::kSystemd) {
+    return SystemdCommand(dir, row->text, words.size() > 1 ? words[1] : "");
+  }
+  if (row->handling != OnHosts::kAddHost) return std::nullopt;
+  const bool has_zone = words.size() > 2 && words[words.size() - 2] == "--az";
+  return launcher::Command({"init", "--hosts",
+                            absl::StrCat(launcher::FormatHostList(dir.record().deployment.hosts),
+                                         ",", has_zone ? words.back() : "ZONE", "=HOST")});
+}
+
+absl::Status CheckRunsOnHosts(const CLI::App& app, const std::string& directory) {
+  const auto dir = OpenIfOnHosts(directory);
+  if (!dir) return absl::OkStatus();
+  const std::vector<std::string> words = ParsedWords(app);
+  const SubcommandRow* row = RowOf(words);
+  if (row == nullptr) {
+    return launcher::Refused({"this subcommand does not support a cluster on hosts", "", ""});
+  }
+  if (auto instead = InsteadOnHosts(*dir, words)) {
+    return launcher::Refused({absl::StrCat("hexad ", std::string(row->path), " does not apply to ",
+                                           directory, ", a cluster on hosts"),
+                              row->why, *std::move(instead)});
+  }
+  if (row->handling != OnHosts::kWorks) return absl::OkStatus();
+  if (row->path != "recover" && row->path != "status") {
+    if (absl::Status idle = dir->CheckNotRecovering(); !idle.ok()) return idle;
+  }
+  if (dir->tls_dir().empty()) return absl::OkStatus();
+  const absl::Status usable = proto::tls::ReadIdentity(dir->tls_dir()).status();
+  if (usable.ok()) return usable;
+  return launcher::Failed(
+      usable.code(), {"the administrator's certificate is unusable", std::string(usable.message()),
+                      "issue a new one: " + launcher::Command({"init"})});
+}
+
+void SuggestHostCommands(const std::string& directory) {
+  auto dir = OpenIfOnHosts(directory);
+  if (!dir) return;
+  control::RewriteCommandsWith([dir = *std::move(dir)](const std::vector<std::string>& words) {
+    return InsteadOnHosts(dir, words);
+  });
+}
+
+}  // namespace hexad::cli

@@ -1,0 +1,80 @@
+// hexad up, in the administrator's directory.
+#include <algorithm>
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "cli/hosts/commands.h"
+#include "cli/status_view.h"
+#include "launcher/hosts/bring_up_hosts.h"
+#include "launcher/look.h"
+#include "launcher/machine/explain.h"
+#include "launcher/servers/hosts/commands.h"
+
+namespace hexad::cli {
+namespace {
+
+using ServersOnHosts = std::vector<launcher::ServerOnHosts>;
+
+absl::Status CheckNoLocalOptions(const launcher::ClusterRequest& request) {
+  if (!request.nodes && !request.azs && !request.topology_file && !request.volume &&
+      !request.faults && !request.direct_log && !request.repair_after_ms && !request.fill_rate &&
+      !request.standbys) {
+    return absl::OkStatus();
+  }
+  return launcher::Refused({"hexad up takes no options for a cluster on hosts",
+                            "its processes get theirs from the bundles and /etc/default/hexad",
+                            launcher::Command({"init", "--help"})});
+}
+
+absl::StatusOr<ServersOnHosts> BringUpHosts(launcher::Launcher& launcher) {
+  if (absl::Status formed = launcher::FormHosts(launcher); !formed.ok()) return formed;
+  if (absl::Status ready = launcher::AwaitHostComputes(launcher); !ready.ok()) return ready;
+  return launcher::BringUpServers(launcher);
+}
+
+void ReportTroubles(const Session& session, const launcher::Launcher& launcher) {
+  nlohmann::ordered_json troubles = nlohmann::ordered_json::array();
+  for (const absl::Status& trouble : launcher.troubles()) {
+    const launcher::Story story = launcher::StoryOf(trouble);
+    troubles.push_back({{"what", story.what}, {"why", story.why}, {"next", story.next}});
+    if (!session.json) std::cerr << "hexad: " << trouble.message() << "\n";
+  }
+  if (session.json) session.Add("troubles", troubles);
+}
+
+}  // namespace
+
+absl::Status RunUpOnHosts(const Session& session, launcher::Launcher& launcher,
+                          const launcher::ClusterRequest& request) {
+  if (absl::Status plain = CheckNoLocalOptions(request); !plain.ok()) return plain;
+  const auto servers = BringUpHosts(launcher);
+  if (!servers.ok()) {
+    ReportTroubles(session, launcher);
+    return servers.status();
+  }
+  const control::ClusterPicture cluster = launcher::Look(launcher);
+  if (session.json) session.Print(StatusJson(cluster));
+  ReportTroubles(session, launcher);
+  const control::ClusterSlack slack = control::SlackOf(cluster);
+  session.Say(
+      absl::StrCat(cluster.UpNodes().size(), " of ", cluster.nodes.size(),
+                   " nodes are up.  Can lose now: ", CanLoseInWords(slack.write, slack.read)));
+  if (std::ranges::any_of(cluster.nodes, [](const auto& node) { return node.pgs_to_fill != 0; })) {
+    session.Say("Wait for the rebuild:  " + launcher::Command({"status", "--wait"}));
+  }
+  nlohmann::ordered_json list = nlohmann::ordered_json::array();
+  for (const launcher::ServerOnHosts& server : *servers) {
+    session.Say(server.summary);
+    session.Say("Connect:  " + server.connect);
+    list.push_back({{"volume", server.volume},
+                    {"engine", server.engine},
+                    {"address", server.address},
+                    {"connect", server.connect}});
+  }
+  if (session.json) session.Add("servers", list);
+  return absl::OkStatus();
+}
+
+}  // namespace hexad::cli

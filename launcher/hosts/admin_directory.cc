@@ -1,0 +1,275 @@
+#include "launcher/hosts/admin_directory.h"
+
+#include <sys/random.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <ctime>
+#include <filesystem>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "control/certs/authority.h"
+#include "launcher/hosts/bundle.h"
+#include "launcher/machine/explain.h"
+#include "launcher/record_json.h"
+#include "process/read_file.h"
+#include "topology/address.h"
+
+namespace hexad::launcher {
+namespace {
+
+using control::Authority;
+using proto::tls::CertificateFiles;
+using proto::tls::Role;
+
+constexpr mode_t kSecretMode = 0600;
+
+bool IsAbsent(const ClusterDir& dir, const std::string& name) {
+  std::error_code error;
+  return !std::filesystem::exists(absl::StrCat(dir.folder(), "/", name), error) && !error;
+}
+
+absl::Status CreateAuthority(const ClusterDir& dir) {
+  const auto authority = Authority::Create(std::time(nullptr));
+  if (!authority.ok()) return authority.status();
+  absl::Status done = WriteFileAtomically(dir.folder() + "/ca.key", authority->key(), kSecretMode);
+  return done.ok() ? WriteFileAtomically(dir.folder() + "/ca.crt", authority->certificate()) : done;
+}
+
+absl::Status CreatePassword(const ClusterDir& dir) {
+  std::string random(24, '\0');
+  if (getrandom(random.data(), random.size(), 0) != std::ssize(random)) {
+    return absl::ErrnoToStatus(errno, "cannot generate a password");
+  }
+  return WriteFileAtomically(dir.folder() + "/password", absl::BytesToHexString(random) + "\n",
+                             kSecretMode);
+}
+
+// Moving both files of the CA away asks for a new one. If only one is missing, that is an accident,
+// unless no bundle was written yet.
+absl::Status CreateMissingSecrets(const ClusterDir& dir, HostsPlan& plan) {
+  const bool first = dir.record().deployment.serial == 0;
+  if (first || (IsAbsent(dir, "ca.crt") && IsAbsent(dir, "ca.key"))) {
+    if (absl::Status created = CreateAuthority(dir); !created.ok()) return created;
+    plan.new_authority = !first;
+  }
+  if (!IsAbsent(dir, "password")) return absl::OkStatus();
+  plan.new_password = !first;
+  return CreatePassword(dir);
+}
+
+absl::StatusOr<std::string> ReadSecret(const ClusterDir& dir, const std::string& name) {
+  auto text = hexad::process::ReadFile(absl::StrCat(dir.folder(), "/", name));
+  if (text.ok()) return text;
+  return Failed(
+      absl::StatusCode::kFailedPrecondition,
+      {absl::StrCat("cannot read ", dir.shown(), "/", name), std::string(text.status().message()),
+       "restore it from a backup, or replace the CA as docs/security.md describes"});
+}
+
+absl::StatusOr<Authority> LoadAuthority(const ClusterDir& dir) {
+  const auto certificate = ReadSecret(dir, "ca.crt");
+  if (!certificate.ok()) return certificate.status();
+  const auto key = ReadSecret(dir, "ca.key");
+  if (!key.ok()) return key.status();
+  return Authority::Load(*certificate, *key, dir.shown(), std::time(nullptr));
+}
+
+absl::StatusOr<std::string> LoadPassword(const ClusterDir& dir) {
+  constexpr size_t kMaxPasswordBytes = 256;
+  auto password = ReadSecret(dir, "password");
+  if (!password.ok()) return password.status();
+  if (password->ends_with('\n')) password->pop_back();
+  if (!password->empty() && password->size() <= kMaxPasswordBytes &&
+      std::ranges::all_of(*password, absl::ascii_isprint)) {
+    return password;
+  }
+  return WrongUsage({dir.shown() + "/password is invalid",
+                     "it must be one line of 1 to 256 printable ASCII characters", "correct it"});
+}
+
+void AddCertificate(const std::string& directory, const CertificateFiles& issued, TarFiles& files) {
+  files[directory + "/ca.crt"] = issued.ca;
+  files[directory + "/tls.crt"] = issued.certificate;
+  files[directory + "/tls.key"] = issued.key;
+}
+
+absl::Status WriteCertificate(const std::string& directory, const CertificateFiles& issued) {
+  std::error_code error;
+  if (std::filesystem::create_directories(directory, error)) {
+    std::filesystem::permissions(directory, std::filesystem::perms::owner_all, error);
+  }
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + directory);
+  absl::Status done = WriteFileAtomically(directory + "/ca.crt", issued.ca);
+  if (done.ok()) done = WriteFileAtomically(directory + "/tls.key", issued.key, kSecretMode);
+  return done.ok() ? WriteFileAtomically(directory + "/tls.crt", issued.certificate) : done;
+}
+
+std::string PortLines(int port) {
+  return absl::StrCat("PORT=", port, "\nMETRICS_PORT=", port + kHostMetricsOffset, "\n");
+}
+
+int PortIn(const std::string& address) {
+  return topology::ParseAddress(address).value_or(topology::HostPort()).port;
+}
+
+// The variables of the units in cluster-scripts/deploy/systemd. No value needs quotes.
+TarFiles EnvironmentFiles(const ClusterRecord& record, const HostRecord& host) {
+  const auto options = [&record](const char* role, const std::string& others) {
+    const std::string tls =
+        record.deployment.insecure ? "" : absl::StrCat(" --tls /etc/hexad/", role);
+    return absl::StrCat("CLUSTER_OPTIONS=", absl::StripAsciiWhitespace(tls + others), "\n");
+  };
+  TarFiles files;
+  const std::vector<NodeRecord> nodes = NodesOn(record, host);
+  const std::string rate =
+      record.fill_rate == 0 ? "" : absl::StrCat(" --fill-rate ", record.fill_rate);
+  for (const NodeRecord& node : nodes) {
+    files["env/" + node.id] =
+        absl::StrCat(PortLines(PortIn(node.address)), "NODES_ON_DISK=", nodes.size(), "\n",
+                     options("node", rate));
+  }
+  std::string compute = " --volume " + record.volume;
+  if (record.repair_after_ms != 0) {
+    absl::StrAppend(&compute, " --repair-after ", record.repair_after_ms, "ms");
+  }
+  files["env/compute"] =
+      absl::StrCat("ID=", host.Compute().id, "\n", PortLines(PortIn(host.Compute().address)),
+                   options("compute", compute));
+  files["env/server"] = absl::StrCat("HOST=", host.name, "\n", options("writer", ""));
+  int port = kHostMountPort;
+  for (const HostedServer& server : record.deployment.servers) {
+    files["env/server-" + server.volume] = PortLines(port++);
+  }
+  return files;
+}
+
+absl::StatusOr<std::string> MakeBundle(const ClusterRecord& record, const HostRecord& host,
+                                       const Authority& authority, const std::string& password) {
+  const Deployment& deployment = record.deployment;
+  TarFiles files = EnvironmentFiles(record, host);
+  files["topology.toml"] = topology::FormatTopology(record.Topology());
+  std::vector<std::string> names;
+  for (const HostRecord& other : deployment.hosts) {
+    names.push_back(other.name);
+    absl::StrAppend(&files["computes"], other.Compute().id, " ", other.Compute().address, "\n");
+  }
+  const auto server = authority.IssueForServers(names, std::time(nullptr));
+  if (!server.ok()) return server.status();
+  AddCertificate("server", *server, files);
+  files["server/password"] = password + "\n";
+  for (const Role role : {Role::kNode, Role::kCompute, Role::kWriter}) {
+    if (deployment.insecure) break;
+    const auto issued = authority.Issue(role, host.name, std::time(nullptr));
+    if (!issued.ok()) return issued.status();
+    AddCertificate(proto::tls::NameOf(role), *issued, files);
+  }
+  return EncodeBundle({deployment.id, deployment.serial, host.name}, std::move(files));
+}
+
+// libpq's password file. It names each host, so that the password goes to no other.
+std::string Pgpass(const Deployment& deployment, const std::string& password) {
+  const auto escaped = [](const std::string& field) {
+    return absl::StrReplaceAll(field, {{"\\", "\\\\"}, {":", "\\:"}});
+  };
+  std::string lines;
+  for (const HostRecord& host : deployment.hosts) {
+    absl::StrAppend(&lines, escaped(host.name), ":*:*:postgres:", escaped(password), "\n");
+  }
+  return lines;
+}
+
+absl::Status WriteBundles(const ClusterDir& dir, const Authority& authority,
+                          const std::string& password) {
+  const ClusterRecord& record = dir.record();
+  for (const HostRecord& host : record.deployment.hosts) {
+    const auto bundle = MakeBundle(record, host, authority, password);
+    if (!bundle.ok()) return bundle.status();
+    const std::string file = absl::StrCat(dir.folder(), "/", BundleFileOf(host.name));
+    if (absl::Status done = WriteFileAtomically(file, *bundle, kSecretMode); !done.ok())
+      return done;
+  }
+  if (!record.deployment.insecure) {
+    const auto admin = authority.Issue(Role::kAdmin, "init", std::time(nullptr));
+    if (!admin.ok()) return admin.status();
+    if (absl::Status done = WriteCertificate(dir.tls_dir(), *admin); !done.ok()) return done;
+  }
+  return WriteFileAtomically(dir.folder() + "/pgpass", Pgpass(record.deployment, password),
+                             kSecretMode);
+}
+
+// REQUIRES: the directory's lock.
+absl::Status ApplyPlan(ClusterDir& dir, HostsPlan& plan) {
+  if (absl::Status created = CreateMissingSecrets(dir, plan); !created.ok()) return created;
+  const auto authority = LoadAuthority(dir);
+  if (!authority.ok()) return authority.status();
+  const auto password = LoadPassword(dir);
+  if (!password.ok()) return password.status();
+  ++plan.record.deployment.serial;
+  absl::Status done = dir.Save(plan.record);
+  if (done.ok()) done = dir.EnsureTopologyFile();
+  if (done.ok()) done = WriteBundles(dir, *authority, *password);
+  if (!done.ok() || plan.replaced.empty()) return done;
+  return DeleteBundle(dir, plan.replaced);
+}
+
+}  // namespace
+
+std::string BundleFileOf(const std::string& host) {
+  return absl::StrReplaceAll(host, {{":", "_"}}) + ".tar";
+}
+
+absl::Status DeleteBundle(const ClusterDir& dir, const std::string& host) {
+  const std::string file = absl::StrCat(dir.folder(), "/", BundleFileOf(host));
+  std::error_code error;
+  std::filesystem::remove(file, error);
+  return error ? absl::ErrnoToStatus(error.value(), "cannot delete " + file) : absl::OkStatus();
+}
+
+absl::StatusOr<HostsPlan> InitDirectory(const std::string& directory, const InitRequest& request,
+                                        bool dry_run) {
+  auto dir = ClusterDir::Open(directory);
+  if (!dir.ok() && !absl::IsNotFound(dir.status())) return dir.status();
+  auto plan = PlanHosts(request, dir.ok() ? &dir->record() : nullptr);
+  if (!plan.ok() || dry_run) return plan;
+  if (!dir.ok()) dir = ClusterDir::Create(directory, plan->record, /*choose_ports=*/false);
+  if (!dir.ok()) return dir.status();
+  const auto lock = dir->Lock();
+  if (!lock.ok()) return lock.status();
+  // Another command may have changed the record while we waited.
+  if (absl::Status reloaded = dir->Reload(); !reloaded.ok()) return reloaded;
+  plan = PlanHosts(request, &dir->record());
+  if (!plan.ok()) return plan;
+  if (absl::Status applied = ApplyPlan(*dir, *plan); !applied.ok()) return applied;
+  return plan;
+}
+
+absl::StatusOr<int64_t> IssueClientCertificate(const ClusterDir& dir, Role role,
+                                               const std::string& name, const std::string& out) {
+  if (dir.tls_dir().empty()) {
+    return Refused({absl::StrCat("the cluster in ", dir.shown(), " does not use TLS"),
+                    "it is local, or was created with --insecure",
+                    "connect without a certificate"});
+  }
+  const auto authority = LoadAuthority(dir);
+  if (!authority.ok()) return authority.status();
+  const auto issued = authority->Issue(role, name, std::time(nullptr));
+  if (!issued.ok()) return issued.status();
+  absl::Status done = WriteCertificate(out, *issued);
+  if (done.ok()) {
+    done = WriteFileAtomically(out + "/topology.toml",
+                               topology::FormatTopology(dir.record().Topology()));
+  }
+  if (!done.ok()) return done;
+  const auto identity = proto::tls::ReadIdentity(out);
+  if (!identity.ok()) return identity.status();
+  return identity->expires_s;
+}
+
+}  // namespace hexad::launcher

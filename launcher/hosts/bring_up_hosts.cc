@@ -1,0 +1,150 @@
+#include "launcher/hosts/bring_up_hosts.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "control/admin_client.h"
+#include "launcher/hosts/form_hosts.h"
+#include "launcher/hosts/plan_hosts.h"
+#include "launcher/hosts/unreachable.h"
+#include "launcher/machine/wait.h"
+#include "launcher/volumes.h"
+#include "proto/node_codec.h"
+
+namespace hexad::launcher {
+namespace {
+
+using Descriptions = control::AdminClient::Descriptions;
+
+constexpr Millis kHostCallTimeout{5'000};
+constexpr Millis kFoundersTimeout{30'000};
+constexpr Millis kNodesTimeout{5'000};  // a formed cluster works without some of them
+constexpr Millis kWriterTimeout{60'000};
+
+ProcessNames SilentNodes(const ClusterRecord& record, const Descriptions& nodes) {
+  ProcessNames silent;
+  for (size_t i = 0; i < nodes.size(); ++i) {
+    if (!nodes[i].ok()) silent.push_back(record.nodes[i].id);
+  }
+  return silent;
+}
+
+// `hexad join` returns before its nodes listen.
+absl::StatusOr<Descriptions> AwaitNodes(Launcher& launcher) {
+  const ClusterRecord& record = launcher.record();
+  const Millis timeout = record.forming == Forming::kFormed ? kNodesTimeout : kFoundersTimeout;
+  const std::vector<bool> all(record.nodes.size(), true);
+  Descriptions nodes;
+  bool announced = false;
+  const absl::Status waited = WaitUntil(
+      {"the nodes", timeout, "", launcher.options().interrupted}, [&]() -> absl::StatusOr<bool> {
+        nodes = launcher.client().DescribeNodes(all, false, kHostCallTimeout);
+        const ProcessNames silent = SilentNodes(record, nodes);
+        if (!silent.empty() && !std::exchange(announced, true)) {
+          launcher.options().say("waiting for " + absl::StrJoin(silent, ", "));
+        }
+        return silent.empty();
+      });
+  if (!waited.ok() && !absl::IsDeadlineExceeded(waited)) return waited;
+  for (const Story& story : ExplainUnreachable(launcher, SilentNodes(record, nodes))) {
+    launcher.Add(Failed(absl::StatusCode::kUnavailable, story));
+  }
+  return nodes;
+}
+
+absl::Status SendRoster(Launcher& launcher, const std::vector<size_t>& nodes, bool joins) {
+  v1::FormRequest request;
+  request.set_cluster(launcher.record().cluster);
+  request.set_joins(joins);
+  for (const quorum::RosterNode& seat : launcher.record().Roster()) {
+    proto::ToWire(seat, request.add_roster());
+  }
+  return launcher.client().Form(request, nodes, kHostCallTimeout);
+}
+
+// Just after forming, all processes connect to each other at once, and some calls time out.
+absl::Status CreateDefaultVolume(const Launcher& launcher) {
+  const Millis timeout = launcher.troubles().empty() ? kFoundersTimeout : kNodesTimeout;
+  absl::Status made;
+  const auto attempt = [&]() -> absl::StatusOr<bool> {
+    const auto cluster = ConnectToNodes(launcher.dir());
+    made = cluster.ok() ? EnsureVolume(launcher, **cluster, launcher.record().volume)
+                        : cluster.status();
+    return !absl::IsUnavailable(made) && !absl::IsDeadlineExceeded(made);
+  };
+  const absl::Status waited =
+      WaitUntil({"a quorum", timeout, "", launcher.options().interrupted}, attempt);
+  return absl::IsCancelled(waited) ? waited : made;
+}
+
+// A compute that became the writer before the volume existed has not opened it.
+absl::StatusOr<bool> OpenVolumes(Launcher& launcher, std::vector<std::string>& wanted,
+                                 std::string& why) {
+  const auto compute = launcher.client().DescribeCompute(kHostCallTimeout);
+  if (!compute.ok() || compute->standby()) {
+    why = compute.ok() ? "no compute has become the writer" : "no compute responds as the writer";
+    return false;
+  }
+  why.clear();
+  for (const std::string& name : std::vector(wanted)) {
+    const auto open =
+        std::find_if(compute->volumes().begin(), compute->volumes().end(),
+                     [&](const v1::VolumeState& state) { return state.name() == name; });
+    if (open == compute->volumes().end()) {
+      const absl::Status opened = launcher.client().OpenVolume(name, kHostCallTimeout);
+      if (absl::IsNotFound(opened) && name != launcher.record().volume) std::erase(wanted, name);
+      why = absl::StrCat("volume ", name, " is not open: ", opened.message());
+    } else if (open->mode() != "read-write") {
+      why = absl::StrCat("volume ", name, " is ", open->mode(), ": ", open->mode_reason());
+    }
+  }
+  return why.empty();
+}
+
+}  // namespace
+
+absl::Status FormHosts(Launcher& launcher) {
+  const auto lock = launcher.Lock();
+  if (!lock.ok()) return lock.status();
+  const auto nodes = AwaitNodes(launcher);
+  if (!nodes.ok()) return nodes.status();
+  auto plan = PlanForming(launcher.record(), *nodes, RandomId());
+  if (!plan.ok()) return plan.status();
+  ClusterRecord& record = plan->record;
+  absl::Status done = launcher.Save(record);
+  if (done.ok()) done = SendRoster(launcher, plan->found, /*joins=*/false);
+  if (done.ok()) done = SendRoster(launcher, plan->join, /*joins=*/true);
+  if (!done.ok()) return done;
+  for (const size_t i : plan->join) {
+    launcher.options().say(record.nodes[i].id + " joined with an empty disk");
+  }
+  for (const size_t i : plan->foreign) {
+    launcher.Add(Failed(absl::StatusCode::kFailedPrecondition,
+                        {absl::StrCat("the node at ", record.nodes[i].address,
+                                      " is not this cluster's ", record.nodes[i].id),
+                         "", Command({"doctor"})}));
+  }
+  if (record.forming == Forming::kFormed) return absl::OkStatus();
+  record.forming = Forming::kFormed;
+  if (absl::Status saved = launcher.Save(record); !saved.ok()) return saved;
+  launcher.options().say(absl::StrCat("cluster formed: ", record.nodes.size(), " nodes in ",
+                                      record.Azs().size(), " zones"));
+  return absl::OkStatus();
+}
+
+absl::Status AwaitHostComputes(Launcher& launcher) {
+  if (absl::Status made = CreateDefaultVolume(launcher); !made.ok()) return made;
+  std::vector<std::string> wanted = VolumesToOpen(launcher.record());
+  std::string why;
+  absl::Status waited = WaitUntil({"a compute", kWriterTimeout, "", launcher.options().interrupted},
+                                  [&] { return OpenVolumes(launcher, wanted, why); });
+  if (!absl::IsDeadlineExceeded(waited)) return waited;
+  return Failed(absl::StatusCode::kUnavailable,
+                {"the computes are not ready after 60 s", why, Command({"doctor"})});
+}
+
+}  // namespace hexad::launcher

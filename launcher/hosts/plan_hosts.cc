@@ -1,0 +1,281 @@
+#include "launcher/hosts/plan_hosts.h"
+
+#include <algorithm>
+#include <map>
+#include <random>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "launcher/hosts/host_list.h"
+#include "launcher/machine/explain.h"
+#include "launcher/plan_cluster.h"
+#include "topology/address.h"
+
+namespace hexad::launcher {
+namespace {
+
+constexpr int kNodesPerZone = kCopies / kDefaultAzs;
+
+// The founders are n1 to n6. A removed founder's number is not reused.
+int NextNodeNumber(const ClusterRecord& record) {
+  int highest = record.founders.empty() ? 0 : kCopies;
+  for (const NodeRecord& node : record.nodes) {
+    int number = 0;
+    if (absl::SimpleAtoi(node.id.substr(1), &number)) highest = std::max(highest, number);
+  }
+  return highest + 1;
+}
+
+void AddHost(HostRecord host, size_t nodes, ClusterRecord& record) {
+  host.number = 1;
+  for (const HostRecord& other : record.deployment.hosts) {
+    host.number = std::max(host.number, other.number + 1);
+  }
+  for (size_t i = 0; i < nodes; ++i) {
+    const int number = NextNodeNumber(record);
+    const int port = kHostNodePort + static_cast<int>(i);
+    record.nodes.push_back({.id = absl::StrCat("n", number),
+                            .az = host.az,
+                            .address = host.Address(port),
+                            .metrics = absl::StrCat("127.0.0.1:", port + kHostMetricsOffset),
+                            .added = std::max(0, number - kCopies)});
+  }
+  record.deployment.hosts.push_back(std::move(host));
+}
+
+absl::StatusOr<ClusterRecord> PlanFounders(std::vector<HostRecord> hosts) {
+  if (hosts.size() == kDefaultAzs &&
+      std::ranges::count(hosts, "", &HostRecord::az) == kDefaultAzs) {
+    for (size_t i = 0; i < hosts.size(); ++i) hosts[i].az = std::string(1, "abc"[i]);
+  }
+  std::map<std::string, int> in_zone;
+  for (const HostRecord& host : hosts) ++in_zone[host.az];
+  if (in_zone.size() != kDefaultAzs || in_zone.contains("")) {
+    return WrongUsage({"--hosts does not describe three zones",
+                       "list exactly three hosts, or give each host one of three zones",
+                       "--hosts h1,h2,h3   or   --hosts a=h1,a=h2,b=h3,b=h4,c=h5,c=h6"});
+  }
+  ClusterRecord record;
+  record.volume = "main";
+  record.direct_log = true;
+  record.deployment.id = RandomId();
+  std::vector<HostRecord> spares;
+  for (const HostRecord& host : hosts) {
+    if (std::ranges::count(record.nodes, host.az, &NodeRecord::az) == kNodesPerZone) {
+      spares.push_back(host);
+    } else {
+      AddHost(host, in_zone[host.az] == 1 ? kNodesPerZone : 1, record);
+    }
+  }
+  for (const HostRecord& host : spares) AddHost(host, 1, record);
+  return record;
+}
+
+const HostRecord* FindHost(const std::vector<HostRecord>& hosts, const std::string& name) {
+  const auto found = std::ranges::find_if(
+      hosts, [&](const HostRecord& host) { return absl::EqualsIgnoreCase(host.name, name); });
+  return found == hosts.end() ? nullptr : &*found;
+}
+
+void MoveHost(const HostRecord& from, const std::string& to, HostsPlan& plan) {
+  const HostRecord moved{to, from.az, from.number};
+  for (NodeRecord& node : plan.record.nodes) {
+    const auto address = topology::ParseAddress(node.address);
+    if (address && address->BareHost() == from.name) node.address = moved.Address(address->port);
+  }
+  *std::ranges::find(plan.record.deployment.hosts, from.number, &HostRecord::number) = moved;
+  plan.replaced = from.name;
+  plan.replacement = to;
+}
+
+// Takes the replacement out of `coming`.
+absl::Status ReplaceHost(const HostRecord& leaving, std::vector<HostRecord>& coming,
+                         HostsPlan& plan) {
+  const auto fits = [&](const HostRecord& host) {
+    return host.az.empty() || host.az == leaving.az;
+  };
+  const auto replacement = std::ranges::find_if(coming, fits);
+  if (replacement == coming.end()) {
+    const std::string node = NodesOn(plan.record, leaving).front().id;
+    return Refused({absl::StrCat("--hosts omits ", leaving.name, ", and no new host of zone ",
+                                 leaving.az, " replaces it"),
+                    "its nodes may hold copies and votes",
+                    absl::StrCat("list it or a replacement; or retire each of its nodes: ",
+                                 Command({"node", "drain", node}), " && ",
+                                 Command({"node", "remove", node}))});
+  }
+  MoveHost(leaving, replacement->name, plan);
+  coming.erase(replacement);
+  return absl::OkStatus();
+}
+
+absl::Status AddToZone(const HostRecord& host, HostsPlan& plan) {
+  const std::vector<HostRecord>& hosts = plan.record.deployment.hosts;
+  const auto first = std::ranges::find(hosts, host.az, &HostRecord::az);
+  if (first == hosts.end()) {
+    return WrongUsage(
+        {absl::StrCat("the new host ", host.name, " needs one of the cluster's zones"),
+         "they are " + absl::StrJoin(plan.record.Azs(), ", "),
+         absl::StrCat("write it as ", hosts.front().az, "=", host.name)});
+  }
+  AddHost(host, NodesOn(plan.record, *first).size(), plan.record);
+  plan.added.push_back(host.name);
+  return absl::OkStatus();
+}
+
+absl::Status ChangeHosts(const std::vector<HostRecord>& wanted, HostsPlan& plan) {
+  std::vector<HostRecord> leaving = plan.record.deployment.hosts;
+  std::erase_if(leaving, [&](const HostRecord& host) { return FindHost(wanted, host.name); });
+  std::vector<HostRecord> coming;
+  for (const HostRecord& host : wanted) {
+    const HostRecord* known = FindHost(plan.record.deployment.hosts, host.name);
+    if (known == nullptr) {
+      coming.push_back(host);
+    } else if (!host.az.empty() && host.az != known->az) {
+      return Refused({absl::StrCat(host.name, " cannot move to zone ", host.az),
+                      absl::StrCat("its copies belong to zone ", known->az),
+                      absl::StrCat("write it as ", known->az, "=", host.name)});
+    }
+  }
+  if (leaving.size() > 1) {
+    return Refused({absl::StrCat("--hosts omits ", FormatHostList(leaving)),
+                    "it must list all hosts, and only one can be replaced at a time",
+                    "the current list is " + FormatHostList(plan.record.deployment.hosts)});
+  }
+  absl::Status status = leaving.empty() ? absl::OkStatus() : ReplaceHost(leaving[0], coming, plan);
+  for (const HostRecord& host : coming) {
+    if (status.ok()) status = AddToZone(host, plan);
+  }
+  return status;
+}
+
+// Not the engines' usual ports, which Debian's own services take.
+int DefaultPortOf(const std::string& engine) {
+  if (engine == "postgres") return 7432;
+  return engine == "mariadb" ? 7306 : 7379;
+}
+
+bool IsPortInUse(int port, const Deployment& deployment) {
+  constexpr int kFirst = kHostNodePort - 1;
+  constexpr int kMountMetricsOffset = kHostMetricsOffset + 100;
+  const auto is_own = [](int p) {
+    return p >= kFirst && p < kHostMountPort + int{kMaxHostedServers};
+  };
+  return is_own(port) || is_own(port - kHostMetricsOffset) || is_own(port - kMountMetricsOffset) ||
+         std::ranges::count(deployment.servers, port, &HostedServer::port) != 0;
+}
+
+absl::Status AddServer(HostedServer server, ClusterRecord& record) {
+  std::vector<HostedServer>& servers = record.deployment.servers;
+  const auto known = std::ranges::find(servers, server.volume, &HostedServer::volume);
+  if (known != servers.end()) {
+    if (known->engine == server.engine && (server.port == 0 || server.port == known->port)) {
+      return absl::OkStatus();
+    }
+    return Refused(
+        {absl::StrCat("volume ", server.volume, " already has a server"),
+         absl::StrCat("it was created as ", known->engine, " on port ", known->port),
+         "to change the port: " + Command({known->engine, server.volume, "--port", "PORT"})});
+  }
+  if (std::ranges::count(AllProcesses(record), server.volume) != 0 ||
+      std::ranges::count(VolumesToOpen(record), server.volume) != 0) {
+    return WrongUsage({absl::StrCat("a server cannot use the volume name ", server.volume),
+                       "a process or a built-in SQL database has that name", "choose another one"});
+  }
+  if (servers.size() == kMaxHostedServers) {
+    return Refused({"too many servers", absl::StrCat("the limit is ", kMaxHostedServers), ""});
+  }
+  if (server.port != 0 && IsPortInUse(server.port, record.deployment)) {
+    return WrongUsage({absl::StrCat("port ", server.port, " is not available for ", server.volume),
+                       "Hexad or another server uses it", "choose another one"});
+  }
+  if (server.port == 0) server.port = DefaultPortOf(server.engine);
+  while (IsPortInUse(server.port, record.deployment)) ++server.port;
+  servers.push_back(std::move(server));
+  return absl::OkStatus();
+}
+
+absl::Status ChangeServers(const InitRequest& request, ClusterRecord& record) {
+  for (const std::string& volume : request.no_serve) {
+    if (absl::Status named = CheckVolumeName(volume); !named.ok()) return named;
+    const auto is_named = [&](const HostedServer& server) { return server.volume == volume; };
+    if (std::erase_if(record.deployment.servers, is_named) == 0) {
+      return WrongUsage({absl::StrCat("no --serve has named volume ", volume), "", ""});
+    }
+  }
+  for (const std::string& text : request.serve) {
+    const auto server = ParseHostedServer(text);
+    if (!server.ok()) return server.status();
+    if (absl::Status added = AddServer(*server, record); !added.ok()) return added;
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<HostsPlan> PlanNodes(const InitRequest& request, const ClusterRecord* before) {
+  if (!request.hosts && before != nullptr) return HostsPlan{*before};
+  if (!request.hosts) {
+    return WrongUsage({"a new cluster needs --hosts", "",
+                       Command({"init", "--hosts", "h1,h2,h3", "--serve", "postgres"})});
+  }
+  const auto hosts = ParseHostList(*request.hosts);
+  if (!hosts.ok()) return hosts.status();
+  if (before == nullptr) {
+    auto record = PlanFounders(*hosts);
+    if (!record.ok()) return record.status();
+    record->deployment.insecure = request.insecure;
+    return HostsPlan{*std::move(record)};
+  }
+  HostsPlan plan{*before};
+  if (absl::Status changed = ChangeHosts(*hosts, plan); !changed.ok()) return changed;
+  return plan;
+}
+
+}  // namespace
+
+uint64_t RandomId() {
+  std::random_device device;
+  uint64_t id = 0;
+  while (id == 0) id = static_cast<uint64_t>(device()) << 32 | device();
+  return id;
+}
+
+std::vector<NodeRecord> NodesOn(const ClusterRecord& record, const HostRecord& host) {
+  std::vector<NodeRecord> nodes = record.nodes;
+  std::erase_if(nodes, [&](const NodeRecord& node) {
+    const HostRecord* own = record.HostOf(node.id);
+    return own == nullptr || own->number != host.number;
+  });
+  return nodes;
+}
+
+ClusterRecord WithoutHostedNode(ClusterRecord record, const std::string& id) {
+  if (record.FindNode(id)->added == 0) record.founders = record.Founders().nodes;
+  std::erase_if(record.nodes, [&](const NodeRecord& node) { return node.id == id; });
+  std::vector<HostRecord> hosts = record.deployment.hosts;
+  std::erase_if(hosts, [&](const HostRecord& host) { return NodesOn(record, host).empty(); });
+  record.deployment.hosts = std::move(hosts);
+  return record;
+}
+
+absl::StatusOr<HostsPlan> PlanHosts(const InitRequest& request, const ClusterRecord* before) {
+  if (before != nullptr && !before->on_hosts()) {
+    return Refused({"this directory holds a local cluster", "it cannot be moved to other hosts",
+                    "choose another directory: --dir DIR"});
+  }
+  if (before != nullptr && request.insecure && !before->deployment.insecure) {
+    return Refused({"this cluster uses TLS, and --insecure cannot turn it off",
+                    "processes with and without TLS cannot talk to each other", "omit --insecure"});
+  }
+  auto plan = PlanNodes(request, before);
+  if (!plan.ok()) return plan.status();
+  ClusterRecord& record = plan->record;
+  if (absl::Status changed = ChangeServers(request, record); !changed.ok()) return changed;
+  record.repair_after_ms = request.repair_after_ms.value_or(record.repair_after_ms);
+  record.fill_rate = request.fill_rate.value_or(record.fill_rate);
+  return plan;
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,53 @@
+#include "launcher/hosts/unreachable.h"
+
+#include <future>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "proto/tls/diagnosis.h"
+
+namespace hexad::launcher {
+namespace {
+
+Story DiagnoseProcess(const ClusterRecord& record, const std::string& process,
+                      const absl::StatusOr<const proto::tls::Credentials*>& credentials) {
+  const NodeRecord* node = record.FindNode(process);
+  const std::string address = node != nullptr
+                                  ? node->address
+                                  : record.FindCompute(process).value_or(ComputeRecord()).address;
+  const char* const server = node != nullptr ? proto::tls::kNodeServer : proto::tls::kComputeServer;
+  const absl::Status cause = credentials.ok()
+                                 ? proto::tls::DiagnoseConnection(address, *credentials, server)
+                                 : credentials.status();
+  Story story{process + " does not respond", std::string(cause.message()),
+              Command({"logs", process})};
+  if (cause.ok()) {
+    story.why = address + " accepts connections, but a request timed out";
+  } else if (absl::IsFailedPrecondition(cause)) {
+    story.next = absl::StrCat("check the clocks; or run ", Command({"init"}),
+                              ", and hexad join with the host's new bundle");
+  } else {
+    story.next =
+        "check that the host is up, has run hexad join, and lets this port through; " + story.next;
+  }
+  return story;
+}
+
+}  // namespace
+
+std::vector<Story> ExplainUnreachable(const LocalCluster& local, const ProcessNames& processes) {
+  const control::Cluster cluster = local.cluster();
+  std::vector<std::future<Story>> pending;
+  pending.reserve(processes.size());
+  for (const std::string& process : processes) {
+    pending.push_back(std::async(std::launch::async, [&local, &cluster, &process] {
+      return DiagnoseProcess(local.record(), process, cluster.credentials());
+    }));
+  }
+  std::vector<Story> stories;
+  stories.reserve(pending.size());
+  for (std::future<Story>& story : pending) stories.push_back(story.get());
+  return stories;
+}
+
+}  // namespace hexad::launcher

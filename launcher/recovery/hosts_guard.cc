@@ -1,0 +1,57 @@
+#include "launcher/recovery/hosts_guard.h"
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "control/admin_client.h"
+#include "control/callers.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::launcher {
+
+absl::Status CheckHostWritersStopped(const LocalCluster& local) {
+  constexpr control::Millis kTimeout{2'000};
+  constexpr uint64_t kStoppedAfterMs = 3'000;  // a standby calls more often
+  const control::Cluster cluster = local.cluster();
+  std::set<std::string> running;
+  for (const HostRecord& host : local.record().deployment.hosts) {
+    if (cluster.client().RoleOf(host.Compute().id, kTimeout).ok()) {
+      running.insert("the compute on " + host.name);
+    }
+  }
+  const auto callers = control::ListCallers(cluster, kTimeout);
+  if (!callers.ok()) return callers.status();
+  for (const proto::Caller& caller : *callers) {
+    if (caller.connected || (!caller.volume.empty() && caller.idle_ms < kStoppedAfterMs)) {
+      running.insert(absl::StrCat("a ", caller.kind, " on ", caller.host));
+    }
+  }
+  if (running.empty()) return absl::OkStatus();
+  std::string units = "hexad-compute";
+  for (const HostedServer& server : local.record().deployment.servers) {
+    absl::StrAppend(&units, " hexad-server@", server.volume);
+  }
+  return Refused({"writers must be stopped during a recovery",
+                  "still running: " + absl::StrJoin(running, ", "),
+                  absl::StrCat("on each host: systemctl disable --now ", units,
+                               "; also stop any other server or mount")});
+}
+
+absl::Status CheckHostNodesRun(const control::Plan& plan) {
+  std::vector<std::string> lost;
+  for (const control::PlannedNode& node : plan.nodes) {
+    if (node.state == control::DiskState::kLost) lost.push_back(node.node.value());
+  }
+  if (lost.empty()) return absl::OkStatus();
+  return Refused(
+      {"every node must run during a recovery on hosts",
+       absl::StrCat("no usable disk responds for ", absl::StrJoin(lost, ", ")),
+       absl::StrCat("start them, with empty directories if their data is lost; to replace "
+                    "a host, see ",
+                    Command({"init", "--help"}))});
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,152 @@
+#!/usr/bin/env python3
+"""deploy_test.py HEXAD: init, join and up with loopback addresses as hosts, then the life of that cluster.
+
+tests/hosts covers the same with systemd, the package and database servers.
+"""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+
+from fake_systemd import Unit
+
+PATIENCE_S = 120  # the machine may be busy
+REFUSED = 3
+# Every host uses the same ports, so concurrent runs need different addresses.
+H1, H2, H3, H4 = (f"127.{64 + os.getpid() // 250 % 128}.{os.getpid() % 250}.{host}" for host in range(1, 5))
+
+
+class DeployTest(unittest.TestCase):
+    def setUp(self):
+        self.program = pathlib.Path(sys.argv[1]).absolute()
+        self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="hexad-deploy-"))
+        self.addCleanup(shutil.rmtree, self.scratch)
+        self.directory = self.scratch / "prod"
+        self.units = {}
+
+    def attempt(self, *words):
+        return subprocess.run([self.program, "--dir", self.directory, *map(str, words)], stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+
+    def hexad(self, *words, code=0):
+        result = self.attempt(*words)
+        self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
+        return result.stdout + result.stderr
+
+    def json(self, *words):
+        return json.loads(self.attempt(*words, "--json").stdout)
+
+    def join(self, *hosts):
+        for host in hosts:
+            root = self.scratch / host
+            joined = json.loads(self.hexad("join", self.directory / f"{host}.tar", "--root", root, "--json"))
+            (root / "etc/default").mkdir(exist_ok=True)
+            (root / "etc/default/hexad").write_text(f"LISTEN_HOST={host}\nMETRICS_HOST={host}\n")
+            for name in joined["units"]:
+                if (host, name) not in self.units:
+                    self.units[host, name] = Unit(name, root, self.program.parent)
+                    self.addCleanup(self.units[host, name].kill)
+
+    def power_off(self, host):
+        for (own, _), unit in self.units.items():
+            if own == host:
+                unit.kill()
+
+    def await_findings(self, accept):
+        deadline = time.monotonic() + PATIENCE_S
+        while True:
+            problems = [finding for finding in self.json("doctor")["findings"] if finding["severity"] == "problem"]
+            text = "\n".join(" | ".join(finding[part] for part in ("what", "why", "next")) for finding in problems)
+            if accept(text):
+                return text
+            self.assertLess(time.monotonic(), deadline, text)
+            time.sleep(0.5)
+
+    def await_output(self, words, expected):
+        """Repeats a command for as long as it is refused for another reason."""
+        deadline = time.monotonic() + PATIENCE_S
+        while True:
+            result = self.attempt(*words)
+            text = result.stdout + result.stderr
+            if expected in text:
+                return text
+            self.assertEqual(result.returncode, REFUSED, text)
+            self.assertLess(time.monotonic(), deadline, text)
+            time.sleep(0.5)
+
+    def test_lifecycle(self):
+        """A cluster is formed and used, loses a host, and moves those nodes to another."""
+        self.hexad("init", "--hosts", f"{H1},{H2},{H3}")
+        unformed = shutil.copytree(self.directory, self.scratch / "copy")
+        self.join(H1, H2, H3)
+        self.assertIn("cluster formed: 6 nodes in 3 zones", self.hexad("up"))
+        self.assertNotIn("cluster formed", self.hexad("up"))
+        self.assertNotRegex(self.hexad("status"), r"pid 0|hexad (kill|sql)|Connect")
+
+        acks = self.scratch / "acks.log"
+        self.hexad("bench", "write", "--seconds", "1", "--rate", "50", "--ack-log", acks)
+        self.hexad("page", "main", "0", "--write", "hello")
+        self.hexad("clone", "main", "dev")
+        self.assertIn("hello", self.hexad("page", "dev", "0", "--at", "now"))
+        self.assertIn("is held until", self.hexad("hold", "n1", "--for", "1h"))
+        self.hexad("hold", "n1", "--cancel")
+        self.hexad("cert", "reader", "probe")
+        client = self.directory / "clients/probe"
+        self.hexad("status", "--wait", "--topology", client / "topology.toml", "--tls", client)
+        self.assertIn(f"root@{H2} systemctl restart hexad-node@n3", self.hexad("restart", "n3", code=REFUSED))
+        self.hexad("up", "--standbys", "1", code=REFUSED)
+
+        # A copy of the directory that never saw the forming finds the same cluster.
+        original, self.directory = self.directory, unformed
+        self.assertIn("dev", [volume["name"] for volume in self.json("up")["volumes"]])
+        self.directory = original
+
+        self.power_off(H1)
+        found = self.await_findings(lambda text: all(f"{name} does not respond" in text for name in ("n1", "n2", "compute1")))
+        self.assertRegex(found, f"{H1}:7401: .*refused.*root@{H1} journalctl -u hexad-node@n1")
+        self.assertNotRegex(found, "hexad (logs|restart|wipe)")
+
+        self.assertIn(f"(replaces {H1})", self.hexad("init", "--hosts", f"{H4},{H2},{H3}"))
+        self.join(H4, H2)
+        self.await_findings(lambda text: f"stale or unreadable on {H3} |" in text)
+        self.join(H3)
+        self.hexad("up")
+        self.hexad("status", "--wait")
+        self.await_findings(lambda text: not text)
+        self.assertEqual([unit.starts for (_, name), unit in self.units.items() if "node" in name], [1] * 8)
+        self.hexad("verify", "bench", "--ack-log", acks)
+
+        # Only the rebuilt copies can complete a quorum now.
+        self.power_off(H2)
+        self.hexad("up")
+        self.hexad("page", "dev", "1", "--write", "moved")
+
+    def test_recover(self):
+        """A lost quorum is recovered once the user has started the nodes and stopped the writers."""
+        self.hexad("init", "--hosts", f"{H1},{H2},{H3}", "--insecure")
+        self.join(H1, H2, H3)
+        self.hexad("up")
+        self.hexad("page", "main", "0", "--write", "before")
+        self.hexad("status", "--wait")
+        for host, node in ((H1, "n1"), (H1, "n2"), (H2, "n3")):
+            self.units.pop((host, f"hexad-node@{node}")).kill()
+            shutil.rmtree(self.scratch / host / "var/lib/hexad" / node)
+        self.assertIn("no usable disk responds for n1, n2, n3", self.hexad("recover", "--yes", code=REFUSED))
+        self.join(H1, H2)
+        self.await_output(("recover", "--yes"), "systemctl disable --now hexad-compute")
+        for host in (H1, H2, H3):
+            self.units.pop((host, "hexad-compute")).kill()
+        self.assertIn("nothing acknowledged is missing", self.await_output(("recover", "--yes"), "recovered;"))
+        self.join(H1, H2, H3)
+        self.hexad("up")
+        self.assertIn("before", self.hexad("page", "main", "0"))
+        self.hexad("page", "main", "0", "--write", "after")
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
