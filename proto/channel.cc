@@ -29,7 +29,9 @@ constexpr int kCallerTimeoutMs = 5'000;
 
 constexpr int kFirstRetryMs = 20;
 constexpr int kLastRetryMs = 250;
-constexpr int kAttemptMs = 500;       // how long one attempt to connect may take
+constexpr int kAttemptMs = 500;  // how long one attempt to connect may take
+// With a handshake: another round trip, and CPU time that each repeated attempt would waste.
+constexpr int kTlsAttemptMs = 3000;
 constexpr int kDnsIntervalMs = 1000;  // gRPC's default is 30 s
 
 using InterceptorFactory = grpc::experimental::ClientInterceptorFactoryInterface;
@@ -68,7 +70,8 @@ grpc::ChannelArguments ClientArguments(const tls::Credentials* credentials,
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // a connection of its own
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kFirstRetryMs);
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kLastRetryMs);
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kAttemptMs);
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS,
+                   credentials == nullptr ? kAttemptMs : kTlsAttemptMs);
   arguments.SetInt(GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, kDnsIntervalMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveTimeMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
