@@ -5,7 +5,7 @@
 #   include/hexad/    compute/engine.h, and what it includes
 #   lib/cmake/hexad/  find_package(hexad)
 #   lib/systemd/      the units that `hexad join` enables
-#   share/            man pages, completion, the licence
+#   share/            man pages, completion, the licence, alert rules and a dashboard
 #
 # All of it is made by the target `programs`, and by `all`.
 set(called hexad hexad-storage-node hexad-compute hexad-mount hexad-sim)
@@ -28,6 +28,7 @@ add_dependencies(programs man_pages)
 install(DIRECTORY ${made}/bin DESTINATION .)
 install(FILES ${man_pages} DESTINATION share/man/man1)
 
+install(DIRECTORY cluster-scripts/deploy/monitoring DESTINATION share/hexad)
 install(FILES cli/completion/hexad.bash DESTINATION share/bash-completion/completions RENAME hexad)
 foreach(folder site-functions vendor-completions) # where zsh looks under /usr/local, and under /usr
   install(FILES cli/completion/_hexad DESTINATION share/zsh/${folder})

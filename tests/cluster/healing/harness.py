@@ -108,9 +108,22 @@ def run_case(case):
     return result.wasSuccessful() and not result.skipped  # ctest would not show a skip
 
 
-def main(private_mounts=False):
+def enter_private_network():
+    """For servers that listen on all addresses, at fixed ports. Every process ends with the pid namespace."""
+    if "HEXAD_PRIVATE_NETWORK" in os.environ:
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+        return
+    os.environ["HEXAD_PRIVATE_NETWORK"] = "1"
+    user = [] if os.geteuid() == 0 else ["--map-current-user", "--keep-caps"]
+    os.execvp("unshare", ["unshare", *user, "--net", "--pid", "--mount-proc", "--kill-child",
+                          "sh", "-c", '"$@"; exit', "init", sys.executable, *sys.argv])  # the shell reaps orphans
+
+
+def main(private_mounts=False, private_network=False):
     if len(sys.argv) < 2:
         sys.exit(__doc__)
+    if private_network:
+        enter_private_network()
     if private_mounts and "HEXAD_PRIVATE_MOUNTS" not in os.environ:
         os.environ["HEXAD_PRIVATE_MOUNTS"] = "1"
         as_root = [] if os.geteuid() == 0 else ["--map-root-user"]

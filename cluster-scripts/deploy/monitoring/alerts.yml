@@ -1,0 +1,104 @@
+# Prometheus alert rules for Hexad. docs/monitoring.md has the scrape configuration, and what to do for each alert.
+#
+# No alert depends on a single process being alive. Computes report quorums; if none does, the rules count the copies on
+# the nodes that are scraped. For a process that is gone, they use its last values for a day.
+groups:
+  - name: hexad
+    rules:
+      - alert: HexadNoWriteQuorum
+        # A compute that is cut off sees less than the others, so the best view counts.
+        expr: |
+          max by (cluster) (hexad_compute_can_lose_nodes) < 0
+          or (
+            (
+              min by (cluster) (count by (cluster, pg) (group by (cluster, pg, instance) (hexad_node_scl))) < 4
+              or (group by (cluster) (up{job="hexad"}) unless on (cluster) hexad_node_info)
+            )
+            unless on (cluster) hexad_compute_can_lose_nodes
+          )
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: A volume or the metadata has fewer than four healthy copies, so writes may be blocked
+          description: Start the nodes that are down. hexad doctor names them.
+
+      - alert: HexadCopiesMissing
+        expr: |
+          max by (cluster) (hexad_compute_can_lose_nodes) < 2
+          or (
+            (
+              min by (cluster) (count by (cluster, pg) (group by (cluster, pg, instance) (hexad_node_scl))) < 6
+              or (group by (cluster) (up{job="hexad"}) unless on (cluster) hexad_node_info)
+            )
+            unless on (cluster) hexad_compute_can_lose_nodes
+          )
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Some data has fewer than six healthy copies
+          description: Restart no other node. hexad doctor says what the repair waits for.
+
+      - alert: HexadNoRepairer
+        expr: group by (cluster) (up{job="hexad"}) unless on (cluster) hexad_compute_can_lose_nodes
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: No compute checks the cluster's health or repairs it
+          description: Start hexad-compute on at least one host.
+
+      - alert: HexadDiskLow
+        expr: |
+          last_over_time(hexad_node_free_bytes[1d]) < 2 * last_over_time(hexad_node_reserve_bytes[1d])
+          or predict_linear(hexad_node_free_bytes[1h], 6 * 3600) < hexad_node_reserve_bytes
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is near its disk reserve, or will reach it within six hours"
+          description: Enlarge the disk or delete data. hexad volume list shows what uses the space.
+
+      - alert: HexadDiskFull
+        expr: |
+          last_over_time(hexad_node_free_bytes[1d]) < last_over_time(hexad_node_reserve_bytes[1d])
+          or last_over_time(hexad_node_disk_full[1d]) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has reached its disk reserve"
+          description: Data cannot grow once three copies are in this state. Enlarge the disk or delete data.
+
+      - alert: HexadServerDown
+        expr: |
+          (
+            max by (cluster, volume) (hexad_server_wanted)
+            or max by (cluster, volume) (last_over_time(hexad_server_wanted[1d]))
+          ) == 1
+          unless on (cluster, volume) hexad_server_up == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: No host serves the database on volume {{ $labels.volume }}
+          description: hexad status shows each candidate host and its last error.
+
+      - alert: HexadCertificateExpiring
+        expr: last_over_time(hexad_certificate_expiry_timestamp_seconds[1d]) - time() < 21 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of {{ $labels.instance }} has expired, or will within 21 days
+          description: Renew it with hexad init, then hexad join on each host. No restart is needed.
+
+      - alert: HexadProcessDown
+        expr: up{job="hexad"} == 0 or absent(up{job="hexad"})
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Prometheus cannot scrape {{ or $labels.instance "any Hexad process" }}
+          description: Check that the process runs, and that its metrics address is reachable.

@@ -1,0 +1,114 @@
+# For `promtool test rules`. Most cases list every alert that fires, so they also catch false alarms.
+rule_files: [../../../cluster-scripts/deploy/monitoring/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: a zone fails, then a third node; one compute is cut off from the start, and another cluster stays healthy
+    interval: 1m
+    input_series:
+      - {series: 'up{job="hexad", cluster="a", instance="c1"}', values: 1x60}
+      - {series: 'hexad_compute_can_lose_nodes{cluster="a", instance="c1"}', values: 2x19 0x19 -1x19}
+      - {series: 'hexad_compute_can_lose_nodes{cluster="a", instance="c2"}', values: -1x60}
+      - {series: 'hexad_compute_can_lose_nodes{cluster="b", instance="c3"}', values: 2x60}
+    promql_expr_test:
+      - {expr: &firing 'count by (alertname, cluster) (ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: []}
+      - {expr: *firing, eval_time: 25m, exp_samples: []}
+      - expr: *firing
+        eval_time: 35m
+        exp_samples: [&copies {labels: '{alertname="HexadCopiesMissing", cluster="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 42m
+        exp_samples: [*copies, &quorum {labels: '{alertname="HexadNoWriteQuorum", cluster="a"}', value: 1}]
+
+  - name: without a compute, the nodes' copies are counted; at last no node is left
+    interval: 1m
+    input_series:
+      - {series: 'up{job="hexad", cluster="a", instance="n1"}', values: 1x80}
+      - {series: 'hexad_node_info{cluster="a", instance="n1"}', values: 1x59 stale}
+      - {series: 'hexad_node_scl{cluster="a", instance="n1", pg="1", timeline="1"}', values: 5x59 stale}
+      - {series: 'hexad_node_scl{cluster="a", instance="n1", pg="1", timeline="2"}', values: 5x59 stale}
+      - {series: 'hexad_node_scl{cluster="a", instance="n2", pg="1", timeline="1"}', values: 5x59 stale}
+      - {series: 'hexad_node_scl{cluster="a", instance="n3", pg="1", timeline="1"}', values: 5x59 stale}
+      - {series: 'hexad_node_scl{cluster="a", instance="n4", pg="1", timeline="1"}', values: 5x39 stale}
+      - {series: 'hexad_node_scl{cluster="a", instance="n5", pg="1", timeline="1"}', values: 5x29 stale}
+      - {series: 'hexad_node_scl{cluster="a", instance="n6", pg="1", timeline="1"}', values: 5x19 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 19m
+        exp_samples: [&repairer {labels: '{alertname="HexadNoRepairer", cluster="a"}', value: 1}]
+      - {expr: *firing, eval_time: 35m, exp_samples: [*repairer, *copies]}
+      - {expr: *firing, eval_time: 42m, exp_samples: [*repairer, *copies, *quorum]}
+      - {expr: *firing, eval_time: 75m, exp_samples: [*repairer, *copies, *quorum]}
+
+  - name: n1 is near its reserve and then dies, n2 fills fast, n3 is below its reserve, n4 refuses writes, n5 is fine
+    interval: 1m
+    input_series:
+      - {series: 'up{job="hexad", instance="c1"}', values: 1x60}
+      - {series: 'hexad_compute_can_lose_nodes{instance="c1"}', values: 2x60}
+      - {series: 'hexad_node_free_bytes{instance="n1"}', values: 150x4 stale}
+      - {series: 'hexad_node_reserve_bytes{instance="n1"}', values: 100x4 stale}
+      - {series: 'hexad_node_free_bytes{instance="n2"}', values: 10000-50x60}
+      - {series: 'hexad_node_reserve_bytes{instance="n2"}', values: 100x60}
+      - {series: 'hexad_node_free_bytes{instance="n3"}', values: 99x60}
+      - {series: 'hexad_node_reserve_bytes{instance="n3"}', values: 100x60}
+      - {series: 'hexad_node_disk_full{instance="n4"}', values: 1x60}
+      - {series: 'hexad_node_free_bytes{instance="n5"}', values: 10000-1x60}
+      - {series: 'hexad_node_reserve_bytes{instance="n5"}', values: 100x60}
+      - {series: 'hexad_node_disk_full{instance="n5"}', values: 0x60}
+    promql_expr_test:
+      - expr: &instances 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="HexadDiskLow", instance="n1"}', value: 1}
+          - {labels: '{alertname="HexadDiskLow", instance="n2"}', value: 1}
+          - {labels: '{alertname="HexadDiskLow", instance="n3"}', value: 1}
+          - {labels: '{alertname="HexadDiskFull", instance="n3"}', value: 1}
+          - {labels: '{alertname="HexadDiskFull", instance="n4"}', value: 1}
+
+  - name: servers that fail over, fail on every host, lose every supervisor, and are stopped while a host is down
+    interval: 1m
+    input_series:
+      - {series: 'hexad_server_wanted{volume="moved", instance="h1"}', values: 1x9 stale}
+      - {series: 'hexad_server_up{volume="moved", instance="h1"}', values: 1x9 stale}
+      - {series: 'hexad_server_wanted{volume="moved", instance="h2"}', values: 1x30}
+      - {series: 'hexad_server_up{volume="moved", instance="h2"}', values: 0x10 1x20}
+      - {series: 'hexad_server_wanted{volume="crashed", instance="h1"}', values: 1x30}
+      - {series: 'hexad_server_up{volume="crashed", instance="h1"}', values: 1x9 0x20}
+      - {series: 'hexad_server_wanted{volume="gone", instance="h1"}', values: 1x9 stale}
+      - {series: 'hexad_server_up{volume="gone", instance="h1"}', values: 1x9 stale}
+      - {series: 'hexad_server_wanted{volume="stopped", instance="h1"}', values: 1x4 stale}
+      - {series: 'hexad_server_wanted{volume="stopped", instance="h2"}', values: 1x9 0x20}
+      - {series: 'hexad_server_up{volume="stopped", instance="h2"}', values: 1x9 0x20}
+    promql_expr_test:
+      - expr: &servers 'count by (volume) (ALERTS{alertname="HexadServerDown", alertstate="firing"})'
+        eval_time: 10m
+        exp_samples: []
+      - expr: *servers
+        eval_time: 25m
+        exp_samples: [{labels: '{volume="crashed"}', value: 1}, {labels: '{volume="gone"}', value: 1}]
+
+  - name: n1's certificate has 20 days left and n1 dies; n2's is renewed
+    interval: 1m
+    input_series:
+      - {series: 'up{job="hexad", instance="n1"}', values: 1x4 0x40}
+      - {series: 'hexad_compute_can_lose_nodes{instance="c1"}', values: 2x40}
+      - {series: 'hexad_certificate_expiry_timestamp_seconds{instance="n1"}', values: 1728000x4 stale}
+      - {series: 'hexad_certificate_expiry_timestamp_seconds{instance="n2"}', values: 1728000x14 31536000x20}
+    promql_expr_test:
+      - expr: *instances
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="HexadCertificateExpiring", instance="n1"}', value: 1}
+          - {labels: '{alertname="HexadProcessDown", instance="n1"}', value: 1}
+
+  - name: service discovery finds no process
+    interval: 1m
+    input_series:
+      - {series: 'up{job="other"}', values: 0x10}
+    alert_rule_test:
+      - alertname: HexadProcessDown
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {job: hexad, severity: warning}
+            exp_annotations:
+              summary: Prometheus cannot scrape any Hexad process
+              description: Check that the process runs, and that its metrics address is reachable.
