@@ -71,7 +71,6 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"run"},
     {"bench write"},
     {"bench time-travel"},
-    {"bench overwrites"},
     {"bench sweep", OnHosts::kOffline},  // on a local cluster of its own
     {"node add", OnHosts::kAddHost, "", "nodes come with their host"},
     {"logs", OnHosts::kSystemd, "journalctl -u"},
@@ -87,6 +86,7 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"slow", OnHosts::kLocalOnly, kTestCluster},
     {"heal", OnHosts::kLocalOnly, kTestCluster},
     {"demo", OnHosts::kLocalOnly, "use a local cluster: hexad demo --dir lab"},
+    {"bench overwrites", OnHosts::kLocalOnly, kTestCluster, "it reads the nodes' I/O from /proc"},
     {"bench scrub", OnHosts::kLocalOnly, kTestCluster, "it restarts the nodes, which systemd runs"},
 });
 

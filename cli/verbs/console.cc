@@ -85,20 +85,22 @@ absl::Status AwaitEnd(launcher::ClusterDir dir) {
 absl::Status RunConsole(const Session& session, const ConsoleOptions& options) {
   const auto console = Start(session, options);
   if (!console.ok()) return console.status();
+  auto dir = launcher::ClusterDir::Open(session.dir);
+  if (!dir.ok()) return dir.status();
   if (session.json) {
     session.Print({{"url", (*console)->Url()}});
     session.Flush();
   }
   session.Say(absl::StrCat(
-      "The console is at  ", (*console)->Url(),
-      "\nAnyone with this URL can stop the cluster's processes. Press Ctrl-C to exit."));
+      "The console is at  ", (*console)->Url(), "\nAnyone with this URL can ",
+      dir->record().on_hosts() ? "backtrack the cluster's volumes" : "stop the cluster's processes",
+      ". Press Ctrl-C to exit."));
   // Whoever has no desktop opens the printed address elsewhere.
   absl::StatusOr<console::BrowserPage> browser = absl::CancelledError("not wanted");
   if (!options.no_browser && session.colour) {
     browser = console::BrowserPage::Open((*console)->Url(), session.dir);
   }
-  auto dir = launcher::ClusterDir::Open(session.dir);
-  return dir.ok() ? AwaitEnd(*std::move(dir)) : dir.status();
+  return AwaitEnd(*std::move(dir));
 }
 
 }  // namespace
