@@ -124,7 +124,7 @@ foreach(group healing monitoring mounts servers upgrades)
 endforeach()
 set_tests_properties(cluster.servers.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: 30 minutes
 
-foreach(case lifecycle recover)
+foreach(case lifecycle swap recover)
   add_test(NAME cluster.deploy.${case}
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/deploy/deploy_test.py $<TARGET_FILE:hexad> DeployTest.test_${case})
   set_tests_properties(cluster.deploy.${case} PROPERTIES TIMEOUT ${many_cycles})

@@ -41,10 +41,10 @@ class DeployTest(unittest.TestCase):
     def json(self, *words):
         return json.loads(self.attempt(*words, "--json").stdout)
 
-    def join(self, *hosts):
+    def join(self, *hosts, options=()):
         for host in hosts:
             root = self.scratch / host
-            joined = json.loads(self.hexad("join", self.directory / f"{host}.tar", "--root", root, "--json"))
+            joined = json.loads(self.hexad("join", self.directory / f"{host}.tar", "--root", root, "--json", *options))
             (root / "etc/default").mkdir(exist_ok=True)
             (root / "etc/default/hexad").write_text(f"LISTEN_HOST={host}\nMETRICS_HOST={host}\n")
             for name in joined["units"]:
@@ -107,7 +107,8 @@ class DeployTest(unittest.TestCase):
         self.directory = original
 
         self.power_off(H1)
-        found = self.await_findings(lambda text: all(f"{name} does not respond" in text for name in ("n1", "n2", "compute1")))
+        lost = ("n1", "n2", "compute1")
+        found = self.await_findings(lambda text: all(f"{name} does not respond" in text for name in lost))
         self.assertRegex(found, f"{H1}:7401: .*refused.*root@{H1} journalctl -u hexad-node@n1")
         self.assertNotRegex(found, "hexad (logs|restart|wipe)")
 
@@ -125,6 +126,40 @@ class DeployTest(unittest.TestCase):
         self.power_off(H2)
         self.hexad("up")
         self.hexad("page", "dev", "1", "--write", "moved")
+
+    def test_swap(self):
+        """A host is added, and another drained and removed. Before that, the directory is lost and made anew."""
+        self.hexad("init", "--hosts", f"{H1},{H2},{H3}")
+        self.join(H1, H2, H3)
+        self.hexad("up")
+        self.hexad("page", "main", "0", "--write", "before")
+
+        shutil.rmtree(self.directory)
+        self.hexad("init", "--hosts", f"{H1},{H2},{H3}")
+        self.assertIn("was not signed by", self.await_findings(lambda text: "n1 does not respond" in text))
+        refusal = self.hexad("join", self.directory / f"{H1}.tar", "--root", self.scratch / H1, code=REFUSED)
+        self.assertIn("another cluster", refusal)
+        for host in (H1, H2, H3):
+            self.power_off(host)
+        self.units.clear()
+        self.join(H1, H2, H3, options=["--force"])
+        self.hexad("up")
+
+        self.hexad("init", "--hosts", f"{H1},{H2},{H3},c={H4}")
+        self.join(H1, H2, H3, H4)
+        self.hexad("up")
+        self.hexad("node", "remove", "n5", code=REFUSED)
+        for node in ("n5", "n6"):
+            self.hexad("node", "drain", node)
+            said = self.hexad("node", "remove", node)
+        self.assertIn(f"root@{H3} systemctl disable", said)
+        self.power_off(H3)
+        self.assertEqual([host["name"] for host in self.json("init")["hosts"]], [H1, H2, H4])
+        self.join(H1, H2, H4)
+        self.hexad("up")
+        self.await_findings(lambda text: not text)
+        self.assertEqual(self.json("status")["can_lose"]["write"]["azs"], 1)
+        self.assertIn("before", self.hexad("page", "main", "0"))
 
     def test_recover(self):
         """A lost quorum is recovered once the user has started the nodes and stopped the writers."""

@@ -13,7 +13,8 @@ RESTART_S = 0.5
 def command_of(unit, root, bin_dir):
     template, at, instance = unit.partition("@")
     text = (UNITS / f"{template}{at}.service").read_text().replace("\\\n", " ").replace("%i", instance)
-    variables = dict(word.split("=", 1) for line in re.findall(r"^Environment=(.*)", text, re.M) for word in line.split())
+    defaults = " ".join(re.findall(r"^Environment=(.*)", text, re.M))
+    variables = dict(word.split("=", 1) for word in defaults.split())
     for optional, name in re.findall(r"^EnvironmentFile=(-?)/(.*)", text, re.M):
         if not optional or (root / name).exists():
             variables.update(line.split("=", 1) for line in (root / name).read_text().splitlines())
