@@ -58,7 +58,9 @@ absl::StatusOr<v1::BacktrackAnswer> BacktrackHere(const Cluster& cluster, const 
   const compute::VolumeStatus status = (*opened)->Status();
   const quorum::Branch* left =
       status.history.has_value() ? quorum::BranchLeftBy(*status.history, status.epoch) : nullptr;
-  if (left != nullptr) answer.set_newest_left(left->end.at.value());
+  if (left != nullptr && !quorum::ContainsBranch(status.history->path, *left)) {
+    answer.set_newest_left(left->end.at.value());
+  }
   answer.set_backtrack_us(MicrosSince(began));
   (*opened)->Close();
   return answer;

@@ -217,6 +217,7 @@ void VolumeCore::Got(backtrack::Opened& opened, Instant now, Effects& out) {
   RestartReads({epoch_, sealed_, vdl_, keep_cache, std::move(opened.scls)}, out);
   if (std::exchange(backtrack_, std::nullopt).has_value() && opened.forked_at.has_value()) {
     const quorum::Branch* left = quorum::BranchLeftBy(*history_, epoch_);
+    if (left != nullptr && quorum::ContainsBranch(history_->path, *left)) left = nullptr;
     out.emplace_back(BacktrackEnded{absl::OkStatus(), *opened.forked_at, opened.first_left,
                                     left == nullptr ? std::nullopt : std::optional(left->end.at)});
   }

@@ -202,7 +202,7 @@ TEST_F(VolumeCoreTest, TheNewestCommitThatIsLeftUndoesABacktrack) {
   acks_are_lost_ = false;
   ASSERT_TRUE(GoBack(unheard).ok());
   EXPECT_EQ(core_->vdl(), unheard);
-  EXPECT_EQ(ended_.front().newest_left, first) << "a backtrack to it undoes this one";
+  EXPECT_EQ(ended_.front().newest_left, std::nullopt) << "what was left held nothing";
 }
 
 // Found by the simulator: each refused backtrack cost two openings.
