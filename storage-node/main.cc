@@ -163,10 +163,6 @@ absl::StatusOr<NodeHostOptions> OptionsFrom(const Flags& flags) {
     if (address.empty()) continue;
     if (auto status = hexad::topology::CheckAddress(what, address); !status.ok()) return status;
   }
-  const auto tls =
-      hexad::process::StartTls(flags.tls_dir, hexad::proto::tls::Role::kNode, options.listen);
-  if (!tls.ok()) return tls.status();
-  options.credentials = *tls;
   return options;
 }
 
@@ -212,7 +208,12 @@ int main(int argc, char** argv) {
   }
   hexad::process::StartLog("hexad-storage-node", flags.log_level);
   const sigset_t signals = hexad::process::BlockStopSignals();
-  const auto options = OptionsFrom(flags);
+  auto options = OptionsFrom(flags);
   if (!options.ok()) return Fail(kExitUsage, options.status());
+  // Not a usage error, after which systemd gives up: a renewal or a corrected clock fixes it.
+  const auto tls =
+      hexad::process::StartTls(flags.tls_dir, hexad::proto::tls::Role::kNode, options->listen);
+  if (!tls.ok()) return Fail(kExitFailed, tls.status());
+  options->credentials = *tls;
   return Run(*options, signals);
 }
