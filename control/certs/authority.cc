@@ -145,11 +145,10 @@ absl::StatusOr<Authority> Authority::Load(std::string certificate, std::string k
 absl::StatusOr<CertificateFiles> Authority::Issue(proto::tls::Role role, const std::string& name,
                                                   int64_t now_s) const {
   if (name.empty()) return absl::InvalidArgumentError("a certificate needs a name");
-  return SignLeaf(*this,
-                  {absl::StrCat(NameOf(role), ".", name),
-                   {{NID_ext_key_usage, "clientAuth,serverAuth"}},
-                   now_s},
-                  proto::tls::ServerNamesOf(role));
+  const std::vector<std::string> servers = proto::tls::ServerNamesOf(role);
+  const char* usage = servers.empty() ? "clientAuth" : "clientAuth,serverAuth";
+  return SignLeaf(
+      *this, {absl::StrCat(NameOf(role), ".", name), {{NID_ext_key_usage, usage}}, now_s}, servers);
 }
 
 absl::StatusOr<CertificateFiles> Authority::IssueForServers(const std::vector<std::string>& hosts,

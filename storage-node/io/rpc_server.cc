@@ -69,11 +69,13 @@ std::string UnannouncedCaller(const std::string& address, const proto::PeerRelea
 }
 
 // A client that does not announce itself is listed only if it would hold up an upgrade.
-void RecordCaller(const grpc::GenericServerContext& context, const proto::PeerRelease& peer,
+// A reader's announcement is ignored: as a database server, it would attract clients and passwords.
+void RecordCaller(const IncomingCall& call, const proto::PeerRelease& peer,
                   std::optional<uint64_t> stream, CallerList& callers) {
+  const grpc::GenericServerContext& context = call.context;
   const auto& metadata = context.client_metadata();
   const auto named = metadata.find(proto::kCallerKey);
-  if (named != metadata.end()) {
+  if (named != metadata.end() && Includes(call.role, proto::tls::Role::kWriter)) {
     callers.OnCall(std::string(named->second.data(), named->second.size()), stream,
                    CallerList::Clock::now());
   } else if (peer.max_level < proto::ThisRelease().max_level &&
@@ -148,7 +150,7 @@ void RpcServer::OnAccepted(bool ok) {
   if (unary_calls_ >= options_.max_unary_calls) {
     return Refuse(std::move(call), absl::ResourceExhaustedError("too many calls at once"));
   }
-  RecordCaller(call->context, peer, std::nullopt, callers_);
+  RecordCaller(*call, peer, std::nullopt, callers_);
   ++unary_calls_;
   UnaryCall::Start(
       std::move(call), [this](UnaryCall& unary) { handler_.OnCall(unary); },
@@ -168,7 +170,7 @@ void RpcServer::StartStream(std::unique_ptr<IncomingCall> call, const proto::Pee
     absl::MutexLock lock(&mutex_);
     if (streams_.size() < static_cast<size_t>(options_.max_streams)) {
       const ConnId id(++last_conn_);
-      RecordCaller(call->context, peer, id.value(), callers_);
+      RecordCaller(*call, peer, id.value(), callers_);
       LogStream::Owner& owner = *this;
       stream = std::make_shared<LogStream>(id, std::move(call), owner);
       streams_.emplace(id, stream);

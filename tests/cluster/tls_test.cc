@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "launcher/machine/process.h"
+#include "proto/caller.h"
 #include "proto/channel.h"
 #include "proto/compute.pb.h"
 #include "proto/frame_codec.h"
@@ -256,6 +257,26 @@ TEST_F(TlsTest, AReaderReadsAndChangesNothing) {
     }));
   }
   EXPECT_TRUE(compute::Put(*volume, 1, "still the writer").ok());
+}
+
+TEST_F(TlsTest, NodesListTheAnnouncementsOfWritersButNotOfReaders) {
+  const auto is_listed_after = [&](Role role) {
+    v1::Caller caller;
+    caller.set_id(7);
+    caller.set_kind("server");
+    v1::DescribeRequest request;
+    request.set_with_callers(true);
+    v1::NodeDescription described;
+    const auto stub = v1::NodeService::NewStub(Connect(node, As(role)));
+    EXPECT_TRUE(Eventually([&] {
+      grpc::ClientContext context;
+      context.AddMetadata(kCallerKey, caller.SerializeAsString());
+      return stub->Describe(&context, request, &described).ok();
+    }));
+    return described.callers_size() > 0;
+  };
+  EXPECT_FALSE(is_listed_after(Role::kReader));
+  EXPECT_TRUE(is_listed_after(Role::kWriter));
 }
 
 TEST_F(TlsTest, NodesCatchUpFromEachOther) {
