@@ -68,7 +68,7 @@ store() {
   rm -f "$1.new"
   (umask 077 && printf '%s\n' "$2" >"$1.new")
   [ -z "$user" ] || chown "$user:$group" "$1.new"
-  mv "$1.new" "$1"
+  mv -T "$1.new" "$1"
 }
 # option_lines [NAME]: prints the configuration lines of one saved option, or of all.
 option_lines() {
@@ -110,6 +110,16 @@ enter_volume() {
     chmod a+rx,go-w . "$engine"
   fi
   cd -P "$engine"
+  check_own_links
+}
+
+# Root reads the files next to data/, and may quote them. MariaDB's recipe replaces `temporary`.
+check_own_links() {
+  for link in *; do
+    [ ! -L "$link" ] || [ "$link" = temporary ] || inside_volume "$link" ||
+      refuse "$engine/$link links to $(readlink -- "$link"), which is outside volume $volume" \
+             "$(suggest run "$volume") -- rm $(quoted "$engine/$link")"
+  done
 }
 
 open_access() {

@@ -188,6 +188,16 @@ TEST_F(ServeScript, RefusesALinkOutOfTheVolumeUntilItsTargetIsCopiedIn) {
   EXPECT_EQ(Shell("rm -r ../out && cat fake/data/it*/t"), "row\n");
 }
 
+TEST_F(ServeScript, RefusesALinkInPlaceOfItsOwnFiles) {
+  Serve();
+  Shell("echo private >../outside && ln -sf ../../outside fake/options");
+  const Story refusal = ExpectRefusal();
+  EXPECT_THAT(refusal.why, HasSubstr("fake/options links to ../../outside"));
+  Shell(refusal.next.substr(refusal.next.find(" -- ") + 4));
+  EXPECT_EQ(Serve(), "serve");
+  EXPECT_EQ(Shell("cat ../outside"), "private\n");
+}
+
 TEST_F(ServeScript, RefusesToIgnoreMisplacedData) {
   Shell("mkdir copy && touch copy/t.rows");
   EXPECT_THAT(ExpectRefusal().why, HasSubstr("copy/t.rows"));
