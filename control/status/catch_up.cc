@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -13,6 +14,7 @@
 #include "control/status/discovery.h"
 #include "control/status/look.h"
 #include "control/status/node_answers.h"
+#include "proto/tls/diagnosis.h"
 
 namespace hexad::control {
 namespace {
@@ -83,17 +85,22 @@ std::string FirstObstacles(const std::vector<std::string>& obstacles) {
   return text;
 }
 
-// The error of one failed call, preferably that to `only`. It tells a dead node from a refusal.
-std::string CallError(const ClusterPicture& cluster, const NodeAnswers& answers,
-                      const std::string& only) {
-  std::string error;
+// Why one call failed, preferably that to `only`. It tells a dead node from a refusal.
+std::string CallError(const Cluster& cluster, const ClusterPicture& picture,
+                      const NodeAnswers& answers, const std::string& only) {
+  std::optional<size_t> silent;
   for (size_t i = 0; i < answers.said.size(); ++i) {
-    const NodePicture& node = cluster.nodes[i];
-    if (node.state != NodeState::kSilent || (!error.empty() && node.id != only)) continue;
-    error = absl::StrCat(" (", node.id, " at ", node.address, ": ",
-                         answers.said[i].status().message(), ")");
+    const NodePicture& node = picture.nodes[i];
+    if (node.state == NodeState::kSilent && (!silent || node.id == only)) silent = i;
   }
-  return error;
+  if (!silent) return "";
+  const NodePicture& node = picture.nodes[*silent];
+  const auto credentials = cluster.credentials();
+  if (!credentials.ok()) return absl::StrCat(" (", credentials.status().message(), ")");
+  const absl::Status cause = proto::tls::DiagnoseConnection(node.address, *credentials);
+  if (!cause.ok()) return absl::StrCat(" (", node.id, " at ", cause.message(), ")");
+  return absl::StrCat(" (", node.id, " at ", node.address, ": ",
+                      answers.said[*silent].status().message(), ")");
 }
 
 }  // namespace
@@ -144,7 +151,7 @@ CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, Millis timeout) {
           Failed(absl::StatusCode::kDeadlineExceeded,
                  {absl::StrCat(node.empty() ? "the cluster" : node, " has not caught up after ",
                                waited.count(), " s"),
-                  why + CallError(picture, answers, node),
+                  why + CallError(cluster, picture, answers, node),
                   absl::StrCat("restart no other node yet; wait longer with --timeout, or run ",
                                Command({result.formed ? "doctor" : "up"}))});
       return result;
