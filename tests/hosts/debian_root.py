@@ -40,5 +40,6 @@ def prepare(packages):
         for name in ("machine-id", "resolv.conf"):
             (root / "etc" / name).unlink(missing_ok=True)
             (root / "etc" / name).touch()
-        contents.write_text(output("dpkg-query", f"--root={root}", "--show", "--showformat=${Package}\n"))
+        contents.write_text(output("dpkg-query", f"--root={root}", "--show", "--showformat=${Package} ${Provides}\n")
+                            .replace(",", ""))
     return root

@@ -24,10 +24,10 @@ exec 3<&0
 (
   read -r _
   for _ in $(seq 600); do
-    if [ ! -d "$1" ] || find "$1" -depth -type d -delete 2>/dev/null; then break; fi
-    sleep 0.1
-  done
-  rm -rf --one-file-system "$0"
+    { [ ! -d "$1" ] || find "$1" -depth -type d -delete; } && rm -rf --one-file-system "$0" && exit
+    sleep 0.1 # the processes are still exiting
+  done 2>/dev/null
+  echo "cannot remove $0 $1" >&2
 ) <&3 &
 """
 

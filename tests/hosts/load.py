@@ -28,7 +28,7 @@ class Load:
 
     def __init__(self, admin_directory, pause_s=0.05):
         self.login = dict(port=PORT, user="postgres", sslmode="verify-full", sslrootcert=f"{admin_directory}/ca.crt",
-                          passfile=f"{admin_directory}/pgpass", **TIMEOUTS)
+                          passfile=f"{admin_directory}/pgpass", connect_timeout=60)
         self.pause_s = pause_s
         self.ids = itertools.count(1)
         self.commits = []  # the acknowledged ones
@@ -39,8 +39,8 @@ class Load:
         self.threads = []
         self.stopping = threading.Event()
 
-    def connect(self, host):
-        connection = psycopg2.connect(host=host, **self.login)
+    def connect(self, host, **options):
+        connection = psycopg2.connect(host=host, **self.login | options)
         connection.autocommit = True
         return contextlib.closing(connection)
 
@@ -70,7 +70,7 @@ class Load:
         try:
             while not self.stopping.wait(self.pause_s):
                 with contextlib.suppress(psycopg2.OperationalError, psycopg2.InterfaceError), \
-                        self.connect(host) as connection:
+                        self.connect(host, **TIMEOUTS) as connection:
                     self.run_session(step, host, connection)
         except Exception as error:  # check() raises it in the test's thread
             self.errors.append(f"{step.__name__} on {host}: {error!r}")
@@ -123,12 +123,18 @@ class Load:
         self.undone = doomed
         self.backtracks += 1
 
+    def stored_ids(self):
+        with contextlib.suppress(psycopg2.OperationalError):  # on an overloaded machine, the primary may change again
+            return {row[0] for row in self.query(self.primary(), "select id from commits")}
+        return None
+
     def check(self):
         """The server commits and reads again, every acknowledged commit is there, and no read was stale."""
-        primary, reads = self.primary(), self.reads
+        self.wait_for_commit()
+        reads = self.reads
         lab.wait_for("a read", lambda: self.reads > reads)
         expected = {commit.id for commit in self.commits[:]}
-        lost = expected - {row[0] for row in self.query(primary, "select id from commits")}
+        lost = expected - lab.wait_for("the table's ids", self.stored_ids)
         assert not lost, f"{len(lost)} acknowledged commits are lost, from id {min(lost)} on"
         assert not self.errors, self.errors[:5]
         return f"{len(expected)} commits are present and {self.reads} reads were current"
