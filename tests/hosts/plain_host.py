@@ -1,0 +1,117 @@
+"""Hosts without systemd. They share the machine's programs, and run the ExecStart lines of the real unit files."""
+import os
+import pathlib
+import shlex
+import signal
+import subprocess
+
+import lab
+
+UNITS = pathlib.Path(__file__).resolve().parents[2] / "cluster-scripts/deploy/systemd"
+PRIVATE_DIRECTORIES = ("etc", "var", "usr/local/sbin", "root", "tmp")
+UNIT_DIRECTORIES = {"StateDirectory": "/var/lib", "CacheDirectory": "/var/cache", "RuntimeDirectory": "/run"}
+
+# Process 1. Its arguments are the host's name and Hexad's programs. The root directory is its working directory.
+INIT = f"""
+hostname "$0"
+mount --bind -o ro "$1" /usr/local/bin
+for directory in {" ".join(PRIVATE_DIRECTORIES)}; do mount --no-canonicalize --bind "$directory" "/$directory"; done
+mount -t tmpfs -o mode=755 tmpfs /run
+mkdir -p /run/systemd/system
+echo ready
+while :; do sleep 1000; done
+"""
+
+SYSTEMCTL = """#!/bin/sh
+# Records the units that `hexad join` enables.
+case $1 in
+  cat) ;;
+  enable) shift 2 && printf '%s\\n' "$@" >/etc/enabled-units ;;
+  *) echo "the test's systemctl cannot $1" >&2; exit 1 ;;
+esac
+"""
+
+RESTART = 'while :; do "$@"; echo "the unit exited with $?"; sleep "$0"; done'
+
+
+def read_unit(name):
+    """Returns the unit's settings as (key, value) pairs, with the instance name filled in."""
+    template, at, instance = name.removesuffix(".service").partition("@")
+    text = (UNITS / f"{template}{at}.service").read_text().replace("\\\n", " ").replace("%i", instance)
+    return [line.split("=", 1) for line in text.splitlines() if "=" in line and not line.startswith("#")]
+
+
+def expand(command_line, variables):
+    """As in systemd, $NAME becomes any number of words, and ${NAME} stays within its word."""
+    for word in shlex.split(command_line):
+        if word.startswith("$") and word[1:].isidentifier():
+            yield from shlex.split(variables.get(word[1:], ""))
+        else:
+            yield word.replace("${", "{").format_map(variables)
+
+
+class PlainHost(lab.Host):
+    def __init__(self, network, name, programs):
+        super().__init__(network, name)
+        self.programs = programs
+        self.units = {}
+        for directory in PRIVATE_DIRECTORIES:
+            (self.root / directory).mkdir(parents=True)
+        self.path("/tmp").chmod(0o1777)
+        lab.overlay(lab.MACHINE_ETC, pathlib.Path("/run/hosts", name), self.path("/etc"))
+        lab.run("rm", "-rf", "--one-file-system", self.path("/etc/hexad"), self.path("/etc/default/hexad"))
+        lab.write_resolver_files(self.path("/etc"), name)
+        self.path("/etc/enabled-units").touch()
+        self.path("/usr/local/sbin/systemctl").write_text(SYSTEMCTL)
+        self.path("/usr/local/sbin/systemctl").chmod(0o755)
+        self.power_on()
+
+    def boot(self):
+        self.process = subprocess.Popen(
+            ["nsenter", f"--net={self.namespace}", "unshare", "--mount", "--uts", "--ipc", "--pid", "--kill-child",
+             "--mount-proc", "sh", "-ec", INIT, self.name, self.programs],
+            cwd=self.root, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        with self.process.stdout as output:
+            line = output.readline()
+        assert line == "ready\n", f"{self.name} did not boot: {line}"
+        self.start_enabled_units()
+
+    def init_pid(self):
+        return int(pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text())
+
+    def kill(self):
+        os.kill(self.init_pid(), signal.SIGKILL)
+        while self.units:
+            self.units.popitem()[1].wait(lab.TIMEOUT_S)
+
+    def start_enabled_units(self):
+        for name in self.path("/etc/enabled-units").read_text().split():
+            if name not in self.units:
+                self.start_unit(name)
+
+    def variables_of(self, unit):
+        assignments = [word for key, value in unit if key == "Environment" for word in shlex.split(value)]
+        for file in (value for key, value in unit if key == "EnvironmentFile"):
+            path = self.path(file.removeprefix("-"))
+            if path.exists() or not file.startswith("-"):
+                assignments += [" ".join(shlex.split(line, comments=True)) for line in path.read_text().splitlines()]
+        return dict(assignment.split("=", 1) for assignment in assignments if assignment)
+
+    def start_unit(self, name):
+        unit = read_unit(name)
+        settings, variables = dict(unit), self.variables_of(unit)
+        user = settings.get("User", "root")
+        for key, parent in UNIT_DIRECTORIES.items():
+            if key in settings:
+                self.run("install", "-d", "-o", user, "-g", user, "-m", settings.get(f"{key}Mode", "755"),
+                         f"{parent}/{settings[key]}")
+        command = ["env", "--chdir=/", *(f"{key}={value}" for key, value in variables.items()),
+                   "setpriv", f"--reuid={user}", f"--regid={user}", "--init-groups",
+                   *expand(settings["ExecStart"], variables)]
+        with open(self.directory / f"{name}.log", "a") as log:
+            self.units[name] = subprocess.Popen(self.command("sh", "-c", RESTART, settings["RestartSec"], *command),
+                                                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def logs(self, unit="*"):
+        return "".join(f"-- {log.stem}\n" + "".join(log.read_text(errors="replace").splitlines(True)[-40:])
+                       for log in sorted(self.directory.glob(f"{unit}.log")))

@@ -1,0 +1,166 @@
+#!/usr/bin/python3
+"""systemd_test.py PACKAGE NEXT_PACKAGE [WORD...]: Hexad's Debian package on hosts with systemd, under load.
+
+With WORDs, it runs only the cases whose names contain one. NEXT_PACKAGE comes from tests/release/package-next.
+"""
+import json
+import sys
+
+import lab
+from deployment import DeploymentTest, SystemdDeployment, run_tests
+from load import PORT
+
+REFUSED = 3
+
+
+class Systemd(DeploymentTest):
+    def processes(self):
+        """Changes when a unit restarts."""
+        ids = {word for host in self.cluster.hosts.values()
+               for word in host.systemctl("show", "--property=InvocationID", "--value", "hexad-*").split()}
+        self.assertEqual(len(ids), 12)
+        return ids
+
+    def test_first_commands_of_the_guide(self):
+        cluster = self.cluster
+        self.assertRegex(cluster.up_output, r"PostgreSQL serves on h\d; h\d and h\d stand by")
+        self.assertEqual(cluster.psql("select ssl from pg_stat_ssl where pid = pg_backend_pid()"), "t")
+        cluster.hexad("doctor")
+        for host in cluster.hosts.values():
+            host.run("pg_isready", "--port=5432")  # Debian's own server keeps its port
+            self.assertEqual(host.systemctl("--failed", "--no-legend"), "")
+
+    def test_power_cut_of_each_host_as_the_primary(self):
+        for host in self.cluster.hosts.values():
+            if (primary := self.cluster.primary()) is not host:
+                self.switch_over(primary, to=host)
+            host.power_off()
+            self.load.check()
+            self.assertEqual(self.cluster.psql("select pg_is_in_recovery()"), "f")
+            host.power_on()
+            self.cluster.wait_until_healthy()
+
+    def switch_over(self, primary, to):
+        stopped = [host for host in self.cluster.standbys() if host is not to] + [primary]
+        for host in stopped:
+            host.systemctl("stop", "hexad-server@postgres")
+        self.load.wait_for_commit()
+        for host in stopped:
+            host.systemctl("start", "hexad-server@postgres")
+        self.cluster.wait_until_healthy()
+        self.assertIs(self.cluster.primary(), to)
+
+    def test_power_cut_of_a_standby(self):
+        started, host = self.cluster.server_started(), self.cluster.standbys()[0]
+        host.power_off()
+        self.load.check()
+        host.power_on()
+        self.cluster.wait_until_healthy()
+        self.assertEqual(self.cluster.server_started(), started)
+
+    def test_power_cut_of_all_hosts(self):
+        for host in self.cluster.hosts.values():
+            host.power_off()
+        for host in self.cluster.hosts.values():
+            host.power_on()
+
+    def test_partition_of_the_primary(self):
+        primary = self.cluster.primary()
+        with primary.partitioned():
+            self.load.wait_for_commit(other_than=primary.name)
+            self.load.check()
+            self.assertIn("no response", lab.run("pg_isready", "-h", primary.name, "-p", PORT, code=2))
+        self.cluster.wait_until_healthy()
+
+    def test_partition_of_a_standby(self):
+        started = self.cluster.server_started()
+        with self.cluster.standbys()[0].partitioned():
+            lab.wait_for("status to report it", lambda: self.cluster.can_lose() == 0)
+            self.load.check()
+        self.cluster.wait_until_healthy()
+        self.assertEqual(self.cluster.server_started(), started)
+
+    def test_switchover(self):
+        for _ in range(3):
+            primary = self.cluster.primary()
+            primary.systemctl("restart", "hexad-server@postgres")
+            self.assertNotEqual(self.load.primary(), primary.name)
+            self.cluster.wait_until_healthy()
+
+    def test_backtrack_from_the_administrators_machine(self):
+        with self.load.backtrack() as target:
+            self.cluster.hexad("backtrack", "postgres", "--to", target)
+        self.assertEqual(self.cluster.psql(f"select count(*) from commits where id = {self.load.undone}"), "0")
+
+    def test_renewal_restarts_nothing(self):
+        before = self.processes(), self.cluster.server_started()
+        self.check_renewal(lambda: self.cluster.follow_guide("Renew certificates"))
+        self.assertEqual((self.processes(), self.cluster.server_started()), before)
+
+    def test_replacing_a_disk(self):
+        hosts = self.cluster.hosts
+        self.cluster.follow_guide("Replace a disk", hosts["h2"])
+        self.cluster.wait_until_healthy()
+        hosts["h1"].power_off()  # now the quorum depends on the new disk
+        self.load.check()
+        hosts["h1"].power_on()
+
+    def test_replacing_a_lost_host(self):
+        cluster = self.cluster
+        cluster.hosts.pop("h3").power_off()
+        new = cluster.hosts["h4"] = cluster.make_host("h4")
+        self.load.add_host("h4")
+        cluster.up_output = cluster.follow_guide("Replace a host")
+        cluster.wait_until_healthy()
+        cluster.hexad("doctor")
+        # Now the quorum and the server depend on the new host.
+        if (primary := cluster.primary()) is not new:
+            self.switch_over(primary, to=new)
+        cluster.hosts["h1"].power_off()
+        self.load.check()
+        self.assertEqual(cluster.psql("select host(inet_server_addr())"), new.address)
+        cluster.hosts["h1"].power_on()
+
+    def roll_out(self, package, hosts):
+        for host in hosts:
+            before = self.processes()
+            self.cluster.install(host, package)
+            self.assertEqual(self.processes(), before, "the package restarted a unit")
+            host.systemctl("restart", "hexad-*")
+            self.cluster.hexad("status", "--wait")
+            self.load.check()
+
+    def primary_last(self):
+        return [*self.cluster.standbys(), self.cluster.primary()]
+
+    def check_release(self, package, level):
+        version = lab.run("dpkg-deb", "--field", package, "Version").strip()
+        report = json.loads(self.cluster.admin.attempt("hexad", "upgrade", "--dir", "prod", "--json").stdout)
+        self.assertEqual([(node["version"], node["level"]) for node in report["nodes"]], [(version, level)] * 6)
+
+    def test_upgrade_rollback_and_finish(self):
+        cluster, (old, new) = self.cluster, sys.argv[1:3]
+        cluster.install(cluster.admin, new)
+        *standbys, primary = self.primary_last()
+        started = cluster.server_started()
+        self.roll_out(new, standbys)
+        self.assertEqual(cluster.server_started(), started)
+        self.assertIn("hexad upgrade", cluster.hexad("upgrade", "--finish", code=REFUSED))
+        self.roll_out(new, [primary])
+        self.check_release(new, level=1)
+
+        self.roll_out(old, self.primary_last())
+        self.check_release(old, level=1)
+
+        self.roll_out(new, self.primary_last())
+        cluster.hexad("upgrade", "--finish")
+        self.check_release(new, level=2)
+        self.roll_out(new, self.primary_last())
+
+
+if __name__ == "__main__":
+    if len(sys.argv) < 3:
+        sys.exit(__doc__)
+    SystemdDeployment.enter_lab(sys.argv[1])
+    deployment = SystemdDeployment(sys.argv[1])
+    run_tests(deployment, deployment.create, sys.argv[3:])
