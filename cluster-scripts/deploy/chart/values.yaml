@@ -1,0 +1,26 @@
+# Required: an image built from cluster-scripts/deploy/Containerfile.
+image: ""
+imagePullPolicy: IfNotPresent
+imagePullSecrets: [] # names
+
+# Required: three zones, each as {name: a, storageClass: zone-a}. The class must keep its volumes in that zone.
+zones: []
+# The size of each node's disk.
+storage: 100Gi
+
+# One replica of a server is active, and the others stand by.
+servers:
+  - {engine: postgres, volume: postgres, port: 5432, replicas: 3}
+
+# With false, you provide the Secrets (docs/kubernetes.md).
+generateSecrets: true
+# Serves /metrics on the pods' addresses, without authentication.
+exposeMetrics: false
+clusterDomain: cluster.local
+
+# A change restarts the storage nodes, one at a time.
+nodeAnnotations: {}
+resources:
+  node: {}
+  compute: {}
+  server: {}

@@ -1,0 +1,98 @@
+#!/usr/bin/python3
+"""chart_test.py HEXAD: renders the Helm chart without a Kubernetes cluster."""
+import base64
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+import tomllib
+import unittest
+
+import yaml
+
+import conda_tools
+
+CHART = pathlib.Path(__file__).resolve().parents[2] / "cluster-scripts/deploy/chart"
+ZONES = [{"name": zone, "storageClass": f"zone-{zone}"} for zone in ("b", "123", "no")]  # YAML's number and boolean
+SERVER = {"engine": "postgres", "volume": "shop", "port": 5432, "replicas": 2}
+VALUES = {"image": "hexad.test/hexad:1", "zones": ZONES,
+          "servers": [SERVER, {"engine": "redis", "volume": "true", "port": 6379, "replicas": 1}]}
+HOSTILE = ['a"b', "a'b", "a b", "a\nkind: Secret", "a\n", "$(id)", "a;b", "a,b=c", "{{ .Values }}", "-a", "a" * 600]
+
+
+def run(*words, stdin=""):
+    return subprocess.run(words, input=stdin, capture_output=True, text=True, timeout=120, check=False)
+
+
+class Chart(unittest.TestCase):
+    def helm(self, *words, **values):
+        return run(HELM, *words, CHART, "--kube-version=1.34.0", "--values=-", stdin=json.dumps(VALUES | values))
+
+    def render(self, **values):
+        result = self.helm("template", "db", **values)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        return {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(result.stdout) if item}
+
+    def assert_refused(self, cause, *words, **values):
+        result = self.helm("template", *(words or ["db"]), **values)
+        self.assertNotEqual(result.returncode, 0, values)
+        self.assertIn(cause, result.stderr)
+
+    def test_lint(self):
+        result = self.helm("lint", "--strict", generateSecrets=False)
+        self.assertEqual(result.returncode, 0, result.stdout)
+
+    def test_the_cluster_file_and_certificates_fit_hexad(self):
+        objects = self.render()
+        command = objects["Deployment", "db-admin"]["spec"]["template"]["spec"]["containers"][0]["command"]
+        with tempfile.TemporaryDirectory() as directory:
+            result = run(HEXAD, "init", "--dir", f"{directory}/admin", *command[4:])
+            self.assertEqual(result.returncode, 0, result.stderr)
+            self.assertEqual(tomllib.loads(objects["ConfigMap", "db-cluster"]["data"]["topology.toml"]),
+                             tomllib.loads(pathlib.Path(directory, "admin/topology.toml").read_text()))
+            for role, name in {"node": "node.hexad", "compute": "compute.hexad", "writer": "mount.hexad",
+                               "server": "db-shop-1.db-shop.default.svc.cluster.local"}.items():
+                for file, text in objects["Secret", f"db-{role}-tls"]["data"].items():
+                    pathlib.Path(directory, file).write_bytes(base64.b64decode(text))
+                result = run("openssl", "verify", "-CAfile", f"{directory}/ca.crt", "-verify_hostname", name,
+                             f"{directory}/tls.crt")
+                self.assertEqual(result.returncode, 0, result.stderr)
+
+    def test_free_text_stays_text(self):
+        annotations = {f"note{number}": text for number, text in enumerate(HOSTILE)}
+        objects = self.render(nodeAnnotations=annotations, generateSecrets=False)
+        self.assertEqual(objects["StatefulSet", "db-node"]["spec"]["template"]["metadata"]["annotations"], annotations)
+        self.assertNotIn("Secret", [kind for kind, _ in objects])
+
+    def test_names_with_metacharacters_are_refused(self):
+        for text in HOSTILE:
+            with self.subTest(text[:20]):
+                result = self.helm("template", "db", image=text, storage=text, clusterDomain=text,
+                                   imagePullSecrets=[text], servers=[SERVER | {"engine": text, "volume": text}],
+                                   zones=[{"name": text, "storageClass": text}, *ZONES[1:]])
+                self.assertNotEqual(result.returncode, 0)
+                for field in ("image", "storage", "clusterDomain", "imagePullSecrets.0", "engine", "volume", "name",
+                              "storageClass"):
+                    self.assertRegex(result.stderr, field + "'?:")
+
+    def test_conflicts_are_refused(self):
+        self.assert_refused("zones", zones=ZONES[:2])
+        self.assert_refused("zone b is listed twice", zones=[ZONES[0], *ZONES[:2]])
+        self.assert_refused("volume shop is listed twice", servers=[SERVER, SERVER | {"port": 5433}])
+        self.assert_refused("port 5432 is listed twice", servers=[SERVER, SERVER | {"volume": "other"}])
+        self.assert_refused("reserved", servers=[SERVER | {"volume": "node"}])
+        self.assert_refused("reserved", servers=[SERVER | {"port": 7410}])
+        self.assert_refused("release name", "my.db")
+        self.assert_refused("namespace", "db", "--namespace=a$(id)")
+        self.assert_refused("db-ca is missing", "db", "--is-upgrade")
+
+
+if __name__ == "__main__":
+    HEXAD = sys.argv.pop(1)
+    try:
+        HELM = conda_tools.find({"helm": "kubernetes-helm"})["helm"]
+    except conda_tools.Unavailable as error:
+        print(f"chart_test.py: Skipped\n{error}\n[  SKIPPED ] Chart.NeedsHelm (0 ms)")  # for cluster-scripts/skips
+        sys.exit(0)
+    unittest.main()
