@@ -108,15 +108,12 @@ std::vector<std::string> Circles(const std::vector<Row>& rows) {
 
 // The row of a folder in ARCHITECTURE.md's table. What is in the folder is said there alone.
 std::string ArchitectureRow(const Row& row) {
-  std::string folders;
-  for (const std::string& folder : row.may_include) folders += " " + folder;
-  return "| `" + row.folder + "` | " + std::to_string(row.ring) + " | WHAT | " +
-         (folders.empty() ? "" : "`" + folders.substr(1) + "` ") + "|";
+  return "| `" + row.folder + "` | " + std::to_string(row.ring) + " | WHAT |";
 }
 
 // The table's rows with "WHAT" for what is in the folder.
 std::set<std::string> ArchitectureRows(const std::string& text) {
-  static const std::regex kRow(R"(^(\| `[^`]+` \| \d \| )[^|]{3,}( \|.*\|)$)");
+  static const std::regex kRow(R"(^(\| `[^`]+` \| \d \| )[^|]{3,}( \|)$)");
   std::set<std::string> rows;
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {
