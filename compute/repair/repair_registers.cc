@@ -1,17 +1,44 @@
 #include "compute/repair/repair_registers.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "proto/node.pb.h"
 
 namespace hexad::compute {
+namespace {
+
+void SpreadToWire(const SpreadOrder& order, v1::NodeOrders::Spread& wire) {
+  for (const NodeId& node : order.nodes) wire.add_nodes(node.value());
+  wire.set_cancelled(order.cancelled);
+  if (!order.move.has_value()) return;
+  v1::NodeOrders::Spread::Move& move = *wire.mutable_move();
+  move.set_pg(order.move->pg.value());
+  move.set_membership_epoch(order.move->epoch.value());
+  move.set_from(order.move->from.value());
+  move.set_to(order.move->to.value());
+}
+
+SpreadOrder SpreadFromWire(const v1::NodeOrders::Spread& wire) {
+  SpreadOrder order;
+  for (const std::string& node : wire.nodes()) order.nodes.emplace(node);
+  order.cancelled = wire.cancelled();
+  if (!wire.has_move()) return order;
+  const v1::NodeOrders::Spread::Move& move = wire.move();
+  order.move = SegmentMove{PgId(move.pg()), MembershipEpoch(move.membership_epoch()),
+                           NodeId(move.from()), NodeId(move.to())};
+  return order;
+}
+
+}  // namespace
 
 std::string MembersKey(PgId pg) {
   return absl::StrCat(kMembersPrefix, absl::Hex(pg.value(), absl::kZeroPad16));
 }
 
-std::string EncodeOrders(const NodeOrders& orders) {
+std::string EncodeOrders(const StoredOrders& orders) {
   v1::NodeOrders wire;
-  for (const auto& [node, order] : orders) {
+  for (const auto& [node, order] : orders.nodes) {
     v1::NodeOrders::Order& out = *wire.add_orders();
     out.set_node(node.value());
     out.set_held_until_ms(order.held_until.value() / 1000);
@@ -19,10 +46,11 @@ std::string EncodeOrders(const NodeOrders& orders) {
     out.set_replaced(order.replaced.value());
     out.set_by(order.by.value());
   }
+  if (orders.spread.has_value()) SpreadToWire(*orders.spread, *wire.mutable_spread());
   return wire.SerializeAsString();
 }
 
-absl::StatusOr<NodeOrders> DecodeOrders(const std::string& value) {
+absl::StatusOr<StoredOrders> DecodeOrders(const std::string& value) {
   constexpr int64_t kLatestMs = int64_t{1} << 43;  // as nanoseconds, it fits a Duration
   const auto damaged = [] { return absl::DataLossError("the register \"orders\" is damaged"); };
   v1::NodeOrders wire;
@@ -33,13 +61,20 @@ absl::StatusOr<NodeOrders> DecodeOrders(const std::string& value) {
     orders[NodeId(order.node())] = {CommitTime(order.held_until_ms() * 1000), order.drained(),
                                     Incarnation(order.replaced()), NodeId(order.by())};
   }
-  return orders;
+  if (!wire.has_spread()) return StoredOrders{std::move(orders)};
+  return StoredOrders{std::move(orders), SpreadFromWire(wire.spread())};
 }
 
-absl::StatusOr<NodeOrders> ReadOrders(RegisterClient& registers, Duration timeout) {
+absl::StatusOr<StoredOrders> ReadStoredOrders(RegisterClient& registers, Duration timeout) {
   const auto value = registers.Read(kOrdersKey, timeout);
   if (!value.ok()) return value.status();
   return DecodeOrders(*value);
+}
+
+absl::StatusOr<NodeOrders> ReadOrders(RegisterClient& registers, Duration timeout) {
+  auto orders = ReadStoredOrders(registers, timeout);
+  if (!orders.ok()) return orders.status();
+  return std::move(orders->nodes);
 }
 
 }  // namespace hexad::compute

@@ -1,6 +1,7 @@
 // The keys and values of the registers that repairs use.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -16,8 +17,14 @@ inline constexpr char kMembersPrefix[] = "members/";
 // "members/" and the PG's id in 16 hex digits. The value is proto::EncodeMembership's.
 std::string MembersKey(PgId pg);
 
-std::string EncodeOrders(const NodeOrders& orders);
-absl::StatusOr<NodeOrders> DecodeOrders(const std::string& value);  // DATA_LOSS
+// The value of the register "orders".
+struct StoredOrders {
+  NodeOrders nodes;
+  std::optional<SpreadOrder> spread = {};
+};
+std::string EncodeOrders(const StoredOrders& orders);
+absl::StatusOr<StoredOrders> DecodeOrders(const std::string& value);  // DATA_LOSS
+absl::StatusOr<StoredOrders> ReadStoredOrders(RegisterClient& registers, Duration timeout);
 absl::StatusOr<NodeOrders> ReadOrders(RegisterClient& registers, Duration timeout);
 
 }  // namespace hexad::compute

@@ -107,6 +107,8 @@ RepairTurn Repairer::Turn() {
       turn.taken.push_back({step, FinishDrop(*calls_, registers_, *drop)});
     } else if (const auto* finish = std::get_if<FinishOrderStep>(&step)) {
       turn.taken.push_back({step, Finish(*finish)});
+    } else if (const auto* spread = std::get_if<SpreadStep>(&step)) {
+      turn.taken.push_back({step, Advance(*spread)});
     } else {
       continue;
     }
@@ -176,27 +178,49 @@ absl::Status Repairer::Finish(const FinishOrderStep& step) {
   return ChangeOrders(remove).status();
 }
 
+absl::Status Repairer::Advance(const SpreadStep& step) {
+  return ChangeSpread([&step](std::optional<SpreadOrder>& order) {
+    if (order == step.current) order = step.next;
+    return order == step.next ? absl::OkStatus()
+                              : absl::AbortedError("another process has changed the spread order");
+  });
+}
+
+absl::Status Repairer::ChangeSpread(
+    const std::function<absl::Status(std::optional<SpreadOrder>&)>& edit) {
+  const auto change = [&](const std::string& value) -> absl::StatusOr<std::string> {
+    auto stored = DecodeOrders(value);
+    if (!stored.ok()) return stored.status();
+    if (absl::Status status = edit(stored->spread); !status.ok()) return status;
+    return EncodeOrders(*stored);
+  };
+  return registers_.Change(kOrdersKey, kDecideTimeout, change).status();
+}
+
 absl::StatusOr<NodeOrders> Repairer::ChangeOrders(
     const std::function<absl::Status(NodeOrders&)>& edit) {
   const auto change = [&](const std::string& value) -> absl::StatusOr<std::string> {
-    auto orders = DecodeOrders(value);
-    if (!orders.ok()) return orders.status();
-    const NodeOrders before = *orders;
-    if (absl::Status status = edit(*orders); !status.ok()) return status;
+    auto stored = DecodeOrders(value);
+    if (!stored.ok()) return stored.status();
+    NodeOrders& orders = stored->nodes;
+    const NodeOrders before = orders;
+    if (absl::Status status = edit(orders); !status.ok()) return status;
     const CommitTime now = calls_->WallClock();
-    for (auto& [node, order] : *orders) {
+    for (auto& [node, order] : orders) {
       if (order.held_until <= now) order.held_until = {};
       const bool is_new = !before.contains(node) || before.at(node).held_until != order.held_until;
       if (is_new && order.held_until.value() - now.value() > kLongestHold.micros()) {
         return absl::InvalidArgumentError("a hold lasts 24 h at most; renew it in time");
       }
     }
-    std::erase_if(*orders, [](const auto& order) { return order.second == NodeOrder{}; });
-    return EncodeOrders(*orders);
+    std::erase_if(orders, [](const auto& order) { return order.second == NodeOrder{}; });
+    return EncodeOrders(*stored);
   };
   const auto value = registers_.Change(kOrdersKey, kDecideTimeout, change);
   if (!value.ok()) return value.status();
-  return DecodeOrders(*value);
+  auto stored = DecodeOrders(*value);
+  if (!stored.ok()) return stored.status();
+  return std::move(stored->nodes);
 }
 
 Duration Repairer::PauseAfter(const RepairTurn& turn) {
@@ -208,7 +232,10 @@ Duration Repairer::PauseAfter(const RepairTurn& turn) {
   const bool got_on = !steps.empty() && steps != last_steps_;
   last_steps_ = std::move(steps);
   if (got_on) return kPauseAfterActing;
-  Duration pause = turn.taken.empty() ? kPauseAtRest : kPauseWhileBusy;
+  const SpreadStatus::State spread = turn.state.plan.spread.state;
+  const bool spreads =
+      spread == SpreadStatus::State::kReady || spread == SpreadStatus::State::kAfterRepairs;
+  Duration pause = turn.taken.empty() && !spreads ? kPauseAtRest : kPauseWhileBusy;
   for (const RepairWait& wait : turn.state.plan.waits) {
     using Reason = RepairWait::Reason;
     if (wait.reason == Reason::kFilling) pause = kPauseWhileBusy;

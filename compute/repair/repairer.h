@@ -54,11 +54,14 @@ class Repairer {
   // Stores what `edit` makes of the orders, and returns it; or the error of `edit`, or UNAVAILABLE.
   // `edit` may run more than once, also on its own result. Empty orders and past holds are dropped.
   absl::StatusOr<NodeOrders> ChangeOrders(const std::function<absl::Status(NodeOrders&)>& edit);
+  // The same for the spread order.
+  absl::Status ChangeSpread(const std::function<absl::Status(std::optional<SpreadOrder>&)>& edit);
 
  private:
   std::vector<RepairStep> StuckOnesLast(std::vector<RepairStep> steps);
   absl::Status Decide(const DecideStep& step);
   absl::Status Finish(const FinishOrderStep& step);
+  absl::Status Advance(const SpreadStep& step);
   absl::Status Expire(const RepairState& state);
   Duration PauseAfter(const RepairTurn& turn);
 

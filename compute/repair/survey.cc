@@ -179,8 +179,9 @@ ClusterView ClusterSurvey::TakeOnce() {
   view.reports = AskForReports(view.nodes);
   FetchUnlistedCopies(*calls_, view);
   if (!TooFewVoters(view)) {
-    if (auto orders = ReadOrders(registers_, kReportTimeout); orders.ok()) {
-      view.orders = *std::move(orders);
+    if (auto orders = ReadStoredOrders(registers_, kReportTimeout); orders.ok()) {
+      view.orders = std::move(orders->nodes);
+      view.spread = std::move(orders->spread);
     }
     if (auto catalog = ReadCatalog(registers_, StoredTimelines(view), kReportTimeout);
         catalog.ok()) {

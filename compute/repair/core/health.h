@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "compute/repair/core/spread_order.h"
 #include "quorum/node_messages.h"
 
 namespace hexad::compute {
@@ -45,6 +46,7 @@ struct ClusterView {
   CommitTime time;                               // of the wall clock
   // Absent: the names cannot be read, so every timeline counts as live.
   std::optional<Catalog> catalog = {};
+  std::optional<SpreadOrder> spread = {};  // read with `orders`
 };
 
 enum class NodeState : uint8_t {

@@ -93,13 +93,15 @@ void PgPlanner::Continue(const Replacement& change) {
     return Decide(Kind::kHandOver, Cause::kProgress, change.leaving,
                   quorum::HandOver(now_, change.leaving));
   }
-  if (returned_.Has(change.leaving) && !CauseToGo(change.leaving).has_value()) {
+  const bool may_stay = !CauseToGo(change.leaving).has_value();
+  if (may_stay && limits_.cancel.Has(change.leaving)) {
     if (!MayDecide()) return;
     return Decide(Kind::kTakeBack, Cause::kReturned, change.leaving,
                   quorum::TakeBack(now_, change.leaving));
   }
   if (joining.state == MemberState::kSilent) return TellWhyItStays(change.joining);
-  if (!change.both && joining.fill.caught_up) CountBoth(change);
+  const bool delayed = may_stay && limits_.delay_joint.Has(change.leaving);
+  if (!change.both && joining.fill.caught_up && !delayed) CountBoth(change);
   RepairWait& wait = Wait(Reason::kFilling, now_.members[change.leaving].node);
   wait.other = now_.members[change.joining].node;
   wait.fill = joining.fill;
@@ -142,6 +144,21 @@ void PgPlanner::Begin(int place, Cause cause) {
   auto next = quorum::StartFilling(now_, place, *disk);
   INVARIANT(next.ok());
   Decide(Kind::kStartFilling, cause, place, *std::move(next));
+}
+
+void PgPlanner::BeginMove(const SegmentMove& move) {
+  INVARIANT(pg_.IsWhole() && now_.pg == move.pg && now_.epoch == move.epoch);
+  const std::optional<int> place = now_.IndexOf(move.from);
+  INVARIANT(place.has_value() && !now_.IndexOf(move.to).has_value());
+  if (now_.members.size() == quorum::kMaxMembers) {
+    Wait(Reason::kMostMembers, move.from);
+    return;
+  }
+  if (!MayDecide()) return;
+  const NodeHealth& target = all_.health.nodes.at(move.to);
+  auto next = quorum::StartFilling(now_, *place, {move.to, target.az, target.disk});
+  INVARIANT(next.ok());
+  Decide(Kind::kStartFilling, Cause::kSpread, *place, *std::move(next));
 }
 
 void PgPlanner::TellWhyItStays(int member) {

@@ -24,14 +24,21 @@ struct Planning {
   RepairPlan plan = {};
 };
 
+// Sets of leaving members. They apply only to those that have no cause to leave.
+struct ChangeLimits {
+  quorum::MemberSet cancel = {};       // these keep their places
+  quorum::MemberSet delay_joint = {};  // their learners do not count yet
+};
+
 class PgPlanner {
  public:
-  // `returned`: the leaving members that have been whole for long enough to keep their places.
-  PgPlanner(Planning& all, const PgHealth& pg, quorum::MemberSet returned)
-      : all_(all), pg_(pg), now_(pg.membership), returned_(returned) {}
+  PgPlanner(Planning& all, const PgHealth& pg, ChangeLimits limits)
+      : all_(all), pg_(pg), now_(pg.membership), limits_(limits) {}
 
   // Adds steps and waits to the plan.
   void Run();
+  // REQUIRES: the PG is healthy, and SegmentBalance allows the move.
+  void BeginMove(const SegmentMove& move);
 
  private:
   using Cause = DecideStep::Cause;
@@ -62,7 +69,7 @@ class PgPlanner {
   Planning& all_;
   const PgHealth& pg_;
   const quorum::Membership& now_;
-  const quorum::MemberSet returned_;
+  const ChangeLimits limits_;
   bool closed_ = false;  // MayDecide() has said no, or a decision was planned
 };
 

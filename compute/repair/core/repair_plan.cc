@@ -27,6 +27,8 @@ std::string WhyItMoves(const DecideStep& step) {
       return "an order replaces it";
     case DecideStep::Cause::kDamaged:
       return "its disk is damaged";
+    case DecideStep::Cause::kSpread:
+      return "segments are being spread";
     case DecideStep::Cause::kJoiningLost:
       return "the joining disk is gone, or an order excludes it";
     case DecideStep::Cause::kReturned:
@@ -93,6 +95,15 @@ struct StepText {
   }
   std::string operator()(const FinishOrderStep& step) const {
     return StrCat("the replacement of ", step.node.value(), " is finished");
+  }
+  std::string operator()(const SpreadStep& step) const {
+    if (!step.next.has_value()) return "spreading is finished";
+    if (!step.next->move.has_value()) {
+      return Describe(SpreadStatus{.state = SpreadStatus::State::kStopped});
+    }
+    const SegmentMove& move = *step.next->move;
+    return StrCat(PgName(move.pg), ": spreading moves it from ", move.from.value(), " to ",
+                  move.to.value());
   }
 };
 
@@ -184,6 +195,25 @@ std::string Describe(const RepairStep& step) { return std::visit(StepText{}, ste
 
 std::string Describe(const RepairWait& wait) {
   return wait.pg == PgId() ? WaitText(wait) : StrCat(PgName(wait.pg), ": ", WaitText(wait));
+}
+
+std::string Describe(const SpreadStatus& status) {
+  switch (status.state) {
+    case SpreadStatus::State::kOff:
+      return "spreading is not running";
+    case SpreadStatus::State::kReady:
+    case SpreadStatus::State::kMoving:
+      return "spreading is running";
+    case SpreadStatus::State::kAfterRepairs:
+      return "spreading waits until all copies are healthy and all repairs have finished";
+    case SpreadStatus::State::kNodeDown:
+      return StrCat("spreading waits for ", status.node.value(), ", which is not up");
+    case SpreadStatus::State::kNodeHeld:
+      return StrCat("spreading waits for the hold on ", status.node.value(), " to end");
+    case SpreadStatus::State::kStopped:
+      break;
+  }
+  return StrCat("spreading has stopped after ", kMaxCancelledMoves, " cancelled moves in a row");
 }
 
 }  // namespace hexad::compute

@@ -55,6 +55,7 @@ struct DecideStep {
     kDrained,      // kStartFilling
     kReplaced,     // kStartFilling: by an order
     kDamaged,      // kStartFilling: no rebuild can repair its disk
+    kSpread,       // kStartFilling
     kProgress,     // kCountBoth, kHandOver
     kJoiningLost,  // kRedirect, kTakeBack: the joining disk is gone, or an order excludes it
     kReturned,     // kTakeBack: the leaving disk is whole, and no order moves it
@@ -75,8 +76,14 @@ struct FinishOrderStep {
   Incarnation disk;
 };
 
+// The spread order becomes `next` if it still is `current`. Without `next`, spreading is finished.
+struct SpreadStep {
+  SpreadOrder current;
+  std::optional<SpreadOrder> next;
+};
+
 using RepairStep = std::variant<JoinStep, InstallStep, RebuildStep, DropStep, DecideStep, HealStep,
-                                FinishOrderStep, DiscardStep>;
+                                FinishOrderStep, DiscardStep, SpreadStep>;
 
 struct RepairWait {
   enum class Reason : uint8_t {
@@ -115,14 +122,31 @@ struct RepairWait {
   CopyState copy = CopyState::kHealthy;
 };
 
+struct SpreadStatus {
+  enum class State : uint8_t {
+    kOff,    // there is no order
+    kReady,  // the next move is chosen or begun
+    kMoving,
+    kAfterRepairs,  // a copy is unhealthy, or other work is planned
+    kNodeDown,      // `node` takes part, and is not up
+    kNodeHeld,      // `node` takes part, and is on hold
+    kStopped,       // after kMaxCancelledMoves
+  };
+  State state = State::kOff;
+  NodeId node = {};
+  size_t moves_left = 0;  // with the running one
+};
+
 struct RepairPlan {
   std::vector<RepairStep> steps;  // in the order in which they are taken
   std::vector<RepairWait> waits;
   std::vector<InstallStep> releases = {};  // of clones: routine work, not a repair
+  SpreadStatus spread = {};
 };
 
 // One line for a log or for --dry-run, without a full stop.
 std::string Describe(const RepairStep& step);
 std::string Describe(const RepairWait& wait);
+std::string Describe(const SpreadStatus& status);
 
 }  // namespace hexad::compute

@@ -76,14 +76,15 @@ RepairPlan RepairWatch::Plan(const ClusterView& view, const ClusterHealth& healt
   std::ranges::stable_sort(by_need, {}, [](const PgHealth* pg) { return pg->healthy.size(); });
   const auto before = std::exchange(whole_since_, {});
   for (const PgHealth* pg : by_need) {
-    quorum::MemberSet returned;
+    ChangeLimits limits;
     for (const quorum::Replacement& change : pg->membership.replacing) {
       if (!pg->healthy.Has(change.leaving)) continue;
       const auto key = std::pair(pg->membership.pg, change.since);
       const Instant since = whole_since_[key] = before.contains(key) ? before.at(key) : now;
-      if (now - since >= options_.take_back_after) returned.Add(change.leaving);
+      if (now - since >= options_.take_back_after) limits.cancel.Add(change.leaving);
     }
-    PgPlanner(all, *pg, returned).Run();
+    spreading_.Steer(all, *pg, now, limits);
+    PgPlanner(all, *pg, limits).Run();
   }
   seats_.Plan(all, now);
   if (view.orders.has_value()) {
@@ -94,6 +95,7 @@ RepairPlan RepairWatch::Plan(const ClusterView& view, const ClusterHealth& healt
   rebuilds_.Plan(view, health, now, all.plan);
   for (DropStep& drop : PlanDrops(health)) all.plan.steps.emplace_back(std::move(drop));
   all.plan.releases = PlanReleases(view.cluster, health);
+  spreading_.Plan(all);
   return std::move(all.plan);
 }
 

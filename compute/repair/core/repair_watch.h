@@ -1,6 +1,6 @@
 // Decides which repairs begin, go on, or are taken back (docs/repair.md, "Who decides"). The reports
 // and the orders hold all that it needs, so any number of watches may run, and any may die. A watch
-// remembers only since when it has seen a leaving disk healthy, or a copy stalled.
+// remembers only since when it has seen a leaving disk healthy, or a copy or a move stalled.
 #pragma once
 
 #include <map>
@@ -10,6 +10,7 @@
 #include "compute/repair/core/health.h"
 #include "compute/repair/core/repair_plan.h"
 #include "compute/repair/core/seat_planner.h"
+#include "compute/repair/core/spread_planner.h"
 
 namespace hexad::compute {
 
@@ -35,6 +36,7 @@ class RepairWatch {
   RepairOptions options_;
   RebuildPlanner rebuilds_;
   SeatPlanner seats_;
+  SpreadPlanner spreading_;
   // By PG and Replacement::since.
   std::map<std::pair<PgId, MembershipEpoch>, Instant> whole_since_;
 };
