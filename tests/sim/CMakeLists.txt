@@ -3,7 +3,7 @@ set(sim_core_libraries hexad_base hexad_quorum hexad_backtrack hexad_storage_nod
                        hexad_repair_core hexad_registers hexad_repair hexad_files_core hexad_mounted_files hexad_recovery
                        hexad_failover_core hexad_values_core)
 
-file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc heal/*.cc lease/*.cc recover/*.cc)
+file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc heal/*.cc lease/*.cc recover/*.cc spread/*.cc)
 list(FILTER sim_sources EXCLUDE REGEX "(_test|/main|/heap)\\.cc$")
 hexad_library(hexad_sim_world SOURCES ${sim_sources}
               LINK hexad_storage_node_memory hexad_compute_vfs hexad_mounted_files hexad_blocking_volume hexad_proto
@@ -48,6 +48,7 @@ if(HEXAD_SANITIZE) # a seed takes 70 times as long; the step clang runs these
   hexad_sim_test(heal clang --heal --seeds 1..5 --no-minimize)
   hexad_sim_test(recover clang --recover --seeds 1..5 --no-minimize)
   hexad_sim_test(lease clang --lease --seeds 1..4 --no-minimize)
+  hexad_sim_test(spread clang --spread --seed 3 --quiet --no-minimize)
   hexad_sim_test(repair clang --repair --seeds 1..5 --no-minimize)
 else()
   set(long $<NOT:$<EQUAL:${HEXAD_PATIENCE},1>>) # cluster-scripts/test --long
@@ -59,6 +60,8 @@ else()
   hexad_sim_test(forks first --forks --seeds 1..$<IF:${long},2000,30>)
   hexad_sim_test(recover first --recover --seeds 1..$<IF:${long},2000,100> --twice)
   hexad_sim_test(lease first --lease --seeds 1..$<IF:${long},2000,60>)
+  hexad_sim_test(spread first --spread --seed 1 --quiet) # 30 nodes
+  hexad_sim_test(spread_faults second --spread --seeds 2..$<IF:${long},200,4>)
   hexad_sim_test(lease_twice second --lease --seeds 61..80 --twice)
   hexad_sim_test(heal_twice second --heal --seeds 61..80 --twice)
   hexad_sim_test(repair second --repair --seeds 1..70)

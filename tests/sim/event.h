@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -12,6 +13,7 @@
 #include "absl/status/status.h"
 #include "backtrack/opening.h"
 #include "compute/files/core/types.h"
+#include "compute/repair/core/spread_order.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
@@ -334,6 +336,12 @@ struct MembershipTold {
   const quorum::Membership* membership = nullptr;
 };
 
+// A process asks a voter to accept this spread order. It may never be decided.
+struct SpreadProposed {
+  const compute::SpreadOrder* order = nullptr;
+  const std::map<NodeId, AzId>* nodes = nullptr;  // the whole cluster
+};
+
 // The disk joins the PG: all that it held of it is void. Told before the write that says so.
 struct FillBegan {
   NodeIndex node = 0;
@@ -391,15 +399,16 @@ struct LeasedReadServed {
 };
 
 struct Event
-    : std::variant<
-          MtrIssued, MtrAcked, MtrUnknown, VdlMoved, EpochOpened, ReadPointOffered, OpeningGivenUp,
-          WriterFenced, PageAnswered, SegmentReplied, BatchPersisted, NodeStarted, NodeStopped,
-          HoldsWaived, ExpiryOrdered, DiskHarmed, Healed, ReadPointsHeld, PageRefused, OpeningAsked,
-          OpeningHeard, OpeningBegins, BacktrackAsked, BacktrackEnded, CloneMade, CloneFailed,
-          CloneDropped, OfClone, SqlBegun, SqlEnded, SqlAnswered, SqlDatabaseSeen, FileDone,
-          FilesSynced, FileRead, FilesSeen, MembershipTold, FillBegan, FillEnded, NameAsked,
-          NameTold, FilesMounted, DiskRestored, StampsSent, RollbackFound, DiskDiscarded, TermBegan,
-          LeaseExtended, LeaseReturned, LeasedReadStarted, LeasedReadServed, BatchRefused> {
+    : std::variant<MtrIssued, MtrAcked, MtrUnknown, VdlMoved, EpochOpened, ReadPointOffered,
+                   OpeningGivenUp, WriterFenced, PageAnswered, SegmentReplied, BatchPersisted,
+                   NodeStarted, NodeStopped, HoldsWaived, ExpiryOrdered, DiskHarmed, Healed,
+                   ReadPointsHeld, PageRefused, OpeningAsked, OpeningHeard, OpeningBegins,
+                   BacktrackAsked, BacktrackEnded, CloneMade, CloneFailed, CloneDropped, OfClone,
+                   SqlBegun, SqlEnded, SqlAnswered, SqlDatabaseSeen, FileDone, FilesSynced,
+                   FileRead, FilesSeen, MembershipTold, FillBegan, FillEnded, NameAsked, NameTold,
+                   FilesMounted, DiskRestored, StampsSent, RollbackFound, DiskDiscarded, TermBegan,
+                   LeaseExtended, LeaseReturned, LeasedReadStarted, LeasedReadServed, BatchRefused,
+                   SpreadProposed> {
   using variant::variant;
 };
 

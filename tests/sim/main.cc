@@ -18,6 +18,7 @@
 #include "tests/sim/recover/recovery_run.h"
 #include "tests/sim/runner.h"
 #include "tests/sim/scenario.h"
+#include "tests/sim/spread/spread_workload.h"
 #include "tests/sim/sweep.h"
 
 namespace hexad::sim {
@@ -37,8 +38,9 @@ constexpr char kExplanation[] =
   hexad-sim --forks --seeds 1..200    like --heal, while garbage collection passes clones
   hexad-sim --recover --seeds 1..200  lose a quorum, and kill `hexad recover` at random steps
   hexad-sim --lease --seeds 1..200    replace live writers that hold leases, under clock drift
+  hexad-sim --spread --seeds 1..200   add up to 24 nodes, and spread the segments over them
   hexad-sim --sweep --seed 7          crash each process at each send and write, in turn
-  hexad-sim --campaign standard       run 2,900 seeds, check coverage probes and measure speed
+  hexad-sim --campaign standard       run 2,940 seeds, check coverage probes and measure speed
 
 Exit codes: 0 passed; 2 usage error; 10 safety violation; 11 liveness violation; 12 no convergence;
 13 virtual time stalled; 14 failed invariant; 15 crash or timeout; 16 nondeterministic run;
@@ -51,6 +53,7 @@ constexpr uint64_t kStandardHealSeeds = 300;
 constexpr uint64_t kStandardForkSeeds = 50;  // of the heal seeds
 constexpr uint64_t kStandardRecoverSeeds = 100;
 constexpr uint64_t kStandardLeaseSeeds = 100;
+constexpr uint64_t kStandardSpreadSeeds = 40;
 
 struct Arguments {
   uint64_t seed = 0;
@@ -67,6 +70,7 @@ struct Arguments {
   bool forks = false;
   bool recover = false;
   bool lease = false;
+  bool spread = false;
   bool sweep = false;
   uint64_t points = 0;
   uint64_t point = 0;
@@ -81,6 +85,7 @@ int Wrong(const std::string& what) {
 }
 
 SimOptions OptionsOf(uint64_t seed, const Arguments& arguments) {
+  if (arguments.spread) return DrawSpreadOptions(seed);
   if (arguments.lease) return DrawLeaseOptions(seed);
   if (arguments.recover) return DrawRecoverOptions(seed);
   if (arguments.forks) return DrawForkOptions(seed);
@@ -98,7 +103,9 @@ SimOptions DrawStandardOptions(uint64_t seed) {
   if (seed <= kLastRepairSeed + kStandardHealSeeds) return DrawHealOptions(seed);
   constexpr uint64_t kLastRecoverSeed =
       kLastRepairSeed + kStandardHealSeeds + kStandardRecoverSeeds;
-  return seed <= kLastRecoverSeed ? DrawRecoverOptions(seed) : DrawLeaseOptions(seed);
+  if (seed <= kLastRecoverSeed) return DrawRecoverOptions(seed);
+  return seed <= kLastRecoverSeed + kStandardLeaseSeeds ? DrawLeaseOptions(seed)
+                                                        : DrawSpreadOptions(seed);
 }
 
 int RunOne(const Scenario& scenario, const Arguments& arguments) {
@@ -174,13 +181,14 @@ int RunMany(const Arguments& arguments) {
   if (arguments.heal) options.draw = DrawHealOptions;
   if (arguments.forks) options.draw = DrawForkOptions;
   if (arguments.lease) options.draw = DrawLeaseOptions;
+  if (arguments.spread) options.draw = DrawSpreadOptions;
   if (!arguments.campaign.empty()) {
     const bool speed = arguments.campaign == "speed";
     if (!speed && arguments.campaign != "standard") {
       return Wrong("the campaigns are \"standard\" and \"speed\"");
     }
     options.last = kStandardSeeds + kStandardRepairSeeds + kStandardHealSeeds +
-                   kStandardRecoverSeeds + kStandardLeaseSeeds;
+                   kStandardRecoverSeeds + kStandardLeaseSeeds + kStandardSpreadSeeds;
     if (options.draw == DrawOptions) options.draw = DrawStandardOptions;
     options.marks = true;
     if (const int code = MeasureSpeed(); code != 0 || speed) return code;
@@ -222,6 +230,8 @@ int Main(int argc, char** argv) {
       ->excludes("--sql", "--files", "--repair", "--heal", "--recover");
   app.add_flag("--forks", arguments.forks, "like --heal, while garbage collection passes clones")
       ->excludes("--sql", "--files", "--repair", "--heal", "--recover", "--lease");
+  app.add_flag("--spread", arguments.spread, "add nodes, and spread the segments over them")
+      ->excludes("--sql", "--files", "--repair", "--heal", "--recover", "--lease", "--forks");
   app.add_flag("--sweep", arguments.sweep,
                "repeat a short run of --seed, crashing at a different step each time");
   app.add_option("--points", arguments.points, "crash points to try in a sweep (default: all)");

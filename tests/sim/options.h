@@ -42,6 +42,7 @@ struct SimOptions {
   RepairLoad repair;
   bool recover = false;  // a run of its own kind: recover/recovery_run.h
   bool forks = false;    // drawn by DrawForkOptions
+  bool spread = false;   // spread/spread_workload.h
   std::optional<compute::LeaseRenewal> leases = std::nullopt;  // lease/lease_workload.h
   quorum::Retention retention;
   Duration mark_every = Duration::Millis(100);

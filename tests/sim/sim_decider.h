@@ -16,7 +16,7 @@ struct RepairLoad {
   bool on = false;
   bool heal = false;            // with the faults of --heal
   bool check_degraded = false;  // see ToleranceCheck::WhileDegraded
-  bool added_nodes = false;     // of nine nodes, every third one is no founder
+  bool added_nodes = false;     // only the first two nodes of each zone are founders
   size_t lost_at_once = 1;      // disks that may be harmed, or lost and not yet replaced
   bool aimed = false;           // most faults wait for the next step of a change
   compute::RepairOptions watch;

@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "compute/repair/repair_registers.h"
+
 namespace hexad::sim {
 namespace {
 
@@ -103,6 +105,11 @@ void SimNodeCalls::Vote(const NodeId& node, const compute::BallotAsk& ask, Durat
     at.Give(storage_node::RegisterAsked{call, cluster, ask.key, ask.ballot, ask.value});
   };
   CountMessage();
+  if (ask.key == compute::kOrdersKey && ask.value.has_value() && !stopped()) {
+    const auto order = compute::DecodeOrders(*ask.value).value().spread;
+    const std::map<NodeId, AzId> nodes = Nodes();
+    if (order.has_value()) machine_.tell(SpreadProposed{&*order, &nodes});
+  }
   Call<compute::RegisterVote>(node, timeout, serve, std::move(done));
 }
 

@@ -111,8 +111,7 @@ SimRepairs::Undo SimRepairs::Begin(const Fault& fault) {
     case FaultKind::kReplaceNode:
       return Replace(fault);
     case FaultKind::kTwoDeciders:
-      ++second_wanted_;
-      processes_[1]->StartDeciding();
+      AddSecondRepairer();
       return [this] {
         if (--second_wanted_ == 0) processes_[1]->Stop();
       };
@@ -120,6 +119,11 @@ SimRepairs::Undo SimRepairs::Begin(const Fault& fault) {
       INVARIANT(fault.kind == FaultKind::kKillDecider);
       return StopDecider(fault);
   }
+}
+
+void SimRepairs::AddSecondRepairer() {
+  ++second_wanted_;
+  processes_[1]->StartDeciding();
 }
 
 SimRepairs::Undo SimRepairs::Swap(NodeIndex node, Disk disk) {

@@ -39,6 +39,8 @@ class SimRepairs {
   // The nodes whose disks are harmed, or whose lost disks may not be replaced yet.
   std::set<NodeIndex> Hurt();
 
+  // It runs until the end.
+  void AddSecondRepairer();
   // The person takes all orders back, and gives a new disk to each node that cannot start.
   void Settle();
   // What an operator does about damage that no rebuild removes.

@@ -75,7 +75,7 @@ void World::MakeCluster() {
     for (size_t peer = 0; options_.repair.heal && peer < options_.nodes; ++peer) {
       node.stamps.peers.emplace_back(absl::StrCat("n", peer + 1));
     }
-    const bool founder = !options_.repair.added_nodes || i % 3 != 2;
+    const bool founder = !options_.repair.added_nodes || i % (options_.nodes / 3) < 2;
     if (founder) roster_.push_back({node.node, node.az, node.incarnation});
     nodes.push_back(std::move(node));
   }

@@ -26,6 +26,7 @@
 #include "tests/sim/sim_compute.h"
 #include "tests/sim/sim_disks.h"
 #include "tests/sim/sim_repairs.h"
+#include "tests/sim/spread/spread_workload.h"
 
 namespace hexad::sim {
 
@@ -114,6 +115,7 @@ class World {
   // --- for checks that take time. Both return false once the run has failed.
   bool RunFor(Duration time) { return RunUntil(scheduler_.now() + time); }
   bool RunUntilDone(Duration bound, absl::FunctionRef<bool()> done);
+  uint64_t fills() const { return verdict_.fills; }
   bool failed() const { return verdict_.failure != FailureClass::kNone; }
 
   // --- of each node, with the disk that it has now
@@ -142,6 +144,7 @@ class World {
   std::vector<NodeIndex> WhoStaysBroken();
   void CheckLiveness();
   void CheckConvergence();
+  void CheckSpreading();
   void CheckRepairs();
   void CheckNames();
   void CheckTolerance(std::string (ToleranceCheck::*check)());
@@ -168,6 +171,7 @@ class World {
   std::unique_ptr<SimDisks> disks_;
   std::unique_ptr<SimRepairs> repairs_;
   std::unique_ptr<ToleranceCheck> tolerance_;  // with repairs_
+  std::unique_ptr<SpreadWorkload> spreading_;
   std::vector<std::unique_ptr<SimCompute>> computes_;
   std::unique_ptr<SimCloner> cloner_;  // nullptr: nobody makes clones in this run
   quorum::Manifest named_;

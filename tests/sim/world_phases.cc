@@ -54,6 +54,7 @@ Verdict World::Run(const FaultPlan& plan) {
     repairs_->catalog().Register(named_, nullptr);
     tolerance_ = std::make_unique<ToleranceCheck>(*this, MakeComputeOptions(), tell);
   }
+  if (options_.spread) spreading_ = std::make_unique<SpreadWorkload>(*this, roster_);
   Injector injector(*this);
   injector.Schedule(plan);
   LookAround();
@@ -75,6 +76,7 @@ Verdict World::Run(const FaultPlan& plan) {
   Say("CONVERGENCE: everything is healed");
   injector.Heal({});
   Tell(Healed{true});
+  CheckSpreading();
   CheckRepairs();
   CheckConvergence();
   CheckNames();
@@ -123,6 +125,12 @@ void World::CheckLiveness() {
     Fail(FailureClass::kLiveness,
          absl::StrCat("nobody could write within ", kLivenessBound.millis(), " ms; ", Picture()));
   }
+}
+
+void World::CheckSpreading() {
+  if (failed() || spreading_ == nullptr) return;
+  const std::string problem = spreading_->Finish();
+  if (!problem.empty()) Fail(FailureClass::kConvergence, problem);
 }
 
 // The writer of the last phase still writes.

@@ -29,6 +29,7 @@
 #include "tests/sim/checkers/pages.h"
 #include "tests/sim/checkers/read_quorum.h"
 #include "tests/sim/checkers/space.h"
+#include "tests/sim/checkers/spreading.h"
 #include "tests/sim/checkers/sql_database.h"
 #include "tests/sim/checkers/sql_transactions.h"
 #include "tests/sim/checkers/stamps.h"
@@ -51,6 +52,7 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
     all.push_back(std::make_unique<ForksChecker>(
         [of = clones.get()](TimelineId timeline) { return of->ReferenceOf(timeline); }));
   }
+  if (options.spread) all.push_back(std::make_unique<SpreadingChecker>(disks->memberships()));
   if (options.repair.heal) all.push_back(std::make_unique<StampsChecker>());
   all.push_back(std::make_unique<FenceChecker>(disks));
   all.push_back(std::make_unique<ClaimsChecker>(disks));
