@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
+#include "control/base/paste.h"
 
 namespace hexad::cli {
 namespace {
@@ -87,6 +88,18 @@ std::string RepairText(const control::ClusterPicture& cluster) {
                                      "; a repair is due in ", Roughly(*next->replaced_in_ms), "."));
   }
   return absl::StrJoin(sentences, " ");
+}
+
+std::string SpreadingText(const control::ClusterPicture& cluster) {
+  using State = compute::SpreadStatus::State;
+  const compute::SpreadStatus spread = cluster.spread.value_or(compute::SpreadStatus());
+  if (spread.state == State::kOff && !cluster.lopsided) return "";
+  std::string text =
+      absl::StrCat(Count(spread.moves_left, "segment"), " to move; ", Describe(spread), ".");
+  const std::string command = control::Command({"node", "spread"});
+  if (spread.state == State::kOff || spread.state == State::kStopped) text += "  Next: " + command;
+  if (spread.state == State::kNodeDown) text += "  To continue without it: " + command;
+  return text;
 }
 
 SlowText SlowInWords(const control::NodePicture& node) {

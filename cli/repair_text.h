@@ -26,6 +26,9 @@ std::vector<WaitText> WaitsInWords(const control::ClusterPicture& cluster);
 // repair is under way or ahead.
 std::string RepairText(const control::ClusterPicture& cluster);
 
+// Empty unless spreading was ordered, or is worth starting.
+std::string SpreadingText(const control::ClusterPicture& cluster);
+
 // "n3 has a slow disk", and "a synced write takes 52 ms, on its peers 0.9 ms".
 struct SlowText {
   const char* part;  // "disk" or "acks"

@@ -117,6 +117,17 @@ Json ToJson(const std::vector<control::RepairWait>& waits) {
   return list;
 }
 
+Json ToJson(const compute::SpreadStatus& spread) {
+  using State = compute::SpreadStatus::State;
+  const char* state = "waiting";
+  if (spread.state == State::kOff) state = "off";
+  if (spread.state == State::kReady || spread.state == State::kMoving) state = "running";
+  if (spread.state == State::kStopped) state = "stopped";
+  return {{"state", state},
+          {"segments_to_move", spread.moves_left},
+          {"waits_for", TextOrNull(spread.node.value())}};
+}
+
 // A volume's name for its PGs, as people count them: main/0, main/1.
 Json ToJson(const control::PgPicture& pg) {
   Json segments = Json::array();
@@ -280,6 +291,7 @@ Json StatusJson(const control::ClusterPicture& cluster) {
           {"orphans", ToJson(cluster.health.orphans)},
           {"pending_drops", ToJson(cluster.health.dropped)},
           {"repair_waits", ToJson(cluster.waits)},
+          {"spreading", cluster.spread ? ToJson(*cluster.spread) : Json(nullptr)},
           {"computes", computes},
           {"connect", TextOrNull(cluster.connect)},
           {"test_cluster", cluster.test_cluster},

@@ -184,6 +184,9 @@ void PrintRepairs(const control::ClusterPicture& cluster, bool colour, std::ostr
   if (const std::string repair = RepairText(cluster); !repair.empty()) {
     out << "  " << Paint("Repair:", Colour::kWarning, colour) << " " << repair << "\n";
   }
+  if (const std::string spreading = SpreadingText(cluster); !spreading.empty()) {
+    out << "  Balance: " << spreading << "\n";
+  }
   for (const control::NodePicture& node : cluster.nodes) {
     if (!node.slow) continue;
     const SlowText slow = SlowInWords(node);

@@ -51,6 +51,7 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"upgrade"},
     {"node drain"},
     {"node remove"},
+    {"node spread"},
     {"volume create"},
     {"volume list"},
     {"volume show"},

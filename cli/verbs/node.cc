@@ -42,7 +42,8 @@ absl::Status RunNodeAdd(const Session& session, const NodeOptions& options) {
   PrintNode(session, "add", *node, options.flags.dry_run);
   session.Say(absl::StrCat(options.flags.dry_run ? "would add " : "added ", node->id, " in AZ ",
                            node->az, " at ", node->address,
-                           ": nothing is copied until a node of that AZ is lost or drained"));
+                           ".  New PGs and repairs can use it.  To move existing segments there: ",
+                           launcher::Command({"node", "spread"})));
   return absl::OkStatus();
 }
 
@@ -87,7 +88,8 @@ absl::Status RunNodeRemove(const Session& session, const NodeOptions& options) {
 }  // namespace
 
 void AddNode(CLI::App& app, Session& session) {
-  CLI::App* node = app.add_subcommand("node", "Add, drain and remove storage nodes");
+  CLI::App* node =
+      app.add_subcommand("node", "Add, drain and remove storage nodes, or spread their segments");
   node->require_subcommand(1);
   auto options = std::make_shared<NodeOptions>();
   const auto verb = [&](const char* name, const char* description, auto run) {
@@ -106,7 +108,15 @@ void AddNode(CLI::App& app, Session& session) {
   AddRepairFlags(*drain, options->flags, "Proceed even if a volume has no quorum");
   CLI::App* remove =
       verb("remove", "Stop a drained node and delete its data directory", RunNodeRemove);
-  for (CLI::App* other : {add, remove}) {
+  CLI::App* spread = node->add_subcommand(
+      "spread", "Move segments until the nodes of each zone have equal shares");
+  spread->callback([&session, options] {
+    session.run = [&session, options] { return RunSpread(session, options->flags); };
+  });
+  spread->add_flag("--cancel", options->flags.cancel, "Stop; segments that have moved stay there");
+  spread->add_flag("--no-wait", options->flags.no_wait,
+                   "Return immediately; spreading continues in the background");
+  for (CLI::App* other : {add, remove, spread}) {
     other->add_flag("--dry-run", options->flags.dry_run, "Show the plan; change nothing");
   }
 }

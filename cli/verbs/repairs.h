@@ -47,6 +47,9 @@ void LeaveRepair(const Session& session, const launcher::Launcher& launcher,
 // hexad replace, and hexad node drain.
 absl::Status RunMove(const Session& session, const control::Move& move, const RepairFlags& flags);
 
+// hexad node spread.
+absl::Status RunSpread(const Session& session, const RepairFlags& flags);
+
 // For hexad up: orders the replacement of each node whose store has stopped for good, if another
 // node can take its segments; else says what to do. Returns an entry for each such node.
 nlohmann::ordered_json ReplaceStoppedStores(const Session& session,

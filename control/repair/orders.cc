@@ -9,6 +9,7 @@
 #include "compute/repair/core/voters.h"
 #include "control/base/explain.h"
 #include "control/repair/space_watch.h"
+#include "control/repair/spreading.h"
 
 namespace hexad::control {
 namespace {
@@ -145,7 +146,8 @@ absl::Status Hold(Repairs& repairs, const std::string& node, CommitTime until) {
 }
 
 absl::Status ForgetOrders(Repairs& repairs, const std::string& node) {
-  return EditOrder(repairs, node, [](compute::NodeOrder& order) { order = {}; });
+  absl::Status forgotten = EditOrder(repairs, node, [](compute::NodeOrder& order) { order = {}; });
+  return forgotten.ok() ? StopSpreadingOver(repairs, NodeId(node)) : forgotten;
 }
 
 }  // namespace hexad::control

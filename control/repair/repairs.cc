@@ -80,6 +80,9 @@ absl::Status Stalled(const RepairGoal& goal, const compute::RepairTurn& turn) {
   for (const compute::RepairWait& wait : turn.state.plan.waits) {
     reasons.push_back(compute::Describe(wait));
   }
+  if (turn.state.view.spread.has_value()) {
+    reasons.push_back(compute::Describe(turn.state.plan.spread));
+  }
   reasons.resize(std::min(reasons.size(), kMostReasons));
   return Failed(absl::StatusCode::kDeadlineExceeded,
                 {absl::StrCat("waited ", kStalledAfter.count(), " s without progress for ",

@@ -15,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "compute/repair/core/health.h"
+#include "compute/repair/core/repair_plan.h"
 #include "control/base/explain.h"
 #include "control/base/injected_faults.h"
 #include "control/base/processes.h"
@@ -277,8 +278,10 @@ struct ClusterPicture {
   bool test_cluster = false;  // made with --faults: its links and disks can be hurt
   bool on_hosts = false;  // no supervisor: there are no pids, and a process is up if it responds
   std::vector<RepairWait> waits = {};
-  compute::ClusterHealth health = {};  // the only source of quorum counts
-  bool names_checked = false;          // `health` knows which timelines are live
+  compute::ClusterHealth health = {};                // the only source of quorum counts
+  bool names_checked = false;                        // `health` knows which timelines are live
+  std::optional<compute::SpreadStatus> spread = {};  // absent: the orders cannot be read
+  bool lopsided = false;  // spreading would at least double some node's segments
   std::vector<UnhealthyCopy> unhealthy = {};
   std::vector<proto::Caller> callers = {};
   std::map<uint64_t, SpaceUsage> usage = {};  // by timeline

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "compute/repair/core/segment_balance.h"
 #include "compute/repair/core/tolerance.h"
 #include "control/base/paste.h"
 
@@ -129,6 +130,16 @@ std::optional<RepairWait> WaitOf(const compute::RepairWait& wait, const compute:
   }
 }
 
+void AddSpreading(const compute::RepairState& survey, ClusterPicture& cluster) {
+  if (!survey.view.orders.has_value()) return;
+  compute::SpreadStatus& status = cluster.spread.emplace(survey.plan.spread);
+  if (survey.view.spread.has_value()) return;
+  const compute::SegmentBalance balance(survey.view, survey.health,
+                                        compute::NodesForSpreading(survey.view, survey.health));
+  status.moves_left = balance.MovesLeft();
+  cluster.lopsided = survey.AllIsWell() && balance.IsLopsided();
+}
+
 }  // namespace
 
 bool RepairPicture::IsUnnamed(uint64_t timeline) const {
@@ -141,6 +152,7 @@ const compute::PgHealth* RepairPicture::Find(PgId pg) const { return compute::Fi
 void RepairPicture::AddHealth(ClusterPicture& cluster) const {
   cluster.health = health_;
   cluster.names_checked = answers_.survey.view.catalog.has_value();
+  AddSpreading(answers_.survey, cluster);
   for (VolumePicture& volume : cluster.volumes) {
     volume.vanished = std::ranges::count(health_.vanished, volume.name) != 0;
     for (PgPicture& pg : volume.pgs) {
