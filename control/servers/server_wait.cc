@@ -49,7 +49,9 @@ class ServerWaitProgress {
 
 absl::StatusOr<std::vector<Candidate>> ListCandidates(const Cluster& cluster,
                                                       const std::string& volume) {
-  const auto callers = ListCallers(cluster, kListCandidatesTimeout);
+  // A lost host costs the whole timeout, so the first one is short.
+  auto callers = ListCallers(cluster, kListCandidatesTimeout);
+  if (!callers.ok()) callers = ListCallers(cluster, 10 * kListCandidatesTimeout);
   if (!callers.ok()) return callers.status();
   return CandidatesOf(*callers, volume);
 }

@@ -52,6 +52,14 @@ void AddServerOnHosts(const ServerSpec& spec, const std::vector<Candidate>& cand
     status.problems.push_back({absl::StrCat(title, " is ", status.state, " on ", active->name),
                                "it does not accept clients now",
                                CandidateLogCommand(active->name, volume.name)});
+  } else if (!spec.stopped && volume.mount.has_value()) {
+    status.state = "unsupervised";
+    status.problems.push_back(
+        {title + " is not known to run",
+         absl::StrCat("the volume is mounted at ", volume.mounted_at, " on ", volume.mount->host,
+                      ", but no hexad serve reports that mount"),
+         "unmount it if it is yours; otherwise " +
+             CandidateLogCommand(volume.mount->host, volume.name)});
   } else if (!spec.stopped && candidates.empty()) {
     status.problems.push_back({title + " is down", "no host runs hexad serve for it",
                                EnableCandidateCommand(volume.name)});

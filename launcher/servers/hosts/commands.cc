@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -124,26 +125,50 @@ absl::StatusOr<ServerOnHosts> AwaitServerOnHosts(Launcher& launcher, const Saved
   return DescribeServerOnHosts(launcher, server, **engine, *candidates);
 }
 
-// Only a server is restarted after it was fenced.
-absl::Status CheckNoMountOnHosts(const control::Cluster& cluster, const std::string& volume) {
+struct UnclaimedMount {
+  std::string directory;
+  std::string host;
+};
+
+// The volume's writing mount, unless a candidate reports that it has the volume.
+absl::StatusOr<std::optional<UnclaimedMount>> FindUnclaimedMount(const control::Cluster& cluster,
+                                                                 const std::string& volume) {
   constexpr control::Millis kFindMountTimeout{2'000};
   auto callers = control::ListCallers(cluster, kFindMountTimeout);
   if (!callers.ok()) return callers.status();
   const std::vector<Candidate> candidates = control::CandidatesOf(*callers, volume);
-  if (std::ranges::any_of(candidates, &Candidate::is_active)) return absl::OkStatus();
+  if (std::ranges::any_of(candidates, &Candidate::is_active)) return std::nullopt;
   std::erase_if(*callers, [&](const proto::Caller& caller) {
     return caller.volume != volume || !caller.connected;
   });
   const auto mounts = control::DescribeMounts(cluster, *callers, kFindMountTimeout);
   const control::MountReport* writer = control::WritingMount(mounts, volume);
-  // A candidate's mount, whose candidate has not reported the takeover yet.
-  if (writer == nullptr || writer->description->directory() == kServerFolder)
-    return absl::OkStatus();
+  if (writer == nullptr) return std::nullopt;
+  return UnclaimedMount{writer->description->directory(), writer->caller.host};
+}
+
+// Only a server is restarted after it was fenced.
+absl::Status CheckNoUserMount(const control::Cluster& cluster, const std::string& volume) {
+  const auto found = FindUnclaimedMount(cluster, volume);
+  if (!found.ok()) return found.status();
+  const std::optional<UnclaimedMount>& mount = *found;
+  if (!mount || mount->directory == kServerFolder) return absl::OkStatus();
   return Failed(
       absl::StatusCode::kFailedPrecondition,
-      {absl::StrCat("volume ", volume, " is mounted at ", writer->description->directory(), " on ",
-                    writer->caller.host),
+      {absl::StrCat("volume ", volume, " is mounted at ", mount->directory, " on ", mount->host),
        "a backtrack would change files while programs have them open", "unmount it there"});
+}
+
+// A paused candidate reports nothing, while its mount keeps renewing the lease.
+absl::Status CheckNoServerMount(const control::Cluster& cluster, const std::string& volume) {
+  const auto found = FindUnclaimedMount(cluster, volume);
+  if (!found.ok()) return found.status();
+  const std::optional<UnclaimedMount>& mount = *found;
+  if (!mount || mount->directory != kServerFolder) return absl::OkStatus();
+  return Failed(absl::StatusCode::kUnavailable,
+                {absl::StrCat("the server of volume ", volume, " still runs on ", mount->host),
+                 "it is marked as stopped, but hexad serve on that host does not respond",
+                 control::CandidateLogCommand(mount->host, volume)});
 }
 
 // Returns its address.
@@ -215,6 +240,7 @@ absl::Status StopServerOnHosts(Launcher& launcher, const std::string& engine,
   }
   if (!std::exchange(spec->stopped, true)) spec = ServerRegister(cluster, volume).Advance(*spec);
   absl::Status stopped = spec.ok() ? control::AwaitNoServer(cluster, volume) : spec.status();
+  if (stopped.ok()) stopped = CheckNoServerMount(cluster, volume);
   if (stopped.ok()) launcher.options().say(absl::StrCat(engine, " on volume ", volume, " stopped"));
   return stopped;
 }
@@ -245,7 +271,7 @@ absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::
   const control::Cluster cluster = launcher.cluster();
   const auto spec = ReadSpecOrNone(cluster, volume);
   if (!spec.ok()) return spec.status();
-  if (absl::Status unused = CheckNoMountOnHosts(cluster, volume); !unused.ok()) return unused;
+  if (absl::Status unused = CheckNoUserMount(cluster, volume); !unused.ok()) return unused;
   const auto answer = control::Backtrack(cluster, volume, target);
   if (!answer.ok()) return answer.status();
   BacktrackResult result{.volume = *answer};
