@@ -28,6 +28,11 @@ absl::Status WatchMountExits() {
   return absl::ErrnoToStatus(errno, "cannot handle SIGCHLD");
 }
 
+bool WasFenced(pid_t mount) {
+  constexpr int kFencedMountCode = 75;
+  return exited_child == mount && exited_child_code == kFencedMountCode;
+}
+
 std::string ExplainMountExit(pid_t mount, const std::string& log) {
   constexpr int kSignalBase = 128;  // a mount passes on its command's status as a shell does
   if (exited_child != mount) return log;

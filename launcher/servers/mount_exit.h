@@ -11,6 +11,8 @@
 namespace hexad::launcher {
 
 absl::Status WatchMountExits();
+// Whether `mount` was our last child to exit, and had lost its volume or its lease.
+bool WasFenced(pid_t mount);
 // The signal, or else the exit code and `log`. Only `log` unless `mount` was our last child to exit.
 std::string ExplainMountExit(pid_t mount, const std::string& log);
 

@@ -112,6 +112,13 @@ SupervisorCore::Exit SupervisorCore::Exited(Time now, bool refused) {
   return why;
 }
 
+SupervisorCore::Exit SupervisorCore::Fenced(Time now) {
+  const Run run = std::exchange(run_, std::nullopt).value_or(Run{.began = now});
+  phase_ = ServerPhase::kIdle;
+  start_at_ = now + kFirstBackoff;
+  return run.ending.value_or(Exit::kFenced);
+}
+
 const char* DescribeExit(SupervisorCore::Exit why) {
   switch (why) {
     case SupervisorCore::Exit::kStopped:
@@ -126,6 +133,8 @@ const char* DescribeExit(SupervisorCore::Exit why) {
       return "was cut off from its storage nodes and was killed";
     case SupervisorCore::Exit::kStartFailed:
       return "exited during startup";
+    case SupervisorCore::Exit::kFenced:
+      return "lost its volume to another writer, or its lease expired";
   }
   return "";
 }

@@ -44,7 +44,7 @@ class SupervisorCore {
  public:
   using Time = std::chrono::milliseconds;  // of a monotonic clock
   enum class Action { kNone, kStart, kStop, kKillServer, kKillMount };
-  enum class Exit { kStopped, kIgnoredStop, kCrashed, kHung, kCutOff, kStartFailed };
+  enum class Exit { kStopped, kIgnoredStop, kCrashed, kHung, kCutOff, kStartFailed, kFenced };
 
   static constexpr Time kStandbyDelay{500};
   static constexpr Time kFirstBackoff{250};
@@ -65,6 +65,8 @@ class SupervisorCore {
   Action Step(const ServerObservation& seen, Time now);
   // Our mount has exited, or could not be started. `refused`: a retry cannot help by itself.
   Exit Exited(Time now, bool refused);
+  // Instead of Exited, if our mount lost its volume or its lease. That is no failure of this host.
+  Exit Fenced(Time now);
 
   ServerPhase phase() const { return phase_; }
   bool start_failed() const { return backoff_ > Time::zero(); }

@@ -150,7 +150,8 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   });
   const Housekeeping housekeeping(*files);
   if (absl::Status whole = OpenFiles(*files, flags.open.volume, command); !whole.ok()) {
-    return {kFailed, whole};
+    // Another standby may have opened the volume at the same moment.
+    return {opened->volume->Status().mode == VolumeMode::kFenced ? kFenced : kFailed, whole};
   }
   server.Attach(opened->volume, *files);
   const FusePlace place{flags.folder, flags.open.volume, flags.open.at.has_value(),

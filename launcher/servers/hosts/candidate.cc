@@ -100,9 +100,10 @@ class CandidateLoop {
     const std::optional<absl::Status> read = watch_.last_read();
     if (!read) return;
     const bool is_empty = absl::IsNotFound(*read);
-    const std::string why = is_empty ? "volume " + options_.volume + " has no server yet"
-                                     : absl::StrReplaceAll(read->message(), {{"\n", "; "}});
-    Warn("register", absl::Status(read->code(), "waiting: " + why));
+    Story trouble = StoryOf(*read);
+    if (is_empty) trouble.what = "volume " + options_.volume + " has no server";
+    Warn("register",
+         read->ok() ? *read : Failed(read->code(), {"waiting: " + trouble.what, trouble.why, ""}));
     knows_spec_ = knows_spec_ || read->ok() || is_empty;
     const control::ServerSpec latest = watch_.latest();
     if (latest == spec_) return;
@@ -171,7 +172,9 @@ class CandidateLoop {
     ServerProcess& process = *run.process;
     const std::string last_lines = WithoutPassword(log_.Finish());
     const absl::Status refusal = RecipeRefusal(process.engine(), process.serving());
-    const auto why = core_.Exited(MonotonicMillis(), absl::IsFailedPrecondition(refusal));
+    const auto why = WasFenced(process.mount().pid)
+                         ? core_.Fenced(MonotonicMillis())
+                         : core_.Exited(MonotonicMillis(), absl::IsFailedPrecondition(refusal));
     report_.notice.clear();
     if (why == SupervisorCore::Exit::kStopped && run.stage == MountRun::Stage::kStandby) return;
     Story story{absl::StrCat(process.engine().title, " on volume ", options_.volume, " ",
@@ -180,6 +183,8 @@ class CandidateLoop {
                 control::CandidateLogCommand(options_.advertise, options_.volume)};
     if (why == SupervisorCore::Exit::kStopped) return Log(story.what);
     Warn("lease", lease_return_.Send(nodes_, options_.volume, process));
+    // Two standbys can open the volume at once, and one of them loses.
+    if (why == SupervisorCore::Exit::kFenced && run.stage != MountRun::Stage::kServed) return;
     if (const int port = process.serving().port;
         why == SupervisorCore::Exit::kStartFailed && HasTakenOver(process) && !PortIsFree(port)) {
       story.why = absl::StrCat("port ", port, " is in use by ", WhoListensOn(port));

@@ -37,7 +37,8 @@ bool LogRelay::Relay() {
     if (length <= 0) break;
     offset_ += length;
     for (const char c : std::string_view(buffer.data(), static_cast<size_t>(length))) {
-      if (c != '\n') line_.push_back(c);
+      // A predecessor leaves zeros where it has freed the space.
+      if (c != '\n' && c != '\0') line_.push_back(c);
       if (c == '\n' || line_.size() >= kMaxLineBytes) Emit();
     }
   }

@@ -153,6 +153,13 @@ TEST_F(HostServers, StatusReportsWhatIsNotServedOrCannotFailOver) {
   EXPECT_TRUE(StatusOf({}).server_status.problems.empty());
 }
 
+TEST_F(HostServers, StatusNamesAMountThatNoCandidateReports) {
+  VolumePicture volume{.name = "db", .mounted_at = "/mnt", .mount = proto::Caller{.host = "h9"}};
+  AddServerOnHosts(spec_, {Host("h1", Phase::kStandby)}, volume);
+  EXPECT_EQ(volume.server_status.state, "unsupervised");
+  EXPECT_THAT(volume.server_status.problems.at(0).why, testing::HasSubstr("at /mnt on h9"));
+}
+
 TEST_F(HostServers, ANewServerGetsAPortOfItsOwn) {
   launcher::ServerRequest request{.engine = "postgres", .volume = "copy"};
   EXPECT_EQ(launcher::PlanServerOnHosts({}, request, {}).value().port, 7432);
@@ -188,7 +195,7 @@ TEST_F(HostServers, TheLogIsRelayedLineByLineAndOnce) {
   EXPECT_THAT(lines, testing::ElementsAre("one"));
   std::ofstream(path, std::ios::app) << "o\nthree";
   EXPECT_THAT(relay.Finish(), testing::EndsWith("three"));
-  std::ofstream(path, std::ios::app) << "next run\n";
+  std::ofstream(path, std::ios::app) << std::string(100, '\0') << "next run\n";
   EXPECT_EQ(relay.Finish(), "next run");
   EXPECT_THAT(lines, testing::ElementsAre("one", "two", "three", "next run"));
 }

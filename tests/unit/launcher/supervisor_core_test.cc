@@ -166,6 +166,16 @@ TEST_F(Supervision, StandingByDoesNotEndTheBackoff) {
   }
 }
 
+TEST_F(Supervision, LosingTheVolumeDuringAStartIsNoFailure) {
+  for (int race = 0; race < 3; ++race) {
+    Observe(ServerHealth::kRecovering);
+    seen_.holder = Holder::kNobody;
+    EXPECT_EQ(core_.Fenced(now_), Exit::kFenced);
+    EXPECT_EQ(Until(Action::kStart), 250);
+    EXPECT_FALSE(core_.start_failed());
+  }
+}
+
 TEST_F(Supervision, KillsAStandbyThatDoesNotStop) {
   Observe(ServerHealth::kStandby);
   ++seen_.generation;
