@@ -40,15 +40,6 @@ std::optional<SecretReference> ParseSecretReference(const std::string& word) {
   return SecretReference{.id = parts[1], .name = parts[2]};
 }
 
-absl::Status SyncSecretDirectory(const std::filesystem::path& directory) {
-  const int fd = open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  const int error = fd >= 0 && fsync(fd) == 0 ? 0 : errno;
-  if (fd >= 0) close(fd);
-  return absl::ErrnoToStatus(error, absl::StrCat("cannot sync ", directory.string()));
-}
-
-}  // namespace
-
 // Errs towards secrecy: commands, URLs and the settings of extensions can all embed credentials.
 bool MayContainPassword(const ServerOption& option) {
   const std::string text = absl::AsciiStrToLower(absl::StrJoin(option.words, " "));
@@ -58,6 +49,15 @@ bool MayContainPassword(const ServerOption& option) {
   }
   return absl::StrContains(option.name, '.');
 }
+
+absl::Status SyncSecretDirectory(const std::filesystem::path& directory) {
+  const int fd = open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  const int error = fd >= 0 && fsync(fd) == 0 ? 0 : errno;
+  if (fd >= 0) close(fd);
+  return absl::ErrnoToStatus(error, absl::StrCat("cannot sync ", directory.string()));
+}
+
+}  // namespace
 
 SecretStore::SecretStore(const std::string& directory, std::string volume)
     : directory_(absl::StrCat(directory, "/", volume)), volume_(std::move(volume)) {}

@@ -15,8 +15,6 @@
 
 namespace hexad::launcher {
 
-bool MayContainPassword(const ServerOption& option);
-
 class SecretStore {
  public:
   // The files are in DIRECTORY/VOLUME/, which is created when needed.

@@ -33,8 +33,7 @@ absl::StatusOr<ServerSpec> ReadSpecOrNone(const control::Cluster& cluster,
 
 // A new generation then ends their backoff.
 bool AreBackingOff(const std::vector<Candidate>& candidates) {
-  return std::ranges::count(candidates, control::CandidatePhase::kServing, &Candidate::phase) ==
-             0 &&
+  return std::ranges::none_of(candidates, &Candidate::is_active) &&
          std::ranges::any_of(candidates,
                              [](const Candidate& one) { return !one.failure.what.empty(); });
 }
@@ -78,6 +77,17 @@ absl::Status RestoreSpecOnHosts(Launcher& launcher, const std::string& volume, S
   launcher.options().say(
       "the server failed to start with these settings; restoring the previous ones");
   return control::AwaitServing(cluster, {volume, restored->generation}).status();
+}
+
+// A wait can also time out because one host fails while another never tries.
+bool BlamesSettings(const control::Cluster& cluster, const SavedServer& server,
+                    const absl::Status& waited) {
+  if (!absl::IsUnavailable(waited) && !absl::IsDeadlineExceeded(waited))
+    return absl::IsFailedPrecondition(waited);
+  const auto candidates = control::ListCandidates(cluster, server.volume);
+  return candidates.ok() && std::ranges::any_of(*candidates, [&](const Candidate& one) {
+           return one.generation == server.spec.generation && !one.failure.what.empty();
+         });
 }
 
 struct SpecChange {
@@ -219,8 +229,9 @@ absl::StatusOr<std::vector<ServerOnHosts>> BringUpServers(Launcher& launcher) {
 absl::StatusOr<ServerOnHosts> ServeOnHosts(Launcher& launcher, const ServerRequest& request) {
   const auto change = RegisterServer(launcher, request);
   if (!change.ok()) return change.status();
-  auto server = AwaitServerOnHosts(launcher, {.volume = request.volume, .spec = change->after}, 0);
-  if (change->has_new_settings && absl::IsFailedPrecondition(server.status())) {
+  const SavedServer wanted{.volume = request.volume, .spec = change->after};
+  auto server = AwaitServerOnHosts(launcher, wanted, 0);
+  if (change->has_new_settings && BlamesSettings(launcher.cluster(), wanted, server.status())) {
     const absl::Status undone =
         RestoreSpecOnHosts(launcher, request.volume, change->before, change->after);
     if (!undone.ok()) launcher.options().say(std::string(undone.message()));
