@@ -1,10 +1,13 @@
 #include "launcher/servers/hosts/host_spec.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "launcher/engines/secret_store.h"
+#include "absl/strings/str_replace.h"
 #include "launcher/servers/server_process.h"
 
 namespace hexad::launcher {
@@ -16,12 +19,40 @@ int FirstPortOnHosts(const std::string& engine) {
   return engine == "redis" ? 7379 : 7432;
 }
 
+// In lower case, without spaces and quotes. Every engine's line begins with the name.
+std::string FoldedOptionValue(const ServerOption& option) {
+  const std::string& line = option.line;
+  const size_t begin = line.find_first_not_of(" \t=", line.find_first_of(" \t="));
+  if (begin == std::string::npos) return "";
+  return absl::StrReplaceAll(absl::AsciiStrToLower(line.substr(begin)),
+                             {{" ", ""}, {"'", ""}, {"\"", ""}});
+}
+
+// Narrower than SecretStore's test, because a match here refuses the option.
+bool HoldsCredentials(const ServerOption& option) {
+  const std::string value = FoldedOptionValue(option);
+  if (value.empty()) return false;
+  if (option.name.starts_with("user "))
+    return value.find_first_of("><#!") != std::string::npos;  // Redis's ACL
+  const auto is_suffix = [&](const char* end) { return option.name.ends_with(end); };
+  if (std::ranges::any_of(
+          std::array{"pass", "password", "passphrase", "pwd", "auth", "secret", "token"},
+          is_suffix))
+    return true;
+  if (is_suffix("key") && !value.starts_with('/')) return true;
+  const auto is_in_value = [&](const char* part) { return absl::StrContains(value, part); };
+  return (is_in_value("://") && is_in_value("@")) ||
+         std::ranges::any_of(std::array{"pass=", "password=", "--password",
+                                        "pwd=", "secret=", "token=", "key=", "identifiedby"},
+                             is_in_value);
+}
+
 absl::Status CheckOptionsArePublic(const Engine& engine, const std::vector<std::string>& words) {
   for (const ServerOption& option : engine.parse(words)) {
-    if (!MayContainPassword(option)) continue;
+    if (!HoldsCredentials(option)) continue;
     return WrongUsage(
         {absl::StrCat("cannot save the ", engine.title, " option ", option.name, " on hosts"),
-         "it may contain a password, and every client of the cluster can read saved options",
+         "it appears to contain a password, and every client of the cluster can read saved options",
          "set it in the server's own configuration (docs/engines.md, Settings)"});
   }
   return absl::OkStatus();

@@ -11,7 +11,7 @@
 namespace hexad::launcher {
 
 // Keeps the generation of `old`, which is the default spec if the volume has no server. `all` is by
-// volume. Refuses a port of another server, and options that may contain a password.
+// volume. Refuses a port of another server, and options that hold credentials.
 absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
     const control::ServerSpec& old, const ServerRequest& request,
     const std::map<std::string, control::ServerSpec>& all);

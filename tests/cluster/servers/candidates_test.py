@@ -107,7 +107,7 @@ class CandidatesTest(SupervisedTest):
         self.assertEqual(self.redis("get", "key"), "3")
 
     def check_settings(self):
-        self.assertIn("may contain a password", self.hexad("redis", "--", "--masterauth", "x", code=USAGE))
+        self.assertIn("contain a password", self.hexad("redis", "--", "--masterauth", "x", code=USAGE))
         self.hexad("redis", "--", "--maxclients", "77")
         self.assertIn("restoring the previous ones", self.hexad("redis", "--", "--maxclients", "many", code=FAILED))
         self.assertEqual(self.redis("config", "get", "maxclients").split(), ["maxclients", "77"])

@@ -185,6 +185,30 @@ TEST_F(HostServers, AnOptionWithAPasswordIsRefusedAndNotShown) {
                              testing::Not(testing::HasSubstr("hunter2"))));
 }
 
+TEST_F(HostServers, OnlyOptionsWithCredentialsAreRefused) {
+  const auto accepts = [](const std::string& engine, const std::vector<std::string>& words) {
+    return launcher::PlanServerOnHosts(
+               {}, {.engine = engine, .volume = "db", .options = {.set = words}}, {})
+        .ok();
+  };
+  EXPECT_TRUE(
+      accepts("redis", {"--maxmemory-policy", "allkeys-lru", "--notify-keyspace-events", "Ex"}));
+  EXPECT_TRUE(accepts("redis", {"--user", "app", "on", "~*", "+@read", "--masterauth", ""}));
+  EXPECT_TRUE(
+      accepts("mariadb", {"--key-buffer-size=1M", "--init-file=", "--ssl-key=/etc/key.pem"}));
+  EXPECT_TRUE(accepts(
+      "postgres", {"-c", "pg_stat_statements.max=100", "--authentication_timeout=5", "-c",
+                   "shared_preload_libraries=passwordcheck", "-c", "archive_command=cp %p /a"}));
+  EXPECT_FALSE(accepts("redis", {"--user", "app", "on", ">x"}));
+  EXPECT_FALSE(accepts("redis", {"--requirepass", "1234"}));
+  EXPECT_FALSE(accepts("redis", {"--masterauth x"}));
+  EXPECT_FALSE(accepts("mariadb", {"--report-password=x"}));
+  EXPECT_FALSE(accepts("mariadb", {"--s3-secret-key=x"}));
+  EXPECT_FALSE(accepts("postgres", {"-c", "primary_conninfo=host=a password = x"}));
+  EXPECT_FALSE(accepts("postgres", {"-c", "archive_command=curl -T %p ftp://me:x@archive/"}));
+  EXPECT_FALSE(accepts("postgres", {"--app.JWT_SECRET=x"}));
+}
+
 TEST_F(HostServers, TheLogIsRelayedLineByLineAndOnce) {
   const std::string path = testing::TempDir() + "relayed-" + std::to_string(getpid());
   std::vector<std::string> lines;
