@@ -7,6 +7,7 @@
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/security/tls_certificate_provider.h>
 #include <grpcpp/security/tls_credentials_options.h>
+#include <openssl/crypto.h>
 #include <pthread.h>
 #include <signal.h>
 #include <sys/mman.h>
@@ -74,6 +75,8 @@ Credentials::Credentials(std::string directory, Observer observer)
 absl::StatusOr<const Credentials*> Credentials::Open(const std::string& directory,
                                                      Observer observer) {
   if (directory.empty()) return nullptr;
+  // gRPC may be in a handshake at the exit, so OpenSSL must not free its state in an exit handler.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   static auto* const open = new OpenDirectories;  // gRPC's threads read the files until the exit
   const absl::MutexLock lock(&open->mutex);
   if (const auto known = open->credentials.find(directory); known != open->credentials.end()) {
