@@ -138,7 +138,11 @@ absl::StatusOr<ClusterDir> ClusterDir::Open(const std::string& shown) {
   if (!fs::exists(RecordFile(folder))) {
     absl::Status usable = CheckUsable(folder, shown);
     if (usable.ok()) {
-      return Failed(absl::StatusCode::kNotFound, {absl::StrCat("no cluster in ", shown), "",
+      const char* const why = access("/etc/hexad/topology.toml", F_OK) == 0
+                                  ? "this host has joined a cluster, which is managed with --dir "
+                                    "on the machine where hexad init ran"
+                                  : "";
+      return Failed(absl::StatusCode::kNotFound, {absl::StrCat("no cluster in ", shown), why,
                                                   absl::StrCat("start one: ", Command({"up"}))});
     }
     if (!absl::IsAlreadyExists(usable)) return usable;  // somebody made one just now

@@ -37,7 +37,7 @@ absl::Status CheckHostWritersStopped(const LocalCluster& local) {
   return Refused({"writers must be stopped during a recovery",
                   "still running: " + absl::StrJoin(running, ", "),
                   absl::StrCat("on each host: systemctl disable --now ", units,
-                               "; also stop any other server or mount")});
+                               "; also stop any other server or mount, then wait 3 s")});
 }
 
 absl::Status CheckHostNodesRun(const control::Plan& plan) {
