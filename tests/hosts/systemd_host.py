@@ -55,6 +55,11 @@ class SystemdHost(lab.Host):
         for directory, _, _ in os.walk(self.cgroup, topdown=False):
             os.rmdir(directory)
 
+    def shut_down(self):
+        self.attempt("systemctl", "poweroff")  # it may be killed before it returns
+        self.process.wait(lab.TIMEOUT_S)
+        self.power_off()
+
     def systemctl(self, *words):
         return self.run("systemctl", *words)
 

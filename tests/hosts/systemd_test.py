@@ -87,6 +87,13 @@ class Systemd(DeploymentTest):
             self.assertNotEqual(self.load.primary(), primary.name)
             self.cluster.wait_until_healthy()
 
+    def test_shutdown_of_the_primary_stops_the_server_cleanly(self):
+        primary = self.cluster.primary()
+        primary.shut_down()
+        self.load.check()
+        self.assertRegex(primary.logs().rpartition("ready to accept connections")[2], "database system is shut down")
+        primary.power_on()
+
     def test_backtrack_from_the_administrators_machine(self):
         with self.load.backtrack() as target:
             self.cluster.hexad("backtrack", "postgres", "--to", target)
