@@ -3,6 +3,7 @@
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
@@ -78,6 +79,16 @@ absl::StatusOr<control::Cluster> ClusterToAwait(const Session& session, const St
       std::move(spec), {[&session](const std::string& line) { session.Say(line); }, Interrupted});
 }
 
+// Those of `hexad init --serve`, which every host runs.
+std::set<std::string> VolumesWithStandbys(const Session& session, const StatusFlags& flags) {
+  std::set<std::string> volumes;
+  if (!flags.topology.empty()) return volumes;
+  const auto launcher = session.OpenCluster();
+  if (!launcher.ok()) return volumes;  // ClusterToAwait has reported it
+  for (const auto& server : launcher->record().deployment.servers) volumes.insert(server.volume);
+  return volumes;
+}
+
 absl::Status RunStatusWait(const Session& session, const StatusFlags& flags) {
   const auto timeout_ms = ParseWindow(flags.timeout);
   if (!timeout_ms.ok()) return timeout_ms.status();
@@ -88,8 +99,8 @@ absl::Status RunStatusWait(const Session& session, const StatusFlags& flags) {
     return control::WrongUsage({absl::StrCat("no node ", node, " in ", cluster->spec().source), "",
                                 "pass the id of a [[node]] of the cluster file"});
   }
-  const control::CatchUp result =
-      control::AwaitCatchUp(*cluster, node, control::Millis(*timeout_ms));
+  const control::CatchUp result = control::AwaitCatchUp(
+      *cluster, node, control::Millis(*timeout_ms), VolumesWithStandbys(session, flags));
   if (session.json) session.Print({{"caught_up", result.status.ok()}, {"formed", result.formed}});
   if (!result.status.ok()) return result.status;
   if (!result.formed) {

@@ -123,7 +123,31 @@ std::vector<std::string> CatchUpObstacles(const ClusterPicture& cluster, const s
   return obstacles;
 }
 
-CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, Millis timeout) {
+std::vector<std::string> ServerObstacles(const ClusterPicture& cluster,
+                                         const std::set<std::string>& need_standby) {
+  std::vector<std::string> obstacles;
+  for (const VolumePicture& volume : cluster.volumes) {
+    const ServerStatus& status = volume.server_status;
+    if (status.stopped) continue;
+    const std::string title = absl::StrCat(volume.server, " on volume ", volume.name);
+    if (status.state != "up") obstacles.push_back(absl::StrCat(title, " is ", status.state));
+    bool has_candidate = false;
+    for (const SupervisorPicture& one : status.supervisors) {
+      if (one.active) continue;
+      has_candidate = true;
+      if (one.phase == "standby") continue;
+      obstacles.push_back(
+          absl::StrCat(one.candidate, " does not stand by for ", title, " (", one.phase, ")"));
+    }
+    if (!has_candidate && need_standby.contains(volume.name)) {
+      obstacles.push_back(absl::StrCat(title, " has no standby"));
+    }
+  }
+  return obstacles;
+}
+
+CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, Millis timeout,
+                     const std::set<std::string>& need_standby) {
   constexpr Millis kLookInterval{500};
   constexpr Millis kReportInterval{2'000};
   const Progress progress = cluster.progress();
@@ -141,6 +165,10 @@ CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, Millis timeout) {
     std::vector<std::string> obstacles = result.formed
                                              ? CatchUpObstacles(picture, node)
                                              : ObstaclesBeforeForming(picture, answers, node);
+    if (node.empty() && cluster.supervisor() == nullptr) {
+      const std::vector<std::string> servers = ServerObstacles(picture, need_standby);
+      obstacles.insert(obstacles.end(), servers.begin(), servers.end());
+    }
     obstacles.insert(obstacles.end(), answers.errors.begin(), answers.errors.end());
     if (obstacles.empty()) return result;
     const auto now = std::chrono::steady_clock::now();

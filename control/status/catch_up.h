@@ -1,6 +1,7 @@
 // `hexad status --wait`: the gate between two steps of a rolling restart (docs/upgrades.md).
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,12 @@ namespace hexad::control {
 // REQUIRES: the picture is of a formed cluster.
 std::vector<std::string> CatchUpObstacles(const ClusterPicture& cluster, const std::string& node);
 
+// The same for the database servers on hosts that should run: each is up, and its other candidates
+// stand by. A candidate that does not run is not listed, so `need_standby` names the volumes that
+// must have one.
+std::vector<std::string> ServerObstacles(const ClusterPicture& cluster,
+                                         const std::set<std::string>& need_standby);
+
 struct CatchUp {
   absl::Status status;  // DEADLINE_EXCEEDED names the obstacles
   bool formed = false;
@@ -23,6 +30,8 @@ struct CatchUp {
 
 // Looks until there is no obstacle, and at least once. Before the cluster is formed, a given `node`
 // only has to respond, because an orchestrator may wait for that before it forms the cluster.
-CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, Millis timeout);
+// Servers count only without a `node`.
+CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, Millis timeout,
+                     const std::set<std::string>& need_standby);
 
 }  // namespace hexad::control

@@ -50,6 +50,9 @@ uint32_t NodeLevel::LevelForPeers() const {
 
 void NodeLevel::OnPeerLevel(ClusterId cluster, uint32_t level) {
   if (level <= level_ || !IsOwnCluster(cluster)) return;
+  // A peer that speaks with this release is at most one level ahead. Storing a wrong level would lock
+  // every release out of the directory.
+  if (level > proto::ThisRelease().max_level + 1) return;
   // If the queue is full or the write fails, the next exchange tries again.
   site_.work.Post([this, level] {
     if (const absl::Status raised = Raise(level); !raised.ok()) {

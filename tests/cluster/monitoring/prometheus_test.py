@@ -42,6 +42,7 @@ class Scraped(SupervisedTest):
         for name, host in HOSTS.items():
             self.start_host(name, host)
         self.hexad("up")
+        self.hexad("status", "--wait", "--timeout", "100s")
         self.start_prometheus()
         self.wait_for("Prometheus", self.is_ready)
 
@@ -116,6 +117,8 @@ class Scraped(SupervisedTest):
         self.expect_alerts("ProcessDown", "CopiesMissing", "NoRepairer")
         self.kill("hexad-server")
         self.expect_alerts("ProcessDown", "CopiesMissing", "NoRepairer", "ServerDown")
+        self.wait_for("status --wait to agree", lambda: "redis on volume redis is down" in self.attempt(
+            "status", "--wait", "--timeout", "0s").stderr)
         self.kill("hexad-node@n4")
         self.expect_alerts("ProcessDown", "CopiesMissing", "NoRepairer", "ServerDown", "NoWriteQuorum")
         for rule in self.api("rules")["groups"][0]["rules"]:

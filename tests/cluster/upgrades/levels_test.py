@@ -67,6 +67,8 @@ class Levels(harness.ClusterTest):
         self.restart(*NODES)
         self.assertRegex(self.hexad("upgrade", "--finish", code=harness.REFUSED), "compute on .* runs Hexad 0.1.0")
         self.restart("compute")
+        self.wait_for("the old compute's streams to close", lambda: not any(
+            caller["max_level"] == 1 and caller["connected"] for caller in self.json("upgrade")["callers"]))
         self.hexad("kill", "n4")
         self.assertIn("n4 is down", self.hexad("upgrade", "--finish", code=harness.REFUSED))
         self.hexad("restart", "n4")
@@ -100,6 +102,8 @@ class Levels(harness.ClusterTest):
         self.assertEqual(refusal["blockers"], ["client on 127.0.0.1 runs Hexad 0.1.0, which does not speak level 2"])
         bench.terminate()
         bench.wait()
+        self.wait_for("the nodes to see its streams close", lambda: not any(
+            caller["kind"] == "client" and caller["connected"] for caller in self.json("upgrade")["callers"]))
         self.hexad("upgrade", "--finish")
 
         self.hexad("wipe", "n2")

@@ -42,7 +42,7 @@ class Wait(harness.ClusterTest):
         self.hexad("cut", "n3", "compute")
         self.hexad("restart", "n3")
         self.wait_for("n3 to be reported",
-                      lambda: "n3 does not hear its writer" in self.hexad(*CHECK_ONCE, "--node", "n3", code=1))
+                      lambda: "n3 does not hear its writer" in self.attempt(*CHECK_ONCE, "--node", "n3").stderr)
         self.hexad("heal")
         self.hexad(*WAIT)
 

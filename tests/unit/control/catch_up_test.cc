@@ -58,6 +58,25 @@ TEST(CatchUpTest, AWipedNodeIsNotReadyBeforeItVotes) {
   EXPECT_THAT(CatchUpObstacles(cluster, "n1"), ElementsAre("n1 has no vote yet"));
 }
 
+TEST(CatchUpTest, AServerThatShouldRunNeedsItsStandbys) {
+  ClusterPicture cluster = SixNodes();
+  cluster.volumes[0].server = "redis";
+  ServerStatus& status = cluster.volumes[0].server_status;
+  EXPECT_THAT(ServerObstacles(cluster, {"main"}), IsEmpty()) << "it is stopped";
+  status.stopped = false;
+  EXPECT_THAT(ServerObstacles(cluster, {}), ElementsAre("redis on volume main is down"));
+  status.state = "up";
+  status.supervisors = {{.candidate = "h1", .active = true, .phase = "serving"}};
+  EXPECT_THAT(ServerObstacles(cluster, {}), IsEmpty());
+  EXPECT_THAT(ServerObstacles(cluster, {"main"}),
+              ElementsAre("redis on volume main has no standby"));
+  status.supervisors.push_back({.candidate = "h2", .phase = "standby"});
+  EXPECT_THAT(ServerObstacles(cluster, {"main"}), IsEmpty());
+  status.supervisors.push_back({.candidate = "h3", .phase = "failed"});
+  EXPECT_THAT(ServerObstacles(cluster, {}),
+              ElementsAre("h3 does not stand by for redis on volume main (failed)"));
+}
+
 TEST(CatchUpTest, HealthThatWasNotCheckedIsAnObstacle) {
   ClusterPicture cluster = SixNodes();
   cluster.health = {};

@@ -236,6 +236,15 @@ TEST_F(NodeHostTest, RaisesItsLevelOnlyForItsClusterAndWithinItsRelease) {
   EXPECT_EQ(raise(kCluster, highest + 1), grpc::StatusCode::FAILED_PRECONDITION);
   EXPECT_EQ(raise(kCluster, 0), grpc::StatusCode::INVALID_ARGUMENT);
   EXPECT_EQ(raise(kCluster, highest), grpc::StatusCode::OK);
+
+  grpc::ClientContext context;
+  v1::StampExchange stamps;
+  stamps.set_cluster(kCluster.value());
+  stamps.mutable_sender()->set_node("n2");
+  stamps.mutable_sender()->set_incarnation(2);
+  stamps.set_level(UINT32_MAX);
+  v1::StampExchange response;
+  EXPECT_TRUE(client.segment().ExchangeStamps(&context, stamps, &response).ok());
   EXPECT_EQ(client.Describe().level(), highest);
 }
 
