@@ -55,6 +55,12 @@ absl::StatusOr<Bundle> LoadBundle(const std::string& path) {
                      "copy it again from the directory of hexad init; nothing was changed"});
 }
 
+std::string NodeUnitsOf(const Manifest& manifest) {
+  std::set<std::string> units = manifest.Units();
+  std::erase_if(units, [](const std::string& unit) { return !unit.starts_with("hexad-node@"); });
+  return absl::StrJoin(units, " ");
+}
+
 // Returns the manifest of the previous join, if there was one.
 absl::StatusOr<std::optional<Manifest>> CheckSuccessor(const JoinRequest& request,
                                                        const Manifest& next,
@@ -64,6 +70,15 @@ absl::StatusOr<std::optional<Manifest>> CheckSuccessor(const JoinRequest& reques
   if (!std::filesystem::exists(file, error)) return std::nullopt;
   const auto text = hexad::process::ReadFile(file);
   const auto installed = text.ok() ? DecodeManifest(*text) : text.status();
+  // A new directory numbers its nodes anew, and would replace those that have data by empty ones.
+  if (installed.ok() && installed->deployment != next.deployment &&
+      NodeUnitsOf(*installed) != NodeUnitsOf(next)) {
+    return Refused({Quoted(request.bundle) + " belongs to another cluster, and has other nodes",
+                    absl::StrCat("it would stop ", NodeUnitsOf(*installed), " and start ",
+                                 NodeUnitsOf(next), ", which --force does not allow"),
+                    "restore that cluster's cluster.json; to reuse this host, first retire it as "
+                    "docs/deploy.md describes"});
+  }
   if (request.force) return installed.ok() ? std::optional(*installed) : std::nullopt;
   const std::string bundle = Quoted(request.bundle);
   const std::string force = absl::StrCat("; to install it anyway: hexad join ", bundle, " --force");
