@@ -35,15 +35,11 @@ std::string BundlePath(const Session& session, const HostRecord& host) {
   return absl::StrCat(session.dir, "/", launcher::BundleFileOf(host.name));
 }
 
-// The command that stops everything on a host that leaves the cluster.
-std::string RetireCommand(const std::string& name, const std::vector<std::string>& nodes,
-                          const ClusterRecord& record) {
-  std::string command = absl::StrCat("ssh root@", name, " systemctl disable --now hexad-compute");
-  for (const std::string& node : nodes) absl::StrAppend(&command, " hexad-node@", node);
-  for (const launcher::HostedServer& server : record.deployment.servers) {
-    absl::StrAppend(&command, " hexad-server@", server.volume);
-  }
-  return command;
+// Stops and disables every unit of a host that leaves, and deletes its keys. Its data stays.
+std::string RetireCommand(const std::string& host) {
+  return absl::StrCat("ssh root@", host,
+                      " \"systemctl stop 'hexad-*' && rm -rf /etc/hexad /var/cache/hexad "
+                      "/etc/systemd/system/multi-user.target.wants/hexad-*\"");
 }
 
 nlohmann::ordered_json InitJson(const Session& session, const launcher::HostsPlan& plan) {
@@ -93,10 +89,9 @@ void SayLayout(const Session& session, const launcher::HostsPlan& plan) {
 
 void SayNextSteps(const Session& session, const launcher::HostsPlan& plan) {
   const ClusterRecord& record = plan.record;
-  for (const HostRecord& host : record.deployment.hosts) {
-    if (host.name != plan.replacement) continue;
-    session.Say(absl::StrCat("First, if ", plan.replaced, " still runs:  ",
-                             RetireCommand(plan.replaced, NodeIdsOn(record, host), record)));
+  if (!plan.replaced.empty()) {
+    session.Say(
+        absl::StrCat("First, if ", plan.replaced, " still runs:  ", RetireCommand(plan.replaced)));
   }
   if (plan.new_authority) {
     session.Say(
@@ -147,7 +142,7 @@ absl::Status RemoveHostedNode(const Session& session, launcher::Launcher& launch
   if (!done.ok()) return done;
   session.Say(absl::StrCat("removed ", id, " from the cluster file; /var/lib/hexad/", id, " on ",
                            host->name, " is left as it is"));
-  if (host_leaves) session.Say("Stop its host:  " + RetireCommand(host->name, {id}, before));
+  if (host_leaves) session.Say("Stop its host:  " + RetireCommand(host->name));
   session.Say(absl::StrCat("Next:  ", launcher::Command({"init"}),
                            ", then hexad join on each host with its new bundle"));
   return absl::OkStatus();

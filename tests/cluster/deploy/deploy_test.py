@@ -152,7 +152,7 @@ class DeployTest(unittest.TestCase):
         for node in ("n5", "n6"):
             self.hexad("node", "drain", node)
             said = self.hexad("node", "remove", node)
-        self.assertIn(f"root@{H3} systemctl disable", said)
+        self.assertIn(f"root@{H3} \"systemctl stop 'hexad-*'", said)
         self.power_off(H3)
         self.assertEqual([host["name"] for host in self.json("init")["hosts"]], [H1, H2, H4])
         self.join(H1, H2, H4)
