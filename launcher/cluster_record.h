@@ -54,6 +54,7 @@ struct HostedServer {
   std::string volume;
   std::string engine;
   int port = 0;
+  int mount_port = 0;  // of its mount's gRPC service
 };
 
 // What `hexad init` decided. A local cluster has no hosts.

@@ -91,8 +91,10 @@ json ToJson(const Deployment& deployment) {
     out["hosts"].push_back({{"name", host.name}, {"az", host.az}, {"number", host.number}});
   }
   for (const HostedServer& server : deployment.servers) {
-    out["servers"].push_back(
-        {{"volume", server.volume}, {"engine", server.engine}, {"port", server.port}});
+    out["servers"].push_back({{"volume", server.volume},
+                              {"engine", server.engine},
+                              {"port", server.port},
+                              {"mount_port", server.mount_port}});
   }
   return out;
 }
@@ -107,7 +109,8 @@ Deployment DeploymentFromJson(const json& from) {
   }
   if (deployment.hosts.empty()) throw json::other_error::create(501, "no hosts", &from);
   for (const json& server : from.at("servers")) {
-    deployment.servers.push_back({server.at("volume"), server.at("engine"), server.at("port")});
+    deployment.servers.push_back(
+        {server.at("volume"), server.at("engine"), server.at("port"), server.at("mount_port")});
   }
   return deployment;
 }

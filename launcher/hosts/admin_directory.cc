@@ -143,9 +143,8 @@ TarFiles EnvironmentFiles(const ClusterRecord& record, const HostRecord& host) {
       absl::StrCat("ID=", host.Compute().id, "\n", PortLines(PortIn(host.Compute().address)),
                    options("compute", compute));
   files["env/server"] = absl::StrCat("HOST=", host.name, "\n", options("writer", ""));
-  int port = kHostMountPort;
   for (const HostedServer& server : record.deployment.servers) {
-    files["env/server-" + server.volume] = PortLines(port++);
+    files["env/server-" + server.volume] = PortLines(server.mount_port);
   }
   return files;
 }
@@ -211,6 +210,11 @@ absl::Status ApplyPlan(ClusterDir& dir, HostsPlan& plan) {
   if (!authority.ok()) return authority.status();
   const auto password = LoadPassword(dir);
   if (!password.ok()) return password.status();
+  for (const char* part : {"/pids", "/logs"}) {  // absent if only cluster.json was restored
+    std::error_code error;
+    std::filesystem::create_directory(dir.folder() + part, error);
+    if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + dir.folder() + part);
+  }
   ++plan.record.deployment.serial;
   absl::Status done = dir.Save(plan.record);
   if (done.ok()) done = dir.EnsureTopologyFile();

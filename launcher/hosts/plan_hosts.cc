@@ -194,6 +194,10 @@ absl::Status AddServer(HostedServer server, ClusterRecord& record) {
   }
   if (server.port == 0) server.port = DefaultPortOf(server.engine);
   while (IsPortInUse(server.port, record.deployment)) ++server.port;
+  server.mount_port = kHostMountPort;
+  while (std::ranges::count(servers, server.mount_port, &HostedServer::mount_port) != 0) {
+    ++server.mount_port;
+  }
   servers.push_back(std::move(server));
   return absl::OkStatus();
 }

@@ -185,6 +185,8 @@ TEST_F(InitAndJoin, RefusesAnotherClustersAnotherHostsAndAnOlderBundle) {
   for (const char* bundle : {"missing.tar", "prod", "prod/ca.crt"}) {
     EXPECT_EQ(ExitCodeOf(Join(bundle).status()), ExitCode::kUsage) << bundle;
   }
+  EXPECT_THAT(std::string(Join("other/h2.tar", /*force=*/true).status().message()),
+              HasSubstr("has other nodes"));
   EXPECT_EQ(Text("etc/hexad/node/tls.key"), key);
 
   ASSERT_TRUE(Join("other/h1.tar", /*force=*/true).ok());
@@ -204,8 +206,9 @@ TEST_F(InitAndJoin, TheCaIsReplacedOnlyIfBothOfItsFilesAreGone) {
   EXPECT_EQ(Text("prod/cluster.json"), record);
 
   ASSERT_TRUE(Join("prod/h1.tar").ok());
-  for (const std::string secret : {"ca.key", "ca.crt", "password"})
-    fs::remove(Path("prod/" + secret));
+  fs::rename(Path("prod"), Path("lost"));
+  fs::create_directory(Path("prod"));
+  fs::copy_file(Path("lost/cluster.json"), Path("prod/cluster.json"));
   const HostsPlan plan = InitDirectory(Path("prod"), {}, false).value();
   EXPECT_TRUE(plan.new_authority && plan.new_password);
   EXPECT_THAT(Join("prod/h1.tar").value().changed,

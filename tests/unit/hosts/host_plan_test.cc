@@ -151,10 +151,13 @@ TEST(HostPlan, ServersAccumulateAndGetFreePorts) {
   const ClusterRecord before = ThreeHosts();
   const ClusterRecord record = Planned({.serve = {"postgres:shop", "redis:cache:7000"}}, &before);
   EXPECT_THAT(record.deployment.servers,
-              ElementsAre(testing::FieldsAre("postgres", "postgres", 7432),
-                          testing::FieldsAre("shop", "postgres", 7433),
-                          testing::FieldsAre("cache", "redis", 7000)));
-  EXPECT_EQ(Planned({.no_serve = {"shop"}}, &record).deployment.servers.size(), 2U);
+              ElementsAre(testing::FieldsAre("postgres", "postgres", 7432, 7410),
+                          testing::FieldsAre("shop", "postgres", 7433, 7411),
+                          testing::FieldsAre("cache", "redis", 7000, 7412)));
+  EXPECT_THAT(Planned({.serve = {"mariadb"}, .no_serve = {"shop"}}, &record).deployment.servers,
+              ElementsAre(testing::FieldsAre("postgres", "postgres", 7432, 7410),
+                          testing::FieldsAre("cache", "redis", 7000, 7412),
+                          testing::FieldsAre("mariadb", "mariadb", 7306, 7411)));
   for (const char* server :
        {"oracle", "redis:", "redis:a b", "redis:main", "redis:n1", "redis:r:80", "redis:r:7401",
         "redis:r:9400", "redis:r:7432", "redis:r:7000:1"}) {
