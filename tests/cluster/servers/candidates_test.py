@@ -1,4 +1,4 @@
-"""Three candidates for one Redis, as on three hosts. They share a private network namespace, and so the server's port."""
+"""Three candidates for one Redis, as on three hosts. They share a network namespace, and so the server's port."""
 import json
 import os
 import pathlib
@@ -31,7 +31,8 @@ class CandidatesTest(SupervisedTest):
                 self.spawn(host, "hexad-storage-node", "node", "--id", unit.name, "--data", self.scratch / unit.name,
                            "--listen", f"{host}:{port}")
             self.start_candidate(host)
-        self.spawn(HOSTS[0], "hexad-compute", "compute", "--id", "compute1", "--standby", "--listen", f"{HOSTS[0]}:7400",
+        self.spawn(HOSTS[0], "hexad-compute", "compute", "--id", "compute1", "--standby",
+                   "--listen", f"{HOSTS[0]}:7400",
                    "--computes", self.etc(HOSTS[0]) / "computes", prefix=RESTARTING)
 
     def etc(self, host):
@@ -45,7 +46,8 @@ class CandidatesTest(SupervisedTest):
 
     def spawn(self, host, program, role, *words, prefix=()):
         with open(self.scratch / f"{host}-{role}.log", "ab") as log:
-            process = subprocess.Popen([*prefix, self.program.with_name(program), *words, "--tls", self.etc(host) / role,
+            process = subprocess.Popen([*prefix, self.program.with_name(program), *words,
+                                        "--tls", self.etc(host) / role,
                                         "--topology", self.etc(host) / "topology.toml"], stdout=log, stderr=log)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill if role != "writer" else process.terminate)
@@ -69,7 +71,8 @@ class CandidatesTest(SupervisedTest):
 
     def redis(self, *words, port=7379):
         password = (self.directory / "password").read_text().strip()
-        return self.run_program("env", f"REDISCLI_AUTH={password}", "redis-cli", "--tls", "--cacert", self.directory / "ca.crt",
+        return self.run_program("env", f"REDISCLI_AUTH={password}", "redis-cli", "--tls",
+                                "--cacert", self.directory / "ca.crt",
                                 "-p", str(port), *words)
 
     def metrics(self, host, offset=0):
