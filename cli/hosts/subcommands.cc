@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "launcher/hosts/host_list.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
@@ -25,6 +26,7 @@ enum class OnHosts : uint8_t {
   kOffline,    // works without the administrator's certificate
   kSystemd,    // `text` is the command for a unit; mounts and benches started here are still ours
   kLocalOnly,  // `text` says what to do instead
+  kReplaced,   // `text` has the words of the subcommand to run instead
   kAddHost,
 };
 
@@ -35,7 +37,7 @@ struct SubcommandRow {
   const char* why = "systemd runs its processes on other hosts";
 };
 
-constexpr char kTestCluster[] = "use a local test cluster: hexad up --faults --dir lab";
+constexpr char kTestCluster[] = "up --faults --dir lab";
 
 constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"init", OnHosts::kOffline},
@@ -81,14 +83,14 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"restart", OnHosts::kSystemd, "systemctl restart"},
     {"down", OnHosts::kLocalOnly, "on each host: systemctl stop 'hexad-*'"},
     {"wipe", OnHosts::kLocalOnly, "follow \"Replace a disk\" in docs/deploy.md"},
-    {"sql", OnHosts::kLocalOnly, "use hexad postgres, or read the volume with hexad sqlite",
+    {"sql", OnHosts::kReplaced, "postgres",
      "its computes have no SQL endpoint, which would let any local user backtrack a volume"},
-    {"cut", OnHosts::kLocalOnly, kTestCluster},
-    {"slow", OnHosts::kLocalOnly, kTestCluster},
-    {"heal", OnHosts::kLocalOnly, kTestCluster},
-    {"demo", OnHosts::kLocalOnly, "use a local cluster: hexad demo --dir lab"},
-    {"bench overwrites", OnHosts::kLocalOnly, kTestCluster, "it reads the nodes' I/O from /proc"},
-    {"bench scrub", OnHosts::kLocalOnly, kTestCluster, "it restarts the nodes, which systemd runs"},
+    {"cut", OnHosts::kReplaced, kTestCluster},
+    {"slow", OnHosts::kReplaced, kTestCluster},
+    {"heal", OnHosts::kReplaced, kTestCluster},
+    {"demo", OnHosts::kReplaced, "demo --dir lab"},
+    {"bench overwrites", OnHosts::kReplaced, kTestCluster, "it reads the nodes' I/O from /proc"},
+    {"bench scrub", OnHosts::kReplaced, kTestCluster, "it restarts the nodes, which systemd runs"},
 });
 
 const SubcommandRow* RowOf(const std::vector<std::string>& words) {
@@ -167,6 +169,7 @@ std::optional<std::string> InsteadOnHosts(const launcher::ClusterDir& dir,
   const SubcommandRow* row = RowOf(words);
   if (row == nullptr || std::ranges::count(words, "--dir") != 0) return std::nullopt;
   if (row->handling == OnHosts::kLocalOnly) return row->text;
+  if (row->handling == OnHosts::kReplaced) return launcher::Command(absl::StrSplit(row->text, ' '));
   if (row->handling == OnHosts::kSystemd) {
     return SystemdCommand(dir, row->text, words.size() > 1 ? words[1] : "");
   }

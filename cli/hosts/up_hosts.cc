@@ -23,7 +23,7 @@ absl::Status CheckNoLocalOptions(const launcher::ClusterRequest& request) {
       !request.standbys) {
     return absl::OkStatus();
   }
-  return launcher::Refused({"hexad up takes no options for a cluster on hosts",
+  return launcher::Refused({"these options do not apply to a cluster on hosts",
                             "its processes get theirs from the bundles and /etc/default/hexad",
                             launcher::Command({"init", "--help"})});
 }
