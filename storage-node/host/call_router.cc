@@ -66,13 +66,13 @@ const std::map<std::string, CallRouter::Method>& CallRouter::Methods() {
       {"/hexad.v1.NodeService/InstallMembership", &CallRouter::Order<v1::InstallMembershipRequest>},
       {"/hexad.v1.NodeService/RaiseFloor", &CallRouter::Order<v1::RaiseFloorRequest>},
       {"/hexad.v1.NodeService/ExpireHistory", &CallRouter::Order<v1::ExpireHistoryRequest>},
-      {"/hexad.v1.NodeService/RaiseLevel", &CallRouter::RaiseLevel},
       {"/hexad.v1.NodeService/Reform", &CallRouter::Order<v1::ReformRequest>},
   };
   return *methods;
 }
 
 void CallRouter::Route(UnaryCall& call) {
+  if (call.method() == "/hexad.v1.NodeService/RaiseLevel") return level_.OnRaiseCall(call);
   const auto method = Methods().find(call.method());
   if (method == Methods().end()) {
     call.Fail(absl::UnimplementedError(absl::StrCat("no method ", call.method(), " here")));
@@ -173,8 +173,6 @@ void CallRouter::ExchangeStamps(UnaryCall& call) {
   level_.OnPeerLevel(message->cluster, request.level());
   Ask(call, Kind::kStamps, StampsReceived{{}, *std::move(message)});
 }
-
-void CallRouter::RaiseLevel(UnaryCall& call) { level_.OnRaiseCall(call); }
 
 void CallRouter::Fill(UnaryCall& call) {
   v1::FillAsk request;

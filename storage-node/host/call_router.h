@@ -70,7 +70,6 @@ class CallRouter {
   void ReadRegisters(UnaryCall& call);
   void ReadCopies(UnaryCall& call);
   void DropSegments(UnaryCall& call);
-  void RaiseLevel(UnaryCall& call);
   void Fill(UnaryCall& call);
   template <class Request>
   void Order(UnaryCall& call);
