@@ -4,8 +4,8 @@ import {DASH, clock, number} from './format.js';
 import {model} from './model.js';
 import {drawOn} from './redraw.js';
 
-const NO_TOKEN = 'This page may not look at the cluster: its address lacks the token, or the console was started '
-  + 'again. Run hexad console, and open the address that it prints.';
+const NO_TOKEN =
+  'This address lacks the token, or the console has restarted. Run hexad console, and open the address that it prints.';
 
 function writerText({writer, writer_name: name, engine, hosts}) {
   if (engine && hosts) return `${engine}: ${hosts}`;
