@@ -339,6 +339,8 @@ serve() {
     require_tls
     set -f
     for pin in $pins; do set -- "$@" -c "$pin"; done # the command line overrides ALTER SYSTEM
+    # A reload logs an error if the file contradicts a setting that needs a restart.
+    printf '%s\n' $pins | sed -nE "s/^(listen_addresses|unix_socket_directories)=(.*)/\1 = '\2'/p" >>hexad.conf
   else
     report_exposure
   fi
