@@ -43,7 +43,10 @@ std::string RetainedLog(const control::ClusterPicture& cluster) {
   for (const control::VolumePicture& volume : cluster.volumes) {
     on_each_node += volume.retained_log_limit;
     on_all += volume.retained_log_limit * (volume.pgs.empty() ? 0 : volume.pgs[0].segments.size());
-    if (most == nullptr || volume.retained_log_limit > most->retained_log_limit) most = &volume;
+    if (most == nullptr || std::pair(volume.retained_log_limit, volume.own_bytes) >
+                               std::pair(most->retained_log_limit, most->own_bytes)) {
+      most = &volume;
+    }
   }
   if (most == nullptr) return "";
   return absl::StrCat(
