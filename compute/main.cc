@@ -61,6 +61,7 @@ struct Flags {
   std::vector<std::string> volumes;
   uint32_t repair_after_ms = static_cast<uint32_t>(RepairOptions().repair_after.millis());
   bool no_repair = false;
+  bool shared_topology = false;
   std::string computes;
   bool standby = false;
 };
@@ -170,7 +171,8 @@ std::unique_ptr<RepairThread> StartRepair(const Flags& flags,
                                           metrics::MetricsServer& server) {
   if (flags.no_repair) return nullptr;
   const RepairOptions options{.repair_after = Duration::Millis(flags.repair_after_ms)};
-  return std::make_unique<RepairThread>(nodes, options, RepairMetrics(server));
+  return std::make_unique<RepairThread>(nodes, options, RepairMetrics(server),
+                                        flags.shared_topology);
 }
 
 absl::Status CheckComputesFile(const Flags& flags) {
@@ -266,6 +268,8 @@ int main(int argc, char** argv) {
       ->check(CLI::PositiveNumber)
       ->option_text("DURATION");
   app.add_flag("--no-repair", flags.no_repair, "Do not run repairs in this process");
+  app.add_flag("--shared-topology", flags.shared_topology,
+               "All nodes have a copy of this cluster file; suspend repairs if most have another");
   CLI::Option* computes =
       app.add_option("--computes", flags.computes,
                      "File that lists the writer and its standbys, one ID HOST:PORT per line");

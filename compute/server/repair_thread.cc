@@ -6,13 +6,16 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/io/cluster_file_check.h"
 #include "compute/repair/core/tolerance.h"
 
 namespace hexad::compute {
 
 RepairThread::RepairThread(std::shared_ptr<const ClusterNodes> nodes, RepairOptions options,
-                           RepairMetrics metrics)
-    : calls_(std::make_shared<GrpcNodeCalls>(std::move(nodes))),
+                           RepairMetrics metrics, bool needs_current_file)
+    : nodes_(std::move(nodes)),
+      needs_current_file_(needs_current_file),
+      calls_(std::make_shared<GrpcNodeCalls>(nodes_)),
       repairer_(calls_, options),
       metrics_(metrics),
       thread_([this] { Run(); }) {}
@@ -23,7 +26,16 @@ RepairThread::~RepairThread() {
 }
 
 void RepairThread::Run() {
-  while (!calls_->stopped()) {
+  for (bool suspended = false; !calls_->stopped();) {
+    const bool outdated = needs_current_file_ && IsClusterFileOutdated(*nodes_);
+    if (std::exchange(suspended, outdated) != outdated) {
+      spdlog::warn("repairs {}", outdated ? absl::StrCat("are suspended: ", kOutdatedClusterFile)
+                                          : "have resumed");
+    }
+    if (suspended) {
+      calls_->port().NewEvent()->WaitUntil(calls_->port().Now() + Duration::Seconds(2));
+      continue;
+    }
     const RepairTurn turn = repairer_.Turn();
     if (calls_->stopped()) return;
     Log(turn);

@@ -14,8 +14,10 @@ namespace hexad::compute {
 
 class RepairThread {
  public:
+  // With `needs_current_file`, it repairs nothing while the cluster file is outdated
+  // (compute/io/cluster_file_check.h).
   RepairThread(std::shared_ptr<const ClusterNodes> nodes, RepairOptions options,
-               RepairMetrics metrics);
+               RepairMetrics metrics, bool needs_current_file = false);
   // Interrupts the turn that is under way.
   ~RepairThread();
   RepairThread(const RepairThread&) = delete;
@@ -25,6 +27,8 @@ class RepairThread {
   void Run();
   void Log(const RepairTurn& turn);
 
+  const std::shared_ptr<const ClusterNodes> nodes_;
+  const bool needs_current_file_;
   const std::shared_ptr<GrpcNodeCalls> calls_;
   Repairer repairer_;
   RepairMetrics metrics_;

@@ -114,12 +114,20 @@ class Systemd(DeploymentTest):
 
     def test_replacing_a_lost_host(self):
         cluster = self.cluster
-        cluster.hosts.pop("h3").power_off()
+        old = cluster.hosts.pop("h3")
+        old.power_off()
         new = cluster.hosts["h4"] = cluster.make_host("h4")
         self.load.add_host("h4")
         cluster.up_output = cluster.follow_guide("Replace a host")
         cluster.wait_until_healthy()
         cluster.hexad("doctor")
+        old.power_on()
+        for unit, line in (("hexad-compute", "repairs are suspended"), ("hexad-server@postgres", "not standing by")):
+            lab.wait_for(line, lambda: line in old.run("journalctl", "--boot", "-u", unit))
+        self.assertIn("retire the host", cluster.admin.attempt("hexad", "doctor", "--dir", "prod").stdout)
+        self.assertEqual(cluster.can_lose(), 2)
+        old.power_off()
+        cluster.wait_until_healthy()
         # Now the quorum and the server depend on the new host.
         if (primary := cluster.primary()) is not new:
             self.switch_over(primary, to=new)

@@ -14,6 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "control/servers/candidates.h"
+#include "control/servers/cluster_file_watch.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/hosts/candidate_metrics.h"
@@ -61,7 +62,7 @@ class CandidateLoop {
       if (run_) log_.Relay();
       if (run_ && run_->process->HasExited()) HandleExit();
       ServerObservation seen = Observe();
-      seen.should_run = !spec_.stopped && !is_exiting;
+      seen.should_run = !spec_.stopped && !is_exiting && MayRunHere();
       const Action action = core_.Step(seen, MonotonicMillis());
       Execute(action);
       Publish();
@@ -113,6 +114,17 @@ class CandidateLoop {
     Log(absl::StrCat("generation ", spec_.generation, ": ", spec_.engine,
                      spec_.stopped ? " is stopped" : absl::StrCat(" on port ", spec_.port)));
     if (!report_.failure.what.empty()) NoteIncident(report_.failure);  // it explains a rollback
+  }
+
+  // A server that runs is not stopped: its host may only be the last to get a new bundle.
+  bool MayRunHere() {
+    if (run_ && run_->stage != MountRun::Stage::kStandby) return true;
+    const std::optional<std::string> objection = cluster_file_.Poll();
+    if (!objection) return false;
+    const std::string notice = objection->empty() ? "" : "not standing by: " + *objection;
+    Warn("cluster file", notice.empty() ? absl::OkStatus() : absl::UnavailableError(notice));
+    if (!run_) report_.notice = notice;
+    return notice.empty();
   }
 
   ServerObservation Observe() {
@@ -280,6 +292,7 @@ class CandidateLoop {
   const control::Connections nodes_;
   CandidateMetrics& metrics_;
   RegisterWatch watch_{control::ServerRegister(nodes_, options_.volume)};
+  control::ClusterFileWatch cluster_file_{nodes_};
   LogRelay log_{MountFilesOf(options_).log, launcher_.say};
   SupervisorCore core_;
   LeaseReturn lease_return_;

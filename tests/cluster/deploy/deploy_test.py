@@ -122,6 +122,18 @@ class DeployTest(unittest.TestCase):
         self.assertEqual([unit.starts for (_, name), unit in self.units.items() if "node" in name], [1] * 8)
         self.hexad("verify", "bench", "--ack-log", acks)
 
+        # The replaced host boots again. Its repairer must not move the segments back.
+        old = {name: Unit(name, self.scratch / H1, self.program.parent) for host, name in self.units if host == H1}
+        for unit in old.values():
+            self.addCleanup(unit.kill)
+        deadline = time.monotonic() + PATIENCE_S
+        while "repairs are suspended" not in old["hexad-compute"].log.read_text():
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.2)
+        for unit in old.values():
+            unit.kill()
+        self.hexad("status", "--wait")
+
         # Only the rebuilt copies can complete a quorum now.
         self.power_off(H2)
         self.hexad("up")
