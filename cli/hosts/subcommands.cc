@@ -198,7 +198,7 @@ absl::Status CheckRunsOnHosts(const CLI::App& app, const std::string& directory)
     if (absl::Status idle = dir->CheckNotRecovering(); !idle.ok()) return idle;
   }
   if (dir->tls_dir().empty()) return absl::OkStatus();
-  const absl::Status usable = proto::tls::ReadIdentity(dir->tls_dir()).status();
+  absl::Status usable = proto::tls::ReadIdentity(dir->tls_dir()).status();
   if (usable.ok()) return usable;
   return launcher::Failed(
       usable.code(), {"the administrator's certificate is unusable", std::string(usable.message()),

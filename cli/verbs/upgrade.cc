@@ -68,7 +68,7 @@ void PrintReleases(const UpgradeView& view, const UpgradePlan& plan, bool colour
 }
 
 std::string NextUpgradeStep(const UpgradePlan& plan) {
-  const std::string finish = control::Command({"upgrade", "--finish"});
+  std::string finish = control::Command({"upgrade", "--finish"});
   if (plan.state == UpgradeState::kReady) return finish;
   if (plan.level == 0 || plan.level == plan.target) {
     return "start or replace the nodes that are missing; " + control::Command({"doctor"});

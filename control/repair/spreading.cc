@@ -75,7 +75,7 @@ absl::Status AwaitAllReach(const Cluster& cluster, const std::set<NodeId>& nodes
 
 absl::Status EditSpreadOrder(
     Repairs& repairs, const std::function<void(std::optional<compute::SpreadOrder>&)>& edit) {
-  const absl::Status stored = repairs.repairer().ChangeSpread([&](auto& order) {
+  absl::Status stored = repairs.repairer().ChangeSpread([&](auto& order) {
     edit(order);
     return absl::OkStatus();
   });
@@ -134,7 +134,7 @@ absl::StatusOr<compute::RepairState> AwaitSpreading(
     last = state;
     return true;
   };
-  const absl::Status ended = repairs.RunUntil({"spreading to finish", is_stable, has_ended});
+  absl::Status ended = repairs.RunUntil({"spreading to finish", is_stable, has_ended});
   if (!ended.ok()) return ended;
   return last;
 }

@@ -95,7 +95,7 @@ std::string CallError(const Cluster& cluster, const ClusterPicture& picture,
   }
   if (!silent) return "";
   const NodePicture& node = picture.nodes[*silent];
-  const auto credentials = cluster.credentials();
+  const auto& credentials = cluster.credentials();
   if (!credentials.ok()) return absl::StrCat(" (", credentials.status().message(), ")");
   const absl::Status cause = proto::tls::DiagnoseConnection(node.address, *credentials);
   if (!cause.ok()) return absl::StrCat(" (", node.id, " at ", cause.message(), ")");

@@ -40,7 +40,7 @@ absl::StatusOr<Descriptions> AwaitNodes(Launcher& launcher) {
   const std::vector<bool> all(record.nodes.size(), true);
   Descriptions nodes;
   bool announced = false;
-  const absl::Status waited = WaitUntil(
+  absl::Status waited = WaitUntil(
       {"the nodes", timeout, "", launcher.options().interrupted}, [&]() -> absl::StatusOr<bool> {
         nodes = launcher.client().DescribeNodes(all, false, kHostCallTimeout);
         const ProcessNames silent = SilentNodes(record, nodes);
