@@ -33,7 +33,7 @@ namespace {
 using ::testing::HasSubstr;
 using unit::TestCertificates;
 
-constexpr Duration kTlsTimeout = Duration::Seconds(30 * HEXAD_SLOWNESS);
+constexpr Duration kTlsTimeout = Duration::Seconds(30) * HEXAD_SLOWNESS;
 constexpr std::array kAllRoles = {Role::kNode, Role::kReader, Role::kWriter, Role::kCompute,
                                   Role::kAdmin};
 
