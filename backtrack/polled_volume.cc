@@ -9,6 +9,20 @@
 #include "quorum/base/marks.h"
 
 namespace hexad::backtrack {
+namespace {
+
+// A segment that has begun a backtrack reports its SCL on the new history. Its branches then say how
+// far the PG's log reaches on the history that it left, which the other answers may not show.
+Lsn TailOnLeftHistory(const quorum::PgPath& history, Lsn read_point, const quorum::PgPath& begun) {
+  Lsn tail;
+  if (quorum::SharedUpTo(begun.path, history.path) >= read_point) return tail;
+  for (const quorum::Branch& branch : begun.branches) {
+    tail = std::max(tail, history.SclFrom(quorum::PgPath::Of(branch), branch.end.tail));
+  }
+  return tail;
+}
+
+}  // namespace
 
 std::optional<OpenedReadOnly> PolledVolume::ReadAt(Lsn read_point) const {
   const auto histories = HistoryToRead();
@@ -25,7 +39,8 @@ std::optional<OpenedReadOnly> PolledVolume::ReadAt(Lsn read_point) const {
       scls.emplace_back();
       if (polled == nullptr) continue;
       scls.back() = history.SclFrom(polled->begun, polled->scl);
-      complete_to = std::max(complete_to, *scls.back());
+      const Lsn left = TailOnLeftHistory(history, snapshot.read_point, polled->begun);
+      complete_to = std::max({complete_to, *scls.back(), left});
     }
     // An SCL beyond the read point says that everything up to the read point is there.
     snapshot.complete_to.push_back(std::min(complete_to, snapshot.read_point));

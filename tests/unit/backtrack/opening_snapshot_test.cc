@@ -1,4 +1,5 @@
 // Reading without opening: the read point of the first poll, what is complete for it of the second.
+#include "backtrack/polled_volume.h"
 #include "tests/unit/opening_cluster.h"
 
 namespace hexad::backtrack {
@@ -150,6 +151,34 @@ TEST(OpeningSnapshot, ABacktrackHalfWayIsNotTheVolumesHistory) {
   opening.Run(nullptr, Duration::Seconds(10));
   ASSERT_TRUE(opening.Ended());
   EXPECT_EQ(read_at({2, 3, 4, 5}), w.first);
+}
+
+// The first PG shows that the backtrack has not begun everywhere, so the old history is read. In the
+// second PG, the only answer from the write quorum has begun it, and the other two lag.
+TEST(OpeningSnapshot, ASegmentThatBeganABacktrackStillSaysWhatIsComplete) {
+  const Written w;
+  const quorum::Membership& members = w.opened.start.manifest.pgs[0];
+  const quorum::PgPath& old = w.opened.start.pg_paths[0];
+  const EpochId next{w.opened.start.epoch.number + 1, 9};
+  const auto answer = [](const quorum::PgPath& begun, Lsn scl) {
+    quorum::Polled polled;
+    polled.from.epoch = begun.path.epoch();
+    polled.begun = begun;
+    polled.scl = scl;
+    return polled;
+  };
+  const auto back =
+      old.TryBacktrack(old, next, {w.first, w.first}, w.second.Plus(kLal), {w.second, w.second});
+  ASSERT_TRUE(back.ok()) << back.status();
+  const quorum::Polled current = answer(old, w.second);
+  const quorum::Polled lagging = answer(old, w.first);
+  const quorum::Polled begun = answer(*back, w.first);
+  const PolledVolume volume({{&members, {&begun, &current, &current, &current, nullptr, nullptr}},
+                             {&members, {&begun, nullptr, nullptr, nullptr, &lagging, &lagging}}});
+  const auto snapshot = volume.ReadAt(w.second);
+  ASSERT_TRUE(snapshot.has_value());
+  EXPECT_EQ(snapshot->read_point, w.second);
+  EXPECT_EQ(snapshot->complete_to[1], w.second) << "a lagging segment would serve a stale page";
 }
 
 TEST(OpeningSnapshot, NeverGoesBelowAnEarlierReadPoint) {
