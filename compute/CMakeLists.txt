@@ -39,6 +39,9 @@ endif()
 file(GLOB files_sources CONFIGURE_DEPENDS files/core/*.cc)
 hexad_library(hexad_files_core SOURCES ${files_sources} LINK hexad_compute_core)
 
+add_library(hexad_backup_store INTERFACE)
+target_link_libraries(hexad_backup_store INTERFACE hexad_flags absl::statusor)
+
 file(GLOB vfs_sources CONFIGURE_DEPENDS sqlite/*.cc)
 hexad_library(hexad_compute_vfs SOURCES ${vfs_sources} LINK hexad_compute_core SQLite::SQLite3)
 
