@@ -39,8 +39,10 @@ endif()
 file(GLOB files_sources CONFIGURE_DEPENDS files/core/*.cc)
 hexad_library(hexad_files_core SOURCES ${files_sources} LINK hexad_compute_core)
 
-add_library(hexad_backup_store INTERFACE)
-target_link_libraries(hexad_backup_store INTERFACE hexad_flags absl::statusor)
+file(GLOB backup_store_sources CONFIGURE_DEPENDS backup/store/*.cc)
+hexad_library(hexad_backup_store SOURCES ${backup_store_sources}
+              LINK hexad_base absl::statusor absl::str_format OpenSSL::Crypto PkgConfig::backup_store)
+hexad_optimise_less(hexad_backup_store) # the libraries do its work
 
 file(GLOB vfs_sources CONFIGURE_DEPENDS sqlite/*.cc)
 hexad_library(hexad_compute_vfs SOURCES ${vfs_sources} LINK hexad_compute_core SQLite::SQLite3)
