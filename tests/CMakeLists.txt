@@ -14,7 +14,7 @@ if(HEXAD_SANITIZE STREQUAL thread)
   endforeach()
 endif()
 
-foreach(folder unit paper contract sim cluster release fuzz compat console install bench docs scripts hosts)
+foreach(folder unit paper contract objectstore sim cluster release fuzz compat console install bench docs scripts hosts)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
