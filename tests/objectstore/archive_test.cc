@@ -208,8 +208,9 @@ TEST_F(ArchiveTest, ABadLocationIsRefusedWithoutRepeatingAPassword) {
   expect_refused({.url = "~/b"}, "did not expand");
   expect_refused({.url = "s3://b", .region = "a:b"}, "region");
   expect_refused({.url = "s3://b", .endpoint = "http://a:hush@localhost"}, "user or password");
-  for (const char* endpoint : {"localhost:9", "file:///a", "http://", "http://localhost:0",
-                               "http://localhost/?a", "http://local host", "http://[::1"}) {
+  for (const char* endpoint :
+       {"localhost:9", "file:///a", "http://", "http://localhost:0", "http://localhost/?a",
+        "http://local host", "http://[::1", "http://.."}) {
     expect_refused({.url = "s3://b", .endpoint = endpoint}, "https://");
   }
 }

@@ -90,7 +90,7 @@ bool ParseAuthority(const std::string& authority, S3Address& address) {
   in_addr v4 = {};
   address.is_loopback = host == "localhost" || host.ends_with(".localhost") ||
                         (inet_aton(host.c_str(), &v4) != 0 && ntohl(v4.s_addr) >> 24 == 127);
-  return IsAlphanumericOr(host, ".-_");
+  return absl::ascii_isalnum(host.front()) && IsAlphanumericOr(host, ".-_");
 }
 
 absl::Status ParseEndpoint(absl::string_view endpoint, S3Address& address) {
