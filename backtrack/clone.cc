@@ -165,12 +165,19 @@ void Clone::AfterPolls() {
   const auto polled = [](const Member& m) { return m.polled.has_value(); };
   if (!pgs_.WriteQuorums(polled) || !pgs_.ReadQuorums(polled, now_) || TakeManifest()) return;
   if (absl::Status chosen = ChooseHistory(); !chosen.ok()) return Fail(std::move(chosen));
+  const quorum::ReplicationState& state = parent_.replication;
   if (phase_ == Phase::kPollingAgain) {
-    // The head changed between the two.
+    // The head or the role changed between the two.
     if (!pgs_.front().history.path.CanForkAt(*vdl_)) return Restart();
+    if (!CheckWriter(state, polled_role_, parent_.name).ok()) return Restart();
     return LookForFork();
   }
+  polled_role_ = quorum::RoleClaim::Of(state);
   vdl_ = HeardVdl();
+  if (!state.is_primary() && !options_.ignore_retention) {
+    if (absl::Status status = CheckReadable(state, parent_.name); !status.ok()) return Fail(status);
+    vdl_ = state.complete_to;
+  }
   poll_round_ = prng_.Next();
   for (Pg& pg : pgs_) {
     for (Member& member : pg.members) member.polled.reset();
@@ -254,7 +261,9 @@ void Clone::AfterFound() {
     exact.back().after = around.after;
     exact.back().tail = tail;
   }
-  const auto done = search_.Take(exact, parent_);
+  Manifest limits = parent_;
+  if (options_.ignore_retention) limits.replication = {};
+  const auto done = search_.Take(exact, limits);
   if (!done.ok()) return Fail(done.status());
   if (*done) return Plan(*search_.fork(), search_.tails());
   for (Pg& pg : pgs_) {
@@ -281,6 +290,8 @@ void Clone::Plan(quorum::CommitPoint fork, const std::vector<Lsn>& tails) {
   clone_->geometry_epoch = GeometryEpoch(parent_.geometry_epoch.value() + 1);
   clone_->retained_from = fork.lsn;
   clone_->written_in = EpochId::Root();
+  clone_->replication = {};
+  if (options_.ignore_retention) clone_->replication = parent_.replication.CutAt(fork.lsn);
   Enter(Phase::kPinning);
 }
 

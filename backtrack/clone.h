@@ -44,7 +44,8 @@ struct CloneOptions {
   // A VDL of the parent that the caller knows of, from its writer. The segments hear it a little
   // later: what the caller committed before it asked is in a clone of "now".
   Lsn at_least;
-  // The fork may lie below R. Only for a caller that has seen the GC floor of every copy.
+  // The fork may lie below R. Only for a caller that has seen the GC floor of every copy. The clone
+  // replaces its parent, and so keeps its role; any other clone is a primary.
   bool ignore_retention = false;
   uint64_t seed = 1;  // of the polls' numbers
   Duration answer_grace = Duration::Millis(30);
@@ -142,6 +143,7 @@ class Clone {
   AskedSegments<Pg> pgs_;
   quorum::Manifest parent_;
   std::optional<Lsn> vdl_;  // of the history that is continued: everything up to it is durable
+  quorum::RoleClaim polled_role_;  // by the first polls
   uint64_t poll_round_ = 0;
   CommitSearch search_{Lsn()};
   std::optional<quorum::Manifest> clone_;

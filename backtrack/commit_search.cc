@@ -134,7 +134,7 @@ absl::Status CheckFork(const std::optional<CommitPoint>& before,
         "volume ", manifest.name, ": LSN ", before->lsn.value(),
         " is older than what is retained, ", manifest.retained_from.value(), " and later"));
   }
-  return absl::OkStatus();
+  return CheckComplete(manifest.replication, before->lsn, manifest.name);
 }
 
 absl::StatusOr<bool> CommitSearch::Take(const std::vector<CommitFound>& answers,

@@ -279,6 +279,10 @@ void OpeningRun::Advance() {
 void OpeningRun::AfterPolls() {
   if (!pgs_.ReadQuorums([](const Member& m) { return m.polled.has_value(); }, now_)) return;
   if (options_.mode == OpenMode::kSnapshot) return ChooseReadPoint();
+  const auto manifests = pgs_.Collect([](const Member& m) { return ManifestIn(m.polled); });
+  const quorum::Manifest newest = NewerThan(manifest_, manifests.front()).value_or(manifest_);
+  absl::Status admitted = CheckWriter(newest.replication, options_.claim, manifest_.name);
+  if (!admitted.ok()) return Fail(std::move(admitted));
   if (options_.mode == OpenMode::kAutomatic) {
     const auto polled =
         pgs_.Collect([](const Member& m) { return m.polled.has_value() ? &*m.polled : nullptr; });
@@ -309,6 +313,8 @@ void OpeningRun::AfterPromises() {
     SOMETIMES(opening_seals_pgs_that_grew);
     return;
   }
+  absl::Status admitted = CheckWriter(manifest_.replication, options_.claim, manifest_.name);
+  if (!admitted.ok()) return Fail(std::move(admitted));
   const auto lost = [this](const std::string& why) {
     Fail(absl::DataLossError(absl::StrCat("volume ", manifest_.name, ": ", why)));
   };
@@ -355,6 +361,9 @@ void OpeningRun::ChooseReadPoint() {
       read_point_ = std::max(read_point_, member.polled->vdl_heard);
     }
   }
+  if (const quorum::ReplicationState& state = manifest_.replication; !state.is_primary()) {
+    read_point_ = state.is_readable() ? std::max(options_.at_least, state.complete_to) : Lsn();
+  }
   Enter(Phase::kPollingAgain);
   for (Pg& pg : pgs_) {
     for (Member& member : pg.members) member.polled.reset();
@@ -365,10 +374,13 @@ void OpeningRun::AfterSecondPolls() {
   if (!pgs_.ReadQuorums([](const Member& m) { return m.polled.has_value(); }, now_)) return;
   // A volume that grew meanwhile may have records at or below the read point in the new PG.
   const auto manifests = pgs_.Collect([](const Member& m) { return ManifestIn(m.polled); });
+  const auto first = quorum::RoleClaim::Of(manifest_.replication);
   if (TakeNewest(manifests.front()) != Geometry::kSame) {
     SOMETIMES(snapshot_meets_growth);
     return StartOver();
   }
+  // After a demotion, the VDL that was heard may be a replayer's.
+  if (!CheckWriter(manifest_.replication, first, manifest_.name).ok()) return StartOver();
   std::vector<PolledVolume::Pg> polled;
   for (const Pg& pg : pgs_) {
     polled.push_back({&pg.membership, {}});

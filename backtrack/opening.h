@@ -64,6 +64,8 @@ struct OpeningOptions {
   Duration read_only_after = Duration::Seconds(2);  // without write quorum: serve reads at VDL'
   // The opener's own last epoch, whose lease passes to the new one.
   EpochId previous = EpochId::Root();
+  // It fails if the volume has another role: before it fences anybody, and again after the promises.
+  quorum::RoleClaim claim;
 };
 
 struct OpeningStart {};
@@ -87,6 +89,7 @@ struct Opened {
 // promised and told what it holds, but no write quorum is there; the opening goes on and may still
 // become Opened. From a snapshot: the highest VDL that a read quorum of every PG had heard, and
 // what is complete for it by a second poll, so that no page is older than the read point says.
+// A snapshot of a volume that is no primary is at its last complete state.
 struct OpenedReadOnly {
   EpochId epoch;        // what reads must claim
   bool sealed = false;  // it is promised and has not begun: reads must say so (ReadPage::sealed)

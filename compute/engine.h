@@ -66,6 +66,9 @@ struct OpenOptions {
   LeaseOptions lease = {};
   // If `read_only`: how status and logs name this handle's read holds. Default: program and pid.
   std::string reader_name = {};
+  // For replayers (docs/replication.md). A writer opens only a volume of this role. A reader that
+  // names a term also opens a volume without a complete state, and sees it empty.
+  quorum::RoleClaim claim = {};
 };
 
 enum class VolumeMode : uint8_t { kOpening, kReadWrite, kReadOnly, kFenced };
@@ -202,6 +205,10 @@ class Volume {
   virtual absl::StatusOr<Backtracked> Backtrack(const backtrack::ForkTarget& target) = 0;
   // Durable at a write quorum when it returns.
   virtual absl::Status SetRetention(const quorum::Retention& retention) = 0;
+  // Likewise. REQUIRES: cluster level 2; `state` names no commit that is not durable.
+  virtual absl::Status SetReplication(const quorum::ReplicationState& /*state*/) {
+    return absl::UnimplementedError("this volume has no replication state");
+  }
   // OUT_OF_RANGE if the read point lies above VDL or below what is retained. A snapshot, without a
   // promise that it is the newest: a writer that was replaced, or is cut off, reads what it has
   // cached until a segment tells it that it is fenced. For current reads, check the lease().
@@ -219,6 +226,11 @@ class Volume {
       read.push_back(read_point == kNewest ? ReadNewest(page) : ReadPage(page, read_point));
     }
     std::move(done)(std::move(read));
+  }
+  // In the order of `pages`. The segments compute them, and send no page. REQUIRES: cluster level 2.
+  virtual absl::StatusOr<std::vector<PageDigest>> ReadDigests(const std::vector<PageNo>& /*pages*/,
+                                                              Lsn /*read_point*/) {
+    return absl::UnimplementedError("this volume has no digests");
   }
   // A hint that the caller needs these pages no more: they leave the cache if they are durable.
   virtual void Uncache(const std::vector<PageNo>& /*pages*/) {}
@@ -264,6 +276,7 @@ struct CreateOptions {
   uint32_t write = 4;
   uint32_t of = 6;
   quorum::Retention retention = {};
+  quorum::ReplicationState replication = {};  // any but the default needs cluster level 2
 };
 
 struct VolumeEntry {
@@ -273,6 +286,20 @@ struct VolumeEntry {
   uint32_t pages_per_pg = 0;
   quorum::Retention retention;  // at first; the manifest says what it is now
   quorum::Membership first_pg;
+  quorum::ReplicationState replication = {};  // at first, as `retention`
+
+  // What an opening starts from.
+  quorum::Manifest NamedManifest() const {
+    quorum::Manifest named;
+    named.timeline = timeline;
+    named.name = name;
+    named.page_size = page_size;
+    named.pages_per_pg = pages_per_pg;
+    named.retention = retention;
+    named.pgs = {first_pg};
+    named.replication = replication;
+    return named;
+  }
 };
 
 struct CloneSpec {

@@ -63,6 +63,12 @@ struct AnswerEncoder {
     v1::LogPart* wire = out->mutable_log_part();
     for (const BytesRef& boxcar : in.boxcars) wire->add_boxcars(std::string(boxcar.view()));
     wire->set_more(in.more);
+    if (!in.news.has_value()) return;
+    v1::LogPart::News* news = wire->mutable_news();
+    news->set_round(in.news->round);
+    news->set_vdl_heard(in.news->vdl_heard.value());
+    news->set_pg_count(in.news->pg_count);
+    news->set_next(in.news->next.value());
   }
   void operator()(const quorum::Refilled& in) const {
     out->mutable_refilled()->set_scl(in.scl.value());
@@ -170,6 +176,10 @@ absl::StatusOr<SegmentAnswer> Decode(Envelope from, const v1::Promised& wire) {
 
 absl::StatusOr<SegmentAnswer> Decode(Envelope from, v1::LogPart& wire) {
   quorum::LogPart part{from, {}, wire.more()};
+  if (wire.has_news()) {
+    const v1::LogPart::News& news = wire.news();
+    part.news = {news.round(), Lsn(news.vdl_heard()), news.pg_count(), Lsn(news.next())};
+  }
   for (std::string& boxcar : *wire.mutable_boxcars()) {
     if (auto status = CheckBoxcarSize(boxcar.size()); !status.ok()) return status;
     part.boxcars.push_back(BytesRef::Own(std::move(boxcar)));

@@ -112,6 +112,7 @@ void ToWire(const quorum::Manifest& manifest, v1::Manifest* out) {
     wire->set_log_bytes(mark.log_bytes);
   }
   for (const quorum::Membership& pg : manifest.pgs) ToWire(pg, out->add_pgs());
+  out->set_replication(quorum::EncodeReplication(manifest.replication));
 }
 
 namespace {
@@ -244,6 +245,9 @@ absl::StatusOr<quorum::Manifest> FromWire(const v1::Manifest& wire) {
     if (!membership.ok()) return membership.status();
     manifest.pgs.push_back(*std::move(membership));
   }
+  const auto replication = quorum::DecodeReplication(wire.replication());
+  if (!replication.ok()) return replication.status();
+  manifest.replication = *replication;
   if (auto status = manifest.Check(); !status.ok()) return status;
   return manifest;
 }

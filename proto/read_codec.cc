@@ -15,6 +15,7 @@ void ToWire(const quorum::ReadPage& read, v1::ReadPageRequest* out) {
   out->set_complete_to(read.complete_to.value());
   out->set_sealed(read.sealed);
   out->set_takes_any_form(read.takes_any_form);
+  out->set_digest_only(read.digest_only);
 }
 
 void ToWire(const ReadAnswer& answer, v1::ReadPageAnswer* out) {
@@ -58,7 +59,8 @@ void ToWire(const GossipAnswer& answer, v1::GossipFill* out) {
 
 quorum::ReadPage FromWire(const v1::ReadPageRequest& wire) {
   return quorum::ReadPage{FromWire(wire.to()),     PageNo(wire.page()), Lsn(wire.read_point()),
-                          Lsn(wire.complete_to()), wire.sealed(),       wire.takes_any_form()};
+                          Lsn(wire.complete_to()), wire.sealed(),       wire.takes_any_form(),
+                          wire.digest_only()};
 }
 
 absl::StatusOr<quorum::GossipAsk> FromWire(const v1::GossipAsk& wire) {

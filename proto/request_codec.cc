@@ -80,6 +80,16 @@ struct RequestEncoder {
   void operator()(const quorum::Install& in) const {
     ToWire(in.membership, out->mutable_install()->mutable_membership());
   }
+  void operator()(const quorum::ReadLog& in) const {
+    v1::ReadLog* wire = out->mutable_read_log();
+    wire->set_round(in.round);
+    wire->set_after(in.after.value());
+    wire->set_up_to(in.up_to.value());
+    wire->set_max_bytes(in.max_bytes);
+    wire->set_wait(in.wait);
+    wire->set_vdl(in.vdl.value());
+    wire->set_keep_log(in.keep_log);
+  }
 };
 
 absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::CreateSegment& wire) {
@@ -191,6 +201,12 @@ absl::StatusOr<SegmentRequest> Decode(Envelope to, const v1::Install& wire) {
   return quorum::Install{to, *std::move(membership)};
 }
 
+SegmentRequest Decode(Envelope to, const v1::ReadLog& wire) {
+  return quorum::ReadLog{
+      to,          wire.round(),    Lsn(wire.after()), Lsn(wire.up_to()), wire.max_bytes(),
+      wire.wait(), Lsn(wire.vdl()), wire.keep_log()};
+}
+
 }  // namespace
 
 void ToWire(const SegmentRequest& request, v1::SegmentRequest* out) {
@@ -223,6 +239,8 @@ absl::StatusOr<SegmentRequest> FromWire(v1::SegmentRequest&& wire) {
       return Decode(to, wire.create_timeline());
     case v1::SegmentRequest::kInstall:
       return Decode(to, wire.install());
+    case v1::SegmentRequest::kReadLog:
+      return Decode(to, wire.read_log());
     case v1::SegmentRequest::REQUEST_NOT_SET:
       break;
   }

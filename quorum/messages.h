@@ -74,7 +74,8 @@ inline constexpr Duration kHoldTtl = Duration::Seconds(30);  // also the most th
 struct Poll {
   Envelope to;
   uint64_t round = 0;  // given back: an answer to an earlier poll, late or doubled, proves less
-  // Only who and when: the answer leaves out history and manifest.
+  // Only who and when: the answer leaves out the history. It has the manifest only if that has a
+  // replication state, and the poll has neither a lease action nor a hold.
   bool brief = false;
   LeaseAction lease = LeaseAction::kNone;
   std::optional<ReadHold> hold = std::nullopt;  // replaces the last one with this `round`
@@ -145,8 +146,23 @@ struct Install {
   Membership membership;
 };
 
+// A follower asks for the stored boxcars with a record in (after, up_to], on whichever history.
+// Answered by LogPart, with `news`. It needs cluster level 2. to.epoch: of the follower's history.
+struct ReadLog {
+  Envelope to;
+  uint64_t round = 0;  // given back
+  Lsn after;
+  Lsn up_to;
+  uint32_t max_bytes = 0;  // if the first boxcar is larger, the answer has none
+  // Hold the request, for about a second at most, while to.epoch is the newest begun one, there is no
+  // such log, and no VDL above `vdl` was heard. It replaces a held one of its stream.
+  bool wait = false;
+  Lsn vdl;
+  bool keep_log = false;  // down to the GC floor (storage-node/core/follow/followed_log.h)
+};
+
 using SegmentRequest = std::variant<CreateSegment, Poll, Seal, TakeInventory, FetchLog, Refill,
-                                    Begin, Append, FindCommit, CreateTimeline, Install>;
+                                    Begin, Append, FindCommit, CreateTimeline, Install, ReadLog>;
 
 // What is asked of a member that does not know the timeline of `path` in PG number `pg_index`: a
 // clone's segment is made out of its parent's, unless the clone grew this PG by itself.
@@ -208,10 +224,19 @@ struct InventoryTaken {
   EpochId history;  // whose history it is about: the parent's, or the branch's
 };
 
+// What a follower learns besides the log. The answer's from.epoch is the newest begun one.
+struct LogNews {
+  uint64_t round = 0;
+  Lsn vdl_heard;          // on that epoch's history
+  uint32_t pg_count = 0;  // at a timeline's first PG
+  Lsn next = {};          // if there is more: the first LSN of the next boxcar
+};
+
 struct LogPart {
   Envelope from;
-  std::vector<BytesRef> boxcars;  // by first LSN; at most kMaxLogPartBytes together
-  bool more = false;              // ask again after the last one
+  std::vector<BytesRef> boxcars;               // by first LSN; at most kMaxLogPartBytes together
+  bool more = false;                           // ask again after the last one
+  std::optional<LogNews> news = std::nullopt;  // in response to ReadLog
 };
 inline constexpr size_t kMaxLogPartBytes = 2 * kMaxBoxcarBytes;
 
@@ -299,6 +324,7 @@ struct ReadPage {
   // would serve what lies above it.
   bool sealed = false;
   bool takes_any_form = false;  // otherwise the answer is PageForm::kWhole
+  bool digest_only = false;     // the answer is PageForm::kDigest; needs cluster level 2
 };
 
 // What the bytes of an answer are. The short forms spare a segment the building of a page.
@@ -306,6 +332,7 @@ enum class PageForm : uint8_t {
   kWhole = 0,
   kZeros = 1,   // no bytes
   kRecord = 2,  // the page's last record as the log has it: an image or a new page
+  kDigest = 3,  // the eight bytes of its PageChecksum (whole_page.h)
 };
 
 struct PageRead {

@@ -1,8 +1,11 @@
 #include "quorum/whole_page.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
+#include "quorum/base/check.h"
+#include "quorum/base/checksum.h"
 #include "quorum/log/compressed_payload.h"
 #include "quorum/log/record.h"
 
@@ -28,6 +31,7 @@ absl::Status ApplyAnswer(const PageRead& answer, PageNo page, std::string& image
 }  // namespace
 
 absl::StatusOr<PageRead> WholePage(PageRead answer, PageNo page, uint32_t page_size) {
+  if (answer.form == PageForm::kDigest) return absl::InvalidArgumentError("a digest for a page");
   const bool is_whole = answer.form == PageForm::kWhole;
   if (answer.form != PageForm::kRecord && answer.page.size() != (is_whole ? page_size : 0)) {
     return absl::InvalidArgumentError("a page of the wrong size");
@@ -40,6 +44,26 @@ absl::StatusOr<PageRead> WholePage(PageRead answer, PageNo page, uint32_t page_s
   answer.page = BytesRef::Own(std::move(image));
   answer.form = PageForm::kWhole;
   return answer;
+}
+
+uint64_t PageChecksum(std::string_view page) {
+  const bool is_zeros =
+      page.empty() || (page.front() == '\0' && page.substr(1) == page.substr(0, page.size() - 1));
+  return is_zeros ? 0 : std::max<uint64_t>(Checksum(page), 1);
+}
+
+PageRead DigestOf(PageRead answer) {
+  INVARIANT(answer.form == PageForm::kWhole);
+  std::string digest;
+  AppendLe(digest, PageChecksum(answer.page.view()));
+  answer.page = BytesRef::Own(std::move(digest));
+  answer.form = PageForm::kDigest;
+  return answer;
+}
+
+absl::StatusOr<PageRead> CheckDigest(PageRead answer) {
+  if (answer.form == PageForm::kDigest && answer.page.size() == sizeof(uint64_t)) return answer;
+  return absl::InvalidArgumentError("no digest; is the node older?");
 }
 
 }  // namespace hexad::quorum

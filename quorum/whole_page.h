@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "quorum/messages.h"
@@ -10,5 +11,12 @@ namespace hexad::quorum {
 
 // The answer in PageForm::kWhole. INVALID_ARGUMENT if its bytes do not make this page.
 absl::StatusOr<PageRead> WholePage(PageRead answer, PageNo page, uint32_t page_size);
+
+// Tells whether two pages are equal without sending either. 0 for a page of zeros, and for no other.
+uint64_t PageChecksum(std::string_view page);
+// The answer in PageForm::kDigest. REQUIRES: it is in PageForm::kWhole.
+PageRead DigestOf(PageRead answer);
+// The answer itself. INVALID_ARGUMENT unless it is in PageForm::kDigest.
+absl::StatusOr<PageRead> CheckDigest(PageRead answer);
 
 }  // namespace hexad::quorum

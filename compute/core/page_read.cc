@@ -117,7 +117,10 @@ void PageReadCore::On(const SegmentAnswered& answered, Instant now, Effects& out
   const auto* page =
       answered.answer.ok() ? std::get_if<quorum::PageRead>(&*answered.answer) : nullptr;
   absl::StatusOr<quorum::PageRead> whole;
-  if (page != nullptr) whole = quorum::WholePage(*page, question_.page, sources_.page_size());
+  if (page != nullptr) {
+    whole = question_.digest_only ? quorum::CheckDigest(*page)
+                                  : quorum::WholePage(*page, question_.page, sources_.page_size());
+  }
   if (whole.ok()) {
     pg->selector.ObserveSuccess(answered.member);
     if (awaited_) pg->selector.Observe(answered.member, latency);  // many take longer than one

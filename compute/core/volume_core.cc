@@ -209,6 +209,12 @@ void VolumeCore::On(const ChangeRetention& change, Instant now, Effects& out) {
   Feed(quorum::Retain{marks_.FloorByBytes(), change.retention}, now, out);
 }
 
+void VolumeCore::On(const ChangeReplication& change, Instant now, Effects& out) {
+  INVARIANT(phase_ == Phase::kWriting);
+  INVARIANT(change.state.is_primary() || change.state.complete_to <= vdl_);
+  Feed(quorum::Retain{.from = Lsn::None(), .replication = change.state}, now, out);
+}
+
 void VolumeCore::On(const AskAgain&, Instant now, Effects& out) {
   if (phase_ == Phase::kReadOnly && opening_ == nullptr) StartOpening(now, out);
 }

@@ -90,6 +90,11 @@ struct ChangeRetention {
   quorum::Retention retention;
 };
 
+// The manifest gets this state. REQUIRES: [writing]; it names no commit above VDL.
+struct ChangeReplication {
+  quorum::ReplicationState state;
+};
+
 // Of a snapshot: how far is the volume now? Changed follows.
 struct AskAgain {};
 
@@ -98,7 +103,7 @@ struct VolumeTick {};
 using VolumeInput =
     std::variant<OpenVolume, quorum::NodeUp, quorum::NodeDown, quorum::NodeAnswered, ReadRefused,
                  quorum::SubmitMtr, quorum::LineStands, GrowTo, Backtrack, Locate, ChangeRetention,
-                 AskAgain, VolumeTick, quorum::NodesListed>;
+                 ChangeReplication, AskAgain, VolumeTick, quorum::NodesListed>;
 
 // ---- effects ------------------------------------------------------------------------------------
 
@@ -176,6 +181,7 @@ struct VolumeCoreOptions {
   Duration lease_length = {};  // that its epochs declare (quorum/lease.h)
   Duration hold_ttl = quorum::kHoldTtl;
   std::string reader_name = {};  // of its holds
+  quorum::RoleClaim claim = {};
 };
 
 class VolumeCore {
@@ -272,6 +278,7 @@ class VolumeCore {
   void On(const Backtrack& back, Instant now, Effects& out);
   void On(const Locate& locate, Instant now, Effects& out);
   void On(const ChangeRetention& change, Instant now, Effects& out);
+  void On(const ChangeReplication& change, Instant now, Effects& out);
   void On(const AskAgain& ask, Instant now, Effects& out);
   void On(const VolumeTick& tick, Instant now, Effects& out);
   void Feed(const quorum::WriterInput& input, Instant now, Effects& out);

@@ -33,6 +33,9 @@ void VolumeCore::StartOpening(Instant now, Effects& out) {
   opening.claimant = quorum::MakeClaimant(prng_.Next(), options_.lease_length);
   opening.previous = written_epoch_;
   opening.seed = prng_.Next();
+  // A replayer may have changed the role or the term itself.
+  const bool replayed = options_.claim.term.has_value() && written_epoch_ != EpochId::Root();
+  opening.claim = replayed ? quorum::RoleClaim::Of(manifest_.replication) : options_.claim;
   opening.lal = options_.lal;
   if (mode_ == OpenMode::kSnapshot) opening.at_least = vdl_;
   if (backtrack_.has_value()) moved_ = true;
@@ -289,6 +292,7 @@ void VolumeCore::Got(backtrack::OpeningFailed& failed, Instant now, Effects& out
     return;
   }
   out.emplace_back(OpeningGaveUp{failed.status});
+  if (failed.status.GetPayload(quorum::kVolumeRolePayload).has_value()) return Fence(reason_, out);
   if (std::exchange(backtrack_, std::nullopt).has_value()) {
     out.emplace_back(BacktrackEnded{failed.status, {}, std::nullopt});
     return StartOpening(now, out);  // as it was

@@ -197,8 +197,19 @@ void VolumePages::Read(PageNo page, Lsn read_point, Instant now, ReadDone done, 
   Serve({page, read_point, now + kReadTimeout, std::move(done)}, now, out);
 }
 
+void VolumePages::ReadDigest(PageNo page, Lsn read_point, Instant now, ReadDone done,
+                             Effects& out) {
+  INVARIANT(read_point != kNewest);
+  Serve({page, read_point, now + kReadTimeout, std::move(done), /*digest_only=*/true}, now, out);
+}
+
 void VolumePages::Serve(Reader reader, Instant now, Effects& out) {
-  auto served = TryRead(reader.page, reader.read_point, now, out);
+  std::optional<absl::StatusOr<PageSnapshot>> served;
+  if (!reader.digest_only) {
+    served = TryRead(reader.page, reader.read_point, now, out);
+  } else if (absl::Status status = CheckRead(reader.page, reader.read_point); !status.ok()) {
+    served = std::move(status);
+  }
   if (served.has_value()) {
     out.told.push_back([done = std::move(reader.done), served = *std::move(served)]() mutable {
       done(std::move(served));
@@ -211,7 +222,7 @@ void VolumePages::Serve(Reader reader, Instant now, Effects& out) {
     out.told.push_back([done = std::move(reader.done), late] { done(late); });
     return;
   }
-  if (const auto fetch = newest_.find(reader.page); fetch != newest_.end()) {
+  if (const auto fetch = newest_.find(reader.page); fetch != newest_.end() && !reader.digest_only) {
     storage_.Await(fetch->second, now);
     fetches_.at(fetch->second).readers.push_back(std::move(reader));
     return;
@@ -224,11 +235,13 @@ void VolumePages::Serve(Reader reader, Instant now, Effects& out) {
   const Lsn read_point = reader.read_point;
   const Lsn complete_to = core_.CompleteTo(core_.manifest().PgIndexOf(reader.page), read_point);
   if (complete_to.IsNone()) {
-    const PageSnapshot zeros{std::string(named_.page_size, '\0'), Lsn::None()};
+    const size_t bytes = reader.digest_only ? sizeof(uint64_t) : named_.page_size;
+    const PageSnapshot zeros{std::string(bytes, '\0'), Lsn::None()};
     out.told.push_back([done = std::move(reader.done), zeros] { done(zeros); });
     return;
   }
-  const uint64_t older = Fetch(reader.page, read_point, For::kOneReader, now, out);
+  const For whom = reader.digest_only ? For::kDigest : For::kOneReader;
+  const uint64_t older = Fetch(reader.page, read_point, whom, now, out);
   fetches_.at(older).readers.push_back(std::move(reader));
 }
 
@@ -250,13 +263,16 @@ const KeptPage* VolumePages::FindOrFetch(PageNo page, Instant now, Effects& out,
 // REQUIRES: the page's PG exists, and has log at `read_at`.
 uint64_t VolumePages::Fetch(PageNo page, Lsn read_at, For whom, Instant now, Effects& out) {
   const Lsn complete_to = core_.CompleteTo(core_.manifest().PgIndexOf(page), read_at);
-  const auto question = storage_.sources().QuestionFor(page, read_at, complete_to);
+  auto question = storage_.sources().QuestionFor(page, read_at, complete_to);
   INVARIANT(question.has_value());
+  question->digest_only = whom == For::kDigest;
+  const bool for_cache = whom == For::kCache || whom == For::kCacheAhead;
   PageReads::Effects reads;
-  const uint64_t read = storage_.Start(*question, whom != For::kCacheAhead, now, reads);
+  const bool in_bulk = whom == For::kCacheAhead || whom == For::kDigest;
+  const uint64_t read = storage_.Start(*question, /*awaited=*/!in_bulk, now, reads);
   Pin(read_at, now, out);
-  fetches_.emplace(read, Fetching{page, read_at, whom != For::kOneReader});
-  if (whom != For::kOneReader) newest_[page] = read;
+  fetches_.emplace(read, Fetching{page, read_at, for_cache});
+  if (for_cache) newest_[page] = read;
   Follow(std::move(reads), now, out);
   return read;
 }
@@ -326,7 +342,7 @@ void VolumePages::Fetched(uint64_t read, const absl::StatusOr<quorum::PageRead>&
     }
     for (Reader& reader : fetch.readers) Serve(std::move(reader), now, out);
   } else {
-    const PageSnapshot snapshot{std::string(page->page.view()), page->page_lsn};
+    const PageSnapshot snapshot{std::string(page->page.view()), page->page_lsn, page->pages_seen};
     for (Reader& reader : fetch.readers) {
       out.told.push_back([done = std::move(reader.done), snapshot] { done(snapshot); });
     }

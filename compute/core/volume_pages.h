@@ -75,6 +75,8 @@ class VolumePages {
                                                       Effects& out);
   // `done` is told once.
   void Read(PageNo page, Lsn read_point, Instant now, ReadDone done, Effects& out);
+  // Read, past the cache: the snapshot has the page's checksum for its bytes.
+  void ReadDigest(PageNo page, Lsn read_point, Instant now, ReadDone done, Effects& out);
   // Can something be read there? Pin it then.
   absl::Status CheckReadPoint(Lsn read_point) const;
   void Pin(Lsn read_point, Instant now, Effects& out);
@@ -113,6 +115,7 @@ class VolumePages {
     Lsn read_point;
     Instant deadline;
     ReadDone done;
+    bool digest_only = false;
   };
   // A read from storage.
   struct Fetching {
@@ -131,7 +134,7 @@ class VolumePages {
   absl::Status CheckRead(PageNo page, Lsn read_point) const;
   void Serve(Reader reader, Instant now, Effects& out);
   // Who a page is read for.
-  enum class For : uint8_t { kOneReader, kCache, kCacheAhead };
+  enum class For : uint8_t { kOneReader, kDigest, kCache, kCacheAhead };
   uint64_t Fetch(PageNo page, Lsn read_at, For whom, Instant now, Effects& out);
   void Fetched(uint64_t read, const absl::StatusOr<quorum::PageRead>& page, Instant now,
                Effects& out);

@@ -121,6 +121,19 @@ void BlockingVolume::FenceAtAGap() {
 }
 
 absl::Status BlockingVolume::SetRetention(const quorum::Retention& retention) {
+  return ChangeManifest(ChangeRetention{retention}, "retention",
+                        [&](const quorum::Manifest& now) { return now.retention == retention; });
+}
+
+absl::Status BlockingVolume::SetReplication(const quorum::ReplicationState& state) {
+  if (absl::Status status = state.Check(); !status.ok()) return status;
+  return ChangeManifest(ChangeReplication{state}, "replication state",
+                        [&](const quorum::Manifest& now) { return now.replication == state; });
+}
+
+absl::Status BlockingVolume::ChangeManifest(
+    const VolumeInput& change, const char* what,
+    absl::FunctionRef<bool(const quorum::Manifest&)> is_done) {
   std::optional<Instant> deadline;
   for (;;) {
     std::optional<absl::Status> outcome = ProcessIsDead();
@@ -134,19 +147,18 @@ absl::Status BlockingVolume::SetRetention(const quorum::Retention& retention) {
       const bool is_full = space.has_value() && space->headroom.until_full == 0;
       if (const absl::Status why = volume.WhyNoCommit(now); !why.ok() && !is_full) {
         outcome = why;
-      } else if (core.manifest().retention == retention) {
+      } else if (is_done(core.manifest())) {
         outcome = absl::OkStatus();
       } else {
         if (core.phase() == VolumeCore::Phase::kWriting) {
-          volume.Step(ChangeRetention{retention}, now, out);
+          volume.Step(change, now, out);
         }
         volume.pages().OnChange([changed] { changed->Set(); });
       }
     });
     if (outcome.has_value()) return *outcome;
     if (!changed->WaitUntil(*deadline)) {
-      return MakeUserError(UserError::kRetry,
-                           absl::StrCat(Where(), ": no quorum took the retention"));
+      return MakeUserError(UserError::kRetry, absl::StrCat(Where(), ": no quorum took the ", what));
     }
   }
 }
@@ -193,7 +205,9 @@ absl::StatusOr<std::shared_ptr<const ReadView>> BlockingVolume::PinReadPointAt(L
   RefreshSnapshot();
   absl::Status status = ProcessIsDead();
   Visit([&](PagedVolume& volume, Instant now, PagedVolume::Effects& out) {
+    const quorum::Manifest& manifest = volume.core().manifest();
     status = volume.pages().CheckReadPoint(read_point);
+    if (status.ok()) status = CheckComplete(manifest.replication, read_point, manifest.name);
     if (status.ok()) volume.pages().Pin(read_point, now, out);
   });
   if (!status.ok()) return status;
@@ -250,6 +264,37 @@ void BlockingVolume::ReadPages(const std::vector<PageNo>& pages, Lsn read_point,
     }
   });
   if (!alive) reading->done(std::move(reading->read));
+}
+
+absl::StatusOr<std::vector<PageDigest>> BlockingVolume::ReadDigests(
+    const std::vector<PageNo>& pages, Lsn read_point) {
+  struct Reading {
+    std::atomic<size_t> left;
+    std::vector<absl::StatusOr<PageSnapshot>> read;
+    std::shared_ptr<Event> ended;
+  };
+  if (read_point == kNewest) return absl::OutOfRangeError("that read point lies above every VDL");
+  const auto reading = std::make_shared<Reading>();
+  reading->left = pages.size();
+  reading->read.assign(pages.size(), ProcessIsDead());
+  reading->ended = port_->NewEvent();
+  const bool alive = Visit([&](PagedVolume& volume, Instant now, PagedVolume::Effects& out) {
+    for (size_t i = 0; i < pages.size(); ++i) {
+      const auto take = [reading, i](absl::StatusOr<PageSnapshot> digest) {
+        reading->read[i] = std::move(digest);
+        if (--reading->left == 0) reading->ended->Set();
+      };
+      volume.pages().ReadDigest(pages[i], read_point, now, take, out);
+    }
+  });
+  if (alive && !pages.empty()) reading->ended->WaitUntil(Instant::Never());
+  std::vector<PageDigest> digests;
+  digests.reserve(pages.size());
+  for (const auto& read : reading->read) {
+    if (!read.ok()) return read.status();
+    digests.push_back({LoadLe<uint64_t>(read->page.data()), read->page_lsn, read->pages_seen});
+  }
+  return digests;
 }
 
 void BlockingVolume::Uncache(const std::vector<PageNo>& pages) {

@@ -39,6 +39,9 @@ class BlockingVolume : public Volume,
   void ReadPages(const std::vector<PageNo>& pages, Lsn read_point, PagesCallback done) override;
   void Uncache(const std::vector<PageNo>& pages) override;
   absl::Status SetRetention(const quorum::Retention& retention) override;
+  absl::Status SetReplication(const quorum::ReplicationState& state) override;
+  absl::StatusOr<std::vector<PageDigest>> ReadDigests(const std::vector<PageNo>& pages,
+                                                      Lsn read_point) override;
   Lsn vdl() const override;
   bool IsDurable(Lsn lsn) const override;
   Lsn newest() const override;
@@ -66,6 +69,8 @@ class BlockingVolume : public Volume,
 
   absl::StatusOr<Lsn> Order(Mtr mtr, std::optional<Lsn> after);
   absl::StatusOr<PageSnapshot> ReadAt(PageNo page, Lsn read_point);
+  absl::Status ChangeManifest(const VolumeInput& change, const char* what,
+                              absl::FunctionRef<bool(const quorum::Manifest&)> is_done);
   void RefreshSnapshot();
   void AwaitHold();
   std::string Where() const;

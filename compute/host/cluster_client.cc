@@ -36,6 +36,7 @@ constexpr Duration kLeaseReturnTimeout = Duration::Seconds(1);
 
 absl::Status CheckOptions(const CreateOptions& options) {
   if (absl::Status status = options.retention.Check(); !status.ok()) return status;
+  if (absl::Status status = options.replication.Check(); !status.ok()) return status;
   if (!quorum::IsValidPageSize(options.page_size)) {
     return absl::InvalidArgumentError(absl::StrCat(
         "page size ", options.page_size, ": it must be a power of two, 4,096 to 65,536 bytes"));
@@ -90,6 +91,7 @@ absl::Status ClusterClient::Create(const std::string& name, const CreateOptions&
                            ? options.pages_per_pg
                            : static_cast<uint32_t>(kDefaultPgBytes / options.page_size);
   entry.retention = options.retention;
+  entry.replication = options.replication;
   entry.first_pg.pg = quorum::MakePgId(entry.timeline, 0);
   entry.first_pg.write = options.write;
   nodes_->directory->Refresh();
@@ -149,12 +151,7 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   if (!before.ok()) return before.status();
 
   backtrack::CloneOptions options;
-  options.parent.name = parent->name;
-  options.parent.timeline = parent->timeline;
-  options.parent.page_size = parent->page_size;
-  options.parent.pages_per_pg = parent->pages_per_pg;
-  options.parent.retention = parent->retention;
-  options.parent.pgs = {parent->first_pg};
+  options.parent = parent->NamedManifest();
   options.at = spec.at;
   options.timeline = TimelineId(RandomNumber());
   options.name = spec.name;
@@ -170,6 +167,7 @@ absl::StatusOr<ClonedVolume> ClusterClient::Clone(const CloneSpec& spec) {
   entry.name = spec.name;
   entry.timeline = manifest.timeline;
   entry.retention = manifest.retention;
+  entry.replication = manifest.replication;
   absl::Status refused;
   const absl::Status named = ChangeName(spec.name, [&](const std::string& now) {
     auto value = RegisterClone(now, *before, entry);
@@ -294,7 +292,12 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   const auto host = std::make_shared<VolumeHost>(nodes_, *std::move(entry), options);
   if (const absl::Status status = host->Open(); !status.ok()) return status;
   // The user's handle closes the host: its streams and timers hold it only while they run.
-  return std::shared_ptr<Volume>(host.get(), [host](Volume*) { host->Close(); });
+  std::shared_ptr<Volume> volume(host.get(), [host](Volume*) { host->Close(); });
+  if (options.read_only && !options.claim.term.has_value()) {
+    const absl::Status readable = CheckReadable(volume->Status().manifest.replication, name);
+    if (!readable.ok()) return readable;
+  }
+  return volume;
 }
 
 absl::Status ClusterClient::ReturnLease(const std::string& name, EpochId epoch) {

@@ -23,12 +23,8 @@ std::string ReaderName(std::string name) {
 
 VolumeCoreOptions CoreOptions(const VolumeEntry& entry, const OpenOptions& options) {
   VolumeCoreOptions core;
-  core.named.timeline = entry.timeline;
-  core.named.name = entry.name;
-  core.named.page_size = entry.page_size;
-  core.named.pages_per_pg = entry.pages_per_pg;
-  core.named.retention = entry.retention;
-  core.named.pgs = {entry.first_pg};
+  core.named = entry.NamedManifest();
+  core.claim = options.claim;
   core.writer = options.writer;
   core.commit_timeout = options.commit_timeout;
   core.seed = RandomNumber();

@@ -31,7 +31,10 @@ absl::StatusOr<std::optional<VolumeEntry>> DecodeName(const std::string& name,
   if (wire->has_retention()) {
     entry.retention = {wire->retention().window_ms(), wire->retention().log_bytes()};
   }
-  absl::Status status = entry.first_pg.Check();
+  const auto replication = quorum::DecodeReplication(wire->replication());
+  absl::Status status = replication.status();
+  if (status.ok()) entry.replication = *replication;
+  if (status.ok()) status = entry.first_pg.Check();
   if (status.ok()) status = entry.retention.Check();
   if (!quorum::IsValidPageSize(entry.page_size) || entry.pages_per_pg == 0) {
     status = absl::InvalidArgumentError("page size or PG size out of range");
@@ -50,6 +53,7 @@ std::string EncodeEntry(const VolumeEntry& entry) {
   wire.set_write(entry.first_pg.write);
   wire.mutable_retention()->set_window_ms(entry.retention.window_ms);
   wire.mutable_retention()->set_log_bytes(entry.retention.log_bytes);
+  wire.set_replication(quorum::EncodeReplication(entry.replication));
   for (const quorum::Member& member : entry.first_pg.members) {
     proto::ToWire(quorum::RosterNode{member.node, member.az, member.incarnation},
                   wire.add_members());

@@ -65,11 +65,8 @@ absl::Status CloneAtPlannedCommit(RecoveryHost& host, const Plan& plan, const Pl
   const absl::Status copies = CheckCopies(*health, volume);
   if (!copies.ok()) return absl::UnavailableError(copies.message());
   backtrack::CloneOptions options;
-  options.parent.name = volume.name;
+  options.parent = (*decoded)->NamedManifest();
   options.parent.timeline = volume.timeline;
-  options.parent.page_size = (*decoded)->page_size;
-  options.parent.pages_per_pg = (*decoded)->pages_per_pg;
-  options.parent.retention = (*decoded)->retention;
   options.parent.pgs = {plan.MembershipOf(*plan.FindPg(volume.pgs.front()))};
   options.at = volume.commit.lsn;
   options.at_least = volume.commit.lsn;

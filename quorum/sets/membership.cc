@@ -232,6 +232,7 @@ absl::Status Manifest::Check() const {
     if (i > 0 && marks[i].lsn <= marks[i - 1].lsn) return bad("retention marks out of order");
     if (time < 0 || time > kLatestMarkUs) return bad("a retention mark at ", time, " us");
   }
+  if (absl::Status status = replication.Check(); !status.ok()) return bad(status.message());
   if (pgs.empty()) return bad("no PG");
   // FirstPageOf() of every PG must be a page number. The product cannot wrap: neither factor
   // reaches 2^32.

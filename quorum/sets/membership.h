@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "quorum/sets/quorum_set.h"
+#include "quorum/sets/replication.h"
 
 namespace hexad::quorum {
 
@@ -99,6 +100,7 @@ struct Manifest {
   std::vector<RetentionMark> marks;  // by LSN; the first may lie at or below R
   EpochId written_in;                // whose Begin wrote this; set by the segment that keeps it
   std::vector<Membership> pgs;       // PG i holds pages [i * pages_per_pg, (i + 1) * pages_per_pg)
+  ReplicationState replication;
 
   absl::Status Check() const;
   // Of two manifests of a timeline the newer one counts. An epoch that sent a record had its Begin,

@@ -89,6 +89,7 @@ struct Retain {
   Lsn from;
   std::optional<Retention> retention = std::nullopt;
   std::optional<std::vector<RetentionMark>> marks = std::nullopt;
+  std::optional<ReplicationState> replication = std::nullopt;
 };
 
 struct WriterTick {};

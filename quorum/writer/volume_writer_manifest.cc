@@ -65,6 +65,7 @@ void VolumeWriter::On(const Retain& retain, Instant now, Effects& out) {
   wanted_retain_.from = std::max(wanted_retain_.from, std::min(retain.from, vdl()));
   if (retain.retention.has_value()) wanted_retain_.retention = retain.retention;
   if (retain.marks.has_value()) wanted_retain_.marks = retain.marks;
+  if (retain.replication.has_value()) wanted_retain_.replication = retain.replication;
   StartChange(now, out);
 }
 
@@ -78,6 +79,7 @@ void VolumeWriter::StartChange(Instant now, Effects& out) {
   change.next.retained_from = std::max(change.next.retained_from, wanted_retain_.from);
   change.next.retention = wanted_retain_.retention.value_or(change.next.retention);
   if (wanted_retain_.marks.has_value()) change.next.marks = *wanted_retain_.marks;
+  change.next.replication = wanted_retain_.replication.value_or(change.next.replication);
   if (change.next == start_.manifest) return;
   change.next.geometry_epoch = GeometryEpoch(start_.manifest.geometry_epoch.value() + 1);
   INVARIANT(change.next.Check().ok());

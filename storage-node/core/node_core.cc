@@ -234,12 +234,14 @@ void NodeCore::On(const ReadAsked& asked, Instant, Effects& out) {
 
 void NodeCore::AdvanceHolds(Instant now, Effects& out) {
   std::vector<HoldLapsed> lapsed;
+  Outlet outlet(*this, out);
   for (const auto& [pg, segment] : segments_) {
     const auto place = segment->timelines().place();
     if (place.has_value() && segment->config().membership.Joining(*place) != nullptr) {
       segment->holds().StartGrace(options_.hold_grace);
     }
     segment->holds().Advance(now, sweeps_.disk_low(), lapsed);
+    segment->followers().Advance(now, sweeps_.disk_low(), outlet);
   }
   for (HoldLapsed& lapse : lapsed) out.emplace_back(std::move(lapse));
 }

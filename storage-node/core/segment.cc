@@ -70,6 +70,7 @@ void Segment::Done(AfterRepair& then, SegmentOutlet& out) {
 }
 
 void Segment::StreamClosed(ConnId conn) {
+  followers_.StreamClosed(conn);
   for (auto& [id, timeline] : timelines_) {
     if (timeline.writer_conn == conn) timeline.writer_conn.reset();
     if (timeline.begin_conn == conn) timeline.begin_conn.reset();
@@ -91,11 +92,14 @@ void Segment::Handle(ConnId conn, const quorum::SegmentRequest& request, Instant
           openings_.On(conn, r, now, out);
         } else if constexpr (requires { clones_.On(conn, r, now, out); }) {
           clones_.On(conn, r, now, out);
+        } else if constexpr (requires { followers_.On(conn, r, now, out); }) {
+          followers_.On(conn, r, now, out);
         } else if constexpr (requires { On(conn, r, now, out); }) {
           On(conn, r, now, out);
         }
       },
       request);
+  followers_.Wake(out);
 }
 
 void Segment::OnPersisted(Continuation& then, SegmentOutlet& out) {
@@ -112,6 +116,7 @@ void Segment::OnPersisted(Continuation& then, SegmentOutlet& out) {
         }
       },
       then.then);
+  followers_.Wake(out);
 }
 
 void Segment::OnNotPersisted(const Continuation& then, SegmentOutlet& out) {
@@ -297,7 +302,8 @@ void Segment::Read(CallId call, const quorum::ReadPage& read, SegmentOutlet& out
   plan.read_point = read.read_point;
   plan.scl = scl;
   plan.pages_seen = timelines_.PagesSeen(log);
-  plan.takes_any_form = read.takes_any_form;
+  plan.takes_any_form = read.takes_any_form && !read.digest_only;
+  plan.digest_only = read.digest_only;
   log.PlanRead(path->path, read.read_point, plan, timelines_.AncestorsOf(path->path));
   out.Emit(ServeRead{call, std::move(plan)});
 }

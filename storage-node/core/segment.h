@@ -27,6 +27,7 @@
 
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
+#include "storage-node/core/follow/segment_followers.h"
 #include "storage-node/core/node_core.h"
 #include "storage-node/core/rebuild/segment_rebuild.h"
 #include "storage-node/core/segment_clones.h"
@@ -80,6 +81,7 @@ class Segment {
   const SegmentTimelines& timelines() const { return timelines_; }
   SegmentClones& clones() { return clones_; }
   SegmentHolds& holds() { return holds_; }
+  SegmentFollowers& followers() { return followers_; }
   SegmentGossip& gossip() { return gossip_; }
   SegmentCoalescing& coalescing() { return coalescing_; }
   SegmentScrub& scrub() { return scrub_; }
@@ -113,6 +115,7 @@ class Segment {
   SegmentHolds holds_{timelines_};
   SegmentOpenings openings_{timelines_, holds_};
   SegmentClones clones_{timelines_};
+  SegmentFollowers followers_{timelines_};
   SegmentGossip gossip_{timelines_};
   SegmentCoalescing coalescing_{timelines_};
   SegmentScrub scrub_{timelines_};

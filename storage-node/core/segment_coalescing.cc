@@ -96,7 +96,7 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
   inputs.floor = plan.floor;
   inputs.coalesced = plan.up_to;
   inputs.pgmrpl = plan.pgmrpl;
-  inputs.log_needed_above = LogNeededAbove(*timeline, plan.up_to);
+  inputs.log_needed_above = LogNeededAbove(*timeline, plan);
   for (const TruncateMark& mark : plan.truncates) {
     if (mark.lsn <= plan.floor) inputs.last_truncate = mark.lsn;
   }
@@ -115,8 +115,14 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
 }
 
 // The log on disk goes only as far as every peer is known to be.
-Lsn SegmentCoalescing::LogNeededAbove(const SegmentTimeline& timeline, Lsn coalesced) const {
+Lsn SegmentCoalescing::LogNeededAbove(const SegmentTimeline& timeline,
+                                      const CoalescePlan& plan) const {
+  const Lsn coalesced = plan.up_to;
   Lsn needed = coalesced;
+  // After a start, followers get the same grace period as read holds.
+  if (timeline.followed.is_kept() || timeline.log.read_hold().IsNone()) {
+    needed = timeline.followed.DroppableUpTo(coalesced, plan.floor);
+  }
   // What a dropped timeline logged after its last fork is never coalesced.
   if (timeline.dropped && LastTail(ForksOf(timeline.log)) <= coalesced) needed = Lsn::Max().Prev();
   for (const auto& member : timelines_.config().membership.members) {
@@ -139,7 +145,7 @@ void SegmentCoalescing::Complete(TimelineId id, SegmentTimeline& timeline, Coale
     plan.finish.ops.push_back(PutMeta{key, Encode(timeline.log.MarkAfter(plan))});
     timeline.sweep.CountCoalescing(plan);
   }
-  const Lsn needed = LogNeededAbove(timeline, plan.up_to);
+  const Lsn needed = LogNeededAbove(timeline, plan);
   if (!needed.IsNone()) plan.finish.ops.push_back(DropLog{plan.pg, id, needed.Next()});
   timeline.log.CoalesceStarted(plan);
   timeline.coalescing = true;
@@ -153,6 +159,7 @@ void SegmentCoalescing::Done(TimelineId id, Lsn up_to, const Coalesced& outcome)
   if (timeline.sweep.running()) return timeline.sweep.Finish(done ? outcome.swept : std::nullopt);
   if (!done) SOMETIMES(coalescing_fails);
   if (done) timeline.log.CoalesceDone(up_to);
+  if (done) timeline.followed.OnCoalesced(up_to, timeline.log.gc_floor());
 }
 
 }  // namespace hexad::storage_node

@@ -38,7 +38,7 @@ class SegmentCoalescing {
   // How much hot log a coalescing of it waits for: less for its first one.
   size_t DueAt(const TimelineLog& log, size_t bytes) const;
   // The stored log up to this may go once `coalesced` is; None() if all of it stays.
-  Lsn LogNeededAbove(const SegmentTimeline& timeline, Lsn coalesced) const;
+  Lsn LogNeededAbove(const SegmentTimeline& timeline, const CoalescePlan& plan) const;
   // Fills what the log does not know: pages, marks, what may be dropped; and starts the plan.
   void Complete(TimelineId id, SegmentTimeline& timeline, CoalescePlan& plan);
 

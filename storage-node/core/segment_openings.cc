@@ -44,6 +44,9 @@ void SegmentOpenings::On(ConnId conn, const quorum::Poll& request, Instant now,
   if (!request.brief) {
     polled.begun = timeline.log.begun();
     polled.manifest = timeline.manifest;
+  } else if (request.lease == quorum::LeaseAction::kNone && !request.hold.has_value() &&
+             timeline.manifest.has_value() && !timeline.manifest->replication.is_default()) {
+    polled.manifest = timeline.manifest;
   }
   polled.damaged = timeline.log.is_damaged();
   if (timeline.writer_heard != Instant::Never()) {
@@ -332,8 +335,10 @@ void SegmentOpenings::On(ConnId conn, const quorum::Begin& request, Instant now,
     then.manifest = request.manifest;
     then.manifest->written_in = request.to.epoch;
     // An unreleased clone's fork stays; and what was promised about R is never taken back.
-    timeline->retained = std::max(
-        timeline->retained, std::min(request.manifest->retained_from, timeline->RetentionLimit()));
+    const Lsn limit =
+        std::min(timeline->RetentionLimit(), request.manifest->replication.RetentionLimit());
+    timeline->retained =
+        std::max(timeline->retained, std::min(request.manifest->retained_from, limit));
     then.manifest->retained_from = timeline->retained;
     batch.ops.push_back(PutMeta{ManifestKey(pg, timeline_id), Encode(*then.manifest)});
   }

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"
+#include "storage-node/core/follow/followed_log.h"
 #include "storage-node/core/rebuild/copy_condition.h"
 #include "storage-node/core/segment_lease.h"
 #include "storage-node/core/segment_outlet.h"
@@ -81,6 +82,7 @@ struct SegmentTimeline {
   std::optional<Instant> leased_until;  // a peer copies from it: its GC floor and log stay
   CopyCondition condition;
   SegmentLease writer_lease;
+  FollowedLog followed;
 };
 
 // A history that came from outside: not empty, of this timeline, and whole in itself.

@@ -220,7 +220,7 @@ absl::StatusOr<quorum::LogPart> RunningNode::ReadLog(const LogPlan& plan) {
   for (const BytesRef& boxcar : run->boxcars) {
     metrics_.sent_log_bytes.Increment(static_cast<double>(boxcar.size()));
   }
-  return quorum::LogPart{plan.envelope, std::move(run->boxcars), run->more};
+  return PartOf(plan, *std::move(run));
 }
 
 void RunningNode::On(ServeGossip serve) {

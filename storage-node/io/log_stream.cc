@@ -34,6 +34,7 @@ absl::Status LimitToReads(std::vector<quorum::SegmentRequest>& requests) {
     const auto* poll = std::get_if<quorum::Poll>(&request);
     if (poll != nullptr && poll->lease == quorum::LeaseAction::kNone) continue;
     if (std::holds_alternative<quorum::FindCommit>(request)) continue;
+    if (std::holds_alternative<quorum::ReadLog>(request)) continue;
     return absl::PermissionDeniedError("changing a volume needs role writer");
   }
   return absl::OkStatus();

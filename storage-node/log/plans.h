@@ -51,6 +51,7 @@ struct ReadPlan {
   Lsn truncated_at;               // by that truncate: what came before does not count; or None()
   std::vector<HotRecord> hot;     // visible records of this page, oldest first
   bool takes_any_form = false;    // as the reader has said
+  bool digest_only = false;       // likewise
 };
 
 // Boxcars of the hot log that hold a record visible on `path` in (after, up_to], by first LSN, at
@@ -67,6 +68,9 @@ struct LogPlan {
   // asker's own; and who left the branch that `path` is.
   std::optional<quorum::PgPath> head = std::nullopt;
   std::optional<EpochId> branch = std::nullopt;
+  // For a follower. A first boxcar that is larger than max_bytes is left out too.
+  size_t max_bytes = quorum::kMaxLogPartBytes;
+  std::optional<quorum::LogNews> news = std::nullopt;
 };
 
 // Some pages as of one LSN, for comparison (docs/scrub.md).

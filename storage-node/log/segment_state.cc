@@ -25,7 +25,8 @@ constexpr uint8_t kClearedFormat = 4;
 // Of a config or manifest with a change of membership, and of an identity that a repair has touched.
 // All others are written as before, so that an older program opens a folder until its first repair.
 constexpr uint8_t kRepairFormat = 4;
-constexpr uint8_t kMovedSeatFormat = 5;  // of an identity that knows of a seat on another node
+constexpr uint8_t kMovedSeatFormat = 5;    // of an identity that knows of a seat on another node
+constexpr uint8_t kReplicationFormat = 5;  // of a manifest with a replication state; level 2
 
 // --- pieces --------------------------------------------------------------------------------------
 
@@ -209,8 +210,10 @@ std::string Encode(const PgPath& path) {
 }
 
 std::string Encode(const Manifest& manifest) {
-  std::string out =
-      Begin(std::ranges::any_of(manifest.pgs, IsChanging) ? kRepairFormat : kStateFormat);
+  const bool replicated = !manifest.replication.is_default();
+  const uint8_t format =
+      std::ranges::any_of(manifest.pgs, IsChanging) ? kRepairFormat : kStateFormat;
+  std::string out = Begin(replicated ? kReplicationFormat : format);
   AppendLe(out, manifest.timeline.value());
   Put(out, manifest.name);
   AppendLe(out, manifest.page_size);
@@ -228,6 +231,7 @@ std::string Encode(const Manifest& manifest) {
   }
   AppendLe<uint32_t>(out, static_cast<uint32_t>(manifest.pgs.size()));
   for (const Membership& pg : manifest.pgs) Put(out, pg);
+  if (replicated) Put(out, quorum::EncodeReplication(manifest.replication));
   return out;
 }
 
@@ -333,7 +337,8 @@ absl::StatusOr<PgPath> DecodePath(std::string_view bytes) {
 }
 
 absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
-  auto in = Open(bytes, "manifest", FormatOf(bytes));
+  const bool replicated = !bytes.empty() && static_cast<uint8_t>(bytes[0]) == kReplicationFormat;
+  auto in = Open(bytes, "manifest", replicated ? kReplicationFormat : FormatOf(bytes));
   if (!in.ok()) return in.status();
   Manifest manifest;
   manifest.timeline = TimelineId(in->Int<uint64_t>());
@@ -353,7 +358,10 @@ absl::StatusOr<Manifest> DecodeManifest(std::string_view bytes) {
     return mark;
   });
   manifest.pgs = GetList<Membership>(*in, GetMembership);
+  const auto replication = quorum::DecodeReplication(replicated ? GetText(*in) : "");
   if (auto status = Close(*in, "manifest"); !status.ok()) return status;
+  if (!replication.ok()) return replication.status();
+  manifest.replication = *replication;
   if (auto status = manifest.Check(); !status.ok()) return status;
   return manifest;
 }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "quorum/whole_page.h"
 #include "storage-node/log/chain_index.h"
 #include "storage-node/log/page_builder.h"
 #include "storage-node/log/short_page.h"
@@ -68,8 +69,9 @@ class LogRunner {
       return true;
     }
     if (!HoldsAny(*boxcar, first, last)) return true;
-    if (!run_.boxcars.empty() && bytes_ + boxcar->size() > quorum::kMaxLogPartBytes) {
+    if (bytes_ + boxcar->size() > plan_.max_bytes) {
       run_.more = true;
+      run_.next = boxcar->header.first_lsn;
       return false;
     }
     bytes_ += boxcar->size();
@@ -170,7 +172,9 @@ absl::StatusOr<quorum::PageRead> PageOf(const ReadPlan& plan,
                                         const SegmentStore::Versions& stored) {
   if (!stored.ok()) return stored.status();
   if (auto page = ShortStoredPage(plan, *stored)) return *std::move(page);
-  return BuildPage(plan, *stored);
+  auto page = BuildPage(plan, *stored);
+  if (page.ok() && plan.digest_only) return quorum::DigestOf(*std::move(page));
+  return page;
 }
 
 }  // namespace
@@ -200,6 +204,12 @@ std::vector<absl::StatusOr<quorum::PageRead>> RunReads(const SegmentStore& store
   const auto stored = store.ReadVersions(plans.front().envelope.pg, pages, plans.front().visible);
   for (size_t i = 0; i < cold.size(); ++i) read[cold[i]] = PageOf(plans[cold[i]], stored[i]);
   return read;
+}
+
+quorum::LogPart PartOf(const LogPlan& plan, LogRun run) {
+  quorum::LogPart part{plan.envelope, std::move(run.boxcars), run.more, plan.news};
+  if (part.news.has_value()) part.news->next = run.next;
+  return part;
 }
 
 absl::StatusOr<LogRun> RunLog(const SegmentStore& store, const LogPlan& plan) {

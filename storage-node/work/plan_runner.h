@@ -27,7 +27,9 @@ struct LogRun {
   std::vector<BytesRef> boxcars;  // verified, by first LSN, kMaxLogPartBytes at most together
   bool more = false;              // ask again after the last one
   int damaged = 0;                // boxcars left out because their bytes fail a check
+  Lsn next;                       // if there is more: the first LSN of the next boxcar
 };
+quorum::LogPart PartOf(const LogPlan& plan, LogRun run);
 absl::StatusOr<LogRun> RunLog(const SegmentStore& store, const LogPlan& plan);
 
 // The commits around the plan's target. DATA_LOSS: an entry of the chain index is damaged.

@@ -318,8 +318,7 @@ void SimNode::Carry(ServeFetch serve) {
   process_.After(Jittered(speed_.read), [this, shared] {
     auto run = RunLog(Readable(), shared->plan);
     if (run.ok()) {
-      quorum::LogPart part{shared->plan.envelope, std::move(run->boxcars), run->more};
-      around_.OnReply(index_, Reply{shared->conn, std::move(part)});
+      around_.OnReply(index_, Reply{shared->conn, PartOf(shared->plan, *std::move(run))});
     } else {
       around_.OnReply(index_,
                       Reply{shared->conn, CannotServe(shared->plan.envelope, run.status())});

@@ -74,6 +74,14 @@ inline quorum::Manifest AnyManifest() {
     manifest.marks.push_back({Lsn(last.value() + 1 + Below(1000)), CommitTime(AnyU32()), AnyU64()});
   }
   manifest.written_in = EpochId{AnyU32(), AnyU64()};
+  if (AnyBool()) {
+    manifest.replication = quorum::ReplicationState::Empty(quorum::VolumeRole::kMirror);
+    manifest.replication.term = AnyU64();
+    manifest.replication.family = TimelineId(AnyU64());
+    manifest.replication.copying = AnyBool();
+    manifest.replication.source = {TimelineId(AnyU64()), Lsn(AnyU32()), CommitTime(AnyU32()),
+                                   Lsn::Max()};
+  }
   const int pgs = 1 + Below(3);
   for (int i = 0; i < pgs; ++i) manifest.pgs.push_back(AnyMembership(static_cast<uint64_t>(i)));
   return manifest;
@@ -109,7 +117,10 @@ inline std::optional<quorum::ReadHold> AnyHold() {
 
 inline quorum::SegmentRequest AnyRequest() {
   const quorum::Envelope to = AnyEnvelope();
-  switch (Below(11)) {
+  switch (Below(12)) {
+    case 11:
+      return quorum::ReadLog{to,       AnyU64(),  AnyLsn(), AnyLsn(),
+                             AnyU32(), AnyBool(), AnyLsn(), AnyBool()};
     case 0:
       return quorum::CreateSegment{to, AnyMembership(AnyU64()), 4096u << Below(5),
                                    PageNo(static_cast<uint32_t>(Below(1 << 30))),
@@ -183,7 +194,9 @@ inline quorum::SegmentAnswer AnyAnswer() {
     case 3:
       return quorum::InventoryTaken{from, AnyInventory(), AnyEpoch()};
     case 4:
-      return quorum::LogPart{from, AnyBoxcars(), AnyBool()};
+      if (AnyBool()) return quorum::LogPart{from, AnyBoxcars(), AnyBool()};
+      return quorum::LogPart{from, AnyBoxcars(), AnyBool(),
+                             quorum::LogNews{AnyU64(), AnyLsn(), AnyU32(), AnyLsn()}};
     case 5:
       return quorum::Refilled{from, AnyLsn(), AnyEpoch()};
     case 6:

@@ -23,6 +23,7 @@ class IdlePace {
  private:
   static bool IsPeriodic(const NodeInput& input) {
     if (const auto* received = std::get_if<RequestReceived>(&input)) {
+      if (std::holds_alternative<quorum::ReadLog>(received->request)) return true;
       const auto* append = std::get_if<quorum::Append>(&received->request);
       return append != nullptr && append->boxcar.empty();
     }

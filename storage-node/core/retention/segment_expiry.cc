@@ -19,7 +19,9 @@ void StoreRetentionFloor(TimelineId id, Lsn wanted, SegmentTimelines& timelines,
   SegmentTimeline& timeline = timelines.At(id);
   INVARIANT(timeline.adopting == 0);
   if (!timeline.manifest.has_value() || wanted > timeline.log.vdl_heard()) return;
-  const Lsn floor = std::max(timeline.retained, std::min(wanted, timeline.RetentionLimit()));
+  const Lsn limit =
+      std::min(timeline.RetentionLimit(), timeline.manifest->replication.RetentionLimit());
+  const Lsn floor = std::max(timeline.retained, std::min(wanted, limit));
   if (floor <= timeline.manifest->retained_from) return;
   timeline.retained = floor;
   quorum::Manifest manifest = *timeline.manifest;
