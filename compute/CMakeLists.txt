@@ -39,6 +39,13 @@ endif()
 file(GLOB files_sources CONFIGURE_DEPENDS files/core/*.cc)
 hexad_library(hexad_files_core SOURCES ${files_sources} LINK hexad_compute_core)
 
+# Backups and mirrors reach a cluster through compute/follow/site.h alone: the simulator links them too.
+file(GLOB follow_core_sources CONFIGURE_DEPENDS follow/core/*.cc)
+hexad_library(hexad_follow_core SOURCES ${follow_core_sources} LINK hexad_backtrack)
+file(GLOB follow_sources CONFIGURE_DEPENDS follow/*.cc)
+hexad_library(hexad_follow SOURCES ${follow_sources} LINK hexad_follow_core hexad_compute_engine absl::synchronization)
+hexad_library(hexad_grpc_site SOURCES follow/grpc/grpc_site.cc LINK hexad_follow hexad_compute_host)
+
 file(GLOB backup_store_sources CONFIGURE_DEPENDS backup/store/*.cc)
 hexad_library(hexad_backup_store SOURCES ${backup_store_sources}
               LINK hexad_base absl::statusor absl::str_format OpenSSL::Crypto PkgConfig::backup_store)

@@ -1,0 +1,354 @@
+#include "compute/follow/core/follower.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "quorum/base/check.h"
+#include "quorum/base/core.h"
+#include "quorum/base/marks.h"
+
+namespace hexad::follow {
+
+static_assert(Core<Follower>);
+
+namespace {
+
+constexpr size_t kEventBytes = size_t{1} << 20;
+constexpr Duration kLocateTimeout = Duration::Seconds(2);
+constexpr Duration kHoleGrace = Duration::Seconds(1);  // a member may be just behind the quorum
+// Surveys that bring nothing new back off, for example after an interrupted recovery.
+constexpr Duration kShortestSurveyPause = Duration::Millis(50);
+constexpr Duration kLongestSurveyPause = Duration::Seconds(2);
+
+}  // namespace
+
+Follower::Follower(quorum::Manifest named, const FollowerOptions& options, uint64_t seed)
+    : named_(std::move(named)),
+      options_(options),
+      prng_(seed),
+      position_(options.from),
+      survey_pause_(kShortestSurveyPause),
+      fetcher_({named_.timeline, options.pace, options.keep_log, seed}) {
+  if (position_.has_value() && position_->timeline != named_.timeline) {
+    position_.reset();
+    start_cause_ = JumpCause::kOtherHistory;
+  }
+}
+
+void Follower::Step(const Input& in, Instant now, Effects& out) {
+  std::visit([&](const auto& input) { On(input, now, out); }, in);
+  if (phase_ == Phase::kReading) Read(now, out);
+}
+
+Event Follower::TakeEvent(Instant now, Effects& out) {
+  INVARIANT(has_event());
+  Event event = std::move(events_.front());
+  events_.pop_front();
+  if (const auto* commits = std::get_if<Commits>(&event)) event_bytes_ -= commits->bytes;
+  if (phase_ == Phase::kReading) Read(now, out);
+  return event;
+}
+
+// --- inputs --------------------------------------------------------------------------------------
+
+void Follower::On(const FollowerTick&, Instant now, Effects& out) {
+  if (survey_ != nullptr) return FeedSurvey(backtrack::OpeningTick{}, now, out);
+  if (phase_ != Phase::kReading && now >= NextDeadline()) Survey(now, out);
+}
+
+void Follower::On(const quorum::NodeUp& up, Instant now, Effects& out) {
+  connected_[up.node] = up.incarnation;
+  fetcher_.OnNodeUp(up);
+  if (locating_.has_value()) locating_->lookup.Ask(up.node, out);
+  if (survey_ != nullptr) FeedSurvey(up, now, out);
+}
+
+void Follower::On(const quorum::NodeDown& down, Instant now, Effects& out) {
+  connected_.erase(down.node);
+  fetcher_.OnNodeDown(down.node);
+  if (survey_ != nullptr) FeedSurvey(down, now, out);
+}
+
+void Follower::On(const quorum::NodeAnswered& answered, Instant now, Effects& out) {
+  const auto* part = std::get_if<quorum::LogPart>(&answered.answer);
+  const auto* found = std::get_if<quorum::CommitFound>(&answered.answer);
+  if (survey_ != nullptr && part == nullptr && found == nullptr) {
+    FeedSurvey(answered, now, out);
+  } else if (phase_ == Phase::kLocating && found != nullptr) {
+    locating_->lookup.Take(*found);
+    if (const auto around = locating_->lookup.Result()) Located(around->before, now, out);
+  } else if (phase_ == Phase::kReading) {
+    if (part != nullptr && part->news.has_value()) Hear(*part, now);
+    for (const quorum::Boxcar& boxcar : fetcher_.Take(answered, now)) merger_->Add(boxcar);
+  }
+}
+
+// --- surveying -----------------------------------------------------------------------------------
+
+void Follower::Survey(Instant now, Effects& out) {
+  phase_ = Phase::kSurveying;
+  locating_.reset();
+  wants_survey_ = false;
+  backtrack::OpeningOptions options;
+  options.mode = backtrack::OpenMode::kSnapshot;
+  options.named = named_;
+  options.known = fetcher_.Memberships();
+  options.seed = prng_.Next();
+  if (position_.has_value()) options.at_least = position_->lsn;
+  survey_ = std::make_unique<backtrack::Opening>(std::move(options));
+  FeedSurvey(backtrack::OpeningStart{}, now, out);
+  for (const auto& [node, disk] : connected_) FeedSurvey(quorum::NodeUp{node, disk}, now, out);
+}
+
+void Follower::FeedSurvey(const backtrack::OpeningInput& in, Instant now, Effects& out) {
+  backtrack::Opening::Effects effects;
+  survey_->Step(in, now, effects);
+  for (auto& effect : effects) {
+    if (auto* send = std::get_if<quorum::Send>(&effect)) {
+      out.push_back(std::move(*send));
+      continue;
+    }
+    survey_.reset();
+    next_survey_ = now + survey_pause_;
+    survey_pause_ = std::min(survey_pause_ * 2, kLongestSurveyPause);
+    auto* snapshot = std::get_if<backtrack::OpenedReadOnly>(&effect);
+    if (snapshot != nullptr) Surveyed(std::move(*snapshot), now, out);
+    return;
+  }
+}
+
+void Follower::Surveyed(backtrack::OpenedReadOnly snapshot, Instant now, Effects& out) {
+  const quorum::Manifest& manifest = snapshot.manifest;
+  const auto* before = snapshot_.has_value() ? &snapshot_->manifest : nullptr;
+  if (before == nullptr || before->retention != manifest.retention ||
+      before->replication != manifest.replication) {
+    // A mirror's state changes all the time, and a stalled consumer needs only the last one.
+    if (has_event() && std::holds_alternative<SourceChanged>(events_.back())) events_.pop_back();
+    events_.emplace_back(SourceChanged{manifest});
+  }
+  const bool is_same = before != nullptr && before->pgs.size() == manifest.pgs.size() &&
+                       snapshot_->histories.front().path == snapshot.histories.front().path;
+  if (!is_same) {
+    merger_.reset();
+    survey_pause_ = kShortestSurveyPause;
+  }
+  const bool is_retained = position_.has_value() && position_->lsn >= manifest.retained_from;
+  snapshot_ = std::move(snapshot);
+  heard_at_ = now;
+  const Suspicion suspicion = std::exchange(suspicion_, Suspicion::kNone);
+  if (!snapshot_->manifest.replication.is_readable()) return;  // it surveys again
+
+  if (suspicion == Suspicion::kPositionUnknown && is_retained) {
+    SOMETIMES(follower_has_a_position_of_another_history);
+    position_.reset();
+    start_cause_ = JumpCause::kOtherHistory;
+    return Survey(now, out);  // this snapshot has taken the position for durable
+  }
+  if (suspicion == Suspicion::kPositionUnknown || (suspicion == Suspicion::kLogGone && is_same)) {
+    SOMETIMES(follower_finds_its_log_gone);
+    return JumpToNewest(JumpCause::kLogGone, now, out);
+  }
+  if (suspicion == Suspicion::kLargeCommit) return JumpToNewest(JumpCause::kLargeCommit, now, out);
+  Route(now, out);
+}
+
+void Follower::Route(Instant now, Effects& out) {
+  if (!position_.has_value()) return JumpToNewest(start_cause_, now, out);
+  const auto suspect = [&] {
+    suspicion_ = Suspicion::kPositionUnknown;
+    Survey(now, out);
+  };
+  if (!position_checked_) {
+    const std::optional<History> history = HistoryWith(*snapshot_, position_->lsn);
+    return history.has_value() ? Locate(*history, *position_, std::nullopt, now, out) : suspect();
+  }
+  if (position_->lsn < snapshot_->manifest.replication.complete_from) {
+    phase_ = Phase::kSurveying;
+    if (snapshot_->read_point > position_->lsn) JumpToNewest(JumpCause::kResync, now, out);
+    return;
+  }
+  const History history = NextHistory(*snapshot_, *position_);
+  const std::optional<LogPosition> next = ContinuationOn(history, *position_);
+  if (!next.has_value()) return suspect();
+  if (*next == *position_) return StartReading(history, now);
+  SOMETIMES(follower_jumps_to_a_fork);
+  Locate(history, *next, JumpCause::kBacktrack, now, out);
+}
+
+// --- locating ------------------------------------------------------------------------------------
+
+void Follower::JumpToNewest(JumpCause cause, Instant now, Effects& out) {
+  const Lsn read_to = position_.has_value() ? position_->read_to : Lsn::None();
+  Locate(History{&*snapshot_}, NewestPosition(*snapshot_, read_to), cause, now, out);
+}
+
+void Follower::Locate(const History& history, const LogPosition& position,
+                      std::optional<JumpCause> jump, Instant now, Effects& out) {
+  phase_ = Phase::kLocating;
+  merger_.reset();
+  locating_.emplace(Locating{history.LookUp(position.lsn), position, jump, now + kLocateTimeout});
+  if (position.lsn.IsNone()) return Located(quorum::CommitPoint(), now, out);
+  for (const auto& [node, disk] : connected_) locating_->lookup.Ask(node, out);
+}
+
+void Follower::Located(std::optional<quorum::CommitPoint> commit, Instant now, Effects& out) {
+  LogPosition position = locating_->position;
+  const std::optional<JumpCause> jump = locating_->jump;
+  locating_.reset();
+  const bool is_found = commit.has_value() && commit->lsn == position.lsn;
+  if (!is_found || (!jump.has_value() && commit->time != position.time)) {
+    // The GC floor has passed it, or it never was there. A later R tells which.
+    if (!jump.has_value()) suspicion_ = Suspicion::kPositionUnknown;
+    if (jump == JumpCause::kBacktrack) suspicion_ = Suspicion::kLogGone;
+    phase_ = Phase::kSurveying;
+    return;
+  }
+  position.time = commit->time;
+  if (jump.has_value()) events_.emplace_back(Jump{position, *jump});
+  position_ = position;
+  position_checked_ = true;
+  Route(now, out);
+}
+
+// --- reading -------------------------------------------------------------------------------------
+
+void Follower::StartReading(const History& history, Instant now) {
+  phase_ = Phase::kReading;
+  progress_at_ = now;
+  if (merger_.has_value() && merger_->history() == history.path()) {
+    vdl_ = std::max(vdl_, history.end());
+    return fetcher_.Resume(snapshot_->manifest);
+  }
+  on_branch_ = history.branch.has_value();
+  if (on_branch_) SOMETIMES(follower_reads_a_branch);
+  vdl_ = history.end();
+  merger_.emplace(history.path(), *position_);
+  fetcher_.Start(snapshot_->manifest, {snapshot_->histories.front().path.epoch(),
+                                       position_->read_to, on_branch_ ? vdl_ : Lsn::Max()});
+}
+
+// A VDL counts only on the history on which it was reported.
+void Follower::Hear(const quorum::LogPart& part, Instant now) {
+  const EpochId epoch = snapshot_->histories.front().path.epoch();
+  if (part.from.timeline != named_.timeline) return;
+  if (part.from.epoch > epoch || part.news->pg_count > fetcher_.pg_count()) wants_survey_ = true;
+  if (part.from.epoch != epoch || on_branch_) return;
+  vdl_ = std::max(vdl_, part.news->vdl_heard);
+  heard_at_ = now;
+}
+
+// Of a mirror, only a survey tells which commits are complete states.
+Lsn Follower::limit() const {
+  return snapshot_->manifest.replication.is_primary() ? vdl_
+                                                      : std::min(vdl_, snapshot_->read_point);
+}
+
+// None() if no record is missing, or the consumer has enough to do.
+Lsn Follower::MissingBelow() const {
+  if (merger_->merged_to() >= limit() || event_bytes_ >= options_.buffer_bytes / 2) return Lsn();
+  return std::min(merger_->first_pending(), limit().Next());
+}
+
+void Follower::Read(Instant now, Effects& out) {
+  Deliver(now);
+  if (on_branch_ && position_->read_to >= vdl_) {
+    merger_.reset();
+    Route(now, out);
+    if (phase_ == Phase::kReading) Read(now, out);
+    return;
+  }
+  if (merger_->open_bytes() > options_.max_commit_bytes) {
+    SOMETIMES(follower_skips_a_large_commit);
+    suspicion_ = Suspicion::kLargeCommit;
+    return Survey(now, out);
+  }
+  if (!LookForHole(now)) return Survey(now, out);
+  const bool at_limit = merger_->merged_to() >= limit();
+  if (fetcher_.IsLost() || (at_limit && vdl_ > limit())) wants_survey_ = true;
+  if (wants_survey_ && now >= next_survey_) return Survey(now, out);
+  fetcher_.Ask({.vdl = vdl_,
+                .missing_below = MissingBelow(),
+                .has_room = buffered_bytes() < options_.buffer_bytes,
+                .needs_vdl = at_limit && !on_branch_},
+               now, out);
+}
+
+void Follower::Deliver(Instant now) {
+  const Lsn before = merger_->merged_to();
+  while (event_bytes_ < options_.buffer_bytes / 2) {
+    std::optional<Commits> commits = merger_->Take(limit(), kEventBytes);
+    if (!commits.has_value()) break;
+    INVARIANT(commits->after == *position_);
+    position_ = commits->last;
+    event_bytes_ += commits->bytes;
+    auto* last = has_event() ? std::get_if<Commits>(&events_.back()) : nullptr;
+    if (last != nullptr && last->bytes + commits->bytes <= kEventBytes) {
+      last->Append(*std::move(commits));
+    } else {
+      events_.emplace_back(*std::move(commits));
+    }
+  }
+  if (merger_->merged_to() > before) survey_pause_ = kShortestSurveyPause;
+  if (merger_->merged_to() > before || MissingBelow().IsNone()) {
+    progress_at_ = now;
+    if (fetcher_.is_searching()) fetcher_.EndSearch();
+  }
+}
+
+// False: all members were tried. The record may be in a new PG, or under a new membership.
+bool Follower::LookForHole(Instant now) {
+  if (!fetcher_.is_searching()) {
+    if (fetcher_.IsFetching(MissingBelow())) progress_at_ = now;
+    if (now < progress_at_ + kHoleGrace) return true;
+    SOMETIMES(follower_searches_a_hole);
+  }
+  const LogFetcher::Search search = fetcher_.SearchAfter(merger_->merged_to(), MissingBelow());
+  if (search == LogFetcher::Search::kNextRound) merger_->DropPending();
+  if (search == LogFetcher::Search::kNotFound) suspicion_ = Suspicion::kLogGone;
+  return search == LogFetcher::Search::kRunning || search == LogFetcher::Search::kNextRound;
+}
+
+// --- state ---------------------------------------------------------------------------------------
+
+Instant Follower::NextDeadline() const {
+  if (survey_ != nullptr) return survey_->NextDeadline();
+  if (phase_ == Phase::kSurveying) return next_survey_;
+  if (phase_ == Phase::kLocating) return locating_->until;
+  Instant next = fetcher_.NextDeadline();
+  if (wants_survey_) next = std::min(next, next_survey_);
+  if (!fetcher_.is_searching() && !MissingBelow().IsNone()) {
+    next = std::min(next, progress_at_ + kHoleGrace);
+  }
+  return next;
+}
+
+std::optional<Instant> Follower::CaughtUpAt() const {
+  const bool is_current = phase_ == Phase::kReading && !on_branch_ && !wants_survey_ &&
+                          !has_event() && merger_->merged_to() >= limit();
+  return is_current ? std::optional(heard_at_) : std::nullopt;
+}
+
+size_t Follower::buffered_bytes() const {
+  return event_bytes_ + (merger_.has_value() ? merger_->pending_bytes() : 0);
+}
+
+std::string Follower::Describe() const {
+  if (survey_ != nullptr) return survey_->Describe();
+  if (phase_ == Phase::kSurveying) return "waiting for a complete state of the volume";
+  if (phase_ == Phase::kLocating) {
+    return absl::StrCat("looking up LSN ", locating_->position.lsn.value());
+  }
+  if (!fetcher_.is_searching()) return "";
+  return absl::StrCat("looking for the log after LSN ", merger_->merged_to().value());
+}
+
+void Follower::CheckInvariants() const {
+  INVARIANT(survey_ == nullptr || phase_ == Phase::kSurveying);
+  INVARIANT(locating_.has_value() == (phase_ == Phase::kLocating));
+  if (survey_ != nullptr) survey_->CheckInvariants();
+  if (phase_ != Phase::kReading) return;
+  INVARIANT(position_checked_ && merger_.has_value() && merger_->position() == *position_);
+}
+
+}  // namespace hexad::follow
