@@ -46,6 +46,11 @@ file(GLOB follow_sources CONFIGURE_DEPENDS follow/*.cc)
 hexad_library(hexad_follow SOURCES ${follow_sources} LINK hexad_follow_core hexad_compute_engine absl::synchronization)
 hexad_library(hexad_grpc_site SOURCES follow/grpc/grpc_site.cc LINK hexad_follow hexad_compute_host)
 
+file(GLOB mirror_core_sources CONFIGURE_DEPENDS mirror/core/*.cc)
+hexad_library(hexad_mirror_core SOURCES ${mirror_core_sources} LINK hexad_quorum)
+file(GLOB mirror_sources CONFIGURE_DEPENDS mirror/*.cc)
+hexad_library(hexad_mirror SOURCES ${mirror_sources} LINK hexad_mirror_core hexad_follow)
+
 file(GLOB backup_store_sources CONFIGURE_DEPENDS backup/store/*.cc)
 hexad_library(hexad_backup_store SOURCES ${backup_store_sources}
               LINK hexad_base absl::statusor absl::str_format OpenSSL::Crypto PkgConfig::backup_store)
