@@ -51,6 +51,11 @@ hexad_library(hexad_mirror_core SOURCES ${mirror_core_sources} LINK hexad_quorum
 file(GLOB mirror_sources CONFIGURE_DEPENDS mirror/*.cc)
 hexad_library(hexad_mirror SOURCES ${mirror_sources} LINK hexad_mirror_core hexad_follow)
 
+file(GLOB backup_core_sources CONFIGURE_DEPENDS backup/core/*.cc)
+hexad_library(hexad_backup_core SOURCES ${backup_core_sources} LINK hexad_follow_core)
+file(GLOB backup_sources CONFIGURE_DEPENDS backup/*.cc)
+hexad_library(hexad_backup SOURCES ${backup_sources} LINK hexad_backup_core hexad_mirror)
+
 file(GLOB backup_store_sources CONFIGURE_DEPENDS backup/store/*.cc)
 hexad_library(hexad_backup_store SOURCES ${backup_store_sources}
               LINK hexad_base absl::statusor absl::str_format OpenSSL::Crypto PkgConfig::backup_store)
