@@ -77,6 +77,7 @@ Expired FindExpired(const Catalog& catalog, Duration keep) {
   for (size_t i = first; i < log.size(); ++i) {
     needed.Add(log[i]);
     needed.AddPlan(log[i].after);
+    needed.AddPlan(log[i].final_state());
   }
   for (const ImageName& image : catalog.images()) {
     if (image.id.read_to > log[first].prev) needed.Add(image);

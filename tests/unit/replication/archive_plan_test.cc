@@ -1,0 +1,135 @@
+// What a series offers, and from which objects.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "tests/unit/replication/made_series.h"
+
+namespace hexad::backup {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+
+Range Between(uint64_t first, uint64_t last) {
+  return {TimeOf(first), TimeOf(last), Lsn(first), Lsn(last)};
+}
+
+TEST(ArchivePlan, ATimeMeansTheLastCommitAtOrBeforeIt) {
+  MadeSeries s;
+  s.Log(103);
+  s.Log(106);
+  EXPECT_EQ(s.StateAt(CommitTime(1025)), 102u);
+  EXPECT_EQ(s.StateAt(CommitTime(1035)), 103u) << "between two objects";
+  EXPECT_EQ(s.StateAt(CommitTime(1005)), 100u);
+  EXPECT_EQ(s.StateAt(CommitTime(1060)), 106u);
+  EXPECT_EQ(s.StateAt(Newest{}), 106u);
+  EXPECT_THAT(s.Replayed(105), ElementsAre(100, 101, 102, 103, 104, 105));
+}
+
+TEST(ArchivePlan, ATargetOutsideTheRangeOrInAGapIsNeverRounded) {
+  MadeSeries s;
+  s.Log(103);
+  s.Jump(At(200), JumpCause::kLogGone);
+  s.Log(202);
+  EXPECT_THAT(s.catalog().Ranges(), ElementsAre(Between(100, 103))) << "the gap has no image yet";
+  EXPECT_EQ(s.StateAt(Newest{}), 103u);
+  s.Image(201);
+  EXPECT_THAT(s.catalog().Ranges(), ElementsAre(Between(100, 103), Between(201, 202)));
+  for (const int64_t time : {999, 1031, 1999, 2005, 2021})
+    EXPECT_EQ(s.StateAt(CommitTime(time)), 0u) << time;
+  for (const uint64_t lsn : {99, 150, 200, 203}) EXPECT_EQ(s.StateAt(Lsn(lsn)), 0u) << lsn;
+  EXPECT_THAT(s.Replayed(202), ElementsAre(201, 202));
+}
+
+TEST(ArchivePlan, AMissingObjectIsAGap) {
+  MadeSeries s;
+  s.Log(103);
+  s.store.objects().erase(s.Log(106));
+  s.Log(109);
+  EXPECT_THAT(s.catalog().Ranges(), ElementsAre(Between(100, 103)));
+  EXPECT_EQ(s.StateAt(CommitTime(1045)), 0u);
+  EXPECT_THAT(s.Check(VerifyDepth::kListing).problems, ElementsAre(HasSubstr("is missing")));
+}
+
+TEST(ArchivePlan, ATimeMeansWhatWasVisibleThenAlsoIfABacktrackUndidIt) {
+  MadeSeries s;
+  s.Log(105);
+  s.Backtrack(102, 299, /*now=*/2000);
+  EXPECT_EQ(s.StateAt(Newest{}), 102u);
+  s.Log(301);
+  EXPECT_EQ(s.StateAt(CommitTime(1045)), 104u);
+  EXPECT_EQ(s.StateAt(CommitTime(1999)), 105u);
+  EXPECT_EQ(s.StateAt(CommitTime(2000)), 102u);
+  EXPECT_EQ(s.catalog().Ranges().size(), 1u);
+  EXPECT_THAT(s.Replayed(301), ElementsAre(100, 101, 102, 300, 301));
+}
+
+TEST(ArchivePlan, TheObjectsOfTwoProcessesMayOverlap) {
+  MadeSeries s;
+  s.Log(103);
+  s.Log(106);
+  s.position = At(100);
+  s.Log(104);
+  s.Log(108);
+  EXPECT_THAT(s.catalog().Ranges(), ElementsAre(Between(100, 108)));
+  for (uint64_t lsn = 101; lsn <= 108; ++lsn) {
+    EXPECT_EQ(s.StateAt(TimeOf(lsn)), lsn);
+    EXPECT_EQ(s.Replayed(lsn).size(), lsn - 99);
+  }
+}
+
+TEST(ArchivePlan, TheLogOfAnotherCopyOfTheClusterIsNeverApplied) {
+  MadeSeries s;
+  s.Log(103);
+  s.position->time = CommitTime(1031);
+  s.Log(106);
+  const Plan plan = s.catalog().PlanFor(Lsn(106)).value();
+  const absl::Status status = s.reader.Replay(plan.log, At(100), plan.state,
+                                              [](const Commits&) { return absl::OkStatus(); });
+  EXPECT_THAT(status.message(), HasSubstr("two copies of a cluster"));
+}
+
+TEST(ArchiveNames, OnlyExactNamesAreObjectsOfTheSeries) {
+  const LogName name{Lsn(0xab), Lsn(5), Lsn(4), CommitTime(-1), CommitTime(7)};
+  const std::string path = PathOf(name);
+  EXPECT_EQ(ParseLogName(path), name);
+  for (const std::string& other :
+       {path + "~", path.substr(1), path + ".gap.bak", std::string("log/"), std::string()}) {
+    EXPECT_EQ(ParseLogName(other), std::nullopt) << other;
+  }
+  EXPECT_EQ(ParseLogName(PathOf(LogName{Lsn(5), Lsn(5), Lsn(5), {}, {}})), std::nullopt)
+      << "no commit";
+  const SnapshotName snapshot{"before-upgrade", Lsn(3), CommitTime(4)};
+  EXPECT_EQ(ParseSnapshotName(PathOf(snapshot)), snapshot);
+}
+
+TEST(ArchiveVerify, ComparesEachImageWithTheReplayedLog) {
+  MadeSeries s;
+  s.Log(103);
+  s.Image();
+  s.Log(106);
+  s.Image(105);
+  const Verified intact = s.Check();
+  EXPECT_TRUE(intact.problems.empty());
+  EXPECT_EQ(intact.compared_images, 2u);
+  s.Log(109);
+  const std::string wrong = s.Image(108, /*holds=*/107);
+  EXPECT_THAT(s.Check(VerifyDepth::kNewest).problems, ElementsAre(HasSubstr(wrong + " differs")));
+}
+
+TEST(ArchiveVerify, NamesEachDamagedOrMissingObject) {
+  MadeSeries s;
+  const std::string chunk = s.last_chunk;
+  s.Log(103);
+  const std::string log = s.Log(106);
+  s.store.objects()[log].pop_back();
+  s.store.objects()[chunk].back() = 'x';
+  EXPECT_THAT(s.Check().problems, ElementsAre(HasSubstr(chunk), HasSubstr(log)));
+  EXPECT_TRUE(s.Check(VerifyDepth::kListing).problems.empty());
+  s.store.objects().erase(chunk);
+  EXPECT_THAT(s.Check(VerifyDepth::kListing).problems,
+              ElementsAre(HasSubstr(chunk + " is missing")));
+}
+
+}  // namespace
+}  // namespace hexad::backup
