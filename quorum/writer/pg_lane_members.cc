@@ -194,8 +194,9 @@ bool PgLane::OnBegun(int index, const Begun& begun, LaneTurn& turn) {
     member.Start(queue_, begun.scl, turn.now);
     member.behind = false;  // the Install is ahead of all that is sent from now on
     members_.MarkChanged();
-    // The first one soon: it tells the segments that the epoch is in use (GossipFill::in_use).
-    if (heartbeat_at_ == Instant::Never()) heartbeat_at_ = turn.now + options_.announce_after;
+    // Each member's first one comes soon. It tells that the epoch is in use (GossipFill::in_use), keeps
+    // standbys off, and its ack brings the free space, for which a mount waits.
+    heartbeat_at_ = std::min(heartbeat_at_, turn.now + options_.announce_after);
   }
   member.manifest_held = std::max(member.manifest_held, begun.geometry_epoch);
   member.retained_from = std::max(member.retained_from, begun.retained_from);

@@ -279,6 +279,16 @@ TEST(VolumeWriter, HeartbeatGoesToEveryBegunSegment) {
   EXPECT_EQ(world.writer.NextDeadline(), world.now + options.heartbeat);
 }
 
+TEST(VolumeWriter, ASegmentThatBeginsLateGetsItsFirstHeartbeatSoon) {
+  WriterOptions options;
+  WriterWorld world(options);
+  world.BeginAll();
+  world.Down("n6");
+  world.Up("n6");
+  world.Deliver("n6");
+  EXPECT_THAT(Sent<Append>(world.Tick(options.announce_after)), SizeIs(6));
+}
+
 // docs/protocol.md, "Reading": not >= VDL (a quiet PG's SCL stays low), and never more than what a
 // write quorum has reached, or a read might wait for ever.
 TEST(VolumeWriter, CompleteToIsThePgsTailAndNeverAbovePgcl) {
