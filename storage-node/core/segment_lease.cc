@@ -19,7 +19,7 @@ void SegmentLease::OnPoll(const quorum::Poll& poll, const Context& segment, Inst
     renewed_at_ = std::max(renewed_at_, now);
   } else if (current && poll.lease == quorum::LeaseAction::kAwait) {
     successor_ = poll.to.epoch;
-    successor_polled_at_ = now;
+    successor_heard_at_ = now;
   }
   if (poll.lease != quorum::LeaseAction::kNone) {
     const Duration idle = now - std::max(renewed_at_, segment.member_since);
@@ -28,14 +28,21 @@ void SegmentLease::OnPoll(const quorum::Poll& poll, const Context& segment, Inst
     response.lease_returned = returned_;
     return;
   }
-  // To other standbys a waiting successor is a live writer, or they would outbid each other.
-  const Duration silence = std::max(now - successor_polled_at_, Duration());
-  const bool waiting = successor_ == segment.promised && successor_ > segment.begun;
+  // To other standbys a successor is a live writer until its own heartbeats take over. Otherwise they
+  // would outbid it, and wait for a lease that it never held and so does not return.
+  const Duration silence = std::max(now - successor_heard_at_, Duration());
+  const bool waiting = successor_ == segment.promised && successor_ > segment.in_use;
   if (!waiting || silence >= kSuccessorTimeout || poll.to.epoch.claimant == successor_.claimant)
     return;
   SOMETIMES(waiting_successor_counts_as_writer);
   response.writer_silent_ms = silence.millis();
   response.writer_left = false;
+}
+
+void SegmentLease::OnSeal(EpochId epoch, Instant now) {
+  if (quorum::LeaseLengthOf(epoch) == Duration()) return;
+  successor_ = epoch;
+  successor_heard_at_ = now;
 }
 
 void SegmentLease::Return(EpochId epoch, EpochId promised) {

@@ -9,12 +9,12 @@ namespace hexad::storage_node {
 
 class SegmentLease {
  public:
-  // A waiting successor that has not polled for this long is gone.
+  // A successor that has neither sealed nor polled for this long is gone.
   static constexpr Duration kSuccessorTimeout = Duration::Millis(250);
 
   struct Context {
     EpochId promised;
-    EpochId begun;
+    EpochId in_use;  // the last one whose writer sent log or a heartbeat
     // Earlier renewals may be forgotten, or may have gone to other members.
     Instant member_since;
   };
@@ -22,13 +22,14 @@ class SegmentLease {
   // Records a renewal or a waiting successor, and completes the response.
   void OnPoll(const quorum::Poll& poll, const Context& segment, Instant now,
               quorum::Polled& response);
+  void OnSeal(EpochId epoch, Instant now);
   void Return(EpochId epoch, EpochId promised);
 
  private:
   Instant renewed_at_;  // by any epoch
   EpochId returned_;    // the newest
-  EpochId successor_;   // the last one that waited; Root() if none did
-  Instant successor_polled_at_;
+  EpochId successor_;   // the last one that waited, or sealed with a lease; Root() if none did
+  Instant successor_heard_at_;
 };
 
 }  // namespace hexad::storage_node

@@ -53,7 +53,7 @@ void SegmentOpenings::On(ConnId conn, const quorum::Poll& request, Instant now,
     polled.writer_silent_ms = (now - timeline.writer_heard).millis();
     polled.writer_left = !timeline.writer_conn.has_value();
   }
-  const SegmentLease::Context context{timeline.promised, timeline.log.begun().path.epoch(),
+  const SegmentLease::Context context{timeline.promised, timeline.in_use,
                                       timelines_.MemberSince(now)};
   found->writer_lease.OnPoll(request, context, now, polled);
   if (request.hold.has_value()) polled.hold = holds_.Take(request, now);
@@ -62,7 +62,8 @@ void SegmentOpenings::On(ConnId conn, const quorum::Poll& request, Instant now,
 
 // --- seal ----------------------------------------------------------------------------------------
 
-void SegmentOpenings::On(ConnId conn, const quorum::Seal& request, Instant, SegmentOutlet& out) {
+void SegmentOpenings::On(ConnId conn, const quorum::Seal& request, Instant now,
+                         SegmentOutlet& out) {
   Refused refusal;
   SegmentTimeline* timeline = timelines_.Admit(request.to, refusal);
   if (timeline == nullptr) {
@@ -77,6 +78,7 @@ void SegmentOpenings::On(ConnId conn, const quorum::Seal& request, Instant, Segm
   // From here on everything older is refused, although the promise is not durable yet.
   if (request.to.epoch > timeline->promised) timeline->sealed_parent.reset();
   timeline->promised = request.to.epoch;
+  timeline->writer_lease.OnSeal(request.to.epoch, now);
   StoreBatch batch;
   batch.ops.push_back(
       PutMeta{PromiseKey(request.to.pg, request.to.timeline), Encode(request.to.epoch)});

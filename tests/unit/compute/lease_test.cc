@@ -189,6 +189,24 @@ TEST_F(LeaseTest, AStandbyDoesNotOutbidAWaitingSuccessorUntilThatDies) {
   EXPECT_EQ(Succeed(standby), 3000);
 }
 
+// The standby would wait for the successor's lease, which nobody returns.
+TEST_F(LeaseTest, AStandbyDoesNotOutbidASuccessorBeforeItsFirstHeartbeat) {
+  backtrack::OpeningOptions standby = cluster_.Options(3);
+  standby.mode = backtrack::OpenMode::kAutomatic;
+  const auto is_refused = [&] {
+    backtrack::OpeningDrive drive(cluster_, standby);
+    drive.Up(all_).Run();
+    return drive.failed.has_value() && backtrack::IsLiveWriter(*drive.failed);
+  };
+  const uint64_t claimant = quorum::MakeClaimant(2, kLength);
+  for (const int node : all_) cluster_.Ask(node, quorum::Seal{cluster_.To(0, {1, claimant})});
+  EXPECT_TRUE(is_refused()) << "it has sealed";
+  backtrack::OpenWith(cluster_, claimant, all_);
+  EXPECT_TRUE(is_refused()) << "it has begun";
+  Pass(Duration::Millis(250));
+  EXPECT_FALSE(is_refused()) << "it has died";
+}
+
 TEST_F(LeaseTest, OlderNodesEchoAndCauseAFullWait) {
   const auto strip = [](quorum::SegmentRequest request) {
     if (auto* poll = std::get_if<quorum::Poll>(&request)) poll->lease = quorum::LeaseAction::kNone;
