@@ -18,27 +18,14 @@ namespace {
 
 absl::Status RunSpreadCancel(const Session& session, LockedCluster& cluster,
                              const RepairFlags& flags) {
-  auto repairs =
-      control::Repairs::Connect(cluster.launcher->cluster(), {.take_back_after = Duration()});
-  if (!repairs.ok()) return repairs.status();
-  const auto now = control::LookForOrders(*repairs);
-  if (!now.ok()) return now.status();
-  if (!now->view.spread.has_value()) {
-    return launcher::Failed(
-        absl::StatusCode::kNotFound,
-        {"nothing to cancel: spreading is not running", "", launcher::Command({"status"})});
-  }
-  if (session.json) session.Add("cancel", true);
-  if (flags.dry_run) {
-    session.Say("would cancel spreading; segments that have moved stay there");
-    return absl::OkStatus();
-  }
-  const auto goal = control::CancelSpreading(*repairs);
-  if (!goal.ok()) return goal.status();
-  cluster.lock.reset();
-  session.Say("spreading is cancelled; segments that have moved stay there");
-  if (flags.no_wait) return absl::OkStatus();
-  return AwaitRepair(session, *repairs, *goal, "no move is running");
+  const Cancellation order{
+      .what = "spreading",
+      .is_ordered = [](const auto& now) { return now.view.spread.has_value(); },
+      .if_not_ordered = {"nothing to cancel: spreading is not running", "",
+                         launcher::Command({"status"})},
+      .cancel = control::CancelSpreading,
+      .done = "no move is running"};
+  return RunCancellation(session, cluster, order, flags);
 }
 
 void PrintSpreadPlan(const Session& session, const compute::RepairState& now,

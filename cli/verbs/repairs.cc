@@ -77,6 +77,30 @@ absl::Status AwaitRepair(const Session& session, control::Repairs& repairs,
   return ended;
 }
 
+absl::Status RunCancellation(const Session& session, LockedCluster& cluster,
+                             const Cancellation& order, const RepairFlags& flags) {
+  constexpr char kMovesStay[] = "; segments that have moved stay there";
+  auto repairs =
+      control::Repairs::Connect(cluster.launcher->cluster(), {.take_back_after = Duration()});
+  if (!repairs.ok()) return repairs.status();
+  const auto now = control::LookForOrders(*repairs);
+  if (!now.ok()) return now.status();
+  if (!order.is_ordered(*now))
+    return launcher::Failed(absl::StatusCode::kNotFound, order.if_not_ordered);
+  if (session.json) session.Add("cancel", true);
+  if (flags.dry_run) {
+    session.Say(absl::StrCat("would cancel ", order.what, kMovesStay));
+    return absl::OkStatus();
+  }
+  const auto goal = order.cancel(*repairs);
+  if (!goal.ok()) return goal.status();
+  cluster.lock.reset();
+  session.Say(absl::StrCat(order.what, " is cancelled", kMovesStay));
+  if (!order.why_not_wait.empty()) session.Say(order.why_not_wait);
+  if (flags.no_wait || !order.why_not_wait.empty()) return absl::OkStatus();
+  return AwaitRepair(session, *repairs, *goal, order.done);
+}
+
 void LeaveRepair(const Session& session, const launcher::Launcher& launcher,
                  const control::RepairCost& cost) {
   if (session.json) session.Add("finished", false);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <CLI/App.hpp>
+#include <functional>
 #include <memory>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
@@ -43,6 +44,18 @@ absl::Status AwaitRepair(const Session& session, control::Repairs& repairs,
 // Says who goes on with a repair that the verb does not wait for, and adds "finished" to the JSON.
 void LeaveRepair(const Session& session, const launcher::Launcher& launcher,
                  const control::RepairCost& cost);
+
+// --cancel of a subcommand that moves segments.
+struct Cancellation {
+  std::string what;
+  std::function<bool(const compute::RepairState&)> is_ordered;
+  control::Story if_not_ordered;
+  std::function<absl::StatusOr<control::RepairGoal>(control::Repairs&)> cancel;
+  std::string done;
+  std::string why_not_wait = {};  // empty if the end can be awaited
+};
+absl::Status RunCancellation(const Session& session, LockedCluster& cluster,
+                             const Cancellation& order, const RepairFlags& flags);
 
 // hexad replace, and hexad node drain.
 absl::Status RunMove(const Session& session, const control::Move& move, const RepairFlags& flags);

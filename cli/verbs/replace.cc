@@ -44,33 +44,19 @@ void DescribeMove(const Session& session, launcher::Launcher& launcher, const Mo
 
 absl::Status RunCancel(const Session& session, LockedCluster& cluster, const Move& move,
                        const RepairFlags& flags) {
-  auto repairs =
-      control::Repairs::Connect(cluster.launcher->cluster(), {.take_back_after = Duration()});
-  if (!repairs.ok()) return repairs.status();
-  const auto now = control::LookForOrders(*repairs);
-  if (!now.ok()) return now.status();
-  const std::string order = absl::StrCat("request to ", VerbOfMove(move), " ", move.node);
-  if (!control::IsOrdered(*now, move)) {
-    return launcher::Failed(absl::StatusCode::kNotFound,
-                            {"nothing to cancel: there is no " + order,
-                             "an automatic replacement is cancelled when the node returns",
-                             launcher::Command({"status"})});
-  }
-  if (session.json) session.Add("cancel", true);
-  if (flags.dry_run) {
-    session.Say(absl::StrCat("would cancel the ", order, "; segments that have moved stay there"));
-    return absl::OkStatus();
-  }
-  const auto goal = control::CancelMove(*repairs, move);
-  if (!goal.ok()) return goal.status();
-  cluster.lock.reset();
-  session.Say(absl::StrCat("the ", order, " is cancelled; segments that have moved stay there"));
+  const std::string request = absl::StrCat("request to ", VerbOfMove(move), " ", move.node);
+  Cancellation order{
+      .what = "the " + request,
+      .is_ordered = [&](const auto& now) { return control::IsOrdered(now, move); },
+      .if_not_ordered = {"nothing to cancel: there is no " + request,
+                         "an automatic replacement is cancelled when the node returns",
+                         launcher::Command({"status"})},
+      .cancel = [&](control::Repairs& repairs) { return control::CancelMove(repairs, move); },
+      .done = move.node + " keeps its other segments"};
   if (launcher::ProcessState::kUp != cluster.launcher->StateOf(move.node)) {
-    session.Say(move.node + " is not up: rebuilds in progress continue until it returns");
-    return absl::OkStatus();
+    order.why_not_wait = move.node + " is not up: rebuilds in progress continue until it returns";
   }
-  if (flags.no_wait) return absl::OkStatus();
-  return AwaitRepair(session, *repairs, *goal, move.node + " keeps its other segments");
+  return RunCancellation(session, cluster, order, flags);
 }
 
 absl::Status OrderReplacement(const launcher::Launcher& launcher, const std::string& node) {

@@ -65,17 +65,9 @@ absl::StatusOr<SavedServer> PlanServer(const Launcher& launcher, const SavedServ
                                        const ServerRequest& request) {
   const ClusterDir& dir = launcher.dir();
   const control::ServerSpec& old = before.spec;
-  const bool never_started =
-      old.port == 0 && old.options.empty();  // then the recipe checks the data
-  if (old.engine != request.engine && !never_started) {
-    return Failed(absl::StatusCode::kFailedPrecondition,
-                  {absl::StrCat("volume ", request.volume, " holds data of ", old.engine), "",
-                   Command({old.engine, request.volume})});
-  }
-  SavedServer server{.volume = request.volume, .spec = old};
-  server.spec.engine = request.engine;
-  server.spec.use_reserve = request.use_reserve.value_or(old.use_reserve);
-  server.spec.stopped = false;
+  auto spec = SpecToStart(old, request);
+  if (!spec.ok()) return spec.status();
+  SavedServer server{.volume = request.volume, .spec = *std::move(spec)};
   const auto engine = EngineOf(server);
   if (!engine.ok()) return engine.status();
   if (absl::Status installed = CheckInstalled(**engine); !installed.ok()) return installed;
@@ -208,6 +200,22 @@ absl::StatusOr<SavedServer> HoldServerDown(Launcher& launcher, const std::string
 }
 
 }  // namespace
+
+absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
+                                                const ServerRequest& request) {
+  const bool never_started =
+      old.port == 0 && old.options.empty();  // then the recipe checks the data
+  if (old.engine != request.engine && !never_started) {
+    return Failed(absl::StatusCode::kFailedPrecondition,
+                  {absl::StrCat("volume ", request.volume, " holds data of ", old.engine), "",
+                   Command({old.engine, request.volume})});
+  }
+  control::ServerSpec spec = old;
+  spec.engine = request.engine;
+  spec.stopped = false;
+  spec.use_reserve = request.use_reserve.value_or(old.use_reserve);
+  return spec;
+}
 
 absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
                                    const absl::Status& cause) {

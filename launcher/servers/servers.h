@@ -26,6 +26,10 @@ struct ServerRequest {
   std::optional<bool> use_reserve = {};  // default: the saved setting
 };
 
+// Applies all of the request but its port and options. Refuses a volume of another engine.
+absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
+                                                const ServerRequest& request);
+
 // Returns once the server accepts clients. If it fails to start, the previous spec is restored.
 absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& request);
 // It keeps its port and options, and stays down until the next Serve.

@@ -63,17 +63,9 @@ absl::Status CheckOptionsArePublic(const Engine& engine, const std::vector<std::
 absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
     const control::ServerSpec& old, const ServerRequest& request,
     const std::map<std::string, control::ServerSpec>& all) {
-  const bool never_started =
-      old.port == 0 && old.options.empty();  // then the recipe checks the data
-  if (old.engine != request.engine && !never_started) {
-    return Failed(absl::StatusCode::kFailedPrecondition,
-                  {absl::StrCat("volume ", request.volume, " holds data of ", old.engine), "",
-                   Command({old.engine, request.volume})});
-  }
-  control::ServerSpec spec = old;
-  spec.engine = request.engine;
-  spec.stopped = false;
-  spec.use_reserve = request.use_reserve.value_or(old.use_reserve);
+  auto started = SpecToStart(old, request);
+  if (!started.ok()) return started;
+  control::ServerSpec spec = *std::move(started);
   const auto engine = EngineOf({.volume = request.volume, .spec = spec});
   if (!engine.ok()) return engine.status();
   auto options = MergeOptions(**engine, old.options, request.options);
