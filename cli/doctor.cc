@@ -18,6 +18,7 @@
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/targets.h"
+#include "quorum/base/disk_space.h"
 #include "quorum/base/log_codes.h"
 
 namespace hexad::cli {
@@ -200,9 +201,11 @@ void CheckLimits(const launcher::Launcher& launcher, Findings& findings) {
   std::error_code error;
   const fs::space_info space = fs::space(launcher.dir().folder(), error);
   if (!error && space.available < kWantedDiskBytes) {
-    findings.push_back(Problem(absl::StrCat(Bytes(space.available), " of disk space left"),
-                               "six copies of everything are kept under " + launcher.dir().shown(),
-                               "free disk space; nodes with a full disk cannot write"));
+    const uint64_t reserve = quorum::ReserveOfFileSystem(space.capacity);
+    findings.push_back({space.available <= reserve ? Severity::kProblem : Severity::kNote,
+                        absl::StrCat(Bytes(space.available), " of disk space left"),
+                        "six copies of everything are kept under " + launcher.dir().shown(),
+                        "free disk space; volumes stop growing below " + Bytes(reserve)});
   }
 }
 

@@ -178,6 +178,14 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
        absl::StrCat(launcher::Command({"volume", "list"}), "; delete data, then ",
                     launcher::Command({"volume", "retain", "NAME", "--retention", "1s"}),
                     " (docs/space.md)")});
+  for (const control::VolumePicture& volume : cluster.volumes) {
+    if (volume.server.empty() || !control::AcceptsOnlyDeletions(volume, cluster)) continue;
+    findings.push_back(
+        {Severity::kProblem,
+         absl::StrCat(volume.server, " on volume ", volume.name, " has no space left"),
+         "even to delete data, it must write its own log",
+         launcher::Command({volume.server, volume.name, "--use-reserve"}) + " (docs/space.md)"});
+  }
 }
 
 }  // namespace
@@ -188,6 +196,11 @@ void CheckHealth(const control::ClusterPicture& cluster, Findings& findings) {
   if (cluster.UpNodes().empty() || cluster.health.nodes.empty()) return;
   CheckCopies(cluster, findings);
   CheckNames(cluster, findings);
+  if (!cluster.servers_error.empty()) {
+    findings.push_back(
+        {Severity::kProblem, "database servers were not checked", cluster.servers_error,
+         control::HasVoteQuorum(cluster) ? launcher::Command({"doctor"}) : RestoreOrRecover()});
+  }
 }
 
 void CheckServers(const control::ClusterPicture& cluster, Findings& findings) {

@@ -291,6 +291,7 @@ Json StatusJson(const control::ClusterPicture& cluster) {
           {"orphans", ToJson(cluster.health.orphans)},
           {"pending_drops", ToJson(cluster.health.dropped)},
           {"repair_waits", ToJson(cluster.waits)},
+          {"servers_error", TextOrNull(cluster.servers_error)},
           {"spreading", cluster.spread ? ToJson(*cluster.spread) : Json(nullptr)},
           {"computes", computes},
           {"connect", TextOrNull(cluster.connect)},

@@ -164,6 +164,9 @@ std::string Verdict(bool ok, bool colour) {
 // "ok": a write would succeed now.
 std::string WriteVerdict(const control::VolumePicture& volume, const control::VolumeSlack& slack,
                          const control::ClusterPicture& cluster, bool colour) {
+  if (control::AcceptsOnlyDeletions(volume, cluster)) {
+    return Paint("for deletions only", Colour::kWarning, colour);
+  }
   if (control::TakesWrites(volume, cluster) || !slack.can_write) {
     return Verdict(slack.can_write, colour);
   }
@@ -224,7 +227,9 @@ void PrintVolume(const control::VolumePicture& volume, const control::ClusterPic
     if (std::ranges::any_of(volume.pgs, lacks)) missing.push_back(node.id);
   }
   out << (missing.empty() ? "none" : absl::StrCat("on ", absl::StrJoin(missing, ", "))) << "\n";
-  out << "  Can lose now: " << CanLoseInWords(slack.write, slack.read) << ".\n";
+  out << "  Can lose now: "
+      << CanLoseInWords(slack.write, slack.read, control::AcceptsOnlyDeletions(volume, cluster))
+      << ".\n";
   PrintPast(volume, out);
 }
 
@@ -312,18 +317,20 @@ std::string Suggestions(const control::ClusterPicture& cluster, const Findings& 
 
 }  // namespace
 
-std::string CanLoseInWords(const quorum::Slack& write, const quorum::Slack& read) {
+std::string CanLoseInWords(const quorum::Slack& write, const quorum::Slack& read,
+                           bool only_deletions) {
+  const char* still = only_deletions ? " and still delete" : " and still write";
   const auto nodes = [](int n) { return absl::StrCat(InWords(n), n == 1 ? " node" : " nodes"); };
   const auto azs = [](int n) { return absl::StrCat(InWords(n), n == 1 ? " AZ" : " AZs"); };
   std::string words;
   if (write.nodes < 0) {
     words = "writes have stopped";
   } else if (write.nodes == 0) {
-    words = "no node and still write";
+    words = absl::StrCat("no node", still);
   } else {
     words = absl::StrCat("any ", write.nodes, write.nodes == 1 ? " node" : " nodes");
     if (write.azs > 0) absl::StrAppend(&words, " or ", azs(write.azs));
-    absl::StrAppend(&words, " and still write");
+    absl::StrAppend(&words, still);
   }
   absl::StrAppend(&words, "; ");
   if (read.nodes < 0) return absl::StrCat(words, "reads have stopped");

@@ -27,6 +27,7 @@ void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, 
 void PrintPast(const control::VolumePicture& volume, std::ostream& out);
 
 // "any 2 nodes or one AZ and still write; one AZ and one node and still read".
-std::string CanLoseInWords(const quorum::Slack& write, const quorum::Slack& read);
+std::string CanLoseInWords(const quorum::Slack& write, const quorum::Slack& read,
+                           bool only_deletions = false);
 
 }  // namespace hexad::cli

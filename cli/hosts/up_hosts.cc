@@ -58,9 +58,12 @@ absl::Status RunUpOnHosts(const Session& session, launcher::Launcher& launcher,
   if (session.json) session.Print(StatusJson(cluster));
   ReportTroubles(session, launcher);
   const control::ClusterSlack slack = control::SlackOf(cluster);
-  session.Say(
-      absl::StrCat(cluster.UpNodes().size(), " of ", cluster.nodes.size(),
-                   " nodes are up.  Can lose now: ", CanLoseInWords(slack.write, slack.read)));
+  const bool only_deletions = std::ranges::any_of(cluster.volumes, [&](const auto& volume) {
+    return control::AcceptsOnlyDeletions(volume, cluster);
+  });
+  session.Say(absl::StrCat(
+      cluster.UpNodes().size(), " of ", cluster.nodes.size(),
+      " nodes are up.  Can lose now: ", CanLoseInWords(slack.write, slack.read, only_deletions)));
   if (std::ranges::any_of(cluster.nodes, [](const auto& node) { return node.pgs_to_fill != 0; })) {
     session.Say("Wait for the rebuild:  " + launcher::Command({"status", "--wait"}));
   }

@@ -94,9 +94,9 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
                    {"connect", connect}});
     return absl::OkStatus();
   }
-  const char* access = imported
-                           ? "The imported database keeps its accounts and passwords."
-                           : "A new database needs no password and listens on this machine only.";
+  const char* access =
+      imported ? "The imported database keeps its accounts and passwords."
+               : "It listens on this machine only, and needs no password unless you set one.";
   std::cout << "Connect:  " << connect << "\n"
             << (server->spec.options.empty()
                     ? access
@@ -146,7 +146,7 @@ absl::Status RunLocalSupervisor(const Session& session,
   if (!launcher.ok()) return launcher.status();
   if (!launcher->record().on_hosts()) return launcher::Supervise(*launcher, options);
   return launcher::Refused({"servers of this cluster run on its hosts", "",
-                            control::EnableCandidateCommand(options.volume)});
+                            control::EnableCandidateCommand("ENGINE", options.volume)});
 }
 
 absl::Status RunSupervisor(const Session& session, ServeOptions options) {

@@ -122,6 +122,19 @@ void PrintStartErrors(const launcher::Launcher& launcher) {
   }
 }
 
+// PrintStartErrors shows these, with their log excerpts.
+control::ClusterPicture WithoutStartErrors(control::ClusterPicture cluster,
+                                           const launcher::Launcher& launcher) {
+  for (const absl::Status& trouble : launcher.troubles()) {
+    const std::string what = launcher::StoryOf(trouble).what;
+    for (control::VolumePicture& volume : cluster.volumes) {
+      std::erase_if(volume.server_status.problems,
+                    [&](const control::Story& problem) { return problem.what == what; });
+    }
+  }
+  return cluster;
+}
+
 absl::Status RunUp(const Session& session, const launcher::ClusterRequest& request) {
   const auto begin = std::chrono::steady_clock::now();
   if (auto existing = session.OpenCluster(); existing.ok() && existing->record().on_hosts()) {
@@ -155,7 +168,8 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
     session.Print(status);
   } else {
     std::cout << RetainedLog(cluster) << "\n\n";
-    PrintStatus(cluster, {.folder = session.dir, .colour = session.colour}, std::cout);
+    PrintStatus(WithoutStartErrors(cluster, *launcher),
+                {.folder = session.dir, .colour = session.colour}, std::cout);
     std::cout << "Watch it in a browser:  " << launcher::Command({"console"}) << std::endl;
     PrintStartErrors(*launcher);
   }

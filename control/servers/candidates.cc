@@ -112,8 +112,9 @@ const Candidate* ActiveCandidateOf(const std::vector<Candidate>& candidates, uin
   return active;
 }
 
-std::string EnableCandidateCommand(const std::string& volume) {
-  return "on each host that may run it: systemctl enable --now " + Quoted("hexad-server@" + volume);
+std::string EnableCandidateCommand(const std::string& engine, const std::string& volume) {
+  return Command({"init", "--serve", absl::StrCat(engine, ":", volume)}) +
+         ", then join each host with its new bundle";
 }
 
 std::string CandidateLogCommand(const std::string& host, const std::string& volume) {

@@ -54,7 +54,7 @@ const Candidate* ActiveCandidateOf(const std::vector<Candidate>& candidates,
                                    uint32_t min_epoch = 0);
 
 // Commands to suggest.
-std::string EnableCandidateCommand(const std::string& volume);
+std::string EnableCandidateCommand(const std::string& engine, const std::string& volume);
 std::string CandidateLogCommand(const std::string& host, const std::string& volume);
 
 }  // namespace hexad::control

@@ -78,7 +78,7 @@ absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
     if (waited - had_candidate_ < kNoCandidateTimeout) return false;
     return Failed(absl::StatusCode::kNotFound,
                   {what, "its settings are saved, but no host runs hexad serve for it",
-                   EnableCandidateCommand(goal_.volume)});
+                   EnableCandidateCommand(goal_.engine, goal_.volume)});
   }
   if (std::ranges::all_of(candidates, [&](const Candidate& one) {
         return is_current(one) && !one.failure.what.empty();

@@ -22,6 +22,7 @@ struct StartGoal {
   uint64_t generation = 0;
   uint32_t min_epoch = 0;  // a server of an earlier epoch has been fenced
   size_t candidates = 0;   // how many are expected, if that is known
+  std::string engine = {};
 };
 
 // Decides when a start has succeeded or failed. No clock or I/O.

@@ -170,6 +170,9 @@ CatchUp AwaitCatchUp(Cluster cluster, const std::string& node, Millis timeout,
       obstacles.insert(obstacles.end(), servers.begin(), servers.end());
     }
     obstacles.insert(obstacles.end(), answers.errors.begin(), answers.errors.end());
+    if (!answers.servers_error.empty()) {
+      obstacles.push_back("database servers were not checked: " + answers.servers_error);
+    }
     if (obstacles.empty()) return result;
     const auto now = std::chrono::steady_clock::now();
     const std::string why = FirstObstacles(obstacles);

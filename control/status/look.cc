@@ -395,6 +395,7 @@ ClusterPicture Look(const Cluster& cluster, const LookOptions& options) {
   MarkSlowNodes(said, std::move(times), picture);
   repairs.AddHealth(picture);
   picture.unhealthy = ListUnhealthyCopies(picture);
+  picture.servers_error = answers.servers_error;
   picture.waits = repairs.Waits(picture);
   return picture;
 }

@@ -51,6 +51,7 @@ absl::Status SurveyHealth(const Cluster& cluster, const std::vector<NodePicture>
   answers.survey = {};
   answers.deleted.clear();
   answers.servers.clear();
+  answers.servers_error.clear();
   answers.errors.clear();
   const ClusterSpec& spec = cluster.spec();
   if (!spec.formed) return absl::OkStatus();
@@ -88,8 +89,7 @@ absl::Status SurveyHealth(const Cluster& cluster, const std::vector<NodePicture>
   if (servers.ok()) {
     answers.servers = *std::move(servers);
   } else {
-    answers.errors.push_back(
-        absl::StrCat("database servers were not checked: ", servers.status().message()));
+    answers.servers_error = std::string(servers.status().message());
   }
   return absl::OkStatus();
 }

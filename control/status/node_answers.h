@@ -32,6 +32,7 @@ struct NodeAnswers {
   compute::RepairState survey;                // empty until the cluster is formed
   std::set<std::string> deleted;              // nodes that run without their directory
   std::map<std::string, ServerSpec> servers;  // by volume; only without a supervisor
+  std::string servers_error;                  // why `servers` is unknown
   std::vector<std::string> errors;            // why the survey is incomplete
 
   std::vector<std::pair<uint64_t, NodeState>> processes;  // with Supervisor::InstanceOf

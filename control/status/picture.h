@@ -279,6 +279,7 @@ struct ClusterPicture {
   bool on_hosts = false;  // no supervisor: there are no pids, and a process is up if it responds
   std::vector<RepairWait> waits = {};
   compute::ClusterHealth health = {};                // the only source of quorum counts
+  std::string servers_error = {};                    // why the servers on hosts are unknown
   bool names_checked = false;                        // `health` knows which timelines are live
   std::optional<compute::SpreadStatus> spread = {};  // absent: the orders cannot be read
   bool lopsided = false;  // spreading would at least double some node's segments

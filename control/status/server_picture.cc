@@ -47,7 +47,7 @@ void AddServerOnHosts(const ServerSpec& spec, const std::vector<Candidate>& cand
   if (is_served) {
     if (std::ranges::count(candidates, CandidatePhase::kStandby, &Candidate::phase) > 0) return;
     status.notes.push_back({title + " has no standby", "no other host can take over",
-                            EnableCandidateCommand(volume.name)});
+                            EnableCandidateCommand(spec.engine, volume.name)});
   } else if (active != nullptr) {
     status.problems.push_back({absl::StrCat(title, " is ", status.state, " on ", active->name),
                                "it does not accept clients now",
@@ -62,7 +62,7 @@ void AddServerOnHosts(const ServerSpec& spec, const std::vector<Candidate>& cand
              CandidateLogCommand(volume.mount->host, volume.name)});
   } else if (!spec.stopped && candidates.empty()) {
     status.problems.push_back({title + " is down", "no host runs hexad serve for it",
-                               EnableCandidateCommand(volume.name)});
+                               EnableCandidateCommand(spec.engine, volume.name)});
   } else if (!spec.stopped) {
     status.problems.push_back(
         {title + " is down",

@@ -92,6 +92,15 @@ bool TakesWrites(const VolumePicture& volume, const ClusterPicture& cluster) {
   return written && slack.can_write && !(volume.writer.empty() && slack.lacks_names);
 }
 
+bool AcceptsOnlyDeletions(const VolumePicture& volume, const ClusterPicture& cluster) {
+  std::set<std::string> full;
+  for (const NodePicture& node : cluster.nodes) {
+    if (node.space.headroom().until_full == 0) full.insert(node.id);
+  }
+  return !full.empty() && SlackOf(volume, cluster).can_write &&
+         !SlackOf(volume, cluster, full).can_write;
+}
+
 ClusterSlack SlackOf(const ClusterPicture& cluster) {
   if (cluster.volumes.empty()) return {};
   ClusterSlack worst{compute::SlackLeft(cluster.health, {}, compute::Access::kWrite),

@@ -45,6 +45,9 @@ VolumeSlack SlackOf(const VolumePicture& volume, const ClusterPicture& cluster,
 // compute, which opens a volume for whoever asks.
 bool TakesWrites(const VolumePicture& volume, const ClusterPicture& cluster);
 
+// Does some PG have no write quorum without nodes whose space is full?
+bool AcceptsOnlyDeletions(const VolumePicture& volume, const ClusterPicture& cluster);
+
 // The worst over all volumes and registers; -1 throughout without any volume.
 struct ClusterSlack {
   quorum::Slack write;

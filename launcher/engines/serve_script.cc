@@ -385,10 +385,10 @@ bool ServesImportedData(const std::string& recipe_dir) {
 }
 
 std::string NextAfterFailedStart(const Engine& engine, const std::string& volume) {
-  return absl::StrCat(
-      Command({"logs", volume}),
-      "; if it has no space left, see docs/space.md; if a setting is the cause, override it: ",
-      Command({engine.name, volume}), " -- ", engine.option_syntax);
+  return absl::StrCat(Command({"logs", volume}),
+                      "; if it has no space left, add --use-reserve (docs/space.md); if a setting "
+                      "is the cause, override it: ",
+                      Command({engine.name, volume}), " -- ", engine.option_syntax);
 }
 
 absl::Status RecipeRefusal(const Engine& engine, const Serving& serving) {

@@ -76,7 +76,10 @@ absl::Status RestoreSpecOnHosts(Launcher& launcher, const std::string& volume, S
   if (restored->stopped) return control::AwaitNoServer(cluster, volume);
   launcher.options().say(
       "the server failed to start with these settings; restoring the previous ones");
-  return control::AwaitServing(cluster, {volume, restored->generation}).status();
+  return control::AwaitServing(
+             cluster,
+             {.volume = volume, .generation = restored->generation, .engine = restored->engine})
+      .status();
 }
 
 // A wait can also time out because one host fails while another never tries.
@@ -128,9 +131,11 @@ absl::StatusOr<ServerOnHosts> AwaitServerOnHosts(Launcher& launcher, const Saved
                                                  size_t expected) {
   const auto engine = EngineOf(server);
   if (!engine.ok()) return engine.status();
-  const auto candidates = control::AwaitServing(
-      launcher.cluster(),
-      {.volume = server.volume, .generation = server.spec.generation, .candidates = expected});
+  const auto candidates =
+      control::AwaitServing(launcher.cluster(), {.volume = server.volume,
+                                                 .generation = server.spec.generation,
+                                                 .candidates = expected,
+                                                 .engine = server.spec.engine});
   if (!candidates.ok()) return candidates.status();
   return DescribeServerOnHosts(launcher, server, **engine, *candidates);
 }
@@ -194,8 +199,10 @@ absl::StatusOr<std::string> AwaitSuccessor(const control::Cluster& cluster, Save
     if (!retried.ok()) return retried.status();
     server.spec = *retried;
   }
-  candidates = control::AwaitServing(
-      cluster, {server.volume, server.spec.generation, view->state().epoch_number()});
+  candidates = control::AwaitServing(cluster, {.volume = server.volume,
+                                               .generation = server.spec.generation,
+                                               .min_epoch = view->state().epoch_number(),
+                                               .engine = server.spec.engine});
   if (!candidates.ok()) return candidates.status();
   return candidates->front().Address(server.spec.port);
 }

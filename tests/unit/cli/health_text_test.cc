@@ -18,6 +18,7 @@ namespace {
 using control::CopyState;
 using testing::ContainsRegex;
 using testing::HasSubstr;
+using testing::Not;
 
 class HealthTextTest : public testing::Test {
  protected:
@@ -123,6 +124,28 @@ TEST_F(HealthTextTest, NothingIsWipedWhileAVolumeIsUnaccountedFor) {
   cluster_.health.vanished = {"clone"};
   EXPECT_THAT(WipeRefusal("n1"), HasSubstr("last copy of volume clone"));
   EXPECT_THAT(Doctor(), ContainsRegex("complete copy of clone.*recover"));
+}
+
+TEST_F(HealthTextTest, FullSpaceAllowsOnlyDeletionsAndNamesTheReserve) {
+  const auto status = [this] {
+    std::ostringstream out;
+    PrintStatus(cluster_, {}, out);
+    return out.str();
+  };
+  cluster_.volumes[0].server = "postgres";
+  cluster_.nodes[0].space = cluster_.nodes[1].space = {.free_bytes = 40, .reserve_bytes = 100};
+  EXPECT_THAT(status(), HasSubstr("and still write"));
+  EXPECT_THAT(Doctor(), Not(HasSubstr("--use-reserve")));
+  cluster_.nodes[2].space = cluster_.nodes[0].space;
+  EXPECT_THAT(status(), HasSubstr("Write quorum 4/6 for deletions only"));
+  EXPECT_THAT(status(), Not(HasSubstr("and still write")));
+  EXPECT_THAT(Doctor(), HasSubstr("hexad postgres main --use-reserve"));
+}
+
+TEST_F(HealthTextTest, UncheckedServersAreAFindingOfTheirOwn) {
+  cluster_.servers_error = "two voters respond";
+  EXPECT_THAT(Doctor(), HasSubstr("database servers were not checked"));
+  EXPECT_THAT(Doctor(), Not(HasSubstr("Repairs wait")));
 }
 
 TEST_F(HealthTextTest, NodesAndOrphansAreNamedWithTheNextCommand) {

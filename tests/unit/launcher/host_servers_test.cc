@@ -144,7 +144,7 @@ TEST_F(HostServers, StatusReportsWhatIsNotServedOrCannotFailOver) {
   EXPECT_EQ(fenced.state, "down");
   EXPECT_EQ(fenced.problems.size(), 1);
   EXPECT_THAT(StatusOf({}).server_status.problems.at(0).next,
-              testing::EndsWith("systemctl enable --now hexad-server@db"));
+              testing::ContainsRegex("init --serve [a-z]+:db"));
   const ServerStatus alone =
       StatusOf({Host("h1", Phase::kServing, 5), FailedHost("h2")}).server_status;
   EXPECT_EQ(alone.problems.at(0).what, "no start on h2");
