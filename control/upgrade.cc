@@ -18,6 +18,7 @@ namespace {
 
 constexpr Millis kDescribeReleaseTimeout{3'000};
 constexpr Millis kRaiseLevelTimeout{30'000};
+constexpr Millis kNewNodesTimeout{10'000};
 
 NodeRelease ReleaseOfNode(const std::string& id, const absl::StatusOr<v1::NodeDescription>& said,
                           ClusterId cluster) {
@@ -75,6 +76,49 @@ absl::Status RaiseLevel(const Cluster& cluster, uint32_t level) {
                    "remove the cause, and repeat " + Command({"upgrade", "--finish"})});
   }
   return absl::OkStatus();
+}
+
+absl::Status RaiseNewCluster(const Cluster& cluster) {
+  UpgradeView view;
+  const auto all_respond = [&]() -> absl::StatusOr<bool> {
+    view = LookAtReleases(cluster);
+    return std::ranges::all_of(view.nodes, &std::string::empty, &NodeRelease::error);
+  };
+  absl::Status waited =
+      WaitUntil({"the nodes", kNewNodesTimeout, "", cluster.progress().interrupted}, all_respond);
+  if (absl::IsCancelled(waited)) return waited;
+  const UpgradePlan plan = PlanUpgrade(view);
+  if (plan.state == UpgradeState::kReady) return RaiseLevel(cluster, plan.target);
+  if (plan.state == UpgradeState::kBlocked) {
+    cluster.progress().say(absl::StrCat("the cluster stays at level ", plan.level, ", because ",
+                                        plan.blockers.front(),
+                                        ".  Later: ", Command({"upgrade", "--finish"})));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RequireLevel(const Cluster& cluster, uint32_t level, const std::string& what) {
+  const ClusterSpec& spec = cluster.spec();
+  const std::vector<bool> all(spec.topology.nodes.size(), true);
+  uint32_t highest = 0;
+  // One node's word is enough, so at first a hung one is not waited for long.
+  for (const Millis timeout : {Millis(500), 2 * kDescribeReleaseTimeout}) {
+    const auto said = cluster.client().DescribeNodes(all, /*with_segments=*/false, timeout);
+    for (size_t i = 0; i < said.size(); ++i) {
+      const std::string& id = spec.topology.nodes[i].id.value();
+      highest = std::max(highest, ReleaseOfNode(id, said[i], spec.id).level);
+    }
+    if (highest >= level) return absl::OkStatus();
+  }
+  if (highest == 0) {
+    return Failed(absl::StatusCode::kUnavailable,
+                  {absl::StrCat("no storage node of ", spec.source, " responds"), "", ""});
+  }
+  const bool is_directory = !spec.computes.empty();
+  return Refused({absl::StrCat(what, " needs cluster level ", level),
+                  absl::StrCat(spec.source, " is at level ", highest,
+                               "; after raising it, you cannot go back to the previous release"),
+                  Command({"upgrade", "--finish", "--dir", is_directory ? spec.source : "DIR"})});
 }
 
 }  // namespace hexad::control

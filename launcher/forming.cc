@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
+#include "control/upgrade.h"
 #include "launcher/launcher.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
@@ -67,6 +68,7 @@ absl::StatusOr<ProcessNames> Launcher::Join(const std::vector<bool>& fresh) {
 
 absl::Status Launcher::CompleteForming(const std::vector<bool>& fresh) {
   absl::Status formed = client().Form(FoundersOf(record()), IndicesOf(fresh), kFormTimeout);
+  if (formed.ok()) formed = control::RaiseNewCluster(cluster());
   if (!formed.ok()) return formed;
   ClusterRecord done = record();
   done.forming = Forming::kFormed;

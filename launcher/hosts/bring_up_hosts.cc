@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
+#include "control/upgrade.h"
 #include "launcher/hosts/form_hosts.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/hosts/unreachable.h"
@@ -129,6 +130,12 @@ absl::Status FormHosts(Launcher& launcher) {
                          "", Command({"doctor"})}));
   }
   if (record.forming == Forming::kFormed) return absl::OkStatus();
+  // With a roster, the directory has adopted a cluster that existed.
+  if (record.roster.empty()) {
+    if (absl::Status raised = control::RaiseNewCluster(launcher.cluster()); !raised.ok()) {
+      return raised;
+    }
+  }
   record.forming = Forming::kFormed;
   if (absl::Status saved = launcher.Save(record); !saved.ok()) return saved;
   launcher.options().say(absl::StrCat("cluster formed: ", record.nodes.size(), " nodes in ",

@@ -1,9 +1,9 @@
-// Takes the place of proto/release.cc in the programs of a pretended next release. Its level 2 changes
+// Takes the place of proto/release.cc in the programs of a pretended next release. Its level 3 changes
 // no protocol or format.
 #include "proto/release.h"
 
 namespace hexad::proto {
 
-Release ThisRelease() { return {.version = "0.2.0", .min_level = 1, .max_level = 2}; }
+Release ThisRelease() { return {.version = "0.2.0", .min_level = 2, .max_level = 3}; }
 
 }  // namespace hexad::proto

@@ -1,4 +1,4 @@
-"""Rolling upgrades of a local cluster to the pretended next release of tests/release, and back."""
+"""Rolling upgrades of a local cluster from and to the pretended releases of tests/release, and back."""
 import json
 import pathlib
 import shutil
@@ -47,19 +47,18 @@ class Levels(harness.ClusterTest):
         return ["setpriv", "--pdeathsig", "KILL", f"{release}-storage-node", "--id", node, "--data", self.data(node),
                 "--topology", self.directory / "topology.toml"]
 
-    def assert_old_node_exits(self, node):
-        result = subprocess.run(self.node_command(self.old, node), capture_output=True, text=True,
+    def assert_node_exits(self, release, node, level):
+        result = subprocess.run(self.node_command(release, node), capture_output=True, text=True,
                                 timeout=harness.PATIENCE_S, check=False)
         self.assertEqual(result.returncode, 1)
-        self.assertRegex(result.stdout + result.stderr,
-                         "is at level 2, and Hexad 0.1.0 speaks level 1.*install the newer release")
+        self.assertRegex(result.stdout + result.stderr, f"is at level {level}, and Hexad .*install the newer release")
 
     def test_upgrade_rollback_and_finish(self):
         self.assertIn("Nothing to finish", self.hexad("upgrade", "--finish"))
         self.use(self.new)
         self.restart("n1", "compute")
         self.assertIn("n2 runs Hexad 0.1.0", self.hexad("upgrade", "--finish", code=harness.REFUSED))
-        self.assertRegex(self.hexad("upgrade"), r"(?s)node n1 +0.2.0 +1 +2\n.*can be installed again")
+        self.assertRegex(self.hexad("upgrade"), r"(?s)node n1 +0.2.0 +2 +3\n.*can be installed again")
         self.use(self.old)
         self.restart("n1", "compute")
 
@@ -68,26 +67,26 @@ class Levels(harness.ClusterTest):
         self.assertRegex(self.hexad("upgrade", "--finish", code=harness.REFUSED), "compute on .* runs Hexad 0.1.0")
         self.restart("compute")
         self.wait_for("the old compute's streams to close", lambda: not any(
-            caller["max_level"] == 1 and caller["connected"] for caller in self.json("upgrade")["callers"]))
+            caller["max_level"] == 2 and caller["connected"] for caller in self.json("upgrade")["callers"]))
         self.hexad("kill", "n4")
         self.assertIn("n4 is down", self.hexad("upgrade", "--finish", code=harness.REFUSED))
         self.hexad("restart", "n4")
         self.use(self.old)
         self.assertIn("this command runs Hexad 0.1.0", self.hexad("upgrade", "--finish", code=harness.REFUSED))
         self.use(self.new)
-        self.assertEqual(self.levels(), [1] * 6)
-        self.assertIn("is at level 2 now", self.hexad("upgrade", "--finish"))
         self.assertEqual(self.levels(), [2] * 6)
+        self.assertIn("is at level 3 now", self.hexad("upgrade", "--finish"))
+        self.assertEqual(self.levels(), [3] * 6)
         self.assertEqual(self.json("upgrade", "--finish")["state"], "current")
         self.commit()
 
         self.use(self.old)
-        self.assertIn("Hexad 0.2.0 at level 2, the caller is Hexad 0.1.0 (level 1)", self.hexad("upgrade"))
+        self.assertIn("Hexad 0.2.0 at level 3, the caller is Hexad 0.1.0 (levels 1 and 2)", self.hexad("upgrade"))
         self.use(self.new)
         self.hexad("kill", "n1")
-        self.assert_old_node_exits("n1")
+        self.assert_node_exits(self.old, "n1", level=3)
         self.hexad("restart", "n1")
-        self.assertEqual(self.levels(), [2] * 6)
+        self.assertEqual(self.levels(), [3] * 6)
         self.assertEqual(self.column("select a from t order by a"), list(range(1, self.rows + 1)))
 
     def test_an_old_client_holds_up_the_finish_and_a_wiped_node_learns_the_level(self):
@@ -99,7 +98,7 @@ class Levels(harness.ClusterTest):
         self.wait_for("the bench to connect", lambda: any(
             caller["kind"] == "client" and caller["connected"] for caller in self.json("upgrade")["callers"]))
         refusal = json.loads(self.attempt("upgrade", "--finish", "--json").stdout)
-        self.assertEqual(refusal["blockers"], ["client on 127.0.0.1 runs Hexad 0.1.0, which does not speak level 2"])
+        self.assertEqual(refusal["blockers"], ["client on 127.0.0.1 runs Hexad 0.1.0, which does not speak level 3"])
         bench.terminate()
         bench.wait()
         self.wait_for("the nodes to see its streams close", lambda: not any(
@@ -107,12 +106,35 @@ class Levels(harness.ClusterTest):
         self.hexad("upgrade", "--finish")
 
         self.hexad("wipe", "n2")
-        self.wait_for("n2 to learn the level", lambda: self.levels() == [2] * 6)
+        self.wait_for("n2 to learn the level", lambda: self.levels() == [3] * 6)
+
+    def test_a_cluster_of_the_previous_release_stays_at_level_1_until_the_finish(self):
+        self.assertEqual(self.levels(), [2] * 6, "a new cluster")
+        self.hexad("down", "--wipe")
+        previous = self.scratch / "previous/hexad"
+        previous.parent.mkdir()
+        shutil.copy(self.old, previous)  # it starts the programs beside it
+        (previous.parent / "hexad-compute").symlink_to(f"{self.old}-compute")
+        (previous.parent / "hexad-storage-node").symlink_to(
+            self.old.parents[1] / "tests/previous-release/hexad-storage-node")
+        self.use(previous)
+        self.assertIn("stays at level 1, because n1 runs Hexad 0.0.9", self.hexad("up"))
+        self.sql("create table t(a int)")
+        self.hexad("down")
+
+        self.use(self.old)
+        self.hexad("up")
+        self.commit()
+        self.assertEqual(self.levels(), [1] * 6)
+        backup = ("backup", "start", "main", self.scratch / "archive", "--key-file", self.scratch / "key")
+        self.assertIn("hexad upgrade --finish", self.hexad(*backup, code=harness.REFUSED))
+        self.assertIn("is at level 2 now", self.hexad("upgrade", "--finish"))
+        self.hexad(*backup)
 
         # An empty directory does not tell the old release that it is too old. Its peers do.
         self.hexad("kill", "n3")
         shutil.rmtree(self.data("n3"))
-        self.assert_old_node_exits("n3")
+        self.assert_node_exits(previous, "n3", level=2)
         self.hexad("restart", "n3")
         self.hexad("status", "--wait", "--timeout", "100s")
         self.assertEqual(self.levels(), [2] * 6)
