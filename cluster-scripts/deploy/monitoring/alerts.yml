@@ -102,3 +102,50 @@ groups:
         annotations:
           summary: Prometheus cannot scrape {{ or $labels.instance "any Hexad process" }}
           description: Check that the process runs, and that its metrics address is reachable.
+
+      - alert: HexadJobDown
+        expr: max by (cluster, kind, volume) (hexad_job_up) == 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: The {{ $labels.kind }} of volume {{ $labels.volume }} is failing, or no runner has it
+          description: hexad doctor gives the cause, and says when a gap will begin.
+
+      - alert: HexadJobLagging
+        # During a takeover two runners have the job, and the better one counts.
+        expr: |
+          min by (cluster, kind, volume) (hexad_job_lag_seconds) > 600
+          or min by (cluster, kind, volume) (hexad_job_lag_seconds > hexad_job_source_retention_seconds / 2)
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The {{ $labels.kind }} of volume {{ $labels.volume }} is far behind
+          description: Commits of that period exist in one cluster only. hexad doctor says what the job waits for.
+
+      - alert: HexadBackupGap
+        expr: |
+          max by (cluster, volume) (hexad_backup_gaps) > min by (cluster, volume) (min_over_time(hexad_backup_gaps[1d]))
+        labels:
+          severity: warning
+        annotations:
+          summary: The backup of volume {{ $labels.volume }} got a gap in the last day
+          description: hexad backup list shows which moments cannot be restored.
+
+      - alert: HexadBackupDamaged
+        expr: max by (cluster, volume) (hexad_backup_damaged) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: The backup of volume {{ $labels.volume }} failed its verification
+          description: The runner stores a full image. hexad backup verify names the damaged objects.
+
+      - alert: HexadBackupUnverified
+        expr: time() - max by (cluster, volume) (hexad_backup_verified_timestamp_seconds) > 3 * 86400
+        for: 6h
+        labels:
+          severity: warning
+        annotations:
+          summary: The backup of volume {{ $labels.volume }} has not been verified for three days
+          description: hexad doctor gives the cause. A verification needs room for a copy of the volume.

@@ -112,3 +112,45 @@ tests:
             exp_annotations:
               summary: Prometheus cannot scrape any Hexad process
               description: Check that the process runs, and that its metrics address is reachable.
+
+  - name: a backup moves to another host, fails, falls behind and leaves a gap; a mirror has a short retention
+    interval: 1m
+    input_series:
+      - {series: 'up{job="hexad", instance="r1"}', values: 1x60}
+      - {series: 'hexad_compute_can_lose_nodes{instance="c1"}', values: 2x60}
+      - {series: 'hexad_job_up{instance="r1", kind="backup", volume="pg"}', values: 1x4 0x55}
+      - {series: 'hexad_job_up{instance="r2", kind="backup", volume="pg"}', values: 0x5 1x13 0x19 1x20}
+      - {series: 'hexad_job_lag_seconds{instance="r2", kind="backup", volume="pg"}', values: 1x19 60+60x19 1x20}
+      - {series: 'hexad_backup_gaps{instance="r1", kind="backup", volume="pg"}', values: 1x4 stale}
+      - {series: 'hexad_backup_gaps{instance="r2", kind="backup", volume="pg"}', values: _x6 1x33 2x20}
+      - {series: 'hexad_job_lag_seconds{instance="r1", kind="mirror", volume="pg"}', values: 0x49 70x10}
+      - {series: 'hexad_job_source_retention_seconds{instance="r1", kind="mirror", volume="pg"}', values: 120x60}
+    promql_expr_test:
+      - {expr: &jobs 'count by (alertname, kind) (ALERTS{alertstate="firing"})', eval_time: 19m, exp_samples: []}
+      - expr: *jobs
+        eval_time: 27m
+        exp_samples: [&down {labels: '{alertname="HexadJobDown", kind="backup"}', value: 1}]
+      - expr: *jobs
+        eval_time: 35m
+        exp_samples: [*down, {labels: '{alertname="HexadJobLagging", kind="backup"}', value: 1}]
+      - {expr: *jobs, eval_time: 45m, exp_samples: [&gap {labels: '{alertname="HexadBackupGap"}', value: 1}]}
+      - expr: *jobs
+        eval_time: 55m
+        exp_samples: [*gap, {labels: '{alertname="HexadJobLagging", kind="mirror"}', value: 1}]
+
+  - name: one backup is damaged, one was verified long ago, and one just now
+    interval: 1m
+    input_series:
+      - {series: 'up{job="hexad", instance="r1"}', values: 1x400}
+      - {series: 'hexad_compute_can_lose_nodes{instance="c1"}', values: 2x400}
+      - {series: 'hexad_backup_damaged{volume="a"}', values: 0x9 1x390}
+      - {series: 'hexad_backup_verified_timestamp_seconds{volume="b"}', values: -300000x400}
+      - {series: 'hexad_backup_verified_timestamp_seconds{volume="c"}', values: 1x400}
+    promql_expr_test:
+      - {expr: &backups 'count by (alertname, volume) (ALERTS{alertstate="firing"})', eval_time: 5m, exp_samples: []}
+      - expr: *backups
+        eval_time: 20m
+        exp_samples: [&damaged {labels: '{alertname="HexadBackupDamaged", volume="a"}', value: 1}]
+      - expr: *backups
+        eval_time: 370m
+        exp_samples: [*damaged, {labels: '{alertname="HexadBackupUnverified", volume="b"}', value: 1}]
