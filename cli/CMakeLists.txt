@@ -1,6 +1,6 @@
 # The hexad command.
 file(GLOB cli_sources CONFIGURE_DEPENDS *.cc verbs/*.cc verify/*.cc bench/*.cc demo/*.cc console/*.cc
-     console/sessions/*.cc console/volumes/*.cc hosts/*.cc)
+     console/sessions/*.cc console/volumes/*.cc hosts/*.cc jobs/*.cc)
 list(FILTER cli_sources EXCLUDE REGEX "/main\\.cc$")
 file(GLOB sweep_sources CONFIGURE_DEPENDS bench/sweep/*.cc)
 
@@ -27,10 +27,10 @@ hexad_page(console ${page_folder} cli/console/page_files.h)
 hexad_page(sweep ${CMAKE_CURRENT_SOURCE_DIR}/bench/sweep/page cli/bench/sweep/page_files.h)
 
 hexad_library(hexad_cli SOURCES ${cli_sources} sqlite/file_server.cc sqlite/read_lease.cc ${sweep_sources}
-              LINK hexad_hosts hexad_engines hexad_launcher_recovery hexad_launcher_repair hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11
+              LINK hexad_hosts hexad_runner hexad_engines hexad_launcher_recovery hexad_launcher_repair hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11
                    PkgConfig::libpq civetweb::civetweb hexad_console_page hexad_sweep_page absl::str_format
               APART "bench/deep_clone.cc bench/overwrites_bench.cc" bench/floor_rounds.cc bench/scrub_bench.cc
-                    bench/time_travel_bench.cc)
+                    bench/time_travel_bench.cc "jobs/job_text.cc jobs/runner_command.cc")
 
 # Loaded into programs that are not ours: of Hexad it has only what starts the other side, and it
 # exports one symbol.

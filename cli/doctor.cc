@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/data_folders.h"
 #include "cli/format.h"
+#include "cli/jobs/job_text.h"
 #include "cli/repair_text.h"
 #include "control/status/slack.h"
 #include "launcher/failed_mounts.h"
@@ -351,12 +352,28 @@ control::ClusterPicture LookForDoctor(const launcher::Launcher& launcher) {
   });
 }
 
+void CheckJobs(const control::JobsPicture& jobs, Findings& findings) {
+  if (!jobs.error.empty()) {
+    findings.push_back({Severity::kNote, "backups and mirrors were not checked", jobs.error, ""});
+  }
+  for (const control::JobStatus& job : jobs.all) {
+    const JobText text = DescribeJob(job, jobs);
+    for (const control::Story& problem : text.problems) {
+      findings.push_back(Problem(problem.what, problem.why, problem.next));
+    }
+    for (const control::Story& note : text.notes) {
+      findings.push_back({Severity::kNote, note.what, note.why, note.next});
+    }
+  }
+}
+
 void CheckStorage(const control::ClusterPicture& cluster, Findings& findings) {
   CheckHealth(cluster, findings);
   if (cluster.UpNodes().empty()) return;
   CheckRepairs(cluster, findings);
   CheckVolumes(cluster, findings);
   CheckServers(cluster, findings);
+  CheckJobs(cluster.jobs, findings);
 }
 
 Findings Examine(launcher::Launcher& launcher) {

@@ -189,7 +189,8 @@ int Run(int argc, char** argv) {
   if (const absl::Status runs = CheckRunsOnHosts(app, session.dir); !runs.ok()) {
     return Report(session, runs);
   }
-  if (app.got_subcommand("serve")) {  // after a signal, it needs time to stop its server
+  // After a signal, these need time to stop a server, or to store the last commits.
+  if (app.got_subcommand("serve") || app.got_subcommand("runner")) {
     WatchForInterrupt();
     return Report(session, RunVerb(session));
   }

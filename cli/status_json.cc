@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "cli/jobs/job_text.h"
 #include "cli/repair_text.h"
 #include "cli/status_view.h"
 #include "cli/target.h"
@@ -295,6 +296,8 @@ Json StatusJson(const control::ClusterPicture& cluster) {
           {"spreading", cluster.spread ? ToJson(*cluster.spread) : Json(nullptr)},
           {"computes", computes},
           {"connect", TextOrNull(cluster.connect)},
+          {"jobs", JobsJson(cluster.jobs)},
+          {"runner_pid", cluster.jobs.runner_pid == 0 ? Json() : Json(cluster.jobs.runner_pid)},
           {"test_cluster", cluster.test_cluster},
           {"faults", ToJson(cluster.faults)}};
 }

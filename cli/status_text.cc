@@ -4,6 +4,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/doctor.h"
 #include "cli/format.h"
+#include "cli/jobs/job_text.h"
 #include "cli/past.h"
 #include "cli/repair_text.h"
 #include "cli/status_view.h"
@@ -398,6 +399,7 @@ void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, 
           << "\n";
     }
   }
+  PrintJobs(cluster.jobs, how.colour, out);
   PrintFaults(cluster.faults, how.colour, out);
   if (cluster.volumes.empty()) out << "The running nodes report no volumes.\n";
   if (how.suggestions) out << "Try:  " << Suggestions(cluster, health) << std::endl;

@@ -1,7 +1,8 @@
 # Operates any cluster over gRPC.
-file(GLOB control_sources CONFIGURE_DEPENDS *.cc base/*.cc certs/*.cc servers/*.cc status/*.cc repair/*.cc)
+file(GLOB control_sources CONFIGURE_DEPENDS *.cc base/*.cc certs/*.cc servers/*.cc status/*.cc repair/*.cc jobs/*.cc)
 hexad_library(hexad_control SOURCES ${control_sources} LINK hexad_proto hexad_topology hexad_repair hexad_compute_host
-              nlohmann_json::nlohmann_json)
+              nlohmann_json::nlohmann_json
+              APART "jobs/job.cc jobs/job_claim.cc jobs/job_codec.cc jobs/job_registers.cc")
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang) # from version 18, it mangles absl::Cord(std::string&&) unlike Debian's library
   target_compile_options(hexad_control PRIVATE -fclang-abi-compat=17)
 endif()

@@ -20,6 +20,12 @@ hexad_library(hexad_launcher_recovery SOURCES ${recovery_sources} LINK hexad_lau
 file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc servers/*.cc servers/hosts/*.cc)
 hexad_library(hexad_engines SOURCES ${engine_sources} LINK hexad_launcher hexad_metrics hexad_process_tls OpenSSL::Crypto)
 
+# Backups and mirrors: how commands register them, and the process that runs them.
+file(GLOB jobs_sources CONFIGURE_DEPENDS jobs/*.cc)
+hexad_library(hexad_launcher_jobs SOURCES ${jobs_sources} LINK hexad_launcher hexad_grpc_site hexad_backup_store)
+file(GLOB runner_sources CONFIGURE_DEPENDS runner/*.cc)
+hexad_library(hexad_runner SOURCES ${runner_sources} LINK hexad_launcher_jobs hexad_engines hexad_backup)
+
 # Clusters on hosts: `hexad init`, `join` and `up`. The bundle's decoder is apart, for its fuzzer.
 hexad_library(hexad_bundle SOURCES hosts/bundle.cc hosts/tar.cc
               LINK hexad_base absl::statusor absl::str_format nlohmann_json::nlohmann_json)

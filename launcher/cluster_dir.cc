@@ -13,6 +13,7 @@
 #include "launcher/machine/data_directory.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
 #include "process/read_file.h"
 #include "topology/topology.h"
@@ -277,7 +278,7 @@ ProcessState ClusterDir::StateOf(const std::string& process) const {
 
 std::vector<FolderProcess> ClusterDir::Strays() const {
   std::vector<std::string> known = AllProcesses(record_);
-  known.emplace_back(kRelay);
+  known.insert(known.end(), {kRelay, kRunner});
   for (const std::string& mount : MountNames(*this)) known.push_back(mount);
   std::vector<FolderProcess> strays = *found_;
   std::erase_if(strays, [&](const FolderProcess& process) {
@@ -353,7 +354,7 @@ absl::Status ClusterDir::Wipe() {
   // Ours only, so that a file that somebody put beside them survives. cluster.json goes last.
   for (const char* part :
        {"pids", "data", "logs", kFloorFolder, kFaultsFolder, kTemporaryFolder, "faults.jsonl",
-        "recovery", "secrets", "servers", "topology.toml", "lock", "cluster.json"}) {
+        "recovery", "secrets", "servers", "jobs", "topology.toml", "lock", "cluster.json"}) {
     RemoveAllButMountPoints(fs::path(folder_) / part, error);
     if (error) {
       return Failed(absl::StatusCode::kInternal,
@@ -366,7 +367,7 @@ absl::Status ClusterDir::Wipe() {
 
 ProcessNames MountNames(const ClusterDir& dir) {
   ProcessNames others = AllProcesses(dir.record());
-  others.emplace_back(kRelay);
+  others.insert(others.end(), {kRelay, kRunner});
   ProcessNames names;
   std::error_code error;
   for (fs::directory_iterator files(dir.folder() + "/pids", error), end; !error && files != end;

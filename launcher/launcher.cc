@@ -10,6 +10,7 @@
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/machine/wait.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
@@ -72,6 +73,7 @@ ProcessNames Launcher::InState(ProcessState state) const {
   if (state != ProcessState::kDown) {
     for (const Mount& mount : MountsOf(dir())) names.push_back(mount.name);
     for (const std::string& name : SupervisorNames(dir())) names.push_back(name);
+    names.emplace_back(kRunner);
   }
   std::erase_if(names, [&](const std::string& name) { return StateOf(name) != state; });
   return names;
@@ -138,7 +140,10 @@ absl::Status Launcher::StartEach(const ProcessNames& names) {
   ProcessNames nodes;
   ProcessNames others;
   for (const std::string& name : names) {
-    if (record().FindNode(name) == nullptr) {
+    if (name == kRunner) {
+      absl::Status runs = StartRunner(*this);
+      runs.ok() ? started_.push_back(name) : Add(std::move(runs));
+    } else if (record().FindNode(name) == nullptr) {
       others.push_back(name);
     } else if (absl::Status free = CheckPortFree(name); free.ok()) {
       nodes.push_back(name);

@@ -1,10 +1,12 @@
 #include "launcher/look.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 #include <utility>
 
 #include "launcher/faults.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/server_status.h"
 
@@ -43,6 +45,16 @@ void AddLocalWriter(const ClusterRecord& record, const std::vector<Mount>& mount
   if (mount != mounts.end()) volume.mounted_at = mount->folder;
 }
 
+void AddRunner(const ClusterDir& dir, control::JobsPicture& jobs) {
+  if (dir.record().on_hosts()) return;
+  const auto runner = dir.Remembered(kRunner);
+  jobs.runner = runner ? StateOf(*runner) : ProcessState::kDown;
+  if (runner && jobs.runner != ProcessState::kDown) jobs.runner_pid = runner->pid;
+  std::error_code error;
+  if (!std::filesystem::exists(RunnerFolder(dir.folder()), error))
+    jobs.error.clear();  // it has none
+}
+
 }  // namespace
 
 control::ClusterPicture Look(const LocalCluster& local, const LookOptions& options) {
@@ -66,6 +78,7 @@ control::ClusterPicture Look(const LocalCluster& local, const LookOptions& optio
     AddServerStatus(local.dir(), volume);
   }
   AddPids(std::move(pids), picture);
+  AddRunner(local.dir(), picture.jobs);
   return picture;
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/ports.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
 #include "process/read_file.h"
 
@@ -177,7 +178,7 @@ std::string RestartMarker(const ClusterDir& dir, const std::string& supervisor) 
 }
 
 absl::Status DisableRestart(const ClusterDir& dir, const std::string& supervisor) {
-  if (!supervisor.starts_with(kSupervisorPrefix)) return absl::OkStatus();
+  if (!supervisor.starts_with(kSupervisorPrefix) && supervisor != kRunner) return absl::OkStatus();
   const std::string marker = RestartMarker(dir, supervisor);
   std::error_code error;
   std::filesystem::remove(marker, error);

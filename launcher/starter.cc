@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <csignal>
 #include <filesystem>
 #include <utility>
@@ -11,9 +12,22 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "launcher/faults.h"
+#include "launcher/machine/runner_name.h"
+#include "launcher/machine/wait.h"
+#include "launcher/record_json.h"
+#include "launcher/server_files.h"
 
 namespace hexad::launcher {
 namespace {
+
+// As for a server's supervisor (servers/local_supervisors.cc).
+constexpr char kRunnerLoop[] = R"sh(HEXAD_LOOP=
+while [ -e "$HEXAD_LOOP_MARKER" ]; do
+  "$HEXAD_LOOP_PROGRAM" runner --detached --dir "$HEXAD_LOOP_CLUSTER"
+  code=$?
+  [ $code = 0 ] || [ $code -gt 128 ] || exit $code
+  [ ! -e "$HEXAD_LOOP_MARKER" ] || /bin/sleep 1
+done)sh";
 
 // Only a compute that starts alone opens its volumes at once: it would fence any other.
 std::vector<std::string> CommandLine(const LocalCluster& launcher, const ComputeRecord& compute) {
@@ -143,6 +157,46 @@ ProcessNames Starter::StartNodes(const ProcessNames& nodes, std::vector<absl::St
     if (!status.ok()) errors.push_back(std::move(status));
   }
   return begun;
+}
+
+absl::Status MakeRunnerFolder(const ClusterDir& dir) {
+  const std::string folder = RunnerFolder(dir.folder());
+  if (mkdir(folder.c_str(), 0700) == 0 || errno == EEXIST) return absl::OkStatus();
+  return absl::ErrnoToStatus(errno, "cannot create " + folder);
+}
+
+absl::Status StartRunner(const LocalCluster& local) {
+  const ClusterDir& dir = local.dir();
+  if (absl::Status idle = dir.CheckNotRecovering(); !idle.ok()) return idle;
+  if (const auto known = dir.Remembered(kRunner)) {
+    if (absl::Status resumed = Signal(*known, SIGCONT); !absl::IsNotFound(resumed)) return resumed;
+  }
+  const std::string marker = RestartMarker(dir, kRunner);
+  if (absl::Status written = WriteFileAtomically(marker, ""); !written.ok()) return written;
+  const SpawnOptions shell{
+      .argv = {"/bin/sh", "-c", "eval \"$HEXAD_LOOP\"", "hexad-restarter"},
+      .log_file = dir.log_file(kRunner),
+      .environment = {kRunnerLoop, "HEXAD_LOOP_MARKER=" + marker,
+                      "HEXAD_LOOP_PROGRAM=" + local.options().bin_dir + "/hexad",
+                      "HEXAD_LOOP_CLUSTER=" + dir.folder()},
+      .directory = "/"};
+  // Not as our child, which an interrupted command would kill.
+  const auto spawned = SpawnTogether({shell}).front();
+  if (!spawned.ok()) return spawned.status();
+  const std::string logs = Command({"logs", kRunner, "--dir", dir.shown()});
+  const auto has_started = [&]() -> absl::StatusOr<bool> {
+    const bool gave_up = StateOf(*spawned) == ProcessState::kDown;
+    const auto runner = dir.Remembered(kRunner);
+    if (runner && StateOf(*runner) != ProcessState::kDown) {
+      local.options().say(absl::StrCat(kRunner, " started, pid ", runner->pid));
+      return true;
+    }
+    if (!gave_up) return false;
+    return Failed(absl::StatusCode::kAborted,
+                  {"the runner exited during startup", local.LastLogLines(kRunner, 3), logs});
+  };
+  return WaitUntil({"the runner to start", Millis(20'000), logs, local.options().interrupted},
+                   has_started);
 }
 
 }  // namespace hexad::launcher

@@ -28,4 +28,9 @@ class Starter {
   ProcessNames& started_;
 };
 
+// Starts or resumes the runner of backups and mirrors, unless it runs. After a crash it is started
+// again, until DisableRestart.
+absl::Status StartRunner(const LocalCluster& local);
+absl::Status MakeRunnerFolder(const ClusterDir& dir);
+
 }  // namespace hexad::launcher

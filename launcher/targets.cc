@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/runner_name.h"
 
 namespace hexad::launcher {
 namespace {
@@ -44,6 +45,9 @@ absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterDir& dir,
                                                        const std::string& text) {
   const std::vector<std::string> mounts = MountNames(dir);
   if (std::ranges::count(mounts, text) != 0) return std::vector<std::string>{text};
+  if (text == kRunner || (text == kRunnerAlias && dir.record().FindNode(text) == nullptr)) {
+    return std::vector<std::string>{kRunner};
+  }
   return ResolveTarget(dir.record(), text);
 }
 

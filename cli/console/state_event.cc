@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/console/json_values.h"
 #include "cli/doctor.h"
+#include "cli/jobs/job_text.h"
 #include "cli/repair_text.h"
 #include "control/status/slack.h"
 #include "launcher/link_plan.h"
@@ -189,6 +190,18 @@ Json CanLoseJson(const ClusterPicture& cluster, const VolumePicture* volume) {
           {"if", losses}};
 }
 
+Json JobsJson(const control::JobsPicture& jobs, const std::string& volume) {
+  std::string summaries;
+  bool is_healthy = true;
+  for (const control::JobStatus& job : jobs.all) {
+    if (job.id.volume != volume) continue;
+    const cli::JobText text = cli::DescribeJob(job, jobs);
+    absl::StrAppend(&summaries, summaries.empty() ? "" : " ", text.summary, ".");
+    is_healthy = is_healthy && text.problems.empty();
+  }
+  return {{"text", summaries}, {"bad", !is_healthy}};
+}
+
 }  // namespace
 
 Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& record,
@@ -199,6 +212,7 @@ Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& recor
           {"nodes", NodesJson(cluster, record, seen, course.endpoint)},
           {"fourth", course.fourth},
           {"repair", RepairJson(cluster)},
+          {"jobs", JobsJson(cluster.jobs, volume)},
           {"repaired", RepairedJson(cluster, seen)},
           {"can_lose", CanLoseJson(cluster, seen)}};
 }

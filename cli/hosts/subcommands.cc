@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "launcher/hosts/host_list.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/record_json.h"
 #include "launcher/targets.h"
@@ -66,6 +67,7 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"mariadb"},
     {"redis"},
     {"serve", OnHosts::kOffline},  // its form for hosts ignores the directory
+    {"runner", OnHosts::kOffline},
     {"sqlite"},
     {"page"},
     {"verify"},
@@ -135,6 +137,9 @@ std::optional<std::string> SystemdCommand(const launcher::ClusterDir& dir, const
   if (target == launcher::kCompute)
     return absl::StrCat("on each host: ", command, " hexad-compute");
   if (IsLocalProcess(dir, target)) return std::nullopt;
+  if (target == launcher::kRunner || target == launcher::kRunnerAlias) {
+    return absl::StrCat("on each host: ", command, " hexad-runner");
+  }
   const std::string volume = launcher::CheckVolumeName(target).ok() ? target : "VOLUME";
   return absl::StrCat("for a server, on its host: ", command, " hexad-server@", volume);
 }

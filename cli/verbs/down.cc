@@ -11,6 +11,7 @@
 #include "control/admin_client.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/servers.h"
 #include "launcher/targets.h"
@@ -48,6 +49,8 @@ absl::Status StopEverything(launcher::Launcher& launcher) {
     (node ? nodes : writers).push_back(name);
   }
   if (absl::Status stopped = launcher.Stop(writers); !stopped.ok()) return stopped;
+  // A backup stores the writers' last commits.
+  if (absl::Status stopped = launcher.Stop({launcher::kRunner}); !stopped.ok()) return stopped;
   if (absl::Status stopped = launcher.Stop(nodes); !stopped.ok()) return stopped;
   if (absl::Status stopped = launcher.Stop({launcher::kRelay}); !stopped.ok()) return stopped;
   return launcher.StopStrays();
@@ -62,7 +65,7 @@ void ShowPlan(const Session& session, const launcher::Launcher& launcher, bool w
   launcher::ProcessNames names = launcher::MountNames(launcher.dir());
   for (const std::string& name : launcher::AllProcesses(launcher.record())) names.push_back(name);
   for (const std::string& name : launcher::SupervisorNames(launcher.dir())) names.push_back(name);
-  names.push_back(launcher::kRelay);
+  names.insert(names.end(), {launcher::kRunner, launcher::kRelay});
   nlohmann::ordered_json would_stop = nlohmann::ordered_json::array();
   for (const std::string& name : names) {
     if (launcher.StateOf(name) == launcher::ProcessState::kDown) continue;

@@ -32,7 +32,7 @@ std::vector<HelpGroup> HelpGroups() {
       {"Run databases",
        {"hexad postgres", "hexad postgres shop --port 5433 -- -c shared_buffers=256MB",
         "hexad postgres shop --stop", "hexad mariadb wiki --port 3307", "hexad redis cache",
-        "hexad serve shop", "hexad sql \"select 1\"",
+        "hexad serve shop", "hexad runner", "hexad sql \"select 1\"",
         "hexad sql main --at -30s -c \"select count(*) from orders\"",
         "hexad sqlite main --at -30s"}},
       {"Work with volumes and files",

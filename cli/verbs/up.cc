@@ -18,6 +18,7 @@
 #include "control/status/picture.h"
 #include "control/status/slack.h"
 #include "launcher/bring_up.h"
+#include "launcher/jobs/job_cluster.h"
 #include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
@@ -145,6 +146,10 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
     // Some of what was down may run now.
     if (const auto halfway = session.OpenCluster(); halfway.ok()) NoteFaults(session, *halfway);
     return launcher.status();
+  }
+  if (absl::Status runs = launcher::StartRunnerIfNeeded(*launcher); !runs.ok()) {
+    if (absl::IsCancelled(runs)) return runs;
+    launcher->Add(std::move(runs));
   }
   const auto servers = launcher::StartServers(*launcher);
   if (!servers.ok()) {

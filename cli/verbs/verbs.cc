@@ -1,6 +1,7 @@
 #include "cli/verbs/verbs.h"
 
 #include "cli/hosts/commands.h"
+#include "cli/jobs/runner_command.h"
 
 namespace hexad::cli {
 
@@ -26,6 +27,7 @@ void AddAllVerbs(CLI::App& app, Session& session) {
   AddClone(app, session);
   AddHistory(app, session);
   AddServers(app, session);
+  AddRunner(app, session);
   AddSql(app, session);
   AddSqlite(app, session);
   AddPage(app, session);

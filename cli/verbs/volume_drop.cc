@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
+#include "cli/jobs/runner_command.h"
 #include "control/repair/orphans.h"
 #include "control/status/picture.h"
 #include "launcher/look.h"
@@ -52,7 +53,7 @@ absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
   if (!writer.empty()) {
     std::cout << writer << " writes to it, so it would be refused without --force\n";
   }
-  return absl::OkStatus();
+  return cluster.jobs.all.empty() ? absl::OkStatus() : StopJobsOf(session, name, /*dry_run=*/true);
 }
 
 // The process of this folder that writes to the volume, even if it is paused and nobody hears it.
@@ -108,7 +109,7 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   }
   if (session.json) session.Print({{"dropped", options.name}});
   session.Say(absl::StrCat("volume ", options.name, " dropped"));
-  return absl::OkStatus();
+  return StopJobsOf(session, options.name, /*dry_run=*/false);
 }
 
 absl::Status RunDropTimeline(const Session& session, const DropOptions& options) {

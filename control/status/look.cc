@@ -392,6 +392,7 @@ ClusterPicture Look(const Cluster& cluster, const LookOptions& options) {
     AddServerOnHosts(answers.servers.at(volume.name), CandidatesOf(picture.callers, volume.name),
                      volume);
   }
+  picture.jobs = answers.jobs;
   MarkSlowNodes(said, std::move(times), picture);
   repairs.AddHealth(picture);
   picture.unhealthy = ListUnhealthyCopies(picture);

@@ -1,8 +1,10 @@
 #include "control/status/node_answers.h"
 
+#include <algorithm>
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "control/jobs/job_registers.h"
 #include "control/node_clocks.h"
 #include "control/status/described_calls.h"
 #include "proto/repair_codec.h"
@@ -46,12 +48,23 @@ std::map<NodeId, quorum::DiskReport> ReportsOf(const Supervisor* supervisor,
   return reports;
 }
 
+JobsPicture ListJobs(const std::shared_ptr<DescribedCalls>& calls,
+                     const AdminClient::Descriptions& said) {
+  const auto may_have_jobs = [](const auto& node) { return node.ok() && node->level() >= 2; };
+  if (std::ranges::none_of(said, may_have_jobs)) return {};
+  auto jobs = JobRegisters(calls).List();
+  if (!jobs.ok()) return {.error = std::string(jobs.status().message())};
+  std::erase_if(*jobs, [](const JobStatus& job) { return absl::IsNotFound(job.spec.status()); });
+  return {.all = *std::move(jobs), .read_at = calls->WallClock()};
+}
+
 absl::Status SurveyHealth(const Cluster& cluster, const std::vector<NodePicture>& nodes,
                           NodeAnswers& answers) {
   answers.survey = {};
   answers.deleted.clear();
   answers.servers.clear();
   answers.servers_error.clear();
+  answers.jobs = {};
   answers.errors.clear();
   const ClusterSpec& spec = cluster.spec();
   if (!spec.formed) return absl::OkStatus();
@@ -84,6 +97,7 @@ absl::Status SurveyHealth(const Cluster& cluster, const std::vector<NodePicture>
   const auto calls = std::make_shared<DescribedCalls>(
       answers.channels, std::move(all), std::move(reports), MedianOf(std::move(clocks)));
   answers.survey = compute::Repairer(calls, options).Look();
+  answers.jobs = ListJobs(calls, answers.said);
   if (cluster.supervisor() != nullptr) return absl::OkStatus();  // it has copies of the registers
   auto servers = ListServerSpecs(calls, Duration::Seconds(2));
   if (servers.ok()) {

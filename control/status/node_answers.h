@@ -34,6 +34,7 @@ struct NodeAnswers {
   std::map<std::string, ServerSpec> servers;  // by volume; only without a supervisor
   std::string servers_error;                  // why `servers` is unknown
   std::vector<std::string> errors;            // why the survey is incomplete
+  JobsPicture jobs;
 
   std::vector<std::pair<uint64_t, NodeState>> processes;  // with Supervisor::InstanceOf
   std::chrono::steady_clock::time_point described_at;

@@ -20,6 +20,7 @@
 #include "control/base/injected_faults.h"
 #include "control/base/processes.h"
 #include "control/cluster_spec.h"
+#include "control/jobs/job.h"
 #include "proto/caller.h"
 #include "quorum/base/disk_space.h"
 #include "quorum/sets/membership.h"
@@ -220,6 +221,7 @@ struct VolumePicture {
   std::vector<PgPicture> pgs = {};
   bool vanished = false;                    // no responding node stores one of its PGs
   std::optional<proto::Caller> mount = {};  // its writer, if that is a mount that responds
+  std::string role = {};  // mirror, demoted or restoring; empty: a primary, or not known
 };
 
 // One timeline on one responding node, over all PGs in which it is not healthy.
@@ -263,6 +265,14 @@ struct ComputePicture {
   std::string role;  // writer, standby, silent, paused, down
 };
 
+struct JobsPicture {
+  std::vector<JobStatus> all = {};
+  CommitTime read_at = {};                  // by the cluster's clock
+  std::string error = {};                   // why they could not be read
+  std::optional<ProcessState> runner = {};  // of a local cluster
+  int runner_pid = 0;
+};
+
 struct ClusterPicture {
   std::vector<NodePicture> nodes;
   std::vector<VolumePicture> volumes;
@@ -286,6 +296,7 @@ struct ClusterPicture {
   std::vector<UnhealthyCopy> unhealthy = {};
   std::vector<proto::Caller> callers = {};
   std::map<uint64_t, SpaceUsage> usage = {};  // by timeline
+  JobsPicture jobs = {};
 
   std::vector<std::string> UpNodes() const;
 };

@@ -76,6 +76,7 @@ std::string UnitOfFile(const std::string& path) {
 std::set<std::string> Manifest::Units() const {
   std::set<std::string> units;
   for (const auto& [path, checksum] : checksums) units.insert(UnitOfFile(path));
+  if (checksums.contains("env/server")) units.insert("hexad-runner");  // it shares that file
   units.erase("");
   return units;
 }

@@ -174,7 +174,9 @@ JoinResult PlanJoin(const Bundle& bundle, const std::optional<Manifest>& before,
     if (now.ok()) result.to_restart.insert(UnitOfFile(path));
     if (!now.ok() || path != "env/server") continue;
     for (const std::string& unit : result.units) {
-      if (unit.starts_with("hexad-server@")) result.to_restart.insert(unit);
+      if (unit.starts_with("hexad-server@") || unit == "hexad-runner") {
+        result.to_restart.insert(unit);
+      }
     }
   }
   result.to_restart.erase("");

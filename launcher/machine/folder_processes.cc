@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/runner_name.h"
 
 namespace hexad::launcher {
 namespace {
@@ -50,6 +51,7 @@ std::optional<std::string> SupervisorNameIn(const std::vector<std::string>& argu
       positional.push_back(word);
     }
   }
+  if (positional == std::vector<std::string>{kRunnerAlias}) return kRunner;
   if (positional.size() != 2 || positional[0] != "serve") return std::nullopt;
   return SupervisorName(positional[1], candidate);
 }
@@ -68,6 +70,19 @@ std::optional<std::string> NameOf(const std::vector<std::string>& arguments) {
   if (arguments.size() > 2 && arguments[1] == "--failed") return "failed mount of " + arguments[2];
   const std::string at = value("--at");
   return at.empty() ? value("--volume") : absl::StrCat(value("--volume"), "@", at);
+}
+
+// A supervisor or a runner also opens the directories of its mirrors' peers.
+bool ServesAnotherFolder(pid_t pid, const std::vector<std::string>& arguments,
+                         const std::string& folder) {
+  if (fs::path(arguments.front()).filename() != "hexad") return false;
+  std::string own = kDefaultFolder;
+  for (size_t i = 1; i < arguments.size(); ++i) {
+    if (arguments[i - 1] == "--dir") own = arguments[i];
+    if (arguments[i].starts_with("--dir=")) own = arguments[i].substr(arguments[i].find('=') + 1);
+  }
+  own = fs::path(Proc(pid)) / "cwd" / own;
+  return !IsSameFolder(own, folder) && WorksIn(pid, own);
 }
 
 }  // namespace
@@ -118,8 +133,9 @@ std::vector<FolderProcess> ProcessesIn(const std::string& folder) {
        all.increment(error)) {
     pid_t pid = 0;
     if (!absl::SimpleAtoi(all->path().filename().string(), &pid)) continue;
-    const auto name = NameOf(ArgumentsOf(pid));
-    if (!name || !WorksIn(pid, folder)) continue;
+    const std::vector<std::string> arguments = ArgumentsOf(pid);
+    const auto name = NameOf(arguments);
+    if (!name || !WorksIn(pid, folder) || ServesAnotherFolder(pid, arguments, folder)) continue;
     if (const auto process = Inspect(pid)) found.push_back({*name, process->identity});
   }
   return found;

@@ -30,7 +30,7 @@ absl::Status CheckHostWritersStopped(const LocalCluster& local) {
     }
   }
   if (running.empty()) return absl::OkStatus();
-  std::string units = "hexad-compute";
+  std::string units = "hexad-compute hexad-runner";
   for (const HostedServer& server : local.record().deployment.servers) {
     absl::StrAppend(&units, " hexad-server@", server.volume);
   }

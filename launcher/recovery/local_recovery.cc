@@ -14,6 +14,7 @@
 #include "control/recovery/recovery.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
 #include "launcher/recovery/hosts_guard.h"
@@ -42,7 +43,9 @@ absl::StatusOr<std::optional<control::Plan>> ReadPlanFile(const std::string& fil
 absl::Status StopWriters(Launcher& launcher) {
   if (launcher.record().on_hosts()) return CheckHostWritersStopped(launcher);
   if (absl::Status healed = HealFaults(launcher); !healed.ok()) return healed;
-  for (const std::string& name : SupervisorNames(launcher.dir())) {
+  ProcessNames restarted = SupervisorNames(launcher.dir());
+  restarted.emplace_back(kRunner);
+  for (const std::string& name : restarted) {
     absl::Status killed = DisableRestart(launcher.dir(), name);
     if (killed.ok()) killed = launcher.Kill({name});
     if (!killed.ok() && !absl::IsNotFound(killed)) return killed;

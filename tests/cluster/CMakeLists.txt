@@ -110,7 +110,7 @@ hexad_runs_alone(cluster.tour_test)
 
 # healing/copies_test.py is cluster.healing.copies_test. All use healing/harness.py, and alternate between the two sides.
 set(sides left right)
-foreach(group healing monitoring mounts servers upgrades)
+foreach(group healing jobs monitoring mounts servers upgrades)
   file(GLOB scripts CONFIGURE_DEPENDS ${group}/*_test.py)
   foreach(script ${scripts})
     get_filename_component(stem ${script} NAME_WE)

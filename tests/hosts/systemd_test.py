@@ -4,6 +4,8 @@
 With WORDs, it runs only the cases whose names contain one. NEXT_PACKAGE comes from tests/release/package-next.
 """
 import json
+import re
+import shutil
 import sys
 
 import lab
@@ -18,7 +20,7 @@ class Systemd(DeploymentTest):
         """Changes when a unit restarts."""
         ids = {word for host in self.cluster.hosts.values()
                for word in host.systemctl("show", "--property=InvocationID", "--value", "hexad-*").split()}
-        self.assertEqual(len(ids), 12)
+        self.assertEqual(len(ids), 15)
         return ids
 
     def test_first_commands_of_the_guide(self):
@@ -99,6 +101,35 @@ class Systemd(DeploymentTest):
             self.cluster.hexad("backtrack", "postgres", "--to", target)
         self.assertEqual(self.cluster.psql(f"select count(*) from commits where id = {self.load.undone}"), "0")
 
+    def test_backup_moves_to_another_host(self):
+        """The hosts share no directory, so the test copies the archive to them."""
+        cluster, archive = self.cluster, "/var/backups/hexad/archive"
+
+        def await_runner(host):
+            expected = [{"runner": host.name, "state": "running", "gaps": 0, "verified": True}]
+            lab.wait_for(f"the backup to run on {host.name}", lambda: expected == [
+                {"verified": bool(job["verified_us"]), **{key: job[key] for key in ("runner", "state", "gaps")}}
+                for job in cluster.status().get("jobs") or []], 1)
+
+        def copy_archive(source, host):
+            shutil.copytree(source.path(archive), host.path(archive), dirs_exist_ok=True)
+            host.systemctl("restart", "hexad-runner")  # ReadWritePaths needs the directory at the start
+
+        cluster.admin.run("mkdir", "-p", archive)
+        cluster.admin.attempt("hexad", "backup", "start", "postgres", archive, "--key-file", "key", "--dir", "prod")
+        printed = cluster.admin.attempt("hexad", "doctor", "--dir", "prod").stdout
+        command = re.search(r"ssh root@\S+ (install .*)", printed)[1]
+        first, second = list(cluster.hosts.values())[:2]
+        copy_archive(cluster.admin, first)
+        cluster.admin.run("sh", "-c", f"ssh root@{first.name} {command}")
+        await_runner(first)
+        first.systemctl("stop", "hexad-runner")
+        copy_archive(first, second)
+        cluster.admin.run("sh", "-c", f"ssh root@{second.name} {command}")
+        await_runner(second)
+        first.systemctl("start", "hexad-runner")
+        cluster.hexad("backup", "stop", "postgres")
+
     def test_renewal_restarts_nothing(self):
         before = self.processes(), self.cluster.server_started()
         self.check_renewal(lambda: self.cluster.follow_guide("Renew certificates"))
@@ -162,14 +193,14 @@ class Systemd(DeploymentTest):
         self.assertEqual(cluster.server_started(), started)
         self.assertIn("hexad upgrade", cluster.hexad("upgrade", "--finish", code=REFUSED))
         self.roll_out(new, [primary])
-        self.check_release(new, level=1)
+        self.check_release(new, level=2)
 
         self.roll_out(old, self.primary_last())
-        self.check_release(old, level=1)
+        self.check_release(old, level=2)
 
         self.roll_out(new, self.primary_last())
         cluster.hexad("upgrade", "--finish")
-        self.check_release(new, level=2)
+        self.check_release(new, level=3)
         self.roll_out(new, self.primary_last())
 
 

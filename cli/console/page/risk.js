@@ -66,6 +66,9 @@ drawOn(['state'], () => {
   showTable(state.can_lose?.if ?? []);
   const slow = state.nodes.filter(node => node.slow).map(node => `${node.slow.text}.`);
   setText(byId('repair'), [...slow, repairText(state), state.repair?.text.replace(/ s\b/g, '\xa0s')].filter(Boolean).join(' '));
+  byId('jobs').hidden = !state.jobs?.text;
+  setText(byId('jobs'), state.jobs?.text ?? '');
+  setClass(byId('jobs'), 'bad', state.jobs?.bad);
   const filling = state.nodes.filter(node => node.refill);
   const left = filling.reduce((sum, node) => sum + node.refill.left, 0);
   const all = filling.reduce((sum, node) => sum + node.refill.records, 0);

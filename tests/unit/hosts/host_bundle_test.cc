@@ -112,7 +112,7 @@ TEST_F(InitAndJoin, InstallsEachRolesCertificateWithItsModes) {
   umask(before);
   ASSERT_TRUE(joined.ok()) << joined.status();
   EXPECT_THAT(joined->units, ElementsAre("hexad-compute", "hexad-node@n3", "hexad-node@n4",
-                                         "hexad-server@postgres"));
+                                         "hexad-runner", "hexad-server@postgres"));
   for (const std::string role : {"node", "compute", "writer"}) {
     EXPECT_EQ(proto::tls::NameOf(proto::tls::ReadIdentity(Path("etc/hexad/" + role)).value().role),
               role);

@@ -1,0 +1,140 @@
+#include "control/jobs/job_registers.h"
+
+#include <algorithm>
+#include <map>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "compute/io/register_client.h"
+#include "control/jobs/job_codec.h"
+#include "quorum/base/check.h"
+#include "quorum/sets/membership.h"
+
+namespace hexad::control {
+namespace {
+
+constexpr Duration kJobRegisterTimeout = Duration::Seconds(3);
+constexpr char kJobPrefix[] = "job/";
+
+std::string SpecKey(const JobId& id) {
+  return absl::StrCat(kJobPrefix, NameOf(id.kind), "/", id.volume);
+}
+
+std::string ReportKey(const JobId& id) { return SpecKey(id) + "/report"; }
+
+std::optional<JobId> JobOfKey(const std::string& key) {
+  const std::vector<std::string> parts = absl::StrSplit(key, '/');
+  if (parts.size() < 3 || !quorum::CheckVolumeName(parts[2]).ok()) return std::nullopt;
+  for (const JobKind kind : {JobKind::kBackup, JobKind::kMirror}) {
+    JobId id{kind, parts[2]};
+    if (key == SpecKey(id) || key == ReportKey(id)) return id;
+  }
+  return std::nullopt;
+}
+
+absl::Status NoSuchJob(const JobId& id) {
+  return absl::NotFoundError(absl::StrCat("volume ", id.volume, " has no ", NameOf(id.kind)));
+}
+
+// A damaged report counts as none, so a runner replaces it.
+std::optional<JobReport> ReportIn(const std::string& value) {
+  if (value.empty()) return std::nullopt;
+  auto report = DecodeJobReport(value);
+  return report.ok() ? std::optional(*std::move(report)) : std::nullopt;
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<JobStatus>> JobRegisters::ListFrom(const std::string& prefix,
+                                                              Duration timeout) const {
+  const auto values = compute::RegisterClient(nodes_).ReadAll(prefix, timeout);
+  if (!values.ok()) return values.status();
+  std::map<JobId, JobStatus> by_id;
+  for (const auto& [key, value] : *values) {
+    const std::optional<JobId> id = JobOfKey(key);
+    if (!id.has_value()) continue;
+    JobStatus& job = by_id.try_emplace(*id, JobStatus{*id, NoSuchJob(*id)}).first->second;
+    if (key == SpecKey(*id)) {
+      job.spec = DecodeJobSpec(*id, value);
+    } else {
+      job.report = ReportIn(value);
+    }
+  }
+  std::vector<JobStatus> jobs;
+  jobs.reserve(by_id.size());
+  for (auto& [id, job] : by_id) jobs.push_back(std::move(job));
+  return jobs;
+}
+
+absl::StatusOr<std::vector<JobStatus>> JobRegisters::List(Duration timeout) const {
+  return ListFrom(kJobPrefix, timeout);
+}
+
+absl::StatusOr<JobStatus> JobRegisters::Look(const JobId& id) const {
+  const auto jobs = ListFrom(SpecKey(id), kJobRegisterTimeout);
+  if (!jobs.ok()) return jobs.status();
+  const auto found = std::ranges::find(*jobs, id, &JobStatus::id);
+  return found != jobs->end() ? *found : JobStatus{id, NoSuchJob(id)};
+}
+
+absl::StatusOr<JobSpec> JobRegisters::Read(const JobId& id) const {
+  const auto value = compute::RegisterClient(nodes_).Read(SpecKey(id), kJobRegisterTimeout);
+  if (!value.ok()) return value.status();
+  if (value->empty()) return NoSuchJob(id);
+  return DecodeJobSpec(id, *value);
+}
+
+absl::StatusOr<JobSpec> JobRegisters::Write(JobSpec spec) const {
+  if (absl::Status named = quorum::CheckVolumeName(spec.volume); !named.ok()) return named;
+  spec.revision = nodes_->Random() | 1;
+  const std::string value = EncodeJobSpec(spec);
+  const auto decoded = DecodeJobSpec(spec.id(), value);
+  if (!decoded.ok() || *decoded != spec) {
+    const std::string why(decoded.ok() ? "a path is not UTF-8" : decoded.status().message());
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot register the ", spec.id().text(), " (", why, ")"));
+  }
+  const auto written = compute::RegisterClient(nodes_).Change(
+      SpecKey(spec.id()), kJobRegisterTimeout, [&value](const std::string&) { return value; });
+  if (!written.ok()) return written.status();
+  return spec;
+}
+
+absl::Status JobRegisters::Remove(const JobId& id) const {
+  const auto clear = [](const std::string&) { return std::string(); };
+  return compute::RegisterClient(nodes_).Change(SpecKey(id), kJobRegisterTimeout, clear).status();
+}
+
+absl::StatusOr<std::string> JobRegisters::ReplaceSeries(const JobSpec& spec,
+                                                        const std::string& series) const {
+  INVARIANT(spec.backup() != nullptr);
+  const JobId id = spec.id();
+  const auto replace = [&](const std::string& current) -> absl::StatusOr<std::string> {
+    auto known = DecodeJobSpec(id, current);
+    if (!known.ok() || known->revision != spec.revision) {
+      return absl::AbortedError(absl::StrCat("the ", id.text(), " was changed or stopped"));
+    }
+    std::string& registered = std::get<BackupSpec>(known->work).series;
+    if (registered == spec.backup()->series) registered = series;
+    return EncodeJobSpec(*known);
+  };
+  const auto value =
+      compute::RegisterClient(nodes_).Change(SpecKey(id), kJobRegisterTimeout, replace);
+  const auto replaced = value.ok() ? DecodeJobSpec(id, *value) : value.status();
+  if (!replaced.ok()) return replaced.status();
+  return replaced->backup()->series;
+}
+
+absl::Status JobRegisters::Report(const JobId& id, const std::optional<JobReport>& report,
+                                  const MayReplace& may) const {
+  const std::string value = report.has_value() ? EncodeJobReport(*report) : "";
+  const auto replace = [&](const std::string& current) -> absl::StatusOr<std::string> {
+    if (current == value || may(ReportIn(current))) return value;
+    return absl::AbortedError("another runner has the " + id.text());
+  };
+  return compute::RegisterClient(nodes_)
+      .Change(ReportKey(id), kJobRegisterTimeout, replace)
+      .status();
+}
+
+}  // namespace hexad::control

@@ -1,0 +1,110 @@
+#include "launcher/jobs/host_files.h"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::launcher {
+namespace {
+
+struct HostFile {
+  std::string from;
+  std::string to;  // relative to the hosts' directory
+};
+
+// Of a directory, this is the administrator's own certificate, which no host should get.
+bool IsAdminDirectory(const control::Peer& peer) { return peer.tls_dir == peer.path + "/admin"; }
+
+std::string PeerCertificateDirectory(const control::JobSpec& spec, const control::Peer& peer) {
+  return IsAdminDirectory(peer) ? absl::StrCat(peer.path, "/clients/mirror-", spec.volume)
+                                : peer.tls_dir;
+}
+
+std::vector<HostFile> HostFilesOf(const control::JobSpec& spec) {
+  std::vector<HostFile> files;
+  if (const control::BackupSpec* backup = spec.backup()) {
+    const backup::ArchiveLocation& at = backup->location;
+    const std::string to = absl::StrCat("backup-", spec.volume, "/");
+    files.push_back({at.key_file, to + "key"});
+    if (at.is_s3()) {
+      files.push_back({at.credentials_file.empty() ? "CREDENTIALS_FILE" : at.credentials_file,
+                       to + "credentials"});
+    }
+    if (!at.ca_bundle.empty()) files.push_back({at.ca_bundle, to + "ca.crt"});
+    return files;
+  }
+  for (const control::Peer& peer : spec.mirror()->peers) {
+    const std::string to = absl::StrCat("peer-", peer.label, "/");
+    std::error_code error;
+    const bool is_directory = std::filesystem::is_directory(peer.path, error);
+    files.push_back({peer.path + (is_directory ? "/topology.toml" : ""), to + "topology.toml"});
+    if (peer.tls_dir.empty()) continue;
+    for (const char* name : {"ca.crt", "tls.crt", "tls.key"}) {
+      files.push_back({absl::StrCat(PeerCertificateDirectory(spec, peer), "/", name), to + name});
+    }
+  }
+  return files;
+}
+
+}  // namespace
+
+control::JobSpec WithHostFiles(control::JobSpec spec, const std::string& directory) {
+  if (auto* backup = std::get_if<control::BackupSpec>(&spec.work)) {
+    backup::ArchiveLocation& at = backup->location;
+    const std::string own = absl::StrCat(directory, "/backup-", spec.volume);
+    at.key_file = own + "/key";
+    at.credentials_file = at.is_s3() ? own + "/credentials" : "";
+    if (!at.ca_bundle.empty()) at.ca_bundle = own + "/ca.crt";
+    return spec;
+  }
+  for (control::Peer& peer : std::get<control::MirrorSpec>(spec.work).peers) {
+    const std::string own = absl::StrCat(directory, "/peer-", peer.label);
+    peer.path = own + "/topology.toml";
+    if (!peer.tls_dir.empty()) peer.tls_dir = own;
+  }
+  return spec;
+}
+
+absl::Status CheckHostFiles(const control::JobSpec& spec, const std::string& directory) {
+  const auto check = [](const std::string& path, int mode, const char* verb) {
+    if (access(path.c_str(), mode) == 0) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat("it cannot ", verb, " ", path, ": ", std::strerror(errno)));
+  };
+  absl::Status status;
+  for (const HostFile& file : HostFilesOf(spec)) {
+    status.Update(check(absl::StrCat(directory, "/", file.to), R_OK, "read"));
+  }
+  if (spec.backup() != nullptr && !spec.backup()->location.is_s3()) {
+    status.Update(check(spec.backup()->location.url, W_OK, "write to"));
+  }
+  return status;
+}
+
+std::vector<std::string> CopyCommands(const control::JobSpec& spec,
+                                      const std::vector<std::string>& hosts) {
+  std::vector<std::string> commands;
+  if (const control::MirrorSpec* mirror = spec.mirror()) {
+    for (const control::Peer& peer : mirror->peers) {
+      if (!IsAdminDirectory(peer)) continue;
+      commands.push_back(Command({"cert", "writer", "mirror", "--out",
+                                  PeerCertificateDirectory(spec, peer), "--dir", peer.path}));
+    }
+  }
+  for (const std::string& host : hosts) {
+    for (const HostFile& file : HostFilesOf(spec)) {
+      commands.push_back(absl::StrCat("ssh ", Quoted("root@" + host),
+                                      " install -D -m 600 /dev/stdin ", kHostJobFiles, "/", file.to,
+                                      " < ", Quoted(file.from)));
+    }
+  }
+  return commands;
+}
+
+}  // namespace hexad::launcher

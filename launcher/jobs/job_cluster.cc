@@ -1,0 +1,320 @@
+#include "launcher/jobs/job_cluster.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <filesystem>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "compute/follow/grpc/grpc_site.h"
+#include "compute/io/clocks.h"
+#include "control/upgrade.h"
+#include "launcher/jobs/host_files.h"
+#include "launcher/machine/explain.h"
+#include "launcher/machine/runner_name.h"
+#include "launcher/starter.h"
+
+namespace hexad::launcher {
+namespace {
+
+namespace fs = std::filesystem;
+using control::JobId;
+using control::JobPhase;
+using control::JobReport;
+using control::JobSpec;
+using control::JobStatus;
+
+constexpr uint32_t kJobsLevel = 2;
+constexpr Duration kSiteTimeout = Duration::Seconds(5);
+constexpr control::Millis kJobLookEvery{50};
+constexpr control::Millis kTakeoverTimeout{20'000};
+constexpr control::Millis kFirstReportsTimeout{5'000};
+// After one host has said that it lacks a job's files, another that has them takes over sooner.
+constexpr control::Millis kOtherHostsTimeout{3'000};
+
+bool Exists(const fs::path& path) {
+  std::error_code error;
+  return fs::exists(path, error);
+}
+
+// The name of the directory or file, or of its parent if that says more.
+std::string LabelOf(const fs::path& path) {
+  const bool is_default = path.filename() == kDefaultFolder || path.filename() == "topology.toml";
+  std::string label =
+      absl::AsciiStrToLower((is_default ? path.parent_path() : path).stem().string());
+  std::ranges::replace_if(
+      label, [](unsigned char c) { return !absl::ascii_isalnum(c) && c != '_'; }, '-');
+  label = label.substr(std::min(label.find_first_not_of("-_"), label.size()), 40);
+  return label.empty() ? "peer" : label;
+}
+
+// A rename or a reboot keeps it, and a copy does not.
+absl::StatusOr<std::string> IdentityOfDirectory(const std::string& folder) {
+  struct statx found = {};
+  if (statx(AT_FDCWD, folder.c_str(), 0, STATX_INO | STATX_BTIME, &found) != 0) {
+    return absl::ErrnoToStatus(errno, "cannot examine " + folder);
+  }
+  if ((found.stx_mask & STATX_BTIME) == 0) found.stx_btime = {};
+  return absl::StrCat(found.stx_ino, "-", found.stx_btime.tv_sec, ".", found.stx_btime.tv_nsec);
+}
+
+// The dot keeps it apart from the volumes' own directories there.
+std::string SavedCredentialsPath(const ClusterDir& dir, const std::string& volume) {
+  return absl::StrCat(dir.secrets_folder(), "/", volume, ".s3");
+}
+
+absl::Status KeepCredentials(const ClusterDir& dir, JobSpec& spec) {
+  auto* backup = std::get_if<control::BackupSpec>(&spec.work);
+  if (backup == nullptr || !backup->location.is_s3()) return absl::OkStatus();
+  if (mkdir(dir.secrets_folder().c_str(), 0700) != 0 && errno != EEXIST) {
+    return absl::ErrnoToStatus(errno, "cannot create " + dir.secrets_folder());
+  }
+  auto saved = backup::SaveCredentials(backup->location, SavedCredentialsPath(dir, spec.volume));
+  if (!saved.ok()) return saved.status();
+  backup->location = *std::move(saved);
+  return absl::OkStatus();
+}
+
+bool IsHeld(const JobReport& report) {
+  return report.phase != JobPhase::kUnable && report.phase != JobPhase::kStopped;
+}
+
+}  // namespace
+
+JobCluster::JobCluster(std::optional<ClusterDir> dir, control::Cluster cluster, control::Peer peer,
+                       control::JobRegisters registers, LauncherOptions options)
+    : dir_(std::move(dir)),
+      cluster_(std::move(cluster)),
+      peer_(std::move(peer)),
+      registers_(std::move(registers)),
+      options_(std::move(options)) {}
+
+absl::StatusOr<JobCluster> JobCluster::Open(const std::string& path, const std::string& tls_dir,
+                                            LauncherOptions options) {
+  std::error_code error;
+  fs::path whole = fs::weakly_canonical(fs::absolute(path, error), error);
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot resolve " + path);
+  control::Peer peer{.tls_dir = tls_dir.empty() ? "" : fs::absolute(tls_dir, error).string()};
+  std::string shown = path;
+  // Only its directory knows whether a local cluster's addresses are its own.
+  if (whole.filename() == "topology.toml" && Exists(whole.parent_path() / "cluster.json") &&
+      tls_dir.empty()) {
+    shown = whole = whole.parent_path();
+  }
+  if (Exists(whole / "tls.crt") && Exists(whole / "topology.toml")) {
+    peer.tls_dir = whole;
+    shown = whole /= "topology.toml";
+  }
+  peer.path = whole;
+  peer.label = LabelOf(whole);
+
+  std::optional<ClusterDir> dir;
+  if (!fs::is_regular_file(whole, error)) {
+    auto opened = ClusterDir::Open(shown);
+    if (!opened.ok()) return opened.status();
+    if (absl::Status idle = opened->CheckNotRecovering(); !idle.ok()) return idle;
+    dir = *std::move(opened);
+    peer.tls_dir = dir->tls_dir().empty() ? "" : peer.path + "/admin";
+  }
+  auto cluster =
+      dir ? absl::StatusOr<control::Cluster>(LocalCluster(*dir, options).cluster())
+          : control::Cluster::Open(shown, {options.say, options.interrupted}, peer.tls_dir);
+  if (!cluster.ok()) return cluster.status();
+  auto nodes = cluster->ConnectNodes();
+  // The suggested command is for the cluster of --dir, which may be another one.
+  if (absl::IsUnavailable(nodes.status())) {
+    const Story story = StoryOf(nodes.status());
+    const bool is_named = story.why.empty();
+    return Failed(absl::StatusCode::kUnavailable,
+                  {is_named ? story.what : "cannot reach the storage nodes of " + shown, story.why,
+                   dir ? Command({"up", "--dir", shown}) : ""});
+  }
+  if (!nodes.ok()) return nodes.status();
+  absl::Status level = control::RequireLevel(*cluster, kJobsLevel, "a backup or a mirror");
+  if (!level.ok()) return level;
+  return JobCluster(std::move(dir), *std::move(cluster), std::move(peer),
+                    control::JobRegisters(*std::move(nodes)), std::move(options));
+}
+
+absl::StatusOr<JobCluster> JobCluster::Open(const control::Peer& peer, LauncherOptions options) {
+  auto opened = Open(peer.path, peer.tls_dir, std::move(options));
+  if (opened.ok()) opened->peer_.label = peer.label;
+  return opened;
+}
+
+absl::StatusOr<std::unique_ptr<follow::Site>> JobCluster::ConnectSite(std::stop_token stop) const {
+  return follow::ConnectSite(cluster_.spec().topology, kSiteTimeout, std::move(stop));
+}
+
+absl::Status JobCluster::CheckOwn(const JobSpec& spec) const {
+  if (!is_local() || spec.home.empty()) return absl::OkStatus();
+  const auto home = IdentityOfDirectory(dir_->folder());
+  if (!home.ok() || *home == spec.home) return home.status();
+  return Failed(
+      absl::StatusCode::kFailedPrecondition,
+      {absl::StrCat("the ", spec.id().text(), " was started in another directory"),
+       absl::StrCat(dir_->shown(), " is a copy, and must not touch the original's ",
+                    spec.backup() != nullptr ? "series" : "peers"),
+       "remove the job from the copy: " +
+           Command({NameOf(spec.id().kind), "stop", spec.volume, "--dir", dir_->shown()})});
+}
+
+absl::StatusOr<JobSpec> JobCluster::Read(const JobId& id) const {
+  auto spec = registers_.Read(id);
+  if (!spec.ok()) return spec;
+  if (absl::Status own = CheckOwn(*spec); !own.ok()) return own;
+  return spec;
+}
+
+absl::StatusOr<JobSpec> JobCluster::Register(JobSpec spec) const {
+  if (absl::Status own = CheckOwn(spec); !own.ok()) return own;
+  if (is_local()) {
+    auto home = IdentityOfDirectory(dir_->folder());
+    if (!home.ok()) return home.status();
+    spec.home = *std::move(home);
+    if (absl::Status made = MakeRunnerFolder(*dir_); !made.ok()) return made;
+  }
+  if (dir_) {
+    if (absl::Status kept = KeepCredentials(*dir_, spec); !kept.ok()) return kept;
+  }
+  return registers_.Write(std::move(spec));
+}
+
+absl::Status JobCluster::NotRunning(const JobStatus& job) const {
+  const JobReport* report = job.CurrentReport(compute::WallClockNow());
+  const bool is_unable = report != nullptr && report->phase == JobPhase::kUnable;
+  const std::string what = absl::StrCat("the ", job.id.text(), " is registered, but does not run");
+  if (is_local()) {
+    return Failed(absl::StatusCode::kUnavailable,
+                  {what, is_unable ? StoryOf(absl::UnknownError(report->error)).what : "",
+                   Command({"logs", kRunner, "--dir", dir_->shown()})});
+  }
+  std::vector<std::string> hosts;
+  if (dir_) {
+    for (const HostRecord& host : dir_->record().deployment.hosts) hosts.push_back(host.name);
+  }
+  if (hosts.empty()) hosts.emplace_back("HOST");
+  std::vector<std::string> steps = CopyCommands(*job.spec, hosts);
+  for (size_t i = 0; i < hosts.size() && !is_unable; ++i) {
+    steps.push_back(
+        absl::StrCat("ssh ", Quoted("root@" + hosts[i]), " systemctl enable --now hexad-runner"));
+  }
+  return Failed(
+      absl::StatusCode::kFailedPrecondition,
+      {what,
+       is_unable ? absl::StrCat(report->runner, ": ", report->error) : "no runner has taken it",
+       "it starts by itself once a host has its files:\n    " + absl::StrJoin(steps, "\n    ")});
+}
+
+absl::Status JobCluster::EnsureRunning(const JobId& id) const {
+  if (is_local()) {
+    if (absl::Status runs = StartRunner(LocalCluster(*dir_, options_)); !runs.ok()) return runs;
+  }
+  const control::Wait wait{"a runner to take the " + id.text(), 2 * kTakeoverTimeout,
+                           Command({"doctor"}), options_.interrupted};
+  return Await(id, wait, [](const JobReport&) { return true; }).status();
+}
+
+absl::StatusOr<JobReport> JobCluster::Await(const JobId& id, const control::Wait& wait,
+                                            const ReportTest& done) const {
+  using Clock = std::chrono::steady_clock;
+  JobReport result;
+  auto give_up_at = Clock::now() + kTakeoverTimeout;
+  const auto look = [&]() -> absl::StatusOr<bool> {
+    const auto job = registers_.Look(id);
+    if (!job.ok())
+      return absl::IsUnavailable(job.status()) ? absl::StatusOr<bool>(false) : job.status();
+    if (!job->spec.ok()) return job->spec.status();
+    const JobReport* report = job->CurrentReport(compute::WallClockNow());
+    if (report == nullptr || !IsHeld(*report)) {
+      if (report != nullptr && report->phase == JobPhase::kUnable) {
+        give_up_at = std::min(give_up_at, Clock::now() + kOtherHostsTimeout);
+      }
+      return Clock::now() < give_up_at ? absl::StatusOr<bool>(false) : NotRunning(*job);
+    }
+    if (report->phase == JobPhase::kEnded) {
+      return Failed(absl::StatusCode::kNotFound,
+                    {absl::StrCat("the ", id.text(), " has ended"), report->error, ""});
+    }
+    give_up_at = Clock::now() + kTakeoverTimeout;
+    result = *report;
+    return done(result);
+  };
+  const absl::Status waited = control::WaitUntil(wait, [&] {
+    absl::StatusOr<bool> is_done = look();
+    if (is_done.ok() && !*is_done) std::this_thread::sleep_for(kJobLookEvery);
+    return is_done;
+  });
+  if (!waited.ok()) return waited;
+  return result;
+}
+
+absl::Status JobCluster::Stop(const JobId& id) const {
+  absl::Status known = registers_.Read(id).status();
+  if (!known.ok() && !absl::IsDataLoss(known)) return known;
+  absl::Status status = registers_.Remove(id);
+  if (!status.ok()) return status;
+  const control::Wait wait{absl::StrCat("the ", id.text(), " to stop"), 2 * kTakeoverTimeout,
+                           Command({"doctor"}), options_.interrupted};
+  status = control::WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
+    const auto job = registers_.Look(id);
+    if (!job.ok()) return job.status();
+    if (!job->report.has_value() || job->spec.ok()) return true;  // or it was started again
+    const JobReport& report = *job->report;
+    const bool is_dead = is_local() && report.runner == control::kLocalRunner &&
+                         dir_->StateOf(kRunner) == ProcessState::kDown;
+    if (!is_dead && IsHeld(report) && report.IsFresh(compute::WallClockNow())) {
+      std::this_thread::sleep_for(kJobLookEvery);
+      return false;
+    }
+    const absl::Status removed =
+        registers_.Report(id, std::nullopt, [&](const auto& current) { return current == report; });
+    if (removed.ok() || absl::IsAborted(removed)) return removed.ok();
+    return removed;
+  });
+  return status;
+}
+
+absl::Status JobCluster::ForgetCredentials(const JobId& id) const {
+  if (!dir_ || id.kind != control::JobKind::kBackup) return absl::OkStatus();
+  const std::string credentials = SavedCredentialsPath(*dir_, id.volume);
+  std::error_code error;
+  fs::remove(credentials, error);
+  return absl::ErrnoToStatus(error.value(), "cannot delete " + credentials);
+}
+
+absl::Status StartRunnerIfNeeded(Launcher& local) {
+  if (!Exists(RunnerFolder(local.dir().folder())) || local.StateOf(kRunner) == ProcessState::kUp) {
+    return absl::OkStatus();
+  }
+  const auto nodes = local.cluster().ConnectNodes();
+  const auto list = [&nodes] {
+    return nodes.ok() ? control::JobRegisters(*nodes).List() : nodes.status();
+  };
+  auto jobs = list();
+  if (jobs.ok() && jobs->empty()) return absl::OkStatus();
+  // Without a quorum nobody can tell, and the runner waits for one.
+  if (absl::Status started = local.Start({kRunner}); !started.ok() || !jobs.ok()) return started;
+  const auto is_reported = [](const JobStatus& job) {
+    const JobReport* report = job.CurrentReport(compute::WallClockNow());
+    return !job.spec.ok() || (report != nullptr && report->phase != JobPhase::kStopped);
+  };
+  const auto all_reported = [&]() -> absl::StatusOr<bool> {
+    jobs = list();
+    return !jobs.ok() || std::ranges::all_of(*jobs, is_reported);
+  };
+  // The status that follows shows a job that takes longer.
+  const absl::Status waited = control::WaitUntil(
+      {"the runner", kFirstReportsTimeout, "", local.options().interrupted}, all_reported);
+  return absl::IsCancelled(waited) ? waited : absl::OkStatus();
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,17 @@
+// The process that runs a local cluster's backups and mirrors (launcher/runner/runner.h).
+#pragma once
+
+#include <string>
+
+namespace hexad::launcher {
+
+// No volume or node can have this name. Commands also take the alias, unless one of those has it.
+inline constexpr char kRunner[] = "job:runner";
+inline constexpr char kRunnerAlias[] = "runner";
+
+// Its lock and scratch files. It exists once the cluster has had a job.
+inline std::string RunnerFolder(const std::string& cluster_folder) {
+  return cluster_folder + "/jobs";
+}
+
+}  // namespace hexad::launcher
