@@ -224,6 +224,11 @@ absl::StatusOr<quorum::LogPosition> Replayer::OwnPosition() {
   return quorum::LogPosition{manifest_.timeline, last_, around->before->time, last_};
 }
 
+absl::Status Replayer::MarkFork() {
+  absl::Status status = Publish();
+  return status.ok() ? volume_->Backtrack(last_).status() : status;
+}
+
 absl::Status Replayer::BecomePrimary(uint64_t term) {
   absl::Status status = Publish();
   return status.ok() ? Store(Promoted(manifest_.replication, term)) : status;

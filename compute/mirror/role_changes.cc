@@ -207,6 +207,7 @@ absl::StatusOr<std::optional<quorum::LogPosition>> Promote(Site& local, const st
   if (!replayer.ok()) return replayer.status();
   const ReplicationState state = (*replayer)->manifest().replication;
   absl::Status status = CheckReadable(state, volume);
+  if (status.ok()) status = (*replayer)->MarkFork();
   if (status.ok()) status = (*replayer)->BecomePrimary(state.term + 1);
   if (!status.ok()) return status;
   return state.source;

@@ -170,6 +170,18 @@ create_data() {
   mv -T new data
 }
 
+# A primary and its mirrors are one family, and one database. Each has its own LSNs, so a file per
+# member keeps the last backtrack that the data has seen there.
+classify_timeline() {
+  if [ "$known_timeline" = "$family" ] || [ -f "mirror-$family-$known_timeline" ]; then
+    store "mirror-$family-$known_timeline" "$known_backtrack"
+    known_backtrack=0
+    [ ! -f "mirror-$family-$timeline" ] || read -r known_backtrack <"mirror-$family-$timeline"
+  else
+    cloned=true
+  fi
+}
+
 # Compares the mount's lineage with the one that the last start stored. Inode numbers are never reused,
 # so another number means that the user replaced data/.
 classify_data() {
@@ -178,7 +190,7 @@ classify_data() {
   if [ -f lineage ]; then
     read -r known_timeline known_backtrack known_inode <lineage
     [ "$known_inode" = "$inode" ] || imported=true
-    [ "$known_timeline" = "$timeline" ] || cloned=true
+    [ "$known_timeline" = "$timeline" ] || classify_timeline
   else
     known_backtrack=$last_backtrack
     if $just_backtracked; then known_backtrack=0; fi
@@ -226,7 +238,10 @@ apply_options() {
   fi
 }
 
-read -r timeline is_clone just_backtracked backtrack_lsns <"$recipe_dir/lineage"
+{
+  read -r timeline is_clone just_backtracked backtrack_lsns
+  read -r family || family=$timeline
+} <"$recipe_dir/lineage"
 last_backtrack=${backtrack_lsns##* }
 last_backtrack=${last_backtrack:-0}
 enter_volume
@@ -246,6 +261,7 @@ apply_options
 prepare
 [ "$backtracks" = 0 ] || leave_history
 store version "$version"
+[ "$family" = "$timeline" ] || store "mirror-$family-$timeline" "$last_backtrack"
 store lineage "$timeline $last_backtrack $inode"
 store volume "$volume"
 serve

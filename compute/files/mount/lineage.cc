@@ -27,7 +27,7 @@ std::optional<Lsn> CollectBacktracks(const quorum::Path& path, Lsn end, std::set
 
 }  // namespace
 
-std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl) {
+std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to) {
   const quorum::Path& path = history.path;
   std::set<uint64_t> lsns;
   for (const quorum::Branch& branch : history.branches) {
@@ -35,6 +35,7 @@ std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl) {
   }
   const std::optional<Lsn> unwritten = CollectBacktracks(path, vdl, lsns);
   if (unwritten.has_value()) lsns.insert(unwritten->value());
+  lsns.erase(lsns.begin(), lsns.upper_bound(replayed_to.value()));
   const bool is_clone = path.At(0).timeline != path.timeline();
   std::string line = absl::StrCat(path.timeline().value(), is_clone ? " true" : " false",
                                   unwritten.has_value() ? " true" : " false");
@@ -49,7 +50,9 @@ absl::Status WriteLineage(const Volume& volume, const std::string& path) {
         absl::StrCat("the history of volume ", status.name, " is unknown: ", status.reason));
   }
   std::ofstream file(path);
-  file << DescribeLineage(*status.history, status.vdl) << '\n';
+  const quorum::ReplicationState& state = status.manifest.replication;
+  file << DescribeLineage(*status.history, status.vdl, state.complete_from) << '\n';
+  if (state.family != TimelineId()) file << state.family.value() << '\n';
   file.close();
   if (file.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));
   return absl::OkStatus();

@@ -116,6 +116,17 @@ TEST_F(ServeScript, ACloneLeavesItsParentOnce) {
   EXPECT_EQ(Serve("2 true false"), "serve");
 }
 
+TEST_F(ServeScript, AMirrorIsNotACloneAndHasItsOwnBacktracks) {
+  Serve();
+  EXPECT_EQ(Serve("1 false true 900"), "backtracks=1 serve");
+  EXPECT_EQ(Serve("2 false false\n1"), "serve");
+  EXPECT_EQ(Serve("1 false false 900\n1"), "serve");
+  EXPECT_EQ(Serve("2 false true 50\n1"), "backtracks=1 serve");  // a promotion
+  EXPECT_EQ(Serve("3 false false\n1"), "serve");
+  EXPECT_EQ(Serve("2 false false 50\n1"), "serve");
+  EXPECT_EQ(Serve("4 true false"), "clone serve");
+}
+
 TEST_F(ServeScript, AnImportIsNotAClone) {
   Shell("mkdir -p fake/data/old");
   EXPECT_EQ(Serve(), "adopt serve");

@@ -57,6 +57,15 @@ TEST_F(Lineage, ListsAbandonedBacktracksThatWereWrittenTo) {
   EXPECT_EQ(Line(), "7 false true 200 500");
 }
 
+TEST_F(Lineage, OmitsTheBacktracksOfAReplayer) {
+  OpenAndWrite();
+  BacktrackTo(Lsn(120));
+  OpenAndWrite();
+  const Lsn replayed_to = vdl_;
+  BacktrackTo(vdl_);  // as a promotion does
+  EXPECT_EQ(DescribeLineage(history_, vdl_, replayed_to), "7 false true 400");
+}
+
 TEST_F(Lineage, ACloneOmitsItsParentsBacktracks) {
   OpenAndWrite();
   BacktrackTo(Lsn(120));
