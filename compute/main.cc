@@ -47,7 +47,8 @@ constexpr Duration kOpenCloneTimeout = Duration::Seconds(20);
 constexpr Duration kOpenForSqlTimeout = Duration::Seconds(10);
 constexpr int kMaxThreads = 64;
 constexpr long kLookEveryNanos = 200'000'000;
-constexpr std::chrono::seconds kSweepEvery{20};
+constexpr std::chrono::seconds kSweepTick{1};
+constexpr int kTicksPerSweep = 20;
 
 struct Flags {
   std::string id = "compute";
@@ -96,6 +97,16 @@ class ModeLog {
   std::map<std::string, std::string> modes_;
 };
 
+void CloseDemoted(OpenVolumes& volumes) {
+  for (const VolumeStatus& status : volumes.Describe()) {
+    if (status.mode != VolumeMode::kFenced) continue;
+    const absl::Status primary = volumes.CheckPrimary(status.name);
+    if (!primary.ok() && volumes.Close(status.name).ok()) {
+      spdlog::info("closed: {}", std::string(primary.message()));
+    }
+  }
+}
+
 // Clones whose creators died, and volumes that are open here and were dropped: looked for now and
 // then for as long as it lives.
 class Sweep {
@@ -106,9 +117,11 @@ class Sweep {
  private:
   void Run(OpenVolumes& volumes, const std::stop_token& stop) {
     std::unique_lock lock(mutex_);
-    while (!changed_.wait_for(lock, stop, kSweepEvery, [] { return false; })) {
+    for (int tick = 0; !changed_.wait_for(lock, stop, kSweepTick, [] { return false; });) {
       if (stop.stop_requested()) return;
-      if (volumes.is_standby()) continue;
+      CloseDemoted(volumes);
+      tick = (tick + 1) % kTicksPerSweep;
+      if (tick != 0 || volumes.is_standby()) continue;
       if (const int closed = volumes.CloseDropped(); closed > 0) {
         spdlog::info("{} volume(s) closed that were dropped", closed);
       }

@@ -87,7 +87,8 @@ void Tell(const VolumeStatus& status, v1::VolumeState* out) {
   out->set_pages_seen(status.pages_seen);
   if (status.history.has_value()) {
     v1::History* history = out->mutable_history();
-    history->set_retained_from(status.manifest.retained_from.value());
+    history->set_retained_from(
+        std::max(status.manifest.retained_from, status.manifest.replication.complete_from).value());
     history->set_retention_window_ms(status.manifest.retention.window_ms);
     history->set_retention_log_bytes(status.manifest.retention.log_bytes);
   }

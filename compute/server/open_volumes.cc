@@ -1,5 +1,7 @@
 #include "compute/server/open_volumes.h"
 
+#include <spdlog/spdlog.h>
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -157,6 +159,10 @@ void OpenVolumes::KeepOpening(const std::string& name, const std::shared_ptr<Ent
     }
     entry->trouble = volume.status();
     entry->failed = !IsWorthRetrying(volume.status(), entry->options, since);
+    // The compute goes on without it. Once it is a primary, a client's request opens it.
+    if (IsRoleError(entry->trouble) && !std::exchange(entry->asked, true)) {
+      spdlog::info("not opened: {}", std::string(entry->trouble.message()));
+    }
     changed_.SignalAll();
     if (entry->failed) return;
     const auto retry_at = std::chrono::steady_clock::now() + kRetryAfter;
@@ -322,7 +328,7 @@ std::vector<VolumeStatus> OpenVolumes::Describe() {
     const absl::MutexLock lock(&mutex_);
     for (const auto& [name, entry] : entries_) {
       open[name] = entry->volume;
-      if (entry->volume != nullptr) continue;
+      if (entry->volume != nullptr || IsRoleError(entry->trouble)) continue;
       VolumeStatus status;
       status.name = name;
       status.reason = std::string(entry->trouble.message());

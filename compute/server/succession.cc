@@ -65,11 +65,15 @@ Failover::Input Succession::Execute(const Failover::AskPeers&) {
 }
 
 Failover::Input Succession::Execute(const Failover::CheckVolume& check) {
-  return Failover::VolumeChecked{volumes_.CheckExists(check.volume)};
+  absl::Status usable = volumes_.CheckExists(check.volume);
+  if (usable.ok() && met_other_role_) usable = volumes_.CheckPrimary(check.volume.name);
+  return Failover::VolumeChecked{std::move(usable)};
 }
 
 Failover::Input Succession::Execute(const Failover::TakeOver& takeover) {
-  return Failover::TakeoverEnded{volumes_.TakeOver(takeover.volumes, stop_)};
+  absl::Status taken = volumes_.TakeOver(takeover.volumes, stop_);
+  met_other_role_ = IsRoleError(taken);
+  return Failover::TakeoverEnded{std::move(taken)};
 }
 
 Failover::Input Succession::Execute(const Failover::SampleVolumes&) {

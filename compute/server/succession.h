@@ -50,6 +50,7 @@ class Succession {
   // The rest belongs to the thread.
   std::function<void()> replaced_;
   PeerComputes peers_;
+  bool met_other_role_ = false;  // in the last takeover; only then is a role worth a round trip
   std::stop_token stop_;
   std::jthread thread_;
 };

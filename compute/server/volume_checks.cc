@@ -21,6 +21,10 @@ absl::Status AwaitLease(Volume& volume, Duration timeout) {
   return lease->Await(timeout);
 }
 
+bool IsRoleError(const absl::Status& status) {
+  return status.GetPayload(quorum::kVolumeRolePayload).has_value();
+}
+
 absl::StatusOr<std::shared_ptr<Volume>> VolumeChecks::Look(const std::string& name) {
   OpenOptions look;
   look.read_only = true;
@@ -44,6 +48,12 @@ absl::Status VolumeChecks::CheckExists(const std::string& name, TimelineId timel
   if (timeline == TimelineId()) return CheckHoldsNoFiles(name);
   if (entry->timeline == timeline) return absl::OkStatus();
   return absl::NotFoundError(absl::StrCat("volume ", name, " was dropped and made anew"));
+}
+
+absl::Status VolumeChecks::CheckPrimary(const std::string& name) {
+  const auto seen = Look(name);
+  if (!seen.ok()) return IsRoleError(seen.status()) ? seen.status() : absl::OkStatus();
+  return quorum::CheckWriter((*seen)->Status().manifest.replication, {}, name);
 }
 
 void VolumeChecks::NoteLeft(const std::string& name, EpochId epoch) {

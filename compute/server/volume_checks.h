@@ -17,6 +17,9 @@ inline constexpr Duration kLastWord = Duration::Seconds(4);
 // OK if no other writer has taken over, or if the volume is open read-only.
 absl::Status AwaitLease(Volume& volume, Duration timeout = Duration::Seconds(5));
 
+// The volume is a mirror, was demoted, or is being restored.
+bool IsRoleError(const absl::Status& status);
+
 // Thread-safe. All but NoteLeft wait for storage: call them without a lock.
 class VolumeChecks {
  public:
@@ -28,6 +31,8 @@ class VolumeChecks {
   // NOT_FOUND if the volume was dropped, even if another one has its name now. Without a timeline,
   // any volume of that name will do that holds no files.
   absl::Status CheckExists(const std::string& name, TimelineId timeline);
+  // Also OK if its role cannot be read now.
+  absl::Status CheckPrimary(const std::string& name);
 
   // This process has closed the volume; its segments may still call it heard.
   void NoteLeft(const std::string& name, EpochId epoch);

@@ -170,6 +170,10 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   command.Start(flags.folder);
   Ending ending = Serving(*events, *files, **mounted, command, !flags.command.empty()).Run(signals);
   files->Close();
+  // A server's supervisor finds that out itself, and waits for this process to exit.
+  if (ending.code == kFenced && flags.serves.empty() && !flags.open.leased) {
+    ending.status = ExplainFencing(*opened, ending.status);
+  }
   opened->volume->Close();
   return ending;
 }

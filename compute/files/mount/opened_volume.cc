@@ -149,6 +149,20 @@ void WriteEpoch(int file, EpochId epoch) {
   (void)!pwrite(file, text.data(), text.size(), 0);
 }
 
+absl::Status ExplainFencing(const OpenedVolume& opened, const absl::Status& ending) {
+  const VolumeStatus status = opened.volume->Status();
+  if (status.mode != VolumeMode::kFenced) return ending;
+  OpenOptions look;
+  look.read_only = true;
+  look.open_timeout = Duration::Seconds(1);
+  const auto seen = opened.cluster->Open(status.name, look);
+  if (!seen.ok()) return ending;
+  const absl::Status role =
+      quorum::CheckWriter((*seen)->Status().manifest.replication, {}, status.name);
+  if (role.ok()) return ending;
+  return absl::Status(ending.code(), absl::StrCat(ending.message(), "; ", role.message()));
+}
+
 absl::StatusOr<OpenedVolume> OpenForMount(const OpenSpec& spec) {
   OpenedVolume opened;
   if (!spec.at.has_value()) {

@@ -35,6 +35,9 @@ struct OpenedVolume {
 // A standby keeps trying while the volume or the nodes are unavailable: CANCELLED on a stop signal.
 absl::StatusOr<OpenedVolume> OpenForMount(const OpenSpec& spec);
 
+// Adds the volume's role to `ending`, if it is no longer the primary.
+absl::Status ExplainFencing(const OpenedVolume& opened, const absl::Status& ending);
+
 // Updates the epoch file, if there is one. A hint: without it the next mount waits for a moment.
 void WriteEpoch(int file, EpochId epoch);
 
