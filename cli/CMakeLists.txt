@@ -4,6 +4,11 @@ file(GLOB cli_sources CONFIGURE_DEPENDS *.cc verbs/*.cc verify/*.cc bench/*.cc d
 list(FILTER cli_sources EXCLUDE REGEX "/main\\.cc$")
 file(GLOB sweep_sources CONFIGURE_DEPENDS bench/sweep/*.cc)
 
+file(GLOB mirror_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} mirror/*.cc)
+list(JOIN mirror_sources " " mirror_group)
+list(TRANSFORM mirror_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
+list(APPEND cli_sources ${mirror_sources})
+
 # The files of a page as the library hexad_NAME_page, in namespace hexad::NAME.
 function(hexad_page name folder header)
   set(source ${CMAKE_CURRENT_BINARY_DIR}/${name}_page_files.cc)
@@ -29,7 +34,7 @@ hexad_page(sweep ${CMAKE_CURRENT_SOURCE_DIR}/bench/sweep/page cli/bench/sweep/pa
 hexad_library(hexad_cli SOURCES ${cli_sources} sqlite/file_server.cc sqlite/read_lease.cc ${sweep_sources}
               LINK hexad_hosts hexad_runner hexad_engines hexad_launcher_recovery hexad_launcher_repair hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11
                    PkgConfig::libpq civetweb::civetweb hexad_console_page hexad_sweep_page absl::str_format
-              APART "bench/deep_clone.cc bench/overwrites_bench.cc" bench/floor_rounds.cc bench/scrub_bench.cc
+              APART ${mirror_group} "bench/deep_clone.cc bench/overwrites_bench.cc" bench/floor_rounds.cc bench/scrub_bench.cc
                     bench/time_travel_bench.cc "jobs/job_text.cc jobs/runner_command.cc")
 
 # Loaded into programs that are not ours: of Hexad it has only what starts the other side, and it

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/past.h"
 #include "control/mount_flush.h"
+#include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/wait.h"
@@ -42,7 +43,11 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
   launcher::MountSpec spec;
   spec.volume = text.substr(0, at);
   if (absl::Status named = launcher::CheckVolumeName(spec.volume); !named.ok()) return named;
-  if (at == std::string::npos) return spec;
+  if (at == std::string::npos) {
+    absl::Status primary = control::CheckPrimary(launcher.cluster(), spec.volume);
+    if (!primary.ok()) return primary;
+    return spec;
+  }
   const std::string when = text.substr(at + 1);
   if (absl::EqualsIgnoreCase(when, "now")) {
     absl::Status flushed = FlushForSnapshot(launcher.cluster(), spec.volume);

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/target.h"
 #include "control/status/slack.h"
+#include "control/volume_role.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::cli {
@@ -136,6 +138,29 @@ void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster) 
     volume.retained_from = oldest.lsn();
     volume.retained_time_us = oldest.time_us();
     volume.retention_window_ms = view->state().history().retention_window_ms();
+  }
+}
+
+void FindRoles(launcher::Launcher& launcher, control::ClusterPicture& cluster) {
+  std::vector<control::VolumePicture*> unknown;
+  for (control::VolumePicture& volume : cluster.volumes) {
+    // An idle writer notices its demotion only after a moment.
+    const control::JobId job{control::JobKind::kMirror, volume.name};
+    if (volume.mode == "read-write" &&
+        std::ranges::count(cluster.jobs.all, job, &control::JobStatus::id) == 0) {
+      volume.role = NameOf(quorum::VolumeRole::kPrimary);
+    } else if (control::SlackOf(volume, cluster).can_read) {
+      unknown.push_back(&volume);
+    }
+  }
+  if (unknown.empty()) return;
+  const auto engine = launcher.cluster().ConnectEngine();
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  for (size_t i = 0; engine.ok() && i < unknown.size(); ++i) {
+    if (i >= kAlwaysInspected && std::chrono::steady_clock::now() >= deadline) return;
+    const auto state = control::ReadReplication(**engine, unknown[i]->name);
+    if (absl::IsUnavailable(state.status())) return;  // each further volume could take as long
+    if (state.ok()) unknown[i]->role = NameOf(state->role);
   }
 }
 

@@ -51,6 +51,9 @@ absl::StatusOr<v1::LocateAnswer> LocateLsn(control::VolumeView& view, uint64_t l
 // its time. For people: a volume that cannot be looked at for the moment stays without.
 void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster);
 
+// Fills in each volume's role, unless its nodes do not respond or there are very many volumes.
+void FindRoles(launcher::Launcher& launcher, control::ClusterPicture& cluster);
+
 // Now, in microseconds since 1970, by this machine's clock.
 int64_t NowMicros();
 

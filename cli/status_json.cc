@@ -206,6 +206,7 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture&
        volume.retained_time_us == 0 ? Json(nullptr) : Json(TimeText(volume.retained_time_us))},
       {"leases", leases},
       {"sql", TextOrNull(volume.sql)},
+      {"role", TextOrNull(volume.role)},
       {"writer", TextOrNull(volume.writer)},
       {"writer_pid", volume.writer_pid == 0 ? Json(nullptr) : Json(volume.writer_pid)},
       {"writer_metrics", TextOrNull(volume.writer_metrics)},

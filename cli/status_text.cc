@@ -135,6 +135,7 @@ std::string ServerStandbys(const control::ServerStatus& status) {
 }
 
 std::string WriterOf(const control::VolumePicture& volume) {
+  if (!volume.role.empty() && volume.role != "primary") return volume.role + ", takes no writes";
   if (!volume.server.empty()) {
     const control::ServerStatus& status = volume.server_status;
     if (status.state == "down" && status.stopped) return volume.server + " is stopped";
@@ -351,7 +352,9 @@ void PrintPast(const control::VolumePicture& volume, std::ostream& out) {
     v1::Commit oldest;
     oldest.set_lsn(volume.retained_from);
     oldest.set_time_us(volume.retained_time_us);
-    out << "  Can backtrack to " << CommitText(oldest) << ".";
+    const bool is_read_only = !volume.role.empty() && volume.role != "primary";
+    out << (is_read_only ? "  Can be read back to " : "  Can backtrack to ") << CommitText(oldest)
+        << ".";
     if (volume.retention_window_ms != 0 && volume.retained_from < volume.vdl) {
       const int64_t age_ms = (NowMicros() - volume.retained_time_us) / 1000;
       const int64_t left_ms = volume.retention_window_ms - age_ms;

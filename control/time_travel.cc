@@ -13,6 +13,7 @@
 #include "control/callers.h"
 #include "control/mount_client.h"
 #include "control/mount_flush.h"
+#include "control/volume_role.h"
 #include "control/volume_view.h"
 
 namespace hexad::control {
@@ -84,6 +85,12 @@ absl::Status RetainHere(const Cluster& cluster, const std::string& volume,
   compute::OpenOptions options;
   // Without a supervisor, nobody has checked for a writer that this would fence.
   options.automatic = cluster.supervisor() == nullptr;
+  const auto state = ReadReplication(**engine, volume);
+  if (!state.ok()) return state.status();
+  if (state->role == quorum::VolumeRole::kMirror || state->role == quorum::VolumeRole::kDemoted) {
+    options.claim = quorum::RoleClaim::Of(*state);
+    options.automatic = false;  // a replayer that is fenced opens the mirror again
+  }
   const auto opened = (*engine)->Open(volume, options);
   if (!opened.ok()) return opened.status();
   absl::Status set = (*opened)->SetRetention(retention);

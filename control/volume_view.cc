@@ -56,6 +56,10 @@ absl::StatusOr<VolumeView> VolumeView::Of(const Cluster& cluster, const std::str
   return view;
 }
 
+quorum::ReplicationState VolumeView::replication() const {
+  return volume_ == nullptr ? quorum::ReplicationState() : volume_->Status().manifest.replication;
+}
+
 absl::StatusOr<int64_t> VolumeView::ClockOffsetUs() {
   if (clock_offset_us_) return *clock_offset_us_;
   auto measured = control::ClockOffsetUs(cluster_);

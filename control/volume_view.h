@@ -33,6 +33,8 @@ class VolumeView {
                                        Duration patience = Duration::Seconds(10));
 
   const v1::VolumeState& state() const { return state_; }
+  // The default if the compute writes the volume.
+  quorum::ReplicationState replication() const;
   // ClockOffsetUs (node_clocks.h), measured at the first call.
   absl::StatusOr<int64_t> ClockOffsetUs();
   // The commits around a target. RETRY if the segments do not say in time.

@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "control/volume_role.h"
 #include "launcher/machine/explain.h"
 #include "launcher/volumes.h"
 
@@ -62,6 +63,10 @@ absl::StatusOr<std::unique_ptr<BenchVolume>> BenchVolume::Open(launcher::Launche
   options.writer.pace_at_ack = pace_at_ack;
   const auto begin = std::chrono::steady_clock::now();
   auto volume = bench->cluster_->Open(name, options);
+  if (control::IsRoleRefusal(volume.status())) {
+    absl::Status primary = control::CheckPrimary(launcher.cluster(), name);
+    if (!primary.ok()) return primary;
+  }
   if (!volume.ok()) return CannotWrite(name, volume.status());
   bench->volume_ = *std::move(volume);
   bench->ServeMetrics(name);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/hosts/commands.h"
+#include "cli/past.h"
 #include "cli/status_view.h"
 #include "launcher/hosts/bring_up_hosts.h"
 #include "launcher/look.h"
@@ -54,7 +55,8 @@ absl::Status RunUpOnHosts(const Session& session, launcher::Launcher& launcher,
     ReportTroubles(session, launcher);
     return servers.status();
   }
-  const control::ClusterPicture cluster = launcher::Look(launcher);
+  control::ClusterPicture cluster = launcher::Look(launcher);
+  FindRoles(launcher, cluster);
   if (session.json) session.Print(StatusJson(cluster));
   ReportTroubles(session, launcher);
   const control::ClusterSlack slack = control::SlackOf(cluster);

@@ -9,6 +9,7 @@
 #include "cli/past.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
@@ -105,6 +106,8 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   if (!launcher.ok()) return launcher.status();
   auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
   if (!view.ok()) return view.status();
+  absl::Status primary = control::CheckPrimary(view->replication(), options.volume);
+  if (!primary.ok()) return primary;
   target = ParseTargetAt(*view, options.to, typed_us);
   if (!target.ok()) return target.status();
   const absl::Status possible = CheckTarget(*view, *target, options.to, PastOf::kBranches);

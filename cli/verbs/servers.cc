@@ -2,14 +2,17 @@
 // itself, unchanged, on the files of a volume (docs/engines.md).
 #include "launcher/servers/servers.h"
 
+#include <functional>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cli/mirror/serve_check.h"
 #include "cli/verbs/verbs.h"
 #include "control/servers/candidates.h"
+#include "control/volume_role.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/hosts/candidate.h"
@@ -76,6 +79,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (options.stop) return RunStop(session, *launcher, engine.name, volume);
+  if (absl::Status may = control::CheckPrimary(launcher->cluster(), volume); !may.ok()) return may;
   launcher::ServerRequest request{.engine = engine.name, .volume = volume};
   if (options.port != 0) request.port = options.port;
   request.use_reserve = options.use_reserve;
@@ -153,9 +157,12 @@ absl::Status RunSupervisor(const Session& session, ServeOptions options) {
   const std::string& volume = options.local.volume;
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
   options.host.volume = volume;
-  absl::Status done = options.host.topology.empty()
-                          ? RunLocalSupervisor(session, options.local)
-                          : launcher::RunCandidate(options.host, session.LauncherOptions());
+  const bool is_local = options.host.topology.empty();
+  options.local.check = options.host.check = std::bind_front(
+      CheckMayServe,
+      ServedVolume{volume, is_local ? session.dir : options.host.topology, options.host.tls_dir});
+  absl::Status done = is_local ? RunLocalSupervisor(session, options.local)
+                               : launcher::RunCandidate(options.host, session.LauncherOptions());
   if (done.ok() && session.json) session.Print({{"volume", volume}});
   return done;
 }

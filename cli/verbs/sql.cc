@@ -20,6 +20,7 @@
 #include "cli/sql_rows.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
+#include "control/volume_role.h"
 #include "control/volume_view.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
@@ -241,6 +242,8 @@ absl::Status RunSql(const Session& session, SqlOptions options) {
   }
   const ConnectionPtr connection(PQconnectdb(to.c_str()));
   if (PQstatus(connection.get()) != CONNECTION_OK) {
+    absl::Status primary = control::CheckPrimary(launcher->cluster(), options.volume);
+    if (!primary.ok()) return primary;
     return Failed(absl::StatusCode::kUnavailable,
                   {absl::StrCat("cannot connect to the SQL endpoint at ", *address),
                    ErrorOf(connection.get()), launcher::Command({"status"})});

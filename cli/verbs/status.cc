@@ -36,6 +36,7 @@ struct StatusFlags {
 void ShowOnce(const Session& session, launcher::Launcher& launcher) {
   control::ClusterPicture cluster = launcher::Look(launcher);
   FindOldest(launcher, cluster);
+  FindRoles(launcher, cluster);
   if (session.json) return session.Print(StatusJson(cluster));
   PrintStatus(cluster, {.folder = session.dir, .colour = session.colour}, std::cout);
 }

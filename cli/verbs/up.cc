@@ -11,6 +11,7 @@
 #include "cli/fault_marks.h"
 #include "cli/format.h"
 #include "cli/hosts/commands.h"
+#include "cli/past.h"
 #include "cli/status_view.h"
 #include "cli/target.h"
 #include "cli/verbs/repairs.h"
@@ -160,7 +161,8 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begin;
   session.Say(WhatStarted(*launcher, servers->count, took.count()));
   const nlohmann::ordered_json stopped_stores = ReplaceStoppedStores(session, *launcher);
-  const control::ClusterPicture cluster = LookOnceDisksWereAsked(session, *launcher);
+  control::ClusterPicture cluster = LookOnceDisksWereAsked(session, *launcher);
+  FindRoles(*launcher, cluster);
   if (session.json) {
     nlohmann::ordered_json status = StatusJson(cluster);
     status["stopped_stores"] = stopped_stores;

@@ -2,6 +2,7 @@
 
 #include "cli/hosts/commands.h"
 #include "cli/jobs/runner_command.h"
+#include "cli/mirror/commands.h"
 
 namespace hexad::cli {
 
@@ -28,6 +29,7 @@ void AddAllVerbs(CLI::App& app, Session& session) {
   AddHistory(app, session);
   AddServers(app, session);
   AddRunner(app, session);
+  AddMirror(app, session);
   AddSql(app, session);
   AddSqlite(app, session);
   AddPage(app, session);

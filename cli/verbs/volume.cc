@@ -102,8 +102,9 @@ absl::Status RunCreate(const Session& session, const VolumeOptions& options) {
 absl::Status RunList(const Session& session) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  const auto looked = LookAt(*launcher);
+  auto looked = LookAt(*launcher);
   if (!looked.ok()) return looked.status();
+  FindRoles(*launcher, *looked);
   const control::ClusterPicture& cluster = *looked;
   if (session.json) {
     session.Print({{"volumes", StatusJson(cluster)["volumes"]}});
@@ -115,20 +116,21 @@ absl::Status RunList(const Session& session) {
                {"EPOCH", Align::kRight},
                {"VDL", Align::kRight},
                {"QUORUM"},
+               {"ROLE"},
                {"WRITER"},
                {"CLONE OF"}});
   for (const control::VolumePicture& volume : cluster.volumes) {
     const control::VolumeSlack slack = control::SlackOf(volume, cluster);
-    table.AddRow({volume.name, Thousands(volume.page_size), Thousands(volume.pgs.size()),
-                  Thousands(volume.epoch), Thousands(volume.vdl),
-                  absl::StrCat(slack.write_need, "/", slack.of,
-                               control::TakesWrites(volume, cluster) ? " ok"
-                               : slack.can_write                     ? ""
-                                                                     : " LOST"),
-                  volume.writer.empty() ? "-" : volume.writer,
-                  volume.parent.empty()
-                      ? "-"
-                      : absl::StrCat(volume.parent, " at ", Thousands(volume.forked_at))});
+    table.AddRow(
+        {volume.name, Thousands(volume.page_size), Thousands(volume.pgs.size()),
+         Thousands(volume.epoch), Thousands(volume.vdl),
+         absl::StrCat(slack.write_need, "/", slack.of,
+                      control::TakesWrites(volume, cluster) ? " ok"
+                      : slack.can_write                     ? ""
+                                                            : " LOST"),
+         volume.role.empty() ? "?" : volume.role, volume.writer.empty() ? "-" : volume.writer,
+         volume.parent.empty() ? "-"
+                               : absl::StrCat(volume.parent, " at ", Thousands(volume.forked_at))});
   }
   if (table.empty()) {
     std::cout << "no volumes.  Next: " << launcher::Command({"volume", "create", "NAME"}) << "\n";
@@ -169,6 +171,7 @@ absl::Status RunShow(const Session& session, const std::string& name) {
   std::erase_if(cluster.volumes, [&](const auto& volume) { return volume.name != name; });
   if (cluster.volumes.empty()) return launcher::UnknownVolume(name);
   FindOldest(*launcher, cluster);
+  FindRoles(*launcher, cluster);
   if (session.json) {
     session.Print(StatusJson(cluster)["volumes"][0]);
     return absl::OkStatus();
@@ -177,7 +180,8 @@ absl::Status RunShow(const Session& session, const std::string& name) {
   std::cout << "Volume " << volume.name << "   timeline "
             << absl::StrCat(absl::Hex(volume.timeline, absl::kZeroPad16)) << "   epoch "
             << volume.epoch << "   VDL " << Thousands(volume.vdl) << "   pages of "
-            << Thousands(volume.page_size) << " bytes\n";
+            << Thousands(volume.page_size) << " bytes"
+            << (volume.role.empty() ? "" : "   " + volume.role) << "\n";
   std::cout << "on all disks   " << Bytes(volume.own_bytes) << " its own";
   if (!volume.parent.empty()) {
     std::cout << "; " << Bytes(volume.shared_bytes) << " shared with " << volume.parent

@@ -11,8 +11,10 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/jobs/runner_command.h"
+#include "cli/mirror/stop.h"
 #include "control/repair/orphans.h"
 #include "control/status/picture.h"
+#include "control/volume_role.h"
 #include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
@@ -68,13 +70,21 @@ std::string WriterHere(const launcher::Launcher& launcher, const std::string& vo
   return compute ? launcher::kCompute : "";
 }
 
+// Only a replayer writes such a volume, and it ends with the drop.
+bool IsMirrorOrDemoted(const launcher::Launcher& launcher, const std::string& volume) {
+  const auto engine = launcher.cluster().ConnectEngine();
+  const auto state = engine.ok() ? control::ReadReplication(**engine, volume) : engine.status();
+  return state.ok() && (state->role == quorum::VolumeRole::kMirror ||
+                        state->role == quorum::VolumeRole::kDemoted);
+}
+
 absl::Status RunDrop(const Session& session, const DropOptions& options) {
   if (absl::Status named = launcher::CheckVolumeName(options.name); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (options.dry_run) return ShowDrop(session, *launcher, options.name);
-  if (const std::string writer = WriterHere(*launcher, options.name);
-      !writer.empty() && !options.force) {
+  const bool force = options.force || IsMirrorOrDemoted(*launcher, options.name);
+  if (const std::string writer = WriterHere(*launcher, options.name); !writer.empty() && !force) {
     return launcher::Refused(
         {absl::StrCat("volume ", options.name, " is open"), absl::StrCat(writer, " writes to it"),
          absl::StrCat("to override: ",
@@ -85,7 +95,7 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   }
   auto cluster = launcher::ConnectToNodes(launcher->dir());
   if (!cluster.ok()) return cluster.status();
-  const absl::Status dropped = (*cluster)->Drop(options.name, options.force);
+  const absl::Status dropped = (*cluster)->Drop(options.name, force);
   // A compute can no longer renew its lease, but serves cached rows until that expires.
   if (dropped.ok() && options.force) {
     std::this_thread::sleep_for(std::chrono::milliseconds(compute::kComputeLease.length.millis()));
@@ -109,6 +119,7 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   }
   if (session.json) session.Print({{"dropped", options.name}});
   session.Say(absl::StrCat("volume ", options.name, " dropped"));
+  LeavePeers(session, options.name);
   return StopJobsOf(session, options.name, /*dry_run=*/false);
 }
 

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/base/micros_since.h"
+#include "control/volume_role.h"
 #include "launcher/engines/secret_store.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
@@ -321,7 +322,13 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
   for (const auto& [volume, earlier] : awaited) {
     absl::Status started = AwaitServer(launcher, volume, earlier);
     if (absl::IsCancelled(started)) return started;
-    if (!started.ok()) {
+    if (const absl::Status role =
+            started.ok() ? started : control::CheckPrimary(launcher.cluster(), volume);
+        !role.ok()) {
+      const Story story = StoryOf(role);
+      launcher.options().say(absl::StrCat(story.what, ": ", story.why,
+                                          ". Its server stays down.  Next: ", story.next));
+    } else if (!started.ok()) {
       launcher.Add(started);
       result.failed.push_back(volume);
     } else if (DescribeMount(launcher.dir(), volume).process.pid != earlier) {

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "control/volume_role.h"
 #include "launcher/fault_journal.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
@@ -46,8 +47,12 @@ absl::Status EndInjectedFaults(const ClusterDir& dir, const std::string& volume)
 
 class SupervisorLoop {
  public:
-  SupervisorLoop(LocalCluster& local, const SavedServer& server, std::string candidate)
-      : local_(local), volume_(server.volume), candidate_(std::move(candidate)), server_(server) {
+  SupervisorLoop(LocalCluster& local, const SavedServer& server, const SupervisorOptions& options)
+      : local_(local),
+        volume_(server.volume),
+        candidate_(options.candidate),
+        server_(server),
+        start_check_(options.check) {
     report_.pid = getpid();
   }
 
@@ -59,6 +64,7 @@ class SupervisorLoop {
       const bool is_exiting = local_.options().interrupted();
       ServerObservation seen = Observe();
       seen.should_run = !server_.spec.stopped && !is_exiting;
+      if (seen.holder != Holder::kNobody) start_check_.NoteRunning(MonotonicMillis());
       const Action action = core_.Step(seen, MonotonicMillis());
       Execute(action);
       Publish(seen);
@@ -212,6 +218,8 @@ class SupervisorLoop {
     const bool lingers = peer_runs || !PortIsFree(server_.spec.port);
     if (lingers && MonotonicMillis() < port_free_by_) return absl::OkStatus();
     if (peer_process_ != nullptr) ReturnLease(*std::exchange(peer_process_, nullptr));
+    const std::optional<absl::Status> allowed = start_check_.Poll(MonotonicMillis());
+    if (!allowed || !allowed->ok()) return allowed.value_or(absl::OkStatus());
     FileLock lock = StartLock(dir(), volume_);
     const auto locked = lock.TryAcquire();
     if (!locked.value_or(false)) {
@@ -232,7 +240,7 @@ class SupervisorLoop {
         return;
       case Action::kStart:
         if (const absl::Status started = Start(); !started.ok()) {
-          core_.Exited(MonotonicMillis(), /*refused=*/false);
+          core_.Exited(MonotonicMillis(), control::IsRoleRefusal(started));
           report_.failure = StoryOf(started);
           Log(report_.failure.what);
         }
@@ -269,6 +277,7 @@ class SupervisorLoop {
   const std::string volume_;
   const std::string candidate_;
   SavedServer server_;
+  StartCheck start_check_;
   SupervisorCore core_;
   std::unique_ptr<RegisterWatch> watch_;
   std::unique_ptr<ServerProcess> process_;       // that we are responsible for
@@ -324,7 +333,7 @@ absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
   if (options.detached && access(RestartMarker(dir, name).c_str(), F_OK) != 0)
     return absl::OkStatus();
   if (absl::Status kept = dir.Remember(name, self->identity); !kept.ok()) return kept;
-  return SupervisorLoop(local, *server, options.candidate).Run();
+  return SupervisorLoop(local, *server, options).Run();
 }
 
 }  // namespace hexad::launcher

@@ -55,7 +55,7 @@ foreach(pair
         node_host:hexad_storage_node_host rpc_server:hexad_storage_node_io node_driver:hexad_storage_node_host
         place_text:hexad_compute_engine undone:hexad_cli sql_rows:hexad_cli
         console_commands:hexad_cli console_events:hexad_cli console_server:hexad_cli console_faults:hexad_cli console_sessions:hexad_cli
-        cli_text:hexad_cli repair_text:hexad_cli launcher:hexad_launcher recovery_plan:hexad_recovery engines:hexad_engines supervisor_core:hexad_engines host_servers:hexad_engines fault_journal:hexad_launcher fault_marks:hexad_cli run_page:hexad_cli paste:hexad_launcher relay:hexad_faults workload:hexad_workload
+        cli_text:hexad_cli repair_text:hexad_cli launcher:hexad_launcher recovery_plan:hexad_recovery engines:hexad_engines supervisor_core:hexad_engines start_check:hexad_engines host_servers:hexad_engines fault_journal:hexad_launcher fault_marks:hexad_cli run_page:hexad_cli paste:hexad_launcher relay:hexad_faults workload:hexad_workload
         ack_proof:hexad_workload write_loop:hexad_workload sweep_report:hexad_cli help:hexad_cli)
   string(REPLACE ":" ";" pair ${pair})
   list(GET pair 0 test)

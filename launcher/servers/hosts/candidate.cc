@@ -15,6 +15,7 @@
 #include "absl/strings/str_replace.h"
 #include "control/servers/candidates.h"
 #include "control/servers/cluster_file_watch.h"
+#include "control/volume_role.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/hosts/candidate_metrics.h"
@@ -60,6 +61,7 @@ class CandidateLoop {
       is_exiting = launcher_.interrupted();
       FollowRegister();
       if (run_) log_.Relay();
+      if (run_) start_check_.NoteRunning(MonotonicMillis());
       if (run_ && run_->process->HasExited()) HandleExit();
       ServerObservation seen = Observe();
       seen.should_run = !spec_.stopped && !is_exiting && MayRunHere();
@@ -226,6 +228,8 @@ class CandidateLoop {
                                  : absl::UnavailableError(
                                        "waiting for the mount of an earlier hexad serve to exit"));
     if (!*is_free) return absl::OkStatus();
+    const std::optional<absl::Status> allowed = start_check_.Poll(MonotonicMillis());
+    if (!allowed || !allowed->ok()) return allowed.value_or(absl::OkStatus());
     log_.Finish();
     std::string secrets = ReadAllServerSecrets(options_);
     auto process = SpawnStandby(options_, spec_, launcher_.bin_dir);
@@ -238,7 +242,7 @@ class CandidateLoop {
     if (action == Action::kNone) return;
     if (action == Action::kStart) {
       if (const absl::Status started = Start(); !started.ok()) {
-        core_.Exited(MonotonicMillis(), /*refused=*/false);
+        core_.Exited(MonotonicMillis(), control::IsRoleRefusal(started));
         ReportFailure(StoryOf(started));
       }
     } else if (run_) {
@@ -294,6 +298,7 @@ class CandidateLoop {
   RegisterWatch watch_{control::ServerRegister(nodes_, options_.volume)};
   control::ClusterFileWatch cluster_file_{nodes_};
   LogRelay log_{MountFilesOf(options_).log, launcher_.say};
+  StartCheck start_check_{options_.check};
   SupervisorCore core_;
   LeaseReturn lease_return_;
   control::ServerSpec spec_;

@@ -3,6 +3,8 @@
 
 #include <string>
 
+#include "launcher/servers/start_check.h"
+
 namespace hexad::launcher {
 
 // The mount serves its metrics this far above the candidate's port.
@@ -17,6 +19,7 @@ struct CandidateOptions {
   std::string state_dir = {};    // private to this candidate; it need not survive a reboot
   std::string listen = {};       // HOST:PORT of the mount's gRPC service; empty: any port
   std::string metrics = {};      // HOST:PORT; empty: none
+  StartCheck::Function check = {};
 };
 
 }  // namespace hexad::launcher

@@ -1,0 +1,197 @@
+#include "cli/mirror/mirror_server.h"
+
+#include <algorithm>
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "cli/interrupt.h"
+#include "cli/report.h"
+#include "control/callers.h"
+#include "control/servers/server_wait.h"
+#include "launcher/engines/secret_store.h"
+#include "launcher/machine/ports.h"
+#include "launcher/servers/hosts/commands.h"
+#include "launcher/servers/server_process.h"
+#include "launcher/servers/server_specs.h"
+#include "launcher/servers/servers.h"
+#include "launcher/volumes.h"
+
+namespace hexad::cli {
+namespace {
+
+using control::ServerSpec;
+using launcher::SecretStore;
+
+// If the primary's secrets are out of reach, the references stay. The server then refuses to start
+// instead of dropping a password.
+absl::StatusOr<std::vector<std::string>> LocalOptionsOf(const launcher::Launcher& launcher,
+                                                        const Region& primary,
+                                                        const launcher::SavedServer& theirs) {
+  const auto engine = launcher::EngineOf(theirs);
+  if (!engine.ok()) return engine.status();
+  const std::string& volume = theirs.volume;
+  const SecretStore own(launcher.dir().secrets_folder(), volume);
+  const SecretStore source =
+      primary.jobs.is_local() ? SecretStore(primary.jobs.dir()->secrets_folder(), volume) : own;
+  const auto revealed = source.Reveal(**engine, theirs.spec.options);
+  if (revealed.ok() && launcher.record().on_hosts() && *revealed == theirs.spec.options) {
+    return theirs.spec.options;
+  }
+  if (revealed.ok() && !launcher.record().on_hosts()) return own.Conceal(**engine, *revealed);
+  if (launcher.record().on_hosts()) {
+    std::cerr << "warning: server options that may hold a password are not copied to hosts; set "
+                 "them in the server's own configuration (docs/engines.md, Settings)\n";
+    std::vector<std::string> options = theirs.spec.options;
+    std::erase_if(options, [](const std::string& word) { return word.starts_with("@secret:"); });
+    return options;
+  }
+  std::cerr << "warning: the server cannot start here until you copy the directory secrets/"
+            << volume << " of " << primary.label() << " into " << launcher.dir().secrets_folder()
+            << ": it holds the options that may contain a password\n";
+  return theirs.spec.options;
+}
+
+absl::Status SaveStoppedServer(launcher::Launcher& launcher, const std::string& volume,
+                               const ServerSpec& wanted) {
+  const auto with_settings = [&wanted](ServerSpec spec) {
+    spec.engine = wanted.engine;
+    spec.options = wanted.options;
+    spec.stopped = true;
+    return spec;
+  };
+  if (launcher.record().on_hosts()) {
+    control::ServerRegister target(launcher.cluster(), volume);
+    auto old = target.Read();
+    if (absl::IsNotFound(old.status()) || absl::IsDataLoss(old.status())) old = ServerSpec();
+    if (!old.ok() || with_settings(*old) == *old) return old.status();
+    return target.Advance(with_settings(*old)).status();
+  }
+  const auto lock = launcher.Lock();
+  if (!lock.ok()) return lock.status();
+  auto server = launcher::SyncServer(launcher, volume);
+  if (absl::IsNotFound(server.status())) server = launcher::SavedServer{.volume = volume};
+  if (!server.ok() || with_settings(server->spec) == server->spec) return server.status();
+  server->spec = with_settings(server->spec);
+  server->error = {};
+  return launcher::CommitServer(launcher, *server);
+}
+
+absl::StatusOr<std::optional<StartedServer>> StartSavedServer(launcher::Launcher& launcher,
+                                                              const MirrorArguments& arguments) {
+  const std::string& volume = arguments.volume;
+  const auto spec = launcher::FindServerSpec(launcher, volume);
+  if (arguments.no_server || absl::IsNotFound(spec.status())) return std::nullopt;
+  if (!spec.ok()) return spec.status();
+  const auto engine = launcher::EngineOf({.volume = volume, .spec = *spec});
+  if (!engine.ok()) return engine.status();
+  launcher::ServerRequest request{.engine = spec->engine, .volume = volume, .port = arguments.port};
+  if (launcher.record().on_hosts()) {
+    const auto server = launcher::ServeOnHosts(launcher, request);
+    if (!server.ok()) return server.status();
+    return StartedServer{spec->engine, (*engine)->title, server->address, server->connect};
+  }
+  const bool is_down = launcher.StateOf(volume) == launcher::ProcessState::kDown;
+  if (!request.port && is_down && spec->port != 0 && !launcher::PortIsFree(spec->port)) {
+    launcher.options().say(absl::StrCat("port ", spec->port, " is in use; choosing another one"));
+    request.port = 0;
+  }
+  const auto server = launcher::Serve(launcher, request);
+  if (!server.ok()) return server.status();
+  return StartedServer{spec->engine, (*engine)->title, server->address(),
+                       (*engine)->connect(server->spec.port)};
+}
+
+}  // namespace
+
+absl::Status CopyServerSettings(launcher::Launcher& launcher, const Region& primary,
+                                const std::string& volume) {
+  auto theirs = control::ServerRegister(primary.jobs.cluster(), volume).Read();
+  if (absl::IsNotFound(theirs.status())) return absl::OkStatus();
+  if (!theirs.ok()) return theirs.status();
+  auto options = LocalOptionsOf(launcher, primary, {.volume = volume, .spec = *theirs});
+  if (!options.ok()) return options.status();
+  theirs->options = *std::move(options);
+  return SaveStoppedServer(launcher, volume, *theirs);
+}
+
+absl::StatusOr<std::optional<StartedServer>> StartPrimaryServer(launcher::Launcher& launcher,
+                                                                const MirrorArguments& arguments,
+                                                                const std::string& label) {
+  const std::string outcome = label + " is the primary";
+  const std::string again = launcher::Command({"mirror", "switch", arguments.volume});
+  const std::string interrupted =
+      absl::StrCat("interrupted; ", outcome, ".  To start its server: ", again);
+  const InterruptMessage message(interrupted);
+  auto server = StartSavedServer(launcher, arguments);
+  if (server.ok()) return server;
+  if (Interrupted()) return absl::CancelledError(interrupted);
+  const std::string next = launcher::StoryOf(server.status()).next;
+  return launcher::Failed(server.status().code(),
+                          {outcome + ", but its server did not start", ReasonOf(server.status()),
+                           next.empty() ? again : next});
+}
+
+void ShowServer(const Session& session, const std::optional<StartedServer>& server) {
+  if (server) session.Say("Connect:  " + server->connect);
+  if (!session.json) return;
+  nlohmann::ordered_json json;
+  if (server) {
+    json = {{"engine", server->engine}, {"address", server->address}, {"connect", server->connect}};
+  }
+  session.Add("server", json);
+}
+
+absl::StatusOr<bool> RemoteServer::RequestStop() {
+  const absl::MutexLock lock(&mutex_);
+  auto spec = register_.Read();
+  if (absl::IsNotFound(spec.status())) return false;
+  if (spec.ok() && !std::exchange(spec->stopped, true)) {
+    was_running_ = true;  // first: a write that fails may still take effect
+    spec = register_.Advance(*spec);
+  }
+  if (!spec.ok()) return spec.status();
+  return true;
+}
+
+absl::StatusOr<bool> RemoteServer::IsMounted() const {
+  const auto callers = control::ListCallers(region_.jobs.cluster(), control::Millis(2'000));
+  if (!callers.ok()) return callers.status();
+  return std::ranges::any_of(*callers, [this](const proto::Caller& caller) {
+    return caller.kind == proto::kMountCaller && caller.volume == volume_ && caller.connected;
+  });
+}
+
+absl::Status RemoteServer::Stop() {
+  constexpr control::Millis kTimeout{60'000};  // a supervisor kills its server after 30 s
+  const auto has_server = RequestStop();
+  if (!has_server.ok()) return has_server.status();
+  if (*has_server)
+    region_.jobs.cluster().progress().say("stopping the server of " + region_.label());
+  if (*has_server && !region_.jobs.is_local()) {
+    absl::Status released = control::AwaitNoServer(region_.jobs.cluster(), volume_);
+    if (!released.ok()) return released;
+  }
+  const std::string where = absl::StrCat("volume ", volume_, " of ", region_.label());
+  return control::WaitUntil(
+      {where + " to be unmounted", kTimeout, "stop its server or mount there", Interrupted},
+      [&]() -> absl::StatusOr<bool> {
+        const auto is_mounted = IsMounted();
+        if (!is_mounted.ok()) return is_mounted.status();
+        if (!*is_mounted || *has_server) return !*is_mounted;
+        return launcher::Refused(
+            {where + " is mounted", "its unsynced writes would be lost", "unmount it there"});
+      });
+}
+
+absl::Status RemoteServer::Resume() {
+  const absl::MutexLock lock(&mutex_);
+  if (!std::exchange(was_running_, false)) return absl::OkStatus();
+  auto spec = register_.Read();
+  if (spec.ok() && std::exchange(spec->stopped, false)) spec = register_.Advance(*spec);
+  return spec.status();
+}
+
+}  // namespace hexad::cli

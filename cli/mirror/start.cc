@@ -1,0 +1,176 @@
+// hexad mirror start VOLUME --from PATH, which also fails back to a former primary.
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "cli/format.h"
+#include "cli/interrupt.h"
+#include "cli/mirror/commands.h"
+#include "cli/mirror/mirror_server.h"
+#include "cli/mirror/region.h"
+#include "cli/progress.h"
+#include "cli/report.h"
+#include "compute/mirror/role_changes.h"
+#include "launcher/servers/hosts/commands.h"
+#include "launcher/servers/servers.h"
+#include "launcher/volumes.h"
+
+namespace hexad::cli {
+namespace {
+
+absl::StatusOr<Region> OpenSource(const Session& session, const Region& local,
+                                  const MirrorArguments& arguments) {
+  const std::string& volume = arguments.volume;
+  absl::StatusOr<launcher::JobCluster> source;
+  if (arguments.from.empty()) {
+    const auto spec = local.jobs.Read(MirrorJob(volume));
+    if (absl::IsNotFound(spec.status())) {
+      return launcher::WrongUsage(
+          {absl::StrCat("the primary of volume ", volume, " is not known"), "",
+           launcher::Command({"mirror", "start", volume, "--from", "PATH"})});
+    }
+    if (!spec.ok()) return spec.status();
+    source = launcher::JobCluster::Open(spec->mirror()->peers.front(), session.LauncherOptions());
+  } else {
+    source =
+        launcher::JobCluster::Open(arguments.from, arguments.tls_dir, session.LauncherOptions());
+  }
+  auto region = Region::Of(std::move(source));
+  if (!region.ok() || region->site->cluster().id() != local.site->cluster().id()) return region;
+  return launcher::WrongUsage({"--from names this cluster, or a copy of its directory",
+                               "a mirror is in another cluster",
+                               launcher::Command({"clone", volume, "NEW"})});
+}
+
+absl::StatusOr<mirror::MirrorStarted> MakeMirror(const Region& local, const Region& source,
+                                                 const std::string& volume) {
+  absl::StatusOr<mirror::MirrorStarted> started;
+  const absl::Status status = RetryIfRaced([&] {
+    started = mirror::StartMirror(*local.site, *source.site, volume);
+    return started.status();
+  });
+  if (status.ok()) return started;
+  const launcher::Story story{
+      absl::StrCat("volume ", volume, " cannot follow ", source.label()), ReasonOf(status),
+      absl::IsAlreadyExists(status)
+          ? "if you do not need it: " + launcher::Command({"volume", "drop", volume})
+          : launcher::Command({"status"})};
+  const bool is_refusal = absl::IsAlreadyExists(status) || absl::IsFailedPrecondition(status);
+  return is_refusal ? launcher::Refused(story) : launcher::Failed(status.code(), story);
+}
+
+// A former primary's server is fenced already. Its settings belong to the data that was cloned.
+absl::Status RetireServer(launcher::Launcher& launcher, const std::string& volume,
+                          const std::optional<std::string>& clone) {
+  const auto spec = launcher::FindServerSpec(launcher, volume);
+  if (!spec.ok()) return absl::IsNotFound(spec.status()) ? absl::OkStatus() : spec.status();
+  const bool on_hosts = launcher.record().on_hosts();
+  const auto stop = on_hosts ? launcher::StopServerOnHosts : launcher::StopServer;
+  const auto inherit = on_hosts ? launcher::InheritServerOnHosts : launcher::InheritServer;
+  absl::Status status = clone ? inherit(launcher, volume, *clone) : absl::OkStatus();
+  if (status.ok() && !spec->stopped) status = stop(launcher, spec->engine, volume);
+  return status;
+}
+
+// Until the mirror has the commits that the primary has now.
+absl::StatusOr<control::JobReport> AwaitCopy(const Session& session, const Region& local,
+                                             const Region& source,
+                                             const quorum::Manifest& primary) {
+  using Clock = std::chrono::steady_clock;
+  constexpr std::chrono::seconds kMayFailFor{30};
+  compute::OpenOptions read_only;
+  read_only.read_only = true;
+  auto snapshot = follow::OpenVolume(*source.site, primary.name, primary.timeline, read_only);
+  if (!snapshot.ok()) return snapshot.status();
+  const Lsn goal = std::exchange(*snapshot, nullptr)->vdl();
+  Progress progress("copying", "pages", session.progress);
+  Clock::time_point worked = Clock::now();
+  const auto is_done = [&](const control::JobReport& report) -> absl::StatusOr<bool> {
+    const std::string& trouble = report.error.empty() ? report.waiting_for : report.error;
+    if (report.copy || trouble.empty()) worked = Clock::now();
+    if (Clock::now() - worked > kMayFailFor) {
+      return launcher::Failed(
+          absl::StatusCode::kUnavailable,
+          {absl::StrCat("the mirror of ", primary.name, " makes no progress, and keeps trying"),
+           ReasonOf(absl::UnavailableError(trouble)), launcher::Command({"doctor"})});
+    }
+    if (const auto& copy = report.copy) {
+      progress.SetShare(copy->done_bytes, copy->total_bytes, copy->done_bytes / primary.page_size);
+      return false;
+    }
+    return report.phase == control::JobPhase::kRunning && report.position && report.lag() &&
+           report.position->timeline == primary.timeline && report.position->read_to >= goal;
+  };
+  return local.jobs.Await(MirrorJob(primary.name),
+                          {"the mirror to catch up", std::chrono::hours(24 * 30),
+                           launcher::Command({"status"}), Interrupted},
+                          is_done);
+}
+
+void ShowMirror(const Session& session, const std::string& volume, const std::string& source,
+                const std::optional<control::JobReport>& report, bool has_copied) {
+  if (!report) {
+    return session.Say(absl::StrCat(volume, " is being copied from ", source,
+                                    ".  Next: ", launcher::Command({"status"})));
+  }
+  const auto lag_us = static_cast<uint64_t>(report->lag().value_or(Duration()).micros());
+  if (session.json) {
+    session.Add("copied_pages", report->mirror.copied_pages);
+    session.Add("lag_us", lag_us);
+  }
+  if (has_copied) {
+    session.Say(Count(report->mirror.copied_pages, "page") + " copied");
+  }
+  session.Say(absl::StrCat(volume, " follows ", source, ", ", Micros(lag_us),
+                           " behind. It can be read and cloned"));
+}
+
+}  // namespace
+
+absl::Status RunMirrorStart(const Session& session, const MirrorArguments& arguments) {
+  const std::string& volume = arguments.volume;
+  auto launcher = session.OpenCluster();
+  if (!launcher.ok()) return launcher.status();
+  const auto local =
+      Region::Of(launcher::JobCluster::Open(session.dir, "", session.LauncherOptions()));
+  if (!local.ok()) return local.status();
+  const auto source = OpenSource(session, *local, arguments);
+  if (!source.ok()) return source.status();
+  const auto primary = source->Inspect(volume);
+  if (!primary.ok()) return primary.status();
+
+  std::optional<InterruptMessage> message("interrupted; run the command again to continue");
+  const auto started = MakeMirror(*local, *source, volume);
+  if (!started.ok()) return started.status();
+  if (session.json) session.Print({{"volume", volume}, {"source", source->label()}});
+  if (started->clone) {
+    if (session.json) session.Add("clone", *started->clone);
+    session.Say(
+        absl::StrCat("what only ", local->label(), " had is kept as clone ", *started->clone));
+  }
+  absl::Status status = RetireServer(*launcher, volume, started->clone);
+  if (status.ok()) status = CopyServerSettings(*launcher, *source, volume);
+  if (!status.ok()) return status;
+  const auto ours = local->Inspect(volume);
+  if (!ours.ok()) return ours.status();
+  if (const absl::Status paired = source->Pair(*primary, local->jobs.AsPeer()); !paired.ok()) {
+    WarnThat(source->label() + " may not notice a promotion, and cannot follow after a switch",
+             paired);
+  }
+  if (status = local->Pair(*ours, source->jobs.AsPeer()); !status.ok()) return status;
+
+  std::optional<control::JobReport> report;
+  if (!arguments.no_wait) {
+    const std::string continues = "interrupted; the mirror continues in the background";
+    message.emplace(continues);
+    auto copied = AwaitCopy(session, *local, *source, *primary);
+    if (!copied.ok()) return Interrupted() ? absl::CancelledError(continues) : copied.status();
+    report = *std::move(copied);
+  }
+  ShowMirror(session, volume, source->label(), report, started->created || started->clone);
+  return absl::OkStatus();
+}
+
+}  // namespace hexad::cli

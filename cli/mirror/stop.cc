@@ -1,0 +1,58 @@
+#include "cli/mirror/stop.h"
+
+#include <nlohmann/json.hpp>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "cli/mirror/commands.h"
+#include "cli/mirror/region.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::cli {
+namespace {
+
+absl::Status LeavePeer(const Session& session, const control::Peer& peer,
+                       const launcher::JobCluster& local, const std::string& volume) {
+  const auto cluster = launcher::JobCluster::Open(peer, session.LauncherOptions());
+  if (!cluster.ok()) return cluster.status();
+  auto spec = cluster->Read(MirrorJob(volume));
+  if (!spec.ok()) return absl::IsNotFound(spec.status()) ? absl::OkStatus() : spec.status();
+  auto& peers = std::get<control::MirrorSpec>(spec->work).peers;
+  const auto is_us = [&](const control::Peer& one) {
+    if (one.path == local.AsPeer().path) return true;
+    const auto other = launcher::JobCluster::Open(one, session.LauncherOptions());
+    return other.ok() && other->cluster().spec().id == local.cluster().spec().id;
+  };
+  if (std::erase_if(peers, is_us) == 0) return absl::OkStatus();
+  return peers.empty() ? cluster->Stop(spec->id()) : cluster->Register(*spec).status();
+}
+
+}  // namespace
+
+void LeavePeers(const Session& session, const std::string& volume) {
+  const auto local = launcher::JobCluster::Open(session.dir, "", session.LauncherOptions());
+  // It fails for a copied directory, whose peers are the original's.
+  const auto spec = local.ok() ? local->Read(MirrorJob(volume)) : local.status();
+  if (!spec.ok()) return;
+  for (const control::Peer& peer : spec->mirror()->peers) {
+    WarnThat(absl::StrCat(peer.label, " still lists this cluster; stop the mirror there too"),
+             LeavePeer(session, peer, *local, volume));
+  }
+}
+
+absl::Status RunMirrorStop(const Session& session, const MirrorArguments& arguments) {
+  const std::string& volume = arguments.volume;
+  const auto local = launcher::JobCluster::Open(session.dir, "", session.LauncherOptions());
+  if (!local.ok()) return local.status();
+  LeavePeers(session, volume);  // first, so that a repeated command still knows them
+  absl::Status stopped = local->Stop(MirrorJob(volume));
+  if (!stopped.ok()) return stopped;
+  if (session.json) session.Print({{"volume", volume}, {"stopped", true}});
+  session.Say(
+      absl::StrCat("mirroring of ", volume,
+                   " is stopped. The mirror keeps its last complete state, and can be read, "
+                   "cloned, promoted or started again"));
+  return absl::OkStatus();
+}
+
+}  // namespace hexad::cli

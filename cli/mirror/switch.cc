@@ -1,0 +1,205 @@
+// hexad mirror switch VOLUME: the planned exchange of primary and mirror.
+#include <chrono>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "cli/format.h"
+#include "cli/interrupt.h"
+#include "cli/mirror/commands.h"
+#include "cli/mirror/mirror_server.h"
+#include "cli/mirror/region.h"
+#include "cli/report.h"
+#include "cli/target.h"
+#include "compute/mirror/core/roles.h"
+#include "compute/mirror/role_changes.h"
+#include "control/base/micros_since.h"
+#include "control/volume_role.h"
+
+namespace hexad::cli {
+namespace {
+
+constexpr Duration kMaxSwitchLag = Duration::Seconds(1);
+
+class SwitchRun {
+ public:
+  SwitchRun(const Session& session, const Region& local, const Region& old, std::string volume,
+            Duration timeout)
+      : session_(session),
+        local_(local),
+        old_(old),
+        volume_(std::move(volume)),
+        timeout_(timeout) {}
+
+  absl::Status Run(launcher::Launcher& launcher, const quorum::Manifest& ours) {
+    absl::Status status = Prepare(launcher, ours);
+    if (!status.ok()) return status;
+    const BeforeForcedEnd clean_up([this] { ResumeServer(); });
+    const mirror::SwitchOptions options{timeout_, [this] { return BeforeDemotion(); }};
+    status =
+        RetryIfRaced([&] { return mirror::Switch(*local_.site, *old_.site, volume_, options); });
+    return status.ok() ? status : Explain(status);
+  }
+
+  std::chrono::steady_clock::time_point stopped_at() const { return stopped_at_; }
+
+ private:
+  absl::Status Prepare(launcher::Launcher& launcher, const quorum::Manifest& ours) {
+    const auto theirs = old_.Inspect(volume_);
+    if (!theirs.ok()) return theirs.status();
+    if (const auto step = mirror::NextSwitchStep(ours, *theirs); !step.ok()) {
+      return launcher::Refused({absl::StrCat("cannot switch from ", old_.label()),
+                                ReasonOf(step.status()), launcher::Command({"status"})});
+    }
+    SetInterruptMessage(theirs->replication.is_primary());
+    absl::Status status = local_.jobs.EnsureRunning(MirrorJob(volume_));
+    // The interrupted switch that demoted it may have resumed its server.
+    if (status.ok() && !theirs->replication.is_primary()) status = server_.RequestStop().status();
+    if (status.ok()) status = CopyServerSettings(launcher, old_, volume_);
+    if (!status.ok()) return status;
+    WarnThat(old_.label() + " will not follow this cluster yet",
+             old_.Pair(*theirs, local_.jobs.AsPeer()));
+    return absl::OkStatus();
+  }
+
+  void SetInterruptMessage(bool is_before_demotion) {
+    message_.emplace(is_before_demotion
+                         ? absl::StrCat("interrupted; ", old_.label(), " is still the primary")
+                         : absl::StrCat("interrupted while the roles were changing, so there may "
+                                        "be no primary.  Next: ",
+                                        Again()));
+  }
+
+  absl::Status BeforeDemotion() {
+    bool has_said = false;
+    const auto is_close = [&](const control::JobReport& report) -> absl::StatusOr<bool> {
+      const std::optional<Duration> lag = report.lag();
+      if (report.phase == control::JobPhase::kRunning && !report.copy && lag &&
+          *lag < kMaxSwitchLag) {
+        return true;
+      }
+      if (!std::exchange(has_said, true)) session_.Say("waiting for the mirror to catch up");
+      return false;
+    };
+    const control::Wait wait{"a lag under 1 s", control::Millis(timeout_.millis()),
+                             launcher::Command({"doctor"}), Interrupted};
+    absl::Status status = local_.jobs.Await(MirrorJob(volume_), wait, is_close).status();
+    stopped_at_ = std::chrono::steady_clock::now();
+    if (status.ok() && !Interrupted()) status = server_.Stop();
+    if (Interrupted()) return absl::CancelledError("interrupted");
+    if (status.ok()) SetInterruptMessage(/*is_before_demotion=*/false);
+    return status;
+  }
+
+  // Harmless after the demotion, because the supervisors then refuse to start it.
+  void ResumeServer() {
+    WarnThat(absl::StrCat("the server of ", old_.label(), " stays stopped"), server_.Resume());
+  }
+
+  absl::Status Explain(const absl::Status& failure) {
+    if (absl::IsCancelled(failure)) {
+      ResumeServer();
+      return absl::CancelledError(
+          absl::StrCat("interrupted; ", old_.label(), " is still the primary"));
+    }
+    const auto theirs = old_.Inspect(volume_);
+    launcher::Story story{"", ReasonOf(failure), Again()};
+    if (theirs.ok() && !theirs->replication.is_primary()) {
+      story.what =
+          absl::StrCat("the switch is unfinished, and volume ", volume_, " has no primary");
+      return launcher::Failed(failure.code(), story);
+    }
+    ResumeServer();
+    if (!theirs.ok()) {
+      story.what = absl::StrCat("the switch failed, and whether ", old_.label(),
+                                " is still the primary is unknown");
+      absl::StrAppend(&story.next,
+                      "; if it is lost: ", launcher::Command({"mirror", "promote", volume_}));
+      return launcher::Failed(failure.code(), story);
+    }
+    story.what = absl::StrCat("the switch failed, and ", old_.label(), " is still the primary");
+    if (std::string next = launcher::StoryOf(failure).next; !next.empty())
+      story.next = std::move(next);
+    const bool is_refusal = launcher::ExitCodeOf(failure) == launcher::ExitCode::kRefused;
+    return is_refusal ? launcher::Refused(story) : launcher::Failed(failure.code(), story);
+  }
+
+  std::string Again() const { return launcher::Command({"mirror", "switch", volume_}); }
+
+  const Session& session_;
+  const Region& local_;
+  const Region& old_;
+  const std::string volume_;
+  const Duration timeout_;
+  RemoteServer server_{old_, volume_};
+  std::optional<InterruptMessage> message_;
+  std::chrono::steady_clock::time_point stopped_at_ = std::chrono::steady_clock::now();
+};
+
+absl::StatusOr<Region> OpenOldPrimary(const Session& session, const Region& local,
+                                      const quorum::Manifest& ours) {
+  const std::string& volume = ours.name;
+  if (ours.replication.role != quorum::VolumeRole::kMirror) {
+    return control::CheckPrimary(ours.replication, volume);
+  }
+  const auto spec = local.Peers(ours);
+  if (!spec.ok()) return spec.status();
+  if (spec->peers.empty()) {
+    return launcher::Refused({absl::StrCat("the mirror of ", volume, " is stopped"), "",
+                              launcher::Command({"mirror", "start", volume, "--from", "PATH"})});
+  }
+  const control::Peer& peer = spec->peers.front();
+  auto old = Region::Of(launcher::JobCluster::Open(peer, session.LauncherOptions()));
+  if (old.ok()) return old;
+  return launcher::Failed(old.status().code(),
+                          {absl::StrCat("a switch needs ", peer.label, ", which is unreachable"),
+                           ReasonOf(old.status()),
+                           "if it is lost: " + launcher::Command({"mirror", "promote", volume})});
+}
+
+}  // namespace
+
+absl::Status RunMirrorSwitch(const Session& session, const MirrorArguments& arguments) {
+  const std::string& volume = arguments.volume;
+  const auto timeout_ms = ParseWindow(arguments.timeout);
+  if (!timeout_ms.ok()) return timeout_ms.status();
+  auto launcher = session.OpenCluster();
+  if (!launcher.ok()) return launcher.status();
+  const auto local =
+      Region::Of(launcher::JobCluster::Open(session.dir, "", session.LauncherOptions()));
+  const auto ours = local.ok() ? local->Inspect(volume) : local.status();
+  if (!ours.ok()) return ours.status();
+
+  std::string outcome = local->label() + " is the primary already";
+  auto stopped_at = std::chrono::steady_clock::now();
+  if (ours->replication.is_default()) {
+    return launcher::Refused({absl::StrCat("volume ", volume, " is the primary already"), "",
+                              "run the switch in the mirror's cluster"});
+  }
+  if (!ours->replication.is_primary()) {
+    const auto old = OpenOldPrimary(session, *local, *ours);
+    if (!old.ok()) return old.status();
+    const Duration timeout = Duration::Millis(*timeout_ms);
+    SwitchRun run(session, *local, *old, volume, timeout);
+    if (absl::Status status = run.Run(*launcher, *ours); !status.ok()) return status;
+    stopped_at = run.stopped_at();
+    outcome = absl::StrCat(local->label(), " is the primary, and ", old->label(),
+                           " follows it. Nothing was lost");
+  }
+  const auto server = StartPrimaryServer(*launcher, arguments, local->label());
+  if (!server.ok()) return server.status();
+  const uint64_t took_us = control::MicrosSince(stopped_at);
+  const bool has_switched = !ours->replication.is_primary();
+  if (session.json) {
+    session.Print({{"volume", volume}, {"switched", has_switched}, {"took_us", took_us}});
+  }
+  if (*server && has_switched) {
+    absl::StrAppend(&outcome, "; ", (*server)->title, " serves after ", Micros(took_us));
+  }
+  session.Say(outcome);
+  ShowServer(session, *server);
+  return absl::OkStatus();
+}
+
+}  // namespace hexad::cli

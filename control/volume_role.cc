@@ -1,0 +1,62 @@
+#include "control/volume_role.h"
+
+#include "absl/strings/cord.h"
+#include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
+
+namespace hexad::control {
+namespace {
+
+Story WhyNotPrimary(const quorum::ReplicationState& state, const std::string& volume) {
+  if (state.role == quorum::VolumeRole::kMirror) {
+    return {absl::StrCat("volume ", volume, " is a mirror"), "only its primary can be changed",
+            absl::StrCat("work on a clone: ", Command({"clone", volume, "NEW"}),
+                         "; or make it the primary: ", Command({"mirror", "switch", volume}))};
+  }
+  if (state.role == quorum::VolumeRole::kRestoring) {
+    return {absl::StrCat("volume ", volume, " is not completely restored"),
+            "its restore is still running, or was interrupted",
+            "run the same restore again, or: " + Command({"volume", "drop", volume})};
+  }
+  const std::string what = absl::StrCat("volume ", volume, " is no longer the primary");
+  if (state.successor != TimelineId()) {
+    return {what, "a switch has demoted it, and has not finished",
+            absl::StrCat("run the switch again in the mirror's cluster; if that is lost: ",
+                         Command({"mirror", "promote", volume}))};
+  }
+  return {what, "its mirror was promoted",
+          "follow the new primary: " + Command({"mirror", "start", volume})};
+}
+
+}  // namespace
+
+absl::StatusOr<quorum::ReplicationState> ReadReplication(compute::Cluster& engine,
+                                                         const std::string& volume) {
+  compute::OpenOptions options;
+  options.read_only = true;
+  options.open_timeout = Duration::Seconds(2);
+  options.claim.term = 0;
+  const auto opened = engine.Open(volume, options);
+  if (!opened.ok()) return opened.status();
+  return (*opened)->Status().manifest.replication;
+}
+
+absl::Status CheckPrimary(const quorum::ReplicationState& state, const std::string& volume) {
+  if (state.is_primary()) return absl::OkStatus();
+  absl::Status refused = Refused(WhyNotPrimary(state, volume));
+  refused.SetPayload(quorum::kVolumeRolePayload, absl::Cord());
+  return refused;
+}
+
+absl::Status CheckPrimary(const Connections& cluster, const std::string& volume) {
+  const auto engine = cluster.ConnectEngine();
+  if (!engine.ok()) return absl::OkStatus();
+  const auto state = ReadReplication(**engine, volume);
+  return state.ok() ? CheckPrimary(*state, volume) : absl::OkStatus();
+}
+
+bool IsRoleRefusal(const absl::Status& status) {
+  return status.GetPayload(quorum::kVolumeRolePayload).has_value();
+}
+
+}  // namespace hexad::control
