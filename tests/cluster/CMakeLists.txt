@@ -110,7 +110,7 @@ hexad_runs_alone(cluster.tour_test)
 
 # healing/copies_test.py is cluster.healing.copies_test. All use healing/harness.py, and alternate between the two sides.
 set(sides left right)
-foreach(group healing jobs monitoring mounts servers upgrades)
+foreach(group healing jobs mirror monitoring mounts servers upgrades)
   file(GLOB scripts CONFIGURE_DEPENDS ${group}/*_test.py)
   foreach(script ${scripts})
     get_filename_component(stem ${script} NAME_WE)
@@ -134,6 +134,7 @@ hexad_run_in(first cluster.deploy.lifecycle)
 
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.upgrades.wait_test cluster.tour_test)
+hexad_run_in(first cluster.mirror.switch_test)
 hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test cluster.tour_test)
 hexad_run_in(tsan cluster.engine_test cluster.tour_test)
 if(HEXAD_SANITIZE) # slow enough to meet the product's timeouts if they had to share the cores

@@ -1,0 +1,78 @@
+"""Other commands on volumes that are no primary, and the cases in which a mirror must refuse or stop."""
+from regions import REFUSED, MirrorTest, main
+
+
+class CommandsTest(MirrorTest):
+    def check_refused_starts(self, east, west):
+        west.hexad("mirror", "start", "shop2", code=2)
+        self.assertIn("east has no volume", west.hexad("mirror", "start", "shop2", "--from", east.directory, code=1))
+        self.assertIn("names this cluster", west.hexad("mirror", "start", "main", "--from", west.directory, code=2))
+        self.assertIn("volume main exists", west.hexad("mirror", "start", "main", "--from", east.directory, code=REFUSED))
+        west.sql("create table untouched(n integer)")
+        self.assertIn("not the primary", east.hexad("mirror", "start", "shop", "--from", west.directory, code=REFUSED))
+        east.hexad("mirror", "switch", "shop", code=REFUSED)
+        east.hexad("mirror", "promote", "shop", "--force", code=REFUSED)
+
+    def check_reads_and_refusals(self, west):
+        for words in (("page", "shop", "0"), ("history", "shop"), ("volume", "show", "shop"), ("doctor",)):
+            west.hexad(*words)
+        for words in (("backtrack", "shop", "--to", "now"), ("sql", "shop", "-c", "select 1"), ("redis", "shop"),
+                      ("run", "shop", "--", "true"), ("bench", "write", "--volume", "shop", "--seconds", "1")):
+            self.assertIn("clone shop NEW", west.hexad(*words, code=REFUSED))
+
+    def test_a_mirror_follows_through_backtrack_repair_and_drop(self):
+        east, west = self.sql_pair()
+        self.check_refused_starts(east, west)
+        self.check_reads_and_refusals(west)
+
+        before = east.cluster.volume("shop")["vdl"]
+        east.sql("insert into t(n) values (2)", "shop")
+        west.follow("shop", east)
+        east.hexad("backtrack", "shop", "--to", before)
+        east.sql("insert into t(n) values (3)", "shop")
+        west.hexad("wipe", "n2")
+        west.hexad("volume", "retain", "shop", "--retention", "2h")
+        west.follow("shop", east)
+        self.assertEqual(west.json("volume", "retain", "shop")["retention_window_ms"], 7_200_000)
+        west.hexad("verify", "shop")
+
+        east.hexad("volume", "drop", "shop", "--force")
+        east.hexad("volume", "create", "shop")
+        east.sql("create table t(n integer); insert into t values (9)", "shop")
+        west.hexad("mirror", "start", "shop", "--from", east.directory, code=REFUSED)
+        west.hexad("mirror", "switch", "shop", code=REFUSED)
+        self.assertEqual(west.rows("shop"), [1, 3])
+
+        west.hexad("volume", "drop", "shop")
+        west.follow("shop", east)
+        self.assertEqual(west.rows("shop"), [9])
+        west.hexad("volume", "drop", "shop")  # while its replayer runs
+        east.hexad("mirror", "stop", "shop", code=1)
+
+    def test_a_compute_and_a_mount_whose_volumes_are_demoted(self):
+        east, west = self.region("east"), self.region("west", "--volume", "other")
+        east.sql("create table t(n integer); insert into t values (1)")
+        west.follow("main", east)
+        west.hexad("mirror", "switch", "main")
+        east.wait_for("the compute to close it", lambda: east.cluster.volume()["writer"] is None)
+        east.hexad("restart", "compute")
+        east.hexad("doctor")
+        west.sql("insert into t values (2)")
+        east.hexad("mirror", "switch", "main")
+        self.assertEqual(east.column("select n from t order by n"), [1, 2])
+        self.assertEqual(east.hexad("logs", "compute").count("not opened: volume main is a mirror"), 1)
+
+        east.hexad("run", "files", "--", "sh", "-c", "echo first >note")
+        west.follow("files", east)
+        self.assertEqual(west.hexad("run", "files@now", "--", "cat", "note"), "first\n")
+        holder = east.begin("run", "files", "--", "sh", "-c", "echo mounted; exec sleep 600")
+        self.assertEqual(holder.stdout.readline(), "mounted\n")
+        self.assertIn("east is still the primary", west.hexad("mirror", "switch", "files", code=REFUSED))
+        self.assertEqual(west.json("mirror", "promote", "files", "--force")["undemoted"], [])
+        self.assertIn("can no longer write its volume", holder.stdout.read())
+        self.assertIn("mirror start files", east.hexad("run", "files", "--", "true", code=REFUSED))
+        self.assertEqual(west.hexad("run", "files", "--", "cat", "note"), "first\n")
+
+
+if __name__ == "__main__":
+    main()
