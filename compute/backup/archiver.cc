@@ -16,6 +16,7 @@ namespace {
 using follow::JumpCause;
 
 constexpr Duration kReportEvery = Duration::Millis(500);
+constexpr Duration kLongestUnseenBacktrack = Duration::Seconds(30);
 constexpr Duration kFirstRetry = Duration::Millis(250);
 constexpr Duration kLongestRetry = Duration::Seconds(4);
 
@@ -137,7 +138,13 @@ class Archiver {
     }
     absl::Status status = StorePending();
     if (!status.ok()) return status;
-    const LogName name = NameOf(jump, position_, site_.WallClock());
+    const CommitTime now = site_.WallClock();
+    LogName name = NameOf(jump, position_, now);
+    // The log does not say when a backtrack was made. If that may be long ago, no time since the last
+    // commit has a known state.
+    if (now.value() - tracker_.progress().current_at.value() > kLongestUnseenBacktrack.micros()) {
+      name.kind = LogKind::kGap;
+    }
     status = Store(name, [&] { return EncodeLog(jump); });
     if (!status.ok()) return status;
     if (name.kind == LogKind::kGap && position_.has_value()) {

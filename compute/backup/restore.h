@@ -41,7 +41,7 @@ struct RestoreOptions {
   // The replayed log is published after this much, and a later run continues there.
   uint64_t publish_bytes = uint64_t{64} << 20;
   std::function<void(const RestoreProgress&)> report = [](const RestoreProgress&) {};
-  // An object cannot be used, and the restore goes on without it.
+  // An object cannot be used, and the restore continues without it.
   std::function<void(const absl::Status&)> skipped = [](const absl::Status&) {};
   // The last step before the volume can be opened. It is repeated if the restore is.
   std::function<absl::Status(const Restored&)> before_open = [](const Restored&) {

@@ -112,8 +112,9 @@ class Verifier {
     if (depth == VerifyDepth::kNewest) images = images.last(std::min<size_t>(images.size(), 2));
     absl::Status status;
     if (depth == VerifyDepth::kListing) {
-      status =
-          series_.ListChunks(kChunkDirectory, [&](const ChunkName& name) { good_.insert(name); });
+      status = series_.ListChunks(kChunkDirectory,
+                                  [&](const ChunkName& name) { good_.push_back(name); });
+      std::ranges::sort(good_);
     }
     for (const ImageName& image : images) {
       if (!status.ok()) return status;
@@ -153,6 +154,12 @@ class Verifier {
           PathOf(object),
           absl::StrCat("the log before ", series_.FullName(PathOf(object)), " is missing"));
     }
+    // A gap or the start is followed by an image, which may not be finished yet.
+    if (!log.empty() && !catalog_.CanRestore(log.back().final_state())) {
+      problems_.emplace(kImageDirectory,
+                        absl::StrCat("the newest state, LSN ", log.back().final_state().value(),
+                                     ", cannot be restored: no image leads to it"));
+    }
     for (const SnapshotName& snapshot : catalog_.snapshots()) {
       if (catalog_.CanRestore(snapshot.lsn)) continue;
       problems_.emplace(PathOf(snapshot),
@@ -165,21 +172,23 @@ class Verifier {
     if (!index.ok()) return index.status();
     std::vector<Chunk> unread;
     for (const Chunk& chunk : index->chunks) {
-      if (!good_.contains(chunk.name)) unread.push_back(chunk);
+      if (!std::ranges::binary_search(good_, chunk.name)) unread.push_back(chunk);
     }
     if (depth == VerifyDepth::kListing) {
       if (unread.empty()) return absl::OkStatus();
       return absl::DataLossError(
           absl::StrCat("object ", series_.FullName(PathOf(unread.front().name)), " is missing"));
     }
-    absl::Status status =
-        series_.ReadChunks(*index, unread, [&](const Chunk& chunk, const ChunkPages&) {
-          good_.insert(chunk.name);
-          ++result_.chunks;
-          report_(result_);
-          return absl::OkStatus();
-        });
-    return status.ok() && compares ? Compare(name, *index) : status;
+    absl::Status status = series_.ReadChunks(*index, unread, [&](const Chunk&, const ChunkPages&) {
+      ++result_.chunks;
+      report_(result_);
+      return absl::OkStatus();
+    });
+    if (!status.ok()) return status;
+    good_.clear();
+    for (const Chunk& chunk : index->chunks) good_.push_back(chunk.name);
+    std::ranges::sort(good_);
+    return compares ? Compare(name, *index) : absl::OkStatus();
   }
 
   absl::Status Compare(const ImageName& name, const ImageIndex& index) {
@@ -253,7 +262,7 @@ class Verifier {
   const std::function<void(const Verified&)>& report_;
   ScratchVolume volume_{scratch_};
   std::optional<LogPosition> loaded_;  // the state in `volume_`
-  std::set<ChunkName> good_;
+  std::vector<ChunkName> good_;  // sorted: all that are listed, or those of the last intact image
   std::set<LogName> replayed_;
   std::map<std::string, std::string> problems_;  // by the log object, index or snapshot concerned
   Verified result_;

@@ -67,7 +67,7 @@ class Catalog {
   // One step of a plan, from its end.
   struct Step {
     const LogName* object = nullptr;   // has the state; null if the image is exactly at it
-    const ImageName* image = nullptr;  // ends the plan; null if it goes on from object->after
+    const ImageName* image = nullptr;  // ends the plan; null if it continues from object->after
   };
   // Both are null if the state is not in the archive.
   Step StepBack(Lsn state, Lsn images_below = Lsn::Max()) const;

@@ -50,14 +50,19 @@ class Needed {
   std::set<ImageName> images_;
 };
 
-// The object that has the state at the window's start. Commit times can fall, and a commit under a
-// clock that is behind must not end the window: so it is found from the oldest object on.
+// The object that has the state at the window's start, or an earlier one if a clock may be wrong.
 size_t FirstOfWindow(const std::vector<LogName>& log, Duration keep) {
-  const CommitTime newest = std::max(log.back().to, CommitTime());
-  const CommitTime start(newest.value() - keep.micros());
-  const auto first =
-      std::ranges::find_if(log, [start](const LogName& object) { return object.to >= start; });
-  return static_cast<size_t>(std::max<ptrdiff_t>(first - log.begin() - 1, 0));
+  const auto time_of = [&](size_t i) { return std::max<int64_t>(log[i].to.value(), 0); };
+  // A commit under a clock that is behind must not end the window, so search from the oldest on.
+  size_t by_time = 0;
+  while (time_of(by_time) < time_of(log.size() - 1) - keep.micros()) ++by_time;
+  // A clock that jumps ahead must not end it either, so one pause counts for half of it at most.
+  size_t by_pauses = log.size() - 1;
+  for (int64_t left = keep.micros(); by_pauses > 0; --by_pauses) {
+    left -= std::clamp<int64_t>(time_of(by_pauses) - time_of(by_pauses - 1), 0, keep.micros() / 2);
+    if (left <= 0) break;
+  }
+  return std::max<size_t>(std::min(by_time, by_pauses), 1) - 1;
 }
 
 }  // namespace

@@ -102,7 +102,7 @@ absl::StatusOr<ImageIndex> DecodeIndex(const ImageName& name, std::string_view b
   index.retention.log_bytes = in.Int<uint64_t>();
   index.settings = in.Bytes(in.Varint());
   if (!HasPossibleGeometry(index) || !ReadChunks(in, index) || !in.AtEnd()) {
-    return absl::DataLossError("it is no index of an image");
+    return absl::DataLossError("it is not an index of an image");
   }
   const quorum::LogPosition& at = index.position;
   if (at.lsn != name.lsn || at.time != name.time || at.read_to != name.id.read_to ||

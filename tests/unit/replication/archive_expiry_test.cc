@@ -89,6 +89,14 @@ TEST(ArchiveExpiry, ACommitUnderAClockThatIsBehindEndsNoWindow) {
   EXPECT_TRUE(FindExpired(Catalog(listing), Duration::Micros(600)).log.empty());
 }
 
+TEST(ArchiveExpiry, ACommitUnderAClockThatIsAheadLeavesHalfOfTheWindow) {
+  const LongSeries s;
+  Listing listing{s.catalog().log(), s.catalog().images(), {}};
+  const CommitTime future(int64_t{1} << 50);
+  listing.log.push_back({Lsn(151), Lsn(150), Lsn(150), future, future});
+  EXPECT_TRUE(FindExpired(Catalog(listing), Duration::Micros(1000)).log.empty());
+}
+
 TEST(ArchiveExpiry, DeletesOnlyWhatEveryPassFoundExpiredForTheWholeDelay) {
   const LongSeries s;
   const Duration hour = Duration::Seconds(3600);

@@ -48,7 +48,8 @@ TEST(ArchivePlan, AMissingObjectIsAGap) {
   s.Log(109);
   EXPECT_THAT(s.catalog().Ranges(), ElementsAre(Between(100, 103)));
   EXPECT_EQ(s.StateAt(CommitTime(1045)), 0u);
-  EXPECT_THAT(s.Check(VerifyDepth::kListing).problems, ElementsAre(HasSubstr("is missing")));
+  EXPECT_THAT(s.Check(VerifyDepth::kListing).problems,
+              ElementsAre(HasSubstr("newest state"), HasSubstr("is missing")));
 }
 
 TEST(ArchivePlan, ATimeMeansWhatWasVisibleThenAlsoIfABacktrackUndidIt) {
@@ -115,6 +116,14 @@ TEST(ArchiveVerify, ComparesEachImageWithTheReplayedLog) {
   s.Log(109);
   const std::string wrong = s.Image(108, /*holds=*/107);
   EXPECT_THAT(s.Check(VerifyDepth::kNewest).problems, ElementsAre(HasSubstr(wrong + " differs")));
+}
+
+TEST(ArchiveVerify, FailsIfNoImageLeadsToTheNewestState) {
+  MadeSeries s;
+  s.Log(103);
+  std::erase_if(s.store.objects(),
+                [](const auto& object) { return object.first.starts_with("v/s1/image/"); });
+  EXPECT_THAT(s.Check().problems, ElementsAre(HasSubstr("LSN 103, cannot be restored")));
 }
 
 TEST(ArchiveVerify, NamesEachDamagedOrMissingObject) {
