@@ -224,7 +224,11 @@ Lsn Clone::HeardVdl() const {
 
 void Clone::LookForFork() {
   ForkTarget target = *vdl_;
-  if (const auto* lsn = std::get_if<Lsn>(&options_.at)) target = *lsn;
+  if (const auto* lsn = std::get_if<Lsn>(&options_.at)) {
+    // A recovered mirror is cut at its last complete state, so that it can still be promoted.
+    target =
+        options_.ignore_retention ? std::min(*lsn, parent_.replication.RetentionLimit()) : *lsn;
+  }
   if (const auto* time = std::get_if<CommitTime>(&options_.at)) target = *time;
   if (std::holds_alternative<CloneNow>(options_.at) && vdl_->IsNone()) {
     return Plan({}, std::vector<Lsn>(pgs_.size()));

@@ -183,7 +183,7 @@ absl::Status RunMirror(follow::Site& local, follow::Site& source, const std::str
   if (!seen.ok()) return seen.status();
   if (seen->replication.role != quorum::VolumeRole::kMirror) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "volume ", volume, " is no mirror; its role is ", NameOf(seen->replication.role)));
+        "volume ", volume, " is not a mirror; its role is ", NameOf(seen->replication.role)));
   }
   // Each opening begins an epoch, so look at the source first.
   const auto primary = follow::Inspect(source, volume);

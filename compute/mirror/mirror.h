@@ -28,7 +28,7 @@ struct MirrorOptions {
 //
 //   CANCELLED            `local` was told to stop
 //   NOT_FOUND            either volume was dropped
-//   FAILED_PRECONDITION  the local volume is no mirror, or the source may not overwrite it
+//   FAILED_PRECONDITION  the local volume is not a mirror, or the source may not overwrite it
 //   ABORTED              another writer has opened the mirror, for example a switch
 absl::Status RunMirror(follow::Site& local, follow::Site& source, const std::string& volume,
                        const MirrorOptions& options);

@@ -34,6 +34,12 @@ Mtr EmptyCommit(uint32_t page_size) {
   return mtr;
 }
 
+absl::Status CheckWritable(const compute::Volume& volume) {
+  const compute::VolumeStatus status = volume.Status();
+  if (status.mode == compute::VolumeMode::kReadWrite) return absl::OkStatus();
+  return absl::UnavailableError(absl::StrCat("volume ", status.name, ": ", status.reason));
+}
+
 Replayer::Replayer(follow::Site& site, std::shared_ptr<compute::Volume> volume,
                    const Options& options)
     : site_(site),
@@ -53,10 +59,7 @@ absl::StatusOr<std::unique_ptr<Replayer>> Replayer::Open(follow::Site& site,
   open.claim = quorum::RoleClaim::Of(seen.replication);
   auto volume = follow::OpenVolume(site, seen.name, seen.timeline, std::move(open));
   if (!volume.ok()) return volume.status();
-  const compute::VolumeStatus status = (*volume)->Status();
-  if (status.mode != compute::VolumeMode::kReadWrite) {
-    return absl::UnavailableError(absl::StrCat("volume ", seen.name, ": ", status.reason));
-  }
+  if (absl::Status status = CheckWritable(**volume); !status.ok()) return status;
   std::unique_ptr<Replayer> replayer(new Replayer(site, *std::move(volume), options));
   if (absl::Status resumed = replayer->Resume(); !resumed.ok()) return resumed;
   return replayer;

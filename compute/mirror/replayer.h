@@ -97,5 +97,7 @@ class Replayer {
 
 // An MTR that changes no page.
 compute::Mtr EmptyCommit(uint32_t page_size);
+// UNAVAILABLE if it was opened without a write quorum.
+absl::Status CheckWritable(const compute::Volume& volume);
 
 }  // namespace hexad::mirror

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "backtrack/live_writer.h"
 #include "compute/mirror/core/roles.h"
 #include "compute/mirror/replayer.h"
 #include "quorum/base/marks.h"
@@ -25,9 +26,8 @@ absl::StatusOr<std::shared_ptr<compute::Volume>> OpenAsSeen(Site& site, const Ma
   options.claim = quorum::RoleClaim::Of(seen.replication);
   auto volume = follow::OpenVolume(site, seen.name, seen.timeline, std::move(options));
   if (!volume.ok()) return volume;
-  const compute::VolumeStatus status = (*volume)->Status();
-  if (status.mode == compute::VolumeMode::kReadWrite) return volume;
-  return absl::UnavailableError(absl::StrCat("volume ", seen.name, ": ", status.reason));
+  if (absl::Status status = CheckWritable(**volume); !status.ok()) return status;
+  return volume;
 }
 
 // The commit also fences a writer that is cut off now, and would follow itself later.
@@ -40,6 +40,18 @@ absl::Status Demote(Site& site, const Manifest& seen, uint64_t term, TimelineId 
     return status;
   }
   return (*volume)->SetReplication(Demoted((*volume)->Status().manifest, *last, term, successor));
+}
+
+// An interrupted promotion may have reached too few segments. A volume recovery decides it either way.
+absl::Status ConfirmPrimary(Site& site, const Manifest& seen) {
+  compute::OpenOptions options;
+  options.automatic = true;
+  const auto volume = follow::OpenVolume(site, seen.name, seen.timeline, std::move(options));
+  if (backtrack::IsLiveWriter(volume.status())) return absl::OkStatus();  // its recovery has
+  if (volume.status().GetPayload(quorum::kVolumeRolePayload).has_value()) {
+    return absl::UnavailableError(absl::StrCat("the role of volume ", seen.name, " is changing"));
+  }
+  return volume.ok() ? CheckWritable(**volume) : volume.status();
 }
 
 // --- fail back -----------------------------------------------------------------------------------
@@ -171,7 +183,8 @@ absl::Status Switch(Site& local, Site& primary, const std::string& volume,
   std::optional<Manifest> old;
   for (;;) {
     const auto mirror = Inspect(local, volume);
-    if (!mirror.ok() || mirror->replication.is_primary()) return mirror.status();
+    if (!mirror.ok()) return mirror.status();
+    if (mirror->replication.is_primary()) return ConfirmPrimary(local, *mirror);
     // A demoted volume does not change, and the other region is far.
     if (!old.has_value() || old->replication.is_primary()) {
       auto inspected = Inspect(primary, volume);
@@ -201,7 +214,10 @@ absl::Status Switch(Site& local, Site& primary, const std::string& volume,
 absl::StatusOr<std::optional<quorum::LogPosition>> Promote(Site& local, const std::string& volume) {
   const auto seen = Inspect(local, volume);
   if (!seen.ok()) return seen.status();
-  if (seen->replication.is_primary()) return std::nullopt;
+  if (seen->replication.is_primary()) {
+    if (absl::Status status = ConfirmPrimary(local, *seen); !status.ok()) return status;
+    return std::nullopt;
+  }
   if (absl::Status status = CheckReadable(seen->replication, volume); !status.ok()) return status;
   const auto replayer = Replayer::Open(local, *seen, {.abandon_copy = true});
   if (!replayer.ok()) return replayer.status();

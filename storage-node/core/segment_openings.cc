@@ -337,8 +337,12 @@ void SegmentOpenings::On(ConnId conn, const quorum::Begin& request, Instant now,
     then.manifest = request.manifest;
     then.manifest->written_in = request.to.epoch;
     // An unreleased clone's fork stays; and what was promised about R is never taken back.
-    const Lsn limit =
+    Lsn limit =
         std::min(timeline->RetentionLimit(), request.manifest->replication.RetentionLimit());
+    // This write may not reach a write quorum. Then a promotion needs the last one's complete state.
+    if (timeline->manifest.has_value()) {
+      limit = std::min(limit, timeline->manifest->replication.RetentionLimit());
+    }
     timeline->retained =
         std::max(timeline->retained, std::min(request.manifest->retained_from, limit));
     then.manifest->retained_from = timeline->retained;

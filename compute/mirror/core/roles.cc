@@ -118,7 +118,7 @@ absl::StatusOr<SwitchStep> NextSwitchStep(const Manifest& mirror, const Manifest
   if (ours.is_primary()) return SwitchStep::kDone;
   if (ours.role != VolumeRole::kMirror) {
     return absl::FailedPreconditionError(
-        absl::StrCat("volume ", mirror.name, " is no mirror; its role is ", NameOf(ours.role)));
+        absl::StrCat("volume ", mirror.name, " is not a mirror; its role is ", NameOf(ours.role)));
   }
   if (absl::Status status = CheckSource(mirror, primary); !status.ok()) return status;
   const bool follows =
