@@ -288,7 +288,7 @@ struct VolumeEntry {
   quorum::Membership first_pg;
   quorum::ReplicationState replication = {};  // at first, as `retention`
 
-  // What an opening starts from.
+  // What volume recovery starts from.
   quorum::Manifest NamedManifest() const {
     quorum::Manifest named;
     named.timeline = timeline;

@@ -11,7 +11,7 @@ constexpr size_t kCacheBytes = size_t{16} << 20;
 
 absl::Status NameReused(const std::string& name) {
   return absl::NotFoundError(
-      absl::StrCat("volume ", name, " was dropped or recovered, and its name is another's now"));
+      absl::StrCat("volume ", name, " was dropped or recovered, and another volume has its name"));
 }
 
 }  // namespace

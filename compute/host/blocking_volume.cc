@@ -158,7 +158,8 @@ absl::Status BlockingVolume::ChangeManifest(
     });
     if (outcome.has_value()) return *outcome;
     if (!changed->WaitUntil(*deadline)) {
-      return MakeUserError(UserError::kRetry, absl::StrCat(Where(), ": no quorum took the ", what));
+      return MakeUserError(UserError::kRetry,
+                           absl::StrCat(Where(), ": no write quorum stored the ", what));
     }
   }
 }

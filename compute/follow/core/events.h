@@ -1,4 +1,4 @@
-// What a follower tells its consumer, in order (docs/replication.md).
+// What a follower reports to its consumer, in order (docs/replication.md).
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@ namespace hexad::follow {
 
 using quorum::LogPosition;
 
-// Whole, durable MTRs, which turn the state at `after` into the state at `last`.
+// Complete, durable MTRs, which turn the state at `after` into the state at `last`.
 struct Commits {
   LogPosition after;
   LogPosition last;

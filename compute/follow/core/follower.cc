@@ -16,7 +16,9 @@ namespace {
 
 constexpr size_t kEventBytes = size_t{1} << 20;
 constexpr Duration kLocateTimeout = Duration::Seconds(2);
-constexpr Duration kHoleGrace = Duration::Seconds(1);  // a member may be just behind the quorum
+// Each pass looks at every PG, so with many PGs one pass serves many answers.
+constexpr Duration kReadPausePerEightPgs = Duration::Micros(100);
+constexpr Duration kHoleGrace = Duration::Millis(500);  // a member may be just behind the quorum
 // Surveys that bring nothing new back off, for example after an interrupted recovery.
 constexpr Duration kShortestSurveyPause = Duration::Millis(50);
 constexpr Duration kLongestSurveyPause = Duration::Seconds(2);
@@ -38,7 +40,9 @@ Follower::Follower(quorum::Manifest named, const FollowerOptions& options, uint6
 
 void Follower::Step(const Input& in, Instant now, Effects& out) {
   std::visit([&](const auto& input) { On(input, now, out); }, in);
-  if (phase_ == Phase::kReading) Read(now, out);
+  if (phase_ != Phase::kReading) return;
+  read_is_due_ = now < next_read_ && std::holds_alternative<quorum::NodeAnswered>(in);
+  if (!read_is_due_) Read(now, out);
 }
 
 Event Follower::TakeEvent(Instant now, Effects& out) {
@@ -251,6 +255,8 @@ Lsn Follower::MissingBelow() const {
 }
 
 void Follower::Read(Instant now, Effects& out) {
+  read_is_due_ = false;
+  next_read_ = now + kReadPausePerEightPgs * static_cast<int64_t>(fetcher_.pg_count() / 8);
   Deliver(now);
   if (on_branch_ && position_->read_to >= vdl_) {
     merger_.reset();
@@ -315,6 +321,7 @@ Instant Follower::NextDeadline() const {
   if (survey_ != nullptr) return survey_->NextDeadline();
   if (phase_ == Phase::kSurveying) return next_survey_;
   if (phase_ == Phase::kLocating) return locating_->until;
+  if (read_is_due_) return next_read_;
   Instant next = fetcher_.NextDeadline();
   if (wants_survey_) next = std::min(next, next_survey_);
   if (!fetcher_.is_searching() && !MissingBelow().IsNone()) {

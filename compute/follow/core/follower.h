@@ -9,7 +9,7 @@
 //
 // It locates a commit to check a stored position, and before each jump.
 //
-// It has no slot on the nodes: a consumer that falls too far behind pays with a jump.
+// It has no slot on the nodes: a consumer that falls too far behind must copy an image.
 #pragma once
 
 #include <cstddef>
@@ -123,6 +123,8 @@ class Follower {
   Lsn vdl_;              // on the merger's history
   Instant heard_at_;     // a segment last reported its VDL
   Instant progress_at_;  // the chain last moved, or nothing was missing
+  Instant next_read_;
+  bool read_is_due_ = false;  // answers have come since the last Read
   std::deque<Event> events_;
   size_t event_bytes_ = 0;
 };

@@ -107,6 +107,8 @@ std::vector<quorum::Boxcar> LogFetcher::TakePart(Pg& pg, const quorum::LogPart& 
   } else if (boxcars.empty() && part.news->vdl_heard <= sent.vdl) {
     Rotate(pg);  // it may be cut off from the writer
     pg.not_before = std::max(pg.not_before, now + kPauseAfterNothing);
+  } else if (part.news->vdl_heard < sent.vdl) {
+    Rotate(pg);  // it is slower than another member
   }
   return boxcars;
 }

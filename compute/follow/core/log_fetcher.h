@@ -1,7 +1,7 @@
 // Fetches each PG's log from one member at a time, for the follower.
 //
 // A PG that is caught up has one small request waiting at its segment. A PG that is behind reports
-// where its log goes on, and the lowest of those get large requests. So memory is bounded however
+// where its log continues, and the lowest of those get large requests. So memory is bounded however
 // many PGs there are.
 //
 // A member may lag, or have a hole. Only the merged chain shows that, and not in which PG. A *search*
@@ -51,7 +51,7 @@ class LogFetcher {
   void OnNodeDown(const NodeId& node);
   // Forgets all requests, and starts again at range.after.
   void Start(const quorum::Manifest& manifest, const Range& range);
-  // Goes on where it was, perhaps with newer memberships. REQUIRES: the PGs are the same.
+  // Continues where it was, perhaps with newer memberships. REQUIRES: the PGs are the same.
   void Resume(const quorum::Manifest& manifest);
 
   // The boxcars of the answer, if they were asked for.

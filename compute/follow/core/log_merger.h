@@ -1,4 +1,4 @@
-// Merges the boxcars of all PGs into whole commits, along one history.
+// Merges the boxcars of all PGs into complete commits, along one history.
 //
 // Each record links to the previous one of the volume, so the chain alone proves that nothing is
 // missing. It cannot prove that a record is visible: the links of annulled records fit too. So a
@@ -25,18 +25,18 @@ class LogMerger {
 
   // In any order, and also twice.
   void Add(const quorum::Boxcar& boxcar);
-  // The next commits at or below `durable`, about `max_bytes` of them; nothing if none is whole.
+  // The next commits at or below `durable`, about `max_bytes` of them; nothing if none is complete.
   std::optional<Commits> Take(Lsn durable, size_t max_bytes);
   void DropPending();
 
   const quorum::Path& history() const { return history_; }
   const LogPosition& position() const { return position_; }
-  // The chain is whole up to here, which may be inside an MTR.
+  // The chain is complete up to here, which may be inside an MTR.
   Lsn merged_to() const { return merged_to_; }
   // The lowest record that waits for its predecessor or for the VDL; Max() if there is none.
   Lsn first_pending() const { return pending_.empty() ? Lsn::Max() : pending_.begin()->first; }
   size_t pending_bytes() const { return pending_bytes_; }
-  size_t open_bytes() const { return open_bytes_; }  // of the MTR that is not whole yet
+  size_t open_bytes() const { return open_bytes_; }  // of the MTR that is not complete yet
 
  private:
   // False if its first record cannot be merged.
