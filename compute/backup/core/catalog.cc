@@ -3,12 +3,28 @@
 #include <algorithm>
 #include <iterator>
 #include <numeric>
+#include <span>
 #include <tuple>
 #include <utility>
 
 #include "quorum/base/check.h"
 
 namespace hexad::backup {
+namespace {
+
+// After an object's last commit, only the next commits show that nothing else was committed. A
+// backtrack does not: its time is when the backup noticed it, which can be after later commits.
+bool IsFollowed(const LogName& object, std::span<const LogName> later) {
+  Lsn covered_to = object.last;
+  for (const LogName& next : later) {
+    if (next.kind == LogKind::kGap || next.prev > covered_to || next.last <= covered_to) continue;
+    if (next.has_commits()) return true;
+    covered_to = next.last;
+  }
+  return false;
+}
+
+}  // namespace
 
 Catalog::Catalog(Listing listing) : listing_(std::move(listing)), by_lsn_(listing_.images) {
   std::vector<LogName>& log = listing_.log;
@@ -95,10 +111,10 @@ std::vector<Range> Catalog::Ranges() const {
       ranges.push_back({image->time, {}, image->lsn, {}});
     } else if (object.kind == LogKind::kGap || !covered_to.has_value() ||
                object.prev > *covered_to) {
-      ranges.push_back({object.from, {}, object.after, {}});
+      ranges.push_back({object.from, object.to, object.after, {}});
     }
     ranges.back().from = std::min(ranges.back().from, object.to);
-    ranges.back().to = object.to;
+    if (object.kind != LogKind::kBacktrack) ranges.back().to = object.to;
     ranges.back().last_state = object.final_state();
     covered_to = object.last;
   }
@@ -119,11 +135,7 @@ std::optional<Moment> Catalog::LocateTime(CommitTime time) const {
                                    [time](const LogName& object) { return object.from <= time; });
   if (newest == log().rend()) return std::nullopt;
   if (time < newest->to) return Moment{*newest, newest->last};
-  // After its last commit, only the object that follows it shows that nothing else was committed.
-  const bool is_followed = std::any_of(log().rbegin(), newest, [&](const LogName& later) {
-    return later.kind != LogKind::kGap && later.prev <= newest->last && newest->last < later.last;
-  });
-  if (time > newest->to && !is_followed) return std::nullopt;
+  if (time > newest->to && !IsFollowed(*newest, {newest.base(), log().end()})) return std::nullopt;
   return Moment{std::nullopt, newest->final_state()};
 }
 

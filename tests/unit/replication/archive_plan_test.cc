@@ -65,6 +65,16 @@ TEST(ArchivePlan, ATimeMeansWhatWasVisibleThenAlsoIfABacktrackUndidIt) {
   EXPECT_THAT(s.Replayed(301), ElementsAre(100, 101, 102, 300, 301));
 }
 
+TEST(ArchivePlan, ABacktrackThatWasNoticedLateOffersNoTimeUntilCommitsFollow) {
+  MadeSeries s;
+  s.Log(105);
+  s.Backtrack(102, 299, /*now=*/9000);
+  EXPECT_EQ(s.catalog().Ranges().back().to, TimeOf(105));
+  EXPECT_FALSE(s.catalog().Locate(TimeOf(300)).has_value());
+  s.Log(301);
+  EXPECT_EQ(s.StateAt(TimeOf(300)), 300u);
+}
+
 TEST(ArchivePlan, TheObjectsOfTwoProcessesMayOverlap) {
   MadeSeries s;
   s.Log(103);
