@@ -212,6 +212,8 @@ class Archiver {
 
   absl::StatusOr<bool> StepImage() {
     if (image_.has_value()) return image_->Step();
+    // An image comes after its log: `has_base` is about the position that is reported.
+    if (absl::Status status = StorePending(); !status.ok()) return status;
     ImageOptions options = options_.image;
     options.share_chunks = !wants_full_image_;
     auto writer = ImageWriter::Start(site_, series_, *position_, options_.settings(), options);
