@@ -142,12 +142,28 @@ class Verifier {
     return absl::OkStatus();
   }
 
-  // Expiry leaves holes only before the window, between the plans of snapshots.
+  // Where the oldest image is that is not kept for a snapshot alone.
+  Lsn WindowStart() const {
+    std::set<ImageName> of_snapshots;
+    for (const SnapshotName& snapshot : catalog_.snapshots()) {
+      if (const auto plan = catalog_.PlanFor(snapshot.lsn)) of_snapshots.insert(plan->image);
+    }
+    for (const ImageName& image : catalog_.images()) {
+      if (!of_snapshots.contains(image) || image == catalog_.images().back()) {
+        return image.id.read_to;
+      }
+    }
+    return Lsn::None();
+  }
+
+  // Expiry deletes log in any order, so there can be holes before the window.
   void CheckContinuity() {
     const std::vector<LogName>& log = catalog_.log();
+    const Lsn window = WindowStart();
     Lsn covered;
     for (const LogName& object : log) {
-      const bool follows_a_hole = &object != &log.front() && object.prev > covered;
+      const bool follows_a_hole =
+          &object != &log.front() && object.prev > std::max(covered, window);
       covered = object.last;
       if (!follows_a_hole || !object.has_commits() || catalog_.CanRestore(object.last)) continue;
       problems_.emplace(
