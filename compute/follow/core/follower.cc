@@ -31,7 +31,7 @@ Follower::Follower(quorum::Manifest named, const FollowerOptions& options, uint6
       prng_(seed),
       position_(options.from),
       survey_pause_(kShortestSurveyPause),
-      fetcher_({named_.timeline, options.pace, options.keep_log, seed}) {
+      fetcher_({named_.timeline, options.pace, options.keep_log, seed, options.request_bytes}) {
   if (position_.has_value() && position_->timeline != named_.timeline) {
     position_.reset();
     start_cause_ = JumpCause::kOtherHistory;
@@ -176,6 +176,10 @@ void Follower::Route(Instant now, Effects& out) {
   const std::optional<LogPosition> next = ContinuationOn(history, *position_);
   if (!next.has_value()) return suspect();
   if (*next == *position_) return StartReading(history, now);
+  // An expired branch is forgotten, and may have had commits after the position.
+  if (snapshot_->manifest.retained_from > position_->read_to) {
+    return JumpToNewest(JumpCause::kLogGone, now, out);
+  }
   SOMETIMES(follower_jumps_to_a_fork);
   Locate(history, *next, JumpCause::kBacktrack, now, out);
 }

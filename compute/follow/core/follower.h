@@ -38,6 +38,7 @@ struct FollowerOptions {
   bool keep_log = true;  // ask the segments to keep coalesced log
   size_t buffer_bytes = size_t{16} << 20;  // log that is not taken yet; one commit may exceed it
   size_t max_commit_bytes = size_t{72} << 20;
+  size_t request_bytes = quorum::kMaxLogPartBytes;  // REQUIRES: no boxcar is larger
 };
 
 struct FollowerTick {};  // REQUIRES: the first input

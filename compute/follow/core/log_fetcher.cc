@@ -11,9 +11,12 @@ namespace hexad::follow {
 namespace {
 
 // The answers under way stay below what a node buffers for one stream, 16 MiB.
-constexpr size_t kSmallRequestsBytes = size_t{4} << 20;
-constexpr size_t kSmallestRequestBytes = size_t{8} << 10;
 constexpr size_t kLargeRequests = 4;
+
+// Together they ask for as much as two large ones.
+uint32_t SmallRequestBytes(size_t large, size_t pgs) {
+  return static_cast<uint32_t>(std::clamp(2 * large / pgs, large / 256, large));
+}
 
 constexpr Duration kWaitTimeout = Duration::Seconds(3);
 constexpr Duration kFetchTimeout = Duration::Seconds(10);
@@ -169,8 +172,7 @@ void LogFetcher::AskCaughtUp(Pg& pg, const Demand& demand, Instant now, Sends& o
   }
   quorum::ReadLog request;
   request.up_to = wanted ? range_.up_to : Lsn::None();
-  request.max_bytes = static_cast<uint32_t>(std::clamp(
-      kSmallRequestsBytes / pgs_.size(), kSmallestRequestBytes, quorum::kMaxLogPartBytes));
+  request.max_bytes = SmallRequestBytes(options_.request_bytes, pgs_.size());
   request.wait = range_.up_to == Lsn::Max() && !searching_;
   request.vdl = demand.vdl;
   pg.not_before = now + options_.pace;
@@ -193,7 +195,7 @@ void LogFetcher::AskBehind(const Demand& demand, Instant now, Sends& out) {
     if (under_way++ >= kLargeRequests) return;
     quorum::ReadLog request;
     request.up_to = demand.has_room ? range_.up_to : std::min(range_.up_to, demand.missing_below);
-    request.max_bytes = quorum::kMaxLogPartBytes;
+    request.max_bytes = static_cast<uint32_t>(options_.request_bytes);
     request.vdl = demand.vdl;
     Send(*pg, request, now, out);
   }

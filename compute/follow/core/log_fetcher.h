@@ -30,6 +30,7 @@ class LogFetcher {
     Duration pace;  // between two requests to a PG that is caught up
     bool keep_log = false;
     uint64_t seed = 0;
+    size_t request_bytes = quorum::kMaxLogPartBytes;  // of a large request
   };
   // What is read: the log above `after` of the history whose newest epoch is `epoch`.
   struct Range {
