@@ -1,13 +1,20 @@
 # The product's libraries that the simulator runs.
 set(sim_core_libraries hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_compute_vfs
                        hexad_repair_core hexad_registers hexad_repair hexad_files_core hexad_mounted_files hexad_recovery
-                       hexad_failover_core hexad_values_core)
+                       hexad_failover_core hexad_values_core hexad_blocking_volume hexad_follow_core hexad_follow
+                       hexad_mirror_core hexad_mirror hexad_backup_core hexad_backup)
 
 file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc heal/*.cc lease/*.cc recover/*.cc spread/*.cc)
 list(FILTER sim_sources EXCLUDE REGEX "(_test|/main|/heap)\\.cc$")
 hexad_library(hexad_sim_world SOURCES ${sim_sources}
               LINK hexad_storage_node_memory hexad_compute_vfs hexad_mounted_files hexad_blocking_volume hexad_proto
                    hexad_process hexad_repair hexad_recovery hexad_failover_core nlohmann_json::nlohmann_json)
+
+file(GLOB replication_sources CONFIGURE_DEPENDS replication/*.cc)
+list(FILTER replication_sources EXCLUDE REGEX "_test\\.cc$")
+hexad_library(hexad_sim_replication SOURCES ${replication_sources} LINK hexad_sim_world hexad_backup
+              APART "replication/backup_run.cc replication/mirror_run.cc")
+hexad_optimise_less(hexad_sim_replication)
 
 add_library(hexad_sim_main OBJECT main.cc)
 if(NOT HEXAD_SANITIZE)
@@ -17,7 +24,7 @@ target_link_libraries(hexad_sim_main PRIVATE hexad_sim_world CLI11::CLI11)
 target_compile_definitions(hexad_sim_main PRIVATE HEXAD_VERSION="${PROJECT_VERSION}")
 add_executable(hexad-sim $<TARGET_OBJECTS:hexad_sim_main>)
 set_target_properties(hexad-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${hexad_bin})
-target_link_libraries(hexad-sim PRIVATE hexad_sim_world CLI11::CLI11)
+target_link_libraries(hexad-sim PRIVATE hexad_sim_replication CLI11::CLI11)
 
 if(HEXAD_COVERAGE)
   foreach(library ${sim_core_libraries})
@@ -28,9 +35,9 @@ if(HEXAD_COVERAGE)
 endif()
 
 if(HEXAD_SANITIZE) # these test the simulator, not the product, and CI has no time to compile it twice
-  hexad_tests(LABELS clang LINK hexad_sim_world)
+  hexad_tests(LABELS clang LINK hexad_sim_replication APART checkers_replication_test)
 else()
-  hexad_tests(LABELS fast LINK hexad_sim_world)
+  hexad_tests(LABELS fast LINK hexad_sim_replication APART checkers_replication_test)
 endif()
 
 # hexad_sim_test(NAME LABEL OPTION...): a run of hexad-sim at idle priority. LABEL is a step of cluster-scripts/test.
@@ -49,6 +56,8 @@ if(HEXAD_SANITIZE) # a seed takes 70 times as long; the step clang runs these
   hexad_sim_test(recover clang --recover --seeds 1..5 --no-minimize)
   hexad_sim_test(lease clang --lease --seeds 1..4 --no-minimize)
   hexad_sim_test(spread clang --spread --seed 3 --quiet --no-minimize)
+  hexad_sim_test(backup clang --backup --seeds 1..2 --no-minimize)
+  hexad_sim_test(mirror clang --mirror --seeds 1..2 --no-minimize)
   hexad_sim_test(repair clang --repair --seeds 1..5 --no-minimize)
 else()
   set(long $<NOT:$<EQUAL:${HEXAD_PATIENCE},1>>) # cluster-scripts/test --long
@@ -61,6 +70,10 @@ else()
   hexad_sim_test(recover first --recover --seeds 1..$<IF:${long},2000,100> --twice)
   hexad_sim_test(lease first --lease --seeds 1..$<IF:${long},2000,60>)
   hexad_sim_test(spread first --spread --seed 1 --quiet) # 30 nodes
+  hexad_sim_test(backup first --backup --seeds 1..$<IF:${long},2000,12>)
+  hexad_sim_test(mirror first --mirror --seeds 1..$<IF:${long},2000,6>)
+  hexad_sim_test(backup_twice second --backup --seeds 13..36 --twice)
+  hexad_sim_test(mirror_twice second --mirror --seeds 7..18 --twice)
   hexad_sim_test(spread_faults second --spread --seeds 2..$<IF:${long},200,4>)
   hexad_sim_test(lease_twice second --lease --seeds 61..80 --twice)
   hexad_sim_test(heal_twice second --heal --seeds 61..80 --twice)

@@ -8,6 +8,7 @@
 #include <iostream>
 #include <random>
 #include <string>
+#include <vector>
 
 #include "CLI/CLI.hpp"
 #include "absl/strings/numbers.h"
@@ -16,6 +17,7 @@
 #include "tests/sim/lease/lease_workload.h"
 #include "tests/sim/options.h"
 #include "tests/sim/recover/recovery_run.h"
+#include "tests/sim/replication/workloads.h"
 #include "tests/sim/runner.h"
 #include "tests/sim/scenario.h"
 #include "tests/sim/spread/spread_workload.h"
@@ -39,8 +41,10 @@ constexpr char kExplanation[] =
   hexad-sim --recover --seeds 1..200  lose a quorum, and kill `hexad recover` at random steps
   hexad-sim --lease --seeds 1..200    replace live writers that hold leases, under clock drift
   hexad-sim --spread --seeds 1..200   add up to 24 nodes, and spread the segments over them
+  hexad-sim --backup --seeds 1..200   follow, back up, expire and restore a volume under faults
+  hexad-sim --mirror --seeds 1..200   mirror a volume to a second cluster; switch and promote
   hexad-sim --sweep --seed 7          crash each process at each send and write, in turn
-  hexad-sim --campaign standard       run 2,940 seeds, check coverage probes and measure speed
+  hexad-sim --campaign standard       run 3,140 seeds, check coverage probes and measure speed
 
 Exit codes: 0 passed; 2 usage error; 10 safety violation; 11 liveness violation; 12 no convergence;
 13 virtual time stalled; 14 failed invariant; 15 crash or timeout; 16 nondeterministic run;
@@ -54,6 +58,8 @@ constexpr uint64_t kStandardForkSeeds = 50;  // of the heal seeds
 constexpr uint64_t kStandardRecoverSeeds = 100;
 constexpr uint64_t kStandardLeaseSeeds = 100;
 constexpr uint64_t kStandardSpreadSeeds = 40;
+constexpr uint64_t kStandardBackupSeeds = 140;
+constexpr uint64_t kStandardMirrorSeeds = 60;
 
 struct Arguments {
   uint64_t seed = 0;
@@ -71,6 +77,8 @@ struct Arguments {
   bool recover = false;
   bool lease = false;
   bool spread = false;
+  bool backup = false;
+  bool mirror = false;
   bool sweep = false;
   uint64_t points = 0;
   uint64_t point = 0;
@@ -85,6 +93,8 @@ int Wrong(const std::string& what) {
 }
 
 SimOptions OptionsOf(uint64_t seed, const Arguments& arguments) {
+  if (arguments.backup) return DrawBackupOptions(seed);
+  if (arguments.mirror) return DrawMirrorOptions(seed);
   if (arguments.spread) return DrawSpreadOptions(seed);
   if (arguments.lease) return DrawLeaseOptions(seed);
   if (arguments.recover) return DrawRecoverOptions(seed);
@@ -104,8 +114,12 @@ SimOptions DrawStandardOptions(uint64_t seed) {
   constexpr uint64_t kLastRecoverSeed =
       kLastRepairSeed + kStandardHealSeeds + kStandardRecoverSeeds;
   if (seed <= kLastRecoverSeed) return DrawRecoverOptions(seed);
-  return seed <= kLastRecoverSeed + kStandardLeaseSeeds ? DrawLeaseOptions(seed)
-                                                        : DrawSpreadOptions(seed);
+  if (seed <= kLastRecoverSeed + kStandardLeaseSeeds) return DrawLeaseOptions(seed);
+  constexpr uint64_t kLastSpreadSeed =
+      kLastRecoverSeed + kStandardLeaseSeeds + kStandardSpreadSeeds;
+  if (seed <= kLastSpreadSeed) return DrawSpreadOptions(seed);
+  return seed <= kLastSpreadSeed + kStandardBackupSeeds ? DrawBackupOptions(seed)
+                                                        : DrawMirrorOptions(seed);
 }
 
 int RunOne(const Scenario& scenario, const Arguments& arguments) {
@@ -182,13 +196,16 @@ int RunMany(const Arguments& arguments) {
   if (arguments.forks) options.draw = DrawForkOptions;
   if (arguments.lease) options.draw = DrawLeaseOptions;
   if (arguments.spread) options.draw = DrawSpreadOptions;
+  if (arguments.backup) options.draw = DrawBackupOptions;
+  if (arguments.mirror) options.draw = DrawMirrorOptions;
   if (!arguments.campaign.empty()) {
     const bool speed = arguments.campaign == "speed";
     if (!speed && arguments.campaign != "standard") {
       return Wrong("the campaigns are \"standard\" and \"speed\"");
     }
     options.last = kStandardSeeds + kStandardRepairSeeds + kStandardHealSeeds +
-                   kStandardRecoverSeeds + kStandardLeaseSeeds + kStandardSpreadSeeds;
+                   kStandardRecoverSeeds + kStandardLeaseSeeds + kStandardSpreadSeeds +
+                   kStandardBackupSeeds + kStandardMirrorSeeds;
     if (options.draw == DrawOptions) options.draw = DrawStandardOptions;
     options.marks = true;
     if (const int code = MeasureSpeed(); code != 0 || speed) return code;
@@ -205,6 +222,27 @@ int RunMany(const Arguments& arguments) {
   return RunCampaign(options);
 }
 
+void AddWorkloadFlags(CLI::App& app, Arguments& arguments) {
+  std::vector<CLI::Option*> workloads;
+  const auto add = [&](const char* flag, bool& is_set, const char* help) {
+    CLI::Option* const option = app.add_flag(flag, is_set, help);
+    for (CLI::Option* const other : workloads) option->excludes(other);
+    return workloads.emplace_back(option);
+  };
+  add("--sql", arguments.sql, "use the SQL workload");
+  add("--files", arguments.files, "use the file system workload");
+  add("--repair", arguments.repair, "lose and replace disks during the page workload");
+  add("--heal", arguments.heal, "like --repair, with missing, stalled and damaged copies");
+  add("--recover", arguments.recover, "lose three disks, and recover the cluster")
+      ->excludes("--scenario");
+  add("--lease", arguments.lease, "replace live writers that hold leases");
+  add("--forks", arguments.forks, "like --heal, while garbage collection passes clones");
+  add("--spread", arguments.spread, "add nodes, and spread the segments over them");
+  add("--backup", arguments.backup, "follow, back up, expire and restore a volume");
+  add("--mirror", arguments.mirror, "mirror a volume to a second cluster; switch and promote")
+      ->excludes("--scenario");
+}
+
 int Main(int argc, char** argv) {
   spdlog::set_level(spdlog::level::off);  // what a mount tells its user; the world tells of itself
   CLI::App app(kExplanation, "hexad-sim");
@@ -218,20 +256,7 @@ int Main(int argc, char** argv) {
   app.add_option("--minutes", arguments.minutes, "time limit")->check(CLI::PositiveNumber);
   app.add_option("--scenario", arguments.scenario, "run this scenario file");
   app.add_option("--campaign", arguments.campaign, "standard, or speed (only the measurement)");
-  app.add_flag("--sql", arguments.sql, "use the SQL workload");
-  app.add_flag("--files", arguments.files, "use the file system workload")->excludes("--sql");
-  app.add_flag("--repair", arguments.repair, "lose and replace disks during the page workload")
-      ->excludes("--sql", "--files");
-  app.add_flag("--heal", arguments.heal, "like --repair, with missing, stalled and damaged copies")
-      ->excludes("--sql", "--files", "--repair");
-  app.add_flag("--recover", arguments.recover, "lose three disks, and recover the cluster")
-      ->excludes("--sql", "--files", "--repair", "--heal", "--scenario");
-  app.add_flag("--lease", arguments.lease, "replace live writers that hold leases")
-      ->excludes("--sql", "--files", "--repair", "--heal", "--recover");
-  app.add_flag("--forks", arguments.forks, "like --heal, while garbage collection passes clones")
-      ->excludes("--sql", "--files", "--repair", "--heal", "--recover", "--lease");
-  app.add_flag("--spread", arguments.spread, "add nodes, and spread the segments over them")
-      ->excludes("--sql", "--files", "--repair", "--heal", "--recover", "--lease", "--forks");
+  AddWorkloadFlags(app, arguments);
   app.add_flag("--sweep", arguments.sweep,
                "repeat a short run of --seed, crashing at a different step each time");
   app.add_option("--points", arguments.points, "crash points to try in a sweep (default: all)");

@@ -338,6 +338,7 @@ SimOptions DrawForkOptions(uint64_t seed) {
 }
 
 std::string SimOptions::LoadArgument() const {
+  if (own_run.has_value()) return own_run->flag + " ";
   if (spread) return "--spread ";
   if (forks) return "--forks ";
   if (leases.has_value()) return "--lease ";

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,15 @@
 
 namespace hexad::sim {
 
+struct Verdict;
+
+// A workload that runs a World itself, or does without one (replication/workloads.h).
+struct OwnRun {
+  std::string flag;  // "--backup"
+  Verdict (*run)(const SimOptions& options, const FaultPlan& plan,
+                 const std::function<void(const std::string&)>& narrate) = nullptr;
+};
+
 struct SimOptions {
   uint64_t seed = 1;
   Duration safety = Duration::Seconds(30);  // the phase with faults
@@ -28,6 +38,7 @@ struct SimOptions {
   Duration gossip_every = Duration::Millis(100);
   Duration scrub_every = Duration::Millis(200);
   uint32_t scrub_pages = 8;
+  Duration hold_grace = kSimHoldTtl;
   DiskSpeed disk;
   Link link;
   FabricOptions fabric;
@@ -44,6 +55,8 @@ struct SimOptions {
   bool forks = false;    // drawn by DrawForkOptions
   bool spread = false;   // spread/spread_workload.h
   std::optional<compute::LeaseRenewal> leases = std::nullopt;  // lease/lease_workload.h
+  std::optional<OwnRun> own_run = std::nullopt;
+  size_t spare_machines = 0;  // on the network, for its processes
   quorum::Retention retention;
   Duration mark_every = Duration::Millis(100);
 

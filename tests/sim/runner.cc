@@ -294,7 +294,9 @@ RunResult RunHere(const SimOptions& options, const FaultPlan& plan, World::Narra
   SeedSqlite(options.seed);
   RunResult result;
   result.seed = options.seed;
-  if (options.recover) {
+  if (options.own_run.has_value()) {
+    result.verdict = options.own_run->run(options, plan, narrate);
+  } else if (options.recover) {
     result.verdict = RunRecovery(options, narrate);
   } else {
     World world(options, AllCheckers(options), std::move(narrate));

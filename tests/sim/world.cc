@@ -66,7 +66,7 @@ void World::MakeCluster() {
     node.hot_log_limit_bytes = options_.hot_log_limit_bytes;
     node.sweep_every = kSweepPeriod;
     node.gossip_every = options_.gossip_every;
-    node.hold_grace = kSimHoldTtl;
+    node.hold_grace = options_.hold_grace;
     node.scrub_every = options_.scrub_every;
     node.scrub_pages = options_.scrub_pages;
     node.scrub_rest = node.scrub_rest_under_load = 9;  // more turns meet more faults
@@ -81,6 +81,7 @@ void World::MakeCluster() {
   }
   const auto tell = [this](const Event& event) { Tell(event); };
   const size_t machines = kComputes + SimCloner::Machines(options_.clones) +
+                          options_.spare_machines +
                           (options_.repair.on ? SimRepairs::kMachines : 0);
   fabric_ = std::make_unique<Fabric>(scheduler_, std::move(nodes), machines, options_.fabric, tell);
   disks_ = std::make_unique<SimDisks>(*fabric_);

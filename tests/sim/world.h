@@ -92,6 +92,14 @@ class World {
   Verdict RunWithCrashes(const FaultPlan& plan, std::vector<CrashPoint> points);
   const Crashes& crashes() const { return crashes_; }
 
+  // --- for a workload's own processes (SimOptions::own_run)
+  const quorum::Manifest& named() const { return named_; }
+  Endpoint SpareMachine(size_t i) const {
+    return fabric_->EndpointOf(kComputes + SimCloner::Machines(options_.clones) + i);
+  }
+  // Called once the segments agree, and nobody writes. It returns what has not converged, or "".
+  void AfterConvergence(std::function<std::string()> check) { own_check_ = std::move(check); }
+
   // --- for faults (injector.cc)
   Fabric& fabric() { return *fabric_; }
   SimCompute& compute(size_t slot) { return *computes_[slot]; }
@@ -144,6 +152,7 @@ class World {
   std::vector<NodeIndex> WhoStaysBroken();
   void CheckLiveness();
   void CheckConvergence();
+  void CheckOwnRun();
   void CheckSpreading();
   void CheckRepairs();
   void CheckNames();
@@ -172,6 +181,7 @@ class World {
   std::unique_ptr<SimRepairs> repairs_;
   std::unique_ptr<ToleranceCheck> tolerance_;  // with repairs_
   std::unique_ptr<SpreadWorkload> spreading_;
+  std::function<std::string()> own_check_;
   std::vector<std::unique_ptr<SimCompute>> computes_;
   std::unique_ptr<SimCloner> cloner_;  // nullptr: nobody makes clones in this run
   quorum::Manifest named_;

@@ -79,6 +79,7 @@ Verdict World::Run(const FaultPlan& plan) {
   CheckSpreading();
   CheckRepairs();
   CheckConvergence();
+  CheckOwnRun();
   CheckNames();
   CheckTolerance(&ToleranceCheck::AtRest);
   if (!options_.repair.heal) CheckClones();
@@ -125,6 +126,12 @@ void World::CheckLiveness() {
     Fail(FailureClass::kLiveness,
          absl::StrCat("nobody could write within ", kLivenessBound.millis(), " ms; ", Picture()));
   }
+}
+
+void World::CheckOwnRun() {
+  if (failed() || own_check_ == nullptr) return;
+  const std::string problem = own_check_();
+  if (!problem.empty()) Fail(FailureClass::kConvergence, problem);
 }
 
 void World::CheckSpreading() {

@@ -62,7 +62,7 @@ foreach(bug ${bugs})
   target_compile_options(bug-${name} PRIVATE -O0 -g0) # it runs for a few seeds
   add_executable(hexad-sim-bug-${name} EXCLUDE_FROM_ALL
                  $<TARGET_OBJECTS:hexad_sim_main> $<TARGET_OBJECTS:bug-${name}> $<TARGET_OBJECTS:hexad_replaceable_cores>)
-  target_link_libraries(hexad-sim-bug-${name} PRIVATE hexad_sim_world CLI11::CLI11)
+  target_link_libraries(hexad-sim-bug-${name} PRIVATE hexad_sim_replication CLI11::CLI11)
   target_link_options(hexad-sim-bug-${name} PRIVATE -s LINKER:--allow-multiple-definition)
   add_dependencies(sim_bugs hexad-sim-bug-${name})
 endforeach()
