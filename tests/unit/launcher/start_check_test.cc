@@ -11,7 +11,7 @@ namespace {
 using Time = StartCheck::Time;
 
 absl::Status HangUntilStopped(const std::stop_token& stop) {
-  while (!stop.stop_requested()) std::this_thread::sleep_for(Time(1));
+  while (!stop.stop_requested()) std::this_thread::yield();
   return absl::FailedPreconditionError("too late");
 }
 
