@@ -1,5 +1,9 @@
 """Other commands on volumes that are no primary, and the cases in which a mirror must refuse or stop."""
-from regions import REFUSED, MirrorTest, main
+import pathlib
+import shutil
+import subprocess
+
+from regions import PATIENCE_S, REFUSED, MirrorTest, main
 
 
 class CommandsTest(MirrorTest):
@@ -16,9 +20,27 @@ class CommandsTest(MirrorTest):
     def check_reads_and_refusals(self, west):
         for words in (("page", "shop", "0"), ("history", "shop"), ("volume", "show", "shop"), ("doctor",)):
             west.hexad(*words)
+        read = subprocess.check_output(west.command("sqlite", "shop", "--at", "now"), input="select n + 41 from t;",
+                                       text=True, timeout=PATIENCE_S)
+        self.assertIn("42", read)
         for words in (("backtrack", "shop", "--to", "now"), ("sql", "shop", "-c", "select 1"), ("redis", "shop"),
                       ("run", "shop", "--", "true"), ("bench", "write", "--volume", "shop", "--seconds", "1")):
             self.assertIn("clone shop NEW", west.hexad(*words, code=REFUSED))
+
+    def check_supervisor_finds_higher_term(self, east, west):
+        """West loses its way to east, and east's runner is paused, so only `hexad serve` can demote."""
+        port = east.json("redis", "cache")["address"].rpartition(":")[2]
+        cluster_file = pathlib.Path(shutil.copy(east.directory / "topology.toml", west.scratch / "far.toml"))
+        west.hexad("mirror", "start", "cache", "--from", cluster_file)
+        east.hexad("pause", "runner")
+        cluster_file.unlink()
+        west.hexad("restart", "runner")
+        self.assertEqual(west.json("mirror", "promote", "cache", "--force", "--no-server")["undemoted"], ["far"])
+        written = subprocess.check_output(["redis-cli", "-p", port, "set", "k", "v"], text=True, timeout=PATIENCE_S)
+        self.assertEqual((written, east.role("cache")), ("OK\n", "primary"))
+        east.hexad("kill", "cache")
+        east.wait_for("a refusal", lambda: "no longer the primary" in east.hexad("logs", "cache"))
+        self.assertEqual((east.role("cache"), east.cluster.volume("cache")["server"]["state"]), ("demoted", "down"))
 
     def test_a_mirror_follows_through_backtrack_repair_and_drop(self):
         east, west = self.sql_pair()
@@ -49,7 +71,7 @@ class CommandsTest(MirrorTest):
         west.hexad("volume", "drop", "shop")  # while its replayer runs
         east.hexad("mirror", "stop", "shop", code=1)
 
-    def test_a_compute_and_a_mount_whose_volumes_are_demoted(self):
+    def test_writers_whose_volumes_are_demoted(self):
         east, west = self.region("east"), self.region("west", "--volume", "other")
         east.sql("create table t(n integer); insert into t values (1)")
         west.follow("main", east)
@@ -72,6 +94,7 @@ class CommandsTest(MirrorTest):
         self.assertIn("can no longer write its volume", holder.stdout.read())
         self.assertIn("mirror start files", east.hexad("run", "files", "--", "true", code=REFUSED))
         self.assertEqual(west.hexad("run", "files", "--", "cat", "note"), "first\n")
+        self.check_supervisor_finds_higher_term(east, west)
 
 
 if __name__ == "__main__":
