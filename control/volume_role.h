@@ -1,4 +1,4 @@
-// Refuses commands that would write a volume that is no primary, and says what to do instead.
+// Refuses commands that would write a volume that is not a primary, and says what to do instead.
 #pragma once
 
 #include <string>

@@ -50,7 +50,7 @@ absl::Status RefusePromotion(const Session& session, const quorum::Manifest& our
   return launcher::Refused(story);
 }
 
-// OK once the peer's volume is no primary.
+// OK once the peer's volume is not a primary.
 absl::Status DemotePeer(const Session& session, const Region& local, const control::Peer& listed,
                         const std::string& volume) {
   const auto peer = Region::Of(launcher::JobCluster::Open(listed, session.LauncherOptions()));

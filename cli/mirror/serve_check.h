@@ -14,7 +14,7 @@ struct ServedVolume {
   std::string tls_dir;
 };
 
-// Refuses a volume that is no primary, and first demotes one that a peer has superseded. What cannot
+// Refuses a volume that is not a primary, and first demotes one that a peer has superseded. What cannot
 // be reached counts as no objection: the runner keeps comparing terms, and reports such errors.
 absl::Status CheckMayServe(const ServedVolume& volume, const std::stop_token& stop);
 

@@ -177,7 +177,14 @@ absl::Status RunMirrorSwitch(const Session& session, const MirrorArguments& argu
     return launcher::Refused({absl::StrCat("volume ", volume, " is the primary already"), "",
                               "run the switch in the mirror's cluster"});
   }
-  if (!ours->replication.is_primary()) {
+  if (ours->replication.is_primary()) {
+    // On a primary it only confirms the role, which an interrupted switch may have left undecided.
+    const absl::Status confirmed = mirror::Switch(*local->site, *local->site, volume, {});
+    if (!confirmed.ok()) {
+      return launcher::Failed(confirmed.code(), {"the switch is unfinished", ReasonOf(confirmed),
+                                                 launcher::Command({"mirror", "switch", volume})});
+    }
+  } else {
     const auto old = OpenOldPrimary(session, *local, *ours);
     if (!old.ok()) return old.status();
     const Duration timeout = Duration::Millis(*timeout_ms);

@@ -1,4 +1,4 @@
-"""Other commands on volumes that are no primary, and the cases in which a mirror must refuse or stop."""
+"""Other commands on volumes that are not primaries, and the cases in which a mirror must refuse or stop."""
 import pathlib
 import shutil
 import subprocess
@@ -11,7 +11,8 @@ class CommandsTest(MirrorTest):
         west.hexad("mirror", "start", "shop2", code=2)
         self.assertIn("east has no volume", west.hexad("mirror", "start", "shop2", "--from", east.directory, code=1))
         self.assertIn("names this cluster", west.hexad("mirror", "start", "main", "--from", west.directory, code=2))
-        self.assertIn("volume main exists", west.hexad("mirror", "start", "main", "--from", east.directory, code=REFUSED))
+        refusal = west.hexad("mirror", "start", "main", "--from", east.directory, code=REFUSED)
+        self.assertIn("volume main exists", refusal)
         west.sql("create table untouched(n integer)")
         self.assertIn("not the primary", east.hexad("mirror", "start", "shop", "--from", west.directory, code=REFUSED))
         east.hexad("mirror", "switch", "shop", code=REFUSED)
