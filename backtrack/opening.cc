@@ -63,6 +63,23 @@ const quorum::Polled* HeardWriter(const std::vector<const quorum::Polled*>& answ
   return heard == answers.end() ? nullptr : *heard;
 }
 
+// `polled`: the answers of the first PG.
+absl::Status CheckMayFence(const OpeningOptions& options, const quorum::Manifest& known,
+                           const std::vector<const quorum::Polled*>& polled) {
+  const quorum::Manifest* newest = &known;
+  for (const quorum::Polled* answer : polled) {
+    if (answer->manifest && answer->manifest->IsNewerThan(*newest)) newest = &*answer->manifest;
+  }
+  absl::Status admitted = CheckWriter(newest->replication, options.claim, known.name);
+  if (!admitted.ok() || options.mode != OpenMode::kAutomatic) return admitted;
+  const quorum::Polled* heard = HeardWriter(polled, options.writer_silence);
+  if (heard == nullptr) return absl::OkStatus();
+  SOMETIMES(opening_keeps_off_a_living_writer);
+  return LiveWriterError(absl::StrCat("another writer holds volume ", known.name,
+                                      ": its last heartbeat was ", heard->writer_silent_ms,
+                                      " ms ago (epoch ", heard->from.epoch.number, ")"));
+}
+
 template <class Told>
 const quorum::Manifest* ManifestIn(const std::optional<Told>& told) {
   return told.has_value() && told->manifest.has_value() ? &*told->manifest : nullptr;
@@ -279,20 +296,10 @@ void OpeningRun::Advance() {
 void OpeningRun::AfterPolls() {
   if (!pgs_.ReadQuorums([](const Member& m) { return m.polled.has_value(); }, now_)) return;
   if (options_.mode == OpenMode::kSnapshot) return ChooseReadPoint();
-  const auto manifests = pgs_.Collect([](const Member& m) { return ManifestIn(m.polled); });
-  const quorum::Manifest newest = NewerThan(manifest_, manifests.front()).value_or(manifest_);
-  absl::Status admitted = CheckWriter(newest.replication, options_.claim, manifest_.name);
-  if (!admitted.ok()) return Fail(std::move(admitted));
-  if (options_.mode == OpenMode::kAutomatic) {
-    const auto polled =
-        pgs_.Collect([](const Member& m) { return m.polled.has_value() ? &*m.polled : nullptr; });
-    if (const auto* heard = HeardWriter(polled.front(), options_.writer_silence)) {
-      SOMETIMES(opening_keeps_off_a_living_writer);
-      return Fail(LiveWriterError(absl::StrCat("another writer holds volume ", manifest_.name,
-                                               ": its last heartbeat was ", heard->writer_silent_ms,
-                                               " ms ago (epoch ", heard->from.epoch.number, ")")));
-    }
-  }
+  const auto polled =
+      pgs_.Collect([](const Member& m) { return m.polled.has_value() ? &*m.polled : nullptr; });
+  absl::Status may_fence = CheckMayFence(options_, manifest_, polled.front());
+  if (!may_fence.ok()) return Fail(std::move(may_fence));
   if (highest_seen_ == UINT32_MAX) {
     return Fail(absl::DataLossError(
         absl::StrCat("volume ", manifest_.name, ": a segment names the last epoch there is")));
