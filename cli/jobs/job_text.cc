@@ -100,7 +100,7 @@ class JobDescriber {
   }
 
   void DescribeDown() {
-    Story story{name_ + " does not run", "no runner reports it",
+    Story story{name_ + " does not run", "no runner reports it, or there is no write quorum",
                 "on each host: systemctl enable --now hexad-runner"};
     if (jobs_.runner == ProcessState::kUp) {
       story.next = Command({"logs", launcher::kRunner});

@@ -160,7 +160,7 @@ absl::Status JobCluster::CheckOwn(const JobSpec& spec) const {
   if (!home.ok() || *home == spec.home) return home.status();
   return Failed(
       absl::StatusCode::kFailedPrecondition,
-      {absl::StrCat("the ", spec.id().text(), " was started in another directory"),
+      {absl::StrCat("the ", spec.id().text(), " belongs to another directory"),
        absl::StrCat(dir_->shown(), " is a copy, and must not touch the original's ",
                     spec.backup() != nullptr ? "series" : "peers"),
        "remove the job from the copy: " +

@@ -31,6 +31,7 @@ constexpr Duration kUpkeepTick = Duration::Millis(250);
 constexpr Duration kExpireEvery = Duration::Seconds(3600);  // also the delay of each deletion
 constexpr Duration kListRetry = Duration::Seconds(60);
 constexpr Duration kVerifyEvery = Duration::Seconds(int64_t{24} * 3600);
+constexpr Duration kVerifyAgainAfter = Duration::Seconds(2);
 constexpr Duration kVerifyRetry = Duration::Seconds(3600);
 
 class BackupJob final : public RunningJob {
@@ -113,8 +114,8 @@ class BackupJob final : public RunningJob {
         report.backup.has_base = progress.has_base;
         report.backup.image_bytes = progress.image_bytes;
       });
-      if (progress.has_base && !std::exchange(had_base_, true)) wants_listing_ = true;
-      had_base_ = progress.has_base;
+      const auto base = std::pair(progress.has_base, progress.gaps);
+      if (std::exchange(last_base_, base) != base && progress.has_base) wants_listing_ = true;
       progress.error.ok() ? SetRunning() : SetFailing(progress.error);
     };
     return options;
@@ -131,7 +132,7 @@ class BackupJob final : public RunningJob {
       report.current_at = CommitTime();
       report.backup = {.series = *series};
     });
-    had_base_ = false;
+    last_base_ = {};
     return absl::OkStatus();
   }
 
@@ -223,8 +224,15 @@ class BackupJob final : public RunningJob {
   absl::Status Verify(const backup::SeriesReader& series) {
     const auto scratch = backup::CreateScratchFile(state_dir_);
     if (!scratch.ok()) return scratch.status();
-    const auto verified =
-        backup::Verify(series, backup::VerifyDepth::kNewest, **scratch, [](const auto&) {});
+    const auto verify = [&] {
+      return backup::Verify(series, backup::VerifyDepth::kNewest, **scratch, [](const auto&) {});
+    };
+    auto verified = verify();
+    // It may have listed the series between a gap or a backtrack and the image that follows.
+    if (verified.ok() && !verified->problems.empty()) {
+      if (!Pause(kVerifyAgainAfter) || !Report().backup.has_base) return absl::OkStatus();
+      verified = verify();
+    }
     if (!verified.ok()) return verified.status();
     const std::vector<std::string>& problems = verified->problems;
     for (const std::string& problem : problems) Log("verification: " + problem);
@@ -258,7 +266,7 @@ class BackupJob final : public RunningJob {
   Instant read_settings_at_ = MonotonicNow() + kSettingsEvery;
   Instant abort_at_ = Instant::Never();
   // Of the archiver's thread.
-  bool had_base_ = false;
+  std::pair<bool, uint64_t> last_base_;  // has_base and gaps, of its last report
 
   std::atomic<bool> wants_full_image_;
   std::atomic<bool> wants_listing_ = false;

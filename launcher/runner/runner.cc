@@ -85,7 +85,9 @@ class Runner {
       RunnerLog(status.ok() ? "connected" : absl::StrCat("waiting: ", status.message()));
     }
     connection_ = status;
-    return status.ok() ? kListEvery : kReconnectEvery;
+    if (status.ok()) return kListEvery;
+    // A cluster may stay at level 1 for months.
+    return ExitCodeOf(status) == ExitCode::kRefused ? kReconnectEvery * 5 : kReconnectEvery;
   }
 
   // Jobs go on through an outage, unless the addresses may now lead to another cluster.
