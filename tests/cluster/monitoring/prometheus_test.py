@@ -5,6 +5,7 @@ Three loopback addresses of a private network namespace stand for the hosts.
 import json
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -43,6 +44,7 @@ class Scraped(SupervisedTest):
             self.start_host(name, host)
         self.hexad("up")
         self.hexad("status", "--wait", "--timeout", "100s")
+        self.start_backup()
         self.start_prometheus()
         self.wait_for("Prometheus", self.is_ready)
 
@@ -57,6 +59,13 @@ class Scraped(SupervisedTest):
         for unit in joined["units"]:
             self.units[f"{name} {unit}"] = Unit(unit, root, self.program.parent)
             self.addCleanup(self.units[f"{name} {unit}"].kill)
+
+    def start_backup(self):
+        key = self.scratch / "key"
+        key.write_text("5a" * 32)
+        (self.scratch / "h1/etc/hexad/jobs/backup-main").mkdir(parents=True)
+        shutil.copy(key, self.scratch / "h1/etc/hexad/jobs/backup-main/key")
+        self.hexad("backup", "start", "main", self.scratch / "archive", "--key-file", key)
 
     def start_prometheus(self):
         config = re.search(r"```yaml\n(.*?)```", (SOURCE / "docs/monitoring.md").read_text(), re.S)[1]
@@ -111,6 +120,7 @@ class Scraped(SupervisedTest):
     def test_queries_return_data_and_failures_raise_their_alerts(self):
         self.check_queries_return_data()
         self.expect_alerts()
+        self.hexad("backup", "stop", "main")  # it may or may not fail during the outages below
         self.kill("h3 hexad-node")
         self.expect_alerts("ProcessDown", "CopiesMissing")
         self.kill("hexad-compute")

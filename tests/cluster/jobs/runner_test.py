@@ -1,0 +1,145 @@
+"""The runner of backups and mirrors as a supervised process: in a local cluster, and on three hosts."""
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import urllib.request
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parent / "deploy"), str(HERE.parent / "healing")]
+import harness  # noqa: E402
+from fake_systemd import Unit  # noqa: E402
+
+
+class JobTest(harness.ClusterTest):
+    def status(self):
+        return json.loads(self.hexad("status", "--json"))
+
+    def job(self):
+        jobs = self.status()["jobs"]
+        return jobs[0] if jobs else {}
+
+    def await_job(self, **fields):
+        return self.wait_for(f"a job with {fields}", lambda: fields.items() <= (job := self.job()).items() and job)
+
+    def start_backup(self, volume="main", code=0):
+        self.archive, self.key = self.scratch / "archive", self.scratch / "backup.key"
+        return self.hexad("backup", "start", volume, self.archive, "--key-file", self.key, code=code)
+
+
+class Local(JobTest):
+    def commit(self):
+        self.sql("insert into t values (1)")
+
+    def test_crash_kill_restart_a_failing_store_and_a_copy(self):
+        self.start()
+        self.sql("create table t(a int)")
+        self.start_backup()
+        verified = self.wait_for("the first verification", lambda: self.job()["verified_us"])
+        self.assertRegex(self.hexad("status"), r"Backup of main: [\d.]+ s behind, back to \S+, no gaps, verified")
+        port = int(self.node("n1")["address"].rpartition(":")[2]) - 1
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
+                f"http://127.0.0.1:{port}/metrics", timeout=harness.PATIENCE_S) as page:
+            self.assertIn('hexad_job_up{kind="backup",volume="main"} 1', page.read().decode())
+
+        crashed = self.status()["runner_pid"]
+        os.kill(crashed, signal.SIGKILL)
+        self.wait_for("another runner", lambda: self.status()["runner_pid"] not in (None, crashed))
+        self.hexad("kill", "runner")
+        self.assertRegex(self.hexad("doctor", code=1), "the runner is down.*a gap begins in")
+        self.commit()
+        self.hexad("restart", "runner")
+        self.await_job(state="running")
+
+        self.hexad("pause", "runner")
+        hidden = self.archive.rename(self.scratch / "hidden")
+        self.archive.write_text("not a directory")
+        self.hexad("resume", "runner")
+        self.commit()
+        self.await_job(state="failing")
+        self.assertIn("the backup of main is failing", self.hexad("doctor", code=1))
+        self.commit()
+        self.hexad("pause", "runner")
+        self.archive.unlink()
+        hidden.rename(self.archive)
+        self.hexad("resume", "runner")
+        self.await_job(state="running")
+        self.assertIn("it works again", self.hexad("logs", "runner"))
+
+        # Only the runner's last act can store this commit.
+        self.hexad("backup", "start", "main", self.archive, "--key-file", self.key, "--every", "10m")
+        self.commit()
+        self.assertRegex(self.hexad("down"), "(?s)compute stopped.*runner stopped.*n1 stopped")
+        self.check_copy_leaves_the_archive_alone()
+        self.hexad("up")
+        self.hexad("restore", self.archive, "main", "--as", "restored", "--key-file", self.key)
+        self.assertEqual(self.column("select count(*) from t", "restored"), [4])
+        self.assertEqual(self.await_job(state="running", gaps=0)["verified_us"], verified)
+
+        self.assertIn("the archive stays", self.hexad("volume", "drop", "main", "--force"))
+        self.assertEqual(self.status()["jobs"], [])
+
+    def check_copy_leaves_the_archive_alone(self):
+        objects = sorted(self.archive.rglob("*"))
+        original, self.directory = self.directory, shutil.copytree(self.directory, self.scratch / "copy")
+        self.addCleanup(subprocess.run, self.command("down", "--wipe"), capture_output=True, check=True)
+        self.hexad("up")
+        self.commit()
+        self.assertIn("is a copy", self.await_job(state="unable")["error"])
+        self.hexad("down", "--wipe")
+        self.assertEqual(sorted(self.archive.rglob("*")), objects)
+        self.directory = original
+
+
+class Hosts(JobTest):
+    # Every host uses the same ports, so concurrent runs need different addresses.
+    hosts = [f"127.{64 + os.getpid() // 250 % 128}.{os.getpid() % 250}.{host}" for host in (1, 2, 3)]
+
+    def command(self, *words):
+        return [str(word) for word in (self.program, "--dir", self.directory, *words)]
+
+    def setUp(self):
+        self.program = pathlib.Path(sys.argv[1]).absolute()
+        self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hexad-")))
+        self.directory = self.scratch / "prod"
+        self.runners = {}
+        self.hexad("init", "--hosts", ",".join(self.hosts))
+        for host in self.hosts:
+            root = self.scratch / host
+            joined = json.loads(self.hexad("join", self.directory / f"{host}.tar", "--root", root, "--json"))
+            (root / "etc/default").mkdir(exist_ok=True)
+            (root / "etc/default/hexad").write_text(f"LISTEN_HOST={host}\nMETRICS_HOST={host}\n")
+            for name in joined["units"]:
+                unit = Unit(name, root, self.program.parent)
+                self.addCleanup(unit.kill)
+                if name == "hexad-runner":
+                    self.runners[host] = unit
+        self.hexad("up")
+
+    def run_printed_commands(self, printed, host):
+        """The host's root directory stands for ssh."""
+        command = re.search(rf"ssh root@{re.escape(host)} (install .*)", printed)[1]
+        subprocess.run(["sh", "-c", command.replace("/etc/", f"{self.scratch / host}/etc/")], check=True)
+
+    def test_a_host_with_the_files_takes_the_job_and_another_takes_over(self):
+        h1, h2, _ = self.hosts
+        printed = self.start_backup(code=1)
+        self.assertRegex(self.hexad("doctor", code=1), "cannot read .*/etc/hexad/jobs/backup-main/key")
+        self.run_printed_commands(printed, h2)
+        self.await_job(state="running", runner=h2, gaps=0)
+        self.run_printed_commands(printed, h1)
+        self.runners[h2].kill()
+        self.hexad("page", "main", "0", "--write", "during the takeover")
+        lsn = self.status()["volumes"][0]["vdl"]
+        self.await_job(state="running", runner=h1, lsn=lsn, gaps=0)
+        self.hexad("backup", "stop", "main")
+        self.assertEqual(self.status()["jobs"], [])
+
+
+if __name__ == "__main__":
+    harness.main()
