@@ -19,6 +19,8 @@ constexpr Duration kReportEvery = Duration::Millis(500);
 constexpr Duration kLongestUnseenBacktrack = Duration::Seconds(30);
 constexpr Duration kFirstRetry = Duration::Millis(250);
 constexpr Duration kLongestRetry = Duration::Seconds(4);
+constexpr Duration kLastCommitsPoll = Duration::Millis(50);
+constexpr Duration kLastCommitsTimeout = Duration::Seconds(3);
 
 // Where a run starts.
 struct SeriesEnd {
@@ -191,7 +193,13 @@ class Archiver {
 
   void StoreLastCommits() {
     if (!log_error_.ok()) return;
-    const absl::Status taken = TakeLog(Now() + options_.follower.pace * 2);
+    const Instant stopped_at = Now();
+    const Instant give_up_at = stopped_at + kLastCommitsTimeout;
+    absl::Status taken;
+    do {
+      taken = TakeLog(Now() + kLastCommitsPoll);
+      if (taken.ok() && pending_.has_value() && Now() >= close_at_) taken = StorePending();
+    } while (taken.ok() && Now() < give_up_at && reader_->state().caught_up_at < stopped_at);
     if (taken.ok() && StorePending().ok()) Tell();
   }
 
