@@ -190,16 +190,13 @@ Json CanLoseJson(const ClusterPicture& cluster, const VolumePicture* volume) {
           {"if", losses}};
 }
 
-Json JobsJson(const control::JobsPicture& jobs, const std::string& volume) {
-  std::string summaries;
-  bool is_healthy = true;
+std::string JobsText(const control::JobsPicture& jobs, const std::string& volume) {
+  std::string text;
   for (const control::JobStatus& job : jobs.all) {
     if (job.id.volume != volume) continue;
-    const cli::JobText text = cli::DescribeJob(job, jobs);
-    absl::StrAppend(&summaries, summaries.empty() ? "" : " ", text.summary, ".");
-    is_healthy = is_healthy && text.problems.empty();
+    absl::StrAppend(&text, text.empty() ? "" : " ", cli::DescribeJob(job, jobs).summary, ".");
   }
-  return {{"text", summaries}, {"bad", !is_healthy}};
+  return text;
 }
 
 }  // namespace
@@ -212,7 +209,7 @@ Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& recor
           {"nodes", NodesJson(cluster, record, seen, course.endpoint)},
           {"fourth", course.fourth},
           {"repair", RepairJson(cluster)},
-          {"jobs", JobsJson(cluster.jobs, volume)},
+          {"jobs", JobsText(cluster.jobs, volume)},
           {"repaired", RepairedJson(cluster, seen)},
           {"can_lose", CanLoseJson(cluster, seen)}};
 }

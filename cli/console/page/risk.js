@@ -50,7 +50,7 @@ function repairText({nodes, repaired, repair}) {
     const most = count(Math.max(...missing.map(node => node.lag)), 'record');
     return `Nothing is lost: ${names(missing)} ${missing.length > 1 ? 'lack' : 'lacks'} ${most}, which peers keep.`;
   }
-  if (nodes.some(node => !isKnown(node.lag))) return 'Not every copy tells how much it has.';
+  if (nodes.some(node => !isKnown(node.lag))) return 'The lag of a copy is unknown.';
   if (nodes.some(node => node.state === 'up' && isUnhealthy(node))) return '';
   if (!repaired) return 'All copies are complete.';
   const {node, records, s: seconds} = repaired;
@@ -65,10 +65,8 @@ drawOn(['state'], () => {
   setClass(byId('verdict'), 'bad', isBad);
   showTable(state.can_lose?.if ?? []);
   const slow = state.nodes.filter(node => node.slow).map(node => `${node.slow.text}.`);
-  setText(byId('repair'), [...slow, repairText(state), state.repair?.text.replace(/ s\b/g, '\xa0s')].filter(Boolean).join(' '));
-  byId('jobs').hidden = !state.jobs?.text;
-  setText(byId('jobs'), state.jobs?.text ?? '');
-  setClass(byId('jobs'), 'bad', state.jobs?.bad);
+  setText(byId('repair'), [...slow, repairText(state), state.repair?.text.replace(/ s\b/g, '\xa0s'), state.jobs]
+      .filter(Boolean).join(' '));
   const filling = state.nodes.filter(node => node.refill);
   const left = filling.reduce((sum, node) => sum + node.refill.left, 0);
   const all = filling.reduce((sum, node) => sum + node.refill.records, 0);
