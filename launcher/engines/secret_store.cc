@@ -59,6 +59,11 @@ absl::Status SyncSecretDirectory(const std::filesystem::path& directory) {
 
 }  // namespace
 
+std::optional<std::string> ConcealedOptionName(const std::string& word) {
+  const auto reference = ParseSecretReference(word);
+  return reference ? std::optional(reference->name) : std::nullopt;
+}
+
 SecretStore::SecretStore(const std::string& directory, std::string volume)
     : directory_(absl::StrCat(directory, "/", volume)), volume_(std::move(volume)) {}
 

@@ -5,6 +5,7 @@
 // and the previous options stay usable if the server does not start with the new ones.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,9 @@
 #include "launcher/engines/server_options.h"
 
 namespace hexad::launcher {
+
+// The name of the option that `word` stands for; nothing if it is an ordinary word.
+std::optional<std::string> ConcealedOptionName(const std::string& word);
 
 class SecretStore {
  public:
