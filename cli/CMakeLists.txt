@@ -2,6 +2,9 @@
 file(GLOB cli_sources CONFIGURE_DEPENDS *.cc verbs/*.cc verify/*.cc bench/*.cc demo/*.cc console/*.cc
      console/sessions/*.cc console/volumes/*.cc hosts/*.cc jobs/*.cc)
 list(FILTER cli_sources EXCLUDE REGEX "/main\\.cc$")
+file(GLOB backup_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} backup/*.cc)
+list(JOIN backup_sources " " backup_group)
+list(TRANSFORM backup_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 file(GLOB sweep_sources CONFIGURE_DEPENDS bench/sweep/*.cc)
 
 file(GLOB mirror_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} mirror/*.cc)
@@ -31,10 +34,10 @@ endif()
 hexad_page(console ${page_folder} cli/console/page_files.h)
 hexad_page(sweep ${CMAKE_CURRENT_SOURCE_DIR}/bench/sweep/page cli/bench/sweep/page_files.h)
 
-hexad_library(hexad_cli SOURCES ${cli_sources} sqlite/file_server.cc sqlite/read_lease.cc ${sweep_sources}
+hexad_library(hexad_cli SOURCES ${cli_sources} sqlite/file_server.cc sqlite/read_lease.cc ${sweep_sources} ${backup_sources}
               LINK hexad_hosts hexad_runner hexad_engines hexad_launcher_recovery hexad_launcher_repair hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11
                    PkgConfig::libpq civetweb::civetweb hexad_console_page hexad_sweep_page absl::str_format
-              APART ${mirror_group} "bench/deep_clone.cc bench/overwrites_bench.cc" bench/floor_rounds.cc bench/scrub_bench.cc
+              APART ${backup_group} ${mirror_group} "bench/deep_clone.cc bench/overwrites_bench.cc" bench/floor_rounds.cc bench/scrub_bench.cc
                     bench/time_travel_bench.cc "jobs/job_text.cc jobs/runner_command.cc")
 
 # Loaded into programs that are not ours: of Hexad it has only what starts the other side, and it

@@ -1,5 +1,6 @@
 #include "cli/verbs/verbs.h"
 
+#include "cli/backup/commands.h"
 #include "cli/hosts/commands.h"
 #include "cli/jobs/runner_command.h"
 #include "cli/mirror/commands.h"
@@ -27,6 +28,8 @@ void AddAllVerbs(CLI::App& app, Session& session) {
   AddBacktrack(app, session);
   AddClone(app, session);
   AddHistory(app, session);
+  AddBackup(app, session);
+  AddRestore(app, session);
   AddServers(app, session);
   AddRunner(app, session);
   AddMirror(app, session);

@@ -1,0 +1,128 @@
+#include "cli/backup/commands.h"
+
+#include <CLI/App.hpp>
+#include <memory>
+#include <string>
+
+#include "cli/backup/options.h"
+
+namespace hexad::cli {
+namespace {
+
+// Declares one subcommand.
+class BackupCommand {
+ public:
+  using Runner = absl::Status (*)(const Session&, const BackupOptions&);
+
+  BackupCommand(CLI::App* app, Session& session, Runner runner) : app_(app) {
+    app_->fallthrough();
+    app_->callback([&session, runner, options = options_] {
+      session.run = [&session, runner, options] { return runner(session, *options); };
+    });
+  }
+
+  BackupCommand& Argument(const char* name, std::string BackupOptions::*field, const char* help) {
+    app_->add_option(name, (*options_).*field, help)->required();
+    return *this;
+  }
+  BackupCommand& Option(const char* name, const char* type, std::string BackupOptions::*field,
+                        const char* help) {
+    AddValue(name, type, (*options_).*field, help);
+    return *this;
+  }
+  BackupCommand& Flag(const char* name, bool BackupOptions::*field, const char* help) {
+    app_->add_flag(name, (*options_).*field, help);
+    return *this;
+  }
+
+  BackupCommand& Archive(const char* name, const char* help) {
+    backup::ArchiveLocation& location = options_->location;
+    app_->add_option(name, location.url, help)->required();
+    AddValue("--key-file", "FILE", location.key_file,
+             "The archive's key (default: $HEXAD_BACKUP_KEY_FILE)");
+    AddValue("--endpoint", "URL", location.endpoint,
+             "S3 endpoint (default: $AWS_ENDPOINT_URL, or Amazon S3)");
+    AddValue("--region", "NAME", location.region, "S3 region (default: $AWS_REGION, or us-east-1)");
+    return *this;
+  }
+  BackupCommand& Url() { return Archive("URL", "s3://BUCKET/PREFIX, or a directory"); }
+  BackupCommand& UrlOrVolume() {
+    return Archive("ARCHIVE", "s3://BUCKET/PREFIX, a directory, or a volume whose backup runs");
+  }
+  BackupCommand& Filters() {
+    return Option("--volume", "NAME", &BackupOptions::volume, "Only this volume's series")
+        .Option("--series", "ID", &BackupOptions::series, "Only this series");
+  }
+
+ private:
+  // An unset shell variable must not select the default.
+  void AddValue(const char* name, const char* type, std::string& value, const char* help) {
+    app_->add_option(name, value, help)->type_name(type)->check([](const std::string& text) {
+      return std::string(text.empty() ? "the value is empty" : "");
+    });
+  }
+
+  CLI::App* app_;
+  std::shared_ptr<BackupOptions> options_ = std::make_shared<BackupOptions>();
+};
+
+}  // namespace
+
+void AddBackup(CLI::App& app, Session& session) {
+  using O = BackupOptions;
+  CLI::App* parent =
+      app.add_subcommand("backup", "Back up a volume continuously, to S3 or a directory");
+  parent->require_subcommand(1);
+  const auto add = [&](const char* name, BackupCommand::Runner runner, const char* description) {
+    return BackupCommand(parent->add_subcommand(name, description), session, runner);
+  };
+  add("start", RunBackupStart, "Start a volume's backup, or change its options")
+      .Argument("VOLUME", &O::volume, "Volume name")
+      .Url()
+      .Option("--every", "DURATION", &O::every, "How often to store new commits (default: 1s)")
+      .Option("--keep", "DURATION", &O::keep, "How far back a restore can go (default: 7d)");
+  add("stop", RunBackupStop, "Store a volume's last commits and stop its backup")
+      .Argument("VOLUME", &O::volume, "Volume name");
+  add("list", RunBackupList, "Show what an archive can restore").UrlOrVolume().Filters();
+  add("snapshot", RunBackupSnapshot, "Name a volume's current state, and keep it from expiring")
+      .Argument("VOLUME", &O::volume, "A volume whose backup runs")
+      .Argument("NAME", &O::snapshot, "Snapshot name");
+  add("forget", RunBackupForget, "Remove a snapshot, so that its data can expire")
+      .UrlOrVolume()
+      .Argument("NAME", &O::snapshot, "Snapshot name")
+      .Filters();
+  add("verify", RunBackupVerify, "Read an archive, and compare its replayed log with its images")
+      .UrlOrVolume()
+      .Filters()
+      .Flag("--quick", &O::quick, "Only check that no object is missing")
+      .Option("--scratch-dir", "DIR", &O::scratch_dir,
+              "For a temporary copy of the volume (default: $TMPDIR, or /var/tmp)");
+  add("expire", RunBackupExpire, "Delete old data from an archive now")
+      .UrlOrVolume()
+      .Filters()
+      .Option("--keep", "DURATION", &O::keep,
+              "What to keep before each series' last commit (default: as in the volume's backup)")
+      .Option("--delete-series", "ID", &O::delete_series,
+              "Instead, delete all of a stopped series, with its snapshots")
+      .Flag("--dry-run", &O::dry_run, "Show what would be deleted; change nothing")
+      .Flag("--force", &O::force, "Confirm --delete-series");
+  add("rekey", RunBackupRekey, "Replace an archive's key file")
+      .UrlOrVolume()
+      .Argument("NEW_KEY_FILE", &O::new_key_file, "Created if it does not exist");
+}
+
+void AddRestore(CLI::App& app, Session& session) {
+  using O = BackupOptions;
+  BackupCommand(
+      app.add_subcommand("restore", "Restore a volume from a backup, at any point in time"),
+      session, RunRestore)
+      .Url()
+      .Argument("VOLUME", &O::volume, "The volume's name in the archive")
+      .Option("--at", "TARGET", &O::at,
+              "A timestamp (2026-01-31T12:00:00Z), a relative time (-5m), an LSN or a snapshot; "
+              "default: the newest state")
+      .Option("--as", "NAME", &O::restore_as, "Name of the new volume (default: VOLUME)")
+      .Option("--series", "ID", &O::series, "The series to use, if several cover the target");
+}
+
+}  // namespace hexad::cli

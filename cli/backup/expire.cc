@@ -1,0 +1,111 @@
+// hexad backup expire.
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "cli/backup/archive.h"
+#include "cli/backup/running_backup.h"
+#include "cli/format.h"
+#include "cli/report.h"
+#include "compute/backup/upkeep.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::cli {
+namespace {
+
+nlohmann::ordered_json ReportExpiry(const Session& session, const backup::Series& series,
+                                    const backup::ExpiryCounts& counts, bool dry_run) {
+  session.Say(absl::StrCat(SeriesText(series), dry_run ? ": would delete " : ": deleted ",
+                           Count(counts.images, "image"), ", ", Count(counts.chunks, "chunk"),
+                           " and ", Count(counts.log_objects, "log object")));
+  return {{"volume", series.volume},
+          {"id", series.id},
+          {"images", counts.images},
+          {"chunks", counts.chunks},
+          {"log_objects", counts.log_objects}};
+}
+
+// Only the cluster of --dir can be asked, and only if it is up. --force vouches for all others.
+absl::Status CheckSeriesStopped(const Session& session, const OpenedArchive& archive,
+                                const backup::Series& series) {
+  const auto cluster = OpenBackupCluster(session);
+  if (!cluster.ok()) return absl::OkStatus();
+  const auto jobs = BackupsWritingTo(*cluster, archive.location.url);
+  if (!jobs.ok()) return jobs.status();
+  const auto writes = [&](const control::JobSpec& job) {
+    return job.backup()->series == series.id;
+  };
+  if (std::ranges::none_of(*jobs, writes)) return absl::OkStatus();
+  return launcher::Refused({"cannot delete " + SeriesText(series), "its backup is running",
+                            launcher::Command({"backup", "stop", series.volume})});
+}
+
+absl::Status RunDeleteSeries(const Session& session, BackupOptions options) {
+  options.series = options.delete_series;
+  const auto archive = ReadArchive(session, options);
+  if (!archive.ok()) return archive.status();
+  const ListedSeries& doomed = archive->series.front();
+  const backup::SeriesReader reader = archive->Reader(doomed);
+  if (absl::Status idle = CheckSeriesStopped(session, *archive, doomed.series); !idle.ok())
+    return idle;
+  if (!options.force && !options.dry_run) {
+    return launcher::Refused(
+        {absl::StrCat("this would delete ", SeriesText(doomed.series), " with its ",
+                      Count(doomed.catalog.snapshots().size(), "snapshot"), ", for good"),
+         "make sure that no other cluster still writes it", SameCommandWith(session, {"--force"})});
+  }
+  absl::StatusOr<backup::ExpiryCounts> counts =
+      backup::ExpiryCounts{doomed.catalog.images().size(), doomed.catalog.log().size()};
+  if (options.dry_run) {
+    const absl::Status listed = reader.ListChunks(
+        backup::kChunkDirectory, [&](const backup::ChunkName&) { ++counts->chunks; });
+    if (!listed.ok()) counts = listed;
+  } else {
+    counts = backup::DeleteSeries(reader);
+  }
+  if (!counts.ok())
+    return ArchiveError("cannot delete " + SeriesText(doomed.series), counts.status());
+  const auto result = ReportExpiry(session, doomed.series, *counts, options.dry_run);
+  if (session.json) {
+    session.Print(
+        {{"dry_run", options.dry_run}, {"series", nlohmann::ordered_json::array({result})}});
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status RunBackupExpire(const Session& session, const BackupOptions& options) {
+  const InterruptMessage message("interrupted; the same command deletes the rest");
+  if (!options.delete_series.empty()) {
+    if (options.keep.empty() && options.series.empty()) return RunDeleteSeries(session, options);
+    return launcher::WrongUsage(
+        {"--delete-series cannot be combined with --keep or --series", "", ""});
+  }
+  const auto typed_keep = options.keep.empty() ? Duration() : ParseKeep(options.keep);
+  if (!typed_keep.ok()) return typed_keep.status();
+  auto archive = ReadArchive(session, options);
+  if (!archive.ok()) return archive.status();
+  if (options.keep.empty()) {
+    std::erase_if(archive->series,
+                  [&](const ListedSeries& one) { return one.series != archive->running; });
+    if (archive->series.empty()) {
+      return launcher::WrongUsage({"--keep is required", "an archive does not store its window",
+                                   SameCommandWith(session, {"--keep", "7d", "--dry-run"})});
+    }
+  }
+  const Duration keep = options.keep.empty() ? archive->keep : *typed_keep;
+  auto results = nlohmann::ordered_json::array();
+  for (const ListedSeries& one : archive->series) {
+    backup::DeletionDelay at_once{Duration()};
+    const auto counts = backup::Expire(archive->Reader(one), keep, at_once, {}, options.dry_run);
+    if (!counts.ok())
+      return ArchiveError("cannot expire " + SeriesText(one.series), counts.status());
+    results.push_back(ReportExpiry(session, one.series, *counts, options.dry_run));
+  }
+  if (archive->series.empty()) session.Say(archive->location.url + " holds no backup");
+  if (session.json) session.Print({{"dry_run", options.dry_run}, {"series", std::move(results)}});
+  return absl::OkStatus();
+}
+
+}  // namespace hexad::cli

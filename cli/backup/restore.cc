@@ -1,0 +1,162 @@
+// hexad restore.
+#include "compute/backup/restore.h"
+
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <optional>
+
+#include "absl/strings/str_cat.h"
+#include "cli/backup/restore_target.h"
+#include "cli/backup/running_backup.h"
+#include "cli/progress.h"
+#include "cli/report.h"
+#include "compute/place_text.h"
+#include "control/jobs/job_codec.h"
+#include "control/time_travel.h"
+#include "launcher/machine/explain.h"
+#include "launcher/plan_cluster.h"
+#include "launcher/servers/restored_server.h"
+
+namespace hexad::cli {
+namespace {
+
+// One run of the command, once its target is known.
+class RestoreCommandRun {
+ public:
+  RestoreCommandRun(const Session& session, const BackupOptions& options,
+                    launcher::Launcher& launcher, std::string name)
+      : session_(session), options_(options), launcher_(launcher), name_(std::move(name)) {}
+
+  absl::Status Run(follow::Site& site, const OpenedArchive& archive, const RestorePoint& point) {
+    backup::RestoreOptions restore;
+    restore.report = [this](const backup::RestoreProgress& done) { Draw(done); };
+    restore.skipped = [this](const absl::Status& damage) {
+      progress_.reset();
+      std::cerr << "warning: " << damage.message() << "; restoring from other objects\n";
+    };
+    restore.before_open = [this](const backup::Restored& restored) { return AddServer(restored); };
+    const InterruptMessage message("interrupted. " + Unfinished());
+    const auto restored = backup::Restore(site, archive.Reader(*point.series),
+                                          point.series->catalog, point.state, name_, restore);
+    progress_.reset();
+    if (!restored.ok()) return Explain(*point.series, restored.status());
+    const auto later = FindUnrestorableLog(archive, restored->position.time);
+    if (later.has_value() && options_.at.empty()) {
+      warnings_.push_back(
+          absl::StrCat("the archive has later log, up to ", compute::TimeText(later->value()),
+                       ", which cannot be restored: an image or earlier log is missing. See: ",
+                       ArchiveCommand({"backup", "verify", options_.location.url}, options_)));
+    }
+    Print(point.series->series, restored->position);
+    return absl::OkStatus();
+  }
+
+ private:
+  void Draw(const backup::RestoreProgress& done) {
+    const bool is_in_log = done.done_log_objects > 0;
+    if (!progress_.has_value() || is_in_log != is_in_log_) {
+      progress_.emplace(is_in_log ? "replaying the log" : "restoring the image",
+                        is_in_log ? "objects" : "MB", session_.progress);
+      is_in_log_ = is_in_log;
+    }
+    if (is_in_log) return progress_->Set(done.done_log_objects, done.log_objects);
+    progress_->SetShare(done.done_chunks, done.chunks,
+                        done.done_chunks * done.chunk_bytes / 1'000'000);
+  }
+
+  absl::Status AddServer(const backup::Restored& restored) {
+    const auto server = control::DecodeSettings(restored.settings);
+    if (!server.ok() || !server->has_value()) return server.status();
+    auto warnings = launcher::RegisterRestoredServer(launcher_, name_, **server);
+    if (!warnings.ok()) return warnings.status();
+    engine_ = (*server)->engine;
+    original_port_ = (*server)->port;
+    warnings_ = *std::move(warnings);
+    return absl::OkStatus();
+  }
+
+  std::string Unfinished() const {
+    return absl::StrCat("Volume ", name_,
+                        " cannot be opened until its restore is complete. The same command resumes "
+                        "it; to give up: ",
+                        launcher::Command({"volume", "drop", name_}));
+  }
+
+  absl::Status Explain(const ListedSeries& series, const absl::Status& cause) const {
+    if (backup::BadObjectOf(cause).has_value()) return ExplainDamage(series, cause, options_);
+    if (absl::IsAlreadyExists(cause)) {
+      BackupOptions renamed = options_;
+      renamed.restore_as = "NAME";
+      return launcher::Refused({std::string(cause.message()), "a restore never overwrites a volume",
+                                "drop it, or choose another name: " +
+                                    RestoreCommand(renamed, options_.at, options_.series)});
+    }
+    return launcher::Failed(cause.code(), {"cannot restore " + options_.volume,
+                                           launcher::StoryOf(cause).what, Unfinished()});
+  }
+
+  std::string NextCommand() const {
+    if (!engine_.empty()) return launcher::Command({engine_, name_});
+    if (control::HoldsFiles(launcher_.cluster(), name_).value_or(false)) {
+      return launcher::Command({"mount", name_, "DIR"});
+    }
+    return launcher::Command({launcher_.record().on_hosts() ? "sqlite" : "sql", name_});
+  }
+
+  void Print(const backup::Series& series, const quorum::LogPosition& at) const {
+    for (const std::string& warning : warnings_) std::cerr << "warning: " << warning << "\n";
+    if (session_.json) {
+      session_.Print({{"name", name_},
+                      {"volume", series.volume},
+                      {"series", series.id},
+                      {"time", compute::TimeText(at.time.value())},
+                      {"lsn", at.lsn.value()},
+                      {"engine", engine_.empty() ? nullptr : nlohmann::ordered_json(engine_)},
+                      {"warnings", warnings_}});
+      return;
+    }
+    session_.Say(absl::StrCat("volume ", name_, " is restored to ", StateText(at.lsn, at.time),
+                              ". It has no backup yet."));
+    if (original_port_ != 0) {
+      session_.Say(absl::StrCat("Its server gets a free port; for the original's, add --port ",
+                                original_port_, "."));
+    }
+    session_.Say("Next:  " + NextCommand());
+  }
+
+  const Session& session_;
+  const BackupOptions& options_;
+  launcher::Launcher& launcher_;
+  const std::string name_;
+  std::optional<Progress> progress_;
+  bool is_in_log_ = false;
+  std::string engine_;
+  int original_port_ = 0;
+  std::vector<std::string> warnings_;
+};
+
+}  // namespace
+
+absl::Status RunRestore(const Session& session, const BackupOptions& options) {
+  const std::string& name = options.restore_as.empty() ? options.volume : options.restore_as;
+  const auto target = ParseRestoreTarget(options.at);
+  const auto named = ResolveArchive(options.location);
+  for (const absl::Status& valid :
+       {launcher::CheckVolumeName(options.volume), launcher::CheckVolumeName(name), target.status(),
+        named.status()}) {
+    if (!valid.ok()) return valid;
+  }
+  auto launcher = session.OpenCluster();
+  if (!launcher.ok()) return launcher.status();
+  const auto cluster = OpenBackupCluster(session);
+  if (!cluster.ok()) return cluster.status();
+  auto archive = ReadArchive(*named, options);
+  if (!archive.ok()) return archive.status();
+  const auto point = FindRestorePoint(*archive, *target, options);
+  if (!point.ok()) return point.status();
+  const auto site = cluster->ConnectSite({});
+  if (!site.ok()) return site.status();
+  return RestoreCommandRun(session, options, *launcher, name).Run(**site, *archive, *point);
+}
+
+}  // namespace hexad::cli

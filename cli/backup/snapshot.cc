@@ -1,0 +1,123 @@
+// hexad backup snapshot|forget.
+#include <algorithm>
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "cli/backup/archive.h"
+#include "cli/backup/running_backup.h"
+#include "compute/backup/upkeep.h"
+#include "compute/place_text.h"
+#include "control/mount_flush.h"
+#include "control/volume_view.h"
+#include "launcher/machine/explain.h"
+#include "launcher/plan_cluster.h"
+
+namespace hexad::cli {
+namespace {
+
+absl::Status CheckSnapshotName(const std::string& name) {
+  const bool reads_as_place = compute::PlaceFromText(name, 0).ok();
+  if (launcher::CheckVolumeName(name).ok() && !reads_as_place) return absl::OkStatus();
+  return launcher::WrongUsage(
+      {absl::StrCat("a snapshot cannot be called '", name, "'"),
+       reads_as_place ? "restore --at would take it for an LSN or a time"
+                      : absl::StrCat("a name has 1 to ", quorum::kMaxVolumeNameBytes,
+                                     " of a-z, 0-9, _ and -, and begins with a letter or a digit"),
+       ""});
+}
+
+// An LSN that covers every acknowledged commit, and a mount's buffered writes.
+absl::StatusOr<Lsn> FlushForSnapshot(const RunningBackup& running) {
+  const control::Cluster& cluster = running.cluster.cluster();
+  const std::string& volume = running.job.volume;
+  const auto flush = control::FlushMount(cluster, volume);
+  if (!flush.ok()) return flush.status();
+  if (!flush->skipped.empty()) {
+    std::cerr << "warning: the snapshot may lack unsynced writes: " << flush->skipped << "\n";
+  }
+  if (flush->vdl.has_value()) return *flush->vdl;
+  if (const auto open = control::OpenInCompute(cluster, volume); open.ok()) return Lsn(open->vdl());
+  // Any other writer tells the nodes of its last commit within 15 ms.
+  std::this_thread::sleep_for(control::Millis(20));
+  const auto view = control::VolumeView::Of(cluster, volume);
+  if (!view.ok()) return view.status();
+  std::cerr << "note: no writer of " << volume << " responds. If it has crashed, its last commits "
+            << "reach the backup only after it restarts\n";
+  return Lsn(view->state().vdl());
+}
+
+}  // namespace
+
+absl::Status RunBackupSnapshot(const Session& session, const BackupOptions& options) {
+  if (absl::Status valid = CheckSnapshotName(options.snapshot); !valid.ok()) return valid;
+  const auto running = FindRunningBackup(session, options.volume);
+  if (!running.ok()) return running.status();
+  const backup::ArchiveLocation& location = running->job.backup()->location;
+  const auto lsn = FlushForSnapshot(*running);
+  if (!lsn.ok()) return lsn.status();
+  const auto store = backup::OpenArchive(location);
+  if (!store.ok()) return ArchiveError("cannot open " + location.url, store.status());
+  if (const Duration every = running->job.backup()->every; every > Duration::Seconds(2)) {
+    session.Say("waiting for the backup, which stores commits every " + BackupDurationText(every));
+  }
+  const auto report = AwaitBackup(session, running->cluster, running->job.id(), *lsn);
+  if (!report.ok()) return report.status();
+  const backup::SeriesReader series(**store, {options.volume, report->backup.series});
+  const auto snapshot = backup::CreateSnapshot(series, options.snapshot, *lsn);
+  if (absl::IsAlreadyExists(snapshot.status())) {
+    return launcher::Refused(
+        {std::string(snapshot.status().message()), "",
+         "choose another name, or remove it: " +
+             launcher::Command({"backup", "forget", options.volume, options.snapshot})});
+  }
+  if (!snapshot.ok()) return ArchiveError("cannot store the snapshot", snapshot.status());
+  if (session.json) {
+    session.Print({{"volume", options.volume},
+                   {"series", series.series().id},
+                   {"name", snapshot->name},
+                   {"time", compute::TimeText(snapshot->time.value())},
+                   {"lsn", snapshot->lsn.value()}});
+  }
+  session.Say(
+      absl::StrCat("snapshot ", snapshot->name, " of ", options.volume, " is at ",
+                   StateText(snapshot->lsn, snapshot->time), ". It stays until: ",
+                   launcher::Command({"backup", "forget", options.volume, snapshot->name})));
+  return absl::OkStatus();
+}
+
+absl::Status RunBackupForget(const Session& session, const BackupOptions& options) {
+  auto archive = ReadArchive(session, options);
+  if (!archive.ok()) return archive.status();
+  std::erase_if(archive->series, [&](const ListedSeries& one) {
+    return std::ranges::count(one.catalog.snapshots(), options.snapshot,
+                              &backup::SnapshotName::name) == 0;
+  });
+  if (archive->series.empty()) {
+    return launcher::Failed(absl::StatusCode::kNotFound,
+                            {"there is no snapshot " + options.snapshot, "",
+                             ArchiveCommand({"backup", "list", options.location.url}, options)});
+  }
+  if (archive->series.size() > 1) {
+    std::string owners;
+    for (const ListedSeries& one : archive->series) {
+      absl::StrAppend(&owners, owners.empty() ? "" : ", ", SeriesText(one.series));
+    }
+    return launcher::Refused({"several series have a snapshot " + options.snapshot, owners,
+                              "choose one: " + SameCommandWith(session, {"--series", "ID"})});
+  }
+  const ListedSeries& owner = archive->series.front();
+  const absl::Status forgotten = backup::ForgetSnapshot(archive->Reader(owner), options.snapshot);
+  if (!forgotten.ok()) return ArchiveError("cannot remove the snapshot", forgotten);
+  if (session.json) {
+    session.Print({{"volume", owner.series.volume},
+                   {"series", owner.series.id},
+                   {"forgotten", options.snapshot}});
+  }
+  session.Say(absl::StrCat("snapshot ", options.snapshot, " removed from ",
+                           SeriesText(owner.series), "; its data can now expire"));
+  return absl::OkStatus();
+}
+
+}  // namespace hexad::cli
