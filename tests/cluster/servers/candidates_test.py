@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
@@ -133,6 +134,17 @@ class CandidatesTest(SupervisedTest):
         self.hexad("volume", "drop", "copy", "--force")
         self.assertRaises(AssertionError, self.redis, "ping", port=7380)
 
+    def check_restore(self):
+        """The archive is of a local cluster's server, whose password option cannot be saved on hosts."""
+        archive, key = self.scratch / "archive", self.scratch / "backup.key"
+        shutil.unpack_archive(pathlib.Path(__file__).parents[1] / "backup/released/format-1.tar.xz", archive)
+        key.write_text("0123456789abcdef" * 4)
+        self.assertIn("requirepass is left out", self.hexad("restore", archive, "cache", "--key-file", key))
+        self.start_candidate(HOSTS[0], "cache")
+        port = self.json("redis", "cache")["address"].rpartition(":")[2]
+        self.assertEqual(self.redis("mget", "image", "log", port=port).split(), ["1", "2"])
+        self.assertEqual(self.redis("config", "get", "maxclients", port=port).split(), ["maxclients", "77"])
+
     def check_stop_with_a_paused_candidate(self):
         active = self.candidates[self.wait_for_active(), "redis"]
         active.send_signal(signal.SIGSTOP)
@@ -147,6 +159,7 @@ class CandidatesTest(SupervisedTest):
         self.check_failover()
         self.check_settings()
         self.check_volume_commands()
+        self.check_restore()
         if os.geteuid() == 0:  # otherwise a server's mount looks like a user's
             self.check_stop_with_a_paused_candidate()
         self.hexad("redis", "--stop")
