@@ -27,7 +27,8 @@ std::optional<Lsn> CollectBacktracks(const quorum::Path& path, Lsn end, std::set
 
 }  // namespace
 
-std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to) {
+std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to,
+                            bool is_restored) {
   const quorum::Path& path = history.path;
   std::set<uint64_t> lsns;
   for (const quorum::Branch& branch : history.branches) {
@@ -36,7 +37,7 @@ std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl, Lsn replayed
   const std::optional<Lsn> unwritten = CollectBacktracks(path, vdl, lsns);
   if (unwritten.has_value()) lsns.insert(unwritten->value());
   lsns.erase(lsns.begin(), lsns.upper_bound(replayed_to.value()));
-  const bool is_clone = path.At(0).timeline != path.timeline();
+  const bool is_clone = is_restored || path.At(0).timeline != path.timeline();
   std::string line = absl::StrCat(path.timeline().value(), is_clone ? " true" : " false",
                                   unwritten.has_value() ? " true" : " false");
   for (const uint64_t lsn : lsns) absl::StrAppend(&line, " ", lsn);
@@ -51,7 +52,8 @@ absl::Status WriteLineage(const Volume& volume, const std::string& path) {
   }
   std::ofstream file(path);
   const quorum::ReplicationState& state = status.manifest.replication;
-  file << DescribeLineage(*status.history, status.vdl, state.complete_from) << '\n';
+  const bool is_restored = !state.complete_from.IsNone() && state.family == TimelineId();
+  file << DescribeLineage(*status.history, status.vdl, state.complete_from, is_restored) << '\n';
   if (state.family != TimelineId()) file << state.family.value() << '\n';
   file.close();
   if (file.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));

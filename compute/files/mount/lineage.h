@@ -14,8 +14,9 @@ namespace hexad::compute::files {
 // Each LSN is the first one after a backtrack of this timeline, in ascending order. Restarts and path
 // folding do not change it. Abandoned backtracks are listed if anything was written after them: they
 // are then retained for as long as any earlier target is. Those up to `replayed_to` are left
-// out: a replayer undid only its own unpublished commits.
-std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to = Lsn());
+// out: a replayer undid only its own unpublished commits. A restored volume counts as a clone.
+std::string DescribeLineage(const quorum::PgPath& history, Lsn vdl, Lsn replayed_to = Lsn(),
+                            bool is_restored = false);
 
 // Writes that line, and a second one with the volume's family if it was ever a mirror.
 // REQUIRES: the volume was just opened for writing.

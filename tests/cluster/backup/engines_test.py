@@ -22,6 +22,7 @@ class MariadbTest(DisasterCase):
     def check(self, volume):
         self.assertRegex(self.output_of(*self.client(volume, "mariadb-check"), "--extended", "d"), r"^d\.t +OK$")
         self.assertEqual(self.query(volume, "select @@innodb_log_file_size"), str(4 << 20))
+        self.assertEqual(self.query(volume, "select @@general_log_file"), "general.log")  # as in a clone
 
     def test_mariadb(self):
         self.serve("db", "--innodb-log-file-size=4M")
