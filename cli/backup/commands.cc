@@ -105,7 +105,7 @@ void AddBackup(CLI::App& app, Session& session) {
       .Option("--delete-series", "ID", &O::delete_series,
               "Instead, delete all of a stopped series, with its snapshots")
       .Flag("--dry-run", &O::dry_run, "Show what would be deleted; change nothing")
-      .Flag("--force", &O::force, "Confirm --delete-series");
+      .Flag("--force", &O::force, "Confirm --delete-series, or expiry of several series");
   add("rekey", RunBackupRekey, "Replace an archive's key file")
       .UrlOrVolume()
       .Argument("NEW_KEY_FILE", &O::new_key_file, "Created if it does not exist");

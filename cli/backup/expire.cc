@@ -25,11 +25,16 @@ nlohmann::ordered_json ReportExpiry(const Session& session, const backup::Series
           {"log_objects", counts.log_objects}};
 }
 
-// Only the cluster of --dir can be asked, and only if it is up. --force vouches for all others.
+// Only the cluster of --dir can be asked. --force vouches for all others.
 absl::Status CheckSeriesStopped(const Session& session, const OpenedArchive& archive,
                                 const backup::Series& series) {
   const auto cluster = OpenBackupCluster(session);
-  if (!cluster.ok()) return absl::OkStatus();
+  if (absl::IsNotFound(cluster.status())) return absl::OkStatus();
+  if (!cluster.ok()) {
+    const launcher::Story cause = launcher::StoryOf(cluster.status());
+    return launcher::Refused(
+        {"cannot check that no backup writes " + SeriesText(series), cause.what, cause.next});
+  }
   const auto jobs = BackupsWritingTo(*cluster, archive.location.url);
   if (!jobs.ok()) return jobs.status();
   const auto writes = [&](const control::JobSpec& job) {
@@ -93,6 +98,12 @@ absl::Status RunBackupExpire(const Session& session, const BackupOptions& option
       return launcher::WrongUsage({"--keep is required", "an archive does not store its window",
                                    SameCommandWith(session, {"--keep", "7d", "--dry-run"})});
     }
+  }
+  if (archive->series.size() > 1 && !options.force && !options.dry_run) {
+    return launcher::Refused(
+        {absl::StrCat("this would trim ", archive->series.size(), " series to ", options.keep),
+         "their backups may keep more",
+         "choose one with --series, or trim all: " + SameCommandWith(session, {"--force"})});
   }
   const Duration keep = options.keep.empty() ? archive->keep : *typed_keep;
   auto results = nlohmann::ordered_json::array();

@@ -12,11 +12,11 @@
 namespace hexad::cli {
 namespace {
 
-// Returns their volumes. The one that the command names comes last: until then, repeating the command
+// Returns the new specs. The one that the command names comes last: until then, repeating the command
 // finds the old key in its spec.
-absl::StatusOr<std::vector<std::string>> GiveBackupsTheKey(const launcher::JobCluster& cluster,
-                                                           const NamedArchive& archive,
-                                                           const std::string& key_file) {
+absl::StatusOr<std::vector<control::JobSpec>> GiveBackupsTheKey(const launcher::JobCluster& cluster,
+                                                                const NamedArchive& archive,
+                                                                const std::string& key_file) {
   auto jobs = BackupsWritingTo(cluster, archive.location.url);
   if (!jobs.ok()) return jobs.status();
   std::erase_if(*jobs, [&](const control::JobSpec& job) {
@@ -28,13 +28,28 @@ absl::StatusOr<std::vector<std::string>> GiveBackupsTheKey(const launcher::JobCl
   std::ranges::stable_partition(*jobs, [&](const control::JobSpec& job) {
     return !archive.running.has_value() || job.volume != archive.running->volume;
   });
-  std::vector<std::string> volumes;
   for (control::JobSpec& job : *jobs) {
     std::get<control::BackupSpec>(job.work).location.key_file = key_file;
     if (const auto registered = cluster.Register(job); !registered.ok()) return registered.status();
-    volumes.push_back(job.volume);
   }
-  return volumes;
+  return jobs;
+}
+
+absl::Status AwaitRekeyedBackups(const Session& session, const launcher::JobCluster& cluster,
+                                 const std::vector<control::JobSpec>& jobs) {
+  SayCopyToHosts(session, cluster, jobs);
+  std::vector<std::string> volumes;
+  absl::Status status;
+  for (const control::JobSpec& job : jobs) {
+    absl::Status runs = cluster.EnsureRunning(job.id());
+    if (runs.ok()) runs = AwaitBackup(session, cluster, job.id(), Lsn()).status();
+    status.Update(runs);
+    if (!runs.ok()) continue;
+    volumes.push_back(job.volume);
+    session.Say(absl::StrCat("the ", job.id().text(), " now uses the new key"));
+  }
+  if (session.json) session.Add("backups", volumes);
+  return status;
 }
 
 }  // namespace
@@ -59,25 +74,15 @@ absl::Status RunBackupRekey(const Session& session, const BackupOptions& options
   if (!done.ok()) return ArchiveError("cannot replace the key of " + url, done.status());
   SayKeepTheKey(session, key_file, done->created_key_file);
   session.Say(absl::StrCat(archive->location.key_file, " no longer opens ", url));
-  const auto volumes =
-      cluster.ok() ? GiveBackupsTheKey(*cluster, *archive, key_file) : std::vector<std::string>();
-  if (!volumes.ok()) {
-    return launcher::Failed(
-        volumes.status().code(),
-        {"the key was replaced, but a running backup still has the old one",
-         launcher::StoryOf(volumes.status()).what, SameCommandWith(session, {})});
-  }
-  if (session.json) session.Add("backups", *volumes);
-  absl::Status running;
-  for (const std::string& volume : *volumes) {
-    const absl::Status runs = cluster->EnsureRunning({control::JobKind::kBackup, volume});
-    if (runs.ok()) session.Say(absl::StrCat("the backup of ", volume, " now uses the new key"));
-    running.Update(runs);
-  }
   session.Say(absl::StrCat(
-      volumes->empty() ? "A backup" : "Another cluster's backup", " that writes there needs: ",
+      cluster.ok() ? "Any other cluster" : "Any cluster", " that backs up to it needs: ",
       launcher::Command({"backup", "start", "VOLUME", url, "--key-file", key_file})));
-  return running;
+  if (!cluster.ok()) return absl::OkStatus();
+  const auto jobs = GiveBackupsTheKey(*cluster, *archive, key_file);
+  if (jobs.ok()) return AwaitRekeyedBackups(session, *cluster, *jobs);
+  return launcher::Failed(jobs.status().code(),
+                          {"the key was replaced, but a running backup still has the old one",
+                           launcher::StoryOf(jobs.status()).what, SameCommandWith(session, {})});
 }
 
 }  // namespace hexad::cli

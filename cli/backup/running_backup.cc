@@ -1,12 +1,15 @@
 #include "cli/backup/running_backup.h"
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <iterator>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
 #include "cli/interrupt.h"
 #include "cli/progress.h"
+#include "launcher/jobs/host_files.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 
@@ -59,6 +62,24 @@ void SayKeepTheKey(const Session& session, const std::string& key_file, bool is_
   session.Say(
       absl::StrCat(key_file, is_new ? " created" : " is the archive's key",
                    ". Keep a copy on another machine: nothing can be restored without it."));
+}
+
+void SayCopyToHosts(const Session& session, const launcher::JobCluster& cluster,
+                    const std::vector<control::JobSpec>& jobs) {
+  if (cluster.is_local() || jobs.empty()) return;
+  std::vector<std::string> hosts;
+  if (cluster.dir() == nullptr) {
+    hosts.emplace_back("HOST");
+  } else {
+    for (const auto& host : cluster.dir()->record().deployment.hosts) hosts.push_back(host.name);
+  }
+  std::vector<std::string> commands;
+  for (const control::JobSpec& job : jobs) {
+    std::ranges::move(launcher::CopyCommands(job, hosts), std::back_inserter(commands));
+  }
+  if (session.json) session.Add("copy_commands", commands);
+  session.Say("After a change of the key or the credentials, every host needs a new copy:");
+  for (const std::string& command : commands) session.Say("    " + command);
 }
 
 absl::StatusOr<control::JobReport> AwaitBackup(const Session& session,

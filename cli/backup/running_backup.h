@@ -25,6 +25,9 @@ absl::StatusOr<std::vector<control::JobSpec>> BackupsWritingTo(const launcher::J
 // Refuses a key file or an archive that would be deleted with the cluster.
 absl::Status CheckOutsideCluster(const launcher::JobCluster& cluster, const std::string& path);
 void SayKeepTheKey(const Session& session, const std::string& key_file, bool is_new);
+// Hosts use their own copies of the key and the credentials. Prints nothing for a local cluster.
+void SayCopyToHosts(const Session& session, const launcher::JobCluster& cluster,
+                    const std::vector<control::JobSpec>& jobs);
 
 // Waits, however long it takes, until the backup can restore its newest state and has stored the log up
 // to `lsn`. It gives up on a backup that keeps failing; that one goes on retrying.

@@ -18,11 +18,11 @@ namespace hexad::cli {
 namespace {
 
 absl::Status CheckSnapshotName(const std::string& name) {
-  const bool reads_as_place = compute::PlaceFromText(name, 0).ok();
-  if (launcher::CheckVolumeName(name).ok() && !reads_as_place) return absl::OkStatus();
+  const bool is_lsn_or_time = compute::PlaceFromText(name, 0).ok();
+  if (launcher::CheckVolumeName(name).ok() && !is_lsn_or_time) return absl::OkStatus();
   return launcher::WrongUsage(
       {absl::StrCat("a snapshot cannot be called '", name, "'"),
-       reads_as_place ? "restore --at would take it for an LSN or a time"
+       is_lsn_or_time ? "restore --at would take it for an LSN or a time"
                       : absl::StrCat("a name has 1 to ", quorum::kMaxVolumeNameBytes,
                                      " of a-z, 0-9, _ and -, and begins with a letter or a digit"),
        ""});

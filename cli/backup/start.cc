@@ -164,12 +164,17 @@ absl::Status RunBackupStart(const Session& session, const BackupOptions& options
   if (!planned->keeps_series) SayKeepTheKey(session, location.key_file, archive->created_key_file);
   const auto job = cluster->Register(planned->job);
   if (!job.ok()) return job.status();
-  const std::string goes_on = "interrupted; the backup continues in the background. To end it: " +
-                              launcher::Command({"backup", "stop", options.volume});
-  const InterruptMessage message(goes_on);
+  const std::string continues =
+      "interrupted; the backup continues in the background. To stop it: " +
+      launcher::Command({"backup", "stop", options.volume});
+  const InterruptMessage message(continues);
+  if (planned->keeps_series) SayCopyToHosts(session, *cluster, {*job});
   const absl::Status runs = cluster->EnsureRunning(job->id());
   const auto report = runs.ok() ? AwaitBackup(session, *cluster, job->id(), Lsn()) : runs;
-  if (absl::IsCancelled(report.status())) return absl::CancelledError(goes_on);
+  if (absl::IsCancelled(report.status())) return absl::CancelledError(continues);
+  // The hosts may have the files of an earlier backup.
+  if (runs.ok() && !report.ok() && !planned->keeps_series)
+    SayCopyToHosts(session, *cluster, {*job});
   if (!report.ok()) return report.status();
   PrintStartedBackup(session, *planned, report->backup);
   return absl::OkStatus();

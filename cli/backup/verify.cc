@@ -32,12 +32,12 @@ absl::StatusOr<backup::Verified> VerifySeries(const Session& session, const Open
          "choose another directory with --scratch-dir"});
   }
   Progress progress("verifying " + one.series.volume, "objects", session.progress);
-  const uint64_t whole = one.catalog.images().size() + one.catalog.log().size();
+  const uint64_t total = one.catalog.images().size() + one.catalog.log().size();
   auto verified =
       backup::Verify(archive.Reader(one),
                      options.quick ? backup::VerifyDepth::kListing : backup::VerifyDepth::kAll,
                      **scratch, [&](const backup::Verified& done) {
-                       progress.SetShare(std::min(done.images + done.log_objects + 1, whole), whole,
+                       progress.SetShare(std::min(done.images + done.log_objects + 1, total), total,
                                          done.chunks + done.log_objects);
                      });
   if (!verified.ok())

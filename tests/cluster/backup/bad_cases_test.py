@@ -103,6 +103,9 @@ class BadCasesTest(BackupCase):
         self.assertEqual(self.restored_rows("newest"), list(range(1, 8)))
         self.assertIn("is running",
                       self.hexad("backup", "expire", "main", "--delete-series", series, "--force", code=REFUSED))
+        self.hexad("down")
+        self.assertIn("cannot check", self.hexad("backup", "expire", self.url, "--delete-series", series, "--force",
+                                                 code=REFUSED))
 
     def test_targets_and_series(self):
         too_early = now()
@@ -129,6 +132,7 @@ class BadCasesTest(BackupCase):
         self.assertIn(later, self.failed_restore("which", "--at", "row-2", code=REFUSED))
         self.assertIn(later, self.hexad("backup", "forget", self.url, "row-2", code=REFUSED))
         self.assertEqual(self.restored_rows("which", "--at", "row-2", "--series", later), [1, 2, 2, 3, 4])
+        self.follow_advice(self.hexad("backup", "expire", self.url, "--keep", "1d", code=REFUSED))
         self.assertIn("exists already", self.failed_restore("gap", code=REFUSED))
         self.assertEqual(self.rows("gap"), [1, 2])
 

@@ -137,6 +137,8 @@ class Hosts(JobTest):
         self.hexad("page", "main", "0", "--write", "during the takeover")
         lsn = self.status()["volumes"][0]["vdl"]
         self.await_job(state="running", runner=h1, lsn=lsn, gaps=0)
+        self.run_printed_commands(self.hexad("backup", "rekey", "main", self.scratch / "new.key", code=1), h1)
+        self.await_job(state="running", runner=h1)
         self.hexad("backup", "stop", "main")
         self.assertEqual(self.status()["jobs"], [])
 
