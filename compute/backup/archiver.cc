@@ -20,7 +20,7 @@ constexpr Duration kLongestUnseenBacktrack = Duration::Seconds(30);
 constexpr Duration kFirstRetry = Duration::Millis(250);
 constexpr Duration kLongestRetry = Duration::Seconds(4);
 constexpr Duration kLastCommitsPoll = Duration::Millis(50);
-constexpr Duration kLastCommitsTimeout = Duration::Seconds(3);
+constexpr int kLastCommitsPolls = 60;
 
 // Where a run starts.
 struct SeriesEnd {
@@ -91,6 +91,8 @@ class Archiver {
       if (status.ok()) status = follow::CheckRunning(site_);
     }
     if (absl::IsCancelled(status)) StoreLastCommits();
+    // The volume was dropped, so these commits exist nowhere else.
+    if (absl::IsNotFound(status) && StorePending().ok()) Tell();
     return status;
   }
 
@@ -194,12 +196,13 @@ class Archiver {
   void StoreLastCommits() {
     if (!log_error_.ok()) return;
     const Instant stopped_at = Now();
-    const Instant give_up_at = stopped_at + kLastCommitsTimeout;
     absl::Status taken;
-    do {
+    // Counted, because a reader that has stopped answers at once.
+    for (int poll = 0; poll < kLastCommitsPolls; ++poll) {
       taken = TakeLog(Now() + kLastCommitsPoll);
       if (taken.ok() && pending_.has_value() && Now() >= close_at_) taken = StorePending();
-    } while (taken.ok() && Now() < give_up_at && reader_->state().caught_up_at < stopped_at);
+      if (!taken.ok() || reader_->state().caught_up_at >= stopped_at) break;
+    }
     if (taken.ok() && StorePending().ok()) Tell();
   }
 
