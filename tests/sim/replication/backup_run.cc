@@ -78,8 +78,8 @@ class BackupRun {
 
   World::Checkers MakeCheckers() {
     World::Checkers all = AllCheckers(options_);
-    // A long grace period delays garbage collection. For clones, see docs/simulator.md, Known gaps.
-    if (KeepsLog(options_) || FollowsClone(options_)) {
+    // A long grace period delays garbage collection.
+    if (KeepsLog(options_)) {
       std::erase_if(all, [](const auto& each) { return each->name().starts_with("I19"); });
     }
     const auto add = [&all]<class T>(std::unique_ptr<T> checker) {
