@@ -57,6 +57,9 @@ absl::Status DemotePeer(const Session& session, const Region& local, const contr
   if (!peer.ok()) return peer.status();
   return RetryIfRaced([&] {
     const auto demoted = mirror::DemoteSuperseded(*local.site, *peer->site, volume);
+    if (demoted.ok() && *demoted == mirror::Demotion::kImpossible) {
+      return absl::InvalidArgumentError("it was recovered or created anew, so it is never demoted");
+    }
     if (!demoted.ok() || *demoted != mirror::Demotion::kLocal) return demoted.status();
     return absl::AlreadyExistsError(listed.label + " has a newer primary, which demoted this one");
   });
@@ -80,7 +83,10 @@ absl::StatusOr<std::vector<std::string>> DemotePeers(const Session& session, con
     }
     if (demoted.ok()) session.Say(peer.label + " takes no writes");
     if (!demoted.ok()) undemoted.push_back(peer.label);
-    WarnThat(peer.label + " may still take writes, and is demoted once it can be reached", demoted);
+    WarnThat(peer.label + (absl::IsInvalidArgument(demoted)
+                               ? " still takes writes"
+                               : " may still take writes, and is demoted once it can be reached"),
+             demoted);
   }
   return undemoted;
 }
@@ -129,7 +135,10 @@ absl::Status RunMirrorPromote(const Session& session, const MirrorArguments& arg
                                  : absl::StrCat(local->label(), " is the primary; ",
                                                 CommitsAfter(*position), " are not on it"));
   const auto server = StartPrimaryServer(*launcher, arguments, local->label());
-  if (absl::IsCancelled(server.status())) return server.status();
+  if (absl::IsCancelled(server.status())) {
+    return absl::CancelledError(
+        "interrupted; the old primary may still take writes. Run the command again");
+  }
   if (session.json) session.Add("took_us", control::MicrosSince(began));
   if (server.ok()) ShowServer(session, *server);
   const auto undemoted = DemotePeers(session, *local, peers, volume);

@@ -43,6 +43,7 @@ class SwitchRun {
   }
 
   std::chrono::steady_clock::time_point stopped_at() const { return stopped_at_; }
+  bool old_will_follow() const { return old_will_follow_; }
 
  private:
   absl::Status Prepare(launcher::Launcher& launcher, const quorum::Manifest& ours) {
@@ -58,8 +59,9 @@ class SwitchRun {
     if (status.ok() && !theirs->replication.is_primary()) status = server_.RequestStop().status();
     if (status.ok()) status = CopyServerSettings(launcher, old_, volume_);
     if (!status.ok()) return status;
-    WarnThat(old_.label() + " will not follow this cluster yet",
-             old_.Pair(*theirs, local_.jobs.AsPeer()));
+    const absl::Status paired = old_.Pair(*theirs, local_.jobs.AsPeer());
+    old_will_follow_ = paired.ok();
+    WarnThat(old_.label() + " will not follow this cluster yet", paired);
     return absl::OkStatus();
   }
 
@@ -134,6 +136,7 @@ class SwitchRun {
   const Duration timeout_;
   RemoteServer server_{old_, volume_};
   std::optional<InterruptMessage> message_;
+  bool old_will_follow_ = false;
   std::chrono::steady_clock::time_point stopped_at_ = std::chrono::steady_clock::now();
 };
 
@@ -192,7 +195,8 @@ absl::Status RunMirrorSwitch(const Session& session, const MirrorArguments& argu
     if (absl::Status status = run.Run(*launcher, *ours); !status.ok()) return status;
     stopped_at = run.stopped_at();
     outcome = absl::StrCat(local->label(), " is the primary, and ", old->label(),
-                           " follows it. Nothing was lost");
+                           run.old_will_follow() ? " follows it" : " does not follow it yet",
+                           ". Nothing was lost");
   }
   const auto server = StartPrimaryServer(*launcher, arguments, local->label());
   if (!server.ok()) return server.status();

@@ -6,6 +6,7 @@
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
@@ -70,12 +71,12 @@ std::string WriterHere(const launcher::Launcher& launcher, const std::string& vo
   return compute ? launcher::kCompute : "";
 }
 
-// Only a replayer writes such a volume, and it ends with the drop.
-bool IsMirrorOrDemoted(const launcher::Launcher& launcher, const std::string& volume) {
+// Nothing if it cannot be read; the drop then reports the cause.
+std::optional<quorum::VolumeRole> RoleToDrop(const launcher::Launcher& launcher,
+                                             const std::string& volume) {
   const auto engine = launcher.cluster().ConnectEngine();
   const auto state = engine.ok() ? control::ReadReplication(**engine, volume) : engine.status();
-  return state.ok() && (state->role == quorum::VolumeRole::kMirror ||
-                        state->role == quorum::VolumeRole::kDemoted);
+  return state.ok() ? std::optional(state->role) : std::nullopt;
 }
 
 absl::Status RunDrop(const Session& session, const DropOptions& options) {
@@ -83,7 +84,16 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (options.dry_run) return ShowDrop(session, *launcher, options.name);
-  const bool force = options.force || IsMirrorOrDemoted(*launcher, options.name);
+  const auto role = RoleToDrop(*launcher, options.name);
+  if (role == quorum::VolumeRole::kDemoted && !options.force) {
+    return launcher::Refused(
+        {absl::StrCat("volume ", options.name, " is a demoted primary"),
+         "it may have commits that no other cluster has",
+         absl::StrCat("to override: ",
+                      launcher::Command({"volume", "drop", options.name, "--force"}))});
+  }
+  // Only a replayer writes a mirror, and it ends with the drop.
+  const bool force = options.force || role == quorum::VolumeRole::kMirror;
   if (const std::string writer = WriterHere(*launcher, options.name); !writer.empty() && !force) {
     return launcher::Refused(
         {absl::StrCat("volume ", options.name, " is open"), absl::StrCat(writer, " writes to it"),

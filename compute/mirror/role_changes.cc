@@ -74,7 +74,7 @@ absl::StatusOr<std::string> CloneLastCommit(Site& site, const Manifest& demoted)
   for (int number = 1; number <= kMaxLostClones; ++number) {
     const std::string suffix = absl::StrCat("-lost-", number);
     std::string name = demoted.name.substr(0, quorum::kMaxVolumeNameBytes - suffix.size()) + suffix;
-    const absl::Status made =
+    absl::Status made =
         site.cluster().Clone({demoted.name, name, demoted.replication.complete_to, Lsn()}).status();
     if (made.ok()) return name;
     if (!absl::IsAlreadyExists(made)) return made;
@@ -101,7 +101,7 @@ absl::StatusOr<MirrorStarted> TakeOver(Site& local, const Manifest& seen, const 
     SOMETIMES(former_primary_is_cloned);
     started.clone = *std::move(clone);
   }
-  const absl::Status status = (*volume)->SetReplication(AsMirrorOf(demoted.replication, source));
+  absl::Status status = (*volume)->SetReplication(AsMirrorOf(demoted.replication, source));
   if (!status.ok()) return status;
   return started;
 }
@@ -149,7 +149,7 @@ absl::StatusOr<MirrorStarted> StartMirror(Site& local, Site& source, const std::
   }
   auto seen = Inspect(local, volume);
   if (absl::IsNotFound(seen.status())) {
-    const absl::Status created = local.cluster().Create(
+    absl::Status created = local.cluster().Create(
         volume,
         {.page_size = primary->page_size,
          .pages_per_pg = primary->pages_per_pg,
@@ -159,7 +159,7 @@ absl::StatusOr<MirrorStarted> StartMirror(Site& local, Site& source, const std::
     return MirrorStarted{.created = true};
   }
   if (seen.ok() && IsSuperseded(*seen, *primary)) {
-    const absl::Status demoted = Demote(local, *seen, primary->replication.term, TimelineId());
+    absl::Status demoted = Demote(local, *seen, primary->replication.term, TimelineId());
     if (!demoted.ok()) return demoted;
     seen = Inspect(local, volume);
   }
@@ -235,11 +235,13 @@ absl::StatusOr<Demotion> DemoteSuperseded(Site& local, Site& peer, const std::st
   const auto ours = Inspect(local, volume);
   if (!ours.ok()) return ours.status();
   const bool is_local = IsSuperseded(*ours, *theirs);
-  if (!is_local && !IsSuperseded(*theirs, *ours)) return Demotion::kNone;
+  if (!is_local && !IsSuperseded(*theirs, *ours)) {
+    const bool are_primaries = ours->replication.is_primary() && theirs->replication.is_primary();
+    return are_primaries ? Demotion::kImpossible : Demotion::kNone;
+  }
   SOMETIMES(superseded_primary_is_demoted);
-  const absl::Status status = is_local
-                                  ? Demote(local, *ours, theirs->replication.term, TimelineId())
-                                  : Demote(peer, *theirs, ours->replication.term, TimelineId());
+  absl::Status status = is_local ? Demote(local, *ours, theirs->replication.term, TimelineId())
+                                 : Demote(peer, *theirs, ours->replication.term, TimelineId());
   if (!status.ok()) return status;
   return is_local ? Demotion::kLocal : Demotion::kPeer;
 }

@@ -41,7 +41,12 @@ absl::Status Switch(follow::Site& local, follow::Site& primary, const std::strin
 absl::StatusOr<std::optional<quorum::LogPosition>> Promote(follow::Site& local,
                                                            const std::string& volume);
 
-enum class Demotion : uint8_t { kNone, kLocal, kPeer };
+enum class Demotion : uint8_t {
+  kNone,
+  kLocal,
+  kPeer,
+  kImpossible,  // both are primaries, of unrelated histories
+};
 // Compares the terms of the two volumes, and demotes a primary that the other one supersedes.
 absl::StatusOr<Demotion> DemoteSuperseded(follow::Site& local, follow::Site& peer,
                                           const std::string& volume);

@@ -217,6 +217,9 @@ class MirrorJob final : public RunningJob {
     if (!remote.ok()) return remote.status();
     const auto demotion = mirror::DemoteSuperseded(**local, **remote, spec_.volume);
     if (!demotion.ok() || *demotion == mirror::Demotion::kNone) return demotion.status();
+    if (*demotion == mirror::Demotion::kImpossible) {
+      return absl::FailedPreconditionError("its volume is a primary too, of an unrelated history");
+    }
     Log(*demotion == mirror::Demotion::kLocal
             ? "demoted the volume, because " + peer.label + " has a higher term"
             : "demoted the outdated primary in " + peer.label);

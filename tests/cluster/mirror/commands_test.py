@@ -94,6 +94,7 @@ class CommandsTest(MirrorTest):
         self.assertEqual(west.json("mirror", "promote", "files", "--force")["undemoted"], [])
         self.assertIn("can no longer write its volume", holder.stdout.read())
         self.assertIn("mirror start files", east.hexad("run", "files", "--", "true", code=REFUSED))
+        self.assertIn("no other cluster has", east.hexad("volume", "drop", "files", code=REFUSED))
         self.assertEqual(west.hexad("run", "files", "--", "cat", "note"), "first\n")
         self.check_supervisor_finds_higher_term(east, west)
 

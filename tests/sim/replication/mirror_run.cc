@@ -210,7 +210,10 @@ void MirrorRun::RunMirror(Actor& actor, size_t side) {
       actor.Say("ends: " + status.ToString());
     } else if (seen.ok() && prng.OneIn(4)) {
       const auto demoted = mirror::DemoteSuperseded(local, remote, kMirroredVolume);
-      if (demoted.ok() && *demoted != mirror::Demotion::kNone) actor.Say("demotes a primary");
+      const mirror::Demotion outcome = demoted.value_or(mirror::Demotion::kNone);
+      if (outcome == mirror::Demotion::kLocal || outcome == mirror::Demotion::kPeer) {
+        actor.Say("demotes a primary");
+      }
     }
   } while (actor.SleepUpTo(Duration::Millis(700)));
 }
