@@ -38,7 +38,8 @@ absl::Status CheckMayServe(const ServedVolume& volume, const std::stop_token& st
   const auto ours = local->Inspect(volume.name);
   if (!ours.ok()) return absl::OkStatus();
   if (!ours->replication.is_primary()) return control::CheckPrimary(ours->replication, volume.name);
-  control::JobSpec job{.work = local->Peers(*ours).value_or(control::MirrorSpec())};
+  control::JobSpec job{.volume = volume.name,
+                       .work = local->Peers(*ours).value_or(control::MirrorSpec())};
   if (local->jobs.dir() == nullptr) {  // /etc/hexad/jobs
     const auto files = std::filesystem::path(volume.cluster).parent_path() / "jobs";
     job = launcher::WithHostFiles(std::move(job), files);

@@ -40,7 +40,7 @@ std::vector<HostFile> HostFilesOf(const control::JobSpec& spec) {
     return files;
   }
   for (const control::Peer& peer : spec.mirror()->peers) {
-    const std::string to = absl::StrCat("peer-", peer.label, "/");
+    const std::string to = absl::StrCat("mirror-", spec.volume, "/", peer.label, "/");
     std::error_code error;
     const bool is_directory = std::filesystem::is_directory(peer.path, error);
     files.push_back({peer.path + (is_directory ? "/topology.toml" : ""), to + "topology.toml"});
@@ -64,7 +64,7 @@ control::JobSpec WithHostFiles(control::JobSpec spec, const std::string& directo
     return spec;
   }
   for (control::Peer& peer : std::get<control::MirrorSpec>(spec.work).peers) {
-    const std::string own = absl::StrCat(directory, "/peer-", peer.label);
+    const std::string own = absl::StrCat(directory, "/mirror-", spec.volume, "/", peer.label);
     peer.path = own + "/topology.toml";
     if (!peer.tls_dir.empty()) peer.tls_dir = own;
   }

@@ -1,8 +1,8 @@
 // Where a host keeps a job's keys, credentials and peers. The operator copies them there. A spec's own
 // paths are never opened on a host, so whoever can write a register cannot choose a runner's files.
 //
-//   backup-VOLUME/  key, credentials, ca.crt
-//   peer-LABEL/     topology.toml, ca.crt, tls.crt, tls.key
+//   backup-VOLUME/        key, credentials, ca.crt
+//   mirror-VOLUME/LABEL/  topology.toml, ca.crt, tls.crt, tls.key
 #pragma once
 
 #include <string>

@@ -307,7 +307,7 @@ TEST(HostFiles, NoPathOfASpecIsOpenedOnAHost) {
   EXPECT_EQ(at.key_file, "/jobs/backup-pg/key");
   EXPECT_EQ(at.credentials_file, "/jobs/backup-pg/credentials");
   EXPECT_EQ(launcher::WithHostFiles(Mirror(), "/jobs").mirror()->peers[0],
-            (Peer{"east", "/jobs/peer-east/topology.toml", "/jobs/peer-east"}));
+            (Peer{"east", "/jobs/mirror-pg/east/topology.toml", "/jobs/mirror-pg/east"}));
   EXPECT_THAT(std::string(launcher::CheckHostFiles(Backup(), "/no-jobs").message()),
               HasSubstr("/no-jobs/backup-pg/key"));
 }
@@ -319,7 +319,7 @@ TEST(HostFiles, CommandsCopyAWritersKeyAndNotTheAdministrators) {
   const std::vector<std::string> commands = launcher::CopyCommands(Mirror(), {"h1"});
   EXPECT_THAT(commands.at(0), HasSubstr("cert writer mirror --out /srv/east/clients/mirror-pg"));
   EXPECT_THAT(commands.back(),
-              HasSubstr("peer-east/tls.key < /srv/east/clients/mirror-pg/tls.key"));
+              HasSubstr("mirror-pg/east/tls.key < /srv/east/clients/mirror-pg/tls.key"));
 }
 
 }  // namespace
