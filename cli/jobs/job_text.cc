@@ -179,8 +179,10 @@ class JobDescriber {
                              Command({"backup", "list", url})});
     }
     if (!backup.upkeep_error.empty()) {
-      text_.notes.push_back(
-          {name_ + " is not fully maintained", OneLine(backup.upkeep_error), LogCommand(report)});
+      // Without a listing nobody knows whether anything can be restored.
+      (backup.restorable_from == CommitTime() ? text_.problems : text_.notes)
+          .push_back({name_ + " is not fully maintained", OneLine(backup.upkeep_error),
+                      LogCommand(report)});
     }
     if (backup.verified_at == CommitTime()) return parts_.push_back("not verified yet");
     const Duration age = Since(backup.verified_at, jobs_.read_at);
@@ -214,7 +216,7 @@ class JobDescriber {
       text_.problems.push_back(
           {absl::StrCat("volume ", job_.id.volume, " is demoted"),
            "it takes no writes and follows nobody: a switch is unfinished, or a peer was promoted",
-           "repeat the switch, or: " +
+           "repeat an unfinished switch; otherwise: " +
                Command({"mirror", "start", job_.id.volume, "--from", peers.front().path})});
     }
     if (!mirror.peer_error.empty()) {

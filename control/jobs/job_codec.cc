@@ -138,6 +138,7 @@ BackupSpec BackupSpecFrom(const Json& from) {
   Expect(spec.location.is_s3() || spec.location.url.starts_with('/'), "url");
   Expect(spec.location.key_file.starts_with('/'), "key_file");
   Expect(spec.every > Duration(), "every_us");
+  Expect(spec.keep >= Duration::Seconds(1), "keep_us");
   return spec;
 }
 

@@ -78,28 +78,33 @@ class BackupJob final : public RunningJob {
     }
   }
 
-  // OK if it has begun a new series.
+  // OK if it has begun a new series, or must read the archive again.
   absl::Status ArchiveOnce(control::JobSpec& current) {
-    const auto site = cluster_.ConnectSite(stop_token());
+    std::stop_source run;
+    const std::stop_callback link(stop_token(), [&run] { run.request_stop(); });
+    wants_restart_ = false;
+    const auto site = cluster_.ConnectSite(run.get_token());
     if (!site.ok()) return site.status();
     // Before the store, whose errors would hide that the volume is gone.
     absl::Status status = follow::FindTimeline(**site, spec_.volume, spec_.timeline).status();
     if (absl::IsNotFound(status)) SetEnded(status);
     control::ServerRegister server(cluster_.cluster(), spec_.volume);
+    last_base_ = {};
     if (status.ok()) status = ReadSettings(server);
     if (!status.ok()) return status;
     const auto store = backup::OpenArchive(work().location, abort_.get_token());
     if (!store.ok()) return store.status();
 
     const backup::SeriesReader series(**store, {spec_.volume, current.backup()->series});
-    status = backup::RunArchiver(**site, series, spec_.timeline, Options());
+    status = backup::RunArchiver(**site, series, spec_.timeline, Options(run));
+    if (run.stop_requested()) return absl::OkStatus();
     if (absl::IsNotFound(status)) SetEnded(status);
     if (!absl::IsFailedPrecondition(status)) return status;
     Log(std::string(status.message()));
     return BeginSeries(current);
   }
 
-  backup::ArchiverOptions Options() {
+  backup::ArchiverOptions Options(std::stop_source& run) {
     backup::ArchiverOptions options;
     options.every = work().every;
     options.settings = [this] {
@@ -108,7 +113,8 @@ class BackupJob final : public RunningJob {
     };
     options.wants_full_image = [this] { return wants_full_image_.exchange(false); };
     options.note = [this](const std::string& line) { Log(line); };
-    options.report = [this](const backup::BackupProgress& progress) {
+    options.report = [this, &run](const backup::BackupProgress& progress) {
+      if (wants_restart_) run.request_stop();
       SetProgress(progress.log);
       Change([&progress](JobReport& report) {
         report.backup.has_base = progress.has_base;
@@ -132,7 +138,6 @@ class BackupJob final : public RunningJob {
       report.current_at = CommitTime();
       report.backup = {.series = *series};
     });
-    last_base_ = {};
     return absl::OkStatus();
   }
 
@@ -155,7 +160,8 @@ class BackupJob final : public RunningJob {
 
   void KeepUp() {
     backup::DeletionDelay delay(kExpireEvery);
-    Instant expire_at = MonotonicNow() + kListRetry;
+    const Duration period = std::min(work().keep, kExpireEvery);
+    Instant expire_at = MonotonicNow() + std::min(period, kListRetry);
     Instant list_at = Instant::Never();
     Instant verify_at;
     absl::Status listed;
@@ -167,12 +173,13 @@ class BackupJob final : public RunningJob {
       // Also while the archiver fails, because its store may be full.
       if (MonotonicNow() >= expire_at) {
         expired = WithSeries(series, [&](const auto& reader) { return Expire(reader, delay); });
-        expire_at = MonotonicNow() + (expired.ok() ? kExpireEvery : kListRetry);
+        expire_at = MonotonicNow() + (expired.ok() ? period : std::min(period, kListRetry));
         list_at = Instant();
       }
       const bool is_ready = report.backup.has_base && report.phase == control::JobPhase::kRunning;
       if (is_ready && (wants_listing_.exchange(false) || MonotonicNow() >= list_at)) {
         listed = WithSeries(series, [this](const auto& reader) { return List(reader); });
+        if (!listed.ok() && !is_stopping()) NoteFailedListing(series, listed);
         list_at = listed.ok() ? Instant::Never() : MonotonicNow() + kListRetry;
       }
       const int64_t age_us = WallClockNow().value() - report.backup.verified_at.value();
@@ -181,7 +188,7 @@ class BackupJob final : public RunningJob {
         if (!verified.ok()) verify_at = MonotonicNow() + kVerifyRetry;
       }
       if (is_stopping()) return;
-      ShowUpkeepError({{"verification", verified}, {"expiry", expired}, {"listing", listed}});
+      ShowUpkeepError({{"listing", listed}, {"verification", verified}, {"expiry", expired}});
     }
   }
 
@@ -193,10 +200,9 @@ class BackupJob final : public RunningJob {
   }
 
   // The series may have been replaced meanwhile.
-  void ChangeSeries(const backup::SeriesReader& series,
-                    absl::FunctionRef<void(BackupReport&)> change) {
+  void ChangeSeries(const std::string& id, absl::FunctionRef<void(BackupReport&)> change) {
     Change([&](JobReport& report) {
-      if (report.backup.series == series.series().id) change(report.backup);
+      if (report.backup.series == id) change(report.backup);
     });
   }
 
@@ -205,11 +211,23 @@ class BackupJob final : public RunningJob {
     if (!catalog.ok()) return catalog.status();
     const std::vector<backup::Range> ranges = catalog->Ranges();
     if (ranges.empty()) return absl::DataLossError("the series has nothing to restore");
-    ChangeSeries(series, [&ranges](BackupReport& report) {
+    ChangeSeries(series.series().id, [&ranges](BackupReport& report) {
       report.restorable_from = std::max(ranges.front().from, CommitTime(1));
       report.gaps = ranges.size() - 1;
     });
     return absl::OkStatus();
+  }
+
+  // If the archive was emptied, as by a lifecycle rule, the archiver adds log that nothing can restore.
+  void NoteFailedListing(const std::string& id, const absl::Status& error) {
+    const bool is_lost = absl::IsDataLoss(error) || absl::IsNotFound(error);
+    if (is_lost) wants_restart_ = true;
+    ChangeSeries(id, [&](BackupReport& report) {
+      report.restorable_from = CommitTime();
+      if (!absl::IsDataLoss(error)) return;
+      report.verified_at = WallClockNow();
+      report.problem = std::string(error.message());
+    });
   }
 
   absl::Status Expire(const backup::SeriesReader& series, backup::DeletionDelay& delay) const {
@@ -238,7 +256,7 @@ class BackupJob final : public RunningJob {
     for (const std::string& problem : problems) Log("verification: " + problem);
     Log(problems.empty() ? "verified" : "storing a full image");
     if (!problems.empty()) wants_full_image_ = true;
-    ChangeSeries(series, [&problems](BackupReport& report) {
+    ChangeSeries(series.series().id, [&problems](BackupReport& report) {
       report.verified_at = WallClockNow();
       report.problem = problems.empty() ? "" : problems.front();
     });
@@ -270,6 +288,7 @@ class BackupJob final : public RunningJob {
 
   std::atomic<bool> wants_full_image_;
   std::atomic<bool> wants_listing_ = false;
+  std::atomic<bool> wants_restart_ = false;
   absl::Mutex settings_mutex_;
   std::string settings_ ABSL_GUARDED_BY(settings_mutex_);
 };

@@ -25,7 +25,7 @@ class RunningJob {
   virtual ~RunningJob() = default;
 
   uint64_t revision() const { return spec_.revision; }
-  // Without the runner's name.
+  // Its `runner` field is empty.
   control::JobReport Report() const;
   // About every second.
   virtual void Poll() {}

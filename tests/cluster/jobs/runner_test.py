@@ -27,9 +27,9 @@ class JobTest(harness.ClusterTest):
     def await_job(self, **fields):
         return self.wait_for(f"a job with {fields}", lambda: fields.items() <= (job := self.job()).items() and job)
 
-    def start_backup(self, volume="main", code=0):
+    def start_backup(self, *options, code=0):
         self.archive, self.key = self.scratch / "archive", self.scratch / "backup.key"
-        return self.hexad("backup", "start", volume, self.archive, "--key-file", self.key, code=code)
+        return self.hexad("backup", "start", "main", self.archive, "--key-file", self.key, *options, code=code)
 
 
 class Local(JobTest):
@@ -72,7 +72,7 @@ class Local(JobTest):
         self.assertIn("it works again", self.hexad("logs", "runner"))
 
         # Only the runner's last act can store this commit.
-        self.hexad("backup", "start", "main", self.archive, "--key-file", self.key, "--every", "10m")
+        self.start_backup("--every", "10m")
         self.commit()
         self.assertRegex(self.hexad("down"), "(?s)compute stopped.*runner stopped.*n1 stopped")
         self.check_copy_leaves_the_archive_alone()
@@ -83,6 +83,32 @@ class Local(JobTest):
 
         self.assertIn("the archive stays", self.hexad("volume", "drop", "main", "--force"))
         self.assertEqual(self.status()["jobs"], [])
+
+    def test_an_emptied_series_is_stored_again_and_an_emptied_archive_fails(self):
+        self.start()
+        self.sql("create table t(a int)")
+        self.start_backup("--keep", "2s")  # and so it is listed that often
+        self.wait_for("the first verification", lambda: self.job()["verified_us"])
+        shutil.rmtree(self.archive / "main")
+        self.commit()
+        self.wait_for("the loss to be noticed", lambda: not self.job()["healthy"])
+        self.assertIn("nothing to restore", self.hexad("doctor", code=1))
+        self.wait_for("a new image", lambda: self.job()["restorable_from_us"])
+        self.hexad("restore", self.archive, "main", "--as", "restored", "--key-file", self.key)
+        self.assertEqual(self.column("select count(*) from t", "restored"), [1])
+
+        for key in self.archive.glob("key-*"):
+            key.unlink()
+        self.await_job(state="failing")
+
+    def test_a_drop_keeps_the_commits_that_were_not_stored_yet(self):
+        self.start()
+        self.sql("create table t(a int)")
+        self.start_backup("--every", "10m")
+        self.commit()
+        self.hexad("volume", "drop", "main", "--force")
+        self.hexad("restore", self.archive, "main", "--as", "restored", "--key-file", self.key)
+        self.assertEqual(self.column("select count(*) from t", "restored"), [1])
 
     def check_copy_leaves_the_archive_alone(self):
         objects = sorted(self.archive.rglob("*"))
