@@ -124,6 +124,15 @@ groups:
           summary: The {{ $labels.kind }} of volume {{ $labels.volume }} is far behind
           description: Commits of that period exist in one cluster only. hexad doctor says what the job waits for.
 
+      - alert: HexadVolumeDemoted
+        expr: min by (cluster, volume) (hexad_mirror_role) == 2
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: Volume {{ $labels.volume }} is demoted, so it takes no writes and follows nobody
+          description: Repeat an unfinished hexad mirror switch. After a promotion elsewhere, run hexad mirror start here.
+
       - alert: HexadBackupGap
         expr: |
           max by (cluster, volume) (hexad_backup_gaps) > min by (cluster, volume) (min_over_time(hexad_backup_gaps[1d]))

@@ -138,6 +138,18 @@ tests:
         eval_time: 55m
         exp_samples: [*gap, {labels: '{alertname="HexadJobLagging", kind="mirror"}', value: 1}]
 
+  - name: one volume is demoted during a switch, and another stays so
+    interval: 1m
+    input_series:
+      - {series: 'up{job="hexad", instance="r1"}', values: 1x20}
+      - {series: 'hexad_compute_can_lose_nodes{instance="c1"}', values: 2x20}
+      - {series: 'hexad_mirror_role{volume="a"}', values: 0x4 2 1x14}
+      - {series: 'hexad_mirror_role{volume="b"}', values: 0x4 2x15}
+    promql_expr_test:
+      - expr: count by (alertname, volume) (ALERTS{alertstate="firing"})
+        eval_time: 15m
+        exp_samples: [{labels: '{alertname="HexadVolumeDemoted", volume="b"}', value: 1}]
+
   - name: one backup is damaged, one was verified long ago, and one just now
     interval: 1m
     input_series:

@@ -45,6 +45,7 @@ class Scraped(SupervisedTest):
         self.hexad("up")
         self.hexad("status", "--wait", "--timeout", "100s")
         self.start_backup()
+        self.start_mirror()
         self.start_prometheus()
         self.wait_for("Prometheus", self.is_ready)
 
@@ -66,6 +67,14 @@ class Scraped(SupervisedTest):
         (self.scratch / "h1/etc/hexad/jobs/backup-main").mkdir(parents=True)
         shutil.copy(key, self.scratch / "h1/etc/hexad/jobs/backup-main/key")
         self.hexad("backup", "start", "main", self.scratch / "archive", "--key-file", key)
+
+    def start_mirror(self):
+        west = self.scratch / "west"
+        self.addCleanup(self.run_program, self.program, "--dir", west, "down", "--wipe")
+        self.run_program(self.program, "--dir", west, "up", "--volume", "far")
+        (self.scratch / "h1/etc/hexad/jobs/mirror-far/west").mkdir(parents=True)
+        shutil.copy(west / "topology.toml", self.scratch / "h1/etc/hexad/jobs/mirror-far/west")
+        self.hexad("mirror", "start", "far", "--from", west)
 
     def start_prometheus(self):
         config = re.search(r"```yaml\n(.*?)```", (SOURCE / "docs/monitoring.md").read_text(), re.S)[1]
@@ -120,7 +129,8 @@ class Scraped(SupervisedTest):
     def test_queries_return_data_and_failures_raise_their_alerts(self):
         self.check_queries_return_data()
         self.expect_alerts()
-        self.hexad("backup", "stop", "main")  # it may or may not fail during the outages below
+        self.hexad("backup", "stop", "main")  # jobs may or may not fail during the outages below
+        self.hexad("volume", "drop", "far")
         self.kill("h3 hexad-node")
         self.expect_alerts("ProcessDown", "CopiesMissing")
         self.kill("hexad-compute")
