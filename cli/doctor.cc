@@ -11,6 +11,7 @@
 #include "cli/data_folders.h"
 #include "cli/format.h"
 #include "cli/jobs/job_text.h"
+#include "cli/past.h"
 #include "cli/repair_text.h"
 #include "control/status/slack.h"
 #include "launcher/failed_mounts.h"
@@ -330,6 +331,12 @@ void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings) {
                                slack.can_read ? "" : "; too few even to read"),
                   WayToAQuorum(slack, cluster)));
     }
+    if (volume.role == NameOf(quorum::VolumeRole::kRestoring)) {
+      findings.push_back(
+          {Severity::kNote, absl::StrCat("volume ", volume.name, " is not completely restored"),
+           "its restore is still running, or was interrupted",
+           "repeat the restore, or: " + launcher::Command({"volume", "drop", volume.name})});
+    }
     if (volume.mode == "fenced" || volume.mode == "read-only") {
       // A fenced writer never writes again; without a write quorum it goes on by itself once nodes
       // are back, and a restart would only lose what it has in memory.
@@ -344,12 +351,14 @@ void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings) {
 }
 
 control::ClusterPicture LookForDoctor(const launcher::Launcher& launcher) {
-  return launcher::LookUntil(launcher, [](const auto& seen) {
+  control::ClusterPicture cluster = launcher::LookUntil(launcher, [](const auto& seen) {
     return std::ranges::all_of(seen.unhealthy, [](const control::UnhealthyCopy& copy) {
       return copy.IsHealing() || copy.state == control::CopyState::kFull ||
              copy.state == control::CopyState::kDamaged;
     });
   });
+  FindRoles(launcher, cluster);
+  return cluster;
 }
 
 void CheckJobs(const control::JobsPicture& jobs, Findings& findings) {

@@ -141,7 +141,7 @@ void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster) 
   }
 }
 
-void FindRoles(launcher::Launcher& launcher, control::ClusterPicture& cluster) {
+void FindRoles(const launcher::Launcher& launcher, control::ClusterPicture& cluster) {
   std::vector<control::VolumePicture*> unknown;
   for (control::VolumePicture& volume : cluster.volumes) {
     // An idle writer notices its demotion only after a moment.

@@ -52,7 +52,7 @@ absl::StatusOr<v1::LocateAnswer> LocateLsn(control::VolumeView& view, uint64_t l
 void FindOldest(launcher::Launcher& launcher, control::ClusterPicture& cluster);
 
 // Fills in each volume's role, unless its nodes do not respond or there are very many volumes.
-void FindRoles(launcher::Launcher& launcher, control::ClusterPicture& cluster);
+void FindRoles(const launcher::Launcher& launcher, control::ClusterPicture& cluster);
 
 // Now, in microseconds since 1970, by this machine's clock.
 int64_t NowMicros();

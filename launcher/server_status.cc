@@ -46,7 +46,10 @@ Story WhyServerIsDown(const SavedServer& server, const Mount& mount,
   if (std::ranges::none_of(reports, &SupervisorReport::has_storage)) {
     return {what, "its supervisors reach no write quorum", Command({"up"})};
   }
-  return {what, "its supervisor will restart it", Command({"logs", server.volume})};
+  const bool has_failed = std::ranges::any_of(
+      reports, [](const SupervisorReport& report) { return !report.failure.what.empty(); });
+  return {what, has_failed ? "its last start failed" : "its supervisor will restart it",
+          Command({"logs", server.volume})};
 }
 
 void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,

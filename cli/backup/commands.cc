@@ -119,7 +119,8 @@ void AddRestore(CLI::App& app, Session& session) {
       .Url()
       .Argument("VOLUME", &O::volume, "The volume's name in the archive")
       .Option("--at", "TARGET", &O::at,
-              "A timestamp (2026-01-31T12:00:00Z), a relative time (-5m), an LSN or a snapshot; "
+              "A timestamp (in UTC unless it has an offset), a relative time (-5m), an LSN or a "
+              "snapshot; "
               "default: the newest state")
       .Option("--as", "NAME", &O::restore_as, "Name of the new volume (default: VOLUME)")
       .Option("--series", "ID", &O::series, "The series to use, if several cover the target");

@@ -51,8 +51,8 @@ void PrintListedSeries(const ListedSeries& one) {
   if (ranges.empty()) {
     std::cout << "  nothing can be restored: it has no complete image\n";
   } else if (EndsWithoutBase(one.catalog)) {
-    std::cout
-        << "  gap: later log cannot be restored, because an image or earlier log is missing\n";
+    std::cout << "  gap: later log cannot be restored: its image is still being stored, or an "
+                 "object is missing\n";
   }
   for (const backup::SnapshotName& snapshot : one.catalog.snapshots()) {
     std::cout << "  snapshot " << snapshot.name << " at " << StateText(snapshot.lsn, snapshot.time)

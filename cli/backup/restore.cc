@@ -1,6 +1,7 @@
 // hexad restore.
 #include "compute/backup/restore.h"
 
+#include <algorithm>
 #include <iostream>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -118,8 +119,8 @@ class RestoreCommandRun {
     session_.Say(absl::StrCat("volume ", name_, " is restored to ", StateText(at.lsn, at.time),
                               ". It has no backup yet."));
     if (original_port_ != 0) {
-      session_.Say(absl::StrCat("Its server gets a free port; for the original's, add --port ",
-                                original_port_, "."));
+      session_.Say(absl::StrCat("Its server gets a free port. For the original's, add --port ",
+                                original_port_, " to the next command."));
     }
     session_.Say("Next:  " + NextCommand());
   }
@@ -148,6 +149,13 @@ absl::Status RunRestore(const Session& session, const BackupOptions& options) {
   }
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
+  if (std::ranges::count(launcher::AllProcesses(launcher->record()), name) > 0) {
+    BackupOptions renamed = options;
+    renamed.restore_as = "NAME";
+    return launcher::Refused({"a process of this cluster is called " + name,
+                              "a volume of that name could not be mounted or served",
+                              RestoreCommand(renamed, options.at, options.series)});
+  }
   const auto cluster = OpenBackupCluster(session);
   if (!cluster.ok()) return cluster.status();
   auto archive = ReadArchive(*named, options);

@@ -52,9 +52,11 @@ absl::Status ExplainMissedTarget(const OpenedArchive& archive, const backup::Tar
   const RangeEnd offer = before.value_or(after.value_or(wanted));
   const std::string at = is_lsn && !offer.lsn.IsNone() ? absl::StrCat(offer.lsn.value())
                                                        : compute::TimeText(offer.time.value());
+  // The time as it was read, so that a forgotten zone shows.
+  const std::string target_text = is_lsn ? options.at : compute::TimeText(wanted.time.value());
   return launcher::Failed(
       absl::StatusCode::kOutOfRange,
-      {absl::StrCat("cannot restore ", options.volume, " at ", options.at),
+      {absl::StrCat("cannot restore ", options.volume, " at ", target_text),
        where + absl::StrJoin(nearest, " and "), RestoreCommand(options, at, options.series)});
 }
 
@@ -129,14 +131,15 @@ std::string RestoreCommand(const BackupOptions& options, const std::string& at,
 }
 
 absl::StatusOr<backup::Target> ParseRestoreTarget(const std::string& text) {
-  if (text.empty()) return backup::Target(backup::Newest());
+  if (text.empty() || text == "now") return backup::Target(backup::Newest());
   if (const auto place = compute::PlaceFromText(text, NowMicros()); place.ok()) {
     return std::visit([](const auto& at) { return backup::Target(at); }, *place);
   }
   if (quorum::CheckVolumeName(text).ok()) return backup::Target(text);
   return launcher::WrongUsage(
       {absl::StrCat("'", text, "' is not a time, an LSN or a snapshot name"),
-       "a timestamp is in UTC unless it has a zone", "2026-01-31 12:00   -30s   12,345   nightly"});
+       "a timestamp is in UTC unless it has a numeric offset, and an LSN is the volume's own",
+       "2026-01-31 12:00   2026-01-31 13:00+01:00   -30s   12,345   nightly"});
 }
 
 absl::StatusOr<RestorePoint> FindRestorePoint(OpenedArchive& archive, const backup::Target& target,

@@ -51,6 +51,8 @@ class BadCasesTest(BackupCase):
         self.store_row(4)
         self.hexad("backup", "stop", "main")
 
+        self.assertIn("a process of this cluster", self.failed_restore("n1", code=REFUSED))
+        self.assertIn("at 2001-02-03T03:05:00", self.failed_restore("old", "--at", "2001-02-03 04:05+01:00"))
         (self.scratch / "wrong.key").write_text("0" * 64)
         self.assertIn("wrong.key", self.failed_restore("keyless", "--key-file", "wrong.key"))
         changes = {"flipped": flip_last_bit, "newer": next_format, "renamed": lambda _: second.read_bytes()}
@@ -208,6 +210,7 @@ class BadCasesTest(BackupCase):
         self.wait_for_space("full")
         self.assertIn("The same command resumes", self.failed_restore("copy"))
         self.assert_cannot_open("copy")
+        self.assertIn("volume copy is not completely restored", self.attempt("doctor").stdout)
         self.resize(disk, "1g")
         self.wait_for_space("ok")
         self.assertEqual(self.restored_rows("copy"), [1, 2])
