@@ -20,7 +20,7 @@ constexpr size_t kChunksPerStep = 8;
 
 absl::StatusOr<quorum::Manifest> CreateOrContinue(follow::Site& site, const std::string& name,
                                                   const ImageIndex& index) {
-  const absl::Status created = site.cluster().Create(
+  absl::Status created = site.cluster().Create(
       name, {.page_size = index.page_size,
              .pages_per_pg = index.pages_per_pg,
              .retention = index.retention,
@@ -82,7 +82,7 @@ class RestoreRun {
     if (object == plan_.log.end()) return std::nullopt;
     const Lsn up_to = object + 1 == plan_.log.end() ? plan_.state : (object + 1)->after;
     bool is_on_plan = false;
-    const absl::Status status =
+    absl::Status status =
         series_.ReadLog({&*object, 1}, [&](const LogName&, const Commits& commits) {
           is_on_plan = at->lsn <= up_to && LastStateAt(commits, at->lsn).HasStateOf(*at);
           return absl::OkStatus();

@@ -73,7 +73,7 @@ absl::StatusOr<Catalog> SeriesReader::ReadCatalog() const {
 
 absl::StatusOr<std::vector<ImageName>> SeriesReader::ListImages() const {
   std::vector<ImageName> images;
-  const absl::Status status = ListNames(*this, kImageDirectory, ParseImageName, images);
+  absl::Status status = ListNames(*this, kImageDirectory, ParseImageName, images);
   if (!status.ok()) return status;
   std::ranges::sort(images);
   return images;
@@ -106,7 +106,7 @@ absl::Status SeriesReader::Fetch(std::span<const std::string> paths,
 absl::StatusOr<ImageIndex> SeriesReader::ReadIndex(const ImageName& name) const {
   const std::string path = PathOf(name);
   absl::StatusOr<ImageIndex> index;
-  const absl::Status status = Fetch({&path, 1}, [&](size_t, const std::string& bytes) {
+  absl::Status status = Fetch({&path, 1}, [&](size_t, const std::string& bytes) {
     index = DecodeIndex(name, bytes);
     return index.ok() ? absl::OkStatus() : Blame(path, index.status());
   });
@@ -167,11 +167,10 @@ absl::StatusOr<std::optional<Lsn>> SeriesReader::Resolve(
   if (!moment.has_value()) return std::nullopt;
   Lsn state = moment->state;
   if (!moment->inside.has_value()) return state;
-  const absl::Status status =
-      ReadLog({&*moment->inside, 1}, [&](const LogName&, const Commits& commits) {
-        state = LastStateAt(commits, target).lsn;
-        return absl::OkStatus();
-      });
+  absl::Status status = ReadLog({&*moment->inside, 1}, [&](const LogName&, const Commits& commits) {
+    state = LastStateAt(commits, target).lsn;
+    return absl::OkStatus();
+  });
   if (!status.ok()) return status;
   return state;
 }

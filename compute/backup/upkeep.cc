@@ -29,7 +29,7 @@ absl::StatusOr<CommitTime> TimeOfState(const SeriesReader& series, const Catalog
   const Catalog::Step step = catalog.StepBack(state);
   if (step.object == nullptr) return step.image->time;
   CommitTime time;
-  const absl::Status status =
+  absl::Status status =
       series.ReadLog({step.object, 1}, [&](const LogName&, const Commits& commits) {
         time = LastStateAt(commits, state).time;
         return absl::OkStatus();
@@ -51,7 +51,7 @@ absl::StatusOr<std::vector<ChunkName>> FindExpiredChunks(const SeriesReader& ser
     listed.Add(*index);
   }
   std::vector<ChunkName> chunks;
-  const absl::Status status = series.ListChunks(kChunkDirectory, [&](const ChunkName& chunk) {
+  absl::Status status = series.ListChunks(kChunkDirectory, [&](const ChunkName& chunk) {
     if (listed.MayDelete(chunk, expired)) chunks.push_back(chunk);
   });
   if (!status.ok()) return status;
@@ -81,7 +81,7 @@ absl::StatusOr<SnapshotName> CreateSnapshot(const SeriesReader& series, const st
   const auto time = TimeOfState(series, *catalog, **state);
   if (!time.ok()) return time.status();
   SnapshotName snapshot{name, **state, *time};
-  const absl::Status status = series.store().Put({{series.FullName(PathOf(snapshot)), ""}});
+  absl::Status status = series.store().Put({{series.FullName(PathOf(snapshot)), ""}});
   if (!status.ok()) return status;
   return snapshot;
 }

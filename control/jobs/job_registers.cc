@@ -87,7 +87,7 @@ absl::StatusOr<JobSpec> JobRegisters::Read(const JobId& id) const {
 absl::StatusOr<JobSpec> JobRegisters::Write(JobSpec spec) const {
   if (absl::Status named = quorum::CheckVolumeName(spec.volume); !named.ok()) return named;
   spec.revision = nodes_->Random() | 1;
-  const std::string value = EncodeJobSpec(spec);
+  std::string value = EncodeJobSpec(spec);
   const auto decoded = DecodeJobSpec(spec.id(), value);
   if (!decoded.ok() || *decoded != spec) {
     const std::string why(decoded.ok() ? "a path is not UTF-8" : decoded.status().message());

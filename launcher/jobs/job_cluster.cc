@@ -248,7 +248,7 @@ absl::StatusOr<JobReport> JobCluster::Await(const JobId& id, const control::Wait
     result = *report;
     return done(result);
   };
-  const absl::Status waited = control::WaitUntil(wait, [&] {
+  absl::Status waited = control::WaitUntil(wait, [&] {
     absl::StatusOr<bool> is_done = look();
     if (is_done.ok() && !*is_done) std::this_thread::sleep_for(kJobLookEvery);
     return is_done;
@@ -275,7 +275,7 @@ absl::Status JobCluster::Stop(const JobId& id) const {
       std::this_thread::sleep_for(kJobLookEvery);
       return false;
     }
-    const absl::Status removed =
+    absl::Status removed =
         registers_.Report(id, std::nullopt, [&](const auto& current) { return current == report; });
     if (removed.ok() || absl::IsAborted(removed)) return removed.ok();
     return removed;

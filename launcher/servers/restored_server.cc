@@ -74,7 +74,7 @@ absl::StatusOr<std::vector<std::string>> RegisterRestoredServer(
     }
   }
   options = (*engine)->OptionsOfClone(options);
-  const absl::Status registered =
+  absl::Status registered =
       launcher.record().on_hosts()
           ? RegisterRestoredOnHosts(launcher, volume, **engine, options, warnings)
           : RegisterRestoredLocally(launcher, volume, **engine, options, lost);

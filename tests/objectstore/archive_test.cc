@@ -2,6 +2,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "absl/strings/str_cat.h"
 #include "compute/backup/store/open_archive.h"
 #include "compute/backup/store/s3_address.h"
 #include "compute/backup/store/secret_files.h"
@@ -126,7 +127,7 @@ TEST(KeyFileText, OtherTextNamesTheCause) {
        std::map<std::string, std::string>{{"# only\n", "f: the file has no key"},
                                           {"\n" + digits.substr(1), "f:2: the key has 63 digits"},
                                           {"aaaO" + digits, "f:1: character 4 is no hex digit"},
-                                          {digits + "\r\n" + digits, "f:2: more text"},
+                                          {absl::StrCat(digits, "\r\n", digits), "f:2: more text"},
                                           {"\xff\xfe#\0"s, "UTF-16"}}) {
     EXPECT_ERROR(ParseKeyFile(text, "f"), kInvalidArgument, cause);
   }
