@@ -12,8 +12,9 @@
 namespace hexad::sim {
 
 inline constexpr Duration kSweepPeriod = Duration::Millis(300);
-// A segment that has not changed for this long is at rest.
-inline constexpr Duration kSpaceRest = Duration::Millis(1500);
+// A segment that has not changed for this long is at rest. The node waits for two equal checks, and
+// also compares what the checker cannot see: the PGMRPL, read holds, and the log that peers need.
+inline constexpr Duration kSpaceRest = Duration::Millis(2400);
 
 // REQUIRES: a run without a repairer, whose copies postpone sweeps.
 class SpaceChecker : public Checker {
