@@ -1,6 +1,6 @@
 # The hexad command.
 file(GLOB cli_sources CONFIGURE_DEPENDS *.cc verbs/*.cc verify/*.cc bench/*.cc demo/*.cc console/*.cc
-     console/sessions/*.cc console/volumes/*.cc hosts/*.cc jobs/*.cc)
+     console/sessions/*.cc console/volumes/*.cc hosts/*.cc jobs/*.cc replicas/*.cc)
 list(FILTER cli_sources EXCLUDE REGEX "/main\\.cc$")
 file(GLOB backup_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} backup/*.cc)
 list(JOIN backup_sources " " backup_group)

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/doctor.h"
+#include "cli/replicas/replica_text.h"
 #include "control/status/slack.h"
 #include "launcher/machine/explain.h"
 
@@ -206,6 +207,9 @@ void CheckHealth(const control::ClusterPicture& cluster, Findings& findings) {
 void CheckServers(const control::ClusterPicture& cluster, Findings& findings) {
   for (const control::VolumePicture& volume : cluster.volumes) {
     for (const control::Story& problem : volume.server_status.problems) {
+      findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
+    }
+    for (const control::Story& problem : ReplicaProblems(volume)) {
       findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
     }
     for (const control::Story& note : volume.server_status.notes) {

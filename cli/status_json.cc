@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/jobs/job_text.h"
 #include "cli/repair_text.h"
+#include "cli/replicas/replica_text.h"
 #include "cli/status_view.h"
 #include "cli/target.h"
 
@@ -163,7 +164,8 @@ Json ServerJson(const control::VolumePicture& volume) {
           {"state", status.state},
           {"stopped", status.stopped},
           {"pid", status.pid == 0 ? Json(nullptr) : Json(status.pid)},
-          {"supervisors", supervisors}};
+          {"supervisors", supervisors},
+          {"endpoint", EndpointJson(status)}};
 }
 
 Json ServerProblemsJson(const control::ServerStatus& status) {
@@ -211,6 +213,8 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture&
       {"writer_pid", volume.writer_pid == 0 ? Json(nullptr) : Json(volume.writer_pid)},
       {"writer_metrics", TextOrNull(volume.writer_metrics)},
       {"mounted_at", TextOrNull(volume.mounted_at)},
+      {"reader_address", TextOrNull(volume.reader_address)},
+      {"replicas", ReplicasJson(volume)},
       {"server_problems", ServerProblemsJson(volume.server_status)},
       {"server", volume.server.empty() ? Json(nullptr) : ServerJson(volume)}};
 }

@@ -7,6 +7,7 @@
 #include "cli/jobs/job_text.h"
 #include "cli/past.h"
 #include "cli/repair_text.h"
+#include "cli/replicas/replica_text.h"
 #include "cli/status_view.h"
 #include "cli/table.h"
 #include "cli/target.h"
@@ -139,6 +140,9 @@ std::string WriterOf(const control::VolumePicture& volume) {
   if (!volume.server.empty()) {
     const control::ServerStatus& status = volume.server_status;
     if (status.state == "down" && status.stopped) return volume.server + " is stopped";
+    if (status.state == "paused") {
+      return absl::StrCat(volume.server, " at ", volume.server_address, " is paused");
+    }
     if (status.state != "up") return absl::StrCat(volume.server, " is ", status.state);
     return absl::StrCat(
         volume.server, " at ", volume.server_address,
@@ -284,7 +288,8 @@ std::string Suggestions(const control::ClusterPicture& cluster, const Findings& 
                        std::ranges::all_of(cluster.volumes,
                                            [&](const control::VolumePicture& volume) {
                                              return control::TakesWrites(volume, cluster) &&
-                                                    volume.server_status.problems.empty();
+                                                    volume.server_status.problems.empty() &&
+                                                    ReplicaProblems(volume).empty();
                                            }) &&
                        cluster.compute == launcher::ProcessState::kUp;
   if (!cluster.faults.none()) suggest({"heal"});
@@ -401,6 +406,7 @@ void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, 
           << (problem.why.empty() ? "" : ": ") << problem.why << ".  Next: " << problem.next
           << "\n";
     }
+    PrintReplicas(volume, how.colour, out);
   }
   PrintJobs(cluster.jobs, how.colour, out);
   PrintFaults(cluster.faults, how.colour, out);

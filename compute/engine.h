@@ -69,6 +69,9 @@ struct OpenOptions {
   // For replayers (docs/replication.md). A writer opens only a volume of this role. A reader that
   // names a term also opens a volume without a complete state, and sees it empty.
   quorum::RoleClaim claim = {};
+  // With `read_only`: applies the log to cached pages, instead of polling for the VDL and dropping
+  // the cache when it moves (docs/replicas.md).
+  bool follow = false;
 };
 
 enum class VolumeMode : uint8_t { kOpening, kReadWrite, kReadOnly, kFenced };
@@ -76,6 +79,15 @@ std::string_view NameOf(VolumeMode mode);  // "opening", "read-write", "read-onl
 
 // Of a segment, as its volume's writer sees it: "down", "untrusted", "lagging" or "up".
 std::string_view StateOf(const quorum::PgDescription::MemberState& segment);
+
+// Of a handle with OpenOptions::follow.
+struct FollowStatus {
+  // How long ago it last had every commit that a segment had reported as durable. It grows while no
+  // segment responds. Nothing until that has happened once.
+  std::optional<Duration> lag;
+  uint64_t applied_commits = 0;
+  uint64_t jumps = 0;  // times that it dropped its cache, because it could not apply the log
+};
 
 struct VolumeStatus {
   std::string name;
@@ -92,6 +104,7 @@ struct VolumeStatus {
   quorum::Manifest manifest;
   std::vector<quorum::PgDescription> pgs;
   std::optional<CommitTime> epoch_began;  // if this process began it: before its first commit
+  std::optional<FollowStatus> following = {};
 };
 
 // Counted since the volume was opened by this process.

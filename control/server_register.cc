@@ -11,6 +11,28 @@ namespace {
 constexpr Duration kServerReadTimeout = Duration::Seconds(1);
 constexpr Duration kServerWriteTimeout = Duration::Seconds(3);
 
+void EncodeEndpointSpec(const EndpointSpec& spec, v1::ServerValue::Endpoint& wire) {
+  wire.set_replicas(spec.replicas);
+  wire.set_pool(spec.pool);
+  wire.set_pause_after_ms(spec.pause_after_ms);
+  wire.set_max_lag_ms(spec.max_lag_ms);
+  wire.set_reader_port(spec.reader_port);
+  wire.set_server_port(spec.server_port);
+  wire.set_pooled_port(spec.pooled_port);
+  wire.set_pooled_reader_port(spec.pooled_reader_port);
+}
+
+EndpointSpec DecodeEndpointSpec(const v1::ServerValue::Endpoint& wire) {
+  return {.replicas = wire.replicas(),
+          .pool = wire.pool(),
+          .pause_after_ms = wire.pause_after_ms(),
+          .max_lag_ms = wire.max_lag_ms(),
+          .reader_port = wire.reader_port(),
+          .server_port = wire.server_port(),
+          .pooled_port = wire.pooled_port(),
+          .pooled_reader_port = wire.pooled_reader_port()};
+}
+
 std::string EncodeServerSpec(const ServerSpec& spec) {
   v1::ServerValue wire;
   wire.set_generation(spec.generation);
@@ -19,6 +41,9 @@ std::string EncodeServerSpec(const ServerSpec& spec) {
   for (const std::string& word : spec.options) wire.add_options(word);
   wire.set_stopped(spec.stopped);
   wire.set_use_reserve(spec.use_reserve);
+  if (spec.endpoint != EndpointSpec()) EncodeEndpointSpec(spec.endpoint, *wire.mutable_endpoint());
+  wire.set_adjusted_in(spec.adjusted_in);
+  wire.set_adjusted_from(spec.adjusted_from);
   return wire.SerializeAsString();
 }
 
@@ -32,7 +57,10 @@ absl::StatusOr<ServerSpec> DecodeServerSpec(const std::string& key,
                   .engine = wire.engine(),
                   .port = wire.port(),
                   .stopped = wire.stopped(),
-                  .use_reserve = wire.use_reserve()};
+                  .use_reserve = wire.use_reserve(),
+                  .adjusted_in = wire.adjusted_in(),
+                  .adjusted_from = wire.adjusted_from()};
+  if (wire.has_endpoint()) spec.endpoint = DecodeEndpointSpec(wire.endpoint());
   spec.options.assign(wire.options().begin(), wire.options().end());
   if (parsed && spec.IsValid()) return spec;
   return absl::DataLossError("the register " + key + " is damaged");
@@ -53,9 +81,20 @@ absl::StatusOr<std::map<std::string, ServerSpec>> ListServerSpecs(
   return specs;
 }
 
+bool EndpointSpec::IsValid() const {
+  constexpr int64_t kYearMs = int64_t{366} * 24 * 3'600'000;
+  const auto is_port = [](int port, bool needed) {
+    return port >= (needed ? 1 : 0) && port <= UINT16_MAX;
+  };
+  return replicas >= 0 && replicas <= kMaxReplicas && pause_after_ms >= 0 &&
+         pause_after_ms <= kYearMs && max_lag_ms > 0 && max_lag_ms <= kYearMs &&
+         is_port(server_port, exists()) && is_port(reader_port, replicas > 0) &&
+         is_port(pooled_port, pool) && is_port(pooled_reader_port, pool && replicas > 0);
+}
+
 bool ServerSpec::IsValid() const {
   return generation > 0 && generation < UINT64_MAX / 2 && !engine.empty() &&
-         port >= (stopped ? 0 : 1) && port <= UINT16_MAX;
+         port >= (stopped ? 0 : 1) && port <= UINT16_MAX && endpoint.IsValid();
 }
 
 absl::Status ServerRegister::Connect() {

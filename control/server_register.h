@@ -14,16 +14,45 @@
 
 namespace hexad::control {
 
+inline constexpr int kMaxReplicas = 15;
+
+// What is in front of a server and beside it (docs/endpoint.md, docs/replicas.md).
+//
+//   ServerSpec::port -> [PgBouncer -> pooled_port] -> endpoint -> server_port
+//   reader_port -> [PgBouncer -> pooled_reader_port] -> endpoint -> a replica, or server_port
+struct EndpointSpec {
+  int replicas = 0;
+  bool pool = false;
+  int64_t pause_after_ms = 0;  // 0: never
+  int64_t max_lag_ms = 30'000;
+  // 0 until one is needed. It then stays assigned.
+  int reader_port = 0;
+  int server_port = 0;
+  int pooled_port = 0;
+  int pooled_reader_port = 0;
+
+  bool operator==(const EndpointSpec&) const = default;
+  bool exists() const { return replicas > 0 || pool || pause_after_ms > 0; }
+  bool IsValid() const;
+};
+
 struct ServerSpec {
-  uint64_t generation = 0;  // every change raises it, which restarts the server
+  uint64_t generation = 0;  // every change raises it
   std::string engine = {};
   int port = 0;                           // 0: not assigned yet, and `stopped`
   std::vector<std::string> options = {};  // every client can read them, so secrets are references
   bool stopped = true;
   bool use_reserve = false;  // of the nodes' disks
+  EndpointSpec endpoint = {};
+  // Generation `adjusted_in` changed only the endpoint, so a server of `adjusted_from` keeps running.
+  uint64_t adjusted_in = 0;
+  uint64_t adjusted_from = 0;
 
   bool operator==(const ServerSpec&) const = default;
   bool IsValid() const;
+  // The server and its replicas restart when this changes.
+  uint64_t run_generation() const { return generation == adjusted_in ? adjusted_from : generation; }
+  int server_port() const { return endpoint.exists() ? endpoint.server_port : port; }
 };
 
 // By volume, without damaged ones. It may show a value that is not decided yet.

@@ -24,6 +24,28 @@ Story StoryFromJson(const nlohmann::json& from) {
   return {.what = from.at("what"), .why = from.at("why"), .next = from.at("next")};
 }
 
+nlohmann::json EndpointToJson(const control::EndpointSpec& spec) {
+  return {{"replicas", spec.replicas},
+          {"pool", spec.pool},
+          {"pause_after_ms", spec.pause_after_ms},
+          {"max_lag_ms", spec.max_lag_ms},
+          {"reader_port", spec.reader_port},
+          {"server_port", spec.server_port},
+          {"pooled_port", spec.pooled_port},
+          {"pooled_reader_port", spec.pooled_reader_port}};
+}
+
+control::EndpointSpec EndpointFromJson(const nlohmann::json& from) {
+  return {.replicas = from.at("replicas"),
+          .pool = from.at("pool"),
+          .pause_after_ms = from.at("pause_after_ms"),
+          .max_lag_ms = from.at("max_lag_ms"),
+          .reader_port = from.at("reader_port"),
+          .server_port = from.at("server_port"),
+          .pooled_port = from.at("pooled_port"),
+          .pooled_reader_port = from.at("pooled_reader_port")};
+}
+
 std::string DumpServerJson(const nlohmann::json& value) {
   return value.dump(1, ' ', /*ensure_ascii=*/false, nlohmann::json::error_handler_t::replace) +
          "\n";
@@ -63,6 +85,9 @@ absl::StatusOr<SavedServer> LoadServer(const ClusterDir& dir, const std::string&
     from.at("options").get_to(saved.spec.options);
     from.at("stopped").get_to(saved.spec.stopped);
     saved.spec.use_reserve = from.value("use_reserve", false);
+    if (from.contains("endpoint")) saved.spec.endpoint = EndpointFromJson(from.at("endpoint"));
+    saved.spec.adjusted_in = from.value("adjusted_in", uint64_t{0});
+    saved.spec.adjusted_from = from.value("adjusted_from", uint64_t{0});
     saved.error = StoryFromJson(from.at("error"));
     return saved;
   });
@@ -84,6 +109,9 @@ absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server) {
                               {"options", server.spec.options},
                               {"stopped", server.spec.stopped},
                               {"use_reserve", server.spec.use_reserve},
+                              {"endpoint", EndpointToJson(server.spec.endpoint)},
+                              {"adjusted_in", server.spec.adjusted_in},
+                              {"adjusted_from", server.spec.adjusted_from},
                               {"error", StoryToJson(server.error)}};
   const std::string text = DumpServerJson(out);
   if (nlohmann::json::parse(text).at("options") != out.at("options")) {

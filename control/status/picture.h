@@ -171,13 +171,35 @@ struct SupervisorPicture {
   std::string phase = {};  // of a candidate on a host, which has no pid
 };
 
+struct EndpointStatus {
+  bool pool = false;
+  int64_t pause_after_ms = 0;            // 0: never
+  std::optional<uint32_t> clients = {};  // connected or waiting; nothing: it does not report
+  uint32_t waiting = 0;
+};
+
+// A read replica of a database server or of the SQL endpoint.
+struct ReplicaStatus {
+  std::string name = {};  // as `logs` and `kill` take it
+  std::string az = {};
+  std::string state = "down";  // streaming, lagging, starting, paused, down
+  std::string address = {};
+  int pid = 0;
+  std::optional<uint64_t> lag_us = {};
+  // Of a replica on an overlay.
+  std::optional<uint64_t> base_age_ms = {};
+  std::optional<uint64_t> local_bytes = {};
+  Story problem = {};  // why it serves no reads, unless that is intended
+};
+
 struct ServerStatus {
-  std::string state = "down";  // up, starting, unresponsive, stopping, unsupervised, down
+  std::string state = "down";  // up, paused, starting, unresponsive, stopping, unsupervised, down
   bool stopped = true;         // it is not meant to run
   int pid = 0;                 // of its mount
   std::vector<SupervisorPicture> supervisors = {};
   std::vector<Story> problems = {};
   std::vector<Story> notes = {};
+  std::optional<EndpointStatus> endpoint = {};
 };
 
 struct VolumePicture {
@@ -222,6 +244,8 @@ struct VolumePicture {
   bool vanished = false;                    // no responding node stores one of its PGs
   std::optional<proto::Caller> mount = {};  // its writer, if that is a mount that responds
   std::string role = {};  // mirror, demoted or restoring; empty: a primary, or not known
+  std::vector<ReplicaStatus> replicas = {};
+  std::string reader_address = {};  // that leads to the replicas; empty: none
 };
 
 // One timeline on one responding node, over all PGs in which it is not healthy.

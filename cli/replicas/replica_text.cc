@@ -1,0 +1,115 @@
+#include "cli/replicas/replica_text.h"
+
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/time.h"
+#include "cli/format.h"
+#include "cli/repair_text.h"
+#include "cli/table.h"
+
+namespace hexad::cli {
+namespace {
+
+template <class T>
+nlohmann::ordered_json NullIfUnset(const T& value) {
+  return value == T() ? nlohmann::ordered_json() : nlohmann::ordered_json(value);
+}
+
+template <class T>
+nlohmann::ordered_json NullIfUnset(const std::optional<T>& value) {
+  return value ? nlohmann::ordered_json(*value) : nlohmann::ordered_json();
+}
+
+Colour ReplicaColour(const control::ReplicaStatus& replica) {
+  if (replica.state == "streaming") return Colour::kGood;
+  if (replica.problem.what.empty()) return Colour::kNone;
+  return replica.state == "down" ? Colour::kBad : Colour::kWarning;
+}
+
+std::string EndpointSummary(const control::VolumePicture& volume) {
+  std::vector<std::string> parts;
+  if (!volume.reader_address.empty()) parts.push_back("readers at " + volume.reader_address);
+  if (const auto& endpoint = volume.server_status.endpoint) {
+    if (endpoint->clients) {
+      parts.push_back(Count(*endpoint->clients, endpoint->pool ? "pooled connection" : "client"));
+    }
+    if (endpoint->waiting > 0) parts.push_back(absl::StrCat(endpoint->waiting, " waiting"));
+    if (volume.server_status.state == "paused") {
+      parts.emplace_back("a connection wakes the server");
+    } else if (endpoint->pause_after_ms > 0) {
+      parts.push_back(absl::StrCat(
+          "pauses after ", absl::FormatDuration(absl::Milliseconds(endpoint->pause_after_ms)),
+          " without one"));
+    }
+  }
+  return absl::StrJoin(parts, ", ");
+}
+
+}  // namespace
+
+std::vector<control::Story> ReplicaProblems(const control::VolumePicture& volume) {
+  std::vector<control::Story> problems;
+  for (const control::ReplicaStatus& replica : volume.replicas) {
+    if (!replica.problem.what.empty()) problems.push_back(replica.problem);
+  }
+  return problems;
+}
+
+void PrintReplicas(const control::VolumePicture& volume, bool colour, std::ostream& out) {
+  if (const std::string summary = EndpointSummary(volume); !summary.empty()) {
+    out << "  Endpoint: " << summary << ".\n";
+  }
+  if (volume.replicas.empty()) return;
+  Table table({{"REPLICA"},
+               {"AZ"},
+               {"STATE"},
+               {"LAG", Align::kRight},
+               {"BASE", Align::kRight},
+               {"LOCAL", Align::kRight}});
+  for (const control::ReplicaStatus& replica : volume.replicas) {
+    table.AddRow({replica.name,
+                  replica.az.empty() ? "-" : replica.az,
+                  {replica.state, ReplicaColour(replica)},
+                  replica.lag_us ? Micros(*replica.lag_us) : "-",
+                  replica.base_age_ms ? Roughly(*replica.base_age_ms) + " ago" : "-",
+                  replica.local_bytes ? Bytes(*replica.local_bytes) : "-"});
+  }
+  table.Print(out, colour);
+  for (const control::Story& problem : ReplicaProblems(volume)) {
+    out << "  " << Paint("Replica:", Colour::kWarning, colour) << " " << problem.what
+        << (problem.why.empty() ? "" : ": ") << problem.why << ".  Next: " << problem.next << "\n";
+  }
+}
+
+nlohmann::ordered_json ReplicasJson(const control::VolumePicture& volume) {
+  auto replicas = nlohmann::ordered_json::array();
+  for (const control::ReplicaStatus& replica : volume.replicas) {
+    nlohmann::ordered_json problem;
+    if (const control::Story& story = replica.problem; !story.what.empty()) {
+      problem = {{"what", story.what}, {"why", story.why}, {"next", story.next}};
+    }
+    replicas.push_back({{"name", replica.name},
+                        {"az", NullIfUnset(replica.az)},
+                        {"state", replica.state},
+                        {"address", NullIfUnset(replica.address)},
+                        {"pid", NullIfUnset(replica.pid)},
+                        {"lag_us", NullIfUnset(replica.lag_us)},
+                        {"base_age_ms", NullIfUnset(replica.base_age_ms)},
+                        {"local_bytes", NullIfUnset(replica.local_bytes)},
+                        {"problem", problem}});
+  }
+  return replicas;
+}
+
+nlohmann::ordered_json EndpointJson(const control::ServerStatus& server) {
+  if (!server.endpoint) return nullptr;
+  return {{"pool", server.endpoint->pool},
+          {"pause_after_ms", NullIfUnset(server.endpoint->pause_after_ms)},
+          {"clients", NullIfUnset(server.endpoint->clients)},
+          {"waiting", server.endpoint->waiting}};
+}
+
+}  // namespace hexad::cli
