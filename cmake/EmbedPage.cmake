@@ -1,7 +1,7 @@
 # cmake -D FOLDER=... -D HEADER=... -D SPACE=... -D OUTPUT=... -P EmbedPage.cmake: makes a C++ source of the files in a
 # folder, for a header like cli/console/page_files.h in namespace SPACE.
-# Indentation and comments are left out. A comment of a script has a line of its own, or stands
-# behind two spaces.
+# Indentation and comments are left out, and in style sheets the spaces around braces and semicolons. A comment of a
+# script has a line of its own, or stands behind two spaces.
 set(types html=text/html css=text/css js=text/javascript svg=image/svg+xml)
 set(entries)
 foreach(type ${types})
@@ -17,6 +17,7 @@ foreach(type ${types})
       string(REGEX REPLACE "(\n|  )// [^\n]*" "" text "${text}")
     elseif(ending STREQUAL "css")
       string(REGEX REPLACE "/\\*[^*]*\\*/" "" text "${text}")
+      string(REGEX REPLACE " ?([{;}])[ \n]+" "\\1" text "${text}")
     endif()
     string(REGEX REPLACE "\n[ \n]+" "\n" text "${text}")
     string(STRIP "${text}" text)

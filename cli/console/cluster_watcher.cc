@@ -95,6 +95,7 @@ void ClusterWatcher::TellVolumes(int64_t now) {
   for (const control::VolumePicture& volume : cluster_.volumes) {
     std::string writer = volume.writer;
     if (!volume.mounted_at.empty()) writer = volume.server.empty() ? "mount" : volume.server;
+    if (volume.server_status.state == "paused") writer = volume.server + ", paused";
     volumes.push_back({{"name", volume.name}, {"writer", writer}});
   }
   if (volumes == volumes_) return;

@@ -9,6 +9,7 @@
 #include "cli/doctor.h"
 #include "cli/jobs/job_text.h"
 #include "cli/repair_text.h"
+#include "cli/replicas/replica_text.h"
 #include "control/status/slack.h"
 #include "launcher/link_plan.h"
 
@@ -210,6 +211,7 @@ Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& recor
           {"fourth", course.fourth},
           {"repair", RepairJson(cluster)},
           {"jobs", JobsText(cluster.jobs, volume)},
+          {"replicas", seen == nullptr ? "" : cli::ReplicaSummary(*seen)},
           {"repaired", RepairedJson(cluster, seen)},
           {"can_lose", CanLoseJson(cluster, seen)}};
 }

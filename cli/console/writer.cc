@@ -30,6 +30,8 @@ const char* Writer::state_name() const {
       return "starting";
     case State::kPaused:
       return "paused";
+    case State::kIdle:
+      return "idle";
     case State::kDown:
       return "down";
     case State::kNone:
@@ -56,6 +58,9 @@ Writer WriterOf(const control::ClusterPicture& cluster, const launcher::ClusterD
   }
   if (!process.empty() && !dir.record().FindCompute(process)) {
     return {.state = WriterStateOf(dir.StateOf(process), /*answers=*/true)};
+  }
+  if (seen != cluster.volumes.end() && seen->server_status.state == "paused") {
+    return {.state = Writer::State::kIdle};
   }
   const launcher::ClusterRecord& record = dir.record();
   if (!process.empty() || volume == record.volume ||

@@ -17,6 +17,7 @@ struct Writer {
     kUp,
     kStarting,
     kPaused,
+    kIdle,  // its server has paused, and a connection wakes it
     kDown,  // `hexad up` starts it
     kNone,  // no process has the volume, and `hexad up` starts none for it
   };

@@ -1,5 +1,6 @@
 #include "cli/replicas/replica_text.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 
@@ -56,6 +57,26 @@ std::vector<control::Story> ReplicaProblems(const control::VolumePicture& volume
     if (!replica.problem.what.empty()) problems.push_back(replica.problem);
   }
   return problems;
+}
+
+std::string ReplicaSummary(const control::VolumePicture& volume) {
+  constexpr size_t kMaxNamed = 3;
+  size_t serving = 0;
+  std::optional<uint64_t> lag_us;
+  std::vector<std::string> others;
+  for (const control::ReplicaStatus& replica : volume.replicas) {
+    if (replica.state == "streaming") {
+      ++serving;
+      lag_us = std::max(lag_us, replica.lag_us);
+    } else if (replica.state != "paused" && others.size() < kMaxNamed) {
+      others.push_back(absl::StrCat(replica.name, " is ", replica.state));
+    }
+  }
+  if (serving == 0 && others.empty()) return "";
+  return absl::StrCat(serving, " of ", Count(volume.replicas.size(), "replica"),
+                      serving == 1 ? " serves reads" : " serve reads",
+                      lag_us ? absl::StrCat(", at most ", Micros(*lag_us), " behind") : "",
+                      others.empty() ? "" : "; ", absl::StrJoin(others, ", "), ".");
 }
 
 void PrintReplicas(const control::VolumePicture& volume, bool colour, std::ostream& out) {

@@ -1,8 +1,9 @@
-// Replicas and endpoints in `hexad status` and `hexad doctor`.
+// Replicas and endpoints in `hexad status`, `hexad doctor` and the console.
 #pragma once
 
 #include <nlohmann/json.hpp>
 #include <ostream>
+#include <string>
 #include <vector>
 
 #include "control/status/picture.h"
@@ -10,6 +11,9 @@
 namespace hexad::cli {
 
 std::vector<control::Story> ReplicaProblems(const control::VolumePicture& volume);
+// One sentence, such as "2 of 3 replicas serve reads, at most 4 ms behind; shop.3 is lagging."
+// Empty without replicas, and while they are all paused.
+std::string ReplicaSummary(const control::VolumePicture& volume);
 // Prints nothing for a volume with neither.
 void PrintReplicas(const control::VolumePicture& volume, bool colour, std::ostream& out);
 

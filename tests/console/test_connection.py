@@ -125,6 +125,19 @@ class Unknown(page_case.PageCase):
         self.open(edit=served)
         self.page.expect("#writer", "redis: h1 serving, h2 standby")
 
+    def test_shows_replicas_and_a_paused_server(self):
+        def paused(name, data):
+            if name != "state":
+                return data
+            server = {"engine": "postgres", "writer": "idle", "writer_name": None, "mode": None}
+            return {**data, "replicas": "1 of 2 replicas serves reads.", "volume": {**data["volume"], **server}}
+
+        self.open(edit=paused)
+        self.page.expect("#writer", "postgres, paused")
+        self.page.expect("#verdict", "A connection wakes it")
+        self.page.expect("#repair", "1 of 2 replicas serves reads.")
+        self.assertEqual(self.page.run("document.querySelectorAll('#writer.bad, #verdict.bad').length"), 0)
+
     def test_works_without_a_history(self):
         self.open(simulated_cluster.Options(minutes=0),
                   edit=lambda name, data: {**data, "epochs": []} if name == "history" else data)

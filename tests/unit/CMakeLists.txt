@@ -23,7 +23,7 @@ foreach(pair
         file_tree:hexad_files_core file_system_size:hexad_files_core file_system_log:hexad_files_core file_system:hexad_files_core file_system_random:hexad_files_core mounted_files:hexad_files_mount
         write_parts:hexad_files_mount sync_pause:hexad_files_mount lineage:hexad_files_mount call_thread:hexad_compute_io timer_thread:hexad_compute_io change_counter:hexad_compute_vfs
         sqlite_vfs:hexad_compute_vfs database:hexad_compute_vfs pending_pages:hexad_compute_vfs expected_writers:hexad_compute_vfs
-        disk_space:hexad_files_mount volume_space:hexad_cli
+        disk_space:hexad_files_mount volume_space:hexad_cli replica_text:hexad_cli
         sql_wire:hexad_compute_sql
         sql_dialect:hexad_compute_sql sql_catalog:hexad_compute_sql
         sql_server:hexad_compute_sql sql_durable:hexad_compute_sql sql_statement_words:hexad_compute_sql

@@ -11,7 +11,7 @@ const action = (key, name, argv, more = {}) => ({key, name, argv, known: null, r
 // The writer is the compute, a bench or a mount.
 function writerActions({writer, writer_name: name, epoch}) {
   const target = name ?? 'compute';
-  if (writer === 'none') return [];
+  if (writer === 'none' || writer === 'idle') return [];
   if (writer === 'paused') return [action('r', 'Resume', ['resume', target], {known: 'the writer goes on'})];
   if (writer !== 'down') return [action('k', 'Kill', ['kill', target]), action('p', 'Pause', ['pause', target])];
   return [action('s', 'Start', ['up'], {known: `the next writer opens epoch ${(epoch ?? 0) + 1}`})];

@@ -8,6 +8,7 @@ const NO_TOKEN =
   'This address lacks the token, or the console has restarted. Run hexad console, and open the address that it prints.';
 
 function writerText({writer, writer_name: name, engine, hosts}) {
+  if (writer === 'idle') return `${engine}, paused`;
   if (engine && hosts) return `${engine}: ${hosts}`;
   return writer === 'up' ? name ?? 'up' : writer ?? DASH;
 }
@@ -19,7 +20,7 @@ drawOn(['state', 'hello'], () => {
   setText(byId('epoch'), number(volume.epoch));
   setText(byId('vdl'), number(volume.vdl));
   setText(byId('writer'), writerText(volume));
-  setClass(byId('writer'), 'bad', volume.writer && volume.writer !== 'up');
+  setClass(byId('writer'), 'bad', volume.writer && !['up', 'idle'].includes(volume.writer));
   byId('mode').hidden = !volume.mode || volume.mode === 'read-write';
   setText(byId('mode'), volume.mode ?? '');
   setClass(document.body, 'files', volume.files);

@@ -80,6 +80,7 @@ function makeItem(action) {
 
 function describe(target) {
   if (target === 'compute' && model.state.volume.writer === 'none') return 'no process writes to this volume';
+  if (target === 'compute' && model.state.volume.writer === 'idle') return 'paused until a client connects';
   if (target === 'compute') return 'orders commits and waits for the fourth copy';
   const nodes = nodesOf(target);
   if (target.startsWith('az:')) return nodes.map(node => node.id).join(', ');

@@ -12,6 +12,7 @@ const lossName = ({nodes, azs}) =>
 // One sentence, and whether it is bad news.
 function verdict({volume, can_lose: lose, nodes}) {
   if (volume.writer === 'starting' || volume.mode === 'opening') return ['The writer is starting.', false];
+  if (volume.writer === 'idle' && lose?.now.writes) return ['The server is paused. A connection wakes it.', false];
   if (volume.writer !== 'up') return ['Writes have stopped: no writer runs.', true];
   if (!lose) return ['Not known: the cluster does not answer.', true];
   if (!lose.now.reads) return ['Writes and reads have stopped: start the nodes.', true];
@@ -65,7 +66,8 @@ drawOn(['state'], () => {
   setClass(byId('verdict'), 'bad', isBad);
   showTable(state.can_lose?.if ?? []);
   const slow = state.nodes.filter(node => node.slow).map(node => `${node.slow.text}.`);
-  setText(byId('repair'), [...slow, repairText(state), state.repair?.text.replace(/ s\b/g, '\xa0s'), state.jobs]
+  setText(byId('repair'), [...slow, repairText(state), state.repair?.text.replace(/ s\b/g, '\xa0s'), state.jobs,
+                           state.replicas]
       .filter(Boolean).join(' '));
   const filling = state.nodes.filter(node => node.refill);
   const left = filling.reduce((sum, node) => sum + node.refill.left, 0);
