@@ -30,7 +30,7 @@ void SayCopyToHosts(const Session& session, const launcher::JobCluster& cluster,
                     const std::vector<control::JobSpec>& jobs);
 
 // Waits, however long it takes, until the backup can restore its newest state and has stored the log up
-// to `lsn`. It gives up on a backup that keeps failing; that one goes on retrying.
+// to `lsn`. It gives up on a backup that keeps failing; that one keeps retrying.
 absl::StatusOr<control::JobReport> AwaitBackup(const Session& session,
                                                const launcher::JobCluster& cluster,
                                                const control::JobId& id, Lsn lsn);

@@ -29,7 +29,7 @@ class Site {
   virtual std::stop_token stop_token() const = 0;
 };
 
-// CANCELLED once the site is told to stop.
+// CANCELLED once a stop is requested.
 absl::Status CheckRunning(const Site& site);
 absl::Status Sleep(Site& site, Duration pause);
 

@@ -159,7 +159,7 @@ void OpenVolumes::KeepOpening(const std::string& name, const std::shared_ptr<Ent
     }
     entry->trouble = volume.status();
     entry->failed = !IsWorthRetrying(volume.status(), entry->options, since);
-    // The compute goes on without it. Once it is a primary, a client's request opens it.
+    // The compute continues without it. Once it is a primary, a client's request opens it.
     if (IsRoleError(entry->trouble) && !std::exchange(entry->asked, true)) {
       spdlog::info("not opened: {}", std::string(entry->trouble.message()));
     }

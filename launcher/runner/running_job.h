@@ -40,7 +40,7 @@ class RunningJob {
   void Spawn(std::function<void()> body);
   void Join();
   std::stop_token stop_token() const { return stop_.get_token(); }
-  // False once the job is told to stop.
+  // False once a stop is requested.
   bool Pause(Duration pause) const;
 
   void Log(const std::string& line) const;

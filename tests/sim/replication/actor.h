@@ -43,7 +43,7 @@ class Actor {
   bool alive() const { return process_.running(); }
   // Counts a step that others can see, such as a message. False: it dies here, without that step.
   bool Step();
-  // False once it is dead, or told to stop.
+  // False once it is dead, or a stop is requested.
   bool Sleep(Duration time);
   bool SleepUpTo(Duration longest) { return Sleep(DrawUpTo(prng_, longest)); }
   // It fails the run if the body asks over and over while no time passes.

@@ -40,7 +40,7 @@ TEST(Roles, ASwitchWaitsForTheLastCommitOfTheDemotedPrimary) {
 
   r.east.replication =
       HandedOver(r.east.replication, {r.west.timeline, Lsn(4), CommitTime(2), Lsn(4)});
-  EXPECT_EQ(r.Next(), SwitchStep::kHandOver) << "an interrupted switch goes on";
+  EXPECT_EQ(r.Next(), SwitchStep::kHandOver) << "an interrupted switch continues";
   EXPECT_FALSE(CheckSource(r.east, r.west).ok()) << "west is no primary yet";
   r.west.replication = Promoted(r.west.replication, 1);
   EXPECT_EQ(r.Next(), SwitchStep::kDone);
