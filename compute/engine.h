@@ -70,8 +70,11 @@ struct OpenOptions {
   // names a term also opens a volume without a complete state, and sees it empty.
   quorum::RoleClaim claim = {};
   // With `read_only`: applies the log to cached pages, instead of polling for the VDL and dropping
-  // the cache when it moves (docs/replicas.md).
+  // the cache when it moves (docs/volume-replicas.md). vdl() is the applied LSN, and PinReadPoint
+  // asks nobody. OnDurable takes any LSN, and waits until it is applied: RETRY if it is not on the
+  // history. A wait for vdl().Next() ends at every move, also a backtrack. Needs cluster level 2.
   bool follow = false;
+  AzId zone = {};  // with `follow`: reads the log from this zone's nodes, while they respond
 };
 
 enum class VolumeMode : uint8_t { kOpening, kReadWrite, kReadOnly, kFenced };
@@ -82,8 +85,8 @@ std::string_view StateOf(const quorum::PgDescription::MemberState& segment);
 
 // Of a handle with OpenOptions::follow.
 struct FollowStatus {
-  // How long ago it last had every commit that a segment had reported as durable. It grows while no
-  // segment responds. Nothing until that has happened once.
+  // How long ago it last had every commit that a segment had reported as durable; zero if it has
+  // them now. It grows while no segment responds. Nothing until that has happened once.
   std::optional<Duration> lag;
   uint64_t applied_commits = 0;
   uint64_t jumps = 0;  // times that it dropped its cache, because it could not apply the log
