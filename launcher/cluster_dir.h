@@ -75,6 +75,7 @@ class ClusterDir {
   // Refuses a cluster file in which a person has moved a node to another AZ, or left one out.
   absl::Status CheckTopologyFile() const;
   std::string computes_file() const { return folder_ + "/pids/computes"; }
+  std::string backtrack_file() const { return folder_ + "/pids/backtracks"; }
   absl::Status WriteComputesFile() const;
   std::string server_folder(const std::string& volume) const {
     return folder_ + "/servers/" + volume;

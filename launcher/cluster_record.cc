@@ -15,6 +15,7 @@ constexpr const char* kRelayNetwork = "127.7.0.";
 constexpr int kFirstAddedHost = 100;  // in that network; adding a node moves no other process
 constexpr int kFirstStandbyHost = 90;
 constexpr const char* kServerNetwork = "127.7.2.";
+constexpr const char* kReplicaNetwork = "127.7.3.";
 constexpr int kHostComputePort = 7400;
 constexpr const char* kHostComputeMetrics = "127.0.0.1:9400";
 
@@ -61,6 +62,11 @@ std::optional<ComputeRecord> ClusterRecord::FindCompute(const std::string& id) c
     if (compute.id == id) return compute;
   }
   return std::nullopt;
+}
+
+const ComputeRecord* ClusterRecord::FindReplica(const std::string& id) const {
+  const auto found = std::ranges::find(replicas, id, &ComputeRecord::id);
+  return found == replicas.end() ? nullptr : &*found;
 }
 
 std::vector<std::string> ClusterRecord::Azs() const {
@@ -110,6 +116,7 @@ std::string ClusterRecord::RelayAddress(const std::string& process,
                                         const std::string& address) const {
   ClusterRecord first = Founders();
   first.standbys.clear();
+  first.replicas.clear();
   const std::vector<std::string> processes = AllProcesses(first);
   // A mount has the links of the bench, which is last: there are mounts of any name.
   auto index =
@@ -123,6 +130,9 @@ std::string ClusterRecord::RelayAddress(const std::string& process,
   }
   // HOST:PORT was checked when the cluster was planned.
   const int port = ParseAddress(address).value_or(HostPort()).port;
+  if (const ComputeRecord* own = FindReplica(process)) {
+    return absl::StrCat(kReplicaNetwork, own - replicas.data() + 1, ":", port);
+  }
   const std::vector<ComputeRecord> computes = Computes();
   for (size_t i = 0; i < computes.size(); ++i) {
     if (!standbys.empty() && process == ServersIn(computes[i].az)) {
@@ -151,9 +161,10 @@ absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::st
 
 std::vector<std::string> AllProcesses(const ClusterRecord& record) {
   std::vector<std::string> names;
-  names.reserve(record.nodes.size() + record.standbys.size() + 2);
+  names.reserve(record.nodes.size() + record.standbys.size() + record.replicas.size() + 2);
   for (const NodeRecord& node : record.nodes) names.push_back(node.id);
   for (const ComputeRecord& compute : record.Computes()) names.push_back(compute.id);
+  for (const ComputeRecord& replica : record.replicas) names.push_back(replica.id);
   names.push_back(kBench);
   return names;
 }

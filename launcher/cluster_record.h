@@ -91,6 +91,8 @@ struct ClusterRecord {
   std::vector<NodeRecord> founders = {};        // all of them, once one was removed from `nodes`
   std::vector<quorum::RosterNode> roster = {};  // if `hexad recover` has chosen one
   Deployment deployment = {};
+  std::vector<ComputeRecord> replicas = {};  // of the SQL endpoint; they have no gRPC address
+  std::string reader_sql = {};               // leads to them; empty without any
 
   // systemd runs the processes on other machines, and this is the administrator's directory.
   bool on_hosts() const { return !deployment.hosts.empty(); }
@@ -98,6 +100,7 @@ struct ClusterRecord {
   const NodeRecord* FindNode(const std::string& id) const;
   std::vector<ComputeRecord> Computes() const;  // "compute", then the standbys; or one per host
   std::optional<ComputeRecord> FindCompute(const std::string& id) const;
+  const ComputeRecord* FindReplica(const std::string& id) const;
   std::vector<std::string> Azs() const;            // each once, in the order of the nodes
   ClusterRecord Founders() const;                  // with the nodes that it was created with
   std::vector<quorum::RosterNode> Roster() const;  // the seats; their holders may differ
@@ -115,7 +118,7 @@ inline std::string ServersIn(const std::string& az) { return "servers-" + az; }
 absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::string& file,
                                const ClusterRecord& record);
 
-// Every process that this folder may remember: the nodes, compute and bench. Mounts come and go besides.
+// Every process that this folder may remember: nodes, computes, replicas and bench. Mounts come and go besides.
 std::vector<std::string> AllProcesses(const ClusterRecord& record);
 
 // The volumes that the compute of this folder is started with.

@@ -24,6 +24,7 @@ struct ClusterRequest {
   std::optional<int64_t> repair_after_ms = {};  // default: as it is
   std::optional<uint32_t> fill_rate = {};       // MB/s; default: as it is
   std::optional<int> standbys = {};             // default: as it is, at first none
+  std::optional<int> replicas = {};             // likewise
 };
 
 // `count` standbys for this cluster, each in an AZ of its own; those that it has stay as they are.

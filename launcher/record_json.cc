@@ -140,6 +140,11 @@ ClusterRecord RecordFromJson(const json& from) {
     record.standbys.push_back({standby.at("id"), standby.at("az"), standby.at("address"),
                                standby.at("metrics"), standby.at("sql")});
   }
+  for (const json& replica : from.value("replicas", json::array())) {
+    record.replicas.push_back(
+        {replica.at("id"), replica.at("az"), "", replica.at("metrics"), replica.at("sql")});
+  }
+  if (!record.replicas.empty()) record.reader_sql = from.at("reader_sql");
   for (const json& node : from.value("founders", json::array())) {
     record.founders.push_back(NodeFromJson(node));
   }
@@ -183,6 +188,13 @@ std::string EncodeRecord(const ClusterRecord& record) {
                                {"address", standby.address},
                                {"metrics", standby.metrics},
                                {"sql", standby.sql}});
+  }
+  for (const ComputeRecord& replica : record.replicas) {
+    out["replicas"].push_back({{"id", replica.id},
+                               {"az", replica.az},
+                               {"metrics", replica.metrics},
+                               {"sql", replica.sql}});
+    out["reader_sql"] = record.reader_sql;
   }
   for (const NodeRecord& node : record.founders) out["founders"].push_back(ToJson(node));
   for (const quorum::RosterNode& seat : record.roster) {

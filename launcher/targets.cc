@@ -18,6 +18,7 @@ std::string EveryTarget(const ClusterRecord& record) {
   for (const NodeRecord& node : record.nodes) targets.push_back(node.id);
   for (const std::string& az : record.Azs()) targets.push_back(absl::StrCat(kAzPrefix, az));
   for (const ComputeRecord& compute : record.Computes()) targets.push_back(compute.id);
+  for (const ComputeRecord& replica : record.replicas) targets.push_back(replica.id);
   targets.push_back(kBench);
   return absl::StrJoin(targets, ", ");
 }
@@ -26,7 +27,9 @@ std::string EveryTarget(const ClusterRecord& record) {
 
 absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterRecord& record,
                                                        const std::string& text) {
-  if (record.FindCompute(text) || text == kBench) return std::vector<std::string>{text};
+  if (record.FindCompute(text) || record.FindReplica(text) != nullptr || text == kBench) {
+    return std::vector<std::string>{text};
+  }
   std::vector<std::string> named;
   absl::string_view az = text;
   if (absl::ConsumePrefix(&az, kAzPrefix)) {
@@ -55,6 +58,14 @@ std::vector<std::string> ComputesIn(const ClusterRecord& record, const std::stri
   std::vector<std::string> names;
   for (const ComputeRecord& compute : record.Computes()) {
     if (!compute.az.empty() && text == kAzPrefix + compute.az) names.push_back(compute.id);
+  }
+  return names;
+}
+
+std::vector<std::string> SqlReplicasIn(const ClusterRecord& record, const std::string& text) {
+  std::vector<std::string> names;
+  for (const ComputeRecord& replica : record.replicas) {
+    if (text == kAzPrefix + replica.az) names.push_back(replica.id);
   }
   return names;
 }

@@ -21,5 +21,6 @@ absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterDir& dir,
 
 // The computes that lie in the AZ which `text` names ("az:b"); none for any other target.
 std::vector<std::string> ComputesIn(const ClusterRecord& record, const std::string& text);
+std::vector<std::string> SqlReplicasIn(const ClusterRecord& record, const std::string& text);
 
 }  // namespace hexad::launcher

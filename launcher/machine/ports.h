@@ -40,6 +40,9 @@ constexpr int StandbySqlPort(int block, int index) { return StandbyPort(block, i
 constexpr int StandbyMetricsPort(int block, int index) {
   return NodeMetricsPort(block, kMaxLocalNodes - 1 - 2 * index);
 }
+// Each replica takes the ports of one node, from this index down.
+inline constexpr int kLastReplicaSlot = kMaxLocalNodes - 11;
+constexpr int SqlReaderPort(int block) { return block; }
 constexpr bool IsInBlock(int port, int block) {
   return port >= block && port < block + kPortsPerBlock;
 }
