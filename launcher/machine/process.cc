@@ -67,6 +67,7 @@ class SpawnPlan {
     posix_spawn_file_actions_init(&actions_);
     posix_spawnattr_init(&attributes_);
     SendOutputTo(options.log_file);
+    PassOnly(options.sockets);
     WorkIn(options.directory);
     Detach(apart);
     for (const std::string& word : options.argv) argv_.push_back(const_cast<char*>(word.c_str()));
@@ -99,7 +100,21 @@ class SpawnPlan {
     posix_spawn_file_actions_addopen(&actions_, STDOUT_FILENO, log_file.c_str(),
                                      O_WRONLY | O_CREAT | O_APPEND, 0600);
     posix_spawn_file_actions_adddup2(&actions_, STDOUT_FILENO, STDERR_FILENO);
-    posix_spawn_file_actions_addclosefrom_np(&actions_, STDERR_FILENO + 1);
+  }
+
+  // Each takes a detour, because its target may be the number of another one.
+  void PassOnly(const std::vector<int>& sockets) {
+    constexpr int kFirst = STDERR_FILENO + 1;
+    const int count = static_cast<int>(sockets.size());
+    int spare = kFirst + count;
+    for (const int socket : sockets) spare = std::max(spare, socket + 1);
+    for (int i = 0; i < count; ++i) {
+      posix_spawn_file_actions_adddup2(&actions_, sockets[i], spare + i);
+    }
+    for (int i = 0; i < count; ++i) {
+      posix_spawn_file_actions_adddup2(&actions_, spare + i, kFirst + i);
+    }
+    posix_spawn_file_actions_addclosefrom_np(&actions_, kFirst + count);
   }
 
   void WorkIn(const std::string& directory) {

@@ -56,6 +56,7 @@ struct SpawnOptions {
   std::string log_file;                       // output is appended
   std::vector<std::string> environment = {};  // KEY=VALUE, besides what is inherited
   std::string directory = {};                 // it works in; empty: ours
+  std::vector<int> sockets = {};              // it inherits them as descriptors 3, 4, ...
 };
 absl::StatusOr<ProcessIdentity> Spawn(const SpawnOptions& options);
 
