@@ -46,6 +46,11 @@ file(GLOB follow_sources CONFIGURE_DEPENDS follow/*.cc)
 hexad_library(hexad_follow SOURCES ${follow_sources} LINK hexad_follow_core hexad_compute_engine absl::synchronization)
 hexad_library(hexad_grpc_site SOURCES follow/grpc/grpc_site.cc LINK hexad_follow hexad_compute_host)
 
+hexad_library(hexad_endpoint_core SOURCES endpoint/core/router.cc LINK hexad_base)
+file(GLOB endpoint_sources CONFIGURE_DEPENDS endpoint/*.cc)
+hexad_library(hexad_endpoint SOURCES ${endpoint_sources}
+              LINK hexad_endpoint_core absl::statusor absl::synchronization nlohmann_json::nlohmann_json Threads::Threads)
+
 file(GLOB mirror_core_sources CONFIGURE_DEPENDS mirror/core/*.cc)
 hexad_library(hexad_mirror_core SOURCES ${mirror_core_sources} LINK hexad_quorum)
 file(GLOB mirror_sources CONFIGURE_DEPENDS mirror/*.cc)

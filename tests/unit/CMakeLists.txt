@@ -67,6 +67,8 @@ foreach(test sql_server sql_session sql_schema sql_durable sql_catalog sql_copy 
   hexad_test_needs(unit_${test}_test LINK PkgConfig::libpq)
 endforeach()
 hexad_test_needs(unit_jobs_test LINK hexad_cli)
+hexad_test_needs(unit_endpoint_sim_test LINK hexad_endpoint_core)
+hexad_test_needs(unit_forwarder_test LINK hexad_endpoint)
 hexad_test_needs(unit_host_plan_test LINK hexad_hosts)
 hexad_test_needs(unit_host_bundle_test LINK hexad_hosts)
 hexad_test_needs(unit_host_commands_test LINK hexad_cli)
@@ -81,7 +83,7 @@ endforeach()
 # The archives of ring 0, whose undefined symbols are read.
 set(ring0_archives)
 foreach(core hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_repair_core hexad_files_core
-             hexad_failover_core hexad_values_core hexad_follow_core hexad_mirror_core hexad_backup_core)
+             hexad_failover_core hexad_values_core hexad_follow_core hexad_mirror_core hexad_backup_core hexad_endpoint_core)
   get_target_property(kind ${core} TYPE)
   if(kind STREQUAL "STATIC_LIBRARY")
     list(APPEND ring0_archives $<TARGET_FILE:${core}>)
@@ -94,4 +96,4 @@ hexad_test_needs(unit_layering_test DEFINE HEXAD_RING0_ARCHIVES="${ring0_archive
 hexad_run_in(tsan unit.node_host_test unit.node_driver_test unit.rpc_server_test unit.work_threads_test
              unit.call_thread_test unit.timer_thread_test unit.open_volumes_test unit.succession_test
              unit.mounted_files_test unit.sql_server_test unit.sql_shutdown_test unit.sql_durable_test
-             unit.console_server_test)
+             unit.console_server_test unit.forwarder_test)
