@@ -109,8 +109,18 @@ hexad_library(hexad_files_mount SOURCES ${mount_sources}
 file(GLOB mount_service_sources CONFIGURE_DEPENDS files/mount/service/*.cc)
 hexad_library(hexad_mount_service SOURCES ${mount_service_sources} LINK hexad_files_mount hexad_compute_host hexad_proto
                                                                      hexad_process_tls)
+
+# The storage under a PostgreSQL replica.
+file(GLOB overlay_core_sources CONFIGURE_DEPENDS files/overlay/core/*.cc)
+hexad_library(hexad_overlay_core SOURCES ${overlay_core_sources} LINK hexad_quorum)
+hexad_library(hexad_overlay_control SOURCES files/overlay/control/overlay_control.cc LINK hexad_overlay_core)
+file(GLOB overlay_sources CONFIGURE_DEPENDS files/overlay/*.cc)
+hexad_library(hexad_overlay SOURCES ${overlay_sources} LINK hexad_overlay_control hexad_files_core absl::synchronization)
+file(GLOB overlay_mount_sources CONFIGURE_DEPENDS files/overlay/mount/*.cc)
+hexad_library(hexad_overlay_mount SOURCES ${overlay_mount_sources} LINK hexad_overlay hexad_files_mount)
+
 add_executable(hexad-mount files/mount/main.cc)
-target_link_libraries(hexad-mount PRIVATE hexad_mount_service hexad_compute_host hexad_process CLI11::CLI11)
+target_link_libraries(hexad-mount PRIVATE hexad_mount_service hexad_overlay_mount hexad_compute_host hexad_process CLI11::CLI11)
 
 # hexad-compute alone needs these. They write a log, and the engine does not.
 file(GLOB server_sources CONFIGURE_DEPENDS server/*.cc)

@@ -160,6 +160,16 @@ absl::Status HideMounts() {
 absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& place,
                                                             MountedFiles& files,
                                                             std::function<void()> ended) {
+  fuse_lowlevel_ops operations = FuseOperations();
+  if (!place.absolute_links) RefuseAbsoluteLinks(operations);
+  auto* context = new FuseContext(files);
+  return Mount(place, {&operations, context, RequestThreads(), RequestThreads(), &context->session},
+               std::move(ended));
+}
+
+absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& place,
+                                                            const FuseHandlers& handlers,
+                                                            std::function<void()> ended) {
   // Only now, so that the directory below is not exposed while the volume opens, or if that fails.
   if (absl::Status gone = process::DetachFailedMounts(place.folder); !gone.ok()) return gone;
   if (absl::Status usable = PrepareFolder(place.folder); !usable.ok()) return usable;
@@ -171,12 +181,9 @@ absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& pla
   std::string flag = "-o";
   std::array<char*, 3> words = {program.data(), flag.data(), options.data()};
   fuse_args arguments = FUSE_ARGS_INIT(static_cast<int>(words.size()), words.data());
-  fuse_lowlevel_ops operations = FuseOperations();
-  if (!place.absolute_links) RefuseAbsoluteLinks(operations);
-  auto* context = new FuseContext(files);  // libfuse's threads use it until the process exits
-  fuse_session* session =
-      fuse_session_new(&arguments, &operations, sizeof(fuse_lowlevel_ops), context);
-  context->session = session;
+  fuse_session* session = fuse_session_new(&arguments, handlers.operations,
+                                           sizeof(fuse_lowlevel_ops), handlers.context);
+  if (handlers.session != nullptr) *handlers.session = session;
   fuse_opt_free_args(&arguments);
   if (session == nullptr) {
     return absl::InternalError(absl::StrCat("libfuse: ", LastFuseMessage()));
@@ -194,11 +201,11 @@ absl::StatusOr<std::unique_ptr<FuseMount>> FuseMount::Mount(const FusePlace& pla
   }
   RaiseReadAhead(entry->device);
   auto mounted = std::unique_ptr<FuseMount>(new FuseMount(place, *entry, session));
-  mounted->loop_ = std::thread([session, ended = std::move(ended)] {
+  mounted->loop_ = std::thread([session, handlers, ended = std::move(ended)] {
     fuse_loop_config* config = fuse_loop_cfg_create();
     fuse_loop_cfg_set_clone_fd(config, 1);
-    fuse_loop_cfg_set_max_threads(config, RequestThreads());
-    fuse_loop_cfg_set_idle_threads(config, RequestThreads());
+    fuse_loop_cfg_set_max_threads(config, handlers.max_threads);
+    fuse_loop_cfg_set_idle_threads(config, handlers.idle_threads);
     fuse_session_loop_mt(session, config);
     fuse_loop_cfg_destroy(config);
     ended();

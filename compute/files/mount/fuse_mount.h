@@ -13,6 +13,7 @@
 #include "compute/files/mount/mounted_files.h"
 #include "process/mount_table.h"
 
+struct fuse_lowlevel_ops;
 struct fuse_session;
 
 namespace hexad::compute::files {
@@ -25,12 +26,24 @@ struct FusePlace {
   bool is_private = false;     // it vanishes with its mount namespace
 };
 
+struct FuseHandlers {
+  const fuse_lowlevel_ops* operations = nullptr;
+  void* context = nullptr;  // libfuse's threads use it until the process exits
+  unsigned max_threads = 1;
+  unsigned idle_threads = 1;
+  fuse_session** session = nullptr;  // if not null, set before the first request
+};
+
 class FuseMount {
  public:
   // Mounted and answering when it returns. `ended` is told, on a thread of its own, when the
   // connection is gone: somebody unmounted it. FAILED_PRECONDITION says what is missing.
   static absl::StatusOr<std::unique_ptr<FuseMount>> Mount(const FusePlace& place,
                                                           MountedFiles& files,
+                                                          std::function<void()> ended);
+  // The same for another file system, which also applies `place.absolute_links` itself.
+  static absl::StatusOr<std::unique_ptr<FuseMount>> Mount(const FusePlace& place,
+                                                          const FuseHandlers& handlers,
                                                           std::function<void()> ended);
   ~FuseMount();
 

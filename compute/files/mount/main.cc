@@ -33,6 +33,7 @@
 #include "compute/files/mount/service/mount_server.h"
 #include "compute/files/mount/serving.h"
 #include "compute/files/mount/sync_pause.h"
+#include "compute/files/overlay/mount/serve_overlay.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
@@ -56,6 +57,8 @@ struct Flags {
   MountAddresses addresses;
   std::string serves;
   std::string lineage_file;
+  std::string overlay;
+  std::string pgdata = "postgres/data";
   std::string log_level = "info";
   std::vector<std::string> command;
 };
@@ -178,6 +181,15 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
   return ending;
 }
 
+Ending ServeReplica(const Flags& flags, OwnedCommand& command, const sigset_t& signals) {
+  process::RaiseFileLimit();
+  const FusePlace place{flags.folder, flags.open.volume, false, false, flags.is_private};
+  std::string pgdata = std::filesystem::path(flags.pgdata + "/").lexically_normal().relative_path();
+  if (pgdata.ends_with('/')) pgdata.pop_back();
+  return overlay::ServeOverlay({flags.open, place, flags.overlay, pgdata, !flags.command.empty()},
+                               command, signals);
+}
+
 // What is done before there is a second thread.
 Ending Run(Flags flags) {
   std::error_code error;
@@ -187,7 +199,7 @@ Ending Run(Flags flags) {
   if (const auto real = std::filesystem::canonical(flags.folder, error); !error) {
     flags.folder = real;
   }
-  flags.open.reader_name = absl::StrCat("mount ", flags.folder);
+  if (flags.open.reader_name.empty()) flags.open.reader_name = absl::StrCat("mount ", flags.folder);
   // Other commands find this process by what it has open in the cluster's folder.
   if (open(flags.open.topology.c_str(), O_RDONLY | O_CLOEXEC) < 0) {
     return {kFailed, absl::ErrnoToStatus(errno, absl::StrCat("cannot read ", flags.open.topology))};
@@ -203,6 +215,7 @@ Ending Run(Flags flags) {
   sigset_t signals = process::BlockStopSignals();
   for (const int signal : {SIGUSR1, SIGCHLD}) sigaddset(&signals, signal);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  if (!flags.overlay.empty()) return ServeReplica(flags, **command, signals);
   return Serve(flags, **command, signals);
 }
 
@@ -237,6 +250,29 @@ void AddFailoverFlags(CLI::App& app, Flags& flags) {
   app.add_option("--stop-signal", flags.stop_signal,
                  "Stop COMMAND with this signal number (default: SIGTERM to its process group)")
       ->check(CLI::Range(1, NSIG - 1));
+}
+
+void AddOverlayFlags(CLI::App& app, Flags& flags) {
+  // An empty value must not mount the volume for writing.
+  const auto is_path = [](const std::string& text) {
+    return text.empty() ? "must not be empty" : "";
+  };
+  CLI::Option* overlay =
+      app.add_option("--overlay", flags.overlay,
+                     "Mount a snapshot, keep changes in this directory, and discard them at exit")
+          ->type_name("DIR")
+          ->check(is_path);
+  for (const char* other :
+       {"--at", "--force", "--standby", "--lease", "--epoch-file", "--lineage-file",
+        "--use-reserve", "--pause-syncs", "--most-pages", "--metrics", "--listen", "--advertise"}) {
+    overlay->excludes(other);
+  }
+  app.add_option("--pgdata", flags.pgdata, "PostgreSQL's data directory within the volume")
+      ->needs(overlay)
+      ->check(is_path)
+      ->capture_default_str();
+  app.add_option("--reader-name", flags.open.reader_name,
+                 "Name of the read hold of --at or --overlay (default: the mount point)");
 }
 
 }  // namespace
@@ -283,6 +319,7 @@ int main(int argc, char** argv) {
   app.add_option("COMMAND", flags.command,
                  "Command to run in the mount, after --; the volume is unmounted when it exits");
   hexad::compute::files::AddFailoverFlags(app, flags);
+  hexad::compute::files::AddOverlayFlags(app, flags);
   app.set_version_flag("--version",
                        std::string("hexad-mount ") + hexad::proto::ThisRelease().version);
   try {

@@ -111,10 +111,7 @@ absl::Status NoSuchVolume(const std::string& volume) {
 // Keeps the connection for the next attempt.
 absl::Status TryOpen(const OpenSpec& spec, OpenedVolume& opened) {
   if (opened.cluster == nullptr) {
-    auto topology = topology::LoadTopology(spec.topology);
-    if (!topology.ok()) return topology.status();
-    topology->tls_dir = spec.tls_dir;
-    auto cluster = Cluster::Connect(*topology, kConnectTimeout);
+    auto cluster = ConnectForMount(spec);
     if (!cluster.ok()) return cluster.status();
     opened.cluster = *std::move(cluster);
   }
@@ -141,6 +138,13 @@ absl::Status TryOpen(const OpenSpec& spec, OpenedVolume& opened) {
 }
 
 }  // namespace
+
+absl::StatusOr<std::unique_ptr<Cluster>> ConnectForMount(const OpenSpec& spec) {
+  auto topology = topology::LoadTopology(spec.topology);
+  if (!topology.ok()) return topology.status();
+  topology->tls_dir = spec.tls_dir;
+  return Cluster::Connect(*topology, kConnectTimeout);
+}
 
 void WriteEpoch(int file, EpochId epoch) {
   if (file < 0) return;

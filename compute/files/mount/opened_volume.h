@@ -35,6 +35,8 @@ struct OpenedVolume {
 // A standby keeps trying while the volume or the nodes are unavailable: CANCELLED on a stop signal.
 absl::StatusOr<OpenedVolume> OpenForMount(const OpenSpec& spec);
 
+absl::StatusOr<std::unique_ptr<Cluster>> ConnectForMount(const OpenSpec& spec);
+
 // Adds the volume's role to `ending`, if it is no longer the primary.
 absl::Status ExplainFencing(const OpenedVolume& opened, const absl::Status& ending);
 
