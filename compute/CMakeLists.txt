@@ -5,6 +5,11 @@ hexad_library(hexad_compute_core SOURCES ${core_sources} LINK hexad_quorum hexad
 file(GLOB failover_core_sources CONFIGURE_DEPENDS failover/core/*.cc)
 hexad_library(hexad_failover_core SOURCES ${failover_core_sources} LINK hexad_compute_core)
 
+file(GLOB follow_core_sources CONFIGURE_DEPENDS follow/core/*.cc)
+hexad_library(hexad_follow_core SOURCES ${follow_core_sources} LINK hexad_backtrack)
+file(GLOB replica_core_sources CONFIGURE_DEPENDS replica/core/*.cc)
+hexad_library(hexad_replica_core SOURCES ${replica_core_sources} LINK hexad_compute_core hexad_follow_core)
+
 # What an engine needs: compute/engine.h, and the texts that go with it.
 hexad_library(hexad_compute_engine SOURCES engine.cc place_text.cc LINK hexad_compute_core absl::time)
 
@@ -26,7 +31,8 @@ hexad_library(hexad_blocking_volume SOURCES host/blocking_volume.cc LINK hexad_c
 file(GLOB host_sources CONFIGURE_DEPENDS host/*.cc)
 list(FILTER host_sources EXCLUDE REGEX "/blocking_volume\\.cc$")
 hexad_library(hexad_compute_host SOURCES ${host_sources}
-              LINK hexad_compute_io hexad_repair hexad_blocking_volume hexad_compute_engine hexad_metrics hexad_failover_core)
+              LINK hexad_compute_io hexad_repair hexad_blocking_volume hexad_compute_engine hexad_metrics hexad_failover_core
+                   hexad_replica_core)
 target_compile_definitions(hexad_compute_host PUBLIC HEXAD_VERSION="${PROJECT_VERSION}")
 
 # What programs of others link: compute/engine.h, and all that is behind it.
@@ -40,8 +46,6 @@ file(GLOB files_sources CONFIGURE_DEPENDS files/core/*.cc)
 hexad_library(hexad_files_core SOURCES ${files_sources} LINK hexad_compute_core)
 
 # Backups and mirrors reach a cluster through compute/follow/site.h alone: the simulator links them too.
-file(GLOB follow_core_sources CONFIGURE_DEPENDS follow/core/*.cc)
-hexad_library(hexad_follow_core SOURCES ${follow_core_sources} LINK hexad_backtrack)
 file(GLOB follow_sources CONFIGURE_DEPENDS follow/*.cc)
 hexad_library(hexad_follow SOURCES ${follow_sources} LINK hexad_follow_core hexad_compute_engine absl::synchronization)
 hexad_library(hexad_grpc_site SOURCES follow/grpc/grpc_site.cc LINK hexad_follow hexad_compute_host)

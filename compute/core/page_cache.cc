@@ -22,6 +22,11 @@ const KeptPage* PageCache::Find(PageNo page) {
   return &frame.content;
 }
 
+const KeptPage* PageCache::Peek(PageNo page) const {
+  const auto at = frame_of_.find(page);
+  return at == frame_of_.end() ? nullptr : &frames_[at->second].content;
+}
+
 void PageCache::Insert(PageNo page, const KeptPage& read, Lsn read_at) {
   INVARIANT(read.image.size() == page_size_);
   INVARIANT(read.page_lsn <= read_at);
@@ -88,6 +93,25 @@ void PageCache::Apply(const quorum::RecordView& record) {
   quorum::ApplyRecord(record, images_.At(at->second));
   frame.content.page_lsn = record.lsn;
   frame.used = true;
+}
+
+void PageCache::Replay(const quorum::RecordView& record) {
+  if (record.kind == quorum::RecordKind::kNop) return;
+  if (record.kind == quorum::RecordKind::kTruncate) {
+    for (size_t i = 0; i < frames_.size(); ++i) {
+      if (frames_[i].occupied && frames_[i].page >= record.page) Free(i);
+    }
+    return;
+  }
+  pages_applied_ = std::max(pages_applied_, uint64_t{record.page.value()} + 1);
+  const auto at = frame_of_.find(record.page);
+  if (at == frame_of_.end()) return;
+  KeptPage& cached = frames_[at->second].content;
+  INVARIANT(record.lsn > cached.page_lsn);
+  const bool follows = record.replaces_page() || record.page_prev == cached.page_lsn;
+  if (!follows || !quorum::CheckPayload(record, page_size_).ok()) return Free(at->second);
+  quorum::ApplyRecord(record, images_.At(at->second));
+  cached.page_lsn = record.lsn;
 }
 
 void PageCache::Truncate(PageNo from, Lsn lsn) {

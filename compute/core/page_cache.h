@@ -48,6 +48,8 @@ class PageCache {
 
   // nullptr if absent. Gives the page its second chance. Valid until the next non-const call.
   const KeptPage* Find(PageNo page);
+  // The same without the second chance.
+  const KeptPage* Peek(PageNo page) const;
   bool Contains(PageNo page) const { return frame_of_.contains(page); }
 
   // A page as storage has it at `read_at`, the VDL of some earlier moment. Truncates issued above
@@ -58,6 +60,10 @@ class PageCache {
   // page; new page: no read of it from storage that has begun is inserted later. A page that only
   // becomes zeros, and is not cached, is noted like a truncate.
   void Apply(const quorum::RecordView& record);
+  // A replica's Apply: the record is durable, and counts only if its page is cached. A page that it
+  // does not fit, or that it truncates, leaves. REQUIRES: no page is pinned; no read of the page
+  // from storage that has begun is inserted later.
+  void Replay(const quorum::RecordView& record);
   // Pages that were new may have taken the cache beyond its bound. Once an MTR is applied whole.
   void Applied() { EvictWhileAboveLimit(); }
 

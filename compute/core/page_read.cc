@@ -124,7 +124,7 @@ void PageReadCore::On(const SegmentAnswered& answered, Instant now, Effects& out
   if (whole.ok()) {
     pg->selector.ObserveSuccess(answered.member);
     if (awaited_) pg->selector.Observe(answered.member, latency);  // many take longer than one
-    pg->selector.SetScl(answered.member, whole->scl);
+    sources_.HeardScl(*pg, answered.member, whole->scl);
     // The answers of overtaken segments will find no read: unmeasured, they would stay the first choice.
     for (const Asked& other : asked_) {
       if (now - other.at > latency) pg->selector.ObserveFailure(other.member);

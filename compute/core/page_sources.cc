@@ -12,6 +12,11 @@ void PageSources::AddPg(const quorum::Membership& membership) {
   index_of_[membership.pg] = pgs_.size();
   pgs_.push_back(Pg{membership, quorum::SegmentSelector(members, prng_.Next())});
   Connect(pgs_.back());
+  for (int i = 0; i < members; ++i) HeardScl(pgs_.back(), i, Lsn::None());
+}
+
+void PageSources::HeardScl(Pg& pg, int member, Lsn scl) const {
+  pg.selector.SetScl(member, assumes_complete_ ? Lsn::Max() : scl);
 }
 
 void PageSources::Connect(Pg& pg) const {
@@ -37,7 +42,7 @@ void PageSources::Begin(Claim claim, const quorum::Manifest& manifest, const Scl
   for (size_t pg = 0; pg < std::min(scls.size(), pgs_.size()); ++pg) {
     INVARIANT(scls[pg].size() <= pgs_[pg].membership.members.size());
     for (size_t i = 0; i < scls[pg].size(); ++i) {
-      if (scls[pg][i].has_value()) pgs_[pg].selector.SetScl(static_cast<int>(i), *scls[pg][i]);
+      if (scls[pg][i].has_value()) HeardScl(pgs_[pg], static_cast<int>(i), *scls[pg][i]);
     }
   }
 }

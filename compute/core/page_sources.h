@@ -36,6 +36,11 @@ class PageSources {
 
   explicit PageSources(uint64_t seed) : prng_(seed) {}
 
+  // For a replica, which hears no SCLs while its read point moves: any member is tried, and refuses
+  // if it is not complete. REQUIRES: before Begin.
+  void AssumeComplete() { assumes_complete_ = true; }
+  // The SCL that came with a page.
+  void HeardScl(Pg& pg, int member, Lsn scl) const;
   // From now on reads make this claim. Forgets older SCLs: they belong to an epoch.
   void Begin(Claim claim, const quorum::Manifest& manifest, const Scls& scls);
   // The volume has more PGs. REQUIRES: Begin before.
@@ -62,6 +67,7 @@ class PageSources {
   void Connect(Pg& pg) const;  // by `up_`
 
   Prng prng_;
+  bool assumes_complete_ = false;
   Claim claim_;
   quorum::Manifest manifest_;  // empty until Begin
   std::vector<Pg> pgs_;

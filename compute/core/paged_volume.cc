@@ -35,13 +35,17 @@ absl::Status NoSpaceForMtr(const Mtr& mtr, std::string_view volume) {
 
 }  // namespace
 
-PagedVolume::PagedVolume(VolumeCoreOptions options, size_t cache_bytes)
+PagedVolume::PagedVolume(VolumeCoreOptions options, size_t cache_bytes, LogFeed* feed)
     : options_(std::move(options)),
+      feed_(feed),
       pages_(options_, cache_bytes),
-      redo_(options_.named.page_size, options_.named.pages_per_pg) {}
+      redo_(options_.named.page_size, options_.named.pages_per_pg) {
+  INVARIANT(options_.is_replica == (feed_ != nullptr));
+}
 
 void PagedVolume::Step(const VolumeInput& in, Instant now, Effects& out) {
   Feed(in, now, out);
+  if (feed_ != nullptr && !closed()) feed_->Step(in, now, pages_, out);
   TryAgain(now, out);
 }
 
@@ -73,13 +77,15 @@ void PagedVolume::TryAgain(Instant now, Effects& out) {
 }
 
 Instant PagedVolume::NextDeadline(Instant now) const {
-  const Instant next = pages_.NextDeadline(now);
+  Instant next = pages_.NextDeadline(now);
+  if (feed_ != nullptr && !closed()) next = std::min(next, feed_->NextDeadline(pages_));
   if (commits_.empty()) return next;
   return std::min(next, commits_.front()->since + options_.commit_timeout);
 }
 
 void PagedVolume::CheckInvariants() const {
   pages_.CheckInvariants();
+  if (feed_ != nullptr) feed_->CheckInvariants();
   for (size_t i = 1; i < commits_.size(); ++i)
     INVARIANT(commits_[i - 1]->since <= commits_[i]->since);
 }
@@ -91,6 +97,7 @@ void PagedVolume::WaitFor(Lsn lsn, Instant now, CommitQueue::Done done, Effects&
         MakeUserError(UserError::kCommitUnknown, absl::StrCat(core().Where(), " is closed"))});
     return;
   }
+  if (feed_ != nullptr) return feed_->WaitFor(lsn, now, std::move(done), core(), out);
   pages_.core().WaitFor(lsn, now, std::move(done), out.volume);
 }
 
@@ -98,6 +105,7 @@ void PagedVolume::Close(Instant now, Effects& out) {
   if (closed()) return;
   CommitsEnded ended;
   pages_.core().TakeAllWaiting(ended.waiters);
+  if (feed_ != nullptr) feed_->TakeAllWaiting(ended.waiters);
   ended.status =
       MakeUserError(UserError::kCommitUnknown,
                     absl::StrCat(core().Where(), " was closed before a quorum confirmed it"));

@@ -30,6 +30,20 @@
 
 namespace hexad::compute {
 
+// What moves a read-only volume along the log, instead of polls: replica::Replica.
+class LogFeed {
+ public:
+  virtual ~LogFeed() = default;
+  // Gets each input after `pages`.
+  virtual void Step(const VolumeInput& in, Instant now, VolumePages& pages, PagedEffects& out) = 0;
+  // These two replace VolumeCore's.
+  virtual void WaitFor(Lsn lsn, Instant now, CommitQueue::Done done, const VolumeCore& core,
+                       PagedEffects& out) = 0;
+  virtual void TakeAllWaiting(std::vector<CommitQueue::Waiter>& all) = 0;
+  virtual Instant NextDeadline(const VolumePages& pages) const = 0;
+  virtual void CheckInvariants() const = 0;
+};
+
 class PagedVolume {
  public:
   using Effects = PagedEffects;
@@ -44,7 +58,8 @@ class PagedVolume {
   // How far beyond its last PG a volume grows at once.
   static constexpr size_t kMaxGrowthPgs = 64;
 
-  PagedVolume(VolumeCoreOptions options, size_t cache_bytes);
+  // REQUIRES: `feed` outlives this object, and is set if and only if options.is_replica.
+  PagedVolume(VolumeCoreOptions options, size_t cache_bytes, LogFeed* feed = nullptr);
 
   void Step(const VolumeInput& in, Instant now, Effects& out);
   // True if the page that this segment gave is believed.
@@ -116,6 +131,7 @@ class PagedVolume {
   void Release(Held& held);
 
   const VolumeCoreOptions options_;
+  LogFeed* const feed_;
   VolumePages pages_;
   RedoGenerator redo_;
   std::deque<std::shared_ptr<Waiting>> commits_;  // as they came

@@ -216,7 +216,26 @@ void VolumeCore::On(const ChangeReplication& change, Instant now, Effects& out) 
 }
 
 void VolumeCore::On(const AskAgain&, Instant now, Effects& out) {
-  if (phase_ == Phase::kReadOnly && opening_ == nullptr) StartOpening(now, out);
+  if (phase_ == Phase::kReadOnly && opening_ == nullptr && !is_replica()) StartOpening(now, out);
+}
+
+void VolumeCore::Adopt(backtrack::OpenedReadOnly snapshot, Instant now, Effects& out) {
+  INVARIANT(is_replica() && phase_ == Phase::kReadOnly && opening_ == nullptr);
+  Got(snapshot, now, out);
+  PinsMoved(now, out);
+  holder_.Renew(now);  // for new PGs and members
+}
+
+void VolumeCore::Replay(const quorum::RecordView& record) {
+  const size_t pg = manifest_.PgIndexOf(record.page);
+  if (pg < read_only_complete_to_.size()) read_only_complete_to_[pg] = record.lsn;
+}
+
+void VolumeCore::Advance(Lsn commit, Instant now, Effects& out) {
+  INVARIANT(is_replica() && commit > vdl_);
+  vdl_ = commit;
+  PinsMoved(now, out);
+  out.emplace_back(Changed{});
 }
 
 const VolumeCore::Gone* VolumeCore::FindGone(Lsn lsn) const {
@@ -263,7 +282,10 @@ void VolumeCore::SendHolds(Instant now, Effects& out) {
 }
 
 void VolumeCore::PinsMoved(Instant now, Effects& out) {
-  if (mode_ == OpenMode::kSnapshot) holder_.SetLowest(pins_.lowest(), now);
+  // A replica also holds its VDL, so that a new view is held before it is taken.
+  Lsn lowest = pins_.lowest();
+  if (is_replica() && (lowest.IsNone() || (vdl_ < lowest && !vdl_.IsNone()))) lowest = vdl_;
+  if (mode_ == OpenMode::kSnapshot) holder_.SetLowest(lowest, now);
   if (writer_ == nullptr || phase_ == Phase::kFenced) return;
   Feed(quorum::ReadPointsMoved{pins_.lowest()}, now, out);
 }

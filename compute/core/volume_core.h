@@ -10,7 +10,8 @@
 //                          +--- Fenced ---> [fenced]
 //
 // Opened as a snapshot it only polls: it stays in [read-only], fences nobody, and asks again how
-// far the volume is when it is told to (AskAgain).
+// far the volume is when it is told to (AskAgain). A replica's core does not poll: its LogFeed
+// (paged_volume.h) moves it.
 //
 //   edge                     made by
 //   opening -> read-only     OpenedReadOnly: three of six promised, no write quorum
@@ -182,6 +183,7 @@ struct VolumeCoreOptions {
   Duration hold_ttl = quorum::kHoldTtl;
   std::string reader_name = {};  // of its holds
   quorum::RoleClaim claim = {};
+  bool is_replica = false;  // REQUIRES: it is opened as a snapshot
 };
 
 class VolumeCore {
@@ -210,7 +212,9 @@ class VolumeCore {
   void FenceAtAGap() { fences_at_a_gap_ = true; }  // gapless.h
 
   // It is durable, and was not left by a backtrack or an opening since.
-  bool IsDurable(Lsn lsn) const { return lsn <= vdl_ && FindGone(lsn) == nullptr; }
+  bool IsDurable(Lsn lsn) const {
+    return lsn <= vdl_ && FindGone(lsn) == nullptr && (!is_replica() || IsOnHistory(lsn));
+  }
   // Calls back when `lsn` is durable (OK), when its fate is known to be another one, or after the
   // commit timeout (COMMIT_UNKNOWN): by CommitsEnded, perhaps at once.
   void WaitFor(Lsn lsn, Instant now, CommitQueue::Done done, Effects& out);
@@ -222,6 +226,13 @@ class VolumeCore {
   // Everyone who waits: the process ends.
   void TakeAllWaiting(std::vector<CommitQueue::Waiter>& all) { commits_.TakeAll(all); }
 
+  // --- for a replica; see VolumePages. REQUIRES: [read-only].
+  void Adopt(backtrack::OpenedReadOnly snapshot, Instant now, Effects& out);
+  void Replay(const quorum::RecordView& record);
+  void Advance(Lsn commit, Instant now, Effects& out);
+
+  bool is_replica() const { return options_.is_replica; }
+  const quorum::Manifest& named() const { return options_.named; }
   Phase phase() const { return phase_; }
   backtrack::OpenMode mode() const { return mode_; }     // of the last opening
   const std::string& reason() const { return reason_; }  // why it is not writing, for people

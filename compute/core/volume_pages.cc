@@ -25,7 +25,9 @@ VolumePages::VolumePages(const VolumeCoreOptions& options, size_t cache_bytes)
       cache_bytes_(cache_bytes),
       core_(options),
       storage_(~options.seed),
-      ahead_(std::min(kReadAheadPages, cache_bytes / named_.page_size / kReadAheadOfCache)) {}
+      ahead_(std::min(kReadAheadPages, cache_bytes / named_.page_size / kReadAheadOfCache)) {
+  if (options.is_replica) storage_.sources().AssumeComplete();
+}
 
 // ---- the core -----------------------------------------------------------------------------------
 
@@ -130,6 +132,35 @@ void VolumePages::CheckInvariants() const {
   }
 }
 
+// ---- a replica ----------------------------------------------------------------------------------
+
+void VolumePages::Adopt(backtrack::OpenedReadOnly snapshot, Instant now, Effects& out) {
+  const size_t first = out.volume.size();
+  core_.Adopt(std::move(snapshot), now, out.volume);
+  Follow(first, now, out);
+}
+
+// A fetch of the page still serves the readers that wait for it, but its result is not cached.
+void VolumePages::Replay(const quorum::RecordView& record) {
+  if (record.kind == quorum::RecordKind::kNop) return;
+  core_.Replay(record);
+  cache_->Replay(record);
+  const bool truncates = record.kind == quorum::RecordKind::kTruncate;
+  auto raced = newest_.lower_bound(record.page);
+  while (raced != newest_.end() && (truncates || raced->first == record.page)) {
+    SOMETIMES(replica_fetch_races_a_record);
+    fetches_.at(raced->second).newest = false;
+    raced = newest_.erase(raced);
+  }
+}
+
+void VolumePages::Advance(Lsn commit, Instant now, Effects& out) {
+  const size_t first = out.volume.size();
+  core_.Advance(commit, now, out.volume);
+  cache_->VdlMoved(commit);
+  Follow(first, now, out);
+}
+
 // ---- read points --------------------------------------------------------------------------------
 
 void VolumePages::Pin(Lsn read_point, Instant now, Effects& out) {
@@ -161,7 +192,7 @@ absl::Status VolumePages::CheckReadPoint(Lsn read_point) const {
 }
 
 bool VolumePages::WantsRefresh(Instant now) const {
-  return !closed_ && core_.mode() == backtrack::OpenMode::kSnapshot &&
+  return !closed_ && !core_.is_replica() && core_.mode() == backtrack::OpenMode::kSnapshot &&
          core_.phase() == VolumeCore::Phase::kReadOnly &&
          now - core_.snapshot_at() >= kSnapshotFresh;
 }
@@ -205,7 +236,7 @@ void VolumePages::ReadDigest(PageNo page, Lsn read_point, Instant now, ReadDone 
 
 void VolumePages::Serve(Reader reader, Instant now, Effects& out) {
   std::optional<absl::StatusOr<PageSnapshot>> served;
-  if (!reader.digest_only) {
+  if (!reader.past_cache) {
     served = TryRead(reader.page, reader.read_point, now, out);
   } else if (absl::Status status = CheckRead(reader.page, reader.read_point); !status.ok()) {
     served = std::move(status);
@@ -222,7 +253,7 @@ void VolumePages::Serve(Reader reader, Instant now, Effects& out) {
     out.told.push_back([done = std::move(reader.done), late] { done(late); });
     return;
   }
-  if (const auto fetch = newest_.find(reader.page); fetch != newest_.end() && !reader.digest_only) {
+  if (const auto fetch = newest_.find(reader.page); fetch != newest_.end() && !reader.past_cache) {
     storage_.Await(fetch->second, now);
     fetches_.at(fetch->second).readers.push_back(std::move(reader));
     return;
@@ -344,6 +375,11 @@ void VolumePages::Fetched(uint64_t read, const absl::StatusOr<quorum::PageRead>&
   } else {
     const PageSnapshot snapshot{std::string(page->page.view()), page->page_lsn, page->pages_seen};
     for (Reader& reader : fetch.readers) {
+      if (snapshot.page_lsn > reader.read_point) {  // the fetch was for the cache (Replay)
+        reader.past_cache = true;
+        Serve(std::move(reader), now, out);
+        continue;
+      }
       out.told.push_back([done = std::move(reader.done), snapshot] { done(snapshot); });
     }
   }
@@ -376,7 +412,9 @@ void VolumePages::Failed(Reader reader, const absl::Status& why, Instant now, Ef
   const bool snapshot = core_.mode() == backtrack::OpenMode::kSnapshot;
   if (IsFenced(why) && snapshot && now < reader.deadline) {
     reads_.push_back(std::move(reader));
-    if (WantsRefresh(now)) {
+    if (core_.is_replica()) {
+      stale_epoch_ = true;
+    } else if (WantsRefresh(now)) {
       Step(AskAgain{}, now, out);
     } else {
       changed_ = true;

@@ -86,6 +86,16 @@ class VolumePages {
   // Told once, when something has changed that somebody may have waited for.
   void OnChange(std::function<void()> done) { watchers_.push_back(std::move(done)); }
 
+  // --- for a replica's LogFeed
+  // Reads continue under this snapshot. The cache stays if its read point is the VDL.
+  void Adopt(backtrack::OpenedReadOnly snapshot, Instant now, Effects& out);
+  // The next record above the VDL. REQUIRES: Advance follows, before any other call.
+  void Replay(const quorum::RecordView& record);
+  void Advance(Lsn commit, Instant now, Effects& out);
+  // The segments have refused a read for its epoch. It waits for the next snapshot.
+  bool has_stale_epoch() const { return stale_epoch_; }
+  bool TakeStaleEpoch() { return std::exchange(stale_epoch_, false); }
+
   // --- for who admits MTRs
   // nullptr: it is being read, or nothing can be read for a moment. REQUIRES: the page's PG exists.
   const KeptPage* FindOrFetch(PageNo page, Instant now, Effects& out, bool ahead = false);
@@ -116,6 +126,7 @@ class VolumePages {
     Instant deadline;
     ReadDone done;
     bool digest_only = false;
+    bool past_cache = digest_only;  // the newest version is of no use
   };
   // A read from storage.
   struct Fetching {
@@ -159,6 +170,7 @@ class VolumePages {
   std::vector<std::function<void()>> watchers_;
   std::vector<Lost> lost_;
   bool fetched_ = false;
+  bool stale_epoch_ = false;
   uint64_t cache_hits_ = 0;
   uint64_t cache_misses_ = 0;
   uint64_t pages_seen_ = 0;

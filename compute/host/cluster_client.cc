@@ -271,6 +271,22 @@ absl::Status ClusterClient::Drop(const std::string& name, bool force) {
   return DropVolume(calls_, entry->timeline, {name, entry->first_pg.pg}, force);
 }
 
+// One node's word is enough, so at first a hung one is not waited for long.
+absl::Status ClusterClient::CheckLevelForReplicas() {
+  constexpr uint32_t kReadLogLevel = 2;
+  bool answered = false;
+  for (const Duration patience : {Duration::Millis(500), Duration::Seconds(5)}) {
+    for (const v1::NodeDescription& node : DescribeNodes(/*with_segments=*/false, patience)) {
+      if (node.level() >= kReadLogLevel) return absl::OkStatus();
+      answered = true;
+    }
+  }
+  if (!answered) return absl::UnavailableError("no storage node responds");
+  return absl::FailedPreconditionError(
+      "a replica needs cluster level 2: at level 1 the nodes do not serve their log. Raise the "
+      "level with hexad upgrade --finish; you cannot go back to the previous release then");
+}
+
 absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& name,
                                                             const OpenOptions& options) {
   if (options.writer.lal == 0 || options.writer.lal > quorum::kMaxLal) {
@@ -283,8 +299,12 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
         "a lease of ", options.lease.length.millis(), " ms: it must be a multiple of ",
         quorum::kLeaseUnit.millis(), " ms, up to ", quorum::kMaxLeaseLength.millis(), " ms"));
   }
+  if (options.follow && !options.read_only) {
+    return absl::InvalidArgumentError("OpenOptions::follow needs read_only: replicas do not write");
+  }
   absl::Status may = options.read_only ? nodes_->Require(Role::kReader, "reading a volume")
                                        : nodes_->Require(Role::kWriter, "writing to a volume");
+  if (may.ok() && options.follow) may = CheckLevelForReplicas();
   if (!may.ok()) return may;
   auto entry = Find(name);
   if (!entry.ok()) return entry.status();

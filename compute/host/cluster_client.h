@@ -40,6 +40,8 @@ class ClusterClient final : public Cluster {
               const std::vector<quorum::Membership>& pgs);
   // What the cluster's nodes say of themselves within `patience`.
   std::vector<v1::NodeDescription> DescribeNodes(bool with_segments, Duration patience);
+  // FAILED_PRECONDITION unless the nodes serve ReadLog.
+  absl::Status CheckLevelForReplicas();
   // What a placement of `copies` segments needs to know (placement.h).
   absl::StatusOr<ClusterView> ViewForPlacing(size_t copies);
 

@@ -30,7 +30,14 @@ VolumeCoreOptions CoreOptions(const VolumeEntry& entry, const OpenOptions& optio
   core.seed = RandomNumber();
   core.lease_length = options.lease.length;
   if (options.read_only) core.reader_name = ReaderName(options.reader_name);
+  core.is_replica = options.follow;
   return core;
+}
+
+std::unique_ptr<replica::Replica> ReplicaFor(const OpenOptions& options) {
+  if (!options.follow) return nullptr;
+  return std::make_unique<replica::Replica>(replica::ReplicaOptions{
+      .zone = options.zone, .wait_timeout = options.commit_timeout, .seed = RandomNumber()});
 }
 
 }  // namespace
@@ -44,7 +51,8 @@ VolumeHost::VolumeHost(std::shared_ptr<const ClusterNodes> nodes, VolumeEntry en
       lease_(options_.read_only || options_.lease.length == Duration()
                  ? nullptr
                  : std::make_shared<LeaseHost>(nodes_, entry_.name, options_.lease, links_)),
-      volume_(CoreOptions(entry_, options_), options_.cache_bytes) {}
+      replica_(ReplicaFor(options_)),
+      volume_(CoreOptions(entry_, options_), options_.cache_bytes, replica_.get()) {}
 
 VolumeHost::~VolumeHost() = default;
 

@@ -21,6 +21,7 @@
 #include "compute/host/lease_host.h"
 #include "compute/io/cluster_nodes.h"
 #include "compute/io/storage_links.h"
+#include "compute/replica/core/replica.h"
 
 namespace hexad::compute {
 
@@ -67,6 +68,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   CallbackLane callbacks_;
 
   mutable absl::Mutex mutex_;
+  const std::unique_ptr<replica::Replica> replica_ ABSL_PT_GUARDED_BY(mutex_);  // may be null
   PagedVolume volume_ ABSL_GUARDED_BY(mutex_);
   std::optional<absl::Status> open_status_ ABSL_GUARDED_BY(mutex_);  // once the event is set
   struct BacktrackWait {

@@ -38,6 +38,9 @@ VolumeStatus VolumeHost::Status() const {
   status.reason = core.reason();
   status.pages_seen = volume_.pages_seen();
   status.pgs = core.Describe();
+  if (replica_ != nullptr) {
+    status.following = {replica_->Lag(now), replica_->applied_commits(), replica_->jumps()};
+  }
   const auto misrouted = links_->Misrouted();
   for (quorum::PgDescription& pg : status.pgs) {
     for (auto& member : pg.members) {

@@ -83,6 +83,7 @@ endforeach()
 # The archives of ring 0, whose undefined symbols are read.
 set(ring0_archives)
 foreach(core hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_repair_core hexad_files_core
+             hexad_replica_core
              hexad_failover_core hexad_values_core hexad_follow_core hexad_mirror_core hexad_backup_core hexad_endpoint_core)
   get_target_property(kind ${core} TYPE)
   if(kind STREQUAL "STATIC_LIBRARY")

@@ -29,6 +29,8 @@ const char* Describe(JumpCause cause) {
       return "the volume is a mirror that has copied an image";
     case JumpCause::kLargeCommit:
       return "a commit is too large to follow";
+    case JumpCause::kBacklog:
+      return "the consumer is too far behind";
   }
   return "?";
 }

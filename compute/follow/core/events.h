@@ -32,6 +32,7 @@ enum class JumpCause : uint8_t {
   kOtherHistory,  // its position is of another timeline, or of another copy of the cluster
   kResync,        // the volume is a mirror, and has skipped commits itself
   kLargeCommit,   // the next commit exceeds FollowerOptions::max_commit_bytes
+  kBacklog,       // the consumer has asked for it (Follower::SkipBacklog)
 };
 const char* Describe(JumpCause cause);  // a clause, for messages
 

@@ -19,6 +19,7 @@ constexpr Duration kLocateTimeout = Duration::Seconds(2);
 // Each pass looks at every PG, so with many PGs one pass serves many answers.
 constexpr Duration kReadPausePerEightPgs = Duration::Micros(100);
 constexpr Duration kHoleGrace = Duration::Millis(500);  // a member may be just behind the quorum
+constexpr Duration kReplicaHoleGrace = Duration::Millis(50);
 // Surveys that bring nothing new back off, for example after an interrupted recovery.
 constexpr Duration kShortestSurveyPause = Duration::Millis(50);
 constexpr Duration kLongestSurveyPause = Duration::Seconds(2);
@@ -30,8 +31,10 @@ Follower::Follower(quorum::Manifest named, const FollowerOptions& options, uint6
       options_(options),
       prng_(seed),
       position_(options.from),
+      position_checked_(options.head_only),
       survey_pause_(kShortestSurveyPause),
-      fetcher_({named_.timeline, options.pace, options.keep_log, seed, options.request_bytes}) {
+      fetcher_({named_.timeline, options.pace, options.keep_log, seed, options.request_bytes,
+                options.zone, /*always_waiting=*/options.head_only}) {
   if (position_.has_value() && position_->timeline != named_.timeline) {
     position_.reset();
     start_cause_ = JumpCause::kOtherHistory;
@@ -52,6 +55,12 @@ Event Follower::TakeEvent(Instant now, Effects& out) {
   if (const auto* commits = std::get_if<Commits>(&event)) event_bytes_ -= commits->bytes;
   if (phase_ == Phase::kReading) Read(now, out);
   return event;
+}
+
+void Follower::SkipBacklog(Instant now, Effects& out) {
+  INVARIANT(options_.head_only);
+  suspicion_ = Suspicion::kBacklog;
+  if (is_reading()) Survey(now, out);
 }
 
 // --- inputs --------------------------------------------------------------------------------------
@@ -154,6 +163,7 @@ void Follower::Surveyed(backtrack::OpenedReadOnly snapshot, Instant now, Effects
     return JumpToNewest(JumpCause::kLogGone, now, out);
   }
   if (suspicion == Suspicion::kLargeCommit) return JumpToNewest(JumpCause::kLargeCommit, now, out);
+  if (suspicion == Suspicion::kBacklog) return JumpToNewest(JumpCause::kBacklog, now, out);
   Route(now, out);
 }
 
@@ -171,6 +181,15 @@ void Follower::Route(Instant now, Effects& out) {
     phase_ = Phase::kSurveying;
     if (snapshot_->read_point > position_->lsn) JumpToNewest(JumpCause::kResync, now, out);
     return;
+  }
+  if (options_.head_only) {
+    const History head{&*snapshot_};
+    if (position_->lsn > head.end() || ContinuationOn(head, *position_) != position_) {
+      return JumpToNewest(JumpCause::kBacktrack, now, out);
+    }
+    untaken_ = snapshot_;
+    untaken_->read_point = position_->lsn;
+    return StartReading(head, now);
   }
   const History history = NextHistory(*snapshot_, *position_);
   const std::optional<LogPosition> next = ContinuationOn(history, *position_);
@@ -196,7 +215,9 @@ void Follower::Locate(const History& history, const LogPosition& position,
   phase_ = Phase::kLocating;
   merger_.reset();
   locating_.emplace(Locating{history.LookUp(position.lsn), position, jump, now + kLocateTimeout});
-  if (position.lsn.IsNone()) return Located(quorum::CommitPoint(), now, out);
+  if (position.lsn.IsNone() || options_.head_only) {
+    return Located(quorum::CommitPoint{position.lsn, CommitTime()}, now, out);
+  }
   for (const auto& [node, disk] : connected_) locating_->lookup.Ask(node, out);
 }
 
@@ -246,10 +267,18 @@ void Follower::Hear(const quorum::LogPart& part, Instant now) {
   heard_at_ = now;
 }
 
-// Of a mirror, only a survey tells which commits are complete states.
+// Of a mirror, only a survey tells which commits are complete states. During a volume recovery, reads
+// may claim another epoch than the history's, which is valid only up to the snapshot's read point.
 Lsn Follower::limit() const {
-  return snapshot_->manifest.replication.is_primary() ? vdl_
-                                                      : std::min(vdl_, snapshot_->read_point);
+  const bool is_settled =
+      !snapshot_->sealed && snapshot_->epoch == snapshot_->histories.front().path.epoch();
+  const bool is_open_ended =
+      snapshot_->manifest.replication.is_primary() && (is_settled || !options_.head_only);
+  return is_open_ended ? vdl_ : std::min(vdl_, snapshot_->read_point);
+}
+
+Instant Follower::SearchAt() const {
+  return progress_at_ + (options_.head_only ? kReplicaHoleGrace : kHoleGrace);
 }
 
 // None() if no record is missing, or the consumer has enough to do.
@@ -310,7 +339,7 @@ void Follower::Deliver(Instant now) {
 bool Follower::LookForHole(Instant now) {
   if (!fetcher_.is_searching()) {
     if (fetcher_.IsFetching(MissingBelow())) progress_at_ = now;
-    if (now < progress_at_ + kHoleGrace) return true;
+    if (now < SearchAt()) return true;
     SOMETIMES(follower_searches_a_hole);
   }
   const LogFetcher::Search search = fetcher_.SearchAfter(merger_->merged_to(), MissingBelow());
@@ -329,7 +358,7 @@ Instant Follower::NextDeadline() const {
   Instant next = fetcher_.NextDeadline();
   if (wants_survey_) next = std::min(next, next_survey_);
   if (!fetcher_.is_searching() && !MissingBelow().IsNone()) {
-    next = std::min(next, progress_at_ + kHoleGrace);
+    next = std::min(next, SearchAt());
   }
   return next;
 }

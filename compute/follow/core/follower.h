@@ -19,6 +19,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -39,6 +40,11 @@ struct FollowerOptions {
   size_t buffer_bytes = size_t{16} << 20;  // log that is not taken yet; one commit may exceed it
   size_t max_commit_bytes = size_t{72} << 20;
   size_t request_bytes = quorum::kMaxLogPartBytes;  // REQUIRES: no boxcar is larger
+  // For a replica, which needs only the newest state, and reads pages there. It skips the log that a
+  // backtrack has undone, and jumps to the newest state if its position was undone. Positions are not
+  // looked up: `from` is trusted, and that of a jump has no time. See Follower::TakeSnapshot.
+  bool head_only = false;
+  AzId zone = {};  // prefer its members; empty: none
 };
 
 struct FollowerTick {};  // REQUIRES: the first input
@@ -66,6 +72,19 @@ class Follower {
   size_t buffered_bytes() const;
   // What it waits for, for people; empty while it reads.
   std::string Describe() const;
+
+  // --- with FollowerOptions::head_only
+  // Once after each survey; its read point is the position at that time. Pages can be read under its
+  // epoch there, and at all commits that are delivered before the next snapshot.
+  std::optional<backtrack::OpenedReadOnly> TakeSnapshot() {
+    return std::exchange(untaken_, std::nullopt);
+  }
+  // The segments refuse the snapshot's epoch. It takes effect with the next step.
+  void RequestSurvey() { wants_survey_ = true; }
+  // Jumps to the newest state, after the next survey.
+  void SkipBacklog(Instant now, Effects& out);
+  bool is_reading() const { return phase_ == Phase::kReading; }
+  Lsn vdl() const { return vdl_; }  // the highest that was reported. REQUIRES: is_reading().
 
  private:
   enum class Phase : uint8_t { kSurveying, kLocating, kReading };
@@ -97,6 +116,7 @@ class Follower {
   bool LookForHole(Instant now);
   Lsn limit() const;
   Lsn MissingBelow() const;
+  Instant SearchAt() const;
 
   const quorum::Manifest named_;
   const FollowerOptions options_;
@@ -108,11 +128,12 @@ class Follower {
   bool position_checked_ = false;
   JumpCause start_cause_ = JumpCause::kStart;  // of the jump that a missing position needs
   // What the next survey must confirm.
-  enum class Suspicion : uint8_t { kNone, kPositionUnknown, kLogGone, kLargeCommit };
+  enum class Suspicion : uint8_t { kNone, kPositionUnknown, kLogGone, kLargeCommit, kBacklog };
   Suspicion suspicion_ = Suspicion::kNone;
 
   std::unique_ptr<backtrack::Opening> survey_;
   std::optional<backtrack::OpenedReadOnly> snapshot_;
+  std::optional<backtrack::OpenedReadOnly> untaken_;
   bool wants_survey_ = false;
   Instant next_survey_;  // not before
   Duration survey_pause_;

@@ -21,6 +21,7 @@ uint32_t SmallRequestBytes(size_t large, size_t pgs) {
 constexpr Duration kWaitTimeout = Duration::Seconds(3);
 constexpr Duration kFetchTimeout = Duration::Seconds(10);
 constexpr Duration kPauseAfterNothing = Duration::Millis(20);
+constexpr Duration kReturnToZoneEvery = Duration::Seconds(10);
 
 }  // namespace
 
@@ -44,6 +45,7 @@ void LogFetcher::Start(const quorum::Manifest& manifest, const Range& range) {
   for (Pg& pg : pgs_) {
     pg.after = range.after;
     pg.source = static_cast<int>(Mix64(options_.seed + ++last_round_) % pg.members.size());
+    if (!UpInZone(pg).empty()) RotateAmong(pg, UpInZone(pg));
   }
   searching_ = false;
   renew_at_ = Instant();
@@ -100,18 +102,24 @@ std::vector<quorum::Boxcar> LogFetcher::TakePart(Pg& pg, const quorum::LogPart& 
     pg.after = std::max(pg.after, boxcar->header.last_lsn);
     boxcars.push_back(*std::move(boxcar));
   }
+  const Instant asked_at = pg.request->asked_at;
   const quorum::ReadLog sent = std::exchange(pg.request, std::nullopt)->sent;
   pg.failures = 0;
   pg.next = part.more ? std::optional(part.news->next) : std::nullopt;
   if (part.more) return boxcars;
+  const quorum::MemberSet near = UpInZone(pg);
   if (searching_) {
     pg.drained = sent.up_to == range_.up_to;
     if (pg.drained) pg.answered.Add(pg.source);
   } else if (boxcars.empty() && part.news->vdl_heard <= sent.vdl) {
     Rotate(pg);  // it may be cut off from the writer
-    pg.not_before = std::max(pg.not_before, now + kPauseAfterNothing);
+    const Instant pause_from = options_.always_waiting ? asked_at : now;
+    pg.not_before = std::max(pg.not_before, pause_from + kPauseAfterNothing);
   } else if (part.news->vdl_heard < sent.vdl) {
-    Rotate(pg);  // it is slower than another member
+    RotateAmong(pg, near.Has(pg.source) ? near : pgs_.Up(pg));  // it is slower than another member
+  } else if (!near.empty() && !near.Has(pg.source) && now >= pg.return_at) {
+    RotateAmong(pg, near);
+    pg.return_at = now + kReturnToZoneEvery;
   }
   return boxcars;
 }
@@ -127,14 +135,26 @@ void LogFetcher::Fail(Pg& pg, Instant now) {
 
 // To the next member that is up, and in a search not tried yet, if there is one.
 void LogFetcher::Rotate(Pg& pg) {
-  const int count = static_cast<int>(pg.members.size());
   const quorum::MemberSet untried = pgs_.Up(pg) - pg.tried;
-  const quorum::MemberSet candidates = untried.empty() ? pgs_.Up(pg) : untried;
+  RotateAmong(pg, untried.empty() ? pgs_.Up(pg) : untried);
+}
+
+void LogFetcher::RotateAmong(Pg& pg, quorum::MemberSet candidates) {
+  const int count = static_cast<int>(pg.members.size());
   for (int i = 0; i < count; ++i) {
     pg.source = (pg.source + 1) % count;
     if (candidates.Has(pg.source)) break;
   }
   pg.next.reset();
+}
+
+quorum::MemberSet LogFetcher::UpInZone(const Pg& pg) const {
+  quorum::MemberSet near;
+  for (int i = 0; i < static_cast<int>(pg.members.size()); ++i) {
+    const AzId& zone = pg.membership.members[static_cast<size_t>(i)].az;
+    if (zone == options_.zone && pgs_.IsUp(pg, i)) near.Add(i);
+  }
+  return near;
 }
 
 // --- requests ------------------------------------------------------------------------------------
@@ -205,7 +225,8 @@ void LogFetcher::Send(Pg& pg, quorum::ReadLog request, Instant now, Sends& out) 
   request.to = EnvelopeOf(pg);
   request.round = ++last_round_;
   request.after = pg.after;
-  pg.request = Request{request.round, now + (request.wait ? kWaitTimeout : kFetchTimeout), request};
+  const Instant timeout = now + (request.wait ? kWaitTimeout : kFetchTimeout);
+  pg.request = Request{request.round, timeout, request, now};
   out.push_back({pg.membership.members[static_cast<size_t>(pg.source)].node, request});
 }
 

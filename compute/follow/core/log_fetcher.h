@@ -31,6 +31,8 @@ class LogFetcher {
     bool keep_log = false;
     uint64_t seed = 0;
     size_t request_bytes = quorum::kMaxLogPartBytes;  // of a large request
+    AzId zone = {};                                   // whose members are preferred; empty: none
+    bool always_waiting = false;  // no pause after a request that has waited in vain
   };
   // What is read: the log above `after` of the history whose newest epoch is `epoch`.
   struct Range {
@@ -84,6 +86,7 @@ class LogFetcher {
     uint64_t round = 0;
     Instant timeout;
     quorum::ReadLog sent;
+    Instant asked_at;
   };
   struct Pg : backtrack::AskedPg<backtrack::AskedMember> {
     int source = 0;           // the member that is asked
@@ -91,6 +94,7 @@ class LogFetcher {
     std::optional<Lsn> next;  // it has more, from this LSN on
     std::optional<Request> request;
     Instant not_before;
+    Instant return_at;    // to the preferred zone, not before
     size_t failures = 0;  // in a row
     // Of a search:
     bool drained = false;  // the source has given all that it has, or has failed
@@ -104,6 +108,8 @@ class LogFetcher {
   std::vector<quorum::Boxcar> TakePart(Pg& pg, const quorum::LogPart& part, Instant now);
   void Fail(Pg& pg, Instant now);
   void Rotate(Pg& pg);
+  void RotateAmong(Pg& pg, quorum::MemberSet candidates);
+  quorum::MemberSet UpInZone(const Pg& pg) const;
   void AskCaughtUp(Pg& pg, const Demand& demand, Instant now, Sends& out);
   void AskBehind(const Demand& demand, Instant now, Sends& out);
   void Send(Pg& pg, quorum::ReadLog request, Instant now, Sends& out);

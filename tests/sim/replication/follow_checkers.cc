@@ -87,6 +87,7 @@ void JumpsChecker::OnJump(const follow::Jump& jump, const Consumer& consumer) {
       return OnGap(from.read_to, jump.to.read_to);
     case JumpCause::kResync:
       return expect(consumer.follows_a_mirror);
+    case JumpCause::kBacklog:
     case JumpCause::kLargeCommit:
       return expect(std::ranges::any_of(model_.CommitsOf(from.timeline), [&](const auto& entry) {
         return entry.first > from.read_to &&
