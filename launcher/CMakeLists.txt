@@ -1,7 +1,7 @@
 # Runs a cluster on this machine: for the command line, and for tests/cluster.
 file(GLOB launcher_sources CONFIGURE_DEPENDS *.cc machine/*.cc)
 hexad_library(hexad_launcher SOURCES ${launcher_sources}
-              LINK hexad_control hexad_process hexad_topology hexad_faults nlohmann_json::nlohmann_json
+              LINK hexad_control hexad_process hexad_topology hexad_faults hexad_endpoint nlohmann_json::nlohmann_json
               OWN_NAMES Absolute kServeTimeout)
 target_compile_definitions(hexad_launcher PUBLIC HEXAD_VERSION="${PROJECT_VERSION}")
 if(CMAKE_CXX_COMPILER_ID MATCHES Clang) # from version 18, it mangles absl::Cord(std::string&&) unlike Debian's library
@@ -17,7 +17,7 @@ file(GLOB recovery_sources CONFIGURE_DEPENDS recovery/*.cc)
 hexad_library(hexad_launcher_recovery SOURCES ${recovery_sources} LINK hexad_launcher_repair hexad_recovery)
 
 # Database servers on the files of volumes: their recipes and supervisors.
-file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc servers/*.cc servers/hosts/*.cc)
+file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc servers/*.cc servers/endpoint/*.cc servers/hosts/*.cc)
 hexad_library(hexad_engines SOURCES ${engine_sources} LINK hexad_launcher hexad_metrics hexad_process_tls OpenSSL::Crypto)
 
 # Backups and mirrors: how commands register them, and the process that runs them.

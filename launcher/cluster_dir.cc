@@ -343,6 +343,7 @@ absl::Status ClusterDir::Wipe() {
                    "nothing was deleted", absl::StrCat("kill ", pid)});
   }
   ReleasePortBlock(record_.port_block, folder_);
+  for (const int block : ExtraPortBlocks(folder_)) ReleasePortBlock(block, folder_);
   std::error_code error;
   // One by one, and only if nothing is in it: what is mounted there is nobody's to delete.
   for (fs::directory_iterator mounts(folder_ + "/mounts", error), end; !error && mounts != end;
@@ -352,9 +353,9 @@ absl::Status ClusterDir::Wipe() {
   }
   fs::remove(folder_ + "/mounts", error);
   // Ours only, so that a file that somebody put beside them survives. cluster.json goes last.
-  for (const char* part :
-       {"pids", "data", "logs", kFloorFolder, kFaultsFolder, kTemporaryFolder, "faults.jsonl",
-        "recovery", "secrets", "servers", "jobs", "topology.toml", "lock", "cluster.json"}) {
+  for (const char* part : {"pids", "data", "logs", kFloorFolder, kFaultsFolder, kTemporaryFolder,
+                           "faults.jsonl", "recovery", "secrets", "servers", "jobs", "port-blocks",
+                           "topology.toml", "lock", "cluster.json"}) {
     RemoveAllButMountPoints(fs::path(folder_) / part, error);
     if (error) {
       return Failed(absl::StatusCode::kInternal,

@@ -73,7 +73,7 @@ ProcessNames Launcher::InState(ProcessState state) const {
   if (state != ProcessState::kDown) {
     for (const Mount& mount : MountsOf(dir())) names.push_back(mount.name);
     for (const std::string& name : SupervisorNames(dir())) names.push_back(name);
-    names.emplace_back(kRunner);
+    names.insert(names.end(), {kRunner, kEndpoint});
   }
   std::erase_if(names, [&](const std::string& name) { return StateOf(name) != state; });
   return names;
@@ -140,8 +140,8 @@ absl::Status Launcher::StartEach(const ProcessNames& names) {
   ProcessNames nodes;
   ProcessNames others;
   for (const std::string& name : names) {
-    if (name == kRunner) {
-      absl::Status runs = StartRunner(*this);
+    if (name == kRunner || name == kEndpoint) {
+      absl::Status runs = name == kRunner ? StartRunner(*this) : StartEndpoint(*this);
       runs.ok() ? started_.push_back(name) : Add(std::move(runs));
     } else if (record().FindNode(name) == nullptr) {
       others.push_back(name);

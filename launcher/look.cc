@@ -73,9 +73,10 @@ control::ClusterPicture Look(const LocalCluster& local, const LookOptions& optio
   picture.faults = FaultsOf(local.dir());
   picture.test_cluster = record.faults;
   for (control::NodePicture& node : picture.nodes) node.metrics = record.FindNode(node.id)->metrics;
+  bool endpoint_is_silent = false;
   for (control::VolumePicture& volume : picture.volumes) {
     AddLocalWriter(record, mounts, volume);
-    AddServerStatus(local.dir(), volume);
+    AddServerStatus(local.dir(), volume, endpoint_is_silent);
   }
   AddPids(std::move(pids), picture);
   AddRunner(local.dir(), picture.jobs);

@@ -125,6 +125,15 @@ bool HasServer(const ClusterDir& dir, const std::string& volume) {
   return std::ranges::count(ServerNames(dir), volume) > 0;
 }
 
+std::string PauseMarker(const ClusterDir& dir, const std::string& volume) {
+  return dir.server_folder(volume) + "/paused";
+}
+
+bool IsPaused(const ClusterDir& dir, const std::string& volume) {
+  std::error_code absent;
+  return std::filesystem::exists(PauseMarker(dir, volume), absent);
+}
+
 // Losing this file costs one restart at most.
 ServerRun LoadServerRun(const ClusterDir& dir, const std::string& volume) {
   const auto decode = [](const nlohmann::json& from) {

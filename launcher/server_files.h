@@ -28,6 +28,10 @@ absl::StatusOr<SavedServer> LoadServer(const ClusterDir& dir, const std::string&
 absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server);
 bool HasServer(const ClusterDir& dir, const std::string& volume);
 
+// The endpoint has stopped the server and its supervisors for lack of clients, or is doing so.
+bool IsPaused(const ClusterDir& dir, const std::string& volume);
+std::string PauseMarker(const ClusterDir& dir, const std::string& volume);
+
 // The latest start, so that another supervisor can adopt the server.
 struct ServerRun {
   std::string candidate = kCompute;  // the compute whose zone and links it shares

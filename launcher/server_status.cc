@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "compute/endpoint/link.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 
@@ -73,17 +75,43 @@ void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,
   }
 }
 
+void AddEndpointStatus(const ClusterDir& dir, const SavedServer& server, bool& is_silent,
+                       control::ServerStatus& status) {
+  const control::EndpointSpec& spec = server.spec.endpoint;
+  if (!spec.exists() || server.spec.stopped) return;
+  status.endpoint = {.pool = spec.pool, .pause_after_ms = spec.pause_after_ms};
+  const ProcessState process = dir.StateOf(kEndpoint);
+  const auto report = process == ProcessState::kUp && !is_silent
+                          ? endpoint::QueryEndpoint(dir.folder(), server.volume)
+                          : std::nullopt;
+  is_silent = !report;
+  if (!report) {
+    status.problems.push_back(
+        {absl::StrCat(ServerTitle(server), " cannot be reached at ", server.address()),
+         process == ProcessState::kDown ? "the endpoint is down" : "the endpoint does not respond",
+         Command({"restart", kEndpoint})});
+    return;
+  }
+  status.endpoint->clients = report->clients;
+  status.endpoint->waiting = report->waiting;
+  status.endpoint->metrics = report->metrics;
+  const auto& [what, why, next] = report->problem;
+  if (!what.empty()) status.problems.push_back({what, why, next});
+}
+
 }  // namespace
 
 bool RunsUnderLease(pid_t mount) { return std::ranges::count(ArgumentsOf(mount), "--lease") > 0; }
 
-void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume) {
+void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
+                     bool& endpoint_is_silent) {
   control::ServerStatus& status = volume.server_status;
   const auto server = LoadServer(dir, volume.name);
   if (!server.ok()) {
     if (!absl::IsNotFound(server.status())) status.problems.push_back(StoryOf(server.status()));
     return;
   }
+  const bool was_paused = IsPaused(dir, volume.name);
   const Mount mount = DescribeMount(dir, volume.name);
   if (server->spec.port != 0 && (mount.folder.empty() || !mount.serves.empty())) {
     volume.server = server->spec.engine;
@@ -96,6 +124,13 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume) {
     (status.stopped ? status.problems : status.notes).push_back(error);
   }
   const std::vector<SupervisorReport> reports = LoadReports(dir, volume.name);
+  AddEndpointStatus(dir, *server, endpoint_is_silent, status);
+  // Asked twice, because it may have paused or woken since.
+  if (status.endpoint && (was_paused || IsPaused(dir, volume.name))) {
+    if (!mount.serves.empty()) status.pid = mount.process.pid;
+    status.state = mount.serves.empty() && reports.empty() ? "paused" : "stopping";
+    return;
+  }
   ServerPhase phase = ServerPhase::kIdle;
   Story failure;
   for (const SupervisorReport& report : reports) {

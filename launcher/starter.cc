@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "compute/endpoint/link.h"
 #include "launcher/faults.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/machine/wait.h"
@@ -197,6 +198,40 @@ absl::Status StartRunner(const LocalCluster& local) {
   };
   return WaitUntil({"the runner to start", Millis(20'000), logs, local.options().interrupted},
                    has_started);
+}
+
+absl::StatusOr<ProcessIdentity> SpawnEndpoint(const LocalCluster& local) {
+  const ClusterDir& dir = local.dir();
+  return SpawnTogether({{.argv = {local.options().bin_dir + "/hexad", "serve", "--endpoint",
+                                  "--dir", dir.folder()},
+                         .log_file = dir.log_file(kEndpoint),
+                         .directory = "/"}})
+      .front();
+}
+
+absl::Status StartEndpoint(const LocalCluster& local, const std::string& volume) {
+  const ClusterDir& dir = local.dir();
+  const auto responds = [&] { return endpoint::QueryEndpoint(dir.folder(), volume).has_value(); };
+  const auto known = dir.Remembered(kEndpoint);
+  const std::string marker = RestartMarker(dir, kEndpoint);
+  if (!std::filesystem::exists(marker)) {
+    if (absl::Status written = WriteFileAtomically(marker, ""); !written.ok()) return written;
+  }
+  if (known && Signal(*known, SIGCONT).ok() && responds()) return absl::OkStatus();
+  const auto spawned = SpawnEndpoint(local);
+  if (!spawned.ok()) return spawned.status();
+  const std::string logs = Command({"logs", kEndpointAlias});
+  const auto has_started = [&]() -> absl::StatusOr<bool> {
+    const bool has_exited = StateOf(*spawned) == ProcessState::kDown;
+    if (responds()) return true;
+    if (!has_exited) return false;
+    return Failed(absl::StatusCode::kAborted,
+                  {"the endpoint exited during startup", local.LastLogLines(kEndpoint, 3), logs});
+  };
+  absl::Status started = WaitUntil(
+      {"the endpoint to start", Millis(30'000), logs, local.options().interrupted}, has_started);
+  if (started.ok() && volume.empty()) local.options().say(absl::StrCat(kEndpoint, " started"));
+  return started;
 }
 
 }  // namespace hexad::launcher

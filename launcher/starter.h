@@ -33,4 +33,10 @@ class Starter {
 absl::Status StartRunner(const LocalCluster& local);
 absl::Status MakeRunnerFolder(const ClusterDir& dir);
 
+// Starts or resumes the endpoint process, unless it runs, and waits until it has read this volume's
+// spec. After a crash, supervisors start it again, until DisableRestart.
+absl::Status StartEndpoint(const LocalCluster& local, const std::string& volume = "");
+// Does not wait. A second one exits by itself.
+absl::StatusOr<ProcessIdentity> SpawnEndpoint(const LocalCluster& local);
+
 }  // namespace hexad::launcher

@@ -10,6 +10,7 @@
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
 #include "launcher/server_files.h"
 
@@ -27,6 +28,8 @@ struct Door {
 // With the addresses of the database servers, by volume.
 struct PortOwners : ClusterRecord {
   std::map<std::string, std::string> servers;
+  std::map<std::string, std::string> readers;
+  std::set<std::string> behind_endpoint;  // while that runs
 };
 
 std::vector<Door> DoorsOf(PortOwners& record) {
@@ -44,7 +47,15 @@ std::vector<Door> DoorsOf(PortOwners& record) {
     doors.push_back({standby.id, absl::StrCat("SQL of ", standby.id), &standby.sql});
   }
   doors.push_back({kBench, "the metrics of the bench", &record.bench_metrics});
-  for (auto& [volume, address] : record.servers) doors.push_back({volume, volume, &address});
+  const auto listener = [&](const std::string& volume) {
+    return record.behind_endpoint.contains(volume) ? kEndpoint : volume;
+  };
+  for (auto& [volume, address] : record.servers) {
+    doors.push_back({listener(volume), volume, &address});
+  }
+  for (auto& [volume, address] : record.readers) {
+    doors.push_back({listener(volume), "the reader address of " + volume, &address});
+  }
   return doors;
 }
 
@@ -108,8 +119,12 @@ absl::Status SaveServerPorts(const ClusterDir& dir, PortOwners& record) {
   for (const auto& [volume, address] : record.servers) {
     auto server = LoadServer(dir, volume);
     if (!server.ok()) return server.status();
-    if (server->address() == address) continue;
+    const control::ServerSpec before = server->spec;
     server->spec.port = ParseAddress(address)->port;
+    if (const auto reader = record.readers.find(volume); reader != record.readers.end()) {
+      server->spec.endpoint.reader_port = ParseAddress(reader->second)->port;
+    }
+    if (server->spec == before) continue;
     ++server->spec.generation;
     if (absl::Status saved = SaveServer(dir, *server); !saved.ok()) return saved;
   }
@@ -119,10 +134,17 @@ absl::Status SaveServerPorts(const ClusterDir& dir, PortOwners& record) {
 }  // namespace
 
 absl::Status LeaveTakenPorts(Launcher& launcher) {
-  PortOwners record{launcher.record(), {}};
+  PortOwners record{launcher.record(), {}, {}, {}};
   for (const std::string& volume : ServerNames(launcher.dir())) {
     const auto server = LoadServer(launcher.dir(), volume);  // its start reports an error
-    if (server.ok() && server->spec.port != 0) record.servers[volume] = server->address();
+    if (!server.ok() || server->spec.port == 0) continue;
+    record.servers[volume] = server->address();
+    const control::EndpointSpec& settings = server->spec.endpoint;
+    if (settings.reader_port != 0) record.readers[volume] = AtPort(settings.reader_port);
+    if (settings.exists() && !server->spec.stopped &&
+        launcher.StateOf(kEndpoint) != ProcessState::kDown) {
+      record.behind_endpoint.insert(volume);
+    }
   }
   const bool all_down = launcher.InState(ProcessState::kUp).empty() &&
                         launcher.InState(ProcessState::kPaused).empty() &&

@@ -51,6 +51,9 @@ absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterDir& dir,
   if (text == kRunner || (text == kRunnerAlias && dir.record().FindNode(text) == nullptr)) {
     return std::vector<std::string>{kRunner};
   }
+  if (text == kEndpoint || (text == kEndpointAlias && dir.record().FindNode(text) == nullptr)) {
+    return std::vector<std::string>{kEndpoint};
+  }
   return ResolveTarget(dir.record(), text);
 }
 

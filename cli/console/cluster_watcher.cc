@@ -10,6 +10,7 @@
 #include "launcher/faults.h"
 #include "launcher/look.h"
 #include "launcher/record_json.h"
+#include "launcher/server_files.h"
 #include "process/read_file.h"
 #include "proto/release.h"
 
@@ -87,7 +88,10 @@ void ClusterWatcher::FollowVolume() {
   prober_.set_applies(files_timeline_ != volume->timeline);
   // The console has no password for a server on a host.
   const bool can_log_in = mounted && volume->server == "postgres" && !launcher_.record().on_hosts();
-  sessions_.SetServer(can_log_in ? volume->server_address : "");
+  // Past the endpoint, so that the console neither wakes the server nor keeps it awake.
+  const auto server = launcher::LoadServer(launcher_.dir(), volume->name);
+  sessions_.SetServer(
+      can_log_in && server.ok() ? "127.0.0.1:" + std::to_string(server->spec.server_port()) : "");
 }
 
 void ClusterWatcher::TellVolumes(int64_t now) {

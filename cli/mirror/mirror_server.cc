@@ -94,7 +94,9 @@ absl::StatusOr<std::optional<StartedServer>> StartSavedServer(launcher::Launcher
     return StartedServer{spec->engine, (*engine)->title, server->address, server->connect};
   }
   const bool is_down = launcher.StateOf(volume) == launcher::ProcessState::kDown;
-  if (!request.port && is_down && spec->port != 0 && !launcher::PortIsFree(spec->port)) {
+  const bool has_endpoint = !spec->stopped && spec->endpoint.exists();  // which holds the port
+  if (!request.port && is_down && !has_endpoint && spec->port != 0 &&
+      !launcher::PortIsFree(spec->port)) {
     launcher.options().say(absl::StrCat("port ", spec->port, " is in use; choosing another one"));
     request.port = 0;
   }

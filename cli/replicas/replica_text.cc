@@ -130,7 +130,8 @@ nlohmann::ordered_json EndpointJson(const control::ServerStatus& server) {
   return {{"pool", server.endpoint->pool},
           {"pause_after_ms", NullIfUnset(server.endpoint->pause_after_ms)},
           {"clients", NullIfUnset(server.endpoint->clients)},
-          {"waiting", server.endpoint->waiting}};
+          {"waiting", server.endpoint->waiting},
+          {"metrics", NullIfUnset(server.endpoint->metrics)}};
 }
 
 }  // namespace hexad::cli

@@ -65,7 +65,7 @@ void ShowPlan(const Session& session, const launcher::Launcher& launcher, bool w
   launcher::ProcessNames names = launcher::MountNames(launcher.dir());
   for (const std::string& name : launcher::AllProcesses(launcher.record())) names.push_back(name);
   for (const std::string& name : launcher::SupervisorNames(launcher.dir())) names.push_back(name);
-  names.insert(names.end(), {launcher::kRunner, launcher::kRelay});
+  names.insert(names.end(), {launcher::kEndpoint, launcher::kRunner, launcher::kRelay});
   nlohmann::ordered_json would_stop = nlohmann::ordered_json::array();
   for (const std::string& name : names) {
     if (launcher.StateOf(name) == launcher::ProcessState::kDown) continue;

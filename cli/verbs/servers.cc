@@ -10,11 +10,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/mirror/serve_check.h"
+#include "cli/replicas/endpoint_flags.h"
 #include "cli/verbs/verbs.h"
 #include "control/servers/candidates.h"
 #include "control/volume_role.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/servers/endpoint/endpoint_process.h"
 #include "launcher/servers/hosts/candidate.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/server_process.h"
@@ -31,6 +33,7 @@ struct ServerOptions {
   int port = 0;  // 0: not given
   bool stop = false;
   bool use_reserve = false;
+  EndpointFlags endpoint;
 };
 
 absl::Status RunStop(const Session& session, launcher::Launcher& launcher,
@@ -76,6 +79,8 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
          absl::StrCat("hexad ", engine.name, " --help")});
   }
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
+  const auto change = ParseEndpointFlags(options.endpoint);
+  if (!change.ok()) return change.status();
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (options.stop) return RunStop(session, *launcher, engine.name, volume);
@@ -84,6 +89,10 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   if (options.port != 0) request.port = options.port;
   request.use_reserve = options.use_reserve;
   request.options = {.set = std::move(words), .reset = options.reset};
+  request.endpoint = *change;
+  absl::Status supported =
+      launcher::CheckEndpointSupported(engine.name, *change, launcher->record().on_hosts());
+  if (!supported.ok()) return supported;
   if (launcher->record().on_hosts()) return RunServerOnHosts(session, *launcher, request);
   const auto server = launcher::Serve(*launcher, request);
   if (!server.ok()) return server.status();
@@ -92,11 +101,17 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   const std::string connect =
       engine.connect(server->spec.port) + (imported ? engine.password_flag : "");
   if (session.json) {
-    session.Print({{"volume", volume},
-                   {"engine", engine.name},
-                   {"address", server->address()},
-                   {"connect", connect}});
+    nlohmann::ordered_json json{{"volume", volume},
+                                {"engine", engine.name},
+                                {"address", server->address()},
+                                {"connect", connect}};
+    json.update(EndpointSettingsJson(server->spec.endpoint, "127.0.0.1"));
+    session.Print(json);
     return absl::OkStatus();
+  }
+  if (server->spec.endpoint.pause_after_ms > 0) {
+    std::cout << volume << " at " << server->address()
+              << " pauses when idle; a connection wakes it\n";
   }
   const char* access =
       imported ? "The imported database keeps its accounts and passwords."
@@ -134,6 +149,7 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
                  "Keep writing when disk space is low, in order to delete data");
   verb->add_flag("--stop", options->stop,
                  "Stop the server, and keep it stopped when the cluster restarts");
+  AddEndpointFlags(*verb, engine.name, options->endpoint);
   verb->callback([&session, &engine, options] {
     session.run = [&session, &engine, options] { return RunServer(session, engine, *options); };
   });
@@ -142,7 +158,13 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
 struct ServeOptions {
   launcher::SupervisorOptions local;
   launcher::CandidateOptions host;
+  bool endpoint = false;
 };
+
+absl::Status RunEndpoint(const Session& session) {
+  auto launcher = session.OpenCluster();
+  return launcher.ok() ? launcher::RunEndpointProcess(*launcher) : launcher.status();
+}
 
 absl::Status RunLocalSupervisor(const Session& session,
                                 const launcher::SupervisorOptions& options) {
@@ -195,7 +217,11 @@ void AddSupervisor(CLI::App& app, Session& session) {
   CLI::App* verb =
       app.add_subcommand("serve", "Supervise a volume's database server in the foreground");
   auto options = std::make_shared<ServeOptions>();
-  verb->add_option("VOLUME", options->local.volume, "Volume name")->required();
+  CLI::Option* volume =
+      verb->add_option("VOLUME", options->local.volume, "Volume name")->required();
+  verb->add_flag("--endpoint", options->endpoint, "Used by the commands that start the endpoint")
+      ->group("")
+      ->each([volume](const std::string&) { volume->required(false); });
   verb->add_option("--candidate", options->local.candidate,
                    "Compute in whose zone to run the server (default: compute)");
   verb->add_flag("--detached", options->local.detached,
@@ -203,7 +229,9 @@ void AddSupervisor(CLI::App& app, Session& session) {
       ->group("");
   AddCandidateOptions(*verb, options->host);
   verb->callback([&session, options] {
-    session.run = [&session, options] { return RunSupervisor(session, *options); };
+    session.run = [&session, options] {
+      return options->endpoint ? RunEndpoint(session) : RunSupervisor(session, *options);
+    };
   });
 }
 

@@ -43,8 +43,9 @@ struct EndpointReport {
   std::vector<int> replicas = {};  // that get new clients
   uint32_t clients = 0;
   uint32_t waiting = 0;
-  uint32_t draining = 0;     // sessions of withdrawn replicas
-  uint64_t held = 0;         // clients that had to wait, so far
+  uint32_t draining = 0;  // sessions of withdrawn replicas
+  uint64_t held = 0;      // clients that had to wait, so far
+  bool is_listening = false;
   Problem problem = {};      // why it cannot listen, wake or pause
   std::string metrics = {};  // HOST:PORT
 };

@@ -128,7 +128,7 @@ std::vector<std::string> ServerObstacles(const ClusterPicture& cluster,
   std::vector<std::string> obstacles;
   for (const VolumePicture& volume : cluster.volumes) {
     const ServerStatus& status = volume.server_status;
-    if (status.stopped) continue;
+    if (status.stopped || status.state == "paused") continue;
     const std::string title = absl::StrCat(volume.server, " on volume ", volume.name);
     if (status.state != "up") obstacles.push_back(absl::StrCat(title, " is ", status.state));
     bool has_candidate = false;

@@ -176,6 +176,7 @@ struct EndpointStatus {
   int64_t pause_after_ms = 0;            // 0: never
   std::optional<uint32_t> clients = {};  // connected or waiting; nothing: it does not report
   uint32_t waiting = 0;
+  std::string metrics = {};  // HOST:PORT, in a local cluster
 };
 
 // A read replica of a database server or of the SQL endpoint.

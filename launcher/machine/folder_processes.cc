@@ -52,6 +52,10 @@ std::optional<std::string> SupervisorNameIn(const std::vector<std::string>& argu
     }
   }
   if (positional == std::vector<std::string>{kRunnerAlias}) return kRunner;
+  if (positional == std::vector<std::string>{"serve"} &&
+      std::ranges::count(arguments, "--endpoint") > 0) {
+    return kEndpoint;
+  }
   if (positional.size() != 2 || positional[0] != "serve") return std::nullopt;
   return SupervisorName(positional[1], candidate);
 }

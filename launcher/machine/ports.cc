@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -65,6 +66,17 @@ bool Claim(int block, const std::string& folder) {
   std::ofstream out(ClaimFile(block), std::ios::trunc);
   out << folder << "\n";
   return static_cast<bool>(out.flush());
+}
+
+std::string ExtraBlocksFile(const std::string& folder) { return folder + "/port-blocks"; }
+
+absl::Status NoFreeBlock() {
+  return Failed(absl::StatusCode::kResourceExhausted,
+                {"no free block of ports on 127.0.0.1",
+                 absl::StrCat("every block from ", kFirstBlock, " to ", kLastBlock,
+                              " is in use or claimed in ", ClaimsFolder()),
+                 absl::StrCat("delete clusters that nobody needs: ",
+                              Command({"down", "--wipe", "--dir", "FOLDER"}))});
 }
 
 bool WholeBlockFree(int block) {
@@ -137,12 +149,40 @@ absl::StatusOr<int> ClaimPortBlock(const std::string& folder) {
     if (!Claim(block, folder)) break;
     return block;
   }
-  return Failed(absl::StatusCode::kResourceExhausted,
-                {"no free block of ports on 127.0.0.1",
-                 absl::StrCat("every block from ", kFirstBlock, " to ", kLastBlock,
-                              " is in use or claimed in ", ClaimsFolder()),
-                 absl::StrCat("delete clusters that nobody needs: ",
-                              Command({"down", "--wipe", "--dir", "FOLDER"}))});
+  return NoFreeBlock();
+}
+
+std::vector<int> ExtraPortBlocks(const std::string& folder) {
+  std::vector<int> blocks;
+  std::ifstream in(ExtraBlocksFile(folder));
+  for (int block = 0; in >> block;) {
+    if (block >= kFirstBlock && block <= kLastBlock) blocks.push_back(block);
+  }
+  return blocks;
+}
+
+absl::StatusOr<int> ClaimExtraPortBlock(const std::string& folder) {
+  const ClaimsLock lock;
+  const std::vector<int> own = ExtraPortBlocks(folder);
+  for (int block = kLastBlock; block >= kFirstBlock; block -= kPortsPerBlock) {
+    if (std::ranges::count(own, block) > 0 || Claimed(block, "") || !WholeBlockFree(block))
+      continue;
+    if (!Claim(block, folder)) break;
+    std::ofstream out(ExtraBlocksFile(folder), std::ios::app);
+    if (out << block << "\n" << std::flush) return block;
+    return absl::InternalError("cannot write " + ExtraBlocksFile(folder));
+  }
+  return NoFreeBlock();
+}
+
+std::vector<int> KeepExtraPortBlocks(const std::string& folder) {
+  std::vector<int> lost;
+  std::string kept;
+  for (const int block : ExtraPortBlocks(folder)) {
+    KeepPortBlock(block, folder) ? absl::StrAppend(&kept, block, "\n") : lost.push_back(block);
+  }
+  if (!lost.empty()) std::ofstream(ExtraBlocksFile(folder)) << kept;
+  return lost;
 }
 
 bool KeepPortBlock(int block, const std::string& folder) {

@@ -9,6 +9,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -28,7 +29,7 @@ constexpr int ComputePort(int block) { return block + 90; }
 constexpr int ComputeMetricsPort(int block) { return block + 91; }
 constexpr int ComputeSqlPort(int block) { return block + 93; }
 constexpr int BenchMetricsPort(int block) { return block + 92; }
-inline constexpr int kServerPorts = 9;  // of database servers on volumes
+inline constexpr int kServerPortsInBlock = 9;  // further database servers use extra blocks
 constexpr int ServerPort(int block, int index) { return block + 81 + index; }
 inline constexpr int kConsolePorts = 6;  // of consoles that are open at the same time
 constexpr int ConsolePort(int block, int index) { return block + 94 + index; }
@@ -42,12 +43,12 @@ constexpr int StandbyMetricsPort(int block, int index) {
 }
 // Each replica takes the ports of one node, from this index down.
 inline constexpr int kLastReplicaSlot = kMaxLocalNodes - 11;
-constexpr int SqlReaderPort(int block) { return block; }
+constexpr int SqlReaderPort(int block) { return NodeMetricsPort(block, kMaxLocalNodes - 2); }
 constexpr bool IsInBlock(int port, int block) {
   return port >= block && port < block + kPortsPerBlock;
 }
 static_assert(NodeMetricsPort(0, kMaxLocalNodes - 1) < ServerPort(0, 0));
-static_assert(ServerPort(0, kServerPorts - 1) < ComputePort(0));
+static_assert(ServerPort(0, kServerPortsInBlock - 1) < ComputePort(0));
 
 // Claims the lowest free block for the cluster in `folder` (absolute). RESOURCE_EXHAUSTED if none
 // is.
@@ -57,6 +58,12 @@ absl::StatusOr<int> ClaimPortBlock(const std::string& folder);
 bool KeepPortBlock(int block, const std::string& folder);
 // Gives the block back, if it is this folder's.
 void ReleasePortBlock(int block, const std::string& folder);
+
+// Extra blocks are claimed from the highest down, and listed in the cluster's file port-blocks.
+absl::StatusOr<int> ClaimExtraPortBlock(const std::string& folder);
+std::vector<int> ExtraPortBlocks(const std::string& folder);
+// Renews their claims. Returns those that belong to another cluster, and removes them from the list.
+std::vector<int> KeepExtraPortBlocks(const std::string& folder);
 
 // Nobody listens on 127.0.0.1:port.
 bool PortIsFree(int port);

@@ -9,7 +9,11 @@ namespace hexad::launcher {
 inline constexpr char kRunner[] = "job:runner";
 inline constexpr char kRunnerAlias[] = "runner";
 
-// Its lock and scratch files. It exists once the cluster has had a job.
+// The process that listens for servers with an endpoint (launcher/servers/endpoint/endpoint_process.h).
+inline constexpr char kEndpoint[] = "serve:endpoint";
+inline constexpr char kEndpointAlias[] = "endpoint";
+
+// The runner's lock and scratch files. It exists once the cluster has had a job.
 inline std::string RunnerFolder(const std::string& cluster_folder) {
   return cluster_folder + "/jobs";
 }

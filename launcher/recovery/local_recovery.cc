@@ -45,6 +45,7 @@ absl::Status StopWriters(Launcher& launcher) {
   if (absl::Status healed = HealFaults(launcher); !healed.ok()) return healed;
   ProcessNames restarted = SupervisorNames(launcher.dir());
   restarted.emplace_back(kRunner);
+  restarted.insert(restarted.begin(), kEndpoint);  // first, because it starts supervisors
   for (const std::string& name : restarted) {
     absl::Status killed = DisableRestart(launcher.dir(), name);
     if (killed.ok()) killed = launcher.Kill({name});

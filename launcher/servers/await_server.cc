@@ -4,6 +4,8 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "compute/endpoint/link.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/probe.h"
@@ -24,12 +26,13 @@ class StartWatch {
       return Failed(absl::StatusCode::kAborted, {who + " was stopped by another command",
                                                  server.error.what, Command({"doctor"})});
     }
+    if (IsPaused(local_.dir(), volume)) return true;  // it has served, and was idle
     const Mount mount = DescribeMount(local_.dir(), volume);
     const bool is_down = mount.state == ProcessState::kDown;
     const Clock::time_point now = Clock::now();
     for (const SupervisorReport& report : LoadReports(local_.dir(), volume)) {
       if (report.has_storage && (is_down || !mount.serves.empty())) possible_ = now;
-      if (report.generation != server.spec.generation) continue;
+      if (report.generation != server.spec.run_generation()) continue;
       if (report.phase == ServerPhase::kFailed && is_down) {
         return Failed(absl::StatusCode::kFailedPrecondition, report.failure);
       }
@@ -38,6 +41,7 @@ class StartWatch {
       }
     }
     probe_.reset();
+    unrouted_since_.reset();
     if (now - possible_ >= kGiveUpAfter) {
       return Failed(
           absl::StatusCode::kUnavailable,
@@ -58,9 +62,26 @@ class StartWatch {
   static constexpr Millis kGiveUpAfter{10'000};
   static constexpr Millis kSayEvery{5'000};
 
+  absl::StatusOr<bool> IsBehindEndpoint(const SavedServer& server) {
+    const auto report = endpoint::QueryEndpoint(local_.dir().folder(), server.volume);
+    if (report && report->is_known && !report->is_listening) {
+      const auto& [what, why, next] = report->problem;
+      return Failed(absl::StatusCode::kUnavailable, {what, why, next});
+    }
+    if (report && report->writer_generation == server.spec.run_generation()) return true;
+    if (!unrouted_since_) unrouted_since_ = Clock::now();
+    if (Clock::now() - *unrouted_since_ < kGiveUpAfter) return false;
+    return Failed(absl::StatusCode::kDeadlineExceeded,
+                  {absl::StrCat(engine_.title, " runs, but not at ", server.address()),
+                   "the endpoint does not lead to it", Command({"restart", kEndpoint})});
+  }
+
   // The server may have died since its supervisor's last probe.
-  bool Confirm(const SavedServer& server, pid_t mount) {
-    if (!probe_) probe_.emplace(engine_, server.spec.port);
+  absl::StatusOr<bool> Confirm(const SavedServer& server, pid_t mount) {
+    if (server.spec.endpoint.exists()) {
+      if (auto routed = IsBehindEndpoint(server); !routed.value_or(false)) return routed;
+    }
+    if (!probe_) probe_.emplace(engine_, server.spec.server_port());
     const auto greeting = probe_->Poll();
     if (greeting) probe_.reset();
     if (greeting != Greeting::kServes) return false;
@@ -79,6 +100,7 @@ class StartWatch {
   const Engine& engine_;
   const pid_t earlier_;
   std::optional<ServerProbe> probe_;
+  std::optional<Clock::time_point> unrouted_since_;
   Clock::time_point possible_ = Clock::now();  // when a supervisor could last have started it
   Clock::time_point told_ = Clock::now();
 };

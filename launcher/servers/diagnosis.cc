@@ -75,7 +75,7 @@ ServerCondition DiagnoseRedis(const ServerProbe& probe) {
 }
 
 void DiagnoseServer(const Engine& engine, const SavedServer& server, ServerDiagnosis& diagnosis) {
-  const ServerProbe probe(engine, server.spec.port);
+  const ServerProbe probe(engine, server.spec.server_port());
   const bool is_redis = engine.name == "redis";
   ServerCondition condition = ServerCondition::kUnchecked;
   if (engine.name == "postgres") condition = DiagnosePostgres(engine, probe);
@@ -122,7 +122,8 @@ ServerDiagnosis DiagnoseServers(const ClusterDir& dir) {
     const auto server = LoadServer(dir, volume);
     if (!server.ok()) continue;  // AddServerStatus reports that, and every server that is not up
     const bool is_up = std::ranges::any_of(LoadReports(dir, volume), [&](const auto& report) {
-      return report.phase == ServerPhase::kServing && report.generation == server->spec.generation;
+      return report.phase == ServerPhase::kServing &&
+             report.generation == server->spec.run_generation();
     });
     const Engine* engine = FindEngine(server->spec.engine);
     if (is_up && engine != nullptr) DiagnoseServer(*engine, *server, diagnosis);

@@ -1,4 +1,4 @@
-// An exclusive flock(2). The kernel releases it if the process dies.
+// A flock(2). The kernel releases it if the process dies.
 #pragma once
 
 #include <fcntl.h>
@@ -23,18 +23,21 @@ class FileLock {
 
   const std::string& path() const { return path_; }
   // False if another process holds it.
-  absl::StatusOr<bool> TryAcquire() {
-    if (fd_ < 0) fd_ = open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd_ >= 0 && flock(fd_, LOCK_EX | LOCK_NB) == 0) return true;
-    const int error = errno;
-    if (error == EWOULDBLOCK) return false;
-    return absl::ErrnoToStatus(error, "cannot lock " + path_);
-  }
+  absl::StatusOr<bool> TryAcquire() { return Try(LOCK_EX); }
+  absl::StatusOr<bool> TryShare() { return Try(LOCK_SH); }
   void Release() {
     if (fd_ >= 0) close(std::exchange(fd_, -1));
   }
 
  private:
+  absl::StatusOr<bool> Try(int mode) {
+    if (fd_ < 0) fd_ = open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (fd_ >= 0 && flock(fd_, mode | LOCK_NB) == 0) return true;
+    const int error = errno;
+    if (error == EWOULDBLOCK) return false;
+    return absl::ErrnoToStatus(error, "cannot lock " + path_);
+  }
+
   std::string path_;
   int fd_ = -1;
 };

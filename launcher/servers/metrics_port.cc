@@ -1,6 +1,8 @@
 #include "launcher/servers/metrics_port.h"
 
+#include <algorithm>
 #include <fstream>
+#include <set>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -9,6 +11,7 @@
 #include "launcher/record_json.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/file_lock.h"
+#include "launcher/servers/server_ports.h"
 
 namespace hexad::launcher {
 namespace {
@@ -29,13 +32,20 @@ int SavedMetricsPort(const ClusterDir& dir, const std::string& volume) {
 }
 
 // Processes that are down keep their ports.
-bool IsMetricsPortAvailable(const ClusterDir& dir, const std::string& volume, int port) {
+std::set<int> PortsOfOtherServers(const ClusterDir& dir, const std::string& volume) {
+  std::set<int> ports;
   for (const std::string& name : ServerNames(dir)) {
-    const auto server = LoadServer(dir, name);
-    if (server.ok() && server->spec.port == port) return false;
-    if (name != volume && SavedMetricsPort(dir, name) == port) return false;
+    if (const auto server = LoadServer(dir, name); server.ok()) ports.insert(server->spec.port);
+    if (name != volume) ports.insert(SavedMetricsPort(dir, name));
   }
-  return IsInBlock(port, dir.record().port_block) &&
+  return ports;
+}
+
+bool IsMetricsPortAvailable(const ClusterDir& dir, const std::set<int>& taken, int port) {
+  std::vector<int> blocks = ExtraPortBlocks(dir.folder());
+  blocks.push_back(dir.record().port_block);
+  return !taken.contains(port) &&
+         std::ranges::any_of(blocks, [&](int block) { return IsInBlock(port, block); }) &&
          !absl::StrContains(EncodeRecord(dir.record()), absl::StrCat(":", port, "\"")) &&
          PortIsFree(port);
 }
@@ -44,21 +54,24 @@ bool IsMetricsPortAvailable(const ClusterDir& dir, const std::string& volume, in
 
 absl::StatusOr<int> AssignMetricsPort(const ClusterDir& dir, const std::string& volume) {
   const int previous = SavedMetricsPort(dir, volume);
-  if (IsMetricsPortAvailable(dir, volume, previous)) return previous;
+  if (IsMetricsPortAvailable(dir, PortsOfOtherServers(dir, volume), previous)) return previous;
 
   FileLock lock(dir.folder() + "/pids/metrics-ports.lock");  // servers start concurrently
   absl::Status done =
       WaitUntil({"another server to choose its metrics port", kMetricsLockTimeout, ""},
                 [&] { return lock.TryAcquire(); });
   if (!done.ok()) return done;
-  for (int slot = kTopMetricsSlot; slot >= 0; --slot) {
-    const int port = NodeMetricsPort(dir.record().port_block, slot);
-    if (!IsMetricsPortAvailable(dir, volume, port)) continue;
-    done = WriteFileAtomically(MetricsPortFile(dir, volume), absl::StrCat(port, "\n"));
-    if (!done.ok()) return done;
-    return port;
-  }
-  return 0;
+  const std::set<int> taken = PortsOfOtherServers(dir, volume);
+  const auto is_available = [&](int port) { return IsMetricsPortAvailable(dir, taken, port); };
+  const int block = dir.record().port_block;
+  int slot = kTopMetricsSlot;
+  while (slot >= 0 && !is_available(NodeMetricsPort(block, slot))) --slot;
+  auto port = slot >= 0 ? absl::StatusOr<int>(NodeMetricsPort(block, slot))
+                        : FindExtraPort(dir, kMountMetricsPorts, is_available);
+  if (!port.ok()) return port;
+  done = WriteFileAtomically(MetricsPortFile(dir, volume), absl::StrCat(*port, "\n"));
+  if (!done.ok()) return done;
+  return port;
 }
 
 }  // namespace hexad::launcher

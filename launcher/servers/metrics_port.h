@@ -8,8 +8,7 @@
 
 namespace hexad::launcher {
 
-// The server's previous port or, if that is taken or outside the cluster's block, a new one.
-// Returns 0 (any port) if the block is full.
+// The server's previous port or, if that is taken or outside the cluster's blocks, a new one.
 // REQUIRES: the volume's last mount has exited.
 absl::StatusOr<int> AssignMetricsPort(const ClusterDir& dir, const std::string& volume);
 

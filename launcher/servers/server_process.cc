@@ -63,6 +63,15 @@ void SignalIfRunning(const std::optional<ProcessIdentity>& target, int number) {
   if (target) Signal(*target, number).IgnoreError();
 }
 
+absl::Status CheckInternalPortFree(const SavedServer& server) {
+  const int port = server.spec.server_port();
+  if (PortIsFree(port)) return absl::OkStatus();
+  return Failed(absl::StatusCode::kUnavailable,
+                {absl::StrCat("port ", port, " is in use by ", WhoListensOn(port)),
+                 "the server listens on it, behind its endpoint",
+                 "move it: " + Command({server.spec.engine, server.volume})});
+}
+
 absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedServer& server) {
   const auto found = EngineOf(server);
   if (!found.ok()) return found.status();
@@ -142,7 +151,7 @@ Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer
   serving.user = ServerUser(engine);
   serving.temporary = dir.temporary_folder(server.volume);
   serving.recipe_dir = dir.server_folder(server.volume) + "/recipe";
-  serving.port = server.spec.port;
+  serving.port = server.spec.server_port();
   return serving;
 }
 
@@ -150,15 +159,17 @@ absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const Sav
                                             const std::string& candidate) {
   const ClusterDir& dir = local.dir();
   const std::string& volume = server.volume;
-  if (absl::Status vacant = CheckServerPortFree(server); !vacant.ok()) return vacant;
+  absl::Status vacant =
+      server.spec.endpoint.exists() ? CheckInternalPortFree(server) : CheckServerPortFree(server);
+  if (!vacant.ok()) return vacant;
   auto spec = PrepareServerMount(dir, server);
   if (!spec.ok()) return spec.status();
   if (absl::Status may = CheckMayMount(local, *spec); !may.ok()) return may;
   const auto metrics_port = AssignMetricsPort(dir, volume);
   if (!metrics_port.ok()) return metrics_port.status();
   spec->metrics_port = *metrics_port;
-  spec->force = LoadServerRun(dir, volume).backtracked_for == server.spec.generation;
-  const ServerRun run{.candidate = candidate, .generation = server.spec.generation};
+  spec->force = LoadServerRun(dir, volume).backtracked_for == server.spec.run_generation();
+  const ServerRun run{.candidate = candidate, .generation = server.spec.run_generation()};
   if (absl::Status saved = SaveServerRun(dir, volume, run); !saved.ok()) return saved;
   const auto command = MountCommand(local, *spec);
   if (!command.ok()) return command.status();
@@ -241,6 +252,12 @@ bool ServerProcess::HasExited() {
   if (StateOf(mount_) != ProcessState::kDown) return false;
   SignalIfRunning(keeper_, SIGCONT);
   return (!keeper_ || StateOf(*keeper_) == ProcessState::kDown) && !KillSurvivors();
+}
+
+std::vector<int> ServerProcess::Pids() {
+  if (!server_) server_ = FirstChild(FirstChild(mount_));
+  if (!server_) return {mount_.pid};
+  return {mount_.pid, server_->pid};
 }
 
 std::string ServerProcess::IdleMark() const {

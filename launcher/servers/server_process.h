@@ -6,6 +6,7 @@
 #include <fstream>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "launcher/engines/engine.h"
@@ -49,6 +50,7 @@ class ServerProcess {
   const Engine& engine() const { return engine_; }
   const Serving& serving() const { return serving_; }
   const ProcessIdentity& mount() const { return mount_; }
+  std::vector<int> Pids();  // of the mount and the server
   // Whether no process of this run is left. Kills those that have outlived mount and keeper.
   bool HasExited();
   // REQUIRES: the epoch file is this mount's, which is certain once the server has served.
@@ -85,6 +87,7 @@ class ServerProcess {
   std::string namespace_;
   std::ifstream namespace_pin_;  // keeps the kernel from reusing that name
   std::optional<ProcessIdentity> keeper_;
+  std::optional<ProcessIdentity> server_;
   std::optional<ServerProbe> probe_;
   Clock::time_point probe_sent_;
   Clock::time_point children_resumed_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/endpoint/link.h"
 #include "launcher/engines/secret_store.h"
 #include "launcher/servers/server_process.h"
 
@@ -64,6 +65,8 @@ absl::StatusOr<SavedServer> SyncServer(LocalCluster& local, const std::string& v
 absl::Status CommitServer(const LocalCluster& local, SavedServer& server) {
   ++server.spec.generation;
   if (absl::Status saved = SaveServer(local.dir(), server); !saved.ok()) return saved;
+  endpoint::QueryEndpoint(local.dir().folder(),
+                          server.volume);  // if it runs, it applies the spec now
   return PublishServer(local, server);
 }
 

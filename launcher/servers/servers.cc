@@ -4,20 +4,22 @@
 #include <chrono>
 #include <filesystem>
 #include <map>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "control/base/micros_since.h"
 #include "control/volume_role.h"
 #include "launcher/engines/secret_store.h"
-#include "launcher/machine/ports.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/await_server.h"
+#include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/local_supervisors.h"
+#include "launcher/servers/server_ports.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
+#include "launcher/starter.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
 
@@ -29,20 +31,6 @@ auto WithClusterLock(Launcher& launcher, const Function& function) -> decltype(f
   const auto lock = launcher.Lock();
   if (!lock.ok()) return lock.status();
   return function();
-}
-
-absl::StatusOr<int> ChooseServerPort(const ClusterDir& dir) {
-  std::set<int> taken;
-  for (const std::string& volume : ServerNames(dir)) {
-    if (const auto server = LoadServer(dir, volume); server.ok()) taken.insert(server->spec.port);
-  }
-  for (int index = 0; index < kServerPorts; ++index) {
-    const int port = ServerPort(dir.record().port_block, index);
-    if (!taken.contains(port) && PortIsFree(port)) return port;
-  }
-  return Failed(absl::StatusCode::kResourceExhausted,
-                {"this cluster has no port left for another server",
-                 absl::StrCat(kServerPorts, " are set aside for them"), "choose one: --port PORT"});
 }
 
 absl::Status CheckNotMountedByUser(const ClusterDir& dir, const std::string& volume) {
@@ -72,15 +60,13 @@ absl::StatusOr<SavedServer> PlanServer(const Launcher& launcher, const SavedServ
   const auto engine = EngineOf(server);
   if (!engine.ok()) return engine.status();
   if (absl::Status installed = CheckInstalled(**engine); !installed.ok()) return installed;
-  absl::StatusOr<int> port = request.port.value_or(old.port);
-  if (*port == 0) port = ChooseServerPort(dir);
-  if (!port.ok()) return port.status();
-  server.spec.port = *port;
+  server.spec.port = request.port.value_or(old.port);
+  if (absl::Status assigned = AssignServerPorts(dir, server); !assigned.ok()) return assigned;
   absl::Status usable = CheckNotMountedByUser(dir, request.volume);
   if (old.stopped)
     usable.Update(CheckMayMount(
         launcher, {.volume = request.volume, .folder = kServerFolder, .hidden = true}));
-  if (old.stopped || *port != old.port) usable.Update(CheckServerPortFree(server));
+  if (old.stopped || server.spec.port != old.port) usable.Update(CheckServerPortFree(server));
   if (!usable.ok()) return usable;
   auto options = SecretStore(dir.secrets_folder(), request.volume)
                      .Merge(**engine, old.options, request.options);
@@ -109,13 +95,44 @@ absl::Status CommitRepeatedOptions(Launcher& launcher, SavedServer& server,
   return done;
 }
 
+// Starts whichever of its supervisors and its endpoint does not run.
+absl::Status EnsureProcesses(const Launcher& launcher, const SavedServer& server, FileLock& awake) {
+  absl::Status done = WakeServer(launcher, server.volume, awake);
+  if (server.spec.endpoint.exists()) done.Update(StartEndpoint(launcher, server.volume));
+  return done;
+}
+
+bool StaysPaused(const ClusterDir& dir, const SavedServer& server) {
+  return server.spec.endpoint.pause_after_ms > 0 && IsPaused(dir, server.volume);
+}
+
+absl::Status EnsureProcessesUnlessPaused(const Launcher& launcher, const SavedServer& server) {
+  FileLock awake = AwakeLock(launcher.dir(), server.volume);
+  return StaysPaused(launcher.dir(), server) ? StartEndpoint(launcher, server.volume)
+                                             : EnsureProcesses(launcher, server, awake);
+}
+
+// Saves it as stopped, and then stops whatever its endpoint has started meanwhile.
+absl::StatusOr<PendingStop> CommitStop(Launcher& launcher, SavedServer& server) {
+  auto stop = BeginStop(launcher, {server.volume});
+  server.spec.stopped = true;
+  absl::Status done = CommitServer(launcher, server);
+  if (done.ok()) done = AwaitEndpointRelease(launcher, server.volume);
+  if (!done.ok()) return done;
+  if (!stop.ok() || !server.spec.endpoint.exists()) return stop;
+  auto later = BeginStop(launcher, {server.volume});
+  if (later.ok() && later->mounts.empty()) later->mounts = stop->mounts;
+  return later;
+}
+
 struct ServerChange {
   control::ServerSpec before;
   SavedServer after;
   bool has_new_settings = false;
 };
 
-absl::StatusOr<ServerChange> RequestServer(Launcher& launcher, const ServerRequest& request) {
+absl::StatusOr<ServerChange> RequestServer(Launcher& launcher, const ServerRequest& request,
+                                           FileLock& awake) {
   const std::string& volume = request.volume;
   const auto cluster = ConnectToNodes(launcher.dir());
   if (!cluster.ok()) return cluster.status();
@@ -133,12 +150,15 @@ absl::StatusOr<ServerChange> RequestServer(Launcher& launcher, const ServerReque
   const bool differs = after->spec != before->spec;
   if (RepeatsOverriddenOption(launcher.dir(), *before, request)) {
     done = CommitRepeatedOptions(launcher, *after, request.options.set);
-  } else if (differs || request.restart || IsBackingOff(launcher.dir(), volume)) {
+  } else if (request.restart || IsBackingOff(launcher.dir(), volume)) {
+    done = CommitServer(launcher, *after);
+  } else if (differs) {
+    SkipRestartIfPossible(before->spec, after->spec);
     done = CommitServer(launcher, *after);
   } else if (!before->error.what.empty()) {
     done = SaveServer(launcher.dir(), *after);
   }
-  if (done.ok()) done = EnsureSupervisors(launcher, volume);
+  if (done.ok()) done = EnsureProcesses(launcher, *after, awake);
   if (!done.ok()) return done;
   return ServerChange{before->spec, *std::move(after), differs};
 }
@@ -152,8 +172,11 @@ absl::Status UndoServerChange(Launcher& launcher, const ServerChange& change, co
     if (current->spec != change.after.spec) return PendingStop();  // a later command has decided
     SavedServer restored{.volume = volume, .spec = change.before, .error = error};
     restored.spec.generation = current->spec.generation;
-    if (absl::Status saved = CommitServer(launcher, restored); !saved.ok()) return saved;
     restarts = !restored.spec.stopped;
+    absl::Status done = CommitServer(launcher, restored);
+    if (done.ok() && !restarts) done = AwaitEndpointRelease(launcher, volume);
+    if (done.ok() && restarts) done = EnsureProcessesUnlessPaused(launcher, restored);
+    if (!done.ok()) return done;
     if (restarts) return PendingStop();
     return BeginStop(launcher, {volume});
   });
@@ -171,15 +194,16 @@ absl::StatusOr<bool> ResumeServer(Launcher& launcher, const std::string& volume)
   if (server->spec.stopped) return false;
   absl::Status done;
   if (IsBackingOff(launcher.dir(), volume)) done = CommitServer(launcher, *server);
-  done.Update(EnsureSupervisors(launcher, volume));
-  done.Update(CheckNotMountedByUser(launcher.dir(), volume));
+  done.Update(EnsureProcessesUnlessPaused(launcher, *server));
+  const bool is_paused = StaysPaused(launcher.dir(), *server);
+  if (!is_paused) done.Update(CheckNotMountedByUser(launcher.dir(), volume));
   if (!done.ok()) return done;
-  return true;
+  return !is_paused;
 }
 
 // The new generation stops the server, and the start lock keeps it down.
 absl::StatusOr<SavedServer> HoldServerDown(Launcher& launcher, const std::string& volume,
-                                           FileLock& hold) {
+                                           FileLock& hold, FileLock& awake) {
   PendingStop stop;
   auto server = WithClusterLock(launcher, [&]() -> absl::StatusOr<SavedServer> {
     auto synced = SyncServer(launcher, volume);
@@ -190,7 +214,7 @@ absl::StatusOr<SavedServer> HoldServerDown(Launcher& launcher, const std::string
     done.Update(CheckNotMountedByUser(launcher.dir(), volume));
     const Mount mount = DescribeMount(launcher.dir(), volume);
     if (mount.state != ProcessState::kDown) stop.mounts.push_back(mount);
-    if (done.ok()) done = EnsureSupervisors(launcher, volume);
+    if (done.ok()) done = EnsureProcesses(launcher, *synced, awake);
     if (done.ok()) done = CommitServer(launcher, *synced);
     if (!done.ok()) return done;
     return synced;
@@ -215,6 +239,7 @@ absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
   spec.engine = request.engine;
   spec.stopped = false;
   spec.use_reserve = request.use_reserve.value_or(old.use_reserve);
+  if (absl::Status valid = ApplyEndpointChange(request.endpoint, spec); !valid.ok()) return valid;
   return spec;
 }
 
@@ -232,7 +257,9 @@ absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
 
 absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& request) {
   const pid_t earlier = DescribeMount(launcher.dir(), request.volume).process.pid;
-  const auto change = WithClusterLock(launcher, [&] { return RequestServer(launcher, request); });
+  FileLock awake = AwakeLock(launcher.dir(), request.volume);
+  const auto change =
+      WithClusterLock(launcher, [&] { return RequestServer(launcher, request, awake); });
   if (!change.ok()) return change.status();
   absl::Status started = AwaitServer(launcher, request.volume, earlier);
   if (started.ok()) return change->after;
@@ -254,11 +281,8 @@ absl::Status StopServer(Launcher& launcher, const std::string& engine, const std
                     {absl::StrCat("no ", engine, " was started on volume ", volume), "",
                      Command({"status"})});
     }
-    server->spec.stopped = true;
     server->error = {};
-    auto begun = BeginStop(launcher, {volume});
-    if (absl::Status saved = CommitServer(launcher, *server); !saved.ok()) return saved;
-    return begun;
+    return CommitStop(launcher, *server);
   });
   return stop.ok() ? AwaitStop(launcher, *stop) : stop.status();
 }
@@ -289,6 +313,8 @@ absl::Status ForgetServer(Launcher& launcher, const std::string& volume) {
   if (!HasServer(launcher.dir(), volume)) return absl::OkStatus();
   const auto stop = WithClusterLock(launcher, [&]() -> absl::StatusOr<PendingStop> {
     if (absl::Status migrated = MigrateServers(launcher); !migrated.ok()) return migrated;
+    auto server = LoadServer(launcher.dir(), volume);
+    if (server.ok() && server->spec.endpoint.exists()) return CommitStop(launcher, *server);
     return BeginStop(launcher, {volume});
   });
   const ClusterDir& dir = launcher.dir();
@@ -308,6 +334,8 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
   if (volumes.empty()) return result;
   const auto cluster = ConnectToNodes(launcher.dir());
   if (!cluster.ok()) return cluster.status();
+  absl::Status moved = WithClusterLock(launcher, [&] { return LeaveLostPortBlocks(launcher); });
+  if (!moved.ok()) launcher.Add(std::move(moved));
   std::map<std::string, pid_t> awaited;  // with the earlier mount
   for (const std::string& volume : volumes) {
     if (absl::IsNotFound((*cluster)->Find(volume).status())) {
@@ -345,12 +373,16 @@ absl::Status StartSupervisors(Launcher& launcher) {
   for (const std::string& volume : ServerNames(launcher.dir())) {
     const auto server = LoadServer(launcher.dir(), volume);
     done.Update(server.status());
-    if (server.ok() && !server->spec.stopped) done.Update(EnsureSupervisors(launcher, volume));
+    if (server.ok() && !server->spec.stopped) {
+      done.Update(EnsureProcessesUnlessPaused(launcher, *server));
+    }
   }
   return done;
 }
 
 absl::Status StopServers(Launcher& launcher) {
+  // First, because it starts supervisors.
+  if (absl::Status stopped = launcher.Stop({kEndpoint}); !stopped.ok()) return stopped;
   // A supervisor needs the migrated files. A stopped cluster stays usable by its old release.
   if (!MountsOf(launcher.dir()).empty()) {
     if (absl::Status migrated = MigrateServers(launcher); !migrated.ok()) return migrated;
@@ -363,9 +395,10 @@ absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const st
                                                     const v1::Target& target) {
   BacktrackResult result;
   FileLock hold = StartLock(launcher.dir(), volume);
+  FileLock awake = AwakeLock(launcher.dir(), volume);
   auto began = std::chrono::steady_clock::now();
   if (const auto known = LoadServer(launcher.dir(), volume); known.ok() && !known->spec.stopped) {
-    auto server = HoldServerDown(launcher, volume, hold);
+    auto server = HoldServerDown(launcher, volume, hold, awake);
     if (!server.ok()) return server.status();
     result.address = server->address();
     result.server = *std::move(server);

@@ -11,6 +11,7 @@
 #include "launcher/engines/server_options.h"
 #include "launcher/launcher.h"
 #include "launcher/server_files.h"
+#include "launcher/servers/endpoint/settings.h"
 #include "proto/compute.pb.h"
 
 namespace hexad::launcher {
@@ -24,13 +25,14 @@ struct ServerRequest {
   OptionChange options = {};
   bool restart = false;                  // even if nothing changes
   std::optional<bool> use_reserve = {};  // default: the saved setting
+  EndpointChange endpoint = {};
 };
 
-// Applies all of the request but its port and options. Refuses a volume of another engine.
+// Applies all of the request but its ports and options. Refuses a volume of another engine.
 absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
                                                 const ServerRequest& request);
 
-// Returns once the server accepts clients. If it fails to start, the previous spec is restored.
+// Wakes a paused server. Returns once it accepts clients. If it fails to start, the previous spec is restored.
 absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& request);
 // It keeps its port and options, and stays down until the next Serve.
 absl::Status StopServer(Launcher& launcher, const std::string& engine, const std::string& volume);

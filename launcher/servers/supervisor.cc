@@ -13,9 +13,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "compute/endpoint/link.h"
 #include "control/volume_role.h"
 #include "launcher/fault_journal.h"
 #include "launcher/machine/ports.h"
+#include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
 #include "launcher/servers/file_lock.h"
@@ -27,11 +29,13 @@
 #include "launcher/servers/server_specs.h"
 #include "launcher/servers/supervisor_core.h"
 #include "launcher/servers/supervisor_times.h"
+#include "launcher/starter.h"
 
 namespace hexad::launcher {
 namespace {
 
 constexpr Millis kPortReleaseTimeout{1'000};
+constexpr Millis kEndpointRestartInterval{1'000};
 
 // Otherwise the console would show a restarted server as killed or paused until the next command.
 absl::Status EndInjectedFaults(const ClusterDir& dir, const std::string& volume) {
@@ -52,7 +56,8 @@ class SupervisorLoop {
         volume_(server.volume),
         candidate_(options.candidate),
         server_(server),
-        start_check_(options.check) {
+        start_check_(options.check),
+        link_(local.dir().folder(), server.volume) {
     report_.pid = getpid();
   }
 
@@ -67,6 +72,7 @@ class SupervisorLoop {
       if (seen.holder != Holder::kNobody) start_check_.NoteRunning(MonotonicMillis());
       const Action action = core_.Step(seen, MonotonicMillis());
       Execute(action);
+      TellEndpoint(seen);
       Publish(seen);
       if (is_exiting && process_ == nullptr) return absl::OkStatus();
       if (seen.is_preferred) Warn(RotateLog(dir().log_file(volume_)));
@@ -141,7 +147,7 @@ class SupervisorLoop {
     ServerRun run = LoadServerRun(dir(), volume_);
     FollowSpec();
     const std::vector<SupervisorReport> reports = LoadReports(dir(), volume_);
-    ServerObservation seen{.generation = server_.spec.generation,
+    ServerObservation seen{.generation = server_.spec.run_generation(),
                            .has_storage = watch_->has_storage()};
     std::string responsible = reports.empty() ? candidate_ : reports.front().candidate;
     bool suspects_outage = core_.start_failed() || core_.phase() == ServerPhase::kUnresponsive;
@@ -215,7 +221,7 @@ class SupervisorLoop {
     const bool peer_runs = peer_process_ != nullptr && !peer_process_->HasExited();
     // Without a lease, only its exit rules out stale reads.
     if (peer_runs && !peer_process_->has_lease()) return absl::OkStatus();
-    const bool lingers = peer_runs || !PortIsFree(server_.spec.port);
+    const bool lingers = peer_runs || !PortIsFree(server_.spec.server_port());
     if (lingers && MonotonicMillis() < port_free_by_) return absl::OkStatus();
     if (peer_process_ != nullptr) ReturnLease(*std::exchange(peer_process_, nullptr));
     const std::optional<absl::Status> allowed = start_check_.Poll(MonotonicMillis());
@@ -246,11 +252,34 @@ class SupervisorLoop {
         }
         return;
       case Action::kStop:
-        return process_->Stop();
+        stops_after_drain_ = true;
+        return;
       case Action::kKillServer:
         return process_->KillServer();
       case Action::kKillMount:
         return process_->KillMount();
+    }
+  }
+
+  // A server is told to stop only after the endpoint has stopped sending it clients.
+  void TellEndpoint(const ServerObservation& seen) {
+    if (process_ == nullptr) stops_after_drain_ = false;
+    if (stops_after_drain_) {
+      stops_after_drain_ = !link_.Drain();
+      if (!stops_after_drain_) process_->Stop();
+      return;
+    }
+    if (core_.phase() != ServerPhase::kServing || !server_.spec.endpoint.exists()) {
+      return link_.Withdraw();
+    }
+    link_.Offer({.generation = seen.run_generation,
+                 .port = server_.spec.server_port(),
+                 .pids = process_->Pids()});
+    if (link_.is_connected() || MonotonicMillis() < restart_endpoint_at_) return;
+    restart_endpoint_at_ = MonotonicMillis() + kEndpointRestartInterval;
+    if (access(RestartMarker(dir(), kEndpoint).c_str(), F_OK) == 0 &&
+        dir().StateOf(kEndpoint) == ProcessState::kDown) {
+      Warn(SpawnEndpoint(local_).status());
     }
   }
 
@@ -278,6 +307,9 @@ class SupervisorLoop {
   const std::string candidate_;
   SavedServer server_;
   StartCheck start_check_;
+  endpoint::BackendLink link_;
+  bool stops_after_drain_ = false;
+  Millis restart_endpoint_at_{};
   SupervisorCore core_;
   std::unique_ptr<RegisterWatch> watch_;
   std::unique_ptr<ServerProcess> process_;       // that we are responsible for

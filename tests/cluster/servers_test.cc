@@ -46,8 +46,8 @@ TEST_F(Servers, RememberTheirPortAndOptionsThroughStopAndDown) {
   const int first = Serve("kept");
   Expect({"redis", "kept", "--stop"});
   EXPECT_TRUE(launcher::PortIsFree(first));
-  const int port =
-      launcher::ServerPort(cluster->launcher().record().port_block, launcher::kServerPorts - 1);
+  const int port = launcher::ServerPort(cluster->launcher().record().port_block,
+                                        launcher::kServerPortsInBlock - 1);
   ASSERT_EQ(Serve("kept", {"--port", absl::StrCat(port), "--", "--maxclients", "77"}), port);
   EXPECT_EQ(Ask(port, "set a 1"), "OK\n");
   EXPECT_THAT(Run({"status"}).out, HasSubstr(absl::StrCat("redis at 127.0.0.1:", port)));

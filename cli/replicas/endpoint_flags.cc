@@ -1,0 +1,72 @@
+#include "cli/replicas/endpoint_flags.h"
+
+#include "absl/strings/str_cat.h"
+#include "cli/target.h"
+#include "launcher/machine/explain.h"
+
+namespace hexad::cli {
+namespace {
+
+absl::StatusOr<int64_t> ParsePeriodFlag(const std::string& flag, const std::string& text) {
+  constexpr int64_t kLongestMs = int64_t{8760} * 3'600'000;
+  auto ms = ParseWindow(text);
+  if (!ms.ok() || (*ms >= 1'000 && *ms <= kLongestMs)) return ms;
+  return launcher::WrongUsage(
+      {absl::StrCat(flag, " cannot be ", text), "it must be between 1s and 8760h",
+       flag == "--pause-after" ? "--pause-after 5m, or never" : flag + " 30s"});
+}
+
+}  // namespace
+
+void AddEndpointFlags(CLI::App& verb, const std::string& engine, EndpointFlags& flags) {
+  CLI::Option* replicas =
+      verb.add_option("--replicas", flags.replicas,
+                      "Read replicas behind one reader address; saved for later starts")
+          ->type_name("N")
+          ->check(CLI::Range(0, control::kMaxReplicas));
+  CLI::Option* max_lag =
+      verb.add_option("--max-lag", flags.max_lag,
+                      "Send no clients to a replica that lags more (default: 30s)")
+          ->type_name("DURATION");
+  CLI::Option* pool = verb.add_flag("--pool,!--no-pool", flags.pool,
+                                    "Pool connections with PgBouncer; saved for later starts");
+  CLI::Option* pause_after =
+      verb.add_option(
+              "--pause-after", flags.pause_after,
+              "Pause after this long without a connection, such as 5m; a connection wakes it")
+          ->type_name("DURATION|never");
+  for (CLI::Option* option : {replicas, max_lag, pool, pause_after}) option->excludes("--stop");
+  if (engine != "postgres") pool->group("");
+  if (engine != "mariadb") return;
+  replicas->group("");
+  max_lag->group("");
+}
+
+absl::StatusOr<launcher::EndpointChange> ParseEndpointFlags(const EndpointFlags& flags) {
+  launcher::EndpointChange change{.replicas = flags.replicas, .pool = flags.pool};
+  if (flags.pause_after == "never") {
+    change.pause_after_ms = 0;
+  } else if (flags.pause_after) {
+    const auto ms = ParsePeriodFlag("--pause-after", *flags.pause_after);
+    if (!ms.ok()) return ms.status();
+    change.pause_after_ms = *ms;
+  }
+  if (flags.max_lag) {
+    const auto ms = ParsePeriodFlag("--max-lag", *flags.max_lag);
+    if (!ms.ok()) return ms.status();
+    change.max_lag_ms = *ms;
+  }
+  return change;
+}
+
+nlohmann::ordered_json EndpointSettingsJson(const control::EndpointSpec& spec,
+                                            const std::string& host) {
+  using Json = nlohmann::ordered_json;
+  return {{"replicas", spec.replicas},
+          {"reader_address",
+           spec.replicas > 0 ? Json(absl::StrCat(host, ":", spec.reader_port)) : Json()},
+          {"pool", spec.pool},
+          {"pause_after_ms", spec.pause_after_ms > 0 ? Json(spec.pause_after_ms) : Json()}};
+}
+
+}  // namespace hexad::cli

@@ -1,0 +1,29 @@
+// The flags of `hexad postgres`, `mariadb` and `redis` for endpoints and replicas.
+#pragma once
+
+#include <CLI/App.hpp>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "launcher/servers/endpoint/settings.h"
+
+namespace hexad::cli {
+
+struct EndpointFlags {
+  std::optional<int> replicas;
+  std::optional<bool> pool;
+  std::optional<std::string> pause_after;
+  std::optional<std::string> max_lag;
+};
+
+// Those that the engine lacks are hidden, so that their refusal can give the reason.
+// REQUIRES: the subcommand has --stop.
+void AddEndpointFlags(CLI::App& verb, const std::string& engine, EndpointFlags& flags);
+absl::StatusOr<launcher::EndpointChange> ParseEndpointFlags(const EndpointFlags& flags);
+
+nlohmann::ordered_json EndpointSettingsJson(const control::EndpointSpec& spec,
+                                            const std::string& host);
+
+}  // namespace hexad::cli

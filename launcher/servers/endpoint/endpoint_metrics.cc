@@ -1,0 +1,33 @@
+#include "launcher/servers/endpoint/endpoint_metrics.h"
+
+#include <algorithm>
+
+namespace hexad::launcher {
+
+void AddEndpointMetrics(const std::string& volume, const endpoint::EndpointState& state,
+                        metrics::MetricsServer::Families& families) {
+  const auto add = [&](const std::string& suffix, const char* help, uint64_t value) {
+    const std::string name = "hexad_endpoint_" + suffix;
+    auto family = std::ranges::find(families, name, &prometheus::MetricFamily::name);
+    if (family == families.end()) {
+      using Type = prometheus::MetricType;
+      const Type type = name.ends_with("_total") ? Type::Counter : Type::Gauge;
+      family = families.insert(family, {name, help, type, {}});
+    }
+    prometheus::ClientMetric& metric = family->metric.emplace_back();
+    metric.label = {{"volume", volume}};
+    metric.gauge.value = metric.counter.value = static_cast<double>(value);
+  };
+  add("clients", "Open connections, including those that wait", state.clients);
+  add("waiting", "Connections that wait for a server", state.waiting);
+  add("paused", "1 if the server is paused", state.activity == endpoint::Activity::kPaused ? 1 : 0);
+  add("writer_ready", "1 if the primary gets new clients", state.writer_generation ? 1 : 0);
+  add("replicas_ready", "Replicas that get new clients", state.replicas.size());
+  add("accepted_total", "Connections accepted", state.accepted);
+  add("held_total", "Connections that had to wait", state.held);
+  add("refused_total", "Connections refused at a limit", state.refused);
+  add("timed_out_total", "Connections closed after waiting for 60 s", state.timed_out);
+  add("wakes_total", "How often a connection woke the server", state.wakes);
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,211 @@
+#include "launcher/servers/endpoint/local_endpoint.h"
+
+#include <array>
+#include <cstdio>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "launcher/machine/ports.h"
+#include "launcher/mounts.h"
+#include "launcher/servers/endpoint/pausing.h"
+#include "launcher/servers/supervisor_times.h"
+
+namespace hexad::launcher {
+namespace {
+
+using endpoint::Activity;
+using endpoint::Route;
+
+constexpr Millis kWakeRetryDelay{1'000};
+
+std::string LoopbackAt(int port) { return absl::StrCat("127.0.0.1:", port); }
+
+}  // namespace
+
+void EndpointLog(const std::string& line) {
+  const std::string time =
+      absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::Now(), absl::UTCTimeZone());
+  std::fputs(absl::StrCat(time, " endpoint: ", line, "\n").c_str(), stderr);
+}
+
+LocalEndpoint::LocalEndpoint(const LocalCluster& local, endpoint::Forwarder& forwarder,
+                             std::string volume, std::function<void()> notify)
+    : local_(local),
+      forwarder_(forwarder),
+      volume_(std::move(volume)),
+      notify_(std::move(notify)) {}
+
+void LocalEndpoint::SetProblem(Story& slot, Story problem) const {
+  if (!problem.what.empty() && problem.what != slot.what) {
+    EndpointLog(absl::StrCat(problem.what, ": ", problem.why));
+  }
+  slot = std::move(problem);
+}
+
+void LocalEndpoint::Open() {
+  const ClusterDir& dir = local_.dir();
+  const bool is_paused = IsPaused(dir, volume_);
+  endpoint_.emplace(forwarder_, endpoint::EndpointOptions{.is_postgres = spec_.engine == "postgres",
+                                                          .is_paused = is_paused,
+                                                          .on_request = notify_});
+  // The last endpoint process ended during a pause or a wake.
+  if (is_paused && !job_.valid() &&
+      (!DescribeMount(dir, volume_).serves.empty() || !LoadReports(dir, volume_).empty())) {
+    StartPause();
+  }
+}
+
+absl::Status LocalEndpoint::Listen(Route route, int port) {
+  if (port == 0) endpoint_->StopListening(route);
+  const absl::Status status =
+      port == 0 ? absl::OkStatus() : endpoint_->Listen(route, LoopbackAt(port)).status();
+  if (status.ok()) return absl::OkStatus();
+  return Failed(status.code(),
+                {absl::StrCat("the endpoint of volume ", volume_, " cannot listen on port ", port),
+                 PortIsFree(port) ? std::string(status.message()) : "another process uses it",
+                 route == Route::kWriter && port == spec_.port
+                     ? "choose another one: " + Command({spec_.engine, volume_, "--port", "PORT"})
+                     : "stop that process"});
+}
+
+void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
+  if (!spec || spec->stopped || !spec->endpoint.exists()) {
+    endpoint_.reset();
+    offers_.clear();
+    return;
+  }
+  spec_ = *spec;
+  if (!endpoint_) Open();
+  const control::EndpointSpec& settings = spec_.endpoint;
+  endpoint_->RequireGeneration(spec_.run_generation());
+  endpoint_->SetPauseAfter(Duration::Millis(settings.pause_after_ms));
+  absl::Status listens = Listen(Route::kWriter, spec_.port);
+  listens.Update(Listen(Route::kReader, settings.replicas > 0 ? settings.reader_port : 0));
+  SetProblem(listen_problem_, listens.ok() ? Story() : StoryOf(listens));
+  const Activity activity = endpoint_->state().activity;
+  if (activity == Activity::kPaused && !job_.valid() && !IsPaused(local_.dir(), volume_)) {
+    endpoint_->NoteRunning();  // a command has woken it
+    job_problem_ = {};
+  }
+}
+
+void LocalEndpoint::Offer(LinkId link, const endpoint::BackendOffer& offer) {
+  if (!endpoint_) return;
+  const absl::Status offered = endpoint_->Offer({.index = offer.index,
+                                                 .generation = offer.generation,
+                                                 .address = LoopbackAt(offer.port),
+                                                 .pids = offer.pids});
+  if (!offered.ok()) return EndpointLog(absl::StrCat(volume_, ": ", offered.message()));
+  offers_[offer.index] = {link, MonotonicMillis()};
+}
+
+void LocalEndpoint::Withdraw(LinkId link, int index) {
+  const auto found = offers_.find(index);
+  if (found == offers_.end() || found->second.link != link) return;
+  offers_.erase(found);
+  endpoint_->Withdraw(index);
+}
+
+// A primary serves without its supervisor. A replica could then lag unnoticed.
+void LocalEndpoint::NoteLinkClosed(LinkId link) {
+  for (const auto& [index, offered] : std::map(offers_)) {
+    if (index != endpoint::kWriterIndex) Withdraw(link, index);
+  }
+}
+
+void LocalEndpoint::StartJob(Job job) {
+  LauncherOptions options = local_.options();
+  options.say = EndpointLog;
+  // A ClusterDir is not thread-safe, and neither are its copies.
+  std::packaged_task<absl::StatusOr<bool>()> task(
+      [job = std::move(job), options, folder = local_.dir().folder()]() -> absl::StatusOr<bool> {
+        auto dir = ClusterDir::Open(folder);
+        if (!dir.ok()) return dir.status();
+        return job(LocalCluster(*std::move(dir), options));
+      });
+  job_ = task.get_future();
+  job_thread_ =
+      std::async(std::launch::async, [task = std::move(task), notify = notify_]() mutable {
+        task();
+        notify();
+      });
+}
+
+void LocalEndpoint::StartPause() {
+  is_waking_ = false;
+  StartJob([volume = volume_](const LocalCluster& local) { return PauseServer(local, volume); });
+}
+
+void LocalEndpoint::StartWake() {
+  is_waking_ = true;
+  EndpointLog("a client wakes volume " + volume_);
+  StartJob([volume = volume_](const LocalCluster& local) -> absl::StatusOr<bool> {
+    FileLock awake = AwakeLock(local.dir(), volume);
+    absl::Status woken = local.dir().CheckNotRecovering();
+    if (woken.ok()) woken = WakeServer(local, volume, awake);
+    if (!woken.ok()) return woken;
+    return false;
+  });
+}
+
+void LocalEndpoint::FinishJob() {
+  const absl::StatusOr<bool> paused = job_.get();
+  Story problem;
+  if (!paused.ok()) {
+    const Story cause = StoryOf(paused.status());
+    problem = {absl::StrCat(spec_.engine, " on volume ", volume_, " did not ",
+                            is_waking_ ? "wake" : "pause"),
+               absl::StrCat(cause.what, cause.why.empty() ? "" : ": ", cause.why),
+               cause.next.empty() ? Command({"logs", volume_}) : cause.next};
+    retry_at_ = MonotonicMillis() + kWakeRetryDelay;
+  }
+  SetProblem(job_problem_, std::move(problem));
+  if (paused.value_or(false)) EndpointLog("volume " + volume_ + " is paused");
+  if (!endpoint_) return;
+  if (IsPaused(local_.dir(), volume_)) {
+    endpoint_->NotePaused();
+    offers_.clear();
+  } else {
+    endpoint_->NoteRunning();
+  }
+}
+
+void LocalEndpoint::Step() {
+  if (job_.valid() && job_.wait_for(Millis(0)) == std::future_status::ready) FinishJob();
+  if (!endpoint_) return;
+  const Millis now = MonotonicMillis();
+  for (const auto& [index, offered] : std::map(offers_)) {
+    const bool has_lapsed = now - offered.renewed >= endpoint::BackendLink::kOfferLifetime;
+    if (index != endpoint::kWriterIndex && has_lapsed) Withdraw(offered.link, index);
+  }
+  if (job_.valid()) return;
+  const Activity activity = endpoint_->state().activity;
+  if (activity == Activity::kPausing) StartPause();
+  if (activity == Activity::kWaking && now >= retry_at_) StartWake();
+}
+
+std::optional<endpoint::EndpointState> LocalEndpoint::state() const {
+  return endpoint_ ? std::optional(endpoint_->state()) : std::nullopt;
+}
+
+endpoint::EndpointReport LocalEndpoint::Report() const {
+  constexpr std::array<const char*, 4> kNames = {"running", "pausing", "paused", "waking"};
+  if (!endpoint_) return {.is_known = !is_finished()};
+  const endpoint::EndpointState now = endpoint_->state();
+  const Story& problem = listen_problem_.what.empty() ? job_problem_ : listen_problem_;
+  return {.is_known = true,
+          .generation = spec_.generation,
+          .activity = kNames.at(static_cast<size_t>(now.activity)),
+          .writer_generation = now.writer_generation.value_or(0),
+          .replicas = now.replicas,
+          .clients = now.clients,
+          .waiting = now.waiting,
+          .draining = now.draining,
+          .held = now.held,
+          .is_listening = listen_problem_.what.empty(),
+          .problem = {problem.what, problem.why, problem.next}};
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,72 @@
+// One volume in the endpoint process: applies its spec, tracks its backends' links, and pauses and
+// wakes its server on a worker thread. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <future>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "compute/endpoint/forwarder.h"
+#include "compute/endpoint/link.h"
+#include "launcher/local_cluster.h"
+#include "launcher/machine/wait.h"
+#include "launcher/server_files.h"
+
+namespace hexad::launcher {
+
+// Appends a line with the time to this process's log. Thread-safe.
+void EndpointLog(const std::string& line);
+
+class LocalEndpoint {
+ public:
+  using LinkId = uint64_t;
+
+  // `notify` asks for a Step soon, from any thread.
+  LocalEndpoint(const LocalCluster& local, endpoint::Forwarder& forwarder, std::string volume,
+                std::function<void()> notify);
+
+  // `spec` is nothing if the volume has no server any more.
+  void Apply(const std::optional<control::ServerSpec>& spec);
+  void Offer(LinkId link, const endpoint::BackendOffer& offer);
+  void Withdraw(LinkId link, int index);
+  void NoteLinkClosed(LinkId link);
+  void Step();
+
+  bool is_finished() const { return !endpoint_ && !job_.valid(); }
+  std::optional<endpoint::EndpointState> state() const;
+  endpoint::EndpointReport Report() const;
+
+ private:
+  struct Offered {
+    LinkId link;
+    Millis renewed;
+  };
+  using Job = std::function<absl::StatusOr<bool>(const LocalCluster&)>;
+
+  void Open();
+  absl::Status Listen(endpoint::Route route, int port);
+  void StartJob(Job job);
+  void StartPause();
+  void StartWake();
+  void FinishJob();
+  void SetProblem(Story& slot, Story problem) const;
+
+  const LocalCluster& local_;
+  endpoint::Forwarder& forwarder_;
+  const std::string volume_;
+  const std::function<void()> notify_;
+  control::ServerSpec spec_;
+  std::optional<endpoint::Endpoint> endpoint_;
+  std::map<int, Offered> offers_;  // by index
+  Story listen_problem_;
+  Story job_problem_;
+  Millis retry_at_{};
+  bool is_waking_ = false;                 // what the job does
+  std::future<absl::StatusOr<bool>> job_;  // whether the server was paused
+  std::future<void> job_thread_;
+};
+
+}  // namespace hexad::launcher

@@ -1,0 +1,74 @@
+#include "launcher/servers/endpoint/pausing.h"
+
+#include <csignal>
+#include <filesystem>
+
+#include "compute/endpoint/link.h"
+#include "launcher/machine/runner_name.h"
+#include "launcher/record_json.h"
+#include "launcher/server_files.h"
+#include "launcher/servers/local_supervisors.h"
+#include "launcher/servers/supervisor_core.h"
+
+namespace hexad::launcher {
+namespace {
+
+Wait WaitForPauseOrWake(const LocalCluster& local, const std::string& volume) {
+  return {"the server of volume " + volume + " to finish pausing or waking",
+          SupervisorCore::kStopTimeout + 3 * SupervisorCore::kFlushTimeout,
+          Command({"logs", volume}), local.options().interrupted};
+}
+
+absl::Status RemovePauseMarker(const ClusterDir& dir, const std::string& volume) {
+  std::error_code error;
+  std::filesystem::remove(PauseMarker(dir, volume), error);
+  return absl::ErrnoToStatus(error.value(), "cannot remove " + PauseMarker(dir, volume));
+}
+
+}  // namespace
+
+FileLock AwakeLock(const ClusterDir& dir, const std::string& volume) {
+  return FileLock(dir.server_folder(volume) + "/awake.lock");
+}
+
+absl::Status WakeServer(const LocalCluster& local, const std::string& volume, FileLock& awake) {
+  const ClusterDir& dir = local.dir();
+  FileLock starting(dir.server_folder(volume) +
+                    "/wake.lock");  // a command and the endpoint may race
+  const Wait wait = WaitForPauseOrWake(local, volume);
+  absl::Status done = WaitUntil(wait, [&] { return awake.TryShare(); });
+  if (done.ok()) done = WaitUntil(wait, [&] { return starting.TryAcquire(); });
+  if (done.ok()) done = EnsureSupervisors(local, volume);
+  // Last, so that the server always has either the marker or its supervisors.
+  return done.ok() ? RemovePauseMarker(dir, volume) : done;
+}
+
+absl::StatusOr<bool> PauseServer(const LocalCluster& local, const std::string& volume) {
+  const ClusterDir& dir = local.dir();
+  FileLock lock = AwakeLock(dir, volume);
+  auto locked = lock.TryAcquire();
+  if (!locked.value_or(false)) return locked;
+  const auto server = LoadServer(dir, volume);
+  if (!server.ok()) return server.status();
+  if (server->spec.stopped || server->spec.endpoint.pause_after_ms == 0) return false;
+  absl::Status done = WriteFileAtomically(PauseMarker(dir, volume), "");
+  if (!done.ok()) return done;
+  const auto stop = BeginStop(local, {volume});
+  done = stop.ok() ? AwaitStop(local, *stop) : stop.status();
+  if (!done.ok()) return done;
+  return true;
+}
+
+absl::Status AwaitEndpointRelease(const LocalCluster& local, const std::string& volume) {
+  const ClusterDir& dir = local.dir();
+  const absl::Status released =
+      WaitUntil(WaitForPauseOrWake(local, volume), [&]() -> absl::StatusOr<bool> {
+        const auto process = dir.Remembered(kEndpoint);
+        if (!process || absl::IsNotFound(Signal(*process, SIGCONT))) return true;
+        const auto report = endpoint::QueryEndpoint(dir.folder(), volume);
+        return report && !report->is_known;
+      });
+  return released.ok() ? RemovePauseMarker(dir, volume) : released;
+}
+
+}  // namespace hexad::launcher

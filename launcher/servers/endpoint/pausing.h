@@ -1,0 +1,29 @@
+// Pausing and waking a local server. A paused one has no process, and a marker file. The endpoint
+// process does both without the cluster's lock, so that no volume waits for another.
+#pragma once
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "launcher/local_cluster.h"
+#include "launcher/servers/file_lock.h"
+
+namespace hexad::launcher {
+
+// Shared by those who need the server to stay awake, and exclusive during a pause.
+FileLock AwakeLock(const ClusterDir& dir, const std::string& volume);
+
+// Starts its supervisors unless they run, after any pause in progress. It cannot pause again while
+// `awake` lives.
+absl::Status WakeServer(const LocalCluster& local, const std::string& volume, FileLock& awake);
+
+// Stops the server, its replicas and supervisors. False if a command keeps it awake, or if it is no
+// longer meant to pause.
+absl::StatusOr<bool> PauseServer(const LocalCluster& local, const std::string& volume);
+
+// Returns once the endpoint has closed the volume's ports, and will start nothing for it.
+// REQUIRES: its saved spec is stopped.
+absl::Status AwaitEndpointRelease(const LocalCluster& local, const std::string& volume);
+
+}  // namespace hexad::launcher

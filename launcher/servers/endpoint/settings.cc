@@ -1,0 +1,60 @@
+#include "launcher/servers/endpoint/settings.h"
+
+#include <string>
+
+#include "launcher/machine/explain.h"
+
+namespace hexad::launcher {
+
+absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSpec& spec) {
+  control::EndpointSpec& endpoint = spec.endpoint;
+  endpoint.replicas = change.replicas.value_or(endpoint.replicas);
+  endpoint.pool = change.pool.value_or(endpoint.pool);
+  endpoint.pause_after_ms = change.pause_after_ms.value_or(endpoint.pause_after_ms);
+  endpoint.max_lag_ms = change.max_lag_ms.value_or(endpoint.max_lag_ms);
+  if (change.max_lag_ms && endpoint.replicas == 0) {
+    return WrongUsage({"--max-lag needs replicas", "this server has none", "add --replicas N"});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckEndpointSupported(const std::string& engine, const EndpointChange& change,
+                                    bool on_hosts) {
+  const auto unsupported = [](const std::string& flag, const char* where) {
+    return Failed(absl::StatusCode::kUnimplemented,
+                  {flag + " is not supported " + where, "", "omit " + flag});
+  };
+  const bool has_replicas = change.replicas.value_or(0) > 0;
+  if (engine == "mariadb" && (has_replicas || change.max_lag_ms)) {
+    return WrongUsage(
+        {"MariaDB has no read replicas",
+         "its binary log would double the syncs of each commit, and a replica's pages "
+         "differ from the primary's, so it could not share the volume",
+         "read from a clone: " + Command({"clone", "VOLUME", "NAME"})});
+  }
+  if (engine != "postgres" && change.pool.value_or(false)) {
+    return WrongUsage({"--pool is for PostgreSQL only", "the pool is PgBouncer", "omit --pool"});
+  }
+
+  if (has_replicas) return unsupported("--replicas", "by this version");
+
+  if (change.pool.value_or(false)) return unsupported("--pool", "by this version");
+
+  if (on_hosts && has_replicas) return unsupported("--replicas", "on hosts");
+
+  if (on_hosts && change.pause_after_ms > 0) return unsupported("--pause-after", "on hosts");
+  return absl::OkStatus();
+}
+
+void SkipRestartIfPossible(const control::ServerSpec& old, control::ServerSpec& next) {
+  control::ServerSpec adjusted = old;
+  adjusted.endpoint = next.endpoint;
+  if (adjusted != next || old.server_port() != next.server_port() ||
+      old.endpoint.pool != next.endpoint.pool) {
+    return;
+  }
+  next.adjusted_from = old.run_generation();
+  next.adjusted_in = old.generation + 1;
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,30 @@
+// How a command changes the settings of a server's endpoint and replicas.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "control/server_register.h"
+
+namespace hexad::launcher {
+
+// What is not given keeps its saved value.
+struct EndpointChange {
+  std::optional<int> replicas = {};
+  std::optional<bool> pool = {};
+  std::optional<int64_t> pause_after_ms = {};
+  std::optional<int64_t> max_lag_ms = {};
+};
+
+// Assigns no port.
+absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSpec& spec);
+absl::Status CheckEndpointSupported(const std::string& engine, const EndpointChange& change,
+                                    bool on_hosts);
+
+// If `next` changes only what a running server need not know, its commit will not restart that.
+// REQUIRES: both have the same generation, and `next` is committed as the one after it.
+void SkipRestartIfPossible(const control::ServerSpec& old, control::ServerSpec& next);
+
+}  // namespace hexad::launcher
