@@ -6,6 +6,7 @@
 #include "control/admin_client.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
+#include "launcher/server_files.h"
 #include "launcher/volumes.h"
 
 namespace hexad::launcher {
@@ -39,7 +40,7 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::str
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
                           const quorum::Retention& retention) {
   const auto server = FindServerSpec(launcher, volume);
-  const bool is_served = server.ok() && !server->stopped;
+  const bool is_served = server.ok() && !server->stopped && !IsPaused(launcher.dir(), volume);
   const bool may_be_mounted = FindMount(launcher.dir(), volume) || is_served;
   absl::Status set = control::SetRetention(launcher.cluster(), volume, retention, may_be_mounted);
   if (!is_served || !absl::IsUnavailable(set)) return set;

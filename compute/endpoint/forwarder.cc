@@ -14,7 +14,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "compute/endpoint/connections.h"
+#include "compute/endpoint/connection_set.h"
 #include "quorum/base/check.h"
 
 namespace hexad::endpoint {
@@ -52,9 +52,9 @@ class ForwarderLoop {
     return function(std::as_const(endpoints_.at(id)));
   }
 
-  void Change(uint64_t id, const std::function<void(Connections&)>& function) {
+  void Change(uint64_t id, const std::function<void(ConnectionSet&)>& function) {
     const absl::MutexLock lock(&mutex_);
-    Connections& connections = endpoints_.at(id);
+    ConnectionSet& connections = endpoints_.at(id);
     function(connections);
     if (connections.Advance(Now()) < due_) poller_.Interrupt();
   }
@@ -104,7 +104,7 @@ class ForwarderLoop {
   const int epoll_;
   absl::Mutex mutex_;
   SharedPoller poller_ ABSL_GUARDED_BY(mutex_);
-  std::map<uint64_t, Connections> endpoints_ ABSL_GUARDED_BY(mutex_);
+  std::map<uint64_t, ConnectionSet> endpoints_ ABSL_GUARDED_BY(mutex_);
   uint64_t last_id_ ABSL_GUARDED_BY(mutex_) = 0;
   Instant due_ ABSL_GUARDED_BY(mutex_) = Instant::Never();  // no endpoint's deadline is earlier
   bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
@@ -141,7 +141,7 @@ absl::StatusOr<int> Endpoint::Listen(Route route, const std::string& address) {
   auto socket = ListenAt(address);
   if (!socket.ok()) return socket.status();
   absl::StatusOr<int> port = LocalPort(*socket);
-  loop_.Change(id_, [&](Connections& all) {
+  loop_.Change(id_, [&](ConnectionSet& all) {
     if (!all.Listen(route, address, *std::move(socket))) {
       port = absl::ResourceExhaustedError("cannot add " + address + " to the event loop");
     }
@@ -150,7 +150,7 @@ absl::StatusOr<int> Endpoint::Listen(Route route, const std::string& address) {
 }
 
 void Endpoint::StopListening(Route route) {
-  loop_.Change(id_, [&](Connections& all) { all.StopListening(route); });
+  loop_.Change(id_, [&](ConnectionSet& all) { all.StopListening(route); });
 }
 
 absl::Status Endpoint::Offer(const Backend& backend) {
@@ -163,48 +163,48 @@ absl::Status Endpoint::Offer(const Backend& backend) {
   absl::StatusOr<std::vector<SocketAddress>> sources = std::vector<SocketAddress>();
   if (!backend.source.empty()) sources = ResolveHostPort(backend.source + ":0");
   if (!sources.ok()) return sources.status();
-  loop_.Change(id_, [&](Connections& all) {
+  loop_.Change(id_, [&](ConnectionSet& all) {
     all.Offer({backend, *std::move(addresses), *std::move(sources)});
   });
   return absl::OkStatus();
 }
 
 void Endpoint::Withdraw(int index) {
-  loop_.Change(id_, [&](Connections& all) { all.Withdraw(index); });
+  loop_.Change(id_, [&](ConnectionSet& all) { all.Withdraw(index); });
 }
 
 void Endpoint::Remove(int index) {
-  loop_.Change(id_, [&](Connections& all) {
+  loop_.Change(id_, [&](ConnectionSet& all) {
     all.Withdraw(index);
     all.MutableRouter().Remove(index);
   });
 }
 
 void Endpoint::SetDrainTimeout(Duration timeout) {
-  loop_.Change(id_, [&](Connections& all) { all.MutableRouter().SetDrainTimeout(timeout); });
+  loop_.Change(id_, [&](ConnectionSet& all) { all.MutableRouter().SetDrainTimeout(timeout); });
 }
 
 void Endpoint::RequireGeneration(uint64_t generation) {
-  loop_.Change(id_, [&](Connections& all) { all.MutableRouter().RequireGeneration(generation); });
+  loop_.Change(id_, [&](ConnectionSet& all) { all.MutableRouter().RequireGeneration(generation); });
 }
 
 void Endpoint::SetPauseAfter(Duration idle) {
-  loop_.Change(id_, [&](Connections& all) { all.MutableRouter().SetPauseAfter(idle); });
+  loop_.Change(id_, [&](ConnectionSet& all) { all.MutableRouter().SetPauseAfter(idle); });
 }
 
 void Endpoint::NotePaused() {
-  loop_.Change(id_, [](Connections& all) {
+  loop_.Change(id_, [](ConnectionSet& all) {
     all.WithdrawAll();
     all.MutableRouter().NotePaused();
   });
 }
 
 void Endpoint::NoteRunning() {
-  loop_.Change(id_, [](Connections& all) { all.MutableRouter().NoteRunning(); });
+  loop_.Change(id_, [](ConnectionSet& all) { all.MutableRouter().NoteRunning(); });
 }
 
 EndpointState Endpoint::state() const {
-  return loop_.Read(id_, [](const Connections& all) { return all.router().state(); });
+  return loop_.Read(id_, [](const ConnectionSet& all) { return all.router().state(); });
 }
 
 }  // namespace hexad::endpoint

@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/ports.h"
-#include "launcher/servers/server_specs.h"
 
 namespace hexad::launcher {
 namespace {
@@ -98,7 +97,8 @@ absl::Status LeaveLostPortBlocks(const LocalCluster& local) {
     }
     if (server->spec == before) continue;
     absl::Status done = AssignServerPorts(dir, *server);
-    if (done.ok()) done = CommitServer(local, *server);
+    ++server->spec.generation;
+    if (done.ok()) done = SaveServer(dir, *server);  // the register follows at its next use
     if (!done.ok()) return done;
     if (server->spec.port == before.port) continue;
     local.options().say(absl::StrCat("port ", before.port, " belongs to another cluster: ", volume,

@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <chrono>
 #include <csignal>
 #include <filesystem>
-#include <future>
 #include <thread>
 
 #include "compute/endpoint/link.h"
@@ -49,7 +49,8 @@ std::string Get(const Socket& socket) {
 }
 
 bool Eventually(const std::function<bool()>& condition) {
-  for (int i = 0; i < 30'000 && !condition(); ++i) usleep(1'000);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  while (!condition() && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
   return condition();
 }
 
@@ -90,8 +91,7 @@ TEST_F(ForwarderTest, HoldsAClientRetriesARefusedConnectAndPassesHalfCloses) {
   ASSERT_TRUE(Waiting(1));
   const Backend backend = server_.As(0);
   shutdown(server_.listener.fd(), SHUT_RD);
-  Offer(backend);
-  usleep(50'000);
+  Offer(backend);  // its first connect is refused before this returns
   server_.listener = *ListenAt(backend.address);
   Socket session = server_.Accept();
   EXPECT_EQ(Get(session), "request");

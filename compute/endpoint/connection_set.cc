@@ -1,4 +1,4 @@
-#include "compute/endpoint/connections.h"
+#include "compute/endpoint/connection_set.h"
 
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
@@ -38,7 +38,7 @@ PolledSocket::PolledSocket(SharedPoller& poller, Socket socket, SharedPoller::Ow
   poller_.owners.emplace(tag_, owner);
 }
 
-Connections::Connections(SharedPoller& poller, EndpointOptions options)
+ConnectionSet::ConnectionSet(SharedPoller& poller, EndpointOptions options)
     : poller_(poller),
       options_(std::move(options)),
       router_({.is_guarded = options_.guard != nullptr,
@@ -47,20 +47,20 @@ Connections::Connections(SharedPoller& poller, EndpointOptions options)
   if (options_.is_paused) router_.NotePaused();
 }
 
-Connections::~Connections() { poller_.waiting -= counted_waiting_; }
+ConnectionSet::~ConnectionSet() { poller_.waiting -= counted_waiting_; }
 
-Router& Connections::MutableRouter() {
+Router& ConnectionSet::MutableRouter() {
   needs_step_ = true;
   return router_;
 }
 
-std::optional<int> Connections::PortAt(Route route, const std::string& address) const {
+std::optional<int> ConnectionSet::PortAt(Route route, const std::string& address) const {
   const Listener& listener = listeners_.at(static_cast<size_t>(route));
   if (!listener.polled || listener.address != address) return std::nullopt;
   return LocalPort(listener.polled->socket());
 }
 
-bool Connections::Listen(Route route, const std::string& address, Socket socket) {
+bool ConnectionSet::Listen(Route route, const std::string& address, Socket socket) {
   Listener& listener = listeners_.at(static_cast<size_t>(route));
   listener.address = address;
   listener.polled.emplace(poller_, std::move(socket), SharedPoller::Owner{this, 0});
@@ -68,30 +68,30 @@ bool Connections::Listen(Route route, const std::string& address, Socket socket)
   return listener.polled.has_value();
 }
 
-void Connections::StopListening(Route route) {
+void ConnectionSet::StopListening(Route route) {
   listeners_.at(static_cast<size_t>(route)).polled.reset();
 }
 
-bool Connections::IsOffered(const Backend& backend) const {
+bool ConnectionSet::IsOffered(const Backend& backend) const {
   const auto found = backends_.find(backend.index);
   return found != backends_.end() && found->second.backend == backend;
 }
 
-void Connections::Offer(ResolvedBackend backend) {
+void ConnectionSet::Offer(ResolvedBackend backend) {
   const int index = backend.backend.index;
   MutableRouter().Offer(index, backend.backend.generation);
   backends_.insert_or_assign(index, std::move(backend));
 }
 
-void Connections::Withdraw(int index) {
+void ConnectionSet::Withdraw(int index) {
   if (backends_.erase(index) > 0) MutableRouter().Withdraw(index);
 }
 
-void Connections::WithdrawAll() {
+void ConnectionSet::WithdrawAll() {
   while (!backends_.empty()) Withdraw(backends_.begin()->first);
 }
 
-void Connections::Accept(Route route, Instant now) {
+void ConnectionSet::Accept(Route route, Instant now) {
   const int listener = listeners_.at(static_cast<size_t>(route)).polled->socket().fd();
   for (int i = 0; i < kAcceptBatch; ++i) {
     Socket socket(accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
@@ -115,13 +115,13 @@ void Connections::Accept(Route route, Instant now) {
   }
 }
 
-void Connections::Close(ClientId id) {
+void ConnectionSet::Close(ClientId id) {
   MutableRouter().Leave(id);
   clients_.erase(id);
   lingering_.erase(id);
 }
 
-void Connections::Connect(ClientId id, Client& client, Instant now) {
+void ConnectionSet::Connect(ClientId id, Client& client, Instant now) {
   const ResolvedBackend& target = backends_.at(client.index);
   client.address = target.current;
   Socket socket = BeginConnect(target.addresses[target.current], target.sources);
@@ -137,7 +137,7 @@ void Connections::Connect(ClientId id, Client& client, Instant now) {
   }
 }
 
-void Connections::FinishConnect(ClientId id, Client& client, Instant now) {
+void ConnectionSet::FinishConnect(ClientId id, Client& client, Instant now) {
   if (const auto target = backends_.find(client.index); target != backends_.end()) {
     // A dying server still accepts connections, and its successor does before it is ready.
     if (std::ranges::any_of(target->second.backend.pids, IsDying)) {
@@ -150,14 +150,14 @@ void Connections::FinishConnect(ClientId id, Client& client, Instant now) {
   MutableRouter().ConnectFailed(id, now);
 }
 
-void Connections::DropBackendSocket(Client& client) {
+void ConnectionSet::DropBackendSocket(Client& client) {
   client.back.reset();
   const auto target = backends_.find(client.index);
   if (target == backends_.end() || target->second.current != client.address) return;
   target->second.current = (client.address + 1) % target->second.addresses.size();
 }
 
-void Connections::BeginCheck(ClientId id, const Client& client) {
+void ConnectionSet::BeginCheck(ClientId id, const Client& client) {
   std::packaged_task<bool()> task(options_.guard);
   Check& check = checks_.emplace_back(Check{id, client.back->tag(), task.get_future(), {}});
   check.thread =
@@ -167,7 +167,7 @@ void Connections::BeginCheck(ClientId id, const Client& client) {
       });
 }
 
-void Connections::CollectChecks() {
+void ConnectionSet::CollectChecks() {
   checks_.remove_if([&](Check& check) {
     if (check.passed.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return false;
     if (poller_.owners.contains(check.back_tag)) {
@@ -177,13 +177,13 @@ void Connections::CollectChecks() {
   });
 }
 
-std::vector<std::future<void>> Connections::TakeGuards() {
+std::vector<std::future<void>> ConnectionSet::TakeGuards() {
   std::vector<std::future<void>> guards;
   for (Check& check : std::exchange(checks_, {})) guards.push_back(std::move(check.thread));
   return guards;
 }
 
-void Connections::Execute(const Router::Effect& effect, Instant now) {
+void ConnectionSet::Execute(const Router::Effect& effect, Instant now) {
   using Kind = Router::Effect::Kind;
   const ClientId id = effect.client;
   Client& client = clients_.at(id);
@@ -205,7 +205,7 @@ void Connections::Execute(const Router::Effect& effect, Instant now) {
 
 // A client that sent a request and then half-closed may still want the response. PostgreSQL's
 // protocol has no such request, so there it has given up.
-void Connections::HandleHangUp(ClientId id, Client& client, uint32_t events) {
+void ConnectionSet::HandleHangUp(ClientId id, Client& client, uint32_t events) {
   char byte = 0;
   const bool is_served = client.back.has_value();
   const bool has_request =
@@ -214,7 +214,7 @@ void Connections::HandleHangUp(ClientId id, Client& client, uint32_t events) {
 }
 
 // Only the backend that has the session knows its key. The others ignore the request.
-void Connections::CopyCancelRequest(ClientId id, Client& client, std::string_view first_chunk) {
+void ConnectionSet::CopyCancelRequest(ClientId id, Client& client, std::string_view first_chunk) {
   if (!options_.is_postgres || client.route != Route::kReader ||
       first_chunk.size() != kCancelBytes || !first_chunk.starts_with(kCancelHeader)) {
     return;
@@ -229,7 +229,7 @@ void Connections::CopyCancelRequest(ClientId id, Client& client, std::string_vie
   }
 }
 
-void Connections::Pump(ClientId id, Client& client, bool is_front, uint32_t events) {
+void ConnectionSet::Pump(ClientId id, Client& client, bool is_front, uint32_t events) {
   const Socket& socket = (is_front ? client.front : client.back)->socket();
   const Socket& other = (is_front ? client.back : client.front)->socket();
   Stream& from = is_front ? client.up : client.down;
@@ -242,7 +242,7 @@ void Connections::Pump(ClientId id, Client& client, bool is_front, uint32_t even
   }
 }
 
-void Connections::Settle(ClientId id, Client& client, Instant now) {
+void ConnectionSet::Settle(ClientId id, Client& client, Instant now) {
   Stream& up = client.up;
   Stream& down = client.down;
   const bool is_cancelling = !client.cancel_copies.empty();
@@ -256,7 +256,7 @@ void Connections::Settle(ClientId id, Client& client, Instant now) {
   if (down.has_ended()) lingering_[id] = now + kLingerTimeout;
 }
 
-void Connections::HandleEvent(uint64_t tag, ClientId id, uint32_t events, Instant now) {
+void ConnectionSet::HandleEvent(uint64_t tag, ClientId id, uint32_t events, Instant now) {
   if (id == 0) {
     const auto& writer = listeners_.front().polled;
     return Accept(writer && writer->tag() == tag ? Route::kWriter : Route::kReader, now);
@@ -277,7 +277,7 @@ void Connections::HandleEvent(uint64_t tag, ClientId id, uint32_t events, Instan
   Settle(id, client, now);
 }
 
-Instant Connections::Advance(Instant now) {
+Instant ConnectionSet::Advance(Instant now) {
   CollectChecks();
   Instant next = Instant::Never();
   for (auto at = lingering_.begin(); at != lingering_.end();) {

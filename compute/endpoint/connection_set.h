@@ -19,12 +19,12 @@
 
 namespace hexad::endpoint {
 
-class Connections;
+class ConnectionSet;
 
 // What the endpoints of a forwarder share.
 struct SharedPoller {
   struct Owner {
-    Connections* connections;
+    ConnectionSet* connections;
     ClientId client;  // 0: a listener
   };
 
@@ -65,10 +65,10 @@ struct ResolvedBackend {
   size_t current = 0;  // moves to the next address when a connect fails
 };
 
-class Connections {
+class ConnectionSet {
  public:
-  Connections(SharedPoller& poller, EndpointOptions options);
-  ~Connections();
+  ConnectionSet(SharedPoller& poller, EndpointOptions options);
+  ~ConnectionSet();
 
   const Router& router() const { return router_; }
   Router& MutableRouter();
