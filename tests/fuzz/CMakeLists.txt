@@ -13,6 +13,7 @@ set(under_test_boxcar_fuzz hexad_quorum)
 set(under_test_bundle_fuzz hexad_bundle)
 set(under_test_record_fuzz hexad_quorum)
 set(under_test_codec_fuzz hexad_proto)
+set(under_test_overlay_fuzz hexad_overlay_control)
 set(under_test_page_difference_fuzz hexad_compute_vfs)
 set(under_test_file_system_fuzz hexad_files_core)
 set(under_test_line_file_fuzz hexad_process hexad_base)
@@ -22,6 +23,7 @@ set(under_test_sql_frames_fuzz hexad_compute_sql)
 # What reads bytes from outside tells the fuzzer which branches an input takes.
 get_target_property(sql_libraries hexad_compute_sql INTERFACE_LINK_LIBRARIES)
 foreach(library hexad_base hexad_bundle hexad_process hexad_quorum hexad_proto hexad_files_core hexad_compute_vfs
+                hexad_overlay_core hexad_overlay_control
                 hexad_backup_core hexad_backup_store hexad_values_core hexad_storage_node_values ${sql_libraries})
   target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
 endforeach()

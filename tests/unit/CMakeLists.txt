@@ -67,6 +67,8 @@ foreach(test sql_server sql_session sql_schema sql_durable sql_catalog sql_copy 
   hexad_test_needs(unit_${test}_test LINK PkgConfig::libpq)
 endforeach()
 hexad_test_needs(unit_jobs_test LINK hexad_cli)
+hexad_test_needs(unit_overlay_test LINK hexad_overlay)
+hexad_test_needs(unit_overlay_sim_test LINK hexad_overlay)
 hexad_test_needs(unit_endpoint_sim_test LINK hexad_endpoint_core)
 hexad_test_needs(unit_forwarder_test LINK hexad_endpoint)
 hexad_test_needs(unit_host_plan_test LINK hexad_hosts)
@@ -84,7 +86,8 @@ endforeach()
 set(ring0_archives)
 foreach(core hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_repair_core hexad_files_core
              hexad_replica_core
-             hexad_failover_core hexad_values_core hexad_follow_core hexad_mirror_core hexad_backup_core hexad_endpoint_core)
+             hexad_failover_core hexad_values_core hexad_follow_core hexad_mirror_core hexad_backup_core hexad_endpoint_core
+             hexad_overlay_core)
   get_target_property(kind ${core} TYPE)
   if(kind STREQUAL "STATIC_LIBRARY")
     list(APPEND ring0_archives $<TARGET_FILE:${core}>)
