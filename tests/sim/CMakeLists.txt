@@ -12,8 +12,8 @@ hexad_library(hexad_sim_world SOURCES ${sim_sources}
 
 file(GLOB replication_sources CONFIGURE_DEPENDS replication/*.cc)
 list(FILTER replication_sources EXCLUDE REGEX "_test\\.cc$")
-hexad_library(hexad_sim_replication SOURCES ${replication_sources} LINK hexad_sim_world hexad_backup
-              APART "replication/backup_run.cc replication/mirror_run.cc")
+hexad_library(hexad_sim_replication SOURCES ${replication_sources} LINK hexad_sim_world hexad_backup hexad_replica_core
+              APART "replication/backup_run.cc replication/mirror_run.cc replication/replica_run.cc")
 hexad_optimise_less(hexad_sim_replication)
 
 add_library(hexad_sim_main OBJECT main.cc)
@@ -58,6 +58,7 @@ if(HEXAD_SANITIZE) # a seed takes 70 times as long; the step clang runs these
   hexad_sim_test(spread clang --spread --seed 3 --quiet --no-minimize)
   hexad_sim_test(backup clang --backup --seeds 1..2 --no-minimize)
   hexad_sim_test(mirror clang --mirror --seeds 1..2 --no-minimize)
+  hexad_sim_test(replica clang --replica --seeds 1..2 --no-minimize)
   hexad_sim_test(repair clang --repair --seeds 1..5 --no-minimize)
 else()
   set(long $<NOT:$<EQUAL:${HEXAD_PATIENCE},1>>) # cluster-scripts/test --long
@@ -72,6 +73,8 @@ else()
   hexad_sim_test(spread first --spread --seed 1 --quiet) # 30 nodes
   hexad_sim_test(backup first --backup --seeds 1..$<IF:${long},2000,12>)
   hexad_sim_test(mirror first --mirror --seeds 1..$<IF:${long},2000,6>)
+  hexad_sim_test(replica first --replica --seeds 1..$<IF:${long},2000,12>)
+  hexad_sim_test(replica_twice second --replica --seeds 13..30 --twice)
   hexad_sim_test(backup_twice second --backup --seeds 13..36 --twice)
   hexad_sim_test(mirror_twice second --mirror --seeds 7..18 --twice)
   hexad_sim_test(spread_faults second --spread --seeds 2..$<IF:${long},200,4>)

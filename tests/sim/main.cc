@@ -43,8 +43,9 @@ constexpr char kExplanation[] =
   hexad-sim --spread --seeds 1..200   add up to 24 nodes, and spread the segments over them
   hexad-sim --backup --seeds 1..200   follow, back up, expire and restore a volume under faults
   hexad-sim --mirror --seeds 1..200   mirror a volume to a second cluster; switch and promote
+  hexad-sim --replica --seeds 1..200  read from volume replicas during the page workload
   hexad-sim --sweep --seed 7          crash each process at each send and write, in turn
-  hexad-sim --campaign standard       run 3,140 seeds, check coverage probes and measure speed
+  hexad-sim --campaign standard       run 3,200 seeds, check coverage probes and measure speed
 
 Exit codes: 0 passed; 2 usage error; 10 safety violation; 11 liveness violation; 12 no convergence;
 13 virtual time stalled; 14 failed invariant; 15 crash or timeout; 16 nondeterministic run;
@@ -60,6 +61,7 @@ constexpr uint64_t kStandardLeaseSeeds = 100;
 constexpr uint64_t kStandardSpreadSeeds = 40;
 constexpr uint64_t kStandardBackupSeeds = 140;
 constexpr uint64_t kStandardMirrorSeeds = 60;
+constexpr uint64_t kStandardReplicaSeeds = 60;
 
 struct Arguments {
   uint64_t seed = 0;
@@ -79,6 +81,7 @@ struct Arguments {
   bool spread = false;
   bool backup = false;
   bool mirror = false;
+  bool replica = false;
   bool sweep = false;
   uint64_t points = 0;
   uint64_t point = 0;
@@ -95,6 +98,7 @@ int Wrong(const std::string& what) {
 SimOptions OptionsOf(uint64_t seed, const Arguments& arguments) {
   if (arguments.backup) return DrawBackupOptions(seed);
   if (arguments.mirror) return DrawMirrorOptions(seed);
+  if (arguments.replica) return DrawReplicaRunOptions(seed);
   if (arguments.spread) return DrawSpreadOptions(seed);
   if (arguments.lease) return DrawLeaseOptions(seed);
   if (arguments.recover) return DrawRecoverOptions(seed);
@@ -118,8 +122,10 @@ SimOptions DrawStandardOptions(uint64_t seed) {
   constexpr uint64_t kLastSpreadSeed =
       kLastRecoverSeed + kStandardLeaseSeeds + kStandardSpreadSeeds;
   if (seed <= kLastSpreadSeed) return DrawSpreadOptions(seed);
-  return seed <= kLastSpreadSeed + kStandardBackupSeeds ? DrawBackupOptions(seed)
-                                                        : DrawMirrorOptions(seed);
+  constexpr uint64_t kLastBackupSeed = kLastSpreadSeed + kStandardBackupSeeds;
+  if (seed <= kLastBackupSeed) return DrawBackupOptions(seed);
+  return seed <= kLastBackupSeed + kStandardMirrorSeeds ? DrawMirrorOptions(seed)
+                                                        : DrawReplicaRunOptions(seed);
 }
 
 int RunOne(const Scenario& scenario, const Arguments& arguments) {
@@ -198,6 +204,7 @@ int RunMany(const Arguments& arguments) {
   if (arguments.spread) options.draw = DrawSpreadOptions;
   if (arguments.backup) options.draw = DrawBackupOptions;
   if (arguments.mirror) options.draw = DrawMirrorOptions;
+  if (arguments.replica) options.draw = DrawReplicaRunOptions;
   if (!arguments.campaign.empty()) {
     const bool speed = arguments.campaign == "speed";
     if (!speed && arguments.campaign != "standard") {
@@ -205,7 +212,7 @@ int RunMany(const Arguments& arguments) {
     }
     options.last = kStandardSeeds + kStandardRepairSeeds + kStandardHealSeeds +
                    kStandardRecoverSeeds + kStandardLeaseSeeds + kStandardSpreadSeeds +
-                   kStandardBackupSeeds + kStandardMirrorSeeds;
+                   kStandardBackupSeeds + kStandardMirrorSeeds + kStandardReplicaSeeds;
     if (options.draw == DrawOptions) options.draw = DrawStandardOptions;
     options.marks = true;
     if (const int code = MeasureSpeed(); code != 0 || speed) return code;
@@ -239,6 +246,7 @@ void AddWorkloadFlags(CLI::App& app, Arguments& arguments) {
   add("--forks", arguments.forks, "like --heal, while garbage collection passes clones");
   add("--spread", arguments.spread, "add nodes, and spread the segments over them");
   add("--backup", arguments.backup, "follow, back up, expire and restore a volume");
+  add("--replica", arguments.replica, "read from volume replicas during the page workload");
   add("--mirror", arguments.mirror, "mirror a volume to a second cluster; switch and promote")
       ->excludes("--scenario");
 }

@@ -97,6 +97,7 @@ class World {
   Endpoint SpareMachine(size_t i) const {
     return fabric_->EndpointOf(kComputes + SimCloner::Machines(options_.clones) + i);
   }
+  void TellOfOwnProcess(const Event& event) { Tell(event); }
   // Called once the segments agree, and nobody writes. It returns what has not converged, or "".
   void AfterConvergence(std::function<std::string()> check) { own_check_ = std::move(check); }
 

@@ -1,9 +1,10 @@
-// Each checker of backups and mirrors accepts a correct history, and rejects a wrong one.
+// Each checker of backups, mirrors and replicas accepts a correct history, and rejects a wrong one.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "quorum/whole_page.h"
 #include "tests/sim/replication/mirror_checkers.h"
+#include "tests/sim/replication/replica_checkers.h"
 #include "tests/sim/replication/restorable.h"
 
 namespace hexad::sim {
@@ -55,6 +56,7 @@ class ReplicationCheckers : public ::testing::Test {
   void Tell(TimelineId timeline, const Event& event) {
     followed_.See(OfClone{timeline, &event});
     mirrored_.See(OfClone{timeline, &event});
+    replica_.See(OfClone{timeline, &event});
   }
   void Open(TimelineId timeline, EpochId epoch = kFirstEpoch, uint64_t fork = 0) {
     quorum::Path path = quorum::Path::Root(timeline).Fork(timeline, kFirstEpoch, Lsn(), Lsn(1));
@@ -95,7 +97,34 @@ class ReplicationCheckers : public ::testing::Test {
   RestorableChecker restorable_{followed_, jumps_, Duration::Seconds(1)};
   MirroredChecker mirrored_{followed_.model()};
   OnePrimaryChecker one_primary_{followed_.model()};
+  ReplicaChecker replica_;
 };
+
+TEST_F(ReplicationCheckers, ReplicaRejectsACachedPageOfAnotherCommit) {
+  compute::PageCache cache(ModelPages::kPageSize, 1 << 20, Lsn(1));
+  cache.Insert(PageNo(0), {Lsn(1), Page('a')}, Lsn(1));
+  replica_.OnState(Lsn(1), cache, 2);
+  EXPECT_EQ(replica_.failure(), std::nullopt);
+  replica_.OnState(Lsn(2), cache, 2);
+  EXPECT_THAT(replica_.failure(), FailsWith("caches a wrong page 0"));
+}
+
+TEST_F(ReplicationCheckers, ReplicaRejectsAViewAboveTheAppliedCommit) {
+  replica_.OnViewChecked(Lsn(1), Lsn(2), /*is_readable=*/true);
+  replica_.OnViewChecked(Lsn(2), Lsn(1), /*is_readable=*/false);
+  EXPECT_EQ(replica_.failure(), std::nullopt);
+  replica_.OnViewChecked(Lsn(2), Lsn(1), /*is_readable=*/true);
+  EXPECT_THAT(replica_.failure(), FailsWith("accepts the undone view"));
+}
+
+TEST_F(ReplicationCheckers, ReplicaBoundsRejectABacklogAboveTheLimit) {
+  const replica::ReplicaOptions options{.max_backlog_bytes = 100};
+  ReplicaBoundsChecker bounds;
+  bounds.OnState(100, 100, options);
+  EXPECT_EQ(bounds.failure(), std::nullopt);
+  bounds.OnState(100, 101, options);
+  EXPECT_THAT(bounds.failure(), FailsWith("does not jump"));
+}
 
 TEST_F(ReplicationCheckers, FollowedRejectsLogWithOtherPages) {
   followed_.OnCommits(Log(1, 2, 'b'), At(1));

@@ -10,16 +10,27 @@
 namespace hexad::sim {
 namespace {
 
+struct ObservedReplica {
+  ObservedReplica(const replica::ReplicaOptions& options, ReplicaObserver on_step)
+      : core(options), observer(std::move(on_step)) {}
+
+  replica::Replica core;
+  ReplicaObserver observer;
+};
+
 class SiteVolume final : public compute::BlockingVolume, private Connection {
  public:
   SiteVolume(const Access& access, const compute::VolumeEntry& entry,
-             const compute::OpenOptions& options, RoleObserver observer)
+             const compute::OpenOptions& options, RoleObserver observer,
+             std::unique_ptr<ObservedReplica> replica = nullptr)
       : BlockingVolume({std::shared_ptr<void>(), &access.actor.port()}),
         Connection(access),
         options_(options),
         observer_(std::move(observer)),
         timeline_(entry.timeline),
-        volume_(CoreOptions(entry), options.cache_bytes) {}
+        replica_(std::move(replica)),
+        volume_(CoreOptions(entry), options.cache_bytes,
+                replica_ == nullptr ? nullptr : &replica_->core) {}
 
   absl::Status Open() {
     compute::OpenVolume open;
@@ -67,6 +78,7 @@ class SiteVolume final : public compute::BlockingVolume, private Connection {
     status.manifest = core().manifest();
     status.history = core().history();
     status.reason = core().reason();
+    if (replica_ != nullptr) status.following = {replica_->core.Lag(Now())};
     const bool writes = core().phase() != Phase::kOpening && core().phase() != Phase::kReadOnly &&
                         core().WhyNoCommit(Now()).ok() && !volume_.closed();
     status.mode = writes ? compute::VolumeMode::kReadWrite : compute::VolumeMode::kReadOnly;
@@ -84,6 +96,7 @@ class SiteVolume final : public compute::BlockingVolume, private Connection {
     core.named = entry.NamedManifest();
     core.claim = options_.claim;
     core.reader_name = options_.reader_name;
+    core.is_replica = options_.follow;
     core.seed = actor().prng().Next();
     return core;
   }
@@ -129,6 +142,7 @@ class SiteVolume final : public compute::BlockingVolume, private Connection {
     compute::PagedVolume::Effects effects;
     visitor(volume_, Now(), effects);
     if (++visits_ % 16 == 0) volume_.CheckInvariants();
+    if (replica_ != nullptr) replica_->observer(volume_, replica_->core);
     size_t ordered = 0;
     for (const compute::VolumeEffect& effect : effects.volume) {
       if (const auto* issued = std::get_if<quorum::MtrIssued>(&effect)) {
@@ -191,6 +205,7 @@ class SiteVolume final : public compute::BlockingVolume, private Connection {
   const compute::OpenOptions options_;
   const RoleObserver observer_;
   const TimelineId timeline_;
+  const std::unique_ptr<ObservedReplica> replica_;  // may be null
   compute::PagedVolume volume_;
   std::function<void(const compute::VolumeEffect&)> awaited_;
   uint64_t visits_ = 0;
@@ -209,6 +224,17 @@ absl::StatusOr<std::shared_ptr<compute::Volume>> OpenSiteVolume(const Access& ac
     status = CheckReadable(host->Status().manifest.replication, entry.name);
   }
   if (!status.ok()) return status;
+  return volume;
+}
+
+absl::StatusOr<std::shared_ptr<compute::Volume>> OpenSiteReplica(
+    const Access& access, const compute::VolumeEntry& entry, const compute::OpenOptions& options,
+    const replica::ReplicaOptions& replica, ReplicaObserver observer) {
+  const auto host =
+      std::make_shared<SiteVolume>(access, entry, options, nullptr,
+                                   std::make_unique<ObservedReplica>(replica, std::move(observer)));
+  std::shared_ptr<compute::Volume> volume(host.get(), [host](compute::Volume*) { host->Close(); });
+  if (absl::Status status = host->Open(); !status.ok()) return status;
   return volume;
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
+#include "compute/replica/core/replica.h"
 #include "tests/sim/replication/connection.h"
 
 namespace hexad::sim {
@@ -16,5 +17,13 @@ absl::StatusOr<std::shared_ptr<compute::Volume>> OpenSiteVolume(const Access& ac
                                                                 const compute::VolumeEntry& entry,
                                                                 const compute::OpenOptions& options,
                                                                 RoleObserver observer);
+
+// Called after each step of a replica.
+using ReplicaObserver = std::function<void(const compute::PagedVolume&, const replica::Replica&)>;
+
+// REQUIRES: options.follow.
+absl::StatusOr<std::shared_ptr<compute::Volume>> OpenSiteReplica(
+    const Access& access, const compute::VolumeEntry& entry, const compute::OpenOptions& options,
+    const replica::ReplicaOptions& replica, ReplicaObserver observer);
 
 }  // namespace hexad::sim

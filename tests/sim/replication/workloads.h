@@ -1,4 +1,4 @@
-// The workloads of backups and mirrors (docs/simulator.md).
+// The workloads of backups, mirrors and replicas (docs/simulator.md).
 #pragma once
 
 #include <cstdint>
@@ -11,5 +11,7 @@ namespace hexad::sim {
 SimOptions DrawBackupOptions(uint64_t seed);
 // Two clusters, with a mirror, switches, promotions and fail backs.
 SimOptions DrawMirrorOptions(uint64_t seed);
+// A World whose volume has replicas.
+SimOptions DrawReplicaRunOptions(uint64_t seed);
 
 }  // namespace hexad::sim
