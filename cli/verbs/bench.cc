@@ -1,6 +1,7 @@
 // hexad bench write: redo at full speed into a volume of its own, and what it cost. hexad bench
 // time-travel: what backtracks and clones cost. hexad bench overwrites: what garbage costs.
-// hexad bench scrub: what it costs to verify all the time.
+// hexad bench scrub: what it costs to verify all the time. hexad bench replica-lag: how far
+// volume replicas trail.
 #include <algorithm>
 #include <iostream>
 #include <memory>
@@ -14,6 +15,7 @@
 #include "cli/bench/load_report.h"
 #include "cli/bench/load_trace.h"
 #include "cli/bench/overwrites_bench.h"
+#include "cli/bench/replica_lag_bench.h"
 #include "cli/bench/report_page.h"
 #include "cli/bench/scrub_bench.h"
 #include "cli/bench/time_travel_bench.h"
@@ -221,16 +223,37 @@ void AddScrub(CLI::App& bench, Session& session) {
   });
 }
 
+void AddReplicaLag(CLI::App& bench, Session& session) {
+  CLI::App* verb = bench.add_subcommand(
+      "replica-lag", "Measure the lag of volume replicas by write rate, and verify their reads");
+  verb->fallthrough();
+  auto options = std::make_shared<ReplicaLagOptions>();
+  verb->add_option("--replicas", options->replicas, "Number of replicas")
+      ->check(CLI::Range(1, 64))
+      ->capture_default_str();
+  verb->add_option("--rates", options->rates, "Write rates to measure, in commits per second")
+      ->check(CLI::Range(1, 100'000))
+      ->delimiter(',')
+      ->capture_default_str();
+  verb->add_option("--seconds", options->seconds, "Duration at each rate")
+      ->check(CLI::Range(1, 600))
+      ->capture_default_str();
+  verb->callback([&session, options] {
+    session.run = [&session, options] { return RunReplicaLagBench(session, *options); };
+  });
+}
+
 }  // namespace
 
 void AddBench(CLI::App& app, Session& session) {
-  CLI::App* bench =
-      app.add_subcommand("bench", "Run benchmarks: quorum writes, time travel, GC and scrubbing");
+  CLI::App* bench = app.add_subcommand(
+      "bench", "Run benchmarks: quorum writes, time travel, GC, scrubbing, replicas");
   bench->require_subcommand(1);
   AddBenchSweep(*bench, session);
   AddTimeTravel(*bench, session);
   AddOverwrites(*bench, session);
   AddScrub(*bench, session);
+  AddReplicaLag(*bench, session);
   CLI::App* verb =
       bench->add_subcommand("write", "Measure the throughput and latency of quorum writes");
   verb->fallthrough();

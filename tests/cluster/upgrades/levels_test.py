@@ -128,8 +128,13 @@ class Levels(harness.ClusterTest):
         self.assertEqual(self.levels(), [1] * 6)
         backup = ("backup", "start", "main", self.scratch / "archive", "--key-file", self.scratch / "key")
         self.assertIn("hexad upgrade --finish", self.hexad(*backup, code=harness.REFUSED))
+        bench = ("bench", "replica-lag", "--replicas", "2", "--rates", "50", "--seconds", "1")
+        self.assertIn("hexad upgrade --finish", self.hexad(*bench, code=harness.REFUSED))
         self.assertIn("is at level 2 now", self.hexad("upgrade", "--finish"))
         self.hexad(*backup)
+        (result,) = self.json(*bench)["rates"]
+        self.assertGreater(result["samples"], 0)
+        self.assertGreater(result["pages_verified"], 2 * 256)
 
         # An empty directory does not tell the old release that it is too old. Its peers do.
         self.hexad("kill", "n3")
