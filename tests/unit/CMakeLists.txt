@@ -43,7 +43,7 @@ foreach(pair
         stamps:hexad_storage_node_memory stamps:hexad_proto quarantine:hexad_repair_core
         lease:hexad_failover_core lease:hexad_storage_node_core segment_lease:hexad_storage_node_memory
         segment_retention:hexad_storage_node_memory expiry_planner:hexad_repair_core
-        log_merger:hexad_follow_core segment_followers:hexad_storage_node_memory page_fold:hexad_mirror_core
+        log_merger:hexad_follow_core log_fetcher:hexad_follow_core segment_followers:hexad_storage_node_memory page_fold:hexad_mirror_core
         roles:hexad_mirror_core roles:hexad_storage_node_core archive_plan:hexad_backup archive_expiry:hexad_backup
         segment_damage:hexad_storage_node_store cleaning_sim:hexad_values_core
         scrub:hexad_storage_node_store fill:hexad_storage_node_store rebuild:hexad_storage_node_memory forks:hexad_storage_node_memory
