@@ -1,5 +1,5 @@
 # Runs a cluster on this machine: for the command line, and for tests/cluster.
-file(GLOB launcher_sources CONFIGURE_DEPENDS *.cc machine/*.cc)
+file(GLOB launcher_sources CONFIGURE_DEPENDS *.cc machine/*.cc replicas/*.cc)
 hexad_library(hexad_launcher SOURCES ${launcher_sources}
               LINK hexad_control hexad_process hexad_topology hexad_faults hexad_endpoint nlohmann_json::nlohmann_json
               OWN_NAMES Absolute kServeTimeout)
@@ -18,7 +18,9 @@ hexad_library(hexad_launcher_recovery SOURCES ${recovery_sources} LINK hexad_lau
 
 # Database servers on the files of volumes: their recipes and supervisors.
 file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc servers/*.cc servers/endpoint/*.cc servers/hosts/*.cc)
-hexad_library(hexad_engines SOURCES ${engine_sources} LINK hexad_launcher hexad_metrics hexad_process_tls OpenSSL::Crypto)
+file(GLOB replica_sources CONFIGURE_DEPENDS servers/replicas/*.cc)
+hexad_library(hexad_engines SOURCES ${engine_sources} ${replica_sources}
+              LINK hexad_launcher hexad_metrics hexad_process_tls hexad_overlay_control OpenSSL::Crypto PkgConfig::libpq PkgConfig::hiredis)
 
 # Backups and mirrors: how commands register them, and the process that runs them.
 file(GLOB jobs_sources CONFIGURE_DEPENDS jobs/*.cc)

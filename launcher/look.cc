@@ -8,6 +8,7 @@
 #include "launcher/faults.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
+#include "launcher/replicas/replica_files.h"
 #include "launcher/server_status.h"
 
 namespace hexad::launcher {
@@ -77,6 +78,7 @@ control::ClusterPicture Look(const LocalCluster& local, const LookOptions& optio
   for (control::VolumePicture& volume : picture.volumes) {
     AddLocalWriter(record, mounts, volume);
     AddServerStatus(local.dir(), volume, endpoint_is_silent);
+    AddReplicaStatus(local.dir(), volume);
   }
   AddPids(std::move(pids), picture);
   AddRunner(local.dir(), picture.jobs);

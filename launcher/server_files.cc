@@ -9,6 +9,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
+#include "launcher/replicas/replica_id.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -205,6 +206,10 @@ ProcessNames SupervisorNames(const ClusterDir& dir, const std::string& candidate
     for (const ComputeRecord& compute : dir.record().Computes()) {
       if (candidate.empty() || candidate == compute.id)
         names.push_back(SupervisorName(volume, compute.id));
+    }
+    if (!candidate.empty()) continue;
+    for (const ReplicaId& replica : KnownReplicas(dir, volume)) {
+      names.push_back(replica.supervisor());
     }
   }
   return names;

@@ -95,6 +95,7 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
 void PrintServer(const launcher::SavedServer& server, const launcher::BacktrackResult& went) {
   std::cout << server.spec.engine << " stopped in " << Micros(went.stop_us) << ", restarted at "
             << went.address << " in " << Micros(went.start_us) << "\n";
+  if (went.replicas > 0) std::cout << Count(went.replicas, "replica") << " restarted\n";
 }
 
 absl::Status RunBacktrack(const Session& session, const BacktrackOptions& options) {
@@ -129,6 +130,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
     if (went->server) {
       json["server_stop_us"] = went->stop_us;
       json["server_start_us"] = went->start_us;
+      json["replicas_restarted"] = went->replicas;
     }
     session.Print(json);
     return absl::OkStatus();

@@ -1,5 +1,6 @@
 // hexad kill|pause|resume|restart|wipe TARGET [--dry-run] [--force]: hurts a process, a node or a
 // whole AZ, and says beforehand what that costs.
+#include <csignal>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -11,6 +12,7 @@
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
 #include "launcher/plan.h"
+#include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/servers.h"
 
 namespace hexad::cli {
@@ -60,9 +62,36 @@ absl::Status RestartServer(const Session& session, launcher::Launcher& launcher,
   return absl::OkStatus();
 }
 
+// It costs no quorum. Its supervisor restarts it after a kill.
+absl::Status RunReplicaFault(const Session& session, launcher::Launcher& launcher, Action action,
+                             const launcher::ReplicaId& replica, bool dry_run) {
+  const std::string verb = launcher::NameOf(action);
+  if (dry_run) {
+    session.Say(
+        absl::StrCat("would ", verb, " replica ", replica.name(), "; the primary keeps serving"));
+  } else if (action == Action::kRestart) {
+    if (absl::Status done = launcher::RestartReplica(launcher, replica); !done.ok()) return done;
+    session.Say(replica.name() + " restarted");
+  } else {
+    const int number = action == Action::kKill    ? SIGKILL
+                       : action == Action::kPause ? SIGSTOP
+                                                  : SIGCONT;
+    const auto pid = launcher::SignalReplica(launcher.dir(), replica, number);
+    if (!pid.ok()) return pid.status();
+    session.Say(absl::StrCat(replica.name(), " ", verb, verb.ends_with('e') ? "d" : "ed", " (pid ",
+                             *pid, ")"));
+  }
+  if (session.json)
+    session.Print({{"action", verb}, {"replica", replica.name()}, {"dry_run", dry_run}});
+  return absl::OkStatus();
+}
+
 absl::Status RunFault(const Session& session, Action action, const FaultOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
+  if (const auto replica = launcher::FindReplica(launcher->dir(), options.target)) {
+    return RunReplicaFault(session, *launcher, action, *replica, options.dry_run);
+  }
   if (action == Action::kRestart && !options.dry_run &&
       launcher::HasServer(launcher->dir(), options.target)) {
     const auto server = launcher::LoadServer(launcher->dir(), options.target);

@@ -14,6 +14,7 @@
 #include "cli/verbs/verbs.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
+#include "launcher/replicas/replica_files.h"
 #include "launcher/targets.h"
 
 namespace hexad::cli {
@@ -77,7 +78,8 @@ void ShowAll(const Session& session, std::vector<Tail>& tails) {
 absl::Status RunLogs(const Session& session, const std::string& target, bool follow) {
   const auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  const auto names = launcher->record().faults && target == launcher::kRelay
+  const auto names = (launcher->record().faults && target == launcher::kRelay) ||
+                             launcher::FindReplica(launcher->dir(), target)
                          ? launcher::ProcessNames{target}
                          : launcher::ResolveTarget(launcher->dir(), target);
   if (!names.ok()) return names.status();

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cli/format.h"
 #include "cli/mirror/serve_check.h"
 #include "cli/replicas/endpoint_flags.h"
 #include "cli/verbs/verbs.h"
@@ -19,6 +20,7 @@
 #include "launcher/servers/endpoint/endpoint_process.h"
 #include "launcher/servers/hosts/candidate.h"
 #include "launcher/servers/hosts/commands.h"
+#include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor.h"
 
@@ -109,6 +111,10 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
     session.Print(json);
     return absl::OkStatus();
   }
+  if (const control::EndpointSpec& endpoint = server->spec.endpoint; endpoint.replicas > 0) {
+    std::cout << "writer   " << server->address() << "\nreaders  127.0.0.1:" << endpoint.reader_port
+              << "   " << Count(endpoint.replicas, "replica") << "\n";
+  }
   if (server->spec.endpoint.pause_after_ms > 0) {
     std::cout << volume << " at " << server->address()
               << " pauses when idle; a connection wakes it\n";
@@ -159,6 +165,7 @@ struct ServeOptions {
   launcher::SupervisorOptions local;
   launcher::CandidateOptions host;
   bool endpoint = false;
+  int replica = 0;  // 0: the primary
 };
 
 absl::Status RunEndpoint(const Session& session) {
@@ -166,11 +173,14 @@ absl::Status RunEndpoint(const Session& session) {
   return launcher.ok() ? launcher::RunEndpointProcess(*launcher) : launcher.status();
 }
 
-absl::Status RunLocalSupervisor(const Session& session,
-                                const launcher::SupervisorOptions& options) {
+absl::Status RunLocalSupervisor(const Session& session, const launcher::SupervisorOptions& options,
+                                int replica) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  if (!launcher->record().on_hosts()) return launcher::Supervise(*launcher, options);
+  if (!launcher->record().on_hosts()) {
+    if (replica == 0) return launcher::Supervise(*launcher, options);
+    return launcher::SuperviseReplica(*launcher, {options.volume, replica}, options.detached);
+  }
   return launcher::Refused({"servers of this cluster run on its hosts", "",
                             control::EnableCandidateCommand("ENGINE", options.volume)});
 }
@@ -183,7 +193,7 @@ absl::Status RunSupervisor(const Session& session, ServeOptions options) {
   options.local.check = options.host.check = std::bind_front(
       CheckMayServe,
       ServedVolume{volume, is_local ? session.dir : options.host.topology, options.host.tls_dir});
-  absl::Status done = is_local ? RunLocalSupervisor(session, options.local)
+  absl::Status done = is_local ? RunLocalSupervisor(session, options.local, options.replica)
                                : launcher::RunCandidate(options.host, session.LauncherOptions());
   if (done.ok() && session.json) session.Print({{"volume", volume}});
   return done;
@@ -195,6 +205,7 @@ void AddCandidateOptions(CLI::App& verb, launcher::CandidateOptions& options) {
                               ->type_name("FILE")
                               ->group(kGroup)
                               ->excludes("--candidate")
+                              ->excludes("--replica")
                               ->excludes("--detached");
   const auto add = [&](const char* flag, const char* type, std::string& value, const char* help) {
     return verb.add_option(flag, value, help)->type_name(type)->group(kGroup)->needs(topology);
@@ -224,6 +235,10 @@ void AddSupervisor(CLI::App& app, Session& session) {
       ->each([volume](const std::string&) { volume->required(false); });
   verb->add_option("--candidate", options->local.candidate,
                    "Compute in whose zone to run the server (default: compute)");
+  verb->add_option("--replica", options->replica, "Supervise this read replica of the server")
+      ->type_name("N")
+      ->check(CLI::Range(1, control::kMaxReplicas))
+      ->excludes("--candidate");
   verb->add_flag("--detached", options->local.detached,
                  "Used by the commands that start supervisors")
       ->group("");

@@ -12,6 +12,7 @@
 #include "launcher/engines/engine.h"
 #include "launcher/engines/password_hash.h"
 #include "launcher/engines/postgres_script.h"
+#include "launcher/engines/replica_scripts.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
@@ -164,7 +165,7 @@ Engine Postgres() {
       .line = PostgresLine,
       .parse = ParsePostgresOptions,
       .stop_signal = SIGINT,  // fast: clients are disconnected, not waited for
-      .script = kPostgresScript,
+      .script = absl::StrCat(kPostgresScript, kPostgresReplicaScript),
       .hello = HelloPostgres(),
       .understand = UnderstandPostgres,
       .connect =

@@ -107,7 +107,7 @@ report_synchronous_standbys() {
 }
 
 drop_slots() {
-  slots=$(find data/pg_replslot/ -mindepth 1 -maxdepth 1 -printf ' %f')
+  slots=$(find data/pg_replslot/ -mindepth 1 -maxdepth 1 ! -name 'hexad_replica_*' -printf ' %f')
   [ -z "$slots" ] || notice "dropped replication slots, $1:$slots"
   as_user find data/pg_replslot/ -mindepth 1 -delete
 }
@@ -143,6 +143,7 @@ configure() {
     printf '%s\n' '# Generated at each start. Use ALTER SYSTEM or data/postgresql.conf.' "$defaults"
     [ "${version%%.*}" -lt 14 ] ||
       printf '%s\n' 'recovery_init_sync_method = syncfs' 'maintenance_io_concurrency = 64'
+    [ -z "$replicas" ] || [ "${version%%.*}" -lt 13 ] || echo 'max_slot_wal_keep_size = 4GB'
     printf '%s\n' "${main_file:-include 'data/postgresql.conf'}"
     printf '%s\n' "$defaults" | grep -E '^(listen_addresses|unix_socket_directories|logging_collector) '
     [ ! -f clone.conf ] || echo "include 'clone.conf'"
@@ -157,8 +158,17 @@ configure() {
            "import that directory into a new volume, or remove the setting: $(suggest run "$volume") -- sh"
 }
 
+# The slots of replicas that still exist must survive a crash of the primary.
+drop_surplus_slots() {
+  for path in data/pg_replslot/hexad_replica_[1-9]_[ab] data/pg_replslot/hexad_replica_1[0-9]_[ab]; do
+    number=${path##*replica_}
+    [ ! -e "$path" ] || [ "${number%_*}" -le "${replicas:-0}" ] || as_user rm -r "$path"
+  done
+}
+
 # A volume has one writer, so postmaster.pid is always stale.
 prepare() {
+  drop_surplus_slots
   as_user rm -rf data/postmaster.pid data/base/pgsql_tmp
   as_user ln -sr "$temporary" data/base/pgsql_tmp
   if grep -qsx hexad data/recovery.signal; then as_user rm data/recovery.signal; fi

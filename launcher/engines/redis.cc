@@ -11,6 +11,7 @@
 #include "launcher/engines/engine.h"
 #include "launcher/engines/password_hash.h"
 #include "launcher/engines/redis_script.h"
+#include "launcher/engines/replica_scripts.h"
 #include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
@@ -132,7 +133,7 @@ Engine Redis() {
                    {"save", "", "the append-only file makes snapshots redundant"}},
       .line = RedisLine,
       .parse = ParseRedisOptions,
-      .script = kRedisScript,
+      .script = absl::StrCat(kRedisScript, kRedisReplicaScript),
       .hello = "PING\r\n",
       .understand = UnderstandRedis,
       .connect = [](int port) { return absl::StrCat("redis-cli -p ", port); },

@@ -305,8 +305,12 @@ serve() {
     return
   fi
   warn_exposed bind "$(setting bind '*' | tr -d \")"
+  # By default, each new replica would wait for 5 s.
+  if [ -n "$replicas" ] && [ -z "$(setting repl-diskless-sync-delay)" ]; then
+    set -- --repl-diskless-sync-delay 0
+  fi
   cd data
-  become /usr/bin/redis-server ./redis.conf --port "$port"
+  become /usr/bin/redis-server ./redis.conf --port "$port" "$@"
 }
 )sh";
 

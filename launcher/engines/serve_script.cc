@@ -238,6 +238,7 @@ apply_options() {
   fi
 }
 
+if [ -n "$primary_port" ]; then serve_replica; fi
 {
   read -r timeline is_clone just_backtracked backtrack_lsns
   read -r family || family=$timeline
@@ -309,6 +310,14 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   assign("options", options);
   assign("clone_names", clone_names);
   assign("clone_settings", clone_settings);
+  assign("replicas", serving.replicas ? absl::StrCat(*serving.replicas) : "");
+  const ReplicaSource source = serving.replica.value_or(ReplicaSource());
+  assign("primary_host", source.host);
+  assign("primary_port", serving.replica ? absl::StrCat(source.port) : "");
+  assign("primary_user", source.user);
+  assign("primary_password", source.password);
+  assign("slot", source.slot);
+  assign("replica_settings", source.settings);
   return text;
 }
 

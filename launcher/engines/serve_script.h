@@ -12,6 +12,8 @@
 //   leave_history       the first start after a backtrack; $backtracks says how many it missed
 //   serve               always: ends with `become`
 //
+// With Serving::replica it calls only serve_replica (replica_scripts.h).
+//
 // The recipe also sets two lists: $data_files, name patterns that identify the engine's data, and
 // $temporary_links, the symbolic links in data/ that it points to $temporary.
 //
@@ -21,6 +23,7 @@
 // It is a script because the server's user may not be able to reach Hexad's programs.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,6 +33,17 @@
 
 namespace hexad::launcher {
 
+// Where a read replica streams from.
+struct ReplicaSource {
+  std::string host = {};
+  int port = 0;
+  // For PostgreSQL.
+  std::string user = {};
+  std::string password = {};
+  std::string slot = {};
+  std::string settings = {};  // for Redis: lines of its configuration
+};
+
 struct Serving {
   std::string volume;
   // The server runs as this user; empty: as whoever runs the script, who then is not root.
@@ -38,7 +52,10 @@ struct Serving {
   std::string temporary;   // an empty directory for the server's temporary files
   std::string recipe_dir;  // for the script, its input and its reports; created with mode 700
   int port = 0;
-  std::vector<std::string> options = {};  // all saved options, secrets included
+  // Of a primary. It is set with any endpoint, because replicas can then be added without a restart.
+  std::optional<int> replicas = {};
+  std::optional<ReplicaSource> replica = {};  // if this server is one
+  std::vector<std::string> options = {};      // all saved options, secrets included
   // With tls.crt, tls.key, ca.crt and password: the server listens on all addresses, and requires TLS
   // and a password, whatever its options and its volume say. Empty: it listens on loopback.
   std::string secrets_dir = {};

@@ -47,6 +47,10 @@ std::optional<std::string> SupervisorNameIn(const std::vector<std::string>& argu
       candidate = word;
     } else if (word.starts_with("--candidate=")) {
       candidate = word.substr(word.find('=') + 1);
+    } else if (arguments[i - 1] == "--replica") {
+      candidate = "replica-" + word;  // as in ReplicaId::supervisor
+    } else if (word.starts_with("--replica=")) {
+      candidate = "replica-" + word.substr(word.find('=') + 1);
     } else if (arguments[i - 1] != "--dir" && !word.starts_with('-')) {
       positional.push_back(word);
     }
@@ -72,6 +76,9 @@ std::optional<std::string> NameOf(const std::vector<std::string>& arguments) {
   };
   if (program != "hexad-mount") return value("--id");
   if (arguments.size() > 2 && arguments[1] == "--failed") return "failed mount of " + arguments[2];
+  // A replica's mount is no writer, and dies with its supervisor.
+  const auto command = std::ranges::find(arguments, "--");
+  if (std::find(arguments.begin(), command, "--overlay") != command) return std::nullopt;
   const std::string at = value("--at");
   return at.empty() ? value("--volume") : absl::StrCat(value("--volume"), "@", at);
 }

@@ -1,6 +1,7 @@
 #include "launcher/servers/local_supervisors.h"
 
 #include <signal.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
@@ -9,6 +10,7 @@
 #include "launcher/engines/engine.h"
 #include "launcher/record_json.h"
 #include "launcher/server_files.h"
+#include "launcher/servers/file_lock.h"
 #include "launcher/servers/supervisor_core.h"
 
 namespace hexad::launcher {
@@ -18,17 +20,20 @@ namespace {
 // environment, so that a search for supervisors by command line does not match the shell.
 constexpr char kRestartLoop[] = R"sh(HEXAD_LOOP=
 while [ -e "$HEXAD_LOOP_MARKER" ]; do
-  "$HEXAD_LOOP_PROGRAM" serve "$HEXAD_LOOP_VOLUME" --candidate "$HEXAD_LOOP_CANDIDATE" \
+  "$HEXAD_LOOP_PROGRAM" serve "$HEXAD_LOOP_VOLUME" $HEXAD_LOOP_FLAG "$HEXAD_LOOP_VALUE" \
     --detached --dir "$HEXAD_LOOP_CLUSTER"
   code=$?
   [ $code = 0 ] || [ $code -gt 128 ] || exit $code
   [ ! -e "$HEXAD_LOOP_MARKER" ] || /bin/sleep 0.2
 done)sh";
 
+// Of a candidate, or of the replica with this index.
 absl::Status EnsureSupervisor(const LocalCluster& local, const std::string& volume,
-                              const std::string& candidate) {
+                              const std::string& candidate, int index = 0) {
   const ClusterDir& dir = local.dir();
-  const std::string name = SupervisorName(volume, candidate);
+  const ReplicaId replica{volume, index};
+  const std::string name = index == 0 ? SupervisorName(volume, candidate) : replica.supervisor();
+  const std::string log = index == 0 ? volume : replica.name();
   if (const auto known = dir.Remembered(name)) {
     if (absl::Status resumed = Signal(*known, SIGCONT); !absl::IsNotFound(resumed)) return resumed;
   }
@@ -36,29 +41,84 @@ absl::Status EnsureSupervisor(const LocalCluster& local, const std::string& volu
   if (absl::Status written = WriteFileAtomically(marker, ""); !written.ok()) return written;
   const SpawnOptions shell{
       .argv = {"/bin/sh", "-c", "eval \"$HEXAD_LOOP\"", "hexad-restarter"},
-      .log_file = dir.log_file(volume),
+      .log_file = dir.log_file(log),
       .environment = {kRestartLoop, "HEXAD_LOOP_MARKER=" + marker,
                       "HEXAD_LOOP_PROGRAM=" + local.options().bin_dir + "/hexad",
-                      "HEXAD_LOOP_VOLUME=" + volume, "HEXAD_LOOP_CANDIDATE=" + candidate,
+                      "HEXAD_LOOP_VOLUME=" + volume,
+                      index == 0 ? "HEXAD_LOOP_FLAG=--candidate" : "HEXAD_LOOP_FLAG=--replica",
+                      "HEXAD_LOOP_VALUE=" + (index == 0 ? candidate : absl::StrCat(index)),
                       "HEXAD_LOOP_CLUSTER=" + dir.folder()},
       .directory = "/"};
   // Not as our child, which an interrupted command would kill.
   const auto spawned = SpawnTogether({shell}).front();
   if (!spawned.ok()) return spawned.status();
-  const std::string what = "the supervisor of volume " + volume;
-  const std::string logs = Command({"logs", volume});
+  const std::string what =
+      absl::StrCat("the supervisor of ", index == 0 ? "volume " : "replica ", log);
+  const std::string logs = Command({"logs", log});
   return WaitUntil({what + " to start", Millis(20'000), logs, local.options().interrupted},
                    [&]() -> absl::StatusOr<bool> {
                      const bool gave_up = StateOf(*spawned) == ProcessState::kDown;
                      if (dir.StateOf(name) != ProcessState::kDown) return true;
                      if (!gave_up) return false;
-                     return Failed(
-                         absl::StatusCode::kAborted,
-                         {what + " exited during startup", local.LastLogLines(volume, 3), logs});
+                     return Failed(absl::StatusCode::kAborted, {what + " exited during startup",
+                                                                local.LastLogLines(log, 3), logs});
                    });
 }
 
+absl::Status SignalSupervisors(const ClusterDir& dir, const ProcessNames& names,
+                               PendingStop& stop) {
+  if (names.empty()) return absl::OkStatus();
+  for (const std::string& name : names) {
+    if (absl::Status off = DisableRestart(dir, name); !off.ok()) return off;
+  }
+  for (const FolderProcess& found : ProcessesIn(dir.folder())) {
+    if (std::ranges::count(names, found.name) == 0) continue;
+    stop.supervisors.push_back(found.identity);
+    for (const int number : {SIGTERM, SIGCONT}) {
+      absl::Status sent = Signal(found.identity, number);
+      if (!sent.ok() && !absl::IsNotFound(sent)) return sent;
+    }
+  }
+  return absl::OkStatus();
+}
+
+// A supervisor that was killed has left its files. One that a later command has started keeps them.
+absl::Status CleanUpReplica(const ClusterDir& dir, const ReplicaId& replica) {
+  if (access(ReplicaLockFile(dir, replica).c_str(), F_OK) != 0) return absl::OkStatus();
+  FileLock lock(ReplicaLockFile(dir, replica));
+  const auto locked = lock.TryAcquire();
+  return locked.value_or(false) ? RemoveReplicaState(dir, replica) : locked.status();
+}
+
+absl::Status EnsureReplicas(const LocalCluster& local, const std::string& volume) {
+  const auto server = LoadServer(local.dir(), volume);
+  if (!server.ok()) return absl::OkStatus();  // the primary's supervisor reports that
+  const int count = server->spec.stopped ? 0 : server->spec.endpoint.replicas;
+  std::vector<ReplicaId> surplus = KnownReplicas(local.dir(), volume);
+  std::erase_if(surplus, [count](const ReplicaId& replica) { return replica.index <= count; });
+  absl::Status done = StopReplicas(local, surplus);
+  for (int index = 1; index <= count; ++index) {
+    done.Update(EnsureSupervisor(local, volume, "", index));
+  }
+  return done;
+}
+
 }  // namespace
+
+absl::Status StopReplicas(const LocalCluster& local, const std::vector<ReplicaId>& replicas) {
+  if (replicas.empty()) return absl::OkStatus();
+  PendingStop stop{.replicas = replicas};
+  ProcessNames names;
+  for (const ReplicaId& replica : replicas) names.push_back(replica.supervisor());
+  absl::Status done = SignalSupervisors(local.dir(), names, stop);
+  if (done.ok()) done = AwaitStop(local, stop);
+  if (!done.ok()) return done;
+  for (const ReplicaId& replica : replicas) {
+    local.dir().Forget(replica.supervisor());
+    unlink(ReplicaLockFile(local.dir(), replica).c_str());  // if it stays, this is repeated
+  }
+  return done;
+}
 
 absl::Status EnsureSupervisors(const LocalCluster& local, const std::string& volume) {
   ProcessNames candidates;
@@ -68,6 +128,7 @@ absl::Status EnsureSupervisors(const LocalCluster& local, const std::string& vol
   if (candidates.empty()) candidates.emplace_back(kCompute);
   absl::Status started;
   for (const std::string& id : candidates) started.Update(EnsureSupervisor(local, volume, id));
+  started.Update(EnsureReplicas(local, volume));
   return started;
 }
 
@@ -86,18 +147,13 @@ absl::StatusOr<PendingStop> BeginStop(const LocalCluster& local, const ProcessNa
     }
     for (const ComputeRecord& compute : local.record().Computes()) {
       names.push_back(SupervisorName(volume, compute.id));
-      if (absl::Status off = DisableRestart(local.dir(), names.back()); !off.ok()) return off;
+    }
+    for (const ReplicaId& replica : KnownReplicas(local.dir(), volume)) {
+      names.push_back(replica.supervisor());
+      stop.replicas.push_back(replica);
     }
   }
-  if (names.empty()) return stop;
-  for (const FolderProcess& found : ProcessesIn(local.dir().folder())) {
-    if (std::ranges::count(names, found.name) == 0) continue;
-    stop.supervisors.push_back(found.identity);
-    for (const int number : {SIGTERM, SIGCONT}) {
-      absl::Status sent = Signal(found.identity, number);
-      if (!sent.ok() && !absl::IsNotFound(sent)) return sent;
-    }
-  }
+  if (absl::Status sent = SignalSupervisors(local.dir(), names, stop); !sent.ok()) return sent;
   return stop;
 }
 
@@ -111,7 +167,7 @@ absl::Status AwaitStop(const LocalCluster& local, const PendingStop& stop) {
   };
   const Wait wait{"database servers to stop", kTimeout, Command({"doctor"}),
                   local.options().interrupted};
-  return WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
+  absl::Status stopped = WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
     const bool have_exited = std::ranges::all_of(stop.supervisors, is_down);
     std::erase_if(running, [&](const Mount& mount) {
       if (!is_down(mount.process)) {
@@ -131,6 +187,10 @@ absl::Status AwaitStop(const LocalCluster& local, const PendingStop& stop) {
     });
     return have_exited && running.empty();
   });
+  for (const ReplicaId& replica : stop.replicas) {
+    if (stopped.ok()) stopped = CleanUpReplica(local.dir(), replica);
+  }
+  return stopped;
 }
 
 absl::Status ResumeLockHolder(const ClusterDir& dir, const std::string& lock_file) {

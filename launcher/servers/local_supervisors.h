@@ -8,16 +8,21 @@
 #include "absl/status/statusor.h"
 #include "launcher/local_cluster.h"
 #include "launcher/mounts.h"
+#include "launcher/replicas/replica_id.h"
 
 namespace hexad::launcher {
 
-// Starts or resumes one for each compute that is up, and at least one. REQUIRES: the cluster's lock.
+// Starts or resumes one for each compute that is up, and at least one. Likewise for each replica, and
+// it stops those that the server no longer has. REQUIRES: the cluster's lock.
 absl::Status EnsureSupervisors(const LocalCluster& local, const std::string& volume);
+// Stops their supervisors, and deletes their files. REQUIRES: the cluster's lock.
+absl::Status StopReplicas(const LocalCluster& local, const std::vector<ReplicaId>& replicas);
 
 // In two steps, so that servers stop in parallel and the wait needs no lock.
 struct PendingStop {
   std::vector<ProcessIdentity> supervisors = {};
   std::vector<Mount> mounts = {};
+  std::vector<ReplicaId> replicas = {};
 };
 // Tells the volumes' supervisors to stop their servers and exit. REQUIRES: the cluster's lock.
 absl::StatusOr<PendingStop> BeginStop(const LocalCluster& local, const ProcessNames& volumes);

@@ -152,6 +152,7 @@ Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer
   serving.temporary = dir.temporary_folder(server.volume);
   serving.recipe_dir = dir.server_folder(server.volume) + "/recipe";
   serving.port = server.spec.server_port();
+  if (server.spec.endpoint.exists()) serving.replicas = server.spec.endpoint.replicas;
   return serving;
 }
 

@@ -16,6 +16,7 @@
 #include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/local_supervisors.h"
+#include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/server_ports.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/server_specs.h"
@@ -163,6 +164,18 @@ absl::StatusOr<ServerChange> RequestServer(Launcher& launcher, const ServerReque
   return ServerChange{before->spec, *std::move(after), differs};
 }
 
+// A replica that fails is no reason to restart the primary. It is retried until the user removes it.
+absl::Status AwaitChangedReplicas(const Launcher& launcher, const ServerChange& change) {
+  if (change.after.spec.endpoint.replicas < change.before.endpoint.replicas) {
+    if (const absl::Status dropped = DropSlotsOfRemovedReplicas(launcher.dir(), change.after);
+        !dropped.ok()) {
+      launcher.options().say(absl::StrCat(
+          "slots of removed replicas may remain until the server restarts: ", dropped.message()));
+    }
+  }
+  return AwaitReplicas(launcher, change.after.volume).status();
+}
+
 absl::Status UndoServerChange(Launcher& launcher, const ServerChange& change, const Story& error) {
   const std::string& volume = change.after.volume;
   bool restarts = false;
@@ -262,7 +275,11 @@ absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& reque
       WithClusterLock(launcher, [&] { return RequestServer(launcher, request, awake); });
   if (!change.ok()) return change.status();
   absl::Status started = AwaitServer(launcher, request.volume, earlier);
-  if (started.ok()) return change->after;
+  if (started.ok()) {
+    started = AwaitChangedReplicas(launcher, *change);
+    if (!started.ok()) return started;
+    return change->after;
+  }
   // After an interruption or a timeout, the server may still be recovering.
   if (change->has_new_settings && !absl::IsCancelled(started) &&
       !absl::IsDeadlineExceeded(started)) {
@@ -362,6 +379,10 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
     } else if (DescribeMount(launcher.dir(), volume).process.pid != earlier) {
       ++result.count;
     }
+    if (!started.ok()) continue;
+    absl::Status replicas = AwaitReplicas(launcher, volume).status();
+    if (absl::IsCancelled(replicas)) return replicas;
+    if (!replicas.ok()) launcher.Add(std::move(replicas));
   }
   return result;
 }
@@ -421,6 +442,10 @@ absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const st
   }
   if (!started.ok()) return NoStartAfterBacktrack(*result.server, answer->newest_left(), started);
   result.volume = *answer;
+  if (!result.server) return result;
+  const auto replicas = AwaitReplicas(launcher, volume);
+  if (!replicas.ok()) launcher.options().say(std::string(replicas.status().message()));
+  result.replicas = replicas.value_or(0);
   return result;
 }
 

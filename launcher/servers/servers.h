@@ -58,6 +58,7 @@ struct BacktrackResult {
   std::string address = {};                // where it serves now
   uint64_t stop_us = 0;
   uint64_t start_us = 0;
+  int replicas = 0;  // that were restarted, and serve again
 };
 // Stops the volume's server, if it should run, for the backtrack. The server starts again even if the
 // backtrack fails or this process dies.

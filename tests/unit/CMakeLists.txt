@@ -66,6 +66,7 @@ foreach(test sql_server sql_session sql_schema sql_durable sql_catalog sql_copy 
              sql_stored sql_ids sql_dependents sql_protocol sql_constraints sql_types sql_times sql_shutdown sql_operators sql_queries sql_settings sql_functions sql_json)
   hexad_test_needs(unit_${test}_test LINK PkgConfig::libpq)
 endforeach()
+hexad_test_needs(unit_replica_core_test LINK hexad_engines)
 hexad_test_needs(unit_jobs_test LINK hexad_cli)
 hexad_test_needs(unit_overlay_test LINK hexad_overlay)
 hexad_test_needs(unit_overlay_sim_test LINK hexad_overlay)

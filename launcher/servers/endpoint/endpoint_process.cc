@@ -21,6 +21,7 @@
 #include "launcher/servers/endpoint/endpoint_metrics.h"
 #include "launcher/servers/endpoint/local_endpoint.h"
 #include "launcher/servers/file_lock.h"
+#include "launcher/servers/replicas/replica_metrics.h"
 #include "launcher/servers/server_ports.h"
 #include "launcher/servers/supervisor_times.h"
 
@@ -81,6 +82,7 @@ class EndpointProcess {
       const absl::MutexLock lock(&mutex_);
       for (const auto& [volume, one] : endpoints_) {
         if (const auto state = one.state()) AddEndpointMetrics(volume, *state, families);
+        AddReplicaMetrics(local_.dir(), volume, families);
       }
       return families;
     });

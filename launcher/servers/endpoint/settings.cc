@@ -36,8 +36,6 @@ absl::Status CheckEndpointSupported(const std::string& engine, const EndpointCha
     return WrongUsage({"--pool is for PostgreSQL only", "the pool is PgBouncer", "omit --pool"});
   }
 
-  if (has_replicas) return unsupported("--replicas", "by this version");
-
   if (change.pool.value_or(false)) return unsupported("--pool", "by this version");
 
   if (on_hosts && has_replicas) return unsupported("--replicas", "on hosts");

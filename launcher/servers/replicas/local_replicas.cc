@@ -1,0 +1,299 @@
+#include "launcher/servers/replicas/local_replicas.h"
+
+#include <signal.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "compute/endpoint/link.h"
+#include "launcher/engines/secret_store.h"
+#include "launcher/faults.h"
+#include "launcher/servers/file_lock.h"
+#include "launcher/servers/local_supervisors.h"
+#include "launcher/servers/replicas/replica.h"
+#include "launcher/servers/server_process.h"
+#include "launcher/servers/supervisor_times.h"
+#include "process/read_file.h"
+
+namespace hexad::launcher {
+namespace {
+
+constexpr Millis kReplicaReportInterval{500};
+constexpr Millis kReplicaProgressInterval{5'000};
+constexpr Millis kReplicaSupervisorTimeout{20'000};
+
+absl::StatusOr<PrimaryAccess> LocalPrimaryAccess(const ClusterDir& dir, const SavedServer& server) {
+  const std::string path = absl::StrCat(dir.secrets_folder(), "/", server.volume, "/replica-login");
+  PrimaryAccess access{.port = server.spec.server_port(),
+                       .login_help =
+                           "give the replicas an administrator's login: echo USER:PASSWORD | "
+                           "install -Dm 600 /dev/stdin " +
+                           Quoted(path)};
+  const auto text = hexad::process::ReadFile(path);
+  if (absl::IsNotFound(text.status())) return access;
+  if (!text.ok()) return text.status();
+  const std::string line(absl::StripSuffix(absl::StripSuffix(*text, "\n"), "\r"));
+  const size_t colon = line.find(':');
+  if (colon == std::string::npos || line.size() > 1'024 ||
+      line.find_first_of(std::string("\r\n\0", 3)) != std::string::npos) {
+    return Failed(absl::StatusCode::kFailedPrecondition,
+                  {"its login file is invalid", "it must be one line of at most 1,024 bytes",
+                   access.login_help});
+  }
+  access.user = line.substr(0, colon);
+  access.password = line.substr(colon + 1);
+  return access;
+}
+
+class ReplicaLoop {
+ public:
+  ReplicaLoop(LocalCluster& local, ReplicaId id, SavedServer server)
+      : local_(local),
+        id_(std::move(id)),
+        server_(std::move(server)),
+        link_(local.dir().folder(), id_.volume) {}
+
+  absl::Status Run() {
+    const ClusterDir& dir = local_.dir();
+    absl::Status ended;
+    while (ended.ok() && !local_.options().interrupted()) {
+      const auto saved = LoadServer(dir, id_.volume);
+      if (saved.ok()) server_ = *saved;
+      Warn(saved.status());
+      if (!WorksIn(getpid(), dir.folder())) {
+        ended = absl::NotFoundError(dir.shown() + " was moved or deleted");
+      } else if (server_.spec.stopped || id_.index > server_.spec.endpoint.replicas) {
+        replica_.reset();  // a command stops this process
+        std::this_thread::sleep_for(kSteadyTick);
+      } else {
+        std::this_thread::sleep_for(Step());
+      }
+    }
+    replica_.reset();
+    ended.Update(RemoveReplicaState(dir, id_));
+    return ended;
+  }
+
+ private:
+  Millis Step() {
+    if (!replica_) replica_.emplace(Options());
+    const Millis pause =
+        replica_->Step(server_.spec.run_generation(), Millis(server_.spec.endpoint.max_lag_ms));
+    ReplicaReport report = replica_->Report();
+    if (report.is_routed()) {
+      link_.Offer({id_.index, report.generation, report.port, {report.process.pid}});
+    } else {
+      link_.Withdraw();
+    }
+    report.supervisor = getpid();
+    if (report.state != published_.state || report.process != published_.process ||
+        report.written_at_ms - published_.written_at_ms >= kReplicaReportInterval.count()) {
+      Warn(SaveReplicaReport(local_.dir(), id_, report));
+      Warn(RotateLog(local_.dir().log_file(id_.name())));
+      published_ = std::move(report);
+    }
+    return pause;
+  }
+
+  ReplicaOptions Options() {
+    const ClusterDir& dir = local_.dir();
+    return {.place = {.volume = id_.volume,
+                      .index = id_.index,
+                      .bin_dir = local_.options().bin_dir,
+                      .topology_file = TopologyFileOf(dir, id_.volume),
+                      .tls_dir = dir.tls_dir(),
+                      .state_dir = dir.temporary_folder(id_.name()),
+                      .log_file = dir.log_file(id_.name()),
+                      .log = [this](const std::string& line) { Log(line); },
+                      .last_log_lines = [this] { return LastWords(); }},
+            .primary = [this] { return Primary(); },
+            .primary_serves = [this] { return PrimaryServes(); },
+            .withdraw = [this](bool is_planned) { Withdraw(is_planned); }};
+  }
+
+  // PostgreSQL logs a few more lines after the cause of a crash.
+  std::string LastWords() const {
+    const std::string lines = local_.LastLogLines(id_.name(), 8);
+    const size_t panic = lines.rfind("PANIC:");
+    if (panic == std::string::npos) return local_.LastLogLines(id_.name(), 4);
+    return lines.substr(panic, lines.find('\n', panic) - panic);
+  }
+
+  void Withdraw(bool is_planned) {
+    if (!is_planned) return link_.Withdraw();
+    while (!link_.Drain()) std::this_thread::sleep_for(kTransitionTick);
+  }
+
+  absl::StatusOr<ReplicaPrimary> Primary() const {
+    const auto engine = EngineOf(server_);
+    if (!engine.ok()) return engine.status();
+    auto access = LocalPrimaryAccess(local_.dir(), server_);
+    if (!access.ok()) return access.status();
+    auto options = SecretStore(local_.dir().secrets_folder(), id_.volume)
+                       .Reveal(**engine, server_.spec.options);
+    if (!options.ok()) return options.status();
+    return ReplicaPrimary{*engine, *std::move(access), *std::move(options)};
+  }
+
+  // A backtrack raises the generation first, and keeps its primary from starting until it is done.
+  bool PrimaryServes() const {
+    const ServerRun run = LoadServerRun(local_.dir(), id_.volume);
+    return run.generation == server_.spec.run_generation() && run.has_served &&
+           std::ranges::count(LoadReports(local_.dir(), id_.volume), ServerPhase::kServing,
+                              &SupervisorReport::phase) > 0;
+  }
+
+  void Log(const std::string& line) const {
+    local_.options().say(
+        absl::StrCat(absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::Now(), absl::UTCTimeZone()),
+                     " replica ", id_.name(), ": ", line));
+  }
+
+  void Warn(const absl::Status& status) {
+    if (status.ok() || MonotonicMillis() < quiet_until_) return;
+    quiet_until_ = MonotonicMillis() + std::chrono::minutes(1);
+    Log(std::string(status.message()));
+  }
+
+  LocalCluster& local_;
+  const ReplicaId id_;
+  SavedServer server_;
+  endpoint::BackendLink link_;
+  ReplicaReport published_;
+  Millis quiet_until_{};
+  std::optional<Replica> replica_;
+};
+
+// Returns the names of the replicas that the reader address does not lead to yet.
+absl::StatusOr<ProcessNames> MissingReplicas(const ClusterDir& dir, const SavedServer& server,
+                                             Millis since) {
+  ProcessNames missing;
+  std::optional<endpoint::EndpointReport> endpoint;
+  for (int index = 1; index <= server.spec.endpoint.replicas; ++index) {
+    const ReplicaId id{server.volume, index};
+    const auto report = LoadReplicaReport(dir, id);
+    if (!report && MonotonicMillis() - since > kReplicaSupervisorTimeout) {
+      return Failed(absl::StatusCode::kUnavailable,
+                    {absl::StrCat("replica ", id.name(), " has no supervisor"), "",
+                     Command({"logs", id.name()})});
+    }
+    const bool serves = report && report->is_routed() && report->is_alive() &&
+                        report->generation == server.spec.run_generation();
+    if (report && !serves && report->failed_at_ms > since.count()) {
+      return Failed(absl::StatusCode::kFailedPrecondition, report->problem);
+    }
+    if (serves && !endpoint) endpoint = endpoint::QueryEndpoint(dir.folder(), server.volume);
+    if (!serves || !endpoint || std::ranges::count(endpoint->replicas, index) == 0) {
+      missing.push_back(id.name());
+    }
+  }
+  return missing;
+}
+
+}  // namespace
+
+absl::Status SuperviseReplica(LocalCluster& local, const ReplicaId& replica, bool detached) {
+  const ClusterDir& dir = local.dir();
+  const auto server = LoadServer(dir, replica.volume);
+  if (!server.ok() && !absl::IsNotFound(server.status())) return server.status();
+  if (!server.ok() || (!detached && replica.index > server->spec.endpoint.replicas)) {
+    return Failed(absl::StatusCode::kNotFound,
+                  {"there is no replica " + replica.name(), "",
+                   Command({server.ok() ? server->spec.engine : "postgres", replica.volume,
+                            "--replicas", absl::StrCat(replica.index)})});
+  }
+  FileLock lock(ReplicaLockFile(dir, replica));
+  // A command may be deleting the files of its predecessor.
+  const absl::Status locked =
+      WaitUntil({"its lock", Millis(3'000), ""}, [&] { return lock.TryAcquire(); });
+  if (absl::IsDeadlineExceeded(locked)) {
+    return Refused(
+        {"replica " + replica.name() + " already has a supervisor", "", Command({"status"})});
+  }
+  if (!locked.ok()) return locked;
+  const auto self = Inspect(getpid());
+  if (!self) return absl::InternalError("cannot read /proc/self");
+  // A command that stopped the supervisors just now may not have seen this one.
+  if (detached && access(RestartMarker(dir, replica.supervisor()).c_str(), F_OK) != 0) {
+    return absl::OkStatus();
+  }
+  absl::Status ready = RemoveReplicaState(dir, replica);
+  if (ready.ok()) ready = dir.Remember(replica.supervisor(), self->identity);
+  return ready.ok() ? ReplicaLoop(local, replica, *server).Run() : ready;
+}
+
+absl::StatusOr<int> AwaitReplicas(const LocalCluster& local, const std::string& volume) {
+  const Millis began = MonotonicMillis();
+  Millis said_at = began;
+  int count = 0;
+  const absl::Status waited = WaitUntil(
+      {"the replicas of volume " + volume,
+       std::chrono::duration_cast<Millis>(ReplicaCore::kStartTimeout), Command({"status"}),
+       local.options().interrupted},
+      [&]() -> absl::StatusOr<bool> {
+        const auto server = LoadServer(local.dir(), volume);
+        if (!server.ok()) return server.status();
+        count = server->spec.stopped || IsPaused(local.dir(), volume)
+                    ? 0
+                    : server->spec.endpoint.replicas;
+        if (count == 0) return true;
+        const auto missing = MissingReplicas(local.dir(), *server, began);
+        if (!missing.ok()) return missing.status();
+        if (!missing->empty() && MonotonicMillis() - said_at >= kReplicaProgressInterval) {
+          said_at = MonotonicMillis();
+          local.options().say("waiting for replica " + missing->front() + " to catch up");
+        }
+        return missing->empty();
+      });
+  if (!waited.ok()) return waited;
+  return count;
+}
+
+absl::Status DropSlotsOfRemovedReplicas(const ClusterDir& dir, const SavedServer& server) {
+  if (server.spec.engine != "postgres") return absl::OkStatus();
+  const auto access = LocalPrimaryAccess(dir, server);
+  return access.ok() ? DropSurplusSlots(*access, server.spec.endpoint.replicas) : access.status();
+}
+
+absl::StatusOr<pid_t> SignalReplica(const ClusterDir& dir, const ReplicaId& replica, int number) {
+  const auto report = LoadReplicaReport(dir, replica);
+  if (!report || !report->is_alive()) {
+    return Failed(absl::StatusCode::kNotFound, {"replica " + replica.name() + " is not running", "",
+                                                Command({"restart", replica.name()})});
+  }
+  const ProcessIdentity& process = report->process;
+  absl::Status done = Signal(process, number);
+  if (done.ok() && number == SIGKILL) {
+    done = WaitUntil(
+        {replica.name() + " to exit", Millis(5'000), Command({"doctor"})},
+        [&]() -> absl::StatusOr<bool> { return StateOf(process) == ProcessState::kDown; });
+  }
+  if (!done.ok()) return done;
+  return process.pid;
+}
+
+absl::Status RestartReplica(LocalCluster& local, const ReplicaId& replica) {
+  {
+    const auto lock = local.Lock();
+    if (!lock.ok()) return lock.status();
+    const auto server = LoadServer(local.dir(), replica.volume);
+    if (!server.ok()) return server.status();
+    if (server->spec.stopped || IsPaused(local.dir(), replica.volume)) {
+      return Failed(absl::StatusCode::kFailedPrecondition,
+                    {"the server of volume " + replica.volume + " is not running", "",
+                     Command({server->spec.engine, replica.volume})});
+    }
+    absl::Status done = StopReplicas(local, {replica});
+    if (done.ok()) done = EnsureSupervisors(local, replica.volume);
+    if (!done.ok()) return done;
+  }
+  return AwaitReplicas(local, replica.volume).status();
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,218 @@
+// A Redis replica has no files. It gets the primary's saved options and its current users.
+#include <hiredis/hiredis.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "launcher/machine/explain.h"
+#include "launcher/servers/replicas/replication.h"
+
+namespace hexad::launcher {
+namespace {
+
+// Each could make the replica accept writes. An ACL rule would not do, because clients can change it.
+constexpr std::array<std::string_view, 6> kHiddenRedisCommands = {
+    "replicaof", "slaveof", "failover", "config", "debug", "module"};
+
+// Connects when needed, and disconnects after any failure.
+class RedisSession {
+ public:
+  using Lines = std::vector<std::string>;
+  using Info = std::map<std::string, std::string>;
+
+  explicit RedisSession(PrimaryAccess server) : server_(std::move(server)) {}
+
+  // The response's string, or those of its array. UNAUTHENTICATED if the login does not suffice.
+  absl::StatusOr<Lines> Call(const Lines& words) {
+    if (context_ == nullptr) {
+      if (absl::Status connected = Connect(); !connected.ok()) return connected;
+    }
+    return Exchange(words);
+  }
+
+  absl::StatusOr<Info> ReadInfo(const char* section) {
+    const auto text = Call({"INFO", section});
+    if (!text.ok()) return text.status();
+    Info info;
+    for (const auto line : absl::StrSplit(absl::StrJoin(*text, ""), "\r\n")) {
+      info.insert(
+          std::pair<std::string, std::string>(absl::StrSplit(line, absl::MaxSplits(':', 1))));
+    }
+    return info;
+  }
+
+ private:
+  absl::Status Connect() {
+    const auto micros = std::chrono::microseconds(kReplicationTimeout).count();
+    const timeval timeout{.tv_sec = micros / 1'000'000, .tv_usec = micros % 1'000'000};
+    context_.reset(redisConnectWithTimeout(server_.host.c_str(), server_.port, timeout));
+    if (context_ == nullptr) return absl::ResourceExhaustedError("out of memory");
+    if (context_->err != 0 || redisSetTimeout(context_.get(), timeout) != REDIS_OK) {
+      return Fail(absl::UnavailableError(context_->errstr));
+    }
+    if (server_.password.empty()) return absl::OkStatus();
+    return Exchange({"AUTH", server_.user.empty() ? "default" : server_.user, server_.password})
+        .status();
+  }
+
+  absl::StatusOr<Lines> Exchange(const Lines& words) {
+    std::vector<const char*> starts;
+    std::vector<size_t> lengths;
+    for (const std::string& word : words) {
+      starts.push_back(word.data());
+      lengths.push_back(word.size());
+    }
+    const std::unique_ptr<redisReply, decltype(&freeReplyObject)> reply(
+        static_cast<redisReply*>(redisCommandArgv(context_.get(), static_cast<int>(words.size()),
+                                                  starts.data(), lengths.data())),
+        freeReplyObject);
+    if (reply == nullptr) return Fail(absl::UnavailableError(context_->errstr));
+    const auto text = [](const redisReply& part) {
+      return part.str == nullptr ? std::string() : std::string(part.str, part.len);
+    };
+    if (reply->type == REDIS_REPLY_ERROR) {
+      const std::string error = text(*reply);
+      const bool is_denied = error.starts_with("NOAUTH") || error.starts_with("WRONGPASS") ||
+                             error.starts_with("NOPERM");
+      return Fail(is_denied ? absl::UnauthenticatedError(error) : absl::AbortedError(error));
+    }
+    if (reply->type != REDIS_REPLY_ARRAY) return Lines{text(*reply)};
+    Lines lines;
+    for (size_t i = 0; i < reply->elements; ++i) lines.push_back(text(*reply->element[i]));
+    return lines;
+  }
+
+  absl::Status Fail(absl::Status why) {
+    context_.reset();
+    return why;
+  }
+
+  const PrimaryAccess server_;
+  std::unique_ptr<redisContext, decltype(&redisFree)> context_{nullptr, redisFree};
+};
+
+absl::StatusOr<LogPosition> RedisPosition(RedisSession::Info& info) {
+  LogPosition position{.history = info["master_replid"]};
+  if (absl::SimpleAtoi(info["master_repl_offset"], &position.offset)) return position;
+  return absl::AbortedError("INFO has no replication offset");
+}
+
+PrimaryAccess WithRedisPassword(const ReplicationOptions& options) {
+  PrimaryAccess access = options.primary;
+  if (!access.password.empty()) return access;
+  for (const ServerOption& option : FindEngine("redis")->parse(options.server_options)) {
+    if (option.name == "requirepass") access.password = option.words.back();
+  }
+  return access;
+}
+
+// Without those that name the primary's files, addresses and peers, and those that we replace.
+std::string RedisReplicaOptions(const std::vector<std::string>& words) {
+  static const std::set<std::string> kLeftOut = {"include", "aclfile", "requirepass", "save"};
+  const Engine& engine = *FindEngine("redis");
+  std::string lines;
+  for (const ServerOption& option : engine.parse(engine.OptionsOfClone(words))) {
+    const std::string name = absl::AsciiStrToLower(option.name);
+    const bool is_hidden = std::ranges::any_of(kHiddenRedisCommands, [&](std::string_view command) {
+      return name == "rename-command " + std::string(command);
+    });
+    if (is_hidden || kLeftOut.contains(name) || name.starts_with("user ")) continue;
+    absl::StrAppend(&lines, option.line, "\n");
+  }
+  for (const std::string_view command : kHiddenRedisCommands) {
+    absl::StrAppend(&lines, engine.line("rename-command " + std::string(command), ""), "\n");
+  }
+  return lines;
+}
+
+class RedisReplication final : public Replication {
+ public:
+  explicit RedisReplication(ReplicationOptions options)
+      : options_(std::move(options)),
+        login_(WithRedisPassword(options_)),
+        primary_(login_),
+        standby_({.port = options_.port, .user = login_.user, .password = login_.password}) {}
+
+  absl::StatusOr<std::optional<ReplicaSource>> Prepare() override {
+    auto users = primary_.Call({"ACL", "LIST"});
+    if (!users.ok()) return Explain(users.status());
+    users_ = *std::move(users);
+    const Engine& engine = *FindEngine("redis");
+    std::string lines = RedisReplicaOptions(options_.server_options);
+    // An imported configuration may have more than the default. CONFIG may have been renamed.
+    const auto databases = primary_.Call({"CONFIG", "GET", "databases"});
+    if (databases.ok() && databases->size() == 2) {
+      absl::StrAppend(&lines, engine.line("databases", databases->back()), "\n");
+    }
+    if (!login_.user.empty()) absl::StrAppend(&lines, engine.line("masteruser", login_.user), "\n");
+    absl::StrAppend(&lines, engine.line("masterauth", login_.password), "\n",
+                    absl::StrJoin(users_, "\n"));
+    return ReplicaSource{.settings = lines};
+  }
+
+  absl::StatusOr<PrimaryState> AskPrimary() override {
+    auto info = primary_.ReadInfo("replication");
+    if (!info.ok()) return Explain(info.status());
+    const auto position = RedisPosition(*info);
+    if (!position.ok()) return position.status();
+    history_ = position->history;
+    const auto users = primary_.Call({"ACL", "LIST"});
+    if (!users.ok()) return Explain(users.status());
+    return PrimaryState{
+        .position = *position,
+        .defect = *users == users_ ? RunDefect::kNone : RunDefect::kSettingsChanged};
+  }
+
+  absl::StatusOr<StandbyState> AskStandby() override {
+    auto info = standby_.ReadInfo("replication");
+    if (!info.ok()) return info.status();
+    const auto position = RedisPosition(*info);
+    if (!position.ok()) return position.status();
+    const bool is_read_only = (*info)["role"] == "slave" && (*info)["slave_read_only"] == "1";
+    return StandbyState{
+        .is_ready = (*info)["master_sync_in_progress"] == "0" && position->history == history_,
+        .position = *position,
+        .defect = is_read_only ? RunDefect::kNone : RunDefect::kPromoted};
+  }
+
+  absl::StatusOr<LogPosition> Barrier() override {
+    const auto state = AskPrimary();
+    if (!state.ok()) return state.status();
+    return state->position;
+  }
+
+  absl::Status Release() override { return absl::OkStatus(); }
+
+ private:
+  absl::Status Explain(const absl::Status& status) const {
+    if (!absl::IsUnauthenticated(status)) return status;
+    return Failed(absl::StatusCode::kFailedPrecondition,
+                  {"the primary rejects its login", std::string(status.message()),
+                   options_.primary.login_help});
+  }
+
+  const ReplicationOptions options_;
+  const PrimaryAccess login_;
+  RedisSession primary_;
+  RedisSession standby_;
+  RedisSession::Lines users_;
+  // Each start of the primary changes it. Until the replica has it too, it may hold undone writes.
+  std::string history_;
+};
+
+}  // namespace
+
+std::unique_ptr<Replication> ReplicateRedis(ReplicationOptions options) {
+  return std::make_unique<RedisReplication>(std::move(options));
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,280 @@
+#include "launcher/servers/replicas/replica_run.h"
+
+#include <netinet/in.h>
+#include <signal.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "compute/endpoint/forwarder.h"
+#include "launcher/servers/replicas/moving_base.h"
+#include "launcher/servers/server_process.h"
+
+namespace hexad::launcher {
+namespace {
+
+constexpr Millis kReplicaStopTimeout{3'000};
+constexpr Millis kQuickReplicaStart{3'000};  // probed at every step for this long
+constexpr Millis kLongestReplicaOpening{5'000};
+
+// If another process takes the port before the server does, the next run gets another one.
+absl::StatusOr<int> UnusedLoopbackPort() {
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  auto* const generic = reinterpret_cast<sockaddr*>(&address);
+  socklen_t size = sizeof address;
+  const int probe = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const bool is_bound =
+      probe >= 0 && bind(probe, generic, size) == 0 && getsockname(probe, generic, &size) == 0;
+  const int error = errno;
+  if (probe >= 0) close(probe);
+  if (!is_bound) return absl::ErrnoToStatus(error, "cannot find a free port");
+  return ntohs(address.sin_port);
+}
+
+absl::Status RemoveRunDirectory(const std::string& directory) {
+  std::error_code error;
+  std::filesystem::remove_all(directory, error);
+  return absl::ErrnoToStatus(error.value(), "cannot delete " + directory);
+}
+
+}  // namespace
+
+ReplicaTime ReplicaClock() {
+  return std::chrono::duration_cast<ReplicaTime>(
+      std::chrono::steady_clock::now().time_since_epoch());
+}
+
+ReplicaRun::ReplicaRun(const ReplicaPlace& place, const absl::StatusOr<ReplicaPrimary>& primary,
+                       uint64_t generation, const ReplicaRun* beside)
+    : place_(place),
+      primary_(primary.value_or(ReplicaPrimary())),
+      letter_(beside != nullptr && beside->letter_ == 'a' ? 'b' : 'a'),
+      directory_(place.state_dir + "/" + letter_),
+      seen_{.generation = generation} {
+  const auto port = primary.ok() ? UnusedLoopbackPort() : primary.status();
+  if (!port.ok()) {
+    Fail(port.status());
+    return;
+  }
+  serving_.volume = place.volume;
+  serving_.user = ServerUser(*primary_.engine);
+  serving_.temporary = directory_ + "/temporary";
+  serving_.recipe_dir = directory_ + "/recipe";
+  serving_.port = *port;
+  const bool is_postgres = primary_.engine->name == "postgres";
+  replication_ =
+      (is_postgres ? ReplicatePostgres : ReplicateRedis)({.volume = place.volume,
+                                                          .index = place.index,
+                                                          .letter = letter_,
+                                                          .alone = beside == nullptr,
+                                                          .port = *port,
+                                                          .primary = primary_.access,
+                                                          .server_options = primary_.options});
+  if (is_postgres) base_ = std::make_unique<MovingBase>(directory_ + "/overlay");
+}
+
+ReplicaRun::~ReplicaRun() {
+  StopServer();
+  guard_.reset();
+  base_.reset();
+  if (const absl::Status removed = RemoveRunDirectory(directory_); !removed.ok()) {
+    place_.log(std::string(removed.message()));
+  }
+  if (replication_ == nullptr) return;
+  // A primary that is down drops the slot when it starts, or the next run does.
+  if (const absl::Status released = replication_->Release(); !released.ok()) {
+    place_.log(absl::StrCat("its slot is dropped later: ", released.message()));
+  }
+}
+
+// Unlike SIGKILL, the mount's stop signal lets PostgreSQL remove its shared memory.
+void ReplicaRun::StopServer() {
+  if (!process_) return;
+  for (const int number : {base_ == nullptr ? SIGKILL : SIGTERM, SIGKILL}) {
+    Signal(*process_, number).IgnoreError();  // the wait shows whether it has exited
+    Signal(*process_, SIGCONT).IgnoreError();
+    const absl::Status exited = WaitUntil(
+        {"its server to exit", kReplicaStopTimeout, ""},
+        [this]() -> absl::StatusOr<bool> { return StateOf(*process_) == ProcessState::kDown; });
+    if (exited.ok()) return;
+    place_.log(StoryOf(exited).what);
+  }
+}
+
+void ReplicaRun::NoteDefect(RunDefect defect) { seen_.defect = std::max(seen_.defect, defect); }
+
+void ReplicaRun::Fail(absl::Status why) {
+  failure_ = std::move(why);
+  NoteDefect(RunDefect::kExited);
+}
+
+// A standby would continue on a backtracked primary's log, and keep the rows that were undone.
+absl::StatusOr<int> ReplicaRun::StartGuard() {
+  auto forwarder = endpoint::Forwarder::Start();
+  if (!forwarder.ok()) return forwarder.status();
+  forwarder_ = *std::move(forwarder);
+  guard_ = std::make_unique<endpoint::Endpoint>(
+      *forwarder_,
+      endpoint::EndpointOptions{.guard = [base = base_.get()] { return base->ConfirmHistory(); }});
+  const PrimaryAccess& primary = primary_.access;
+  const bool is_ipv6 = primary.host.find(':') != std::string::npos;
+  const absl::Status offered =
+      guard_->Offer({.address = absl::StrCat(is_ipv6 ? "[" + primary.host + "]" : primary.host, ":",
+                                             primary.port)});
+  if (!offered.ok()) return offered;
+  return guard_->Listen(endpoint::Route::kWriter, "127.0.0.1:0");
+}
+
+std::vector<std::string> ReplicaRun::OverlayCommand() const {
+  std::vector<std::string> command = {place_.bin_dir + "/hexad-mount",
+                                      "--topology",
+                                      place_.topology_file,
+                                      "--volume",
+                                      place_.volume,
+                                      "--overlay",
+                                      directory_ + "/overlay",
+                                      "--dir",
+                                      serving_.user.empty() ? directory_ + "/files" : kServerFolder,
+                                      "--reader-name",
+                                      "replica " + ReplicaName(place_.volume, place_.index),
+                                      "--serves",
+                                      primary_.engine->name,
+                                      "--stop-signal",
+                                      absl::StrCat(SIGQUIT),
+                                      "--private"};
+  if (!place_.tls_dir.empty()) command.insert(command.end(), {"--tls", place_.tls_dir});
+  command.emplace_back("--");
+  return command;
+}
+
+// Also OK if it has to wait.
+absl::Status ReplicaRun::Start() {
+  auto source = replication_->Prepare();
+  if (!source.ok() || !*source) return source.status();
+  serving_.replica = **std::move(source);
+  serving_.replica->host = base_ == nullptr ? primary_.access.host : "127.0.0.1";
+  const auto port = base_ == nullptr ? absl::StatusOr<int>(primary_.access.port) : StartGuard();
+  if (!port.ok()) return port.status();
+  serving_.replica->port = *port;
+  absl::Status prepared = RemoveRunDirectory(directory_);
+  if (prepared.ok()) prepared = PrepareServerDirectories(serving_);
+  if (!prepared.ok()) return prepared;
+  std::error_code error;
+  std::filesystem::create_directory(directory_ + "/files", error);
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + directory_ + "/files");
+  const auto recipe = CommandToServe(*primary_.engine, serving_);
+  if (!recipe.ok()) return recipe.status();
+  std::vector<std::string> command = {"/usr/bin/setpriv", "--pdeathsig", "KILL"};
+  if (base_ != nullptr) std::ranges::move(OverlayCommand(), std::back_inserter(command));
+  command.insert(command.end(), recipe->begin(), recipe->end());
+  auto process = Spawn({.argv = command, .log_file = place_.log_file, .directory = "/"});
+  if (!process.ok()) return process.status();
+  process_ = *std::move(process);
+  spawned_at_ = ReplicaClock();
+  return absl::OkStatus();
+}
+
+void ReplicaRun::Step(ReplicaTime sample_interval) {
+  if (seen_.defect >= RunDefect::kStuck) return;
+  if (!process_) {
+    if (absl::Status started = Start(); !started.ok()) Fail(std::move(started));
+    return;
+  }
+  if (StateOf(*process_) == ProcessState::kDown) {
+    const absl::Status refusal = RecipeRefusal(*primary_.engine, serving_);
+    Fail(refusal.ok()
+             ? Failed(absl::StatusCode::kAborted,
+                      {"its server exited", "its log says: " + place_.last_log_lines(), ""})
+             : refusal);
+    return;
+  }
+  const ReplicaTime now = ReplicaClock();
+  const bool is_opening = !lag_ && now - spawned_at_ < kQuickReplicaStart;
+  if (is_opening || now - sampled_at_ >= sample_interval) Sample();
+  if (base_ != nullptr) StepBase();
+}
+
+void ReplicaRun::Sample() {
+  sampled_at_ = ReplicaClock();
+  obstacle_.clear();
+  const auto primary = replication_->AskPrimary();
+  seen_.reaches_primary = primary.ok();
+  if (primary.ok()) {
+    meter_.NotePrimary(primary->position, sampled_at_);
+    NoteDefect(primary->defect);
+  } else if (absl::IsFailedPrecondition(primary.status())) {
+    NoteDefect(RunDefect::kSettingsChanged);  // the next run explains it
+  } else {
+    obstacle_ = absl::StrCat("the primary cannot be asked: ", primary.status().message());
+  }
+  SampleStandby();
+  const ReplicaTime now = ReplicaClock();
+  seen_.fresh_at = meter_.fresh_at();
+  if (seen_.fresh_at) lag_ = now - *seen_.fresh_at;
+  if (has_opened_ || !primary.ok() || !primary->streams || !obstacle_.empty()) {
+    closed_since_.reset();
+  } else if (!closed_since_) {
+    closed_since_ = now;
+  }
+}
+
+// A short wait for the newest sample measures a small lag better than the interval can.
+void ReplicaRun::SampleStandby() {
+  for (Millis pause(1);; pause *= 2) {
+    const auto standby = replication_->AskStandby();
+    if (!standby.ok()) {
+      obstacle_ = absl::StrCat("it cannot be asked: ", standby.status().message());
+      if (!absl::IsUnauthenticated(standby.status())) return;
+      return Fail(Failed(absl::StatusCode::kFailedPrecondition,
+                         {"it rejects its supervisor's login",
+                          std::string(standby.status().message()), primary_.access.login_help}));
+    }
+    NoteDefect(standby->defect);
+    seen_.ready_at = standby->is_ready ? std::optional(ReplicaClock()) : std::nullopt;
+    if (!standby->is_ready) return;
+    has_opened_ = true;
+    meter_.NoteReplayed(standby->position);
+    if (meter_.is_caught_up() || pause > Millis(8)) return;
+    std::this_thread::sleep_for(pause);
+  }
+}
+
+void ReplicaRun::StepBase() {
+  const ReplicaTime now = ReplicaClock();
+  base_->PollStatus(now);
+  // After an incomplete sample, the move's queries would only time out as well.
+  const absl::Status moved =
+      has_opened_ && obstacle_.empty() ? base_->Move(*replication_, now) : absl::OkStatus();
+  if (!moved.ok() && now >= quiet_until_) {
+    quiet_until_ = now + std::chrono::minutes(1);
+    place_.log(absl::StrCat("its base did not move: ", moved.message()));
+  }
+  if (!base_->status()) return;
+  if (base_->status()->hold_lost) NoteDefect(RunDefect::kBaseLost);
+  if (base_->status()->backtracked) NoteDefect(RunDefect::kBacktracked);
+}
+
+bool ReplicaRun::waits_for_transaction() const {
+  return closed_since_ && sampled_at_ - *closed_since_ >= kLongestReplicaOpening;
+}
+
+void ReplicaRun::Describe(ReplicaReport& report) const {
+  if (!process_) return;
+  report.port = serving_.port;
+  report.process = *process_;
+  if (lag_) report.lag_us = lag_->count();
+  if (base_ == nullptr || !base_->status()) return;
+  report.base_taken_at_ms = std::chrono::duration_cast<Millis>(base_->base_taken_at()).count();
+  report.local_bytes = base_->status()->local_bytes;
+  report.base_moves = base_->status()->moves;
+}
+
+}  // namespace hexad::launcher
