@@ -150,6 +150,7 @@ configure() {
     option_lines | sed "/^include '/d"
     echo "port = $port"
   )"
+  if $resumed; then return; fi
   directory=$(setting data_directory 2>"$recipe_dir/errors") ||
     refuse "its configuration is invalid: $(errors)" \
            "correct the file in postgres/data: $(suggest run "$volume") -- sh"
@@ -331,8 +332,9 @@ report_exposure() {
 serve() {
   set -- -c port="$port"
   [ "$(control 'Data page checksum version')" != 0 ] || set -- "$@" -c full_page_writes=on
+  if $resumed; then set -- "$@" -c data_directory="$PWD/data"; fi
   for name in fsync synchronous_commit; do
-    [ "$(setting "$name")" != off ] || warn_not_durable "$name=off"
+    $resumed || [ "$(setting "$name")" != off ] || warn_not_durable "$name=off"
   done
   if grep -qsi '^port[ =]' data/postgresql.auto.conf; then
     notice "ALTER SYSTEM SET port is ignored; use $(suggest postgres "$volume" --port PORT)"

@@ -26,7 +26,7 @@ umask 022
 # The caller's soft limits on memory, file size, open files and CPU time do not apply to a server.
 for limit in d f n t v; do ulimit -S -$limit "$(ulimit -H -$limit)"; done
 tab=$(printf '\t')
-data_files='' temporary_links='' socket_name=socket
+data_files='' temporary_links='' socket_name=socket resumed=false
 
 # refuse WHY NEXT
 refuse() {
@@ -245,11 +245,17 @@ if [ -n "$primary_port" ]; then serve_replica; fi
 } <"$recipe_dir/lineage"
 last_backtrack=${backtrack_lsns##* }
 last_backtrack=${last_backtrack:-0}
+# After a pause, the next epoch proves that nobody else has written. The last start's checks still hold.
+if [ -f "$recipe_dir/resume" ]; then
+  read -r next_epoch epoch_file <"$recipe_dir/resume"
+  if grep -qs "^$next_epoch[.]" "$epoch_file"; then resumed=true; fi
+  rm "$recipe_dir/resume"
+fi
 enter_volume
 [ -z "$access" ] || open_access
 find_programs
 if [ ! -e data ] || [ -n "$(find data -maxdepth 0 -type d -empty)" ]; then create_data; fi
-check_links
+$resumed || check_links
 classify_data
 own_data
 if $imported; then

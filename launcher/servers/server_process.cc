@@ -292,7 +292,9 @@ void ServerProcess::PollProbe(bool has_served, size_t log_bytes) {
   if (!probe_) {
     // A server that speaks first logs every client that does not log in.
     const auto interval = engine_.hello.empty() ? kLoggedProbeInterval : kProbeInterval;
-    if (has_served ? now - probe_sent_ < interval : !startup_probes_.IsDue(now, log_bytes)) return;
+    const bool is_due = has_served ? now - probe_sent_ >= interval
+                                   : startup_probes_.IsDue(now, log_bytes) || eager_probes_ > 0;
+    if (!is_due) return;
     idle_mark_ = IdleMark();
     probe_sent_ = now;
     probe_.emplace(engine_, serving_);
@@ -303,6 +305,7 @@ void ServerProcess::PollProbe(bool has_served, size_t log_bytes) {
     health_ = ServerHealth::kSilent;
     if (greeting == Greeting::kServes) health_ = ServerHealth::kServing;
     if (greeting == Greeting::kNotYet) health_ = ServerHealth::kRecovering;
+    if (greeting == Greeting::kNotYet && eager_probes_ > 0) --eager_probes_;
   } else if (now - probe_sent_ >= kProbeInterval) {
     const bool is_idle = !idle_mark_.empty() && idle_mark_ == IdleMark();
     health_ = is_idle ? ServerHealth::kStalled : ServerHealth::kSilent;

@@ -59,6 +59,8 @@ class ServerProcess {
   const std::optional<EpochId>& epoch() const { return epoch_; }
   // The epoch whose lease may be returned. Nothing if it is unknown, or a process of this run is left.
   std::optional<EpochId> FinishedEpoch() { return HasExited() ? epoch_ : std::nullopt; }
+  // For a start that clients wait for. A log line would otherwise be the only hint that it is ready.
+  void ProbeEagerly() { eager_probes_ = 25; }
   // Never blocks.
   ServerHealth CheckHealth(bool has_served);
 
@@ -93,6 +95,7 @@ class ServerProcess {
   Clock::time_point children_resumed_;
   std::string idle_mark_;  // from before the probe
   KnockTimes startup_probes_{Clock::now()};
+  int eager_probes_ = 0;  // that a starting server may still reject and log
   size_t log_bytes_ = 0;
   ServerHealth health_ = ServerHealth::kRecovering;
 };

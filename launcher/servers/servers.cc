@@ -98,6 +98,8 @@ absl::Status CommitRepeatedOptions(Launcher& launcher, SavedServer& server,
 
 // Starts whichever of its supervisors and its endpoint does not run.
 absl::Status EnsureProcesses(const Launcher& launcher, const SavedServer& server, FileLock& awake) {
+  std::error_code absent;  // a command shows the warnings of a full start
+  std::filesystem::remove(ResumeFile(launcher.dir(), server.volume), absent);
   absl::Status done = WakeServer(launcher, server.volume, awake);
   if (server.spec.endpoint.exists()) done.Update(StartEndpoint(launcher, server.volume));
   return done;

@@ -20,6 +20,7 @@
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
+#include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/lease_return.h"
 #include "launcher/servers/local_supervisors.h"
@@ -215,6 +216,12 @@ class SupervisorLoop {
     }
   }
 
+  // The start check concerns mirrors, which a cluster without jobs does not have.
+  bool IsPlainWake() {
+    return access(ResumeFile(dir(), volume_).c_str(), F_OK) == 0 &&
+           access(RunnerFolder(dir().folder()).c_str(), F_OK) != 0;
+  }
+
   // Also OK if the start has to wait.
   absl::Status Start() {
     // Another candidate's server may still be exiting. SpawnServer reports a port that stays in use.
@@ -224,7 +231,8 @@ class SupervisorLoop {
     const bool lingers = peer_runs || !PortIsFree(server_.spec.server_port());
     if (lingers && MonotonicMillis() < port_free_by_) return absl::OkStatus();
     if (peer_process_ != nullptr) ReturnLease(*std::exchange(peer_process_, nullptr));
-    const std::optional<absl::Status> allowed = start_check_.Poll(MonotonicMillis());
+    const std::optional<absl::Status> allowed =
+        IsPlainWake() ? absl::OkStatus() : start_check_.Poll(MonotonicMillis());
     if (!allowed || !allowed->ok()) return allowed.value_or(absl::OkStatus());
     FileLock lock = StartLock(dir(), volume_);
     const auto locked = lock.TryAcquire();
@@ -236,6 +244,7 @@ class SupervisorLoop {
     if (dir().StateOf(volume_) != ProcessState::kDown) return absl::OkStatus();
     const auto mount = SpawnServer(local_, server_, candidate_);
     if (mount.ok()) process_ = Track(server_.spec.engine, *mount);
+    if (process_ != nullptr && server_.spec.endpoint.exists()) process_->ProbeEagerly();
     return mount.status();
   }
 

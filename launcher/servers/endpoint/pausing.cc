@@ -2,7 +2,9 @@
 
 #include <csignal>
 #include <filesystem>
+#include <fstream>
 
+#include "absl/strings/str_cat.h"
 #include "compute/endpoint/link.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
@@ -25,7 +27,18 @@ absl::Status RemovePauseMarker(const ClusterDir& dir, const std::string& volume)
   return absl::ErrnoToStatus(error.value(), "cannot remove " + PauseMarker(dir, volume));
 }
 
+absl::Status WriteResumeFile(const ClusterDir& dir, const std::string& volume) {
+  uint64_t epoch = 0;
+  if (!(std::ifstream(EpochFile(dir, volume)) >> epoch)) return absl::OkStatus();
+  return WriteFileAtomically(ResumeFile(dir, volume),
+                             absl::StrCat(epoch + 1, " ", EpochFile(dir, volume), "\n"));
+}
+
 }  // namespace
+
+std::string ResumeFile(const ClusterDir& dir, const std::string& volume) {
+  return dir.server_folder(volume) + "/recipe/resume";
+}
 
 FileLock AwakeLock(const ClusterDir& dir, const std::string& volume) {
   return FileLock(dir.server_folder(volume) + "/awake.lock");
@@ -55,6 +68,7 @@ absl::StatusOr<bool> PauseServer(const LocalCluster& local, const std::string& v
   if (!done.ok()) return done;
   const auto stop = BeginStop(local, {volume});
   done = stop.ok() ? AwaitStop(local, *stop) : stop.status();
+  if (done.ok() && !stop->mounts.empty()) done = WriteResumeFile(dir, volume);
   if (!done.ok()) return done;
   return true;
 }

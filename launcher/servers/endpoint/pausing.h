@@ -14,6 +14,9 @@ namespace hexad::launcher {
 // Shared by those who need the server to stay awake, and exclusive during a pause.
 FileLock AwakeLock(const ClusterDir& dir, const std::string& volume);
 
+// A pause leaves this file for the recipe, which removes it and can skip checks (serve_script.cc).
+std::string ResumeFile(const ClusterDir& dir, const std::string& volume);
+
 // Starts its supervisors unless they run, after any pause in progress. It cannot pause again while
 // `awake` lives.
 absl::Status WakeServer(const LocalCluster& local, const std::string& volume, FileLock& awake);

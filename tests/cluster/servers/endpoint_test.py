@@ -79,10 +79,22 @@ class Endpoint(SupervisedTest):
         os.kill(active_supervisor(self.server("db"))["pid"], signal.SIGKILL)
         self.assertEqual(query(port, "select n from t"), 1)
 
+        self.check_wake_skips_checks(port)
         self.hexad("postgres", "db", "--pause-after", "never")
         self.assertEqual(query(port, "select inet_server_port()"), port)
         self.assertIsNone(self.server("db")["endpoint"])
         self.check_down_leaves_nothing()
+
+    def check_wake_skips_checks(self, port):
+        """But not after another writer. A wake that skips them pins the data directory instead."""
+        self.hexad("postgres", "db", "--pause-after", "1s")
+        self.wait_until_paused("db")
+        self.assertIn("data_directory=", query(port, "select pg_read_file('postmaster.opts')"))
+        self.wait_until_paused("db")
+        self.hexad("run", "db", "--", "ln", "-s", self.scratch, "postgres/data/outside")
+        with socket.create_connection(("127.0.0.1", port)):
+            self.wait_for("the reason", lambda: "which is outside volume db" in self.hexad("status"))
+        self.hexad("run", "db", "--", "rm", "postgres/data/outside")
 
     def check_backtrack(self, port):
         lsn = self.cluster.volume("db")["vdl"]
