@@ -1,10 +1,12 @@
 #include "launcher/servers/endpoint/endpoint_process.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <set>
@@ -151,8 +153,15 @@ class EndpointProcess {
         .first->second.Apply(server.ok() ? std::optional(server->spec) : std::nullopt);
   }
 
+  // It opens nothing, because clients may hold all descriptors.
+  bool IsInPlace() const {
+    std::error_code gone;
+    return std::filesystem::equivalent(absl::StrCat("/proc/self/fd/", folder_.fd()),
+                                       local_.dir().folder(), gone);
+  }
+
   absl::Status Rescan() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    if (!WorksIn(getpid(), local_.dir().folder())) {
+    if (!IsInPlace()) {
       return Failed(absl::StatusCode::kNotFound,
                     {local_.dir().shown() + " was moved or deleted", "", Command({"up"})});
     }
@@ -169,6 +178,7 @@ class EndpointProcess {
 
   LocalCluster& local_;
   endpoint::Forwarder& forwarder_;
+  const endpoint::Socket folder_{open(local_.dir().folder().c_str(), O_PATH | O_CLOEXEC)};
   const endpoint::Socket notified_{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   absl::Mutex mutex_;  // against scrapes
   std::map<std::string, LocalEndpoint> endpoints_ ABSL_GUARDED_BY(mutex_);
