@@ -28,15 +28,17 @@ void AddEndpointFlags(CLI::App& verb, const std::string& engine, EndpointFlags& 
       verb.add_option("--max-lag", flags.max_lag,
                       "Send no clients to a replica that lags more (default: 30s)")
           ->type_name("DURATION");
-  CLI::Option* pool = verb.add_flag("--pool,!--no-pool", flags.pool,
-                                    "Pool connections with PgBouncer; saved for later starts");
-  CLI::Option* pause_after =
-      verb.add_option(
-              "--pause-after", flags.pause_after,
-              "Pause after this long without a connection, such as 5m; a connection wakes it")
-          ->type_name("DURATION|never");
-  for (CLI::Option* option : {replicas, max_lag, pool, pause_after}) option->excludes("--stop");
-  if (engine != "postgres") pool->group("");
+  CLI::Option* pool = verb.add_flag_callback(
+      "--pool", [&flags] { flags.pool = true; },
+      "Pool connections with PgBouncer; saved for later starts");
+  CLI::Option* no_pool = verb.add_flag_callback(
+      "--no-pool", [&flags] { flags.pool = false; }, "Remove the pool");
+  verb.add_option("--pause-after", flags.pause_after,
+                  "Pause after this long without a connection, such as 5m; a connection wakes it")
+      ->type_name("DURATION|never");
+  if (engine == "postgres") return;
+  pool->group("");
+  no_pool->group("");
   if (engine != "mariadb") return;
   replicas->group("");
   max_lag->group("");

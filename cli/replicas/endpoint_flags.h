@@ -16,10 +16,11 @@ struct EndpointFlags {
   std::optional<bool> pool;
   std::optional<std::string> pause_after;
   std::optional<std::string> max_lag;
+
+  bool any() const { return replicas || pool.has_value() || pause_after || max_lag; }
 };
 
 // Those that the engine lacks are hidden, so that their refusal can give the reason.
-// REQUIRES: the subcommand has --stop.
 void AddEndpointFlags(CLI::App& verb, const std::string& engine, EndpointFlags& flags);
 absl::StatusOr<launcher::EndpointChange> ParseEndpointFlags(const EndpointFlags& flags);
 

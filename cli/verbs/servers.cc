@@ -81,6 +81,9 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
          absl::StrCat("hexad ", engine.name, " --help")});
   }
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
+  if (options.stop && options.endpoint.any()) {
+    return launcher::WrongUsage({"--stop changes no settings", "", "give them at the next start"});
+  }
   const auto change = ParseEndpointFlags(options.endpoint);
   if (!change.ok()) return change.status();
   auto launcher = session.OpenCluster();
