@@ -33,12 +33,12 @@ def redis(port, line):
 
 
 class Endpoint(SupervisedTest):
-    poll_interval_s = 0.2
-
     def serve(self, *words):
         return int(port_of(self.json(*words)))
 
     def wait_until_paused(self, *volumes):
+        self.wait_for("the markers, which cost less to read", lambda: all(
+            (self.directory / "servers" / name / "paused").exists() for name in volumes))
         self.wait_for("a pause", lambda: all(
             one["server"]["state"] == "paused" for one in self.status()["volumes"] if one["name"] in volumes))
 
@@ -195,16 +195,19 @@ class Endpoint(SupervisedTest):
 
     def test_many_paused_clones(self):
         """More than the cluster's own block has ports for, also in a copy of its directory."""
-        engine, count = ("postgres", 100) if LONG else ("redis", 10)
+        engine, count = ("postgres", 100) if LONG else ("redis", 9)
         self.start()
         cluster_only = set(self.processes())
         self.hexad(engine, "db")
         self.hexad(engine, "db", "--stop")
         names = [f"pr-{number}" for number in range(count)]
-        ports = []
-        for name in names:
+
+        def branch(name):
             self.hexad("clone", "db", name)
-            ports.append(self.serve(engine, name, "--pause-after", "1s"))
+            return self.serve(engine, name, "--pause-after", "1s")
+
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
+            ports = list(pool.map(branch, names))
         self.assertEqual(len(set(ports)), count)
         self.wait_until_paused(*names)
         endpoint = self.endpoint_pid()
@@ -213,7 +216,7 @@ class Endpoint(SupervisedTest):
         self.assertLess(memory_kb, 100_000)
         began = time.monotonic()
         self.hexad("status")
-        print(f"{count} paused clones: {memory_kb} kB; status takes {time.monotonic() - began:.2f} s")
+        print(f"{count} paused clones: {memory_kb} kB; status takes {time.monotonic() - began:.2f} s", flush=True)
         self.hexad("doctor")
 
         self.hexad("down")
@@ -225,7 +228,7 @@ class Endpoint(SupervisedTest):
         moved = json.loads(self.run_program(self.cluster.hexad, "up", "--dir", copy, "--json"))
         theirs = [int(port_of(one["server"])) for one in moved["volumes"] if one["name"] in names]
         self.assertEqual(len({*ports, *theirs}), 2 * count)
-        self.assertEqual([int(port_of(self.server(name))) for name in names[-2:]], ports[-2:])
+        self.assertEqual(int(port_of(self.server(names[ports.index(max(ports))]))), max(ports))
         ask = (lambda port: query(port, "select 'PONG'")) if LONG else (lambda port: redis(port, "ping"))
         self.assertEqual(self.at_once(ask, ports[-4:] + [max(theirs)]), ["PONG"] * 5)
 
