@@ -53,11 +53,12 @@ def frozen(pid):
 
 class ReplicaCase(SupervisedTest):
     directory_name = "my cluster"
-    poll_interval_s = 0.3
+    poll_interval_s = 0.4
 
     def serve(self, engine, *words):
         self.hexad(engine, "db", *words)
         volume = self.cluster.volume("db")
+        self.metrics = volume["server"]["endpoint"]["metrics"]
         self.writer = int(port_of(volume["server"]))
         self.reader = int((volume["reader_address"] or ":0").rpartition(":")[2])
 
@@ -68,13 +69,24 @@ class ReplicaCase(SupervisedTest):
         return [replica["pid"] for replica in self.replicas()]
 
     def wait_for_replica(self, what, condition):
-        return self.wait_for(what, lambda: condition(replica := self.replicas()[0]) and replica)
+        """`status` is expensive, so it runs only when the supervisor's report changes, and every two seconds."""
+        asked = {}
+
+        def check():
+            report = ""
+            with contextlib.suppress(FileNotFoundError):
+                report = re.findall('"(?:state|what)": .*', (self.directory / "servers/db/replica-1.report").read_text())
+            if report == asked.get("report") and time.monotonic() < asked["at"] + 2:
+                return None
+            asked.update(report=report, at=time.monotonic())
+            return condition(replica := self.replicas()[0]) and replica
+        return self.wait_for(what, check)
 
     def wait_for_replacement(self, old):
         return self.wait_for_replica("a new replica", lambda new: new["state"] == "streaming" and new["pid"] != old["pid"])
 
     def metric(self, name):
-        page = scrape(self.server("db")["endpoint"]["metrics"])
+        page = scrape(self.metrics)
         return float(re.search(rf'^hexad_server_replica_{name}{{.*replica="db.1".*}} (\S+)', page, re.M)[1])
 
     def overlays(self):
@@ -345,7 +357,7 @@ class Postgres(ReplicaCase):
 
     def check_lost_hold(self):
         query(self.writer, "create table cold as select generate_series(1, 100000) n", "checkpoint")
-        self.hexad("volume", "retain", "db", "1s")
+        self.hexad("volume", "retain", "db", "--retention", "1s")
         self.hexad("restart", "db.1")
         [old] = self.replicas()
         self.hexad("pause", "db.1")
