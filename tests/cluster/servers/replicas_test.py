@@ -75,7 +75,8 @@ class ReplicaCase(SupervisedTest):
         def check():
             report = ""
             with contextlib.suppress(FileNotFoundError):
-                report = re.findall('"(?:state|what)": .*', (self.directory / "servers/db/replica-1.report").read_text())
+                text = (self.directory / "servers/db/replica-1.report").read_text()
+                report = re.findall('"(?:state|what)": .*', text)
             if report == asked.get("report") and time.monotonic() < asked["at"] + 2:
                 return None
             asked.update(report=report, at=time.monotonic())
@@ -83,7 +84,8 @@ class ReplicaCase(SupervisedTest):
         return self.wait_for(what, check)
 
     def wait_for_replacement(self, old):
-        return self.wait_for_replica("a new replica", lambda new: new["state"] == "streaming" and new["pid"] != old["pid"])
+        return self.wait_for_replica("a new replica",
+                                     lambda new: new["state"] == "streaming" and new["pid"] != old["pid"])
 
     def metric(self, name):
         page = scrape(self.metrics)
@@ -103,7 +105,8 @@ class ReplicaCase(SupervisedTest):
         self.wait_for(f"{statement} to be {expected} on a replica", check)
 
     def slots(self, port=None):
-        return query(port or self.writer, "select array(select left(slot_name, 15) from pg_replication_slots order by 1)")
+        return query(port or self.writer,
+                     "select array(select left(slot_name, 15) from pg_replication_slots order by 1)")
 
 
 class Postgres(ReplicaCase):
@@ -128,7 +131,8 @@ class Postgres(ReplicaCase):
         before = self.received_bytes()
         self.serve("postgres", "--replicas", replicas)
         query(self.writer, f"create table {table}(n int, s text)",
-              *(f"insert into {table} select g, md5((g + {i} * 1e4)::text) from generate_series(1, 1000) g" for i in range(50)),
+              *(f"insert into {table} select g, md5((g + {i} * 1e4)::text) from generate_series(1, 1000) g"
+                for i in range(50)),
               "checkpoint")
         if replicas:
             self.wait_for_result(f"select count(*) from {table}", 50_000)
@@ -141,8 +145,9 @@ class Postgres(ReplicaCase):
                   f"insert into big{size} select g, '' from generate_series(1, {size * 1000}) g")
             self.assertGreater(query(self.writer, "select pg_database_size('postgres')"), size * MB)
             self.serve("postgres", "--replicas", 1)
-            self.assertEqual(query(self.reader, f"select count(*) from big{size} where pg_is_in_recovery()"), size * 1000)
-            reported = self.wait_for_replica("its size", lambda replica: replica["local_bytes"])["local_bytes"]
+            self.assertEqual(query(self.reader, f"select count(*) from big{size} where pg_is_in_recovery()"),
+                             size * 1000)
+            reported = self.wait_for_replica("its size", lambda one: (one["local_bytes"] or 0) > MB)["local_bytes"]
             used = int(self.run_program("du", "-sB1", self.directory / "temporary/db.1").split()[0])
             print(f"a replica of {size} MB uses {used} bytes, and reports {reported}")
             self.assertLess(max(used, reported), 32 * MB)
@@ -274,7 +279,8 @@ class Postgres(ReplicaCase):
         self.check_passwords()
 
     def check_refusals(self):
-        refusal = self.hexad("postgres", "db", "--replicas", 1, "--", "--wal-level=minimal", "--max-wal-senders=0", code=1)
+        refusal = self.hexad("postgres", "db", "--replicas", 1, "--", "--wal-level=minimal", "--max-wal-senders=0",
+                             code=1)
         self.assertIn("its wal_level is minimal", refusal)
         refusal = self.hexad("postgres", "db", "--reset", "all", "--", "--max-replication-slots=0", code=1)
         self.assertIn("-- -c max_replication_slots=10", refusal)
@@ -362,7 +368,8 @@ class Postgres(ReplicaCase):
         [old] = self.replicas()
         self.hexad("pause", "db.1")
         for _ in range(45):  # a hold lasts for 30 s
-            query(self.writer, "update cold set n = n + 1 where n % 1000 = 0", "insert into cold values (0)", "checkpoint")
+            query(self.writer, "update cold set n = n + 1 where n % 1000 = 0",
+                  "insert into cold values (0)", "checkpoint")
             time.sleep(1)
         self.hexad("resume", "db.1")
         self.wait_for_result("select sum(n) from cold", query(self.writer, "select sum(n) from cold"))
@@ -393,8 +400,8 @@ class Redis(ReplicaCase):
                               text=True, timeout=PATIENCE_S, check=False).stdout.strip()
 
     def wait_for_key(self, key):
-        self.wait_for(f"{key} on a replica", lambda: self.redis(self.reader, "eval_ro", f"return redis.call('get', '{key}') "
-                      "and redis.call('info', 'replication')", "0").count("role:slave"))
+        script = f"return redis.call('get', '{key}') and redis.call('info', 'replication')"
+        self.wait_for(f"{key} on a replica", lambda: "role:slave" in self.redis(self.reader, "eval_ro", script, "0"))
 
     def test_redis(self):
         self.start()
