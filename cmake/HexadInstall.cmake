@@ -68,7 +68,7 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS ca-certificates) # backups to S3 over HTTPS
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${PROJECT_SOURCE_DIR}/cluster-scripts/deploy/debian/postinst)
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "postgresql-client, sqlite3, fuse3") # hexad sql, hexad sqlite, hexad mount
-# What find_package(hexad) looks for.
+# hexad postgres --pool, and what find_package(hexad) looks for.
 set(CPACK_DEBIAN_PACKAGE_SUGGESTS
-    "cmake, g++, libabsl-dev, libgrpc++-dev, liblz4-dev, libprotobuf-dev, libssl-dev, libtomlplusplus-dev, prometheus-cpp-dev")
+    "pgbouncer, cmake, g++, libabsl-dev, libgrpc++-dev, liblz4-dev, libprotobuf-dev, libssl-dev, libtomlplusplus-dev, prometheus-cpp-dev")
 include(CPack)

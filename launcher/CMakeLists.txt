@@ -17,7 +17,8 @@ file(GLOB recovery_sources CONFIGURE_DEPENDS recovery/*.cc)
 hexad_library(hexad_launcher_recovery SOURCES ${recovery_sources} LINK hexad_launcher_repair hexad_recovery)
 
 # Database servers on the files of volumes: their recipes and supervisors.
-file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc servers/*.cc servers/endpoint/*.cc servers/hosts/*.cc)
+file(GLOB engine_sources CONFIGURE_DEPENDS engines/*.cc servers/*.cc servers/endpoint/*.cc servers/hosts/*.cc
+     servers/pool/*.cc)
 file(GLOB replica_sources CONFIGURE_DEPENDS servers/replicas/*.cc)
 hexad_library(hexad_engines SOURCES ${engine_sources} ${replica_sources}
               LINK hexad_launcher hexad_metrics hexad_process_tls hexad_overlay_control OpenSSL::Crypto PkgConfig::libpq PkgConfig::hiredis)

@@ -93,6 +93,10 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
 
 // What it took a server that works on the volume.
 void PrintServer(const launcher::SavedServer& server, const launcher::BacktrackResult& went) {
+  if (went.waited.value_or(0) > 0) std::cout << Count(*went.waited, "client") << " waited\n";
+  if (went.aborted > 0) {
+    std::cout << Count(went.aborted, "open transaction") << " did not end in time and failed\n";
+  }
   std::cout << server.spec.engine << " stopped in " << Micros(went.stop_us) << ", restarted at "
             << went.address << " in " << Micros(went.start_us) << "\n";
   if (went.replicas > 0) std::cout << Count(went.replicas, "replica") << " restarted\n";
@@ -128,6 +132,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
     if (done->has_first_left()) json["first_invisible"] = CommitJson(done->first_left());
     if (done->newest_left() > 0) json["newest_invisible"] = done->newest_left();
     if (went->server) {
+      if (went->waited) json["clients_waited"] = *went->waited;
       json["server_stop_us"] = went->stop_us;
       json["server_start_us"] = went->start_us;
       json["replicas_restarted"] = went->replicas;

@@ -22,7 +22,8 @@ struct BackendOffer {
 };
 
 struct EndpointRequest {
-  // kDrain is a withdrawal before a planned stop. kQuery rereads the volume's files first.
+  // kDrain is a withdrawal before a planned stop; with a pool, its response waits for open
+  // transactions. It and kQuery reread the volume's files first.
   enum class Kind : int64_t { kQuery, kOffer, kWithdraw, kDrain };  // sent as numbers
   Kind kind = Kind::kQuery;
   std::string volume = {};
@@ -45,6 +46,10 @@ struct EndpointReport {
   uint32_t waiting = 0;
   uint32_t draining = 0;  // sessions of withdrawn replicas
   uint64_t held = 0;      // clients that had to wait, so far
+  // When the primary was last away: the most clients that waited at once, and the sessions that were
+  // still open when a pool's drain timed out.
+  uint32_t waited = 0;
+  uint32_t aborted = 0;
   bool is_listening = false;
   Problem problem = {};      // why it cannot listen, wake or pause
   std::string metrics = {};  // HOST:PORT

@@ -36,8 +36,11 @@ std::string HmacSha256(const std::string& key, std::string text) {
 }  // namespace
 
 std::string HashForPostgres(const std::string& password) {
+  return SaltedHashForPostgres(password, SecureRandomBytes(16));
+}
+
+std::string SaltedHashForPostgres(const std::string& password, std::string salt) {
   constexpr int kIterations = 4096;  // PostgreSQL's default
-  std::string salt = SecureRandomBytes(16);
   std::string salted(EVP_MD_get_size(EVP_sha256()), '\0');
   const int done =
       PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), AsBytes(salt),
@@ -64,6 +67,8 @@ std::string ScrambleForMariadb(const std::string& password, const std::string& c
   std::ranges::transform(scramble, mask, scramble.begin(), std::bit_xor<char>());
   return scramble;
 }
+
+std::string Sha256Of(const std::string& text) { return DigestOf(EVP_sha256(), text); }
 
 std::string SecureRandomBytes(size_t count) {
   std::string bytes(count, '\0');

@@ -9,6 +9,7 @@ namespace hexad::launcher {
 
 // A SCRAM-SHA-256 verifier with a random salt (RFC 5802). REQUIRES: the password is ASCII.
 std::string HashForPostgres(const std::string& password);
+std::string SaltedHashForPostgres(const std::string& password, std::string salt);
 // For mysql_native_password.
 std::string HashForMariadb(const std::string& password);
 // An ACL rule.
@@ -17,6 +18,7 @@ std::string HashForRedis(const std::string& password);
 // A client's response to the challenge of mysql_native_password.
 std::string ScrambleForMariadb(const std::string& password, const std::string& challenge);
 
+std::string Sha256Of(const std::string& text);
 std::string SecureRandomBytes(size_t count);
 
 }  // namespace hexad::launcher

@@ -347,6 +347,7 @@ serve() {
       set -- "$@" -c restore_command=false
     fi
   fi
+  prepare_pool
   if [ -n "$access" ]; then
     require_tls
     set -f

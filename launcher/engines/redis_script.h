@@ -282,6 +282,12 @@ serve_with_tls() {
   ! setting cluster-enabled | grep -iqx yes ||
     refuse "cluster-enabled is set, but the bus of a Redis Cluster takes no password" \
            "$(suggest redis "$volume") -- --cluster-enabled no"
+  for name in enable-debug-command enable-module-command enable-protected-configs; do
+    if $public_endpoint && setting "$name" | grep -iqx local; then
+      refuse "$name is local, but behind an endpoint remote clients look local" \
+             "$(suggest redis "$volume") -- --$name no"
+    fi
+  done
   report_pinned "$access_names"
   lock_passwordless_users
   store_access redis.conf "port 0

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "launcher/engines/access_dir.h"
+#include "launcher/engines/pool_access.h"
 #include "launcher/engines/server_options.h"
 #include "launcher/engines/server_secrets.h"
 #include "launcher/machine/explain.h"
@@ -311,6 +312,7 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   assign("temporary", serving.temporary);
   assign("recipe_dir", serving.recipe_dir);
   assign("port", absl::StrCat(serving.port));
+  assign("public_endpoint", serving.has_public_endpoint ? "true" : "false");
   assign("cluster_flag", Command({}).substr(std::string_view("hexad").size()));
   assign("defaults", defaults);
   assign("options", options);
@@ -369,10 +371,12 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
   }
   const auto access = PrepareAccess(engine, serving);
   if (!access.ok()) return access.status();
+  const auto pool = PoolScript(serving);
+  if (!pool.ok()) return pool.status();
   const std::string path = serving.recipe_dir + "/serve.sh";
   std::ofstream script(path);
-  script << ScriptVariables(engine, serving, options) << *access << kRecipeLibrary << engine.script
-         << kRecipeSteps;
+  script << ScriptVariables(engine, serving, options) << *access << *pool << kRecipeLibrary
+         << engine.script << kRecipeSteps;
   script.close();
   if (script.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));
   std::error_code error;

@@ -59,6 +59,9 @@ struct Serving {
   // With tls.crt, tls.key, ca.crt and password: the server listens on all addresses, and requires TLS
   // and a password, whatever its options and its volume say. Empty: it listens on loopback.
   std::string secrets_dir = {};
+  bool has_pool = false;  // pool_access.h
+  // Its clients come through other hosts' endpoints, so it sees only their addresses.
+  bool has_public_endpoint = false;
 };
 
 // The script's exit code when it refuses to start the server. See RecipeRefusal.

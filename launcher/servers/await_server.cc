@@ -68,7 +68,9 @@ class StartWatch {
       const auto& [what, why, next] = report->problem;
       return Failed(absl::StatusCode::kUnavailable, {what, why, next});
     }
-    if (report && report->writer_generation == server.spec.run_generation()) return true;
+    // Until then, a pool may still have a transaction on a replica from before a backtrack.
+    const bool has_drained = report && report->draining == 0;
+    if (has_drained && report->writer_generation == server.spec.run_generation()) return true;
     if (!unrouted_since_) unrouted_since_ = Clock::now();
     if (Clock::now() - *unrouted_since_ < kGiveUpAfter) return false;
     return Failed(absl::StatusCode::kDeadlineExceeded,

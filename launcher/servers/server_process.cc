@@ -153,6 +153,7 @@ Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer
   serving.recipe_dir = dir.server_folder(server.volume) + "/recipe";
   serving.port = server.spec.server_port();
   if (server.spec.endpoint.exists()) serving.replicas = server.spec.endpoint.replicas;
+  serving.has_pool = server.spec.endpoint.pool;
   return serving;
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/endpoint/link.h"
 #include "control/base/micros_since.h"
 #include "control/volume_role.h"
 #include "launcher/engines/secret_store.h"
@@ -16,6 +17,7 @@
 #include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/local_supervisors.h"
+#include "launcher/servers/pool/pool.h"
 #include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/server_ports.h"
 #include "launcher/servers/server_process.h"
@@ -61,6 +63,9 @@ absl::StatusOr<SavedServer> PlanServer(const Launcher& launcher, const SavedServ
   const auto engine = EngineOf(server);
   if (!engine.ok()) return engine.status();
   if (absl::Status installed = CheckInstalled(**engine); !installed.ok()) return installed;
+  if (server.spec.endpoint.pool) {
+    if (absl::Status installed = CheckPoolInstalled(); !installed.ok()) return installed;
+  }
   server.spec.port = request.port.value_or(old.port);
   if (absl::Status assigned = AssignServerPorts(dir, server); !assigned.ok()) return assigned;
   absl::Status usable = CheckNotMountedByUser(dir, request.volume);
@@ -437,6 +442,11 @@ absl::StatusOr<BacktrackResult> BacktrackWithServer(Launcher& launcher, const st
     hold.Release();
     started.Update(AwaitServer(launcher, volume));
     result.start_us = control::MicrosSince(began);
+    const auto report = endpoint::QueryEndpoint(launcher.dir().folder(), volume);
+    if (report && report->is_known) {
+      result.waited = report->waited;
+      result.aborted = report->aborted;
+    }
   }
   if (!answer.ok()) {
     if (!started.ok()) launcher.options().say(std::string(started.message()));

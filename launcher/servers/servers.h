@@ -56,6 +56,8 @@ struct BacktrackResult {
   v1::BacktrackAnswer volume = {};
   std::optional<SavedServer> server = {};  // if one was restarted
   std::string address = {};                // where it serves now
+  std::optional<uint32_t> waited = {};     // clients; nothing without an endpoint
+  uint32_t aborted = 0;                    // a pool's transactions that did not end in time
   uint64_t stop_us = 0;
   uint64_t start_us = 0;
   int replicas = 0;  // that were restarted, and serve again

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -49,7 +50,7 @@ class EndpointProcess {
     Millis rescan_at = began;
     absl::Status status;
     while (status.ok() && !local_.options().interrupted() && IsEndpointWanted(local_.dir())) {
-      const std::vector<pollfd> polled = Await(rescan_at == began ? 0 : kEndpointTickMs);
+      const std::vector<pollfd> polled = Await(rescan_at == began ? 0 : TickMs());
       const absl::MutexLock lock(&mutex_);
       if (MonotonicMillis() >= rescan_at) {
         rescan_at = MonotonicMillis() + kRescanInterval;
@@ -57,6 +58,7 @@ class EndpointProcess {
       }
       ServeLinks(polled);
       for (auto& [volume, one] : endpoints_) one.Step();
+      ConfirmDrains();
       std::erase_if(endpoints_, [](const auto& entry) { return entry.second.is_finished(); });
       if (endpoints_.empty() && MonotonicMillis() - began >= kShortestEndpointRun) break;
     }
@@ -69,7 +71,26 @@ class EndpointProcess {
   struct Link {
     endpoint::Socket socket;
     std::string volume = {};
+    std::vector<std::pair<int, Millis>> drains = {};  // unconfirmed: the backend, and since when
   };
+
+  int TickMs() const {
+    const auto drains = [](const auto& link) { return !link.second.drains.empty(); };
+    return std::ranges::any_of(links_, drains) ? static_cast<int>(kTransitionTick.count())
+                                               : kEndpointTickMs;
+  }
+
+  // If a response cannot be sent, the supervisor stops waiting by itself.
+  void ConfirmDrains() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    for (auto& [id, link] : links_) {
+      if (link.drains.empty()) continue;
+      const auto owner = endpoints_.find(link.volume);
+      const auto [index, since] = link.drains.front();
+      if (owner != endpoints_.end() && !owner->second.FinishDrain(index, since)) continue;
+      link.drains.erase(link.drains.begin());
+      endpoint::SendLinkMessage(link.socket.fd(), endpoint::EncodeEndpointReport({}));
+    }
+  }
 
   void ServeMetrics() {
     const std::vector<int> blocks = ExtraPortBlocks(local_.dir().folder());
@@ -128,7 +149,10 @@ class EndpointProcess {
     if (!message) return true;
     const auto request = endpoint::DecodeEndpointRequest(*message);
     if (!request) return false;
-    if (request->kind == Kind::kQuery || link.volume != request->volume) Load(request->volume);
+    const bool is_drain = request->kind == Kind::kDrain;
+    if (request->kind == Kind::kQuery || is_drain || link.volume != request->volume) {
+      Load(request->volume);
+    }
     link.volume = request->volume;
     endpoint::EndpointReport report;
     if (const auto found = endpoints_.find(link.volume); found != endpoints_.end()) {
@@ -139,6 +163,10 @@ class EndpointProcess {
         one.Withdraw(id, request->offer.index);
       }
       report = one.Report();
+    }
+    if (is_drain) {
+      link.drains.emplace_back(request->offer.index, MonotonicMillis());
+      return true;
     }
     if (metrics_ != nullptr) report.metrics = absl::StrCat("127.0.0.1:", metrics_->port());
     return endpoint::SendLinkMessage(link.socket.fd(), endpoint::EncodeEndpointReport(report));

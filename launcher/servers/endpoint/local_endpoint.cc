@@ -1,5 +1,6 @@
 #include "launcher/servers/endpoint/local_endpoint.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <utility>
@@ -72,6 +73,7 @@ absl::Status LocalEndpoint::Listen(Route route, int port) {
 
 void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
   if (!spec || spec->stopped || !spec->endpoint.exists()) {
+    pools_ = {};
     endpoint_.reset();
     offers_.clear();
     return;
@@ -81,8 +83,12 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
   const control::EndpointSpec& settings = spec_.endpoint;
   endpoint_->RequireGeneration(spec_.run_generation());
   endpoint_->SetPauseAfter(Duration::Millis(settings.pause_after_ms));
-  absl::Status listens = Listen(Route::kWriter, spec_.port);
-  listens.Update(Listen(Route::kReader, settings.replicas > 0 ? settings.reader_port : 0));
+  endpoint_->SetDrainTimeout(Duration::Millis(settings.pool ? DrainTimeout(true).count() : 0));
+  pools_.CloseSurplus(spec_);
+  const int reader_port = settings.pool ? settings.pooled_reader_port : settings.reader_port;
+  absl::Status listens = Listen(Route::kWriter, settings.pool ? settings.pooled_port : spec_.port);
+  listens.Update(Listen(Route::kReader, settings.replicas > 0 ? reader_port : 0));
+  listens.Update(pools_.Open(local_.dir(), {.volume = volume_, .spec = spec_}));
   SetProblem(listen_problem_, listens.ok() ? Story() : StoryOf(listens));
   const Activity activity = endpoint_->state().activity;
   if (activity == Activity::kPaused && !job_.valid() && !IsPaused(local_.dir(), volume_)) {
@@ -93,6 +99,7 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
 
 void LocalEndpoint::Offer(LinkId link, const endpoint::BackendOffer& offer) {
   if (!endpoint_) return;
+  if (!has_writer_) StepPools(endpoint_->state());  // counts those who still wait
   const absl::Status offered = endpoint_->Offer({.index = offer.index,
                                                  .generation = offer.generation,
                                                  .address = LoopbackAt(offer.port),
@@ -180,10 +187,35 @@ void LocalEndpoint::Step() {
     const bool has_lapsed = now - offered.renewed >= endpoint::BackendLink::kOfferLifetime;
     if (index != endpoint::kWriterIndex && has_lapsed) Withdraw(offered.link, index);
   }
+  const endpoint::EndpointState state = endpoint_->state();
+  StepPools(state);
   if (job_.valid()) return;
-  const Activity activity = endpoint_->state().activity;
-  if (activity == Activity::kPausing) StartPause();
-  if (activity == Activity::kWaking && now >= retry_at_) StartWake();
+  if (state.activity == Activity::kPausing) StartPause();
+  if (state.activity == Activity::kWaking && now >= retry_at_) StartWake();
+}
+
+void LocalEndpoint::StepPools(const endpoint::EndpointState& state) {
+  pools_.Step(state, MonotonicMillis());
+  const PoolState pools = pools_.state();
+  if (std::exchange(has_writer_, state.writer_generation.has_value()) && !has_writer_) {
+    waited_ = aborted_ = 0;
+  }
+  if (!has_writer_)
+    waited_ = std::max(waited_, spec_.endpoint.pool ? pools.waiting : state.waiting);
+  SetProblem(pool_problem_, pools.problem.ok() ? Story()
+                                               : Story{"the pool of volume " + volume_ + " failed",
+                                                       std::string(pools.problem.message()),
+                                                       Command({"logs", volume_})});
+}
+
+bool LocalEndpoint::FinishDrain(int index, Millis since) {
+  if (!endpoint_) return true;
+  const endpoint::EndpointState state = endpoint_->state();
+  const bool is_writer = index == endpoint::kWriterIndex;
+  const uint32_t sessions = state.draining + (is_writer ? state.writer_sessions : 0);
+  if (sessions > 0 && MonotonicMillis() - since < DrainTimeout(spec_.endpoint.pool)) return false;
+  if (is_writer && spec_.endpoint.pool) aborted_ = state.writer_sessions;
+  return true;
 }
 
 std::optional<endpoint::EndpointState> LocalEndpoint::state() const {
@@ -194,16 +226,19 @@ endpoint::EndpointReport LocalEndpoint::Report() const {
   constexpr std::array<const char*, 4> kNames = {"running", "pausing", "paused", "waking"};
   if (!endpoint_) return {.is_known = !is_finished()};
   const endpoint::EndpointState now = endpoint_->state();
-  const Story& problem = listen_problem_.what.empty() ? job_problem_ : listen_problem_;
+  Story problem = listen_problem_.what.empty() ? job_problem_ : listen_problem_;
+  if (problem.what.empty()) problem = pool_problem_;
   return {.is_known = true,
           .generation = spec_.generation,
           .activity = kNames.at(static_cast<size_t>(now.activity)),
           .writer_generation = now.writer_generation.value_or(0),
           .replicas = now.replicas,
           .clients = now.clients,
-          .waiting = now.waiting,
+          .waiting = spec_.endpoint.pool ? pools_.state().waiting : now.waiting,
           .draining = now.draining,
           .held = now.held,
+          .waited = waited_,
+          .aborted = aborted_,
           .is_listening = listen_problem_.what.empty(),
           .problem = {problem.what, problem.why, problem.next}};
 }

@@ -14,6 +14,7 @@
 #include "launcher/local_cluster.h"
 #include "launcher/machine/wait.h"
 #include "launcher/server_files.h"
+#include "launcher/servers/pool/local_pools.h"
 
 namespace hexad::launcher {
 
@@ -34,6 +35,8 @@ class LocalEndpoint {
   void Withdraw(LinkId link, int index);
   void NoteLinkClosed(LinkId link);
   void Step();
+  // Whether a backend that withdrew at `since` may stop: its sessions have ended, or time is up.
+  bool FinishDrain(int index, Millis since);
 
   bool is_finished() const { return !endpoint_ && !job_.valid(); }
   std::optional<endpoint::EndpointState> state() const;
@@ -48,6 +51,7 @@ class LocalEndpoint {
 
   void Open();
   absl::Status Listen(endpoint::Route route, int port);
+  void StepPools(const endpoint::EndpointState& state);
   void StartJob(Job job);
   void StartPause();
   void StartWake();
@@ -60,6 +64,11 @@ class LocalEndpoint {
   const std::function<void()> notify_;
   control::ServerSpec spec_;
   std::optional<endpoint::Endpoint> endpoint_;
+  LocalPools pools_;
+  bool has_writer_ = false;
+  uint32_t waited_ = 0;  // see EndpointReport
+  uint32_t aborted_ = 0;
+  Story pool_problem_;
   std::map<int, Offered> offers_;  // by index
   Story listen_problem_;
   Story job_problem_;

@@ -20,10 +20,6 @@ absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSp
 
 absl::Status CheckEndpointSupported(const std::string& engine, const EndpointChange& change,
                                     bool on_hosts) {
-  const auto unsupported = [](const std::string& flag, const char* where) {
-    return Failed(absl::StatusCode::kUnimplemented,
-                  {flag + " is not supported " + where, "", "omit " + flag});
-  };
   const bool has_replicas = change.replicas.value_or(0) > 0;
   if (engine == "mariadb" && (has_replicas || change.max_lag_ms)) {
     return WrongUsage(
@@ -35,12 +31,12 @@ absl::Status CheckEndpointSupported(const std::string& engine, const EndpointCha
   if (engine != "postgres" && change.pool.value_or(false)) {
     return WrongUsage({"--pool is for PostgreSQL only", "the pool is PgBouncer", "omit --pool"});
   }
-
-  if (change.pool.value_or(false)) return unsupported("--pool", "by this version");
-
-  if (on_hosts && has_replicas) return unsupported("--replicas", "on hosts");
-
-  if (on_hosts && change.pause_after_ms > 0) return unsupported("--pause-after", "on hosts");
+  if (on_hosts && has_replicas) {
+    return WrongUsage({"--replicas is not supported on hosts",
+                       "a backtrack could not make sure that an unreachable host's replica stops "
+                       "serving undone rows",
+                       "read from a clone: " + Command({"clone", "VOLUME", "NAME"})});
+  }
   return absl::OkStatus();
 }
 

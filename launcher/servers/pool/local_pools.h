@@ -1,0 +1,33 @@
+// The pools in front of one volume's local endpoint, for its writer's and its readers' address.
+// Not thread-safe.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "compute/endpoint/core/router.h"
+#include "launcher/server_files.h"
+#include "launcher/servers/pool/pool.h"
+
+namespace hexad::launcher {
+
+class LocalPools {
+ public:
+  // Releases the ports that `spec` gives to no pool.
+  void CloseSurplus(const control::ServerSpec& spec);
+  // REQUIRES: the endpoint has released the public ports.
+  absl::Status Open(const ClusterDir& dir, const SavedServer& server);
+  // Drains each pool while a server behind it is leaving or missing.
+  void Step(const endpoint::EndpointState& endpoint, Millis now);
+
+  PoolState state() const;  // of both
+
+ private:
+  std::unique_ptr<Pool> writer_;
+  std::unique_ptr<Pool> readers_;
+  std::vector<int> replicas_;
+  Millis rebalance_until_{};
+};
+
+}  // namespace hexad::launcher

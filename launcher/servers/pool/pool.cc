@@ -1,0 +1,287 @@
+#include "launcher/servers/pool/pool.h"
+
+#include <poll.h>
+#include <pwd.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <filesystem>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "launcher/engines/pool_access.h"
+#include "launcher/machine/explain.h"
+#include "launcher/machine/ports.h"
+#include "launcher/servers/supervisor_times.h"
+
+namespace hexad::launcher {
+namespace {
+
+constexpr char kPoolProgram[] = "/usr/sbin/pgbouncer";
+constexpr Millis kPoolHangTimeout{10'000};
+constexpr Millis kPoolRestartDelay{1'000};
+constexpr Millis kPoolProblemShownFor{5'000};
+
+// PgBouncer refuses to run as root. It gets SIGKILL when the calling thread exits.
+std::vector<std::string> PoolCommand(const std::string& user) {
+  std::vector<std::string> command = {"/usr/bin/setpriv"};
+  if (!user.empty()) {
+    passwd entry{};
+    passwd* found = nullptr;
+    std::array<char, 4'096> strings{};
+    getpwnam_r(user.c_str(), &entry, strings.data(), strings.size(), &found);
+    command.insert(command.end(),
+                   {"--reuid=" + user, "--clear-groups",
+                    "--regid=" + (found == nullptr ? user : absl::StrCat(found->pw_gid))});
+  }
+  command.insert(command.end(), {"--pdeathsig=KILL", "/bin/sh", "-c",
+                                 R"(exec env -i LISTEN_PID=$$ LISTEN_FDS=2 "$0" "$1")",
+                                 kPoolProgram, kPoolConfigFile});
+  return command;
+}
+
+std::string ConsoleText(const ConsoleRows::value_type& row, const char* column) {
+  const auto found = row.find(column);
+  return found == row.end() ? "" : found->second;
+}
+
+uint32_t ConsoleSum(const ConsoleRows::value_type& row,
+                    std::initializer_list<const char*> columns) {
+  uint32_t sum = 0;
+  for (const char* column : columns) {
+    if (uint32_t value = 0; absl::SimpleAtoi(ConsoleText(row, column), &value)) sum += value;
+  }
+  return sum;
+}
+
+}  // namespace
+
+absl::Status CheckPoolInstalled() {
+  if (access(kPoolProgram, X_OK) == 0) return absl::OkStatus();
+  return Failed(absl::StatusCode::kNotFound,
+                {"PgBouncer is not installed", absl::StrCat("--pool needs ", kPoolProgram),
+                 "apt-get install pgbouncer"});
+}
+
+absl::StatusOr<std::unique_ptr<Pool>> Pool::Start(PoolOptions options) {
+  if (absl::Status installed = CheckPoolInstalled(); !installed.ok()) return installed;
+  std::error_code error;
+  std::filesystem::create_directories(options.directory, error);
+  if (!error) {
+    std::filesystem::permissions(options.directory, std::filesystem::perms::owner_all, error);
+  }
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + options.directory);
+  auto listener = endpoint::ListenAt(absl::StrCat(options.host, ":", options.port));
+  if (!listener.ok()) {
+    if (PortIsFree(options.port)) return listener.status();
+    return Failed(
+        absl::StatusCode::kUnavailable,
+        {absl::StrCat("port ", options.port, " is in use by ", WhoListensOn(options.port)), "",
+         "choose another one: " + Command({"postgres", options.serving.volume, "--port", "PORT"})});
+  }
+  endpoint::Socket wake(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+  if (!wake.is_open()) return absl::ErrnoToStatus(errno, "cannot create an eventfd");
+  return std::make_unique<Pool>(std::move(options), *std::move(listener), std::move(wake));
+}
+
+Pool::Pool(PoolOptions options, endpoint::Socket listener, endpoint::Socket wake)
+    : options_(std::move(options)),
+      listener_(std::move(listener)),
+      wake_(std::move(wake)),
+      thread_([this] { Run(); }) {}
+
+Pool::~Pool() {
+  {
+    const absl::MutexLock lock(&mutex_);
+    is_stopping_ = true;
+  }
+  Wake();
+  thread_.join();
+}
+
+void Pool::Wake() const { eventfd_write(wake_.fd(), 1); }
+
+void Pool::SetDraining(bool is_draining) {
+  const absl::MutexLock lock(&mutex_);
+  if (std::exchange(is_draining_, is_draining) == is_draining) return;
+  password_ = ReadPoolPassword(options_.serving);
+  Wake();
+}
+
+void Pool::SetPauseAfter(int64_t pause_after_ms) {
+  const absl::MutexLock lock(&mutex_);
+  idle_timeout_ = PoolIdleTimeout(pause_after_ms);
+}
+
+PoolState Pool::state() const {
+  const absl::MutexLock lock(&mutex_);
+  return MonotonicMillis() < problem_until_ ? state_ : PoolState{.waiting = state_.waiting};
+}
+
+void Pool::Run() {
+  for (Millis launch_at{};;) {
+    const bool may_launch = !process_ && MonotonicMillis() >= launch_at;
+    std::array<pollfd, 2> ready = {{{wake_.fd(), POLLIN, 0}, {listener_.fd(), POLLIN, 0}}};
+    poll(ready.data(), may_launch ? 2 : 1, may_launch ? -1 : static_cast<int>(kSteadyTick.count()));
+    eventfd_t wakes = 0;
+    eventfd_read(wake_.fd(), &wakes);
+    if (const absl::MutexLock lock(&mutex_); is_stopping_) break;
+    absl::Status status;
+    if (ready[1].revents != 0) {
+      status = Launch();
+    } else if (!process_) {
+      continue;
+    }
+    if (process_) status = Watch(ProcessIdentity(*process_));
+    if (!status.ok() && !process_) launch_at = MonotonicMillis() + kPoolRestartDelay;
+    const absl::MutexLock lock(&mutex_);
+    if (!process_) state_.waiting = 0;
+    if (status.ok()) continue;
+    state_.problem = status;
+    problem_until_ = MonotonicMillis() + kPoolProblemShownFor;
+  }
+  Kill();
+}
+
+absl::StatusOr<bool> Pool::UpdateFiles() {
+  mutex_.Lock();
+  const Millis idle_timeout = idle_timeout_;
+  absl::StatusOr<std::string> password = password_;
+  mutex_.Unlock();
+  // A local server creates it at its first start.
+  if (!password.ok()) password = ReadPoolPassword(options_.serving);
+  if (!password.ok() && !absl::IsNotFound(password.status())) return password.status();
+  PoolFiles files = MakePoolFiles(options_, password.value_or(""), idle_timeout);
+  if (files == files_) return false;
+  if (absl::Status saved = WritePoolFiles(files, options_.directory + "/config"); !saved.ok()) {
+    return saved;
+  }
+  files_ = std::move(files);
+  return true;
+}
+
+absl::Status Pool::Launch() {
+  files_.clear();
+  if (absl::Status written = UpdateFiles().status(); !written.ok()) return written;
+  const auto console = PoolConsole::Listen(options_.directory);
+  if (!console.ok()) return console.status();
+  auto process = Spawn({.argv = PoolCommand(options_.serving.user),
+                        .log_file = options_.log,
+                        .directory = options_.directory + "/config",
+                        .sockets = {listener_.fd(), console->fd()}});
+  if (!process.ok()) return process.status();
+  process_ = *std::move(process);
+  has_short_lifetime_ = false;
+  responded_ = used_ = MonotonicMillis();
+  return absl::OkStatus();
+}
+
+absl::Status Pool::Watch(const ProcessIdentity& process) {
+  const auto pools = console_.Run("SHOW POOLS");
+  if (!pools.ok()) {
+    const bool has_exited = StateOf(process) == ProcessState::kDown;
+    if (!has_exited && MonotonicMillis() - responded_ < kPoolHangTimeout) return absl::OkStatus();
+    Kill();
+    return absl::UnavailableError(has_exited ? "PgBouncer exited"
+                                             : "PgBouncer hung and was killed");
+  }
+  responded_ = MonotonicMillis();
+  Count(*pools);
+  const auto has_changed = UpdateFiles();
+  absl::Status status = has_changed.status();
+  if (has_changed.value_or(false)) {
+    status = console_.Run("RELOAD").status();
+    has_short_lifetime_ = false;
+    if (!status.ok()) files_.clear();  // tries again
+  }
+  mutex_.Lock();
+  const bool is_draining = is_draining_;
+  const bool may_stop = responded_ - used_ >= idle_timeout_;
+  mutex_.Unlock();
+  if (is_draining != has_short_lifetime_) {
+    const auto set = console_.Run(
+        absl::StrCat("SET server_lifetime = ", is_draining ? 0 : kServerLifetimeSeconds));
+    if (!set.ok()) return set.status();
+    has_short_lifetime_ = is_draining;
+  }
+  status.Update(RejectStuckLogins(*pools));
+  if (may_stop) status.Update(StopIfUnused(process));
+  return status;
+}
+
+void Pool::Count(const ConsoleRows& pools) {
+  const absl::MutexLock lock(&mutex_);
+  state_.waiting = 0;
+  for (const auto& pool : pools) {
+    if (ConsoleText(pool, "database") == "pgbouncer") continue;
+    if (ConsoleSum(pool, {"cl_active", "cl_waiting"}) > 0) used_ = responded_;
+    state_.waiting += ConsoleSum(pool, {"cl_waiting"});
+  }
+}
+
+// PgBouncer looks a client's password up in the client's database. If that does not exist, the client
+// would wait for a minute. A login that the endpoint holds counts as sv_login, so it is not affected.
+absl::Status Pool::RejectStuckLogins(const ConsoleRows& pools) {
+  constexpr int kMaxFailedLogins = 15;  // a crash of the server causes at most four
+  std::map<std::string, int> failed;
+  for (const auto& pool : pools) {
+    if (ConsoleText(pool, "user") != kPoolRole || ConsoleSum(pool, {"cl_waiting"}) == 0) continue;
+    const std::string database = ConsoleText(pool, "database");
+    failed[database] = failed_logins_[database] + (ConsoleSum(pool, {"sv_login"}) == 0 ? 1 : 0);
+  }
+  for (const auto& pool : pools) {
+    if (ConsoleSum(pool, {"cl_active", "sv_active", "sv_idle", "sv_used", "sv_tested"}) == 0)
+      continue;
+    failed.erase(ConsoleText(pool, "database"));
+  }
+  failed_logins_ = std::move(failed);
+  for (const auto& [database, count] : failed_logins_) {
+    if (count < kMaxFailedLogins) continue;
+    const std::string name =
+        absl::StrCat("\"", absl::StrReplaceAll(database, {{"\"", "\"\""}}), "\"");
+    // Unless its first command was refused, PgBouncer may hold that database's clients for ever.
+    const absl::Status killed = console_.Run("KILL " + name).status();
+    if (absl::IsFailedPrecondition(killed)) continue;
+    if (killed.ok() && console_.Run("RESUME " + name).ok()) continue;
+    Kill();
+    return absl::UnavailableError("PgBouncer hung and was killed");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> Pool::IsUnused() {
+  const auto lists = console_.Run("SHOW LISTS");
+  if (!lists.ok()) return lists.status();
+  uint32_t sockets = 0;
+  for (const auto& list : *lists) {
+    const std::string name = ConsoleText(list, "list");
+    if (name == "used_clients" || name == "used_servers") sockets += ConsoleSum(list, {"items"});
+  }
+  return sockets == 1;  // the console's
+}
+
+// SUSPEND stops accepting, so a client that arrives now stays in the socket's queue.
+absl::Status Pool::StopIfUnused(const ProcessIdentity& process) {
+  if (const auto is_unused = IsUnused(); !is_unused.value_or(false)) return is_unused.status();
+  if (console_.Run("SUSPEND").ok() && IsUnused().value_or(false)) {
+    Kill();
+    return absl::OkStatus();
+  }
+  used_ = MonotonicMillis();
+  return Signal(process, SIGUSR2);  // RESUME; a suspended console accepts no new connection
+}
+
+void Pool::Kill() {
+  console_.Disconnect();
+  const std::optional<ProcessIdentity> process = std::exchange(process_, std::nullopt);
+  while (process && Signal(*process, SIGKILL).ok()) std::this_thread::sleep_for(Millis(1));
+}
+
+}  // namespace hexad::launcher

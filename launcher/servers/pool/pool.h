@@ -1,0 +1,90 @@
+// Debian's PgBouncer in transaction mode, in front of one address of an endpoint. Thread-safe.
+//
+// The Pool owns the public socket and hands it to PgBouncer, as systemd would. So PgBouncer runs only
+// while it has clients or server connections, and new clients wait while it restarts. It dies with us.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "launcher/engines/pool_access.h"
+#include "launcher/machine/process.h"
+#include "launcher/servers/pool/pool_config.h"
+#include "launcher/servers/pool/pool_console.h"
+
+namespace hexad::launcher {
+
+// How long a planned stop waits for the server's sessions. A pool closes each after its transaction.
+// Without one, this only lets a login finish that was just forwarded.
+constexpr Millis DrainTimeout(bool has_pool) { return Millis(has_pool ? 5'000 : 250); }
+
+absl::Status CheckPoolInstalled();
+
+struct PoolState {
+  uint32_t waiting = 0;       // clients, for a server connection
+  absl::Status problem = {};  // of the last few seconds
+};
+
+class Pool {
+ public:
+  static absl::StatusOr<std::unique_ptr<Pool>> Start(PoolOptions options);
+  Pool(PoolOptions options, endpoint::Socket listener, endpoint::Socket wake);
+  ~Pool();  // disconnects its clients
+  Pool(const Pool&) = delete;
+  Pool& operator=(const Pool&) = delete;
+
+  // While it drains, each server connection is closed after its transaction. The caller must hold new
+  // ones, so that clients wait. This replaces PAUSE, which aborts a server login in progress; PgBouncer
+  // then takes the server for broken, and disconnects clients.
+  void SetDraining(bool is_draining);
+  void SetPauseAfter(int64_t pause_after_ms);
+
+  const PoolOptions& options() const { return options_; }
+  PoolState state() const;
+
+ private:
+  void Wake() const;
+  void Run();
+  absl::Status Launch();
+  absl::Status Watch(const ProcessIdentity& process);
+  absl::StatusOr<bool> UpdateFiles();  // true if one has changed
+  void Count(const ConsoleRows& pools);
+  absl::Status RejectStuckLogins(const ConsoleRows& pools);
+  absl::StatusOr<bool> IsUnused();
+  absl::Status StopIfUnused(const ProcessIdentity& process);
+  void Kill();
+
+  const PoolOptions options_;
+  const endpoint::Socket listener_;
+  const endpoint::Socket wake_;  // an eventfd
+
+  mutable absl::Mutex mutex_;
+  bool is_draining_ ABSL_GUARDED_BY(mutex_) = false;
+  bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  Millis idle_timeout_ ABSL_GUARDED_BY(mutex_) = PoolIdleTimeout(0);
+  // Read around each restart, because a changed password reaches the server only then.
+  absl::StatusOr<std::string> password_ ABSL_GUARDED_BY(mutex_) =
+      ReadPoolPassword(options_.serving);
+  PoolState state_ ABSL_GUARDED_BY(mutex_);
+  Millis problem_until_ ABSL_GUARDED_BY(mutex_){};
+
+  // Only for the thread.
+  std::optional<ProcessIdentity> process_;
+  PoolConsole console_{options_.directory};
+  PoolFiles files_;
+  bool has_short_lifetime_ = false;  // as set in the running PgBouncer
+  Millis responded_{};
+  Millis used_{};
+  std::map<std::string, int> failed_logins_;  // observations, by database
+
+  std::thread thread_;
+};
+
+}  // namespace hexad::launcher

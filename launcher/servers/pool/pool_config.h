@@ -1,0 +1,36 @@
+// PgBouncer's configuration files (docs/endpoint.md, Connection pool).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "launcher/engines/serve_script.h"
+#include "launcher/machine/wait.h"
+
+namespace hexad::launcher {
+
+inline constexpr char kPoolConfigFile[] = "pgbouncer.ini";
+inline constexpr int kServerLifetimeSeconds = 3'600;
+
+struct PoolOptions {
+  std::string host = "127.0.0.1";  // an IP address to listen on; IPv6 in brackets
+  int port = 0;
+  int upstream_port = 0;  // of the endpoint, which listens on the same host
+  // Its user runs PgBouncer. With a secrets_dir, both sides require TLS and a password.
+  Serving serving = {};
+  std::string directory = {};  // private to this pool; created if needed
+  std::string log = {};
+};
+
+// Idle server connections keep a server from pausing, so they are closed sooner then.
+Millis PoolIdleTimeout(int64_t pause_after_ms);
+
+using PoolFiles = std::map<std::string, std::string>;  // by name
+PoolFiles MakePoolFiles(const PoolOptions& options, const std::string& password,
+                        Millis idle_timeout);
+// Only root and a process that starts in `directory` can read them, if its parent is private.
+absl::Status WritePoolFiles(const PoolFiles& files, const std::string& directory);
+
+}  // namespace hexad::launcher

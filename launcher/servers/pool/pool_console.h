@@ -1,0 +1,39 @@
+// A client of PgBouncer's admin console. Calls block for a second at most. Not thread-safe.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "compute/endpoint/sockets.h"
+
+namespace hexad::launcher {
+
+using ConsoleRows = std::vector<std::map<std::string, std::string>>;  // by column name
+
+// Decodes the messages up to ReadyForQuery. Nothing if that has not arrived yet.
+std::optional<absl::StatusOr<ConsoleRows>> ParseConsoleResponse(std::string_view bytes);
+
+class PoolConsole {
+ public:
+  // Returns a listening socket for PgBouncer. The path may have any length.
+  static absl::StatusOr<endpoint::Socket> Listen(const std::string& directory);
+
+  explicit PoolConsole(std::string directory);
+
+  // Connects if needed, and disconnects after an error.
+  absl::StatusOr<ConsoleRows> Run(const std::string& command);
+  void Disconnect() { socket_ = endpoint::Socket(); }
+
+ private:
+  absl::Status Connect();
+  absl::StatusOr<ConsoleRows> Exchange(std::string_view type, const std::string& body) const;
+
+  const std::string directory_;
+  endpoint::Socket socket_;
+};
+
+}  // namespace hexad::launcher
