@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
+#include "control/servers/server_wait.h"
 #include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
@@ -13,6 +14,14 @@ namespace hexad::launcher {
 namespace {
 
 constexpr Millis kClose{15'000};
+
+bool IsServerPaused(const Launcher& launcher, const std::string& volume,
+                    const control::ServerSpec& spec) {
+  if (!launcher.record().on_hosts()) return IsPaused(launcher.dir(), volume);
+  if (spec.endpoint.pause_after_ms == 0) return false;
+  const auto candidates = control::ListCandidates(launcher.cluster(), volume);
+  return candidates.ok() && control::IsPausedOnHosts(*candidates, spec.generation);
+}
 
 // The compute opens what the folder remembers.
 absl::Status Remember(Launcher& launcher, const std::string& clone, bool exists) {
@@ -40,7 +49,8 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::str
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
                           const quorum::Retention& retention) {
   const auto server = FindServerSpec(launcher, volume);
-  const bool is_served = server.ok() && !server->stopped && !IsPaused(launcher.dir(), volume);
+  const bool is_served =
+      server.ok() && !server->stopped && !IsServerPaused(launcher, volume, *server);
   const bool may_be_mounted = FindMount(launcher.dir(), volume) || is_served;
   absl::Status set = control::SetRetention(launcher.cluster(), volume, retention, may_be_mounted);
   if (!is_served || !absl::IsUnavailable(set)) return set;

@@ -30,13 +30,37 @@ std::string EncodeCandidateWithin(const Candidate& candidate, size_t text_bytes)
   const auto story = [&cut](const Story& from) {
     return nlohmann::json::array({cut(from.what), cut(from.why), cut(from.next)});
   };
-  const nlohmann::json state = {{"phase", NameOf(candidate.phase)},
-                                {"generation", candidate.generation},
-                                {"epoch", candidate.epoch},
-                                {"failure", story(candidate.failure)},
-                                {"incident", story(candidate.incident)},
-                                {"notice", cut(candidate.notice)}};
+  nlohmann::json state = {{"phase", NameOf(candidate.phase)},
+                          {"generation", candidate.generation},
+                          {"epoch", candidate.epoch},
+                          {"failure", story(candidate.failure)},
+                          {"incident", story(candidate.incident)},
+                          {"notice", cut(candidate.notice)}};
+  if (const auto& endpoint = candidate.endpoint) {
+    state["endpoint"] = {{"port", endpoint->port},
+                         {"upstream_epoch", endpoint->upstream_epoch},
+                         {"has_served", endpoint->has_served},
+                         {"wants_server", endpoint->wants_server},
+                         {"clients", endpoint->clients},
+                         {"waiting", endpoint->waiting},
+                         {"waited", endpoint->waited}};
+  }
   return state.dump(-1, ' ', /*ensure_ascii=*/false, nlohmann::json::error_handler_t::replace);
+}
+
+std::optional<CandidateEndpoint> DecodeCandidateEndpoint(const nlohmann::json& state) {
+  if (!state.contains("endpoint")) return std::nullopt;
+  const nlohmann::json& from = state.at("endpoint");
+  const auto number = [&from](const char* key) {
+    return from.at(key).is_number_unsigned() ? from.at(key).get<uint32_t>() : 0;
+  };
+  return CandidateEndpoint{.port = static_cast<uint16_t>(number("port")),
+                           .upstream_epoch = number("upstream_epoch"),
+                           .has_served = from.at("has_served").get<bool>(),
+                           .wants_server = from.at("wants_server").get<bool>(),
+                           .clients = number("clients"),
+                           .waiting = number("waiting"),
+                           .waited = number("waited")};
 }
 
 }  // namespace
@@ -80,7 +104,8 @@ std::optional<Candidate> DecodeCandidate(const proto::Caller& caller) {
                      .epoch = state.at("epoch").get<uint32_t>(),
                      .failure = story(state.at("failure")),
                      .incident = story(state.at("incident")),
-                     .notice = text(state.at("notice"))};
+                     .notice = text(state.at("notice")),
+                     .endpoint = DecodeCandidateEndpoint(state)};
   } catch (const nlohmann::json::exception&) {
     return std::nullopt;
   }
@@ -110,6 +135,16 @@ const Candidate* ActiveCandidateOf(const std::vector<Candidate>& candidates, uin
     min_epoch = candidate.epoch;
   }
   return active;
+}
+
+bool IsPausedOnHosts(const std::vector<Candidate>& candidates, uint64_t generation) {
+  bool has_served = false;
+  for (const Candidate& one : candidates) {
+    if (one.is_active() || (one.endpoint && one.endpoint->wants_server)) return false;
+    has_served =
+        has_served || (one.generation == generation && one.endpoint && one.endpoint->has_served);
+  }
+  return has_served;
 }
 
 std::string EnableCandidateCommand(const std::string& engine, const std::string& volume) {

@@ -2,12 +2,14 @@
 // Commands and status depend on it. Who may serve does not.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "control/base/explain.h"
+#include "control/server_register.h"
 #include "proto/caller.h"
 
 namespace hexad::control {
@@ -26,6 +28,17 @@ enum class CandidatePhase {
 };
 const char* NameOf(CandidatePhase phase);
 
+// See launcher/servers/hosts/host_router.h.
+struct CandidateEndpoint {
+  int port = 0;                 // for other hosts' endpoints; 0: it does not listen
+  uint32_t upstream_epoch = 0;  // of the server that gets its new clients; 0: they wait
+  bool has_served = false;      // some host has served the current settings
+  bool wants_server = false;
+  uint32_t clients = 0;  // including other hosts' endpoints
+  uint32_t waiting = 0;
+  uint32_t waited = 0;  // the most that waited at once when it last had no server
+};
+
 struct Candidate {
   std::string name = {};     // its advertised host; an IPv6 address has no brackets
   std::string machine = {};  // Caller::host
@@ -35,6 +48,7 @@ struct Candidate {
   Story failure = {};       // of its last start of this generation, until one succeeds
   Story incident = {};      // a recent crash or hang, or a failure under earlier settings
   std::string notice = {};  // about its running server, or about why it could not take over
+  std::optional<CandidateEndpoint> endpoint = {};  // nothing: its release has no endpoints
 
   bool is_active() const { return phase >= CandidatePhase::kStarting; }
   std::string Address(int port) const;
@@ -52,6 +66,16 @@ std::vector<Candidate> CandidatesOf(const std::vector<proto::Caller>& callers,
 // has been fenced, and does not know it yet.
 const Candidate* ActiveCandidateOf(const std::vector<Candidate>& candidates,
                                    uint32_t min_epoch = 0);
+
+// The server has served `generation`, and now no host runs or wants it.
+bool IsPausedOnHosts(const std::vector<Candidate>& candidates, uint64_t generation);
+
+// A run generation of 0 keeps the server down for a backtrack. In case the command dies, it does so only
+// for kHoldTimeout, from when a candidate first reads it.
+inline constexpr std::chrono::seconds kHoldTimeout{30};
+inline bool IsHeld(const ServerSpec& spec) {
+  return spec.generation > 0 && spec.run_generation() == 0;
+}
 
 // Commands to suggest.
 std::string EnableCandidateCommand(const std::string& engine, const std::string& volume);

@@ -15,7 +15,6 @@ constexpr Millis kListCandidatesTimeout{1'000};
 constexpr Millis kCandidatePollInterval{50};
 constexpr Millis kServerProgressInterval{5'000};
 constexpr Millis kServerStartTimeout{600'000};
-constexpr Millis kServerStopTimeout{60'000};
 
 // Tells the user every few seconds what the active candidate does.
 class ServerWaitProgress {
@@ -61,18 +60,23 @@ absl::StatusOr<bool> StartJudge::Judge(const std::vector<Candidate>& candidates,
   const auto is_current = [this](const Candidate& one) {
     return one.generation == goal_.generation;
   };
+  const bool may_pause = goal_.endpoint.pause_after_ms > 0;
   if (!candidates.empty()) had_candidate_ = waited;
   if (ActiveCandidateOf(candidates) != nullptr) progressed_ = waited;
   if (active != nullptr && active->phase == CandidatePhase::kServing && is_current(*active)) {
     const bool is_settled = std::ranges::all_of(candidates, [&](const Candidate& one) {
       const bool waits =
-          one.phase == CandidatePhase::kStandby || one.phase == CandidatePhase::kFailed;
-      return &one == active || (is_current(one) && waits);
+          one.phase == CandidatePhase::kFailed ||
+          one.phase == (may_pause ? CandidatePhase::kIdle : CandidatePhase::kStandby);
+      const bool routes = !goal_.endpoint.exists() || !one.endpoint || one.endpoint->port == 0 ||
+                          one.endpoint->upstream_epoch == active->epoch;
+      return &one == active || (is_current(one) && waits && routes);
     });
     return (is_settled && candidates.size() >= goal_.candidates) ||
            waited - lacked_server_ >= kStandbyTimeout;
   }
   lacked_server_ = waited;
+  if (may_pause && IsPausedOnHosts(candidates, goal_.generation)) return true;
   const std::string what = absl::StrCat("the server of volume ", goal_.volume, " is not running");
   if (candidates.empty()) {
     if (waited - had_candidate_ < kNoCandidateTimeout) return false;
@@ -115,12 +119,14 @@ absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, cons
                  kServerStartTimeout, Command({"status"}), cluster.progress().interrupted},
                 poll);
   if (!done.ok()) return done;
-  const auto active = candidates.begin() + (ActiveCandidateOf(candidates) - candidates.data());
-  std::rotate(candidates.begin(), active, active + 1);
+  if (const Candidate* serving = ActiveCandidateOf(candidates)) {
+    const auto active = candidates.begin() + (serving - candidates.data());
+    std::rotate(candidates.begin(), active, active + 1);
+  }
   return candidates;
 }
 
-absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume) {
+absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume, Millis timeout) {
   ServerWaitProgress progress(cluster, volume);
   const auto spec = ServerRegister(cluster, volume).Read();
   if (!spec.ok() && !absl::IsNotFound(spec.status())) return spec.status();
@@ -128,8 +134,8 @@ absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume) {
   const auto has_stopped = [generation = spec.ok() ? spec->generation : 0](const Candidate& one) {
     return one.generation == generation && one.phase == CandidatePhase::kIdle;
   };
-  return WaitUntil({"the server of volume " + volume + " to stop", kServerStopTimeout,
-                    Command({"status"}), cluster.progress().interrupted},
+  return WaitUntil({"the server of volume " + volume + " to stop", timeout, Command({"status"}),
+                    cluster.progress().interrupted},
                    [&]() -> absl::StatusOr<bool> {
                      const auto candidates = ListCandidates(cluster, volume);
                      if (!candidates.ok()) return candidates.status();

@@ -23,6 +23,7 @@ struct StartGoal {
   uint32_t min_epoch = 0;  // a server of an earlier epoch has been fenced
   size_t candidates = 0;   // how many are expected, if that is known
   std::string engine = {};
+  EndpointSpec endpoint = {};
 };
 
 // Decides when a start has succeeded or failed. No clock or I/O.
@@ -34,7 +35,8 @@ class StartJudge {
 
   explicit StartJudge(StartGoal goal) : goal_(std::move(goal)) {}
 
-  // True once a server responds, and the others stand by or have had time to. `waited` starts at 0.
+  // True once a server responds, and the others stand by or have had time to; or once it has
+  // served and paused. `waited` starts at 0.
   //   FAILED_PRECONDITION  every candidate has failed to start this generation
   //   NOT_FOUND            there is no candidate
   //   UNAVAILABLE          none gets the volume
@@ -47,10 +49,11 @@ class StartJudge {
   Millis lacked_server_{0};
 };
 
-// Returns the candidates, the serving one first. Besides StartJudge's errors: ABORTED if another
+// Returns the candidates, the serving one first, if any. Besides StartJudge's errors: ABORTED if another
 // command changes the register.
 absl::StatusOr<std::vector<Candidate>> AwaitServing(const Cluster& cluster, const StartGoal& goal);
 // Until every candidate that is heard has released the volume. One that is cut off loses its lease.
-absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume);
+absl::Status AwaitNoServer(const Cluster& cluster, const std::string& volume,
+                           Millis timeout = Millis(60'000));
 
 }  // namespace hexad::control

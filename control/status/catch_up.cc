@@ -131,11 +131,12 @@ std::vector<std::string> ServerObstacles(const ClusterPicture& cluster,
     if (status.stopped || status.state == "paused") continue;
     const std::string title = absl::StrCat(volume.server, " on volume ", volume.name);
     if (status.state != "up") obstacles.push_back(absl::StrCat(title, " is ", status.state));
+    const bool may_pause = status.endpoint && status.endpoint->pause_after_ms > 0;
     bool has_candidate = false;
     for (const SupervisorPicture& one : status.supervisors) {
       if (one.active) continue;
       has_candidate = true;
-      if (one.phase == "standby") continue;
+      if (one.phase == "standby" || (may_pause && one.phase == "idle")) continue;
       obstacles.push_back(
           absl::StrCat(one.candidate, " does not stand by for ", title, " (", one.phase, ")"));
     }

@@ -8,11 +8,36 @@
 namespace hexad::control {
 namespace {
 
-void AddCandidateStories(const Candidate& candidate, bool is_served, VolumePicture& volume) {
+// A host stands by without a mount if the server may pause.
+bool StandsBy(const Candidate& candidate, const ServerSpec& spec) {
+  return candidate.phase == CandidatePhase::kStandby ||
+         (candidate.phase == CandidatePhase::kIdle && spec.endpoint.pause_after_ms > 0);
+}
+
+// The active host's endpoint has the connections of all others.
+void AddEndpointOnHosts(const ServerSpec& spec, const std::vector<Candidate>& candidates,
+                        const Candidate* active, VolumePicture& volume) {
+  if (!spec.endpoint.exists()) return;
+  EndpointStatus endpoint{.pool = spec.endpoint.pool,
+                          .pause_after_ms = spec.endpoint.pause_after_ms};
+  for (const Candidate& one : candidates) {
+    if (!one.endpoint) {
+      volume.server_status.notes.push_back(
+          {absl::StrCat(one.name, " has no endpoint for volume ", volume.name),
+           "its release is older, so it neither pools, pauses nor forwards",
+           "upgrade that host (docs/upgrades.md)"});
+    } else if (one.endpoint->port != 0) {
+      const bool counts = &one == active || one.endpoint->upstream_epoch == 0;
+      endpoint.clients = endpoint.clients.value_or(0) + (counts ? one.endpoint->clients : 0);
+      endpoint.waiting += one.endpoint->waiting;
+    }
+  }
+  volume.server_status.endpoint = endpoint;
+}
+
+void AddCandidateStories(const Candidate& candidate, bool is_past, VolumePicture& volume) {
   ServerStatus& status = volume.server_status;
   if (!candidate.failure.what.empty()) {
-    // A standby has passed the checks before a start, and its next start may succeed.
-    const bool is_past = is_served && candidate.phase == CandidatePhase::kStandby;
     (is_past ? status.notes : status.problems).push_back(candidate.failure);
   }
   if (!candidate.incident.what.empty()) status.notes.push_back(candidate.incident);
@@ -30,6 +55,10 @@ void AddServerOnHosts(const ServerSpec& spec, const std::vector<Candidate>& cand
   ServerStatus& status = volume.server_status;
   const Candidate* active = ActiveCandidateOf(candidates, volume.epoch);
   const bool is_served = active != nullptr && active->phase == CandidatePhase::kServing;
+  const bool may_pause = !spec.stopped && spec.endpoint.pause_after_ms > 0;
+  const bool is_paused =
+      may_pause && !volume.mount.has_value() && IsPausedOnHosts(candidates, spec.generation);
+  const auto stands_by = [&spec](const Candidate& one) { return StandsBy(one, spec); };
   const std::string title = absl::StrCat(spec.engine, " on volume ", volume.name);
   status.stopped = spec.stopped;
   volume.server = spec.engine;
@@ -37,21 +66,28 @@ void AddServerOnHosts(const ServerSpec& spec, const std::vector<Candidate>& cand
     status.supervisors.push_back({.candidate = candidate.name,
                                   .active = &candidate == active,
                                   .phase = NameOf(candidate.phase)});
-    AddCandidateStories(candidate, is_served, volume);
+    // Another host has served since, and a standby's next start may succeed.
+    AddCandidateStories(candidate, (is_served || is_paused) && stands_by(candidate), volume);
   }
+  AddEndpointOnHosts(spec, candidates, active, volume);
   if (spec.port == 0) volume.server.clear();  // it was never started
   if (active != nullptr) {
     volume.server_address = active->Address(spec.port);
     status.state = is_served ? "up" : NameOf(active->phase);
   }
-  if (is_served) {
-    if (std::ranges::count(candidates, CandidatePhase::kStandby, &Candidate::phase) > 0) return;
+  if (is_paused) {
+    status.state = "paused";
+    volume.server_address = candidates.front().Address(spec.port);
+  } else if (is_served) {
+    if (std::ranges::any_of(candidates, stands_by)) return;
     status.notes.push_back({title + " has no standby", "no other host can take over",
                             EnableCandidateCommand(spec.engine, volume.name)});
   } else if (active != nullptr) {
-    status.problems.push_back({absl::StrCat(title, " is ", status.state, " on ", active->name),
-                               "it does not accept clients now",
-                               CandidateLogCommand(active->name, volume.name)});
+    const bool is_routine = may_pause && active->phase != CandidatePhase::kUnresponsive;
+    (is_routine ? status.notes : status.problems)
+        .push_back({absl::StrCat(title, " is ", status.state, " on ", active->name),
+                    "it does not accept clients now",
+                    CandidateLogCommand(active->name, volume.name)});
   } else if (!spec.stopped && volume.mount.has_value()) {
     status.state = "unsupervised";
     status.problems.push_back(

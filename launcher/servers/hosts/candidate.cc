@@ -19,6 +19,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/hosts/candidate_metrics.h"
+#include "launcher/servers/hosts/host_endpoint.h"
 #include "launcher/servers/hosts/log_relay.h"
 #include "launcher/servers/hosts/standby_mount.h"
 #include "launcher/servers/lease_return.h"
@@ -64,13 +65,15 @@ class CandidateLoop {
       if (run_) start_check_.NoteRunning(MonotonicMillis());
       if (run_ && run_->process->HasExited()) HandleExit();
       ServerObservation seen = Observe();
-      seen.should_run = !spec_.stopped && !is_exiting && MayRunHere();
+      seen.should_run =
+          !spec_.stopped && !is_exiting && MonotonicMillis() >= held_until_ && MayRunHere();
+      StepEndpoint(is_exiting, seen);
       const Action action = core_.Step(seen, MonotonicMillis());
       Execute(action);
       Publish();
       if (run_ && MonotonicMillis() >= next_check_) CheckHost(*run_);
       const bool is_changing = action != Action::kNone || core_.phase() == ServerPhase::kStarting ||
-                               core_.phase() == ServerPhase::kStopping;
+                               core_.phase() == ServerPhase::kStopping || endpoint_.delays_stop();
       std::this_thread::sleep_for(is_changing ? kTransitionTick : kSteadyTick);
     }
   }
@@ -110,8 +113,11 @@ class CandidateLoop {
     knows_spec_ = knows_spec_ || read->ok() || is_empty;
     const control::ServerSpec latest = watch_.latest();
     if (latest == spec_) return;
+    const bool keeps_server = latest.generation > spec_.generation && !control::IsHeld(latest) &&
+                              latest.run_generation() == spec_.run_generation();
     spec_ = latest;
-    ++revision_;
+    if (!keeps_server) ++revision_;
+    held_until_ = control::IsHeld(spec_) ? MonotonicMillis() + control::kHoldTimeout : Millis();
     if (spec_.generation == 0) return;
     Log(absl::StrCat("generation ", spec_.generation, ": ", spec_.engine,
                      spec_.stopped ? " is stopped" : absl::StrCat(" on port ", spec_.port)));
@@ -149,6 +155,25 @@ class CandidateLoop {
     seen.has_served = run_->stage == MountRun::Stage::kServed;
     seen.has_lease = true;
     return seen;
+  }
+
+  // The endpoint can pause the server, and can delay a stop until its clients have left.
+  void StepEndpoint(bool is_exiting, ServerObservation& seen) {
+    OwnServer own{.is_exiting = is_exiting};
+    if (run_ && run_->stage != MountRun::Stage::kStandby) {
+      ServerProcess& process = *run_->process;
+      own.has_volume = true;
+      own.is_ready =
+          core_.phase() == ServerPhase::kServing || core_.phase() == ServerPhase::kUnresponsive;
+      if (own.is_ready) own.pids = process.Pids();
+      own.must_stop = !seen.should_run || seen.run_generation != seen.generation;
+      own.port = process.serving().port;
+      own.epoch = process.epoch().value_or(EpochId()).number;
+    }
+    endpoint_.Step(spec_, own, MonotonicMillis());
+    Warn("endpoint", endpoint_.problem());
+    seen.should_run = endpoint_.delays_stop() || (seen.should_run && endpoint_.may_run());
+    if (endpoint_.delays_stop()) seen.run_generation = seen.generation;
   }
 
   void CheckHost(MountRun& run) {
@@ -214,6 +239,7 @@ class CandidateLoop {
     metrics_.CountFailure();
     if (core_.phase() == ServerPhase::kFailed) {
       report_.failure = std::move(story);
+      endpoint_.NoteFailedStart();
     } else {
       NoteIncident(story);
     }
@@ -221,6 +247,7 @@ class CandidateLoop {
 
   // Also OK if the start has to wait.
   absl::Status Start() {
+    if (!endpoint_.listen_error().ok()) return endpoint_.listen_error();
     // The mount of a killed predecessor locks this file until it has stopped its server.
     const auto is_free = FileLock(MountFilesOf(options_).epoch).TryAcquire();
     if (!is_free.ok()) return is_free.status();
@@ -255,6 +282,7 @@ class CandidateLoop {
   Phase CurrentPhase() const {
     if (!run_) return core_.phase() == ServerPhase::kFailed ? Phase::kFailed : Phase::kIdle;
     if (run_->stage == MountRun::Stage::kStandby) return Phase::kStandby;
+    if (endpoint_.delays_stop()) return Phase::kStopping;
     switch (core_.phase()) {
       case ServerPhase::kServing:
         return Phase::kServing;
@@ -279,8 +307,11 @@ class CandidateLoop {
     report_.epoch = run_ ? run_->process->epoch().value_or(EpochId()).number : 0;
     if (!core_.start_failed()) report_.failure = {};
     if (MonotonicMillis() >= incident_until_) report_.incident = {};
-    if (knows_spec_) metrics_.Set(phase, !spec_.stopped);
-    std::string state = control::EncodeCandidate(report_);
+    if (knows_spec_) metrics_.Set(phase, spec_, endpoint_.report(), endpoint_.state());
+    control::Candidate report = report_;
+    if (report.notice.empty()) report.notice = StoryOf(endpoint_.problem()).what;
+    report.endpoint = endpoint_.report();
+    std::string state = control::EncodeCandidate(report);
     if (state == published_) return;
     published_ = std::move(state);
     proto::AnnounceCaller({.kind = control::kCandidateCaller,
@@ -288,7 +319,9 @@ class CandidateLoop {
                            .name = options_.advertise,
                            .state = published_});
     // The read carries the report. After a takeover it also shows whether our spec is still current.
-    watch_.Refresh();
+    report.endpoint->clients = report.endpoint->waiting = 0;  // these can wait for the next read
+    state = control::EncodeCandidate(report);
+    if (std::exchange(refreshed_for_, state) != state) watch_.Refresh();
   }
 
   const CandidateOptions options_;
@@ -298,6 +331,7 @@ class CandidateLoop {
   RegisterWatch watch_{control::ServerRegister(nodes_, options_.volume)};
   control::ClusterFileWatch cluster_file_{nodes_};
   LogRelay log_{MountFilesOf(options_).log, launcher_.say};
+  HostEndpoint endpoint_{options_, nodes_, launcher_.say};
   StartCheck start_check_{options_.check};
   SupervisorCore core_;
   LeaseReturn lease_return_;
@@ -307,9 +341,11 @@ class CandidateLoop {
   std::optional<MountRun> run_;
   control::Candidate report_;
   std::string published_;
+  std::string refreshed_for_;
   std::map<std::string, absl::Status> warned_;  // by topic
   Millis next_check_{};
   Millis incident_until_{};
+  Millis held_until_{};
 };
 
 // Also makes the paths absolute, because the mount and the server run in other directories.
@@ -355,7 +391,7 @@ absl::Status CheckCandidateOptions(CandidateOptions& options) {
 
 absl::Status RunCandidate(CandidateOptions options, const LauncherOptions& launcher) {
   if (absl::Status usable = CheckCandidateOptions(options); !usable.ok()) return usable;
-  // This process does not listen.
+  // This process serves no gRPC.
   const auto tls =
       hexad::process::StartTls(options.tls_dir, proto::tls::Role::kWriter, "127.0.0.1:0");
   if (!tls.ok()) return tls.status();

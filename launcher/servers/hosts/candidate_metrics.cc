@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "launcher/servers/endpoint/endpoint_metrics.h"
 #include "metrics/metrics_server.h"
 
 namespace hexad::launcher {
@@ -28,14 +29,30 @@ absl::StatusOr<std::unique_ptr<CandidateMetrics>> CandidateMetrics::Start(
   return std::unique_ptr<CandidateMetrics>(new CandidateMetrics(std::move(series)));
 }
 
-CandidateMetrics::CandidateMetrics(std::unique_ptr<Series> series) : series_(std::move(series)) {}
+CandidateMetrics::CandidateMetrics(std::unique_ptr<Series> series) : series_(std::move(series)) {
+  series_->server->OnScrape([this] {
+    metrics::MetricsServer::Families families;
+    const absl::MutexLock lock(&mutex_);
+    if (endpoint_) AddEndpointMetrics(series_->labels.at("volume"), *endpoint_, families);
+    return families;
+  });
+}
 
-CandidateMetrics::~CandidateMetrics() = default;
+CandidateMetrics::~CandidateMetrics() { series_->server->StopRefreshing(); }
 
-void CandidateMetrics::Set(control::CandidatePhase phase, bool wanted) {
+void CandidateMetrics::Set(control::CandidatePhase phase, const control::ServerSpec& spec,
+                           const control::CandidateEndpoint& report,
+                           std::optional<endpoint::EndpointState> state) {
+  const bool is_paused = !spec.stopped && spec.endpoint.pause_after_ms > 0 &&
+                         phase < control::CandidatePhase::kStarting && report.upstream_epoch == 0 &&
+                         !report.wants_server;
+  const bool wanted = !spec.stopped && !is_paused;
   series_->up.Add(series_->labels).Set(phase == control::CandidatePhase::kServing ? 1 : 0);
   series_->standby.Add(series_->labels).Set(phase == control::CandidatePhase::kStandby ? 1 : 0);
   series_->wanted.Add(series_->labels).Set(wanted ? 1 : 0);
+  if (state && is_paused) state->activity = endpoint::Activity::kPaused;
+  const absl::MutexLock lock(&mutex_);
+  endpoint_ = std::move(state);
 }
 
 void CandidateMetrics::CountFailure() { series_->failures.Increment(); }

@@ -2,9 +2,13 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
+#include "absl/synchronization/mutex.h"
+#include "compute/endpoint/core/router.h"
 #include "control/servers/candidates.h"
 
 namespace hexad::launcher {
@@ -17,13 +21,16 @@ class CandidateMetrics {
   ~CandidateMetrics();
 
   // The gauges are absent until the first call.
-  void Set(control::CandidatePhase phase, bool wanted);
+  void Set(control::CandidatePhase phase, const control::ServerSpec& spec,
+           const control::CandidateEndpoint& report, std::optional<endpoint::EndpointState> state);
   void CountFailure();
 
  private:
   struct Series;
   explicit CandidateMetrics(std::unique_ptr<Series> series);
 
+  absl::Mutex mutex_;
+  std::optional<endpoint::EndpointState> endpoint_ ABSL_GUARDED_BY(mutex_);
   const std::unique_ptr<Series> series_;
 };
 

@@ -38,7 +38,7 @@ bool AreBackingOff(const std::vector<Candidate>& candidates) {
                              [](const Candidate& one) { return !one.failure.what.empty(); });
 }
 
-// REQUIRES: the first candidate serves.
+// REQUIRES: the first candidate serves, unless the server is paused.
 ServerOnHosts DescribeServerOnHosts(const Launcher& launcher, const SavedServer& server,
                                     const Engine& engine,
                                     const std::vector<Candidate>& candidates) {
@@ -46,7 +46,11 @@ ServerOnHosts DescribeServerOnHosts(const Launcher& launcher, const SavedServer&
   std::vector<std::string> standbys;
   for (const Candidate& candidate : candidates) {
     remote.hosts.push_back(candidate.name);
-    if (candidate.phase == control::CandidatePhase::kStandby) standbys.push_back(candidate.name);
+    const bool is_idle = candidate.phase == control::CandidatePhase::kIdle;
+    if (candidate.phase == control::CandidatePhase::kStandby ||
+        (is_idle && server.spec.endpoint.pause_after_ms > 0)) {
+      standbys.push_back(candidate.name);
+    }
     if (candidate.phase == control::CandidatePhase::kFailed) {
       launcher.options().say(
           absl::StrCat("warning: ", candidate.failure.what, ".  Next: ", candidate.failure.next));
@@ -59,10 +63,13 @@ ServerOnHosts DescribeServerOnHosts(const Launcher& launcher, const SavedServer&
     others = absl::StrCat(absl::StrJoin(standbys.begin(), standbys.end() - 1, ", "), " and ",
                           standbys.back(), " stand by");
   }
+  std::string summary = active.is_active() ? absl::StrCat(" serves on ", active.name, "; ", others)
+                                           : " is paused; a connection to any host wakes it";
+  if (active.is_active() && server.spec.endpoint.exists()) summary += "; any host takes clients";
   return {.volume = server.volume,
           .engine = engine.name,
           .address = active.Address(server.spec.port),
-          .summary = absl::StrCat(engine.title, " serves on ", active.name, "; ", others),
+          .summary = engine.title + summary,
           .connect = engine.connect_tls(remote)};
 }
 
@@ -76,9 +83,10 @@ absl::Status RestoreSpecOnHosts(Launcher& launcher, const std::string& volume, S
   if (restored->stopped) return control::AwaitNoServer(cluster, volume);
   launcher.options().say(
       "the server failed to start with these settings; restoring the previous ones");
-  return control::AwaitServing(
-             cluster,
-             {.volume = volume, .generation = restored->generation, .engine = restored->engine})
+  return control::AwaitServing(cluster, {.volume = volume,
+                                         .generation = restored->generation,
+                                         .engine = restored->engine,
+                                         .endpoint = restored->endpoint})
       .status();
 }
 
@@ -119,8 +127,11 @@ absl::StatusOr<SpecChange> RegisterServer(Launcher& launcher, const ServerReques
     return made;
   const auto candidates = control::ListCandidates(cluster, request.volume);
   if (!candidates.ok()) return candidates.status();
+  if (absl::Status known = CheckHostsKnowEndpoints(*after, *candidates); !known.ok()) return known;
   const bool differs = *after != *before;
-  if (differs || request.restart || AreBackingOff(*candidates)) {
+  const bool restarts = request.restart || AreBackingOff(*candidates) || control::IsHeld(*before);
+  if (differs && !restarts) SkipRestartIfPossible(*before, *after);
+  if (differs || restarts) {
     after = ServerRegister(cluster, request.volume).Advance(*after);
   }
   if (!after.ok()) return after.status();
@@ -135,7 +146,8 @@ absl::StatusOr<ServerOnHosts> AwaitServerOnHosts(Launcher& launcher, const Saved
       control::AwaitServing(launcher.cluster(), {.volume = server.volume,
                                                  .generation = server.spec.generation,
                                                  .candidates = expected,
-                                                 .engine = server.spec.engine});
+                                                 .engine = server.spec.engine,
+                                                 .endpoint = server.spec.endpoint});
   if (!candidates.ok()) return candidates.status();
   return DescribeServerOnHosts(launcher, server, **engine, *candidates);
 }
@@ -186,8 +198,27 @@ absl::Status CheckNoServerMount(const control::Cluster& cluster, const std::stri
                  control::CandidateLogCommand(mount->host, volume)});
 }
 
-// Returns its address.
-absl::StatusOr<std::string> AwaitSuccessor(const control::Cluster& cluster, SavedServer& server) {
+// Stops the server cleanly, after the pools have drained. One that does not stop is left to be fenced.
+absl::Status HoldServerOnHosts(const control::Cluster& cluster, SavedServer& server) {
+  ServerSpec spec = server.spec;
+  spec.adjusted_in = spec.generation + 1;
+  spec.adjusted_from = 0;
+  const auto held = ServerRegister(cluster, server.volume).Advance(spec);
+  if (!held.ok()) return held.status();
+  server.spec = *held;
+  const absl::Status stopped =
+      control::AwaitNoServer(cluster, server.volume, control::kHoldTimeout / 2);
+  return absl::IsDeadlineExceeded(stopped) ? absl::OkStatus() : stopped;
+}
+
+absl::Status ReleaseServerOnHosts(const control::Cluster& cluster, SavedServer& server) {
+  const auto released = ServerRegister(cluster, server.volume).Advance(server.spec);
+  if (released.ok()) server.spec = *released;
+  return released.status();
+}
+
+absl::StatusOr<std::vector<Candidate>> AwaitSuccessor(const control::Cluster& cluster,
+                                                      SavedServer& server) {
   // The backtrack's epoch, or already the successor's.
   const auto view = control::VolumeView::Of(cluster, server.volume);
   if (!view.ok()) return view.status();
@@ -199,12 +230,11 @@ absl::StatusOr<std::string> AwaitSuccessor(const control::Cluster& cluster, Save
     if (!retried.ok()) return retried.status();
     server.spec = *retried;
   }
-  candidates = control::AwaitServing(cluster, {.volume = server.volume,
-                                               .generation = server.spec.generation,
-                                               .min_epoch = view->state().epoch_number(),
-                                               .engine = server.spec.engine});
-  if (!candidates.ok()) return candidates.status();
-  return candidates->front().Address(server.spec.port);
+  return control::AwaitServing(cluster, {.volume = server.volume,
+                                         .generation = server.spec.generation,
+                                         .min_epoch = view->state().epoch_number(),
+                                         .engine = server.spec.engine,
+                                         .endpoint = server.spec.endpoint});
 }
 
 }  // namespace
@@ -290,17 +320,30 @@ absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::
   const auto spec = ReadSpecOrNone(cluster, volume);
   if (!spec.ok()) return spec.status();
   if (absl::Status unused = CheckNoUserMount(cluster, volume); !unused.ok()) return unused;
-  const auto answer = control::Backtrack(cluster, volume, target);
+  SavedServer server{.volume = volume, .spec = *spec};
+  auto began = std::chrono::steady_clock::now();
+  const bool holds = !spec->stopped && spec->endpoint.exists();
+  const absl::Status held = holds ? HoldServerOnHosts(cluster, server) : absl::OkStatus();
+  const uint64_t hold_us = control::MicrosSince(began);
+  const auto answer = held.ok() ? control::Backtrack(cluster, volume, target) : held;
+  began = std::chrono::steady_clock::now();
+  const absl::Status released =
+      server.spec != *spec ? ReleaseServerOnHosts(cluster, server) : absl::OkStatus();
+  if (!answer.ok() && !released.ok()) launcher.options().say(std::string(released.message()));
   if (!answer.ok()) return answer.status();
   BacktrackResult result{.volume = *answer};
   if (spec->stopped) return result;
-  const auto began = std::chrono::steady_clock::now();
-  SavedServer server{.volume = volume, .spec = *spec};
-  auto address = AwaitSuccessor(cluster, server);
-  if (!address.ok()) return NoStartAfterBacktrack(server, answer->newest_left(), address.status());
+  const auto candidates = released.ok() ? AwaitSuccessor(cluster, server) : released;
+  if (!candidates.ok()) {
+    return NoStartAfterBacktrack(server, answer->newest_left(), candidates.status());
+  }
+  result.address = candidates->front().Address(server.spec.port);
+  for (const Candidate& one : *candidates) {
+    if (holds && one.endpoint) result.waited = result.waited.value_or(0) + one.endpoint->waited;
+  }
   result.server = std::move(server);
-  result.address = *std::move(address);
-  result.stop_us = answer->backtrack_us();  // which is mostly the wait for the server's lease
+  // Without a hold, the backtrack mostly waits for the server's lease.
+  result.stop_us = holds ? hold_us : answer->backtrack_us();
   result.start_us = control::MicrosSince(began);
   return result;
 }

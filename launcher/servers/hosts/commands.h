@@ -30,7 +30,7 @@ absl::Status StopServerOnHosts(Launcher& launcher, const std::string& engine,
 absl::Status InheritServerOnHosts(Launcher& launcher, const std::string& parent,
                                   const std::string& clone);
 absl::Status ForgetServerOnHosts(Launcher& launcher, const std::string& volume);
-// Fences the server wherever it runs, and waits for its successor.
+// Stops a server that has an endpoint, and fences any other. Waits for its successor.
 absl::StatusOr<BacktrackResult> BacktrackOnHosts(Launcher& launcher, const std::string& volume,
                                                  const v1::Target& target);
 

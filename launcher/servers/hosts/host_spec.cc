@@ -19,6 +19,12 @@ int FirstPortOnHosts(const std::string& engine) {
   return engine == "redis" ? 7379 : 7432;
 }
 
+constexpr int kFirstInternalPortOnHosts = 7600;
+
+bool HasInternalPort(const control::ServerSpec& spec, int port) {
+  return spec.endpoint.server_port == port || spec.endpoint.pooled_port == port;
+}
+
 // In lower case, without spaces and quotes. Every engine's line begins with the name.
 std::string FoldedOptionValue(const ServerOption& option) {
   const std::string& line = option.line;
@@ -75,7 +81,8 @@ absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
 
   const auto owner_of = [&](int port) {
     return std::ranges::find_if(all, [&](const auto& other) {
-      return other.first != request.volume && other.second.port == port;
+      return other.first != request.volume &&
+             (other.second.port == port || HasInternalPort(other.second, port));
     });
   };
   spec.port = request.port.value_or(old.port);
@@ -88,7 +95,29 @@ absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
         {absl::StrCat("port ", spec.port, " belongs to the server of volume ", owner->first), "",
          "choose another one: " + Command({spec.engine, request.volume, "--port", "PORT"})});
   }
+  control::EndpointSpec& endpoint = spec.endpoint;
+  for (const auto& [port, is_needed] : {std::pair(&endpoint.server_port, endpoint.exists()),
+                                        std::pair(&endpoint.pooled_port, endpoint.pool)}) {
+    if (*port == spec.port) *port = 0;
+    for (int next = kFirstInternalPortOnHosts; is_needed && *port == 0; ++next) {
+      if (next != spec.port && !HasInternalPort(spec, next) && owner_of(next) == all.end()) {
+        *port = next;
+      }
+    }
+  }
   return spec;
+}
+
+absl::Status CheckHostsKnowEndpoints(const control::ServerSpec& spec,
+                                     const std::vector<control::Candidate>& candidates) {
+  for (const control::Candidate& candidate : candidates) {
+    if (candidate.endpoint || !spec.endpoint.exists()) continue;
+    return Refused(
+        {candidate.name + " cannot run an endpoint",
+         "its hexad serve is of an older release, which would ignore --pool and --pause-after",
+         "upgrade that host (docs/upgrades.md)"});
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace hexad::launcher

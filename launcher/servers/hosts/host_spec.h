@@ -3,9 +3,11 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "control/server_register.h"
+#include "control/servers/candidates.h"
 #include "launcher/servers/servers.h"
 
 namespace hexad::launcher {
@@ -15,5 +17,9 @@ namespace hexad::launcher {
 absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
     const control::ServerSpec& old, const ServerRequest& request,
     const std::map<std::string, control::ServerSpec>& all);
+
+// Refuses an endpoint while a host would ignore it.
+absl::Status CheckHostsKnowEndpoints(const control::ServerSpec& spec,
+                                     const std::vector<control::Candidate>& candidates);
 
 }  // namespace hexad::launcher

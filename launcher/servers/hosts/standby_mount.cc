@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <filesystem>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -12,14 +13,18 @@
 namespace hexad::launcher {
 namespace {
 
-std::string MountListenAddress(const CandidateOptions& options) {
-  if (!options.listen.empty()) return options.listen;
+std::optional<std::string> AdvertisedLoopback(const CandidateOptions& options) {
   const std::string& host = options.advertise;
-  if (host == "::1") return "[::1]:0";
-  if (host == "localhost") return "127.0.0.1:0";
+  if (host == "::1") return "[::1]";
+  if (host == "localhost") return "127.0.0.1";
   const bool is_loopback =
       host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string::npos;
-  return is_loopback ? host + ":0" : "0.0.0.0:0";  // gRPC's wildcard includes IPv6
+  return is_loopback ? std::optional(host) : std::nullopt;
+}
+
+std::string MountListenAddress(const CandidateOptions& options) {
+  if (!options.listen.empty()) return options.listen;
+  return AdvertisedLoopback(options).value_or("0.0.0.0") + ":0";  // gRPC's wildcard includes IPv6
 }
 
 // A port that is taken must not keep the server down.
@@ -63,6 +68,11 @@ MountFiles MountFilesOf(const CandidateOptions& options) {
   return {.log = options.state_dir + "/server.log", .epoch = options.state_dir + "/epoch"};
 }
 
+std::string PublicListenHost(const CandidateOptions& options) {
+  const bool has_ipv6 = access("/proc/net/if_inet6", F_OK) == 0;
+  return AdvertisedLoopback(options).value_or(has_ipv6 ? "[::]" : "0.0.0.0");
+}
+
 absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptions& options,
                                                             const control::ServerSpec& spec,
                                                             const std::string& bin_dir) {
@@ -75,7 +85,9 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   serving.user = ServerUser(engine);
   serving.temporary = options.state_dir + "/server-tmp";
   serving.recipe_dir = options.state_dir + "/recipe";
-  serving.port = spec.port;
+  serving.port = spec.server_port();
+  serving.has_pool = spec.endpoint.pool;
+  serving.has_public_endpoint = spec.endpoint.exists();
   serving.options = spec.options;
   serving.secrets_dir = options.secrets_dir;
   if (absl::Status made = PrepareServerDirectories(serving); !made.ok()) return made;

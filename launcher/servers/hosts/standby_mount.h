@@ -12,6 +12,8 @@
 namespace hexad::launcher {
 
 MountFiles MountFilesOf(const CandidateOptions& options);
+// The HOST of a listen address: all addresses, unless the candidate advertises a loopback address.
+std::string PublicListenHost(const CandidateOptions& options);
 
 // The mount gets SIGTERM when the calling thread exits. REQUIRES: the candidate's last mount has exited.
 absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptions& options,

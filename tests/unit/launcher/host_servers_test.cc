@@ -5,13 +5,17 @@
 
 #include <fstream>
 #include <map>
+#include <optional>
+#include <random>
 #include <string>
 #include <vector>
 
 #include "control/servers/server_wait.h"
 #include "control/status/server_picture.h"
+#include "launcher/servers/hosts/host_router.h"
 #include "launcher/servers/hosts/host_spec.h"
 #include "launcher/servers/hosts/log_relay.h"
+#include "launcher/servers/pool/pool_console.h"
 
 namespace hexad::control {
 namespace {
@@ -222,6 +226,123 @@ TEST_F(HostServers, TheLogIsRelayedLineByLineAndOnce) {
   std::ofstream(path, std::ios::app) << std::string(100, '\0') << "next run\n";
   EXPECT_EQ(relay.Finish(), "next run");
   EXPECT_THAT(lines, testing::ElementsAre("one", "two", "three", "next run"));
+}
+
+class HostEndpoints : public HostServers {
+ protected:
+  HostEndpoints() { spec_.endpoint = {.pause_after_ms = 1'000, .server_port = 7600}; }
+
+  static Candidate Peer(Phase phase, uint32_t epoch = 0, CandidateEndpoint endpoint = {}) {
+    Candidate peer = Host("h" + std::to_string(epoch), phase, epoch);
+    peer.endpoint = endpoint;
+    peer.endpoint->port = 7601;
+    return DecodeCandidate(CallerOf(peer)).value_or(Candidate());
+  }
+  launcher::HostRouter::Decision Step(const std::optional<std::vector<Candidate>>& peers,
+                                      bool has_waiting_client = false) {
+    return router_.Step({spec_, peers, own_, has_waiting_client}, now_);
+  }
+
+  const std::vector<Candidate> paused_ = {Peer(Phase::kIdle, 0, {.has_served = true})};
+  launcher::HostRouter router_;
+  std::optional<launcher::Upstream> own_;
+  Millis now_{1};
+};
+
+TEST_F(HostEndpoints, ClientsGoToTheNewestServerOnceItIsReady) {
+  EXPECT_EQ(Step({{Peer(Phase::kServing, 5), Peer(Phase::kServing, 4)}}).upstream,
+            (launcher::Upstream{"h5", 7601, 5}));
+  EXPECT_FALSE(Step({{Peer(Phase::kServing, 5), Peer(Phase::kStarting, 6)}}).upstream);
+  EXPECT_FALSE(Step({{Peer(Phase::kStopping, 6)}}).upstream);
+  EXPECT_EQ(Step({{Host("old", Phase::kServing, 7)}}).upstream,
+            (launcher::Upstream{"old", 7432, 7}));
+  spec_.generation = 3;  // its server is about to restart
+  EXPECT_FALSE(Step({{Peer(Phase::kServing, 8)}}).upstream);
+}
+
+TEST_F(HostEndpoints, AStaleReportMakesNoLoop) {
+  own_ = {.port = 7600, .epoch = 6};
+  EXPECT_EQ(Step({{Peer(Phase::kServing, 5)}}).upstream, own_);
+  own_.reset();
+  EXPECT_FALSE(Step({{Peer(Phase::kServing, 5)}}).upstream);
+  EXPECT_TRUE(Step({{Peer(Phase::kServing, 7)}}).upstream);
+  now_ += launcher::HostRouter::kOwnEpochKeptFor;  // the volume may have been created again
+  EXPECT_TRUE(Step({{Peer(Phase::kServing, 1)}}).upstream);
+}
+
+TEST_F(HostEndpoints, APausedServerStartsOnlyForAClientOrNewSettings) {
+  EXPECT_FALSE(Step(std::nullopt).may_start);
+  EXPECT_FALSE(Step(paused_).may_start);
+  EXPECT_TRUE(Step(paused_, /*has_waiting_client=*/true).may_start);
+  const Candidate wanting = Peer(Phase::kFailed, 0, {.wants_server = true});
+  EXPECT_TRUE(Step({{wanting}}).may_start);
+  EXPECT_FALSE(Step({{wanting, Peer(Phase::kStarting, 5)}}).may_start);
+  spec_.generation = spec_.adjusted_in = 3;
+  spec_.adjusted_from = 2;
+  EXPECT_FALSE(Step(paused_).may_start);
+  spec_.generation = 4;
+  EXPECT_TRUE(Step(paused_).may_start);
+}
+
+TEST_F(HostEndpoints, AFailedWakeIsRetriedUntilSomeHostServes) {
+  Step(paused_);
+  router_.NoteFailedStart();
+  EXPECT_TRUE(Step(paused_).wants_server);
+  Step({{Peer(Phase::kServing, 5)}});
+  EXPECT_FALSE(Step(paused_).wants_server);
+}
+
+TEST_F(HostEndpoints, AServerIsPausedOnlyIfItHasServedAndNobodyWantsIt) {
+  const ServerStatus paused = StatusOf(paused_).server_status;
+  EXPECT_EQ(paused.state, "paused");
+  EXPECT_TRUE(paused.problems.empty());
+  EXPECT_EQ(StatusOf({}).server_status.state, "down");
+  EXPECT_EQ(StatusOf({Peer(Phase::kIdle)}).server_status.state, "down");
+  const Candidate wanting = Peer(Phase::kStandby, 0, {.has_served = true, .wants_server = true});
+  EXPECT_EQ(StatusOf({wanting}).server_status.problems.size(), 1);
+}
+
+TEST_F(HostEndpoints, AnOlderReleaseIsRefusedAndNamed) {
+  const Candidate old = Host("old", Phase::kServing, 5);
+  EXPECT_TRUE(launcher::CheckHostsKnowEndpoints(spec_, paused_).ok());
+  EXPECT_EQ(ExitCodeOf(launcher::CheckHostsKnowEndpoints(spec_, {old})), ExitCode::kRefused);
+  EXPECT_THAT(StatusOf({old}).server_status.notes.at(0).what, testing::StartsWith("old has no"));
+  spec_.endpoint = {};
+  EXPECT_TRUE(launcher::CheckHostsKnowEndpoints(spec_, {old}).ok());
+}
+
+TEST_F(HostEndpoints, InternalPortsCollideWithNoOther) {
+  const launcher::ServerRequest request{
+      .engine = "postgres", .volume = "copy", .port = 7602, .endpoint = {.pool = true}};
+  const ServerSpec spec = launcher::PlanServerOnHosts({}, request, {{"db", spec_}}).value();
+  EXPECT_EQ(spec.endpoint.server_port, 7601);
+  EXPECT_EQ(spec.endpoint.pooled_port, 7603);
+}
+
+TEST(PoolConsole, AResponseIsDecodedOnceCompleteAndDamageCrashesNothing) {
+  const auto message = [](char type, const std::string& body) {
+    return type + std::string(3, '\0') + static_cast<char>(body.size() + 4) + body;
+  };
+  const std::string two("\0\2", 2);
+  const std::string after_name(19, '\0');
+  const std::string response = message('T', two + "a" + after_name + "b" + after_name) +
+                               message('D', two + std::string("\xff\xff\xff\xff\0\0\0\1x", 9)) +
+                               message('Z', "I");
+  const absl::StatusOr<launcher::ConsoleRows> incomplete = absl::UnknownError("");
+  EXPECT_EQ(launcher::ParseConsoleResponse(response).value_or(incomplete).value(),
+            (launcher::ConsoleRows{{{"b", "x"}}}));
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      launcher::ParseConsoleResponse(message('E', "no")).value_or(incomplete).status()));
+  std::mt19937 random(1);
+  for (size_t i = 0; i < response.size(); ++i) {
+    EXPECT_FALSE(launcher::ParseConsoleResponse(response.substr(0, i)).has_value());
+    for (int round = 0; round < 100; ++round) {
+      std::string damaged = response;
+      damaged[i] = static_cast<char>(random());
+      const auto rows = launcher::ParseConsoleResponse(damaged).value_or(incomplete);
+      EXPECT_LE(rows.value_or(launcher::ConsoleRows()).size(), 2);
+    }
+  }
 }
 
 }  // namespace

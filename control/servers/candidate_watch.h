@@ -1,0 +1,40 @@
+// Polls the nodes for a volume's candidates, on its own thread. Thread-safe.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/synchronization/mutex.h"
+#include "control/base/wait.h"
+#include "control/connections.h"
+#include "control/servers/candidates.h"
+#include "process/cond_var.h"
+
+namespace hexad::control {
+
+class CandidateWatch {
+ public:
+  CandidateWatch(Connections nodes, std::string volume);
+  ~CandidateWatch();
+
+  // As of the last time that a node responded; nothing before the first.
+  std::optional<std::vector<Candidate>> latest() const;
+  void SetInterval(Millis interval);
+
+ private:
+  void Run();
+
+  const Connections nodes_;
+  const std::string volume_;
+  mutable absl::Mutex mutex_;
+  hexad::process::CondVar wake_;
+  std::optional<std::vector<Candidate>> latest_ ABSL_GUARDED_BY(mutex_);
+  Millis interval_ ABSL_GUARDED_BY(mutex_){1'000};
+  bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  std::thread thread_;
+};
+
+}  // namespace hexad::control

@@ -1,0 +1,205 @@
+#include "launcher/servers/hosts/host_endpoint.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "launcher/machine/explain.h"
+#include "launcher/machine/ports.h"
+#include "launcher/servers/hosts/standby_mount.h"
+
+namespace hexad::launcher {
+namespace {
+
+using control::Candidate;
+
+// Other hosts learn of a stop within two of their polls.
+constexpr Millis kPeerNoticeTimeout{3'000};
+
+int EndpointPortOf(const control::ServerSpec& spec) {
+  return spec.endpoint.pool ? spec.endpoint.pooled_port : spec.port;
+}
+
+Millis PeerPollInterval(bool is_changing, bool has_clients) {
+  if (is_changing) return Millis(50);
+  return Millis(has_clients ? 500 : 1'000);
+}
+
+}  // namespace
+
+HostEndpoint::HostEndpoint(CandidateOptions options, control::Connections nodes, LogRelay::Sink log)
+    : options_(std::move(options)),
+      nodes_(std::move(nodes)),
+      pool_log_(options_.state_dir + "/pool.log", std::move(log)) {}
+
+absl::Status HostEndpoint::problem() const {
+  absl::Status problem = listen_error_;
+  problem.Update(route_error_);
+  if (pool_) problem.Update(pool_->state().problem);
+  return problem;
+}
+
+std::optional<endpoint::EndpointState> HostEndpoint::state() const {
+  if (!endpoint_) return std::nullopt;
+  endpoint::EndpointState state = endpoint_->state();
+  state.wakes = wakes_;
+  return state;
+}
+
+void HostEndpoint::Close() {
+  pool_.reset();
+  pool_log_.Finish();
+  endpoint_.reset();
+  watch_.reset();
+  router_ = {};
+  upstream_.reset();
+  stop_began_.reset();
+  drain_began_.reset();
+  may_run_ = true;
+  delays_stop_ = false;
+  report_ = {};
+  listen_error_ = route_error_ = absl::OkStatus();
+}
+
+absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
+  if (pool_ && (!spec.endpoint.pool || pool_->options().port != spec.port ||
+                pool_->options().upstream_port != spec.endpoint.pooled_port)) {
+    pool_.reset();
+  }
+  if (!forwarder_) {
+    auto forwarder = endpoint::Forwarder::Start();
+    if (!forwarder.ok()) return forwarder.status();
+    forwarder_ = *std::move(forwarder);
+  }
+  if (!endpoint_) endpoint_.emplace(*forwarder_, endpoint::EndpointOptions());
+  if (!watch_) watch_.emplace(nodes_, options_.volume);
+  const std::string host = PublicListenHost(options_);
+  if (const int port = EndpointPortOf(spec); report_.port != port) {
+    report_.port = 0;
+    const auto listens = endpoint_->Listen(endpoint::Route::kWriter, absl::StrCat(host, ":", port));
+    if (!listens.ok()) {
+      endpoint_->StopListening(endpoint::Route::kWriter);
+      return Failed(absl::StatusCode::kUnavailable,
+                    {std::string(listens.status().message()), "",
+                     "free that port, or choose another one: " +
+                         Command({spec.engine, options_.volume, "--port", "PORT"})});
+    }
+    report_.port = port;
+  }
+  if (!spec.endpoint.pool || pool_) return absl::OkStatus();
+  auto pool = Pool::Start({.host = host,
+                           .port = spec.port,
+                           .upstream_port = spec.endpoint.pooled_port,
+                           .serving = {.volume = options_.volume,
+                                       .user = ServerUser(*FindEngine("postgres")),
+                                       .temporary = {},
+                                       .recipe_dir = {},
+                                       .secrets_dir = options_.secrets_dir},
+                           .directory = options_.state_dir + "/pool",
+                           .log = options_.state_dir + "/pool.log"});
+  if (pool.ok()) pool_ = *std::move(pool);
+  return pool.status();
+}
+
+void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own, Millis now) {
+  if (spec.stopped || !spec.endpoint.exists()) {
+    if (endpoint_ || !listen_error_.ok()) Close();
+    return;
+  }
+  if (!own.is_exiting) listen_error_ = Open(spec);
+  if (!endpoint_ || !watch_) return;
+  if (pool_) pool_log_.Relay();
+  auto peers = watch_->latest();
+  if (peers) std::erase_if(*peers, [&](const auto& one) { return one.name == options_.advertise; });
+  const std::vector<Candidate> heard = peers.value_or(std::vector<Candidate>());
+  const endpoint::EndpointState state = endpoint_->state();
+  const bool is_pausing = state.activity == endpoint::Activity::kPausing;
+
+  HostRouter::Input input{.spec = spec, .peers = peers, .has_waiting_client = state.waiting > 0};
+  if (StepStop(own, heard, now) && own.is_ready && !is_pausing) {
+    input.own = Upstream{.port = own.port, .epoch = own.epoch};
+  }
+  const HostRouter::Decision decision = router_.Step(input, now);
+  endpoint_->SetPauseAfter(Duration::Millis(input.own ? spec.endpoint.pause_after_ms : 0));
+  Route(decision.upstream, own, heard);
+  // Clients that arrived during the stop still wait, and so wake the server.
+  if (is_pausing && !own.has_volume) endpoint_->NoteRunning();
+  may_run_ = own.has_volume ? !is_pausing : decision.may_start;
+  if (pool_) {
+    pool_->SetPauseAfter(spec.endpoint.pause_after_ms);
+    pool_->SetDraining(!upstream_);
+  }
+  Report(decision, spec.endpoint.pause_after_ms > 0);
+  watch_->SetInterval(PeerPollInterval(delays_stop_ || (decision.wants_server && state.waiting > 0),
+                                       state.clients > 0));
+}
+
+bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& peers, Millis now) {
+  if (!endpoint_ || !own.must_stop || !own.is_ready) {
+    stop_began_.reset();
+    drain_began_.reset();
+    delays_stop_ = false;
+    return true;
+  }
+  if (!stop_began_) stop_began_ = now;
+  delays_stop_ = true;
+  // A client that waited here would be lost when this process exits.
+  const auto sends_us_clients = [&](const Candidate& peer) {
+    return peer.endpoint && peer.endpoint->upstream_epoch == own.epoch;
+  };
+  if (!drain_began_ && own.is_exiting && now - *stop_began_ < kPeerNoticeTimeout &&
+      std::ranges::any_of(peers, sends_us_clients)) {
+    return true;
+  }
+  if (!drain_began_) {
+    drain_began_ = now;  // the next step counts the sessions, after the withdrawal
+    return false;
+  }
+  delays_stop_ = endpoint_->state().writer_sessions > 0 &&
+                 now - *drain_began_ < DrainTimeout(pool_ != nullptr);
+  if (own.is_exiting && !delays_stop_) {  // so that its clients try another host
+    pool_.reset();
+    endpoint_->StopListening(endpoint::Route::kWriter);
+  }
+  return false;
+}
+
+void HostEndpoint::Route(const std::optional<Upstream>& upstream, const OwnServer& own,
+                         const std::vector<Candidate>& peers) {
+  if (!endpoint_ || upstream == upstream_) return;
+  endpoint_->Withdraw(endpoint::kWriterIndex);
+  route_error_ = absl::OkStatus();
+  if (std::exchange(upstream_, std::nullopt)) report_.waited = 0;
+  if (!upstream) return;
+  // A lost host closes nothing.
+  if (!last_peer_.empty() && std::ranges::count(peers, last_peer_, &Candidate::name) == 0) {
+    endpoint_->Remove(endpoint::kWriterIndex);
+  }
+  last_peer_ = upstream->host;
+  endpoint::Backend backend{.generation = upstream->epoch};
+  if (upstream->host.empty()) {
+    backend.address = absl::StrCat("127.0.0.1:", upstream->port);
+    backend.pids = own.pids;
+    backend.source = "127.0.0.2";  // MariaDB and Redis take 127.0.0.1 for a local client
+  } else {
+    backend.address = Candidate{.name = upstream->host}.Address(upstream->port);
+  }
+  route_error_ = endpoint_->Offer(backend);
+  if (route_error_.ok()) upstream_ = upstream;
+}
+
+void HostEndpoint::Report(const HostRouter::Decision& decision, bool may_pause) {
+  if (!endpoint_) return;
+  const endpoint::EndpointState state = endpoint_->state();
+  report_.upstream_epoch = upstream_ ? upstream_->epoch : 0;
+  report_.has_served = router_.has_served();
+  const bool wakes = decision.wants_server && !report_.wants_server && report_.has_served;
+  if (wakes && may_pause) ++wakes_;
+  report_.wants_server = decision.wants_server;
+  report_.clients = state.clients;
+  report_.waiting = pool_ ? pool_->state().waiting : state.waiting;
+  if (!upstream_) report_.waited = std::max(report_.waited, report_.waiting);
+}
+
+}  // namespace hexad::launcher

@@ -1,0 +1,77 @@
+// A candidate's endpoint and pool. They exist while the spec has an endpoint and is not stopped.
+// Not thread-safe.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "compute/endpoint/forwarder.h"
+#include "control/servers/candidate_watch.h"
+#include "launcher/servers/hosts/candidate_options.h"
+#include "launcher/servers/hosts/host_router.h"
+#include "launcher/servers/hosts/log_relay.h"
+#include "launcher/servers/pool/pool.h"
+
+namespace hexad::launcher {
+
+struct OwnServer {
+  bool has_volume = false;
+  bool is_ready = false;  // it has served, and is not recovering or exiting
+  bool must_stop = false;
+  bool is_exiting = false;  // the candidate itself
+  std::vector<int> pids = {};
+  int port = 0;
+  uint32_t epoch = 0;
+};
+
+class HostEndpoint {
+ public:
+  HostEndpoint(CandidateOptions options, control::Connections nodes, LogRelay::Sink log);
+
+  // Call it at every step of the candidate's loop.
+  void Step(const control::ServerSpec& spec, const OwnServer& own, Millis now);
+  void NoteFailedStart() { router_.NoteFailedStart(); }
+
+  // As of the last step.
+  bool may_run() const { return may_run_; }          // false while the server pauses or is paused
+  bool delays_stop() const { return delays_stop_; }  // its clients are still leaving
+  const control::CandidateEndpoint& report() const { return report_; }
+  // Others could not reach a server on this host.
+  const absl::Status& listen_error() const { return listen_error_; }
+  absl::Status problem() const;
+  std::optional<endpoint::EndpointState> state() const;
+
+ private:
+  void Close();
+  absl::Status Open(const control::ServerSpec& spec);
+  // Returns whether our server still gets new clients.
+  bool StepStop(const OwnServer& own, const std::vector<control::Candidate>& peers, Millis now);
+  void Route(const std::optional<Upstream>& upstream, const OwnServer& own,
+             const std::vector<control::Candidate>& peers);
+  void Report(const HostRouter::Decision& decision, bool may_pause);
+
+  const CandidateOptions options_;
+  const control::Connections nodes_;
+  LogRelay pool_log_;
+  std::unique_ptr<endpoint::Forwarder> forwarder_;
+  std::optional<endpoint::Endpoint> endpoint_;
+  std::unique_ptr<Pool> pool_;
+  std::optional<control::CandidateWatch> watch_;
+  HostRouter router_;
+
+  std::optional<Upstream> upstream_;
+  std::string last_peer_;  // that got clients
+  std::optional<Millis> stop_began_;
+  std::optional<Millis> drain_began_;
+  uint64_t wakes_ = 0;
+  bool may_run_ = true;
+  bool delays_stop_ = false;
+  control::CandidateEndpoint report_;
+  absl::Status listen_error_;
+  absl::Status route_error_;
+};
+
+}  // namespace hexad::launcher
