@@ -4,7 +4,7 @@ hexad_library(hexad_cluster_testing SOURCES guardian.cc hexad_command.cc scratch
 target_compile_definitions(hexad_cluster_testing PRIVATE HEXAD_BIN_DIR="${hexad_bin}")
 add_dependencies(hexad_cluster_testing runtime)
 set(first_tier control_test demo_test engine_test engine_fencing_test engine_pages_test links_test psql_test recover_test
-               released_test repair_verbs_test servers_test tls_test usage_test verify_test)
+               released_test repair_verbs_test servers_test tls_test usage_test verify_test volume_replica_test)
 hexad_tests(LABELS cluster TIMEOUT 600 LINK hexad_cluster_testing FIRST ${first_tier})
 
 # HEXAD_CYCLES may be high.
@@ -35,6 +35,7 @@ hexad_test_needs(cluster_many_clones_test LINK hexad_local_cluster hexad_compute
 hexad_test_needs(cluster_backtracks_test LINK hexad_local_cluster)
 hexad_test_needs(cluster_survey_size_test LINK hexad_local_cluster)
 hexad_test_needs(cluster_volume_drop_test LINK hexad_local_cluster)
+hexad_test_needs(cluster_volume_replica_test LINK hexad_local_cluster)
 hexad_test_needs(cluster_tls_test LINK hexad_local_cluster)
 
 # A writer in the test's own process, and the compute's service.
