@@ -238,7 +238,7 @@ class LagBench {
     const std::optional<uint64_t> newest = NumberOf(at);
     if (!newest.has_value()) return wrong("a state that is no commit");
     std::vector<std::pair<PageNo, uint64_t>> expected = {{PageNo(0), *newest}};
-    for (uint32_t i = 0; i < rows; ++i) expected.emplace_back(RowPageOf(*newest - i), *newest - i);
+    for (uint64_t n = *newest + 1 - rows; n <= *newest; ++n) expected.emplace_back(RowPageOf(n), n);
     for (const auto& [page, commit] : expected) {
       const auto read = volume.ReadPage(page, at);
       if (!read.ok()) return read.status();
