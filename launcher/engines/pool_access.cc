@@ -66,15 +66,16 @@ prepare_pool() {
 }
 )sh";
 
-std::string PoolPasswordFile(const Serving& serving) {
-  return serving.recipe_dir + "/pool-password";
+std::string PoolPasswordFile(const std::string& recipe_dir) {
+  return recipe_dir + "/pool-password";
 }
 
-absl::StatusOr<std::string> EnsurePoolPassword(const Serving& serving) {
-  auto password = ReadPoolPassword(serving);
-  if (!serving.secrets_dir.empty() || !absl::IsNotFound(password.status())) return password;
+absl::StatusOr<std::string> EnsurePoolPassword(const std::string& recipe_dir,
+                                               const std::string& secrets_dir) {
+  auto password = ReadPoolPassword(recipe_dir, secrets_dir);
+  if (!secrets_dir.empty() || !absl::IsNotFound(password.status())) return password;
   password = absl::BytesToHexString(SecureRandomBytes(16));
-  if (absl::Status saved = WriteFileAtomically(PoolPasswordFile(serving), *password, 0600);
+  if (absl::Status saved = WriteFileAtomically(PoolPasswordFile(recipe_dir), *password, 0600);
       !saved.ok()) {
     return saved;
   }
@@ -94,32 +95,34 @@ absl::StatusOr<std::string> HashWithClusterSalt(const std::string& secrets_dir) 
 
 }  // namespace
 
-absl::StatusOr<std::string> ReadPoolPassword(const Serving& serving) {
-  if (serving.secrets_dir.empty()) return hexad::process::ReadFile(PoolPasswordFile(serving));
-  const auto password = ReadServerPassword(serving.secrets_dir);
+absl::StatusOr<std::string> ReadPoolPassword(const std::string& recipe_dir,
+                                             const std::string& secrets_dir) {
+  if (secrets_dir.empty()) return hexad::process::ReadFile(PoolPasswordFile(recipe_dir));
+  const auto password = ReadServerPassword(secrets_dir);
   if (!password.ok()) return password.status();
   return absl::BytesToHexString(Sha256Of(absl::StrCat(kPoolRole, " ", *password)));
 }
 
-PoolRules ReadPoolRules(const Serving& serving) {
-  const std::string text =
-      hexad::process::ReadFile(serving.recipe_dir + "/pool-rules").value_or("");
+PoolRules ReadPoolRules(const std::string& recipe_dir) {
+  const std::string text = hexad::process::ReadFile(recipe_dir + "/pool-rules").value_or("");
   std::pair<std::string, std::string> parts = absl::StrSplit(text, absl::MaxSplits('\n', 1));
   if (parts.first.find_first_not_of("0123456789abcdef") != std::string::npos) return {};
   return {std::move(parts.first), std::move(parts.second)};
 }
 
-absl::StatusOr<std::string> PoolScript(const Serving& serving) {
+absl::StatusOr<std::string> PoolScript(const std::string& recipe_dir,
+                                       const std::string& secrets_dir) {
   std::string script = absl::StrCat("pool_role=", kPoolRole, "\n");
-  if (!serving.has_pool) return script + kNoPoolFunctions;
-  const auto password = EnsurePoolPassword(serving);
+  const auto password = EnsurePoolPassword(recipe_dir, secrets_dir);
   if (!password.ok()) return password.status();
   absl::StrAppend(&script, "pool_hash=", Quoted(HashForPostgres(*password)),
                   "\nhba_checksum=", Quoted(kHbaChecksumSql), kPoolFunctions);
-  if (serving.secrets_dir.empty()) return script;
-  const auto hash = HashWithClusterSalt(serving.secrets_dir);
+  if (secrets_dir.empty()) return script;
+  const auto hash = HashWithClusterSalt(secrets_dir);
   if (!hash.ok()) return hash.status();
   return absl::StrCat(script, "password_hash=", Quoted(*hash), "\n");
 }
+
+std::string NoPoolScript() { return absl::StrCat("pool_role=", kPoolRole, kNoPoolFunctions); }
 
 }  // namespace hexad::launcher

@@ -371,7 +371,8 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
   }
   const auto access = PrepareAccess(engine, serving);
   if (!access.ok()) return access.status();
-  const auto pool = PoolScript(serving);
+  const auto pool =
+      serving.has_pool ? PoolScript(serving.recipe_dir, serving.secrets_dir) : NoPoolScript();
   if (!pool.ok()) return pool.status();
   const std::string path = serving.recipe_dir + "/serve.sh";
   std::ofstream script(path);

@@ -106,12 +106,16 @@ Pool::~Pool() {
   thread_.join();
 }
 
+absl::StatusOr<std::string> Pool::ReadPassword() const {
+  return ReadPoolPassword(options_.serving.recipe_dir, options_.serving.secrets_dir);
+}
+
 void Pool::Wake() const { eventfd_write(wake_.fd(), 1); }
 
 void Pool::SetDraining(bool is_draining) {
   const absl::MutexLock lock(&mutex_);
   if (std::exchange(is_draining_, is_draining) == is_draining) return;
-  password_ = ReadPoolPassword(options_.serving);
+  password_ = ReadPassword();
   Wake();
 }
 
@@ -156,7 +160,7 @@ absl::StatusOr<bool> Pool::UpdateFiles() {
   absl::StatusOr<std::string> password = password_;
   mutex_.Unlock();
   // A local server creates it at its first start.
-  if (!password.ok()) password = ReadPoolPassword(options_.serving);
+  if (!password.ok()) password = ReadPassword();
   if (!password.ok() && !absl::IsNotFound(password.status())) return password.status();
   PoolFiles files = MakePoolFiles(options_, password.value_or(""), idle_timeout);
   if (files == files_) return false;

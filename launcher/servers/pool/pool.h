@@ -14,7 +14,6 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "launcher/engines/pool_access.h"
 #include "launcher/machine/process.h"
 #include "launcher/servers/pool/pool_config.h"
 #include "launcher/servers/pool/pool_console.h"
@@ -50,6 +49,7 @@ class Pool {
   PoolState state() const;
 
  private:
+  absl::StatusOr<std::string> ReadPassword() const;
   void Wake() const;
   void Run();
   absl::Status Launch();
@@ -70,8 +70,7 @@ class Pool {
   bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
   Millis idle_timeout_ ABSL_GUARDED_BY(mutex_) = PoolIdleTimeout(0);
   // Read around each restart, because a changed password reaches the server only then.
-  absl::StatusOr<std::string> password_ ABSL_GUARDED_BY(mutex_) =
-      ReadPoolPassword(options_.serving);
+  absl::StatusOr<std::string> password_ ABSL_GUARDED_BY(mutex_) = ReadPassword();
   PoolState state_ ABSL_GUARDED_BY(mutex_);
   Millis problem_until_ ABSL_GUARDED_BY(mutex_){};
 

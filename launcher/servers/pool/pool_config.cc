@@ -85,7 +85,7 @@ PoolFiles MakePoolFiles(const PoolOptions& options, const std::string& password,
   const std::string& secrets = options.serving.secrets_dir;
   if (secrets.empty()) {
     // After a change of pg_hba.conf our copy could be laxer, so it then admits nobody.
-    const PoolRules rules = ReadPoolRules(options.serving);
+    const PoolRules rules = ReadPoolRules(options.serving.recipe_dir);
     absl::StrAppend(&settings, " AND ", kHbaChecksumSql, " = '", rules.checksum, "'\n");
     files["hba.conf"] += rules.lines;
     return files;

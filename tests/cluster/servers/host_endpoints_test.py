@@ -42,7 +42,7 @@ class HostEndpointsTest(HostedTest):
         self.assert_refused("login rejected", user="hexad_pool")
         self.assert_refused("login rejected", dbname="pgbouncer")
 
-    def check_pool_hides_planned_stops(self):
+    def check_pool_hides_a_backtrack(self):
         with Load({self.at(host): INSERT for host in HOSTS}, sessions=1) as load:
             before = query(self.at(HOSTS[0]), "SELECT clock_timestamp()::text")
             query(self.at(HOSTS[0]), "CREATE TABLE undone ()")
@@ -50,11 +50,15 @@ class HostEndpointsTest(HostedTest):
             self.assertRegex(self.hexad("backtrack", "postgres", "--to", before), r"[1-9]\d* clients? waited")
             for host in HOSTS:
                 self.assertIsNone(query(self.at(host), "SELECT to_regclass('undone')"))
+
+    def check_pool_hides_the_restart_of_a_candidate(self):
         active = self.active_host()
         with Load({self.at(host): INSERT for host in HOSTS if host != active}, sessions=1):
             self.candidates[active, "postgres"].terminate()
             self.assertEqual(self.candidates[active, "postgres"].wait(PATIENCE_S), 0)
         self.start_candidate(active)
+        self.wait_for("its return", lambda: any(one["phase"] == "standby" and one["candidate"] == active
+                                                for one in self.server("postgres")["supervisors"]))
 
     def check_a_killed_backtrack_ends_its_hold(self):
         with contextlib.closing(psycopg2.connect(self.at(HOSTS[0]))) as session:
@@ -126,8 +130,9 @@ class HostEndpointsTest(HostedTest):
         self.assertIn("on hosts", self.hexad("postgres", "--replicas", "1", code=USAGE))
         self.assertIn("any host takes clients", self.hexad("postgres", "--pool"))
         self.check_pool_logins()
-        self.check_pool_hides_planned_stops()
+        self.check_pool_hides_a_backtrack()
         if LONG:
+            self.check_pool_hides_the_restart_of_a_candidate()
             self.check_a_killed_backtrack_ends_its_hold()
         self.check_pause()
         self.check_failover_behind_the_endpoint()
