@@ -35,6 +35,19 @@ COPY (SELECT $hba_checksum UNION ALL (
 SQL
 }
 
+# Whether the rules admit the pool's role, and without a password only if they trust everybody.
+pool_role_is_safe() {
+  awk -v role="$pool_role" 'NR > 1 {
+      if ($5 != "trust") is_strict = 1
+      if ($2 == "all" && $3 == "all" && !is_strict) trusts_all = 1
+      if (is_decided || ("," $3 ",") !~ (",(all|" role "),")) next
+      if ($5 != "reject") is_admitted = 1
+      if ($5 == "trust") is_trusted = 1
+      if (("," $2 ",") ~ /,all,/) is_decided = 1
+    }
+    END { exit !(is_admitted && (trusts_all || !is_trusted)) }' "$recipe_dir/pool-rules.new"
+}
+
 # The role's search_path overrides a database's, with which its owner could run code as that role.
 prepare_pool() {
   ! in_recovery ||
@@ -52,6 +65,9 @@ prepare_pool() {
   [ -z "$line" ] ||
     refuse "the pool cannot apply line $line of pg_hba.conf: it supports only plain names, IP addresses, and the methods trust, reject, md5 and scram-sha-256" \
            "change that line, or run $(suggest postgres "$volume" --no-pool)"
+  pool_role_is_safe ||
+    refuse "pg_hba.conf must admit the pool's superuser $pool_role, and must require its password" \
+           "make this its first line: host all $pool_role all scram-sha-256"
   mv "$recipe_dir/pool-rules.new" "$recipe_dir/pool-rules"
 }
 )sh";

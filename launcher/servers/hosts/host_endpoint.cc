@@ -8,6 +8,7 @@
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/hosts/standby_mount.h"
+#include "launcher/servers/supervisor_times.h"
 
 namespace hexad::launcher {
 namespace {
@@ -54,6 +55,7 @@ void HostEndpoint::Close() {
   watch_.reset();
   router_ = {};
   upstream_.reset();
+  last_peer_.clear();
   stop_began_.reset();
   drain_began_.reset();
   may_run_ = true;
@@ -122,7 +124,8 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own, M
   }
   const HostRouter::Decision decision = router_.Step(input, now);
   endpoint_->SetPauseAfter(Duration::Millis(input.own ? spec.endpoint.pause_after_ms : 0));
-  Route(decision.upstream, own, heard);
+  CloseLostSessions(heard, decision.upstream.has_value(), now);
+  Route(decision.upstream, own, now);
   // Clients that arrived during the stop still wait, and so wake the server.
   if (is_pausing && !own.has_volume) endpoint_->NoteRunning();
   may_run_ = own.has_volume ? !is_pausing : decision.may_start;
@@ -165,18 +168,28 @@ bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& 
   return false;
 }
 
+// A lost host closes nothing. Its clients must reconnect, because only that wakes another server.
+void HostEndpoint::CloseLostSessions(const std::vector<Candidate>& peers, bool has_server,
+                                     Millis now) {
+  constexpr Millis kGrace{2'000};  // with the silence before it, longer than a lease
+  if (!endpoint_ || last_peer_.empty()) return;
+  if (std::ranges::count(peers, last_peer_, &Candidate::name) > 0) {
+    last_peer_heard_ = now;
+  } else if (has_server || now - last_peer_heard_ >= kGrace) {
+    endpoint_->Remove(endpoint::kWriterIndex);
+    last_peer_.clear();
+  }
+}
+
 void HostEndpoint::Route(const std::optional<Upstream>& upstream, const OwnServer& own,
-                         const std::vector<Candidate>& peers) {
-  if (!endpoint_ || upstream == upstream_) return;
+                         Millis now) {
+  if (!endpoint_ || upstream == upstream_ || now < route_retry_at_) return;
   endpoint_->Withdraw(endpoint::kWriterIndex);
   route_error_ = absl::OkStatus();
   if (std::exchange(upstream_, std::nullopt)) report_.waited = 0;
   if (!upstream) return;
-  // A lost host closes nothing.
-  if (!last_peer_.empty() && std::ranges::count(peers, last_peer_, &Candidate::name) == 0) {
-    endpoint_->Remove(endpoint::kWriterIndex);
-  }
   last_peer_ = upstream->host;
+  last_peer_heard_ = now;
   endpoint::Backend backend{.generation = upstream->epoch};
   if (upstream->host.empty()) {
     backend.address = absl::StrCat("127.0.0.1:", upstream->port);
@@ -186,7 +199,11 @@ void HostEndpoint::Route(const std::optional<Upstream>& upstream, const OwnServe
     backend.address = Candidate{.name = upstream->host}.Address(upstream->port);
   }
   route_error_ = endpoint_->Offer(backend);
-  if (route_error_.ok()) upstream_ = upstream;
+  if (route_error_.ok()) {
+    upstream_ = upstream;
+  } else {
+    route_retry_at_ = MonotonicMillis() + Millis(1'000);  // resolving a name blocks the loop
+  }
 }
 
 void HostEndpoint::Report(const HostRouter::Decision& decision, bool may_pause) {

@@ -49,8 +49,8 @@ class HostEndpoint {
   absl::Status Open(const control::ServerSpec& spec);
   // Returns whether our server still gets new clients.
   bool StepStop(const OwnServer& own, const std::vector<control::Candidate>& peers, Millis now);
-  void Route(const std::optional<Upstream>& upstream, const OwnServer& own,
-             const std::vector<control::Candidate>& peers);
+  void CloseLostSessions(const std::vector<control::Candidate>& peers, bool has_server, Millis now);
+  void Route(const std::optional<Upstream>& upstream, const OwnServer& own, Millis now);
   void Report(const HostRouter::Decision& decision, bool may_pause);
 
   const CandidateOptions options_;
@@ -64,6 +64,8 @@ class HostEndpoint {
 
   std::optional<Upstream> upstream_;
   std::string last_peer_;  // that got clients
+  Millis last_peer_heard_{};
+  Millis route_retry_at_{};
   std::optional<Millis> stop_began_;
   std::optional<Millis> drain_began_;
   uint64_t wakes_ = 0;

@@ -2,6 +2,7 @@
 import concurrent.futures
 import contextlib
 import os
+import select
 import signal
 import subprocess
 
@@ -89,6 +90,18 @@ class HostEndpointsTest(HostedTest):
         self.hexad("backtrack", "postgres", "--to", forked_at)
         self.assertEqual(query(self.at(HOSTS[1]), "SELECT count(*) FROM t WHERE n = 2"), 0)
 
+    def check_a_lost_host_ends_its_sessions(self):
+        with contextlib.closing(psycopg2.connect(self.at(HOSTS[0]))):
+            active = self.active_host()
+            other = next(host for host in HOSTS if host != active)
+            with contextlib.closing(psycopg2.connect(self.at(other))) as remote:
+                self.candidates[active, "postgres"].send_signal(signal.SIGSTOP)  # its sockets stay open
+                try:
+                    self.assertTrue(select.select([remote], [], [], PATIENCE_S)[0], "the session hangs")
+                finally:
+                    self.candidates[active, "postgres"].send_signal(signal.SIGCONT)
+        self.wait_until_paused()
+
     def check_failover_behind_the_endpoint(self):
         with contextlib.closing(psycopg2.connect(self.at(HOSTS[0]))) as session:
             active = self.active_host()
@@ -135,8 +148,9 @@ class HostEndpointsTest(HostedTest):
             self.check_pool_hides_the_restart_of_a_candidate()
             self.check_a_killed_backtrack_ends_its_hold()
         self.check_pause()
-        self.check_failover_behind_the_endpoint()
         if LONG:
+            self.check_a_lost_host_ends_its_sessions()
+            self.check_failover_behind_the_endpoint()
             self.check_other_engines()
 
 

@@ -56,9 +56,9 @@ class PoolTest(SupervisedTest):
             self.assertRaises(psycopg2.OperationalError, busy.commit)
             idle.cursor().execute(NOW)
 
-    def set_rules(self, rule):
+    def set_rules(self, rule, others="scram-sha-256"):
         path = query(self.writer, "SHOW hba_file")
-        query(self.writer, f"COPY (VALUES ('{rule}'), ('host all all 127.0.0.1/32 scram-sha-256')) TO '{path}'")
+        query(self.writer, f"COPY (VALUES ('{rule}'), ('host all all 127.0.0.1/32 {others}')) TO '{path}'")
 
     def check_logins(self):
         query(self.writer, "CREATE ROLE app LOGIN")
@@ -104,6 +104,10 @@ class PoolTest(SupervisedTest):
         self.assertIsNone(query(self.writer, "SELECT to_regrole('hexad_pool')"))
         self.assertIn("cannot apply line 1 of pg_hba.conf", self.hexad("postgres", "db", "--pool", code=FAILED))
         query(self.writer, NOW)
+        if LONG:
+            self.set_rules("host all app 127.0.0.1/32 scram-sha-256", others="trust")
+            self.assertIn("must require its password", self.hexad("postgres", "db", "--pool", code=FAILED))
+            self.assertIsNone(query(self.writer, "SELECT to_regrole('hexad_pool')"))
 
     def test_the_pool_hides_planned_stops_and_admits_only_the_servers_clients(self):
         self.start()
