@@ -40,6 +40,11 @@ class OriginFinder {
 Answer<uint64_t> MoveFile(const OverlayTree::NamedFile& named, const BaseMove& move,
                           OriginFinder& finder) {
   OverlayFile& file = *named.file;
+  // PostgreSQL truncates a relation before deleting it, and an idle session may keep it open for days.
+  if (named.path.empty()) {
+    file.ReleaseBaseIfUnused();
+    return {};
+  }
   const FileKind kind = KindOf(named.path, move.data_directory);
   if (kind == FileKind::kWalSegment &&
       !NeedsWalSegment(named.path, file.size(), move.first_redo, move.message)) {

@@ -22,8 +22,8 @@ struct BaseMove {
 };
 
 // Returns how many local blocks it has freed. After an error each file is on one of the bases, and
-// a move to this base or a later one may follow. A file without a name keeps its base until it is
-// closed. REQUIRES: no other move runs.
+// a move to this base or a later one may follow. A deleted file that has inherited blocks keeps its
+// base until it is closed. REQUIRES: no other move runs.
 absl::StatusOr<uint64_t> MoveBase(OverlayTree& tree, const BaseMove& move);
 
 absl::StatusOr<ControlFile> ReadControlFile(Base& base, const std::string& data_directory);

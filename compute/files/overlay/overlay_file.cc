@@ -202,6 +202,12 @@ int OverlayFile::Rebase(Origin next) {
   return 0;
 }
 
+void OverlayFile::ReleaseBaseIfUnused() {
+  Origin released;  // after the mutex
+  const absl::MutexLock lock(&mutex_);
+  if (inherited_.count() == 0) std::swap(origin_, released);
+}
+
 void OverlayFile::DiscardInherited() {
   const absl::MutexLock lock(&mutex_);
   inherited_.Remove({});

@@ -46,6 +46,7 @@ class OverlayFile {
   // The steps of a move, for one thread at a time.
   // Inherits from `next` what it has of the same file, and makes the other inherited blocks local.
   int Rebase(Origin next);
+  void ReleaseBaseIfUnused();
   // Turns the inherited blocks into holes.
   void DiscardInherited();
   // Frees local blocks in favor of the origin's, and returns their number.

@@ -291,6 +291,9 @@ Answer<std::vector<OverlayTree::NamedFile>> OverlayTree::ListForMove(Ino below, 
   const absl::MutexLock lock(&mutex_);
   first_base_ = nullptr;
   std::vector<NamedFile> named;
+  for (const auto& [ino, node] : nodes_) {
+    if (node.file != nullptr && node.attributes.links == 0) named.push_back({"", node.file, {}});
+  }
   std::vector<std::pair<Ino, std::string>> directories = {{files::kRoot, ""}};
   while (!directories.empty()) {
     const auto [directory, prefix] = std::move(directories.back());

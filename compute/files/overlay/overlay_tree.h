@@ -24,7 +24,7 @@ namespace hexad::compute::overlay {
 class OverlayTree {
  public:
   struct NamedFile {
-    std::string path;
+    std::string path;  // empty: it is deleted, but still open
     std::shared_ptr<OverlayFile> file;
     WalLsn created_before;  // see DropRule
   };

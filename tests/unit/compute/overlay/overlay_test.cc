@@ -165,12 +165,16 @@ TEST(Overlay, AMoveCopiesOnlyWhatTheStandbyCanNeed) {
   volume.Write("pg/base/1/2", 0, RelationPage(5, 1) + RelationPage(5, 2));
   volume.Write("pg/base/1/2_vm", 0, "old");
   volume.Resize("pg/base/1/3", uint64_t{1} << 50);
+  volume.Write("pg/base/1/5", 0, RelationPage(5, 1));
   std::shared_ptr<Base> first = volume.Snapshot();
   ToyOverlay overlay(first);
   const std::weak_ptr<Base> released = std::exchange(first, nullptr);
   volume.Write("pg/base/1/2_vm", 0, "new");
   volume.Resize("pg/base/1/2", kBlockBytes);
   volume.Make("pg/base/1/4");
+  const Ino dropped = overlay.Open("pg/base/1/5").value.ino;  // and never closed
+  ASSERT_EQ(overlay.Resize(dropped, 0), 0);
+  ASSERT_EQ(overlay.Remove("pg/base/1/5"), 0);
 
   ASSERT_TRUE(MoveTo(overlay, volume.Snapshot(), (2 * kSegment) + 100).ok());
   EXPECT_TRUE(released.expired());
