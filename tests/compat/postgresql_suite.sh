@@ -2,7 +2,13 @@
 # PostgreSQL's own regression suite, from Debian's source package, on `hexad postgres`; then, on the same data, a look at
 # every table and index, after a backtrack and in a clone as well. Some four minutes, by hand. Needs root, build/bin and the
 # packages postgresql and libpq-dev. What failed is in the folder that it names.
+#
+# With --replica, the suite runs while a replica's base moves every second, and the replica is then compared with the primary.
 set -euo pipefail
+if [[ $* != '' && $* != --replica ]]; then
+  echo "usage: $0 [--replica]" >&2
+  exit 2
+fi
 here=$(cd "$(dirname "$0")" && pwd)
 hexad=$here/../../build/bin/hexad
 version=$(dpkg-query --show --showformat '${source:Version}' postgresql-15)
@@ -25,41 +31,112 @@ mkdir out
 chown -R postgres "$work/regress"
 
 "$hexad" --dir "$work/cluster" up >/dev/null
-port=$("$hexad" --dir "$work/cluster" postgres --json | sed -n 's/.*postgresql:[^"]*:\([0-9]*\).*/\1/p')
+port_of() { "$hexad" --dir "$work/cluster" postgres --json "$@" | sed -n 's/.*postgresql:[^"]*:\([0-9]*\).*/\1/p'; }
 failed=0
-runuser -u postgres -- "$programs/lib/pgxs/src/test/regress/pg_regress" --inputdir=. --outputdir=out \
-  --bindir="$programs/bin" --dlpath="$PWD" --host=127.0.0.1 --port="$port" --user=postgres --max-concurrent-tests=20 \
-  --schedule=parallel_schedule || failed=$?
+run_suite() {
+  runuser -u postgres -- "$programs/lib/pgxs/src/test/regress/pg_regress" --inputdir=. --outputdir=out \
+    --bindir="$programs/bin" --dlpath="$PWD" --host=127.0.0.1 --port="$port" --user=postgres --max-concurrent-tests=20 \
+    --schedule=parallel_schedule || failed=$?
+}
 
 # Every page of every table and index, and all that they hold.
-check() { # PORT FILE
-  "$programs/bin/pg_amcheck" -h 127.0.0.1 -p "$1" -U postgres --all --install-missing --heapallindexed --parent-check \
+check() { # PORT FILE [OPTION]
+  "$programs/bin/pg_amcheck" -h 127.0.0.1 -p "$1" -U postgres --all --heapallindexed "${@:3}" \
     >"$work/check.out" 2>&1 || { tail -n 20 "$work/check.out"; failed=1; }
   # Without the words that each dump draws anew, and what PostgreSQL empties after every crash.
   "$programs/bin/pg_dumpall" -h 127.0.0.1 -p "$1" -U postgres --no-unlogged-table-data |
     grep -Ev '^\\(un)?restrict |setval.*unlogged' >"$2"
 }
-port_of() { "$hexad" --dir "$work/cluster" postgres "$1" --json | sed -n 's/.*postgresql:[^"]*:\([0-9]*\).*/\1/p'; }
+check_primary() { check "$1" "$2" --install-missing --parent-check; }
 same() {
   if diff "$work/before.sql" "$2" >"$2.diff"; then return; fi
   echo "$1 holds something else: $2.diff"
   failed=1
 }
 
-check "$port" "$work/before.sql"
-"$hexad" --dir "$work/cluster" clone postgres twin
-sleep 2
-psql -q -h 127.0.0.1 -p "$port" -U postgres -c "drop database regression"
-"$hexad" --dir "$work/cluster" backtrack postgres --to -1s
-check "$port" "$work/again.sql"
-same "the server that went back" "$work/again.sql"
-check "$(port_of twin)" "$work/twin.sql"
-same "the clone" "$work/twin.sql"
+test_backtrack_and_clone() {
+  port=$(port_of postgres)
+  run_suite
+  check_primary "$port" "$work/before.sql"
+  "$hexad" --dir "$work/cluster" clone postgres twin
+  sleep 2
+  psql -q -h 127.0.0.1 -p "$port" -U postgres -c "drop database regression"
+  "$hexad" --dir "$work/cluster" backtrack postgres --to -1s
+  check_primary "$port" "$work/again.sql"
+  same "the server that went back" "$work/again.sql"
+  check_primary "$(port_of twin)" "$work/twin.sql"
+  same "the clone" "$work/twin.sql"
+  passed="the suite passed on a volume, and its data is whole, in a clone too"
+}
+
+sql() { psql -XAtq -v ON_ERROR_STOP=1 -h 127.0.0.1 -U postgres -p "$@"; }
+replica() { # FIELD
+  "$hexad" --dir "$work/cluster" status --json |
+    python3 -c 'import json, sys; print(*(one[sys.argv[1]] for volume in json.load(sys.stdin)["volumes"] for one in volume["replicas"]))' "$1"
+}
+moves() { python3 -c 'import json, sys; print(json.load(sys.stdin)["base_moves"])' <"$work/cluster/servers/postgres/replica-1.report"; }
+# A move follows each checkpoint of the primary. The standby's checkpoint writes its buffers to the overlay.
+checkpoint() { sql "$port" -c checkpoint && sql "$replica_port" -c checkpoint; }
+# The last of these moves began after this call, so the replica has replayed everything before it.
+await_moves() {
+  local wanted=$(($(moves) + 3)) deadline=$((SECONDS + 600))
+  while (($(moves) < wanted)); do
+    ((SECONDS < deadline)) || { echo "the base has stopped moving; see $work/cluster/logs" >&2; exit 1; }
+    checkpoint
+    sleep 1
+  done
+}
+
+# The replica's feedback keeps test_setup's VACUUM from marking pages all-visible, which changes later plans.
+vacuum_after_setup() {
+  tee sql/vacuum_again.sql >expected/vacuum_again.out <<'EOF'
+SELECT txid_current() AS loaded \gset
+SET hexad.loaded = :loaded;
+DO $$ BEGIN
+  WHILE EXISTS (SELECT FROM pg_replication_slots WHERE xmin::text::bigint <= current_setting('hexad.loaded')::bigint) LOOP
+    COMMIT;
+    PERFORM pg_sleep(0.1);
+  END LOOP;
+END $$;
+VACUUM onek, onek2, tenk1, tenk2;
+EOF
+  sed -i '/^test: test_setup$/a test: vacuum_again' parallel_schedule
+}
+
+test_replica() {
+  vacuum_after_setup
+  # With few buffers, replay reads most pages from the overlay.
+  port=$(port_of postgres --replicas 1 -- -c shared_buffers=8MB)
+  replica_port=$(replica address | sed 's/.*://')
+  local pid checkpointer moved
+  pid=$(replica pid)
+  while [[ ! -e $work/done ]] && checkpoint; do sleep 0.5; done &
+  checkpointer=$!
+  SECONDS=0
+  run_suite
+  moved=$(moves)
+  echo "the base moved $moved times in $SECONDS s"
+  touch "$work/done"
+  wait "$checkpointer"
+  # The WAL runs ahead of a sequence, until setval.
+  sql "$port" -d regression -c 'select setval(seqrelid, nextval(seqrelid)) from pg_sequence' >/dev/null
+  check_primary "$port" "$work/before.sql"
+  await_moves
+  check "$replica_port" "$work/replica.sql"
+  same "the replica" "$work/replica.sql"
+  if ((moved < 10)) || [[ $(replica pid) != "$pid" ]]; then
+    echo "the replica has restarted, or its base has hardly moved; see $work/cluster/logs"
+    failed=1
+  fi
+  passed="the suite passed, and the replica equals the primary after $(moves) moves, with $(replica local_bytes) bytes of local disk"
+}
+
+if (($# == 0)); then test_backtrack_and_clone; else test_replica; fi
 if ((failed == 0)); then
   trap - EXIT
   "$hexad" --dir "$work/cluster" down --wipe >/dev/null
   rm -rf "$work"
-  echo "the suite passed on a volume, and its data is whole, in a clone too"
+  echo "$passed"
 else
   echo "failed; see $work/regress/out, $work/check.out" >&2
   exit 1
