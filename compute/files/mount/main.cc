@@ -186,6 +186,11 @@ Ending ServeReplica(const Flags& flags, OwnedCommand& command, const sigset_t& s
   const FusePlace place{flags.folder, flags.open.volume, false, false, flags.is_private};
   std::string pgdata = std::filesystem::path(flags.pgdata + "/").lexically_normal().relative_path();
   if (pgdata.ends_with('/')) pgdata.pop_back();
+  if (pgdata.empty() || pgdata == "." || (pgdata + "/").starts_with("../")) {
+    return {kWrongUsage,
+            absl::InvalidArgumentError(
+                "--pgdata must be a subdirectory of the volume, such as postgres/data")};
+  }
   return overlay::ServeOverlay({flags.open, place, flags.overlay, pgdata, !flags.command.empty()},
                                command, signals);
 }

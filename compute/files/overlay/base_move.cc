@@ -53,6 +53,11 @@ Answer<uint64_t> MoveFile(const OverlayTree::NamedFile& named, const BaseMove& m
   if (kind != FileKind::kRelation) return {file.Rebase({})};
   Answer<Origin> origin = finder.Find(named.path);
   if (!origin.ok()) return {origin.error};
+  // DROP DATABASE deletes its files before it logs that, so the standby is about to delete this one.
+  if (origin.value.base == nullptr && file.DeferRebase()) {
+    file.ReleaseBaseIfUnused();
+    return {};
+  }
   if (const int error = file.Rebase(std::move(origin.value))) return {error};
   return file.Drop({move.redo, named.created_before});
 }

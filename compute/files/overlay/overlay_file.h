@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
@@ -47,6 +48,8 @@ class OverlayFile {
   // Inherits from `next` what it has of the same file, and makes the other inherited blocks local.
   int Rebase(Origin next);
   void ReleaseBaseIfUnused();
+  // For a file that the new base lacks. True only the first time.
+  bool DeferRebase() { return !std::exchange(was_deferred_, true); }
   // Turns the inherited blocks into holes.
   void DiscardInherited();
   // Frees local blocks in favor of the origin's, and returns their number.
@@ -71,6 +74,7 @@ class OverlayFile {
   LocalStore& store_;
   const Ino ino_;
   std::atomic<uint64_t> size_;  // changed under the mutex
+  bool was_deferred_ = false;   // only moves use it
 
   absl::Mutex mutex_;
   Origin origin_ ABSL_GUARDED_BY(mutex_);

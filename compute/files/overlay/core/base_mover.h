@@ -7,6 +7,7 @@
 //
 // A standby must never read a page that is newer than its replay position. The message is inserted
 // after the candidate was taken, so a standby that has replayed it is ahead of every page there.
+// If all WAL is flushed, the insert position can stand in for the message.
 #pragma once
 
 #include <cstdint>

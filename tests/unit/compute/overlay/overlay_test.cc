@@ -186,6 +186,20 @@ TEST(Overlay, AMoveCopiesOnlyWhatTheStandbyCanNeed) {
   EXPECT_EQ(overlay.Open("pg/base/1/4").error, ENOENT);
 }
 
+TEST(Overlay, ARelationThatTheBaseLacksIsCopiedOnlyAtTheSecondMove) {
+  ToyVolume volume;
+  volume.Write("pg/base/1/2", 0, RelationPage(5, 1));
+  ToyOverlay overlay(volume.Snapshot());
+  volume.Remove("pg/base/1/2");
+  for (const uint64_t local_bytes : {uint64_t{0}, kBlockBytes}) {
+    ASSERT_TRUE(MoveTo(overlay, volume.Snapshot(), 9).ok());
+    EXPECT_EQ(overlay.store->bytes(), local_bytes);
+    const Answer<std::string> read =
+        overlay.tree.Read(overlay.InoOf("pg/base/1/2"), 0, kBlockBytes);
+    EXPECT_TRUE(read.value == RelationPage(5, 1));
+  }
+}
+
 TEST(Overlay, KeepsPagesWithoutAnLsn) {
   ToyVolume volume;
   volume.Write("pg/global/7", 0, RelationPage(5, 1) + RelationPage(5, 1));
