@@ -272,11 +272,13 @@ absl::Status ClusterClient::Drop(const std::string& name, bool force) {
 }
 
 // One node's word is enough, so at first a hung one is not waited for long.
-absl::Status ClusterClient::CheckLevelForReplicas() {
+absl::Status ClusterClient::CheckLevelForReplicas(const OpenOptions& options) {
   constexpr uint32_t kReadLogLevel = 2;
   bool answered = false;
-  for (const Duration patience : {Duration::Millis(500), Duration::Seconds(5)}) {
-    for (const v1::NodeDescription& node : DescribeNodes(/*with_segments=*/false, patience)) {
+  for (const Duration round : {Duration::Millis(500), Duration::Seconds(5)}) {
+    if (options.stop.stop_requested()) return absl::UnavailableError("the opening was stopped");
+    const Duration timeout = std::min(round, options.open_timeout);
+    for (const v1::NodeDescription& node : DescribeNodes(/*with_segments=*/false, timeout)) {
       if (node.level() >= kReadLogLevel) return absl::OkStatus();
       answered = true;
     }
@@ -304,7 +306,7 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   }
   absl::Status may = options.read_only ? nodes_->Require(Role::kReader, "reading a volume")
                                        : nodes_->Require(Role::kWriter, "writing to a volume");
-  if (may.ok() && options.follow) may = CheckLevelForReplicas();
+  if (may.ok() && options.follow) may = CheckLevelForReplicas(options);
   if (!may.ok()) return may;
   auto entry = Find(name);
   if (!entry.ok()) return entry.status();

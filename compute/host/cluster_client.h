@@ -41,7 +41,7 @@ class ClusterClient final : public Cluster {
   // What the cluster's nodes say of themselves within `patience`.
   std::vector<v1::NodeDescription> DescribeNodes(bool with_segments, Duration patience);
   // FAILED_PRECONDITION unless the nodes serve ReadLog.
-  absl::Status CheckLevelForReplicas();
+  absl::Status CheckLevelForReplicas(const OpenOptions& options);
   // What a placement of `copies` segments needs to know (placement.h).
   absl::StatusOr<ClusterView> ViewForPlacing(size_t copies);
 

@@ -40,6 +40,7 @@ VolumeStatus VolumeHost::Status() const {
   status.pgs = core.Describe();
   if (replica_ != nullptr) {
     status.following = {replica_->Lag(now), replica_->applied_commits(), replica_->jumps()};
+    if (std::string waits = replica_->Describe(); !waits.empty()) status.reason = std::move(waits);
   }
   const auto misrouted = links_->Misrouted();
   for (quorum::PgDescription& pg : status.pgs) {

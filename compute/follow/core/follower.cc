@@ -125,6 +125,8 @@ void Follower::FeedSurvey(const backtrack::OpeningInput& in, Instant now, Effect
     survey_.reset();
     next_survey_ = now + survey_pause_;
     survey_pause_ = std::min(survey_pause_ * 2, kLongestSurveyPause);
+    const auto* failed = std::get_if<backtrack::OpeningFailed>(&effect);
+    survey_failure_ = failed == nullptr ? "" : std::string(failed->status.message());
     auto* snapshot = std::get_if<backtrack::OpenedReadOnly>(&effect);
     if (snapshot != nullptr) Surveyed(std::move(*snapshot), now, out);
     return;
@@ -375,7 +377,9 @@ size_t Follower::buffered_bytes() const {
 
 std::string Follower::Describe() const {
   if (survey_ != nullptr) return survey_->Describe();
-  if (phase_ == Phase::kSurveying) return "waiting for a complete state of the volume";
+  if (phase_ == Phase::kSurveying) {
+    return survey_failure_.empty() ? "waiting for a complete state of the volume" : survey_failure_;
+  }
   if (phase_ == Phase::kLocating) {
     return absl::StrCat("looking up LSN ", locating_->position.lsn.value());
   }

@@ -134,6 +134,7 @@ class Follower {
   std::unique_ptr<backtrack::Opening> survey_;
   std::optional<backtrack::OpenedReadOnly> snapshot_;
   std::optional<backtrack::OpenedReadOnly> untaken_;
+  std::string survey_failure_;  // of the last survey
   bool wants_survey_ = false;
   Instant next_survey_;  // not before
   Duration survey_pause_;

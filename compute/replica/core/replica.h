@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
 
 #include "compute/core/commit_queue.h"
 #include "compute/core/paged_volume.h"
@@ -52,6 +53,8 @@ class Replica final : public compute::LogFeed {
 
   // It has every commit that a segment had reported as durable so long ago. Nothing at first.
   std::optional<Duration> Lag(Instant now) const;
+  // What it waits for, for people; empty while it reads the log.
+  std::string Describe() const { return follower_.has_value() ? follower_->Describe() : ""; }
   uint64_t applied_commits() const { return applied_commits_; }
   uint64_t jumps() const { return jumps_; }
   size_t buffered_bytes() const { return follower_.has_value() ? follower_->buffered_bytes() : 0; }
