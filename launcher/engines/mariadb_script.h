@@ -272,8 +272,9 @@ serve() {
     serve_with_tls
     return
   fi
+  address=$(setting bind-address)
+  warn_bypassed bind-address "${address:-*}"
   if [ "$(setting require-secure-transport)$(setting skip-grant-tables)" != TRUEFALSE ]; then
-    address=$(setting bind-address)
     warn_exposed bind-address "${address:-*}"
   fi
   [ "$(setting skip-name-resolve)" = FALSE ] ||

@@ -321,6 +321,7 @@ local postgres postgres scram-sha-256'
 report_exposure() {
   [ -n "$(option_lines listen_addresses)" ] ||
     grep -qsi '^listen_addresses' data/postgresql.auto.conf || return 0
+  [ -z "$replicas" ] || warn_bypassed listen_addresses "$(setting listen_addresses)"
   if as_user grep -E '^[[:space:]]*host' "$(setting hba_file)" |
      grep -Ev '[[:space:]](127\.[0-9./]+|::1/128|localhost|reject)([[:space:]]|$)' |
      grep -Eq '^[[:space:]]*host(nossl|nogssenc)?[[:space:]]|[[:space:]]trust([[:space:]]|$)'; then

@@ -310,7 +310,9 @@ serve() {
     serve_with_tls
     return
   fi
-  warn_exposed bind "$(setting bind '*' | tr -d \")"
+  address=$(setting bind '*' | tr -d \")
+  warn_exposed bind "$address"
+  warn_bypassed bind "$address"
   # By default, each new replica would wait for 5 s.
   if [ -n "$replicas" ] && [ -z "$(setting repl-diskless-sync-delay)" ]; then
     set -- --repl-diskless-sync-delay 0

@@ -40,10 +40,18 @@ notice() {
   printf 'hexad: %s\n' "$1" >&2
 }
 warn_not_durable() { notice "with $1, a crash of the server or its mount can lose acknowledged writes"; }
+is_public() {
+  printf '%s\n' "$1" | tr ', ' '\n\n' | tr -d '"' | grep -Eivqx -e '-?(127\.[0-9.]+|::1|localhost)?'
+}
+# warn_bypassed NAME ADDRESSES: for a local server. $replicas is set if it has an endpoint.
+warn_bypassed() {
+  if [ -n "$replicas" ] && is_public "$2"; then
+    notice "its endpoint listens only on 127.0.0.1; with $1 $2, other machines must use port $port, where they neither wake the server nor keep it awake"
+  fi
+}
 # warn_exposed NAME ADDRESSES: warns unless all addresses are loopback.
 warn_exposed() {
-  if printf '%s\n' "$2" | tr ', ' '\n\n' | tr -d '"' |
-     grep -Eivqx -e '-?(127\.[0-9.]+|::1|localhost)?'; then
+  if is_public "$2"; then
     notice "with $1 $2, other machines can connect, but the server does not require both TLS and a password"
   fi
 }

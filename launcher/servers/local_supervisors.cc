@@ -34,11 +34,14 @@ absl::Status EnsureSupervisor(const LocalCluster& local, const std::string& volu
   const ReplicaId replica{volume, index};
   const std::string name = index == 0 ? SupervisorName(volume, candidate) : replica.supervisor();
   const std::string log = index == 0 ? volume : replica.name();
+  // First, so that a supervisor that is still stopping its server gets a successor.
+  const std::string marker = RestartMarker(dir, name);
+  if (access(marker.c_str(), F_OK) != 0) {
+    if (absl::Status written = WriteFileAtomically(marker, ""); !written.ok()) return written;
+  }
   if (const auto known = dir.Remembered(name)) {
     if (absl::Status resumed = Signal(*known, SIGCONT); !absl::IsNotFound(resumed)) return resumed;
   }
-  const std::string marker = RestartMarker(dir, name);
-  if (absl::Status written = WriteFileAtomically(marker, ""); !written.ok()) return written;
   const SpawnOptions shell{
       .argv = {"/bin/sh", "-c", "eval \"$HEXAD_LOOP\"", "hexad-restarter"},
       .log_file = dir.log_file(log),

@@ -278,9 +278,11 @@ class SupervisorLoop {
       if (!stops_after_drain_) process_->Stop();
       return;
     }
-    if (core_.phase() != ServerPhase::kServing || !server_.spec.endpoint.exists()) {
-      return link_.Withdraw();
-    }
+    // A busy server keeps its clients: one of them may want to end a long Redis script.
+    const bool is_busy =
+        core_.phase() == ServerPhase::kUnresponsive && seen.health == ServerHealth::kSilent;
+    const bool is_ready = core_.phase() == ServerPhase::kServing || is_busy;
+    if (!is_ready || !server_.spec.endpoint.exists()) return link_.Withdraw();
     link_.Offer({.generation = seen.run_generation,
                  .port = server_.spec.server_port(),
                  .pids = process_->Pids()});

@@ -26,6 +26,7 @@
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/replicas/replica_metrics.h"
 #include "launcher/servers/server_ports.h"
+#include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor_times.h"
 
 namespace hexad::launcher {
@@ -196,6 +197,9 @@ class EndpointProcess {
     // The old record will do, as when clients hold all descriptors.
     if (const absl::Status reloaded = local_.dir().Reload(); !reloaded.ok()) {
       EndpointLog(std::string(reloaded.message()));
+    }
+    if (const absl::Status rotated = RotateLog(local_.dir().log_file(kEndpoint)); !rotated.ok()) {
+      EndpointLog(std::string(rotated.message()));
     }
     const ProcessNames saved = ServerNames(local_.dir());
     std::set<std::string> volumes(saved.begin(), saved.end());

@@ -152,7 +152,8 @@ void LocalEndpoint::StartWake() {
     FileLock awake = AwakeLock(local.dir(), volume);
     absl::Status woken = local.dir().CheckNotRecovering();
     if (woken.ok()) woken = WakeServer(local, volume, awake);
-    if (!woken.ok()) return woken;
+    if (!woken.ok() && IsPaused(local.dir(), volume)) return woken;
+    if (!woken.ok()) EndpointLog(std::string(woken.message()));  // status shows what is missing
     return false;
   });
 }

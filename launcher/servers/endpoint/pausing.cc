@@ -46,14 +46,16 @@ FileLock AwakeLock(const ClusterDir& dir, const std::string& volume) {
 
 absl::Status WakeServer(const LocalCluster& local, const std::string& volume, FileLock& awake) {
   const ClusterDir& dir = local.dir();
-  FileLock starting(dir.server_folder(volume) +
-                    "/wake.lock");  // a command and the endpoint may race
+  // A command and the endpoint may race.
+  FileLock starting(dir.server_folder(volume) + "/wake.lock");
   const Wait wait = WaitForPauseOrWake(local, volume);
   absl::Status done = WaitUntil(wait, [&] { return awake.TryShare(); });
   if (done.ok()) done = WaitUntil(wait, [&] { return starting.TryAcquire(); });
-  if (done.ok()) done = EnsureSupervisors(local, volume);
-  // Last, so that the server always has either the marker or its supervisors.
-  return done.ok() ? RemovePauseMarker(dir, volume) : done;
+  if (!done.ok()) return done;
+  done = EnsureSupervisors(local, volume);
+  // Last, so that a failed wake is repeated. One supervisor of the primary is enough to serve.
+  if (done.ok() || !LoadReports(dir, volume).empty()) done.Update(RemovePauseMarker(dir, volume));
+  return done;
 }
 
 absl::StatusOr<bool> PauseServer(const LocalCluster& local, const std::string& volume) {

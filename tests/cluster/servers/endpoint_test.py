@@ -163,6 +163,14 @@ class Endpoint(SupervisedTest):
             self.assertRaises(ConnectionRefusedError, redis, closed, "ping")
         self.wait_for("the endpoint to exit", lambda: str(self.endpoint_pid()) not in self.processes())
         self.assertEqual(self.json("redis", "db")["pause_after_ms"], 1000)
+        self.check_busy_server(port)
+
+    def check_busy_server(self, port):
+        self.hexad("redis", "db", "--pause-after", "1h", "--", "--busy-reply-threshold", "10")
+        with socket.create_connection(("127.0.0.1", port)) as script:
+            script.sendall(b'eval "while true do end" 0\r\n')
+            self.wait_for("a failed probe", lambda: self.server("db")["state"] == "unresponsive")
+            self.assertEqual(redis(port, "script kill"), "OK")
 
     def check_refusals(self):
         for words, reason in ((("mariadb", "--replicas", "1"), "binary log"), (("redis", "--pool"), "PostgreSQL only"),
