@@ -14,6 +14,7 @@
 #include "compute/endpoint/link.h"
 #include "launcher/engines/secret_store.h"
 #include "launcher/faults.h"
+#include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/local_supervisors.h"
 #include "launcher/servers/replicas/replica.h"
@@ -279,17 +280,19 @@ absl::StatusOr<pid_t> SignalReplica(const ClusterDir& dir, const ReplicaId& repl
 }
 
 absl::Status RestartReplica(LocalCluster& local, const ReplicaId& replica) {
+  FileLock awake = AwakeLock(local.dir(), replica.volume);
   {
     const auto lock = local.Lock();
     if (!lock.ok()) return lock.status();
     const auto server = LoadServer(local.dir(), replica.volume);
     if (!server.ok()) return server.status();
-    if (server->spec.stopped || IsPaused(local.dir(), replica.volume)) {
+    if (server->spec.stopped) {
       return Failed(absl::StatusCode::kFailedPrecondition,
                     {"the server of volume " + replica.volume + " is not running", "",
                      Command({server->spec.engine, replica.volume})});
     }
-    absl::Status done = StopReplicas(local, {replica});
+    absl::Status done = WakeServer(local, replica.volume, awake);
+    if (done.ok()) done = StopReplicas(local, {replica});
     if (done.ok()) done = EnsureSupervisors(local, replica.volume);
     if (!done.ok()) return done;
   }

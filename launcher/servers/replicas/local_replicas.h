@@ -21,7 +21,7 @@ absl::Status DropSlotsOfRemovedReplicas(const ClusterDir& dir, const SavedServer
 
 // Signals the replica's server, or its mount, and returns that pid.
 absl::StatusOr<pid_t> SignalReplica(const ClusterDir& dir, const ReplicaId& replica, int number);
-// Replaces its supervisor too, and waits like AwaitReplicas. It takes the cluster's lock.
+// Wakes a paused server, replaces the supervisor too, and waits like AwaitReplicas. It takes the cluster's lock.
 absl::Status RestartReplica(LocalCluster& local, const ReplicaId& replica);
 
 }  // namespace hexad::launcher

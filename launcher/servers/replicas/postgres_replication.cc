@@ -1,5 +1,6 @@
 // A hot standby streams through a physical slot, hexad_replica_INDEX_LETTER. The primary's recipe
 // knows these names too.
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -15,12 +16,12 @@ constexpr int kOldestReplicatedPostgres = 13;  // which can limit the WAL of a s
 constexpr uint64_t kMaxWalAtStart = uint64_t{16} << 20;
 constexpr uint64_t kWalPageBytes = 8192;
 
-// What a standby reads only from its base. It differs between starts of the primary only without
-// fsync, when a crash can lose WAL that the standby has replayed.
+// The access rules and the settings, which a standby reads only from its base. The second differs between
+// starts of the primary only without fsync, when a crash can lose WAL that the standby has replayed.
 constexpr char kSettingsDigestSql[] = R"sql(select encode(sha256(
   pg_read_binary_file(current_setting('hba_file'), 0, 1e7::int, true) ||
-  coalesce(pg_read_binary_file(current_setting('ident_file'), 0, 1e7::int, true), '') ||
-  textsend(coalesce(string_agg(name || '=' || setting, ',' order by seqno), ''))), 'hex') ||
+  coalesce(pg_read_binary_file(current_setting('ident_file'), 0, 1e7::int, true), '')), 'hex'),
+  encode(sha256(textsend(coalesce(string_agg(name || '=' || setting, ',' order by seqno), ''))), 'hex') ||
   case when current_setting('fsync') = 'off' then pg_postmaster_start_time()::text else '' end
 from pg_file_settings)sql";
 
@@ -61,9 +62,9 @@ class PostgresReplication final : public Replication {
       if (!done.ok()) return done.status();
       if (!*done) return std::nullopt;
     }
-    const auto digest = primary_.Query(kSettingsDigestSql, 1);
+    const auto digest = primary_.Query(kSettingsDigestSql, 2);
     if (!digest.ok()) return digest.status();
-    settings_ = digest->front();
+    settings_ = *digest;
     has_slot_ = true;
     const auto created = primary_.Query(
         absl::StrCat("select pg_create_physical_replication_slot('", slot_, "', true)"), 1);
@@ -87,13 +88,14 @@ class PostgresReplication final : public Replication {
     PrimaryState state{.position = {.offset = PostgresNumber((*row)[0])},
                        .streams = (*row)[3] == "t"};
     if ((*row)[1] != settings_loaded_at_) {
-      const auto digest = primary_.Query(kSettingsDigestSql, 1);
+      const auto digest = primary_.Query(kSettingsDigestSql, 2);
       if (!digest.ok()) return digest.status();
       settings_loaded_at_ = (*row)[1];
-      has_new_settings_ = digest->front() != settings_;
+      changed_ = *digest == settings_ ? RunDefect::kNone : RunDefect::kSettingsChanged;
+      if (digest->front() != settings_.front()) changed_ = RunDefect::kAccessChanged;
     }
-    if (has_new_settings_) state.defect = RunDefect::kSettingsChanged;
     if ((*row)[2] != "t") state.defect = RunDefect::kSlotLost;
+    state.defect = std::max(state.defect, changed_);
     // The WAL writer flushes only full pages of an open transaction. The standby cannot replay the
     // record that such a page ends in, and would seem to lag.
     const uint64_t flushed = state.position.offset;
@@ -193,8 +195,8 @@ class PostgresReplication final : public Replication {
   bool is_checked_ = false;
   bool needs_checkpoint_ = false;
   bool has_slot_ = false;
-  bool has_new_settings_ = false;
-  std::string settings_;
+  RunDefect changed_ = RunDefect::kNone;
+  PostgresSession::Row settings_;
   std::string settings_loaded_at_;
   uint64_t flushed_ = 0;
   uint64_t replayed_ = 0;

@@ -154,8 +154,14 @@ class RedisReplication final : public Replication {
       absl::StrAppend(&lines, engine.line("databases", databases->back()), "\n");
     }
     if (!login_.user.empty()) absl::StrAppend(&lines, engine.line("masteruser", login_.user), "\n");
-    absl::StrAppend(&lines, engine.line("masterauth", login_.password), "\n",
-                    absl::StrJoin(users_, "\n"));
+    absl::StrAppend(&lines, engine.line("masterauth", login_.password), "\n");
+    for (const std::string& user : users_) {
+      std::string line;
+      for (const auto word : absl::StrSplit(user, ' ')) {
+        line = line.empty() ? std::string(word) : engine.line(line, std::string(word));
+      }
+      absl::StrAppend(&lines, line, "\n");
+    }
     return ReplicaSource{.settings = lines};
   }
 
@@ -167,9 +173,8 @@ class RedisReplication final : public Replication {
     history_ = position->history;
     const auto users = primary_.Call({"ACL", "LIST"});
     if (!users.ok()) return Explain(users.status());
-    return PrimaryState{
-        .position = *position,
-        .defect = *users == users_ ? RunDefect::kNone : RunDefect::kSettingsChanged};
+    return PrimaryState{.position = *position,
+                        .defect = *users == users_ ? RunDefect::kNone : RunDefect::kAccessChanged};
   }
 
   absl::StatusOr<StandbyState> AskStandby() override {

@@ -11,6 +11,7 @@ namespace {
 
 constexpr Millis kLagSampleInterval{500};
 constexpr Millis kReplicaStartTick{25};
+constexpr Millis kSlotReleaseInterval{5'000};
 constexpr int kReplicaAttempts = 4;  // before a waiting command gives up
 
 }  // namespace
@@ -38,6 +39,10 @@ Millis Replica::Step(uint64_t generation, Millis max_lag) {
     options_.place.log(core_.is_routed() ? "it serves reads" : "it leaves the reader address");
   }
   if (action != ReplicaCore::Action::kNone) return Millis(0);
+  if (unreleased_ != nullptr && ReplicaClock() >= release_at_) {
+    if (unreleased_->Release().ok()) unreleased_.reset();
+    release_at_ = ReplicaClock() + kSlotReleaseInterval;
+  }
   const bool is_changing = starting_ == nullptr ? current_ == nullptr && core_.failures() == 0
                                                 : !starting_->waits_for_transaction();
   return is_changing ? kReplicaStartTick : kSteadyTick;
@@ -47,6 +52,7 @@ void Replica::Execute(ReplicaCore::Action action, uint64_t generation) {
   using Action = ReplicaCore::Action;
   if (action == Action::kStart) {
     ++runs_;
+    unreleased_.reset();
     starting_ = std::make_unique<ReplicaRun>(options_.place, options_.primary(), generation,
                                              current_.get());
   }
@@ -77,6 +83,7 @@ void Replica::Discard(std::unique_ptr<ReplicaRun>& run) {
   options_.place.log(absl::StrCat("it is replaced, because ",
                                   failure_.what.empty() ? why : failure_.what,
                                   has_detail ? ": " + failure_.why : ""));
+  if (auto rest = run->End()) unreleased_ = std::move(rest);
   run.reset();
 }
 

@@ -44,6 +44,9 @@ class Replica {
   ReplicaCore core_;
   std::unique_ptr<ReplicaRun> current_;
   std::unique_ptr<ReplicaRun> starting_;
+  std::unique_ptr<Replication>
+      unreleased_;  // of a run whose slot remains; the next start drops that
+  ReplicaTime release_at_ = {};
   uint64_t runs_ = 0;
   bool was_routed_ = false;
   Story failure_;                // of the last run, until one is adopted

@@ -46,7 +46,9 @@ const char* DescribeDefect(RunDefect defect) {
     case RunDefect::kNone:
       break;
     case RunDefect::kSettingsChanged:
-      return "the primary's settings or access rules changed";
+      return "the primary's settings changed";
+    case RunDefect::kAccessChanged:
+      return "the primary's access rules changed";
     case RunDefect::kReplayPaused:
       return "its replay is paused";
     case RunDefect::kSlotLost:

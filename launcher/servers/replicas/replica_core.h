@@ -65,7 +65,9 @@ enum class RunDefect {
   kBaseLost,
   kExited,
   kPromoted,
+  // These are no failures of the run.
   kNewGeneration,
+  kAccessChanged,
   kBacktracked,
 };
 

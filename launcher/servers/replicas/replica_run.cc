@@ -81,18 +81,24 @@ ReplicaRun::ReplicaRun(const ReplicaPlace& place, const absl::StatusOr<ReplicaPr
   if (is_postgres) base_ = std::make_unique<MovingBase>(directory_ + "/overlay");
 }
 
-ReplicaRun::~ReplicaRun() {
+ReplicaRun::~ReplicaRun() { End(); }
+
+std::unique_ptr<Replication> ReplicaRun::End() {
   StopServer();
+  process_.reset();
   guard_.reset();
   base_.reset();
   if (const absl::Status removed = RemoveRunDirectory(directory_); !removed.ok()) {
     place_.log(std::string(removed.message()));
   }
-  if (replication_ == nullptr) return;
-  // A primary that is down drops the slot when it starts, or the next run does.
-  if (const absl::Status released = replication_->Release(); !released.ok()) {
+  if (replication_ == nullptr) return nullptr;
+  const absl::Status released = replication_->Release();
+  if (released.ok()) {
+    replication_.reset();
+  } else {
     place_.log(absl::StrCat("its slot is dropped later: ", released.message()));
   }
+  return std::move(replication_);
 }
 
 // Unlike SIGKILL, the mount's stop signal lets PostgreSQL remove its shared memory.
@@ -102,7 +108,7 @@ void ReplicaRun::StopServer() {
     Signal(*process_, number).IgnoreError();  // the wait shows whether it has exited
     Signal(*process_, SIGCONT).IgnoreError();
     const absl::Status exited = WaitUntil(
-        {"its server to exit", kReplicaStopTimeout, ""},
+        {"its server to exit", has_opened_ ? kReplicaStopTimeout : kReplicaStopTimeout / 3, ""},
         [this]() -> absl::StatusOr<bool> { return StateOf(*process_) == ProcessState::kDown; });
     if (exited.ok()) return;
     place_.log(StoryOf(exited).what);
@@ -211,7 +217,7 @@ void ReplicaRun::Sample() {
     meter_.NotePrimary(primary->position, sampled_at_);
     NoteDefect(primary->defect);
   } else if (absl::IsFailedPrecondition(primary.status())) {
-    NoteDefect(RunDefect::kSettingsChanged);  // the next run explains it
+    return Fail(primary.status());
   } else {
     obstacle_ = absl::StrCat("the primary cannot be asked: ", primary.status().message());
   }

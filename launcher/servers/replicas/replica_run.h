@@ -52,13 +52,16 @@ class ReplicaRun {
   // `beside` is the replica's other run, if any. A run without a primary has failed at once.
   ReplicaRun(const ReplicaPlace& place, const absl::StatusOr<ReplicaPrimary>& primary,
              uint64_t generation, const ReplicaRun* beside);
-  // Stops the server, and deletes its files and its slot.
-  ~ReplicaRun();
+  ~ReplicaRun();  // ends it
   ReplicaRun(const ReplicaRun&) = delete;
   ReplicaRun& operator=(const ReplicaRun&) = delete;
 
   // Starts the server, and later measures its lag at this interval.
   void Step(ReplicaTime sample_interval);
+
+  // Stops the server, and deletes its files and its slot. If the slot remains, it returns the means to
+  // try again. Only the destructor may follow.
+  std::unique_ptr<Replication> End();
 
   const RunObservation& observation() const { return seen_; }
   // Of kExited. FAILED_PRECONDITION if the user has to change something.

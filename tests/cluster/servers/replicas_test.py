@@ -381,6 +381,7 @@ class Postgres(ReplicaCase):
               "copy (values ('host all all all scram-sha-256'), ('host replication all all scram-sha-256')) "
               "to program 'cat >pg_hba.conf'", "select pg_reload_conf()")
         down = self.wait_for_replica("it to give up", lambda replica: replica["state"] == "down")
+        self.assertIn("the primary's access rules changed", self.hexad("logs", "db.1"))
         self.assertIn("rejects its login", down["problem"]["what"])
         command = down["problem"]["next"].partition("echo USER:PASSWORD | ")[2]
         subprocess.run(command, shell=True, input=f"postgres:{PASSWORD}\n", text=True, check=True)
@@ -430,9 +431,10 @@ class Redis(ReplicaCase):
             self.assertEqual(sorted(self.redis(port, "keys", "*").split()), ["kept", "later"])
 
         [old, _] = self.replicas()
-        self.redis(self.writer, "acl", "setuser", "app", "on", ">word", "~*", "+get")
+        self.redis(self.writer, "acl", "setuser", "app", "on", ">word", "~*", "+get", "(~it's:* +strlen)")
         port = port_of(self.wait_for_replacement(old))
         self.assertEqual(self.redis(port, "--user", "app", "get", "kept", password="word"), "1")
+        self.assertIn("the primary's access rules changed", self.hexad("logs", "db.1"))
         self.hexad("redis", "db", "--stop")
         self.assertEqual((self.overlays(), self.replicas()), ([], []))
 

@@ -151,8 +151,8 @@ TEST_F(ReplicaDecisions, OutlivesItsPrimaryButNotAStallOfItsOwn) {
 }
 
 TEST_F(ReplicaDecisions, ASevereDefectEndsItsReadsAtOnce) {
-  for (const RunDefect defect :
-       {RunDefect::kBacktracked, RunDefect::kPromoted, RunDefect::kExited, RunDefect::kBaseLost}) {
+  for (const RunDefect defect : {RunDefect::kBacktracked, RunDefect::kPromoted, RunDefect::kExited,
+                                 RunDefect::kBaseLost, RunDefect::kAccessChanged}) {
     StartAndAdopt();
     seen_.current->defect = defect;
     EXPECT_EQ(Step(), Action::kDiscardCurrent);
