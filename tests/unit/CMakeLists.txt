@@ -14,7 +14,7 @@ foreach(pair
         commit_queue:hexad_compute_core volume_core:hexad_compute_core compute_parts:hexad_compute_core
         compute_service:hexad_compute_server open_volumes:hexad_compute_server compute_metrics:hexad_compute_host
         volume_watch:hexad_compute_host orphan_clones:hexad_compute_host retention_marks:hexad_compute_core
-        volume_names:hexad_compute_host succession:hexad_compute_server failover:hexad_failover_core lease_deadline:hexad_files_mount
+        volume_names:hexad_compute_host succession:hexad_compute_server failover:hexad_failover_core read_gate:hexad_failover_core lease_deadline:hexad_files_mount
         placement:hexad_repair_core repair_watch:hexad_repair_core repairer:hexad_repair repairer:hexad_storage_node_core
         seats:hexad_repair seats:hexad_storage_node_core
         catch_up:hexad_control upgrade_plan:hexad_control
