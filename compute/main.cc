@@ -1,4 +1,4 @@
-// hexad-compute: opens volumes for writing and serves their pages.
+// hexad-compute: opens volumes for writing and serves their pages, or is a read replica.
 #include <grpcpp/resource_quota.h>
 #include <grpcpp/server_builder.h>
 #include <signal.h>
@@ -26,9 +26,11 @@
 #include "compute/server/computes_file.h"
 #include "compute/server/open_volumes.h"
 #include "compute/server/repair_thread.h"
+#include "compute/server/replica_volumes.h"
 #include "compute/server/succession.h"
 #include "compute/sql/session/server.h"
 #include "metrics/metrics_server.h"
+#include "process/backtrack_file.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
@@ -65,6 +67,11 @@ struct Flags {
   bool shared_topology = false;
   std::string computes;
   bool standby = false;
+  bool replica = false;
+  std::string az;
+  std::string writer_sql;
+  std::string backtrack_file;
+  uint32_t max_lag_ms = 30'000;
 };
 
 int Fail(const absl::Status& status) {
@@ -139,29 +146,32 @@ class Sweep {
   std::jthread thread_;
 };
 
+// Waits a moment for SIGTERM or SIGINT.
+bool IsAskedToStop(const sigset_t& signals) {
+  const timespec pause{0, kLookEveryNanos};
+  const int signal = sigtimedwait(&signals, nullptr, &pause);
+  if (signal != SIGTERM && signal != SIGINT) return false;
+  spdlog::info("stopping on {}", signal == SIGTERM ? "SIGTERM" : "SIGINT");
+  return true;
+}
+
 // Until SIGTERM or SIGINT, or until a volume turns out not to exist.
 absl::Status Watch(const sigset_t& signals, OpenVolumes& volumes, ComputeService& service,
                    sql::Server* sql) {
   ModeLog modes;
-  const timespec pause{0, kLookEveryNanos};
-  for (;;) {
-    const int signal = sigtimedwait(&signals, nullptr, &pause);
-    if (signal == SIGTERM || signal == SIGINT) {
-      spdlog::info("stopping on {}", signal == SIGTERM ? "SIGTERM" : "SIGINT");
-      return absl::OkStatus();
-    }
+  while (!IsAskedToStop(signals)) {
     modes.Look(volumes);
     service.ReleaseEndedLeases();
     service.LookAtVolumes();
     if (sql != nullptr) sql->Tidy();
     if (const absl::Status failure = volumes.Failure(); !failure.ok()) return failure;
   }
+  return absl::OkStatus();
 }
 
-// nullptr: nobody asked for it.
-absl::StatusOr<std::unique_ptr<sql::Server>> StartSql(const Flags& flags, OpenVolumes& volumes) {
-  if (flags.sql.empty()) return nullptr;
-  sql::ServerOptions options;
+absl::StatusOr<std::unique_ptr<sql::Server>> ListenForSql(const Flags& flags,
+                                                          sql::ServerOptions options,
+                                                          sql::FindVolume find) {
   if (!flags.password_file.empty()) {
     auto passwords = sql::Passwords::Load(flags.password_file);
     if (!passwords.ok()) return passwords.status();
@@ -169,14 +179,36 @@ absl::StatusOr<std::unique_ptr<sql::Server>> StartSql(const Flags& flags, OpenVo
     options.passwords = std::make_shared<const sql::Passwords>(*std::move(passwords));
   }
   options.listen = flags.sql;
+  auto server = sql::Server::Start(options, std::move(find));
+  if (server.ok()) spdlog::info("SQL on port {}", (*server)->port());
+  return server;
+}
+
+// nullptr: nobody asked for it.
+absl::StatusOr<std::unique_ptr<sql::Server>> StartSql(const Flags& flags, OpenVolumes& volumes) {
+  if (flags.sql.empty()) return nullptr;
+  sql::ServerOptions options;
+  options.replicas.announce_backtrack = [&flags] {
+    return process::AnnounceBacktrack(flags.backtrack_file);
+  };
   options.clone = [&volumes](const CloneSpec& spec) {
     return volumes.CloneAndOpen(spec, kOpenCloneTimeout);
   };
-  auto server = sql::Server::Start(options, [&volumes](const std::string& name) {
+  return ListenForSql(flags, std::move(options), [&volumes](const std::string& name) {
     return volumes.Serve(name, MonotonicNow() + kOpenForSqlTimeout);
   });
-  if (server.ok()) spdlog::info("SQL on port {}", (*server)->port());
-  return server;
+}
+
+absl::StatusOr<std::unique_ptr<sql::Server>> StartSql(const Flags& flags, ReplicaVolumes& volumes) {
+  sql::ServerOptions options;
+  options.replicas.admit = [&volumes](const Volume& volume) { return volumes.Admit(volume); };
+  options.replicas.refusal = flags.id + " is a read replica; connect to the writer" +
+                             (flags.writer_sql.empty() ? "" : " at " + flags.writer_sql);
+  options.clone = [refusal = options.replicas.refusal](const CloneSpec&) {
+    return MakeUserError(UserError::kReadOnly, refusal);
+  };
+  return ListenForSql(flags, std::move(options),
+                      [&volumes](const std::string& name) { return volumes.Serve(name); });
 }
 
 std::unique_ptr<RepairThread> StartRepair(const Flags& flags,
@@ -198,19 +230,39 @@ absl::Status CheckComputesFile(const Flags& flags) {
   return absl::OkStatus();
 }
 
+// It has no gRPC service, so nobody can make it open a volume for writing.
+int RunReplica(const Flags& flags, const sigset_t& signals, const topology::Topology& topology,
+               metrics::MetricsServer& metrics_server) {
+  const auto nodes = ConnectNodes(topology, kConnectTimeout);
+  if (!nodes.ok()) return Fail(nodes.status());
+  ReplicaVolumes volumes(std::make_unique<ClusterClient>(*nodes),
+                         {flags.id, flags.volumes, flags.backtrack_file,
+                          Duration::Millis(flags.max_lag_ms), AzId(flags.az)});
+  const auto sql = StartSql(flags, volumes);
+  if (!sql.ok()) return Fail(sql.status());
+  metrics_server.OnScrape([&volumes] { return volumes.Metrics(); });
+  spdlog::info("{} is a read replica, metrics on port {}", flags.id, metrics_server.port());
+  while (!IsAskedToStop(signals)) (*sql)->Tidy();
+  metrics_server.StopRefreshing();
+  volumes.CloseAll();
+  return 0;
+}
+
 int Run(const Flags& flags, const sigset_t& signals) {
-  proto::AnnounceCaller({.kind = "compute", .name = flags.id});
+  proto::AnnounceCaller({.kind = flags.replica ? "replica" : "compute", .name = flags.id});
   process::RaiseFileLimit();
   const process::FreedMemory freed_memory(process::FreedMemory::kLittle);
   auto topology = topology::LoadTopology(flags.topology);
   if (!topology.ok()) return Fail(topology.status());
   if (absl::Status listed = CheckComputesFile(flags); !listed.ok()) return Fail(listed);
   topology->tls_dir = flags.tls_dir;
-  const auto tls = process::StartTls(flags.tls_dir, proto::tls::Role::kCompute, flags.listen);
+  const auto role = flags.replica ? proto::tls::Role::kReader : proto::tls::Role::kCompute;
+  const auto tls = process::StartTls(flags.tls_dir, role, flags.listen);
   if (!tls.ok()) return Fail(tls.status());
   auto metrics_server = metrics::MetricsServer::Start(flags.metrics);
   if (!metrics_server.ok()) return Fail(metrics_server.status());
   process::ExportCertificateExpiry(*tls, **metrics_server);
+  if (flags.replica) return RunReplica(flags, signals, *topology, **metrics_server);
   grpc::ServerBuilder builder;
   ServeWithCallThread(builder.AddCompletionQueue());
   const auto nodes = ConnectNodes(*topology, kConnectTimeout);
@@ -255,6 +307,30 @@ int Run(const Flags& flags, const sigset_t& signals) {
   return ended.ok() ? 0 : Fail(ended);
 }
 
+CLI::AsNumberWithUnit AsMillis() {
+  const std::map<std::string, uint32_t> millis = {
+      {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"min", 60'000}, {"h", 3'600'000}};
+  return CLI::AsNumberWithUnit(millis, CLI::AsNumberWithUnit::UNIT_REQUIRED);
+}
+
+void AddReplicaFlags(CLI::App& app, Flags& flags) {
+  CLI::Option* replica =
+      app.add_flag("--replica", flags.replica, "Serve read-only SQL, and never write or take over")
+          ->needs("--sql")
+          ->excludes("--listen", "--computes", "--repair-after");
+  app.add_option("--az", flags.az, "Read the log from this zone's nodes while they respond")
+      ->needs(replica);
+  app.add_option("--writer-sql", flags.writer_sql, "The writer's SQL address, for error messages")
+      ->needs(replica);
+  app.add_option("--max-lag", flags.max_lag_ms, "Refuse statements beyond this lag (default: 30s)")
+      ->transform(AsMillis())
+      ->check(CLI::Range(1'000, 86'400'000).description("1s to 24h"))
+      ->option_text("DURATION")
+      ->needs(replica);
+  app.add_option("--backtrack-file", flags.backtrack_file,
+                 "File through which a writer announces backtracks to replicas on its machine");
+}
+
 }  // namespace
 }  // namespace hexad::compute
 
@@ -273,11 +349,9 @@ int main(int argc, char** argv) {
                  "File of SQL logins, one user:password per line (default: no authentication)");
   app.add_option("--volume", flags.volumes, "Volumes to open at startup, comma-separated")
       ->delimiter(',');
-  const std::map<std::string, uint32_t> millis = {
-      {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"min", 60'000}, {"h", 3'600'000}};
   app.add_option("--repair-after", flags.repair_after_ms,
                  "Replace a node that is unreachable for this long, such as 90s (default: 10m)")
-      ->transform(CLI::AsNumberWithUnit(millis, CLI::AsNumberWithUnit::UNIT_REQUIRED))
+      ->transform(hexad::compute::AsMillis())
       ->check(CLI::PositiveNumber)
       ->option_text("DURATION");
   app.add_flag("--no-repair", flags.no_repair, "Do not run repairs in this process");
@@ -289,6 +363,7 @@ int main(int argc, char** argv) {
   app.add_flag("--standby", flags.standby,
                "Start as a standby: open no volume until the writer fails")
       ->needs(computes);
+  hexad::compute::AddReplicaFlags(app, flags);
   app.add_option("--log-level", flags.log_level, "Minimum severity to log")
       ->check(CLI::IsMember(hexad::process::LogLevels()))
       ->capture_default_str();

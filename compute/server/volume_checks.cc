@@ -25,6 +25,14 @@ bool IsRoleError(const absl::Status& status) {
   return status.GetPayload(quorum::kVolumeRolePayload).has_value();
 }
 
+absl::Status CheckHoldsNoFiles(const std::string& name, Volume& volume) {
+  const auto first = volume.ReadPage(PageNo(0), volume.vdl());
+  if (!first.ok() || !first->page.starts_with(kFiles)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("volume ", name, " holds files, and no SQL database: hexad mount ", name,
+                   " FOLDER, or use the server that works on them"));
+}
+
 absl::StatusOr<std::shared_ptr<Volume>> VolumeChecks::Look(const std::string& name) {
   OpenOptions look;
   look.read_only = true;
@@ -34,12 +42,7 @@ absl::StatusOr<std::shared_ptr<Volume>> VolumeChecks::Look(const std::string& na
 
 absl::Status VolumeChecks::CheckHoldsNoFiles(const std::string& name) {
   const auto seen = Look(name);
-  if (!seen.ok()) return absl::OkStatus();
-  const auto first = (*seen)->ReadPage(PageNo(0), (*seen)->vdl());
-  if (!first.ok() || !first->page.starts_with(kFiles)) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("volume ", name, " holds files, and no SQL database: hexad mount ", name,
-                   " FOLDER, or use the server that works on them"));
+  return seen.ok() ? compute::CheckHoldsNoFiles(name, **seen) : absl::OkStatus();
 }
 
 absl::Status VolumeChecks::CheckExists(const std::string& name, TimelineId timeline) {

@@ -19,6 +19,8 @@ absl::Status AwaitLease(Volume& volume, Duration timeout = Duration::Seconds(5))
 
 // The volume is a mirror, was demoted, or is being restored.
 bool IsRoleError(const absl::Status& status);
+// FAILED_PRECONDITION if the volume has a file system.
+absl::Status CheckHoldsNoFiles(const std::string& name, Volume& volume);
 
 // Thread-safe. All but NoteLeft wait for storage: call them without a lock.
 class VolumeChecks {

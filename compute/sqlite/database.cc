@@ -18,19 +18,24 @@ absl::Status LineageEnded() {
                        "the volume went back or was opened again since this transaction began");
 }
 
+bool IsInHistory(const VolumeStatus& status, Lsn commit) {
+  return status.history.has_value() && status.history->path.CanForkAt(commit);
+}
+
 }  // namespace
 
-Database::Database(std::shared_ptr<Volume> volume)
+Database::Database(std::shared_ptr<Volume> volume, ReplicaHooks hooks)
     : volume_(std::move(volume)),
       page_size_(volume_->page_size()),
+      hooks_(std::move(hooks)),
       pending_(page_size_),
       newest_(volume_->vdl()) {}
 
 absl::StatusOr<std::shared_ptr<Database>> Database::AsOf(std::shared_ptr<Volume> volume,
-                                                         Lsn read_point) {
+                                                         Lsn read_point, ReplicaHooks hooks) {
   auto view = volume->PinReadPointAt(read_point);
   if (!view.ok()) return view.status();
-  auto database = std::make_shared<Database>(std::move(volume));
+  auto database = std::make_shared<Database>(std::move(volume), std::move(hooks));
   database->fixed_ = *std::move(view);
   return database;
 }
@@ -60,8 +65,45 @@ std::shared_ptr<const ReadView> Database::PinDurable() {
   return view;
 }
 
+// Both commits are checked against one history: the volume may have gone back twice since the pin.
+Snapshot Database::BeginOnReplica() {
+  const process::PatientLock lock(mutex_);
+  auto view = PinDurable();
+  const Lsn found = view->read_point();
+  if (const Lsn before = std::exchange(newest_, found); before != found) {
+    const VolumeStatus status = volume_->Status();
+    if (found < before || !IsInHistory(status, before) || !IsInHistory(status, found)) ++lineage_;
+  }
+  return {found, lineage_, std::move(view)};
+}
+
+// SQLite answers from its own cache within a transaction, so Read would not notice a backtrack.
+absl::Status Database::Admit(const std::optional<Snapshot>& snapshot) {
+  if (!is_replica()) return absl::OkStatus();
+  absl::Status admitted = hooks_.admit(*volume_);
+  if (!admitted.ok() || !snapshot.has_value()) return admitted;
+  const bool is_valid = is_past() ? IsInHistory(volume_->Status(), snapshot->read_point)
+                                  : BeginOnReplica().lineage == snapshot->lineage;
+  return is_valid ? admitted : HistoryLeft();
+}
+
+absl::StatusOr<Backtracked> Database::Backtrack(const backtrack::ForkTarget& target) const {
+  if (is_replica()) return MakeUserError(UserError::kReadOnly, hooks_.refusal);
+  if (is_past()) {
+    return absl::FailedPreconditionError(
+        "this database is a volume as of the past; connect to the volume itself to take it there");
+  }
+  auto done = volume_->Backtrack(target);
+  // Also after an error, which may have been a timeout.
+  const absl::Status announced =
+      hooks_.announce_backtrack == nullptr ? absl::OkStatus() : hooks_.announce_backtrack();
+  if (done.ok() && !announced.ok()) return announced;
+  return done;
+}
+
 absl::StatusOr<Snapshot> Database::Begin(SnapshotKind kind) {
   if (fixed_ != nullptr) return Snapshot{fixed_->read_point(), 1, fixed_};
+  if (is_replica()) return BeginOnReplica();
   for (;;) {
     {
       const process::PatientLock lock(mutex_);  // a snapshot may ask the segments

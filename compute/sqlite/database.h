@@ -11,12 +11,15 @@
 // The volume may change beneath: a backtrack, an opening with a higher epoch that leaves out what
 // was not durable, somebody who writes pages without SQL. Each ends this database's *lineage*:
 // transactions that are open fail with RETRY, and connections forget the pages that they hold.
+// On a replica every commit is somebody else's, so the lineage ends only when the last commit that it
+// saw has left the history.
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/base/thread_annotations.h"
@@ -26,6 +29,7 @@
 #include "compute/engine.h"
 #include "compute/sqlite/expected_writers.h"
 #include "compute/sqlite/pending_pages.h"
+#include "compute/sqlite/replica_hooks.h"
 #include "compute/sqlite/write_window.h"
 
 namespace hexad::compute {
@@ -44,13 +48,16 @@ struct Snapshot {
 // Thread-safe. A volume has one Database in a process.
 class Database {
  public:
-  explicit Database(std::shared_ptr<Volume> volume);
+  explicit Database(std::shared_ptr<Volume> volume, ReplicaHooks hooks = {});
   // As of a position in the past, for ever: nothing can be written.
   static absl::StatusOr<std::shared_ptr<Database>> AsOf(std::shared_ptr<Volume> volume,
-                                                        Lsn read_point);
+                                                        Lsn read_point, ReplicaHooks hooks = {});
 
   uint32_t page_size() const { return page_size_; }
-  bool read_only() const { return fixed_ != nullptr; }
+  bool is_past() const { return fixed_ != nullptr; }
+  bool is_replica() const { return hooks_.admit != nullptr; }
+  bool read_only() const { return is_past() || is_replica(); }
+  const std::string& replica_refusal() const { return hooks_.refusal; }
   Volume& volume() const { return *volume_; }
   // Nobody else has the volume any more: it is closed.
   bool has_volume_alone() const { return volume_.use_count() == 1; }
@@ -62,6 +69,9 @@ class Database {
   absl::StatusOr<std::string> Read(PageNo page, const Snapshot& snapshot);
   // RETRY: the lineage has ended, even if no transaction has noticed yet.
   absl::Status CheckLineage(uint64_t lineage) const;
+  // On a replica: why no statement may begin, in the transaction that has this snapshot, if any.
+  absl::Status Admit(const std::optional<Snapshot>& snapshot);
+  absl::StatusOr<Backtracked> Backtrack(const backtrack::ForkTarget& target) const;
 
   enum class WriterPlace : uint8_t {
     kGiven,
@@ -90,11 +100,13 @@ class Database {
   // False if the volume is not as this database left it, and was not looked at since.
   bool IsAsLeft() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status FollowVolume();
+  Snapshot BeginOnReplica();
   absl::Status HistoryLeft() const;
   std::shared_ptr<const ReadView> PinDurable() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const std::shared_ptr<Volume> volume_;
   const uint32_t page_size_;
+  const ReplicaHooks hooks_;
   const std::shared_ptr<ExpectedWriters> expected_ = std::make_shared<ExpectedWriters>(volume_);
   std::shared_ptr<const ReadView> fixed_;  // AsOf: the one snapshot that there is
 

@@ -64,6 +64,7 @@ absl::StatusOr<DatabaseFile::LockOutcome> DatabaseFile::Lock(FileLock lock) {
   if (lock <= lock_) return LockOutcome::kGranted;
   if (lock_ == FileLock::kNone) {
     INVARIANT(lock == FileLock::kShared && !snapshot_.has_value());
+    if (absl::Status admitted = AdmitStatement(); !admitted.ok()) return admitted;
     auto begun = database_->Begin(kind_);
     if (!begun.ok()) return begun.status();
     if (guards_schema_ && schema_lineage_.value_or(begun->lineage) != begun->lineage) {
@@ -73,7 +74,8 @@ absl::StatusOr<DatabaseFile::LockOutcome> DatabaseFile::Lock(FileLock lock) {
     unconfirmed_.lineage = unconfirmed_.lineage.value_or(begun->lineage);
     schema_lineage_ = begun->lineage;
     snapshot_ = *std::move(begun);
-    of_snapshot_ = kind_ == SnapshotKind::kNewest ? snapshot_->read_point : Lsn::None();
+    const bool is_durable = kind_ == SnapshotKind::kDurable || database_->is_replica();
+    of_snapshot_ = is_durable ? Lsn::None() : snapshot_->read_point;
     seen_ = std::max(seen_, of_snapshot_);
     lock_ = lock;
     return LockOutcome::kGranted;

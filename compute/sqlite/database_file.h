@@ -64,6 +64,7 @@ class DatabaseFile {
   bool HasWriterPlace() const { return database_->HasWriterPlace(this); }
   bool HoldsOthersUp() const { return database_->HoldsOthersUp(this); }
 
+  absl::Status AdmitStatement() { return database_->Admit(snapshot_); }
   absl::StatusOr<LockOutcome> Lock(FileLock lock);
   void Unlock(FileLock lock);
   FileLock lock() const { return lock_; }

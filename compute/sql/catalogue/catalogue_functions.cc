@@ -47,6 +47,9 @@ void Owner(sqlite3_context* context, int, Values) { GiveText(context, "hexad"); 
 void User(sqlite3_context* context, int, Values) {
   GiveText(context, FactsOf(context).setting("session_authorization").value_or("hexad"));
 }
+void InRecovery(sqlite3_context* context, int, Values) {
+  GiveBool(context, FactsOf(context).setting("in_hot_standby") == "on");
+}
 void Process(sqlite3_context* context, int, Values) {
   sqlite3_result_int64(context, FactsOf(context).process);
   sqlite3_result_subtype(context, kIsInt4);
@@ -190,7 +193,7 @@ constexpr std::array kFunctions = {
     SqlFunction{"pg_encoding_to_char", 1, Encoding},
     SqlFunction{"pg_client_encoding", 0,
                 [](auto* context, int, Values) { GiveText(context, "UTF8"); }},
-    SqlFunction{"pg_is_in_recovery", 0, No, 0},
+    SqlFunction{"pg_is_in_recovery", 0, InRecovery, 0},
     SqlFunction{"current_setting", 1, CurrentSetting, 0},
     SqlFunction{"current_setting", 2, CurrentSetting, 0},
     SqlFunction{"set_config", 3, SetConfig, 0},

@@ -69,13 +69,9 @@ absl::Status CheckAlone(const Context& context, const char* function) {
 
 Answer Backtrack(const Context& context, int, sqlite3_value** arguments) {
   if (absl::Status alone = CheckAlone(context, "hexad_backtrack"); !alone.ok()) return alone;
-  if (context.file.database().read_only()) {
-    return absl::FailedPreconditionError(
-        "this database is a volume as of the past; connect to the volume itself to take it there");
-  }
   const auto place = PastPlaceOf(context, arguments[0]);
   if (!place.ok()) return place.status();
-  const auto done = context.volume().Backtrack(*place);
+  const auto done = context.file.database().Backtrack(*place);
   if (!done.ok()) return done.status();
   context.file.VolumeChanged();
   std::string said = absl::StrCat("now at ", CommitText(done->forked_at));
@@ -96,7 +92,7 @@ Answer Clone(const Context& context, int count, sqlite3_value** arguments) {
     const auto place = PastPlaceOf(context, arguments[1]);
     if (!place.ok()) return place.status();
     std::visit([&spec](const auto& at) { spec.at = at; }, *place);
-  } else if (context.file.database().read_only()) {
+  } else if (context.file.database().is_past()) {
     return absl::InvalidArgumentError(
         "this database is a volume as of the past: say where the clone shall begin");
   }

@@ -59,13 +59,13 @@ absl::StatusOr<std::shared_ptr<Database>> Databases::Find(const std::string& nam
   if (at != std::string::npos) {
     const auto position = PositionIn(name.substr(at + 1));
     if (!position.ok()) return position.status();
-    return Database::AsOf(*std::move(volume), *position);
+    return Database::AsOf(*std::move(volume), *position, hooks_);
   }
   std::shared_ptr<Database> before;  // of the volume as it was open earlier; ends after the lock
   const absl::MutexLock lock(&mutex_);
   std::shared_ptr<Database>& known = by_name_[name];
   if (known == nullptr || &known->volume() != volume->get()) {
-    before = std::exchange(known, std::make_shared<Database>(*std::move(volume)));
+    before = std::exchange(known, std::make_shared<Database>(*std::move(volume), hooks_));
   }
   return known;
 }

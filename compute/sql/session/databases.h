@@ -17,7 +17,8 @@ namespace hexad::compute::sql {
 // Thread-safe.
 class Databases : public DatabaseDirectory {
  public:
-  explicit Databases(FindVolume find) : find_(std::move(find)) {}
+  Databases(FindVolume find, ReplicaHooks hooks)
+      : find_(std::move(find)), hooks_(std::move(hooks)) {}
 
   // "main" or "main@LSN". INVALID_ARGUMENT, OUT_OF_RANGE: no such position.
   absl::StatusOr<std::shared_ptr<Database>> Find(const std::string& name) override;
@@ -29,6 +30,7 @@ class Databases : public DatabaseDirectory {
   std::vector<std::shared_ptr<Database>> TakeUnused() ABSL_LOCKS_EXCLUDED(mutex_);
 
   const FindVolume find_;
+  const ReplicaHooks hooks_;
   absl::Mutex mutex_;
   // Of the volume as it is open now: one that was closed and opened again is another. One that
   // nobody uses stays for as long as it knows of commits that are not durable: without it a new

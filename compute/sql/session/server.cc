@@ -38,7 +38,7 @@ absl::StatusOr<tcp::endpoint> EndpointOf(const std::string& listen) {
 class AsioServer : public Server {
  public:
   AsioServer(const ServerOptions& options, FindVolume find)
-      : databases_(std::move(find)),
+      : databases_(std::move(find), options.replicas),
         connections_(options),
         runners_(StartRunners(options)),
         acceptor_(asio::make_strand(runners_.front()->io())) {}

@@ -15,6 +15,7 @@
 #include "compute/engine.h"
 #include "compute/sql/catalogue/volume_functions.h"
 #include "compute/sql/wire/passwords.h"
+#include "compute/sqlite/replica_hooks.h"
 
 namespace hexad::compute::sql {
 
@@ -33,6 +34,7 @@ struct ServerOptions {
   // How long the writer may say nothing, and take nothing, while others wait for its place.
   Duration silent_writer_timeout = Duration::Seconds(30);
   int64_t large_values = 0;  // bytes that statements may hold in them; 0: half of the memory
+  ReplicaHooks replicas = {};
 };
 
 // NOT_FOUND: no such volume is open here; UNAVAILABLE: it is being opened.

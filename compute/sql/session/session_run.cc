@@ -163,7 +163,13 @@ void Session::ChooseSnapshot(bool writes) {
 
 // One step further; false: it failed.
 bool Session::Step(Portal& portal) {
-  if (!portal.begun()) ChooseSnapshot(portal.writes());
+  if (!portal.begun()) {
+    ChooseSnapshot(portal.writes());
+    if (const absl::Status admitted = file().AdmitStatement(); !admitted.ok()) {
+      Fail(ReportOf(admitted));
+      return false;
+    }
+  }
   connection_->facts().stop_at = stop_at_;
   const int result = portal.Step(*connection_);
   connection_->facts().stop_at.reset();
@@ -176,11 +182,12 @@ bool Session::Step(Portal& portal) {
 
 Session::RunEnd Session::RunStatement(Portal& portal, uint64_t up_to, bool describe) {
   Answers answers(out_);
-  if (portal.writes() && settings_.ReadOnly()) {
+  if (portal.writes() && (settings_.ReadOnly() || file().database().is_replica())) {
+    const std::string& why = file().database().replica_refusal();
     const std::string_view tag = portal.words().tag;
     Fail(kReadOnlyTransaction,
          absl::StrCat("cannot execute ", std::string(tag == "INSERT 0" ? "INSERT" : tag),
-                      " in a read-only transaction"));
+                      " in a read-only transaction", why.empty() ? "" : ": ", why));
     return RunEnd::kFailed;
   }
   if (portal.writes() && connection_->HoldsTooMuch()) {
