@@ -1,11 +1,14 @@
 #include "launcher/bring_up.h"
 
 #include "absl/strings/str_cat.h"
+#include "compute/endpoint/link.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 #include "launcher/record_json.h"
+#include "launcher/replicas/sql_replicas.h"
 #include "launcher/server_files.h"
 #include "launcher/serving.h"
+#include "launcher/starter.h"
 #include "launcher/taken_ports.h"
 #include "launcher/volumes.h"
 
@@ -108,6 +111,45 @@ absl::Status KeepStandbys(Launcher& launcher, const ClusterRequest& request) {
   return done;
 }
 
+absl::Status KeepReplicas(Launcher& launcher, const ClusterRequest& request) {
+  const ClusterRecord& before = launcher.record();
+  if (!request.replicas || *request.replicas == std::ssize(before.replicas))
+    return absl::OkStatus();
+  const auto record = WithSqlReplicas(before, *request.replicas);
+  if (!record.ok()) return record.status();
+  for (const std::string& mount : MountNames(launcher.dir())) {
+    if (record->FindReplica(mount) == nullptr) continue;
+    return WrongUsage(
+        {"a replica cannot be called " + mount, "a mounted volume has that name", ""});
+  }
+  ProcessNames removed;
+  for (const ComputeRecord& replica : before.replicas) {
+    if (record->FindReplica(replica.id) == nullptr) removed.push_back(replica.id);
+  }
+  absl::Status done = launcher.Stop(removed);
+  if (done.ok()) done = launcher.Save(*record);
+  if (done.ok())
+    endpoint::QueryEndpoint(launcher.dir().folder(), kCompute);  // it rereads the record
+  if (done.ok() && launcher.StateOf(kRelay) != ProcessState::kDown) done = RenewLinks(launcher);
+  return done;
+}
+
+absl::Status StartSqlReplicas(Launcher& launcher) {
+  ProcessNames down;
+  for (const ComputeRecord& replica : launcher.record().replicas) {
+    if (launcher.StateOf(replica.id) == ProcessState::kDown) down.push_back(replica.id);
+  }
+  if (launcher.record().replicas.empty() || NodesIn(launcher, ProcessState::kUp).empty()) {
+    return absl::OkStatus();
+  }
+  absl::Status started = down.empty() ? absl::OkStatus() : launcher.StartEach(down);
+  if (!started.ok()) return started;
+  absl::Status listens = StartEndpoint(launcher, kCompute);
+  if (absl::IsCancelled(listens)) return listens;
+  if (!listens.ok()) launcher.Add(std::move(listens));
+  return absl::OkStatus();
+}
+
 // After the writer: a standby that finds none would take over.
 absl::Status StartStandbys(Launcher& launcher) {
   if (launcher.WriterState() == ProcessState::kDown) return absl::OkStatus();
@@ -149,7 +191,8 @@ absl::Status StartWhatIsDown(Launcher& launcher) {
   if (absl::Status settled = LeaveTakenPorts(launcher); !settled.ok()) return settled;
   if (absl::Status started = StartNodes(launcher); !started.ok()) return started;
   if (absl::Status started = StartCompute(launcher); !started.ok()) return started;
-  return StartStandbys(launcher);
+  if (absl::Status started = StartStandbys(launcher); !started.ok()) return started;
+  return StartSqlReplicas(launcher);
 }
 
 }  // namespace
@@ -165,6 +208,7 @@ absl::StatusOr<Launcher> BringUp(const std::string& folder, const ClusterRequest
   if (absl::Status agrees = launcher.dir().CheckTopologyFile(); !agrees.ok()) return agrees;
   if (absl::Status kept = KeepSettings(launcher, request); !kept.ok()) return kept;
   if (absl::Status kept = KeepStandbys(launcher, request); !kept.ok()) return kept;
+  if (absl::Status kept = KeepReplicas(launcher, request); !kept.ok()) return kept;
 
   absl::Status up = StartWhatIsDown(launcher);
   if (up.ok()) return launcher;

@@ -14,6 +14,7 @@
 #include "launcher/machine/wait.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
+#include "launcher/replicas/sql_replicas.h"
 #include "launcher/server_files.h"
 #include "launcher/serving.h"
 #include "launcher/starter.h"
@@ -33,6 +34,7 @@ std::string Pid(const ProcessIdentity& identity) { return absl::StrCat("pid ", i
 
 std::string AddressOf(const Launcher& launcher, const std::string& name) {
   if (const auto compute = launcher.record().FindCompute(name)) return compute->address;
+  if (const ComputeRecord* replica = launcher.record().FindReplica(name)) return replica->sql;
   const NodeRecord* node = launcher.record().FindNode(name);
   return node == nullptr ? "" : node->address;
 }
@@ -176,6 +178,9 @@ absl::StatusOr<bool> Launcher::Answers(const std::string& name) {
                    absl::StrCat("its log says: ", LastLogLines(name, 3)), Command({"logs", name})});
   }
   if (record().FindCompute(name)) return client().RoleOf(name, kAskTimeout).ok();
+  if (const ComputeRecord* replica = record().FindReplica(name)) {
+    return ProbeSqlReplica(dir(), *replica, kAskTimeout).has_value();
+  }
   const NodeRecord* node = record().FindNode(name);
   return client().DescribeNode(node - record().nodes.data(), kAskTimeout).ok();
 }

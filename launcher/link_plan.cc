@@ -19,9 +19,9 @@ absl::Status CheckRelayed(const Launcher& launcher) {
                 {"the cluster is down: there is no link to hurt", "", Command({"up"})});
 }
 
-// The computes and database servers of the zone that `target` names, if it names one.
+// The computes, replicas and database servers of the zone that `target` names, if it names one.
 ProcessNames WritersIn(const ClusterRecord& record, const std::string& target) {
-  ProcessNames writers;
+  ProcessNames writers = SqlReplicasIn(record, target);
   for (const std::string& compute : ComputesIn(record, target)) {
     writers.push_back(compute);
     writers.push_back(ServersIn(record.FindCompute(compute)->az));

@@ -9,6 +9,7 @@
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/replicas/replica_files.h"
+#include "launcher/replicas/sql_replicas.h"
 #include "launcher/server_status.h"
 
 namespace hexad::launcher {
@@ -79,6 +80,7 @@ control::ClusterPicture Look(const LocalCluster& local, const LookOptions& optio
     AddLocalWriter(record, mounts, volume);
     AddServerStatus(local.dir(), volume, endpoint_is_silent);
     AddReplicaStatus(local.dir(), volume);
+    AddSqlReplicaStatus(local.dir(), options.patience, volume);
   }
   AddPids(std::move(pids), picture);
   AddRunner(local.dir(), picture.jobs);

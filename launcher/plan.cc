@@ -54,6 +54,7 @@ std::set<std::string> NodesLost(const Launcher& launcher, const Plan& plan) {
 // An AZ holds computes besides its nodes, and the database servers beside those computes.
 void AddZoneMates(const ClusterDir& dir, const Plan& plan, ProcessNames& names) {
   if (plan.action == Action::kWipe) return;
+  for (const std::string& name : SqlReplicasIn(dir.record(), plan.target)) names.push_back(name);
   for (const std::string& compute : ComputesIn(dir.record(), plan.target)) {
     names.push_back(compute);
     if (plan.action == Action::kRestart) continue;  // no plan restarts a mount

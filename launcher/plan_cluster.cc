@@ -8,6 +8,7 @@
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
+#include "launcher/replicas/sql_replicas.h"
 #include "quorum/sets/membership.h"
 #include "topology/topology.h"
 
@@ -162,6 +163,9 @@ absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
   }
   // They are added once the cluster has its ports.
   if (const auto fit = PlanStandbys(record, request.standbys.value_or(0)); !fit.ok()) {
+    return fit.status();
+  }
+  if (const auto fit = WithSqlReplicas(record, request.replicas.value_or(0)); !fit.ok()) {
     return fit.status();
   }
   record.faults = request.faults;

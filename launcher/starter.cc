@@ -46,13 +46,39 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const Compute
                                       "--volume",
                                       absl::StrJoin(VolumesToOpen(launcher.record()), ","),
                                       "--computes",
-                                      ComputesFileOf(launcher.dir(), compute.id)};
+                                      ComputesFileOf(launcher.dir(), compute.id),
+                                      "--backtrack-file",
+                                      launcher.dir().backtrack_file()};
   if (launcher.record().repair_after_ms != 0) {
     command.insert(command.end(),
                    {"--repair-after", absl::StrCat(launcher.record().repair_after_ms, "ms")});
   }
   if (launcher.WriterState() != ProcessState::kDown) command.emplace_back("--standby");
   return command;
+}
+
+std::vector<std::string> ReplicaCommandLine(const LocalCluster& launcher,
+                                            const ComputeRecord& replica) {
+  std::vector<std::string> writers;
+  for (const ComputeRecord& compute : launcher.record().Computes()) writers.push_back(compute.sql);
+  return {launcher.options().bin_dir + "/hexad-compute",
+          "--replica",
+          "--id",
+          replica.id,
+          "--az",
+          replica.az,
+          "--topology",
+          TopologyFileOf(launcher.dir(), replica.id),
+          "--metrics",
+          replica.metrics,
+          "--sql",
+          replica.sql,
+          "--volume",
+          launcher.record().volume,
+          "--writer-sql",
+          absl::StrJoin(writers, " or "),
+          "--backtrack-file",
+          launcher.dir().backtrack_file()};
 }
 
 // The file system that holds the path, or will hold it once it is created.
@@ -76,6 +102,9 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const std::st
   }
   if (const auto compute = launcher.record().FindCompute(name)) {
     return CommandLine(launcher, *compute);
+  }
+  if (const ComputeRecord* replica = launcher.record().FindReplica(name)) {
+    return ReplicaCommandLine(launcher, *replica);
   }
   const NodeRecord* node = launcher.record().FindNode(name);
   std::vector<std::string> command = {launcher.options().bin_dir + "/hexad-storage-node",

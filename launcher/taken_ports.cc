@@ -46,6 +46,13 @@ std::vector<Door> DoorsOf(PortOwners& record) {
     doors.push_back({standby.id, absl::StrCat("the metrics of ", standby.id), &standby.metrics});
     doors.push_back({standby.id, absl::StrCat("SQL of ", standby.id), &standby.sql});
   }
+  for (ComputeRecord& replica : record.replicas) {
+    doors.push_back({replica.id, absl::StrCat("the metrics of ", replica.id), &replica.metrics});
+    doors.push_back({replica.id, absl::StrCat("SQL of ", replica.id), &replica.sql});
+  }
+  if (!record.reader_sql.empty()) {
+    doors.push_back({kEndpoint, "the reader address of SQL", &record.reader_sql});
+  }
   doors.push_back({kBench, "the metrics of the bench", &record.bench_metrics});
   const auto listener = [&](const std::string& volume) {
     return record.behind_endpoint.contains(volume) ? kEndpoint : volume;

@@ -9,6 +9,7 @@
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "launcher/volumes.h"
+#include "process/backtrack_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -43,7 +44,11 @@ absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::str
                    "a backtrack would change files while programs have them open",
                    Command({"umount", volume})});
   }
-  return control::Backtrack(launcher.cluster(), volume, target);
+  auto answer = control::Backtrack(launcher.cluster(), volume, target);
+  // Also after an error, which may have been a timeout.
+  const absl::Status announced = hexad::process::AnnounceBacktrack(launcher.dir().backtrack_file());
+  if (!answer.ok() || announced.ok()) return answer;
+  return Failed(announced.code(), {std::string(announced.message()), "", Command({"status"})});
 }
 
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,

@@ -25,6 +25,7 @@
 #include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/replicas/sql_replicas.h"
 #include "launcher/volumes.h"
 #include "process/read_file.h"
 
@@ -38,6 +39,7 @@ struct SqlOptions {
   std::string volume;
   std::string at;
   std::string command;
+  bool replica = false;
 };
 
 struct FreeConnection {
@@ -232,7 +234,8 @@ absl::Status RunSql(const Session& session, SqlOptions options) {
   }
   if (options.volume.empty()) options.volume = launcher->record().volume;
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
-  const auto address = launcher::SqlAddressOf(launcher->dir());
+  const auto address = options.replica ? launcher::SqlReaderAddressOf(launcher->dir())
+                                       : launcher::SqlAddressOf(launcher->dir());
   if (!address.ok()) return address.status();
   const auto database = DatabaseOf(*launcher, options);
   if (!database.ok()) return database.status();
@@ -271,6 +274,7 @@ void AddSql(CLI::App& app, Session& session) {
       "Read as of an LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)");
   verb->add_option("-c,--command", options->command,
                    "Run this SQL and exit instead of opening psql");
+  verb->add_flag("--replica", options->replica, "Connect to a read replica instead of the writer");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunSql(session, *options); };
   });

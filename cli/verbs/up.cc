@@ -204,6 +204,9 @@ void AddUp(CLI::App& app, Session& session) {
   verb->add_option(
       "--standbys", request->standbys,
       "Number of standby computes for failover, each in a different zone (default: 0)");
+  verb->add_option(
+      "--replicas", request->replicas,
+      "Number of read-only SQL replicas, up to 15 (default: 0); saved for later starts");
   verb->add_flag("--faults", request->faults,
                  "Enable fault injection (cut, slow, heal) in a new cluster");
   verb->add_flag_function(

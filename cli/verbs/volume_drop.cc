@@ -24,6 +24,7 @@
 #include "launcher/servers/servers.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
+#include "process/backtrack_file.h"
 
 namespace hexad::cli {
 namespace {
@@ -106,6 +107,7 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   auto cluster = launcher::ConnectToNodes(launcher->dir());
   if (!cluster.ok()) return cluster.status();
   const absl::Status dropped = (*cluster)->Drop(options.name, force);
+  absl::Status announced = hexad::process::AnnounceBacktrack(launcher->dir().backtrack_file());
   // A compute can no longer renew its lease, but serves cached rows until that expires.
   if (dropped.ok() && options.force) {
     std::this_thread::sleep_for(std::chrono::milliseconds(compute::kComputeLease.length.millis()));
@@ -122,6 +124,7 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
     if (absl::Status ended = forget(*launcher, options.name); !ended.ok()) return ended;
   }
   if (absl::IsNotFound(dropped)) return launcher::UnknownVolume(options.name);
+  if (dropped.ok() && !announced.ok()) return announced;
   if (!dropped.ok()) {
     return launcher::Failed(dropped.code(),
                             {absl::StrCat("cannot drop volume ", options.name),

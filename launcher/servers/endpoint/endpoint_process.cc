@@ -23,6 +23,7 @@
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/endpoint/endpoint_metrics.h"
 #include "launcher/servers/endpoint/local_endpoint.h"
+#include "launcher/servers/endpoint/sql_readers.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/replicas/replica_metrics.h"
 #include "launcher/servers/server_ports.h"
@@ -61,7 +62,8 @@ class EndpointProcess {
       for (auto& [volume, one] : endpoints_) one.Step();
       ConfirmDrains();
       std::erase_if(endpoints_, [](const auto& entry) { return entry.second.is_finished(); });
-      if (endpoints_.empty() && MonotonicMillis() - began >= kShortestEndpointRun) break;
+      const bool is_idle = endpoints_.empty() && sql_readers_ == nullptr;
+      if (is_idle && MonotonicMillis() - began >= kShortestEndpointRun) break;
     }
     unlink(endpoint::EndpointSocket(local_.dir().folder()).c_str());
     if (metrics_ != nullptr) metrics_->StopRefreshing();
@@ -169,11 +171,13 @@ class EndpointProcess {
       link.drains.emplace_back(request->offer.index, MonotonicMillis());
       return true;
     }
+    if (link.volume == kCompute && sql_readers_ != nullptr) report = sql_readers_->Report();
     if (metrics_ != nullptr) report.metrics = absl::StrCat("127.0.0.1:", metrics_->port());
     return endpoint::SendLinkMessage(link.socket.fd(), endpoint::EncodeEndpointReport(report));
   }
 
   void Load(const std::string& volume) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    if (volume == kCompute) return LoadSqlReaders();  // no server can have that name
     if (!CheckVolumeName(volume).ok()) return;
     const auto server = LoadServer(local_.dir(), volume);
     if (!server.ok() && !absl::IsNotFound(server.status())) return;  // status reports the damage
@@ -189,6 +193,14 @@ class EndpointProcess {
                                        local_.dir().folder(), gone);
   }
 
+  void LoadSqlReaders() {
+    const auto dir = ClusterDir::Open(local_.dir().folder());
+    if (!dir.ok()) return;  // Rescan reports it
+    if (dir->record().replicas.empty()) return sql_readers_.reset();
+    if (sql_readers_ == nullptr) sql_readers_ = std::make_unique<SqlReaders>(*dir, forwarder_);
+    sql_readers_->Apply(*dir);
+  }
+
   absl::Status Rescan() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     if (!IsInPlace()) {
       return Failed(absl::StatusCode::kNotFound,
@@ -201,6 +213,7 @@ class EndpointProcess {
     if (const absl::Status rotated = RotateLog(local_.dir().log_file(kEndpoint)); !rotated.ok()) {
       EndpointLog(std::string(rotated.message()));
     }
+    if (sql_readers_ != nullptr || !local_.record().replicas.empty()) LoadSqlReaders();
     const ProcessNames saved = ServerNames(local_.dir());
     std::set<std::string> volumes(saved.begin(), saved.end());
     for (const auto& [volume, one] : endpoints_) volumes.insert(volume);
@@ -218,6 +231,7 @@ class EndpointProcess {
   bool can_accept_ = true;
   std::map<LocalEndpoint::LinkId, Link> links_;
   LocalEndpoint::LinkId last_link_ = 0;
+  std::unique_ptr<SqlReaders> sql_readers_;
   std::unique_ptr<metrics::MetricsServer> metrics_;
 };
 
