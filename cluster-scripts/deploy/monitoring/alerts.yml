@@ -103,6 +103,25 @@ groups:
           summary: Prometheus cannot scrape {{ or $labels.instance "any Hexad process" }}
           description: Check that the process runs, and that its metrics address is reachable.
 
+      - alert: HexadClientsRefused
+        expr: |
+          sum by (cluster, volume) (
+            increase(hexad_endpoint_timed_out_total[10m]) + increase(hexad_endpoint_refused_total[10m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The endpoint of volume {{ $labels.volume }} has closed connections that reached no server
+          description: No server was ready for a minute, or too many connections waited. hexad doctor gives the cause.
+
+      - alert: HexadReplicaDown
+        expr: hexad_server_replica_serving == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Replica {{ $labels.replica }} of volume {{ $labels.volume }} serves no reads
+          description: The other replicas or the primary get its clients. hexad status gives the cause.
+
       - alert: HexadJobDown
         expr: max by (cluster, kind, volume) (hexad_job_up) == 0
         for: 5m

@@ -150,6 +150,24 @@ tests:
         eval_time: 15m
         exp_samples: [{labels: '{alertname="HexadVolumeDemoted", volume="b"}', value: 1}]
 
+  - name: one replica restarts and another stays down; one endpoint times a client out
+    interval: 1m
+    input_series:
+      - {series: 'up{job="hexad", instance="e1"}', values: 1x30}
+      - {series: 'hexad_compute_can_lose_nodes{instance="c1"}', values: 2x30}
+      - {series: 'hexad_server_replica_serving{volume="a"}', values: 1x4 0 1x24}
+      - {series: 'hexad_server_replica_serving{volume="b"}', values: 1x4 0x25}
+      - {series: 'hexad_endpoint_refused_total{volume="a"}', values: 7x30}
+      - {series: 'hexad_endpoint_timed_out_total{volume="a"}', values: 0x9 1x20}
+    promql_expr_test:
+      - {expr: &endpoints 'count by (alertname, volume) (ALERTS{alertstate="firing"})', eval_time: 8m, exp_samples: []}
+      - expr: *endpoints
+        eval_time: 15m
+        exp_samples:
+          - &replica {labels: '{alertname="HexadReplicaDown", volume="b"}', value: 1}
+          - {labels: '{alertname="HexadClientsRefused", volume="a"}', value: 1}
+      - {expr: *endpoints, eval_time: 25m, exp_samples: [*replica]}
+
   - name: one backup is damaged, one was verified long ago, and one just now
     interval: 1m
     input_series:

@@ -46,7 +46,7 @@ class Scraped(SupervisedTest):
         self.hexad("status", "--wait", "--timeout", "100s")
         self.start_backup()
         self.start_mirror()
-        self.start_prometheus()
+        self.start_prometheus(self.start_replica())
         self.wait_for("Prometheus", self.is_ready)
 
     def command(self, *words):
@@ -76,10 +76,19 @@ class Scraped(SupervisedTest):
         shutil.copy(west / "topology.toml", self.scratch / "h1/etc/hexad/jobs/mirror-far/west")
         self.hexad("mirror", "start", "far", "--from", west)
 
-    def start_prometheus(self):
+    def start_replica(self):
+        """Only a local cluster has replicas. Returns its endpoint's metrics address."""
+        west = (self.program, "--dir", self.scratch / "west")
+        self.run_program(*west, "redis", "cache", "--replicas", "1")
+        volumes = json.loads(self.run_program(*west, "status", "--json"))["volumes"]
+        return next(volume["server"]["endpoint"]["metrics"] for volume in volumes if volume["name"] == "cache")
+
+    def start_prometheus(self, endpoint):
         config = re.search(r"```yaml\n(.*?)```", (SOURCE / "docs/monitoring.md").read_text(), re.S)[1]
         config = re.sub(r"\bh\d\b", lambda name: HOSTS[name[0]], config)
         config = config.replace("/usr/share/hexad/monitoring", str(FILES)).replace("15s", "2s")
+        scraped = {"labels": {"cluster": "prod"}, "targets": [endpoint]}
+        config += f"  - {json.dumps({'job_name': 'endpoint', 'scrape_interval': '2s', 'static_configs': [scraped]})}\n"
         (self.scratch / "prometheus.yml").write_text(config + "global: {evaluation_interval: 1s}\n")
         self.addCleanup(self.enterContext(subprocess.Popen(
             ["prometheus", f"--config.file={self.scratch}/prometheus.yml", "--log.level=error",
