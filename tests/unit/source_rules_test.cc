@@ -53,7 +53,7 @@ std::vector<std::string> ForeignChannels(const std::string& path, const std::str
 // The deadlines of absl's mutexes and condition variables follow the wall clock: when that is set back,
 // they come as much too late. process::CondVar follows the monotonic clock.
 std::vector<std::string> WallClockWaits(const std::string& path, const std::string& text) {
-  static const std::regex kWait(R"(\b(\w*With(Timeout|Deadline))(\s*)\()");
+  static const std::regex kWait(R"(\b([A-Z]\w*With(Timeout|Deadline))(\s*)\()");
   std::smatch match;
   const std::string code = WithoutComments(text);
   if (path.starts_with("tests/") || !std::regex_search(code, match, kWait)) return {};
@@ -95,6 +95,7 @@ TEST(SourceRules, CatchAPlantedWait) {
               ElementsAre("compute/x.cc calls WaitWithTimeout"));
   EXPECT_THAT(WallClockWaits("compute/x.cc", "mutex.AwaitWithDeadline(here, late);"), SizeIs(1));
   EXPECT_THAT(WallClockWaits("compute/x.cc", "changed.WaitUntil(&mutex, late);"), IsEmpty());
+  EXPECT_THAT(WallClockWaits("launcher/x.cc", "redisConnectWithTimeout(h, p, t);"), IsEmpty());
 }
 
 // Two headers that define one name of one namespace break no build: the linker takes either of them, and
