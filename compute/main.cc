@@ -272,7 +272,7 @@ int Run(const Flags& flags, const sigset_t& signals) {
   ComputeMetrics metrics(**metrics_server, [&volumes] { return volumes.All(); });
   if (flags.standby) volumes.StandBy();
   Succession succession({flags.id, flags.computes, flags.volumes, *tls}, volumes);
-  ComputeService service(volumes, &succession);
+  ComputeService service(volumes, &succession, flags.backtrack_file);
   grpc::ResourceQuota quota("compute");
   quota.SetMaxThreads(kMaxThreads);
   int port = 0;

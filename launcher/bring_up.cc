@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/endpoint/link.h"
+#include "control/upgrade.h"
 #include "launcher/faults.h"
 #include "launcher/machine/explain.h"
 #include "launcher/record_json.h"
@@ -111,12 +112,26 @@ absl::Status KeepStandbys(Launcher& launcher, const ClusterRequest& request) {
   return done;
 }
 
+// Only a refusal: where the nodes cannot tell their level, each replica reports its own error.
+absl::Status CheckReplicaLevel(const Launcher& launcher) {
+  constexpr uint32_t kFollowerLevel = 2;
+  if (launcher.record().forming != Forming::kFormed ||
+      NodesIn(launcher, ProcessState::kUp).empty()) {
+    return absl::OkStatus();
+  }
+  absl::Status level = control::RequireLevel(launcher.cluster(), kFollowerLevel, "a replica");
+  return control::ExitCodeOf(level) == control::ExitCode::kRefused ? level : absl::OkStatus();
+}
+
 absl::Status KeepReplicas(Launcher& launcher, const ClusterRequest& request) {
   const ClusterRecord& before = launcher.record();
   if (!request.replicas || *request.replicas == std::ssize(before.replicas))
     return absl::OkStatus();
   const auto record = WithSqlReplicas(before, *request.replicas);
   if (!record.ok()) return record.status();
+  if (record->replicas.size() > before.replicas.size()) {
+    if (absl::Status level = CheckReplicaLevel(launcher); !level.ok()) return level;
+  }
   for (const std::string& mount : MountNames(launcher.dir())) {
     if (record->FindReplica(mount) == nullptr) continue;
     return WrongUsage(
@@ -140,6 +155,11 @@ absl::Status StartSqlReplicas(Launcher& launcher) {
     if (launcher.StateOf(replica.id) == ProcessState::kDown) down.push_back(replica.id);
   }
   if (launcher.record().replicas.empty() || NodesIn(launcher, ProcessState::kUp).empty()) {
+    return absl::OkStatus();
+  }
+  if (absl::Status level = down.empty() ? absl::OkStatus() : CheckReplicaLevel(launcher);
+      !level.ok()) {
+    launcher.Add(std::move(level));
     return absl::OkStatus();
   }
   absl::Status started = down.empty() ? absl::OkStatus() : launcher.StartEach(down);

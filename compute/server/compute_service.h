@@ -28,8 +28,9 @@ class ComputeService final : public v1::ComputeService::Service {
   static constexpr Duration kOpenTimeout = Duration::Seconds(20);
 
   // Without a succession it does not answer Role.
-  explicit ComputeService(OpenVolumes& volumes, Succession* succession = nullptr)
-      : volumes_(volumes), succession_(succession) {}
+  explicit ComputeService(OpenVolumes& volumes, Succession* succession = nullptr,
+                          std::string backtrack_file = "")
+      : volumes_(volumes), succession_(succession), backtrack_file_(std::move(backtrack_file)) {}
 
   // Lets go of leases whose time is over. To be called now and then.
   void ReleaseEndedLeases();
@@ -88,6 +89,7 @@ class ComputeService final : public v1::ComputeService::Service {
 
   OpenVolumes& volumes_;
   Succession* const succession_;
+  const std::string backtrack_file_;  // empty: none
   VolumeWatch watch_;
   std::atomic<int> waiting_ = 0;
   absl::Mutex mutex_;

@@ -3,6 +3,7 @@
 #include "compute/host/volume_state.h"
 #include "compute/io/clocks.h"
 #include "compute/server/compute_service.h"
+#include "process/backtrack_file.h"
 #include "proto/status.h"
 
 namespace hexad::compute {
@@ -48,7 +49,9 @@ grpc::Status ComputeService::Backtrack(grpc::ServerContext*, const v1::Backtrack
   const auto target = TargetOf(ask->target());
   if (!target.ok()) return proto::ToGrpc(target.status());
   const auto done = (*volume)->Backtrack(*target);
+  const absl::Status announced = process::AnnounceBacktrack(backtrack_file_);
   if (!done.ok()) return proto::ToGrpc(done.status());
+  if (!announced.ok()) return proto::ToGrpc(announced);
   Tell(done->forked_at, answer->mutable_forked_at());
   if (done->first_left.has_value()) Tell(*done->first_left, answer->mutable_first_left());
   if (done->newest_left.has_value()) answer->set_newest_left(done->newest_left->value());

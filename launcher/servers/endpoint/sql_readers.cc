@@ -13,7 +13,8 @@ namespace {
 
 constexpr Millis kReaderCheckInterval{500};
 constexpr Millis kReaderCheckTimeout{1'000};
-// A withdrawal closes sessions, so one late response must not cause it.
+// A withdrawal closes sessions, so neither a late response nor the survey after a backtrack of
+// another volume must cause it. Meanwhile the replica refuses statements by itself.
 constexpr int kMaxMissedReaderChecks = 5;
 
 }  // namespace
@@ -56,8 +57,9 @@ void SqlReaders::CheckHealth(const std::stop_token& stop) {
       const ComputeRecord* replica = i < reports.size() ? &dir.record().replicas[i] : nullptr;
       const auto process = replica == nullptr ? std::nullopt : dir.Remembered(replica->id);
       const bool runs = replica != nullptr && process && StateOf(*process) == ProcessState::kUp;
-      missed[i] = runs && !reports[i] ? missed[i] + 1 : 0;
-      if (runs && reports[i] && reports[i]->serving) {
+      const bool serves = runs && reports[i] && reports[i]->serving;
+      missed[i] = runs && !serves ? missed[i] + 1 : 0;
+      if (serves) {
         Offer({.index = index, .address = replica->sql, .pids = {process->pid}});
       } else if (missed[i] == 0 || missed[i] > kMaxMissedReaderChecks) {
         endpoint_.Withdraw(index);

@@ -241,7 +241,12 @@ class SqlReplicas(ClusterTest):
         self.sql("insert into u values (3)", "branch")
         session = self.on_replica(2, "branch")
         self.wait_for_rows(session, "select n from u order by n", [1, 2, 3])
+        self.wait_for_readers("replica-1", "replica-2")
+        idle = self.session(self.volume()["reader_address"])
+        for _ in range(10):
+            self.hexad("backtrack", "branch", "--to", self.cluster.volume("branch")["vdl"])
         self.hexad("volume", "drop", "branch", "--force")
+        self.assertEqual(idle.run("select count(*) from u"), [2])  # other volumes' changes close no session
         self.assert_fails(session, "select n from u", "3D000", "branch was dropped")
         with self.assertRaisesRegex(psycopg2.OperationalError, "does not exist"):
             self.on_replica(2, "branch")
