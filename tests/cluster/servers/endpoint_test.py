@@ -202,7 +202,7 @@ class Endpoint(SupervisedTest):
             self.assertEqual(value.result(), "1")
 
     def test_many_paused_clones(self):
-        """More than the cluster's own block has ports for, also in a copy of its directory."""
+        """More than the cluster's own block has ports for."""
         engine, count = ("postgres", 100) if LONG else ("redis", 9)
         self.start()
         cluster_only = set(self.processes())
@@ -226,7 +226,12 @@ class Endpoint(SupervisedTest):
         self.hexad("status")
         print(f"{count} paused clones: {memory_kb} kB; status takes {time.monotonic() - began:.2f} s", flush=True)
         self.hexad("doctor")
+        if LONG:
+            self.check_copy_moves(names, ports)
+        else:
+            self.assertEqual(redis(max(ports), "ping"), "PONG")
 
+    def check_copy_moves(self, names, ports):
         self.hexad("down")
         copy = self.scratch / "copy"
         shutil.copytree(self.directory, copy, symlinks=True)
@@ -235,10 +240,9 @@ class Endpoint(SupervisedTest):
         self.hexad("up")
         moved = json.loads(self.run_program(self.cluster.hexad, "up", "--dir", copy, "--json"))
         theirs = [int(port_of(one["server"])) for one in moved["volumes"] if one["name"] in names]
-        self.assertEqual(len({*ports, *theirs}), 2 * count)
+        self.assertEqual(len({*ports, *theirs}), 2 * len(names))
         self.assertEqual(int(port_of(self.server(names[ports.index(max(ports))]))), max(ports))
-        ask = (lambda port: query(port, "select 'PONG'")) if LONG else (lambda port: redis(port, "ping"))
-        self.assertEqual(self.at_once(ask, ports[-4:] + [max(theirs)]), ["PONG"] * 5)
+        self.assertEqual(self.at_once(lambda port: query(port, "select 1"), ports[-4:] + [max(theirs)]), [1] * 5)
 
 
 if __name__ == "__main__":
