@@ -1,4 +1,7 @@
-"""Read replicas of PostgreSQL and Redis (docs/replicas.md). With HEXAD_LONG: a 400 MB database, and a lost hold."""
+"""Read replicas of PostgreSQL and Redis (docs/replicas.md).
+
+With HEXAD_LONG: a 400 MB database, the commands, and the bad cases that need restarts or long waits.
+"""
 import contextlib
 import json
 import os
@@ -116,12 +119,16 @@ class Postgres(ReplicaCase):
         self.check_costs()
         self.check_changing_the_count()
         self.check_read_only()
-        self.check_idle_primary()
+        self.check_lag()
         self.check_crash_of_the_primary()
         self.check_backtrack()
         self.check_backtrack_by_other_means()
-        self.check_commands()
-        self.check_clone_and_stops()
+        if LONG:
+            self.check_idle_primary()
+            self.check_commands()
+            self.check_clone_and_stops()
+        self.hexad("volume", "drop", "db", "--force")
+        self.assertEqual(self.overlays(), [])
 
     def received_bytes(self):
         pages = (scrape(node["metrics"]) for node in json.loads((self.directory / "cluster.json").read_text())["nodes"])
@@ -178,6 +185,28 @@ class Postgres(ReplicaCase):
             ask(session, "alter system set recovery_target = 'immediate'", "select pg_reload_conf()")
             with self.assertRaises(psycopg2.errors.ReadOnlySqlTransaction):
                 ask(session, "insert into w1 values (0)")
+
+    def check_lag(self):
+        query(self.writer, "create table late(n int)")
+        self.wait_for_result("select count(*) from late", 0)
+        [old] = self.replicas()
+        with connect(self.reader) as session:
+            with frozen(ask(session, "select pid from pg_stat_activity where backend_type = 'startup'")):
+                query(self.writer, "insert into late values (1)")
+                self.wait_for_replica("its lag to grow", lambda replica: replica["lag_us"] > 2e6)
+                self.assertEqual(ask(session, "select count(*) from late"), 0)
+                self.assertGreater(self.metric("lag_seconds"), 2)
+                with subprocess.Popen(self.command("postgres", "db", "--max-lag", "2s"), stdout=subprocess.DEVNULL,
+                                      stderr=subprocess.DEVNULL) as waits:
+                    lagging = self.wait_for_replica("it to leave", lambda replica: replica["state"] == "lagging")
+                    waits.terminate()
+                self.assertIn("has left the reader address", lagging["problem"]["what"])
+                self.wait_for("the writer to take its clients", lambda: query(self.reader, "select count(*) from late"))
+                with self.assertRaises(psycopg2.OperationalError):
+                    ask(session, "select 1")
+        self.wait_for_result("select count(*) from late", 1)
+        self.serve("postgres", "--max-lag", "30s")
+        self.assertEqual(self.pids(), [old["pid"]])
 
     def check_idle_primary(self):
         """A commit for the move would cause the next checkpoint. Only the background writer can force one."""
@@ -260,23 +289,23 @@ class Postgres(ReplicaCase):
         self.assertEqual(self.overlays(), [])
         self.hexad("up")
         self.assertTrue(query(self.reader, "select pg_is_in_recovery()"))
-        self.hexad("volume", "drop", "db", "--force")
-        self.assertEqual(self.overlays(), [])
 
-    def test_bad_cases(self):
+    def check_bad_cases(self):
         self.start()
         self.temporary = self.directory / "temporary"
         self.temporary.mkdir(exist_ok=True)
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=96m", "tmpfs", self.temporary], check=True)
         self.addCleanup(subprocess.run, ["umount", "--lazy", self.temporary], check=True)
         self.check_refusals()
-        self.check_lag()
+        self.check_silent_primary_and_supervisor()
         self.check_changed_settings()
         self.check_subtransactions()
         self.check_lost_slot_and_full_disk()
-        if LONG:
-            self.check_lost_hold()
+        self.check_lost_hold()
         self.check_passwords()
+
+    if LONG:
+        test_bad_cases = check_bad_cases
 
     def check_refusals(self):
         refusal = self.hexad("postgres", "db", "--replicas", 1, "--", "--wal-level=minimal", "--max-wal-senders=0",
@@ -291,24 +320,10 @@ class Postgres(ReplicaCase):
                                             "current_setting('synchronous_standby_names')]"), ["off", ""])
         query(self.writer, "create table t(n int)")
 
-    def check_lag(self):
-        self.wait_for_result("select count(*) from t", 0)
+    def check_silent_primary_and_supervisor(self):
+        query(self.writer, "insert into t values (1)")
+        self.serve("postgres", "--max-lag", "2s")
         [old] = self.replicas()
-        with connect(self.reader) as session:
-            with frozen(ask(session, "select pid from pg_stat_activity where backend_type = 'startup'")):
-                query(self.writer, "insert into t values (1)")
-                self.wait_for_replica("its lag to grow", lambda replica: replica["lag_us"] > 2e6)
-                self.assertEqual(ask(session, "select count(*) from t"), 0)
-                self.assertGreater(self.metric("lag_seconds"), 2)
-                with subprocess.Popen(self.command("postgres", "db", "--max-lag", "2s"), stdout=subprocess.DEVNULL,
-                                      stderr=subprocess.DEVNULL) as waits:
-                    lagging = self.wait_for_replica("it to leave", lambda replica: replica["state"] == "lagging")
-                    waits.terminate()
-                self.assertIn("has left the reader address", lagging["problem"]["what"])
-                self.wait_for("the writer to take its clients", lambda: query(self.reader, "select count(*) from t"))
-                with self.assertRaises(psycopg2.OperationalError):
-                    ask(session, "select 1")
-        self.wait_for_result("select count(*) from t", 1)
         server = self.server("db")
         with frozen(active_supervisor(server)["pid"]):
             self.hexad("kill", "db")
