@@ -130,6 +130,7 @@ class Levels(harness.ClusterTest):
         self.assertIn("hexad upgrade --finish", self.hexad(*backup, code=harness.REFUSED))
         bench = ("bench", "replica-lag", "--replicas", "2", "--rates", "50", "--seconds", "1")
         self.assertIn("hexad upgrade --finish", self.hexad(*bench, code=harness.REFUSED))
+        self.assertIn("hexad upgrade --finish", self.hexad("up", "--replicas", "1", code=harness.REFUSED))
         self.assertIn("is at level 2 now", self.hexad("upgrade", "--finish"))
         self.hexad(*backup)
         (result,) = self.json(*bench)["rates"]
