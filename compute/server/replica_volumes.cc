@@ -139,8 +139,13 @@ void ReplicaVolumes::Maintain() {
   for (const std::string& name : options_.volumes) {
     if (const auto followed = Follow(name); !followed.ok()) LogState(name, followed.status());
   }
-  for (const auto& [name, followed] : All()) {
+  const Followed open = All();
+  for (const auto& [name, followed] : open) {
     if (stop_.stop_requested()) return;
+    // A survey without a quorum takes seconds. Those of clones must not starve the named volumes.
+    for (const std::string& named : options_.volumes) {
+      if (const auto found = open.find(named); found != open.end()) found->second->SurveyIfDue();
+    }
     followed->SurveyIfDue();
     const absl::Status state = followed->Check();
     LogState(name, state);
