@@ -180,6 +180,10 @@ void Endpoint::Remove(int index) {
   });
 }
 
+void Endpoint::SetReplicaWait(Duration wait) {
+  loop_.Change(id_, [&](ConnectionSet& all) { all.MutableRouter().SetReplicaWait(wait); });
+}
+
 void Endpoint::SetDrainTimeout(Duration timeout) {
   loop_.Change(id_, [&](ConnectionSet& all) { all.MutableRouter().SetDrainTimeout(timeout); });
 }

@@ -79,6 +79,7 @@ class Endpoint {
   void Withdraw(int index);
   void Remove(int index);
   void SetDrainTimeout(Duration timeout);
+  void SetReplicaWait(Duration wait);
   void RequireGeneration(uint64_t generation);
 
   void SetPauseAfter(Duration idle);  // zero: never

@@ -60,7 +60,9 @@ void Router::Offer(int index, uint64_t generation) {
   INVARIANT(index >= kWriterIndex);
   backends_[index] = Backend{.offer = ++offers_, .generation = generation};
   backends_changed_ = true;
-  if (index == kWriterIndex) RequireGeneration(generation);
+  if (index != kWriterIndex) return;
+  writer_since_.reset();
+  RequireGeneration(generation);
 }
 
 void Router::Withdraw(int index) {
@@ -103,10 +105,12 @@ bool Router::IsCurrent(int index, const Backend& backend) const {
 
 std::optional<int> Router::Choose(Route route, Instant now) const {
   if (activity_ == Activity::kPausing || activity_ == Activity::kPaused) return std::nullopt;
+  const bool awaits_replica =
+      route == Route::kReader && now < writer_since_.value_or(now) + replica_wait_;
   std::optional<int> best;
   for (const auto& [index, backend] : backends_) {
     if (route == Route::kWriter && index != kWriterIndex) break;
-    if (!IsCurrent(index, backend)) continue;
+    if (!IsCurrent(index, backend) || (index == kWriterIndex && awaits_replica)) continue;
     if (backend.retry_at && (now < *backend.retry_at || backend.connecting > 0)) continue;
     if (!best || *best == kWriterIndex || backend.clients < backends_.at(*best).clients) {
       best = index;
@@ -214,6 +218,8 @@ void Router::StepActivity(Instant now) {
 std::vector<Router::Effect> Router::Step(Instant now) {
   std::vector<Effect> effects;
   next_deadline_ = Instant::Never();
+  if (!writer_since_) writer_since_ = now;
+  if (now < *writer_since_ + replica_wait_) next_deadline_ = *writer_since_ + replica_wait_;
   DrainSessions(now, effects);
   for (auto at = pending_.begin(); at != pending_.end();) {
     if (Advance(at->first, at->second, now, effects)) {

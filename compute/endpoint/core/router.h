@@ -87,6 +87,9 @@ class Router {
   void Withdraw(int index);
   void Remove(int index);  // withdraws it, and closes its sessions at once
   void SetDrainTimeout(Duration timeout) { drain_timeout_ = timeout; }
+  // Replicas start after their primary, and a session never moves. So for this long after a writer is
+  // offered, readers wait for a replica instead of going to the writer.
+  void SetReplicaWait(Duration wait) { replica_wait_ = wait; }
   // Withdraws older replicas. Newer ones get no client yet.
   void RequireGeneration(uint64_t generation);
 
@@ -143,6 +146,8 @@ class Router {
   std::map<ClientId, Target> sessions_;
   std::map<ClientId, Instant> close_at_;  // of some sessions
   Duration drain_timeout_;
+  Duration replica_wait_;
+  std::optional<Instant> writer_since_;  // set by the first Step after its offer
   std::array<size_t, 2> pending_by_route_{};
   uint64_t generation_ = 0;
   uint64_t offers_ = 0;

@@ -16,6 +16,7 @@
 namespace hexad::launcher {
 namespace {
 
+constexpr Duration kReplicaStartWait = Duration::Seconds(3);
 using endpoint::Activity;
 using endpoint::Route;
 
@@ -83,6 +84,7 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
   const control::EndpointSpec& settings = spec_.endpoint;
   endpoint_->RequireGeneration(spec_.run_generation());
   endpoint_->SetPauseAfter(Duration::Millis(settings.pause_after_ms));
+  endpoint_->SetReplicaWait(settings.replicas > 0 ? kReplicaStartWait : Duration());
   endpoint_->SetDrainTimeout(Duration::Millis(settings.pool ? DrainTimeout(true).count() : 0));
   pools_.CloseSurplus(spec_);
   const int reader_port = settings.pool ? settings.pooled_reader_port : settings.reader_port;

@@ -235,6 +235,29 @@ TEST(EndpointSim, ForwardsEachClientOnceAndNeverAcrossABacktrack) {
   }
 }
 
+TEST(EndpointRouter, ReadersOfANewWriterWaitBrieflyForAReplica) {
+  constexpr Duration kWait = Duration::Seconds(3);
+  Router router({});
+  router.SetReplicaWait(kWait);
+  Instant now;
+  ASSERT_TRUE(router.Arrive(1, Route::kReader, true, now));
+  EXPECT_TRUE(router.Step(now).empty());
+  now = now + Duration::Seconds(10);
+  router.Offer(kWriterIndex, 1);
+  EXPECT_TRUE(router.Step(now).empty());
+  router.Offer(1, 1);
+  EXPECT_EQ(router.Step(now).at(0).backend, 1);
+  router.Leave(1);
+
+  router.Offer(kWriterIndex, 2);  // its replica never comes
+  ASSERT_TRUE(router.Arrive(2, Route::kReader, true, now));
+  ASSERT_TRUE(router.Arrive(3, Route::kWriter, true, now));
+  EXPECT_EQ(router.Step(now).at(0).client, 3U);
+  router.Leave(3);
+  ASSERT_EQ(router.NextDeadline(), now + kWait);
+  EXPECT_EQ(router.Step(now + kWait).at(0).backend, kWriterIndex);
+}
+
 TEST(EndpointRouter, AWithdrawnReplicaDrainsAndTheWriterKeepsItsSessions) {
   Router router({});
   router.SetDrainTimeout(Duration::Seconds(5));
