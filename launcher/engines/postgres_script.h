@@ -144,6 +144,8 @@ configure() {
     [ "${version%%.*}" -lt 14 ] ||
       printf '%s\n' 'recovery_init_sync_method = syncfs' 'maintenance_io_concurrency = 64'
     [ -z "$replicas" ] || [ "${version%%.*}" -lt 13 ] || echo 'max_slot_wal_keep_size = 4GB'
+    # Replicas read this file. A conflicting query must be cancelled before --max-lag closes all sessions.
+    [ -z "$replicas" ] || echo 'max_standby_streaming_delay = 10s'
     printf '%s\n' "${main_file:-include 'data/postgresql.conf'}"
     printf '%s\n' "$defaults" | grep -E '^(listen_addresses|unix_socket_directories|logging_collector) '
     [ ! -f clone.conf ] || echo "include 'clone.conf'"
