@@ -18,6 +18,7 @@
 #include "launcher/look.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
+#include "launcher/server_files.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/servers.h"
 #include "launcher/time_travel.h"
@@ -58,7 +59,8 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
             << CommitText(made.forked_at()) << " in " << Micros(made.clone_us());
   if (copied.has_value()) std::cout << ", " << Bytes(*copied) << " copied";
   std::cout << "\n";
-  if (clone.flush.has_value() && !clone.flush->vdl.has_value()) {
+  if (clone.flush.has_value() && !clone.flush->vdl.has_value() &&
+      !launcher::IsPaused(launcher.dir(), options.volume)) {
     std::cout << "no mount of " << options.volume
               << " responds; the clone has all durable writes\n";
   }

@@ -16,11 +16,11 @@
 namespace hexad::launcher {
 namespace {
 
-constexpr Duration kReplicaStartWait = Duration::Seconds(3);
 using endpoint::Activity;
 using endpoint::Route;
 
 constexpr Millis kWakeRetryDelay{1'000};
+constexpr Duration kReplicaStartWait = Duration::Seconds(3);
 
 std::string LoopbackAt(int port) { return absl::StrCat("127.0.0.1:", port); }
 

@@ -131,7 +131,7 @@ class Endpoint(SupervisedTest):
         wakes = self.metric("wakes_total", "db")
         self.assertIn("is paused", self.hexad("status"))
         self.hexad("doctor")
-        self.hexad("clone", "db", "copy")
+        self.assertNotIn("no mount", self.hexad("clone", "db", "copy"))
         self.hexad("volume", "retain", "db", "--retention", "3h")
         self.assertIn("data", self.hexad("run", "db", "--", "ls", "redis"))
         self.assertEqual((self.metric("paused", "db"), self.metric("wakes_total", "db")), (1, wakes))

@@ -298,6 +298,7 @@ class Postgres(ReplicaCase):
         self.addCleanup(subprocess.run, ["umount", "--lazy", self.temporary], check=True)
         self.check_refusals()
         self.check_silent_primary_and_supervisor()
+        self.check_blocked_replay()
         self.check_changed_settings()
         self.check_subtransactions()
         self.check_lost_slot_and_full_disk()
@@ -336,6 +337,14 @@ class Postgres(ReplicaCase):
             self.wait_for("a silent replica to leave", lambda: not query(self.reader, "select pg_is_in_recovery()"))
             self.wait_for_replica("its status", lambda replica: replica["state"] == "down")
         self.wait_for_result("select count(*) from t", 1)
+
+    def check_blocked_replay(self):
+        with connect(self.reader) as bystander, connect(self.reader) as blocker:
+            ask(blocker, "begin", "select count(*) from t")
+            query(self.writer, "alter table t alter n set default 0")
+            with self.assertRaisesRegex(psycopg2.Error, "conflict with recovery"):
+                ask(blocker, "select pg_sleep(100)")
+            self.assertTrue(ask(bystander, "select pg_is_in_recovery()"))
 
     def check_changed_settings(self):
         query(self.writer, "alter system set max_connections = 150")
