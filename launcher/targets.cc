@@ -15,6 +15,7 @@ constexpr char kAzPrefix[] = "az:";
 
 std::string EveryTarget(const ClusterRecord& record) {
   std::vector<std::string> targets;
+  targets.reserve(record.nodes.size());
   for (const NodeRecord& node : record.nodes) targets.push_back(node.id);
   for (const std::string& az : record.Azs()) targets.push_back(absl::StrCat(kAzPrefix, az));
   for (const ComputeRecord& compute : record.Computes()) targets.push_back(compute.id);

@@ -34,7 +34,7 @@ class ForwarderLoop {
     thread_.join();
   }
 
-  uint64_t Add(EndpointOptions options) {
+  uint64_t Add(EndpointOptions&& options) {
     const absl::MutexLock lock(&mutex_);
     return endpoints_.try_emplace(++last_id_, poller_, std::move(options)).first->first;
   }

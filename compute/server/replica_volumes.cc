@@ -104,7 +104,7 @@ absl::StatusOr<std::shared_ptr<Volume>> ReplicaVolumes::Serve(const std::string&
   for (bool reopened = false;; reopened = true) {
     const auto followed = Follow(name);
     if (!followed.ok()) return followed.status();
-    const absl::Status admitted = (*followed)->Admit();
+    absl::Status admitted = (*followed)->Admit();
     if (admitted.ok()) return (*followed)->volume();
     if (!absl::IsNotFound(admitted) || reopened) return admitted;
     Forget(name, **followed);  // another volume may have its name now

@@ -100,8 +100,9 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
                                        .secrets_dir = options_.secrets_dir},
                            .directory = options_.state_dir + "/pool",
                            .log = options_.state_dir + "/pool.log"});
-  if (pool.ok()) pool_ = *std::move(pool);
-  return pool.status();
+  if (!pool.ok()) return pool.status();
+  pool_ = *std::move(pool);
+  return absl::OkStatus();
 }
 
 void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own, Millis now) {

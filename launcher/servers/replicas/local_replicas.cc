@@ -211,7 +211,7 @@ absl::Status SuperviseReplica(LocalCluster& local, const ReplicaId& replica, boo
   }
   FileLock lock(ReplicaLockFile(dir, replica));
   // A command may be deleting the files of its predecessor.
-  const absl::Status locked =
+  absl::Status locked =
       WaitUntil({"its lock", Millis(3'000), ""}, [&] { return lock.TryAcquire(); });
   if (absl::IsDeadlineExceeded(locked)) {
     return Refused(
@@ -233,7 +233,7 @@ absl::StatusOr<int> AwaitReplicas(const LocalCluster& local, const std::string& 
   const Millis began = MonotonicMillis();
   Millis said_at = began;
   int count = 0;
-  const absl::Status waited = WaitUntil(
+  absl::Status waited = WaitUntil(
       {"the replicas of volume " + volume,
        std::chrono::duration_cast<Millis>(ReplicaCore::kStartTimeout), Command({"status"}),
        local.options().interrupted},

@@ -132,7 +132,7 @@ absl::StatusOr<int> ReplicaRun::StartGuard() {
       endpoint::EndpointOptions{.guard = [base = base_.get()] { return base->ConfirmHistory(); }});
   const PrimaryAccess& primary = primary_.access;
   const bool is_ipv6 = primary.host.find(':') != std::string::npos;
-  const absl::Status offered =
+  absl::Status offered =
       guard_->Offer({.address = absl::StrCat(is_ipv6 ? "[" + primary.host + "]" : primary.host, ":",
                                              primary.port)});
   if (!offered.ok()) return offered;
