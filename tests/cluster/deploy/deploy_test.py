@@ -170,7 +170,10 @@ class DeployTest(unittest.TestCase):
         self.join(H1, H2, H4)
         self.hexad("up")
         self.await_findings(lambda text: not text)
-        self.assertEqual(self.json("status")["can_lose"]["write"]["azs"], 1)
+        deadline = time.monotonic() + PATIENCE_S
+        while (status := self.json("status"))["can_lose"]["write"]["azs"] != 1:
+            self.assertLess(time.monotonic(), deadline, status)
+            time.sleep(0.5)
         self.assertIn("before", self.hexad("page", "main", "0"))
 
     def test_recover(self):
