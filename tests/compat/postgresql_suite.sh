@@ -3,7 +3,7 @@
 # every table and index, after a backtrack and in a clone as well. Some four minutes, by hand. Needs root, build/bin and the
 # packages postgresql and libpq-dev. What failed is in the folder that it names.
 #
-# With --replica, the suite runs while a replica's base moves every second, and the replica is then compared with the primary.
+# With --replica, the suite runs while a replica's base keeps moving, and the replica is then compared with the primary.
 set -euo pipefail
 if [[ $* != '' && $* != --replica ]]; then
   echo "usage: $0 [--replica]" >&2
