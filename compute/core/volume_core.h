@@ -10,7 +10,7 @@
 //                          +--- Fenced ---> [fenced]
 //
 // Opened as a snapshot it only polls: it stays in [read-only], fences nobody, and asks again how
-// far the volume is when it is told to (AskAgain). A replica's core does not poll: its LogFeed
+// far the volume is on request (AskAgain). A replica's core does not poll: its LogFeed
 // (paged_volume.h) moves it.
 //
 //   edge                     made by

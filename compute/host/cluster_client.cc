@@ -271,7 +271,7 @@ absl::Status ClusterClient::Drop(const std::string& name, bool force) {
   return DropVolume(calls_, entry->timeline, {name, entry->first_pg.pg}, force);
 }
 
-// One node's word is enough, so at first a hung one is not waited for long.
+// One response is enough, so the first round does not wait long for a hung node.
 absl::Status ClusterClient::CheckLevelForReplicas(const OpenOptions& options) {
   constexpr uint32_t kReadLogLevel = 2;
   bool answered = false;

@@ -270,7 +270,7 @@ class SupervisorLoop {
     }
   }
 
-  // A server is told to stop only after the endpoint has stopped sending it clients.
+  // A server gets its stop signal only after the endpoint has stopped sending it clients.
   void TellEndpoint(const ServerObservation& seen) {
     if (process_ == nullptr) stops_after_drain_ = false;
     if (stops_after_drain_) {
