@@ -118,6 +118,15 @@ TEST_F(WalReplay, AZeroedOldestFileIsFoundAlthoughNoWriteFollowsIt) {
   EXPECT_EQ(Open().code(), absl::StatusCode::kDataLoss);
 }
 
+TEST_F(WalReplay, AZeroedOldestFileIsFoundAlthoughOnlyUnsyncedWritesFollow) {
+  Put(kLogFamily, "a");
+  Put(kMetaFamily, "flushed", 1000, Durability::kOrdered);
+  ASSERT_TRUE(database_->db().Flush({}, database_->family(kMetaFamily)).ok());
+  Put(kMetaFamily, "later", 1000, Durability::kOrdered);
+  CloseAndZeroFirstSector();
+  EXPECT_EQ(Open().code(), absl::StatusCode::kDataLoss);
+}
+
 TEST_F(WalReplay, AFullyFlushedFileIsNotNeeded) {
   const std::filesystem::path first = Wals().front();
   FlushMeta();

@@ -61,10 +61,9 @@ std::unique_ptr<rocksdb::FSSequentialFile> WalOrder::Replay(
 }
 
 std::optional<uint64_t> WalOrder::reached() const {
-  if (reached_.has_value() || oldest_log_has_records_) return reached_;
   // RocksDB leaves a log only after writing to it, and syncs it before a flush passes it.
-  if (oldest_log_.has_value() && *oldest_log_ < flushed_below_log_) return 0;
-  return std::nullopt;
+  const bool was_synced = oldest_log_.has_value() && *oldest_log_ < flushed_below_log_;
+  return was_synced && !oldest_log_has_records_ ? 0 : reached_;
 }
 
 void WalOrder::ColumnFamilyLogNumberMap(const std::map<uint32_t, uint64_t>& first_unflushed_logs,
