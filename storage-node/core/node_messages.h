@@ -104,10 +104,11 @@ struct Repaired {
   absl::Status status;
 };
 
-// A ServeRead failed with DATA_LOSS.
+// A ServeRead failed with DATA_LOSS, or the page has a version in a damaged file.
 struct PageUnreadable {
   quorum::Envelope copy;
   PageNo page;
+  bool may_be_inherited = true;  // the damaged version may be an ancestor's
 };
 
 // The log up to this boxcar is in a damaged file. Coalescing stores it again, from memory.

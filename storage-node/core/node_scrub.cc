@@ -112,11 +112,10 @@ void NodeCore::On(const Repaired& repaired, Instant now, Effects& out) {
   StartWaitingDrops(now, out);
 }
 
-// A read cannot tell whose versions are damaged.
 void NodeCore::On(const PageUnreadable& read, Instant, Effects& out) {
   ScrubAround around(*this, out);
   around.Record(read.copy, read.page, PageVerdict::kDamaged);
-  around.Record(read.copy, read.page, PageVerdict::kAncestorDamaged);
+  if (read.may_be_inherited) around.Record(read.copy, read.page, PageVerdict::kAncestorDamaged);
   scrub_->OnUnreadablePage();
 }
 

@@ -1,5 +1,6 @@
 #include "storage-node/host/node_host.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "process/tls/program_tls.h"
@@ -13,6 +14,13 @@ absl::StatusOr<std::unique_ptr<NodeHost>> NodeHost::Start(const NodeHostOptions&
   StoreOptions store_options = options.store;
   store_options.tell_slow_log = [](const std::string& what) { spdlog::warn("{}", what); };
   ValueOptions values;
+  values.reserve_bytes = options.reserve_bytes;
+  values.nodes_on_disk = options.nodes_on_disk;
+  // On a full disk, each node must still have space to copy one file.
+  if (options.reserve_bytes > 0) {
+    values.file_bytes = std::clamp<uint64_t>(options.reserve_bytes / 2 / options.nodes_on_disk,
+                                             uint64_t{1} << 20, values.file_bytes);
+  }
   values.warn = [node = options.node](const std::string& what) {
     spdlog::warn("{}: {}", node.value(), what);
   };

@@ -177,6 +177,7 @@ absl::Status RunningNode::Serve() {
   server_options.listen = options_.listen;
   server_options.credentials = options_.credentials;
   work_ = std::make_unique<WorkThreads>(WorkThreadsOptions{"hexad-work", kWorkThreads});
+  describer_ = std::make_unique<WorkThreads>(WorkThreadsOptions{"hexad-describe"});
   coalescer_ = std::make_unique<WorkThreads>(
       WorkThreadsOptions{"hexad-coalesce", /*threads=*/1, /*max_queue=*/4, kCoalescerNice});
   NodeDriver::Outside& outside = *this;
@@ -259,6 +260,7 @@ void RunningNode::Stop() {
   if (coalescer_ != nullptr) coalescer_->Stop();
   if (scrub_ != nullptr) scrub_->Stop();
   if (fills_ != nullptr) fills_->Stop();
+  if (describer_ != nullptr) describer_->Stop();
   if (work_ != nullptr) work_->Stop();
   if (driver_ != nullptr) driver_->Stop();
   if (!loop_.joinable()) return;

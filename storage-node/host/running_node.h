@@ -94,6 +94,7 @@ class RunningNode final : public NodeHost, private RpcServer::Handler, private N
   std::unique_ptr<RpcServer> server_;
   std::unique_ptr<PeerClient> peers_;
   std::unique_ptr<WorkThreads> work_;
+  std::unique_ptr<WorkThreads> describer_;  // a search for damage must not delay reads
   std::unique_ptr<WorkThreads> coalescer_;
   std::unique_ptr<ReadWork> reads_;
   std::unique_ptr<ScrubWork> scrub_;

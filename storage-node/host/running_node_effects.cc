@@ -125,7 +125,8 @@ void ReportDamage(SegmentStore& store, NodeDriver& driver, NodeMetrics& metrics)
   for (const auto& [pg, timeline, pages, last_boxcar] : store.FindDamage()) {
     metrics.damaged.Increment(static_cast<double>(pages.size()));
     for (const PageNo page : pages) {
-      driver.Step(PageUnreadable{{timeline, pg, EpochId::Root(), MembershipEpoch()}, page});
+      const quorum::Envelope copy{timeline, pg, EpochId::Root(), MembershipEpoch()};
+      driver.Step(PageUnreadable{copy, page, /*may_be_inherited=*/false});
     }
     if (!last_boxcar.IsNone()) driver.Step(LogFileDamaged{pg, timeline, last_boxcar});
   }
@@ -172,9 +173,8 @@ void RunningNode::DiskRefuses(const absl::Status& cause) {
   if (cause.ok()) {
     spdlog::info("{}: the disk takes writes again", options_.node.value());
   } else {
-    spdlog::error(
-        "{}: the disk takes nothing new, which goes on by itself once the cause is gone: {}",
-        options_.node.value(), std::string(cause.message()));
+    spdlog::error("{}: the disk rejects writes; the node resumes when that is fixed: {}",
+                  options_.node.value(), std::string(cause.message()));
   }
 }
 
@@ -387,7 +387,7 @@ void RunningNode::Describe(const v1::DescribeRequest& request, CallRouter::Descr
     }
     described(std::move(out));
   };
-  if (!work_->Post(describe)) described(absl::UnavailableError("too busy to describe itself"));
+  if (!describer_->Post(describe)) described(absl::UnavailableError("too busy to describe itself"));
 }
 
 void RunningNode::ShowMetrics() {

@@ -146,6 +146,7 @@ struct StoreUsage {
   uint64_t file_bytes = 0;     // value files, garbage included
   uint64_t log_bytes = 0;      // boxcars that are still stored
   uint64_t garbage_bytes = 0;  // in value files, and no key points to them
+  bool unfinished = false;     // another Reclaim may free more
 };
 
 }  // namespace hexad::storage_node

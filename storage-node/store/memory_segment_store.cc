@@ -249,6 +249,8 @@ absl::Status MemorySegmentStore::ScanKeys(PgId pg, TimelineId timeline,
 // A drop frees its memory at once.
 absl::StatusOr<StoreUsage> MemorySegmentStore::Reclaim(PgId pg, TimelineId timeline,
                                                        bool /*urgent*/) {
+  const auto ignore = [](PageNo, const VersionInfo&) { return true; };
+  if (auto status = ScanKeys(pg, timeline, ignore); !status.ok()) return status;
   absl::MutexLock lock(&mutex_);
   StoreUsage usage;
   const auto end = seen_.log.upper_bound({pg, timeline, Lsn::Max()});

@@ -18,10 +18,15 @@ bool IsDamage(const rocksdb::Status& error) {
 
 }  // namespace
 
+// ext4 and XFS report corrupt metadata as EUCLEAN, and a failed checksum as EBADMSG.
+bool MeansLostData(int error) {
+  return error == EIO || error == ENOENT || error == EUCLEAN || error == EBADMSG;
+}
+
 absl::Status ReadError(const rocksdb::Status& error, const std::string& what) {
   const std::string message = absl::StrCat(what, ": ", error.ToString());
   const int cause = StoreFiles::FailedRead();
-  const bool lost = cause == 0 ? IsDamage(error) : cause == EIO || cause == ENOENT;
+  const bool lost = cause == 0 ? IsDamage(error) : MeansLostData(cause);
   return lost ? absl::DataLossError(message) : absl::UnavailableError(message);
 }
 

@@ -12,6 +12,9 @@
 
 namespace hexad::storage_node {
 
+// Whether this errno of a read says that the file is damaged or gone.
+bool MeansLostData(int error);
+
 // A read that failed. DATA_LOSS: the bytes are damaged, missing or unreadable. UNAVAILABLE: the
 // machine lacks something (file descriptors, memory), the data may be well.
 absl::Status ReadError(const rocksdb::Status& error, const std::string& what);

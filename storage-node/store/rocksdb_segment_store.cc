@@ -36,11 +36,12 @@ bool Holds(const std::vector<const StoreBatch*>& batches) {
 }
 
 // How much space must be free for this write to be taken: see StoreOptions::reserve_bytes.
-uint64_t ReserveFor(const std::vector<const StoreBatch*>& batches, uint64_t reserve_bytes) {
-  if (batches.empty()) return reserve_bytes;
+uint64_t ReserveFor(const std::vector<const StoreBatch*>& batches,
+                    const RocksDbSegmentStore& store) {
+  if (batches.empty()) return store.ReservedBytes();
   const bool has_log = Holds<PutBoxcar>(batches);
-  if (has_log && !std::ranges::all_of(batches, &StoreBatch::urgent)) return reserve_bytes;
-  return has_log || Holds<PutVersion>(batches) ? reserve_bytes / 4 : 0;
+  if (has_log && !std::ranges::all_of(batches, &StoreBatch::urgent)) return store.ReservedBytes();
+  return has_log || Holds<PutVersion>(batches) ? store.VersionReserve() : 0;
 }
 
 bool Grows(const std::vector<const StoreBatch*>& batches) {
@@ -58,15 +59,6 @@ size_t EncodedBytes(const std::vector<const StoreBatch*>& batches) {
       if (const auto* put = std::get_if<PutVersion>(&op)) bytes += put->bytes.size();
     }
   }
-  return bytes;
-}
-
-// The largest number if it cannot be told.
-uint64_t FreeBytes(const StoreOptions& options, const std::string& directory) {
-  uint64_t bytes = std::numeric_limits<uint64_t>::max();
-  MachineOf(options)
-      ->GetFreeSpace(directory, rocksdb::IOOptions(), &bytes, nullptr)
-      .PermitUncheckedError();
   return bytes;
 }
 
@@ -225,6 +217,14 @@ absl::Status RocksDbSegmentStore::CheckServing() {
   return absl::OkStatus();
 }
 
+uint64_t RocksDbSegmentStore::FreeBytes() const {
+  uint64_t bytes = std::numeric_limits<uint64_t>::max();
+  MachineOf(options_)
+      ->GetFreeSpace(directory_->path(), rocksdb::IOOptions(), &bytes, nullptr)
+      .PermitUncheckedError();
+  return bytes;
+}
+
 bool RocksDbSegmentStore::SawPlentyLately() const {
   const uint64_t plenties = std::min(
       free_bytes_ / kPlenty / std::max<uint64_t>(options_.reserve_bytes, 1), kMostPlenties);
@@ -234,9 +234,9 @@ bool RocksDbSegmentStore::SawPlentyLately() const {
 
 absl::Status RocksDbSegmentStore::CheckSpace(const std::vector<const StoreBatch*>& batches) {
   if (SawPlentyLately()) return absl::OkStatus();
-  free_bytes_ = FreeBytes(options_, directory_->path());
+  free_bytes_ = FreeBytes();
   looked_at_ = std::chrono::steady_clock::now();
-  const uint64_t reserve = ReserveFor(batches, options_.reserve_bytes);
+  const uint64_t reserve = ReserveFor(batches, *this);
   if (free_bytes_ >= reserve) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat(directory_->name(), " has ", free_bytes_,
                                                    " bytes free, the reserve is ", reserve));
@@ -397,7 +397,7 @@ absl::Status RocksDbSegmentStore::CompactIfSparse(PgId pg, TimelineId timeline,
                                                   const LiveEntries& live, bool urgent) {
   absl::MutexLock lock(&write_mutex_);
   if (auto status = CheckServing(); !status.ok() || health_ != Health::kWell) return status;
-  const uint64_t free_bytes = FreeBytes(options_, directory_->path());
+  const uint64_t free_bytes = FreeBytes();
   if (free_bytes < kRecoveryBytes) return absl::OkStatus();
   absl::ReaderMutexLock use(&database_mutex_);
   const std::string prefix = TimelinePrefix(pg, timeline);

@@ -29,7 +29,7 @@
 // Failed writes are judged by the errno of the system call (rocksdb_files.h):
 // - A failed fsync: nobody knows what of the last writes the disk holds. This Write and all later
 //   ones fail, and the witness keeps the directory from being opened again. Reads go on. The same
-//   holds for damage that a compaction meets. store_verification.h reads such a directory to its end
+//   holds for damage that a compaction meets. rocksdb_verification.h reads such a directory to its end
 //   and gives it back if nothing is missing.
 // - Anything else: no space, a used-up quota, a read-only mount, no descriptors, a disk that answers
 //   with an error. RESOURCE_EXHAUSTED or UNAVAILABLE with the cause, nothing stored. It works again
@@ -99,6 +99,10 @@ class RocksDbSegmentStore : public SegmentStore {
   // An fsync of another file in the directory failed. Has the same effect as one of RocksDB's.
   absl::Status StopWrites(const absl::Status& reason);
   const StoreDirectory& directory() const { return *directory_; }
+  // On the file system; the largest number if that is unknown.
+  uint64_t FreeBytes() const;
+  // Page versions and urgent log are refused below this much free space.
+  uint64_t VersionReserve() const { return options_.reserve_bytes / 4; }
 
   // Moves everything into tables, as happens by itself when memory fills. For tests and benches.
   absl::Status Flush();

@@ -76,7 +76,7 @@ class SegmentStore {
   virtual absl::Status ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const = 0;
 
   // Returns the space of a timeline's dropped versions and log to the file system. `urgent`: the
-  // disk is low. Errors as for Write.
+  // disk is low. DATA_LOSS if ScanKeys finds damage; other errors as for Write.
   // REQUIRES: nobody else writes or drops versions of the timeline meanwhile. Boxcars may arrive.
   virtual absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) = 0;
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "quorum/base/disk_space.h"
+
 namespace hexad::storage_node {
 namespace {
 
@@ -33,7 +35,8 @@ absl::StatusOr<StoreUsage> ValueCleaner::Run() && {
   if (!status.ok()) return status;
   return StoreUsage{.file_bytes = files_.Bytes(owner_),
                     .log_bytes = log_bytes_,
-                    .garbage_bytes = plan_.DeadBytes()};
+                    .garbage_bytes = plan_.DeadBytes(),
+                    .unfinished = plan_.IsUnfinished()};
 }
 
 absl::Status ValueCleaner::CountLog() {
@@ -71,17 +74,25 @@ absl::Status ValueCleaner::CountVersions() {
   return index_.ScanEntries(owner_.first, owner_.second, count);
 }
 
-// Moving inline versions takes space until the next compaction.
-bool ValueCleaner::MovesInline() const { return !urgent_ && inline_bytes_ >= plan_.append_bytes(); }
+CleaningSpace ValueCleaner::FreeSpace() const {
+  const ValueOptions& options = files_.options();
+  const uint64_t free_bytes = index_.FreeBytes();
+  return {quorum::BytesAbove(free_bytes, options.reserve_bytes) / options.nodes_on_disk,
+          quorum::BytesAbove(free_bytes, index_.VersionReserve()) / options.nodes_on_disk};
+}
 
 absl::Status ValueCleaner::Clean() {
   plan_.PickVictims([&](const ValueFileId& id, uint64_t bytes) { return writer_.Seal(id, bytes); });
   for (;;) {
     if (auto status = DeleteEmptyFiles(); !status.ok()) return status;
-    const ValueCatalog::Sizes sources = plan_.NextRound();
-    if (sources.empty() && !MovesInline()) return absl::OkStatus();
+    const CleaningSpace space = FreeSpace();
+    const ValueCatalog::Sizes sources = plan_.NextRound(space);
+    // Inline versions come last, because their space is freed only by the next compaction.
+    moves_inline_ = sources.empty() && !urgent_ && inline_bytes_ >= plan_.append_bytes() &&
+                    inline_bytes_ <= space.above_reserve;
+    if (sources.empty() && !moves_inline_) return absl::OkStatus();
     if (auto status = CopyRound(sources); !status.ok()) return status;
-    if (MovesInline()) entries_.version_bytes -= std::exchange(inline_bytes_, 0);
+    if (moves_inline_) entries_.version_bytes -= std::exchange(inline_bytes_, 0);
   }
 }
 
@@ -101,7 +112,7 @@ absl::Status ValueCleaner::CopyRound(const ValueCatalog::Sizes& sources) {
 }
 
 absl::Status ValueCleaner::ScanCandidates(const RocksDbSegmentStore::EntryVisitor& visit) const {
-  if (!pointers_ || MovesInline()) return index_.ScanEntries(owner_.first, owner_.second, visit);
+  if (!pointers_ || moves_inline_) return index_.ScanEntries(owner_.first, owner_.second, visit);
   for (ByteReader rest(*pointers_); !rest.AtEnd();) {
     const PageNo page(rest.Int<uint32_t>());
     const Lsn lsn(rest.Varint());
@@ -123,7 +134,7 @@ absl::Status ValueCleaner::Copy(PageNo page, Lsn lsn, const OpenedVersion& store
     copy.bytes = *std::move(value);
     originals_.push_back(std::move(extents));
   } else {
-    if (!MovesInline() || !BelongsInValueFile(page, stored.bytes.size())) return absl::OkStatus();
+    if (!moves_inline_ || !BelongsInValueFile(page, stored.bytes.size())) return absl::OkStatus();
     copy.bytes = stored.bytes;
   }
   copy_bytes_ += copy.bytes.size();

@@ -28,7 +28,7 @@ class ValueCleaner {
   absl::Status Copy(PageNo page, Lsn lsn, const OpenedVersion& stored);
   absl::Status WriteCopies();
   absl::Status DeleteEmptyFiles();
-  bool MovesInline() const;
+  CleaningSpace FreeSpace() const;
 
   ValueWriter& writer_;
   RocksDbSegmentStore& index_;
@@ -39,6 +39,7 @@ class ValueCleaner {
   LiveEntries entries_;
   uint64_t log_bytes_ = 0;
   uint64_t inline_bytes_ = 0;  // of versions that belong in a file
+  bool moves_inline_ = false;  // in this round
   // The counted pointers, which spare each round a scan of the index. Nothing if there are too many.
   // (page:u32 lsn:varint kind:u8 size:varint pointer)*
   std::optional<std::string> pointers_{std::in_place};

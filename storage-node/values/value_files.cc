@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "storage-node/store/rocksdb_errors.h"
 #include "storage-node/store/store_errors.h"
 
 namespace hexad::storage_node {
@@ -32,8 +33,9 @@ absl::StatusOr<FileSizes> SizesOnDisk(const std::string& directory) {
     const auto id = ParseValueFileName(it->path().filename().string());
     if (!id) continue;
     const uint64_t bytes = it->file_size(error);
-    if (error) return FileError(error.value(), "cannot read " + it->path().string());
-    sizes[*id] = bytes;
+    if (error && !MeansLostData(error.value()))
+      return FileError(error.value(), "cannot read " + it->path().string());
+    sizes[*id] = std::exchange(error, {}) ? 0 : bytes;
   }
   if (error && error.value() != ENOENT) return FileError(error.value(), "cannot list " + directory);
   return sizes;
@@ -175,14 +177,19 @@ void ValueFiles::MarkDamaged(const ValueFileId& id) {
   reader_.Close(id);
   {
     const absl::MutexLock lock(&mutex_);
-    if (!catalog_.states().contains(id)) return;
-    newly_damaged_.insert(id);
     if (!catalog_.IsUsable(id)) return;
+    newly_damaged_.insert(id);
     catalog_.MarkDamaged(id);
   }
-  options_.warn(absl::StrCat("the value file ", ValueFileName(id),
-                             " is damaged, short or missing. Its data is repaired from peers; "
-                             "hexad status shows the progress"));
+  options_.warn(
+      absl::StrCat("the value file ", ValueFileName(id),
+                   " is damaged, short or missing. The node will fetch its data from peers; "
+                   "hexad status shows the progress"));
+}
+
+void ValueFiles::ReturnDamaged(const ValueFileId& id) {
+  const absl::MutexLock lock(&mutex_);
+  newly_damaged_.insert(id);
 }
 
 void ValueFiles::CheckSize(const ValueFileId& id) {

@@ -60,8 +60,10 @@ class ValueFiles {
   void MarkDamaged(const ValueFileId& id);
   // Marks the file if it is missing or short. Descriptors that are open would not show the former.
   void CheckSize(const ValueFileId& id);
-  // Checks the sizes of the next few files, and returns all that were marked since the last call.
+  // Checks the sizes of the next few files, and returns each damaged file once.
   std::set<ValueFileId> TakeDamaged();
+  // The next TakeDamaged returns it again.
+  void ReturnDamaged(const ValueFileId& id);
 
   StoreFiles& file_system() { return file_system_; }
   ValueReader& reader() { return reader_; }

@@ -110,7 +110,7 @@ std::vector<SegmentStore::Damage> ValueStore::FindDamage() {
     // Damage of the index itself is left to the scrub. After other errors the next call tries again.
     if (IsPassing(AddDamagedPages(numbers, found.back())) ||
         IsPassing(AddDamagedLog(numbers, found.back()))) {
-      for (const uint64_t number : numbers) files_.MarkDamaged({owner, number});
+      for (const uint64_t number : numbers) files_.ReturnDamaged({owner, number});
     }
   }
   return found;

@@ -66,7 +66,7 @@ class ValueStore final : public SegmentStore {
   mutable ValueFiles files_;
   ValueWriter writer_;
   absl::Mutex reclaim_mutex_;  // one Reclaim at a time
-  absl::Mutex damage_mutex_;   // nobody gets "no damage" while a search is running
+  absl::Mutex damage_mutex_;   // one FindDamage at a time, so that none misses a running search
 };
 
 // Verifies the index, and every value that it points to.

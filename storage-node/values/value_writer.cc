@@ -200,8 +200,8 @@ absl::Status ValueWriter::KeepInlineIfRefused(const absl::Status& appended) {
   const bool failed_before = appends_fail_.exchange(!appended.ok());
   if (!IsPassing(appended)) return appended;
   if (!failed_before) {
-    files_.options().warn(
-        absl::StrCat("large values go to RocksDB until this works again: ", appended.message()));
+    files_.options().warn(absl::StrCat(
+        "cannot append to a value file; storing large values in RocksDB: ", appended.message()));
   }
   return absl::OkStatus();
 }
@@ -212,11 +212,14 @@ absl::Status ValueWriter::WriteIndex(Plan& plan, Durability durability) {
   for (const StoreBatch* batch : plan.batches) {
     for (const StoreOp& op : batch->ops) {
       const auto pointer = plan.pointers.find(&op);
-      plan.indexed.ops.push_back(pointer == plan.pointers.end() ? op
-                                                                : WithPointer(op, pointer->second));
+      if (pointer == plan.pointers.end()) {
+        plan.indexed.ops.push_back(op);
+      } else {
+        plan.indexed.ops.push_back(WithPointer(op, pointer->second));
+      }
     }
   }
-  plan.indexed.urgent = true;  // the write was admitted, and its values have taken their space
+  plan.indexed.urgent = true;  // its values were admitted, and may have crossed the log reserve
   return index_.Write({&plan.indexed}, durability);
 }
 

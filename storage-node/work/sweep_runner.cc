@@ -19,11 +19,8 @@ class SweepRunner {
     if (status.ok()) status = Write(drops_);
     if (status.ok()) status = WriteImages();
     if (status.ok()) status = Write(plan_.finish);
+    if (status.ok()) status = Reclaim();
     if (!status.ok()) return status;
-    const auto space = store_.Reclaim(plan_.pg, plan_.timeline, plan_.sweep == SweepMode::kUrgent);
-    if (!space.ok()) return space.status();
-    result_.usage.log_bytes = space->log_bytes;
-    result_.usage.garbage_bytes = space->garbage_bytes;
     run_.swept = result_;
     return std::move(run_);
   }
@@ -35,11 +32,33 @@ class SweepRunner {
     return batch.ops.empty() ? absl::OkStatus() : store_.Write({&batch}, Durability::kOrdered);
   }
 
+  void NoteDamage(const absl::Status& damage) {
+    ++run_.damaged_pages;
+    run_.damage = damage;
+  }
+
+  // Damaged keys wait for their repair, which starts another sweep.
+  absl::Status Reclaim() {
+    const auto space = store_.Reclaim(plan_.pg, plan_.timeline, plan_.sweep == SweepMode::kUrgent);
+    if (space.ok()) {
+      result_.usage.log_bytes = space->log_bytes;
+      result_.usage.garbage_bytes = space->garbage_bytes;
+      if (space->unfinished) result_.postponed = true;
+    } else if (absl::IsResourceExhausted(space.status())) {
+      result_.postponed = true;
+    } else if (absl::IsDataLoss(space.status())) {
+      if (run_.damaged_pages == 0) NoteDamage(space.status());
+    } else {
+      return space.status();
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status SweepPages() {
     absl::Status status;
     PageNo current;
     PageGc::Versions versions;
-    absl::Status scanned =
+    const absl::Status scanned =
         store_.ScanKeys(plan_.pg, plan_.timeline, [&](PageNo page, const VersionInfo& version) {
           if (page != current) {
             status = SweepPage(std::exchange(current, page), versions);
@@ -50,8 +69,7 @@ class SweepRunner {
         });
     if (!status.ok()) return status;
     if (absl::IsDataLoss(scanned)) {
-      ++run_.damaged_pages;
-      run_.damage = std::move(scanned);
+      NoteDamage(scanned);
     } else if (!scanned.ok()) {
       return scanned;
     }

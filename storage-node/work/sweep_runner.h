@@ -1,4 +1,4 @@
-// Carries out a sweep on the segment store. log/page_gc.h decides what goes.
+// Runs a sweep on the segment store. log/page_gc.h decides what is deleted.
 #pragma once
 
 #include "storage-node/work/plan_runner.h"

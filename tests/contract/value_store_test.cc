@@ -193,6 +193,18 @@ TEST_F(ValueStoreTest, CleaningFreesDeadSpaceAndThenWritesNothing) {
   EXPECT_EQ(Unreadable(4), Pages());
 }
 
+TEST_F(ValueStoreTest, CleaningBeginsNoCopyThatDoesNotFit) {
+  MakeSparse();
+  const auto files = Files();
+  faults_->SetFreeSpace(2 * kRecordBytes);
+  EXPECT_TRUE(store_->Reclaim(kPg, kMain, /*urgent=*/false)->unfinished);
+  EXPECT_EQ(Files(), files);
+  faults_->SetFreeSpace(2 * kRecordBytes + kValueBlockBytes);  // one file at a time
+  EXPECT_FALSE(store_->Reclaim(kPg, kMain, /*urgent=*/false)->unfinished);
+  EXPECT_FALSE(std::filesystem::exists(files.front()));
+  EXPECT_EQ(Unreadable(4), Pages());
+}
+
 TEST_F(ValueStoreTest, AFileStaysWhileItHoldsLog) {
   AppendLog();
   Write({DropLog{kPg, kMain, Lsn(17)}});
@@ -207,6 +219,10 @@ TEST_F(ValueStoreTest, CleaningMovesInlineVersionsOutAndShrinksTheIndex) {
     ASSERT_EQ(store_->index().Write({&batch}, Durability::kOrdered), absl::OkStatus());
   }
   ASSERT_EQ(Reopen(), absl::OkStatus());
+  faults_->SetFreeSpace(399 * kRecordBytes);
+  ASSERT_EQ(store_->Reclaim(kPg, kMain, /*urgent=*/false).status(), absl::OkStatus());
+  EXPECT_EQ(FileBytes(), 0U) << "they would not fit";
+  faults_->SetFreeSpace(0);
   DirectoryWatch watch(directory_.path());
   ASSERT_EQ(store_->Reclaim(kPg, kMain, /*urgent=*/false).status(), absl::OkStatus());
   EXPECT_GE(FileBytes(), 400 * kRecordBytes);
@@ -291,15 +307,16 @@ TEST_F(ValueStoreTest, CleaningRacesWithReadsAppendsAndRewrites) {
   EXPECT_EQ(Verify(), absl::OkStatus());
 }
 
-enum class FileDamage { kMissing, kShort, kFlippedBit };
+enum class FileDamage { kMissing, kNoInode, kShort, kFlippedBit };
 
 class ValueDamageTest : public ValueStoreTest, public testing::WithParamInterface<FileDamage> {
  protected:
   // Damages the first file, and returns the pages that this takes.
   Pages Damage() {
     const std::filesystem::path file = Files().front();
-    if (GetParam() == FileDamage::kMissing) {
+    if (GetParam() == FileDamage::kMissing || GetParam() == FileDamage::kNoInode) {
       std::filesystem::remove(file);
+      if (GetParam() == FileDamage::kNoInode) std::filesystem::create_symlink("gone", file);
       return {1, 2, 3, 4, 5, 6, 7, 8};
     }
     if (GetParam() == FileDamage::kShort) {
@@ -321,7 +338,7 @@ TEST_P(ValueDamageTest, LosesOnlyWhatItHitAndIsRepairedByRewriting) {
   EXPECT_EQ(Reported(), GetParam() == FileDamage::kFlippedBit ? Pages() : lost);
   EXPECT_EQ(Log(), "-+++");
   EXPECT_EQ(Unreadable(), lost);
-  EXPECT_EQ(Reported(), lost);
+  EXPECT_EQ(Reported(), GetParam() == FileDamage::kFlippedBit ? lost : Pages()) << "searched once";
   Write({Boxcar(1)});
   for (const uint32_t n : lost) Write({DropPage{kPg, PageNo(n), kMain}, Version(n)});
   ASSERT_EQ(Reclaim(), absl::OkStatus());
@@ -347,8 +364,8 @@ TEST_P(ValueDamageTest, CleaningGivesDamagedBytesNoNewChecksum) {
 }
 
 INSTANTIATE_TEST_SUITE_P(All, ValueDamageTest,
-                         testing::Values(FileDamage::kMissing, FileDamage::kShort,
-                                         FileDamage::kFlippedBit));
+                         testing::Values(FileDamage::kMissing, FileDamage::kNoInode,
+                                         FileDamage::kShort, FileDamage::kFlippedBit));
 
 TEST_F(ValueStoreTest, AnOpenFileThatWasRemovedIsNoticedAndGetsNoMoreData) {
   Write({Version(1)});

@@ -35,6 +35,10 @@ CleaningPlan::File* CleaningPlan::Find(const ValueExtent& extent) {
   return file == files_.end() ? nullptr : &file->second;
 }
 
+uint64_t CleaningPlan::PaddingOfCopy(const File& file) const {
+  return (1 + file.version_bytes / append_bytes()) * kValueBlockBytes;
+}
+
 void CleaningPlan::CountBoxcar(const ValuePointer& pointer) {
   INVARIANT(counting_);
   for (const ValueExtent& extent : pointer) {
@@ -65,9 +69,8 @@ void CleaningPlan::PickVictims(const std::function<bool(const ValueFileId&, uint
     dead += file.DeadBytes();
   }
   for (const auto& [permille, file] : by_live_permille) {
-    const uint64_t new_padding = (1 + file->version_bytes / append_bytes()) * kValueBlockBytes;
-    const bool pays =
-        file->DeadBytes() > new_padding && dead > total / (urgent_ ? kUrgentDeadShare : kDeadShare);
+    const bool pays = file->DeadBytes() > PaddingOfCopy(*file) &&
+                      dead > total / (urgent_ ? kUrgentDeadShare : kDeadShare);
     if (!pays && file->version_bytes > 0 && !file->state.damaged) continue;
     if (!seal(file->id, file->state.bytes)) continue;
     file->stage = Stage::kWaiting;
@@ -77,17 +80,20 @@ void CleaningPlan::PickVictims(const std::function<bool(const ValueFileId&, uint
   }
 }
 
-ValueCatalog::Sizes CleaningPlan::NextRound() {
-  INVARIANT(!counting_);
-  const uint64_t limit = urgent_ ? 1 : kFilesPerRound * file_bytes_;
+ValueCatalog::Sizes CleaningPlan::NextRound(CleaningSpace space) {
+  INVARIANT(!counting_ && space.above_reserve <= space.usable);
+  // Only a round of one file may use the reserve.
+  const uint64_t limit = urgent_ ? 0 : std::min(space.above_reserve, kFilesPerRound * file_bytes_);
   ValueCatalog::Sizes round;
   uint64_t bytes = 0;
   for (const uint64_t number : victims_) {
     File& file = files_.at(number);
     if (file.stage == Stage::kCopying) file.stage = Stage::kCopied;
-    if (file.stage != Stage::kWaiting || file.version_bytes == 0 || bytes >= limit) continue;
+    if (file.stage != Stage::kWaiting || file.version_bytes == 0) continue;
+    const uint64_t with_file = bytes + file.version_bytes + PaddingOfCopy(file);
+    if (with_file > (round.empty() ? space.usable : limit)) continue;
     file.stage = Stage::kCopying;
-    bytes += file.version_bytes;
+    bytes = with_file;
     round.emplace(file.id, file.state.bytes);
   }
   return round;
@@ -109,6 +115,7 @@ void CleaningPlan::Copied(const ValuePointer& pointer) {
     if (File* file = Find(extent)) {
       INVARIANT(!file->deleted && file->version_bytes >= extent.length);
       file->version_bytes -= extent.length;
+      if (file->stage == Stage::kKept) copied_from_kept_file_ = true;
     }
   }
 }
@@ -134,6 +141,12 @@ uint64_t CleaningPlan::DeadBytes() const {
   uint64_t bytes = 0;
   for (const auto& [number, file] : files_) bytes += file.DeadBytes();
   return bytes;
+}
+
+bool CleaningPlan::IsUnfinished() const {
+  return copied_from_kept_file_ || std::ranges::any_of(files_, [](const auto& entry) {
+           return entry.second.stage == Stage::kWaiting && !entry.second.deleted;
+         });
 }
 
 }  // namespace hexad::storage_node

@@ -24,6 +24,12 @@ struct FileDeletion {
   std::vector<ValueFileId> files;
 };
 
+// This node's share of the free space that copies may take until their sources are deleted.
+struct CleaningSpace {
+  uint64_t above_reserve = UINT64_MAX;  // writers do not notice if this is used
+  uint64_t usable = UINT64_MAX;         // beyond this, the store refuses the copies
+};
+
 class CleaningPlan {
  public:
   // `files`: from ValueCatalog::BeginCleaning. `file_bytes`: the size of a full file.
@@ -34,8 +40,9 @@ class CleaningPlan {
   // Ends the counting. `seal` is ValueCatalog::Seal.
   void PickVictims(const std::function<bool(const ValueFileId&, uint64_t)>& seal);
 
-  // Starts the next round, and returns the files that it empties; none after the last round.
-  ValueCatalog::Sizes NextRound();
+  // Starts the next round, and returns the files that it empties; none after the last round. It
+  // begins no file that it cannot finish, because a part of a copy frees nothing.
+  ValueCatalog::Sizes NextRound(CleaningSpace space);
   // True in at most one round for each counted version.
   bool MustCopy(const ValuePointer& pointer) const;
   // The index now points to a copy instead.
@@ -47,6 +54,8 @@ class CleaningPlan {
   uint64_t append_bytes() const;
   // In the files that remain.
   uint64_t DeadBytes() const;
+  // Another cleaning may free more: a victim did not fit, or a copy left dead bytes in a kept file.
+  bool IsUnfinished() const;
 
  private:
   enum class Stage : uint8_t { kKept, kWaiting, kCopying, kCopied };
@@ -63,10 +72,13 @@ class CleaningPlan {
 
   // Null for a file that was created after the cleaning began.
   File* Find(const ValueExtent& extent);
+  // What the appends add to a copy of the file's versions, at most.
+  uint64_t PaddingOfCopy(const File& file) const;
 
   uint64_t file_bytes_;
   bool urgent_;
   bool counting_ = true;
+  bool copied_from_kept_file_ = false;
   std::map<uint64_t, File> files_;  // by number
   std::vector<uint64_t> victims_;   // emptiest first
 };

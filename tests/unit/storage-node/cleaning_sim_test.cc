@@ -80,12 +80,31 @@ class CleaningWorld {
     }
     for (const auto& [pin, seen] : readers_) RequireWithin(seen, disk_, "a reader lost its file");
   }
+  void CheckRoundFits(const ValueCatalog::Sizes& sources, const Pointers& counted,
+                      CleaningSpace space) {
+    uint64_t bytes = 0;
+    for (const auto& [key, pointer] : counted) {
+      const auto now = index_.versions.find(key);
+      if (now == index_.versions.end() || now->second.front().file != pointer.front().file)
+        continue;
+      for (const ValueExtent& extent : pointer) {
+        if (sources.contains({kOwner, extent.file})) bytes += extent.length;
+      }
+    }
+    Require(
+        !catalog_.cleaning() || bytes <= (sources.size() == 1 ? space.usable : space.above_reserve),
+        "a round needs more space than there is");
+  }
   void CheckLiveness() {
     quiet_ = true;
     while (!readers_.empty()) EndRead();
     index_.log.clear();
     Commit(Durability::kOrdered);
-    for (int i = 0; i < 3; ++i) Clean();  // a copy can leave dead bytes in a second file
+    for (int i = 0; unfinished_ || i == 0; ++i) {
+      Require(i < 10, "cleaning never finishes");
+      if (!violation_.empty()) return;
+      Clean();
+    }
     Unlink();
     uint64_t live = 0;
     uint64_t used = 0;
@@ -205,9 +224,19 @@ class CleaningWorld {
       if (!sealed) ++probes_["a victim changed"];
       return sealed;
     });
-    while (Delete(plan.TakeDeletion()) && !plan.NextRound().empty()) {
+    while (Delete(plan.TakeDeletion())) {
+      CleaningSpace space;
+      if (!quiet_ && prng_.OneIn(2)) {
+        space.above_reserve = prng_.Below(8 * kRecordBytes);
+        space.usable = space.above_reserve + prng_.Below(4 * kRecordBytes);
+      }
+      const ValueCatalog::Sizes sources = plan.NextRound(space);
+      if (sources.empty()) break;
+      CheckRoundFits(sources, counted, space);
       if (!CopyRound(plan, counted)) return;
     }
+    unfinished_ = plan.IsUnfinished();
+    if (unfinished_) ++probes_["a cleaning was unfinished"];
   }
   bool CopyRound(CleaningPlan& plan, const Pointers& counted) {
     const Pointers scanned = prng_.OneIn(2) ? counted : index_.versions;
@@ -240,6 +269,7 @@ class CleaningWorld {
   Probes& probes_;
   std::string violation_;
   bool quiet_ = false;
+  bool unfinished_ = false;  // the last cleaning
   int power_cuts_ = 0;
   uint64_t lsn_ = 1;
 
@@ -259,7 +289,7 @@ TEST(CleaningSim, LosesNoValueAndLeaksNoFile) {
   CleaningWorld::Probes probes;
   for (uint64_t seed = 1; seed <= seeds; ++seed)
     ASSERT_EQ(CleaningWorld(seed, probes).Run(), "") << "seed " << seed;
-  EXPECT_EQ(probes.size(), 6U) << "reached only " << testing::PrintToString(probes);
+  EXPECT_EQ(probes.size(), 7U) << "reached only " << testing::PrintToString(probes);
 }
 
 }  // namespace

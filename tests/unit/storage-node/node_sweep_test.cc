@@ -254,6 +254,8 @@ TEST(NodeSweep, ContinuesPastADamagedVersion) {
   EXPECT_TRUE(node.At(1, node.last).starts_with("DATA_LOSS"));
   const LsnRange first_copy{node.timeline, Lsn(1), Lsn(kFilePages)};
   EXPECT_TRUE(node.store.ReadVersions(node.pg, PageNo(2), {first_copy}).value().empty());
+  EXPECT_EQ(node.core->Describe(node.now).at(0).usage->history_bytes, 0U) << "it has finished";
+  EXPECT_EQ(node.Sweep(), 0) << "and is not repeated";
 }
 
 TEST(NodeSweep, DropsTheClearedPageListsOfOlderReleases) {
