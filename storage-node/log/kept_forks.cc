@@ -24,7 +24,9 @@ const quorum::Path* HistoryOfFork(const TimelineLog& log, ForkPoint fork) {
   for (const Kept& history : log.ForkableHistories()) {
     const bool has_tail = fork.tail <= log.InheritedUpTo() ||
                           history.path->Visible(history.path->timeline(), fork.tail);
-    if (has_tail && fork.tail <= history.end) return history.path;
+    // A fork on a forgotten branch may read below the floor, although its own LSN is above it.
+    const bool is_collected = fork.tail < log.gc_floor() && !history.path->CanForkAt(fork.at);
+    if (has_tail && fork.tail <= history.end && !is_collected) return history.path;
   }
   return nullptr;
 }

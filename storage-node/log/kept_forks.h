@@ -10,7 +10,7 @@
 
 namespace hexad::storage_node {
 
-// Those of the log's clones, by LSN and without duplicates.
+// The forks of the log's clones, by LSN and without duplicates.
 std::vector<quorum::ForkPoint> ForksOf(const TimelineLog& log);
 
 // A history along which the log keeps all that `fork` reads, as far as it has arrived; nullptr if

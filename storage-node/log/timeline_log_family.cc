@@ -64,9 +64,10 @@ bool TimelineLog::Keeps(const Inherited& clone) const {
   if (std::ranges::find(clones_, clone.end, &Inherited::end) != clones_.end()) return true;
   if (clone.end.at < mark_.gc_floor) return false;
   const std::vector<Kept> kept = ForkableHistories();
+  // A backtrack can take the clone's history from below the floor to a fork above it.
   return std::any_of(kept.begin(), kept.end(), [&](const Kept& history) {
     return std::min(quorum::SharedUpTo(*history.path, clone.history.path), history.end) >=
-           clone.end.tail;
+           std::max(clone.end.tail, mark_.gc_floor);
   });
 }
 

@@ -1,6 +1,7 @@
 #include "compute/repair/core/clone_release.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "quorum/base/check.h"
 
@@ -37,14 +38,17 @@ void FindReleasableClones(const ReportedPgs& reported, const TimelineIndex& time
   }
 }
 
-std::vector<InstallStep> PlanReleases(ClusterId cluster, const ClusterHealth& health) {
+std::vector<InstallStep> PlanReleases(ClusterId cluster, const ClusterHealth& health,
+                                      const std::set<TimelineId>& named_earlier) {
   std::vector<InstallStep> steps;
   for (const PgHealth& pg : health.pgs) {
     for (size_t i = 0; i < pg.members.size(); ++i) {
-      if (pg.members[i].releasable.empty()) continue;
+      std::vector<TimelineId> clones = pg.members[i].releasable;
+      std::erase_if(clones, [&](TimelineId clone) { return !named_earlier.contains(clone); });
+      if (clones.empty()) continue;
       INVARIANT(pg.whole.Has(static_cast<int>(i)));
       steps.push_back({pg.membership.members[i].node, {cluster, pg.membership, pg.shape}});
-      steps.back().order.release = pg.members[i].releasable;
+      steps.back().order.release = std::move(clones);
     }
   }
   return steps;

@@ -2,6 +2,7 @@
 // its PGs stores it, and so keeps its pages through garbage collection.
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "compute/repair/core/repair_plan.h"
@@ -13,6 +14,9 @@ namespace hexad::compute {
 void FindReleasableClones(const ReportedPgs& reported, const TimelineIndex& timelines,
                           ClusterHealth& health);
 
-std::vector<InstallStep> PlanReleases(ClusterId cluster, const ClusterHealth& health);
+// Releases only clones in `named_earlier`, which had their names before the reports were taken. The
+// digests of a PG also agree while none of its members has the clone yet.
+std::vector<InstallStep> PlanReleases(ClusterId cluster, const ClusterHealth& health,
+                                      const std::set<TimelineId>& named_earlier);
 
 }  // namespace hexad::compute

@@ -94,7 +94,11 @@ RepairPlan RepairWatch::Plan(const ClusterView& view, const ClusterHealth& healt
   }
   rebuilds_.Plan(view, health, now, all.plan);
   for (DropStep& drop : PlanDrops(health)) all.plan.steps.emplace_back(std::move(drop));
-  all.plan.releases = PlanReleases(view.cluster, health);
+  all.plan.releases = PlanReleases(view.cluster, health, named_);
+  if (view.catalog.has_value()) {
+    named_.clear();
+    for (const auto& [timeline, volume] : view.catalog->named) named_.insert(timeline);
+  }
   spreading_.Plan(all);
   return std::move(all.plan);
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <utility>
 
 #include "compute/repair/core/copy_planner.h"
@@ -39,6 +40,7 @@ class RepairWatch {
   SpreadPlanner spreading_;
   // By PG and Replacement::since.
   std::map<std::pair<PgId, MembershipEpoch>, Instant> whole_since_;
+  std::set<TimelineId> named_;  // in the last catalog
 };
 
 }  // namespace hexad::compute

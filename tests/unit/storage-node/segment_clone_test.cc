@@ -1,5 +1,6 @@
 // A clone on one storage node: when it is accepted, what it reads, and what it keeps of its parent
 // (docs/fork.md).
+#include "storage-node/log/kept_forks.h"
 #include "tests/unit/clone_on_a_node.h"
 
 namespace hexad::storage_node {
@@ -281,6 +282,25 @@ TEST_F(CloneOnANode, KeepsTheBranchThatItsForkLiesOn) {
   Write(third, Lsn(4001), 2, Lsn(2));
   Coalesce();
   EXPECT_EQ(Read(kClone, Lsn(6)), "lsn 6");
+}
+
+TEST(CollectedFork, IsNotKeptAlthoughItsLsnIsAboveTheFloor) {
+  const NodeUnderTest node;
+  const PgPath first = node.First();
+  // A backtrack to 2, commits up to 2005 in another PG, and a clone. Then the backtrack is undone.
+  const PgPath back =
+      *first.TryBacktrack(first, Epoch(2), {Lsn(2), Lsn(2)}, Lsn(2001), {Lsn(7), Lsn(7)});
+  const quorum::Inherited clone =
+      quorum::InheritedBy(*back.TryClone(kClone, {Lsn(2005), Lsn(2)})).back();
+  const PgPath undone = first.Fork(Epoch(3), Lsn(7), Lsn(4001), Lsn(7));
+  for (const Lsn floor : {Lsn(2), Lsn(7)}) {
+    CoalescedMark mark;
+    mark.up_to = Lsn(7);
+    mark.gc_floor = floor;
+    const TimelineLog log(node.timeline, undone, mark);
+    EXPECT_EQ(log.Keeps(clone), floor == Lsn(2));
+    EXPECT_EQ(HistoryOfFork(log, clone.end) != nullptr, floor == Lsn(2));
+  }
 }
 
 }  // namespace

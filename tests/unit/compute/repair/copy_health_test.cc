@@ -115,6 +115,7 @@ TEST_F(CopyHealthTest, ACloneIsReleasedOnceItIsNamedAndOnEveryMemberOfEveryPg) {
   view_.catalog->named.erase(kClone);
   EXPECT_THAT(releases(), IsEmpty());
   view_ = complete;
+  EXPECT_THAT(releases(), IsEmpty()) << "these reports may be older than the name";
   for (int n = 1; n <= 6; ++n) {
     quorum::SegmentReport second = Segment(n);
     second.membership.pg = PgId(2);
