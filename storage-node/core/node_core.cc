@@ -215,8 +215,13 @@ void NodeCore::Create(ConnId conn, const quorum::CreateSegment& request, Effects
 }
 
 // Answers to a closed stream are dropped by the host.
-void NodeCore::On(const StreamClosed& closed, Instant, Effects&) {
-  for (auto& [pg, segment] : segments_) segment->StreamClosed(closed.conn);
+void NodeCore::On(const StreamClosed& closed, Instant, Effects& out) {
+  Outlet outlet(*this, out);
+  for (auto& [pg, segment] : segments_) {
+    segment->StreamClosed(closed.conn);
+    // The node may stop before its next tick.
+    if (!dropping_.contains(pg)) StoreVdlOfIdleCopies(segment->timelines(), outlet);
+  }
 }
 
 void NodeCore::On(const ReadAsked& asked, Instant, Effects& out) {

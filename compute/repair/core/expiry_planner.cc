@@ -58,7 +58,8 @@ bool HoldsAtWriteQuorum(const MemberCopies& copies, const Predicate& predicate) 
   return copies.membership->Quorums().CanWrite(members);
 }
 
-// The first value, in this order, that a write quorum reaches. REQUIRES: `copies` are one.
+// The first value, in this order, that a write quorum reaches. REQUIRES: `copies` form a write
+// quorum.
 template <class Value, class Order>
 Value ValueAtWriteQuorum(const MemberCopies& copies, Value quorum::RetentionReport::*field,
                          Order order) {
@@ -74,7 +75,7 @@ Value ValueAtWriteQuorum(const MemberCopies& copies, Value quorum::RetentionRepo
   }
 }
 
-// Until then, the next recovery may continue another history.
+// Until an epoch has opened, the next recovery may continue another history.
 bool HasOpened(EpochId epoch, const MemberCopies& first, const VolumeCopies& all) {
   uint32_t pg_count = 0;
   for (const auto& [member, copy] : first.by_member) {

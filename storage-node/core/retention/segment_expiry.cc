@@ -62,7 +62,8 @@ void ExpireVolumes(const ExpiringVolumes& volumes, SegmentTimelines& timelines,
     const auto& [to, retain_from, pgmrpl] = found->second;
     if (timeline.log.begun().path.epoch() != to.epoch || timeline.promised != to.epoch) continue;
     if (HasWriterStream(timeline) || timeline.held || timeline.adopting > 0) continue;
-    timeline.log.HearVdl(to.epoch, pgmrpl);
+    // A clone of a branch can cap R at an LSN that is not on this history.
+    if (timeline.log.begun().path.CanForkAt(pgmrpl)) timeline.log.HearVdl(to.epoch, pgmrpl);
     timeline.log.HearPgmrpl(pgmrpl);
     if (to.pg == timelines.pg() && !timelines.RefuseMembership(to).has_value()) {
       StoreRetentionFloor(id, retain_from, timelines, out);
@@ -71,11 +72,14 @@ void ExpireVolumes(const ExpiringVolumes& volumes, SegmentTimelines& timelines,
 }
 
 void StoreVdlOfIdleCopies(SegmentTimelines& timelines, SegmentOutlet& out) {
-  if (timelines.config().first_page == PageNo(0)) return;  // its stored R serves as that VDL
+  const bool is_first_pg = timelines.config().first_page == PageNo(0);
   for (auto& [id, timeline] : timelines) {
     const TimelineLog& log = timeline.log;
     const Lsn vdl = log.vdl_heard();
-    if (std::min(log.pgmrpl(), vdl) <= std::max(log.scl(), timeline.stored_vdl)) continue;
+    const bool is_due =
+        is_first_pg ? !HasWriterStream(timeline)
+                    : std::min(log.pgmrpl(), vdl) > std::max(log.scl(), timeline.stored_vdl);
+    if (!is_due || vdl <= timeline.stored_vdl) continue;
     if (timeline.coalescing || timeline.held || timeline.adopting > 0) continue;
     if (timelines.Alive(id) == nullptr || log.has_gap() || log.is_damaged()) continue;
     StoreBatch batch;

@@ -14,11 +14,14 @@ using ExpiringVolumes = std::map<TimelineId, quorum::ExpireHistory::Volume>;
 
 std::optional<quorum::RetentionReport> ReportRetention(const SegmentTimeline& timeline);
 
-// Does what is possible now; the repairer repeats its order.
+// Skips volumes that have a writer, a later promise or a write under way; the repairer repeats its
+// command.
 void ExpireVolumes(const ExpiringVolumes& volumes, SegmentTimelines& timelines, SegmentOutlet& out);
 
-// Stores the VDL of each copy whose last record has expired. Other PGs then forget which LSNs they
-// had, and only this VDL tells a recovery from quorum loss that the copy was idle and not stale.
+// Stores the last VDL, which no boxcar carries:
+// - In the first PG, once the writer has left. R cannot rise above it.
+// - In the others, once a copy's last record has expired. Other PGs then forget which LSNs they had,
+//   and only this VDL tells a recovery from quorum loss that the copy was idle and not stale.
 void StoreVdlOfIdleCopies(SegmentTimelines& timelines, SegmentOutlet& out);
 
 }  // namespace hexad::storage_node

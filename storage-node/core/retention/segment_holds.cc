@@ -78,7 +78,10 @@ void SegmentHolds::Advance(Instant now, bool disk_low, std::vector<HoldLapsed>& 
     if (disk_low || now >= grace_->until) grace_.reset();
   }
   for (auto& [timeline, holds] : holds_) {
+    const SegmentTimeline* alive = timelines_.Alive(timeline);
     for (auto& [holder, hold] : holds.by_holder) {
+      const bool is_retained = alive != nullptr && hold.lowest() >= alive->log.pgmrpl();
+      if (is_retained) hold.log_bytes_before = holds.log_bytes;
       const auto cause = WhyLapsed(timeline, hold, now);
       if (!cause.has_value()) continue;
       HoldLapsed lapse{timeline, hold.lowest(), *cause, hold.reader};

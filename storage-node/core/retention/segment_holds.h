@@ -18,7 +18,7 @@ namespace hexad::storage_node {
 
 class SegmentHolds {
  public:
-  // A hold lapses once the segment has received this much log while its read point stood still.
+  // A hold lapses once the segment has received this much log since PGMRPL passed its read point.
   static constexpr uint64_t kMaxLogBytes = uint64_t{4} << 30;
   static constexpr size_t kMaxHolders = 4096;  // per timeline
   static constexpr size_t kMaxNamedReaders = 8;

@@ -93,9 +93,14 @@ TEST_F(SegmentRetention, AHoldLapsesBehindTooMuchLogUntilItMoves) {
                     .hold = quorum::ReadHold{Lsn(3), 1000, {Lsn(7)}, "a\nb"}};
   EXPECT_EQ(holds.Take(poll, node.now).ttl_ms, 1000U);
   EXPECT_EQ(holds.Readers(node.timeline), std::vector<std::string>{"a?b"});
+  std::vector<HoldLapsed> lapsed;
+  holds.CountLog(node.timeline, SegmentHolds::kMaxLogBytes + 1);
+  holds.Advance(node.now, /*disk_low=*/false, lapsed);
+  EXPECT_TRUE(lapsed.empty()) << "it costs nothing while it is retained";
+  timelines.At(node.timeline).log.HearPgmrpl(Lsn(9));
   for (const auto& [lost, next] : {std::pair(Lsn(3), Lsn(7)), std::pair(Lsn(7), Lsn::Max())}) {
     holds.CountLog(node.timeline, SegmentHolds::kMaxLogBytes + 1);
-    std::vector<HoldLapsed> lapsed;
+    lapsed.clear();
     holds.Advance(node.now, /*disk_low=*/false, lapsed);
     const HoldLapsed expected{node.timeline, lost, HoldLapsed::Cause::kTooMuchLog, "a?b"};
     EXPECT_EQ(lapsed, std::vector{expected});
@@ -116,6 +121,14 @@ TEST_F(SegmentRetention, ExpiryStoresRFirstAndCollectsOnlyUpToPgmrpl) {
   EXPECT_EQ(FloorAfter(60), Lsn::None());
   node.Do(Expire(Lsn(9), Lsn(9)));
   EXPECT_EQ(FloorAfter(30), Lsn(9));
+}
+
+TEST_F(SegmentRetention, TheLastCommitExpiresAfterARestart) {
+  node.Ask(node.Tell(Epoch(1), Lsn(20), Lsn()));
+  node.Do(StreamClosed{kConn});
+  Restart();
+  node.Do(Expire(Lsn(20)));
+  EXPECT_EQ(State().manifest->retained_from, Lsn(20));
 }
 
 TEST_F(SegmentRetention, ExpirySkipsAConnectedWriterAndALaterPromise) {
