@@ -101,7 +101,8 @@ struct SegmentDescription {
   bool dropped = false;  // kept for its clones alone; it answers nobody
   std::optional<TimelineUsage> usage = std::nullopt;  // nothing before this process's first sweep
   std::vector<std::string> readers = {};              // that have a read hold on it
-  std::vector<TimelineId> held_ancestors = {};        // whose R waits for this clone's release
+  Lsn read_hold = Lsn::Max();                   // caps the GC floor; None() during the grace period
+  std::vector<TimelineId> held_ancestors = {};  // whose R waits for this clone's release
 };
 
 class Scrub;

@@ -140,6 +140,8 @@ void Segment::OnNotPersisted(const Continuation& then, SegmentOutlet& out) {
     give_back(gossip->timeline, gossip->taken);
     SegmentTimeline& timeline = timelines_.At(gossip->timeline);
     timeline.asking = false;
+    // Or a full node would fetch and discard the same log several times a second.
+    timeline.gossip_due = timeline.gossip_due + Duration::Seconds(3);
     if (gossip->path.has_value()) --timeline.adopting;
     return;
   }
@@ -409,6 +411,7 @@ void Segment::Describe(Instant now, std::vector<SegmentDescription>& out) const 
     }
     d.dropped = timeline.dropped;
     d.readers = holds_.Readers(id);
+    d.read_hold = timeline.log.read_hold();
     if (timeline.sweep.last().has_value()) d.usage = timeline.sweep.last()->usage;
     out.push_back(std::move(d));
   }

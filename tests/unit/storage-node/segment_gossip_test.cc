@@ -45,6 +45,20 @@ TEST(Gossip, LearnsAHistoryAsFarAsItsRecordsProveIt) {
   EXPECT_EQ(node.scl(), Lsn(5002));
 }
 
+TEST(Gossip, PausesAfterTheDiskHasRefusedTheLog) {
+  Gossiping node;
+  node.Open();
+  node.Ask(node.Tell(Epoch(1), Lsn(9), Lsn()));
+  node.Tick();
+  node.asks.clear();
+  const auto effects = node.Step(node.Fill(node.First(), {node.Box(Epoch(1), Lsn(1), 2, Lsn())}));
+  node.Do(NotPersisted{std::get<Persist>(effects.at(0)).ticket});
+  node.Tick(Duration::Seconds(2));
+  EXPECT_TRUE(node.asks.empty());
+  node.Tick(Duration::Seconds(3));
+  EXPECT_EQ(node.asks.size(), 1U);
+}
+
 // Found by the simulator: a peer that had lost a boxcar sent what follows it, again and again,
 // until the hot log had no room for what closes the gap.
 TEST(Gossip, WhatFollowsAGapLeavesRoomForWhatClosesIt) {
