@@ -12,6 +12,8 @@ namespace {
 
 // What a small deletion may write besides the pages that it frees: the schema, parents and siblings.
 constexpr uint64_t kDeletionOverheadPages = 16;
+// A freed page takes an entry in the freelist, and clearing it may take a short delta.
+constexpr uint64_t kBytesPerFreedPage = 64;
 
 // SQLite's file format, section 1.3: the database's size less its freelist.
 int64_t PagesInUse(std::string_view first_page) {
@@ -32,21 +34,28 @@ int64_t PagesAdded(const WriteWindow& window) {
   return PagesInUse(first->second.now) - PagesInUse(PageBefore(first->second));
 }
 
+// A transaction that frees more pages than it writes may use the reserve, if it fits. Only a plain
+// deletion may use the rest.
+bool MayDelete(uint64_t freed_pages, const Mtr& mtr, quorum::Headroom after) {
+  const uint64_t bytes_per_page = after.with_reserve > 0 ? mtr.page_size() : kBytesPerFreedPage;
+  return mtr.bytes() <= freed_pages * bytes_per_page + kDeletionOverheadPages * mtr.page_size();
+}
+
 }  // namespace
 
 absl::Status CheckCommitSpace(const Volume& volume, const WriteWindow& window, const Mtr& mtr) {
   const std::optional<quorum::VolumeSpace> space = volume.FreeSpace();
   if (!space.has_value() || mtr.empty()) return absl::OkStatus();
-  const quorum::SpaceState state =
-      space->headroom.AfterLog(space->unacknowledged_bytes + mtr.bytes()).state();
+  const quorum::Headroom after =
+      space->headroom.AfterLog(space->unacknowledged_bytes + mtr.bytes());
+  const quorum::SpaceState state = after.state();
   if (state == quorum::SpaceState::kOk) return absl::OkStatus();
   const int64_t added = PagesAdded(window);
-  const bool frees = added < 0 && mtr.bytes() / mtr.page_size() <=
-                                      static_cast<uint64_t>(-added) + kDeletionOverheadPages;
+  const bool frees = added < 0 && MayDelete(static_cast<uint64_t>(-added), mtr, after);
   if (frees || (state == quorum::SpaceState::kLow && added <= 0)) return absl::OkStatus();
   absl::Status refused = absl::ResourceExhaustedError(
       absl::StrCat("the storage nodes have too little disk space for this transaction's ",
-                   mtr.bytes(), " bytes. DROP TABLE still works; hexad status names the nodes"));
+                   mtr.bytes(), " bytes. DROP TABLE still works; hexad status shows which nodes"));
   refused.SetPayload(kDiskSpacePayload, absl::Cord());
   return refused;
 }

@@ -18,10 +18,11 @@ quorum::Headroom SpaceBudget::Reported(uint64_t preallocated_bytes) const {
   return headroom;
 }
 
-SpaceBudget::Estimate SpaceBudget::EstimateFor(uint64_t buffered_bytes,
+SpaceBudget::Estimate SpaceBudget::EstimateFor(uint64_t request_bytes, uint64_t buffered_bytes,
                                                uint64_t preallocated_bytes) const {
   const uint64_t unreported = space_.unacknowledged_bytes + ordered_bytes_ - reported_bytes_;
-  const quorum::Headroom headroom = Reported(preallocated_bytes);
+  quorum::Headroom headroom = Reported(preallocated_bytes);
+  headroom.until_full = headroom.AfterLog(request_bytes).until_full;
   return {headroom.state(), headroom.AfterLog(unreported + buffered_bytes).state()};
 }
 

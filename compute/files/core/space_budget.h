@@ -28,8 +28,10 @@ class SpaceBudget {
     quorum::SpaceState reported;
     quorum::SpaceState worst_case;
   };
-  // `buffered_bytes`: accepted, and not ordered yet.
-  Estimate EstimateFor(uint64_t buffered_bytes, uint64_t preallocated_bytes) const;
+  // `buffered_bytes`: accepted, and not ordered yet. `request_bytes` must fit before the disks are
+  // full; the later requests of a split write() are never refused, and are not counted ahead.
+  Estimate EstimateFor(uint64_t request_bytes, uint64_t buffered_bytes,
+                       uint64_t preallocated_bytes) const;
 
  private:
   bool use_reserve_;

@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <system_error>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -76,6 +77,7 @@ absl::Status OpenFiles(MountedFiles& files, const std::string& volume,
         const bool is_claimed =
             root.value.uid != 0 || root.value.gid != 0 || root.value.changed != root.value.modified;
         if (is_claimed || user == 0) return {};
+        state.files.set_disk_state(quorum::SpaceState::kOk);  // like formatting, it takes one page
         Alteration owner;
         owner.uid = user;
         owner.gid = group;
@@ -92,9 +94,9 @@ absl::Status OpenFiles(MountedFiles& files, const std::string& volume,
   }
   if (*opened == 0) return absl::OkStatus();
   const std::string problem = files.problem();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "volume ", volume,
-      " cannot be mounted: ", problem.empty() ? absl::StrCat("error ", opened->load()) : problem));
+  return absl::FailedPreconditionError(
+      absl::StrCat("volume ", volume, " cannot be mounted: ",
+                   problem.empty() ? std::generic_category().message(opened->load()) : problem));
 }
 
 // The first heartbeat brings the nodes' free space. Until then, the mount would accept any write.

@@ -196,7 +196,8 @@ class MountedFiles {
     bool waits = part != nullptr && !is_rest && MustWait(part->caller(), order);
     waits = !is_refused && !is_rest && (waits || (changes && !HasRoom()));
     const SpaceBudget::Estimate disks = state_.budget.EstimateFor(
-        line_bytes_ + state_.files.changed_bytes(), state_.files.space().preallocated_bytes);
+        part == nullptr ? 0 : part->size, line_bytes_ + state_.files.changed_bytes(),
+        state_.files.space().preallocated_bytes);
     // Refusing a rest would tear its write(). Write-back of a memory map is refused too: if it
     // waited, msync would hold the inode lock that unlink needs.
     state_.files.set_disk_state(is_rest ? quorum::SpaceState::kOk : disks.worst_case);

@@ -28,7 +28,8 @@ namespace {
 // changed more than 16 MiB of them: there it shows how much log it will take. What is sorted may be
 // larger than memory: temporary files are the system's.
 constexpr char kSettings[] =
-    "pragma journal_mode = memory; pragma cache_spill = -16384; pragma foreign_keys = on;";
+    "pragma journal_mode = memory; pragma cache_spill = -16384; pragma foreign_keys = on;"
+    "pragma secure_delete = on;";  // or the nodes keep freed pages
 
 // They are the process's, or keep others from its threads, its memory and the writer's place.
 constexpr std::array<std::string_view, 6> kPragmasForAll = {

@@ -109,6 +109,13 @@ struct PartialWrite {
   }
 };
 
+TEST_F(MountSpaceTest, AWriteMustItselfFit) {
+  const Ino file(kRoot.value() + 1);
+  Report(kReserve / 2 + 100'000);
+  EXPECT_EQ(Do(PartialWrite{{.thread = 1, .file = file, .size = 65'536, .calls = 1}}), ENOSPC);
+  EXPECT_EQ(Do(PartialWrite{{.thread = 1, .file = file, .size = 8192, .calls = 2}}), 0);
+}
+
 TEST_F(MountSpaceTest, DoesNotTearAWrite) {
   const Ino file(kRoot.value() + 1);
   EXPECT_EQ(Do(PartialWrite{{.thread = 1, .file = file, .offset = 4000, .size = 96, .calls = 1}}),

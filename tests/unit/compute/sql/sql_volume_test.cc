@@ -194,5 +194,19 @@ TEST_F(SqlSpaceTest, LowSpaceStopsGrowthAndFullDisksAcceptOnlyDeletions) {
   EXPECT_EQ(client->Ask("update small set n = n + 10 returning n").Text(), "11");
 }
 
+TEST_F(SqlSpaceTest, ATransactionThatShrinksTheDatabaseMustFitIntoTheReserve) {
+  const auto client = Client();
+  ASSERT_TRUE(
+      client->Ask("create table big(t text); insert into big values (repeat('x', 3000000))").ok());
+  const auto shrink = [&](uint64_t with_reserve, int bytes) {
+    volume_->SetFreeSpace({{.until_low = 0, .until_full = 0, .with_reserve = with_reserve}});
+    return client->Ask("update big set t = repeat('" + std::to_string(bytes % 7) + "', " +
+                       std::to_string(bytes) + ")");
+  };
+  EXPECT_TRUE(shrink(4'000'000, 1'000'000).ok());
+  EXPECT_EQ(shrink(100'000, 300'000).sqlstate, "53100");
+  EXPECT_TRUE(client->Ask("drop table big").ok());
+}
+
 }  // namespace
 }  // namespace hexad::compute::sql
