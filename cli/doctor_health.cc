@@ -165,6 +165,24 @@ void CheckNames(const control::ClusterPicture& cluster, Findings& findings) {
   }
 }
 
+// Deletions are log too, so they cannot free a node that the writer has left behind.
+void CheckFullMinority(const control::ClusterPicture& cluster, Findings& findings) {
+  if (!std::ranges::all_of(cluster.volumes, [&](const control::VolumePicture& volume) {
+        return control::SlackOf(volume, cluster).can_write;
+      })) {
+    return;
+  }
+  for (const control::NodePicture& node : cluster.nodes) {
+    if (!node.disk_full || node.space.headroom().until_full > 0) continue;
+    findings.push_back(
+        {Severity::kProblem, node.id + " has a full disk, and its peers keep all log that it lacks",
+         "deleting data frees no space on it, and its peers fill up too",
+         absl::StrCat("enlarge its disk; or ", launcher::Command({"replace", node.id}),
+                      "; or delete data, let it expire, and run ",
+                      launcher::Command({"wipe", node.id}), " (docs/space.md)")});
+  }
+}
+
 void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) {
   std::vector<std::string> low;
   for (const control::NodePicture& node : cluster.nodes) {
@@ -180,7 +198,8 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
                     launcher::Command({"volume", "retain", "NAME", "--retention", "1s"}),
                     " (docs/space.md)")});
   for (const control::VolumePicture& volume : cluster.volumes) {
-    if (volume.server.empty() || !control::AcceptsOnlyDeletions(volume, cluster)) continue;
+    if (volume.server.empty() || volume.server_status.stopped) continue;
+    if (!control::AcceptsOnlyDeletions(volume, cluster)) continue;
     findings.push_back(
         {Severity::kProblem,
          absl::StrCat(volume.server, " on volume ", volume.name, " has no space left"),
@@ -194,6 +213,7 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
 void CheckHealth(const control::ClusterPicture& cluster, Findings& findings) {
   for (const control::NodePicture& node : cluster.nodes) CheckIdentity(node, findings);
   CheckDiskSpace(cluster, findings);
+  CheckFullMinority(cluster, findings);
   if (cluster.UpNodes().empty() || cluster.health.nodes.empty()) return;
   CheckCopies(cluster, findings);
   CheckNames(cluster, findings);

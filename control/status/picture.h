@@ -276,7 +276,7 @@ struct SpaceUsage {
   uint64_t log_bytes = 0;
   uint64_t garbage_bytes = 0;
   uint64_t total_bytes = 0;  // now, so it may differ from their sum
-  bool swept = false;        // in some PG; otherwise only the total is known
+  bool swept = false;        // in every PG; otherwise only the total is known
   bool dropped = false;
   std::set<uint64_t> clones = {};  // live timelines that inherit from it
 

@@ -4,12 +4,19 @@
 #include <map>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 
 namespace hexad::control {
 namespace {
+
+struct RankedCopy {
+  // Whether it was swept; whether its node takes log, and so has seen the deletions; its size.
+  std::tuple<bool, bool, uint64_t> rank;
+  const v1::SegmentDescription* copy = nullptr;
+};
 
 // The store's estimate may miss the newest log.
 uint64_t BytesOfCopy(const v1::SegmentDescription& copy) {
@@ -24,23 +31,22 @@ void AddCopyUsage(const v1::SegmentDescription& copy, SpaceUsage& sum) {
   sum.log_bytes += copy.usage().log_bytes();
   sum.garbage_bytes += copy.usage().garbage_bytes();
   sum.total_bytes += BytesOfCopy(copy);
-  sum.swept |= copy.has_usage();
+  sum.swept &= copy.has_usage();
   sum.dropped |= copy.dropped();
 }
 
 }  // namespace
 
 void AddSpaceUsage(const AdminClient::Descriptions& descriptions, ClusterPicture& picture) {
-  const auto rank = [](const v1::SegmentDescription& copy) {
-    return std::pair(copy.has_usage(), BytesOfCopy(copy));
-  };
-  std::map<std::pair<uint64_t, uint64_t>, const v1::SegmentDescription*> largest;
+  std::map<std::pair<uint64_t, uint64_t>, RankedCopy> largest;
   std::map<uint64_t, std::set<std::string>> holders;
   for (size_t i = 0; i < descriptions.size(); ++i) {
     if (!descriptions[i].ok() || picture.nodes[i].state != NodeState::kUp) continue;
     for (const v1::SegmentDescription& copy : descriptions[i]->segments()) {
-      const v1::SegmentDescription*& chosen = largest[{copy.timeline(), copy.pg()}];
-      if (chosen == nullptr || rank(*chosen) < rank(copy)) chosen = &copy;
+      const RankedCopy ranked{{copy.has_usage(), !picture.nodes[i].disk_full, BytesOfCopy(copy)},
+                              &copy};
+      RankedCopy& chosen = largest.try_emplace({copy.timeline(), copy.pg()}, ranked).first->second;
+      if (chosen.rank < ranked.rank) chosen = ranked;
       holders[copy.timeline()].insert(copy.readers().begin(), copy.readers().end());
       for (const uint64_t ancestor : copy.held_ancestors()) {
         if (!copy.name().empty())
@@ -49,7 +55,9 @@ void AddSpaceUsage(const AdminClient::Descriptions& descriptions, ClusterPicture
     }
   }
   for (VolumePicture& volume : picture.volumes) volume.held_by = holders[volume.timeline];
-  for (const auto& [key, copy] : largest) {
+  for (const auto& [key, chosen] : largest) picture.usage[key.first].swept = true;
+  for (const auto& [key, chosen] : largest) {
+    const v1::SegmentDescription* const copy = chosen.copy;
     AddCopyUsage(*copy, picture.usage[copy->timeline()]);
     if (copy->dropped()) continue;
     for (const uint64_t ancestor : copy->ancestors())

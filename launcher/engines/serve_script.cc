@@ -428,10 +428,13 @@ bool ServesImportedData(const std::string& recipe_dir) {
   return hexad::process::ReadFile(recipe_dir + "/imported").ok();
 }
 
-std::string NextAfterFailedStart(const Engine& engine, const std::string& volume) {
-  return absl::StrCat(Command({"logs", volume}),
-                      "; if it has no space left, add --use-reserve (docs/space.md); if a setting "
-                      "is the cause, override it: ",
+std::string NextAfterFailedStart(const Engine& engine, const std::string& volume,
+                                 bool uses_reserve) {
+  const char* for_space = uses_reserve ? "its crash recovery does not fit into the reserve: drop "
+                                         "another volume or enlarge the disks"
+                                       : "add --use-reserve";
+  return absl::StrCat(Command({"logs", volume}), "; if it has no space left, ", for_space,
+                      " (docs/space.md); if a setting is the cause, override it: ",
                       Command({engine.name, volume}), " -- ", engine.option_syntax);
 }
 

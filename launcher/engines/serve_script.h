@@ -91,7 +91,8 @@ absl::Status RepeatOptions(const Engine& engine, const std::vector<std::string>&
 // Whether the data of the last start came from an import, and so has its own accounts.
 bool ServesImportedData(const std::string& recipe_dir);
 // The next step after the server itself exited during startup.
-std::string NextAfterFailedStart(const Engine& engine, const std::string& volume);
+std::string NextAfterFailedStart(const Engine& engine, const std::string& volume,
+                                 bool uses_reserve);
 // Why the last start was refused, with the next command (FAILED_PRECONDITION); OK if it was not.
 absl::Status RecipeRefusal(const Engine& engine, const Serving& serving);
 // What the user should know about the last start, such as a subscription that it disabled.

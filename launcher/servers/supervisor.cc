@@ -209,7 +209,8 @@ class SupervisorLoop {
     process_.reset();
     if (core_.phase() == ServerPhase::kFailed) {
       report_.failure = refusal.ok() ? story : StoryOf(refusal);
-      if (refusal.ok()) report_.failure.next = NextAfterFailedStart(engine, volume_);
+      if (refusal.ok())
+        report_.failure.next = NextAfterFailedStart(engine, volume_, server_.spec.use_reserve);
     } else if (why != SupervisorCore::Exit::kStopped) {
       report_.incident = story;
       incident_until_ = MonotonicMillis() + kIncidentShownFor;

@@ -54,8 +54,13 @@ void SpaceMonitor::Sample(const NodeDriver& driver, const SegmentStore& store) {
       std::max<uint64_t>(driver.queued_bytes(), uncoalesced - reusable_bytes_);
   std::error_code error;
   const uint64_t available = std::filesystem::space(options_.data_dir, error).available;
-  free_bytes_ =
-      error ? kUnknown : quorum::BytesAbove(available / options_.nodes_on_disk, unwritten);
+  if (!error) {
+    free_bytes_ = quorum::BytesAbove(available / options_.nodes_on_disk, unwritten);
+  } else if (!sample_failed_) {
+    spdlog::warn("{}: cannot read the free space of {}, and reports the last value: {}",
+                 options_.node.value(), options_.data_dir, error.message());
+  }
+  sample_failed_ = static_cast<bool>(error);
 }
 
 void SpaceMonitor::Poll(NodeDriver& driver, const SegmentStore& store) {

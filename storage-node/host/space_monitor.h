@@ -37,6 +37,7 @@ class SpaceMonitor {
   uint64_t received_bytes_ = 0;     // since the last sample
   uint64_t uncoalesced_bytes_ = 0;  // at the last sample
   uint64_t reusable_bytes_ = 0;     // of those, the ones that need no second copy
+  bool sample_failed_ = false;
   std::chrono::steady_clock::time_point next_sample_;
   quorum::SpaceState state_ = quorum::SpaceState::kOk;
 };

@@ -15,11 +15,11 @@ NODES = 6
 
 
 class SmallDiskTest(supervised.SupervisedTest):
-    def start_on_tmpfs(self, mib):
+    def start_on_tmpfs(self, mib, directory="data"):
         self.assertIn("HEXAD_PRIVATE_MOUNTS", os.environ)
         self.start()
         self.hexad("down")
-        self.disk = self.directory / "data"
+        self.disk = self.directory / directory
         saved = self.disk.rename(self.scratch / "saved")
         self.disk.mkdir()
         self.run_program("mount", "-t", "tmpfs", "-o", f"size={mib}m", "tmpfs", self.disk)
@@ -93,13 +93,37 @@ class Files(SmallDiskTest):
         self.check_that_a_memory_map_leaves_room_for_its_removal(mount / "mapped")
         self.assertIn("memory maps were lost", self.hexad("umount", "v", code=1))
         for node in range(1, NODES + 1):
-            self.assertNotIn("takes nothing new", (self.directory / "logs" / f"n{node}.log").read_text())
+            self.assertNotIn("the disk rejects writes", (self.directory / "logs" / f"n{node}.log").read_text())
 
         self.fill_to("disk full", RESERVE // 8)
         for volume in ("main", "v"):
             self.hexad("volume", "retain", volume, "--retention", "2s")
         self.hexad("volume", "drop", "v", "--force")
         self.wait_for("the volume's space", lambda: shutil.disk_usage(self.disk).free > RESERVE // 8 + NODES * MIB)
+
+
+class OneSmallDisk(SmallDiskTest):
+    def space(self):
+        return self.cluster.volume("v")["space"]
+
+    def test_a_node_that_its_own_data_has_filled_is_wiped_and_rebuilt(self):
+        self.start_on_tmpfs(90, "data/n6")
+        mount = self.scratch / "files"
+        mount.mkdir()
+        self.hexad("volume", "create", "v", "--page-size", 8192)
+        self.hexad("mount", "v", mount)
+        (mount / "kept").write_bytes(b"kept")
+        with open(mount / "big", "wb") as big:
+            big.write(os.urandom(70 * MIB))
+            os.fsync(big)
+        self.wait_for("advice", lambda: "hexad wipe n6" in self.hexad("status"))
+        (mount / "big").unlink()
+        self.hexad("volume", "retain", "v", "--retention", "1s")
+        self.wait_for("the file to expire", lambda: self.space()["live_bytes"] in range(MIB))
+        self.hexad("wipe", "n6")
+        self.wait_for("the peers' log", lambda: self.space()["total_bytes"] < 4 * MIB)
+        self.hexad("umount", "v")
+        self.hexad("verify", "v")
 
 
 class Postgres(SmallDiskTest):

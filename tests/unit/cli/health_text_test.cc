@@ -133,6 +133,7 @@ TEST_F(HealthTextTest, FullSpaceAllowsOnlyDeletionsAndNamesTheReserve) {
     return out.str();
   };
   cluster_.volumes[0].server = "postgres";
+  cluster_.volumes[0].server_status.stopped = false;
   cluster_.nodes[0].space = cluster_.nodes[1].space = {.free_bytes = 40, .reserve_bytes = 100};
   EXPECT_THAT(status(), HasSubstr("and still write"));
   EXPECT_THAT(Doctor(), Not(HasSubstr("--use-reserve")));
@@ -140,6 +141,8 @@ TEST_F(HealthTextTest, FullSpaceAllowsOnlyDeletionsAndNamesTheReserve) {
   EXPECT_THAT(status(), HasSubstr("Write quorum 4/6 for deletions only"));
   EXPECT_THAT(status(), Not(HasSubstr("and still write")));
   EXPECT_THAT(Doctor(), HasSubstr("hexad postgres main --use-reserve"));
+  cluster_.volumes[0].server_status.stopped = true;
+  EXPECT_THAT(Doctor(), Not(HasSubstr("--use-reserve")));
 }
 
 TEST_F(HealthTextTest, UncheckedServersAreAFindingOfTheirOwn) {

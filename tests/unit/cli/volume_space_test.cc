@@ -50,7 +50,16 @@ TEST_F(VolumeSpaceTest, SumsTheLargestSweptCopyOfEachPg) {
   AddCopy(1, 2, 50).mutable_usage()->set_history_bytes(5);
   AddCopy(1, 2, 700).mutable_usage()->set_history_bytes(70);
   cluster_.nodes.back().state = control::NodeState::kDown;
+  AddCopy(1, 2, 800).mutable_usage()->set_live_bytes(80);
+  cluster_.nodes.back().disk_full = true;
   EXPECT_THAT(Printed(), testing::HasSubstr("v 250 B 20 B 5 B 0 B 0 B 0 B 0 B 250 B"));
+}
+
+TEST_F(VolumeSpaceTest, ShowsNoSplitUntilEveryPgIsSwept) {
+  Name(1, "v");
+  AddCopy(1, 1, 900);
+  AddCopy(1, 2, 100).mutable_usage()->set_live_bytes(10);
+  EXPECT_THAT(Printed(), testing::HasSubstr(" - - - - - - "));
 }
 
 TEST_F(VolumeSpaceTest, AParentNamesItsClonesAndPromisesOnlyWhatTheyCannotShare) {
