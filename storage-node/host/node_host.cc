@@ -16,9 +16,9 @@ absl::StatusOr<std::unique_ptr<NodeHost>> NodeHost::Start(const NodeHostOptions&
   ValueOptions values;
   values.reserve_bytes = options.reserve_bytes;
   values.nodes_on_disk = options.nodes_on_disk;
-  // On a full disk, each node must still have space to copy one file.
+  // When the nodes refuse log, each must still have space to copy one file.
   if (options.reserve_bytes > 0) {
-    values.file_bytes = std::clamp<uint64_t>(options.reserve_bytes / 2 / options.nodes_on_disk,
+    values.file_bytes = std::clamp<uint64_t>(options.reserve_bytes / 8 / options.nodes_on_disk,
                                              uint64_t{1} << 20, values.file_bytes);
   }
   values.warn = [node = options.node](const std::string& what) {

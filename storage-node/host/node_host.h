@@ -3,7 +3,8 @@
 //
 //   loop thread      polls the sockets; receives, steps the core, small synced writes, answers
 //   writer thread    large synced writes (node_driver.h)
-//   work threads     page reads, gossip answers, log for an opening, descriptions
+//   work threads     page reads, gossip answers, log for an opening
+//   describer        one thread: descriptions, and the search in damaged value files
 //   coalescer        one thread, at low priority
 //   scrub            one thread, behind everything else that wants the processor
 //   fills            one thread that gives pages to joining disks, one that checks this disk's copies

@@ -20,7 +20,9 @@ struct SweepResult {
   TimelineUsage usage;
   uint64_t versions = 0;     // that remain
   uint64_t above_floor = 0;  // of those
-  bool postponed = false;    // a sweep at rest would free more
+  uint64_t dropped = 0;
+  bool postponed = false;  // a sweep at rest would free more
+  bool reclaimed = true;   // false: the log and the garbage were not counted
 };
 
 }  // namespace hexad::storage_node

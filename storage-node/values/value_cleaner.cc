@@ -129,7 +129,8 @@ absl::Status ValueCleaner::Copy(PageNo page, Lsn lsn, const OpenedVersion& store
     if (!plan_.MustCopy(extents)) return absl::OkStatus();
     auto value = files_.reader().ReadExtents(
         owner_, extents, [&](const ValueFileId& id) { files_.MarkDamaged(id); });
-    if (absl::IsDataLoss(value.status())) return absl::OkStatus();  // FindDamage reports it
+    if (absl::IsDataLoss(value.status()))
+      return absl::OkStatus();  // FindDamage or the scrub reports it
     if (!value.ok()) return index_.directory().Named(value.status());
     copy.bytes = *std::move(value);
     originals_.push_back(std::move(extents));

@@ -40,6 +40,7 @@ class SweepRunner {
   // Damaged keys wait for their repair, which starts another sweep.
   absl::Status Reclaim() {
     const auto space = store_.Reclaim(plan_.pg, plan_.timeline, plan_.sweep == SweepMode::kUrgent);
+    result_.reclaimed = space.ok();
     if (space.ok()) {
       result_.usage.log_bytes = space->log_bytes;
       result_.usage.garbage_bytes = space->garbage_bytes;
@@ -78,6 +79,7 @@ class SweepRunner {
 
   absl::Status SweepPage(PageNo page, const PageGc::Versions& versions) {
     PageGc::Versions kept = gc_.Keep(page, versions, drops_);
+    result_.dropped += versions.size() - kept.size();
     if (auto status = Collapse(page, kept); !status.ok()) return status;
     gc_.Count(page, kept, result_);
     const size_t drops = drops_.ops.size();

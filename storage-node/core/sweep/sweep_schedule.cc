@@ -9,6 +9,10 @@ namespace hexad::storage_node {
 namespace {
 
 constexpr uint64_t kKeysScannedPerRecord = 16;
+// After a sweep that dropped next to nothing, as during a fill.
+constexpr uint64_t kKeysScannedInVain = 4;
+// Whether a postponed copy fits by now is known only after a scan.
+constexpr uint64_t kChecksPerRetry = 10;
 // With less new log than this, a sweep waits for the timer.
 constexpr uint64_t kLeastNewBytes = uint64_t{8} << 20;
 
@@ -39,14 +43,20 @@ SweepMode SweepSchedule::Choose(const Inputs& now, SweepTrigger trigger) const {
       new_bytes_ + (caught_up ? usage.log_bytes : 0) >= std::max(kLeastNewBytes, bytes / 4);
   const bool lost_reader =
       now.dropped != swept_->dropped || !std::ranges::includes(now.forks, swept_->forks);
-  const bool floor_rose = now.last_truncate > swept_->floor ||
-                          RecordsPassed(now) > last_->versions / kKeysScannedPerRecord;
+  const bool was_in_vain = last_->dropped < last_->versions / kKeysScannedPerRecord / 8;
+  const uint64_t keys_per_record = was_in_vain ? kKeysScannedInVain : kKeysScannedPerRecord;
+  const bool floor_rose =
+      now.last_truncate > swept_->floor || RecordsPassed(now) > last_->versions / keys_per_record;
   return grew || lost_reader || floor_rose ? SweepMode::kBusy : SweepMode::kNone;
 }
 
 SweepMode SweepSchedule::Start(const Inputs& now, SweepTrigger trigger) {
   INVARIANT(!running());
-  const SweepMode mode = Choose(now, trigger);
+  SweepMode mode = Choose(now, trigger);
+  if (swept_ != now) retries_ = 0;
+  if (swept_ == now && mode == SweepMode::kUrgent && retries_++ % kChecksPerRetry != 0) {
+    mode = SweepMode::kNone;
+  }
   if (trigger == SweepTrigger::kTimer) checked_ = now;
   if (mode != SweepMode::kNone) running_ = now;
   return mode;
@@ -57,7 +67,11 @@ void SweepSchedule::Finish(const std::optional<SweepResult>& result) {
   swept_ = std::exchange(running_, std::nullopt);
   new_records_ = new_bytes_ = 0;
   if (result.has_value()) {
+    const TimelineUsage before = last_.value_or(SweepResult()).usage;
     last_ = result;
+    if (result->reclaimed) return;
+    last_->usage.log_bytes = before.log_bytes;
+    last_->usage.garbage_bytes = before.garbage_bytes;
   } else {
     swept_.reset();
   }

@@ -53,6 +53,7 @@ class SweepSchedule {
   std::optional<SweepResult> last_;
   uint64_t new_records_ = 0;  // coalesced since the last sweep
   uint64_t new_bytes_ = 0;
+  uint64_t retries_ = 0;  // checks on a low disk that found nothing changed
 };
 
 }  // namespace hexad::storage_node
