@@ -1,21 +1,14 @@
 // A client of PgBouncer's admin console. Calls block for a second at most. Not thread-safe.
 #pragma once
 
-#include <map>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "compute/endpoint/sockets.h"
+#include "launcher/servers/pool/console_response.h"
 
 namespace hexad::launcher {
-
-using ConsoleRows = std::vector<std::map<std::string, std::string>>;  // by column name
-
-// Decodes the messages up to ReadyForQuery. Nothing if that has not arrived yet.
-std::optional<absl::StatusOr<ConsoleRows>> ParseConsoleResponse(std::string_view bytes);
 
 class PoolConsole {
  public:
