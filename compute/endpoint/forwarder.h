@@ -35,8 +35,9 @@ struct Backend {
 };
 
 struct EndpointOptions {
-  bool is_postgres = false;  // cancel requests to the reader address go to all backends
-  bool is_paused = false;    // at first
+  // Cancel requests to the reader address go to all backends, and a client that half-closes has left.
+  bool is_postgres = false;
+  bool is_paused = false;  // at first
   // Runs after connecting to a backend and before any byte passes. False closes the client. It may
   // block, and runs on a thread of its own for each connection.
   std::function<bool()> guard = {};

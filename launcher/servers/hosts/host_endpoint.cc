@@ -74,7 +74,10 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
     if (!forwarder.ok()) return forwarder.status();
     forwarder_ = *std::move(forwarder);
   }
-  if (!endpoint_) endpoint_.emplace(*forwarder_, endpoint::EndpointOptions());
+  if (!endpoint_) {
+    endpoint_.emplace(*forwarder_,
+                      endpoint::EndpointOptions{.is_postgres = spec.engine == "postgres"});
+  }
   if (!watch_) watch_.emplace(nodes_, options_.volume);
   const std::string host = PublicListenHost(options_);
   if (const int port = EndpointPortOf(spec); report_.port != port) {

@@ -10,7 +10,11 @@ HostRouter::Decision HostRouter::Step(const Input& input, Millis now) {
   using Phase = control::CandidatePhase;
   const control::ServerSpec& spec = input.spec;
   const uint64_t generation = control::IsHeld(spec) ? spec.generation : spec.run_generation();
-  if (std::exchange(generation_, generation) != generation) has_served_ = has_failed_ = false;
+  if (std::exchange(generation_, generation) != generation) {
+    has_served_ = has_failed_ = false;
+    wake_until_ = {};
+  }
+  if (input.has_waiting_client) wake_until_ = now + kWakeOutlivesClient;
   if (input.own) {
     own_epoch_ = input.own->epoch;
     own_epoch_until_ = now + kOwnEpochKeptFor;
@@ -36,10 +40,10 @@ HostRouter::Decision HostRouter::Step(const Input& input, Millis now) {
   if (decision.upstream) {
     has_served_ = true;
     has_failed_ = false;
+    wake_until_ = {};
   }
   const bool is_untried = input.peers.has_value() && !has_served_;
-  decision.wants_server =
-      !decision.upstream && (input.has_waiting_client || is_untried || has_failed_);
+  decision.wants_server = !decision.upstream && (now < wake_until_ || is_untried || has_failed_);
   // The host that has the client may be unable to start the server.
   decision.may_start = spec.endpoint.pause_after_ms == 0 || decision.wants_server ||
                        (peer_wants_server && active == nullptr);

@@ -42,6 +42,8 @@ class HostRouter {
 
   // Longer than any report that is still heard.
   static constexpr Millis kOwnEpochKeptFor{10'000};
+  // A client may give up before the wake that it asked for has begun, and retry.
+  static constexpr Millis kWakeOutlivesClient{10'000};
 
   Decision Step(const Input& input, Millis now);
   // Then it wants a server until one has served, also without clients.
@@ -55,6 +57,7 @@ class HostRouter {
   bool has_failed_ = false;
   uint32_t own_epoch_ = 0;
   Millis own_epoch_until_{};
+  Millis wake_until_{};
 };
 
 }  // namespace hexad::launcher

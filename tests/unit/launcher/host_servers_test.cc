@@ -15,7 +15,7 @@
 #include "launcher/servers/hosts/host_router.h"
 #include "launcher/servers/hosts/host_spec.h"
 #include "launcher/servers/hosts/log_relay.h"
-#include "launcher/servers/pool/pool_console.h"
+#include "launcher/servers/pool/console_response.h"
 
 namespace hexad::control {
 namespace {
@@ -274,6 +274,9 @@ TEST_F(HostEndpoints, APausedServerStartsOnlyForAClientOrNewSettings) {
   EXPECT_FALSE(Step(std::nullopt).may_start);
   EXPECT_FALSE(Step(paused_).may_start);
   EXPECT_TRUE(Step(paused_, /*has_waiting_client=*/true).may_start);
+  EXPECT_TRUE(Step(paused_).may_start) << "the client has given up, and will retry";
+  now_ += launcher::HostRouter::kWakeOutlivesClient;
+  EXPECT_FALSE(Step(paused_).may_start);
   const Candidate wanting = Peer(Phase::kFailed, 0, {.wants_server = true});
   EXPECT_TRUE(Step({{wanting}}).may_start);
   EXPECT_FALSE(Step({{wanting, Peer(Phase::kStarting, 5)}}).may_start);
