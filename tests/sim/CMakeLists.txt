@@ -2,7 +2,8 @@
 set(sim_core_libraries hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_compute_vfs
                        hexad_repair_core hexad_registers hexad_repair hexad_files_core hexad_mounted_files hexad_recovery
                        hexad_failover_core hexad_values_core hexad_blocking_volume hexad_follow_core hexad_follow
-                       hexad_mirror_core hexad_mirror hexad_backup_core hexad_backup hexad_replica_core)
+                       hexad_mirror_core hexad_mirror hexad_backup_core hexad_backup hexad_replica_core
+                       hexad_overlay_core hexad_endpoint_core)
 
 file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc heal/*.cc lease/*.cc recover/*.cc spread/*.cc)
 list(FILTER sim_sources EXCLUDE REGEX "(_test|/main|/heap)\\.cc$")
@@ -10,10 +11,12 @@ hexad_library(hexad_sim_world SOURCES ${sim_sources}
               LINK hexad_storage_node_memory hexad_compute_vfs hexad_mounted_files hexad_blocking_volume hexad_proto
                    hexad_process hexad_repair hexad_recovery hexad_failover_core nlohmann_json::nlohmann_json)
 
-file(GLOB replication_sources CONFIGURE_DEPENDS replication/*.cc)
+file(GLOB replication_sources CONFIGURE_DEPENDS replication/*.cc serving/*.cc)
 list(FILTER replication_sources EXCLUDE REGEX "_test\\.cc$")
 hexad_library(hexad_sim_replication SOURCES ${replication_sources} LINK hexad_sim_world hexad_backup hexad_replica_core
-              APART "replication/backup_run.cc replication/mirror_run.cc replication/replica_run.cc")
+              hexad_overlay hexad_endpoint_core
+              APART "replication/backup_run.cc replication/mirror_run.cc replication/replica_run.cc"
+                    "serving/endpoint_run.cc serving/overlay_run.cc")
 hexad_optimise_less(hexad_sim_replication)
 
 add_library(hexad_sim_main OBJECT main.cc)
@@ -59,6 +62,8 @@ if(HEXAD_SANITIZE) # a seed takes 70 times as long; the step clang runs these
   hexad_sim_test(backup clang --backup --seeds 1..2 --no-minimize)
   hexad_sim_test(mirror clang --mirror --seeds 1..2 --no-minimize)
   hexad_sim_test(replica clang --replica --seeds 1..2 --no-minimize)
+  hexad_sim_test(overlay clang --overlay --seeds 1..20)
+  hexad_sim_test(endpoint clang --endpoint --seeds 1..50)
   hexad_sim_test(repair clang --repair --seeds 1..5 --no-minimize)
 else()
   set(long $<NOT:$<EQUAL:${HEXAD_PATIENCE},1>>) # cluster-scripts/test --long
@@ -74,6 +79,8 @@ else()
   hexad_sim_test(backup first --backup --seeds 1..$<IF:${long},2000,12>)
   hexad_sim_test(mirror first --mirror --seeds 1..$<IF:${long},2000,6>)
   hexad_sim_test(replica first --replica --seeds 1..$<IF:${long},2000,12>)
+  hexad_sim_test(overlay first --overlay --seeds 1..$<IF:${long},1000,60>)
+  hexad_sim_test(endpoint first --endpoint --seeds 1..$<IF:${long},10000,150> --twice)
   hexad_sim_test(replica_twice second --replica --seeds 13..30 --twice)
   hexad_sim_test(backup_twice second --backup --seeds 13..36 --twice)
   hexad_sim_test(mirror_twice second --mirror --seeds 7..18 --twice)

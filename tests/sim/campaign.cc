@@ -107,10 +107,12 @@ class Campaign {
         "per core\n",
         runs_, virtual_seconds_ / static_cast<double>(std::max<uint64_t>(runs_, 1)),
         SecondsSince(began_), options_.jobs, virtual_seconds_ / std::max(work_seconds_, 1e-9));
-    std::printf(
-        "%lu MTRs acknowledged, %lu unknown, %lu openings, %lu fenced, %lu node restarts, "
-        "%lu pages read and compared\n",
-        acked_, unknown_, openings_, fenced_, restarts_, pages_);
+    if (openings_ > 0) {
+      std::printf(
+          "%lu MTRs acknowledged, %lu unknown, %lu openings, %lu fenced, %lu node restarts, "
+          "%lu pages read and compared\n",
+          acked_, unknown_, openings_, fenced_, restarts_, pages_);
+    }
     if (sql_looks_ > 0) {
       std::printf(
           "%lu transactions of SQL committed, %lu times the whole database was compared with plain "
@@ -131,7 +133,9 @@ class Campaign {
       std::printf("%lu volumes opened, read, written and grown after losing what can_lose allows\n",
                   volumes_probed_);
     }
-    std::printf("%lu clones made, %lu MTRs acknowledged on them\n", clones_, clone_acked_);
+    if (clones_ > 0) {
+      std::printf("%lu clones made, %lu MTRs acknowledged on them\n", clones_, clone_acked_);
+    }
     for (const auto& [mark, count] : marks_) std::printf("  %12lu  %s\n", count, mark.c_str());
     if (options_.twice) std::printf("%lu seeds run twice\n", compared_);
     if (differs_ != 0) std::printf("seed %lu: two runs, two traces\n", differs_);

@@ -278,7 +278,7 @@ struct SqlAnswered {
   uint64_t newest = 0;
   const std::string* query = nullptr;
   const std::string* answer = nullptr;
-  bool sees_own = true;  // what this client was told before that it had committed
+  bool sees_own = true;  // what this client has committed, or read on a replica, before
 };
 
 // The whole database as transaction `number`, which was committed then, had found it.

@@ -20,6 +20,7 @@
 #include "tests/sim/replication/workloads.h"
 #include "tests/sim/runner.h"
 #include "tests/sim/scenario.h"
+#include "tests/sim/serving/workloads.h"
 #include "tests/sim/spread/spread_workload.h"
 #include "tests/sim/sweep.h"
 
@@ -33,17 +34,7 @@ constexpr char kExplanation[] =
   hexad-sim --seeds 1..2000           run many seeds, one process per core
   hexad-sim --minutes 60              run random seeds for an hour
   hexad-sim --scenario FILE           inject the faults listed in a file (see below)
-  hexad-sim --sql --seeds 1..200      use the SQL workload: stock SQLite on the real VFS
-  hexad-sim --files --seeds 1..200    use the file system workload
-  hexad-sim --repair --seeds 1..200   lose and replace disks during the page workload
-  hexad-sim --heal --seeds 1..200     also create, clone and drop volumes during outages
-  hexad-sim --forks --seeds 1..200    like --heal, while garbage collection passes clones
-  hexad-sim --recover --seeds 1..200  lose a quorum, and kill `hexad recover` at random steps
-  hexad-sim --lease --seeds 1..200    replace live writers that hold leases, under clock drift
-  hexad-sim --spread --seeds 1..200   add up to 24 nodes, and spread the segments over them
-  hexad-sim --backup --seeds 1..200   follow, back up, expire and restore a volume under faults
-  hexad-sim --mirror --seeds 1..200   mirror a volume to a second cluster; switch and promote
-  hexad-sim --replica --seeds 1..200  read from volume replicas during the page workload
+  hexad-sim --sql --seeds 1..200      use another workload; the options below list them
   hexad-sim --sweep --seed 7          crash each process at each send and write, in turn
   hexad-sim --campaign standard       run 3,200 seeds, check coverage probes and measure speed
 
@@ -63,6 +54,29 @@ constexpr uint64_t kStandardBackupSeeds = 140;
 constexpr uint64_t kStandardMirrorSeeds = 60;
 constexpr uint64_t kStandardReplicaSeeds = 60;
 
+struct Workload {
+  const char* flag;
+  SimOptions (*draw)(uint64_t seed);
+  const char* help;
+  bool takes_scenarios = true;
+};
+
+constexpr Workload kWorkloads[] = {
+    {"--sql", DrawSqlOptions, "run stock SQLite on the real VFS"},
+    {"--files", DrawFileOptions, "use the file system workload"},
+    {"--repair", DrawRepairOptions, "lose and replace disks during the page workload"},
+    {"--heal", DrawHealOptions, "like --repair, with missing, stalled and damaged copies"},
+    {"--forks", DrawForkOptions, "like --heal, while garbage collection passes clones"},
+    {"--recover", DrawRecoverOptions, "lose three disks, and recover the cluster", false},
+    {"--lease", DrawLeaseOptions, "replace live writers that hold leases, under clock drift"},
+    {"--spread", DrawSpreadOptions, "add nodes, and spread the segments over them"},
+    {"--backup", DrawBackupOptions, "follow, back up, expire and restore a volume"},
+    {"--mirror", DrawMirrorOptions, "mirror to a second cluster; switch and promote", false},
+    {"--replica", DrawReplicaRunOptions, "read pages and run SQL on volume replicas"},
+    {"--overlay", DrawOverlayOptions, "move the base of an overlay under a toy standby", false},
+    {"--endpoint", DrawEndpointOptions, "route clients to servers that crash and pause", false},
+};
+
 struct Arguments {
   uint64_t seed = 0;
   std::string seeds;
@@ -71,17 +85,7 @@ struct Arguments {
   std::string scenario;
   std::string campaign;
   std::string traces;
-  bool sql = false;
-  bool files = false;
-  bool repair = false;
-  bool heal = false;
-  bool forks = false;
-  bool recover = false;
-  bool lease = false;
-  bool spread = false;
-  bool backup = false;
-  bool mirror = false;
-  bool replica = false;
+  SimOptions (*draw)(uint64_t seed) = DrawOptions;
   bool sweep = false;
   uint64_t points = 0;
   uint64_t point = 0;
@@ -93,20 +97,6 @@ struct Arguments {
 int Wrong(const std::string& what) {
   std::cerr << "hexad-sim: " << what << "; see hexad-sim --help\n";
   return kExitUsage;
-}
-
-SimOptions OptionsOf(uint64_t seed, const Arguments& arguments) {
-  if (arguments.backup) return DrawBackupOptions(seed);
-  if (arguments.mirror) return DrawMirrorOptions(seed);
-  if (arguments.replica) return DrawReplicaRunOptions(seed);
-  if (arguments.spread) return DrawSpreadOptions(seed);
-  if (arguments.lease) return DrawLeaseOptions(seed);
-  if (arguments.recover) return DrawRecoverOptions(seed);
-  if (arguments.forks) return DrawForkOptions(seed);
-  if (arguments.heal) return DrawHealOptions(seed);
-  if (arguments.repair) return DrawRepairOptions(seed);
-  if (arguments.files) return DrawFileOptions(seed);
-  return arguments.sql ? DrawSqlOptions(seed) : DrawOptions(seed);
 }
 
 SimOptions DrawStandardOptions(uint64_t seed) {
@@ -168,15 +158,14 @@ int RunOne(const Scenario& scenario, const Arguments& arguments) {
 }
 
 int RunSeed(const Arguments& arguments) {
-  const SimOptions options = OptionsOf(arguments.seed, arguments);
+  const SimOptions options = arguments.draw(arguments.seed);
   return RunOne({options, DrawFaults(options), options.Arguments()}, arguments);
 }
 
 int RunScenario(const Arguments& arguments) {
   const auto file = process::ReadLineFile(arguments.scenario);
   if (!file.ok()) return Wrong(std::string(file.status().message()));
-  const auto scenario =
-      ParseScenario(*file, [&](uint64_t seed) { return OptionsOf(seed, arguments); });
+  const auto scenario = ParseScenario(*file, arguments.draw);
   if (!scenario.ok()) return Wrong(std::string(scenario.status().message()));
   return RunOne(*scenario, arguments);
 }
@@ -194,17 +183,7 @@ int RunMany(const Arguments& arguments) {
   options.minimize = !arguments.no_minimize;
   options.twice = arguments.twice;
   options.traces_file = arguments.traces;
-  if (arguments.sql) options.draw = DrawSqlOptions;
-  if (arguments.files) options.draw = DrawFileOptions;
-  if (arguments.repair) options.draw = DrawRepairOptions;
-  if (arguments.recover) options.draw = DrawRecoverOptions;
-  if (arguments.heal) options.draw = DrawHealOptions;
-  if (arguments.forks) options.draw = DrawForkOptions;
-  if (arguments.lease) options.draw = DrawLeaseOptions;
-  if (arguments.spread) options.draw = DrawSpreadOptions;
-  if (arguments.backup) options.draw = DrawBackupOptions;
-  if (arguments.mirror) options.draw = DrawMirrorOptions;
-  if (arguments.replica) options.draw = DrawReplicaRunOptions;
+  options.draw = arguments.draw;
   if (!arguments.campaign.empty()) {
     const bool speed = arguments.campaign == "speed";
     if (!speed && arguments.campaign != "standard") {
@@ -231,24 +210,13 @@ int RunMany(const Arguments& arguments) {
 
 void AddWorkloadFlags(CLI::App& app, Arguments& arguments) {
   std::vector<CLI::Option*> workloads;
-  const auto add = [&](const char* flag, bool& is_set, const char* help) {
-    CLI::Option* const option = app.add_flag(flag, is_set, help);
+  for (const Workload& workload : kWorkloads) {
+    CLI::Option* const option = app.add_flag_callback(
+        workload.flag, [&] { arguments.draw = workload.draw; }, workload.help);
     for (CLI::Option* const other : workloads) option->excludes(other);
-    return workloads.emplace_back(option);
-  };
-  add("--sql", arguments.sql, "use the SQL workload");
-  add("--files", arguments.files, "use the file system workload");
-  add("--repair", arguments.repair, "lose and replace disks during the page workload");
-  add("--heal", arguments.heal, "like --repair, with missing, stalled and damaged copies");
-  add("--recover", arguments.recover, "lose three disks, and recover the cluster")
-      ->excludes("--scenario");
-  add("--lease", arguments.lease, "replace live writers that hold leases");
-  add("--forks", arguments.forks, "like --heal, while garbage collection passes clones");
-  add("--spread", arguments.spread, "add nodes, and spread the segments over them");
-  add("--backup", arguments.backup, "follow, back up, expire and restore a volume");
-  add("--replica", arguments.replica, "read from volume replicas during the page workload");
-  add("--mirror", arguments.mirror, "mirror a volume to a second cluster; switch and promote")
-      ->excludes("--scenario");
+    if (!workload.takes_scenarios) option->excludes("--scenario");
+    workloads.push_back(option);
+  }
 }
 
 int Main(int argc, char** argv) {

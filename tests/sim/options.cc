@@ -351,6 +351,7 @@ std::string SimOptions::LoadArgument() const {
 std::string SimOptions::Arguments() const { return absl::StrCat(LoadArgument(), "--seed ", seed); }
 
 std::string SimOptions::Describe() const {
+  if (own_run.has_value() && !own_run->has_cluster) return "";
   std::string text = absl::StrCat(
       "nodes=", nodes, " pages_per_pg=", pages_per_pg, " coalesce_at=", coalesce_at_bytes,
       " hot_log_limit=", hot_log_limit_bytes, " gossip=", gossip_every.millis(),

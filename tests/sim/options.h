@@ -25,6 +25,7 @@ struct OwnRun {
   std::string flag;  // "--backup"
   Verdict (*run)(const SimOptions& options, const FaultPlan& plan,
                  const std::function<void(const std::string&)>& narrate) = nullptr;
+  bool has_cluster = true;
 };
 
 struct SimOptions {

@@ -1,6 +1,5 @@
 #include "tests/sim/sql_clients.h"
 
-#include <map>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -16,35 +15,9 @@ using compute::UserError;
 
 namespace {
 
-constexpr char kVfs[] = "hexad-sim";
 constexpr Duration kSqlAgain = Duration::Millis(100);
 constexpr Duration kAnswerTimeout = Duration::Seconds(6);
 constexpr Duration kPlaceTimeout = Duration::Seconds(2);
-
-// Of all processes that live. SQLite knows a VFS for as long as hexad-sim runs.
-class Databases : public compute::DatabaseDirectory {
- public:
-  static Databases& All() {
-    static Databases* const all = [] {
-      auto* made = new Databases;
-      INVARIANT(compute::RegisterVfs(kVfs, *made).ok());
-      return made;
-    }();
-    return *all;
-  }
-  absl::StatusOr<std::shared_ptr<compute::Database>> Find(const std::string& name) override {
-    const auto at = by_name_.find(name);
-    if (at == by_name_.end()) return absl::NotFoundError(name);
-    return at->second;
-  }
-  void Add(const std::string& name, std::shared_ptr<compute::Database> database) {
-    INVARIANT(by_name_.emplace(name, std::move(database)).second);
-  }
-  void Remove(const std::string& name) { by_name_.erase(name); }
-
- private:
-  std::map<std::string, std::shared_ptr<compute::Database>> by_name_;
-};
 
 }  // namespace
 
@@ -55,22 +28,21 @@ SqlClients::SqlClients(SimCompute& compute, const SqlLoad& load, Fabric::Tell te
       prng_(seed),
       port_(compute.process()),
       volume_(std::make_shared<SimVolume>(compute, port_)),
-      name_(absl::StrCat("process", compute.id())) {
-  Databases::All().Add(name_, std::make_shared<compute::Database>(volume_));
+      database_(absl::StrCat("process", compute.id()),
+                std::make_shared<compute::Database>(volume_)) {
   port_.Run([this] { Prepare(); });
 }
 
 SqlClients::~SqlClients() {
   volume_->Close();
   port_.End();
-  Databases::All().Remove(name_);
 }
 
 // ---- clients ------------------------------------------------------------------------------------
 
 bool SqlClients::Connect(Client& client) {
   client.session.reset();
-  client.session = std::make_unique<SqliteSession>(name_, kVfs, load_.shape);
+  client.session = database_.Connect(load_.shape);
   if (!client.session->open()) return false;
   client.file = compute::FileOf(client.session->db());
   INVARIANT(client.file != nullptr);

@@ -15,6 +15,7 @@
 #include "tests/sim/event.h"
 #include "tests/sim/fabric.h"
 #include "tests/sim/fiber_port.h"
+#include "tests/sim/registered_database.h"
 #include "tests/sim/sim_volume.h"
 #include "tests/sim/sqlite_session.h"
 
@@ -75,7 +76,7 @@ class SqlClients {
   Prng prng_;
   FiberPort port_;
   const std::shared_ptr<SimVolume> volume_;
-  const std::string name_;  // of the database: one per process
+  const RegisteredDatabase database_;
   uint64_t transactions_ = 0;
   uint64_t looks_ = 0;
   bool quiet_ = false;

@@ -53,15 +53,17 @@ void GcFloorChecker::TrackHolds(const Event& event) {
   if (const auto* waived = std::get_if<HoldsWaived>(&event)) waived_.insert(waived->node);
   if (const auto* harmed = std::get_if<DiskHarmed>(&event)) waived_.insert(harmed->node);
   if (const auto* fill = std::get_if<FillBegan>(&event)) holds_.erase({fill->node, fill->pg});
+  if (const auto* healed = std::get_if<Healed>(&event)) healed_ = healed->everywhere;
   backtracked_ = backtracked_ || std::holds_alternative<BacktrackAsked>(event);
   const auto* replied = std::get_if<SegmentReplied>(&event);
   const auto* polled = replied == nullptr ? nullptr : std::get_if<quorum::Polled>(replied->answer);
   if (polled == nullptr || !polled->hold.has_value() || polled->from.timeline != root_.timeline)
     return;
-  // The node's clock may run fast.
-  const Duration ttl = Duration::Millis(polled->hold->ttl_ms) * 3 / 4;
-  holds_[{replied->node, polled->from.pg}][polled->round] = {polled->hold->read_point,
-                                                             looked_at_ + ttl};
+  // The node's clock may run fast or slow. A refused hold may leave a higher one.
+  const Duration ttl = Duration::Millis(polled->hold->ttl_ms);
+  Hold& hold = holds_[{replied->node, polled->from.pg}][polled->round];
+  longest_ttl_ = std::max(longest_ttl_, ttl);
+  hold = {polled->hold->read_point, looked_at_ + ttl * 3 / 4, looked_at_ + longest_ttl_ * 5 / 4};
 }
 
 void GcFloorChecker::CheckHolds(NodeIndex disk, const storage_node::SegmentDescription& segment) {
@@ -71,6 +73,23 @@ void GcFloorChecker::CheckHolds(NodeIndex disk, const storage_node::SegmentDescr
            " has GC floor ", segment.gc_floor.value(), " of PG ", segment.pg.value(),
            ", but granted a hold at ", hold.read_point.value());
   }
+}
+
+void GcFloorChecker::CheckExpiredHolds(NodeIndex disk,
+                                       const storage_node::SegmentDescription& segment) {
+  constexpr Duration kLongestDelay = Duration::Millis(1200);  // until an idle node visits it
+  if (waived_.contains(disk)) return;
+  const auto explains = [&](const auto& entry) {
+    const Hold& hold = entry.second;
+    return looked_at_ <= hold.at_most_until && hold.read_point <= segment.read_hold;
+  };
+  Instant& explained_at = explained_at_.try_emplace({disk, segment.pg}, looked_at_).first->second;
+  if (!healed_ || segment.read_hold == Lsn::Max() || segment.read_hold.IsNone() ||
+      std::ranges::any_of(holds_[{disk, segment.pg}], explains)) {
+    explained_at = looked_at_;
+  }
+  Expect(looked_at_ < explained_at + kLongestDelay, "disk ", disk + 1, " caps the GC floor of PG ",
+         segment.pg.value(), " at ", segment.read_hold.value(), ", but that hold has expired");
 }
 
 Lsn GcFloorChecker::HighestKept() const {
@@ -91,6 +110,7 @@ void GcFloorChecker::Look(const WorldView& world) {
     for (const storage_node::SegmentDescription& d : core->Describe(world.now())) {
       if (d.timeline != root_.timeline || d.dropped) continue;
       CheckHolds(node, d);
+      CheckExpiredHolds(node, d);
       Expect(d.gc_floor <= retained, "n", node + 1, " has GC floor ", d.gc_floor.value(), " of PG ",
              d.pg.value(), ", and a write quorum keeps no manifest that retains from above ",
              retained.value());

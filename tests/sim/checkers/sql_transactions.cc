@@ -30,7 +30,8 @@ void SqlTransactionsChecker::OnEnded(const SqlEnded& ended) {
 
 void SqlTransactionsChecker::OnAnswered(const SqlAnswered& answered) {
   Expect(answered.sees_own, "a client of process ", answered.process,
-         " does not see what it has committed; the newest that it sees is ", answered.newest);
+         " does not see what it has committed or read; the newest that it sees is ",
+         answered.newest);
   if (!transactions_[answered.newest].found) owed_.emplace(answered.newest, moment_);
 }
 

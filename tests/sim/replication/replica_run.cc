@@ -3,6 +3,7 @@
 #include <array>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "tests/sim/replication/region.h"
 #include "tests/sim/replication/replica_checkers.h"
 #include "tests/sim/replication/sim_site.h"
+#include "tests/sim/replication/sql_reader.h"
 #include "tests/sim/replication/workloads.h"
 #include "tests/sim/world.h"
 
@@ -39,6 +41,7 @@ class ReplicaRun {
         world_(options, MakeCheckers(), narrate) {
     cluster_.fabric = &world_.fabric();
     cluster_.core = VolumeOptionsOf(options);
+    cluster_.core.hold_ttl = options.hold_grace;
     for (size_t i = 0; i < options.spare_machines; ++i) {
       cluster_.near.push_back(world_.SpareMachine(i));
     }
@@ -109,11 +112,17 @@ class ReplicaRun {
           Check(reader, paged, replica);
         });
     if (!volume.ok()) return;
+    std::optional<SqlReader> sql;
+    if (options_.sql.clients > 0) {
+      sql.emplace(reader.id, *volume, options_.sql,
+                  [this](const Event& event) { world_.TellOfOwnProcess(event); });
+    }
     Views views;
     const Duration think = DrawUpTo(prng, Duration::Millis(80));
     while (actor.SleepUpTo(think)) {
+      const bool answers = !sql.has_value() || sql->Query(actor);
       if (newest_.has_value()) {
-        problems_.at(index) = WhatIsMissing(**volume);
+        problems_.at(index) = answers ? WhatIsMissing(**volume) : "fails its SQL queries";
         actor.Sleep(Duration::Millis(100));
         continue;
       }
@@ -221,11 +230,14 @@ Verdict RunReplicas(const SimOptions& options, const FaultPlan& plan,
 }  // namespace
 
 SimOptions DrawReplicaRunOptions(uint64_t seed) {
-  SimOptions options = seed % 4 == 2 ? DrawRepairOptions(seed) : DrawOptions(seed);
+  const bool has_sql = seed % 5 == 3;
+  SimOptions options = has_sql         ? DrawSqlOptions(seed)
+                       : seed % 4 == 2 ? DrawRepairOptions(seed)
+                                       : DrawOptions(seed);
   options.own_run = OwnRun{"--replica", RunReplicas};
   options.spare_machines = kReplicas + 1;
   options.safety = Duration::Seconds(12);
-  options.pages_per_pg = std::min<uint32_t>(options.pages_per_pg, 16);
+  if (!has_sql) options.pages_per_pg = std::min<uint32_t>(options.pages_per_pg, 16);
   options.load.pages = std::min(options.load.pages, 3 * options.pages_per_pg);
   options.load.think = std::max(options.load.think, Duration::Millis(10) * options.load.clients);
   options.load.read_every = Duration::Millis(500);
@@ -233,6 +245,10 @@ SimOptions DrawReplicaRunOptions(uint64_t seed) {
       std::min(options.writer.boxcar_target_bytes, kLargestBoxcarTarget);
   options.writer.packs_log = seed % 3 == 0;
   options.clones = CloneLoad();
+  if (has_sql || seed % 4 == 0) {  // the stalled replica's hold outlives restarts of the nodes
+    options.hold_grace = Duration::Seconds(8);
+    options.retention.window_ms = std::min<int64_t>(options.retention.window_ms, 500);
+  }
   if (seed % 2 == 1) {  // log stays for longer, so a paused replica has a backlog
     options.coalesce_at_bytes = 256 << 10;
     options.hot_log_limit_bytes = std::max<size_t>(options.hot_log_limit_bytes, 1 << 20);

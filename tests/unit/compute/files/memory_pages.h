@@ -2,14 +2,13 @@
 // that an operation wants, and calls the operation again.
 #pragma once
 
-#include <gtest/gtest.h>
-
 #include <cstdint>
 #include <map>
 #include <string>
 #include <utility>
 
 #include "compute/files/core/file_system.h"
+#include "quorum/base/check.h"
 
 namespace hexad::compute::files {
 
@@ -51,9 +50,9 @@ class MountedPages {
         files.Trim();
         return answer;
       }
-      EXPECT_LT(calls, 10000) << "it never ends";
+      INVARIANT(calls < 10000);
       const auto wanted = files.TakeWanted();
-      EXPECT_FALSE(wanted.empty()) << "it waits for nothing";
+      INVARIANT(!wanted.empty());
       if (wanted.empty() || calls >= 10000) return answer;
       for (const WantedPage& page : wanted) files.Give(page, volume_.Read(page.page));
     }

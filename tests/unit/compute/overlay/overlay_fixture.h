@@ -1,10 +1,11 @@
 // A volume in memory whose files a test writes by path, and an overlay on a snapshot of it.
 #pragma once
 
-#include <gtest/gtest.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <atomic>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <string>
@@ -118,7 +119,7 @@ class ToyOverlay {
   explicit ToyOverlay(const std::shared_ptr<Base>& base)
       : store(LocalStore::Create(directory).value()),
         tree(*store, base, base->Describe(files::kRoot).value) {}
-  ~ToyOverlay() { EXPECT_EQ(store->Destroy(), absl::OkStatus()); }
+  ~ToyOverlay() { INVARIANT(store->Destroy().ok()); }
 
   Answer<Attributes> Open(const std::string& path) {
     const auto [parent, name] = Split(path);
@@ -129,7 +130,7 @@ class ToyOverlay {
     const auto [parent, name] = Split(path);
     Answer<Attributes> found = tree.Find(parent, name);
     if (!found.ok()) found = tree.Make(parent, name, {S_IFREG | 0600, 0, 0, 0, ""});
-    EXPECT_EQ(found.error, 0) << path;
+    INVARIANT(found.ok());
     tree.Forget(found.value.ino, 1);
     return found.value.ino;
   }
@@ -150,8 +151,8 @@ class ToyOverlay {
   }
 
   static inline std::atomic<int> count = 0;
-  const std::string directory =
-      absl::StrCat(testing::TempDir(), "hexad-overlay-", getpid(), "-", ++count);
+  const std::string directory = absl::StrCat(std::filesystem::temp_directory_path().string(),
+                                             "/hexad-overlay-", getpid(), "-", ++count);
   const std::unique_ptr<LocalStore> store;
   OverlayTree tree;
 

@@ -1,34 +1,36 @@
-// The checker `endpoint`: a seeded simulation of Router among servers that crash, pause and backtrack.
+// --endpoint: Router among servers that crash, pause and backtrack. It checks I30:
 //   - Each client is forwarded once, or closed. It times out only during a long outage.
 //   - No client reaches or stays on a replica from before a backtrack.
 //   - Through a guarded route, no replica receives a byte from a primary of another history.
 //   - A server pauses only after it had no client for the whole period.
-#include <gtest/gtest.h>
-
-#include <cstdlib>
 #include <functional>
 #include <map>
 #include <optional>
 
 #include "compute/endpoint/core/router.h"
 #include "quorum/base/prng.h"
+#include "tests/sim/serving/standalone_run.h"
+#include "tests/sim/serving/workloads.h"
 
-namespace hexad::endpoint {
+namespace hexad::sim {
 namespace {
+
+using endpoint::Activity;
+using endpoint::ClientId;
+using endpoint::kWaitTimeout;
+using endpoint::kWriterIndex;
+using endpoint::Route;
+using endpoint::Router;
 
 constexpr Duration kIdle = Duration::Seconds(2);
 constexpr int kReplicas = 3;
 
-struct Coverage {
-  uint64_t forwarded = 0, to_replicas = 0, rejected = 0, during_stop = 0, wakes = 0;
-  uint64_t timed_out = 0, refused = 0, abandoned = 0;
-};
-
 class EndpointWorld {
  public:
-  EndpointWorld(uint64_t seed, Coverage& seen)
+  EndpointWorld(uint64_t seed, StandaloneRun& run, CaseCounts& counts)
       : random_(seed),
-        seen_(seen),
+        check_(run),
+        counts_(counts),
         is_guarded_(random_.OneIn(2)),
         has_outages_(random_.OneIn(4)),
         router_({.is_guarded = is_guarded_, .max_waiting = 4}) {}
@@ -49,12 +51,12 @@ class EndpointWorld {
         now_ = router_.NextDeadline();
       }
       Step();
-      if (testing::Test::HasFailure()) return;
+      if (check_.failed()) return;
     }
-    EXPECT_TRUE(clients_.empty());
-    EXPECT_EQ(router_.activity(), Activity::kPaused);
-    seen_.wakes += router_.state().wakes;
-    seen_.refused += router_.state().refused;
+    check_.Expect(clients_.empty(), "a client is never served or closed");
+    check_.Expect(router_.activity() == Activity::kPaused, "an idle server does not pause");
+    counts_["wakes"] += router_.state().wakes;
+    counts_["refused"] += router_.state().refused;
   }
 
  private:
@@ -105,15 +107,17 @@ class EndpointWorld {
       if (!servers_.contains(kWriterIndex)) router_.Withdraw(kWriterIndex);
     });
     if (random_.OneIn(2)) router_.RequireGeneration(++history_);
+    check_.Note(now_, "the primary restarts on history ", history_);
     ++run_;
     StartServers();
   }
 
   void Arrive() {
     const ClientId id = ++last_client_;
+    check_.Note(now_, "client ", id, " arrives");
     const Route route = is_guarded_ || random_.OneIn(2) ? Route::kWriter : Route::kReader;
     if (!router_.Arrive(id, route, true, now_)) return;
-    if (activity_ == Activity::kPausing) ++seen_.during_stop;
+    if (activity_ == Activity::kPausing) ++counts_["during_stop"];
     clients_.emplace(id, Client{.route = route, .arrived = now_, .base = history_});
     if (random_.OneIn(10)) After(UpTo(500), [this, id] { Leave(id); });
   }
@@ -142,25 +146,29 @@ class EndpointWorld {
   }
 
   void Forward(ClientId id, Client& client) {
-    ASSERT_FALSE(client.is_forwarded || client.was_rejected);
-    ASSERT_TRUE(client.peer.has_value());
-    ASSERT_TRUE(!is_guarded_ || client.peer == client.base) << "a byte crossed a backtrack";
-    ASSERT_TRUE(client.route == Route::kReader || client.backend == kWriterIndex);
+    check_.Note(now_, "client ", id, " is forwarded to server ", client.backend);
+    check_.Expect(!client.is_forwarded && !client.was_rejected,
+                  "a client is forwarded twice, or after its rejection");
+    check_.Expect(client.peer.has_value(), "a client is forwarded without a connection");
+    check_.Expect(!is_guarded_ || client.peer == client.base, "a byte crossed a backtrack");
+    check_.Expect(client.route == Route::kReader || client.backend == kWriterIndex,
+                  "a writer reaches a replica");
     client.is_forwarded = true;
-    ++seen_.forwarded;
-    if (client.backend != kWriterIndex) ++seen_.to_replicas;
+    ++counts_["forwarded"];
+    if (client.backend != kWriterIndex) ++counts_["to_replicas"];
     After(UpTo(1'500), [this, id] { Leave(id); });
   }
 
   void Close(ClientId id, const Client& client) {
+    check_.Note(now_, "client ", id, " is closed");
     if (client.is_forwarded) {
-      EXPECT_NE(client.backend, kWriterIndex) << "a writer's session was closed";
+      check_.Expect(client.backend != kWriterIndex, "a writer's session was closed");
     } else if (client.was_rejected) {
-      ++seen_.rejected;
+      ++counts_["rejected"];
     } else {
-      EXPECT_EQ(now_ - client.arrived, kWaitTimeout);
-      EXPECT_TRUE(has_outages_) << "a client timed out, but the server could have run";
-      ++seen_.timed_out;
+      check_.Expect(now_ - client.arrived == kWaitTimeout, "a client times out at the wrong time");
+      check_.Expect(has_outages_, "a client timed out, but the server could have run");
+      ++counts_["timed_out"];
     }
     clients_.erase(id);
   }
@@ -170,17 +178,17 @@ class EndpointWorld {
     Client& client = clients_.at(effect.client);
     if (effect.kind == Kind::kClose) return Close(effect.client, client);
     if (effect.kind == Kind::kForward) return Forward(effect.client, client);
-    ASSERT_FALSE(client.is_forwarded);
+    if (!check_.Expect(!client.is_forwarded, "a session is connected again")) return;
     if (effect.kind == Kind::kCheck) return Check(effect.client);
     ++client.attempt;
     client.peer.reset();
     client.backend = effect.backend;
-    effect.kind == Kind::kConnect ? Connect(effect.client) : void(++seen_.abandoned);
+    effect.kind == Kind::kConnect ? Connect(effect.client) : void(++counts_["abandoned"]);
   }
 
   void Pause() {
-    EXPECT_TRUE(clients_.empty());
-    EXPECT_GE(now_ - last_used_, kIdle);
+    check_.Note(now_, "the server pauses");
+    check_.Expect(clients_.empty() && now_ - last_used_ >= kIdle, "a server in use is paused");
     if (random_.OneIn(10)) return After(UpTo(50), [this] { router_.NoteRunning(); });
     ++run_;
     servers_.clear();
@@ -194,7 +202,7 @@ class EndpointWorld {
     had_clients_ = !clients_.empty();
     for (const auto& [id, client] : clients_) {
       if (!client.is_forwarded || client.backend == kWriterIndex) continue;
-      EXPECT_EQ(client.peer, history_) << "a client can read undone rows";
+      check_.Expect(client.peer == history_, "a client can read undone rows");
     }
     const Activity before = std::exchange(activity_, router_.activity());
     if (activity_ == before) return;
@@ -206,7 +214,8 @@ class EndpointWorld {
   }
 
   Prng random_;
-  Coverage& seen_;
+  StandaloneRun& check_;
+  CaseCounts& counts_;
   const bool is_guarded_;
   const bool has_outages_;
   Router router_;
@@ -221,66 +230,22 @@ class EndpointWorld {
   Activity activity_ = Activity::kRunning;
 };
 
-TEST(EndpointSim, ForwardsEachClientOnceAndNeverAcrossABacktrack) {
-  const uint64_t seeds = std::getenv("HEXAD_LONG") != nullptr ? 10'000 : 150;
-  Coverage seen;
-  for (uint64_t seed = 1; seed <= seeds && !HasFailure(); ++seed) {
-    SCOPED_TRACE(testing::Message() << "seed " << seed);
-    EndpointWorld(seed, seen).Run();
-  }
-  if (HasFailure()) return;
-  for (const uint64_t count : {seen.forwarded, seen.to_replicas, seen.rejected, seen.during_stop,
-                               seen.wakes, seen.timed_out, seen.refused, seen.abandoned}) {
-    EXPECT_GT(count, 10U);
-  }
-}
-
-TEST(EndpointRouter, ReadersOfANewWriterWaitBrieflyForAReplica) {
-  constexpr Duration kWait = Duration::Seconds(3);
-  Router router({});
-  router.SetReplicaWait(kWait);
-  Instant now;
-  ASSERT_TRUE(router.Arrive(1, Route::kReader, true, now));
-  EXPECT_TRUE(router.Step(now).empty());
-  now = now + Duration::Seconds(10);
-  router.Offer(kWriterIndex, 1);
-  EXPECT_TRUE(router.Step(now).empty());
-  router.Offer(1, 1);
-  EXPECT_EQ(router.Step(now).at(0).backend, 1);
-  router.Leave(1);
-
-  router.Offer(kWriterIndex, 2);  // its replica never comes
-  ASSERT_TRUE(router.Arrive(2, Route::kReader, true, now));
-  ASSERT_TRUE(router.Arrive(3, Route::kWriter, true, now));
-  EXPECT_EQ(router.Step(now).at(0).client, 3U);
-  router.Leave(3);
-  ASSERT_EQ(router.NextDeadline(), now + kWait);
-  EXPECT_EQ(router.Step(now + kWait).at(0).backend, kWriterIndex);
-}
-
-TEST(EndpointRouter, AWithdrawnReplicaDrainsAndTheWriterKeepsItsSessions) {
-  Router router({});
-  router.SetDrainTimeout(Duration::Seconds(5));
-  router.Offer(kWriterIndex, 1);
-  router.Offer(1, 1);
-  const Instant now;
-  ASSERT_TRUE(router.Arrive(1, Route::kWriter, true, now));
-  ASSERT_TRUE(router.Arrive(2, Route::kReader, true, now));
-  ASSERT_EQ(router.Step(now).size(), 2U);
-  router.Connected(1);
-  router.Connected(2);
-  ASSERT_EQ(router.Step(now).size(), 2U);
-  router.Withdraw(kWriterIndex);
-  router.RequireGeneration(2);
-  EXPECT_TRUE(router.Step(now).empty());
-  EXPECT_EQ(router.state().draining, 1U);
-  ASSERT_EQ(router.NextDeadline(), now + Duration::Seconds(5));
-  EXPECT_EQ(router.Step(router.NextDeadline()).at(0).client, 2U);
-  EXPECT_EQ(router.state().writer_sessions, 1U);
-  router.Remove(kWriterIndex);
-  EXPECT_EQ(router.Step(now + Duration::Seconds(5)).at(0).client, 1U);
-  EXPECT_EQ(router.state().clients, 0U);
+Verdict RunEndpoint(uint64_t seed, const World::Narrate& narrate, CaseCounts& counts) {
+  StandaloneRun run("I30 endpoint", narrate);
+  EndpointWorld(seed, run, counts).Run();
+  return run.verdict();
 }
 
 }  // namespace
-}  // namespace hexad::endpoint
+
+SimOptions DrawEndpointOptions(uint64_t seed) {
+  const auto run = [](const SimOptions& options, const FaultPlan&, const World::Narrate& narrate) {
+    CaseCounts counts;
+    return RunEndpoint(options.seed, narrate, counts);
+  };
+  return StandaloneOptions(seed, {"--endpoint", run});
+}
+
+void CountEndpointCases(uint64_t seed, CaseCounts& counts) { RunEndpoint(seed, nullptr, counts); }
+
+}  // namespace hexad::sim

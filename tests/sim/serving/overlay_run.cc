@@ -1,21 +1,22 @@
-// The checker `overlay`: under a toy WAL engine, each block that the standby reads has the version at
-// its replay position. BaseMover, MoveBase, the overlay and the file system are the real ones.
+// --overlay: under a toy WAL engine, each block that the standby reads has the version at its replay
+// position (I29). BaseMover, MoveBase, the overlay and the file system are the real ones.
 //
 // The toy standby skips a full-page image if its page is newer, where PostgreSQL restores it. So it
 // inherits more pages that the primary's crash recovery can rewind.
-#include <gtest/gtest.h>
-
-#include <cstdlib>
 #include <map>
 #include <optional>
 #include <set>
 
 #include "compute/files/overlay/core/base_mover.h"
 #include "quorum/base/prng.h"
+#include "tests/sim/serving/standalone_run.h"
+#include "tests/sim/serving/workloads.h"
 #include "tests/unit/compute/overlay/overlay_fixture.h"
 
 namespace hexad::compute::overlay {
 namespace {
+
+using sim::StandaloneRun;
 
 constexpr int kRelations = 4;
 constexpr uint64_t kMaxBlocks = 5;
@@ -197,8 +198,11 @@ class Primary {
 class Standby {
  public:
   // REQUIRES: only updates follow the primary's checkpoint.
-  explicit Standby(Primary& primary)
-      : overlay(primary.volume.Snapshot()), wal_(primary.wal), consistent_at_(wal_.size()) {
+  Standby(Primary& primary, StandaloneRun& run)
+      : overlay(primary.volume.Snapshot()),
+        check_(run),
+        wal_(primary.wal),
+        consistent_at_(wal_.size()) {
     for (; position < primary.redo; ++position) Apply(wal_[position], position + 1, expected_);
     while (position < consistent_at_) Replay();
   }
@@ -219,10 +223,10 @@ class Standby {
         Write({record.relation, i}, record.pages[i]);
     } else if (record.kind != Record::Kind::kNothing) {
       ForgetFrom(dirty_, record.relation, record.block);
-      EXPECT_EQ(record.kind == Record::Kind::kDrop
-                    ? overlay.Remove(path)
-                    : overlay.Resize(overlay.InoOf(path), record.block * kBlockBytes),
-                0);
+      const int error = record.kind == Record::Kind::kDrop
+                            ? overlay.Remove(path)
+                            : overlay.Resize(overlay.InoOf(path), record.block * kBlockBytes);
+      check_.Expect(error == 0, "a drop or truncation has error ", error);
     }
     Apply(record, ++position, expected_);
   }
@@ -235,7 +239,8 @@ class Standby {
   }
   void ReadAll() {
     for (const auto& [relation, pages] : expected_) {
-      ASSERT_EQ(overlay.SizeOf(PathOf(relation)), pages.size() * kBlockBytes);
+      check_.Expect(overlay.SizeOf(PathOf(relation)) == pages.size() * kBlockBytes, "relation ",
+                    relation, " has the wrong size");
       for (uint64_t block = 0; block < pages.size(); ++block) Read({relation, block});
     }
   }
@@ -248,25 +253,25 @@ class Standby {
     if (dirty_.contains(block)) return dirty_[block];
     const auto bytes = overlay.tree.Read(overlay.InoOf(PathOf(block.first)),
                                          block.second * kBlockBytes, kBlockBytes);
-    if (!bytes.ok() || bytes.value.size() != kBlockBytes) {
-      ADD_FAILURE() << "checker overlay: a read has error " << bytes.error;
-      return {};
-    }
+    const bool is_read = bytes.ok() && bytes.value.size() == kBlockBytes;
+    if (!check_.Expect(is_read, "a read has error ", bytes.error)) return {};
     const Page page{PageLsn(bytes.value).value(), LoadLe<uint64_t>(&bytes.value[8])};
     if (position < consistent_at_) return page;
     const std::vector<Page>& pages = expected_.at(block.first);
     const uint64_t content = block.second < pages.size() ? pages[block.second].content : 0;
-    EXPECT_TRUE(page.lsn <= position && bytes.value == RelationPage(page.lsn, content))
-        << "checker overlay: at LSN " << position << ", block " << block.second << " of relation "
-        << block.first << " has version " << page.content << " instead of " << content;
+    check_.Expect(page.lsn <= position && bytes.value == RelationPage(page.lsn, content), "at LSN ",
+                  position, ", block ", block.second, " of relation ", block.first, " has version ",
+                  page.content, " instead of ", content);
     return page;
   }
   void Write(Block block, Page page) {
-    EXPECT_EQ(overlay.tree.Write(overlay.InoOf(PathOf(block.first)), block.second * kBlockBytes,
-                                 RelationPage(page.lsn, page.content)),
-              0);
+    const int error =
+        overlay.tree.Write(overlay.InoOf(PathOf(block.first)), block.second * kBlockBytes,
+                           RelationPage(page.lsn, page.content));
+    check_.Expect(error == 0, "a write has error ", error);
   }
 
+  StandaloneRun& check_;
   const std::vector<Record>& wal_;
   const uint64_t consistent_at_;
   Relations expected_;
@@ -275,14 +280,14 @@ class Standby {
 
 class Simulation {
  public:
-  explicit Simulation(uint64_t seed) : random_(seed) {
+  Simulation(uint64_t seed, StandaloneRun& run) : check_(run), random_(seed) {
     for (int i = 0; i < 20; ++i) primary_.UpdateSome();
     primary_.Checkpoint();
     for (int i = 0; i < 30; ++i) {
       primary_.UpdateSome();
       primary_.FlushSome();
     }
-    standby_.emplace(primary_);
+    standby_.emplace(primary_, check_);
     base_redo_ = WalLsn(primary_.redo);
   }
 
@@ -291,11 +296,12 @@ class Simulation {
     const uint64_t checkpoint_every = 1 << random_.Below(5);
     const uint64_t ddl_every = 2 << random_.Below(4);
     const uint64_t work_every = 1 << random_.Below(4);
-    for (int step = 0; step < 300 && !testing::Test::HasFailure(); ++step) {
+    for (int step = 0; step < 300 && !check_.failed(); ++step) {
       if (!primary_.is_up()) {
         for (uint64_t n = random_.Below(6); n > 0 && !primary_.is_up(); --n)
           primary_.ContinueRecovery();
       } else if (random_.OneIn(crash_every)) {
+        check_.Note(now_, "the primary crashes at LSN ", primary_.wal.size());
         primary_.Crash();
       } else {
         if (random_.OneIn(work_every)) primary_.UpdateSome();
@@ -321,15 +327,16 @@ class Simulation {
       primary_.Emit();
       primary_.Checkpoint();
       primary_.Checkpoint();
-      for (const int before = moves; moves == before && !testing::Test::HasFailure(); Supervise()) {
+      for (const int before = moves; moves == before && !check_.failed(); Supervise()) {
         while (standby_->position < primary_.wal.size()) standby_->Replay();
         while (standby_->Evict(random_)) {
         }
       }
     }
-    EXPECT_EQ(standby_->overlay.store->bytes(), kBlockBytes);
+    check_.Expect(standby_->overlay.store->bytes() == kBlockBytes,
+                  "checkpointed blocks stay local");
     std::erase_if(bases_, [](const std::weak_ptr<Base>& base) { return base.expired(); });
-    EXPECT_EQ(bases_.size(), 1u);
+    check_.Expect(bases_.size() == 1, bases_.size(), " bases are held");
   }
 
   int moves = 0;
@@ -349,7 +356,7 @@ class Simulation {
       case BaseMover::Action::kMove:
         return Move();
       case BaseMover::Action::kNone:
-        FAIL() << "the mover is idle at its deadline";
+        check_.Expect(false, "the mover is idle at its deadline");
     }
   }
   void Hold() {
@@ -372,15 +379,18 @@ class Simulation {
     is_moving_ = false;
     standby_->ReadAll();
     if (!freed.ok()) {
-      EXPECT_TRUE(has_faults_) << freed.status();
+      check_.Expect(has_faults_, "a move fails: ", freed.status().ToString());
       return mover_.Failed(now_);
     }
+    check_.Note(now_, "the base moves at replay position ", standby_->position, ", and frees ",
+                *freed);
     ++moves;
     dropped += *freed;
     base_redo_ = redo;
     mover_.Moved(now_);
   }
 
+  StandaloneRun& check_;
   Prng random_;
   Primary primary_{random_};
   std::optional<Standby> standby_;
@@ -395,22 +405,32 @@ class Simulation {
   bool has_faults_ = true;
 };
 
-TEST(OverlaySim, EachBlockHasTheVersionAtTheReplayPosition) {
-  const uint64_t seeds = std::getenv("HEXAD_LONG") != nullptr ? 1000 : 60;
-  uint64_t moves = 0;
-  uint64_t dropped = 0;
-  for (uint64_t seed = 1; seed <= seeds && !HasFailure(); ++seed) {
-    SCOPED_TRACE(absl::StrCat("seed ", seed));
-    Simulation simulation(seed);
-    simulation.RunWithFaults();
-    moves += static_cast<uint64_t>(simulation.moves);
-    dropped += simulation.dropped;
-    if (!HasFailure()) simulation.Settle();
-  }
-  if (HasFailure()) return;
-  EXPECT_GT(moves, 3 * seeds);
-  EXPECT_GT(dropped, 3 * seeds);
+sim::Verdict RunOverlay(uint64_t seed, const sim::World::Narrate& narrate,
+                        sim::CaseCounts& counts) {
+  StandaloneRun run("I29 overlay", narrate);
+  Simulation simulation(seed, run);
+  simulation.RunWithFaults();
+  counts["moves"] += static_cast<uint64_t>(simulation.moves);
+  counts["freed"] += simulation.dropped;
+  if (!run.failed()) simulation.Settle();
+  return run.verdict();
 }
 
 }  // namespace
 }  // namespace hexad::compute::overlay
+
+namespace hexad::sim {
+
+SimOptions DrawOverlayOptions(uint64_t seed) {
+  const auto run = [](const SimOptions& options, const FaultPlan&, const World::Narrate& narrate) {
+    CaseCounts counts;
+    return compute::overlay::RunOverlay(options.seed, narrate, counts);
+  };
+  return StandaloneOptions(seed, {"--overlay", run});
+}
+
+void CountOverlayCases(uint64_t seed, CaseCounts& counts) {
+  compute::overlay::RunOverlay(seed, nullptr, counts);
+}
+
+}  // namespace hexad::sim

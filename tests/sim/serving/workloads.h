@@ -1,0 +1,22 @@
+// The workloads of the overlay and the endpoint (docs/simulator.md).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "tests/sim/options.h"
+
+namespace hexad::sim {
+
+// A standby of a toy WAL engine on an overlay whose base moves.
+SimOptions DrawOverlayOptions(uint64_t seed);
+// An endpoint's router, among servers that crash, pause and backtrack.
+SimOptions DrawEndpointOptions(uint64_t seed);
+
+// How often runs have reached each case that the workload exists for.
+using CaseCounts = std::map<std::string, uint64_t>;
+void CountOverlayCases(uint64_t seed, CaseCounts& counts);
+void CountEndpointCases(uint64_t seed, CaseCounts& counts);
+
+}  // namespace hexad::sim

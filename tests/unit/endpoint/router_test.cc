@@ -1,0 +1,57 @@
+// Cases of the endpoint's router that the simulator (--endpoint) does not draw.
+#include "compute/endpoint/core/router.h"
+
+#include <gtest/gtest.h>
+
+namespace hexad::endpoint {
+namespace {
+
+TEST(EndpointRouter, ReadersOfANewWriterWaitBrieflyForAReplica) {
+  constexpr Duration kWait = Duration::Seconds(3);
+  Router router({});
+  router.SetReplicaWait(kWait);
+  Instant now;
+  ASSERT_TRUE(router.Arrive(1, Route::kReader, true, now));
+  EXPECT_TRUE(router.Step(now).empty());
+  now = now + Duration::Seconds(10);
+  router.Offer(kWriterIndex, 1);
+  EXPECT_TRUE(router.Step(now).empty());
+  router.Offer(1, 1);
+  EXPECT_EQ(router.Step(now).at(0).backend, 1);
+  router.Leave(1);
+
+  router.Offer(kWriterIndex, 2);  // its replica never comes
+  ASSERT_TRUE(router.Arrive(2, Route::kReader, true, now));
+  ASSERT_TRUE(router.Arrive(3, Route::kWriter, true, now));
+  EXPECT_EQ(router.Step(now).at(0).client, 3U);
+  router.Leave(3);
+  ASSERT_EQ(router.NextDeadline(), now + kWait);
+  EXPECT_EQ(router.Step(now + kWait).at(0).backend, kWriterIndex);
+}
+
+TEST(EndpointRouter, AWithdrawnReplicaDrainsAndTheWriterKeepsItsSessions) {
+  Router router({});
+  router.SetDrainTimeout(Duration::Seconds(5));
+  router.Offer(kWriterIndex, 1);
+  router.Offer(1, 1);
+  const Instant now;
+  ASSERT_TRUE(router.Arrive(1, Route::kWriter, true, now));
+  ASSERT_TRUE(router.Arrive(2, Route::kReader, true, now));
+  ASSERT_EQ(router.Step(now).size(), 2U);
+  router.Connected(1);
+  router.Connected(2);
+  ASSERT_EQ(router.Step(now).size(), 2U);
+  router.Withdraw(kWriterIndex);
+  router.RequireGeneration(2);
+  EXPECT_TRUE(router.Step(now).empty());
+  EXPECT_EQ(router.state().draining, 1U);
+  ASSERT_EQ(router.NextDeadline(), now + Duration::Seconds(5));
+  EXPECT_EQ(router.Step(router.NextDeadline()).at(0).client, 2U);
+  EXPECT_EQ(router.state().writer_sessions, 1U);
+  router.Remove(kWriterIndex);
+  EXPECT_EQ(router.Step(now + Duration::Seconds(5)).at(0).client, 1U);
+  EXPECT_EQ(router.state().clients, 0U);
+}
+
+}  // namespace
+}  // namespace hexad::endpoint
