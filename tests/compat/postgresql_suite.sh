@@ -77,6 +77,9 @@ replica() { # FIELD
 moves() { python3 -c 'import json, sys; print(json.load(sys.stdin)["base_moves"])' <"$work/cluster/servers/postgres/replica-1.report"; }
 # A move follows each checkpoint of the primary. The standby's checkpoint writes its buffers to the overlay.
 checkpoint() { sql "$port" -c checkpoint && sql "$replica_port" -c checkpoint; }
+keep_checkpointing() { # PORT PAUSE
+  while [[ ! -e $work/done ]] && sql "$1" -c checkpoint; do sleep "$2"; done
+}
 # The last of these moves began after this call, so the replica has replayed everything before it.
 await_moves() {
   local wanted=$(($(moves) + 3)) deadline=$((SECONDS + 600))
@@ -108,24 +111,26 @@ test_replica() {
   # With few buffers, replay reads most pages from the overlay.
   port=$(port_of postgres --replicas 1 -- -c shared_buffers=8MB)
   replica_port=$(replica address | sed 's/.*://')
-  local pid checkpointer moved
+  local pid checkpointers moved took
   pid=$(replica pid)
-  while [[ ! -e $work/done ]] && checkpoint; do sleep 0.5; done &
-  checkpointer=$!
+  keep_checkpointing "$port" 0.1 &
+  checkpointers=($!)
+  keep_checkpointing "$replica_port" 1 &
+  checkpointers+=($!)
   SECONDS=0
   run_suite
-  moved=$(moves)
-  echo "the base moved $moved times in $SECONDS s"
+  moved=$(moves) took=$SECONDS
+  echo "the base moved $moved times in $took s"
   touch "$work/done"
-  wait "$checkpointer"
+  wait "${checkpointers[@]}"
   # The WAL runs ahead of a sequence, until setval.
   sql "$port" -d regression -c 'select setval(seqrelid, nextval(seqrelid)) from pg_sequence' >/dev/null
   check_primary "$port" "$work/before.sql"
   await_moves
   check "$replica_port" "$work/replica.sql"
   same "the replica" "$work/replica.sql"
-  if ((moved < 10)) || [[ $(replica pid) != "$pid" ]]; then
-    echo "the replica has restarted, or its base has hardly moved; see $work/cluster/logs"
+  if ((moved < took)) || [[ $(replica pid) != "$pid" ]]; then
+    echo "the replica has restarted, or its base has moved less than once a second; see $work/cluster/logs"
     failed=1
   fi
   passed="the suite passed, and the replica equals the primary after $(moves) moves, with $(replica local_bytes) bytes of local disk"

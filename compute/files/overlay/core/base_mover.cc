@@ -7,7 +7,9 @@ namespace hexad::compute::overlay {
 BaseMover::Action BaseMover::Next(Instant now) {
   if (now < deadline()) return Action::kNone;
   is_busy_ = true;
-  if (action_ == Action::kHold) hold_due_ = now + kHoldInterval;
+  const bool has_just_moved = now - moved_at_ < kHoldInterval * 2;
+  if (action_ == Action::kHold)
+    hold_due_ = now + (has_just_moved ? kBusyHoldInterval : kHoldInterval);
   return action_;
 }
 

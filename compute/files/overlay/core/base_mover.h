@@ -29,6 +29,8 @@ struct Candidate {
 class BaseMover {
  public:
   static constexpr Duration kHoldInterval = Duration::Seconds(1);
+  // After a move, for two hold intervals: a primary that checkpoints so often fills the overlay fast.
+  static constexpr Duration kBusyHoldInterval = Duration::Millis(250);
   static constexpr Duration kReplayInterval = Duration::Millis(20);
   // Without checkpoints a move frees no block, but it still lets the nodes collect old versions.
   static constexpr Duration kMaxBaseAge = Duration::Seconds(120);
