@@ -1,0 +1,280 @@
+// The parts of serve_script.h's script that all engines share.
+#pragma once
+
+namespace hexad::launcher {
+
+// Functions for recipes. Files are renamed into place, which needs no fsync because a volume orders
+// all writes. The server's clients can create links in data/, so only as_user writes there.
+inline constexpr char kRecipeLibrary[] = R"sh(
+set -eu
+umask 022
+# The caller's soft limits on memory, file size, open files and CPU time do not apply to a server.
+for limit in d f n t v; do ulimit -S -$limit "$(ulimit -H -$limit)"; done
+tab=$(printf '\t')
+newline='
+'
+data_files='' temporary_links='' socket_name=socket resumed=false
+
+# refuse WHY NEXT
+refuse() {
+  printf '%s\0%s' "$1" "$2" >"$recipe_dir/refusal"
+  printf 'hexad: %s.  Next: %s\n' "$1" "$2" >&2
+  exit 78
+}
+notice() {
+  printf '%s\n' "$1" >>"$recipe_dir/notices"
+  printf 'hexad: %s\n' "$1" >&2
+}
+warn_not_durable() { notice "with $1, a crash of the server or its mount can lose acknowledged writes"; }
+is_public() {
+  printf '%s\n' "$1" | tr ', ' '\n\n' | tr -d '"' | grep -Eivqx -e '-?(127\.[0-9.]+|::1|localhost)?'
+}
+# warn_bypassed NAME ADDRESSES: for a local server. $replicas is set if it has an endpoint.
+warn_bypassed() {
+  if [ -n "$replicas" ] && is_public "$2"; then
+    notice "its endpoint listens only on 127.0.0.1; with $1 $2, other machines must use port $port, where they neither wake the server nor keep it awake"
+  fi
+}
+# warn_exposed NAME ADDRESSES: warns unless all addresses are loopback.
+warn_exposed() {
+  if is_public "$2"; then
+    notice "with $1 $2, other machines can connect, but the server does not require both TLS and a password"
+  fi
+}
+# report_pinned 'NAME|NAME': names the saved options that have no effect with $access.
+report_pinned() {
+  pinned=$(printf '%s\n' "$options" | cut -f 1 | grep -Ex "$1" | sort -u | paste -sd ' ')
+  [ -z "$pinned" ] || notice "ignored options, because this server requires TLS and a password: $pinned"
+}
+# store_access FILE TEXT: the server can read this file, but not change it.
+store_access() {
+  (umask 027 && printf '%s\n' "$2" >"$access/$1")
+  [ -z "$user" ] || chgrp "$group" "$access/$1"
+}
+# Prints a command for this cluster.
+suggest() { printf '%s' "hexad $*$cluster_flag"; }
+quoted() { printf "'%s'" "$(printf '%s' "$1" | sed "s/'/'\\\\''/g")"; }
+as_user() {
+  if [ -z "$user" ]; then "$@"; else setpriv --reuid="$user" --regid="$group" --init-groups "$@"; fi
+}
+# has_text FILE TEXT: starts no program, because a wake waits for each.
+has_text() {
+  file_text=
+  while IFS= read -r file_line; do file_text=$file_text$file_line$newline; done <"$1"
+  [ "$file_text$file_line" = "$2$newline" ]
+}
+# store FILE TEXT: replaces a file next to data/ atomically. Only the server's user can read it.
+store() {
+  if [ -f "$1" ] && has_text "$1" "$2"; then return; fi
+  rm -f "$1.new"
+  (umask 077 && printf '%s\n' "$2" >"$1.new")
+  [ -z "$user" ] || chown "$user:$group" "$1.new"
+  mv -T "$1.new" "$1"
+}
+# option_lines [NAME]: prints the configuration lines of one saved option, or of all.
+option_lines() {
+  printf '%s\n' "$options" | while IFS=$tab read -r name line; do
+    if [ -n "$name" ] && [ "${1-$name}" = "$name" ]; then printf '%s\n' "$line"; fi
+  done
+}
+inside_volume() {
+  case $(realpath -m -- "$1")/ in "$root"/*) return 0 ;; *) return 1 ;; esac
+}
+# Keeps the server's threads from preempting the mount, which every commit waits for.
+give_way() {
+  chrt --batch --pid 0 $$ || echo "hexad: the server keeps its scheduling policy, and commits less" >&2
+}
+become() {
+  umask 077
+  if [ -z "$user" ]; then exec "$@"; fi
+  exec setpriv --reuid="$user" --regid="$group" --init-groups --pdeathsig keep "$@"
+}
+)sh";
+
+inline constexpr char kRecipeSteps[] = R"sh(
+enter_volume() {
+  root=$(pwd -P)
+  for other in $engines; do
+    [ "$other" = "$engine" ] || [ ! -d "$other/data" ] ||
+      refuse "volume $volume holds data of $other, not of $engine" "$(suggest "$other" "$volume")"
+  done
+  check_link "$engine"
+  check_link "$engine/data"
+  [ -d "$engine" ] || mkdir "$engine"
+  chmod 700 "$temporary"
+  if [ -n "$user" ]; then
+    group=$(id -g "$user")
+    mount --bind "$temporary" /run/hexad/temporary
+    temporary=/run/hexad/temporary
+    chown "$user:$group" "$temporary"
+    chown 0:0 "$engine"
+    chmod a+rx,go-w . "$engine"
+  fi
+  cd -P "$engine"
+  check_own_links
+}
+
+# Root reads the files next to data/, and may quote them. MariaDB's recipe replaces `temporary`.
+check_own_links() {
+  for link in *; do
+    [ ! -L "$link" ] || [ "$link" = temporary ] || inside_volume "$link" ||
+      refuse "$engine/$link links to $(readlink -- "$link"), which is outside volume $volume" \
+             "$(suggest run "$volume") -- rm $(quoted "$engine/$link")"
+  done
+}
+
+open_access() {
+  exec 9<"$recipe_dir/access"
+  mkdir -p -m 700 "$access/run"
+  [ -z "$user" ] || chown "$user:$group" "$access/run"
+  ln -sf "run/$socket_name" "$access/socket"
+}
+
+# Data behind a link that leaves the volume is not replicated, is shared with clones, and is not
+# backtracked. The mount refuses to create such links for a server, but an import can contain them.
+check_link() {
+  if [ ! -L "$root/$1" ] || inside_volume "$root/$1"; then return; fi
+  copy=moved-$(printf '%s' "$1" | tr -c 'A-Za-z0-9_' -)
+  case $1 in */*) copy=$engine/$copy ;; esac
+  refuse "$1 links to $(readlink "$root/$1"), which is outside volume $volume" \
+         "$(suggest run "$volume") -- sh -c 'cp -aLT \"\$0\" $copy && ln -srfT $copy \"\$0\"' $(quoted "$1")"
+}
+
+check_links() {
+  links=$(find . -mindepth 2 -type l -printf '%P\n')
+  printf '%s\n' "$links" | while IFS= read -r link; do
+    case " $temporary_links " in *" $link "*) continue ;; esac
+    [ -z "$link" ] || check_link "$engine/$link"
+  done
+}
+
+check_no_stray_data() {
+  set -f
+  for pattern in $data_files; do
+    stray=$(find "$root" -maxdepth 4 -name "$pattern" -printf '%d %P\n' | sort -n | sed -n '1s/^[0-9]* //p')
+    [ -z "$stray" ] ||
+      refuse "volume $volume contains $stray, but the server's data must be in $engine/data" \
+             "move the complete data there, or remove it: $(suggest run "$volume") -- sh"
+  done
+  set +f
+}
+
+create_data() {
+  rm -rf new lineage options imported
+  check_no_stray_data
+  echo "hexad: initializing $engine data in volume $volume" >&2
+  mkdir -m 700 new
+  [ -z "$user" ] || chown "$user:$group" new
+  make_data new >&2
+  store version "$version"
+  store lineage "$timeline 0 $(stat -c %i new)"
+  mv -T new data
+}
+
+# A primary and its mirrors are one family, and one database. Each has its own LSNs, so a file per
+# member keeps the last backtrack that the data has seen there.
+classify_timeline() {
+  if [ "$known_timeline" = "$family" ] || [ -f "mirror-$family-$known_timeline" ]; then
+    store "mirror-$family-$known_timeline" "$known_backtrack"
+    known_backtrack=0
+    [ ! -f "mirror-$family-$timeline" ] || read -r known_backtrack <"mirror-$family-$timeline"
+  else
+    cloned=true
+  fi
+}
+
+# Compares the mount's lineage with the one that the last start stored. Inode numbers are never reused,
+# so another number means that the user replaced data/.
+classify_data() {
+  imported=false cloned=false backtracks=0
+  inode=$(stat -Lc %i data)
+  if [ -f lineage ]; then
+    read -r known_timeline known_backtrack known_inode <lineage
+    [ "$known_inode" = "$inode" ] || imported=true
+    [ "$known_timeline" = "$timeline" ] || classify_timeline
+  else
+    known_backtrack=$last_backtrack
+    if $just_backtracked; then known_backtrack=0; fi
+    if [ -f volume ]; then # from a release that stored only the name
+      [ "$(cat volume)" = "$volume" ] || cloned=true
+    else
+      imported=true cloned=$is_clone
+    fi
+  fi
+  for lsn in $backtrack_lsns; do
+    [ "$lsn" -le "$known_backtrack" ] || backtracks=$((backtracks + 1))
+  done
+}
+
+# The user's number differs between hosts. data/ changes last, so that a crash repeats the rest.
+own_data() {
+  if [ -n "$user" ] && { $imported || [ "$(stat -Lc %U data)" != "$user" ]; }; then
+    find . -mindepth 1 ! -path ./data -execdir chown -h "$user:$group" {} +
+    chown "$user:$group" data
+  fi
+  if $imported; then chmod 700 data; fi
+}
+
+# An option is applied once, so that the engine's own commands can change the setting afterwards.
+# Names are marked first: if the start fails, the next one applies them again, whatever its options.
+apply_options() {
+  applied='' repeated=$recipe_dir/repeated
+  [ ! -f options ] || applied=$(cat options)
+  if [ "$applied" = "$options" ] && [ ! -s "$repeated" ] && ! $cloned && ! $imported; then return; fi
+  changed=$({
+    { printf '%s\n' "$applied" | sort -u; printf '%s\n' "$options" | sort -u; } | sort | uniq -u
+    if $imported; then printf '%s\n' "$options"; fi
+    if [ -s "$repeated" ]; then printf '%s\n' "$options" | grep -xFf "$repeated" || [ $? = 1 ]; fi
+    if $cloned; then printf '%s\n' "$options" | cut -f 1 | grep -xF "$clone_names" || [ $? = 1 ]; fi
+  } | cut -f 1 | sort -u)
+  store options "$(printf '%s\n' "$applied" "$changed")"
+  printf '%s\n' "$changed" | while IFS= read -r option; do
+    [ -z "$option" ] || change_option "$option" </dev/null
+  done
+  store options "$options"
+  if [ -s "$repeated" ]; then
+    sync options
+    rm "$repeated"
+    sync "$recipe_dir"
+  fi
+}
+
+if [ -n "$primary_port" ]; then serve_replica; fi
+{
+  read -r timeline is_clone just_backtracked backtrack_lsns
+  read -r family || family=$timeline
+} <"$recipe_dir/lineage"
+last_backtrack=${backtrack_lsns##* }
+last_backtrack=${last_backtrack:-0}
+# After a pause, the next epoch proves that nobody else has written. The last start's checks still hold.
+if [ -f "$recipe_dir/resume" ]; then
+  read -r next_epoch epoch_file <"$recipe_dir/resume"
+  if grep -qs "^$next_epoch[.]" "$epoch_file"; then resumed=true; fi
+  rm "$recipe_dir/resume"
+fi
+enter_volume
+[ -z "$access" ] || open_access
+find_programs
+if [ ! -e data ] || { ! $resumed && [ -n "$(find data -maxdepth 0 -type d -empty)" ]; }; then
+  create_data
+fi
+$resumed || check_links
+classify_data
+own_data
+if $imported; then
+  adopt_data
+  store imported ''
+fi
+[ ! -e imported ] || : >"$recipe_dir/imported"
+if $cloned; then leave_parent; fi
+apply_options
+prepare
+[ "$backtracks" = 0 ] || leave_history
+store version "$version"
+[ "$family" = "$timeline" ] || store "mirror-$family-$timeline" "$last_backtrack"
+store lineage "$timeline $last_backtrack $inode"
+store volume "$volume"
+serve
+)sh";
+
+}  // namespace hexad::launcher
