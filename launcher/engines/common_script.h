@@ -59,7 +59,7 @@ as_user() {
 }
 # has_text FILE TEXT: starts no program, because a wake waits for each.
 has_text() {
-  file_text=
+  file_text='' file_line=''
   while IFS= read -r file_line; do file_text=$file_text$file_line$newline; done <"$1"
   [ "$file_text$file_line" = "$2$newline" ]
 }

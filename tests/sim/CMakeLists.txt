@@ -61,7 +61,7 @@ if(HEXAD_SANITIZE) # a seed takes 70 times as long; the step clang runs these
   hexad_sim_test(spread clang --spread --seed 3 --quiet --no-minimize)
   hexad_sim_test(backup clang --backup --seeds 1..2 --no-minimize)
   hexad_sim_test(mirror clang --mirror --seeds 1..2 --no-minimize)
-  hexad_sim_test(replica clang --replica --seeds 1..2 --no-minimize)
+  hexad_sim_test(replica clang --replica --seeds 1..3 --no-minimize)
   hexad_sim_test(overlay clang --overlay --seeds 1..20)
   hexad_sim_test(endpoint clang --endpoint --seeds 1..50)
   hexad_sim_test(repair clang --repair --seeds 1..5 --no-minimize)

@@ -214,6 +214,7 @@ int DefaultJobs() { return static_cast<int>(std::max(std::thread::hardware_concu
 int RunCampaign(const CampaignOptions& options) { return Campaign(options).Run(); }
 
 void PrintShortest(const SimOptions& options, const RunResult& failed, const FaultPlan& plan) {
+  if (options.own_run.has_value() && !options.own_run->has_cluster) return;  // it has no plan
   const std::string kind = failed.Kind();
   const auto fails = [&](const FaultPlan& shorter) {
     const RunResult again = RunApart(options, shorter);

@@ -69,7 +69,10 @@ void SweepSchedule::Finish(const std::optional<SweepResult>& result) {
   if (result.has_value()) {
     const TimelineUsage before = last_.value_or(SweepResult()).usage;
     last_ = result;
-    if (result->reclaimed) return;
+    if (result->reclaimed) {
+      if (result->usage.garbage_bytes < before.garbage_bytes) retries_ = 0;
+      return;
+    }
     last_->usage.log_bytes = before.log_bytes;
     last_->usage.garbage_bytes = before.garbage_bytes;
   } else {

@@ -25,9 +25,8 @@ SqlReader::SqlReader(ProcessId id, std::shared_ptr<compute::Volume> replica, con
 
 bool SqlReader::Run(const std::string& sql, std::string& result) {
   const int code = session_->Run(sql, result) & 0xff;
-  // The checkers refuse this result, as they would any other wrong one.
-  if (code == SQLITE_CORRUPT) result = "corrupt\n";
-  return code == SQLITE_OK || code == SQLITE_CORRUPT;
+  INVARIANT(code != SQLITE_CORRUPT);
+  return code == SQLITE_OK;
 }
 
 bool SqlReader::Query(Actor& actor) {
@@ -36,7 +35,6 @@ bool SqlReader::Query(Actor& actor) {
     session_ = database_.Connect(load_.shape);
   }
   if (!session_->open()) return false;
-  if (prng.OneIn(20)) INVARIANT(session_->Run(LedgerStatement(0)) != SQLITE_OK);
   const std::string query = DrawQuery(load_, prng);
   std::string newest;
   std::string earlier;
@@ -46,6 +44,10 @@ bool SqlReader::Query(Actor& actor) {
                   actor.SleepUpTo(load_.think * 2) &&
                   Run(absl::StrCat("select 1 from ledger where number = ", seen_), earlier) &&
                   Run(query, result);
+  if (ok && prng.OneIn(20)) {
+    const int code = session_->Run(LedgerStatement(0)) & 0xff;
+    INVARIANT(code == SQLITE_READONLY);
+  }
   if (session_->in_transaction()) session_->Run("rollback");
   if (!ok || !actor.alive()) return false;
   const bool sees_earlier = seen_ == 0 || earlier == "1\n";

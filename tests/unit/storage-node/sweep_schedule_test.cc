@@ -43,7 +43,11 @@ TEST(SweepSchedule, RetriesOnALowDiskAtEveryTenthCheck) {
   for (int check = 0; check < 30; ++check) sweeps += Check(schedule, inputs, no_space) ? 1 : 0;
   EXPECT_EQ(sweeps, 4);
   inputs.floor = Lsn(5);
-  EXPECT_TRUE(Check(schedule, inputs, no_space));
+  SweepResult progress = no_space;
+  for (uint64_t garbage = 5; garbage > 0; --garbage) {
+    progress.usage.garbage_bytes = garbage;
+    EXPECT_TRUE(Check(schedule, inputs, progress)) << "at once after a change, and after progress";
+  }
 }
 
 }  // namespace

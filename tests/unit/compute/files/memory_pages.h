@@ -53,7 +53,6 @@ class MountedPages {
       INVARIANT(calls < 10000);
       const auto wanted = files.TakeWanted();
       INVARIANT(!wanted.empty());
-      if (wanted.empty() || calls >= 10000) return answer;
       for (const WantedPage& page : wanted) files.Give(page, volume_.Read(page.page));
     }
   }
