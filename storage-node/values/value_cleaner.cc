@@ -1,5 +1,6 @@
 #include "storage-node/values/value_cleaner.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "quorum/base/disk_space.h"
@@ -77,7 +78,9 @@ absl::Status ValueCleaner::CountVersions() {
 CleaningSpace ValueCleaner::FreeSpace() const {
   const ValueOptions& options = files_.options();
   const uint64_t free_bytes = index_.FreeBytes();
-  return {quorum::BytesAbove(free_bytes, options.reserve_bytes) / options.nodes_on_disk,
+  // A node that cannot size its file system has only the store's own reserve.
+  const uint64_t reserve = std::max(options.reserve_bytes, index_.ReservedBytes());
+  return {quorum::BytesAbove(free_bytes, reserve) / options.nodes_on_disk,
           quorum::BytesAbove(free_bytes, index_.VersionReserve()) / options.nodes_on_disk};
 }
 
