@@ -59,7 +59,7 @@ class SweepRunner {
     absl::Status status;
     PageNo current;
     PageGc::Versions versions;
-    const absl::Status scanned =
+    absl::Status scanned =
         store_.ScanKeys(plan_.pg, plan_.timeline, [&](PageNo page, const VersionInfo& version) {
           if (page != current) {
             status = SweepPage(std::exchange(current, page), versions);
