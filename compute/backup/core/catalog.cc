@@ -1,6 +1,7 @@
 #include "compute/backup/core/catalog.h"
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <numeric>
 #include <span>
@@ -24,13 +25,21 @@ bool IsFollowed(const LogName& object, std::span<const LogName> later) {
   return false;
 }
 
+// A listing may repeat a name. Expiry would keep one entry and delete the object for the other.
+template <class Name, class Key = std::identity>
+void SortUnique(std::vector<Name>& names, Key key = {}) {
+  std::ranges::sort(names, {}, key);
+  names.erase(std::ranges::unique(names).begin(), names.end());
+}
+
 }  // namespace
 
-Catalog::Catalog(Listing listing) : listing_(std::move(listing)), by_lsn_(listing_.images) {
+Catalog::Catalog(Listing listing) : listing_(std::move(listing)) {
   std::vector<LogName>& log = listing_.log;
-  std::ranges::sort(log);
-  std::ranges::sort(listing_.images);
-  std::ranges::sort(listing_.snapshots, {}, [](const auto& s) { return std::tie(s.lsn, s.name); });
+  SortUnique(log);
+  SortUnique(listing_.images);
+  SortUnique(listing_.snapshots, [](const auto& s) { return std::tie(s.lsn, s.name, s.time); });
+  by_lsn_ = listing_.images;
   std::ranges::sort(by_lsn_, {},
                     [](const ImageName& image) { return std::tie(image.lsn, image.id); });
 

@@ -41,8 +41,8 @@ class ObjectStore {
   // than kMaxObjectBytes; UNIMPLEMENTED if a newer release wrote it. Messages name the object.
   // To bound memory it may return only a prefix, but at least one.
   virtual std::vector<absl::StatusOr<std::string>> Get(std::span<const std::string> names) = 0;
-  // Visits the full name of every object below `directory`, in any order. A directory is "" or ends
-  // with '/'. It includes every object whose Put returned OK before the call.
+  // Visits the full name of every object below `directory`, in any order and at least once. A
+  // directory is "" or ends with '/'. It includes every object whose Put returned OK earlier.
   virtual absl::Status List(const std::string& directory,
                             absl::FunctionRef<void(std::string_view name)> visit) = 0;
   // The names of the directory's subdirectories, without '/'.

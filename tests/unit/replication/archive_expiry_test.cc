@@ -32,6 +32,23 @@ TEST(ArchiveExpiry, KeepsTheWindowAndOneImageMore) {
   EXPECT_EQ(s.ExpireAllBut(12).log_objects, 0u) << "a stopped backup never expires further";
 }
 
+TEST(ArchiveExpiry, ANameThatIsListedTwiceExpiresNothingMore) {
+  const LongSeries s;
+  ASSERT_TRUE(CreateSnapshot(s.reader, "before", Lsn(103)).ok());
+  const Catalog once = s.catalog();
+  const auto doubled = [](const auto& names) {
+    auto all = names;
+    all.insert(all.end(), names.begin(), names.end());
+    return all;
+  };
+  const Catalog twice({doubled(once.log()), doubled(once.images()), doubled(once.snapshots())});
+  const Duration keep = Duration::Micros(120);
+  ASSERT_THAT(FindExpired(once, keep).images, ::testing::SizeIs(1));
+  EXPECT_EQ(FindExpired(twice, keep).images, FindExpired(once, keep).images);
+  EXPECT_EQ(FindExpired(twice, keep).log, FindExpired(once, keep).log);
+  EXPECT_EQ(twice.snapshots(), once.snapshots());
+}
+
 TEST(ArchiveExpiry, KeepsASnapshotUntilItIsForgotten) {
   const LongSeries s;
   ASSERT_EQ(CreateSnapshot(s.reader, "before", Lsn(103)).value().time, TimeOf(103));
