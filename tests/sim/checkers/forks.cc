@@ -52,8 +52,10 @@ void ForksChecker::See(const Event& event) {
 void ForksChecker::OnMeta(NodeIndex disk, std::string_view key, std::string_view value) {
   if (!key.starts_with("pg/")) return;
   const storage_node::MetaName name = storage_node::ParseMetaKey(key).value();
-  if (name.kind == storage_node::MetaKind::kPath)
+  if (name.kind == storage_node::MetaKind::kPath) {
     ever_stored_[{name.timeline, name.pg}].insert(disk);
+    histories_.Of(storage_node::DecodePath(value).value().path);  // before anybody folds it
+  }
   if (name.kind != storage_node::MetaKind::kManifest) return;
   const Lsn retained = storage_node::DecodeManifest(value).value().retained_from;
   const Lsn before = std::exchange(retained_[{disk, name.timeline}], retained);
@@ -109,6 +111,8 @@ void ForksChecker::ExpectInherited(const WorldView& world, NodeIndex disk,
     ancestors.push_back(&logs.emplace_back(*std::move(log)));
   }
   ancestors.pop_back();
+  // The stored path may be folded, and then spans LSNs that were annulled.
+  const quorum::Path& unfolded = histories_.Of(history.path);
   for (uint32_t i = 0; i < clone.page_count; ++i) {
     storage_node::ReadPlan plan;
     plan.envelope = {clone.timeline, clone.pg, clone.begun, clone.membership_epoch};
@@ -122,7 +126,7 @@ void ForksChecker::ExpectInherited(const WorldView& world, NodeIndex disk,
       continue;
     }
     Expect(read->page.view() ==
-               reference_of_(clone.timeline)->PageAt(plan.page, clone.forked_at, history.path),
+               reference_of_(clone.timeline)->PageAt(plan.page, clone.forked_at, unfolded),
            who, "inherited page ", plan.page.value(), " is not the reference's");
   }
 }

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "tests/sim/checker.h"
+#include "tests/sim/full_histories.h"
 #include "tests/sim/reference.h"
 
 namespace hexad::sim {
@@ -39,6 +40,7 @@ class ForksChecker : public Checker {
                        const storage_node::SegmentDescription& clone);
 
   const ReferenceOf reference_of_;
+  FullHistories histories_;
   std::map<TimelineId, Fork> forks_;
   std::map<std::pair<TimelineId, PgId>, std::set<NodeIndex>> ever_stored_;
   std::map<std::pair<NodeIndex, TimelineId>, Lsn> retained_;
