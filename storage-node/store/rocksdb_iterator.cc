@@ -25,7 +25,7 @@ bool AnyTableBeginsWithin(const std::vector<std::string>& first_keys, const KeyR
 WholeIterator::WholeIterator(const RocksDbDatabase& database, ColumnFamily family,
                              const rocksdb::ReadOptions& options,
                              const std::vector<KeyRange>& ranges)
-    : directory_(database.directory()) {
+    : directory_(database.directory()), total_order_(options.total_order_seek) {
   rocksdb::ReadOptions probing = options;
   probing.ignore_range_deletions = true;
   probing.total_order_seek = true;
@@ -53,13 +53,18 @@ void WholeIterator::Seek(const KeyRange& range) {
   Settle();
 }
 
-void WholeIterator::SeekOlder(const KeyRange& range) {
-  INVARIANT(!valid_ && status_.ok());
-  const bool is_there = range.begin >= range_.end && it_->Valid() && key() >= range.begin &&
-                        range.begin.starts_with(key().substr(0, kVersionPrefixBytes));
+void WholeIterator::Advance(const KeyRange& range) {
+  constexpr int kMaxSteps = 4;  // a seek costs about as much
+  INVARIANT(status_.ok());
+  if (range_.end.empty() || range.begin < range_.end) return Seek(range);
   // Nobody has probed a table that begins between the ranges: it may have been passed unread.
-  const bool passed_table = next_table_ != tables_->first_keys.end() && *next_table_ < range.begin;
-  if (!is_there || passed_table) return Seek(range);
+  if (next_table_ != tables_->first_keys.end() && *next_table_ < range.begin) return Seek(range);
+  const auto is_behind = [&] { return it_->Valid() && key() < range.begin; };
+  for (int steps = 0; total_order_ && steps < kMaxSteps && is_behind(); ++steps) it_->Next();
+  const bool skips_nothing =
+      total_order_ ||
+      (it_->Valid() && range.begin.starts_with(key().substr(0, kVersionPrefixBytes)));
+  if (is_behind() || !skips_nothing) return Seek(range);
   range_ = range;
   Settle();
 }

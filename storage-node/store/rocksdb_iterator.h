@@ -35,9 +35,9 @@ class WholeIterator {
 
   // To the first key of the range.
   void Seek(const KeyRange& range);
-  // As Seek, at the end of another range of page versions. The iterator has stepped past that end, so
-  // it mostly stands on the page's next older version already, and no table is searched.
-  void SeekOlder(const KeyRange& range);
+  // As Seek, but searches no table if the range is right ahead. A prefix iterator can tell that only
+  // within one page.
+  void Advance(const KeyRange& range);
   // To the last key of the range that is `last` or comes before it.
   void SeekBack(const KeyRange& range, const std::string& last);
   void Next();
@@ -49,6 +49,8 @@ class WholeIterator {
   // that lies in, None() if it has no older one on this timeline. Nothing if a table begins in
   // between, which the iterator has not looked at.
   std::optional<Lsn> NextOlder() const;
+
+  bool spans_tables() const { return probe_ != nullptr; }  // one begins within the ranges
 
   // OK at the end of the range if it was read whole.
   const rocksdb::Status& status() const { return status_; }
@@ -63,6 +65,7 @@ class WholeIterator {
   void Fail(const rocksdb::Status& error, const std::string& at);
 
   const StoreDirectory& directory_;
+  const bool total_order_;
   std::shared_ptr<const TableStarts> tables_;
   std::unique_ptr<rocksdb::Iterator> it_;
   std::unique_ptr<rocksdb::Iterator> probe_;  // nothing if no table begins within the ranges

@@ -106,11 +106,7 @@ SegmentStore::Versions VersionsOf(const PagePlace& place, std::span<const LsnRan
   bool at_image = false;
   for (auto range = visible.begin(); range != visible.end();) {
     const TimelineId timeline = range->timeline;
-    if (range == visible.begin()) {
-      it.Seek(KeysOf(place, *range));
-    } else {
-      it.SeekOlder(KeysOf(place, *range));
-    }
+    it.Advance(KeysOf(place, *range));
     for (; it.Valid(); it.Next()) {
       const auto version = OpenVersion(it.key(), it.value());
       if (it.key().size() != kVersionKeyBytes || !version) {
@@ -136,28 +132,53 @@ SegmentStore::Versions VersionsOf(const PagePlace& place, std::span<const LsnRan
   return newest_first;
 }
 
-struct WantedVersions {
-  PagePlace place;
-  std::span<const LsnRange> visible;
-};
+// Many neighbouring pages of one timeline, as in a bulk load or a scan.
+bool IsDense(std::span<const PageNo> pages, std::span<const LsnRange> visible) {
+  constexpr size_t kMinPages = 16;
+  return pages.size() >= kMinPages && std::ranges::is_sorted(pages) &&
+         pages.back().value() - pages.front().value() < 2 * pages.size() && !visible.empty() &&
+         std::ranges::count(visible, visible.front().timeline, &LsnRange::timeline) ==
+             std::ssize(visible);
+}
+
+// One pass, instead of a search of every table's filter for each page. It also reads other pages'
+// blocks, so it gives up after an error, and where RocksDB could hide one.
+std::optional<std::vector<SegmentStore::Versions>> ReadInOnePass(
+    const RocksDbDatabase& database, PgId pg, std::span<const PageNo> pages,
+    std::span<const LsnRange> visible) {
+  const LsnRange all{visible.front().timeline, Lsn::None(), Lsn::Max()};
+  const KeyRange keys{KeysOf({pg, pages.front()}, all).begin, KeysOf({pg, pages.back()}, all).end};
+  Bounds bounds(keys);
+  bounds.options().total_order_seek = true;
+  bounds.options().fill_cache = false;
+  WholeIterator it(database, kPagesFamily, bounds.options(), {keys});
+  if (it.spans_tables()) return std::nullopt;
+  std::vector<SegmentStore::Versions> read;
+  read.reserve(pages.size());
+  for (const PageNo page : pages) {
+    read.push_back(VersionsOf({pg, page}, visible, it));
+    if (!it.status().ok()) return std::nullopt;
+  }
+  return read;
+}
 
 // With one iterator, which costs more to make than to move; with another one after an error.
-std::vector<SegmentStore::Versions> VersionsOfAll(const RocksDbDatabase& database,
-                                                  const std::vector<WantedVersions>& wanted) {
+std::vector<SegmentStore::Versions> ReadPageByPage(const RocksDbDatabase& database, PgId pg,
+                                                   std::span<const PageNo> pages,
+                                                   std::span<const LsnRange> visible) {
   std::vector<SegmentStore::Versions> read;
-  read.reserve(wanted.size());
+  read.reserve(pages.size());
   rocksdb::ReadOptions options;
   options.prefix_same_as_start = true;
-  options.fill_cache = wanted.size() == 1;
+  options.fill_cache = pages.size() == 1;
   std::unique_ptr<WholeIterator> it;
-  for (auto page = wanted.begin(); page != wanted.end(); ++page) {
+  for (size_t i = 0; i < pages.size(); ++i) {
     if (it == nullptr) {
       std::vector<KeyRange> keys;
-      for (auto rest = page; rest != wanted.end(); ++rest)
-        AddSpans(rest->place, rest->visible, keys);
+      for (const PageNo page : pages.subspan(i)) AddSpans({pg, page}, visible, keys);
       it = std::make_unique<WholeIterator>(database, kPagesFamily, options, keys);
     }
-    read.push_back(VersionsOf(page->place, page->visible, *it));
+    read.push_back(VersionsOf({pg, pages[i]}, visible, *it));
     if (!it->status().ok()) it.reset();
   }
   return read;
@@ -296,11 +317,12 @@ absl::StatusOr<Lsn> RocksDbSegmentStore::FloorBoxcar(PgId pg, TimelineId timelin
 
 std::vector<SegmentStore::Versions> RocksDbSegmentStore::ReadVersions(
     PgId pg, std::span<const PageNo> pages, const std::vector<LsnRange>& visible) const {
-  std::vector<WantedVersions> wanted;
-  for (const PageNo page : pages) wanted.push_back({{pg, page}, visible});
   absl::ReaderMutexLock use(&database_mutex_);
-  return database_ == nullptr ? std::vector<Versions>(wanted.size(), Closed())
-                              : VersionsOfAll(*database_, wanted);
+  if (database_ == nullptr) return std::vector<Versions>(pages.size(), Closed());
+  if (IsDense(pages, visible)) {
+    if (auto read = ReadInOnePass(*database_, pg, pages, visible)) return *std::move(read);
+  }
+  return ReadPageByPage(*database_, pg, pages, visible);
 }
 
 absl::Status RocksDbSegmentStore::ScanVersions(const PageSpan& span,

@@ -196,6 +196,105 @@ TEST_F(RocksDbTables, ADamagedTableThatBeginsBetweenTwoEpochsIsTold) {
   EXPECT_GT(told, 0);
 }
 
+// Neighbouring pages are read in one pass over the tables.
+class NeighbouringPages : public RocksDbTables {
+ protected:
+  static constexpr uint32_t kFirst = 100;
+  static constexpr uint32_t kCount = 400;
+  static constexpr uint64_t kLastLsn = 12;
+
+  // Pages with no, few and many versions, some of them deleted, in two levels and the memtable.
+  NeighbouringPages() {
+    Open();
+    for (int layer = 0; layer < 4; ++layer) {
+      for (int i = 0; i < 600; ++i) {
+        const PageNo page(kFirst + static_cast<uint32_t>(prng_.Below(1 + prng_.Below(kCount))));
+        const Lsn lsn(1 + prng_.Below(kLastLsn));
+        const auto kind = prng_.Below(4) == 0 ? VersionKind::kImage : VersionKind::kRun;
+        if (i % 100 == 99) {
+          Write({DropPage{kPg, page, kTimeline, 3}});
+        } else if (i % 5 == 4) {
+          Write({DropVersion{kPg, page, kTimeline, lsn}});
+        } else {
+          Write({PutVersion{kPg, page, kTimeline, lsn, kind, Text(prng_.Next()).substr(0, 500)}});
+        }
+      }
+      if (layer == 0) INVARIANT(store_->Compact().ok());
+      if (layer < 3) INVARIANT(store_->Flush().ok());
+    }
+  }
+
+  static std::string Describe(const SegmentStore::Versions& versions) {
+    if (!versions.ok()) return absl::StatusCodeToString(versions.status().code());
+    std::string text;
+    for (const PageVersion& version : *versions) {
+      absl::StrAppend(&text, version.lsn.value(), "=", std::string(version.bytes.view(), 0, 8),
+                      " ");
+    }
+    return text;
+  }
+
+  // Returns how many pages were unreadable.
+  int ExpectSameAsOneByOne() {
+    int failed = 0;
+    for (uint32_t next = kFirst; next < kFirst + kCount;) {
+      std::vector<PageNo> pages;
+      for (; pages.size() < 20; next += prng_.Below(4) == 0 ? 2 : 1) pages.emplace_back(next);
+      std::vector<LsnRange> visible;
+      for (uint64_t last = kLastLsn; last > 0 && (visible.empty() || prng_.Below(4) > 0);) {
+        const uint64_t first = 1 + prng_.Below(last);
+        visible.push_back({kTimeline, Lsn(first), Lsn(last)});
+        last = prng_.Below(first);
+      }
+      const auto together = store_->ReadVersions(kPg, pages, visible);
+      for (size_t i = 0; i < pages.size(); ++i) {
+        const auto alone = store_->ReadVersions(kPg, pages[i], visible);
+        if (!alone.ok()) ++failed;
+        // The pass may succeed without a damaged block that the search of one page reads.
+        if (alone.ok() || !together[i].ok()) {
+          EXPECT_EQ(Describe(together[i]), Describe(alone)) << "page " << pages[i].value();
+        }
+        const auto [known, is_new] = intact_.try_emplace({pages[i], next}, Describe(together[i]));
+        if (together[i].ok()) {
+          EXPECT_EQ(Describe(together[i]), known->second) << "page " << pages[i].value();
+        }
+      }
+    }
+    return failed;
+  }
+
+  Prng prng_{7};
+  std::map<std::pair<PageNo, uint32_t>, std::string> intact_;
+};
+
+TEST_F(NeighbouringPages, ReadTogetherAsOneByOne) {
+  for (int round = 0; round < 20; ++round) {
+    intact_.clear();
+    EXPECT_EQ(ExpectSameAsOneByOne(), 0);
+  }
+}
+
+TEST_F(NeighbouringPages, DamageFailsOnlyItsPagesAndChangesNone) {
+  ASSERT_TRUE(store_->Flush().ok());
+  prng_ = Prng(1);
+  ASSERT_EQ(ExpectSameAsOneByOne(), 0);
+  store_.reset();
+  int failed = 0;
+  for (const fs::path& table : FilesEnding(path(), ".sst")) {
+    for (const int64_t at : {100, 30'000}) {
+      if (!fs::exists(table) || static_cast<int64_t>(fs::file_size(table)) < 2 * at) continue;
+      FlipBit(table, at);
+      // It refuses to open if its own entries are damaged.
+      store_ = RocksDbSegmentStore::Open(path(), SmallTables()).value_or(nullptr);
+      prng_ = Prng(1);
+      if (store_ != nullptr) failed += ExpectSameAsOneByOne();
+      store_.reset();
+      if (fs::exists(table)) FlipBit(table, at);
+    }
+  }
+  EXPECT_GT(failed, 10);
+}
+
 TEST_F(RocksDbTables, WithoutDescriptorsNoReadSaysOkAndLeavesSomethingOut) {
   Open();
   rlimit limit{};
