@@ -12,14 +12,19 @@ hexad_library(hexad_storage_node_memory SOURCES store/memory_segment_store.cc ${
 file(GLOB store_sources CONFIGURE_DEPENDS store/store_*.cc store/rocksdb_*.cc store/wal/wal_*.cc)
 hexad_library(hexad_storage_node_store SOURCES ${store_sources}
               LINK hexad_storage_node_memory hexad::rocksdb PkgConfig::isal Threads::Threads)
-# The function of store/rocksdb_crc.cc takes the place of RocksDB's own.
-set(crc_extend _ZN7rocksdb6crc32c6ExtendEjPKcm)
-if(HEXAD_ARCHIVES)
-  set(in_its_place --wrap=${crc_extend},--defsym=__wrap_${crc_extend}=HexadExtendCrc)
-else()
-  set(in_its_place --export-dynamic-symbol=${crc_extend},--defsym=${crc_extend}=HexadExtendCrc)
-endif()
-target_link_options(hexad_storage_node_store INTERFACE LINKER:--undefined=HexadExtendCrc,${in_its_place})
+# RocksDB's calls of `symbol` go to the store's function `replacement`.
+function(hexad_replace_in_rocksdb symbol replacement)
+  if(HEXAD_ARCHIVES)
+    set(options --wrap=${symbol},--defsym=__wrap_${symbol}=${replacement})
+  else()
+    set(options --export-dynamic-symbol=${symbol},--defsym=${symbol}=${replacement})
+  endif()
+  target_link_options(hexad_storage_node_store INTERFACE LINKER:--undefined=${replacement},${options})
+endfunction()
+hexad_replace_in_rocksdb(_ZN7rocksdb6crc32c6ExtendEjPKcm HexadExtendCrc)
+hexad_replace_in_rocksdb(
+  _ZN7rocksdb19VerifyBlockChecksumENS_12ChecksumTypeEPKcmRKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEEm
+  HexadVerifyBlock)
 
 # Ring 0: pointers into value files, and the decisions to copy and delete these files.
 file(GLOB value_core_sources CONFIGURE_DEPENDS values/core/*.cc)

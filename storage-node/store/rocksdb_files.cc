@@ -157,6 +157,7 @@ absl::Status StoreFiles::failed_sync() const {
 
 int StoreFiles::FailedRead() { return failed_read; }
 void StoreFiles::ForgetFailedRead() { failed_read = 0; }
+void StoreFiles::NoteDamagedRead() { failed_read = EBADMSG; }
 
 // ---- what an error means ------------------------------------------------------------------------
 

@@ -59,18 +59,21 @@ void WholeIterator::Advance(const KeyRange& range) {
   if (range_.end.empty() || range.begin < range_.end) return Seek(range);
   // Nobody has probed a table that begins between the ranges: it may have been passed unread.
   if (next_table_ != tables_->first_keys.end() && *next_table_ < range.begin) return Seek(range);
+  StoreFiles::ForgetFailedRead();
   const auto is_behind = [&] { return it_->Valid() && key() < range.begin; };
   for (int steps = 0; total_order_ && steps < kMaxSteps && is_behind(); ++steps) it_->Next();
   const bool skips_nothing =
       total_order_ ||
       (it_->Valid() && range.begin.starts_with(key().substr(0, kVersionPrefixBytes)));
-  if (is_behind() || !skips_nothing) return Seek(range);
+  const bool has_failed = StoreFiles::FailedRead() != 0;  // a seek would forget that
+  if (!has_failed && (is_behind() || !skips_nothing)) return Seek(range);
   range_ = range;
   Settle();
 }
 
 void WholeIterator::Next() {
   INVARIANT(valid_);
+  StoreFiles::ForgetFailedRead();
   it_->Next();
   Settle();
 }

@@ -4,7 +4,8 @@
 // damaged, it takes the level for finished and drops the error (facebook/rocksdb #11782): what
 // follows is missing, and status() is OK. An iterator that ignores range deletions keeps the error.
 // So a second one of that kind looks at the first key of each table that the first one passes. A read
-// that failed in the file system is known anyway (rocksdb_files.h).
+// that failed in the file system or by its checksum is known anyway (rocksdb_files.h,
+// rocksdb_block_checksum.cc).
 #pragma once
 
 #include <memory>
@@ -35,8 +36,8 @@ class WholeIterator {
 
   // To the first key of the range.
   void Seek(const KeyRange& range);
-  // As Seek, but searches no table if the range is right ahead. A prefix iterator can tell that only
-  // within one page.
+  // As Seek, for page versions. It searches no table if the range is right ahead, which a prefix
+  // iterator can tell only within one page.
   void Advance(const KeyRange& range);
   // To the last key of the range that is `last` or comes before it.
   void SeekBack(const KeyRange& range, const std::string& last);

@@ -146,11 +146,13 @@ bool IsDense(std::span<const PageNo> pages, std::span<const LsnRange> visible) {
 std::optional<std::vector<SegmentStore::Versions>> ReadInOnePass(
     const RocksDbDatabase& database, PgId pg, std::span<const PageNo> pages,
     std::span<const LsnRange> visible) {
+  constexpr uint64_t kMaxDeletedKeys = 256;  // per step; more are an error
   const LsnRange all{visible.front().timeline, Lsn::None(), Lsn::Max()};
   const KeyRange keys{KeysOf({pg, pages.front()}, all).begin, KeysOf({pg, pages.back()}, all).end};
   Bounds bounds(keys);
   bounds.options().total_order_seek = true;
   bounds.options().fill_cache = false;
+  bounds.options().max_skippable_internal_keys = kMaxDeletedKeys;
   WholeIterator it(database, kPagesFamily, bounds.options(), {keys});
   if (it.spans_tables()) return std::nullopt;
   std::vector<SegmentStore::Versions> read;

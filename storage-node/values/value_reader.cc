@@ -10,7 +10,7 @@
 namespace hexad::storage_node {
 namespace {
 
-// Clears the thread's note of the failure, which an enclosing index scan would take for its own.
+// Clears the thread's note of the failure, which a later error would take for its cause.
 absl::Status TakeReadError(const rocksdb::IOStatus& status) {
   absl::Status error = ReadError(status, "cannot read a value file");
   StoreFiles::ForgetFailedRead();

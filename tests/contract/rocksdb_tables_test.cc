@@ -196,6 +196,37 @@ TEST_F(RocksDbTables, ADamagedTableThatBeginsBetweenTwoEpochsIsTold) {
   EXPECT_GT(told, 0);
 }
 
+// RocksDB 7.8 forgets an error when it seeks past a range deletion in an older table.
+TEST_F(RocksDbTables, ARangeDeletionDoesNotHideADamagedBlockOfANewerTable) {
+  constexpr TimelineId kOther{2};
+  const std::vector<LsnRange> all = {{kOther, Lsn::First(), Lsn::Max()}};
+  const PageNo repaired(110);
+  Open();
+  for (const PageNo page : {PageNo(50), repaired}) {
+    Write({PutVersion{kPg, page, kOther, Lsn(1), VersionKind::kImage, Text(0)}});
+  }
+  ASSERT_TRUE(store_->Compact().ok());
+  Write({DropPage{kPg, repaired, kOther}});
+  std::vector<PageNo> pages;
+  for (uint32_t page = 100; page < 132; ++page) {
+    if (page > 100) pages.emplace_back(page);
+    Write({PutVersion{kPg, PageNo(page), kOther, Lsn(2), VersionKind::kImage, Text(page)}});
+  }
+  ASSERT_TRUE(store_->Flush().ok());
+  store_.reset();
+  const fs::path newest = std::ranges::max(FilesEnding(path(), ".sst"));
+  for (int64_t at = 7'000; at < 30'000; at += 4'000) {
+    SCOPED_TRACE(at);
+    FlipBit(newest, at);
+    Open();
+    EXPECT_TRUE(absl::IsDataLoss(ReadPages(pages, all, 1)));
+    ReadPages({&repaired, 1}, all, 1).IgnoreError();  // it is whole if it is OK
+    EXPECT_TRUE(absl::IsDataLoss(store_->ScanKeys(kPg, kOther, [](auto, auto) { return true; })));
+    store_.reset();
+    FlipBit(newest, at);
+  }
+}
+
 // Neighbouring pages are read in one pass over the tables.
 class NeighbouringPages : public RocksDbTables {
  protected:
