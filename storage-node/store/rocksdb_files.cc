@@ -43,17 +43,23 @@ class SequentialFile : public rocksdb::FSSequentialFileOwnerWrapper {
 
 class RandomAccessFile : public rocksdb::FSRandomAccessFileOwnerWrapper {
  public:
-  RandomAccessFile(StoreFiles& files, std::unique_ptr<FSRandomAccessFile> file)
-      : FSRandomAccessFileOwnerWrapper(std::move(file)), files_(files) {}
+  // The file is damaged if it is ever shorter than `min_bytes`.
+  RandomAccessFile(StoreFiles& files, std::unique_ptr<FSRandomAccessFile> file, uint64_t min_bytes)
+      : FSRandomAccessFileOwnerWrapper(std::move(file)), files_(files), min_bytes_(min_bytes) {}
   IOStatus Read(uint64_t at, size_t size, const IOOptions& options, Slice* result, char* scratch,
                 IODebugContext* debug) const override {
     errno = 0;
-    return files_.JudgeRead(
+    IOStatus status = files_.JudgeRead(
         FSRandomAccessFileOwnerWrapper::Read(at, size, options, result, scratch, debug));
+    if (status.ok() && result->size() < size && at + result->size() < min_bytes_) {
+      StoreFiles::NoteFailedRead(EBADMSG);
+    }
+    return status;
   }
 
  private:
   StoreFiles& files_;
+  const uint64_t min_bytes_;
 };
 
 class Directory : public rocksdb::FSDirectoryWrapper {
@@ -157,7 +163,7 @@ absl::Status StoreFiles::failed_sync() const {
 
 int StoreFiles::FailedRead() { return failed_read; }
 void StoreFiles::ForgetFailedRead() { failed_read = 0; }
-void StoreFiles::NoteDamagedRead() { failed_read = EBADMSG; }
+void StoreFiles::NoteFailedRead(int error) { failed_read = error; }
 
 // ---- what an error means ------------------------------------------------------------------------
 
@@ -202,7 +208,11 @@ IOStatus StoreFiles::NewRandomAccessFile(const std::string& file,
                                          IODebugContext* debug) {
   errno = 0;
   IOStatus status = JudgeRead(FileSystemWrapper::NewRandomAccessFile(file, options, result, debug));
-  if (status.ok()) *result = std::make_unique<RandomAccessFile>(*this, std::move(*result));
+  uint64_t bytes = 0;
+  if (status.ok() && file.ends_with(".sst")) {
+    status = JudgeRead(FileSystemWrapper::GetFileSize(file, IOOptions(), &bytes, debug));
+  }
+  if (status.ok()) *result = std::make_unique<RandomAccessFile>(*this, std::move(*result), bytes);
   return status;
 }
 

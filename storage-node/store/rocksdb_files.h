@@ -41,7 +41,7 @@ class StoreFiles : public rocksdb::FileSystemWrapper {
   // The errno of a read of the calling thread that failed since ForgetFailedRead(); 0: none.
   static int FailedRead();
   static void ForgetFailedRead();
-  static void NoteDamagedRead();  // a checksum was wrong: EBADMSG
+  static void NoteFailedRead(int error);  // EBADMSG: a table is corrupt or cut short
 
   // What `status` says, after a call that set errno. For the files that this class hands out.
   rocksdb::IOStatus Judge(rocksdb::IOStatus status);

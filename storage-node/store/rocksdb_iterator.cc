@@ -33,6 +33,7 @@ WholeIterator::WholeIterator(const RocksDbDatabase& database, ColumnFamily famil
   // Again if the tables changed meanwhile: all three must be of one version.
   do {
     probe_.reset();
+    StoreFiles::ForgetFailedRead();
     tables_ = database.table_starts(family);
     it_.reset(database.db().NewIterator(options, database.family(family)));
     if (std::ranges::any_of(ranges, [&](const KeyRange& range) {
@@ -41,6 +42,7 @@ WholeIterator::WholeIterator(const RocksDbDatabase& database, ColumnFamily famil
       probe_.reset(database.db().NewIterator(probing, database.family(family)));
     }
   } while (database.version(family) != tables_->version);
+  failed_open_ = StoreFiles::FailedRead();
 }
 
 void WholeIterator::Seek(const KeyRange& range) {
@@ -127,6 +129,7 @@ void WholeIterator::SeekBack(const KeyRange& range, const std::string& last) {
 }
 
 void WholeIterator::Finish(bool on_key) {
+  if (failed_open_ != 0) StoreFiles::NoteFailedRead(failed_open_);
   const int failed_read = StoreFiles::FailedRead();
   if (failed_read == 0) {
     valid_ = on_key;

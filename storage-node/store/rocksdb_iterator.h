@@ -70,6 +70,7 @@ class WholeIterator {
   std::shared_ptr<const TableStarts> tables_;
   std::unique_ptr<rocksdb::Iterator> it_;
   std::unique_ptr<rocksdb::Iterator> probe_;  // nothing if no table begins within the ranges
+  int failed_open_ = 0;  // errno of a table of level 0, which the iterator does not try again
   KeyRange range_;
   std::vector<std::string>::const_iterator next_table_;
   bool valid_ = false;

@@ -164,6 +164,18 @@ std::optional<std::vector<SegmentStore::Versions>> ReadInOnePass(
   return read;
 }
 
+// For a second attempt: a damaged filter must not fail an intact page.
+SegmentStore::Versions ReadWithoutFilters(const RocksDbDatabase& database, const PagePlace& place,
+                                          std::span<const LsnRange> visible) {
+  rocksdb::ReadOptions options;
+  options.total_order_seek = true;
+  options.fill_cache = false;
+  std::vector<KeyRange> keys;
+  AddSpans(place, visible, keys);
+  WholeIterator it(database, kPagesFamily, options, keys);
+  return VersionsOf(place, visible, it);
+}
+
 // With one iterator, which costs more to make than to move; with another one after an error.
 std::vector<SegmentStore::Versions> ReadPageByPage(const RocksDbDatabase& database, PgId pg,
                                                    std::span<const PageNo> pages,
@@ -181,7 +193,11 @@ std::vector<SegmentStore::Versions> ReadPageByPage(const RocksDbDatabase& databa
       it = std::make_unique<WholeIterator>(database, kPagesFamily, options, keys);
     }
     read.push_back(VersionsOf({pg, pages[i]}, visible, *it));
-    if (!it->status().ok()) it.reset();
+    if (it->status().ok()) continue;
+    it.reset();
+    if (absl::IsDataLoss(read.back().status())) {
+      read.back() = ReadWithoutFilters(database, {pg, pages[i]}, visible);
+    }
   }
   return read;
 }

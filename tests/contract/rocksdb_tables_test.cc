@@ -197,34 +197,115 @@ TEST_F(RocksDbTables, ADamagedTableThatBeginsBetweenTwoEpochsIsTold) {
 }
 
 // RocksDB 7.8 forgets an error when it seeks past a range deletion in an older table.
-TEST_F(RocksDbTables, ARangeDeletionDoesNotHideADamagedBlockOfANewerTable) {
-  constexpr TimelineId kOther{2};
-  const std::vector<LsnRange> all = {{kOther, Lsn::First(), Lsn::Max()}};
-  const PageNo repaired(110);
-  Open();
-  for (const PageNo page : {PageNo(50), repaired}) {
-    Write({PutVersion{kPg, page, kOther, Lsn(1), VersionKind::kImage, Text(0)}});
+class BehindARangeDeletion : public RocksDbTables {
+ protected:
+  static constexpr TimelineId kOther{2};
+  static constexpr PageNo kRepaired{110};
+
+  BehindARangeDeletion() {
+    Open();
+    for (const PageNo page : {PageNo(50), kRepaired}) {
+      Write({PutVersion{kPg, page, kOther, Lsn(1), VersionKind::kImage, Text(0)}});
+    }
+    INVARIANT(store_->Compact().ok());
+    Write({DropPage{kPg, kRepaired, kOther}});
+    for (uint32_t page = 100; page < 132; ++page) {
+      if (page > 100) pages_.emplace_back(page);
+      Write({PutVersion{kPg, PageNo(page), kOther, Lsn(2), VersionKind::kImage, Text(page)}});
+    }
+    INVARIANT(store_->Flush().ok());
+    store_.reset();
+    newest_ = std::ranges::max(FilesEnding(path(), ".sst"));
   }
-  ASSERT_TRUE(store_->Compact().ok());
-  Write({DropPage{kPg, repaired, kOther}});
-  std::vector<PageNo> pages;
-  for (uint32_t page = 100; page < 132; ++page) {
-    if (page > 100) pages.emplace_back(page);
-    Write({PutVersion{kPg, PageNo(page), kOther, Lsn(2), VersionKind::kImage, Text(page)}});
+
+  // ReadPages also checks that each page that it gets is whole.
+  absl::Status Read(std::span<const PageNo> pages) {
+    return ReadPages(pages, {{kOther, Lsn::First(), Lsn::Max()}}, 1);
   }
-  ASSERT_TRUE(store_->Flush().ok());
-  store_.reset();
-  const fs::path newest = std::ranges::max(FilesEnding(path(), ".sst"));
+  absl::Status Scan() {
+    return store_->ScanKeys(kPg, kOther, [](auto, auto) { return true; });
+  }
+
+  std::vector<PageNo> pages_;
+  fs::path newest_;
+};
+
+TEST_F(BehindARangeDeletion, ADamagedBlockIsTold) {
+  int failed = 0;
   for (int64_t at = 7'000; at < 30'000; at += 4'000) {
     SCOPED_TRACE(at);
-    FlipBit(newest, at);
+    FlipBit(newest_, at);
     Open();
-    EXPECT_TRUE(absl::IsDataLoss(ReadPages(pages, all, 1)));
-    ReadPages({&repaired, 1}, all, 1).IgnoreError();  // it is whole if it is OK
-    EXPECT_TRUE(absl::IsDataLoss(store_->ScanKeys(kPg, kOther, [](auto, auto) { return true; })));
+    EXPECT_TRUE(absl::IsDataLoss(Read(pages_)));
+    EXPECT_TRUE(absl::IsDataLoss(Scan()));
+    failed += absl::IsDataLoss(Read({&kRepaired, 1})) ? 1 : 0;
     store_.reset();
-    FlipBit(newest, at);
+    FlipBit(newest_, at);
   }
+  EXPECT_GT(failed, 0);
+}
+
+TEST_F(BehindARangeDeletion, ATableThatIsCutWhileOpenIsTold) {
+  Open();
+  ASSERT_EQ(Read({&pages_.back(), 1}), absl::OkStatus());  // caches the index
+  fs::resize_file(newest_, 10'000);
+  EXPECT_TRUE(absl::IsDataLoss(Read(pages_)));
+  EXPECT_TRUE(absl::IsDataLoss(Scan()));
+}
+
+// A scan uses no filter, so it shows whether the versions are intact.
+TEST_F(BehindARangeDeletion, DamageAfterTheDataFailsNoIntactPageAndHidesNone) {
+  constexpr int64_t kFooterBytes = 53;
+  int intact = 0;
+  const auto end = static_cast<int64_t>(fs::file_size(newest_)) - kFooterBytes;
+  for (int64_t at = 32 * static_cast<int64_t>(kValueBytes + 30); at < end; at += 41) {
+    SCOPED_TRACE(at);
+    FlipBit(newest_, at);
+    store_ = RocksDbSegmentStore::Open(path(), SmallTables()).value_or(nullptr);
+    if (store_ != nullptr) {
+      const absl::Status read = Read({&kRepaired, 1});
+      if (Scan().ok()) {
+        EXPECT_EQ(read, absl::OkStatus());
+        ++intact;
+      }
+    }
+    store_.reset();
+    FlipBit(newest_, at);
+  }
+  EXPECT_GT(intact, 0);
+}
+
+// Below level 0, a table's filter is not read until a lookup needs it.
+TEST_F(RocksDbTables, ADamagedFilterFailsNoPage) {
+  Open();
+  const auto before = FilesEnding(path(), ".sst");
+  constexpr TimelineId kOther{2};
+  std::vector<StoreOp> ops;
+  for (uint32_t page = 0; page < 1000; ++page) {
+    ops.emplace_back(PutVersion{kPg, PageNo(page), kOther, Lsn(1), VersionKind::kImage, "page"});
+  }
+  Write(std::move(ops));
+  ASSERT_TRUE(store_->Compact().ok());
+  store_.reset();
+  int intact = 0;
+  for (const fs::path& table : FilesEnding(path(), ".sst")) {
+    const auto size = static_cast<int64_t>(fs::file_size(table));
+    if (std::ranges::count(before, table) > 0) continue;
+    for (const int64_t at : {size - 2'000, size - 2'500}) {
+      if (at < 0) continue;
+      FlipBit(table, at);
+      store_ = RocksDbSegmentStore::Open(path(), SmallTables()).value_or(nullptr);
+      if (store_ != nullptr &&
+          store_->ScanKeys(kPg, kOther, [](auto, auto) { return true; }).ok()) {
+        const PageNo page(900);
+        EXPECT_EQ(ReadPages({&page, 1}, {{kOther, Lsn(1), Lsn(1)}}, 1), absl::OkStatus());
+        ++intact;
+      }
+      store_.reset();
+      FlipBit(table, at);
+    }
+  }
+  EXPECT_GT(intact, 0);
 }
 
 // Neighbouring pages are read in one pass over the tables.
