@@ -26,6 +26,23 @@ struct KeyRange {
   std::string end;
 };
 
+// Reads no further than the range. `range` must outlive what is read.
+class Bounds {
+ public:
+  explicit Bounds(const KeyRange& range) : lower_(range.begin), upper_(range.end) {
+    options_.iterate_lower_bound = &lower_;
+    if (!range.end.empty()) options_.iterate_upper_bound = &upper_;
+  }
+  Bounds(const Bounds&) = delete;
+  Bounds& operator=(const Bounds&) = delete;
+  rocksdb::ReadOptions& options() { return options_; }
+
+ private:
+  const rocksdb::Slice lower_;
+  const rocksdb::Slice upper_;
+  rocksdb::ReadOptions options_;
+};
+
 // Sees one moment of the database. After an error it is of no use any more: RocksDB 7.8 may answer
 // from the damaged block again.
 class WholeIterator {

@@ -280,11 +280,9 @@ TEST_F(RocksDbTables, ADamagedFilterFailsNoPage) {
   Open();
   const auto before = FilesEnding(path(), ".sst");
   constexpr TimelineId kOther{2};
-  std::vector<StoreOp> ops;
   for (uint32_t page = 0; page < 1000; ++page) {
-    ops.emplace_back(PutVersion{kPg, PageNo(page), kOther, Lsn(1), VersionKind::kImage, "page"});
+    Write({PutVersion{kPg, PageNo(page), kOther, Lsn(1), VersionKind::kImage, "page"}});
   }
-  Write(std::move(ops));
   ASSERT_TRUE(store_->Compact().ok());
   store_.reset();
   int intact = 0;
