@@ -42,9 +42,6 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
-file(GLOB files_sources CONFIGURE_DEPENDS files/core/*.cc)
-hexad_library(hexad_files_core SOURCES ${files_sources} LINK hexad_compute_core)
-
 # Backups and mirrors reach a cluster through compute/follow/site.h alone: the simulator links them too.
 file(GLOB follow_sources CONFIGURE_DEPENDS follow/*.cc)
 hexad_library(hexad_follow SOURCES ${follow_sources} LINK hexad_follow_core hexad_compute_engine absl::synchronization)
@@ -97,34 +94,6 @@ foreach(folder values language functions wire catalogue typing session)
   endif()
 endforeach()
 target_link_libraries(hexad_sql_session PUBLIC hexad_sql_wire)
-
-# What a mount does with its volume: a process has it behind FUSE, and the simulator behind its clients.
-file(GLOB mounted_sources CONFIGURE_DEPENDS files/mount/mounted_files*.cc)
-hexad_library(hexad_mounted_files SOURCES ${mounted_sources}
-              LINK hexad_files_core hexad_compute_engine absl::synchronization spdlog::spdlog)
-
-file(GLOB mount_sources CONFIGURE_DEPENDS files/mount/*.cc files/mount/lease/*.cc)
-list(FILTER mount_sources EXCLUDE REGEX "/(main|mounted_files.*)\\.cc$")
-hexad_library(hexad_files_mount SOURCES ${mount_sources}
-              LINK hexad_mounted_files hexad_compute_host hexad_compute_io hexad_topology hexad_process absl::synchronization
-                   spdlog::spdlog PkgConfig::fuse3 Threads::Threads
-              APART files/mount/placeholder.cc # the kernel's FUSE header instead of libfuse's
-                    "files/mount/opened_volume.cc files/mount/lease/command_lease.cc") # they alone need the engine's host
-file(GLOB mount_service_sources CONFIGURE_DEPENDS files/mount/service/*.cc)
-hexad_library(hexad_mount_service SOURCES ${mount_service_sources} LINK hexad_files_mount hexad_compute_host hexad_proto
-                                                                     hexad_process_tls)
-
-# The storage under a PostgreSQL replica.
-file(GLOB overlay_core_sources CONFIGURE_DEPENDS files/overlay/core/*.cc)
-hexad_library(hexad_overlay_core SOURCES ${overlay_core_sources} LINK hexad_quorum)
-hexad_library(hexad_overlay_control SOURCES files/overlay/control/overlay_control.cc LINK hexad_overlay_core)
-file(GLOB overlay_sources CONFIGURE_DEPENDS files/overlay/*.cc)
-hexad_library(hexad_overlay SOURCES ${overlay_sources} LINK hexad_overlay_control hexad_files_core absl::synchronization)
-file(GLOB overlay_mount_sources CONFIGURE_DEPENDS files/overlay/mount/*.cc)
-hexad_library(hexad_overlay_mount SOURCES ${overlay_mount_sources} LINK hexad_overlay hexad_files_mount)
-
-add_executable(hexad-mount files/mount/main.cc)
-target_link_libraries(hexad-mount PRIVATE hexad_mount_service hexad_overlay_mount hexad_compute_host hexad_process CLI11::CLI11)
 
 # hexad-compute alone needs these. They write a log, and the engine does not.
 file(GLOB server_sources CONFIGURE_DEPENDS server/*.cc)

@@ -129,7 +129,7 @@ absl::Status SetRetention(const Cluster& cluster, const std::string& volume,
 }
 
 absl::StatusOr<bool> HoldsFiles(const Cluster& cluster, const std::string& volume) {
-  constexpr absl::string_view kFiles = "HEXADFS";  // compute/files
+  constexpr absl::string_view kFiles = "HEXADFS";  // files
   if (OpenInCompute(cluster, volume).ok()) return false;
   auto view = VolumeView::Of(cluster, volume);
   if (!view.ok()) return view.status();

@@ -1,4 +1,4 @@
-// Mounts that have failed, and whose directories return EIO (compute/files/mount/placeholder.h).
+// Mounts that have failed, and whose directories return EIO (files/mount/placeholder.h).
 #pragma once
 
 #include <optional>

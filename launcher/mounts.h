@@ -31,8 +31,8 @@ struct MountSpec {
   std::string log_level = "info";
   bool force = false;             // even if another writer has the volume, which is fenced
   std::string serves = {};        // the engine, if `command` is a database server (engines/)
-  bool pauses_syncs = false;      // compute/files/mount/sync_pause.h
-  std::string lineage_file = {};  // compute/files/mount/lineage.h
+  bool pauses_syncs = false;      // files/mount/sync_pause.h
+  std::string lineage_file = {};  // files/mount/lineage.h
   bool lease = false;             // the command runs only while no other writer can take over
   int metrics_port = 0;           // 0: any free one
   bool use_reserve = false;       // of the nodes' disks

@@ -23,7 +23,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "bench/floor/floor_streams.h"
-#include "compute/files/mount/sync_pause.h"
+#include "files/mount/sync_pause.h"
 
 namespace hexad::floor {
 namespace {

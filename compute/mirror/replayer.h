@@ -62,7 +62,7 @@ class Replayer {
   // Where a follower of this volume would be. REQUIRES: all is published.
   absl::StatusOr<quorum::LogPosition> OwnPosition();
   // Publishes, and backtracks to that commit. This hides nothing, but tells database servers that the
-  // source may have had later commits (compute/files/mount/lineage.h).
+  // source may have had later commits (files/mount/lineage.h).
   absl::Status MarkFork();
   // Publishes, and lets clients write the volume. REQUIRES: it is at a complete state.
   absl::Status BecomePrimary(uint64_t term);

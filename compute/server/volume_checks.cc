@@ -9,7 +9,7 @@ namespace {
 
 constexpr Duration kLookTimeout = Duration::Seconds(1);
 
-// How the first page of a file system begins (compute/files).
+// How the first page of a file system begins (files).
 constexpr std::string_view kFiles = "HEXADFS";
 
 }  // namespace

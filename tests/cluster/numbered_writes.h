@@ -16,7 +16,7 @@ namespace hexad::cluster_test {
 
 class NumberedWrites {
  public:
-  // Each makes the kernel send a write() in parts (compute/files/mount/write_parts.h).
+  // Each makes the kernel send a write() in parts (files/mount/write_parts.h).
   enum class Style : uint8_t {
     kBlocks,   // of 12,000 bytes, which begin and end within pages
     kAppends,  // short and long ones to one file, each where the last one ended

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "compute/files/core/file_system.h"
+#include "files/core/file_system.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
 

@@ -3,8 +3,8 @@
 #include <string>
 #include <string_view>
 
-#include "compute/files/overlay/control/overlay_control.h"
-#include "compute/files/overlay/core/overlay_rules.h"
+#include "files/overlay/control/overlay_control.h"
+#include "files/overlay/core/overlay_rules.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
 

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "compute/files/core/types.h"
+#include "files/core/types.h"
 
 namespace hexad::compute::files {
 

@@ -12,8 +12,8 @@
 
 #include "absl/status/status.h"
 #include "backtrack/opening.h"
-#include "compute/files/core/types.h"
 #include "compute/repair/core/spread_order.h"
+#include "files/core/types.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/instant.h"
 #include "quorum/messages.h"

@@ -1,4 +1,4 @@
-// The files of a simulated compute process: the mount's own code (compute/files/mount/mounted_files.h)
+// The files of a simulated compute process: the mount's own code (files/mount/mounted_files.h)
 // over the process' volume, with clients in the place of the kernel, and somebody who looks at
 // everything: when the volume was opened, now and then at a read point, and in a process that only
 // reads.
@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "compute/files/mount/mounted_files.h"
+#include "files/mount/mounted_files.h"
 #include "quorum/base/prng.h"
 #include "tests/sim/event.h"
 #include "tests/sim/fabric.h"

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "compute/files/core/types.h"
+#include "files/core/types.h"
 #include "quorum/base/instant.h"
 #include "quorum/base/prng.h"
 
@@ -30,7 +30,7 @@ struct FileLoad {
   uint32_t syncs_per_mille = 150;
   // Mean time between backtracks; zero: none. Each happens before a mount, never under one.
   Duration backtrack_every;
-  // Of the mount (compute/files/mount/mounted_files.h).
+  // Of the mount (files/mount/mounted_files.h).
   uint64_t most_pages = 400;
   size_t cache_pages = 40;
   size_t flush_bytes = 32 << 10;

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "compute/files/overlay/control/overlay_control.h"
+#include "files/overlay/control/overlay_control.h"
 #include "launcher/servers/replicas/replication.h"
 
 namespace hexad::launcher {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <set>
 
-#include "compute/files/overlay/core/base_mover.h"
+#include "files/overlay/core/base_mover.h"
 #include "quorum/base/prng.h"
 #include "tests/sim/serving/standalone_run.h"
 #include "tests/sim/serving/workloads.h"

@@ -1,4 +1,4 @@
-#include "compute/files/mount/lease/lease_deadline.h"
+#include "files/mount/lease/lease_deadline.h"
 
 #include <gtest/gtest.h>
 

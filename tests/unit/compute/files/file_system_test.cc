@@ -1,5 +1,5 @@
 // The file system's core, operation by operation, on a volume in memory.
-#include "compute/files/core/file_system.h"
+#include "files/core/file_system.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@
 #include <set>
 #include <string>
 
-#include "tests/unit/compute/files/memory_pages.h"
+#include "tests/unit/files/memory_pages.h"
 
 namespace hexad::compute::files {
 namespace {

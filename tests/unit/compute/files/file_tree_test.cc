@@ -6,8 +6,8 @@
 #include <map>
 #include <string>
 
-#include "compute/files/core/tree.h"
-#include "compute/files/core/tree_node.h"
+#include "files/core/tree.h"
+#include "files/core/tree_node.h"
 #include "quorum/base/prng.h"
 
 namespace hexad::compute::files {

@@ -1,4 +1,4 @@
-#include "compute/files/mount/lineage.h"
+#include "files/mount/lineage.h"
 
 #include <gtest/gtest.h>
 

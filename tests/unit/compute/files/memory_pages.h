@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "compute/files/core/file_system.h"
+#include "files/core/file_system.h"
 #include "quorum/base/check.h"
 
 namespace hexad::compute::files {

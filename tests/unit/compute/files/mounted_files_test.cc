@@ -1,5 +1,5 @@
 // The mount's logic without the kernel, over volumes that are slow, refuse, or are taken away.
-#include "compute/files/mount/mounted_files.h"
+#include "files/mount/mounted_files.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/unit/compute/files/mounted_fixture.h"
+#include "tests/unit/files/mounted_fixture.h"
 
 namespace hexad::compute::files {
 namespace {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "compute/core/gapless.h"
-#include "compute/files/mount/mounted_files.h"
+#include "files/mount/mounted_files.h"
 #include "tests/unit/memory_volume.h"
 
 namespace hexad::compute::files {

@@ -8,12 +8,12 @@
 #include <string>
 #include <utility>
 
-#include "compute/files/core/inodes.h"
-#include "compute/files/core/key.h"
-#include "compute/files/core/superblock.h"
-#include "compute/files/core/tree_node.h"
+#include "files/core/inodes.h"
+#include "files/core/key.h"
+#include "files/core/superblock.h"
+#include "files/core/tree_node.h"
 #include "quorum/base/bytes.h"
-#include "tests/unit/compute/files/memory_pages.h"
+#include "tests/unit/files/memory_pages.h"
 
 namespace hexad::compute::files {
 

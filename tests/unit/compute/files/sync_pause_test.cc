@@ -1,5 +1,5 @@
 // When a sync waits for busy processors, and for how long.
-#include "compute/files/mount/sync_pause.h"
+#include "files/mount/sync_pause.h"
 
 #include <gtest/gtest.h>
 

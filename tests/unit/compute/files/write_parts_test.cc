@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "compute/files/mount/write_order.h"
-#include "tests/unit/compute/files/mounted_fixture.h"
+#include "files/mount/write_order.h"
+#include "tests/unit/files/mounted_fixture.h"
 
 namespace hexad::compute::files {
 namespace {

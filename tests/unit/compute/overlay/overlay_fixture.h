@@ -14,11 +14,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "compute/files/overlay/base_move.h"
-#include "compute/files/overlay/overlay_tree.h"
+#include "files/overlay/base_move.h"
+#include "files/overlay/overlay_tree.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
-#include "tests/unit/compute/files/memory_pages.h"
+#include "tests/unit/files/memory_pages.h"
 
 namespace hexad::compute::overlay {
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <thread>
 
-#include "compute/files/overlay/control/overlay_control.h"
+#include "files/overlay/control/overlay_control.h"
 #include "quorum/base/prng.h"
 #include "quorum/log/path_fold.h"
 #include "tests/unit/compute/overlay/overlay_fixture.h"

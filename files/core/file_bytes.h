@@ -1,0 +1,59 @@
+// The bytes of one file: from offsets to pages of the volume.
+//
+// Bytes of a page behind the end of the file are zeros, always: a file that grows shows them.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "files/core/extents.h"
+#include "files/core/inodes.h"
+#include "files/core/room.h"
+
+namespace hexad::compute::files {
+
+// Belongs to one operation. Changes `inode`, which the caller stores.
+class FileBytes {
+ public:
+  FileBytes(Tree& tree, Room& room, Ino ino, Inode& inode);
+
+  std::string Read(uint64_t offset, size_t size);
+  // The pages of the volume that Read has covered from their first byte to their last.
+  const std::vector<PageNo>& read_whole() const { return read_whole_; }
+  void Write(uint64_t offset, std::string_view bytes);
+  // REQUIRES: offset <= end. What lies behind the file's end counts as written over.
+  void Zero(uint64_t offset, uint64_t end);
+  void Resize(uint64_t size);
+  // Divides the bytes [offset, end) into steps of `max_extents`, and returns where the last one starts.
+  uint64_t LastStep(uint64_t offset, uint64_t end, uint64_t max_extents);
+  uint64_t NextData(uint64_t offset);  // ENXIO: none
+  uint64_t NextHole(uint64_t offset);
+
+  // Nobody refers to the bytes any more. Frees a part, and leaves the rest to FreeSome.
+  void GiveUp();
+  // A part of what was given up. False: nothing is left.
+  static bool FreeSome(Tree& tree);
+
+ private:
+  uint32_t PageOf(uint64_t page);  // of the volume; 0: a hole
+  bool IsPartly(uint64_t page, uint64_t offset, uint64_t end) const;
+  // False: a page at the edge of [offset, end) is needed, and not here.
+  bool HasEdges(uint64_t offset, uint64_t end);
+  PageRun Allocate(uint64_t page, uint64_t end);
+  void WritePage(PageNo page, bool is_new, uint32_t from, std::string_view bytes, bool is_whole);
+  void ZeroPart(uint64_t offset, uint64_t end);  // of one page
+  void Cut(uint64_t first, uint64_t end);        // pages
+
+  Tree& tree_;
+  Turn& turn_;
+  Room& room_;
+  Ino ino_;
+  Inode& inode_;
+  Extents extents_;
+  const uint64_t page_size_;
+  std::vector<PageNo> read_whole_;
+};
+
+}  // namespace hexad::compute::files

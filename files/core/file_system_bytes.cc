@@ -1,0 +1,153 @@
+// What the file system does with files' bytes.
+#include <cerrno>
+#include <utility>
+
+#include "files/core/file_bytes.h"
+#include "files/core/file_system.h"
+
+namespace hexad::compute::files {
+namespace {
+
+constexpr int64_t kTimeIsStoredAfter = 1'000'000'000;  // nanoseconds
+constexpr size_t kMostTimes = 65536;                   // that are only kept in memory
+// Smaller files may grow while disk space is low: a database needs them to commit and to start.
+constexpr uint64_t kLargeFileBytes = 1 << 20;
+
+Inode LoadFile(Operation& operation, Ino file) {
+  const Inode inode = operation.inodes.Load(file);
+  if (inode.IsFolder()) operation.turn.Fail(EISDIR);
+  if (!inode.IsFile()) operation.turn.Fail(EINVAL);
+  return inode;
+}
+
+// No offset in a file is higher.
+bool IsTooLarge(uint64_t offset, uint64_t size) {
+  return offset > INT64_MAX || size > INT64_MAX - offset;
+}
+
+// REQUIRES: not empty. One memcmp is much faster than a loop over the bytes.
+bool IsAllZeros(std::string_view bytes) {
+  return bytes.front() == 0 && bytes.starts_with(bytes.substr(1));
+}
+
+}  // namespace
+
+Answer<Attributes> FileSystem::Alter(Ino file, const Alteration& alteration, FileTime now) {
+  const bool resizes = alteration.size.has_value();
+  Operation operation = Begin(resizes ? Purpose::kFree : Purpose::kWrite);
+  Inode inode = resizes ? LoadFile(operation, file) : operation.inodes.Load(file);
+  const uint64_t old_size = inode.size;
+  bool has_more = false;
+  if (resizes) {
+    if (IsTooLarge(*alteration.size, 0)) operation.turn.Fail(EFBIG);
+    FileBytes body(operation.tree, room_, file, inode);
+    uint64_t size = *alteration.size;
+    // Emptying a file moves no extents.
+    if (size > 0) size = body.LastStep(size, inode.size, options_.max_extents_per_step);
+    has_more = size != *alteration.size;
+    body.Resize(size);
+    inode.modified = now;
+  }
+  if (alteration.permissions.has_value()) {
+    inode.mode = (inode.mode & ~kPermissionBits) | (*alteration.permissions & kPermissionBits);
+  }
+  inode.uid = alteration.uid.value_or(inode.uid);
+  inode.gid = alteration.gid.value_or(inode.gid);
+  inode.modified = alteration.modified.value_or(inode.modified);
+  inode.changed = now;
+  operation.inodes.Store(file, inode);
+  const int error = End(operation);
+  if (error == 0 && inode.last_body > 0) has_given_up_ = true;
+  if (error == 0) preallocations_.Release(file, inode.size, old_size);
+  return {error == 0 && has_more ? kHasMoreSteps : error, AttributesOf(file, inode)};
+}
+
+Answer<std::string> FileSystem::Read(Ino file, uint64_t offset, size_t size, Reading how) {
+  Operation operation = Begin(Purpose::kRead);
+  Inode inode = LoadFile(operation, file);
+  FileBytes body(operation.tree, room_, file, inode);
+  std::string bytes = body.Read(offset, size);
+  const int error = End(operation);
+  if (error != 0) return {error};
+  for (const PageNo page : body.read_whole()) {
+    if (how == Reading::kOnce) {
+      store_.Spend(page);
+    } else {
+      store_.Keep(page);
+    }
+  }
+  return {0, std::move(bytes)};
+}
+
+Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now) {
+  if (bytes.empty()) return {};
+  Operation operation = Begin(Purpose::kWrite);
+  const Inode before = LoadFile(operation, file);
+  if (IsTooLarge(offset, bytes.size())) operation.turn.Fail(EFBIG);
+  const bool grows = before.size > kLargeFileBytes && offset + bytes.size() > before.size;
+  if (grows && disk_state_ != quorum::SpaceState::kOk) operation.turn.Fail(ENOSPC);
+  Inode inode = before;
+  if (operation.turn.ok()) FileBytes(operation.tree, room_, file, inode).Write(offset, bytes);
+  inode.modified = inode.changed = now;
+  const bool is_recent =
+      inode.stored <= now && inode.stored.value() > now.value() - kTimeIsStoredAfter;
+  const bool is_in_place = inode.size == before.size && inode.pages == before.pages;
+  const bool stays_here = is_in_place && is_recent && times_.size() < kMostTimes;
+  if (!stays_here) operation.inodes.Store(file, inode);
+  if (const int error = End(operation); error != 0) return {error};
+  if (stays_here) times_[file] = now;
+  if (offset < before.size) {
+    preallocations_.Release(file, offset, offset + bytes.size());
+  } else if (IsAllZeros(bytes)) {
+    preallocations_.Add(file, offset, bytes.size());
+  }
+  return {};
+}
+
+Answer<Done> FileSystem::Reserve(Ino file, uint64_t size, FileTime now) {
+  Operation operation = Begin(Purpose::kWrite);
+  Inode inode = LoadFile(operation, file);
+  if (IsTooLarge(size, 0)) operation.turn.Fail(EFBIG);
+  const uint64_t old_size = inode.size;
+  if (size > old_size) {
+    if (disk_state_ != quorum::SpaceState::kOk) operation.turn.Fail(ENOSPC);
+    inode.size = size;
+    inode.modified = inode.changed = now;
+    operation.inodes.Store(file, inode);
+  }
+  const int error = End(operation);
+  if (error == 0) preallocations_.Add(file, old_size, inode.size - old_size);
+  return {error};
+}
+
+Answer<Done> FileSystem::Punch(Ino file, uint64_t offset, uint64_t size, FileTime now) {
+  Operation operation = Begin(Purpose::kFree);
+  Inode inode = LoadFile(operation, file);
+  if (IsTooLarge(offset, size)) operation.turn.Fail(EFBIG);
+  FileBytes body(operation.tree, room_, file, inode);
+  const uint64_t start = body.LastStep(offset, offset + size, options_.max_extents_per_step);
+  body.Zero(start, offset + size);
+  const bool has_more = start != offset && start < inode.size;
+  inode.modified = inode.changed = now;
+  operation.inodes.Store(file, inode);
+  const int error = End(operation);
+  if (error == 0 && inode.last_body > 0) has_given_up_ = true;
+  if (error == 0 && !has_more) preallocations_.Release(file, offset, offset + size);
+  return {error == 0 && has_more ? kHasMoreSteps : error};
+}
+
+Answer<uint64_t> FileSystem::NextData(Ino file, uint64_t offset) {
+  Operation operation = Begin(Purpose::kRead);
+  Inode inode = LoadFile(operation, file);
+  const uint64_t data = FileBytes(operation.tree, room_, file, inode).NextData(offset);
+  return {End(operation), data};
+}
+
+Answer<uint64_t> FileSystem::NextHole(Ino file, uint64_t offset) {
+  Operation operation = Begin(Purpose::kRead);
+  Inode inode = LoadFile(operation, file);
+  const uint64_t hole = FileBytes(operation.tree, room_, file, inode).NextHole(offset);
+  return {End(operation), hole};
+}
+
+}  // namespace hexad::compute::files

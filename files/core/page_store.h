@@ -1,0 +1,100 @@
+// The pages that the file system has at hand: those that changed and are not ordered yet, and a
+// bounded part of those that are as the volume has them.
+//
+//   changed     in the window: the next MTR says how it differs from what it was
+//   taken       an MTR that nobody has ordered yet has it: the volume would answer an older image
+//   clean       may be dropped. Pages of the tree stay longer than pages of files
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <list>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "compute/core/mtr.h"
+#include "files/core/types.h"
+
+namespace hexad::compute::files {
+
+struct PageImage {
+  std::shared_ptr<const std::string> bytes;
+  bool is_node = false;  // a page of the tree whose structure was checked
+};
+
+// Not thread-safe.
+class PageStore {
+ public:
+  PageStore(uint32_t page_size, size_t cache_bytes);
+
+  uint32_t page_size() const { return page_size_; }
+  // One page of them, shared by all pages that are nothing but zeros.
+  const std::shared_ptr<const std::string>& zeros() const { return zeros_; }
+
+  // nullptr: it is not here. Valid until Put or Trim.
+  PageImage* Find(PageNo page);
+  void Want(PageNo page);
+  // The page changes. `is_new`: whatever it held before is gone, and nobody needs to know it.
+  // REQUIRES: it is here or new.
+  void Put(PageNo page, PageImage image, bool is_new);
+  // Drops what is too much. Between two calls nothing is dropped.
+  // Returns the spent pages that it has dropped.
+  std::vector<PageNo> Trim();
+  // The reader keeps this page itself: the next Trim drops it, unless it was ever changed or kept here.
+  void Spend(PageNo page) { spent_.push_back(page); }
+  // The reader may change this page later. REQUIRES: it is here.
+  void Keep(PageNo page) { frames_.at(page).is_kept = true; }
+
+  std::vector<WantedPage> TakeWanted();
+  PageNo last_wanted() const { return last_wanted_; }
+  bool IsWanted(PageNo page) const { return asked_.contains(page); }
+  void Give(const WantedPage& wanted, std::string image);
+
+  bool TakeChanges(Mtr& mtr);
+  void ChangesTaken();
+  size_t changed_bytes() const { return changed_bytes_; }
+  size_t clean_bytes() const;
+
+ private:
+  using Places = std::list<PageNo>;  // the one that was used last comes first
+  struct Frame {
+    PageImage now;
+    std::shared_ptr<const std::string> before;  // the window began with it; nullptr: not changed
+    bool is_new = false;                        // in this window
+    bool is_kept = false;                       // Spend does not drop it
+    uint64_t taken_by = 0;                      // the number of the last MTR that has it
+    Places* clean = nullptr;                    // the list that it stands in
+    Places::iterator place;
+  };
+
+  size_t WeightOf(const Frame& frame) const;
+  void MakeClean(PageNo page, Frame& frame);
+  void DropLast(Places& places);
+
+  uint32_t page_size_;
+  size_t cache_bytes_;
+  std::shared_ptr<const std::string> zeros_;
+  std::unordered_map<PageNo, Frame> frames_;
+  Places clean_nodes_;
+  Places clean_others_;
+
+  std::vector<PageNo> window_;
+  size_t changed_bytes_ = 0;
+  std::deque<std::vector<PageNo>> taken_;  // of each MTR that is not ordered yet
+  uint64_t mtrs_taken_ = 0;
+  uint64_t mtrs_ordered_ = 0;
+
+  std::vector<PageNo> spent_;
+
+  std::map<PageNo, uint64_t> asked_;  // with their tickets
+  std::set<PageNo> untold_;           // of those
+  PageNo last_wanted_;
+  uint64_t last_ticket_ = 0;
+};
+
+}  // namespace hexad::compute::files

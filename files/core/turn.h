@@ -1,0 +1,79 @@
+// The pages as one operation sees and changes them. Nothing of it reaches the store before Commit.
+//
+// The first thing that goes wrong is the operation's error. From then on nothing is found and
+// nothing is changed, so that callers check once, at the end: ENOENT, say, is only the answer if no
+// page was missing on the way to it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <unordered_map>
+
+#include "files/core/page_store.h"
+#include "files/core/superblock.h"
+#include "quorum/base/types.h"
+
+namespace hexad::compute::files {
+
+// Belongs to one operation. A pointer to a page's bytes is valid until that page is changed.
+class Turn {
+ public:
+  // `most_pages`: the volume's pages that may be used when it ends.
+  Turn(PageStore& store, const Superblock& superblock, uint64_t most_pages)
+      : superblock(superblock), store_(store), before_(superblock), most_pages_(most_pages) {}
+
+  int error() const { return error_; }
+  bool ok() const { return error_ == 0; }
+  void Fail(int error);
+  // EIO, because the volume's pages contradict each other. `what` follows "page 7".
+  void FailDamaged(PageNo page, const std::string& what);
+  const std::string& damage() const { return damage_; }
+
+  uint32_t page_size() const { return store_.page_size(); }
+  uint64_t most_pages() const { return most_pages_; }
+  // Counts pages as used. ENOSPC: there are not so many.
+  bool Use(uint32_t pages);
+  void Unuse(uint32_t pages);
+
+  // True if it is here. Otherwise it is wanted, and the operation fails soon: several pages can be
+  // wanted at once.
+  bool IsHere(PageNo page);
+  bool IsKnown(PageNo page) const;  // without wanting it
+  // The operation has failed for want of a page, and will need this one as well.
+  void WantSoon(uint32_t page);
+  // nullptr: the operation has failed.
+  const std::string* Read(PageNo page);
+  std::string* Change(PageNo page);
+  // The same for a page of the tree: its structure is sound.
+  const std::string* ReadNode(PageNo page);
+  std::string* ChangeNode(PageNo page);
+  // Zeros, whatever the page held.
+  std::string* Renew(PageNo page, bool is_node = false);
+  // Nobody reads these pages any more; their storage is given back.
+  void Release(PageNo first, uint32_t count);
+
+  // REQUIRES: ok(), and page 0 is here.
+  void Commit();
+
+  Superblock superblock;
+
+ private:
+  struct Changed {
+    std::shared_ptr<std::string> bytes;  // nullptr: zeros
+    bool is_node = false;
+    bool is_new = false;
+  };
+
+  bool IsInside(PageNo page);
+  std::string* ChangeAs(PageNo page, bool is_node);
+
+  PageStore& store_;
+  const Superblock before_;
+  uint64_t most_pages_;
+  int error_ = 0;
+  std::string damage_;
+  std::unordered_map<PageNo, Changed> changed_;
+};
+
+}  // namespace hexad::compute::files

@@ -1,0 +1,148 @@
+#include "files/mount/fuse_bytes.h"
+
+#include <fcntl.h>
+#include <linux/falloc.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "files/mount/caller_threads.h"
+
+namespace hexad::compute::files {
+namespace {
+
+void ReadBytes(fuse_req_t request, fuse_ino_t file, size_t size, off_t offset,
+               fuse_file_info* info) {
+  // The kernel caches these bytes, and no write through this descriptor needs them for its difference.
+  // Kept here, a log's replay or a backup would push out the pages that are written next.
+  const bool is_once = (info->flags & (O_ACCMODE | O_DIRECT)) == O_RDONLY;
+  const auto how = is_once ? FileSystem::Reading::kOnce : FileSystem::Reading::kAndKeep;
+  // Of a thread that is in the midst of a write(), what it writes may be read from here.
+  FilesOf(request).Read(
+      [file = Ino(file), offset = static_cast<uint64_t>(offset), size, how](MountState& state) {
+        return state.files.Read(file, offset, size, how);
+      },
+      [request](const Answer<std::string>& bytes) {
+        if (!bytes.ok()) return (void)fuse_reply_err(request, bytes.error);
+        fuse_reply_buf(request, bytes.value.data(), bytes.value.size());
+      },
+      fuse_req_ctx(request)->pid);
+}
+
+// The bytes lie in the request's buffer, which is used again once the handler has returned.
+struct WriteAttempt {
+  WritePart part;
+  std::string_view bytes;
+  FileTime now;
+  std::shared_ptr<const std::string> kept = nullptr;
+
+  void Keep() {
+    if (kept != nullptr) return;
+    kept = std::make_shared<const std::string>(bytes);
+    bytes = *kept;
+  }
+  Answer<Done> operator()(MountState& state) const {
+    return state.files.Write(part.file, part.offset, bytes, now);
+  }
+};
+
+void ApplyWrite(fuse_req_t request, const WriteAttempt& attempt) {
+  FuseContext& context = ContextOf(request);
+  context.files.Change(
+      attempt,
+      [request, &context, part = attempt.part](const Answer<Done>& written) {
+        if (written.ok()) {
+          fuse_reply_write(request, part.size);
+        } else {
+          fuse_reply_err(request, written.error);
+        }
+        context.write_order.Answered(part);
+      },
+      attempt.part.thread);
+}
+
+void WriteBytes(fuse_req_t request, fuse_ino_t file, const char* bytes, size_t size, off_t offset,
+                fuse_file_info* info) {
+  WritePart part{.file = Ino(file), .offset = static_cast<uint64_t>(offset), .size = size};
+  if (info->writepage != 0) {
+    part.kind = WritePart::Kind::kMapped;
+  } else {
+    part.thread = fuse_req_ctx(request)->pid;
+    if ((info->flags & O_DIRECT) != 0) part.kind = WritePart::Kind::kDirect;
+  }
+  // Before the answer: until then the thread cannot leave its call.
+  if (part.MayHaveRest()) part.calls = WriteCallsOf(part.thread);
+  WriteAttempt attempt{part, {bytes, size}, Now()};
+  const auto defer = [&]() -> WriteOrder::Resume {
+    attempt.Keep();
+    return [request, attempt] { ApplyWrite(request, attempt); };
+  };
+  if (ContextOf(request).write_order.Admit(part, defer)) ApplyWrite(request, attempt);
+}
+
+void Sync(fuse_req_t request, fuse_ino_t file, int data_only, fuse_file_info*) {
+  MountedFiles& files = FilesOf(request);
+  const pid_t thread = fuse_req_ctx(request)->pid;
+  files.Heard(CallerOf(thread, Ino(file)));
+  const auto sync = [request, &files, thread](const Answer<Done>& ready) {
+    if (!ready.ok()) return (void)fuse_reply_err(request, ready.error);
+    files.Sync([request](int error) { fuse_reply_err(request, error); }, thread);
+  };
+  if (data_only != 0) return sync(Answer<Done>());
+  // As a read, which neither waits for room nor is refused during an unmount.
+  files.Read([file](MountState& state) { return state.files.KeepTime(Ino(file)); }, sync, thread);
+}
+
+// Each close(), that of a process which ends as well: its write() calls have returned.
+void Close(fuse_req_t request, fuse_ino_t, fuse_file_info*) {
+  Asked(request);
+  fuse_reply_err(request, 0);
+}
+
+void Allocate(fuse_req_t request, fuse_ino_t file, int mode, off_t offset, off_t length,
+              fuse_file_info*) {
+  const bool keeps_size = (mode & FALLOC_FL_KEEP_SIZE) != 0;
+  const int rest = mode & ~FALLOC_FL_KEEP_SIZE;
+  const bool clears = rest == FALLOC_FL_PUNCH_HOLE || rest == FALLOC_FL_ZERO_RANGE;
+  if (rest != 0 && !clears) return (void)fuse_reply_err(request, EOPNOTSUPP);
+  const auto from = static_cast<uint64_t>(offset);
+  const auto size = static_cast<uint64_t>(length);
+  Asked(request).Change(
+      [=, file = Ino(file), now = Now()](MountState& state) {
+        Answer<Done> answer;
+        if (!keeps_size) answer = state.files.Reserve(file, from + size, now);
+        if (answer.ok() && clears) answer = state.files.Punch(file, from, size, now);
+        return answer;
+      },
+      ReplyDone(request));
+}
+
+void Seek(fuse_req_t request, fuse_ino_t file, off_t offset, int whence, fuse_file_info*) {
+  if (whence != SEEK_DATA && whence != SEEK_HOLE) return (void)fuse_reply_err(request, EINVAL);
+  Asked(request).Read(
+      [file = Ino(file), from = static_cast<uint64_t>(offset), whence](MountState& state) {
+        return whence == SEEK_DATA ? state.files.NextData(file, from)
+                                   : state.files.NextHole(file, from);
+      },
+      [request](const Answer<uint64_t>& found) {
+        if (!found.ok()) return (void)fuse_reply_err(request, found.error);
+        fuse_reply_lseek(request, static_cast<off_t>(found.value));
+      });
+}
+
+}  // namespace
+
+void AddByteOperations(fuse_lowlevel_ops& ops) {
+  ops.read = ReadBytes;
+  ops.write = WriteBytes;
+  ops.flush = Close;
+  ops.fsync = Sync;
+  ops.fsyncdir = Sync;
+  ops.fallocate = Allocate;
+  ops.lseek = Seek;
+}
+
+}  // namespace hexad::compute::files
