@@ -42,30 +42,10 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
-# Backups and mirrors reach a cluster through compute/follow/site.h alone: the simulator links them too.
-file(GLOB follow_sources CONFIGURE_DEPENDS follow/*.cc)
-hexad_library(hexad_follow SOURCES ${follow_sources} LINK hexad_follow_core hexad_compute_engine absl::synchronization)
-hexad_library(hexad_grpc_site SOURCES follow/grpc/grpc_site.cc LINK hexad_follow hexad_compute_host)
-
 hexad_library(hexad_endpoint_core SOURCES endpoint/core/router.cc LINK hexad_base)
 file(GLOB endpoint_sources CONFIGURE_DEPENDS endpoint/*.cc)
 hexad_library(hexad_endpoint SOURCES ${endpoint_sources}
               LINK hexad_endpoint_core absl::statusor absl::synchronization nlohmann_json::nlohmann_json Threads::Threads)
-
-file(GLOB mirror_core_sources CONFIGURE_DEPENDS mirror/core/*.cc)
-hexad_library(hexad_mirror_core SOURCES ${mirror_core_sources} LINK hexad_quorum)
-file(GLOB mirror_sources CONFIGURE_DEPENDS mirror/*.cc)
-hexad_library(hexad_mirror SOURCES ${mirror_sources} LINK hexad_mirror_core hexad_follow)
-
-file(GLOB backup_core_sources CONFIGURE_DEPENDS backup/core/*.cc)
-hexad_library(hexad_backup_core SOURCES ${backup_core_sources} LINK hexad_follow_core)
-file(GLOB backup_sources CONFIGURE_DEPENDS backup/*.cc)
-hexad_library(hexad_backup SOURCES ${backup_sources} LINK hexad_backup_core hexad_mirror)
-
-file(GLOB backup_store_sources CONFIGURE_DEPENDS backup/store/*.cc)
-hexad_library(hexad_backup_store SOURCES ${backup_store_sources}
-              LINK hexad_base absl::statusor absl::str_format OpenSSL::Crypto PkgConfig::backup_store)
-hexad_optimise_less(hexad_backup_store) # the libraries do its work
 
 file(GLOB vfs_sources CONFIGURE_DEPENDS sqlite/*.cc)
 hexad_library(hexad_compute_vfs SOURCES ${vfs_sources} LINK hexad_compute_core SQLite::SQLite3)

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/backup/options.h"
-#include "compute/backup/series_reader.h"
+#include "replication/backup/series_reader.h"
 
 namespace hexad::cli {
 

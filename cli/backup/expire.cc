@@ -7,8 +7,8 @@
 #include "cli/backup/running_backup.h"
 #include "cli/format.h"
 #include "cli/report.h"
-#include "compute/backup/upkeep.h"
 #include "launcher/machine/explain.h"
+#include "replication/backup/upkeep.h"
 
 namespace hexad::cli {
 namespace {

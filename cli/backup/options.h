@@ -5,8 +5,8 @@
 
 #include "absl/status/statusor.h"
 #include "cli/session.h"
-#include "compute/backup/store/open_archive.h"
 #include "quorum/base/instant.h"
+#include "replication/store/open_archive.h"
 
 namespace hexad::cli {
 

@@ -1,5 +1,5 @@
 // hexad restore.
-#include "compute/backup/restore.h"
+#include "replication/backup/restore.h"
 
 #include <algorithm>
 #include <iostream>

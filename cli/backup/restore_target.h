@@ -3,7 +3,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/backup/archive.h"
-#include "compute/backup/restore.h"
+#include "replication/backup/restore.h"
 
 namespace hexad::cli {
 

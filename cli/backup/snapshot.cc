@@ -7,12 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "cli/backup/archive.h"
 #include "cli/backup/running_backup.h"
-#include "compute/backup/upkeep.h"
 #include "compute/place_text.h"
 #include "control/mount_flush.h"
 #include "control/volume_view.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
+#include "replication/backup/upkeep.h"
 
 namespace hexad::cli {
 namespace {

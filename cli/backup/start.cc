@@ -8,12 +8,12 @@
 #include "cli/backup/running_backup.h"
 #include "cli/format.h"
 #include "cli/report.h"
-#include "compute/follow/site.h"
 #include "compute/place_text.h"
 #include "control/volume_view.h"
 #include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/volumes.h"
+#include "replication/follow/site.h"
 
 namespace hexad::cli {
 namespace {

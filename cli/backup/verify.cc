@@ -1,5 +1,5 @@
 // hexad backup verify.
-#include "compute/backup/verify.h"
+#include "replication/backup/verify.h"
 
 #include <cstdlib>
 #include <nlohmann/json.hpp>
@@ -8,8 +8,8 @@
 #include "cli/backup/archive.h"
 #include "cli/format.h"
 #include "cli/progress.h"
-#include "compute/backup/scratch_file.h"
 #include "launcher/machine/explain.h"
+#include "replication/backup/scratch_file.h"
 
 namespace hexad::cli {
 namespace {

@@ -12,10 +12,10 @@
 #include "cli/mirror/region.h"
 #include "cli/report.h"
 #include "cli/target.h"
-#include "compute/mirror/core/roles.h"
-#include "compute/mirror/role_changes.h"
 #include "control/base/micros_since.h"
 #include "control/volume_role.h"
+#include "replication/core/roles.h"
+#include "replication/mirror/role_changes.h"
 
 namespace hexad::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "compute/follow/site.h"
 #include "launcher/jobs/job_cluster.h"
+#include "replication/follow/site.h"
 
 namespace hexad::cli {
 

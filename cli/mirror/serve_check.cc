@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "cli/mirror/region.h"
-#include "compute/follow/grpc/grpc_site.h"
-#include "compute/mirror/core/roles.h"
-#include "compute/mirror/role_changes.h"
 #include "control/volume_role.h"
 #include "launcher/jobs/host_files.h"
+#include "replication/core/roles.h"
+#include "replication/follow/grpc/grpc_site.h"
+#include "replication/mirror/role_changes.h"
 
 namespace hexad::cli {
 namespace {

@@ -12,10 +12,10 @@
 #include "cli/mirror/region.h"
 #include "cli/progress.h"
 #include "cli/report.h"
-#include "compute/mirror/role_changes.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/servers.h"
 #include "launcher/volumes.h"
+#include "replication/mirror/role_changes.h"
 
 namespace hexad::cli {
 namespace {

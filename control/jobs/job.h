@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "compute/backup/store/open_archive.h"
 #include "quorum/base/instant.h"
 #include "quorum/sets/replication.h"
+#include "replication/store/open_archive.h"
 
 namespace hexad::control {
 

@@ -14,13 +14,13 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "compute/follow/grpc/grpc_site.h"
 #include "compute/io/clocks.h"
 #include "control/upgrade.h"
 #include "launcher/jobs/host_files.h"
 #include "launcher/machine/explain.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/starter.h"
+#include "replication/follow/grpc/grpc_site.h"
 
 namespace hexad::launcher {
 namespace {

@@ -5,15 +5,15 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "compute/backup/archiver.h"
-#include "compute/backup/scratch_file.h"
-#include "compute/backup/store/open_archive.h"
-#include "compute/backup/upkeep.h"
 #include "compute/io/clocks.h"
 #include "control/jobs/job_codec.h"
 #include "launcher/engines/engine.h"
 #include "launcher/engines/secret_store.h"
 #include "launcher/runner/running_job.h"
+#include "replication/backup/archiver.h"
+#include "replication/backup/scratch_file.h"
+#include "replication/backup/upkeep.h"
+#include "replication/store/open_archive.h"
 
 namespace hexad::launcher {
 namespace {

@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
-#include "compute/mirror/mirror.h"
-#include "compute/mirror/role_changes.h"
 #include "launcher/machine/explain.h"
 #include "launcher/runner/running_job.h"
+#include "replication/mirror/mirror.h"
+#include "replication/mirror/role_changes.h"
 
 namespace hexad::launcher {
 namespace {

@@ -10,9 +10,9 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
-#include "compute/follow/progress.h"
 #include "control/jobs/job.h"
 #include "launcher/jobs/job_cluster.h"
+#include "replication/follow/progress.h"
 
 namespace hexad::launcher {
 

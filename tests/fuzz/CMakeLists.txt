@@ -7,7 +7,7 @@ if(NOT CMAKE_CXX_COMPILER_ID MATCHES Clang)
   message(FATAL_ERROR "HEXAD_FUZZERS needs Clang: configure with the preset 'asan'")
 endif()
 
-set(under_test_archive_fuzz hexad_backup_core hexad_mirror_core)
+set(under_test_archive_fuzz hexad_replication_core)
 set(under_test_backup_store_fuzz hexad_backup_store)
 set(under_test_boxcar_fuzz hexad_quorum)
 set(under_test_bundle_fuzz hexad_bundle)
@@ -25,7 +25,7 @@ set(under_test_sql_frames_fuzz hexad_compute_sql)
 get_target_property(sql_libraries hexad_compute_sql INTERFACE_LINK_LIBRARIES)
 foreach(library hexad_base hexad_bundle hexad_process hexad_quorum hexad_proto hexad_files_core hexad_compute_vfs
                 hexad_overlay_core hexad_overlay_control
-                hexad_backup_core hexad_backup_store hexad_values_core hexad_storage_node_values ${sql_libraries})
+                hexad_replication_core hexad_backup_store hexad_values_core hexad_storage_node_values ${sql_libraries})
   target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
 endforeach()
 

@@ -6,11 +6,11 @@
 #include <string_view>
 #include <vector>
 
-#include "compute/backup/core/expiry.h"
-#include "compute/backup/core/log_object.h"
-#include "compute/mirror/core/page_fold.h"
 #include "quorum/base/check.h"
 #include "quorum/log/boxcar.h"
+#include "replication/core/expiry.h"
+#include "replication/core/log_object.h"
+#include "replication/core/page_fold.h"
 
 namespace hexad::backup {
 namespace {

@@ -6,12 +6,12 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
-#include "compute/backup/store/backend.h"
-#include "compute/backup/store/open_archive.h"
-#include "compute/backup/store/s3_address.h"
-#include "compute/backup/store/s3_response.h"
-#include "compute/backup/store/secret_files.h"
 #include "quorum/base/check.h"
+#include "replication/store/backend.h"
+#include "replication/store/open_archive.h"
+#include "replication/store/s3_address.h"
+#include "replication/store/s3_response.h"
+#include "replication/store/secret_files.h"
 
 namespace hexad::backup {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "compute/backup/store/backend.h"
+#include "replication/store/backend.h"
 
 namespace hexad::backup {
 

@@ -1,4 +1,4 @@
-# compute/backup/store. These programs link little else, and see its calls of fsync (store_testing.h).
+# replication/store. These programs link little else, and see its calls of fsync (store_testing.h).
 add_library(objectstore_testing STATIC store_testing.cc mock_s3.cc)
 target_link_libraries(objectstore_testing PUBLIC hexad_backup_store GTest::gmock -Wl,--wrap=fsync)
 hexad_compile_together(objectstore_testing)

@@ -3,9 +3,9 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "compute/backup/store/open_archive.h"
-#include "compute/backup/store/s3_address.h"
-#include "compute/backup/store/secret_files.h"
+#include "replication/store/open_archive.h"
+#include "replication/store/s3_address.h"
+#include "replication/store/secret_files.h"
 #include "tests/objectstore/store_testing.h"
 
 namespace hexad::backup {

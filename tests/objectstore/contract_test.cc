@@ -1,7 +1,7 @@
 // The contract on every store that needs no server. radosgw.cc runs it on S3.
 #include "tests/objectstore/contract.h"
 
-#include "compute/backup/store/directory_store.h"
+#include "replication/store/directory_store.h"
 #include "tests/model/memory_object_store.h"
 
 namespace hexad::backup {

@@ -1,7 +1,7 @@
 #include <filesystem>
 #include <thread>
 
-#include "compute/backup/store/directory_store.h"
+#include "replication/store/directory_store.h"
 #include "tests/objectstore/store_testing.h"
 
 namespace hexad::backup {

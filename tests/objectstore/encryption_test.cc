@@ -1,8 +1,8 @@
 // Sealed objects, key objects and rekeying, on the in-memory store.
 #include <zstd.h>
 
-#include "compute/backup/store/durable_file.h"
-#include "compute/backup/store/keyring.h"
+#include "replication/store/durable_file.h"
+#include "replication/store/keyring.h"
 #include "tests/model/memory_object_store.h"
 #include "tests/objectstore/store_testing.h"
 

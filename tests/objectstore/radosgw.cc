@@ -6,9 +6,9 @@
 #include <cstdio>
 #include <fstream>
 
-#include "compute/backup/store/open_archive.h"
-#include "compute/backup/store/s3_store.h"
 #include "quorum/base/check.h"
+#include "replication/store/open_archive.h"
+#include "replication/store/s3_store.h"
 #include "tests/objectstore/contract.h"
 
 namespace hexad::backup {

@@ -2,9 +2,9 @@
 #include <latch>
 
 #include "absl/strings/str_cat.h"
-#include "compute/backup/store/open_archive.h"
-#include "compute/backup/store/s3_response.h"
-#include "compute/backup/store/s3_store.h"
+#include "replication/store/open_archive.h"
+#include "replication/store/s3_response.h"
+#include "replication/store/s3_store.h"
 #include "tests/objectstore/mock_s3.h"
 #include "tests/objectstore/store_testing.h"
 

@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "compute/backup/store/durable_file.h"
-#include "compute/backup/store/encrypted_store.h"
+#include "replication/store/durable_file.h"
+#include "replication/store/encrypted_store.h"
 
 namespace {
 std::function<int(const std::string&)> fsync_hook;

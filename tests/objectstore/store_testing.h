@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "compute/backup/store/backend.h"
-#include "compute/backup/store/sealed_object.h"
+#include "replication/store/backend.h"
+#include "replication/store/sealed_object.h"
 
 namespace hexad::backup {
 

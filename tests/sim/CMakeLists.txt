@@ -2,7 +2,7 @@
 set(sim_core_libraries hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_compute_vfs
                        hexad_repair_core hexad_registers hexad_repair hexad_files_core hexad_mounted_files hexad_recovery
                        hexad_failover_core hexad_values_core hexad_blocking_volume hexad_follow_core hexad_follow
-                       hexad_mirror_core hexad_mirror hexad_backup_core hexad_backup hexad_replica_core
+                       hexad_replication_core hexad_mirror hexad_backup hexad_replica_core
                        hexad_overlay_core hexad_endpoint_core)
 
 file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc heal/*.cc lease/*.cc recover/*.cc spread/*.cc)

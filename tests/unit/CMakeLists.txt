@@ -43,8 +43,8 @@ foreach(pair
         stamps:hexad_storage_node_memory stamps:hexad_proto quarantine:hexad_repair_core
         lease:hexad_failover_core lease:hexad_storage_node_core segment_lease:hexad_storage_node_memory
         segment_retention:hexad_storage_node_memory expiry_planner:hexad_repair_core
-        log_merger:hexad_follow_core log_fetcher:hexad_follow_core segment_followers:hexad_storage_node_memory page_fold:hexad_mirror_core
-        roles:hexad_mirror_core roles:hexad_storage_node_core archive_plan:hexad_backup archive_expiry:hexad_backup
+        log_merger:hexad_follow_core log_fetcher:hexad_follow_core segment_followers:hexad_storage_node_memory page_fold:hexad_replication_core
+        roles:hexad_replication_core roles:hexad_storage_node_core archive_plan:hexad_backup archive_expiry:hexad_backup
         segment_damage:hexad_storage_node_store cleaning_sim:hexad_values_core
         scrub:hexad_storage_node_store fill:hexad_storage_node_store rebuild:hexad_storage_node_memory forks:hexad_storage_node_memory
         segment_state:hexad_storage_node_store timeline_log:hexad_storage_node_store
@@ -86,7 +86,7 @@ endforeach()
 set(ring0_archives)
 foreach(core hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_repair_core hexad_files_core
              hexad_replica_core
-             hexad_failover_core hexad_values_core hexad_follow_core hexad_mirror_core hexad_backup_core hexad_endpoint_core
+             hexad_failover_core hexad_values_core hexad_follow_core hexad_replication_core hexad_endpoint_core
              hexad_overlay_core)
   get_target_property(kind ${core} TYPE)
   if(kind STREQUAL "STATIC_LIBRARY")

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "compute/backup/upkeep.h"
 #include "quorum/base/marks.h"
+#include "replication/backup/upkeep.h"
 #include "tests/sim/replication/log_consumer.h"
 
 namespace hexad::sim {

@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
-#include "compute/backup/archiver.h"
-#include "compute/backup/restore.h"
-#include "compute/backup/verify.h"
+#include "replication/backup/archiver.h"
+#include "replication/backup/restore.h"
+#include "replication/backup/verify.h"
 #include "tests/sim/replication/restorable.h"
 #include "tests/sim/replication/sim_site.h"
 #include "tests/sim/replication/sim_store.h"

@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "compute/follow/page_scanner.h"
+#include "replication/follow/page_scanner.h"
 
 namespace hexad::sim {
 

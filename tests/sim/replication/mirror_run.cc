@@ -6,10 +6,10 @@
 #include <iterator>
 #include <utility>
 
-#include "compute/mirror/mirror.h"
-#include "compute/mirror/role_changes.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "replication/mirror/mirror.h"
+#include "replication/mirror/role_changes.h"
 #include "tests/sim/replication/log_consumer.h"
 #include "tests/sim/replication/region.h"
 #include "tests/sim/replication/role_operator.h"

@@ -11,9 +11,9 @@
 #include <set>
 #include <string>
 
-#include "compute/backup/core/catalog.h"
-#include "compute/backup/core/image.h"
-#include "compute/backup/core/log_object.h"
+#include "replication/core/catalog.h"
+#include "replication/core/image.h"
+#include "replication/core/log_object.h"
 #include "tests/sim/replication/follow_checkers.h"
 
 namespace hexad::sim {

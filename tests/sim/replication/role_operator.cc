@@ -1,8 +1,8 @@
 #include "tests/sim/replication/role_operator.h"
 
-#include "compute/mirror/core/roles.h"
-#include "compute/mirror/role_changes.h"
 #include "quorum/base/marks.h"
+#include "replication/core/roles.h"
+#include "replication/mirror/role_changes.h"
 
 namespace hexad::sim {
 namespace {

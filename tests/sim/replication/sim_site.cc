@@ -1,6 +1,6 @@
 #include "tests/sim/replication/sim_site.h"
 
-#include "compute/follow/page_scanner.h"
+#include "replication/follow/page_scanner.h"
 #include "tests/sim/replication/commit_model.h"
 
 namespace hexad::sim {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "compute/follow/site.h"
+#include "replication/follow/site.h"
 #include "tests/sim/replication/connection.h"
 #include "tests/sim/replication/site_volume.h"
 

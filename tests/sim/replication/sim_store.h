@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "compute/backup/store/object_store.h"
+#include "replication/store/object_store.h"
 #include "tests/sim/replication/actor.h"
 
 namespace hexad::sim {

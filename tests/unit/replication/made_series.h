@@ -7,10 +7,10 @@
 #include <optional>
 #include <string>
 
-#include "compute/backup/restore.h"
-#include "compute/backup/upkeep.h"
-#include "compute/backup/verify.h"
 #include "quorum/whole_page.h"
+#include "replication/backup/restore.h"
+#include "replication/backup/upkeep.h"
+#include "replication/backup/verify.h"
 #include "tests/model/memory_object_store.h"
 #include "tests/unit/replication/made_log.h"
 

@@ -1,4 +1,4 @@
-#include "compute/mirror/core/page_fold.h"
+#include "replication/core/page_fold.h"
 
 #include <gtest/gtest.h>
 

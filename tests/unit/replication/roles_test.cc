@@ -1,4 +1,4 @@
-#include "compute/mirror/core/roles.h"
+#include "replication/core/roles.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,0 +1,15 @@
+// ScratchPages in a sparse temporary file, which has no name and so never outlives the process.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "replication/backup/verify.h"
+
+namespace hexad::backup {
+
+// It grows to the volume's size. RESOURCE_EXHAUSTED from a call names the directory.
+absl::StatusOr<std::unique_ptr<ScratchPages>> CreateScratchFile(const std::string& directory);
+
+}  // namespace hexad::backup

@@ -1,0 +1,33 @@
+// Snapshots and expiry: all that changes a series besides its backup. None of it needs a cluster.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "replication/backup/series_reader.h"
+#include "replication/core/expiry.h"
+
+namespace hexad::backup {
+
+// Names the last commit at or before `lsn`, which then never expires. ALREADY_EXISTS; INVALID_ARGUMENT
+// for a name that no volume could have; FAILED_PRECONDITION if the series cannot restore that commit.
+absl::StatusOr<SnapshotName> CreateSnapshot(const SeriesReader& series, const std::string& name,
+                                            Lsn lsn);
+// NOT_FOUND. Its data goes with the next expiry.
+absl::Status ForgetSnapshot(const SeriesReader& series, const std::string& name);
+
+struct ExpiryCounts {
+  uint64_t images = 0;
+  uint64_t log_objects = 0;
+  uint64_t chunks = 0;
+};
+// One pass: deletes what is outside the window, once `delay` allows it. It can be interrupted at any
+// point. `now` is the steady clock. With `dry_run` it only counts.
+absl::StatusOr<ExpiryCounts> Expire(const SeriesReader& series, Duration keep, DeletionDelay& delay,
+                                    Instant now, bool dry_run = false);
+
+// Deletes all of a series, its snapshots too. REQUIRES: no backup writes it.
+absl::StatusOr<ExpiryCounts> DeleteSeries(const SeriesReader& series);
+
+}  // namespace hexad::backup

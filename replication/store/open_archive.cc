@@ -1,0 +1,179 @@
+#include "replication/store/open_archive.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "replication/store/directory_store.h"
+#include "replication/store/encrypted_store.h"
+#include "replication/store/keyring.h"
+#include "replication/store/s3_store.h"
+#include "replication/store/secret_files.h"
+
+namespace hexad::backup {
+namespace {
+
+constexpr char kProbePrefix[] = "probe-";
+// A user waits for these requests, and they are small. The stall outlasts one lost DNS query.
+constexpr S3Timeouts kSetupTimeouts = {.stall = std::chrono::seconds(8),
+                                       .attempt = std::chrono::seconds(10),
+                                       .retry = std::chrono::seconds(2)};
+
+enum class BackendUse { kSetup, kData };
+
+absl::StatusOr<std::unique_ptr<Backend>> OpenBackend(const ArchiveLocation& location,
+                                                     BackendUse use, const std::stop_token& stop) {
+  const bool is_setup = use == BackendUse::kSetup;
+  if (!location.is_s3()) {
+    return std::make_unique<DirectoryStore>(location.url, is_setup ? "" : kKeyObjectPrefix, stop);
+  }
+  auto address = ParseS3Address(location.url, location.endpoint, location.region);
+  if (!address.ok()) return address.status();
+  auto credentials = [location] {
+    return LoadCredentials(location.credentials_file, location.profile);
+  };
+  if (absl::Status status = credentials().status(); !status.ok()) return status;
+  return std::make_unique<S3Store>(S3Connection{std::move(*address), location.ca_bundle,
+                                                is_setup ? kSetupTimeouts : S3Timeouts(), stop},
+                                   std::move(credentials));
+}
+
+absl::Status CheckOpens(const Keyring& keyring, const ArchiveLocation& location) {
+  absl::Status status = keyring.CheckUnlocked();
+  if (status.ok()) return status;
+  return {status.code(), absl::StrCat("cannot open ", location.url, " with ", location.key_file,
+                                      ": ", status.message())};
+}
+
+absl::Status CheckKeyFileIsOutside(const std::string& key_file, const ArchiveLocation& location) {
+  if (location.is_s3()) return absl::OkStatus();
+  const auto real = [](const std::string& path) {
+    std::error_code error;
+    const std::string resolved = std::filesystem::weakly_canonical(path, error);
+    return error ? path : resolved;
+  };
+  if (!real(std::filesystem::path(".") / key_file).starts_with(real(location.url) + "/")) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError("the key file " + key_file +
+                                    " is inside the archive that it protects; keep it elsewhere");
+}
+
+// Whether the URL has an archive. Data without a key object is refused: a new key would hide that
+// the old one is lost, and expiry might delete files of others.
+absl::StatusOr<bool> HasArchive(Backend& backend, const std::string& url) {
+  // In this order, because a concurrent creator writes its key before any directory.
+  auto others = backend.ListDirectories("");
+  if (!others.ok()) return others.status();
+  const auto root = backend.ListRoot();
+  if (!root.ok()) return root.status();
+  if (std::ranges::any_of(*root, IsKeyObject)) return true;
+  for (const std::string& name : *root) {
+    if (!name.starts_with(kProbePrefix) && !name.starts_with('.')) others->push_back(name);
+  }
+  if (others->empty()) return false;
+  return absl::FailedPreconditionError(
+      absl::StrCat(url, " contains ", others->front(),
+                   " but no key object; choose an empty location, or, if it ",
+                   "is an archive, copy its ", kKeyObjectPrefix, "* objects back"));
+}
+
+absl::Status ProbeBackend(Backend& backend, const std::string& url) {
+  const std::string name = kProbePrefix + RandomHexId();
+  const auto expect = [&](bool holds, const char* failure) {
+    if (holds) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat(url, " cannot hold an archive: ", failure, "; use another store"));
+  };
+  const auto expect_listed = [&](bool listed, const char* failure) {
+    const auto root = backend.ListRoot();
+    return root.ok() ? expect((std::ranges::count(*root, name) > 0) == listed, failure)
+                     : root.status();
+  };
+  if (absl::Status status = backend.Put({{name, name}}); !status.ok()) return status;
+  const absl::StatusOr<std::string> bytes = std::move(backend.Get({&name, 1}).front());
+  absl::Status status =
+      bytes.ok() ? expect(*bytes == name, "it returned other bytes than it got") : bytes.status();
+  if (status.ok()) status = expect_listed(true, "it does not list a new object");
+  status.Update(backend.Delete({&name, 1}));
+  return status.ok() ? expect_listed(false, "it lists a deleted object") : status;
+}
+
+// The user must hear of a new key file even after an error: a key object may need it.
+absl::Status MentionKeyFile(const absl::Status& status, bool created, const std::string& path) {
+  if (!created) return status;
+  return {status.code(), absl::StrCat(status.message(), ". The key file ", path,
+                                      " was created: keep it, and repeat the command")};
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<ObjectStore>> OpenArchive(const ArchiveLocation& location,
+                                                         const std::stop_token& stop) {
+  const auto key = ReadKeyFile(location.key_file);
+  if (!key.ok()) return key.status();
+  auto backend = OpenBackend(location, BackendUse::kSetup, stop);
+  if (!backend.ok()) return backend.status();
+  auto keyring = LoadKeyring(**backend, *key);
+  if (!keyring.ok()) return keyring.status();
+  if (absl::Status status = CheckOpens(*keyring, location); !status.ok()) return status;
+  backend = OpenBackend(location, BackendUse::kData, stop);
+  if (!backend.ok()) return backend.status();
+  return std::make_unique<EncryptedStore>(std::move(*backend), *key, std::move(*keyring));
+}
+
+absl::StatusOr<CreatedArchive> CreateArchive(const ArchiveLocation& location,
+                                             const std::stop_token& stop) {
+  absl::Status status = CheckKeyFileIsOutside(location.key_file, location);
+  if (status.ok() && !location.is_s3()) status = DirectoryStore::CreateRoot(location.url);
+  if (!status.ok()) return status;
+  const auto backend = OpenBackend(location, BackendUse::kSetup, stop);
+  if (!backend.ok()) return backend.status();
+  const auto exists = HasArchive(**backend, location.url);
+  if (!exists.ok()) return exists.status();
+  if (status = ProbeBackend(**backend, location.url); !status.ok()) return status;
+
+  bool created = false;
+  if (!*exists) {
+    const auto file = ReadOrCreateKeyFile(location.key_file);
+    if (!file.ok()) return file.status();
+    created = file->created;
+    status = AddDataKey(**backend, file->key, SecretKey::Random());
+    if (!status.ok()) return MentionKeyFile(status, created, location.key_file);
+  }
+  auto store = OpenArchive(location, stop);
+  if (!store.ok()) return MentionKeyFile(store.status(), created, location.key_file);
+  return CreatedArchive{std::move(*store), !*exists, created};
+}
+
+absl::StatusOr<RekeyedArchive> RekeyArchive(const ArchiveLocation& location,
+                                            const std::string& new_key_file,
+                                            const std::stop_token& stop) {
+  if (absl::Status status = CheckKeyFileIsOutside(new_key_file, location); !status.ok()) {
+    return status;
+  }
+  const auto old_key = ReadKeyFile(location.key_file);
+  if (!old_key.ok()) return old_key.status();
+  const auto backend = OpenBackend(location, BackendUse::kSetup, stop);
+  if (!backend.ok()) return backend.status();
+  const auto keyring = LoadKeyring(**backend, *old_key);
+  if (!keyring.ok()) return keyring.status();
+  if (absl::Status status = CheckOpens(*keyring, location); !status.ok()) {
+    // An earlier call may have finished without reporting it.
+    ArchiveLocation rekeyed = location;
+    rekeyed.key_file = new_key_file;
+    if (absl::IsUnauthenticated(status) && OpenArchive(rekeyed, stop).ok()) return RekeyedArchive();
+    return status;
+  }
+  const auto file = ReadOrCreateKeyFile(new_key_file);
+  if (!file.ok()) return file.status();
+  if (file->key.bytes == old_key->bytes) {
+    return absl::InvalidArgumentError(new_key_file + " holds the current key; name a new file");
+  }
+  const absl::Status status = RewrapKeys(**backend, *keyring, file->key);
+  if (!status.ok()) return MentionKeyFile(status, file->created, new_key_file);
+  return RekeyedArchive{file->created};
+}
+
+}  // namespace hexad::backup
