@@ -13,11 +13,11 @@
 #include "cli/jobs/job_text.h"
 #include "cli/past.h"
 #include "cli/repair_text.h"
+#include "control/base/explain.h"
 #include "control/status/slack.h"
 #include "launcher/failed_mounts.h"
 #include "launcher/faults.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/targets.h"
 #include "quorum/base/disk_space.h"
@@ -47,14 +47,14 @@ Finding AmnesiaOf(const launcher::Launcher& launcher, const control::NodePicture
                      absl::Hex(node.other_cluster, absl::kZeroPad16),
                      ", or was left behind by hexad recover; it does not count toward any quorum"),
         absl::StrCat("move that directory away if you need it, then: ",
-                     launcher::Command({"wipe", node.id})));
+                     control::Command({"wipe", node.id})));
   }
   return Problem(
       node.id + " is amnesiac",
       absl::StrCat(folder,
                    " was deleted or replaced, and the empty disk has not joined the cluster; it "
                    "does not count toward any quorum"),
-      absl::StrCat(launcher::Command({"up"}), " adds it and rebuilds it from its peers"));
+      absl::StrCat(control::Command({"up"}), " adds it and rebuilds it from its peers"));
 }
 
 Finding FindingOf(const WaitText& wait) {
@@ -64,27 +64,27 @@ Finding FindingOf(const WaitText& wait) {
     case For::kDisk:
       return Problem(
           wait.what, first.why,
-          absl::StrCat(launcher::Command({"up"}), ", or ", launcher::Command({"wipe", first.node}),
-                       ", or ", launcher::Command({"node", "add", "--help"})));
+          absl::StrCat(control::Command({"up"}), ", or ", control::Command({"wipe", first.node}),
+                       ", or ", control::Command({"node", "add", "--help"})));
     case For::kQuorum:
       return Problem(
           wait.what, first.why,
-          absl::StrCat("bring nodes back: ", launcher::Command({"up"}),
-                       "; if they are permanently lost: ", launcher::Command({"recover"})));
+          absl::StrCat("bring nodes back: ", control::Command({"up"}),
+                       "; if they are permanently lost: ", control::Command({"recover"})));
     case For::kRecover:
-      return Problem(wait.what, first.why, launcher::Command({"recover"}));
+      return Problem(wait.what, first.why, control::Command({"recover"}));
     case For::kOther:
       break;
   }
-  return {Severity::kNote, wait.what, first.why, launcher::Command({"status", "--watch"})};
+  return {Severity::kNote, wait.what, first.why, control::Command({"status", "--watch"})};
 }
 
 void CheckRepairOf(const control::NodePicture& node, Findings& findings) {
-  const std::string watch = launcher::Command({"status", "--watch"});
+  const std::string watch = control::Command({"status", "--watch"});
   if (node.filling && !node.filling->trouble.empty()) {
     findings.push_back(Problem(
         absl::StrCat("the rebuild of ", node.id, " is stalled at ", node.filling->percent, " %"),
-        node.filling->trouble, launcher::Command({"logs", node.id})));
+        node.filling->trouble, control::Command({"logs", node.id})));
   } else if (node.filling) {
     findings.push_back({Severity::kNote, FillText(node),
                         "it counts toward a PG's quorum once it has caught up", watch});
@@ -102,14 +102,14 @@ void CheckRepairOf(const control::NodePicture& node, Findings& findings) {
          absl::StrCat("in ", Roughly(*node.replaced_in_ms),
                       " it will be replaced, if its AZ has a spare node"),
          absl::StrCat(
-             launcher::Command({node.state == NodeState::kPaused ? "resume" : "restart", node.id}),
-             ", or ", launcher::Command({"hold", node.id, "--for", "1h"}))});
+             control::Command({node.state == NodeState::kPaused ? "resume" : "restart", node.id}),
+             ", or ", control::Command({"hold", node.id, "--for", "1h"}))});
   }
   if (node.held_for_ms != 0) {
     findings.push_back({Severity::kNote,
                         absl::StrCat(node.id, " is held for another ", Roughly(node.held_for_ms)),
                         "automatic replacement is suspended until then",
-                        launcher::Command({"hold", node.id, "--cancel"})});
+                        control::Command({"hold", node.id, "--cancel"})});
   }
   if (node.drained && node.pgs != 0) {
     findings.push_back({Severity::kNote, node.id + " is being drained",
@@ -124,7 +124,7 @@ void CheckNode(const launcher::Launcher& launcher, const control::NodePicture& n
     findings.push_back(
         Problem(node.id + " exited unexpectedly: its store has failed permanently",
                 "its log ends with: " + launcher.LastLogLines(node.id, 2),
-                launcher::Command({"wipe", node.id}) + " (rebuilds it from its peers)"));
+                control::Command({"wipe", node.id}) + " (rebuilds it from its peers)"));
     return;
   }
   switch (node.state) {
@@ -142,21 +142,21 @@ void CheckNode(const launcher::Launcher& launcher, const control::NodePicture& n
                   node.ended_by_itself ? "its log ends with: " + launcher.LastLogLines(node.id, 2)
                                        : "it was killed or stopped",
                   absl::StrCat(node.ended_by_itself ? "fix the error in its log, then: " : "",
-                               launcher::Command({"restart", node.id}))));
+                               control::Command({"restart", node.id}))));
       if (node.pgs == 0 && node.seat.empty()) {
         absl::StrAppend(&findings.back().next, "; if it is no longer needed: ",
-                        launcher::Command({"node", "remove", node.id}));
+                        control::Command({"node", "remove", node.id}));
       }
       return;
     case NodeState::kPaused:
       findings.push_back(
-          Problem(node.id + " is paused", "SIGSTOP", launcher::Command({"resume", node.id})));
+          Problem(node.id + " is paused", "SIGSTOP", control::Command({"resume", node.id})));
       return;
     case NodeState::kSilent:
       findings.push_back(Problem(absl::StrCat(node.id, " (pid ", node.pid, ") does not respond"),
                                  "its process is running, but a status request timed out",
-                                 absl::StrCat(launcher::Command({"logs", node.id}), "; ",
-                                              launcher::Command({"restart", node.id}))));
+                                 absl::StrCat(control::Command({"logs", node.id}), "; ",
+                                              control::Command({"restart", node.id}))));
       return;
     case NodeState::kAmnesiac:
       if (!node.rollback) findings.push_back(AmnesiaOf(launcher, node));
@@ -219,7 +219,7 @@ void CheckProcesses(const launcher::Launcher& launcher, const control::ClusterPi
   const bool none_remembered =
       std::ranges::none_of(cluster.nodes, &control::NodePicture::ended_by_itself);
   if (down == cluster.nodes.size() && none_remembered) {
-    findings.push_back({Severity::kNote, "the cluster is down", "", launcher::Command({"up"})});
+    findings.push_back({Severity::kNote, "the cluster is down", "", control::Command({"up"})});
     return;
   }
   for (const control::NodePicture& node : cluster.nodes) {
@@ -228,18 +228,18 @@ void CheckProcesses(const launcher::Launcher& launcher, const control::ClusterPi
   if (cluster.compute == ProcessState::kDown) {
     findings.push_back(Problem("compute is down",
                                "volume " + launcher.record().volume + " has no writer",
-                               launcher::Command({"restart", "compute"})));
+                               control::Command({"restart", "compute"})));
   }
   if (cluster.compute == ProcessState::kPaused) {
     findings.push_back(Problem(cluster.writer + " is paused", "SIGSTOP",
-                               launcher::Command({"resume", cluster.writer})));
+                               control::Command({"resume", cluster.writer})));
   }
   for (const control::ComputePicture& compute : cluster.computes) {
     const std::string& id = compute.record.id;
     if (id == cluster.writer || compute.role == "writer" || compute.role == "standby") continue;
     findings.push_back(
         Problem(absl::StrCat(id, " is ", compute.role), "it cannot take over from a lost writer",
-                launcher::Command({compute.role == "paused" ? "resume" : "restart", id})));
+                control::Command({compute.role == "paused" ? "resume" : "restart", id})));
   }
 }
 
@@ -250,11 +250,11 @@ void CheckFaults(const launcher::Launcher& launcher, const control::ClusterPictu
   if (launcher.record().faults && down < cluster.nodes.size() &&
       launcher.StateOf(launcher::kRelay) == ProcessState::kDown) {
     findings.push_back(Problem("the relay of this test cluster is down",
-                               "its processes cannot reach each other", launcher::Command({"up"})));
+                               "its processes cannot reach each other", control::Command({"up"})));
   }
   for (const std::string& fault : launcher::InWords(cluster.faults)) {
     findings.push_back(
-        {Severity::kNote, fault, "this fault was injected", launcher::Command({"heal"})});
+        {Severity::kNote, fault, "this fault was injected", control::Command({"heal"})});
   }
 }
 
@@ -264,15 +264,14 @@ void CheckStrays(const launcher::Launcher& launcher, Findings& findings) {
     if (const auto failed = launcher::FailedMountOf(stray.identity)) {
       findings.push_back(Problem(
           absl::StrCat("the mount of ", failed->volume, " at ", failed->folder, " has failed"),
-          failed->reason, launcher::Command({"umount", failed->folder})));
+          failed->reason, control::Command({"umount", failed->folder})));
       continue;
     }
     const pid_t pid = stray.identity.pid;
-    findings.push_back(
-        Problem(absl::StrCat("pid ", pid, " runs in this directory as '", stray.name, "'"),
-                "it was not started by hexad",
-                absl::StrCat("kill ", pid,
-                             ", or stop it with the cluster: ", launcher::Command({"down"}))));
+    findings.push_back(Problem(
+        absl::StrCat("pid ", pid, " runs in this directory as '", stray.name, "'"),
+        "it was not started by hexad",
+        absl::StrCat("kill ", pid, ", or stop it with the cluster: ", control::Command({"down"}))));
   }
 }
 
@@ -291,7 +290,7 @@ std::string WayToAQuorum(const control::VolumeSlack& slack,
                          const control::ClusterPicture& cluster) {
   if (std::ranges::count(cluster.waits, control::RepairWait::For::kRecover,
                          &control::RepairWait::what) > 0) {
-    return launcher::Command({"recover"});
+    return control::Command({"recover"});
   }
   if (slack.full != 0) return "free space on their disks; writes resume automatically";
   const bool some_can_start =
@@ -299,8 +298,8 @@ std::string WayToAQuorum(const control::VolumeSlack& slack,
         return node.state == NodeState::kDown || node.state == NodeState::kPaused;
       });
   return some_can_start
-             ? absl::StrCat("bring nodes back: ", launcher::Command({"up"}),
-                            "; if they are permanently lost: ", launcher::Command({"recover"}))
+             ? absl::StrCat("bring nodes back: ", control::Command({"up"}),
+                            "; if they are permanently lost: ", control::Command({"recover"}))
              : "fix the node problems above; writes resume automatically";
 }
 
@@ -313,7 +312,7 @@ void CheckRepairs(const control::ClusterPicture& cluster, Findings& findings) {
     findings.push_back(
         {Severity::kNote, slow.what, slow.figure,
          absl::StrCat("commits do not wait for it while four others are fast; if it stays slow: ",
-                      launcher::Command({"replace", node.id, "--dry-run"}))});
+                      control::Command({"replace", node.id, "--dry-run"}))});
   }
 }
 
@@ -335,7 +334,7 @@ void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings) {
       findings.push_back(
           {Severity::kNote, absl::StrCat("volume ", volume.name, " is not completely restored"),
            "its restore is still running, or was interrupted",
-           "repeat the restore, or: " + launcher::Command({"volume", "drop", volume.name})});
+           "repeat the restore, or: " + control::Command({"volume", "drop", volume.name})});
     }
     if (volume.mode == "fenced" || volume.mode == "read-only") {
       // A fenced writer never writes again; without a write quorum it goes on by itself once nodes
@@ -344,7 +343,7 @@ void CheckVolumes(const control::ClusterPicture& cluster, Findings& findings) {
           Problem(absl::StrCat("volume ", volume.name, " is ", volume.mode, " at ", volume.writer),
                   volume.reason,
                   volume.mode == "fenced"
-                      ? launcher::Command({"restart", cluster.writer})
+                      ? control::Command({"restart", cluster.writer})
                       : "writes resume automatically once a write quorum is available"));
     }
   }
@@ -388,7 +387,7 @@ void CheckStorage(const control::ClusterPicture& cluster, Findings& findings) {
 Findings Examine(launcher::Launcher& launcher) {
   if (const absl::Status idle = launcher.dir().CheckNotRecovering(); !idle.ok()) {
     // Every other finding would follow from it, and advise a command that is refused.
-    const launcher::Story story = launcher::StoryOf(idle);
+    const control::Story story = control::StoryOf(idle);
     return {Problem(story.what, story.why, story.next)};
   }
   Findings findings;
@@ -396,7 +395,7 @@ Findings Examine(launcher::Launcher& launcher) {
     findings.push_back(
         {Severity::kNote, "a recovery has not written its report",
          "it is still rebuilding volumes, or was interrupted; the cluster can be used",
-         launcher::Command({"recover"})});
+         control::Command({"recover"})});
   }
   const control::ClusterPicture cluster = LookForDoctor(launcher);
   CheckPrograms(launcher, findings);

@@ -9,8 +9,8 @@
 #include "absl/strings/str_join.h"
 #include "cli/doctor.h"
 #include "cli/replicas/replica_text.h"
+#include "control/base/explain.h"
 #include "control/status/slack.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -28,8 +28,8 @@ std::string FirstFew(std::vector<std::string> names) {
 }
 
 std::string RestoreOrRecover() {
-  return absl::StrCat("bring nodes back: ", launcher::Command({"up"}),
-                      "; if they are permanently lost: ", launcher::Command({"recover"}));
+  return absl::StrCat("bring nodes back: ", control::Command({"up"}),
+                      "; if they are permanently lost: ", control::Command({"recover"}));
 }
 
 Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std::string>& volumes,
@@ -40,22 +40,22 @@ Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std:
                                one ? " is " : " are ", control::NameOf(copy.state)),
                   "an unhealthy copy adds no fault tolerance until it has caught up or is rebuilt",
                   cluster.compute == launcher::ProcessState::kUp
-                      ? absl::StrCat(launcher::Command({"status", "--watch"}),
-                                     "; if it persists: ", launcher::Command({"logs", copy.node}))
+                      ? absl::StrCat(control::Command({"status", "--watch"}),
+                                     "; if it persists: ", control::Command({"logs", copy.node}))
                       : "start the compute, which drives rebuilds: " +
-                            (cluster.on_hosts ? launcher::Command({"restart", "compute"})
-                                              : launcher::Command({"up"}))};
+                            (cluster.on_hosts ? control::Command({"restart", "compute"})
+                                              : control::Command({"up"}))};
   if (copy.permanent) {
     finding.why = "rewriting the data did not repair it; a spare node in its AZ would replace it";
-    finding.next = absl::StrCat("check the disk, then: ", launcher::Command({"wipe", copy.node}),
+    finding.next = absl::StrCat("check the disk, then: ", control::Command({"wipe", copy.node}),
                                 " (only if every volume has enough healthy copies elsewhere); or ",
-                                launcher::Command({"node", "add", "--help"}));
+                                control::Command({"node", "add", "--help"}));
   } else if (copy.state == control::CopyState::kCutOff) {
     finding.why = "the writer or its peers do not reach it, or their address for it is wrong";
     finding.next = cluster.faults.links.rules.empty()
                        ? absl::StrCat("if it persists, check the network and the cluster file; ",
-                                      launcher::Command({"logs", cluster.writer}))
-                       : launcher::Command({"heal"});
+                                      control::Command({"logs", cluster.writer}))
+                       : control::Command({"heal"});
   } else if (copy.state == control::CopyState::kUnknown) {
     finding.why = "the node did not list its copies in time, or runs an older version";
   } else if (copy.rebuild && copy.rebuild->trouble.empty()) {
@@ -97,28 +97,28 @@ void CheckIdentity(const control::NodePicture& node, Findings& findings) {
                         absl::StrCat("the address of ", node.id, " leads to ", node.responds_as),
                         absl::StrCat(node.responds_as, " responds at ", node.address, ", so ",
                                      node.id, " does not count toward any quorum"),
-                        "correct the address, then: " + launcher::Command({"restart", node.id})});
+                        "correct the address, then: " + control::Command({"restart", node.id})});
   }
   if (node.directory_deleted) {
     findings.push_back({Severity::kProblem,
                         node.id + " is running, but its data directory was deleted",
                         "its copies and its vote exist only until the process exits",
-                        launcher::Command({"wipe", node.id}) + " (rebuilds it from its peers)"});
+                        control::Command({"wipe", node.id}) + " (rebuilds it from its peers)"});
   }
   if (quarantined) {
     findings.push_back(
         {Severity::kProblem,
          node.id + " is quarantined: its directory was restored from an old copy",
          "it is erased and rebuilt once the other nodes have a write quorum of healthy copies",
-         absl::StrCat("start any that are down: ", launcher::Command({"up"}),
-                      "; if too few intact nodes are left: ", launcher::Command({"recover"}))});
+         absl::StrCat("start any that are down: ", control::Command({"up"}),
+                      "; if too few intact nodes are left: ", control::Command({"recover"}))});
   } else if (node.rollback &&
              (node.state == control::NodeState::kAmnesiac || node.filling || node.abstains)) {
     findings.push_back(
         {Severity::kProblem,
          node.id + "'s directory was an old copy, so it was erased and is being rebuilt",
          "the other nodes have every commit; the compute drives the rebuild",
-         launcher::Command({"up"})});
+         control::Command({"up"})});
   }
   if (node.rollback && node.rollback->served) {
     findings.push_back(
@@ -128,7 +128,7 @@ void CheckIdentity(const control::NodePicture& node, Findings& findings) {
          absl::StrCat(node.rollback->witness.value(),
                       " detected the rollback late; one such node loses no commit, but two can"),
          absl::StrCat("check recent commits; once it is rebuilt, clear this report: ",
-                      launcher::Command({"restart", node.id}))});
+                      control::Command({"restart", node.id}))});
   }
 }
 
@@ -147,7 +147,7 @@ void CheckNames(const control::ClusterPicture& cluster, Findings& findings) {
                       orphan.name.empty() ? "" : " (created as " + orphan.name + ")",
                       " belongs to no volume"),
          "a volume is being created, or a creation or drop did not finish; it only uses disk space",
-         launcher::Command({"volume", "drop", "--timeline", hex})});
+         control::Command({"volume", "drop", "--timeline", hex})});
   }
   if (!control::HasVoteQuorum(cluster)) {
     std::vector<std::string> absent;
@@ -160,8 +160,7 @@ void CheckNames(const control::ClusterPicture& cluster, Findings& findings) {
                         RestoreOrRecover()});
   } else if (!cluster.names_checked) {
     findings.push_back({Severity::kProblem, "the copies were not checked against the volume names",
-                        "the voters did not list the names in time",
-                        launcher::Command({"doctor"})});
+                        "the voters did not list the names in time", control::Command({"doctor"})});
   }
 }
 
@@ -177,9 +176,9 @@ void CheckFullMinority(const control::ClusterPicture& cluster, Findings& finding
     findings.push_back(
         {Severity::kProblem, node.id + " has a full disk, and its peers keep all log that it lacks",
          "deleting data frees no space on it, and its peers fill up too",
-         absl::StrCat("enlarge its disk; or ", launcher::Command({"replace", node.id}),
+         absl::StrCat("enlarge its disk; or ", control::Command({"replace", node.id}),
                       "; or delete data, let it expire, and run ",
-                      launcher::Command({"wipe", node.id}), " (docs/space.md)")});
+                      control::Command({"wipe", node.id}), " (docs/space.md)")});
   }
 }
 
@@ -194,8 +193,8 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
        absl::StrCat("disk space is low on ", absl::StrJoin(low, ", "), ", so writes may fail"),
        "a volume that needs these nodes for its write quorum cannot grow, and read holds lapse; "
        "deleted data keeps its space until retention expires",
-       absl::StrCat(launcher::Command({"volume", "list"}), "; delete data, then ",
-                    launcher::Command({"volume", "retain", "NAME", "--retention", "1s"}),
+       absl::StrCat(control::Command({"volume", "list"}), "; delete data, then ",
+                    control::Command({"volume", "retain", "NAME", "--retention", "1s"}),
                     " (docs/space.md)")});
   for (const control::VolumePicture& volume : cluster.volumes) {
     if (volume.server.empty() || volume.server_status.stopped) continue;
@@ -204,7 +203,7 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
         {Severity::kProblem,
          absl::StrCat(volume.server, " on volume ", volume.name, " has no space left"),
          "even to delete data, it must write its own log",
-         launcher::Command({volume.server, volume.name, "--use-reserve"}) + " (docs/space.md)"});
+         control::Command({volume.server, volume.name, "--use-reserve"}) + " (docs/space.md)"});
   }
 }
 
@@ -220,7 +219,7 @@ void CheckHealth(const control::ClusterPicture& cluster, Findings& findings) {
   if (!cluster.servers_error.empty()) {
     findings.push_back(
         {Severity::kProblem, "database servers were not checked", cluster.servers_error,
-         control::HasVoteQuorum(cluster) ? launcher::Command({"doctor"}) : RestoreOrRecover()});
+         control::HasVoteQuorum(cluster) ? control::Command({"doctor"}) : RestoreOrRecover()});
   }
 }
 

@@ -5,11 +5,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/past.h"
+#include "control/base/explain.h"
+#include "control/base/wait.h"
 #include "control/mount_flush.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
-#include "launcher/machine/explain.h"
-#include "launcher/machine/wait.h"
 #include "launcher/plan_cluster.h"
 
 namespace hexad::cli {
@@ -26,8 +26,8 @@ absl::Status FlushForSnapshot(const control::Cluster& cluster, const std::string
   if (!flushed->skipped.empty()) WarnOfUnflushedWrites(flushed->skipped);
   if (!flushed->vdl.has_value()) return absl::OkStatus();
   const Lsn vdl = *flushed->vdl;
-  return launcher::WaitUntil(
-      {"the nodes to learn of the flush", launcher::Millis(10'000), launcher::Command({"doctor"})},
+  return control::WaitUntil(
+      {"the nodes to learn of the flush", control::Millis(10'000), control::Command({"doctor"})},
       [&]() -> absl::StatusOr<bool> {
         const auto view = control::VolumeView::Of(cluster, volume);
         if (!view.ok()) return view.status();
@@ -58,14 +58,14 @@ absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launche
   auto view = control::VolumeView::Of(launcher.cluster(), spec.volume);
   if (!view.ok()) return view.status();
   const auto read_point = ReadPointOf(*view, when);
-  if (launcher::ExitCodeOf(read_point.status()) == launcher::ExitCode::kUsage) {
+  if (control::ExitCodeOf(read_point.status()) == control::ExitCode::kUsage) {
     return read_point.status();
   }
   if (!read_point.ok()) {
-    return launcher::Failed(
+    return control::Failed(
         read_point.status().code(),
         {absl::StrCat("volume ", spec.volume, " cannot be mounted as of ", when),
-         std::string(read_point.status().message()), launcher::Command({"history", spec.volume})});
+         std::string(read_point.status().message()), control::Command({"history", spec.volume})});
   }
   spec.at = Lsn(*read_point);
   return spec;

@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/target.h"
+#include "control/base/explain.h"
 #include "control/status/slack.h"
 #include "control/volume_role.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -42,7 +42,7 @@ absl::Status CheckLsn(control::VolumeView& view, uint64_t lsn, PastOf of) {
         view,
         absl::StrCat(place, " is on the branch that epoch ", branch->left_by(),
                      " left; clone it to read it: ",
-                     launcher::Command({"clone", state.name(), "NEW", "--at", absl::StrCat(lsn)})));
+                     control::Command({"clone", state.name(), "NEW", "--at", absl::StrCat(lsn)})));
   }
   if (lsn < state.history().retained_from()) {
     return OutOfRange(view, absl::StrCat(place, " is older than what is retained"));

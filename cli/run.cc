@@ -23,8 +23,8 @@
 #include "cli/suggest.h"
 #include "cli/verbs/help.h"
 #include "cli/verbs/verbs.h"
+#include "control/base/explain.h"
 #include "launcher/engines/engine.h"
-#include "launcher/machine/explain.h"
 #include "proto/release.h"
 
 namespace hexad::cli {
@@ -111,8 +111,8 @@ int ReportParseError(const CLI::App& app, const CLI::ParseError& error, const Se
     return app.exit(error);  // --help and --version
   }
   const std::string described = DescribeStray(at, app.remaining(true));
-  return Report(session, launcher::WrongUsage({described.empty() ? error.what() : described, "",
-                                               PathOf(at) + " --help"}));
+  return Report(session, control::WrongUsage({described.empty() ? error.what() : described, "",
+                                              PathOf(at) + " --help"}));
 }
 
 // Nothing that a library throws ends the process.
@@ -120,9 +120,9 @@ absl::Status RunVerb(const Session& session) {
   try {
     return session.run();
   } catch (const std::exception& error) {
-    return launcher::Failed(
+    return control::Failed(
         absl::StatusCode::kInternal,
-        {"the command failed unexpectedly", error.what(), launcher::Command({"doctor"})});
+        {"the command failed unexpectedly", error.what(), control::Command({"doctor"})});
   }
 }
 
@@ -139,7 +139,7 @@ int RunToTheEnd(const Session& session, Started ends_with_it) {
     TakeLastWord();
     KillStarted(ends_with_it);
     SayInterrupted(json);
-    _exit(static_cast<int>(launcher::ExitCode::kFailed));
+    _exit(static_cast<int>(control::ExitCode::kFailed));
   });
   const absl::Status ended = RunVerb(session);
   TakeLastWord();
@@ -153,7 +153,7 @@ int SayNextWords(const CLI::App& app, const std::vector<std::string>& typed) {
   for (const NextWord& next : NextWords(app, typed)) {
     std::cout << next.word << '\t' << next.what << '\n';
   }
-  return static_cast<int>(launcher::ExitCode::kDone);
+  return static_cast<int>(control::ExitCode::kDone);
 }
 
 }  // namespace
@@ -184,7 +184,7 @@ int Run(int argc, char** argv) {
     return ReportParseError(app, error, session);
   }
   HideServerOptions(app, argc, argv);
-  launcher::SuggestCommandsFor(session.dir);
+  control::SuggestCommandsFor(session.dir);
   SuggestHostCommands(session.dir);
   if (const absl::Status runs = CheckRunsOnHosts(app, session.dir); !runs.ok()) {
     return Report(session, runs);

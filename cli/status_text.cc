@@ -11,8 +11,8 @@
 #include "cli/status_view.h"
 #include "cli/table.h"
 #include "cli/target.h"
+#include "control/base/explain.h"
 #include "launcher/faults.h"
-#include "launcher/machine/explain.h"
 #include "proto/release.h"
 
 namespace hexad::cli {
@@ -272,7 +272,7 @@ void PrintFaults(const launcher::FaultsInForce& faults, bool colour, std::ostrea
 std::string Suggestions(const control::ClusterPicture& cluster, const Findings& health) {
   std::vector<std::string> lines;
   const auto suggest = [&](const std::vector<std::string>& words) {
-    lines.push_back(launcher::Command(words));
+    lines.push_back(control::Command(words));
   };
   const auto down = std::ranges::find_if(cluster.nodes, [](const control::NodePicture& node) {
     return node.state == NodeState::kDown;

@@ -8,11 +8,11 @@
 #include "absl/time/time.h"
 #include "cli/format.h"
 #include "compute/place_text.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::cli {
 
-using launcher::WrongUsage;
+using control::WrongUsage;
 
 absl::StatusOr<v1::Target> ParseTarget(const std::string& text, int64_t now_us) {
   const auto place = compute::PlaceFromText(text, now_us);

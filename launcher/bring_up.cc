@@ -2,9 +2,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/endpoint/link.h"
+#include "control/base/explain.h"
 #include "control/upgrade.h"
 #include "launcher/faults.h"
-#include "launcher/machine/explain.h"
 #include "launcher/record_json.h"
 #include "launcher/replicas/sql_replicas.h"
 #include "launcher/server_files.h"
@@ -20,7 +20,7 @@ absl::StatusOr<ClusterDir> OpenOrCreate(const std::string& folder, const Cluster
                                         const LauncherOptions& options) {
   auto dir = ClusterDir::Open(folder);
   if (dir.ok() && dir->record().on_hosts()) {
-    return Refused(
+    return control::Refused(
         {folder + " holds a cluster on hosts", "its processes cannot be started here", ""});
   }
   if (dir.ok()) {
@@ -49,7 +49,7 @@ absl::Status KeepSettings(Launcher& launcher, const ClusterRequest& request) {
   if (record.repair_after_ms != before.repair_after_ms &&
       launcher.WriterState() != ProcessState::kDown) {
     launcher.options().say(absl::StrCat("--repair-after takes effect when the compute restarts: ",
-                                        Command({"restart", kCompute})));
+                                        control::Command({"restart", kCompute})));
   }
   if (record.fill_rate != before.fill_rate && !launcher.InState(ProcessState::kUp).empty()) {
     launcher.options().say("--fill-rate takes effect when each node restarts");
@@ -95,7 +95,7 @@ absl::Status KeepStandbys(Launcher& launcher, const ClusterRequest& request) {
   if (!standbys.ok()) return standbys.status();
   for (const ComputeRecord& standby : *standbys) {
     if (!HasServer(launcher.dir(), standby.id)) continue;
-    return WrongUsage(
+    return control::WrongUsage(
         {"a standby cannot be called " + standby.id, "a server of this cluster has that name", ""});
   }
   ProcessNames removed;
@@ -134,7 +134,7 @@ absl::Status KeepReplicas(Launcher& launcher, const ClusterRequest& request) {
   }
   for (const std::string& mount : MountNames(launcher.dir())) {
     if (record->FindReplica(mount) == nullptr) continue;
-    return WrongUsage(
+    return control::WrongUsage(
         {"a replica cannot be called " + mount, "a mounted volume has that name", ""});
   }
   ProcessNames removed;

@@ -10,12 +10,13 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
 #include "launcher/machine/data_directory.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 #include "topology/topology.h"
 
 namespace hexad::launcher {
@@ -42,7 +43,7 @@ std::string RecordFile(const std::string& folder) { return folder + "/cluster.js
 std::string Loopback(int port) { return absl::StrCat("127.0.0.1:", port); }
 
 absl::Status CannotMake(const std::string& folder, const std::string& why) {
-  return Failed(
+  return control::Failed(
       absl::StatusCode::kPermissionDenied,
       {absl::StrCat("cannot create the directory ", folder), why, "choose another one: --dir DIR"});
 }
@@ -95,13 +96,14 @@ absl::Status CheckUsable(const std::string& folder, const std::string& shown) {
   // In this order: another command may finish making the cluster while the folder is listed.
   if (fs::is_directory(folder, error) && EmptyOrHalfMade(folder)) return absl::OkStatus();
   if (fs::exists(RecordFile(folder), error)) {
-    return Failed(absl::StatusCode::kAlreadyExists,
-                  {absl::StrCat(shown, " already holds a cluster"), "", Command({"up"})});
+    return control::Failed(
+        absl::StatusCode::kAlreadyExists,
+        {absl::StrCat(shown, " already holds a cluster"), "", control::Command({"up"})});
   }
-  return Failed(absl::StatusCode::kFailedPrecondition,
-                {absl::StrCat(shown, " is not a Hexad cluster and not empty"),
-                 "it has no cluster.json, so hexad leaves it untouched",
-                 "choose another directory: --dir DIR"});
+  return control::Failed(absl::StatusCode::kFailedPrecondition,
+                         {absl::StrCat(shown, " is not a Hexad cluster and not empty"),
+                          "it has no cluster.json, so hexad leaves it untouched",
+                          "choose another directory: --dir DIR"});
 }
 
 void ChoosePorts(int block, bool nodes_too, ClusterRecord& record) {
@@ -143,8 +145,9 @@ absl::StatusOr<ClusterDir> ClusterDir::Open(const std::string& shown) {
                                   ? "this host has joined a cluster, which is managed with --dir "
                                     "on the machine where hexad init ran"
                                   : "";
-      return Failed(absl::StatusCode::kNotFound, {absl::StrCat("no cluster in ", shown), why,
-                                                  absl::StrCat("start one: ", Command({"up"}))});
+      return control::Failed(absl::StatusCode::kNotFound,
+                             {absl::StrCat("no cluster in ", shown), why,
+                              absl::StrCat("start one: ", control::Command({"up"}))});
     }
     if (!absl::IsAlreadyExists(usable)) return usable;  // somebody made one just now
   }
@@ -152,7 +155,7 @@ absl::StatusOr<ClusterDir> ClusterDir::Open(const std::string& shown) {
   if (!text.ok()) return text.status();
   auto record = DecodeRecord(*text);
   if (!record.ok()) {
-    return Failed(
+    return control::Failed(
         record.status().code(),
         {absl::StrCat("cannot use ", RecordFile(shown)), std::string(record.status().message()),
          "use the version that made it, or another directory: --dir DIR"});
@@ -185,8 +188,8 @@ absl::StatusOr<ClusterDir> ClusterDir::Create(const std::string& shown, ClusterR
   }
   dir.record_ = record;
   // cluster.json last: with it the folder is a cluster's, and without it nothing was begun.
-  absl::Status written =
-      WriteFileAtomically(dir.topology_file(), topology::FormatTopology(record.Topology()));
+  absl::Status written = process::WriteFileAtomically(dir.topology_file(),
+                                                      topology::FormatTopology(record.Topology()));
   if (written.ok()) written = dir.Save(record);
   if (!written.ok()) return written;
   return dir;
@@ -195,18 +198,19 @@ absl::StatusOr<ClusterDir> ClusterDir::Create(const std::string& shown, ClusterR
 absl::Status ClusterDir::CheckNotRecovering() const {
   std::error_code error;
   if (!fs::exists(recovery_file(), error)) return absl::OkStatus();
-  return Failed(absl::StatusCode::kFailedPrecondition,
-                {absl::StrCat("the recovery of ", shown_, " is not finished"),
-                 "opening a volume now could expose a partial commit", Command({"recover"})});
+  return control::Failed(
+      absl::StatusCode::kFailedPrecondition,
+      {absl::StrCat("the recovery of ", shown_, " is not finished"),
+       "opening a volume now could expose a partial commit", control::Command({"recover"})});
 }
 
 absl::Status ClusterDir::Reload() {
   auto now = Open(shown_);
   if (!now.ok()) return now.status();
   if (!IsSameCluster(now->record_, record_)) {
-    return Failed(absl::StatusCode::kNotFound,
-                  {absl::StrCat("the cluster in ", shown_, " was replaced meanwhile"), "",
-                   "run the command again"});
+    return control::Failed(absl::StatusCode::kNotFound,
+                           {absl::StrCat("the cluster in ", shown_, " was replaced meanwhile"), "",
+                            "run the command again"});
   }
   *this = *std::move(now);
   return absl::OkStatus();
@@ -215,7 +219,7 @@ absl::Status ClusterDir::Reload() {
 absl::Status ClusterDir::Save(const ClusterRecord& record) {
   record_ = record;
   record_.format = FormatOf(record);
-  return WriteFileAtomically(RecordFile(folder_), EncodeRecord(record), 0600);
+  return process::WriteFileAtomically(RecordFile(folder_), EncodeRecord(record), 0600);
 }
 
 std::string ClusterDir::tls_dir() const {
@@ -237,7 +241,7 @@ absl::Status ClusterDir::EnsureTopologyFile() const {
   if (const auto now = hexad::process::ReadFile(topology_file()); now.ok() && *now == wanted) {
     return absl::OkStatus();
   }
-  return WriteFileAtomically(topology_file(), wanted);
+  return process::WriteFileAtomically(topology_file(), wanted);
 }
 
 absl::Status ClusterDir::CheckTopologyFile() const {
@@ -253,7 +257,7 @@ absl::Status ClusterDir::WriteComputesFile() const {
     absl::StrAppend(&lines, compute.id, " ", compute.address, "\n");
   }
   if (hexad::process::ReadFile(computes_file()).value_or("") == lines) return absl::OkStatus();
-  return WriteFileAtomically(computes_file(), lines);
+  return process::WriteFileAtomically(computes_file(), lines);
 }
 
 std::optional<ProcessIdentity> ClusterDir::Remembered(const std::string& process) const {
@@ -292,8 +296,8 @@ std::vector<FolderProcess> ClusterDir::Strays() const {
 
 absl::Status ClusterDir::Remember(const std::string& process,
                                   const ProcessIdentity& identity) const {
-  return WriteFileAtomically(absl::StrCat(folder_, "/pids/", process, ".json"),
-                             EncodeIdentity(identity));
+  return process::WriteFileAtomically(absl::StrCat(folder_, "/pids/", process, ".json"),
+                                      EncodeIdentity(identity));
 }
 
 void ClusterDir::Forget(const std::string& process) const {
@@ -307,9 +311,9 @@ absl::StatusOr<DirLock> ClusterDir::Lock() const {
   const auto deadline = std::chrono::steady_clock::now() + kLockTimeout;
   while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     if (std::chrono::steady_clock::now() > deadline) {
-      return WaitedInVain(std::chrono::duration<double>(kLockTimeout).count(),
-                          absl::StrCat("another command that is running in ", shown_),
-                          "see who holds it: fuser " + Quoted(folder_ + "/lock"));
+      return control::WaitedInVain(std::chrono::duration<double>(kLockTimeout).count(),
+                                   absl::StrCat("another command that is running in ", shown_),
+                                   "see who holds it: fuser " + control::Quoted(folder_ + "/lock"));
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
@@ -327,9 +331,10 @@ absl::Status ClusterDir::WipeData(const std::string& node) const {
     }
   }
   if (!error) return absl::OkStatus();
-  return Failed(absl::StatusCode::kInternal,
-                {absl::StrCat("cannot delete ", data_folder(node)), error.message(),
-                 absl::StrCat("delete it by hand, then: ", Command({"restart", node}))});
+  return control::Failed(
+      absl::StatusCode::kInternal,
+      {absl::StrCat("cannot delete ", data_folder(node)), error.message(),
+       absl::StrCat("delete it by hand, then: ", control::Command({"restart", node}))});
 }
 
 absl::Status ClusterDir::Wipe() {
@@ -338,9 +343,9 @@ absl::Status ClusterDir::Wipe() {
   }
   if (const std::vector<FolderProcess> at_work = ProcessesIn(folder_); !at_work.empty()) {
     const pid_t pid = at_work.front().identity.pid;
-    return Failed(absl::StatusCode::kFailedPrecondition,
-                  {absl::StrCat("pid ", pid, " is still running in ", shown_),
-                   "nothing was deleted", absl::StrCat("kill ", pid)});
+    return control::Failed(absl::StatusCode::kFailedPrecondition,
+                           {absl::StrCat("pid ", pid, " is still running in ", shown_),
+                            "nothing was deleted", absl::StrCat("kill ", pid)});
   }
   ReleasePortBlock(record_.port_block, folder_);
   for (const int block : ExtraPortBlocks(folder_)) ReleasePortBlock(block, folder_);
@@ -358,8 +363,9 @@ absl::Status ClusterDir::Wipe() {
                            "topology.toml", "lock", "cluster.json"}) {
     RemoveAllButMountPoints(fs::path(folder_) / part, error);
     if (error) {
-      return Failed(absl::StatusCode::kInternal,
-                    {absl::StrCat("cannot delete ", shown_, "/", part), error.message(), ""});
+      return control::Failed(
+          absl::StatusCode::kInternal,
+          {absl::StrCat("cannot delete ", shown_, "/", part), error.message(), ""});
     }
   }
   fs::remove(folder_, error);  // fails if something else is in it, which is then kept

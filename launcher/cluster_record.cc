@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/machine/ports.h"
 #include "topology/address.h"
 
@@ -147,14 +147,14 @@ absl::Status CheckKeepsMembers(const topology::Topology& topology, const std::st
   for (const NodeRecord& node : record.nodes) {
     const topology::TopologyNode* listed = topology.Find(NodeId(node.id));
     if (listed != nullptr && listed->az.value() == node.az) continue;
-    return Refused(
+    return control::Refused(
         {absl::StrCat(file, " contradicts the cluster's segments"),
          listed == nullptr
              ? absl::StrCat("it lacks ", node.id, ", a member in AZ ", node.az)
              : absl::StrCat("it has ", node.id, " in AZ ", listed->az.value(),
                             ", and the segments were placed with ", node.id, " in AZ ", node.az),
          absl::StrCat("undo the edit; to add or remove nodes, see: ",
-                      Command({"node", "--help"}))});
+                      control::Command({"node", "--help"}))});
   }
   return absl::OkStatus();
 }

@@ -12,8 +12,8 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/record_json.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -120,7 +120,7 @@ absl::Status DropOldLines(const std::string& file) {
   size_t kept = text->find('\n', half) + 1;
   if (kept == 0 || kept == text->size()) kept = text->rfind('\n', text->size() - 2) + 1;
   const Json dropped = {{kDropped, head.dropped + kept - head.bytes}};
-  return WriteFileAtomically(file, absl::StrCat(dropped.dump(), "\n", text->substr(kept)));
+  return process::WriteFileAtomically(file, absl::StrCat(dropped.dump(), "\n", text->substr(kept)));
 }
 
 }  // namespace

@@ -8,19 +8,19 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
+#include "control/base/wait.h"
 #include "launcher/machine/process.h"
-#include "launcher/machine/wait.h"
-#include "launcher/record_json.h"
 #include "launcher/server_files.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Millis kApplyTimeout{5'000};
+constexpr control::Millis kApplyTimeout{5'000};
 
 std::string FaultsFolder(const ClusterDir& dir) { return dir.folder() + "/faults"; }
 std::string RulesFile(const ClusterDir& dir) { return FaultsFolder(dir) + "/rules"; }
@@ -94,11 +94,11 @@ std::vector<faults::Link> LinksOf(const ClusterRecord& record) {
 
 absl::Status CheckTakesFaults(const ClusterDir& dir) {
   if (dir.record().faults) return absl::OkStatus();
-  return WrongUsage(
+  return control::WrongUsage(
       {absl::StrCat("the cluster in ", dir.shown(),
                     " was created without --faults, so network and disk faults cannot be injected"),
        "fault injection needs a relay that is set up when the cluster is created",
-       absl::StrCat("create a new one: ", Command({"up", "--faults", "--dir", "DIR"}))});
+       absl::StrCat("create a new one: ", control::Command({"up", "--faults", "--dir", "DIR"}))});
 }
 
 FaultsInForce FaultsOf(const ClusterDir& dir) {
@@ -134,19 +134,20 @@ std::vector<std::string> InWords(const FaultsInForce& faults) {
 absl::Status SetLinkRules(LocalCluster& launcher, faults::LinkRules rules) {
   const std::string file = RulesFile(launcher.dir());
   rules.version = RulesIn(launcher.dir()).version + 1;
-  if (absl::Status written = WriteFileAtomically(file, faults::FormatRules(rules)); !written.ok()) {
+  if (absl::Status written = process::WriteFileAtomically(file, faults::FormatRules(rules));
+      !written.ok()) {
     return written;
   }
   const auto relay = launcher.dir().Remembered(kRelay);
   if (!relay || !Signal(*relay, SIGHUP).ok())
     return absl::OkStatus();  // it reads them at its start
-  return WaitUntil({"the relay to apply the faults", kApplyTimeout, Command({"logs", "relay"})},
-                   [&]() -> absl::StatusOr<bool> {
-                     const auto applied = hexad::process::ReadFile(file + ".applied");
-                     uint64_t version = 0;
-                     return applied.ok() && absl::SimpleAtoi(*applied, &version) &&
-                            version == rules.version;
-                   });
+  return control::WaitUntil(
+      {"the relay to apply the faults", kApplyTimeout, control::Command({"logs", "relay"})},
+      [&]() -> absl::StatusOr<bool> {
+        const auto applied = hexad::process::ReadFile(file + ".applied");
+        uint64_t version = 0;
+        return applied.ok() && absl::SimpleAtoi(*applied, &version) && version == rules.version;
+      });
 }
 
 absl::StatusOr<faults::ProcessFaults> FaultsOfProcess(const ClusterDir& dir,
@@ -179,11 +180,11 @@ absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name) {
   fs::create_directories(FaultsFolder(dir), error);
   if (name == kRelay) {
     // What was in force when an earlier relay ended is in force no more.
-    const absl::Status healed =
-        WriteFileAtomically(RulesFile(dir), faults::FormatRules({.version = 1, .rules = {}}));
+    const absl::Status healed = process::WriteFileAtomically(
+        RulesFile(dir), faults::FormatRules({.version = 1, .rules = {}}));
     if (!healed.ok()) return healed;
-    return WriteFileAtomically(FaultsFolder(dir) + "/links",
-                               faults::FormatLinks(LinksOf(dir.record())));
+    return process::WriteFileAtomically(FaultsFolder(dir) + "/links",
+                                        faults::FormatLinks(LinksOf(dir.record())));
   }
   if (dir.record().FindCompute(name)) {
     std::string lines;
@@ -191,13 +192,13 @@ absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name) {
       const std::string relayed = dir.record().RelayAddress(name, peer.address);
       absl::StrAppend(&lines, peer.id, " ", peer.id == name ? peer.address : relayed, "\n");
     }
-    absl::Status written = WriteFileAtomically(ComputesFileOf(dir, name), lines);
+    absl::Status written = process::WriteFileAtomically(ComputesFileOf(dir, name), lines);
     if (!written.ok()) return written;
   }
   const auto block = FaultsOfProcess(dir, name);
   if (!block.ok()) return block.status();
   const auto active = dir.record().FindCompute(ActiveCandidate(dir, name));
-  return WriteFileAtomically(
+  return process::WriteFileAtomically(
       TopologyFileOf(dir, name),
       topology::FormatTopology(dir.record().TopologyOf(active ? ServersIn(active->az) : name)));
 }
@@ -205,8 +206,8 @@ absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name) {
 absl::Status RenewLinks(LocalCluster& launcher) {
   const ClusterDir& dir = launcher.dir();
   if (!dir.record().faults) return absl::OkStatus();
-  absl::Status done =
-      WriteFileAtomically(FaultsFolder(dir) + "/links", faults::FormatLinks(LinksOf(dir.record())));
+  absl::Status done = process::WriteFileAtomically(FaultsFolder(dir) + "/links",
+                                                   faults::FormatLinks(LinksOf(dir.record())));
   if (done.ok()) done = SetLinkRules(launcher, RulesIn(dir));
   for (const ProcessNames& names : {LinkEndpoints(dir.record()), MountNames(dir)}) {
     for (const std::string& name : names) {

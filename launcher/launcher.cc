@@ -7,11 +7,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
+#include "control/base/explain.h"
+#include "control/base/wait.h"
 #include "launcher/faults.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
-#include "launcher/machine/wait.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
 #include "launcher/replicas/sql_replicas.h"
@@ -24,9 +24,9 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr Millis kServeTimeout{20'000};  // for all that are started together,
-constexpr Millis kAtLeast{5'000};        // and for each of them
-constexpr Millis kAskTimeout{200};
+constexpr control::Millis kServeTimeout{20'000};  // for all that are started together,
+constexpr control::Millis kAtLeast{5'000};        // and for each of them
+constexpr control::Millis kAskTimeout{200};
 constexpr int kStopTimeoutMs = 10'000;
 constexpr int kKillTimeoutMs = 5'000;
 
@@ -54,10 +54,10 @@ bool UpChoosesAnother(const Launcher& launcher, int port) {
          launcher.InState(ProcessState::kPaused).empty();
 }
 
-Story TakenPortStory(const Launcher& launcher, const std::string& name, int port) {
+control::Story TakenPortStory(const Launcher& launcher, const std::string& name, int port) {
   const std::string what =
       absl::StrCat("port ", port, " of ", name, " is in use by ", WhoListensOn(port));
-  const std::string up = Command({"up"});
+  const std::string up = control::Command({"up"});
   if (!IsInBlock(port, launcher.record().port_block)) {
     return {what, "that port was specified when the cluster was created",
             absl::StrCat("stop that process, then: ", up)};
@@ -65,7 +65,7 @@ Story TakenPortStory(const Launcher& launcher, const std::string& name, int port
   const std::string choose = "let the cluster choose another one: ";
   if (UpChoosesAnother(launcher, port)) return {what, "", choose + up};
   return {what, "the port cannot change while the other processes are running",
-          absl::StrCat(choose, Command({"down"}), " && ", up)};
+          absl::StrCat(choose, control::Command({"down"}), " && ", up)};
 }
 
 }  // namespace
@@ -81,7 +81,7 @@ ProcessNames Launcher::InState(ProcessState state) const {
   return names;
 }
 
-std::optional<Story> Launcher::TakenPortOf(const std::string& name) const {
+std::optional<control::Story> Launcher::TakenPortOf(const std::string& name) const {
   const auto port = TakenPort(*this, name);
   if (!port || UpChoosesAnother(*this, *port)) return std::nullopt;
   return TakenPortStory(*this, name, *port);
@@ -90,7 +90,7 @@ std::optional<Story> Launcher::TakenPortOf(const std::string& name) const {
 absl::Status Launcher::CheckPortFree(const std::string& name) const {
   const auto port = TakenPort(*this, name);
   if (!port) return absl::OkStatus();
-  return Failed(absl::StatusCode::kFailedPrecondition, TakenPortStory(*this, name, *port));
+  return control::Failed(absl::StatusCode::kFailedPrecondition, TakenPortStory(*this, name, *port));
 }
 
 absl::Status Launcher::EnsureRelay() {
@@ -99,13 +99,14 @@ absl::Status Launcher::EnsureRelay() {
   std::error_code error;
   std::filesystem::remove(applied, error);
   if (absl::Status begun = Starter(*this, started_).StartOne(kRelay); !begun.ok()) return begun;
-  absl::Status serving = WaitUntil(
-      {"the relay to listen", kServeTimeout, Command({"logs", "relay"}), options().interrupted},
+  absl::Status serving = control::WaitUntil(
+      {"the relay to listen", kServeTimeout, control::Command({"logs", "relay"}),
+       options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         if (StateOf(kRelay) == ProcessState::kDown) {
-          return Failed(absl::StatusCode::kAborted,
-                        {"the relay of this test cluster exited during startup",
-                         LastLogLines(kRelay, 3), Command({"logs", "relay"})});
+          return control::Failed(absl::StatusCode::kAborted,
+                                 {"the relay of this test cluster exited during startup",
+                                  LastLogLines(kRelay, 3), control::Command({"logs", "relay"})});
         }
         return std::filesystem::exists(applied);
       });
@@ -119,7 +120,8 @@ absl::Status Launcher::EnsureRelay() {
 absl::Status Launcher::Start(const ProcessNames& names) {
   for (const std::string& name : names) {
     if (name == kBench) {
-      return WrongUsage({"bench is started by its own command", "", Command({"bench", "write"})});
+      return control::WrongUsage(
+          {"bench is started by its own command", "", control::Command({"bench", "write"})});
     }
     if (absl::Status free = CheckPortFree(name); !free.ok()) return free;
   }
@@ -173,9 +175,10 @@ absl::Status Launcher::StartEach(const ProcessNames& names) {
 
 absl::StatusOr<bool> Launcher::Answers(const std::string& name) {
   if (StateOf(name) == ProcessState::kDown) {
-    return Failed(absl::StatusCode::kAborted,
-                  {absl::StrCat(name, " exited during startup"),
-                   absl::StrCat("its log says: ", LastLogLines(name, 3)), Command({"logs", name})});
+    return control::Failed(
+        absl::StatusCode::kAborted,
+        {absl::StrCat(name, " exited during startup"),
+         absl::StrCat("its log says: ", LastLogLines(name, 3)), control::Command({"logs", name})});
   }
   if (record().FindCompute(name)) return client().RoleOf(name, kAskTimeout).ok();
   if (const ComputeRecord* replica = record().FindReplica(name)) {
@@ -187,10 +190,11 @@ absl::StatusOr<bool> Launcher::Answers(const std::string& name) {
 
 // A node serves when it says who it is; a compute when its volumes are open.
 absl::Status Launcher::WaitUntilServing(const std::string& name, Clock::time_point until) {
-  const auto left = std::chrono::duration_cast<Millis>(until - Clock::now());
-  absl::Status answers = WaitUntil({absl::StrCat(name, " to respond at ", AddressOf(*this, name)),
-                                    left, Command({"logs", name}), options().interrupted},
-                                   [&] { return Answers(name); });
+  const auto left = std::chrono::duration_cast<control::Millis>(until - Clock::now());
+  absl::Status answers =
+      control::WaitUntil({absl::StrCat(name, " to respond at ", AddressOf(*this, name)), left,
+                          control::Command({"logs", name}), options().interrupted},
+                         [&] { return Answers(name); });
   if (!answers.ok()) return answers;
   const auto identity = dir().Remembered(name);
   options().say(absl::StrCat(name, " started", identity ? ", " + Pid(*identity) : ""));
@@ -201,9 +205,10 @@ absl::Status Launcher::WaitUntilServing(const std::string& name, Clock::time_poi
 absl::StatusOr<ProcessIdentity> Launcher::Running(const std::string& name) const {
   const auto identity = dir().Remembered(name);
   if (identity && launcher::StateOf(*identity) != ProcessState::kDown) return *identity;
-  return Failed(absl::StatusCode::kNotFound,
-                {absl::StrCat(name, " is not running"), "",
-                 name == kBench ? Command({"bench", "write"}) : Command({"restart", name})});
+  return control::Failed(absl::StatusCode::kNotFound,
+                         {absl::StrCat(name, " is not running"), "",
+                          name == kBench ? control::Command({"bench", "write"})
+                                         : control::Command({"restart", name})});
 }
 
 // Signals all of them at once, then waits for each.
@@ -224,11 +229,12 @@ absl::Status Launcher::End(const std::vector<FolderProcess>& processes, int sign
     Signal(identity, SIGCONT).IgnoreError();
   }
   for (const auto& [name, identity] : processes) {
-    absl::Status ended = WaitUntil({absl::StrCat(name, " (", Pid(identity), ") to exit"),
-                                    Millis(timeout_ms), Command({"doctor"})},
-                                   [&identity = identity]() -> absl::StatusOr<bool> {
-                                     return launcher::StateOf(identity) == ProcessState::kDown;
-                                   });
+    absl::Status ended =
+        control::WaitUntil({absl::StrCat(name, " (", Pid(identity), ") to exit"),
+                            control::Millis(timeout_ms), control::Command({"doctor"})},
+                           [&identity = identity]() -> absl::StatusOr<bool> {
+                             return launcher::StateOf(identity) == ProcessState::kDown;
+                           });
     if (!ended.ok()) return ended;
   }
   return absl::OkStatus();
@@ -283,9 +289,9 @@ absl::Status Launcher::Pause(const ProcessNames& names) {
     const auto identity = Running(name);
     if (!identity.ok()) return identity.status();
     if (absl::Status sent = Signal(*identity, SIGSTOP); !sent.ok()) return sent;
-    absl::Status stopped =
-        WaitUntil({name + " to stop", Millis(2'000), Command({"doctor"})},
-                  [&]() -> absl::StatusOr<bool> { return StateOf(name) != ProcessState::kUp; });
+    absl::Status stopped = control::WaitUntil(
+        {name + " to stop", control::Millis(2'000), control::Command({"doctor"})},
+        [&]() -> absl::StatusOr<bool> { return StateOf(name) != ProcessState::kUp; });
     if (!stopped.ok()) return stopped;
     options().say(absl::StrCat(name, " paused (", Pid(*identity), ")"));
   }

@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "control/base/explain.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "launcher/targets.h"
 
 namespace hexad::launcher {
@@ -15,8 +15,9 @@ namespace {
 absl::Status CheckRelayed(const Launcher& launcher) {
   if (absl::Status takes = CheckTakesFaults(launcher.dir()); !takes.ok()) return takes;
   if (launcher.StateOf(kRelay) != ProcessState::kDown) return absl::OkStatus();
-  return Failed(absl::StatusCode::kNotFound,
-                {"the cluster is down: there is no link to hurt", "", Command({"up"})});
+  return control::Failed(
+      absl::StatusCode::kNotFound,
+      {"the cluster is down: there is no link to hurt", "", control::Command({"up"})});
 }
 
 // The computes, replicas and database servers of the zone that `target` names, if it names one.
@@ -33,7 +34,8 @@ absl::StatusOr<ProcessNames> ResolveEndpoints(const ClusterDir& dir, const std::
   const std::string endpoint = EndpointOf(dir, target);
   if (std::ranges::count(LinkEndpoints(dir.record()), endpoint) != 0) return ProcessNames{endpoint};
   if (std::ranges::count(MountNames(dir), target) != 0) {
-    return WrongUsage({target + " has no links", "its mount is not running", Command({"status"})});
+    return control::WrongUsage(
+        {target + " has no links", "its mount is not running", control::Command({"status"})});
   }
   return ResolveTarget(dir.record(), target);
 }
@@ -73,7 +75,7 @@ std::vector<control::VolumeCost> CostsForWriters(const ClusterDir& dir,
   return costs;
 }
 
-void AddCosts(Launcher& launcher, Millis catch_up, LinkPlan& plan) {
+void AddCosts(Launcher& launcher, control::Millis catch_up, LinkPlan& plan) {
   const ClusterDir& dir = launcher.dir();
   const auto is_safe = [&](const control::ClusterPicture& seen) {
     return !Costs{CostsForWriters(dir, seen, plan.rules)}.BreakAPromise();
@@ -114,7 +116,7 @@ absl::Status PlanDiskDelay(const ClusterRecord& record, uint64_t delay_us, LinkP
   for (const std::string& target : plan.hurt) {
     if (std::ranges::count(WritersIn(record, plan.command.back()), target) != 0) continue;
     if (record.FindNode(target) == nullptr) {
-      return WrongUsage({target + " has no disk", "only storage nodes keep anything", ""});
+      return control::WrongUsage({target + " has no disk", "only storage nodes keep anything", ""});
     }
     plan.disks.push_back({.node = target, .sync_delay_us = delay_us});
     plan.steps.push_back(
@@ -169,7 +171,8 @@ Pace PaceOf(const control::VolumePicture& volume, const control::ClusterPicture&
   return pace;
 }
 
-absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request, Millis catch_up) {
+absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
+                                 control::Millis catch_up) {
   if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
   const ClusterRecord& record = launcher.record();
   const auto side_a = ResolveAll(launcher.dir(), request.a);
@@ -200,8 +203,9 @@ absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request, 
     }
   }
   if (plan.steps.empty()) {
-    return WrongUsage({absl::StrCat("there is no link between ", request.a, " and ", request.b),
-                       "links lead from every process to the nodes, and between computes", ""});
+    return control::WrongUsage(
+        {absl::StrCat("there is no link between ", request.a, " and ", request.b),
+         "links lead from every process to the nodes, and between computes", ""});
   }
   AddCosts(launcher, catch_up, plan);
   return plan;
@@ -210,9 +214,10 @@ absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request, 
 absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request) {
   if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
   if (!request.disk_us && !request.net_us) {
-    return WrongUsage({"slow what?", "",
-                       absl::StrCat(Command({"slow", request.target, "--disk", "50ms"}),
-                                    ", or --net 20ms, or both")});
+    return control::WrongUsage(
+        {"slow what?", "",
+         absl::StrCat(control::Command({"slow", request.target, "--disk", "50ms"}),
+                      ", or --net 20ms, or both")});
   }
   const auto targets = ResolveAll(launcher.dir(), request.target);
   if (!targets.ok()) return targets.status();

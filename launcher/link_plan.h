@@ -47,7 +47,7 @@ struct LinkPlan {
 
 // Wrong usage for a cluster without --faults, for unknown targets, and if no link is meant.
 absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
-                                 Millis catch_up = control::kCatchUpTimeout);
+                                 control::Millis catch_up = control::kCatchUpTimeout);
 absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request);
 
 absl::Status Execute(Launcher& launcher, const LinkPlan& plan);

@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/repair/core/tolerance.h"
+#include "control/base/explain.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "launcher/targets.h"
@@ -36,7 +36,7 @@ absl::Status NothingToDo(const Launcher& launcher, Action action, const std::str
                                         state == ProcessState::kDown     ? " is down"
                                         : state == ProcessState::kPaused ? " is paused already"
                                                                          : " is running");
-  return Failed(absl::StatusCode::kNotFound, {what, "", Command({"status"})});
+  return control::Failed(absl::StatusCode::kNotFound, {what, "", control::Command({"status"})});
 }
 
 // Which nodes serve now and would not after (or during) the action.
@@ -141,22 +141,24 @@ bool Costs::BreakAPromise() const {
 }
 
 absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target,
-                              Millis catch_up) {
+                              control::Millis catch_up) {
   auto names = ResolveTarget(launcher.dir(), target);
   if (!names.ok()) return names.status();
   if (action == Action::kRestart && target == kBench) {
-    return WrongUsage(
-        {"bench cannot be restarted with this command", "",
-         absl::StrCat(Command({"kill", "bench"}), " && ", Command({"bench", "write"}))});
+    return control::WrongUsage({"bench cannot be restarted with this command", "",
+                                absl::StrCat(control::Command({"kill", "bench"}), " && ",
+                                             control::Command({"bench", "write"}))});
   }
   if (action == Action::kWipe && launcher.record().FindNode(names->front()) == nullptr) {
-    return WrongUsage({target + " has no data of its own", "", "wipe a node or an AZ: n3, az:b"});
+    return control::WrongUsage(
+        {target + " has no data of its own", "", "wipe a node or an AZ: n3, az:b"});
   }
   const ProcessNames mounts = MountNames(launcher.dir());
   if (action == Action::kRestart && std::ranges::count(mounts, target) != 0) {
-    return WrongUsage(
-        {target + " is a mount, which cannot be restarted with this command", "",
-         absl::StrCat(Command({"umount", target}), " && ", Command({"mount", target, "FOLDER"}))});
+    return control::WrongUsage({target + " is a mount, which cannot be restarted with this command",
+                                "",
+                                absl::StrCat(control::Command({"umount", target}), " && ",
+                                             control::Command({"mount", target, "FOLDER"}))});
   }
   Plan plan{.action = action, .target = target, .processes = {}, .costs = {}, .remarks = {}};
   AddZoneMates(launcher.dir(), plan, *names);
@@ -210,11 +212,12 @@ absl::Status CheckCosts(const std::vector<std::string>& command, const Costs& co
   }
   std::vector<std::string> insist = command;
   insist.emplace_back("--force");
-  return Refused({absl::StrCat(absl::StrJoin(command, " "), " would break a quorum"),
-                  absl::StrJoin(broken, "; "),
-                  absl::StrCat(unhealthy ? "see which copies are unhealthy: " + Command({"doctor"})
-                                         : "bring nodes back first: " + Command({"up"}),
-                               ", or override: ", Command(insist))});
+  return control::Refused(
+      {absl::StrCat(absl::StrJoin(command, " "), " would break a quorum"),
+       absl::StrJoin(broken, "; "),
+       absl::StrCat(unhealthy ? "see which copies are unhealthy: " + control::Command({"doctor"})
+                              : "bring nodes back first: " + control::Command({"up"}),
+                    ", or override: ", control::Command(insist))});
 }
 
 absl::Status Execute(Launcher& launcher, const Plan& plan) {

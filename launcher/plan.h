@@ -7,9 +7,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "control/base/wait.h"
 #include "control/status/slack.h"
 #include "launcher/launcher.h"
-#include "launcher/machine/wait.h"
 
 namespace hexad::launcher {
 
@@ -46,7 +46,7 @@ struct Plan {
 // act on (kill, pause, resume). The bench is not restarted: its own command starts it.
 // It waits up to `catch_up` for copies without which the plan would be refused.
 absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target,
-                              Millis catch_up = control::kCatchUpTimeout);
+                              control::Millis catch_up = control::kCatchUpTimeout);
 
 // Refused if the plan breaks write or read quorum of some volume, and UNAVAILABLE if that cannot be
 // told, unless `force`.

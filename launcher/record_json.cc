@@ -1,9 +1,5 @@
 #include "launcher/record_json.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -243,21 +239,6 @@ absl::StatusOr<ProcessIdentity> DecodeIdentity(const std::string& text) {
   } catch (const json::exception& error) {
     return absl::DataLossError(error.what());
   }
-}
-
-absl::Status WriteFileAtomically(const std::string& path, const std::string& text, mode_t mode) {
-  const std::string draft = absl::StrCat(path, ".new.", getpid());
-  const int fd = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-  if (fd < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));
-  const bool written = write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size());
-  const bool synced = written && fsync(fd) == 0;
-  const int error = errno;
-  close(fd);
-  if (synced && rename(draft.c_str(), path.c_str()) == 0) return absl::OkStatus();
-  const absl::Status failed =
-      absl::ErrnoToStatus(synced ? errno : error, absl::StrCat("cannot write ", path));
-  unlink(draft.c_str());
-  return failed;
 }
 
 }  // namespace hexad::launcher

@@ -2,8 +2,6 @@
 // that does not parse, misses a field or is of a newer format is an error that names it.
 #pragma once
 
-#include <sys/types.h>
-
 #include <string>
 
 #include "absl/status/status.h"
@@ -29,9 +27,5 @@ absl::StatusOr<ClusterRecord> DecodeRecord(const std::string& text);
 
 std::string EncodeIdentity(const ProcessIdentity& identity);
 absl::StatusOr<ProcessIdentity> DecodeIdentity(const std::string& text);
-
-// Replaces the file in one step, durably: a crash leaves the old text or the new one.
-absl::Status WriteFileAtomically(const std::string& path, const std::string& text,
-                                 mode_t mode = 0644);
 
 }  // namespace hexad::launcher

@@ -8,20 +8,20 @@
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
-#include "launcher/record_json.h"
 #include "launcher/replicas/replica_id.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
 
 constexpr mode_t kServerFileMode = 0600;  // errors quote the server's log
 
-nlohmann::json StoryToJson(const Story& story) {
+nlohmann::json StoryToJson(const control::Story& story) {
   return {{"what", story.what}, {"why", story.why}, {"next", story.next}};
 }
 
-Story StoryFromJson(const nlohmann::json& from) {
+control::Story StoryFromJson(const nlohmann::json& from) {
   return {.what = from.at("what"), .why = from.at("why"), .next = from.at("next")};
 }
 
@@ -93,9 +93,9 @@ absl::StatusOr<SavedServer> LoadServer(const ClusterDir& dir, const std::string&
     return saved;
   });
   if (server.ok() ? server->spec.IsValid() : !absl::IsDataLoss(server.status())) return server;
-  return Failed(absl::StatusCode::kDataLoss,
-                {path + " is damaged", std::string(server.status().message()),
-                 "restore it from the storage nodes: " + Command({"up"})});
+  return control::Failed(absl::StatusCode::kDataLoss,
+                         {path + " is damaged", std::string(server.status().message()),
+                          "restore it from the storage nodes: " + control::Command({"up"})});
 }
 
 absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server) {
@@ -116,10 +116,10 @@ absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server) {
                               {"error", StoryToJson(server.error)}};
   const std::string text = DumpServerJson(out);
   if (nlohmann::json::parse(text).at("options") != out.at("options")) {
-    return WrongUsage(
-        {"server options must be valid UTF-8", "", Command({server.spec.engine, "--help"})});
+    return control::WrongUsage({"server options must be valid UTF-8", "",
+                                control::Command({server.spec.engine, "--help"})});
   }
-  return WriteFileAtomically(folder + "/server.json", text, kServerFileMode);
+  return process::WriteFileAtomically(folder + "/server.json", text, kServerFileMode);
 }
 
 bool HasServer(const ClusterDir& dir, const std::string& volume) {
@@ -152,8 +152,8 @@ absl::Status SaveServerRun(const ClusterDir& dir, const std::string& volume, con
                               {"generation", run.generation},
                               {"has_served", run.has_served},
                               {"backtracked_for", run.backtracked_for}};
-  return WriteFileAtomically(dir.server_folder(volume) + "/run.json", DumpServerJson(out),
-                             kServerFileMode);
+  return process::WriteFileAtomically(dir.server_folder(volume) + "/run.json", DumpServerJson(out),
+                                      kServerFileMode);
 }
 
 std::string ActiveCandidate(const ClusterDir& dir, const std::string& volume) {

@@ -8,9 +8,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "control/base/explain.h"
 #include "control/server_register.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 
@@ -18,7 +18,7 @@ namespace hexad::launcher {
 struct SavedServer {
   std::string volume;
   control::ServerSpec spec = {};
-  Story error = {};  // of the last command, if its start failed and it restored this spec
+  control::Story error = {};  // of the last command, if its start failed and it restored this spec
 
   std::string address() const;
 };
@@ -64,9 +64,9 @@ struct SupervisorReport {
   uint64_t generation = 0;
   ServerPhase phase = ServerPhase::kIdle;
   bool has_storage = true;
-  pid_t mount = 0;      // that it supervises
-  Story failure = {};   // of the last start, until one succeeds
-  Story incident = {};  // a recent crash or hang
+  pid_t mount = 0;               // that it supervises
+  control::Story failure = {};   // of the last start, until one succeeds
+  control::Story incident = {};  // a recent crash or hang
 };
 
 std::string EncodeReport(const SupervisorReport& report);

@@ -17,7 +17,7 @@ std::string ServerTitle(const SavedServer& server) {
 
 void DescribeRunningServer(const SavedServer& server, ServerPhase phase,
                            control::ServerStatus& status) {
-  const std::string logs = Command({"logs", server.volume});
+  const std::string logs = control::Command({"logs", server.volume});
   if (phase == ServerPhase::kServing) {
     status.state = "up";
   } else if (phase == ServerPhase::kUnresponsive) {
@@ -25,12 +25,12 @@ void DescribeRunningServer(const SavedServer& server, ServerPhase phase,
     status.problems.push_back(
         {ServerTitle(server) + " does not respond",
          "it hangs or waits for storage; its supervisor restarts it if it hangs",
-         absl::StrCat(logs, ", or ", Command({"kill", server.volume}))});
+         absl::StrCat(logs, ", or ", control::Command({"kill", server.volume}))});
   } else if (phase == ServerPhase::kStopOverdue) {
     status.state = "stopping";
     status.problems.push_back({ServerTitle(server) + " has not exited after its stop signal",
                                "it is killed after 30 s, which loses no acknowledged write",
-                               Command({"kill", server.volume})});
+                               control::Command({"kill", server.volume})});
   } else {
     status.state = phase == ServerPhase::kStopping ? "stopping" : "starting";
     status.problems.push_back({absl::StrCat(ServerTitle(server), " is ", status.state),
@@ -38,20 +38,21 @@ void DescribeRunningServer(const SavedServer& server, ServerPhase phase,
   }
 }
 
-Story WhyServerIsDown(const SavedServer& server, const Mount& mount,
-                      const std::vector<SupervisorReport>& reports) {
+control::Story WhyServerIsDown(const SavedServer& server, const Mount& mount,
+                               const std::vector<SupervisorReport>& reports) {
   const std::string what = ServerTitle(server) + " is down";
   if (!mount.folder.empty()) {
-    return {what, "the volume is mounted at " + mount.folder, Command({"umount", server.volume})};
+    return {what, "the volume is mounted at " + mount.folder,
+            control::Command({"umount", server.volume})};
   }
-  if (reports.empty()) return {what, "no supervisor is running", Command({"up"})};
+  if (reports.empty()) return {what, "no supervisor is running", control::Command({"up"})};
   if (std::ranges::none_of(reports, &SupervisorReport::has_storage)) {
-    return {what, "its supervisors reach no write quorum", Command({"up"})};
+    return {what, "its supervisors reach no write quorum", control::Command({"up"})};
   }
   const bool has_failed = std::ranges::any_of(
       reports, [](const SupervisorReport& report) { return !report.failure.what.empty(); });
   return {what, has_failed ? "its last start failed" : "its supervisor will restart it",
-          Command({"logs", server.volume})};
+          control::Command({"logs", server.volume})};
 }
 
 void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,
@@ -64,7 +65,7 @@ void CheckSupervisors(const ClusterDir& dir, const SavedServer& server,
       status.problems.push_back(
           {absl::StrCat("the supervisor of volume ", server.volume, " for ", compute.id,
                         state == ProcessState::kPaused ? " is paused" : " is down"),
-           "it cannot check or restart the server", Command({"up"})});
+           "it cannot check or restart the server", control::Command({"up"})});
     }
     for (const FolderProcess& stray : strays) {
       if (stray.name != name) continue;
@@ -89,7 +90,7 @@ void AddEndpointStatus(const ClusterDir& dir, const SavedServer& server, bool& i
     status.problems.push_back(
         {absl::StrCat(ServerTitle(server), " cannot be reached at ", server.address()),
          process == ProcessState::kDown ? "the endpoint is down" : "the endpoint does not respond",
-         Command({"restart", kEndpoint})});
+         control::Command({"restart", kEndpoint})});
     return;
   }
   status.endpoint->clients = report->clients;
@@ -108,7 +109,8 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
   control::ServerStatus& status = volume.server_status;
   const auto server = LoadServer(dir, volume.name);
   if (!server.ok()) {
-    if (!absl::IsNotFound(server.status())) status.problems.push_back(StoryOf(server.status()));
+    if (!absl::IsNotFound(server.status()))
+      status.problems.push_back(control::StoryOf(server.status()));
     return;
   }
   const bool was_paused = IsPaused(dir, volume.name);
@@ -119,7 +121,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
   }
   status.stopped = server->spec.stopped;
   if (!server->error.what.empty()) {
-    Story error = server->error;
+    control::Story error = server->error;
     if (!status.stopped) error.what = "a change of settings was rolled back: " + error.what;
     (status.stopped ? status.problems : status.notes).push_back(error);
   }
@@ -132,7 +134,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
     return;
   }
   ServerPhase phase = ServerPhase::kIdle;
-  Story failure;
+  control::Story failure;
   for (const SupervisorReport& report : reports) {
     const bool active = !mount.serves.empty() && report.mount == mount.process.pid;
     status.supervisors.push_back({report.candidate, report.pid, active});
@@ -156,7 +158,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
     status.notes.push_back(
         {ServerTitle(*server) + " runs without a lease",
          "it started before the standby, and fails over more slowly in a partition",
-         Command({"restart", volume.name})});
+         control::Command({"restart", volume.name})});
   }
   CheckSupervisors(dir, *server, status);
 }

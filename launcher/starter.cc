@@ -12,11 +12,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/endpoint/link.h"
+#include "control/base/wait.h"
 #include "launcher/faults.h"
 #include "launcher/machine/runner_name.h"
-#include "launcher/machine/wait.h"
-#include "launcher/record_json.h"
 #include "launcher/server_files.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -202,7 +202,8 @@ absl::Status StartRunner(const LocalCluster& local) {
     if (absl::Status resumed = Signal(*known, SIGCONT); !absl::IsNotFound(resumed)) return resumed;
   }
   const std::string marker = RestartMarker(dir, kRunner);
-  if (absl::Status written = WriteFileAtomically(marker, ""); !written.ok()) return written;
+  if (absl::Status written = process::WriteFileAtomically(marker, ""); !written.ok())
+    return written;
   const SpawnOptions shell{
       .argv = {"/bin/sh", "-c", "eval \"$HEXAD_LOOP\"", "hexad-restarter"},
       .log_file = dir.log_file(kRunner),
@@ -213,7 +214,7 @@ absl::Status StartRunner(const LocalCluster& local) {
   // Not as our child, which an interrupted command would kill.
   const auto spawned = SpawnTogether({shell}).front();
   if (!spawned.ok()) return spawned.status();
-  const std::string logs = Command({"logs", kRunner, "--dir", dir.shown()});
+  const std::string logs = control::Command({"logs", kRunner, "--dir", dir.shown()});
   const auto has_started = [&]() -> absl::StatusOr<bool> {
     const bool gave_up = StateOf(*spawned) == ProcessState::kDown;
     const auto runner = dir.Remembered(kRunner);
@@ -222,11 +223,12 @@ absl::Status StartRunner(const LocalCluster& local) {
       return true;
     }
     if (!gave_up) return false;
-    return Failed(absl::StatusCode::kAborted,
-                  {"the runner exited during startup", local.LastLogLines(kRunner, 3), logs});
+    return control::Failed(absl::StatusCode::kAborted, {"the runner exited during startup",
+                                                        local.LastLogLines(kRunner, 3), logs});
   };
-  return WaitUntil({"the runner to start", Millis(20'000), logs, local.options().interrupted},
-                   has_started);
+  return control::WaitUntil(
+      {"the runner to start", control::Millis(20'000), logs, local.options().interrupted},
+      has_started);
 }
 
 absl::StatusOr<ProcessIdentity> SpawnEndpoint(const LocalCluster& local) {
@@ -244,21 +246,23 @@ absl::Status StartEndpoint(const LocalCluster& local, const std::string& volume)
   const auto known = dir.Remembered(kEndpoint);
   const std::string marker = RestartMarker(dir, kEndpoint);
   if (!std::filesystem::exists(marker)) {
-    if (absl::Status written = WriteFileAtomically(marker, ""); !written.ok()) return written;
+    if (absl::Status written = process::WriteFileAtomically(marker, ""); !written.ok())
+      return written;
   }
   if (known && Signal(*known, SIGCONT).ok() && responds()) return absl::OkStatus();
   const auto spawned = SpawnEndpoint(local);
   if (!spawned.ok()) return spawned.status();
-  const std::string logs = Command({"logs", kEndpointAlias});
+  const std::string logs = control::Command({"logs", kEndpointAlias});
   const auto has_started = [&]() -> absl::StatusOr<bool> {
     const bool has_exited = StateOf(*spawned) == ProcessState::kDown;
     if (responds()) return true;
     if (!has_exited) return false;
-    return Failed(absl::StatusCode::kAborted,
-                  {"the endpoint exited during startup", local.LastLogLines(kEndpoint, 3), logs});
+    return control::Failed(absl::StatusCode::kAborted, {"the endpoint exited during startup",
+                                                        local.LastLogLines(kEndpoint, 3), logs});
   };
-  absl::Status started = WaitUntil(
-      {"the endpoint to start", Millis(30'000), logs, local.options().interrupted}, has_started);
+  absl::Status started = control::WaitUntil(
+      {"the endpoint to start", control::Millis(30'000), logs, local.options().interrupted},
+      has_started);
   if (started.ok() && volume.empty()) local.options().say(absl::StrCat(kEndpoint, " started"));
   return started;
 }

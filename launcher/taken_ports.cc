@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
 #include "launcher/faults.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"

@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/machine/runner_name.h"
 
 namespace hexad::launcher {
@@ -41,8 +41,8 @@ absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterRecord& reco
     named.push_back(text);
   }
   if (!named.empty()) return named;
-  return WrongUsage({absl::StrCat("there is no target '", text, "' here"), "",
-                     absl::StrCat("one of ", EveryTarget(record))});
+  return control::WrongUsage({absl::StrCat("there is no target '", text, "' here"), "",
+                              absl::StrCat("one of ", EveryTarget(record))});
 }
 
 absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterDir& dir,

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
+#include "control/base/explain.h"
 #include "control/servers/server_wait.h"
-#include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
 #include "launcher/volumes.h"
@@ -14,7 +14,7 @@
 namespace hexad::launcher {
 namespace {
 
-constexpr Millis kClose{15'000};
+constexpr control::Millis kClose{15'000};
 
 bool IsServerPaused(const Launcher& launcher, const std::string& volume,
                     const control::ServerSpec& spec) {
@@ -39,16 +39,17 @@ absl::Status Remember(Launcher& launcher, const std::string& clone, bool exists)
 absl::StatusOr<v1::BacktrackAnswer> Backtrack(Launcher& launcher, const std::string& volume,
                                               const v1::Target& target) {
   if (const auto mount = FindMount(launcher.dir(), volume)) {
-    return Failed(absl::StatusCode::kFailedPrecondition,
-                  {absl::StrCat("volume ", volume, " is mounted at ", mount->folder),
-                   "a backtrack would change files while programs have them open",
-                   Command({"umount", volume})});
+    return control::Failed(absl::StatusCode::kFailedPrecondition,
+                           {absl::StrCat("volume ", volume, " is mounted at ", mount->folder),
+                            "a backtrack would change files while programs have them open",
+                            control::Command({"umount", volume})});
   }
   auto answer = control::Backtrack(launcher.cluster(), volume, target);
   // Also after an error, which may have been a timeout.
   const absl::Status announced = hexad::process::AnnounceBacktrack(launcher.dir().backtrack_file());
   if (!answer.ok() || announced.ok()) return answer;
-  return Failed(announced.code(), {std::string(announced.message()), "", Command({"status"})});
+  return control::Failed(announced.code(),
+                         {std::string(announced.message()), "", control::Command({"status"})});
 }
 
 absl::Status SetRetention(Launcher& launcher, const std::string& volume,
@@ -59,10 +60,10 @@ absl::Status SetRetention(Launcher& launcher, const std::string& volume,
   const bool may_be_mounted = FindMount(launcher.dir(), volume) || is_served;
   absl::Status set = control::SetRetention(launcher.cluster(), volume, retention, may_be_mounted);
   if (!is_served || !absl::IsUnavailable(set)) return set;
-  Story story = StoryOf(set);
+  control::Story story = control::StoryOf(set);
   absl::StrAppend(&story.next, "; if the server keeps restarting, stop it first: ",
-                  Command({server->engine, volume, "--stop"}));
-  return Failed(set.code(), story);
+                  control::Command({server->engine, volume, "--stop"}));
+  return control::Failed(set.code(), story);
 }
 
 absl::StatusOr<control::CloneResult> CloneVolume(Launcher& launcher,

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
+#include "control/base/explain.h"
 #include "launcher/faults.h"
-#include "launcher/machine/explain.h"
 #include "launcher/server_files.h"
 
 namespace hexad::launcher {
@@ -21,9 +21,10 @@ absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectToNodes(const ClusterDi
 absl::StatusOr<std::string> SqlAddressOf(const ClusterDir& dir) {
   const ComputeRecord writer = control::AdminClient(ConnectionsOf(dir)).Writer();
   if (dir.StateOf(writer.id) != ProcessState::kDown) return writer.sql;
-  return Failed(absl::StatusCode::kUnavailable,
-                {absl::StrCat("SQL is unavailable: the compute of ", dir.shown(), " is down"), "",
-                 Command({"up"})});
+  return control::Failed(
+      absl::StatusCode::kUnavailable,
+      {absl::StrCat("SQL is unavailable: the compute of ", dir.shown(), " is down"), "",
+       control::Command({"up"})});
 }
 
 absl::StatusOr<control::ServerSpec> FindServerSpec(const Launcher& launcher,
@@ -36,8 +37,8 @@ absl::StatusOr<control::ServerSpec> FindServerSpec(const Launcher& launcher,
 }
 
 absl::Status UnknownVolume(const std::string& name) {
-  return Failed(absl::StatusCode::kNotFound,
-                {absl::StrCat("there is no volume ", name), "", Command({"volume", "list"})});
+  return control::Failed(absl::StatusCode::kNotFound, {absl::StrCat("there is no volume ", name),
+                                                       "", control::Command({"volume", "list"})});
 }
 
 absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
@@ -45,14 +46,16 @@ absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
   absl::Status found = cluster.Find(name).status();
   if (found.ok()) return found;
   if (!absl::IsNotFound(found)) {
-    return Failed(found.code(), {absl::StrCat("cannot find out whether volume ", name, " exists"),
-                                 std::string(found.message()), Command({"status"})});
+    return control::Failed(found.code(),
+                           {absl::StrCat("cannot find out whether volume ", name, " exists"),
+                            std::string(found.message()), control::Command({"status"})});
   }
   const absl::Status created = cluster.Create(name, options);
   if (absl::IsAlreadyExists(created)) return absl::OkStatus();
   if (!created.ok()) {
-    return Failed(created.code(), {absl::StrCat("cannot create volume ", name),
-                                   std::string(created.message()), Command({"status"})});
+    return control::Failed(created.code(),
+                           {absl::StrCat("cannot create volume ", name),
+                            std::string(created.message()), control::Command({"status"})});
   }
   launcher.options().say(absl::StrCat("volume ", name, " created"));
   return absl::OkStatus();

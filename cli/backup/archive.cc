@@ -8,7 +8,7 @@
 #include "cli/backup/running_backup.h"
 #include "cli/format.h"
 #include "compute/place_text.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/plan_cluster.h"
 
 namespace hexad::cli {
@@ -38,7 +38,7 @@ absl::StatusOr<std::vector<backup::Series>> SelectSeries(const OpenedArchive& ar
     return !options.series.empty() && one.id != options.series;
   });
   if (!series->empty()) return series;
-  return launcher::Failed(
+  return control::Failed(
       absl::StatusCode::kNotFound,
       {absl::StrCat(url, " has no ", options.series.empty() ? "backup" : "series " + options.series,
                     volume.empty() ? "" : " of volume " + volume),
@@ -53,8 +53,8 @@ absl::StatusOr<NamedArchive> FindArchive(const Session& session, const BackupOpt
     auto archive = FindArchiveOfVolume(session, options.location);
     if (archive.ok()) return archive;
     if (std::error_code error; !std::filesystem::is_directory(word, error)) {
-      const launcher::Story story = launcher::StoryOf(archive.status());
-      return launcher::Failed(
+      const control::Story story = control::StoryOf(archive.status());
+      return control::Failed(
           archive.status().code(),
           {absl::StrCat("cannot find the archive of ", word), story.what,
            "name the archive instead: " + SameCommandWith(session, {}, word, "URL")});
@@ -92,11 +92,11 @@ absl::StatusOr<OpenedArchive> ReadArchive(const Session& session, const BackupOp
 }
 
 absl::Status ArchiveError(const std::string& what, const absl::Status& cause) {
-  launcher::Story story{what, std::string(cause.message()), ""};
-  if (absl::IsInvalidArgument(cause)) return launcher::WrongUsage(story);
+  control::Story story{what, std::string(cause.message()), ""};
+  if (absl::IsInvalidArgument(cause)) return control::WrongUsage(story);
   if (absl::IsUnavailable(cause)) story.next = "check that the store is up, and repeat the command";
   if (absl::IsUnauthenticated(cause)) story.next = "pass this archive's key with --key-file";
-  return launcher::Failed(cause.code(), story);
+  return control::Failed(cause.code(), story);
 }
 
 std::string ArchiveCommand(std::vector<std::string> words, const BackupOptions& options) {
@@ -104,7 +104,7 @@ std::string ArchiveCommand(std::vector<std::string> words, const BackupOptions& 
   if (!typed.key_file.empty()) words.insert(words.end(), {"--key-file", typed.key_file});
   if (!typed.endpoint.empty()) words.insert(words.end(), {"--endpoint", typed.endpoint});
   if (!typed.region.empty()) words.insert(words.end(), {"--region", typed.region});
-  return launcher::Command(words);
+  return control::Command(words);
 }
 
 std::string SameCommandWith(const Session& session, const std::vector<std::string>& more,
@@ -112,7 +112,7 @@ std::string SameCommandWith(const Session& session, const std::vector<std::strin
   std::vector<std::string> words = session.argv;
   if (const auto word = std::ranges::find(words, replaced); word != words.end()) *word = by;
   words.insert(words.end(), more.begin(), more.end());
-  return launcher::Command(words);
+  return control::Command(words);
 }
 
 std::string SeriesText(const backup::Series& series) {

@@ -7,7 +7,7 @@
 #include "cli/backup/running_backup.h"
 #include "cli/format.h"
 #include "cli/report.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "replication/backup/upkeep.h"
 
 namespace hexad::cli {
@@ -31,8 +31,8 @@ absl::Status CheckSeriesStopped(const Session& session, const OpenedArchive& arc
   const auto cluster = OpenBackupCluster(session);
   if (absl::IsNotFound(cluster.status())) return absl::OkStatus();
   if (!cluster.ok()) {
-    const launcher::Story cause = launcher::StoryOf(cluster.status());
-    return launcher::Refused(
+    const control::Story cause = control::StoryOf(cluster.status());
+    return control::Refused(
         {"cannot check that no backup writes " + SeriesText(series), cause.what, cause.next});
   }
   const auto jobs = BackupsWritingTo(*cluster, archive.location.url);
@@ -41,8 +41,8 @@ absl::Status CheckSeriesStopped(const Session& session, const OpenedArchive& arc
     return job.backup()->series == series.id;
   };
   if (std::ranges::none_of(*jobs, writes)) return absl::OkStatus();
-  return launcher::Refused({"cannot delete " + SeriesText(series), "its backup is running",
-                            launcher::Command({"backup", "stop", series.volume})});
+  return control::Refused({"cannot delete " + SeriesText(series), "its backup is running",
+                           control::Command({"backup", "stop", series.volume})});
 }
 
 absl::Status RunDeleteSeries(const Session& session, BackupOptions options) {
@@ -54,7 +54,7 @@ absl::Status RunDeleteSeries(const Session& session, BackupOptions options) {
   if (absl::Status idle = CheckSeriesStopped(session, *archive, doomed.series); !idle.ok())
     return idle;
   if (!options.force && !options.dry_run) {
-    return launcher::Refused(
+    return control::Refused(
         {absl::StrCat("this would delete ", SeriesText(doomed.series), " with its ",
                       Count(doomed.catalog.snapshots().size(), "snapshot"), ", for good"),
          "make sure that no other cluster still writes it", SameCommandWith(session, {"--force"})});
@@ -84,7 +84,7 @@ absl::Status RunBackupExpire(const Session& session, const BackupOptions& option
   const InterruptMessage message("interrupted; the same command deletes the rest");
   if (!options.delete_series.empty()) {
     if (options.keep.empty() && options.series.empty()) return RunDeleteSeries(session, options);
-    return launcher::WrongUsage(
+    return control::WrongUsage(
         {"--delete-series cannot be combined with --keep or --series", "", ""});
   }
   const auto typed_keep = options.keep.empty() ? Duration() : ParseKeep(options.keep);
@@ -95,12 +95,12 @@ absl::Status RunBackupExpire(const Session& session, const BackupOptions& option
     std::erase_if(archive->series,
                   [&](const ListedSeries& one) { return one.series != archive->running; });
     if (archive->series.empty()) {
-      return launcher::WrongUsage({"--keep is required", "an archive does not store its window",
-                                   SameCommandWith(session, {"--keep", "7d", "--dry-run"})});
+      return control::WrongUsage({"--keep is required", "an archive does not store its window",
+                                  SameCommandWith(session, {"--keep", "7d", "--dry-run"})});
     }
   }
   if (archive->series.size() > 1 && !options.force && !options.dry_run) {
-    return launcher::Refused(
+    return control::Refused(
         {absl::StrCat("this would trim ", archive->series.size(), " series to ", options.keep),
          "their backups may keep more",
          "choose one with --series, or trim all: " + SameCommandWith(session, {"--force"})});

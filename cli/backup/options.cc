@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -20,11 +20,10 @@ absl::StatusOr<Duration> ParseBackupDuration(const std::string& flag, const std:
         Duration::Nanos(absl::ToInt64Nanoseconds(parsed * (in_days ? 24 : 1)));
     if (least <= duration && duration <= most) return duration;
   }
-  return launcher::WrongUsage(
-      {absl::StrCat(flag, " cannot be '", text, "'"),
-       absl::StrCat("it must be a duration from ", BackupDurationText(least), " to ",
-                    BackupDurationText(most)),
-       ""});
+  return control::WrongUsage({absl::StrCat(flag, " cannot be '", text, "'"),
+                              absl::StrCat("it must be a duration from ", BackupDurationText(least),
+                                           " to ", BackupDurationText(most)),
+                              ""});
 }
 
 absl::StatusOr<Duration> ParseKeep(const std::string& text) {

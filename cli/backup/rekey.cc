@@ -7,7 +7,7 @@
 #include "cli/backup/archive.h"
 #include "cli/backup/running_backup.h"
 #include "cli/report.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -60,7 +60,7 @@ absl::Status RunBackupRekey(const Session& session, const BackupOptions& options
   const std::string& url = archive->location.url;
   backup::ArchiveLocation typed = archive->location;
   typed.key_file = options.new_key_file;
-  if (typed.key_file.empty()) return launcher::WrongUsage({"NEW_KEY_FILE is empty", "", ""});
+  if (typed.key_file.empty()) return control::WrongUsage({"NEW_KEY_FILE is empty", "", ""});
   const auto rekeyed = ResolveArchive(typed);
   if (!rekeyed.ok()) return rekeyed.status();
   const std::string& key_file = rekeyed->location.key_file;
@@ -76,13 +76,13 @@ absl::Status RunBackupRekey(const Session& session, const BackupOptions& options
   session.Say(absl::StrCat(archive->location.key_file, " no longer opens ", url));
   session.Say(absl::StrCat(
       cluster.ok() ? "Any other cluster" : "Any cluster", " that backs up to it needs: ",
-      launcher::Command({"backup", "start", "VOLUME", url, "--key-file", key_file})));
+      control::Command({"backup", "start", "VOLUME", url, "--key-file", key_file})));
   if (!cluster.ok()) return absl::OkStatus();
   const auto jobs = GiveBackupsTheKey(*cluster, *archive, key_file);
   if (jobs.ok()) return AwaitRekeyedBackups(session, *cluster, *jobs);
-  return launcher::Failed(jobs.status().code(),
-                          {"the key was replaced, but a running backup still has the old one",
-                           launcher::StoryOf(jobs.status()).what, SameCommandWith(session, {})});
+  return control::Failed(jobs.status().code(),
+                         {"the key was replaced, but a running backup still has the old one",
+                          control::StoryOf(jobs.status()).what, SameCommandWith(session, {})});
 }
 
 }  // namespace hexad::cli

@@ -12,9 +12,9 @@
 #include "cli/progress.h"
 #include "cli/report.h"
 #include "compute/place_text.h"
+#include "control/base/explain.h"
 #include "control/jobs/job_codec.h"
 #include "control/time_travel.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/restored_server.h"
 
@@ -80,7 +80,7 @@ class RestoreCommandRun {
     return absl::StrCat("Volume ", name_,
                         " cannot be opened until its restore is complete. The same command resumes "
                         "it; to give up: ",
-                        launcher::Command({"volume", "drop", name_}));
+                        control::Command({"volume", "drop", name_}));
   }
 
   absl::Status Explain(const ListedSeries& series, const absl::Status& cause) const {
@@ -88,20 +88,20 @@ class RestoreCommandRun {
     if (absl::IsAlreadyExists(cause)) {
       BackupOptions renamed = options_;
       renamed.restore_as = "NAME";
-      return launcher::Refused({std::string(cause.message()), "a restore never overwrites a volume",
-                                "drop it, or choose another name: " +
-                                    RestoreCommand(renamed, options_.at, options_.series)});
+      return control::Refused({std::string(cause.message()), "a restore never overwrites a volume",
+                               "drop it, or choose another name: " +
+                                   RestoreCommand(renamed, options_.at, options_.series)});
     }
-    return launcher::Failed(cause.code(), {"cannot restore " + options_.volume,
-                                           launcher::StoryOf(cause).what, Unfinished()});
+    return control::Failed(cause.code(), {"cannot restore " + options_.volume,
+                                          control::StoryOf(cause).what, Unfinished()});
   }
 
   std::string NextCommand() const {
-    if (!engine_.empty()) return launcher::Command({engine_, name_});
+    if (!engine_.empty()) return control::Command({engine_, name_});
     if (control::HoldsFiles(launcher_.cluster(), name_).value_or(false)) {
-      return launcher::Command({"mount", name_, "DIR"});
+      return control::Command({"mount", name_, "DIR"});
     }
-    return launcher::Command({launcher_.record().on_hosts() ? "sqlite" : "sql", name_});
+    return control::Command({launcher_.record().on_hosts() ? "sqlite" : "sql", name_});
   }
 
   void Print(const backup::Series& series, const quorum::LogPosition& at) const {
@@ -152,9 +152,9 @@ absl::Status RunRestore(const Session& session, const BackupOptions& options) {
   if (std::ranges::count(launcher::AllProcesses(launcher->record()), name) > 0) {
     BackupOptions renamed = options;
     renamed.restore_as = "NAME";
-    return launcher::Refused({"a process of this cluster is called " + name,
-                              "a volume of that name could not be mounted or served",
-                              RestoreCommand(renamed, options.at, options.series)});
+    return control::Refused({"a process of this cluster is called " + name,
+                             "a volume of that name could not be mounted or served",
+                             RestoreCommand(renamed, options.at, options.series)});
   }
   const auto cluster = OpenBackupCluster(session);
   if (!cluster.ok()) return cluster.status();

@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/past.h"
 #include "compute/place_text.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "quorum/sets/membership.h"
 
 namespace hexad::cli {
@@ -54,7 +54,7 @@ absl::Status ExplainMissedTarget(const OpenedArchive& archive, const backup::Tar
                                                        : compute::TimeText(offer.time.value());
   // The time as it was read, so that a forgotten zone shows.
   const std::string target_text = is_lsn ? options.at : compute::TimeText(wanted.time.value());
-  return launcher::Failed(
+  return control::Failed(
       absl::StatusCode::kOutOfRange,
       {absl::StrCat("cannot restore ", options.volume, " at ", target_text),
        where + absl::StrJoin(nearest, " and "), RestoreCommand(options, at, options.series)});
@@ -66,11 +66,11 @@ absl::Status ExplainNoState(const OpenedArchive& archive, const backup::Target& 
       archive.series, [](const ListedSeries& one) { return !one.catalog.Ranges().empty(); });
   const bool is_snapshot = std::holds_alternative<std::string>(target);
   if (has_range && !is_snapshot) return ExplainMissedTarget(archive, target, options);
-  return launcher::Failed(absl::StatusCode::kNotFound,
-                          {absl::StrCat("cannot restore ", options.volume),
-                           is_snapshot ? "it has no restorable snapshot " + options.at
-                                       : "its backup has no complete image",
-                           ListCommand(options)});
+  return control::Failed(absl::StatusCode::kNotFound,
+                         {absl::StrCat("cannot restore ", options.volume),
+                          is_snapshot ? "it has no restorable snapshot " + options.at
+                                      : "its backup has no complete image",
+                          ListCommand(options)});
 }
 
 // A series that ended before another began is not the newest. Those that overlap may be two histories.
@@ -93,7 +93,7 @@ absl::Status AskForSeries(const std::vector<RestorePoint>& points, const BackupO
     absl::StrAppend(out, " (", compute::TimeText(ranges.front().from.value()), " to ",
                     compute::TimeText(ranges.back().to.value()), ")");
   };
-  return launcher::Refused(
+  return control::Refused(
       {absl::StrCat("several series of ", options.volume,
                     options.at.empty() ? " ran at the same time" : " cover " + options.at),
        "they may be different histories: " + absl::StrJoin(points, ", ", describe),
@@ -136,7 +136,7 @@ absl::StatusOr<backup::Target> ParseRestoreTarget(const std::string& text) {
     return std::visit([](const auto& at) { return backup::Target(at); }, *place);
   }
   if (quorum::CheckVolumeName(text).ok()) return backup::Target(text);
-  return launcher::WrongUsage(
+  return control::WrongUsage(
       {absl::StrCat("'", text, "' is not a time, an LSN or a snapshot name"),
        "a timestamp is in UTC unless it has a numeric offset, and an LSN is the volume's own",
        "2026-01-31 12:00   2026-01-31 13:00+01:00   -30s   12,345   nightly"});
@@ -177,11 +177,11 @@ absl::Status ExplainDamage(const ListedSeries& damaged, const absl::Status& caus
   };
   const std::string what = absl::StrCat("cannot restore ", options.volume, ": ", cause.message());
   if (ranges.empty()) {
-    return launcher::Failed(
+    return control::Failed(
         cause.code(), {what, "without it, nothing of this series can be restored",
                        "copy the object back, or use another series: " + ListCommand(options)});
   }
-  return launcher::Failed(
+  return control::Failed(
       cause.code(),
       {what, "without it, the series covers " + absl::StrJoin(ranges, ", and ", describe),
        RestoreCommand(options, compute::TimeText(ranges.back().to.value()), damaged.series.id)});

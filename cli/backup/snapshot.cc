@@ -8,9 +8,9 @@
 #include "cli/backup/archive.h"
 #include "cli/backup/running_backup.h"
 #include "compute/place_text.h"
+#include "control/base/explain.h"
 #include "control/mount_flush.h"
 #include "control/volume_view.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "replication/backup/upkeep.h"
 
@@ -20,7 +20,7 @@ namespace {
 absl::Status CheckSnapshotName(const std::string& name) {
   const bool is_lsn_or_time = compute::PlaceFromText(name, 0).ok();
   if (launcher::CheckVolumeName(name).ok() && !is_lsn_or_time) return absl::OkStatus();
-  return launcher::WrongUsage(
+  return control::WrongUsage(
       {absl::StrCat("a snapshot cannot be called '", name, "'"),
        is_lsn_or_time ? "restore --at would take it for an LSN or a time"
                       : absl::StrCat("a name has 1 to ", quorum::kMaxVolumeNameBytes,
@@ -67,10 +67,10 @@ absl::Status RunBackupSnapshot(const Session& session, const BackupOptions& opti
   const backup::SeriesReader series(**store, {options.volume, report->backup.series});
   const auto snapshot = backup::CreateSnapshot(series, options.snapshot, *lsn);
   if (absl::IsAlreadyExists(snapshot.status())) {
-    return launcher::Refused(
+    return control::Refused(
         {std::string(snapshot.status().message()), "",
          "choose another name, or remove it: " +
-             launcher::Command({"backup", "forget", options.volume, options.snapshot})});
+             control::Command({"backup", "forget", options.volume, options.snapshot})});
   }
   if (!snapshot.ok()) return ArchiveError("cannot store the snapshot", snapshot.status());
   if (session.json) {
@@ -80,10 +80,9 @@ absl::Status RunBackupSnapshot(const Session& session, const BackupOptions& opti
                    {"time", compute::TimeText(snapshot->time.value())},
                    {"lsn", snapshot->lsn.value()}});
   }
-  session.Say(
-      absl::StrCat("snapshot ", snapshot->name, " of ", options.volume, " is at ",
-                   StateText(snapshot->lsn, snapshot->time), ". It stays until: ",
-                   launcher::Command({"backup", "forget", options.volume, snapshot->name})));
+  session.Say(absl::StrCat("snapshot ", snapshot->name, " of ", options.volume, " is at ",
+                           StateText(snapshot->lsn, snapshot->time), ". It stays until: ",
+                           control::Command({"backup", "forget", options.volume, snapshot->name})));
   return absl::OkStatus();
 }
 
@@ -95,17 +94,17 @@ absl::Status RunBackupForget(const Session& session, const BackupOptions& option
                               &backup::SnapshotName::name) == 0;
   });
   if (archive->series.empty()) {
-    return launcher::Failed(absl::StatusCode::kNotFound,
-                            {"there is no snapshot " + options.snapshot, "",
-                             ArchiveCommand({"backup", "list", options.location.url}, options)});
+    return control::Failed(absl::StatusCode::kNotFound,
+                           {"there is no snapshot " + options.snapshot, "",
+                            ArchiveCommand({"backup", "list", options.location.url}, options)});
   }
   if (archive->series.size() > 1) {
     std::string owners;
     for (const ListedSeries& one : archive->series) {
       absl::StrAppend(&owners, owners.empty() ? "" : ", ", SeriesText(one.series));
     }
-    return launcher::Refused({"several series have a snapshot " + options.snapshot, owners,
-                              "choose one: " + SameCommandWith(session, {"--series", "ID"})});
+    return control::Refused({"several series have a snapshot " + options.snapshot, owners,
+                             "choose one: " + SameCommandWith(session, {"--series", "ID"})});
   }
   const ListedSeries& owner = archive->series.front();
   const absl::Status forgotten = backup::ForgetSnapshot(archive->Reader(owner), options.snapshot);

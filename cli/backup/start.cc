@@ -9,8 +9,8 @@
 #include "cli/format.h"
 #include "cli/report.h"
 #include "compute/place_text.h"
+#include "control/base/explain.h"
 #include "control/volume_view.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/volumes.h"
 #include "replication/follow/site.h"
@@ -56,15 +56,15 @@ absl::StatusOr<TimelineId> FindVolumeToBackUp(follow::Site& site, const std::str
   if (absl::IsNotFound(manifest.status())) return launcher::UnknownVolume(volume);
   const std::string what = "cannot back up volume " + volume;
   if (!manifest.ok()) {
-    return launcher::Failed(
+    return control::Failed(
         manifest.status().code(),
-        {what, std::string(manifest.status().message()), launcher::Command({"status"})});
+        {what, std::string(manifest.status().message()), control::Command({"status"})});
   }
   if (manifest->replication.is_primary()) return manifest->timeline;
-  return launcher::Refused({what,
-                            absl::StrCat("only a primary can be backed up, and its role is ",
-                                         quorum::NameOf(manifest->replication.role)),
-                            launcher::Command({"status"})});
+  return control::Refused({what,
+                           absl::StrCat("only a primary can be backed up, and its role is ",
+                                        quorum::NameOf(manifest->replication.role)),
+                           control::Command({"status"})});
 }
 
 struct PlannedBackup {
@@ -87,10 +87,10 @@ absl::StatusOr<PlannedBackup> PlanBackup(const launcher::JobCluster& cluster,
   const auto archive = ResolveOver(options.location, spec->location);
   if (!archive.ok()) return archive.status();
   if (keeps_series && archive->location.url != spec->location.url) {
-    return launcher::Refused(
+    return control::Refused(
         {absl::StrCat("volume ", options.volume, " is already backed up to ", spec->location.url),
          "a volume has one backup at a time",
-         launcher::Command({"backup", "stop", options.volume})});
+         control::Command({"backup", "stop", options.volume})});
   }
   absl::Status outside = CheckOutsideCluster(cluster, archive->location.key_file);
   if (!archive->location.is_s3())
@@ -133,7 +133,7 @@ void PrintEndOfSeries(const Session& session, const control::JobSpec& job, std::
   const auto archive = ReadArchive(NamedArchive{spec.location}, selection);
   if (!archive.ok()) {
     std::cerr << "warning: the archive may lack the last commits: "
-              << launcher::StoryOf(archive.status()).what << "\n";
+              << control::StoryOf(archive.status()).what << "\n";
     return;
   }
   const backup::Catalog& catalog = archive->series.front().catalog;
@@ -166,7 +166,7 @@ absl::Status RunBackupStart(const Session& session, const BackupOptions& options
   if (!job.ok()) return job.status();
   const std::string continues =
       "interrupted; the backup continues in the background. To stop it: " +
-      launcher::Command({"backup", "stop", options.volume});
+      control::Command({"backup", "stop", options.volume});
   const InterruptMessage message(continues);
   if (planned->keeps_series) SayCopyToHosts(session, *cluster, {*job});
   const absl::Status runs = cluster->EnsureRunning(job->id());
@@ -195,9 +195,9 @@ absl::Status RunBackupStop(const Session& session, const BackupOptions& options)
   }
   absl::Status stopped = cluster->Stop(id);
   if (absl::IsNotFound(stopped)) {
-    return launcher::Failed(stopped.code(),
-                            {absl::StrCat("volume ", options.volume, " has no running backup"), "",
-                             launcher::Command({"status"})});
+    return control::Failed(stopped.code(),
+                           {absl::StrCat("volume ", options.volume, " has no running backup"), "",
+                            control::Command({"status"})});
   }
   if (!stopped.ok()) return stopped;
   if (session.json) session.Print({{"volume", options.volume}, {"stopped", true}});

@@ -8,7 +8,7 @@
 #include "cli/backup/archive.h"
 #include "cli/format.h"
 #include "cli/progress.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "replication/backup/scratch_file.h"
 
 namespace hexad::cli {
@@ -26,7 +26,7 @@ absl::StatusOr<backup::Verified> VerifySeries(const Session& session, const Open
                                               const BackupOptions& options) {
   const auto scratch = backup::CreateScratchFile(ScratchDirectoryOf(options));
   if (!scratch.ok()) {
-    return launcher::Failed(
+    return control::Failed(
         scratch.status().code(),
         {"cannot create a temporary file", std::string(scratch.status().message()),
          "choose another directory with --scratch-dir"});
@@ -63,7 +63,7 @@ absl::Status RunBackupVerify(const Session& session, const BackupOptions& option
   if (!archive.ok()) return archive.status();
   const std::string& url = archive->location.url;
   if (archive->series.empty()) {
-    return launcher::Failed(absl::StatusCode::kNotFound, {url + " holds no backup", "", ""});
+    return control::Failed(absl::StatusCode::kNotFound, {url + " holds no backup", "", ""});
   }
   auto results = nlohmann::ordered_json::array();
   size_t problems = 0;
@@ -83,11 +83,11 @@ absl::Status RunBackupVerify(const Session& session, const BackupOptions& option
   }
   if (session.json) session.Print({{"url", url}, {"series", std::move(results)}});
   if (problems == 0) return absl::OkStatus();
-  return launcher::Failed(
+  return control::Failed(
       absl::StatusCode::kDataLoss,
       {absl::StrCat(url, " has ", Count(problems, "problem")), "some states may not restore",
        absl::StrCat("if the volume still exists, begin a new series: ",
-                    launcher::Command({"backup", "stop", "VOLUME"}), "; ",
+                    control::Command({"backup", "stop", "VOLUME"}), "; ",
                     ArchiveCommand({"backup", "start", "VOLUME", url}, options))});
 }
 

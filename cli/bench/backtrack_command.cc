@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
+#include "control/base/wait.h"
 #include "control/volume_view.h"
 #include "launcher/machine/process.h"
-#include "launcher/machine/wait.h"
 #include "launcher/time_travel.h"
 
 namespace hexad::cli {
@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::chrono::microseconds kPollEvery{200};
 constexpr std::chrono::seconds kLongest{30};
-constexpr launcher::Millis kCommit{10'000};
+constexpr control::Millis kCommit{10'000};
 
 }  // namespace
 

@@ -6,8 +6,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
 #include "control/volume_role.h"
-#include "launcher/machine/explain.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {
@@ -18,17 +18,17 @@ constexpr Duration kOpenTimeout = Duration::Seconds(10);
 
 absl::Status CheckNobodyWrites(launcher::Launcher& launcher, const std::string& name, bool force) {
   if (launcher.StateOf(launcher::kBench) != launcher::ProcessState::kDown) {
-    return launcher::Failed(
+    return control::Failed(
         absl::StatusCode::kFailedPrecondition,
         {absl::StrCat("another bench runs here, pid ",
                       launcher.dir().Remembered(launcher::kBench)->pid),
-         "", absl::StrCat("wait for it, or: ", launcher::Command({"kill", "bench"}))});
+         "", absl::StrCat("wait for it, or: ", control::Command({"kill", "bench"}))});
   }
   const bool compute_runs = launcher.WriterState() != launcher::ProcessState::kDown;
   if (name == launcher.record().volume && compute_runs && !force) {
-    return launcher::Refused({absl::StrCat("volume ", name, " has a writer, the compute"),
-                              "a second writer would fence it for good",
-                              "use another volume: --volume bench; or insist: --force"});
+    return control::Refused({absl::StrCat("volume ", name, " has a writer, the compute"),
+                             "a second writer would fence it for good",
+                             "use another volume: --volume bench; or insist: --force"});
   }
   return absl::OkStatus();
 }
@@ -38,9 +38,9 @@ absl::Status CannotWrite(const std::string& name, const absl::Status& why) {
   const std::string reason(why.message());
   const bool named = compute::UserErrorOf(why) != compute::UserError::kNone;
   const bool quorum = absl::IsUnavailable(why) || absl::IsDeadlineExceeded(why);
-  return launcher::Failed(why.code(), {absl::StrCat("cannot open volume ", name, " for writing",
-                                                    named || !quorum ? "" : ": READ_ONLY"),
-                                       reason, launcher::Command({"status"})});
+  return control::Failed(why.code(), {absl::StrCat("cannot open volume ", name, " for writing",
+                                                   named || !quorum ? "" : ": READ_ONLY"),
+                                      reason, control::Command({"status"})});
 }
 
 }  // namespace
@@ -92,8 +92,8 @@ absl::Status BenchVolume::BeTheOnlyOne(const std::string& volume, bool force) {
 absl::Status BenchVolume::BindMetrics() {
   auto server = metrics::MetricsServer::Start(launcher_.record().bench_metrics);
   if (!server.ok()) {
-    return launcher::Failed(server.status().code(), {std::string(server.status().message()), "",
-                                                     launcher::Command({"doctor"})});
+    return control::Failed(server.status().code(), {std::string(server.status().message()), "",
+                                                    control::Command({"doctor"})});
   }
   metrics_server_ = *std::move(server);
   return absl::OkStatus();

@@ -11,9 +11,9 @@
 #include "cli/bench/median.h"
 #include "cli/interrupt.h"
 #include "control/admin_client.h"
+#include "control/base/explain.h"
 #include "control/base/micros_since.h"
-#include "launcher/machine/explain.h"
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {
@@ -27,8 +27,8 @@ constexpr uint32_t kRecordBytes = 4'000;
 constexpr uint64_t kLevelBytes = uint64_t{80} << 20;
 constexpr uint32_t kRounds = 6;
 constexpr Duration kDurable = Duration::Seconds(30);
-constexpr launcher::Millis kCoalesced{30'000};
-constexpr launcher::Millis kDescribe{2'000};
+constexpr control::Millis kCoalesced{30'000};
+constexpr control::Millis kDescribe{2'000};
 
 std::string NameOf(int level) {
   return level == 0 ? "deep-root" : absl::StrCat("deep-clone-", level);
@@ -101,8 +101,8 @@ class DeepClone {
 
   // Until every node has begun to keep every level's pages in its page store.
   absl::Status AwaitCoalesced() {
-    return launcher::WaitUntil(
-        {"the nodes to coalesce what was written", kCoalesced, launcher::Command({"status"}),
+    return control::WaitUntil(
+        {"the nodes to coalesce what was written", kCoalesced, control::Command({"status"}),
          Interrupted},
         [&]() -> absl::StatusOr<bool> {
           const std::vector<bool> all(launcher_.record().nodes.size(), true);

@@ -11,7 +11,7 @@
 #include "cli/bench/median.h"
 #include "cli/format.h"
 #include "cli/table.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -128,16 +128,16 @@ absl::Status RunWithFloor(const Session& session, const std::string& folder,
   std::error_code error;
   std::filesystem::remove_all(folder, error);
   if (error) {
-    return launcher::Failed(absl::StatusCode::kInternal,
-                            {absl::StrCat("cannot delete ", folder), error.message(), ""});
+    return control::Failed(absl::StatusCode::kInternal,
+                           {absl::StrCat("cannot delete ", folder), error.message(), ""});
   }
   const std::string bin_dir = session.LauncherOptions().bin_dir;
   auto floor =
       floor::Floor::Start({.node_binary = bin_dir + "/hexad-bench-floor", .folder = folder});
   if (!floor.ok()) {
-    return launcher::Failed(floor.status().code(),
-                            {"cannot start the floor", std::string(floor.status().message()),
-                             "build Hexad (cluster-scripts/build), or install it again"});
+    return control::Failed(floor.status().code(),
+                           {"cannot start the floor", std::string(floor.status().message()),
+                            "build Hexad (cluster-scripts/build), or install it again"});
   }
   std::vector<Round> rounds;
   for (int i = 0; i < kRounds; ++i) {

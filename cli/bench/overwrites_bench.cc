@@ -16,9 +16,9 @@
 #include "cli/bench/report_page.h"
 #include "cli/format.h"
 #include "cli/interrupt.h"
+#include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {
@@ -160,8 +160,8 @@ class OverwritesRun {
     write.interrupted = Interrupted;
     auto result = workload::RunWriteWorkload(volume_->volume(), write);
     if (absl::IsInvalidArgument(result.status())) {
-      return launcher::WrongUsage({std::string(result.status().message()), "",
-                                   launcher::Command({"bench", "overwrites", "--help"})});
+      return control::WrongUsage({std::string(result.status().message()), "",
+                                  control::Command({"bench", "overwrites", "--help"})});
     }
     if (!result.ok()) return result.status();
     if (!result->ended.ok()) return result->ended;

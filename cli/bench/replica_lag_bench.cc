@@ -18,8 +18,8 @@
 #include "cli/format.h"
 #include "cli/interrupt.h"
 #include "cli/progress.h"
+#include "control/base/explain.h"
 #include "control/upgrade.h"
-#include "launcher/machine/explain.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {
@@ -302,8 +302,8 @@ void Report(const Session& session, uint32_t replicas, const std::vector<RateRes
 
 absl::Status Explained(const absl::Status& status) {
   if (status.ok() || absl::IsCancelled(status)) return status;
-  return launcher::Failed(status.code(), {"the run ended early", std::string(status.message()),
-                                          launcher::Command({"status"})});
+  return control::Failed(status.code(), {"the run ended early", std::string(status.message()),
+                                         control::Command({"status"})});
 }
 
 absl::Status Run(const Session& session, const ReplicaLagOptions& options) {

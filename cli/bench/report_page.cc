@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::cli {
 
@@ -24,9 +24,9 @@ absl::Status WriteReportPage(const Session& session, RunPage page, const std::st
   if (file.empty()) return absl::OkStatus();
   page.command = absl::StrCat("hexad ", absl::StrJoin(session.argv, " "));
   if (absl::Status written = WritePage(page, file); !written.ok()) {
-    return launcher::Failed(written.code(),
-                            {absl::StrCat("the report could not be written to ", file),
-                             std::string(written.message()), "choose another file: --html FILE"});
+    return control::Failed(written.code(),
+                           {absl::StrCat("the report could not be written to ", file),
+                            std::string(written.message()), "choose another file: --html FILE"});
   }
   session.Say(absl::StrCat("report: ", file));
   return absl::OkStatus();

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "cli/format.h"
-#include "launcher/record_json.h"
+#include "process/write_file.h"
 
 namespace hexad::cli {
 namespace {
@@ -111,7 +111,7 @@ absl::Status WritePage(const RunPage& page, const std::string& file) {
 absl::Status WriteReportFile(const std::string& file, const std::string& html) {
   std::error_code absent;
   const auto there = std::filesystem::symlink_status(file, absent);
-  if (!exists(there) || is_regular_file(there)) return launcher::WriteFileAtomically(file, html);
+  if (!exists(there) || is_regular_file(there)) return process::WriteFileAtomically(file, html);
   std::ofstream out(file);
   out << html;
   out.close();

@@ -20,10 +20,10 @@
 #include "cli/format.h"
 #include "cli/interrupt.h"
 #include "control/admin_client.h"
+#include "control/base/explain.h"
 #include "control/base/micros_since.h"
 #include "control/status/picture.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {
@@ -41,7 +41,7 @@ constexpr double kStays[] = {0.99, 0.9, 0.7, 0.5, 0.3, 0.1, 0.01};
 constexpr std::chrono::seconds kAtRest{3};
 constexpr std::chrono::seconds kLongestWait{90};
 constexpr std::chrono::milliseconds kLookEvery{250};
-constexpr launcher::Millis kAnswer{10'000};
+constexpr control::Millis kAnswer{10'000};
 
 struct Times {
   std::vector<uint64_t> us;

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -43,8 +43,8 @@ constexpr std::array<Rule, 12> kRules{{
 }};
 
 absl::Status Denied(const std::string& what, const std::string& next) {
-  return launcher::Failed(absl::StatusCode::kPermissionDenied,
-                          {what, "a page may only do what can be seen on it, and undone", next});
+  return control::Failed(absl::StatusCode::kPermissionDenied,
+                         {what, "a page may only do what can be seen on it, and undone", next});
 }
 
 absl::Status NoSuchVerb(absl::string_view verb) {
@@ -74,9 +74,9 @@ class Reader {
       if (absl::Status taken = Take(argv_[at_]); !taken.ok()) return taken;
     }
     if (names_ == rule_.names) return std::move(command_);
-    return launcher::WrongUsage(
+    return control::WrongUsage(
         {absl::StrCat(rule_.verb, " takes ", rule_.names, " names, not ", names_), "",
-         launcher::Command({std::string(rule_.verb), "--help"})});
+         control::Command({std::string(rule_.verb), "--help"})});
   }
 
  private:
@@ -115,7 +115,7 @@ class Reader {
     }
     ++at_;
     if (at_ == argv_.size() || !IsPlain(argv_[at_])) {
-      return launcher::WrongUsage({absl::StrCat(option, " needs a value"), "", ""});
+      return control::WrongUsage({absl::StrCat(option, " needs a value"), "", ""});
     }
     command_.words.push_back(absl::StrCat(option, "=", argv_[at_]));
     return absl::OkStatus();
@@ -133,7 +133,7 @@ absl::Status CheckVolumes(const AllowedCommand& command, const Ground& ground) {
   if ((verb == "clone" || verb == "backtrack") && command.words[1] != ground.volume) {
     return Denied(
         absl::StrCat("this console shows volume ", ground.volume, ", not ", command.words[1]),
-        absl::StrCat("start one for it: ", launcher::Command({"console", command.words[1]})));
+        absl::StrCat("start one for it: ", control::Command({"console", command.words[1]})));
   }
   if (verb != "volume") return absl::OkStatus();
   if (command.words[1] != "drop") return NoSuchVerb(absl::StrCat("volume ", command.words[1]));
@@ -141,7 +141,7 @@ absl::Status CheckVolumes(const AllowedCommand& command, const Ground& ground) {
   return Denied(
       absl::StrCat("volume ", command.words[2], " is no clone that this console has made"),
       absl::StrCat("type it into a terminal: ",
-                   launcher::Command({"volume", "drop", command.words[2]})));
+                   control::Command({"volume", "drop", command.words[2]})));
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/console/clock.h"
 #include "cli/console/command_words.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -27,7 +27,7 @@ absl::Status CommandRunner::CheckConsent(const AllowedCommand& command, Clock::t
   std::erase_if(told_, [now](const auto& told) { return now - told.second > kConsent; });
   const bool needs_consent = command.force || command.words[0] == "wipe";
   if (!needs_consent || told_.contains(command.words)) return absl::OkStatus();
-  return launcher::Refused(
+  return control::Refused(
       {absl::StrCat(command.words[0], command.force ? " --force" : "", " was not run"),
        absl::StrCat("what it costs was not asked within the last ", kConsent.count(), " s"),
        absl::StrCat("ask first: ", OnThePage(With(command.words, "--dry-run")))});
@@ -40,12 +40,12 @@ absl::Status CommandRunner::CheckDrop(const AllowedCommand& command) {
   if (!found.ok()) return found.status();
   const std::string what = absl::StrCat("volume ", name, " was not dropped");
   if (found->timeline != made.timeline) {
-    return launcher::Refused(
+    return control::Refused(
         {what, "the clone that this console made is gone, and another volume has its name",
-         absl::StrCat("type it into a terminal: ", launcher::Command(command.words))});
+         absl::StrCat("type it into a terminal: ", control::Command(command.words))});
   }
   if (command.force || found->vdl == made.vdl) return absl::OkStatus();
-  return launcher::Refused(
+  return control::Refused(
       {what, "it has changed since it was cloned",
        absl::StrCat("to override: ", OnThePage(With(command.words, "--force")))});
 }
@@ -93,7 +93,7 @@ absl::StatusOr<nlohmann::ordered_json> CommandRunner::Run(const std::string& vol
     end = run_(With(command->words, "--dry-run"));
   }
   if (end.status.ok()) Note(*command, dry_run, now);
-  return nlohmann::ordered_json{{"rc", static_cast<int>(launcher::ExitCodeOf(end.status))},
+  return nlohmann::ordered_json{{"rc", static_cast<int>(control::ExitCodeOf(end.status))},
                                 {"argv", argv},
                                 {"dry_run", dry_run},
                                 {"says", SaysOf(command->words, end)},

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -42,7 +42,7 @@ std::string BacktrackSays(const std::vector<std::string>& words, const Json& don
 
 std::string SaysOf(const std::vector<std::string>& words, const VerbEnd& end) {
   if (!end.status.ok()) {
-    const launcher::Story story = launcher::StoryOf(end.status);
+    const control::Story story = control::StoryOf(end.status);
     return absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why);
   }
   if (words[0] == "clone") return CloneSays(words, end.printed);

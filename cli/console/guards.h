@@ -6,13 +6,13 @@
 #include <string>
 
 #include "cli/console/http_server.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::console {
 
 struct Refusal {
   int status = 0;  // of HTTP
-  launcher::Story story;
+  control::Story story;
 };
 
 // 128 random bits, as text.

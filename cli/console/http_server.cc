@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/machine/ports.h"
 #include "metrics/knock.h"
 
@@ -163,10 +163,10 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(int port, Handler 
   const int listening = engine->Start(port);
   if (listening == 0) {
     const std::string taken = port == 0 ? "" : launcher::WhoListensOn(port);
-    return launcher::Failed(absl::StatusCode::kUnavailable,
-                            {absl::StrCat("the console cannot be served on 127.0.0.1:", port),
-                             taken.empty() ? "" : absl::StrCat("the port belongs to ", taken),
-                             launcher::Command({"console", "--port", "0"})});
+    return control::Failed(absl::StatusCode::kUnavailable,
+                           {absl::StrCat("the console cannot be served on 127.0.0.1:", port),
+                            taken.empty() ? "" : absl::StrCat("the port belongs to ", taken),
+                            control::Command({"console", "--port", "0"})});
   }
   LimitSendBuffers(listening);
   return std::unique_ptr<HttpServer>(new HttpServer(std::move(engine), listening));

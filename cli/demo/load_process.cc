@@ -5,8 +5,8 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/explain.h"
-#include "launcher/machine/wait.h"
+#include "control/base/explain.h"
+#include "control/base/wait.h"
 
 namespace hexad::cli {
 namespace {
@@ -17,9 +17,9 @@ constexpr char kDepth[] = "64";
 // The demo ends it long before.
 constexpr char kSeconds[] = "600";
 
-constexpr launcher::Millis kFirstAckTimeout{30'000};
-constexpr launcher::Millis kEndTimeout{5'000};
-constexpr launcher::Millis kSpareTime{10'000};
+constexpr control::Millis kFirstAckTimeout{30'000};
+constexpr control::Millis kEndTimeout{5'000};
+constexpr control::Millis kSpareTime{10'000};
 
 std::string TraceFile(const launcher::Launcher& launcher) {
   return launcher.dir().folder() + "/logs/bench.trace";
@@ -54,12 +54,12 @@ absl::StatusOr<LoadProcess> LoadProcess::Start(launcher::Launcher& launcher,
   if (!identity.ok()) return identity.status();
   LoadProcess load(launcher, *identity);
   const absl::Status begun =
-      launcher::WaitUntil({"the workload's first acknowledged MTR", kFirstAckTimeout,
-                           launcher::Command({"logs", "bench"}), launcher.options().interrupted},
-                          [&load]() -> absl::StatusOr<bool> {
-                            if (absl::Status alive = load.CheckAlive(); !alive.ok()) return alive;
-                            return load.trace_.TakeNew().acked > 0;
-                          });
+      control::WaitUntil({"the workload's first acknowledged MTR", kFirstAckTimeout,
+                          control::Command({"logs", "bench"}), launcher.options().interrupted},
+                         [&load]() -> absl::StatusOr<bool> {
+                           if (absl::Status alive = load.CheckAlive(); !alive.ok()) return alive;
+                           return load.trace_.TakeNew().acked > 0;
+                         });
   if (begun.ok()) return load;
   load.Kill().IgnoreError();
   return begun;
@@ -67,40 +67,40 @@ absl::StatusOr<LoadProcess> LoadProcess::Start(launcher::Launcher& launcher,
 
 absl::Status LoadProcess::CheckAlive() const {
   if (launcher::StateOf(identity_) != launcher::ProcessState::kDown) return absl::OkStatus();
-  return launcher::Failed(absl::StatusCode::kAborted, {"the workload ended by itself",
-                                                       launcher_->LastLogLines(launcher::kBench, 5),
-                                                       launcher::Command({"logs", "bench"})});
+  return control::Failed(absl::StatusCode::kAborted, {"the workload ended by itself",
+                                                      launcher_->LastLogLines(launcher::kBench, 5),
+                                                      control::Command({"logs", "bench"})});
 }
 
 absl::StatusOr<LoadWindow> LoadProcess::Watch(uint64_t millis) {
   LoadWindow window;
   const absl::Status watched =
-      launcher::WaitUntil({absl::StrCat("the workload to report ", millis, " ms of writes"),
-                           launcher::Millis(millis) + kSpareTime,
-                           launcher::Command({"logs", "bench"}), launcher_->options().interrupted},
-                          [&]() -> absl::StatusOr<bool> {
-                            if (absl::Status alive = CheckAlive(); !alive.ok()) return alive;
-                            Add(trace_.TakeNew(), window);
-                            return window.millis >= millis;
-                          });
+      control::WaitUntil({absl::StrCat("the workload to report ", millis, " ms of writes"),
+                          control::Millis(millis) + kSpareTime, control::Command({"logs", "bench"}),
+                          launcher_->options().interrupted},
+                         [&]() -> absl::StatusOr<bool> {
+                           if (absl::Status alive = CheckAlive(); !alive.ok()) return alive;
+                           Add(trace_.TakeNew(), window);
+                           return window.millis >= millis;
+                         });
   if (!watched.ok()) return watched;
   if (window.acked == 0) {
-    return launcher::Failed(absl::StatusCode::kUnavailable,
-                            {"writes have stopped", "no MTR was acknowledged for seconds",
-                             launcher::Command({"status"})});
+    return control::Failed(absl::StatusCode::kUnavailable,
+                           {"writes have stopped", "no MTR was acknowledged for seconds",
+                            control::Command({"status"})});
   }
   if (window.failed != 0 || window.unknown != 0) {
-    return launcher::Failed(
+    return control::Failed(
         absl::StatusCode::kAborted,
         {absl::StrCat(window.failed, " MTRs failed and ", window.unknown, " are unknown"), "",
-         launcher::Command({"logs", "bench"})});
+         control::Command({"logs", "bench"})});
   }
   return window;
 }
 
 absl::Status LoadProcess::Kill() {
   if (absl::Status sent = launcher::Signal(identity_, SIGKILL); !sent.ok()) return sent;
-  const absl::Status ended = launcher::WaitUntil(
+  const absl::Status ended = control::WaitUntil(
       {"the workload to end", kEndTimeout, ""}, [this]() -> absl::StatusOr<bool> {
         return launcher::StateOf(identity_) == launcher::ProcessState::kDown;
       });

@@ -14,11 +14,11 @@
 #include "cli/demo/load_process.h"
 #include "cli/format.h"
 #include "cli/verify/verification.h"
+#include "control/base/explain.h"
+#include "control/base/wait.h"
 #include "control/status/picture.h"
 #include "launcher/bring_up.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
-#include "launcher/machine/wait.h"
 #include "launcher/plan.h"
 
 namespace hexad::cli {
@@ -26,7 +26,7 @@ namespace {
 
 constexpr char kVolume[] = "bench";
 constexpr uint64_t kWindowMillis = 3'000;
-constexpr launcher::Millis kCatchUpTimeout{60'000};
+constexpr control::Millis kCatchUpTimeout{60'000};
 constexpr uint64_t kP99 = 9'900;
 
 using Clock = std::chrono::steady_clock;
@@ -65,10 +65,10 @@ class Tour {
     const launcher::ClusterRecord& record = launcher_->record();
     const size_t up = launcher::Look(*launcher_).UpNodes().size();
     if (up != record.nodes.size()) {
-      return launcher::Failed(
+      return control::Failed(
           absl::StatusCode::kFailedPrecondition,
           {absl::StrCat("only ", up, " of ", record.nodes.size(), " nodes take part"),
-           "the demo begins with a whole cluster", launcher::Command({"doctor"})});
+           "the demo begins with a whole cluster", control::Command({"doctor"})});
     }
     options_.tell("cluster up",
                   absl::StrCat(Count(up, "node"), " in ", Count(record.Azs().size(), "AZ"),
@@ -142,10 +142,10 @@ class Tour {
       const auto scl = at_return.find(node);
       missed = std::max(missed, goal - (scl == at_return.end() ? 0 : scl->second));
     }
-    const absl::Status filled = launcher::WaitUntil(
+    const absl::Status filled = control::WaitUntil(
         {absl::StrCat(absl::StrJoin(nodes, ", "), " to be filled by gossip up to LSN ",
                       Thousands(goal)),
-         kCatchUpTimeout, launcher::Command({"status"}), options_.launcher.interrupted},
+         kCatchUpTimeout, control::Command({"status"}), options_.launcher.interrupted},
         [&]() -> absl::StatusOr<bool> {
           std::map<std::string, uint64_t> now = Scls();
           for (const std::string& node : nodes) {

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/hosts/commands.h"
+#include "control/base/explain.h"
 #include "launcher/hosts/admin_directory.h"
-#include "launcher/machine/explain.h"
 #include "proto/tls/certificate.h"
 
 namespace hexad::cli {
@@ -23,9 +23,9 @@ absl::Status RunCert(const Session& session, const CertOptions& options) {
   const auto role = proto::tls::ParseRole(options.role);
   if (!role || name.empty() || name.size() > kMaxNameBytes ||
       name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
-    return launcher::WrongUsage({"the client's name is invalid",
-                                 "a name is 1 to 48 characters of a-z, 0-9, - and _",
-                                 launcher::Command({"cert", options.role, "app"})});
+    return control::WrongUsage({"the client's name is invalid",
+                                "a name is 1 to 48 characters of a-z, 0-9, - and _",
+                                control::Command({"cert", options.role, "app"})});
   }
   const auto dir = launcher::ClusterDir::Open(session.dir);
   if (!dir.ok()) return dir.status();
@@ -39,8 +39,8 @@ absl::Status RunCert(const Session& session, const CertOptions& options) {
   }
   session.Say(absl::StrCat("wrote ", options.role, ".", name, " to ", out, "; valid until ",
                            proto::tls::FormatUnixSeconds(*expires_s)));
-  session.Say(absl::StrCat("Use it with:  --tls ", launcher::Quoted(out), " --topology ",
-                           launcher::Quoted(out + "/topology.toml")));
+  session.Say(absl::StrCat("Use it with:  --tls ", control::Quoted(out), " --topology ",
+                           control::Quoted(out + "/topology.toml")));
   return absl::OkStatus();
 }
 

@@ -10,21 +10,21 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
+#include "control/base/explain.h"
 #include "launcher/hosts/unreachable.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "proto/tls/credentials.h"
 
 namespace hexad::cli {
 namespace {
 
+using control::Command;
 using control::NodeProbe;
 using launcher::ClusterRecord;
-using launcher::Command;
 
 constexpr int64_t kMaxSkewUs = 1'000'000;
 constexpr int64_t kRenewWithinS = int64_t{30} * 86'400;
-constexpr launcher::Millis kProbeNodesTimeout{2'000};
+constexpr control::Millis kProbeNodesTimeout{2'000};
 
 std::string HostNameOf(const ClusterRecord& record, size_t node) {
   const launcher::HostRecord* host = record.HostOf(record.nodes[node].id);
@@ -79,7 +79,7 @@ void CheckHostedProcesses(const launcher::Launcher& launcher,
     // A compute exits until the cluster is formed.
     if (formed && compute.role == "silent") silent.push_back(compute.record.id);
   }
-  for (launcher::Story& story : launcher::ExplainUnreachable(launcher, silent)) {
+  for (control::Story& story : launcher::ExplainUnreachable(launcher, silent)) {
     findings.push_back(
         {Severity::kProblem, std::move(story.what), std::move(story.why), std::move(story.next)});
   }

@@ -10,8 +10,8 @@
 #include "cli/format.h"
 #include "cli/hosts/commands.h"
 #include "cli/target.h"
+#include "control/base/explain.h"
 #include "launcher/hosts/admin_directory.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -101,7 +101,7 @@ void SayNextSteps(const Session& session, const launcher::HostsPlan& plan) {
   if (plan.new_password)
     session.Say("This is a NEW password: each server uses it from its next start.");
   session.Say("Next:  copy each bundle to its host, and run there as root:  hexad join HOST.tar");
-  session.Say("Then:  " + launcher::Command({"up"}));
+  session.Say("Then:  " + control::Command({"up"}));
   if (record.deployment.serial > 1) return;
   session.Say(absl::StrCat("Back up ", session.dir,
                            " and keep it private: it holds the CA's key and the password."));
@@ -143,7 +143,7 @@ absl::Status RemoveHostedNode(const Session& session, launcher::Launcher& launch
   session.Say(absl::StrCat("removed ", id, " from the cluster file; /var/lib/hexad/", id, " on ",
                            host->name, " is left as it is"));
   if (host_leaves) session.Say("Stop its host:  " + RetireCommand(host->name));
-  session.Say(absl::StrCat("Next:  ", launcher::Command({"init"}),
+  session.Say(absl::StrCat("Next:  ", control::Command({"init"}),
                            ", then hexad join on each host with its new bundle"));
   return absl::OkStatus();
 }

@@ -10,8 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "control/base/explain.h"
 #include "launcher/hosts/host_list.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/record_json.h"
@@ -144,8 +144,8 @@ std::optional<std::string> SystemdCommand(const launcher::ClusterDir& dir, const
     if (host == nullptr) continue;
     const bool is_node = record.FindNode(process) != nullptr;
     lines.push_back(
-        absl::StrCat("ssh ", launcher::Quoted("root@" + host->name), " ", command, " ",
-                     is_node ? launcher::Quoted("hexad-node@" + process) : "hexad-compute"));
+        absl::StrCat("ssh ", control::Quoted("root@" + host->name), " ", command, " ",
+                     is_node ? control::Quoted("hexad-node@" + process) : "hexad-compute"));
   }
   if (!lines.empty()) return absl::StrJoin(lines, "; ");
   if (target == launcher::kCompute)
@@ -188,15 +188,15 @@ std::optional<std::string> InsteadOnHosts(const launcher::ClusterDir& dir,
   const SubcommandRow* row = RowOf(words);
   if (row == nullptr || std::ranges::count(words, "--dir") != 0) return std::nullopt;
   if (row->handling == OnHosts::kLocalOnly) return row->text;
-  if (row->handling == OnHosts::kReplaced) return launcher::Command(absl::StrSplit(row->text, ' '));
+  if (row->handling == OnHosts::kReplaced) return control::Command(absl::StrSplit(row->text, ' '));
   if (row->handling == OnHosts::kSystemd) {
     return SystemdCommand(dir, row->text, words.size() > 1 ? words[1] : "");
   }
   if (row->handling != OnHosts::kAddHost) return std::nullopt;
   const bool has_zone = words.size() > 2 && words[words.size() - 2] == "--az";
-  return launcher::Command({"init", "--hosts",
-                            absl::StrCat(launcher::FormatHostList(dir.record().deployment.hosts),
-                                         ",", has_zone ? words.back() : "ZONE", "=HOST")});
+  return control::Command({"init", "--hosts",
+                           absl::StrCat(launcher::FormatHostList(dir.record().deployment.hosts),
+                                        ",", has_zone ? words.back() : "ZONE", "=HOST")});
 }
 
 absl::Status CheckRunsOnHosts(const CLI::App& app, const std::string& directory) {
@@ -205,12 +205,12 @@ absl::Status CheckRunsOnHosts(const CLI::App& app, const std::string& directory)
   const std::vector<std::string> words = ParsedWords(app);
   const SubcommandRow* row = RowOf(words);
   if (row == nullptr) {
-    return launcher::Refused({"this subcommand does not support a cluster on hosts", "", ""});
+    return control::Refused({"this subcommand does not support a cluster on hosts", "", ""});
   }
   if (auto instead = InsteadOnHosts(*dir, words)) {
-    return launcher::Refused({absl::StrCat("hexad ", std::string(row->path), " does not apply to ",
-                                           directory, ", a cluster on hosts"),
-                              row->why, *std::move(instead)});
+    return control::Refused({absl::StrCat("hexad ", std::string(row->path), " does not apply to ",
+                                          directory, ", a cluster on hosts"),
+                             row->why, *std::move(instead)});
   }
   if (row->handling != OnHosts::kWorks) return absl::OkStatus();
   if (row->path != "recover" && row->path != "status") {
@@ -219,9 +219,9 @@ absl::Status CheckRunsOnHosts(const CLI::App& app, const std::string& directory)
   if (dir->tls_dir().empty()) return absl::OkStatus();
   absl::Status usable = proto::tls::ReadIdentity(dir->tls_dir()).status();
   if (usable.ok()) return usable;
-  return launcher::Failed(
+  return control::Failed(
       usable.code(), {"the administrator's certificate is unusable", std::string(usable.message()),
-                      "issue a new one: " + launcher::Command({"init"})});
+                      "issue a new one: " + control::Command({"init"})});
 }
 
 void SuggestHostCommands(const std::string& directory) {

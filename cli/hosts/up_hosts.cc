@@ -8,9 +8,9 @@
 #include "cli/hosts/commands.h"
 #include "cli/past.h"
 #include "cli/status_view.h"
+#include "control/base/explain.h"
 #include "launcher/hosts/bring_up_hosts.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "launcher/servers/hosts/commands.h"
 
 namespace hexad::cli {
@@ -20,19 +20,18 @@ using ServersOnHosts = std::vector<launcher::ServerOnHosts>;
 
 absl::Status CheckNoLocalOptions(const launcher::ClusterRequest& request) {
   if (request.replicas) {
-    return launcher::Refused(
-        {"--replicas does not apply to a cluster on hosts",
-         "the bundles have no unit for SQL replicas",
-         "run one by hand with hexad-compute --replica: docs/sql-replicas.md"});
+    return control::Refused({"--replicas does not apply to a cluster on hosts",
+                             "the bundles have no unit for SQL replicas",
+                             "run one by hand with hexad-compute --replica: docs/sql-replicas.md"});
   }
   if (!request.nodes && !request.azs && !request.topology_file && !request.volume &&
       !request.faults && !request.direct_log && !request.repair_after_ms && !request.fill_rate &&
       !request.standbys) {
     return absl::OkStatus();
   }
-  return launcher::Refused({"these options do not apply to a cluster on hosts",
-                            "its processes get theirs from the bundles and /etc/default/hexad",
-                            launcher::Command({"init", "--help"})});
+  return control::Refused({"these options do not apply to a cluster on hosts",
+                           "its processes get theirs from the bundles and /etc/default/hexad",
+                           control::Command({"init", "--help"})});
 }
 
 absl::StatusOr<ServersOnHosts> BringUpHosts(launcher::Launcher& launcher) {
@@ -44,7 +43,7 @@ absl::StatusOr<ServersOnHosts> BringUpHosts(launcher::Launcher& launcher) {
 void ReportTroubles(const Session& session, const launcher::Launcher& launcher) {
   nlohmann::ordered_json troubles = nlohmann::ordered_json::array();
   for (const absl::Status& trouble : launcher.troubles()) {
-    const launcher::Story story = launcher::StoryOf(trouble);
+    const control::Story story = control::StoryOf(trouble);
     troubles.push_back({{"what", story.what}, {"why", story.why}, {"next", story.next}});
     if (!session.json) std::cerr << "hexad: " << trouble.message() << "\n";
   }
@@ -73,7 +72,7 @@ absl::Status RunUpOnHosts(const Session& session, launcher::Launcher& launcher,
       cluster.UpNodes().size(), " of ", cluster.nodes.size(),
       " nodes are up.  Can lose now: ", CanLoseInWords(slack.write, slack.read, only_deletions)));
   if (std::ranges::any_of(cluster.nodes, [](const auto& node) { return node.pgs_to_fill != 0; })) {
-    session.Say("Wait for the rebuild:  " + launcher::Command({"status", "--wait"}));
+    session.Say("Wait for the rebuild:  " + control::Command({"status", "--wait"}));
   }
   nlohmann::ordered_json list = nlohmann::ordered_json::array();
   for (const launcher::ServerOnHosts& server : *servers) {

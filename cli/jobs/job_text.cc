@@ -12,13 +12,14 @@
 #include "cli/repair_text.h"
 #include "cli/table.h"
 #include "compute/place_text.h"
+#include "control/base/explain.h"
 #include "launcher/jobs/host_files.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/runner_name.h"
 
 namespace hexad::cli {
 namespace {
 
+using control::Command;
 using control::JobKind;
 using control::JobPhase;
 using control::JobReport;
@@ -26,7 +27,6 @@ using control::JobsPicture;
 using control::JobStatus;
 using control::ProcessState;
 using control::Story;
-using launcher::Command;
 using quorum::VolumeRole;
 
 constexpr Duration kStalledLag = Duration::Seconds(30);  // besides a backup's interval
@@ -42,7 +42,7 @@ std::string SpanText(Duration span) {
 }
 
 std::string OneLine(const std::string& error) {
-  const Story story = launcher::StoryOf(absl::UnknownError(error));
+  const Story story = control::StoryOf(absl::UnknownError(error));
   return absl::StrReplaceAll(story.why.empty() ? story.what : story.what + ": " + story.why,
                              {{"\n", " "}});
 }

@@ -5,8 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
 #include "launcher/jobs/job_cluster.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/runner/runner.h"
 
@@ -26,8 +26,8 @@ absl::Status RunRunner(const Session& session, const RunnerArguments& arguments)
   if (!launcher.ok()) return launcher.status();
   if (!launcher->record().on_hosts())
     return launcher::RunLocalRunner(*launcher, arguments.detached);
-  return launcher::Refused({"backups and mirrors of this cluster run on its hosts", "",
-                            "on each host: systemctl enable --now hexad-runner"});
+  return control::Refused({"backups and mirrors of this cluster run on its hosts", "",
+                           "on each host: systemctl enable --now hexad-runner"});
 }
 
 }  // namespace

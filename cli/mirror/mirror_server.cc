@@ -123,17 +123,17 @@ absl::StatusOr<std::optional<StartedServer>> StartPrimaryServer(launcher::Launch
                                                                 const MirrorArguments& arguments,
                                                                 const std::string& label) {
   const std::string outcome = label + " is the primary";
-  const std::string again = launcher::Command({"mirror", "switch", arguments.volume});
+  const std::string again = control::Command({"mirror", "switch", arguments.volume});
   const std::string interrupted =
       absl::StrCat("interrupted; ", outcome, ".  To start its server: ", again);
   const InterruptMessage message(interrupted);
   auto server = StartSavedServer(launcher, arguments);
   if (server.ok()) return server;
   if (Interrupted()) return absl::CancelledError(interrupted);
-  const std::string next = launcher::StoryOf(server.status()).next;
-  return launcher::Failed(server.status().code(),
-                          {outcome + ", but its server did not start", ReasonOf(server.status()),
-                           next.empty() ? again : next});
+  const std::string next = control::StoryOf(server.status()).next;
+  return control::Failed(server.status().code(),
+                         {outcome + ", but its server did not start", ReasonOf(server.status()),
+                          next.empty() ? again : next});
 }
 
 void ShowServer(const Session& session, const std::optional<StartedServer>& server) {
@@ -183,7 +183,7 @@ absl::Status RemoteServer::Stop() {
         const auto is_mounted = IsMounted();
         if (!is_mounted.ok()) return is_mounted.status();
         if (!*is_mounted || *has_server) return !*is_mounted;
-        return launcher::Refused(
+        return control::Refused(
             {where + " is mounted", "its unsynced writes would be lost", "unmount it there"});
       });
 }

@@ -30,24 +30,24 @@ std::string CommitsAfter(const std::optional<quorum::LogPosition>& position) {
 absl::Status RefusePromotion(const Session& session, const quorum::Manifest& ours,
                              const std::vector<control::Peer>& peers) {
   const std::string& volume = ours.name;
-  const std::string force = launcher::Command({"mirror", "promote", volume, "--force"});
-  launcher::Story story{absl::StrCat(CommitsAfter(ours.replication.source), " may be lost, and ",
-                                     peers.empty() ? "the old primary" : peers.front().label,
-                                     " may still take writes"),
-                        "mirroring is stopped, so the old primary would never be demoted", force};
-  if (peers.empty()) return launcher::Refused(story);
+  const std::string force = control::Command({"mirror", "promote", volume, "--force"});
+  control::Story story{absl::StrCat(CommitsAfter(ours.replication.source), " may be lost, and ",
+                                    peers.empty() ? "the old primary" : peers.front().label,
+                                    " may still take writes"),
+                       "mirroring is stopped, so the old primary would never be demoted", force};
+  if (peers.empty()) return control::Refused(story);
   const auto old = Region::Of(launcher::JobCluster::Open(peers.front(), session.LauncherOptions()));
   const auto theirs = old.ok() ? old->Inspect(volume) : old.status();
   if (!theirs.ok()) {
     story.why = ReasonOf(theirs.status());
   } else if (mirror::NextSwitchStep(ours, *theirs).ok()) {
     story.why = peers.front().label + " is reachable, and a switch loses nothing";
-    story.next = absl::StrCat(launcher::Command({"mirror", "switch", volume}), "; or: ", force);
+    story.next = absl::StrCat(control::Command({"mirror", "switch", volume}), "; or: ", force);
   } else {
     story.why = absl::StrCat(peers.front().label, " is reachable, and its role is ",
                              NameOf(theirs->replication.role));
   }
-  return launcher::Refused(story);
+  return control::Refused(story);
 }
 
 // OK once the peer's volume is not a primary.
@@ -78,8 +78,8 @@ absl::StatusOr<std::vector<std::string>> DemotePeers(const Session& session, con
   for (const control::Peer& peer : peers) {
     const absl::Status demoted = DemotePeer(session, local, peer, volume);
     if (absl::IsAlreadyExists(demoted)) {
-      return launcher::Failed(
-          demoted.code(), {ReasonOf(demoted), "", launcher::Command({"mirror", "start", volume})});
+      return control::Failed(
+          demoted.code(), {ReasonOf(demoted), "", control::Command({"mirror", "start", volume})});
     }
     if (demoted.ok()) session.Say(peer.label + " takes no writes");
     if (!demoted.ok()) undemoted.push_back(peer.label);
@@ -105,10 +105,10 @@ absl::Status RunMirrorPromote(const Session& session, const MirrorArguments& arg
   const quorum::ReplicationState& state = ours->replication;
   if (state.role == quorum::VolumeRole::kRestoring) return control::CheckPrimary(state, volume);
   if (state.is_default() || !state.is_readable()) {
-    return launcher::Refused(
+    return control::Refused(
         {absl::StrCat("volume ", volume, " cannot be promoted"),
          state.is_default() ? "it is a primary" : "its first copy is unfinished",
-         launcher::Command({"status"})});
+         control::Command({"status"})});
   }
   // A damaged or copied job must not prevent a promotion.
   const auto spec = local->Peers(*ours);
@@ -123,8 +123,8 @@ absl::Status RunMirrorPromote(const Session& session, const MirrorArguments& arg
     return position.status();
   });
   if (!promoted.ok()) {
-    return launcher::Failed(promoted.code(), {absl::StrCat("cannot promote volume ", volume),
-                                              ReasonOf(promoted), launcher::Command({"status"})});
+    return control::Failed(promoted.code(), {absl::StrCat("cannot promote volume ", volume),
+                                             ReasonOf(promoted), control::Command({"status"})});
   }
   if (session.json) session.Print({{"volume", volume}, {"promoted", !state.is_primary()}});
   if (session.json && *position) {

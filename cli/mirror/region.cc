@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
 #include "control/volume_role.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::cli {
 
@@ -27,14 +27,14 @@ absl::StatusOr<quorum::Manifest> Region::Inspect(const std::string& volume) cons
   const auto command = [this](std::vector<std::string> words) {
     if (jobs.dir() == nullptr) return std::string();
     words.insert(words.end(), {"--dir", jobs.dir()->shown()});
-    return launcher::Command(words);
+    return control::Command(words);
   };
-  return launcher::Failed(
+  return control::Failed(
       manifest.status().code(),
-      is_unknown ? launcher::Story{absl::StrCat(label(), " has no volume ", volume), "",
-                                   command({"volume", "list"})}
-                 : launcher::Story{absl::StrCat("cannot read volume ", volume, " of ", label()),
-                                   std::string(manifest.status().message()), command({"status"})});
+      is_unknown ? control::Story{absl::StrCat(label(), " has no volume ", volume), "",
+                                  command({"volume", "list"})}
+                 : control::Story{absl::StrCat("cannot read volume ", volume, " of ", label()),
+                                  std::string(manifest.status().message()), command({"status"})});
 }
 
 absl::StatusOr<control::MirrorSpec> Region::Peers(const quorum::Manifest& volume) const {
@@ -63,13 +63,13 @@ absl::Status Region::Pair(const quorum::Manifest& volume, const control::Peer& p
 control::JobId MirrorJob(const std::string& volume) { return {control::JobKind::kMirror, volume}; }
 
 std::string ReasonOf(const absl::Status& status) {
-  const launcher::Story story = launcher::StoryOf(status);
+  const control::Story story = control::StoryOf(status);
   return story.why.empty() ? story.what : absl::StrCat(story.what, ": ", story.why);
 }
 
 void WarnThat(const std::string& what, const absl::Status& status) {
   if (status.ok()) return;
-  const std::string next = launcher::StoryOf(status).next;
+  const std::string next = control::StoryOf(status).next;
   std::cerr << "warning: " << what << ": " << ReasonOf(status) << (next.empty() ? "" : "\n  next: ")
             << next << "\n";
 }

@@ -27,9 +27,9 @@ absl::StatusOr<Region> OpenSource(const Session& session, const Region& local,
   if (arguments.from.empty()) {
     const auto spec = local.jobs.Read(MirrorJob(volume));
     if (absl::IsNotFound(spec.status())) {
-      return launcher::WrongUsage(
-          {absl::StrCat("the primary of volume ", volume, " is not known"), "",
-           launcher::Command({"mirror", "start", volume, "--from", "PATH"})});
+      return control::WrongUsage({absl::StrCat("the primary of volume ", volume, " is not known"),
+                                  "",
+                                  control::Command({"mirror", "start", volume, "--from", "PATH"})});
     }
     if (!spec.ok()) return spec.status();
     source = launcher::JobCluster::Open(spec->mirror()->peers.front(), session.LauncherOptions());
@@ -39,9 +39,9 @@ absl::StatusOr<Region> OpenSource(const Session& session, const Region& local,
   }
   auto region = Region::Of(std::move(source));
   if (!region.ok() || region->site->cluster().id() != local.site->cluster().id()) return region;
-  return launcher::WrongUsage({"--from names this cluster, or a copy of its directory",
-                               "a mirror is in another cluster",
-                               launcher::Command({"clone", volume, "NEW"})});
+  return control::WrongUsage({"--from names this cluster, or a copy of its directory",
+                              "a mirror is in another cluster",
+                              control::Command({"clone", volume, "NEW"})});
 }
 
 absl::StatusOr<mirror::MirrorStarted> MakeMirror(const Region& local, const Region& source,
@@ -52,13 +52,13 @@ absl::StatusOr<mirror::MirrorStarted> MakeMirror(const Region& local, const Regi
     return started.status();
   });
   if (status.ok()) return started;
-  const launcher::Story story{
+  const control::Story story{
       absl::StrCat("volume ", volume, " cannot follow ", source.label()), ReasonOf(status),
       absl::IsAlreadyExists(status)
-          ? "if you do not need it: " + launcher::Command({"volume", "drop", volume})
-          : launcher::Command({"status"})};
+          ? "if you do not need it: " + control::Command({"volume", "drop", volume})
+          : control::Command({"status"})};
   const bool is_refusal = absl::IsAlreadyExists(status) || absl::IsFailedPrecondition(status);
-  return is_refusal ? launcher::Refused(story) : launcher::Failed(status.code(), story);
+  return is_refusal ? control::Refused(story) : control::Failed(status.code(), story);
 }
 
 // A former primary's server is fenced already. Its settings belong to the data that was cloned.
@@ -91,10 +91,10 @@ absl::StatusOr<control::JobReport> AwaitCopy(const Session& session, const Regio
     const std::string& trouble = report.error.empty() ? report.waiting_for : report.error;
     if (report.copy || trouble.empty()) worked = Clock::now();
     if (Clock::now() - worked > kMayFailFor) {
-      return launcher::Failed(
+      return control::Failed(
           absl::StatusCode::kUnavailable,
           {absl::StrCat("the mirror of ", primary.name, " makes no progress, and keeps trying"),
-           ReasonOf(absl::UnavailableError(trouble)), launcher::Command({"doctor"})});
+           ReasonOf(absl::UnavailableError(trouble)), control::Command({"doctor"})});
     }
     if (const auto& copy = report.copy) {
       progress.SetShare(copy->done_bytes, copy->total_bytes, copy->done_bytes / primary.page_size);
@@ -105,7 +105,7 @@ absl::StatusOr<control::JobReport> AwaitCopy(const Session& session, const Regio
   };
   return local.jobs.Await(MirrorJob(primary.name),
                           {"the mirror to catch up", std::chrono::hours(24 * 30),
-                           launcher::Command({"status"}), Interrupted},
+                           control::Command({"status"}), Interrupted},
                           is_done);
 }
 
@@ -113,7 +113,7 @@ void ShowMirror(const Session& session, const std::string& volume, const std::st
                 const std::optional<control::JobReport>& report, bool has_copied) {
   if (!report) {
     return session.Say(absl::StrCat(volume, " is being copied from ", source,
-                                    ".  Next: ", launcher::Command({"status"})));
+                                    ".  Next: ", control::Command({"status"})));
   }
   const auto lag_us = static_cast<uint64_t>(report->lag().value_or(Duration()).micros());
   if (session.json) {

@@ -50,8 +50,8 @@ class SwitchRun {
     const auto theirs = old_.Inspect(volume_);
     if (!theirs.ok()) return theirs.status();
     if (const auto step = mirror::NextSwitchStep(ours, *theirs); !step.ok()) {
-      return launcher::Refused({absl::StrCat("cannot switch from ", old_.label()),
-                                ReasonOf(step.status()), launcher::Command({"status"})});
+      return control::Refused({absl::StrCat("cannot switch from ", old_.label()),
+                               ReasonOf(step.status()), control::Command({"status"})});
     }
     SetInterruptMessage(theirs->replication.is_primary());
     absl::Status status = local_.jobs.EnsureRunning(MirrorJob(volume_));
@@ -85,7 +85,7 @@ class SwitchRun {
       return false;
     };
     const control::Wait wait{"a lag under 1 s", control::Millis(timeout_.millis()),
-                             launcher::Command({"doctor"}), Interrupted};
+                             control::Command({"doctor"}), Interrupted};
     absl::Status status = local_.jobs.Await(MirrorJob(volume_), wait, is_close).status();
     stopped_at_ = std::chrono::steady_clock::now();
     if (status.ok() && !Interrupted()) status = server_.Stop();
@@ -106,28 +106,28 @@ class SwitchRun {
           absl::StrCat("interrupted; ", old_.label(), " is still the primary"));
     }
     const auto theirs = old_.Inspect(volume_);
-    launcher::Story story{"", ReasonOf(failure), Again()};
+    control::Story story{"", ReasonOf(failure), Again()};
     if (theirs.ok() && !theirs->replication.is_primary()) {
       story.what =
           absl::StrCat("the switch is unfinished, and volume ", volume_, " has no primary");
-      return launcher::Failed(failure.code(), story);
+      return control::Failed(failure.code(), story);
     }
     ResumeServer();
     if (!theirs.ok()) {
       story.what = absl::StrCat("the switch failed, and whether ", old_.label(),
                                 " is still the primary is unknown");
       absl::StrAppend(&story.next,
-                      "; if it is lost: ", launcher::Command({"mirror", "promote", volume_}));
-      return launcher::Failed(failure.code(), story);
+                      "; if it is lost: ", control::Command({"mirror", "promote", volume_}));
+      return control::Failed(failure.code(), story);
     }
     story.what = absl::StrCat("the switch failed, and ", old_.label(), " is still the primary");
-    if (std::string next = launcher::StoryOf(failure).next; !next.empty())
+    if (std::string next = control::StoryOf(failure).next; !next.empty())
       story.next = std::move(next);
-    const bool is_refusal = launcher::ExitCodeOf(failure) == launcher::ExitCode::kRefused;
-    return is_refusal ? launcher::Refused(story) : launcher::Failed(failure.code(), story);
+    const bool is_refusal = control::ExitCodeOf(failure) == control::ExitCode::kRefused;
+    return is_refusal ? control::Refused(story) : control::Failed(failure.code(), story);
   }
 
-  std::string Again() const { return launcher::Command({"mirror", "switch", volume_}); }
+  std::string Again() const { return control::Command({"mirror", "switch", volume_}); }
 
   const Session& session_;
   const Region& local_;
@@ -149,16 +149,16 @@ absl::StatusOr<Region> OpenOldPrimary(const Session& session, const Region& loca
   const auto spec = local.Peers(ours);
   if (!spec.ok()) return spec.status();
   if (spec->peers.empty()) {
-    return launcher::Refused({absl::StrCat("the mirror of ", volume, " is stopped"), "",
-                              launcher::Command({"mirror", "start", volume, "--from", "PATH"})});
+    return control::Refused({absl::StrCat("the mirror of ", volume, " is stopped"), "",
+                             control::Command({"mirror", "start", volume, "--from", "PATH"})});
   }
   const control::Peer& peer = spec->peers.front();
   auto old = Region::Of(launcher::JobCluster::Open(peer, session.LauncherOptions()));
   if (old.ok()) return old;
-  return launcher::Failed(old.status().code(),
-                          {absl::StrCat("a switch needs ", peer.label, ", which is unreachable"),
-                           ReasonOf(old.status()),
-                           "if it is lost: " + launcher::Command({"mirror", "promote", volume})});
+  return control::Failed(old.status().code(),
+                         {absl::StrCat("a switch needs ", peer.label, ", which is unreachable"),
+                          ReasonOf(old.status()),
+                          "if it is lost: " + control::Command({"mirror", "promote", volume})});
 }
 
 }  // namespace
@@ -177,15 +177,15 @@ absl::Status RunMirrorSwitch(const Session& session, const MirrorArguments& argu
   std::string outcome = local->label() + " is the primary already";
   auto stopped_at = std::chrono::steady_clock::now();
   if (ours->replication.is_default()) {
-    return launcher::Refused({absl::StrCat("volume ", volume, " is the primary already"), "",
-                              "run the switch in the mirror's cluster"});
+    return control::Refused({absl::StrCat("volume ", volume, " is the primary already"), "",
+                             "run the switch in the mirror's cluster"});
   }
   if (ours->replication.is_primary()) {
     // On a primary it only confirms the role, which an interrupted switch may have left undecided.
     const absl::Status confirmed = mirror::Switch(*local->site, *local->site, volume, {});
     if (!confirmed.ok()) {
-      return launcher::Failed(confirmed.code(), {"the switch is unfinished", ReasonOf(confirmed),
-                                                 launcher::Command({"mirror", "switch", volume})});
+      return control::Failed(confirmed.code(), {"the switch is unfinished", ReasonOf(confirmed),
+                                                control::Command({"mirror", "switch", volume})});
     }
   } else {
     const auto old = OpenOldPrimary(session, *local, *ours);

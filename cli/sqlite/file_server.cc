@@ -14,18 +14,18 @@
 #include "cli/sqlite/read_lease.h"
 #include "compute/sqlite/database_file.h"
 #include "control/admin_client.h"
+#include "control/base/explain.h"
+#include "control/base/wait.h"
 #include "control/volume_view.h"
-#include "launcher/machine/explain.h"
-#include "launcher/machine/wait.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {
 namespace {
 
-using launcher::Failed;
+using control::Failed;
 
 // Segments learn of a commit after the writer does.
-constexpr launcher::Millis kSegmentsHear{5'000};
+constexpr control::Millis kSegmentsHear{5'000};
 
 // A reader of its own: it needs the storage nodes only, and disturbs no writer.
 struct PastFile {
@@ -43,8 +43,8 @@ absl::StatusOr<PastFile> Open(const launcher::ClusterDir& dir, const std::string
   read_only.read_only = true;
   const auto opened = past.cluster->Open(volume, read_only);
   if (!opened.ok()) return opened.status();
-  const launcher::Wait wait{"the storage nodes to hear of the newest commit", kSegmentsHear, ""};
-  const absl::Status found = launcher::WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
+  const control::Wait wait{"the storage nodes to hear of the newest commit", kSegmentsHear, ""};
+  const absl::Status found = control::WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
     auto database = compute::Database::AsOf(*opened, read_point);
     if (absl::IsOutOfRange(database.status()) && read_point > (*opened)->vdl()) return false;
     if (!database.ok()) return database.status();
@@ -65,9 +65,9 @@ bool AnswerOne(compute::DatabaseFile& file) {
   const auto read =
       file.Read(question.offset, std::span(answer).subspan(sizeof(Answer), question.count));
   if (!read.ok()) {
-    const absl::Status said = Failed(read.status().code(), {"the database cannot be read any more",
-                                                            std::string(read.status().message()),
-                                                            launcher::Command({"status"})});
+    const absl::Status said = Failed(
+        read.status().code(), {"the database cannot be read any more",
+                               std::string(read.status().message()), control::Command({"status"})});
     std::cerr << "hexad: " << said.message() << std::endl;
   }
   const Answer head{read.ok() ? *read : kUnreadable};
@@ -85,13 +85,13 @@ absl::StatusOr<Lsn> FindReadPoint(launcher::Launcher& launcher, const std::strin
   if (at.empty()) return Lsn(view->state().vdl());
   const auto read_point = ReadPointOf(*view, at);
   if (read_point.ok()) return Lsn(*read_point);
-  if (launcher::ExitCodeOf(read_point.status()) == launcher::ExitCode::kUsage) {
+  if (control::ExitCodeOf(read_point.status()) == control::ExitCode::kUsage) {
     return read_point.status();
   }
   return Failed(
       read_point.status().code(),
       {absl::StrCat("volume ", volume, " cannot be read as of ", at),
-       std::string(read_point.status().message()), launcher::Command({"history", volume})});
+       std::string(read_point.status().message()), control::Command({"history", volume})});
 }
 
 absl::Status ServeFile(launcher::Launcher& launcher, const std::string& volume, Lsn read_point) {
@@ -102,7 +102,7 @@ absl::Status ServeFile(launcher::Launcher& launcher, const std::string& volume, 
   if (!size.ok()) {
     return Failed(size.status().code(),
                   {absl::StrCat("volume ", volume, " cannot be read at LSN ", read_point.value()),
-                   std::string(size.status().message()), launcher::Command({"status"})});
+                   std::string(size.status().message()), control::Command({"status"})});
   }
   if (!SendAll(STDOUT_FILENO, BytesOf(Opened{*size}))) return absl::OkStatus();
   constexpr std::chrono::milliseconds kIdle = ReadLease::kRenewEvery;

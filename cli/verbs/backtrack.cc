@@ -9,9 +9,9 @@
 #include "cli/past.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "control/base/explain.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/servers.h"
@@ -19,7 +19,7 @@
 namespace hexad::cli {
 namespace {
 
-using launcher::Failed;
+using control::Failed;
 
 struct BacktrackOptions {
   std::string volume;
@@ -36,7 +36,7 @@ nlohmann::ordered_json CommitJson(const v1::Commit& commit) {
 absl::Status CannotGoBack(const BacktrackOptions& options, const absl::Status& why) {
   return Failed(why.code(),
                 {absl::StrCat("cannot backtrack volume ", options.volume, " to ", options.to),
-                 std::string(why.message()), launcher::Command({"history", options.volume})});
+                 std::string(why.message()), control::Command({"history", options.volume})});
 }
 
 // The branch is returned to; what is visible now is left.
@@ -85,8 +85,8 @@ absl::Status RunDry(const Session& session, control::VolumeView& view,
     std::cout << "would hide          nothing: that is the newest commit\n";
   }
   const std::string lsn = absl::StrCat(before.lsn());
-  std::cout << "Preview:  " << launcher::Command({"page", options.volume, "0", "--at", lsn})
-            << "    Apply:  " << launcher::Command({"backtrack", options.volume, "--to", lsn})
+  std::cout << "Preview:  " << control::Command({"page", options.volume, "0", "--at", lsn})
+            << "    Apply:  " << control::Command({"backtrack", options.volume, "--to", lsn})
             << "\n";
   return absl::OkStatus();
 }
@@ -122,7 +122,7 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
       launcher->record().on_hosts() ? launcher::BacktrackOnHosts : launcher::BacktrackWithServer;
   const auto went = backtrack(*launcher, options.volume, *target);
   // A server that does not start has its own story: the volume did go back.
-  if (!went.ok() && !launcher::StoryOf(went.status()).next.empty()) return went.status();
+  if (!went.ok() && !control::StoryOf(went.status()).next.empty()) return went.status();
   if (!went.ok()) return CannotGoBack(options, went.status());
   const v1::BacktrackAnswer* const done = &went->volume;
   if (session.json) {
@@ -148,9 +148,9 @@ absl::Status RunBacktrack(const Session& session, const BacktrackOptions& option
   }
   if (done->newest_left() > 0) {
     std::cout << "Undo:  "
-              << launcher::Command(
+              << control::Command(
                      {"backtrack", options.volume, "--to", absl::StrCat(done->newest_left())})
-              << "    History:  " << launcher::Command({"history", options.volume}) << "\n";
+              << "    History:  " << control::Command({"history", options.volume}) << "\n";
   }
   return absl::OkStatus();
 }

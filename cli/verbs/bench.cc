@@ -23,7 +23,7 @@
 #include "cli/interrupt.h"
 #include "cli/progress.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/plan_cluster.h"
 
 namespace hexad::cli {
@@ -47,8 +47,8 @@ constexpr uint64_t kP99 = 9'900;
 // A run that ended early says so in the user's words: READ_ONLY, COMMIT_UNKNOWN, FENCED, RETRY.
 absl::Status EndedEarly(const absl::Status& ended) {
   if (ended.ok()) return ended;
-  return launcher::Failed(ended.code(), {absl::StrCat("the run ended early: ", ended.message()), "",
-                                         launcher::Command({"status"})});
+  return control::Failed(ended.code(), {absl::StrCat("the run ended early: ", ended.message()), "",
+                                        control::Command({"status"})});
 }
 
 RunPage::Sample SampleOf(const workload::WriteProgress& progress) {
@@ -108,8 +108,8 @@ absl::Status RunOnce(const Session& session, launcher::Launcher& launcher, Bench
   };
   const auto result = workload::RunWriteWorkload(bench.volume(), options);
   if (absl::IsInvalidArgument(result.status())) {
-    return launcher::WrongUsage({std::string(result.status().message()), "",
-                                 launcher::Command({"bench", "write", "--help"})});
+    return control::WrongUsage({std::string(result.status().message()), "",
+                                control::Command({"bench", "write", "--help"})});
   }
   if (!result.ok()) return result.status();
   if (session.json) {
@@ -129,7 +129,7 @@ absl::Status CheckAckLogIsAPromise(const workload::WriteOptions& write) {
   if (write.ack_log.empty() || write.count_at == 0 || write.count_at >= kWriteQuorum) {
     return absl::OkStatus();
   }
-  return launcher::WrongUsage(
+  return control::WrongUsage(
       {absl::StrCat("--count-at ", write.count_at, " is unsafe, and cannot go with --ack-log"),
        absl::StrCat("an ack log lists promises, and a commit is durable only at ack ",
                     kWriteQuorum),

@@ -7,7 +7,7 @@
 #include "absl/time/time.h"
 #include "cli/bench/sweep/sweep.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -30,10 +30,10 @@ absl::StatusOr<Duration> SweepDelay(const std::string& option, const std::string
       delay <= kLongestSweepDelay) {
     return Duration::Micros(absl::ToInt64Microseconds(delay));
   }
-  return launcher::WrongUsage(
+  return control::WrongUsage(
       {absl::StrCat(option, " ", text, " is not a valid delay"),
        "a delay needs a unit and can be at most " + absl::FormatDuration(kLongestSweepDelay),
-       launcher::Command({"bench", "sweep", option, "0.5ms"})});
+       control::Command({"bench", "sweep", option, "0.5ms"})});
 }
 
 absl::StatusOr<sweep::SweepOptions> SweepOptionsOf(const SweepFlags& flags) {
@@ -44,13 +44,13 @@ absl::StatusOr<sweep::SweepOptions> SweepOptionsOf(const SweepFlags& flags) {
   const bool usable =  // false for NaN
       flags.seconds / flags.rounds >= kShortestSliceSeconds && flags.seconds <= kLongestCellSeconds;
   if (!usable) {
-    return launcher::WrongUsage(
+    return control::WrongUsage(
         {absl::StrCat("--seconds ", flags.seconds, " cannot be combined with --rounds ",
                       flags.rounds),
          absl::StrCat("each configuration needs at least ", kShortestSliceSeconds,
                       " s per round and at most ", kLongestCellSeconds, " s in total"),
          "for a short sweep: " +
-             launcher::Command({"bench", "sweep", "--seconds", "0.1", "--rounds", "1"})});
+             control::Command({"bench", "sweep", "--seconds", "0.1", "--rounds", "1"})});
   }
   return sweep::SweepOptions{
       .cell = Duration::Micros(absl::ToInt64Microseconds(absl::Seconds(flags.seconds))),

@@ -13,10 +13,10 @@
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
+#include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "control/volume_view.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/hosts/commands.h"
@@ -27,7 +27,7 @@
 namespace hexad::cli {
 namespace {
 
-using launcher::Failed;
+using control::Failed;
 
 struct CloneOptions {
   std::string volume;
@@ -38,8 +38,8 @@ struct CloneOptions {
 absl::Status CannotClone(const CloneOptions& options, const absl::Status& why) {
   if (absl::IsUnavailable(why) && !control::StoryOf(why).next.empty()) return why;
   const std::string next = absl::IsAlreadyExists(why) || absl::IsNotFound(why)
-                               ? launcher::Command({"volume", "list"})
-                               : launcher::Command({"history", options.volume});
+                               ? control::Command({"volume", "list"})
+                               : control::Command({"history", options.volume});
   return Failed(why.code(), {absl::StrCat("cannot clone volume ", options.volume),
                              std::string(why.message()), next});
 }
@@ -68,14 +68,14 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
   if (std::ranges::count(launcher.record().clones, options.name) == 0) {
     const auto server = launcher::FindServerSpec(launcher, options.volume);
     std::cout << "Next:  "
-              << (!server.ok() ? launcher::Command({"mount", options.name, "FOLDER"})
-                               : launcher::Command({server->engine, options.name}))
+              << (!server.ok() ? control::Command({"mount", options.name, "FOLDER"})
+                               : control::Command({server->engine, options.name}))
               << "\n";
     return;
   }
   if (!made.has_volume()) {
     std::cout << "the compute is not running; start it to write to the clone:  "
-              << launcher::Command({"up"}) << "\n";
+              << control::Command({"up"}) << "\n";
     return;
   }
   std::cout << "writer: compute at " << control::AdminClient(launcher.cluster()).Writer().address

@@ -7,7 +7,7 @@
 #include "cli/demo/tour.h"
 #include "cli/interrupt.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -28,10 +28,10 @@ absl::Status RunDemo(const Session& session) {
   const absl::Status toured = RunTour(options);
   if (session.json) session.Print({{"ok", toured.ok()}, {"steps", steps}});
   if (!toured.ok()) return toured;
-  session.Say("\nThe cluster is still up.  Try:  " + launcher::Command({"status"}) + "    " +
-              launcher::Command({"kill", "az:c", "--dry-run"}) + "    " +
-              launcher::Command({"bench", "write", "--seconds", "5"}) + "    " +
-              launcher::Command({"down", "--wipe"}));
+  session.Say("\nThe cluster is still up.  Try:  " + control::Command({"status"}) + "    " +
+              control::Command({"kill", "az:c", "--dry-run"}) + "    " +
+              control::Command({"bench", "write", "--seconds", "5"}) + "    " +
+              control::Command({"down", "--wipe"}));
   return absl::OkStatus();
 }
 

@@ -12,7 +12,7 @@
 #include "cli/hosts/doctor_hosts.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/servers/diagnosis.h"
 
 namespace hexad::cli {
@@ -28,7 +28,7 @@ void PrintFindings(const Findings& findings, bool colour) {
   if (!findings.empty()) return;
   std::cout << "no problems found\n"
             << "stored pages were not read: nodes scrub them periodically. To check them now: "
-            << launcher::Command({"verify", "VOLUME"}) << "\n";
+            << control::Command({"verify", "VOLUME"}) << "\n";
 }
 
 absl::Status RunDoctor(const Session& session, const std::vector<std::string>& accept) {
@@ -36,7 +36,7 @@ absl::Status RunDoctor(const Session& session, const std::vector<std::string>& a
   if (!launcher.ok()) return launcher.status();
   const bool on_hosts = launcher->record().on_hosts();
   if (on_hosts && !accept.empty()) {
-    return launcher::Refused(
+    return control::Refused(
         {"--accept cannot read a data directory on another host", "",
          "there: runuser -u hexad -- hexad-storage-node --give-back /var/lib/hexad/NODE && "
          "systemctl start hexad-node@NODE"});
@@ -44,10 +44,10 @@ absl::Status RunDoctor(const Session& session, const std::vector<std::string>& a
   if (!accept.empty()) return AcceptDataFolders(session, *launcher, accept);
   Findings findings = on_hosts ? ExamineHosts(*launcher) : Examine(*launcher);
   const launcher::ServerDiagnosis servers = launcher::DiagnoseServers(launcher->dir());
-  for (const launcher::Story& problem : servers.problems) {
+  for (const control::Story& problem : servers.problems) {
     findings.push_back({Severity::kProblem, problem.what, problem.why, problem.next});
   }
-  for (const launcher::Story& note : servers.unchecked) {
+  for (const control::Story& note : servers.unchecked) {
     findings.push_back({Severity::kNote, note.what, note.why, note.next});
   }
   if (session.json) {
@@ -64,8 +64,8 @@ absl::Status RunDoctor(const Session& session, const std::vector<std::string>& a
   }
   const auto problems = std::ranges::count(findings, Severity::kProblem, &Finding::severity);
   if (problems == 0) return absl::OkStatus();
-  return launcher::Failed(absl::StatusCode::kFailedPrecondition,
-                          {Count(static_cast<uint64_t>(problems), "problem") + " found", "", ""});
+  return control::Failed(absl::StatusCode::kFailedPrecondition,
+                         {Count(static_cast<uint64_t>(problems), "problem") + " found", "", ""});
 }
 
 }  // namespace

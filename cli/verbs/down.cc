@@ -9,8 +9,8 @@
 #include "cli/format.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
+#include "control/base/explain.h"
 #include "launcher/faults.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/servers.h"
@@ -112,8 +112,8 @@ absl::Status RunDown(const Session& session, const DownOptions& options) {
   } else if (running == 0) {
     session.Say("nothing was running");
   } else {
-    session.Say(absl::StrCat("data and ports are kept.  Next: ", launcher::Command({"up"}), ", or ",
-                             launcher::Command({"down", "--wipe"})));
+    session.Say(absl::StrCat("data and ports are kept.  Next: ", control::Command({"up"}), ", or ",
+                             control::Command({"down", "--wipe"})));
   }
   if (session.json) session.Print({{"stopped", running}, {"wiped", wipe}});
   return absl::OkStatus();

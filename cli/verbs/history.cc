@@ -12,16 +12,16 @@
 #include "cli/past.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
+#include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "control/volume_view.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 
 namespace hexad::cli {
 namespace {
 
-using launcher::Failed;
+using control::Failed;
 
 nlohmann::ordered_json TimeJson(int64_t time_us) {
   if (time_us == 0) return nullptr;

@@ -7,7 +7,7 @@
 #include "cli/hosts/subcommands.h"
 #include "cli/session.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -17,7 +17,7 @@ absl::Status Parse(CLI::App& app, std::vector<std::string> words) {
   try {
     app.parse(std::move(words));
   } catch (const CLI::ParseError& error) {
-    return launcher::WrongUsage({error.what(), "", ""});
+    return control::WrongUsage({error.what(), "", ""});
   }
   return absl::OkStatus();
 }
@@ -40,8 +40,8 @@ console::VerbEnd RunInnerVerb(const std::string& dir, const std::vector<std::str
   try {
     end.status = session.run();
   } catch (const std::exception& error) {
-    end.status = launcher::Failed(absl::StatusCode::kInternal,
-                                  {"the command failed unexpectedly", error.what(), ""});
+    end.status = control::Failed(absl::StatusCode::kInternal,
+                                 {"the command failed unexpectedly", error.what(), ""});
   }
   end.printed = session.Take();
   return end;

@@ -12,8 +12,8 @@
 #include "cli/status_view.h"
 #include "cli/verbs/costs.h"
 #include "cli/verbs/verbs.h"
+#include "control/base/explain.h"
 #include "launcher/link_plan.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::cli {
 namespace {
@@ -36,9 +36,9 @@ absl::StatusOr<uint64_t> MicrosOption(const std::string& option, const std::stri
   uint64_t number = 0;
   if (digits.size() == text.size() || !absl::SimpleAtoi(digits, &number) ||
       number > kLongestDelayMs / unit_ms) {
-    return launcher::WrongUsage({absl::StrCat(option, " ", text, " is not a delay of at most ",
-                                              kLongestDelayMs / 1'000, "s"),
-                                 "", absl::StrCat(option, " 50ms")});
+    return control::WrongUsage({absl::StrCat(option, " ", text, " is not a delay of at most ",
+                                             kLongestDelayMs / 1'000, "s"),
+                                "", absl::StrCat(option, " 50ms")});
   }
   return number * unit_ms * 1'000;
 }
@@ -83,7 +83,7 @@ absl::Status RunPlan(const Session& session, const Planner& planner, const Conse
   NoteFaults(session, *launcher, fault);
   if (!done.ok()) return done;
   // The console has a button for it.
-  if (!session.hear) session.Say(absl::StrCat("end it with:  ", launcher::Command({"heal"})));
+  if (!session.hear) session.Say(absl::StrCat("end it with:  ", control::Command({"heal"})));
   if (session.json) session.Print(PlanJson(*plan, false));
   return absl::OkStatus();
 }

@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/interrupt.h"
 #include "cli/verbs/verbs.h"
+#include "control/base/explain.h"
 #include "launcher/faults.h"
-#include "launcher/machine/explain.h"
 #include "launcher/replicas/replica_files.h"
 #include "launcher/targets.h"
 
@@ -90,9 +90,9 @@ absl::Status RunLogs(const Session& session, const std::string& target, bool fol
     tails.push_back({name, file});
   }
   if (tails.empty()) {
-    return launcher::Failed(
+    return control::Failed(
         absl::StatusCode::kNotFound,
-        {absl::StrCat(target, " has written no log yet"), "", launcher::Command({"up"})});
+        {absl::StrCat(target, " has written no log yet"), "", control::Command({"up"})});
   }
   if (follow) return Follow(session, tails);
   ShowAll(session, tails);

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "cli/mount_target.h"
 #include "cli/verbs/verbs.h"
+#include "control/base/explain.h"
 #include "launcher/failed_mounts.h"
-#include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/servers.h"
 #include "process/mount_table.h"
@@ -16,7 +16,7 @@
 namespace hexad::cli {
 namespace {
 
-using launcher::Failed;
+using control::Failed;
 
 struct MountOptions {
   std::string target;
@@ -46,7 +46,7 @@ absl::Status RunMount(const Session& session, const MountOptions& options) {
   }
   std::cout << "volume " << mounted->name << " is mounted at " << mounted->folder
             << (spec->at ? ", read-only" : "") << " (pid " << mounted->process.pid
-            << ").  Next: " << launcher::Command({"umount", mounted->name}) << std::endl;
+            << ").  Next: " << control::Command({"umount", mounted->name}) << std::endl;
   return absl::OkStatus();
 }
 
@@ -63,7 +63,7 @@ absl::Status ClearDeadMount(const launcher::ClusterDir& dir, const std::string& 
         absl::StatusCode::kDataLoss,
         {absl::StrCat(failed.folder,
                       " is unmounted, but its mount had failed, and unsynced writes may be lost"),
-         failed.reason, launcher::Command({"logs", failed.volume})});
+         failed.reason, control::Command({"logs", failed.volume})});
   }
   const auto top = process::MountTable::Of().At(folder);
   if (top.has_value() && top->is_hexad() && process::HasFailed(folder)) {
@@ -71,7 +71,7 @@ absl::Status ClearDeadMount(const launcher::ClusterDir& dir, const std::string& 
   }
   return Failed(absl::StatusCode::kNotFound,
                 {absl::StrCat("nothing is mounted as or at ", name), "",
-                 absl::StrCat("list the mounts: ", launcher::Command({"status"}))});
+                 absl::StrCat("list the mounts: ", control::Command({"status"}))});
 }
 
 absl::Status RunUmount(const Session& session, const std::string& name) {

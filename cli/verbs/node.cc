@@ -7,7 +7,7 @@
 #include "cli/hosts/commands.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/repair/added_nodes.h"
 
 namespace hexad::cli {
@@ -43,7 +43,7 @@ absl::Status RunNodeAdd(const Session& session, const NodeOptions& options) {
   session.Say(absl::StrCat(options.flags.dry_run ? "would add " : "added ", node->id, " in AZ ",
                            node->az, " at ", node->address,
                            ".  New PGs and repairs can use it.  To move existing segments there: ",
-                           launcher::Command({"node", "spread"})));
+                           control::Command({"node", "spread"})));
   return absl::OkStatus();
 }
 

@@ -12,18 +12,18 @@
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
+#include "control/base/explain.h"
+#include "control/base/wait.h"
 #include "control/volume_view.h"
-#include "launcher/machine/explain.h"
-#include "launcher/machine/wait.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
 
 namespace hexad::cli {
 namespace {
 
-using launcher::Failed;
+using control::Failed;
 
-constexpr launcher::Millis kWrite{15'000};
+constexpr control::Millis kWrite{15'000};
 
 struct PageOptions {
   std::string volume;
@@ -97,13 +97,13 @@ absl::Status RunRead(const Session& session, const PageOptions& options) {
   auto view = control::VolumeView::Of(launcher->cluster(), options.volume);
   if (!view.ok()) return view.status();
   const absl::StatusOr<v1::ReadPagesAnswer> page = Read(*view, options);
-  if (launcher::ExitCodeOf(page.status()) == launcher::ExitCode::kUsage) return page.status();
+  if (control::ExitCodeOf(page.status()) == control::ExitCode::kUsage) return page.status();
   if (!page.ok()) {
     return Failed(
         page.status().code(),
         {absl::StrCat("page ", options.page, " of volume ", options.volume, " cannot be read",
                       options.at.empty() ? "" : " at that point"),
-         std::string(page.status().message()), launcher::Command({"history", options.volume})});
+         std::string(page.status().message()), control::Command({"history", options.volume})});
   }
   if (session.json) {
     session.Print({{"volume", options.volume},

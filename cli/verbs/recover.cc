@@ -17,8 +17,8 @@
 #include "cli/target.h"
 #include "cli/verbs/inner_verb.h"
 #include "cli/verbs/verbs.h"
+#include "control/base/explain.h"
 #include "control/recovery/plan_json.h"
-#include "launcher/machine/explain.h"
 #include "launcher/recovery/hosts_guard.h"
 #include "launcher/recovery/local_recovery.h"
 
@@ -109,8 +109,7 @@ void PrintRecoveryPlan(const Session& session, const control::Plan& plan, bool o
       << "Computes and mounts stop, the cluster gets a new id, and empty disks are rebuilt.\n";
   if (!NodesThatAre(plan, DiskState::kLost).empty()) {
     std::cout << "The lost nodes' data directories are moved aside and can never rejoin.\n"
-              << "If a lost node can start, do that instead:  " << launcher::Command({"up"})
-              << "\n";
+              << "If a lost node can start, do that instead:  " << control::Command({"up"}) << "\n";
   }
 }
 
@@ -145,23 +144,23 @@ void ShowRecoveryPlan(const Session& session, const launcher::Launcher& launcher
 absl::Status GetConsent(const Session& session, const RecoverOptions& options,
                         const control::Plan& plan) {
   if (plan.IsUnsafe() && !options.unsafe) {
-    return launcher::Refused({"acknowledged commits may be lost, so nothing was changed",
-                              "the disks that are left do not prove that they hold every commit",
-                              "bring a lost node back, or accept the loss: " +
-                                  launcher::Command({"recover", "--unsafe"})});
+    return control::Refused({"acknowledged commits may be lost, so nothing was changed",
+                             "the disks that are left do not prove that they hold every commit",
+                             "bring a lost node back, or accept the loss: " +
+                                 control::Command({"recover", "--unsafe"})});
   }
   if (options.yes) return absl::OkStatus();
   std::vector<std::string> again = {"recover", "--yes"};
   if (options.unsafe) again.emplace_back("--unsafe");
   if (session.json || isatty(STDIN_FILENO) == 0) {
-    return launcher::Refused({"nothing was changed",
-                              "recovery needs confirmation that the disks are permanently lost",
-                              launcher::Command(again)});
+    return control::Refused({"nothing was changed",
+                             "recovery needs confirmation that the disks are permanently lost",
+                             control::Command(again)});
   }
   std::cout << "Are the missing disks permanently lost? Type yes: " << std::flush;
   std::string answer;
   if (std::getline(std::cin, answer) && answer == "yes") return absl::OkStatus();
-  return launcher::Refused({"nothing was changed", "the answer was not yes", ""});
+  return control::Refused({"nothing was changed", "the answer was not yes", ""});
 }
 
 // What this run does: it resumes a stored plan in one of its phases, or begins a new one.
@@ -185,18 +184,18 @@ absl::StatusOr<RecoveryChoice> ChooseRecovery(launcher::Launcher& launcher,
     return launcher.StateOf(node.id) == launcher::ProcessState::kUp;
   });
   if (!stored.unfinished && (!runs || record.forming != launcher::Forming::kFormed)) {
-    return launcher::Refused({absl::StrCat("the cluster in ", launcher.dir().shown(), " is down"),
-                              "only running nodes can report what data survives",
-                              launcher::Command({"up"})});
+    return control::Refused({absl::StrCat("the cluster in ", launcher.dir().shown(), " is down"),
+                             "only running nodes can report what data survives",
+                             control::Command({"up"})});
   }
   const control::WriterPositions writers = launcher::AskWriters(launcher);
   auto plan = launcher::PlanRecovery(launcher, writers, stored.unfinished);
   if (!plan.ok()) return plan.status();
   if (plan->quorum_lost) return RecoveryChoice{Step::kBegin, *std::move(plan), writers};
   if (stored.rebuilding) return RecoveryChoice{Step::kFinish, *stored.rebuilding};
-  return launcher::Refused({"no quorum is lost, so nothing was changed",
-                            "an ordinary repair replaces lost disks, and loses nothing",
-                            launcher::Command({"status"})});
+  return control::Refused({"no quorum is lost, so nothing was changed",
+                           "an ordinary repair replaces lost disks, and loses nothing",
+                           control::Command({"status"})});
 }
 
 absl::StatusOr<launcher::StoredPlans> PrepareToResume(const Session& session,
@@ -240,8 +239,8 @@ absl::StatusOr<control::Plan> RecoverCluster(const Session& session, const Recov
   if (!now.ok()) return now.status();
   if (now->unfinished != stored->unfinished || launcher.record().cluster != cluster ||
       launcher.record().nodes.size() != nodes) {
-    return launcher::Refused(
-        {"another command changed the cluster first", "", launcher::Command({"status"})});
+    return control::Refused(
+        {"another command changed the cluster first", "", control::Command({"status"})});
   }
   absl::StatusOr<control::Plan> plan = choice->plan;
   if (choice->step == RecoveryChoice::Step::kBegin) {
@@ -260,15 +259,15 @@ absl::Status ShowDryRecovery(const Session& session, launcher::Launcher& launche
   if (!choice.ok()) return choice.status();
   if (choice->step == RecoveryChoice::Step::kFinish && !session.json) {
     session.Say("would finish an earlier recovery: wait for its volumes and write its report");
-    session.Say("Apply:  " + launcher::Command({"recover"}));
+    session.Say("Apply:  " + control::Command({"recover"}));
     return absl::OkStatus();
   }
   const bool resumes = choice->step != RecoveryChoice::Step::kBegin;
   if (resumes) session.Say("would resume this unfinished recovery:");
   ShowRecoveryPlan(session, launcher, choice->plan, true);
   const bool needs_flag = choice->plan.IsUnsafe() && !resumes;
-  session.Say("Apply:  " + (needs_flag ? launcher::Command({"recover", "--unsafe"})
-                                       : launcher::Command({"recover"})));
+  session.Say("Apply:  " + (needs_flag ? control::Command({"recover", "--unsafe"})
+                                       : control::Command({"recover"})));
   return absl::OkStatus();
 }
 
@@ -276,20 +275,20 @@ absl::Status VolumesNotRecovered(const control::Outcome& outcome, const std::str
   std::vector<std::string> names;
   names.reserve(outcome.troubles.size());
   for (const auto& [name, why] : outcome.troubles) names.push_back(name);
-  return launcher::Failed(
+  return control::Failed(
       absl::StatusCode::kDataLoss,
       {absl::StrCat(names.size() == 1 ? "volume " : "volumes ", absl::StrJoin(names, ", "),
                     " could not be recovered"),
        absl::StrCat(names.front(), ": ", outcome.troubles.begin()->second),
-       absl::StrCat("read ", report, ", and run: ", launcher::Command({"doctor"}),
-                    outcome.cut_pending ? "; then retry: " + launcher::Command({"recover"}) : "")});
+       absl::StrCat("read ", report, ", and run: ", control::Command({"doctor"}),
+                    outcome.cut_pending ? "; then retry: " + control::Command({"recover"}) : "")});
 }
 
 absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (options.dry_run) return ShowDryRecovery(session, *launcher);
-  const InterruptMessage message("interrupted; to continue: " + launcher::Command({"recover"}));
+  const InterruptMessage message("interrupted; to continue: " + control::Command({"recover"}));
   auto progress =
       std::make_unique<Progress>("rebuilding", "segments", session.progress && !session.json);
   const auto show = [&](uint64_t rebuilt, uint64_t of) { progress->Set(rebuilt, of); };
@@ -297,7 +296,7 @@ absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
   if (!plan.ok()) return plan.status();
   const bool on_hosts = launcher->record().on_hosts();
   const std::string serve =
-      (on_hosts ? "hexad join on each host, then " : "") + launcher::Command({"up"});
+      (on_hosts ? "hexad join on each host, then " : "") + control::Command({"up"});
   session.Say("each volume can open once it is rebuilt; to serve them meanwhile: " + serve);
   const auto outcome = launcher::FinishRecovery(*launcher, *plan, show);
   progress.reset();
@@ -313,7 +312,7 @@ absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
   for (const control::PlannedNode& node : plan->nodes) {
     if (!node.vacant) continue;
     session.Say(absl::StrCat(
-        node.node.value(), " cannot start and was left out; see: ", launcher::Command({"doctor"})));
+        node.node.value(), " cannot start and was left out; see: ", control::Command({"doctor"})));
   }
   session.Say("recovered; the report is " + report);
   if (on_hosts) session.Say("Next:  " + serve);

@@ -8,7 +8,7 @@
 #include "cli/format.h"
 #include "cli/progress.h"
 #include "cli/report.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::cli {
 
@@ -43,7 +43,7 @@ nlohmann::ordered_json RepairJson(const control::RepairCost& cost,
                                    {"expected_ms", cost.ExpectedMs(record.fill_rate)}}},
                                  {"refused", nullptr}};
   if (const absl::Status refusal = cost.Check(false); !refusal.ok()) {
-    const launcher::Story story = launcher::StoryOf(refusal);
+    const control::Story story = control::StoryOf(refusal);
     json["refused"] = {
         {"what", story.what}, {"why", story.why}, {"can_be_forced", cost.impossible.ok()}};
   }
@@ -86,7 +86,7 @@ absl::Status RunCancellation(const Session& session, LockedCluster& cluster,
   const auto now = control::LookForOrders(*repairs);
   if (!now.ok()) return now.status();
   if (!order.is_ordered(*now))
-    return launcher::Failed(absl::StatusCode::kNotFound, order.if_not_ordered);
+    return control::Failed(absl::StatusCode::kNotFound, order.if_not_ordered);
   if (session.json) session.Add("cancel", true);
   if (flags.dry_run) {
     session.Say(absl::StrCat("would cancel ", order.what, kMovesStay));
@@ -105,13 +105,12 @@ void LeaveRepair(const Session& session, const launcher::Launcher& launcher,
                  const control::RepairCost& cost) {
   if (session.json) session.Add("finished", false);
   if (cost.stuck) {
-    session.Say("the repair is waiting for a quorum.  Details: " + launcher::Command({"doctor"}));
+    session.Say("the repair is waiting for a quorum.  Details: " + control::Command({"doctor"}));
   } else if (launcher.WriterState() == launcher::ProcessState::kUp) {
     session.Say("the repair continues in the background.  Watch it: " +
-                launcher::Command({"status", "--watch"}));
+                control::Command({"status", "--watch"}));
   } else {
-    session.Say("the compute is not running: the repair resumes after " +
-                launcher::Command({"up"}));
+    session.Say("the compute is not running: the repair resumes after " + control::Command({"up"}));
   }
 }
 

@@ -9,14 +9,14 @@
 #include "absl/strings/str_cat.h"
 #include "cli/mount_target.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {
 namespace {
 
-using launcher::Failed;
+using control::Failed;
 
 constexpr uint32_t kPageSize = 8192;  // what databases write at once
 

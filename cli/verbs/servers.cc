@@ -13,9 +13,9 @@
 #include "cli/mirror/serve_check.h"
 #include "cli/replicas/endpoint_flags.h"
 #include "cli/verbs/verbs.h"
+#include "control/base/explain.h"
 #include "control/servers/candidates.h"
 #include "control/volume_role.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/endpoint/endpoint_process.h"
 #include "launcher/servers/hosts/candidate.h"
@@ -61,7 +61,7 @@ absl::Status RunServerOnHosts(const Session& session, launcher::Launcher& launch
   session.Say("Connect:  " + server->connect);
   if (request.use_reserve.value_or(false)) {
     session.Say("It may use the disk reserve. After deleting data, run: " +
-                launcher::Command({request.engine, request.volume}));
+                control::Command({request.engine, request.volume}));
   }
   return absl::OkStatus();
 }
@@ -76,13 +76,13 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
     words.erase(words.begin());
   }
   if (!words.empty() && !words.front().starts_with('-')) {
-    return launcher::WrongUsage(
+    return control::WrongUsage(
         {absl::StrCat("'", words.front(), "' is not an option of ", engine.title), "",
          absl::StrCat("hexad ", engine.name, " --help")});
   }
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
   if (options.stop && options.endpoint.any()) {
-    return launcher::WrongUsage({"--stop changes no settings", "", "give them at the next start"});
+    return control::WrongUsage({"--stop changes no settings", "", "give them at the next start"});
   }
   const auto change = ParseEndpointFlags(options.endpoint);
   if (!change.ok()) return change.status();
@@ -129,12 +129,12 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
             << (server->spec.options.empty()
                     ? access
                     : "It runs with your options, which are saved for later starts.")
-            << "  Backtrack:  " << launcher::Command({"backtrack", volume, "--to", "-30s"})
+            << "  Backtrack:  " << control::Command({"backtrack", volume, "--to", "-30s"})
             << "    Clone:  "
-            << launcher::Command({"clone", volume, volume == "dev" ? "copy" : "dev"}) << std::endl;
+            << control::Command({"clone", volume, volume == "dev" ? "copy" : "dev"}) << std::endl;
   if (server->spec.use_reserve) {
     std::cout << "It may use the disk reserve. After deleting data, run: "
-              << launcher::Command({engine.name, volume}) << "\n";
+              << control::Command({engine.name, volume}) << "\n";
   }
   return absl::OkStatus();
 }
@@ -184,8 +184,8 @@ absl::Status RunLocalSupervisor(const Session& session, const launcher::Supervis
     if (replica == 0) return launcher::Supervise(*launcher, options);
     return launcher::SuperviseReplica(*launcher, {options.volume, replica}, options.detached);
   }
-  return launcher::Refused({"servers of this cluster run on its hosts", "",
-                            control::EnableCandidateCommand("ENGINE", options.volume)});
+  return control::Refused({"servers of this cluster run on its hosts", "",
+                           control::EnableCandidateCommand("ENGINE", options.volume)});
 }
 
 absl::Status RunSupervisor(const Session& session, ServeOptions options) {

@@ -20,9 +20,9 @@
 #include "cli/sql_rows.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
+#include "control/base/explain.h"
 #include "control/volume_role.h"
 #include "control/volume_view.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/replicas/sql_replicas.h"
@@ -32,7 +32,7 @@
 namespace hexad::cli {
 namespace {
 
-using launcher::Failed;
+using control::Failed;
 using Json = nlohmann::ordered_json;
 
 struct SqlOptions {
@@ -73,7 +73,7 @@ absl::Status ConnectionFailed(const PGresult* result) {
   return Failed(
       absl::StatusCode::kUnavailable,
       {"the connection to the SQL endpoint failed; the transaction may or may not have committed",
-       text.substr(0, text.find('\n')), launcher::Command({"status"})});
+       text.substr(0, text.find('\n')), control::Command({"status"})});
 }
 
 absl::Status Refused(PGresult* result) {
@@ -222,7 +222,7 @@ absl::Status BecomePsql(const std::string& connection, bool script) {
   return Failed(absl::StatusCode::kNotFound,
                 {"psql is not installed", "this subcommand runs psql unless a statement is given",
                  absl::StrCat("apt install postgresql-client, or: ",
-                              launcher::Command({"sql", "-c", "select 1"}))});
+                              control::Command({"sql", "-c", "select 1"}))});
 }
 
 absl::Status RunSql(const Session& session, SqlOptions options) {
@@ -249,7 +249,7 @@ absl::Status RunSql(const Session& session, SqlOptions options) {
     if (!primary.ok()) return primary;
     return Failed(absl::StatusCode::kUnavailable,
                   {absl::StrCat("cannot connect to the SQL endpoint at ", *address),
-                   ErrorOf(connection.get()), launcher::Command({"status"})});
+                   ErrorOf(connection.get()), control::Command({"status"})});
   }
   Answers answers(session);
   PQsetNoticeReceiver(connection.get(), TakeNotice, &answers);

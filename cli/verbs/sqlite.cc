@@ -9,13 +9,13 @@
 #include "absl/strings/str_format.h"
 #include "cli/sqlite/file_server.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/plan_cluster.h"
 
 namespace hexad::cli {
 namespace {
 
-using launcher::Failed;
+using control::Failed;
 
 struct SqliteOptions {
   std::string volume;
@@ -44,7 +44,7 @@ absl::Status BecomeShell(const std::string& extension, const std::string& databa
   return Failed(absl::StatusCode::kNotFound,
                 {"sqlite3 is not installed", "this subcommand runs the sqlite3 shell",
                  absl::StrCat("apt install sqlite3, or use the SQL endpoint: ",
-                              launcher::Command({"sql", "--at", "-30s"}))});
+                              control::Command({"sql", "--at", "-30s"}))});
 }
 
 absl::Status RunSqlite(const Session& session, SqliteOptions options) {

@@ -16,13 +16,13 @@
 #include "cli/target.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
+#include "control/base/explain.h"
+#include "control/base/wait.h"
 #include "control/status/picture.h"
 #include "control/status/slack.h"
 #include "launcher/bring_up.h"
 #include "launcher/jobs/job_cluster.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
-#include "launcher/machine/wait.h"
 #include "launcher/servers/servers.h"
 #include "launcher/serving.h"
 
@@ -54,7 +54,7 @@ std::string RetainedLog(const control::ClusterPicture& cluster) {
   return absl::StrCat(
       "log retained for backtracking: at most ", Bytes(on_each_node), " per node, ", Bytes(on_all),
       " in total.  To reduce it: ",
-      launcher::Command({"volume", "retain", most->name, "--retention-log", "256MiB"}));
+      control::Command({"volume", "retain", most->name, "--retention-log", "256MiB"}));
 }
 
 // A client may have asked for a database since: its volume is being opened, and is not waited for.
@@ -77,8 +77,8 @@ absl::Status CheckServes(const control::ClusterPicture& cluster,
     }
   }
   if (why.empty()) return absl::OkStatus();
-  return launcher::Failed(absl::StatusCode::kUnavailable, {"the cluster is not fully available",
-                                                           why, launcher::Command({"doctor"})});
+  return control::Failed(absl::StatusCode::kUnavailable,
+                         {"the cluster is not fully available", why, control::Command({"doctor"})});
 }
 
 // Nodes that just started need a moment. Wait longer only if a volume cannot write without them.
@@ -97,9 +97,9 @@ control::ClusterPicture LookAfterCatchUp(launcher::Launcher& launcher) {
 // shall not be told that writes have stopped.
 control::ClusterPicture LookOnceDisksWereAsked(const Session& session,
                                                launcher::Launcher& launcher) {
-  constexpr launcher::Millis kAsked{3'000};
+  constexpr control::Millis kAsked{3'000};
   control::ClusterPicture cluster;
-  launcher::WaitUntil(
+  control::WaitUntil(
       {"disks to accept writes again", kAsked, "", session.LauncherOptions().interrupted},
       [&]() -> absl::StatusOr<bool> {
         cluster = LookAfterCatchUp(launcher);
@@ -128,7 +128,7 @@ void PrintStartErrors(const launcher::Launcher& launcher) {
 control::ClusterPicture WithoutStartErrors(control::ClusterPicture cluster,
                                            const launcher::Launcher& launcher) {
   for (const absl::Status& trouble : launcher.troubles()) {
-    const std::string what = launcher::StoryOf(trouble).what;
+    const std::string what = control::StoryOf(trouble).what;
     for (control::VolumePicture& volume : cluster.volumes) {
       std::erase_if(volume.server_status.problems,
                     [&](const control::Story& problem) { return problem.what == what; });
@@ -168,7 +168,7 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
     status["stopped_stores"] = stopped_stores;
     status["troubles"] = nlohmann::ordered_json::array();
     for (const absl::Status& trouble : launcher->troubles()) {
-      const launcher::Story story = launcher::StoryOf(trouble);
+      const control::Story story = control::StoryOf(trouble);
       status["troubles"].push_back(
           {{"what", story.what}, {"why", story.why}, {"next", story.next}});
     }
@@ -177,15 +177,15 @@ absl::Status RunUp(const Session& session, const launcher::ClusterRequest& reque
     std::cout << RetainedLog(cluster) << "\n\n";
     PrintStatus(WithoutStartErrors(cluster, *launcher),
                 {.folder = session.dir, .colour = session.colour}, std::cout);
-    std::cout << "Watch it in a browser:  " << launcher::Command({"console"}) << std::endl;
+    std::cout << "Watch it in a browser:  " << control::Command({"console"}) << std::endl;
     PrintStartErrors(*launcher);
   }
   absl::Status serves = CheckServes(cluster, launcher::VolumesToOpen(launcher->record()));
   if (!serves.ok() || servers->failed.empty()) return serves;
-  return launcher::Failed(absl::StatusCode::kUnavailable,
-                          {absl::StrCat("the cluster is up, but the server of volume ",
-                                        servers->failed.front(), " did not start"),
-                           "", launcher::Command({"doctor"})});
+  return control::Failed(absl::StatusCode::kUnavailable,
+                         {absl::StrCat("the cluster is up, but the server of volume ",
+                                       servers->failed.front(), " did not start"),
+                          "", control::Command({"doctor"})});
 }
 
 }  // namespace

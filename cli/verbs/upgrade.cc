@@ -13,7 +13,7 @@
 #include "cli/interrupt.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::cli {
 namespace {

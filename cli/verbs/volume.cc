@@ -15,10 +15,10 @@
 #include "cli/verbs/volume_drop.h"
 #include "cli/verbs/volume_retain.h"
 #include "cli/verbs/volume_space.h"
+#include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "control/status/slack.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
 #include "launcher/volumes.h"
@@ -26,8 +26,8 @@
 namespace hexad::cli {
 namespace {
 
-using launcher::Failed;
-using launcher::WrongUsage;
+using control::Failed;
+using control::WrongUsage;
 
 struct VolumeOptions {
   std::string name;
@@ -90,8 +90,8 @@ absl::Status RunCreate(const Session& session, const VolumeOptions& options) {
   const absl::Status created = (*cluster)->Create(options.name, *create);
   if (!created.ok()) {
     return Explained(created, absl::StrCat("cannot create volume ", options.name),
-                     absl::IsAlreadyExists(created) ? launcher::Command({"volume", "list"})
-                                                    : launcher::Command({"status"}));
+                     absl::IsAlreadyExists(created) ? control::Command({"volume", "list"})
+                                                    : control::Command({"status"}));
   }
   if (session.json) session.Print({{"name", options.name}, {"page_size", create->page_size}});
   session.Say(absl::StrCat("volume ", options.name, " created: pages of ", create->page_size,
@@ -133,7 +133,7 @@ absl::Status RunList(const Session& session) {
                                : absl::StrCat(volume.parent, " at ", Thousands(volume.forked_at))});
   }
   if (table.empty()) {
-    std::cout << "no volumes.  Next: " << launcher::Command({"volume", "create", "NAME"}) << "\n";
+    std::cout << "no volumes.  Next: " << control::Command({"volume", "create", "NAME"}) << "\n";
   } else {
     table.Print(std::cout, session.colour);
     PrintSpaceUsage(cluster, session.colour, std::cout);

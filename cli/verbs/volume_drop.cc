@@ -13,11 +13,11 @@
 #include "cli/format.h"
 #include "cli/jobs/runner_command.h"
 #include "cli/mirror/stop.h"
+#include "control/base/explain.h"
 #include "control/repair/orphans.h"
 #include "control/status/picture.h"
 #include "control/volume_role.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/hosts/commands.h"
@@ -87,19 +87,19 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   if (options.dry_run) return ShowDrop(session, *launcher, options.name);
   const auto role = RoleToDrop(*launcher, options.name);
   if (role == quorum::VolumeRole::kDemoted && !options.force) {
-    return launcher::Refused(
+    return control::Refused(
         {absl::StrCat("volume ", options.name, " is a demoted primary"),
          "it may have commits that no other cluster has",
          absl::StrCat("to override: ",
-                      launcher::Command({"volume", "drop", options.name, "--force"}))});
+                      control::Command({"volume", "drop", options.name, "--force"}))});
   }
   // Only a replayer writes a mirror, and it ends with the drop.
   const bool force = options.force || role == quorum::VolumeRole::kMirror;
   if (const std::string writer = WriterHere(*launcher, options.name); !writer.empty() && !force) {
-    return launcher::Refused(
+    return control::Refused(
         {absl::StrCat("volume ", options.name, " is open"), absl::StrCat(writer, " writes to it"),
          absl::StrCat("to override: ",
-                      launcher::Command({"volume", "drop", options.name, "--force"}))});
+                      control::Command({"volume", "drop", options.name, "--force"}))});
   }
   if (std::ranges::count(launcher->record().clones, options.name) > 0) {
     if (absl::Status left = launcher::ForgetClone(*launcher, options.name); !left.ok()) return left;
@@ -113,10 +113,10 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
     std::this_thread::sleep_for(std::chrono::milliseconds(compute::kComputeLease.length.millis()));
   }
   if (absl::IsFailedPrecondition(dropped)) {
-    return launcher::Refused(
+    return control::Refused(
         {absl::StrCat("volume ", options.name, " is in use"), std::string(dropped.message()),
          absl::StrCat("to override: ",
-                      launcher::Command({"volume", "drop", options.name, "--force"}))});
+                      control::Command({"volume", "drop", options.name, "--force"}))});
   }
   if (dropped.ok() || absl::IsNotFound((*cluster)->Find(options.name).status())) {
     const auto forget =
@@ -126,9 +126,9 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   if (absl::IsNotFound(dropped)) return launcher::UnknownVolume(options.name);
   if (dropped.ok() && !announced.ok()) return announced;
   if (!dropped.ok()) {
-    return launcher::Failed(dropped.code(),
-                            {absl::StrCat("cannot drop volume ", options.name),
-                             std::string(dropped.message()), launcher::Command({"status"})});
+    return control::Failed(dropped.code(),
+                           {absl::StrCat("cannot drop volume ", options.name),
+                            std::string(dropped.message()), control::Command({"status"})});
   }
   if (session.json) session.Print({{"dropped", options.name}});
   session.Say(absl::StrCat("volume ", options.name, " dropped"));
@@ -141,9 +141,9 @@ absl::Status RunDropTimeline(const Session& session, const DropOptions& options)
   uint64_t id = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
   if (error != std::errc() || end != text.data() + text.size()) {
-    return launcher::WrongUsage({absl::StrCat("--timeline ", text, " is invalid"),
-                                 "a timeline id has up to 16 hexadecimal digits",
-                                 launcher::Command({"doctor"})});
+    return control::WrongUsage({absl::StrCat("--timeline ", text, " is invalid"),
+                                "a timeline id has up to 16 hexadecimal digits",
+                                control::Command({"doctor"})});
   }
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();

@@ -6,8 +6,8 @@
 #include "cli/format.h"
 #include "cli/past.h"
 #include "cli/target.h"
+#include "control/base/explain.h"
 #include "control/volume_view.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/time_travel.h"
 
@@ -33,8 +33,8 @@ absl::StatusOr<quorum::Retention> RetentionOf(const RetainOptions& options, quor
     now.log_bytes = *bytes;
   }
   if (now.Check().ok()) return now;
-  return launcher::WrongUsage({absl::StrCat("a volume cannot retain ", options.window),
-                               "the longest window is 200 years", "90s   15m   24h"});
+  return control::WrongUsage({absl::StrCat("a volume cannot retain ", options.window),
+                              "the longest window is 200 years", "90s   15m   24h"});
 }
 
 absl::Status RunRetain(const Session& session, const std::string& volume,

@@ -4,21 +4,21 @@
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
-#include "launcher/machine/explain.h"
-#include "launcher/machine/wait.h"
+#include "control/base/explain.h"
+#include "control/base/wait.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cli {
 namespace {
 
-constexpr launcher::Millis kPinFor{10 * 60 * 1000};
-constexpr launcher::Millis kAskTimeout{5'000};
+constexpr control::Millis kPinFor{10 * 60 * 1000};
+constexpr control::Millis kAskTimeout{5'000};
 
 absl::Status CannotOpen(const std::string& name, const absl::Status& why) {
-  return launcher::Failed(why.code(),
-                          {absl::StrCat("cannot read volume ", name), std::string(why.message()),
-                           absl::IsNotFound(why) ? launcher::Command({"volume", "list"})
-                                                 : launcher::Command({"status"})});
+  return control::Failed(why.code(),
+                         {absl::StrCat("cannot read volume ", name), std::string(why.message()),
+                          absl::IsNotFound(why) ? control::Command({"volume", "list"})
+                                                : control::Command({"status"})});
 }
 
 }  // namespace

@@ -10,8 +10,8 @@
 
 #include "absl/strings/escaping.h"
 #include "launcher/engines/password_hash.h"
-#include "launcher/record_json.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -39,7 +39,7 @@ absl::StatusOr<std::string> AccessDir::Create(const std::string& pem) const {
   absl::Status status = ShareWithServer(path(), user_, 0750);
   if (status.ok()) status = InstallCertificate(pem);
   if (status.ok()) status = MarkLoaded(pem);
-  if (status.ok()) status = WriteFileAtomically(recipe_dir_ + "/token", token, 0600);
+  if (status.ok()) status = process::WriteFileAtomically(recipe_dir_ + "/token", token, 0600);
   if (!status.ok()) return status;
   return token;
 }
@@ -51,14 +51,14 @@ absl::StatusOr<std::string> AccessDir::ReadToken() const {
 absl::Status AccessDir::InstallCertificate(const std::string& pem) const {
   const std::string draft = path() + "/tls.new";
   const std::string file = path() + "/tls.pem";
-  absl::Status status = WriteFileAtomically(draft, pem, 0600);
+  absl::Status status = process::WriteFileAtomically(draft, pem, 0600);
   if (status.ok()) status = ShareWithServer(draft, user_, 0640);
   if (!status.ok() || std::rename(draft.c_str(), file.c_str()) == 0) return status;
   return absl::ErrnoToStatus(errno, "cannot replace " + file);
 }
 
 absl::Status AccessDir::MarkLoaded(const std::string& pem) const {
-  return WriteFileAtomically(recipe_dir_ + "/certificate", pem, 0600);
+  return process::WriteFileAtomically(recipe_dir_ + "/certificate", pem, 0600);
 }
 
 bool AccessDir::IsLoaded(const std::string& pem) const {

@@ -9,10 +9,10 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "control/base/explain.h"
 #include "launcher/engines/engine.h"
 #include "launcher/engines/mariadb_script.h"
 #include "launcher/engines/password_hash.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -113,10 +113,10 @@ std::string ConnectToMariadbWithTls(const RemoteServer& server) {
   };
   const std::string hosts =
       server.hosts.size() == 1 ? server.hosts.front() : absl::StrJoin(server.hosts, ",", address);
-  return absl::StrCat("MYSQL_PWD=\"$(cat <", Quoted(server.dir + "/password"), ")\" mariadb -h ",
-                      Quoted(hosts), " -P ", server.port,
+  return absl::StrCat("MYSQL_PWD=\"$(cat <", control::Quoted(server.dir + "/password"),
+                      ")\" mariadb -h ", control::Quoted(hosts), " -P ", server.port,
                       " -u root --connect-timeout=2 --ssl-verify-server-cert --ssl-ca=",
-                      Quoted(server.dir + "/ca.crt"));
+                      control::Quoted(server.dir + "/ca.crt"));
 }
 
 }  // namespace

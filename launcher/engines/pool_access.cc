@@ -5,11 +5,11 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "control/base/explain.h"
 #include "launcher/engines/password_hash.h"
 #include "launcher/engines/server_secrets.h"
-#include "launcher/machine/explain.h"
-#include "launcher/record_json.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -91,7 +91,8 @@ absl::StatusOr<std::string> EnsurePoolPassword(const std::string& recipe_dir,
   auto password = ReadPoolPassword(recipe_dir, secrets_dir);
   if (!secrets_dir.empty() || !absl::IsNotFound(password.status())) return password;
   password = absl::BytesToHexString(SecureRandomBytes(16));
-  if (absl::Status saved = WriteFileAtomically(PoolPasswordFile(recipe_dir), *password, 0600);
+  if (absl::Status saved =
+          process::WriteFileAtomically(PoolPasswordFile(recipe_dir), *password, 0600);
       !saved.ok()) {
     return saved;
   }
@@ -131,12 +132,12 @@ absl::StatusOr<std::string> PoolScript(const std::string& recipe_dir,
   std::string script = absl::StrCat("pool_role=", kPoolRole, "\n");
   const auto password = EnsurePoolPassword(recipe_dir, secrets_dir);
   if (!password.ok()) return password.status();
-  absl::StrAppend(&script, "pool_hash=", Quoted(HashForPostgres(*password)),
-                  "\nhba_checksum=", Quoted(kHbaChecksumSql), kPoolFunctions);
+  absl::StrAppend(&script, "pool_hash=", control::Quoted(HashForPostgres(*password)),
+                  "\nhba_checksum=", control::Quoted(kHbaChecksumSql), kPoolFunctions);
   if (secrets_dir.empty()) return script;
   const auto hash = HashWithClusterSalt(secrets_dir);
   if (!hash.ok()) return hash.status();
-  return absl::StrCat(script, "password_hash=", Quoted(*hash), "\n");
+  return absl::StrCat(script, "password_hash=", control::Quoted(*hash), "\n");
 }
 
 std::string NoPoolScript() { return absl::StrCat("pool_role=", kPoolRole, kNoPoolFunctions); }

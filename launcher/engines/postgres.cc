@@ -9,11 +9,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "control/base/explain.h"
 #include "launcher/engines/engine.h"
 #include "launcher/engines/password_hash.h"
 #include "launcher/engines/postgres_script.h"
 #include "launcher/engines/replica_scripts.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -134,7 +134,7 @@ std::string ConnectToPostgresWithTls(const RemoteServer& server) {
       " user=postgres connect_timeout=2 sslmode=verify-full sslrootcert=",
       ConninfoValue(server.dir + "/ca.crt"), " passfile=", ConninfoValue(server.dir + "/pgpass"));
   const bool is_plain = conninfo.find_first_of("\"$`\\!") == std::string::npos;
-  return "psql " + (is_plain ? absl::StrCat("\"", conninfo, "\"") : Quoted(conninfo));
+  return "psql " + (is_plain ? absl::StrCat("\"", conninfo, "\"") : control::Quoted(conninfo));
 }
 
 }  // namespace

@@ -7,12 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "control/base/explain.h"
 #include "launcher/engines/access_dir.h"
 #include "launcher/engines/engine.h"
 #include "launcher/engines/password_hash.h"
 #include "launcher/engines/redis_script.h"
 #include "launcher/engines/replica_scripts.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -111,9 +111,9 @@ std::string LogInToRedis(const std::string& token) {
 
 // redis-cli takes only one host.
 std::string ConnectToRedisWithTls(const RemoteServer& server) {
-  return absl::StrCat("REDISCLI_AUTH=\"$(cat <", Quoted(server.dir + "/password"),
-                      ")\" redis-cli -h ", Quoted(server.hosts.front()), " -p ", server.port,
-                      " --tls --cacert ", Quoted(server.dir + "/ca.crt"));
+  return absl::StrCat("REDISCLI_AUTH=\"$(cat <", control::Quoted(server.dir + "/password"),
+                      ")\" redis-cli -h ", control::Quoted(server.hosts.front()), " -p ",
+                      server.port, " --tls --cacert ", control::Quoted(server.dir + "/ca.crt"));
 }
 
 }  // namespace

@@ -16,9 +16,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "launcher/machine/explain.h"
-#include "launcher/record_json.h"
+#include "control/base/explain.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -87,7 +87,7 @@ absl::StatusOr<std::string> SecretStore::Store(const std::string& contents) cons
   if (id.empty()) {
     std::random_device device;
     id = absl::StrCat(absl::Hex(device(), absl::kZeroPad8), absl::Hex(device(), absl::kZeroPad8));
-    absl::Status written = WriteFileAtomically(own / id, contents, 0600);
+    absl::Status written = process::WriteFileAtomically(own / id, contents, 0600);
     if (!written.ok()) return written;
   }
   if (absl::Status synced = SyncSecretDirectory(own); !synced.ok()) return synced;
@@ -123,12 +123,12 @@ absl::StatusOr<std::vector<std::string>> SecretStore::Reveal(
     const std::string path = absl::StrCat(directory_, "/", reference->id);
     const auto contents = hexad::process::ReadFile(path);
     if (!contents.ok() || !contents->ends_with('\0')) {
-      return Failed(
+      return control::Failed(
           absl::StatusCode::kFailedPrecondition,
           {absl::StrCat("cannot read the option ", reference->name, " of volume ", volume_),
            contents.ok() ? path + " is truncated" : std::string(contents.status().message()),
            absl::StrCat("restore the file, or pass the option again: ",
-                        Command({engine.name, volume_}), " -- OPTION")});
+                        control::Command({engine.name, volume_}), " -- OPTION")});
     }
     const std::vector<std::string> words = absl::StrSplit(*contents, absl::ByChar('\0'));
     options.insert(options.end(), words.begin(), words.end() - 1);

@@ -8,14 +8,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "control/base/explain.h"
 #include "launcher/engines/access_dir.h"
 #include "launcher/engines/common_script.h"
 #include "launcher/engines/pool_access.h"
 #include "launcher/engines/server_options.h"
 #include "launcher/engines/server_secrets.h"
-#include "launcher/machine/explain.h"
-#include "launcher/record_json.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -26,7 +26,7 @@ void AddScriptLine(std::string& text, const std::string& line) {
 
 absl::Status RefusedToServe(const Engine& engine, const Serving& serving, const std::string& why,
                             const std::string& next) {
-  return Failed(
+  return control::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat(engine.title, " could not start on volume ", serving.volume), why, next});
 }
@@ -48,7 +48,7 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   }
   std::string text;
   const auto assign = [&text](const char* name, const std::string& value) {
-    absl::StrAppend(&text, name, "=", Quoted(value), "\n");
+    absl::StrAppend(&text, name, "=", control::Quoted(value), "\n");
   };
   assign("engines", engines);
   assign("engine", engine.name);
@@ -58,7 +58,7 @@ std::string ScriptVariables(const Engine& engine, const Serving& serving,
   assign("recipe_dir", serving.recipe_dir);
   assign("port", absl::StrCat(serving.port));
   assign("public_endpoint", serving.has_public_endpoint ? "true" : "false");
-  assign("cluster_flag", Command({}).substr(std::string_view("hexad").size()));
+  assign("cluster_flag", control::Command({}).substr(std::string_view("hexad").size()));
   assign("defaults", defaults);
   assign("options", options);
   assign("clone_names", clone_names);
@@ -84,8 +84,8 @@ absl::StatusOr<std::string> PrepareAccess(const Engine& engine, const Serving& s
   const auto token = AccessDir(serving.recipe_dir, serving.user).Create(*pem);
   if (!token.ok()) return token.status();
   return absl::StrCat("access=", kAccessPath, "\nsupervisor=", kSupervisorAccount,
-                      "\npassword_hash=", Quoted(engine.hash_password(*password)),
-                      "\ntoken_hash=", Quoted(engine.hash_password(*token)), "\n");
+                      "\npassword_hash=", control::Quoted(engine.hash_password(*password)),
+                      "\ntoken_hash=", control::Quoted(engine.hash_password(*token)), "\n");
 }
 
 absl::Status ResetRecipeDirectory(const std::filesystem::path& directory) {
@@ -110,7 +110,7 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
       return RefusedToServe(
           engine, serving,
           absl::StrCat("its saved option ", option.name, " cannot be used: ", option.refusal),
-          Command({engine.name, serving.volume, "--reset=" + option.name}));
+          control::Command({engine.name, serving.volume, "--reset=" + option.name}));
     }
     AddScriptLine(options, absl::StrCat(option.name, "\t", option.line));
   }
@@ -158,7 +158,7 @@ absl::Status RepeatOptions(const Engine& engine, const std::vector<std::string>&
   std::error_code error;
   std::filesystem::create_directories(recipe_dir, error);
   if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + recipe_dir);
-  return WriteFileAtomically(recipe_dir + "/repeated", lines, 0600);
+  return process::WriteFileAtomically(recipe_dir + "/repeated", lines, 0600);
 }
 
 bool ServesImportedData(const std::string& recipe_dir) {
@@ -170,9 +170,9 @@ std::string NextAfterFailedStart(const Engine& engine, const std::string& volume
   const char* for_space = uses_reserve ? "its crash recovery does not fit into the reserve: drop "
                                          "another volume or enlarge the disks"
                                        : "add --use-reserve";
-  return absl::StrCat(Command({"logs", volume}), "; if it has no space left, ", for_space,
+  return absl::StrCat(control::Command({"logs", volume}), "; if it has no space left, ", for_space,
                       " (docs/space.md); if a setting is the cause, override it: ",
-                      Command({engine.name, volume}), " -- ", engine.option_syntax);
+                      control::Command({engine.name, volume}), " -- ", engine.option_syntax);
 }
 
 absl::Status RecipeRefusal(const Engine& engine, const Serving& serving) {

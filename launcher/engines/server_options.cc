@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -49,12 +49,13 @@ std::vector<std::string> OptionNames(const Engine& engine, const std::vector<std
 absl::StatusOr<std::vector<std::string>> MergeOptions(const Engine& engine,
                                                       const std::vector<std::string>& saved,
                                                       const OptionChange& change) {
-  const std::string help = Command({engine.name, "--help"});
+  const std::string help = control::Command({engine.name, "--help"});
   const std::vector<ServerOption> given = ParseOptions(engine, change.set);
   for (const ServerOption& option : given) {
     if (option.refusal.empty()) continue;
-    return WrongUsage({absl::StrCat("cannot use the ", engine.title, " option ", option.name),
-                       option.refusal, help});
+    return control::WrongUsage(
+        {absl::StrCat("cannot use the ", engine.title, " option ", option.name), option.refusal,
+         help});
   }
   const std::vector<std::string> saved_names = OptionNames(engine, saved);
   std::vector<ServerOption> kept = engine.parse(saved);
@@ -63,7 +64,7 @@ absl::StatusOr<std::vector<std::string>> MergeOptions(const Engine& engine,
       return reset == "all" || FoldOptionName(name) == FoldOptionName(reset);
     };
     if (reset != "all" && std::ranges::none_of(saved_names, matches)) {
-      return WrongUsage(
+      return control::WrongUsage(
           {absl::StrCat("there is no saved option ", reset),
            absl::StrCat("saved options: ",
                         saved_names.empty() ? "none" : absl::StrJoin(saved_names, ", ")),

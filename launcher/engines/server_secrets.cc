@@ -7,7 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "process/read_file.h"
 #include "proto/tls/certificate.h"
 
@@ -17,9 +17,10 @@ namespace {
 constexpr size_t kMaxPasswordLength = 256;
 
 absl::Status UnusableSecret(const char* secret, const std::string& why) {
-  return Failed(absl::StatusCode::kFailedPrecondition,
-                {absl::StrCat("cannot use the server's ", secret), why,
-                 "replace the file; hexad init issues a new bundle, and hexad join installs it"});
+  return control::Failed(
+      absl::StatusCode::kFailedPrecondition,
+      {absl::StrCat("cannot use the server's ", secret), why,
+       "replace the file; hexad init issues a new bundle, and hexad join installs it"});
 }
 
 }  // namespace

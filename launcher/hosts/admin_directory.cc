@@ -14,11 +14,11 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "control/base/explain.h"
 #include "control/certs/authority.h"
 #include "launcher/hosts/bundle.h"
-#include "launcher/machine/explain.h"
-#include "launcher/record_json.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 #include "topology/address.h"
 
 namespace hexad::launcher {
@@ -38,8 +38,11 @@ bool IsAbsent(const ClusterDir& dir, const std::string& name) {
 absl::Status CreateAuthority(const ClusterDir& dir) {
   const auto authority = Authority::Create(std::time(nullptr));
   if (!authority.ok()) return authority.status();
-  absl::Status done = WriteFileAtomically(dir.folder() + "/ca.key", authority->key(), kSecretMode);
-  return done.ok() ? WriteFileAtomically(dir.folder() + "/ca.crt", authority->certificate()) : done;
+  absl::Status done =
+      process::WriteFileAtomically(dir.folder() + "/ca.key", authority->key(), kSecretMode);
+  return done.ok()
+             ? process::WriteFileAtomically(dir.folder() + "/ca.crt", authority->certificate())
+             : done;
 }
 
 absl::Status CreatePassword(const ClusterDir& dir) {
@@ -47,8 +50,8 @@ absl::Status CreatePassword(const ClusterDir& dir) {
   if (getrandom(random.data(), random.size(), 0) != std::ssize(random)) {
     return absl::ErrnoToStatus(errno, "cannot generate a password");
   }
-  return WriteFileAtomically(dir.folder() + "/password", absl::BytesToHexString(random) + "\n",
-                             kSecretMode);
+  return process::WriteFileAtomically(dir.folder() + "/password",
+                                      absl::BytesToHexString(random) + "\n", kSecretMode);
 }
 
 // Moving both files of the CA away asks for a new one. If only one is missing, that is an accident,
@@ -67,7 +70,7 @@ absl::Status CreateMissingSecrets(const ClusterDir& dir, HostsPlan& plan) {
 absl::StatusOr<std::string> ReadSecret(const ClusterDir& dir, const std::string& name) {
   auto text = hexad::process::ReadFile(absl::StrCat(dir.folder(), "/", name));
   if (text.ok()) return text;
-  return Failed(
+  return control::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("cannot read ", dir.shown(), "/", name), std::string(text.status().message()),
        "restore it from a backup, or replace the CA as docs/security.md describes"});
@@ -90,8 +93,9 @@ absl::StatusOr<std::string> LoadPassword(const ClusterDir& dir) {
       std::ranges::all_of(*password, absl::ascii_isprint)) {
     return password;
   }
-  return WrongUsage({dir.shown() + "/password is invalid",
-                     "it must be one line of 1 to 256 printable ASCII characters", "correct it"});
+  return control::WrongUsage({dir.shown() + "/password is invalid",
+                              "it must be one line of 1 to 256 printable ASCII characters",
+                              "correct it"});
 }
 
 void AddCertificate(const std::string& directory, const CertificateFiles& issued, TarFiles& files) {
@@ -106,9 +110,11 @@ absl::Status WriteCertificate(const std::string& directory, const CertificateFil
     std::filesystem::permissions(directory, std::filesystem::perms::owner_all, error);
   }
   if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + directory);
-  absl::Status done = WriteFileAtomically(directory + "/ca.crt", issued.ca);
-  if (done.ok()) done = WriteFileAtomically(directory + "/tls.key", issued.key, kSecretMode);
-  return done.ok() ? WriteFileAtomically(directory + "/tls.crt", issued.certificate) : done;
+  absl::Status done = process::WriteFileAtomically(directory + "/ca.crt", issued.ca);
+  if (done.ok())
+    done = process::WriteFileAtomically(directory + "/tls.key", issued.key, kSecretMode);
+  return done.ok() ? process::WriteFileAtomically(directory + "/tls.crt", issued.certificate)
+                   : done;
 }
 
 std::string PortLines(int port) {
@@ -191,7 +197,7 @@ absl::Status WriteBundles(const ClusterDir& dir, const Authority& authority,
     const auto bundle = MakeBundle(record, host, authority, password);
     if (!bundle.ok()) return bundle.status();
     const std::string file = absl::StrCat(dir.folder(), "/", BundleFileOf(host.name));
-    if (absl::Status done = WriteFileAtomically(file, *bundle, kSecretMode); !done.ok())
+    if (absl::Status done = process::WriteFileAtomically(file, *bundle, kSecretMode); !done.ok())
       return done;
   }
   if (!record.deployment.insecure) {
@@ -199,8 +205,8 @@ absl::Status WriteBundles(const ClusterDir& dir, const Authority& authority,
     if (!admin.ok()) return admin.status();
     if (absl::Status done = WriteCertificate(dir.tls_dir(), *admin); !done.ok()) return done;
   }
-  return WriteFileAtomically(dir.folder() + "/pgpass", Pgpass(record.deployment, password),
-                             kSecretMode);
+  return process::WriteFileAtomically(dir.folder() + "/pgpass", Pgpass(record.deployment, password),
+                                      kSecretMode);
 }
 
 // REQUIRES: the directory's lock.
@@ -257,9 +263,9 @@ absl::StatusOr<HostsPlan> InitDirectory(const std::string& directory, const Init
 absl::StatusOr<int64_t> IssueClientCertificate(const ClusterDir& dir, Role role,
                                                const std::string& name, const std::string& out) {
   if (dir.tls_dir().empty()) {
-    return Refused({absl::StrCat("the cluster in ", dir.shown(), " does not use TLS"),
-                    "it is local, or was created with --insecure",
-                    "connect without a certificate"});
+    return control::Refused({absl::StrCat("the cluster in ", dir.shown(), " does not use TLS"),
+                             "it is local, or was created with --insecure",
+                             "connect without a certificate"});
   }
   const auto authority = LoadAuthority(dir);
   if (!authority.ok()) return authority.status();
@@ -267,8 +273,8 @@ absl::StatusOr<int64_t> IssueClientCertificate(const ClusterDir& dir, Role role,
   if (!issued.ok()) return issued.status();
   absl::Status done = WriteCertificate(out, *issued);
   if (done.ok()) {
-    done = WriteFileAtomically(out + "/topology.toml",
-                               topology::FormatTopology(dir.record().Topology()));
+    done = process::WriteFileAtomically(out + "/topology.toml",
+                                        topology::FormatTopology(dir.record().Topology()));
   }
   if (!done.ok()) return done;
   const auto identity = proto::tls::ReadIdentity(out);

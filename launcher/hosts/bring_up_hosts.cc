@@ -8,11 +8,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
+#include "control/base/wait.h"
 #include "control/upgrade.h"
 #include "launcher/hosts/form_hosts.h"
 #include "launcher/hosts/plan_hosts.h"
 #include "launcher/hosts/unreachable.h"
-#include "launcher/machine/wait.h"
 #include "launcher/volumes.h"
 #include "proto/node_codec.h"
 
@@ -21,10 +21,10 @@ namespace {
 
 using Descriptions = control::AdminClient::Descriptions;
 
-constexpr Millis kHostCallTimeout{5'000};
-constexpr Millis kFoundersTimeout{30'000};
-constexpr Millis kNodesTimeout{5'000};  // a formed cluster works without some of them
-constexpr Millis kWriterTimeout{60'000};
+constexpr control::Millis kHostCallTimeout{5'000};
+constexpr control::Millis kFoundersTimeout{30'000};
+constexpr control::Millis kNodesTimeout{5'000};  // a formed cluster works without some of them
+constexpr control::Millis kWriterTimeout{60'000};
 
 ProcessNames SilentNodes(const ClusterRecord& record, const Descriptions& nodes) {
   ProcessNames silent;
@@ -37,11 +37,12 @@ ProcessNames SilentNodes(const ClusterRecord& record, const Descriptions& nodes)
 // `hexad join` returns before its nodes listen.
 absl::StatusOr<Descriptions> AwaitNodes(Launcher& launcher) {
   const ClusterRecord& record = launcher.record();
-  const Millis timeout = record.forming == Forming::kFormed ? kNodesTimeout : kFoundersTimeout;
+  const control::Millis timeout =
+      record.forming == Forming::kFormed ? kNodesTimeout : kFoundersTimeout;
   const std::vector<bool> all(record.nodes.size(), true);
   Descriptions nodes;
   bool announced = false;
-  absl::Status waited = WaitUntil(
+  absl::Status waited = control::WaitUntil(
       {"the nodes", timeout, "", launcher.options().interrupted}, [&]() -> absl::StatusOr<bool> {
         nodes = launcher.client().DescribeNodes(all, false, kHostCallTimeout);
         const ProcessNames silent = SilentNodes(record, nodes);
@@ -51,8 +52,8 @@ absl::StatusOr<Descriptions> AwaitNodes(Launcher& launcher) {
         return silent.empty();
       });
   if (!waited.ok() && !absl::IsDeadlineExceeded(waited)) return waited;
-  for (const Story& story : ExplainUnreachable(launcher, SilentNodes(record, nodes))) {
-    launcher.Add(Failed(absl::StatusCode::kUnavailable, story));
+  for (const control::Story& story : ExplainUnreachable(launcher, SilentNodes(record, nodes))) {
+    launcher.Add(control::Failed(absl::StatusCode::kUnavailable, story));
   }
   return nodes;
 }
@@ -69,7 +70,7 @@ absl::Status SendRoster(Launcher& launcher, const std::vector<size_t>& nodes, bo
 
 // Just after forming, all processes connect to each other at once, and some calls time out.
 absl::Status CreateDefaultVolume(const Launcher& launcher) {
-  const Millis timeout = launcher.troubles().empty() ? kFoundersTimeout : kNodesTimeout;
+  const control::Millis timeout = launcher.troubles().empty() ? kFoundersTimeout : kNodesTimeout;
   absl::Status made;
   const auto attempt = [&]() -> absl::StatusOr<bool> {
     const auto cluster = ConnectToNodes(launcher.dir());
@@ -78,7 +79,7 @@ absl::Status CreateDefaultVolume(const Launcher& launcher) {
     return !absl::IsUnavailable(made) && !absl::IsDeadlineExceeded(made);
   };
   const absl::Status waited =
-      WaitUntil({"a quorum", timeout, "", launcher.options().interrupted}, attempt);
+      control::WaitUntil({"a quorum", timeout, "", launcher.options().interrupted}, attempt);
   return absl::IsCancelled(waited) ? waited : made;
 }
 
@@ -124,10 +125,10 @@ absl::Status FormHosts(Launcher& launcher) {
     launcher.options().say(record.nodes[i].id + " joined with an empty disk");
   }
   for (const size_t i : plan->foreign) {
-    launcher.Add(Failed(absl::StatusCode::kFailedPrecondition,
-                        {absl::StrCat("the node at ", record.nodes[i].address,
-                                      " is not this cluster's ", record.nodes[i].id),
-                         "", Command({"doctor"})}));
+    launcher.Add(control::Failed(absl::StatusCode::kFailedPrecondition,
+                                 {absl::StrCat("the node at ", record.nodes[i].address,
+                                               " is not this cluster's ", record.nodes[i].id),
+                                  "", control::Command({"doctor"})}));
   }
   if (record.forming == Forming::kFormed) return absl::OkStatus();
   // With a roster, the directory has adopted a cluster that existed.
@@ -147,11 +148,12 @@ absl::Status AwaitHostComputes(Launcher& launcher) {
   if (absl::Status made = CreateDefaultVolume(launcher); !made.ok()) return made;
   std::vector<std::string> wanted = VolumesToOpen(launcher.record());
   std::string why;
-  absl::Status waited = WaitUntil({"a compute", kWriterTimeout, "", launcher.options().interrupted},
-                                  [&] { return OpenVolumes(launcher, wanted, why); });
+  absl::Status waited =
+      control::WaitUntil({"a compute", kWriterTimeout, "", launcher.options().interrupted},
+                         [&] { return OpenVolumes(launcher, wanted, why); });
   if (!absl::IsDeadlineExceeded(waited)) return waited;
-  return Failed(absl::StatusCode::kUnavailable,
-                {"the computes are not ready after 60 s", why, Command({"doctor"})});
+  return control::Failed(absl::StatusCode::kUnavailable, {"the computes are not ready after 60 s",
+                                                          why, control::Command({"doctor"})});
 }
 
 }  // namespace hexad::launcher

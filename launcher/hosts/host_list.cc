@@ -13,8 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "control/base/explain.h"
 #include "launcher/engines/engine.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 
 namespace hexad::launcher {
@@ -48,7 +48,7 @@ bool IsDnsLabel(const std::string& label) {
 
 absl::StatusOr<std::string> ParseHostName(const std::string& text) {
   const auto invalid = [&text](const std::string& why) {
-    return WrongUsage({ShownInput(text) + " is not a valid host", why, kHostsExample});
+    return control::WrongUsage({ShownInput(text) + " is not a valid host", why, kHostsExample});
   };
   const bool bracketed = text.size() > 2 && text.front() == '[' && text.back() == ']';
   auto address = CanonicalAddress(AF_INET6, bracketed ? text.substr(1, text.size() - 2) : text);
@@ -75,8 +75,8 @@ absl::StatusOr<HostRecord> ParseHostEntry(const std::string& entry) {
   const std::string zone = has_zone ? entry.substr(0, equals) : "";
   if (has_zone && (zone.empty() || zone.size() > kMaxZoneBytes || zone.front() == '-' ||
                    zone.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != zone.npos)) {
-    return WrongUsage({ShownInput(zone) + " is not a valid zone",
-                       "a zone is 1 to 32 characters of a-z, 0-9 and -", kHostsExample});
+    return control::WrongUsage({ShownInput(zone) + " is not a valid zone",
+                                "a zone is 1 to 32 characters of a-z, 0-9 and -", kHostsExample});
   }
   const auto name = ParseHostName(has_zone ? entry.substr(equals + 1) : entry);
   if (!name.ok()) return name.status();
@@ -93,8 +93,8 @@ bool IsLoopbackHost(const HostRecord& host) {
 absl::StatusOr<std::vector<HostRecord>> ParseHostList(const std::string& text) {
   const std::vector<std::string> entries = absl::StrSplit(text, ',');
   if (entries.size() > kMaxHosts) {
-    return WrongUsage({absl::StrCat("--hosts lists ", entries.size(), " hosts"),
-                       absl::StrCat("the limit is ", kMaxHosts), ""});
+    return control::WrongUsage({absl::StrCat("--hosts lists ", entries.size(), " hosts"),
+                                absl::StrCat("the limit is ", kMaxHosts), ""});
   }
   std::vector<HostRecord> hosts;
   std::set<std::string> seen;
@@ -102,15 +102,16 @@ absl::StatusOr<std::vector<HostRecord>> ParseHostList(const std::string& text) {
     const auto host = ParseHostEntry(entry);
     if (!host.ok()) return host.status();
     if (!seen.insert(absl::AsciiStrToLower(host->name)).second) {
-      return WrongUsage({absl::StrCat("--hosts lists ", host->name, " twice"),
-                         "a host belongs to one zone", kHostsExample});
+      return control::WrongUsage({absl::StrCat("--hosts lists ", host->name, " twice"),
+                                  "a host belongs to one zone", kHostsExample});
     }
     hosts.push_back(*host);
   }
   const auto loopback = std::ranges::find_if(hosts, IsLoopbackHost);
   if (loopback != hosts.end() && !std::ranges::all_of(hosts, IsLoopbackHost)) {
-    return WrongUsage({loopback->name + " is a loopback address",
-                       "the other hosts cannot connect to it", "use its name or public address"});
+    return control::WrongUsage({loopback->name + " is a loopback address",
+                                "the other hosts cannot connect to it",
+                                "use its name or public address"});
   }
   return hosts;
 }
@@ -127,10 +128,11 @@ absl::StatusOr<HostedServer> ParseHostedServer(const std::string& text) {
   const bool valid_port = parts.size() < 3 || (absl::SimpleAtoi(parts[2], &server.port) &&
                                                server.port >= 1024 && server.port <= 65535);
   if (FindEngine(server.engine) == nullptr || parts.size() > 3 || !valid_port) {
-    return WrongUsage({absl::StrCat("--serve ", ShownInput(text), " is invalid"),
-                       "expected ENGINE[:VOLUME[:PORT]], with postgres, mariadb or redis, and a "
-                       "port from 1024 to 65535",
-                       "--serve postgres   or   --serve postgres:shop:7433"});
+    return control::WrongUsage(
+        {absl::StrCat("--serve ", ShownInput(text), " is invalid"),
+         "expected ENGINE[:VOLUME[:PORT]], with postgres, mariadb or redis, and a "
+         "port from 1024 to 65535",
+         "--serve postgres   or   --serve postgres:shop:7433"});
   }
   if (absl::Status named = CheckVolumeName(server.volume); !named.ok()) return named;
   return server;

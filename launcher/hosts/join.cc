@@ -14,11 +14,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "control/base/explain.h"
 #include "launcher/hosts/bundle.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/run_program.h"
-#include "launcher/record_json.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -44,15 +44,15 @@ absl::StatusOr<Bundle> LoadBundle(const std::string& path) {
   std::string archive(kMaxBundleBytes + 1, '\0');
   if (in) in.read(archive.data(), std::ssize(archive));
   if (!in.is_open() || in.bad()) {
-    return WrongUsage({"cannot read " + Quoted(path), std::strerror(errno),
-                       "copy this host's bundle from the directory of hexad init"});
+    return control::WrongUsage({"cannot read " + control::Quoted(path), std::strerror(errno),
+                                "copy this host's bundle from the directory of hexad init"});
   }
   archive.resize(static_cast<size_t>(in.gcount()));
   auto bundle = DecodeBundle(archive);
   if (bundle.ok()) return bundle;
-  return WrongUsage({Quoted(path) + " is not a valid bundle",
-                     std::string(bundle.status().message()),
-                     "copy it again from the directory of hexad init; nothing was changed"});
+  return control::WrongUsage(
+      {control::Quoted(path) + " is not a valid bundle", std::string(bundle.status().message()),
+       "copy it again from the directory of hexad init; nothing was changed"});
 }
 
 std::string NodeUnitsOf(const Manifest& manifest) {
@@ -73,34 +73,36 @@ absl::StatusOr<std::optional<Manifest>> CheckSuccessor(const JoinRequest& reques
   // A new directory numbers its nodes anew, and would replace those that have data by empty ones.
   if (installed.ok() && installed->deployment != next.deployment &&
       NodeUnitsOf(*installed) != NodeUnitsOf(next)) {
-    return Refused({Quoted(request.bundle) + " belongs to another cluster, and has other nodes",
-                    absl::StrCat("it would stop ", NodeUnitsOf(*installed), " and start ",
-                                 NodeUnitsOf(next), ", which --force does not allow"),
-                    "restore that cluster's cluster.json; to reuse this host, first retire it as "
-                    "docs/deploy.md describes"});
+    return control::Refused(
+        {control::Quoted(request.bundle) + " belongs to another cluster, and has other nodes",
+         absl::StrCat("it would stop ", NodeUnitsOf(*installed), " and start ", NodeUnitsOf(next),
+                      ", which --force does not allow"),
+         "restore that cluster's cluster.json; to reuse this host, first retire it as "
+         "docs/deploy.md describes"});
   }
   if (request.force) return installed.ok() ? std::optional(*installed) : std::nullopt;
-  const std::string bundle = Quoted(request.bundle);
+  const std::string bundle = control::Quoted(request.bundle);
   const std::string force = absl::StrCat("; to install it anyway: hexad join ", bundle, " --force");
   if (!installed.ok()) {
-    return Refused({"cannot tell which cluster this host belongs to",
-                    absl::StrCat(file, ": ", installed.status().message()),
-                    "check that the bundle is this host's" + force});
+    return control::Refused({"cannot tell which cluster this host belongs to",
+                             absl::StrCat(file, ": ", installed.status().message()),
+                             "check that the bundle is this host's" + force});
   }
   if (installed->deployment != next.deployment) {
-    return Refused({bundle + " belongs to another cluster",
-                    "this host's processes would lose contact with their current cluster",
-                    "use the bundle from that cluster's directory" + force});
+    return control::Refused({bundle + " belongs to another cluster",
+                             "this host's processes would lose contact with their current cluster",
+                             "use the bundle from that cluster's directory" + force});
   }
   if (installed->host != next.host) {
-    return Refused({absl::StrCat(bundle, " is for another host, ", next.host),
-                    "this host joined as " + installed->host, "use its own bundle" + force});
+    return control::Refused({absl::StrCat(bundle, " is for another host, ", next.host),
+                             "this host joined as " + installed->host,
+                             "use its own bundle" + force});
   }
   if (installed->serial > next.serial) {
-    return Refused({bundle + " is older than the installed bundle",
-                    absl::StrCat("its serial is ", next.serial, ", and the installed one's is ",
-                                 installed->serial),
-                    "copy the newest bundle" + force});
+    return control::Refused({bundle + " is older than the installed bundle",
+                             absl::StrCat("its serial is ", next.serial,
+                                          ", and the installed one's is ", installed->serial),
+                             "copy the newest bundle" + force});
   }
   return std::optional(*installed);
 }
@@ -108,18 +110,19 @@ absl::StatusOr<std::optional<Manifest>> CheckSuccessor(const JoinRequest& reques
 absl::Status RunTool(const std::vector<std::string>& argv, const std::string& next) {
   const ProgramResult result = RunProgram(argv);
   if (result.ok) return absl::OkStatus();
-  return Failed(absl::StatusCode::kInternal,
-                {absl::StrJoin(argv, " ") + " failed", result.text, next});
+  return control::Failed(absl::StatusCode::kInternal,
+                         {absl::StrJoin(argv, " ") + " failed", result.text, next});
 }
 
 absl::Status CheckSystemdHost() {
   if (geteuid() != 0) {
-    return Refused({"hexad join needs root", "it writes /etc/hexad and enables systemd units",
-                    "run it with sudo"});
+    return control::Refused({"hexad join needs root",
+                             "it writes /etc/hexad and enables systemd units", "run it with sudo"});
   }
   if (access("/run/systemd/system", F_OK) != 0) {
-    return Refused({"this host does not run systemd", "hexad join starts its processes as units",
-                    "to install only the files, add --root /"});
+    return control::Refused({"this host does not run systemd",
+                             "hexad join starts its processes as units",
+                             "to install only the files, add --root /"});
   }
   return RunTool({"systemctl", "cat", "hexad-compute.service"},
                  "install Hexad's Debian package, which has the units");
@@ -134,8 +137,8 @@ absl::StatusOr<gid_t> EnsureServiceUser() {
   }
   const passwd* user = getpwnam(kServiceUser);
   if (user != nullptr) return user->pw_gid;
-  return Failed(absl::StatusCode::kInternal,
-                {"the user hexad does not exist", "useradd reported success", "join again"});
+  return control::Failed(absl::StatusCode::kInternal, {"the user hexad does not exist",
+                                                       "useradd reported success", "join again"});
 }
 
 absl::Status SetAccess(const std::string& path, mode_t mode, std::optional<gid_t> group) {
@@ -158,7 +161,7 @@ absl::Status InstallFile(const std::string& path, const std::string& contents,
   if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + parent);
   absl::Status status = SetAccess(parent, access.directory, group);
   if (status.ok() && result.changed.contains(path)) {
-    status = WriteFileAtomically(file, contents, access.file);
+    status = process::WriteFileAtomically(file, contents, access.file);
   }
   return status.ok() ? SetAccess(file, access.file, group) : status;
 }

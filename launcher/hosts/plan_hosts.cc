@@ -9,8 +9,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "control/base/explain.h"
 #include "launcher/hosts/host_list.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 #include "topology/address.h"
 
@@ -54,9 +54,9 @@ absl::StatusOr<ClusterRecord> PlanFounders(std::vector<HostRecord> hosts) {
   std::map<std::string, int> in_zone;
   for (const HostRecord& host : hosts) ++in_zone[host.az];
   if (in_zone.size() != kDefaultAzs || in_zone.contains("")) {
-    return WrongUsage({"--hosts does not describe three zones",
-                       "list exactly three hosts, or give each host one of three zones",
-                       "--hosts h1,h2,h3   or   --hosts a=h1,a=h2,b=h3,b=h4,c=h5,c=h6"});
+    return control::WrongUsage({"--hosts does not describe three zones",
+                                "list exactly three hosts, or give each host one of three zones",
+                                "--hosts h1,h2,h3   or   --hosts a=h1,a=h2,b=h3,b=h4,c=h5,c=h6"});
   }
   ClusterRecord record;
   record.volume = "main";
@@ -100,12 +100,12 @@ absl::Status ReplaceHost(const HostRecord& leaving, std::vector<HostRecord>& com
   const auto replacement = std::ranges::find_if(coming, fits);
   if (replacement == coming.end()) {
     const std::string node = NodesOn(plan.record, leaving).front().id;
-    return Refused({absl::StrCat("--hosts omits ", leaving.name, ", and no new host of zone ",
-                                 leaving.az, " replaces it"),
-                    "its nodes may hold copies and votes",
-                    absl::StrCat("list it or a replacement; or retire each of its nodes: ",
-                                 Command({"node", "drain", node}), " && ",
-                                 Command({"node", "remove", node}))});
+    return control::Refused({absl::StrCat("--hosts omits ", leaving.name,
+                                          ", and no new host of zone ", leaving.az, " replaces it"),
+                             "its nodes may hold copies and votes",
+                             absl::StrCat("list it or a replacement; or retire each of its nodes: ",
+                                          control::Command({"node", "drain", node}), " && ",
+                                          control::Command({"node", "remove", node}))});
   }
   MoveHost(leaving, replacement->name, plan);
   coming.erase(replacement);
@@ -116,7 +116,7 @@ absl::Status AddToZone(const HostRecord& host, HostsPlan& plan) {
   const std::vector<HostRecord>& hosts = plan.record.deployment.hosts;
   const auto first = std::ranges::find(hosts, host.az, &HostRecord::az);
   if (first == hosts.end()) {
-    return WrongUsage(
+    return control::WrongUsage(
         {absl::StrCat("the new host ", host.name, " needs one of the cluster's zones"),
          "they are " + absl::StrJoin(plan.record.Azs(), ", "),
          absl::StrCat("write it as ", hosts.front().az, "=", host.name)});
@@ -135,15 +135,16 @@ absl::Status ChangeHosts(const std::vector<HostRecord>& wanted, HostsPlan& plan)
     if (known == nullptr) {
       coming.push_back(host);
     } else if (!host.az.empty() && host.az != known->az) {
-      return Refused({absl::StrCat(host.name, " cannot move to zone ", host.az),
-                      absl::StrCat("its copies belong to zone ", known->az),
-                      absl::StrCat("write it as ", known->az, "=", host.name)});
+      return control::Refused({absl::StrCat(host.name, " cannot move to zone ", host.az),
+                               absl::StrCat("its copies belong to zone ", known->az),
+                               absl::StrCat("write it as ", known->az, "=", host.name)});
     }
   }
   if (leaving.size() > 1) {
-    return Refused({absl::StrCat("--hosts omits ", FormatHostList(leaving)),
-                    "it must list all hosts, and only one can be replaced at a time",
-                    "the current list is " + FormatHostList(plan.record.deployment.hosts)});
+    return control::Refused(
+        {absl::StrCat("--hosts omits ", FormatHostList(leaving)),
+         "it must list all hosts, and only one can be replaced at a time",
+         "the current list is " + FormatHostList(plan.record.deployment.hosts)});
   }
   absl::Status status = leaving.empty() ? absl::OkStatus() : ReplaceHost(leaving[0], coming, plan);
   for (const HostRecord& host : coming) {
@@ -175,22 +176,26 @@ absl::Status AddServer(HostedServer server, ClusterRecord& record) {
     if (known->engine == server.engine && (server.port == 0 || server.port == known->port)) {
       return absl::OkStatus();
     }
-    return Refused(
+    return control::Refused(
         {absl::StrCat("volume ", server.volume, " already has a server"),
          absl::StrCat("it was created as ", known->engine, " on port ", known->port),
-         "to change the port: " + Command({known->engine, server.volume, "--port", "PORT"})});
+         "to change the port: " +
+             control::Command({known->engine, server.volume, "--port", "PORT"})});
   }
   if (std::ranges::count(AllProcesses(record), server.volume) != 0 ||
       std::ranges::count(VolumesToOpen(record), server.volume) != 0) {
-    return WrongUsage({absl::StrCat("a server cannot use the volume name ", server.volume),
-                       "a process or a built-in SQL database has that name", "choose another one"});
+    return control::WrongUsage({absl::StrCat("a server cannot use the volume name ", server.volume),
+                                "a process or a built-in SQL database has that name",
+                                "choose another one"});
   }
   if (servers.size() == kMaxHostedServers) {
-    return Refused({"too many servers", absl::StrCat("the limit is ", kMaxHostedServers), ""});
+    return control::Refused(
+        {"too many servers", absl::StrCat("the limit is ", kMaxHostedServers), ""});
   }
   if (server.port != 0 && IsPortInUse(server.port, record.deployment)) {
-    return WrongUsage({absl::StrCat("port ", server.port, " is not available for ", server.volume),
-                       "Hexad or another server uses it", "choose another one"});
+    return control::WrongUsage(
+        {absl::StrCat("port ", server.port, " is not available for ", server.volume),
+         "Hexad or another server uses it", "choose another one"});
   }
   if (server.port == 0) server.port = DefaultPortOf(server.engine);
   while (IsPortInUse(server.port, record.deployment)) ++server.port;
@@ -207,7 +212,7 @@ absl::Status ChangeServers(const InitRequest& request, ClusterRecord& record) {
     if (absl::Status named = CheckVolumeName(volume); !named.ok()) return named;
     const auto is_named = [&](const HostedServer& server) { return server.volume == volume; };
     if (std::erase_if(record.deployment.servers, is_named) == 0) {
-      return WrongUsage({absl::StrCat("no --serve has named volume ", volume), "", ""});
+      return control::WrongUsage({absl::StrCat("no --serve has named volume ", volume), "", ""});
     }
   }
   for (const std::string& text : request.serve) {
@@ -221,8 +226,9 @@ absl::Status ChangeServers(const InitRequest& request, ClusterRecord& record) {
 absl::StatusOr<HostsPlan> PlanNodes(const InitRequest& request, const ClusterRecord* before) {
   if (!request.hosts && before != nullptr) return HostsPlan{*before};
   if (!request.hosts) {
-    return WrongUsage({"a new cluster needs --hosts", "",
-                       Command({"init", "--hosts", "h1,h2,h3", "--serve", "postgres"})});
+    return control::WrongUsage(
+        {"a new cluster needs --hosts", "",
+         control::Command({"init", "--hosts", "h1,h2,h3", "--serve", "postgres"})});
   }
   const auto hosts = ParseHostList(*request.hosts);
   if (!hosts.ok()) return hosts.status();
@@ -266,12 +272,14 @@ ClusterRecord WithoutHostedNode(ClusterRecord record, const std::string& id) {
 
 absl::StatusOr<HostsPlan> PlanHosts(const InitRequest& request, const ClusterRecord* before) {
   if (before != nullptr && !before->on_hosts()) {
-    return Refused({"this directory holds a local cluster", "it cannot be moved to other hosts",
-                    "choose another directory: --dir DIR"});
+    return control::Refused({"this directory holds a local cluster",
+                             "it cannot be moved to other hosts",
+                             "choose another directory: --dir DIR"});
   }
   if (before != nullptr && request.insecure && !before->deployment.insecure) {
-    return Refused({"this cluster uses TLS, and --insecure cannot turn it off",
-                    "processes with and without TLS cannot talk to each other", "omit --insecure"});
+    return control::Refused({"this cluster uses TLS, and --insecure cannot turn it off",
+                             "processes with and without TLS cannot talk to each other",
+                             "omit --insecure"});
   }
   auto plan = PlanNodes(request, before);
   if (!plan.ok()) return plan.status();

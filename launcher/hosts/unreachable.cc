@@ -9,8 +9,8 @@
 namespace hexad::launcher {
 namespace {
 
-Story DiagnoseProcess(const ClusterRecord& record, const std::string& process,
-                      const absl::StatusOr<const proto::tls::Credentials*>& credentials) {
+control::Story DiagnoseProcess(const ClusterRecord& record, const std::string& process,
+                               const absl::StatusOr<const proto::tls::Credentials*>& credentials) {
   const NodeRecord* node = record.FindNode(process);
   const std::string address = node != nullptr
                                   ? node->address
@@ -19,12 +19,12 @@ Story DiagnoseProcess(const ClusterRecord& record, const std::string& process,
   const absl::Status cause = credentials.ok()
                                  ? proto::tls::DiagnoseConnection(address, *credentials, server)
                                  : credentials.status();
-  Story story{process + " does not respond", std::string(cause.message()),
-              Command({"logs", process})};
+  control::Story story{process + " does not respond", std::string(cause.message()),
+                       control::Command({"logs", process})};
   if (cause.ok()) {
     story.why = address + " accepts connections, but a request timed out";
   } else if (absl::IsFailedPrecondition(cause)) {
-    story.next = absl::StrCat("check the clocks; or run ", Command({"init"}),
+    story.next = absl::StrCat("check the clocks; or run ", control::Command({"init"}),
                               ", and hexad join with the host's new bundle");
   } else {
     story.next =
@@ -35,18 +35,19 @@ Story DiagnoseProcess(const ClusterRecord& record, const std::string& process,
 
 }  // namespace
 
-std::vector<Story> ExplainUnreachable(const LocalCluster& local, const ProcessNames& processes) {
+std::vector<control::Story> ExplainUnreachable(const LocalCluster& local,
+                                               const ProcessNames& processes) {
   const control::Cluster cluster = local.cluster();
-  std::vector<std::future<Story>> pending;
+  std::vector<std::future<control::Story>> pending;
   pending.reserve(processes.size());
   for (const std::string& process : processes) {
     pending.push_back(std::async(std::launch::async, [&local, &cluster, &process] {
       return DiagnoseProcess(local.record(), process, cluster.credentials());
     }));
   }
-  std::vector<Story> stories;
+  std::vector<control::Story> stories;
   stories.reserve(pending.size());
-  for (std::future<Story>& story : pending) stories.push_back(story.get());
+  for (std::future<control::Story>& story : pending) stories.push_back(story.get());
   return stories;
 }
 

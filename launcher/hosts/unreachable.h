@@ -3,13 +3,14 @@
 
 #include <vector>
 
+#include "control/base/explain.h"
 #include "launcher/local_cluster.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 
 // One story for each of `processes`, from a new connection to it. All are tried at once, which takes a
 // few seconds at most, plus the name lookups.
-std::vector<Story> ExplainUnreachable(const LocalCluster& local, const ProcessNames& processes);
+std::vector<control::Story> ExplainUnreachable(const LocalCluster& local,
+                                               const ProcessNames& processes);
 
 }  // namespace hexad::launcher

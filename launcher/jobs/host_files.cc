@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -93,15 +93,16 @@ std::vector<std::string> CopyCommands(const control::JobSpec& spec,
   if (const control::MirrorSpec* mirror = spec.mirror()) {
     for (const control::Peer& peer : mirror->peers) {
       if (!IsAdminDirectory(peer)) continue;
-      commands.push_back(Command({"cert", "writer", "mirror", "--out",
-                                  PeerCertificateDirectory(spec, peer), "--dir", peer.path}));
+      commands.push_back(
+          control::Command({"cert", "writer", "mirror", "--out",
+                            PeerCertificateDirectory(spec, peer), "--dir", peer.path}));
     }
   }
   for (const std::string& host : hosts) {
     for (const HostFile& file : HostFilesOf(spec)) {
-      commands.push_back(absl::StrCat("ssh ", Quoted("root@" + host),
+      commands.push_back(absl::StrCat("ssh ", control::Quoted("root@" + host),
                                       " install -D -m 600 /dev/stdin ", kHostJobFiles, "/", file.to,
-                                      " < ", Quoted(file.from)));
+                                      " < ", control::Quoted(file.from)));
     }
   }
   return commands;

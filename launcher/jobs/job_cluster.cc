@@ -15,9 +15,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/io/clocks.h"
+#include "control/base/explain.h"
 #include "control/upgrade.h"
 #include "launcher/jobs/host_files.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/starter.h"
 #include "replication/follow/grpc/grpc_site.h"
@@ -47,7 +47,8 @@ bool Exists(const fs::path& path) {
 
 // The name of the directory or file, or of its parent if that says more.
 std::string LabelOf(const fs::path& path) {
-  const bool is_default = path.filename() == kDefaultFolder || path.filename() == "topology.toml";
+  const bool is_default =
+      path.filename() == control::kDefaultFolder || path.filename() == "topology.toml";
   std::string label =
       absl::AsciiStrToLower((is_default ? path.parent_path() : path).stem().string());
   std::ranges::replace_if(
@@ -131,11 +132,11 @@ absl::StatusOr<JobCluster> JobCluster::Open(const std::string& path, const std::
   auto nodes = cluster->ConnectNodes();
   // The suggested command is for the cluster of --dir, which may be another one.
   if (absl::IsUnavailable(nodes.status())) {
-    const Story story = StoryOf(nodes.status());
+    const control::Story story = control::StoryOf(nodes.status());
     const bool is_named = story.why.empty();
-    return Failed(absl::StatusCode::kUnavailable,
-                  {is_named ? story.what : "cannot reach the storage nodes of " + shown, story.why,
-                   dir ? Command({"up", "--dir", shown}) : ""});
+    return control::Failed(absl::StatusCode::kUnavailable,
+                           {is_named ? story.what : "cannot reach the storage nodes of " + shown,
+                            story.why, dir ? control::Command({"up", "--dir", shown}) : ""});
   }
   if (!nodes.ok()) return nodes.status();
   absl::Status level = control::RequireLevel(*cluster, kJobsLevel, "a backup or a mirror");
@@ -158,13 +159,13 @@ absl::Status JobCluster::CheckOwn(const JobSpec& spec) const {
   if (!is_local() || spec.home.empty()) return absl::OkStatus();
   const auto home = IdentityOfDirectory(dir_->folder());
   if (!home.ok() || *home == spec.home) return home.status();
-  return Failed(
+  return control::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("the ", spec.id().text(), " belongs to another directory"),
        absl::StrCat(dir_->shown(), " is a copy, and must not touch the original's ",
                     spec.backup() != nullptr ? "series" : "peers"),
-       "remove the job from the copy: " +
-           Command({NameOf(spec.id().kind), "stop", spec.volume, "--dir", dir_->shown()})});
+       "remove the job from the copy: " + control::Command({NameOf(spec.id().kind), "stop",
+                                                            spec.volume, "--dir", dir_->shown()})});
 }
 
 absl::StatusOr<JobSpec> JobCluster::Read(const JobId& id) const {
@@ -193,9 +194,10 @@ absl::Status JobCluster::NotRunning(const JobStatus& job) const {
   const bool is_unable = report != nullptr && report->phase == JobPhase::kUnable;
   const std::string what = absl::StrCat("the ", job.id.text(), " is registered, but does not run");
   if (is_local()) {
-    return Failed(absl::StatusCode::kUnavailable,
-                  {what, is_unable ? StoryOf(absl::UnknownError(report->error)).what : "",
-                   Command({"logs", kRunner, "--dir", dir_->shown()})});
+    return control::Failed(
+        absl::StatusCode::kUnavailable,
+        {what, is_unable ? control::StoryOf(absl::UnknownError(report->error)).what : "",
+         control::Command({"logs", kRunner, "--dir", dir_->shown()})});
   }
   std::vector<std::string> hosts;
   if (dir_) {
@@ -204,10 +206,10 @@ absl::Status JobCluster::NotRunning(const JobStatus& job) const {
   if (hosts.empty()) hosts.emplace_back("HOST");
   std::vector<std::string> steps = CopyCommands(*job.spec, hosts);
   for (size_t i = 0; i < hosts.size() && !is_unable; ++i) {
-    steps.push_back(
-        absl::StrCat("ssh ", Quoted("root@" + hosts[i]), " systemctl enable --now hexad-runner"));
+    steps.push_back(absl::StrCat("ssh ", control::Quoted("root@" + hosts[i]),
+                                 " systemctl enable --now hexad-runner"));
   }
-  return Failed(
+  return control::Failed(
       absl::StatusCode::kFailedPrecondition,
       {what,
        is_unable ? absl::StrCat(report->runner, ": ", report->error) : "no runner has taken it",
@@ -219,7 +221,7 @@ absl::Status JobCluster::EnsureRunning(const JobId& id) const {
     if (absl::Status runs = StartRunner(LocalCluster(*dir_, options_)); !runs.ok()) return runs;
   }
   const control::Wait wait{"a runner to take the " + id.text(), 2 * kTakeoverTimeout,
-                           Command({"doctor"}), options_.interrupted};
+                           control::Command({"doctor"}), options_.interrupted};
   return Await(id, wait, [](const JobReport&) { return true; }).status();
 }
 
@@ -241,8 +243,8 @@ absl::StatusOr<JobReport> JobCluster::Await(const JobId& id, const control::Wait
       return Clock::now() < give_up_at ? absl::StatusOr<bool>(false) : NotRunning(*job);
     }
     if (report->phase == JobPhase::kEnded) {
-      return Failed(absl::StatusCode::kNotFound,
-                    {absl::StrCat("the ", id.text(), " has ended"), report->error, ""});
+      return control::Failed(absl::StatusCode::kNotFound,
+                             {absl::StrCat("the ", id.text(), " has ended"), report->error, ""});
     }
     give_up_at = Clock::now() + kTakeoverTimeout;
     result = *report;
@@ -263,7 +265,7 @@ absl::Status JobCluster::Stop(const JobId& id) const {
   absl::Status status = registers_.Remove(id);
   if (!status.ok()) return status;
   const control::Wait wait{absl::StrCat("the ", id.text(), " to stop"), 2 * kTakeoverTimeout,
-                           Command({"doctor"}), options_.interrupted};
+                           control::Command({"doctor"}), options_.interrupted};
   status = control::WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
     const auto job = registers_.Look(id);
     if (!job.ok()) return job.status();

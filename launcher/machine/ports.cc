@@ -18,7 +18,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/machine/process.h"
 
 namespace hexad::launcher {
@@ -71,12 +71,12 @@ bool Claim(int block, const std::string& folder) {
 std::string ExtraBlocksFile(const std::string& folder) { return folder + "/port-blocks"; }
 
 absl::Status NoFreeBlock() {
-  return Failed(absl::StatusCode::kResourceExhausted,
-                {"no free block of ports on 127.0.0.1",
-                 absl::StrCat("every block from ", kFirstBlock, " to ", kLastBlock,
-                              " is in use or claimed in ", ClaimsFolder()),
-                 absl::StrCat("delete clusters that nobody needs: ",
-                              Command({"down", "--wipe", "--dir", "FOLDER"}))});
+  return control::Failed(absl::StatusCode::kResourceExhausted,
+                         {"no free block of ports on 127.0.0.1",
+                          absl::StrCat("every block from ", kFirstBlock, " to ", kLastBlock,
+                                       " is in use or claimed in ", ClaimsFolder()),
+                          absl::StrCat("delete clusters that nobody needs: ",
+                                       control::Command({"down", "--wipe", "--dir", "FOLDER"}))});
 }
 
 bool WholeBlockFree(int block) {

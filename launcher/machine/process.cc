@@ -19,7 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -165,9 +165,10 @@ std::vector<Spawned> RunInOneSession(const std::deque<SpawnPlan>& plans) {
 
 absl::StatusOr<ProcessIdentity> IdentityOf(const SpawnOptions& options, Spawned spawned) {
   if (spawned.error != 0) {
-    return Failed(absl::StatusCode::kInternal,
-                  {absl::StrCat("cannot start ", options.argv[0]), std::strerror(spawned.error),
-                   "build Hexad (cluster-scripts/build), or install it again"});
+    return control::Failed(
+        absl::StatusCode::kInternal,
+        {absl::StrCat("cannot start ", options.argv[0]), std::strerror(spawned.error),
+         "build Hexad (cluster-scripts/build), or install it again"});
   }
   // posix_spawn returned after the exec, so /proc shows the new program. A process that has ended
   // already is known by its pid alone, and is down for every later question.

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
+#include "control/base/explain.h"
 #include "control/callers.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 
@@ -34,10 +34,10 @@ absl::Status CheckHostWritersStopped(const LocalCluster& local) {
   for (const HostedServer& server : local.record().deployment.servers) {
     absl::StrAppend(&units, " hexad-server@", server.volume);
   }
-  return Refused({"writers must be stopped during a recovery",
-                  "still running: " + absl::StrJoin(running, ", "),
-                  absl::StrCat("on each host: systemctl disable --now ", units,
-                               "; also stop any other server or mount, then wait 3 s")});
+  return control::Refused({"writers must be stopped during a recovery",
+                           "still running: " + absl::StrJoin(running, ", "),
+                           absl::StrCat("on each host: systemctl disable --now ", units,
+                                        "; also stop any other server or mount, then wait 3 s")});
 }
 
 absl::Status CheckHostNodesRun(const control::Plan& plan) {
@@ -46,12 +46,12 @@ absl::Status CheckHostNodesRun(const control::Plan& plan) {
     if (node.state == control::DiskState::kLost) lost.push_back(node.node.value());
   }
   if (lost.empty()) return absl::OkStatus();
-  return Refused(
+  return control::Refused(
       {"every node must run during a recovery on hosts",
        absl::StrCat("no usable disk responds for ", absl::StrJoin(lost, ", ")),
        absl::StrCat("start them, with empty directories if their data is lost; to replace "
                     "a host, see ",
-                    Command({"init", "--help"}))});
+                    control::Command({"init", "--help"}))});
 }
 
 }  // namespace hexad::launcher

@@ -10,9 +10,9 @@
 #include "compute/io/grpc_node_calls.h"
 #include "control/recovery/disks.h"
 #include "control/recovery/plan_json.h"
-#include "launcher/record_json.h"
 #include "launcher/repair/empty_folder.h"
 #include "launcher/serving.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 
@@ -67,8 +67,8 @@ absl::Status LocalHost::Start(const std::vector<NodeId>& nodes) {
   for (const std::string& name : emptied_) {
     const absl::Status free = launcher_->CheckPortFree(name);
     if (free.ok()) continue;
-    return Failed(free.code(),
-                  {StoryOf(free).what, "free it, or the next run continues without " + name, ""});
+    return control::Failed(free.code(), {control::StoryOf(free).what,
+                                         "free it, or the next run continues without " + name, ""});
   }
   ProcessNames down, paused;
   for (const NodeId& node : nodes) {
@@ -89,8 +89,8 @@ absl::Status LocalHost::Start(const std::vector<NodeId>& nodes) {
 absl::Status LocalHost::Store(const control::Plan& plan) {
   std::error_code error;  // the write reports it
   std::filesystem::create_directory(launcher_->dir().recovery_folder(), error);
-  return WriteFileAtomically(launcher_->dir().recovery_file(),
-                             control::PlanJson(plan).dump(1) + "\n");
+  return process::WriteFileAtomically(launcher_->dir().recovery_file(),
+                                      control::PlanJson(plan).dump(1) + "\n");
 }
 
 absl::Status LocalHost::Clone(const backtrack::CloneOptions& options) {

@@ -8,25 +8,25 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "control/admin_client.h"
+#include "control/base/explain.h"
 #include "control/callers.h"
 #include "control/mount_client.h"
 #include "control/recovery/plan_json.h"
 #include "control/recovery/recovery.h"
 #include "launcher/faults.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
-#include "launcher/record_json.h"
 #include "launcher/recovery/hosts_guard.h"
 #include "launcher/server_files.h"
 #include "launcher/targets.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
 
-constexpr Millis kAskCompute{2'000};
-constexpr Millis kMountStopTimeout{3'000};  // without a quorum it cannot flush
+constexpr control::Millis kAskCompute{2'000};
+constexpr control::Millis kMountStopTimeout{3'000};  // without a quorum it cannot flush
 
 absl::StatusOr<std::optional<control::Plan>> ReadPlanFile(const std::string& file) {
   std::error_code error;
@@ -34,10 +34,10 @@ absl::StatusOr<std::optional<control::Plan>> ReadPlanFile(const std::string& fil
   const auto text = process::ReadFile(file);
   auto plan = text.ok() ? control::ParsePlan(*text) : text.status();
   if (plan.ok()) return std::optional(*std::move(plan));
-  return Failed(plan.status().code(),
-                {"cannot read the plan of an unfinished recovery, " + file,
-                 std::string(plan.status().message()),
-                 "restore that file: only it records how far each volume is complete"});
+  return control::Failed(plan.status().code(),
+                         {"cannot read the plan of an unfinished recovery, " + file,
+                          std::string(plan.status().message()),
+                          "restore that file: only it records how far each volume is complete"});
 }
 
 absl::Status StopWriters(Launcher& launcher) {
@@ -88,7 +88,7 @@ absl::Status WriteReport(const ClusterDir& dir, const control::Plan& plan,
     if (outcome.opened_at.contains(name)) volume["opened_at"] = outcome.opened_at.at(name).value();
     if (outcome.troubles.contains(name)) volume["trouble"] = outcome.troubles.at(name);
   }
-  absl::Status written = WriteFileAtomically(ReportFile(dir, plan), report.dump(1) + "\n");
+  absl::Status written = process::WriteFileAtomically(ReportFile(dir, plan), report.dump(1) + "\n");
   if (!written.ok() || outcome.cut_pending) return written;
   std::error_code error;
   std::filesystem::remove(dir.rebuilding_file(), error);
@@ -96,17 +96,17 @@ absl::Status WriteReport(const ClusterDir& dir, const control::Plan& plan,
 }
 
 absl::Status NotFinished(const absl::Status& cause) {
-  const Story story = StoryOf(cause);
-  std::string next = "resume it: " + Command({"recover"});
+  const control::Story story = control::StoryOf(cause);
+  std::string next = "resume it: " + control::Command({"recover"});
   if (absl::IsCancelled(cause))
     return absl::CancelledError("the recovery is not finished; " + next);
   if (absl::IsResourceExhausted(cause)) {
     next = absl::StrCat("repair the node, or add a spare: ",
-                        Command({"node", "add", "ID", "--az", "AZ"}), "; then ", next);
+                        control::Command({"node", "add", "ID", "--az", "AZ"}), "; then ", next);
   }
-  return Failed(cause.code(),
-                {"the recovery is not finished",
-                 absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why), next});
+  return control::Failed(
+      cause.code(), {"the recovery is not finished",
+                     absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why), next});
 }
 
 // Of two writers of a volume, the newer one counts.
@@ -172,10 +172,11 @@ absl::StatusOr<control::Plan> PlanRecovery(Launcher& launcher,
   if (!host.ok()) return host.status();
   auto plan = control::PlanRecovery(*host, writers, unfinished);
   if (plan.ok()) return plan;
-  return Failed(
+  return control::Failed(
       plan.status().code(),
       {"cannot find out what the disks hold", std::string(plan.status().message()),
-       absl::IsUnimplemented(plan.status()) ? Command({"restart", "NODE"}) : Command({"recover"})});
+       absl::IsUnimplemented(plan.status()) ? control::Command({"restart", "NODE"})
+                                            : control::Command({"recover"})});
 }
 
 absl::StatusOr<bool> CanResume(Launcher& launcher, const control::Plan& plan) {
@@ -200,8 +201,9 @@ absl::StatusOr<control::Plan> BeginRecovery(Launcher& launcher, const control::P
   auto plan = PlanRecovery(launcher, writers, unfinished);
   if (!plan.ok()) return plan;
   if (control::IsWorse(*plan, agreed)) {
-    return Refused({"the cluster has changed since the plan was shown",
-                    "writers were stopped, and no disk was changed", Command({"recover"})});
+    return control::Refused({"the cluster has changed since the plan was shown",
+                             "writers were stopped, and no disk was changed",
+                             control::Command({"recover"})});
   }
   if (launcher.record().on_hosts()) {
     if (absl::Status run = CheckHostNodesRun(*plan); !run.ok()) return run;

@@ -6,13 +6,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "compute/repair/core/seat_planner.h"
+#include "control/base/explain.h"
 #include "launcher/faults.h"
 #include "launcher/machine/data_directory.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
 #include "launcher/record_json.h"
 #include "launcher/targets.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -24,8 +25,9 @@ constexpr int kMostSilentNodes = 3;
 absl::Status CheckIdIsFree(const Launcher& launcher, const std::string& id) {
   if (id.empty() || id.size() > kLongestNodeId || id.front() == '-' ||
       id.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos) {
-    return WrongUsage({absl::StrCat("a node cannot be called '", id, "'"),
-                       absl::StrCat("an id is 1 to ", kLongestNodeId, " of a-z, 0-9 and -"), ""});
+    return control::WrongUsage(
+        {absl::StrCat("a node cannot be called '", id, "'"),
+         absl::StrCat("an id is 1 to ", kLongestNodeId, " of a-z, 0-9 and -"), ""});
   }
   const ClusterRecord& record = launcher.record();
   const std::string folder = launcher.dir().data_folder(id);
@@ -40,7 +42,7 @@ absl::Status CheckIdIsFree(const Launcher& launcher, const std::string& id) {
   } else {
     return absl::OkStatus();
   }
-  return Refused({absl::StrCat("the id ", id, " is in use"), why, "choose another one"});
+  return control::Refused({absl::StrCat("the id ", id, " is in use"), why, "choose another one"});
 }
 
 bool IsPortTaken(const ClusterRecord& record, int port) {
@@ -51,8 +53,8 @@ bool IsPortTaken(const ClusterRecord& record, int port) {
 
 absl::Status StartAndJoin(Launcher& launcher, const ClusterRecord& with, const std::string& id) {
   // The cluster file first: one that lacks a node of the record counts as edited by hand.
-  absl::Status done = WriteFileAtomically(launcher.dir().topology_file(),
-                                          topology::FormatTopology(with.Topology()));
+  absl::Status done = process::WriteFileAtomically(launcher.dir().topology_file(),
+                                                   topology::FormatTopology(with.Topology()));
   if (done.ok()) done = launcher.Save(with);
   if (done.ok()) done = RenewLinks(launcher);
   if (done.ok()) done = launcher.Start({id});
@@ -69,14 +71,14 @@ absl::StatusOr<NodeRecord> PlanNode(const Launcher& launcher, const std::string&
   const ClusterRecord& record = launcher.record();
   const std::vector<std::string> azs = record.Azs();
   if (std::ranges::count(azs, az) == 0) {
-    return Refused({absl::StrCat("the cluster has no AZ '", az, "'"),
-                    "AZs are chosen when a cluster is formed, and a copy stays in its AZ",
-                    "one of " + absl::StrJoin(azs, ", ")});
+    return control::Refused({absl::StrCat("the cluster has no AZ '", az, "'"),
+                             "AZs are chosen when a cluster is formed, and a copy stays in its AZ",
+                             "one of " + absl::StrJoin(azs, ", ")});
   }
   for (const quorum::RosterNode& seat : record.Roster()) {
     if (seat.node.value() != id || seat.az.value() == az) continue;
-    return Refused({absl::StrCat("the id ", id, " belongs to AZ ", seat.az.value()),
-                    "one of that zone's votes is named after it", "choose another one"});
+    return control::Refused({absl::StrCat("the id ", id, " belongs to AZ ", seat.az.value()),
+                             "one of that zone's votes is named after it", "choose another one"});
   }
   for (int slot = 0; slot < kMaxLocalNodes && std::ssize(record.nodes) < kMaxLocalNodes; ++slot) {
     const int port = NodePort(record.port_block, slot);
@@ -89,9 +91,10 @@ absl::StatusOr<NodeRecord> PlanNode(const Launcher& launcher, const std::string&
                       .metrics = absl::StrCat("127.0.0.1:", metrics),
                       .added = slot + 1};
   }
-  return Refused({"there are no ports for another node",
-                  absl::StrCat("a cluster on one machine has ", kMaxLocalNodes, " at most"),
-                  "remove one: " + Command({"node", "remove", "ID"})});
+  return control::Refused(
+      {"there are no ports for another node",
+       absl::StrCat("a cluster on one machine has ", kMaxLocalNodes, " at most"),
+       "remove one: " + control::Command({"node", "remove", "ID"})});
 }
 
 absl::Status AddNode(Launcher& launcher, const NodeRecord& node) {
@@ -108,19 +111,20 @@ absl::Status CheckRemovable(const compute::RepairState& now, const NodeRecord& n
     return pg.membership.IndexOf(NodeId(node.id)).has_value();
   });
   if (held > 0) {
-    return Refused({absl::StrCat(node.id, " holds segments"),
-                    absl::StrCat(held, held == 1 ? " PG" : " PGs", " would lose a copy"),
-                    "move them first: " + Command({"node", "drain", node.id})});
+    return control::Refused({absl::StrCat(node.id, " holds segments"),
+                             absl::StrCat(held, held == 1 ? " PG" : " PGs", " would lose a copy"),
+                             "move them first: " + control::Command({"node", "drain", node.id})});
   }
   if (const auto own = now.health.nodes.find(NodeId(node.id));
       own != now.health.nodes.end() && own->second.founder) {
-    const std::string drain = Command({"node", "drain", node.id});
-    return Refused(
+    const std::string drain = control::Command({"node", "drain", node.id});
+    return control::Refused(
         {absl::StrCat(node.id, " is a voter and cannot be removed"),
          absl::StrCat("its vote must first move to a node of AZ ", node.az, " that has none"),
          compute::HasMovableSeat(now.view, now.health, own->first)
              ? drain
-             : absl::StrCat(Command({"node", "add", "ID", "--az", node.az}), " && ", drain)});
+             : absl::StrCat(control::Command({"node", "add", "ID", "--az", node.az}), " && ",
+                            drain)});
   }
   // Replaced nodes may be unreachable in any number, if every volume's PGs are accounted for.
   if (now.view.catalog.has_value() && now.health.vanished.empty() &&
@@ -129,8 +133,9 @@ absl::Status CheckRemovable(const compute::RepairState& now, const NodeRecord& n
   }
   const auto silent = std::ssize(now.view.nodes) - std::ssize(now.view.reports);
   if (silent <= kMostSilentNodes) return absl::OkStatus();
-  return Refused({absl::StrCat(node.id, " may hold segments"),
-                  absl::StrCat(silent, " nodes do not respond"), Command({"up"})});
+  return control::Refused({absl::StrCat(node.id, " may hold segments"),
+                           absl::StrCat(silent, " nodes do not respond"),
+                           control::Command({"up"})});
 }
 
 absl::Status RemoveNode(Launcher& launcher, const std::string& id) {

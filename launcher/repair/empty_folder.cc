@@ -3,8 +3,8 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
 #include "launcher/machine/data_directory.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/folder_processes.h"
 
 namespace hexad::launcher {
@@ -16,9 +16,9 @@ absl::StatusOr<std::string> SetDataAside(const Launcher& launcher, const std::st
   std::error_code error;
   std::string aside = MoveStoreAside(folder, error);
   if (!error) return aside;
-  return Failed(absl::StatusCode::kFailedPrecondition,
-                {absl::StrCat("cannot move ", folder, " to ", aside), error.message(),
-                 "move its files elsewhere by hand, and run the command again"});
+  return control::Failed(absl::StatusCode::kFailedPrecondition,
+                         {absl::StrCat("cannot move ", folder, " to ", aside), error.message(),
+                          "move its files elsewhere by hand, and run the command again"});
 }
 
 }  // namespace hexad::launcher

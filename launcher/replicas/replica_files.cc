@@ -103,14 +103,14 @@ control::ReplicaStatus StatusOfReplica(const ReplicaId& replica,
   const std::string what = "replica " + status.name + " is down";
   if (!report || now - report->written_at_ms > kReplicaReportLifetimeMs) {
     status.problem = {what, report ? "its supervisor does not report" : "it has no supervisor",
-                      Command({"restart", status.name})};
+                      control::Command({"restart", status.name})};
     return status;
   }
   status.problem = report->problem;
   if (!report->is_alive()) {
     if (report->state == "starting") status.state = report->state;
     if (report->is_routed())
-      status.problem = {what, "it has exited", Command({"logs", status.name})};
+      status.problem = {what, "it has exited", control::Command({"logs", status.name})};
     return status;
   }
   status.state = report->state;

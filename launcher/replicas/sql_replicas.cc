@@ -15,7 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "compute/endpoint/link.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
@@ -41,7 +41,7 @@ std::optional<int> FreeReplicaSlot(const ClusterRecord& record) {
 }
 
 // Empty after an error. The timeout applies to each system call.
-std::string FetchMetrics(int port, Millis timeout) {
+std::string FetchMetrics(int port, control::Millis timeout) {
   const int peer = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (peer < 0) return "";
   const absl::Cleanup closer = [peer] { close(peer); };
@@ -85,41 +85,42 @@ control::ReplicaStatus SqlReplicaStatus(const ClusterDir& dir, const ComputeReco
   const ProcessState state = dir.StateOf(id);
   const auto process = dir.Remembered(id);
   if (state == ProcessState::kDown || !process) {
-    status.problem = {id + " is down", "", Command({"up"})};
+    status.problem = {id + " is down", "", control::Command({"up"})};
     return status;
   }
   status.pid = process->pid;
   if (report) status.lag_us = report->lag_us;
   if (state == ProcessState::kPaused) {
     status.state = "paused";
-    status.problem = {id + " is paused", "", Command({"resume", id})};
+    status.problem = {id + " is paused", "", control::Command({"resume", id})};
   } else if (report && report->serving) {
     status.state = "streaming";
   } else {
     status.state = status.lag_us ? "lagging" : "starting";
     status.problem = {id + " serves no reads",
                       report ? "it has not caught up with the volume" : "it does not respond",
-                      Command({"logs", id})};
+                      control::Command({"logs", id})};
   }
   return status;
 }
 
 // Empty if it has none.
-Story ReaderAddressProblem(const ClusterDir& dir) {
+control::Story ReaderAddressProblem(const ClusterDir& dir) {
   const bool runs = dir.StateOf(kEndpoint) == ProcessState::kUp;
   const auto report = runs ? endpoint::QueryEndpoint(dir.folder(), kCompute) : std::nullopt;
   if (report && report->problem.why.empty()) return {};
   return {"the replicas cannot be reached at " + dir.record().reader_sql,
           report ? report->problem.why : "the endpoint does not respond",
-          report ? Command({"down"}) + " && " + Command({"up"}) : Command({"restart", kEndpoint})};
+          report ? control::Command({"down"}) + " && " + control::Command({"up"})
+                 : control::Command({"restart", kEndpoint})};
 }
 
 }  // namespace
 
 absl::StatusOr<ClusterRecord> WithSqlReplicas(ClusterRecord record, int count) {
   const auto invalid = [count](const std::string& why, int most) {
-    return WrongUsage({absl::StrCat("--replicas ", count, " is invalid"), why,
-                       Command({"up", "--replicas", absl::StrCat(most)})});
+    return control::WrongUsage({absl::StrCat("--replicas ", count, " is invalid"), why,
+                                control::Command({"up", "--replicas", absl::StrCat(most)})});
   };
   if (count < 0 || count > kMaxSqlReplicas) {
     return invalid(absl::StrCat("a cluster has 0 to ", kMaxSqlReplicas, " replicas"),
@@ -131,7 +132,7 @@ absl::StatusOr<ClusterRecord> WithSqlReplicas(ClusterRecord record, int count) {
   for (int i = static_cast<int>(record.replicas.size()); i < count; ++i) {
     const std::string id = absl::StrCat("replica-", i + 1);
     if (record.FindNode(id) != nullptr) {
-      return WrongUsage(
+      return control::WrongUsage(
           {"a replica cannot be called " + id, "a node of this cluster has that name", ""});
     }
     const auto slot = FreeReplicaSlot(record);
@@ -150,7 +151,7 @@ absl::StatusOr<ClusterRecord> WithSqlReplicas(ClusterRecord record, int count) {
 }
 
 std::optional<SqlReplicaReport> ProbeSqlReplica(const ClusterDir& dir, const ComputeRecord& replica,
-                                                Millis timeout) {
+                                                control::Millis timeout) {
   const auto address = ParseAddress(replica.metrics);
   if (!address || dir.StateOf(replica.id) != ProcessState::kUp) return std::nullopt;
   const std::string page = FetchMetrics(address->port, timeout);
@@ -164,7 +165,7 @@ std::optional<SqlReplicaReport> ProbeSqlReplica(const ClusterDir& dir, const Com
 }
 
 std::vector<std::optional<SqlReplicaReport>> ProbeSqlReplicas(const ClusterDir& dir,
-                                                              Millis timeout) {
+                                                              control::Millis timeout) {
   std::vector<std::future<std::optional<SqlReplicaReport>>> probes;
   probes.reserve(dir.record().replicas.size());
   for (const ComputeRecord& replica : dir.record().replicas) {
@@ -180,18 +181,20 @@ std::vector<std::optional<SqlReplicaReport>> ProbeSqlReplicas(const ClusterDir& 
 
 absl::StatusOr<std::string> SqlReaderAddressOf(const ClusterDir& dir) {
   if (dir.record().replicas.empty()) {
-    return Failed(absl::StatusCode::kNotFound,
-                  {"this cluster has no SQL replica", "", Command({"up", "--replicas", "1"})});
+    return control::Failed(
+        absl::StatusCode::kNotFound,
+        {"this cluster has no SQL replica", "", control::Command({"up", "--replicas", "1"})});
   }
   for (const ComputeRecord& replica : dir.record().replicas) {
-    const auto report = ProbeSqlReplica(dir, replica, Millis(5'000));
+    const auto report = ProbeSqlReplica(dir, replica, control::Millis(5'000));
     if (report && report->serving) return replica.sql;
   }
-  return Failed(absl::StatusCode::kUnavailable,
-                {"no replica serves reads", "", Command({"status"})});
+  return control::Failed(absl::StatusCode::kUnavailable,
+                         {"no replica serves reads", "", control::Command({"status"})});
 }
 
-void AddSqlReplicaStatus(const ClusterDir& dir, Millis timeout, control::VolumePicture& volume) {
+void AddSqlReplicaStatus(const ClusterDir& dir, control::Millis timeout,
+                         control::VolumePicture& volume) {
   const ClusterRecord& record = dir.record();
   if (volume.name != record.volume || record.replicas.empty()) return;
   const auto reports = ProbeSqlReplicas(dir, timeout);

@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/runner/running_job.h"
 #include "replication/mirror/mirror.h"
 #include "replication/mirror/role_changes.h"
@@ -64,7 +64,7 @@ class MirrorSites {
 };
 
 absl::Status AboutPeer(const control::Peer& peer, const absl::Status& status) {
-  const Story story = StoryOf(status);
+  const control::Story story = control::StoryOf(status);
   return {status.code(),
           absl::StrCat(peer.label, ": ", story.what, story.why.empty() ? "" : ": ", story.why)};
 }

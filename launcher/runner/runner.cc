@@ -12,8 +12,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
+#include "control/base/explain.h"
 #include "control/jobs/job_claim.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/runner/runner_metrics.h"
 #include "launcher/runner/running_job.h"
@@ -87,7 +87,8 @@ class Runner {
     connection_ = status;
     if (status.ok()) return kListEvery;
     // A cluster may stay at level 1 for months.
-    return ExitCodeOf(status) == ExitCode::kRefused ? kReconnectEvery * 5 : kReconnectEvery;
+    return control::ExitCodeOf(status) == control::ExitCode::kRefused ? kReconnectEvery * 5
+                                                                      : kReconnectEvery;
   }
 
   // Jobs go on through an outage, unless the addresses may now lead to another cluster.
@@ -262,7 +263,7 @@ class Runner {
 absl::Status LockRunner(FileLock& lock) {
   const auto locked = lock.TryAcquire();
   if (!locked.ok() || *locked) return locked.status();
-  return Refused({"another runner is running", "it holds " + lock.path(), ""});
+  return control::Refused({"another runner is running", "it holds " + lock.path(), ""});
 }
 
 }  // namespace
@@ -275,8 +276,8 @@ absl::Status RunHostRunner(const RunnerOptions& options, const LauncherOptions& 
     return listed.status();
   }
   if (options.name.empty() || options.name == control::kLocalRunner) {
-    return WrongUsage({"a runner on a host cannot be called '" + options.name + "'", "",
-                       "give --name this host's name"});
+    return control::WrongUsage({"a runner on a host cannot be called '" + options.name + "'", "",
+                                "give --name this host's name"});
   }
   std::error_code error;
   if (std::filesystem::create_directories(options.state_dir, error)) {

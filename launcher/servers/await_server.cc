@@ -23,8 +23,9 @@ class StartWatch {
     const std::string& volume = server.volume;
     const std::string who = absl::StrCat(engine_.title, " on volume ", volume);
     if (server.spec.stopped) {
-      return Failed(absl::StatusCode::kAborted, {who + " was stopped by another command",
-                                                 server.error.what, Command({"doctor"})});
+      return control::Failed(absl::StatusCode::kAborted,
+                             {who + " was stopped by another command", server.error.what,
+                              control::Command({"doctor"})});
     }
     if (IsPaused(local_.dir(), volume)) return true;  // it has served, and was idle
     const Mount mount = DescribeMount(local_.dir(), volume);
@@ -34,7 +35,7 @@ class StartWatch {
       if (report.has_storage && (is_down || !mount.serves.empty())) possible_ = now;
       if (report.generation != server.spec.run_generation()) continue;
       if (report.phase == ServerPhase::kFailed && is_down) {
-        return Failed(absl::StatusCode::kFailedPrecondition, report.failure);
+        return control::Failed(absl::StatusCode::kFailedPrecondition, report.failure);
       }
       if (report.phase == ServerPhase::kServing && report.mount == mount.process.pid && !is_down) {
         return Confirm(server, report.mount);
@@ -43,10 +44,10 @@ class StartWatch {
     probe_.reset();
     unrouted_since_.reset();
     if (now - possible_ >= kGiveUpAfter) {
-      return Failed(
+      return control::Failed(
           absl::StatusCode::kUnavailable,
           {who + " cannot start", "it lacks a supervisor, a write quorum or exclusive access",
-           Command({"doctor"})});
+           control::Command({"doctor"})});
     }
     if (now - told_ >= kSayEvery) {
       told_ = now;
@@ -59,23 +60,24 @@ class StartWatch {
 
  private:
   using Clock = std::chrono::steady_clock;
-  static constexpr Millis kGiveUpAfter{10'000};
-  static constexpr Millis kSayEvery{5'000};
+  static constexpr control::Millis kGiveUpAfter{10'000};
+  static constexpr control::Millis kSayEvery{5'000};
 
   absl::StatusOr<bool> IsBehindEndpoint(const SavedServer& server) {
     const auto report = endpoint::QueryEndpoint(local_.dir().folder(), server.volume);
     if (report && report->is_known && !report->is_listening) {
       const auto& [what, why, next] = report->problem;
-      return Failed(absl::StatusCode::kUnavailable, {what, why, next});
+      return control::Failed(absl::StatusCode::kUnavailable, {what, why, next});
     }
     // Until then, a pool may still have a transaction on a replica from before a backtrack.
     const bool has_drained = report && report->draining == 0;
     if (has_drained && report->writer_generation == server.spec.run_generation()) return true;
     if (!unrouted_since_) unrouted_since_ = Clock::now();
     if (Clock::now() - *unrouted_since_ < kGiveUpAfter) return false;
-    return Failed(absl::StatusCode::kDeadlineExceeded,
-                  {absl::StrCat(engine_.title, " runs, but not at ", server.address()),
-                   "the endpoint does not lead to it", Command({"restart", kEndpoint})});
+    return control::Failed(
+        absl::StatusCode::kDeadlineExceeded,
+        {absl::StrCat(engine_.title, " runs, but not at ", server.address()),
+         "the endpoint does not lead to it", control::Command({"restart", kEndpoint})});
   }
 
   // The server may have died since its supervisor's last probe.
@@ -115,9 +117,10 @@ absl::Status AwaitServer(const LocalCluster& local, const std::string& volume, p
   const auto engine = EngineOf(*server);
   if (!engine.ok()) return engine.status();
   StartWatch watch(local, **engine, earlier);
-  return WaitUntil(
+  return control::WaitUntil(
       {absl::StrCat((*engine)->title, " to accept connections at ", server->address()),
-       SupervisorCore::kStartTimeout, Command({"logs", volume}), local.options().interrupted},
+       SupervisorCore::kStartTimeout, control::Command({"logs", volume}),
+       local.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         server = LoadServer(local.dir(), volume);
         if (!server.ok()) return server.status();

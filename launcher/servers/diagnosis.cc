@@ -83,8 +83,8 @@ void DiagnoseServer(const Engine& engine, const SavedServer& server, ServerDiagn
   if (is_redis) condition = DiagnoseRedis(probe);
   const std::string who = absl::StrCat(engine.title, " on volume ", server.volume);
   const auto restart_with = [&](const char* option, const char* redis_option) {
-    return absl::StrCat(", or restart the server: ", Command({engine.name, server.volume}), " -- ",
-                        is_redis ? redis_option : option);
+    return absl::StrCat(", or restart the server: ", control::Command({engine.name, server.volume}),
+                        " -- ", is_redis ? redis_option : option);
   };
   switch (condition) {
     case ServerCondition::kOk:
@@ -110,7 +110,7 @@ void DiagnoseServer(const Engine& engine, const SavedServer& server, ServerDiagn
     case ServerCondition::kCannotPersist:
       return diagnosis.problems.push_back({who + " rejects writes",
                                            "it failed to write its snapshot or append-only file",
-                                           Command({"logs", server.volume})});
+                                           control::Command({"logs", server.volume})});
   }
 }
 

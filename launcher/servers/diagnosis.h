@@ -4,14 +4,14 @@
 
 #include <vector>
 
+#include "control/base/explain.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 
 struct ServerDiagnosis {
-  std::vector<Story> problems;
-  std::vector<Story> unchecked;
+  std::vector<control::Story> problems;
+  std::vector<control::Story> unchecked;
 };
 
 // Covers the servers that are up. Blocks for a few seconds on each one that does not respond.

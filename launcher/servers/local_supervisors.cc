@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/engines/engine.h"
-#include "launcher/record_json.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/supervisor_core.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -37,7 +37,8 @@ absl::Status EnsureSupervisor(const LocalCluster& local, const std::string& volu
   // First, so that a supervisor that is still stopping its server gets a successor.
   const std::string marker = RestartMarker(dir, name);
   if (access(marker.c_str(), F_OK) != 0) {
-    if (absl::Status written = WriteFileAtomically(marker, ""); !written.ok()) return written;
+    if (absl::Status written = process::WriteFileAtomically(marker, ""); !written.ok())
+      return written;
   }
   if (const auto known = dir.Remembered(name)) {
     if (absl::Status resumed = Signal(*known, SIGCONT); !absl::IsNotFound(resumed)) return resumed;
@@ -57,15 +58,16 @@ absl::Status EnsureSupervisor(const LocalCluster& local, const std::string& volu
   if (!spawned.ok()) return spawned.status();
   const std::string what =
       absl::StrCat("the supervisor of ", index == 0 ? "volume " : "replica ", log);
-  const std::string logs = Command({"logs", log});
-  return WaitUntil({what + " to start", Millis(20'000), logs, local.options().interrupted},
-                   [&]() -> absl::StatusOr<bool> {
-                     const bool gave_up = StateOf(*spawned) == ProcessState::kDown;
-                     if (dir.StateOf(name) != ProcessState::kDown) return true;
-                     if (!gave_up) return false;
-                     return Failed(absl::StatusCode::kAborted, {what + " exited during startup",
-                                                                local.LastLogLines(log, 3), logs});
-                   });
+  const std::string logs = control::Command({"logs", log});
+  return control::WaitUntil(
+      {what + " to start", control::Millis(20'000), logs, local.options().interrupted},
+      [&]() -> absl::StatusOr<bool> {
+        const bool gave_up = StateOf(*spawned) == ProcessState::kDown;
+        if (dir.StateOf(name) != ProcessState::kDown) return true;
+        if (!gave_up) return false;
+        return control::Failed(absl::StatusCode::kAborted,
+                               {what + " exited during startup", local.LastLogLines(log, 3), logs});
+      });
 }
 
 absl::Status SignalSupervisors(const ClusterDir& dir, const ProcessNames& names,
@@ -161,16 +163,17 @@ absl::StatusOr<PendingStop> BeginStop(const LocalCluster& local, const ProcessNa
 }
 
 absl::Status AwaitStop(const LocalCluster& local, const PendingStop& stop) {
-  constexpr Millis kTimeout = SupervisorCore::kStopTimeout + 2 * SupervisorCore::kFlushTimeout;
+  constexpr control::Millis kTimeout =
+      SupervisorCore::kStopTimeout + 2 * SupervisorCore::kFlushTimeout;
   const auto overdue =
-      std::chrono::steady_clock::now() + SupervisorCore::kStopTimeout - Millis(1'000);
+      std::chrono::steady_clock::now() + SupervisorCore::kStopTimeout - control::Millis(1'000);
   std::vector<Mount> running = stop.mounts;
   const auto is_down = [](const ProcessIdentity& one) {
     return StateOf(one) == ProcessState::kDown;
   };
-  const Wait wait{"database servers to stop", kTimeout, Command({"doctor"}),
-                  local.options().interrupted};
-  absl::Status stopped = WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
+  const control::Wait wait{"database servers to stop", kTimeout, control::Command({"doctor"}),
+                           local.options().interrupted};
+  absl::Status stopped = control::WaitUntil(wait, [&]() -> absl::StatusOr<bool> {
     const bool have_exited = std::ranges::all_of(stop.supervisors, is_down);
     std::erase_if(running, [&](const Mount& mount) {
       if (!is_down(mount.process)) {

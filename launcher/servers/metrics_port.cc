@@ -6,19 +6,20 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "control/base/wait.h"
 #include "launcher/machine/ports.h"
-#include "launcher/machine/wait.h"
 #include "launcher/record_json.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/server_ports.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
 
 // Servers use the metrics ports of absent nodes, from this one down. Standbys use those above it.
 constexpr int kTopMetricsSlot = 29;
-constexpr Millis kMetricsLockTimeout{5'000};
+constexpr control::Millis kMetricsLockTimeout{5'000};
 
 std::string MetricsPortFile(const ClusterDir& dir, const std::string& volume) {
   return dir.server_folder(volume) + "/metrics-port";
@@ -58,8 +59,8 @@ absl::StatusOr<int> AssignMetricsPort(const ClusterDir& dir, const std::string& 
 
   FileLock lock(dir.folder() + "/pids/metrics-ports.lock");  // servers start concurrently
   absl::Status done =
-      WaitUntil({"another server to choose its metrics port", kMetricsLockTimeout, ""},
-                [&] { return lock.TryAcquire(); });
+      control::WaitUntil({"another server to choose its metrics port", kMetricsLockTimeout, ""},
+                         [&] { return lock.TryAcquire(); });
   if (!done.ok()) return done;
   const std::set<int> taken = PortsOfOtherServers(dir, volume);
   const auto is_available = [&](int port) { return IsMetricsPortAvailable(dir, taken, port); };
@@ -69,7 +70,7 @@ absl::StatusOr<int> AssignMetricsPort(const ClusterDir& dir, const std::string& 
   auto port = slot >= 0 ? absl::StatusOr<int>(NodeMetricsPort(block, slot))
                         : FindExtraPort(dir, kMountMetricsPorts, is_available);
   if (!port.ok()) return port;
-  done = WriteFileAtomically(MetricsPortFile(dir, volume), absl::StrCat(*port, "\n"));
+  done = process::WriteFileAtomically(MetricsPortFile(dir, volume), absl::StrCat(*port, "\n"));
   if (!done.ok()) return done;
   return port;
 }

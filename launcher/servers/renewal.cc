@@ -6,9 +6,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
 #include "launcher/engines/access_dir.h"
 #include "launcher/engines/server_secrets.h"
-#include "launcher/machine/explain.h"
 #include "launcher/servers/mariadb_session.h"
 #include "launcher/servers/probe.h"
 
@@ -60,10 +60,10 @@ absl::Status RenewCertificate(const Engine& engine, const Serving& serving) {
   if (engine.name == "mariadb") failure = ReloadMariadb(probe, *token);
   if (engine.name == "redis") failure = ReloadRedis(engine, probe, *token);
   if (failure.empty()) return access.MarkLoaded(*pem);
-  return Failed(absl::StatusCode::kUnavailable,
-                {absl::StrCat(engine.title, " on volume ", serving.volume,
-                              " did not load its new certificate"),
-                 failure, "if this repeats, restart the server"});
+  return control::Failed(absl::StatusCode::kUnavailable,
+                         {absl::StrCat(engine.title, " on volume ", serving.volume,
+                                       " did not load its new certificate"),
+                          failure, "if this repeats, restart the server"});
 }
 
 }  // namespace hexad::launcher

@@ -68,9 +68,9 @@ absl::StatusOr<std::vector<std::string>> RegisterRestoredServer(
       options.push_back(word);
     } else if (std::ranges::count((*engine)->in_a_clone, *name, &Setting::name) == 0) {
       lost.push_back(word);
-      warnings.push_back(absl::StrCat("the backup lacks the value of the option ", *name,
-                                      "; pass it again: ", Command({original.engine, volume}),
-                                      " -- OPTION"));
+      warnings.push_back(absl::StrCat(
+          "the backup lacks the value of the option ", *name,
+          "; pass it again: ", control::Command({original.engine, volume}), " -- OPTION"));
     }
   }
   options = (*engine)->OptionsOfClone(options);

@@ -17,11 +17,11 @@
 #include "launcher/faults.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
-#include "launcher/record_json.h"
 #include "launcher/server_status.h"
 #include "launcher/servers/metrics_port.h"
 #include "process/mount_table.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -66,10 +66,10 @@ void SignalIfRunning(const std::optional<ProcessIdentity>& target, int number) {
 absl::Status CheckInternalPortFree(const SavedServer& server) {
   const int port = server.spec.server_port();
   if (PortIsFree(port)) return absl::OkStatus();
-  return Failed(absl::StatusCode::kUnavailable,
-                {absl::StrCat("port ", port, " is in use by ", WhoListensOn(port)),
-                 "the server listens on it, behind its endpoint",
-                 "move it: " + Command({server.spec.engine, server.volume})});
+  return control::Failed(absl::StatusCode::kUnavailable,
+                         {absl::StrCat("port ", port, " is in use by ", WhoListensOn(port)),
+                          "the server listens on it, behind its endpoint",
+                          "move it: " + control::Command({server.spec.engine, server.volume})});
 }
 
 absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedServer& server) {
@@ -103,24 +103,26 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
 
 absl::StatusOr<const Engine*> EngineOf(const SavedServer& server) {
   if (const Engine* engine = FindEngine(server.spec.engine)) return engine;
-  return Failed(absl::StatusCode::kUnimplemented,
-                {"this version of Hexad does not support " + server.spec.engine, "",
-                 "use the version that created volume " + server.volume});
+  return control::Failed(absl::StatusCode::kUnimplemented,
+                         {"this version of Hexad does not support " + server.spec.engine, "",
+                          "use the version that created volume " + server.volume});
 }
 
 absl::Status CheckInstalled(const Engine& engine) {
   if (engine.IsInstalled()) return absl::OkStatus();
-  return Failed(absl::StatusCode::kNotFound, {engine.title + " is not installed",
-                                              "there is no " + engine.program, engine.install});
+  return control::Failed(
+      absl::StatusCode::kNotFound,
+      {engine.title + " is not installed", "there is no " + engine.program, engine.install});
 }
 
 absl::Status CheckServerPortFree(const SavedServer& server) {
   const int port = server.spec.port;
   if (PortIsFree(port)) return absl::OkStatus();
-  return Failed(
+  return control::Failed(
       absl::StatusCode::kUnavailable,
       {absl::StrCat("port ", port, " is in use by ", WhoListensOn(port)), "",
-       "choose another one: " + Command({server.spec.engine, server.volume, "--port", "PORT"})});
+       "choose another one: " +
+           control::Command({server.spec.engine, server.volume, "--port", "PORT"})});
 }
 
 std::string ServerUser(const Engine& engine) {
@@ -195,7 +197,7 @@ absl::Status RotateLog(const std::string& log) {
   tail.resize(static_cast<size_t>(in.gcount()));
   // First, so that it also works on a full disk.
   if (truncate(log.c_str(), 0) != 0) return absl::ErrnoToStatus(errno, "cannot truncate " + log);
-  return WriteFileAtomically(log + ".1", tail, 0600);
+  return process::WriteFileAtomically(log + ".1", tail, 0600);
 }
 
 ServerProcess::ServerProcess(const Engine& engine, Serving serving, MountFiles files,

@@ -13,9 +13,10 @@ namespace {
 absl::Status PublishServer(const LocalCluster& local, SavedServer& server) {
   const auto written = control::ServerRegister(local.cluster(), server.volume).Write(server.spec);
   if (!written.ok()) {
-    local.options().say(absl::StrCat(
-        "the server settings of volume ", server.volume, " are saved on this machine only (",
-        StoryOf(written.status()).what, "); to replicate them: ", Command({"up"})));
+    local.options().say(absl::StrCat("the server settings of volume ", server.volume,
+                                     " are saved on this machine only (",
+                                     control::StoryOf(written.status()).what,
+                                     "); to replicate them: ", control::Command({"up"})));
     return absl::OkStatus();
   }
   if (*written == server.spec) return absl::OkStatus();

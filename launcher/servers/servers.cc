@@ -39,9 +39,10 @@ auto WithClusterLock(Launcher& launcher, const Function& function) -> decltype(f
 absl::Status CheckNotMountedByUser(const ClusterDir& dir, const std::string& volume) {
   const Mount mount = DescribeMount(dir, volume);
   if (mount.folder.empty() || !mount.serves.empty()) return absl::OkStatus();
-  return Refused({absl::StrCat("volume ", volume, " is mounted already"),
-                  absl::StrCat("at ", mount.folder, ", and its server needs exclusive access"),
-                  Command({"umount", volume})});
+  return control::Refused(
+      {absl::StrCat("volume ", volume, " is mounted already"),
+       absl::StrCat("at ", mount.folder, ", and its server needs exclusive access"),
+       control::Command({"umount", volume})});
 }
 
 // A new generation ends the backoff, and makes the earlier failure obsolete.
@@ -183,7 +184,8 @@ absl::Status AwaitChangedReplicas(const Launcher& launcher, const ServerChange& 
   return AwaitReplicas(launcher, change.after.volume).status();
 }
 
-absl::Status UndoServerChange(Launcher& launcher, const ServerChange& change, const Story& error) {
+absl::Status UndoServerChange(Launcher& launcher, const ServerChange& change,
+                              const control::Story& error) {
   const std::string& volume = change.after.volume;
   bool restarts = false;
   const auto stop = WithClusterLock(launcher, [&]() -> absl::StatusOr<PendingStop> {
@@ -228,9 +230,10 @@ absl::StatusOr<SavedServer> HoldServerDown(Launcher& launcher, const std::string
   auto server = WithClusterLock(launcher, [&]() -> absl::StatusOr<SavedServer> {
     auto synced = SyncServer(launcher, volume);
     if (!synced.ok()) return synced;
-    absl::Status done = WaitUntil({"another start or backtrack of volume " + volume, Millis(10'000),
-                                   Command({"status"}), launcher.options().interrupted},
-                                  [&hold] { return hold.TryAcquire(); });
+    absl::Status done = control::WaitUntil(
+        {"another start or backtrack of volume " + volume, control::Millis(10'000),
+         control::Command({"status"}), launcher.options().interrupted},
+        [&hold] { return hold.TryAcquire(); });
     done.Update(CheckNotMountedByUser(launcher.dir(), volume));
     const Mount mount = DescribeMount(launcher.dir(), volume);
     if (mount.state != ProcessState::kDown) stop.mounts.push_back(mount);
@@ -251,9 +254,9 @@ absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
   const bool never_started =
       old.port == 0 && old.options.empty();  // then the recipe checks the data
   if (old.engine != request.engine && !never_started) {
-    return Failed(absl::StatusCode::kFailedPrecondition,
-                  {absl::StrCat("volume ", request.volume, " holds data of ", old.engine), "",
-                   Command({old.engine, request.volume})});
+    return control::Failed(absl::StatusCode::kFailedPrecondition,
+                           {absl::StrCat("volume ", request.volume, " holds data of ", old.engine),
+                            "", control::Command({old.engine, request.volume})});
   }
   control::ServerSpec spec = old;
   spec.engine = request.engine;
@@ -265,14 +268,15 @@ absl::StatusOr<control::ServerSpec> SpecToStart(const control::ServerSpec& old,
 
 absl::Status NoStartAfterBacktrack(const SavedServer& server, uint64_t undo,
                                    const absl::Status& cause) {
-  const Story story = StoryOf(cause);
-  return Failed(cause.code(),
-                {absl::StrCat("volume ", server.volume, " was backtracked, but ",
-                              server.spec.engine, " does not start on it"),
-                 absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
-                 undo == 0 ? story.next
-                           : "undo the backtrack: " + Command({"backtrack", server.volume, "--to",
-                                                               absl::StrCat(undo)})});
+  const control::Story story = control::StoryOf(cause);
+  return control::Failed(
+      cause.code(),
+      {absl::StrCat("volume ", server.volume, " was backtracked, but ", server.spec.engine,
+                    " does not start on it"),
+       absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why),
+       undo == 0 ? story.next
+                 : "undo the backtrack: " +
+                       control::Command({"backtrack", server.volume, "--to", absl::StrCat(undo)})});
 }
 
 absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& request) {
@@ -290,7 +294,7 @@ absl::StatusOr<SavedServer> Serve(Launcher& launcher, const ServerRequest& reque
   // After an interruption or a timeout, the server may still be recovering.
   if (change->has_new_settings && !absl::IsCancelled(started) &&
       !absl::IsDeadlineExceeded(started)) {
-    const absl::Status undone = UndoServerChange(launcher, *change, StoryOf(started));
+    const absl::Status undone = UndoServerChange(launcher, *change, control::StoryOf(started));
     if (!undone.ok()) launcher.options().say(std::string(undone.message()));
   }
   return started;
@@ -301,9 +305,9 @@ absl::Status StopServer(Launcher& launcher, const std::string& engine, const std
     auto server = SyncServer(launcher, volume);
     if (!server.ok() && !absl::IsNotFound(server.status())) return server.status();
     if (!server.ok() || server->spec.engine != engine) {
-      return Failed(absl::StatusCode::kNotFound,
-                    {absl::StrCat("no ", engine, " was started on volume ", volume), "",
-                     Command({"status"})});
+      return control::Failed(absl::StatusCode::kNotFound,
+                             {absl::StrCat("no ", engine, " was started on volume ", volume), "",
+                              control::Command({"status"})});
     }
     server->error = {};
     return CommitStop(launcher, *server);
@@ -377,7 +381,7 @@ absl::StatusOr<StartedServers> StartServers(Launcher& launcher) {
     if (const absl::Status role =
             started.ok() ? started : control::CheckPrimary(launcher.cluster(), volume);
         !role.ok()) {
-      const Story story = StoryOf(role);
+      const control::Story story = control::StoryOf(role);
       launcher.options().say(absl::StrCat(story.what, ": ", story.why,
                                           ". Its server stays down.  Next: ", story.next));
     } else if (!started.ok()) {

@@ -19,7 +19,6 @@
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
-#include "launcher/record_json.h"
 #include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/lease_return.h"
@@ -31,12 +30,13 @@
 #include "launcher/servers/supervisor_core.h"
 #include "launcher/servers/supervisor_times.h"
 #include "launcher/starter.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
 
-constexpr Millis kPortReleaseTimeout{1'000};
-constexpr Millis kEndpointRestartInterval{1'000};
+constexpr control::Millis kPortReleaseTimeout{1'000};
+constexpr control::Millis kEndpointRestartInterval{1'000};
 
 // Otherwise the console would show a restarted server as killed or paused until the next command.
 absl::Status EndInjectedFaults(const ClusterDir& dir, const std::string& volume) {
@@ -108,8 +108,8 @@ class SupervisorLoop {
     if (watch_ != nullptr && written == record_written_) return absl::OkStatus();
     record_written_ = written;
     if (!WorksIn(getpid(), dir().folder())) {
-      return Failed(absl::StatusCode::kNotFound,
-                    {dir().shown() + " was moved or deleted", "", Command({"up"})});
+      return control::Failed(absl::StatusCode::kNotFound, {dir().shown() + " was moved or deleted",
+                                                           "", control::Command({"up"})});
     }
     if (absl::Status reloaded = dir().Reload(); !reloaded.ok()) return reloaded;
     watch_ = std::make_unique<RegisterWatch>(control::ServerRegister(ZoneConnections(), volume_));
@@ -202,13 +202,14 @@ class SupervisorLoop {
     const absl::Status refusal = RecipeRefusal(engine, ServingOf(dir(), engine, server_));
     const auto why = core_.Exited(MonotonicMillis(), absl::IsFailedPrecondition(refusal));
     const std::string log = "its log says: " + local_.LastLogLines(volume_, 4);
-    const Story story{absl::StrCat(engine.title, " on volume ", volume_, " ", DescribeExit(why)),
-                      ExplainMountExit(process_->mount().pid, log), Command({"logs", volume_})};
+    const control::Story story{
+        absl::StrCat(engine.title, " on volume ", volume_, " ", DescribeExit(why)),
+        ExplainMountExit(process_->mount().pid, log), control::Command({"logs", volume_})};
     Log(story.what);
     if (why != SupervisorCore::Exit::kStopped) ReturnLease(*process_);
     process_.reset();
     if (core_.phase() == ServerPhase::kFailed) {
-      report_.failure = refusal.ok() ? story : StoryOf(refusal);
+      report_.failure = refusal.ok() ? story : control::StoryOf(refusal);
       if (refusal.ok())
         report_.failure.next = NextAfterFailedStart(engine, volume_, server_.spec.use_reserve);
     } else if (why != SupervisorCore::Exit::kStopped) {
@@ -257,7 +258,7 @@ class SupervisorLoop {
       case Action::kStart:
         if (const absl::Status started = Start(); !started.ok()) {
           core_.Exited(MonotonicMillis(), control::IsRoleRefusal(started));
-          report_.failure = StoryOf(started);
+          report_.failure = control::StoryOf(started);
           Log(report_.failure.what);
         }
         return;
@@ -305,7 +306,7 @@ class SupervisorLoop {
     std::string text = EncodeReport(report_);
     if (text == published_) return;
     const std::string path = ReportPath(dir(), volume_, candidate_);
-    const absl::Status written = WriteFileAtomically(path, text, 0600);
+    const absl::Status written = process::WriteFileAtomically(path, text, 0600);
     Warn(written);
     if (!written.ok()) {
       unlink(path.c_str());  // an outdated report could claim that the server is healthy
@@ -321,7 +322,7 @@ class SupervisorLoop {
   StartCheck start_check_;
   endpoint::BackendLink link_;
   bool stops_after_drain_ = false;
-  Millis restart_endpoint_at_{};
+  control::Millis restart_endpoint_at_{};
   SupervisorCore core_;
   std::unique_ptr<RegisterWatch> watch_;
   std::unique_ptr<ServerProcess> process_;       // that we are responsible for
@@ -330,9 +331,9 @@ class SupervisorLoop {
   LeaseReturn lease_return_;
   SupervisorReport report_;
   std::string published_;
-  Millis port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
-  Millis incident_until_{};
-  Millis quiet_until_{};
+  control::Millis port_free_by_ = MonotonicMillis() + kPortReleaseTimeout;
+  control::Millis incident_until_{};
+  control::Millis quiet_until_{};
 };
 
 absl::StatusOr<SavedServer> FetchServerToSupervise(LocalCluster& local, const std::string& volume) {
@@ -342,9 +343,9 @@ absl::StatusOr<SavedServer> FetchServerToSupervise(LocalCluster& local, const st
   if (const auto nodes = local.cluster().ConnectNodes(); !nodes.ok()) return nodes.status();
   auto server = SyncServer(local, volume);
   if (!absl::IsNotFound(server.status())) return server;
-  return Failed(absl::StatusCode::kNotFound,
-                {absl::StrCat("volume ", volume, " has no database server"), "",
-                 "create one, for example: " + Command({"postgres", volume})});
+  return control::Failed(absl::StatusCode::kNotFound,
+                         {absl::StrCat("volume ", volume, " has no database server"), "",
+                          "create one, for example: " + control::Command({"postgres", volume})});
 }
 
 }  // namespace
@@ -353,7 +354,8 @@ absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
   const ClusterDir& dir = local.dir();
   const std::string& volume = options.volume;
   if (!local.record().FindCompute(options.candidate)) {
-    return WrongUsage({"there is no compute " + options.candidate, "", Command({"status"})});
+    return control::WrongUsage(
+        {"there is no compute " + options.candidate, "", control::Command({"status"})});
   }
   const auto server =
       options.detached ? LoadServer(dir, volume) : FetchServerToSupervise(local, volume);
@@ -366,7 +368,7 @@ absl::Status Supervise(LocalCluster& local, const SupervisorOptions& options) {
     if (*locked) break;
     const std::string taken =
         absl::StrCat("volume ", volume, " already has a supervisor for ", options.candidate);
-    if (options.detached) return Refused({taken, "", Command({"status"})});
+    if (options.detached) return control::Refused({taken, "", control::Command({"status"})});
     if (first) local.options().say(taken + "; this one takes over if it exits");
     std::this_thread::sleep_for(kSteadyTick);
   }

@@ -3,16 +3,17 @@
 
 #include <chrono>
 
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 
 namespace hexad::launcher {
 
-inline constexpr Millis kSteadyTick{100};
-inline constexpr Millis kTransitionTick{10};
-inline constexpr Millis kIncidentShownFor{600'000};
+inline constexpr control::Millis kSteadyTick{100};
+inline constexpr control::Millis kTransitionTick{10};
+inline constexpr control::Millis kIncidentShownFor{600'000};
 
-inline Millis MonotonicMillis() {
-  return std::chrono::duration_cast<Millis>(std::chrono::steady_clock::now().time_since_epoch());
+inline control::Millis MonotonicMillis() {
+  return std::chrono::duration_cast<control::Millis>(
+      std::chrono::steady_clock::now().time_since_epoch());
 }
 
 }  // namespace hexad::launcher

@@ -1,13 +1,13 @@
 #include "tests/cluster/background_load.h"
 
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 #include "launcher/volumes.h"
 
 namespace hexad::cluster_test {
 namespace {
 
-constexpr launcher::Millis kMoreAcksTimeout{30'000};
-constexpr launcher::Millis kEndTimeout{40'000};
+constexpr control::Millis kMoreAcksTimeout{30'000};
+constexpr control::Millis kEndTimeout{40'000};
 constexpr Duration kLongestRun = Duration::Seconds(120);
 
 }  // namespace
@@ -60,15 +60,15 @@ BackgroundLoad::~BackgroundLoad() {
 
 bool BackgroundLoad::AwaitMore(uint64_t mtrs) const {
   const uint64_t goal = acked_ + mtrs;
-  launcher::WaitUntil({"more acknowledged MTRs", kMoreAcksTimeout, ""},
-                      [&]() -> absl::StatusOr<bool> { return acked_ >= goal || over_; })
+  control::WaitUntil({"more acknowledged MTRs", kMoreAcksTimeout, ""},
+                     [&]() -> absl::StatusOr<bool> { return acked_ >= goal || over_; })
       .IgnoreError();
   return acked_ >= goal;
 }
 
 bool BackgroundLoad::AwaitEnd() const {
-  return launcher::WaitUntil({"the writer to end", kEndTimeout, ""},
-                             [&]() -> absl::StatusOr<bool> { return over_.load(); })
+  return control::WaitUntil({"the writer to end", kEndTimeout, ""},
+                            [&]() -> absl::StatusOr<bool> { return over_.load(); })
       .ok();
 }
 

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <future>
 
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -25,14 +25,14 @@ TEST(CliLifecycle, InterruptedUpStopsWhatItStarted) {
   const ScratchFolder folder;
   {
     const BackgroundHexad up({"up", "--dir", folder.cluster()}, folder.root() + "/up.log");
-    const absl::Status begun = launcher::WaitUntil(
-        {"the first process", launcher::Millis(60'000), ""},
+    const absl::Status begun = control::WaitUntil(
+        {"the first process", control::Millis(60'000), ""},
         [&]() -> absl::StatusOr<bool> { return fs::exists(folder.cluster() + "/pids/n1.json"); });
     ASSERT_TRUE(begun.ok()) << begun;
     up.Signal(SIGINT);
     const absl::Status ended =
-        launcher::WaitUntil({"up to clean up", launcher::Millis(30'000), ""},
-                            [&]() -> absl::StatusOr<bool> { return !up.running(); });
+        control::WaitUntil({"up to clean up", control::Millis(30'000), ""},
+                           [&]() -> absl::StatusOr<bool> { return !up.running(); });
     ASSERT_TRUE(ended.ok()) << ended;
   }
   const nlohmann::json status = folder.Run({"status", "--json"}).Json();

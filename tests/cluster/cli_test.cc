@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "control/admin_client.h"
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 #include "launcher/record_json.h"
 #include "tests/cluster/scratch_cluster.h"
 
@@ -25,7 +25,7 @@ using testing::Not;
 constexpr int kFailed = 1;
 constexpr int kUsage = 2;
 constexpr int kRefused = 3;
-constexpr launcher::Millis kEventTimeout{60'000};  // only a hang reaches it
+constexpr control::Millis kEventTimeout{60'000};  // only a hang reaches it
 
 // One cluster for all tests of the suite; each begins with everything up.
 class Cli : public testing::Test {
@@ -52,8 +52,8 @@ class Cli : public testing::Test {
   }
   // What a verb brought back serves, but a disk under load may keep it from answering for a while.
   static absl::Status BecomesUp(const std::string& node) {
-    return launcher::WaitUntil({node + " to be up", kEventTimeout, ""},
-                               [&]() -> absl::StatusOr<bool> { return StateOf(node) == "up"; });
+    return control::WaitUntil({node + " to be up", kEventTimeout, ""},
+                              [&]() -> absl::StatusOr<bool> { return StateOf(node) == "up"; });
   }
   static void AllBecomeUp() {
     for (const char* node : {"n1", "n2", "n3", "n4", "n5", "n6"}) {
@@ -61,7 +61,7 @@ class Cli : public testing::Test {
     }
   }
   static absl::Status AllAreWell() {
-    return launcher::WaitUntil(
+    return control::WaitUntil(
         {"doctor to find nothing", kEventTimeout, ""},
         []() -> absl::StatusOr<bool> { return Run({"doctor"}).exit_code == 0; });
   }
@@ -84,7 +84,7 @@ class Cli : public testing::Test {
     v1::RecentCommitsRequest ask;
     ask.set_volume("main");
     control::AdminClient client(cluster_->launcher().cluster());
-    return launcher::WaitUntil({"a sample", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
+    return control::WaitUntil({"a sample", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
       const Outcome sql = Run({"sql", "-c", statement});
       if (sql.exit_code != 0) return absl::InternalError(sql.Said());
       const auto recent = client.RecentCommits(ask, kEventTimeout);
@@ -231,7 +231,7 @@ TEST_F(Cli, BenchRefusesWhatMakesNoSense) {
 // What a live view draws: who acknowledged the newest commits when, each second, each repair.
 TEST_F(Cli, ANodeThatMissedCommitsIsSeenToBeFilledAgain) {
   ASSERT_EQ(Run({"sql", "-c", "create table filled (a int)"}).exit_code, 0);
-  ASSERT_TRUE(launcher::WaitUntil({"n3 to catch up", kEventTimeout, ""}, [] {
+  ASSERT_TRUE(control::WaitUntil({"n3 to catch up", kEventTimeout, ""}, [] {
                 return SegmentOn("n3").at("lag_records") == 0;
               }).ok());
   const std::string insert = "insert into filled values (1)";
@@ -253,7 +253,7 @@ TEST_F(Cli, ANodeThatMissedCommitsIsSeenToBeFilledAgain) {
   EXPECT_EQ(recent->receipts_size(), 0) << "none was asked for";
   ask.set_receipts(3);
   const absl::Status all_answered =
-      launcher::WaitUntil({"the fifth ack", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
+      control::WaitUntil({"the fifth ack", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
         recent = client.RecentCommits(ask, kEventTimeout);
         return recent.ok() && recent->receipts_size() == 3 && recent->receipts(2).acks_size() == 5;
       });
@@ -269,7 +269,7 @@ TEST_F(Cli, ANodeThatMissedCommitsIsSeenToBeFilledAgain) {
   std::this_thread::sleep_until(seen_away + std::chrono::milliseconds(500));
   ASSERT_EQ(Run({"restart", "n3"}).exit_code, 0);
   const absl::Status filled =
-      launcher::WaitUntil({"n3 to be filled", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
+      control::WaitUntil({"n3 to be filled", kEventTimeout, ""}, [&]() -> absl::StatusOr<bool> {
         const nlohmann::json refill = SegmentOn("n3").at("refill");
         return refill.is_object() && refill.at("ended_ms").is_number();
       });
@@ -307,8 +307,8 @@ TEST_F(Cli, AKilledNodeIsDownUntilItIsRestarted) {
 TEST_F(Cli, ANodeThatEndsByItselfIsToldFromOneThatWasKilled) {
   ASSERT_EQ(kill(PidOf("n5"), SIGKILL), 0);
   const absl::Status down =
-      launcher::WaitUntil({"n5 to end", kEventTimeout, ""},
-                          []() -> absl::StatusOr<bool> { return StateOf("n5") == "down"; });
+      control::WaitUntil({"n5 to end", kEventTimeout, ""},
+                         []() -> absl::StatusOr<bool> { return StateOf("n5") == "down"; });
   ASSERT_TRUE(down.ok()) << down;
   EXPECT_THAT(Run({"doctor"}).out, HasSubstr("n5 exited unexpectedly"));
   EXPECT_EQ(Run({"up"}).exit_code, 0) << "a half-started cluster is healed";
@@ -449,7 +449,7 @@ TEST_F(Cli, ANodeThatChangedHandsIsNeverSignalled) {
 
 TEST_F(Cli, ANewWriterFencesTheComputeForEver) {
   ASSERT_EQ(BenchWrite({"--volume", "main", "--force"}).exit_code, 0);
-  const absl::Status fenced = launcher::WaitUntil(
+  const absl::Status fenced = control::WaitUntil(
       {"the compute to learn that it is fenced", kEventTimeout, ""}, []() -> absl::StatusOr<bool> {
         return Run({"doctor"}).out.find("fenced") != std::string::npos;
       });

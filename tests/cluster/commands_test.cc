@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 #include "process/read_file.h"
 #include "tests/cluster/scratch_cluster.h"
 
@@ -53,7 +53,7 @@ class Commands : public testing::Test {
   }
   static Outcome Sql(const std::string& text) { return Run({"sql", "--json", "-c", text}); }
   static void Await(const std::string& what, const std::function<bool()>& done) {
-    const absl::Status waited = launcher::WaitUntil({what, launcher::Millis(60'000), ""}, done);
+    const absl::Status waited = control::WaitUntil({what, control::Millis(60'000), ""}, done);
     EXPECT_TRUE(waited.ok()) << waited;
   }
   // Runs a command and calls `action` with its pid once it is blocked.

@@ -13,8 +13,8 @@
 #include <iostream>
 #include <memory>
 
+#include "control/base/wait.h"
 #include "launcher/faults.h"
-#include "launcher/machine/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/cluster/steady_load.h"
 
@@ -26,7 +26,7 @@ using Field = std::atomic<uint64_t> faults::ProcessFaultsBlock::*;
 
 constexpr uint64_t kSomeMtrs = 100;
 constexpr double kResumesWithinSeconds = 40;
-constexpr launcher::Millis kDiesWithin{30'000};
+constexpr control::Millis kDiesWithin{30'000};
 
 // Which N: dense where a start is, then sparse.
 std::vector<uint64_t> Points() {
@@ -67,7 +67,7 @@ class CrashPoints : public testing::Test {
     (block.operator->()->*at) = n;
     launcher().Start({node}).IgnoreError();
     const absl::Status died =
-        launcher::WaitUntil({node + " to die", kDiesWithin, ""}, [&]() -> absl::StatusOr<bool> {
+        control::WaitUntil({node + " to die", kDiesWithin, ""}, [&]() -> absl::StatusOr<bool> {
           return launcher().StateOf(node) == launcher::ProcessState::kDown;
         });
     EXPECT_TRUE(died.ok()) << died << ": " << block->syncs << " fsyncs, " << block->sends
@@ -131,11 +131,11 @@ TEST_F(CrashPoints, AWriterDiesInsteadOfItsNthSend) {
     load_->Signal(SIGKILL);
     load_->TakeEnds();
     const absl::Status died =
-        launcher::WaitUntil({"two writers to die", kDiesWithin, ""},
-                            [&, ends = size_t{0}]() mutable -> absl::StatusOr<bool> {
-                              ends += load_->TakeEnds().size();
-                              return ends >= 2;
-                            });
+        control::WaitUntil({"two writers to die", kDiesWithin, ""},
+                           [&, ends = size_t{0}]() mutable -> absl::StatusOr<bool> {
+                             ends += load_->TakeEnds().size();
+                             return ends >= 2;
+                           });
     EXPECT_TRUE(died.ok()) << died << ": " << block->sends << " sends";
     block.Heal();
     load_->Signal(SIGKILL);  // one that has begun with the fault

@@ -26,18 +26,18 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "compute/place_text.h"
+#include "control/base/wait.h"
 #include "launcher/engines/engine.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/process.h"
-#include "launcher/machine/wait.h"
 #include "quorum/base/prng.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
 namespace {
 
+using control::Millis;
 using launcher::Engine;
-using launcher::Millis;
 
 constexpr int kClients = 4;
 constexpr int kKills = 2;
@@ -171,8 +171,8 @@ class Engines : public testing::TestWithParam<std::string> {
   void AwaitMore(int64_t more) {
     const int64_t before = ToldAll();
     const absl::Status came =
-        launcher::WaitUntil({"more acknowledgements", Millis(30'000), ""},
-                            [&]() -> absl::StatusOr<bool> { return ToldAll() >= before + more; });
+        control::WaitUntil({"more acknowledgements", Millis(30'000), ""},
+                           [&]() -> absl::StatusOr<bool> { return ToldAll() >= before + more; });
     ASSERT_TRUE(came.ok()) << came << "\n" << Run({"logs", engine_.name}).out;
   }
   bool LoadRuns() const {
@@ -184,7 +184,7 @@ class Engines : public testing::TestWithParam<std::string> {
   void EndLoad() {
     for (const launcher::ProcessIdentity& client : clients_) {
       kill(-client.pid, SIGTERM);
-      const absl::Status ended = launcher::WaitUntil(
+      const absl::Status ended = control::WaitUntil(
           {"a client to end", Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
             return launcher::StateOf(client) == launcher::ProcessState::kDown;
           });
@@ -216,7 +216,7 @@ class Engines : public testing::TestWithParam<std::string> {
   }
   void AwaitEndOf(const launcher::ProcessIdentity& mount, int server) const {
     const absl::Status gone =
-        launcher::WaitUntil({"server and mount to end", Millis(30'000), ""}, [&] {
+        control::WaitUntil({"server and mount to end", Millis(30'000), ""}, [&] {
           return absl::StatusOr<bool>(!launcher::Inspect(server).has_value() &&
                                       launcher::StateOf(mount) == launcher::ProcessState::kDown);
         });

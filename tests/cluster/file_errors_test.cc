@@ -21,8 +21,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "control/base/wait.h"
 #include "launcher/faults.h"
-#include "launcher/machine/wait.h"
 #include "quorum/base/prng.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/cluster/steady_load.h"
@@ -30,9 +30,9 @@
 namespace hexad::cluster_test {
 namespace {
 
+using control::Millis;
 using control::NodePicture;
 using control::NodeState;
-using launcher::Millis;
 using launcher::ProcessNames;
 
 constexpr int kErrors = 14;
@@ -122,7 +122,7 @@ class FileErrors : public testing::Test {
   void BringUp() {
     const Outcome up = cluster_.Run({"up"});
     EXPECT_EQ(up.exit_code, 0) << up.Said();
-    const absl::Status all = launcher::WaitUntil(
+    const absl::Status all = control::WaitUntil(
         {"all six nodes to serve", Millis(30'000), ""}, [&]() -> absl::StatusOr<bool> {
           return std::ranges::all_of(cluster_.Look().nodes, [](const NodePicture& node) {
             return node.state == NodeState::kUp && !node.disk_full;

@@ -8,7 +8,7 @@
 #include <regex>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 #include "tests/cluster/scratch_cluster.h"
 
 namespace hexad::cluster_test {
@@ -55,7 +55,7 @@ class Folders : public testing::Test {
   // A running node may delete a file during the copy.
   static void Copy(const std::string& from, const std::string& to) {
     std::error_code error;
-    const absl::Status copied = launcher::WaitUntil({"a copy", launcher::Millis(60'000), ""}, [&] {
+    const absl::Status copied = control::WaitUntil({"a copy", control::Millis(60'000), ""}, [&] {
       fs::remove_all(to);
       fs::copy(from, to, fs::copy_options::recursive, error);
       return !error;

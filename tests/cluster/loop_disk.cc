@@ -11,7 +11,7 @@
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 
 namespace hexad::cluster_test {
 namespace {
@@ -93,8 +93,8 @@ absl::Status LoopDisks::CutPower(launcher::Launcher& launcher,
     // keep the disk.
     launcher.Kill({node}).IgnoreError();
     const absl::Status off =
-        launcher::WaitUntil({"the disk of " + node + " to be let go", launcher::Millis(60'000), ""},
-                            [&]() -> absl::StatusOr<bool> { return disks_[node]->TurnOff(); });
+        control::WaitUntil({"the disk of " + node + " to be let go", control::Millis(60'000), ""},
+                           [&]() -> absl::StatusOr<bool> { return disks_[node]->TurnOff(); });
     if (!off.ok()) return off;
     if (!disks_[node]->TurnOn()) {
       return absl::InternalError("the disk of " + node + " does not come back");

@@ -14,7 +14,7 @@
 #include <sstream>
 #include <thread>
 
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 #include "tests/cluster/mounted_cluster.h"
 #include "tests/cluster/numbered_writes.h"
 
@@ -33,8 +33,8 @@ int Kills() {
 
 template <class Condition>
 bool Comes(Condition condition) {
-  return launcher::WaitUntil({"a condition", launcher::Millis(60'000), ""},
-                             [&]() -> absl::StatusOr<bool> { return condition(); })
+  return control::WaitUntil({"a condition", control::Millis(60'000), ""},
+                            [&]() -> absl::StatusOr<bool> { return condition(); })
       .ok();
 }
 

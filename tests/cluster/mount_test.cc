@@ -11,8 +11,8 @@
 #include <set>
 #include <thread>
 
+#include "control/base/wait.h"
 #include "launcher/machine/ports.h"
-#include "launcher/machine/wait.h"
 #include "tests/cluster/mounted_cluster.h"
 #include "tests/cluster/twin_folders.h"
 #include "tests/unit/http_get.h"
@@ -150,8 +150,8 @@ TEST_F(MountTest, GivesBackAFileOfSeveralSteps) {
   ASSERT_GT(used(), before + (399 << 20));
   fs::remove(at + "/a");
   // Sooner than the housekeeping, which tidies every ten seconds.
-  const absl::Status freed = launcher::WaitUntil({"its pages", launcher::Millis(5'000), ""},
-                                                 [&] { return used() < before + (1 << 20); });
+  const absl::Status freed = control::WaitUntil({"its pages", control::Millis(5'000), ""},
+                                                [&] { return used() < before + (1 << 20); });
   EXPECT_TRUE(freed.ok()) << freed;
 }
 

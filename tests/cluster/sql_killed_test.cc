@@ -11,7 +11,7 @@
 #include <iostream>
 #include <iterator>
 
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 #include "launcher/record_json.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/cluster/sql_load.h"
@@ -35,16 +35,16 @@ class SqlKilled : public testing::Test {
   }
   static void AwaitCommits(const SqlLoad& load, uint64_t count) {
     const absl::Status waited =
-        launcher::WaitUntil({"the clients' commits", launcher::Millis(30'000), ""},
-                            [&]() -> absl::StatusOr<bool> { return load.commits() >= count; });
+        control::WaitUntil({"the clients' commits", control::Millis(30'000), ""},
+                           [&]() -> absl::StatusOr<bool> { return load.commits() >= count; });
     ASSERT_TRUE(waited.ok()) << waited << ", there are " << load.commits();
   }
   // The compute finds nodes that are back within some hundred milliseconds. SQLite skips an
   // update that changes no byte, so this one changes some and takes that back.
   void AwaitWrites() {
     unit::PqClient client(cluster_.sql_port(), "main");
-    const absl::Status waited = launcher::WaitUntil(
-        {"a write to be taken", launcher::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
+    const absl::Status waited = control::WaitUntil(
+        {"a write to be taken", control::Millis(60'000), ""}, [&]() -> absl::StatusOr<bool> {
           return client
               .Ask(
                   "update account set balance = balance + 1 where id = 0; "
@@ -57,16 +57,16 @@ class SqlKilled : public testing::Test {
   static int PortIn(const std::string& log) {
     int port = 0;
     const absl::Status waited =
-        launcher::WaitUntil({"the other compute to serve", launcher::Millis(30'000), log},
-                            [&]() -> absl::StatusOr<bool> {
-                              constexpr std::string_view kSays = "SQL on port ";
-                              std::ifstream in(log);
-                              const std::string text(std::istreambuf_iterator<char>(in), {});
-                              const size_t at = text.find(kSays);
-                              if (at == std::string::npos) return false;
-                              port = std::atoi(text.c_str() + at + kSays.size());
-                              return unit::PqClient(port, "main").connected();
-                            });
+        control::WaitUntil({"the other compute to serve", control::Millis(30'000), log},
+                           [&]() -> absl::StatusOr<bool> {
+                             constexpr std::string_view kSays = "SQL on port ";
+                             std::ifstream in(log);
+                             const std::string text(std::istreambuf_iterator<char>(in), {});
+                             const size_t at = text.find(kSays);
+                             if (at == std::string::npos) return false;
+                             port = std::atoi(text.c_str() + at + kSays.size());
+                             return unit::PqClient(port, "main").connected();
+                           });
     EXPECT_TRUE(waited.ok()) << waited;
     return port;
   }
@@ -126,8 +126,8 @@ TEST_F(SqlKilled, WithoutAQuorumClientsAreToldAndNothingIsLost) {
     ASSERT_EQ(cluster_.Run({"kill", node, "--force"}).exit_code, 0);
   }
   const absl::Status told =
-      launcher::WaitUntil({"a client to be told", launcher::Millis(30'000), ""},
-                          [&]() -> absl::StatusOr<bool> { return load.troubles() > 0; });
+      control::WaitUntil({"a client to be told", control::Millis(30'000), ""},
+                         [&]() -> absl::StatusOr<bool> { return load.troubles() > 0; });
   EXPECT_TRUE(told.ok()) << told;
   unit::PqClient reader(cluster_.sql_port(), "main");
   EXPECT_EQ(reader.Ask("select count(*) > 0 from transfer").Text(), "t") << "reads go on";

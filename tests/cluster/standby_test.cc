@@ -17,9 +17,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/admin_client.h"
+#include "control/base/wait.h"
 #include "control/status/picture.h"
 #include "launcher/machine/ports.h"
-#include "launcher/machine/wait.h"
 #include "launcher/server_files.h"
 #include "tests/cluster/scratch_cluster.h"
 #include "tests/cluster/sql_load.h"
@@ -29,9 +29,9 @@ namespace {
 
 using testing::HasSubstr;
 
-constexpr launcher::Millis kTimeout{60'000};
+constexpr control::Millis kTimeout{60'000};
 // Nodes consider a connected writer alive for 3 s after its last heartbeat, which may be 1 s old.
-constexpr launcher::Millis kEarliestHeartbeatTimeout{2'000};
+constexpr control::Millis kEarliestHeartbeatTimeout{2'000};
 
 class Standby : public testing::Test {
  protected:
@@ -103,9 +103,9 @@ class Standby : public testing::Test {
     return outcome.out;
   }
   void Await(const std::string& what, const std::function<bool()>& done,
-             launcher::Millis patience = kTimeout) {
+             control::Millis patience = kTimeout) {
     const absl::Status waited =
-        launcher::WaitUntil({what, patience, ""}, [&]() -> absl::StatusOr<bool> { return done(); });
+        control::WaitUntil({what, patience, ""}, [&]() -> absl::StatusOr<bool> { return done(); });
     std::string logs;
     for (const auto& compute : launcher().record().Computes()) {
       absl::StrAppend(&logs, "\n", compute.id, ": ", launcher().LastLogLines(compute.id, 8));
@@ -127,7 +127,7 @@ class Standby : public testing::Test {
     const auto killed = Clock::now();
     EXPECT_TRUE(launcher::Signal(process.value(), SIGKILL).ok());
     Await("a commit after " + writer, [&] { return load_->last_port() != PortOf(writer); });
-    return std::chrono::duration_cast<launcher::Millis>(Clock::now() - killed).count();
+    return std::chrono::duration_cast<control::Millis>(Clock::now() - killed).count();
   }
 
   std::optional<ScratchCluster> cluster_;
@@ -241,7 +241,7 @@ TEST_F(Standby, AVolumeWithoutAReadQuorumDoesNotKeepTheOthersClosed) {
   const auto is_open = [&](const std::string& volume) { return EpochOf(volume) != 0; };
   ASSERT_NO_FATAL_FAILURE(Await(
       "another volume", [&] { return std::ranges::any_of(others, is_open); },
-      launcher::Millis(90'000)));
+      control::Millis(90'000)));
   Do({"sql", *std::ranges::find_if(others, is_open), "-c", "insert into t values (1)"});
 }
 

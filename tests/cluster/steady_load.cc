@@ -9,7 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "cli/bench/bench_volume.h"
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 
 namespace hexad::cluster_test {
 namespace {
@@ -40,10 +40,10 @@ SteadyLoad::~SteadyLoad() {
   over_ = true;
   thread_.join();
   launcher::Signal(writer_, SIGKILL).IgnoreError();
-  launcher::WaitUntil({"the writer to end", launcher::Millis(5'000), ""},
-                      [this]() -> absl::StatusOr<bool> {
-                        return launcher::StateOf(writer_) == launcher::ProcessState::kDown;
-                      })
+  control::WaitUntil({"the writer to end", control::Millis(5'000), ""},
+                     [this]() -> absl::StatusOr<bool> {
+                       return launcher::StateOf(writer_) == launcher::ProcessState::kDown;
+                     })
       .IgnoreError();
 }
 
@@ -127,8 +127,8 @@ void SteadyLoad::Signal(int signal) {
 
 bool SteadyLoad::AwaitMore(uint64_t mtrs, double seconds) const {
   const uint64_t goal = acked_ + mtrs;
-  return launcher::WaitUntil(
-             {"more acknowledged MTRs", launcher::Millis(static_cast<int64_t>(seconds * 1000)), ""},
+  return control::WaitUntil(
+             {"more acknowledged MTRs", control::Millis(static_cast<int64_t>(seconds * 1000)), ""},
              [&]() -> absl::StatusOr<bool> { return acked_ >= goal; })
       .ok();
 }

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "control/base/wait.h"
 #include "launcher/machine/folder_processes.h"
-#include "launcher/machine/wait.h"
 #include "process/read_file.h"
 #include "tests/cluster/scratch_cluster.h"
 
@@ -146,8 +146,8 @@ TEST_P(InterruptedSweep, RemovesItsCluster) {
   const BackgroundHexad sweep({"bench", "sweep"}, folder_.root() + "/sweep.log");
   std::vector<launcher::FolderProcess> processes;
   const auto await = [](const std::string& what, const std::function<bool()>& holds) {
-    return launcher::WaitUntil({what, launcher::Millis(60'000), ""},
-                               [&]() -> absl::StatusOr<bool> { return holds(); });
+    return control::WaitUntil({what, control::Millis(60'000), ""},
+                              [&]() -> absl::StatusOr<bool> { return holds(); });
   };
   ASSERT_EQ(
       await("six nodes and the compute", [&] { return (processes = ItsProcesses()).size() >= 8; }),

@@ -10,7 +10,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 #include "tests/cluster/background_load.h"
 
 namespace hexad::cluster_test {
@@ -27,14 +27,14 @@ int Cycles() {
 
 // Until the writer has acknowledged so much, and is in full flight.
 absl::Status AwaitAcks(const BackgroundHexad& writer, const std::string& acks, uintmax_t bytes) {
-  return launcher::WaitUntil({"the writer's acknowledgements", launcher::Millis(30'000), ""},
-                             [&]() -> absl::StatusOr<bool> {
-                               if (!writer.running())
-                                 return absl::AbortedError("the writer ended by itself");
-                               std::error_code missing;
-                               const uintmax_t size = fs::file_size(acks, missing);
-                               return !missing && size >= bytes;
-                             });
+  return control::WaitUntil({"the writer's acknowledgements", control::Millis(30'000), ""},
+                            [&]() -> absl::StatusOr<bool> {
+                              if (!writer.running())
+                                return absl::AbortedError("the writer ended by itself");
+                              std::error_code missing;
+                              const uintmax_t size = fs::file_size(acks, missing);
+                              return !missing && size >= bytes;
+                            });
 }
 
 TEST(WriterKilled, NothingAcknowledgedIsMissing) {
@@ -55,8 +55,8 @@ TEST(WriterKilled, NothingAcknowledgedIsMissing) {
     ASSERT_TRUE(flying.ok()) << flying;
     writer.Signal(SIGKILL);
     const absl::Status gone =
-        launcher::WaitUntil({"the writer to be gone", launcher::Millis(10'000), ""},
-                            [&]() -> absl::StatusOr<bool> { return !writer.running(); });
+        control::WaitUntil({"the writer to be gone", control::Millis(10'000), ""},
+                           [&]() -> absl::StatusOr<bool> { return !writer.running(); });
     ASSERT_TRUE(gone.ok()) << gone;
     const Outcome verify = cluster.Run({"verify", "bench", "--ack-log", acks, "--json"}, 90);
     ASSERT_EQ(verify.exit_code, 0) << verify.Said();

@@ -15,7 +15,7 @@
 #include <thread>
 #include <vector>
 
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 #include "tests/cluster/background_load.h"
 #include "tests/cluster/compute_client.h"
 
@@ -31,8 +31,8 @@ constexpr uint64_t kManyMtrs = 3000;
 constexpr uintmax_t kManyAckBytes = 320'000;  // about 4,000 lines of an ack log
 
 void WaitFor(const std::string& what, const std::function<bool()>& done) {
-  const absl::Status waited = launcher::WaitUntil({what, launcher::Millis(30'000), ""},
-                                                  [&]() -> absl::StatusOr<bool> { return done(); });
+  const absl::Status waited = control::WaitUntil({what, control::Millis(30'000), ""},
+                                                 [&]() -> absl::StatusOr<bool> { return done(); });
   ASSERT_TRUE(waited.ok()) << waited;
 }
 

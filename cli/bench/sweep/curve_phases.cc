@@ -9,7 +9,7 @@
 
 #include "cli/bench/sweep/phases.h"
 #include "cli/demo/load_process.h"
-#include "launcher/machine/wait.h"
+#include "control/base/wait.h"
 
 namespace hexad::sweep {
 namespace {
@@ -44,9 +44,9 @@ class Stopwatch {
 absl::Status LetAStagePass(const Rig& rig) {
   const Duration stage = rig.options.Share(kStageShare);
   const Stopwatch watch;
-  return launcher::WaitUntil({"a stage to pass", launcher::Millis(kUntilStopped.millis()), "",
-                              rig.launcher.options().interrupted},
-                             [&]() -> absl::StatusOr<bool> { return watch.Read() >= stage; });
+  return control::WaitUntil({"a stage to pass", control::Millis(kUntilStopped.millis()), "",
+                             rig.launcher.options().interrupted},
+                            [&]() -> absl::StatusOr<bool> { return watch.Read() >= stage; });
 }
 
 // A mark lasts until all six nodes keep up again: two faults at once could cost the quorum.

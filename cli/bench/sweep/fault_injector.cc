@@ -6,15 +6,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
+#include "control/base/wait.h"
 #include "control/status/picture.h"
 #include "launcher/faults.h"
 #include "launcher/look.h"
-#include "launcher/machine/wait.h"
 
 namespace hexad::sweep {
 namespace {
 
-constexpr launcher::Millis kRefillTimeout{120'000};
+constexpr control::Millis kRefillTimeout{120'000};
 constexpr uint32_t kDefaultFillRate = 100;  // MB/s, of a node that is given none
 
 }  // namespace
@@ -108,8 +108,8 @@ FaultInjector::Refill FaultInjector::LookAtRefill() {
 }
 
 absl::Status FaultInjector::AwaitRefill(Refill at_least, const std::string& what_for) {
-  return launcher::WaitUntil({what_for, kRefillTimeout, "", launcher_.options().interrupted},
-                             [&]() -> absl::StatusOr<bool> { return LookAtRefill() >= at_least; });
+  return control::WaitUntil({what_for, kRefillTimeout, "", launcher_.options().interrupted},
+                            [&]() -> absl::StatusOr<bool> { return LookAtRefill() >= at_least; });
 }
 
 bool FaultInjector::IsCopying() { return LookAtRefill() == Refill::kCopying; }

@@ -4,14 +4,14 @@
 #include <chrono>
 #include <utility>
 
+#include "control/base/wait.h"
 #include "launcher/faults.h"
-#include "launcher/machine/wait.h"
 #include "launcher/volumes.h"
 
 namespace hexad::sweep {
 namespace {
 
-constexpr launcher::Millis kCatchUpTimeout{60'000};
+constexpr control::Millis kCatchUpTimeout{60'000};
 constexpr uint64_t kWarmUpCommits = uint64_t{8} * kFaultDepth;
 
 }  // namespace
@@ -64,17 +64,17 @@ absl::Status SweepWriter::PaceFor(uint32_t count_at) {
 // A node keeps up if it has reached what was durable at the last look.
 absl::Status SweepWriter::AwaitCatchUp(const std::function<absl::Status()>& between_looks) {
   Lsn durable = Lsn::Max();
-  return launcher::WaitUntil({"all six nodes to keep up with the writer", kCatchUpTimeout, "",
-                              launcher_.options().interrupted},
-                             [&]() -> absl::StatusOr<bool> {
-                               if (absl::Status done = between_looks(); !done.ok()) return done;
-                               const compute::VolumeStatus status = volume_->Status();
-                               const Lsn before = std::exchange(durable, status.vdl);
-                               return std::ranges::all_of(
-                                   status.pgs.front().members, [before](const auto& member) {
-                                     return member.begun && !member.lagging && member.scl >= before;
-                                   });
-                             });
+  return control::WaitUntil({"all six nodes to keep up with the writer", kCatchUpTimeout, "",
+                             launcher_.options().interrupted},
+                            [&]() -> absl::StatusOr<bool> {
+                              if (absl::Status done = between_looks(); !done.ok()) return done;
+                              const compute::VolumeStatus status = volume_->Status();
+                              const Lsn before = std::exchange(durable, status.vdl);
+                              return std::ranges::all_of(
+                                  status.pgs.front().members, [before](const auto& member) {
+                                    return member.begun && !member.lagging && member.scl >= before;
+                                  });
+                            });
 }
 
 absl::Status SweepWriter::AwaitAllNodes() {

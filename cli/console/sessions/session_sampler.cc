@@ -12,7 +12,7 @@
 
 #include "cli/console/clock.h"
 #include "cli/console/sessions/statement_text.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -94,7 +94,7 @@ void SessionSampler::Publish(const absl::StatusOr<Found>& activity) {
   if (activity.ok()) {
     sample["active"] = GroupSessions(*activity);
   } else {
-    const launcher::Story story = launcher::StoryOf(activity.status());
+    const control::Story story = control::StoryOf(activity.status());
     sample["error"] = story.why.empty() ? story.what : story.why;
   }
   const std::string event = EventText("sessions", now, sample);

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/console/volumes/busiest_volume.h"
+#include "control/base/explain.h"
 #include "launcher/look.h"
-#include "launcher/machine/explain.h"
 #include "launcher/plan_cluster.h"
 
 namespace hexad::console {
@@ -82,7 +82,7 @@ absl::StatusOr<std::shared_ptr<VolumeFeed>> VolumeFeeds::Find(std::string volume
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
   // A cluster that is down may have any volume, and the page can start it.
   if (!is_default && absl::IsNotFound(MarkOf(dir_, volume).status())) {
-    return launcher::Failed(
+    return control::Failed(
         absl::StatusCode::kNotFound,
         {absl::StrCat("there is no volume ", volume), "", "remove ?volume= from the address"});
   }

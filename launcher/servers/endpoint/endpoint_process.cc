@@ -34,8 +34,8 @@ namespace hexad::launcher {
 namespace {
 
 constexpr int kEndpointTickMs = 250;
-constexpr Millis kRescanInterval{5'000};  // commands tell it about their changes at once
-constexpr Millis kShortestEndpointRun{2'000};
+constexpr control::Millis kRescanInterval{5'000};  // commands tell it about their changes at once
+constexpr control::Millis kShortestEndpointRun{2'000};
 
 bool IsEndpointWanted(const ClusterDir& dir) {
   return access(RestartMarker(dir, kEndpoint).c_str(), F_OK) == 0;
@@ -48,8 +48,8 @@ class EndpointProcess {
 
   absl::Status Run() {
     ServeMetrics();
-    const Millis began = MonotonicMillis();
-    Millis rescan_at = began;
+    const control::Millis began = MonotonicMillis();
+    control::Millis rescan_at = began;
     absl::Status status;
     while (status.ok() && !local_.options().interrupted() && IsEndpointWanted(local_.dir())) {
       const std::vector<pollfd> polled = Await(rescan_at == began ? 0 : TickMs());
@@ -74,7 +74,8 @@ class EndpointProcess {
   struct Link {
     endpoint::Socket socket;
     std::string volume = {};
-    std::vector<std::pair<int, Millis>> drains = {};  // unconfirmed: the backend, and since when
+    std::vector<std::pair<int, control::Millis>> drains =
+        {};  // unconfirmed: the backend, and since when
   };
 
   int TickMs() const {
@@ -203,8 +204,9 @@ class EndpointProcess {
 
   absl::Status Rescan() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     if (!IsInPlace()) {
-      return Failed(absl::StatusCode::kNotFound,
-                    {local_.dir().shown() + " was moved or deleted", "", Command({"up"})});
+      return control::Failed(
+          absl::StatusCode::kNotFound,
+          {local_.dir().shown() + " was moved or deleted", "", control::Command({"up"})});
     }
     // The old record will do, as when clients hold all descriptors.
     if (const absl::Status reloaded = local_.dir().Reload(); !reloaded.ok()) {
@@ -241,8 +243,10 @@ absl::Status RunEndpointProcess(LocalCluster& local) {
   const ClusterDir& dir = local.dir();
   FileLock lock(dir.folder() + "/pids/endpoint.lock");
   bool is_needless = false;
-  absl::Status done = WaitUntil(
-      {"the last endpoint process to exit", Millis(20'000), "", local.options().interrupted}, [&] {
+  absl::Status done = control::WaitUntil(
+      {"the last endpoint process to exit", control::Millis(20'000), "",
+       local.options().interrupted},
+      [&] {
         is_needless = !IsEndpointWanted(dir) || endpoint::QueryEndpoint(dir.folder(), "");
         return is_needless ? absl::StatusOr<bool>(true) : lock.TryAcquire();
       });

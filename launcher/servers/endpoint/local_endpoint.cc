@@ -19,7 +19,7 @@ namespace {
 using endpoint::Activity;
 using endpoint::Route;
 
-constexpr Millis kWakeRetryDelay{1'000};
+constexpr control::Millis kWakeRetryDelay{1'000};
 constexpr Duration kReplicaStartWait = Duration::Seconds(3);
 
 std::string LoopbackAt(int port) { return absl::StrCat("127.0.0.1:", port); }
@@ -39,7 +39,7 @@ LocalEndpoint::LocalEndpoint(const LocalCluster& local, endpoint::Forwarder& for
       volume_(std::move(volume)),
       notify_(std::move(notify)) {}
 
-void LocalEndpoint::SetProblem(Story& slot, Story problem) const {
+void LocalEndpoint::SetProblem(control::Story& slot, control::Story problem) const {
   if (!problem.what.empty() && problem.what != slot.what) {
     EndpointLog(absl::StrCat(problem.what, ": ", problem.why));
   }
@@ -64,12 +64,13 @@ absl::Status LocalEndpoint::Listen(Route route, int port) {
   const absl::Status status =
       port == 0 ? absl::OkStatus() : endpoint_->Listen(route, LoopbackAt(port)).status();
   if (status.ok()) return absl::OkStatus();
-  return Failed(status.code(),
-                {absl::StrCat("the endpoint of volume ", volume_, " cannot listen on port ", port),
-                 PortIsFree(port) ? std::string(status.message()) : "another process uses it",
-                 route == Route::kWriter && port == spec_.port
-                     ? "choose another one: " + Command({spec_.engine, volume_, "--port", "PORT"})
-                     : "stop that process"});
+  return control::Failed(
+      status.code(),
+      {absl::StrCat("the endpoint of volume ", volume_, " cannot listen on port ", port),
+       PortIsFree(port) ? std::string(status.message()) : "another process uses it",
+       route == Route::kWriter && port == spec_.port
+           ? "choose another one: " + control::Command({spec_.engine, volume_, "--port", "PORT"})
+           : "stop that process"});
 }
 
 void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
@@ -91,7 +92,7 @@ void LocalEndpoint::Apply(const std::optional<control::ServerSpec>& spec) {
   absl::Status listens = Listen(Route::kWriter, settings.pool ? settings.pooled_port : spec_.port);
   listens.Update(Listen(Route::kReader, settings.replicas > 0 ? reader_port : 0));
   listens.Update(pools_.Open(local_.dir(), {.volume = volume_, .spec = spec_}));
-  SetProblem(listen_problem_, listens.ok() ? Story() : StoryOf(listens));
+  SetProblem(listen_problem_, listens.ok() ? control::Story() : control::StoryOf(listens));
   const Activity activity = endpoint_->state().activity;
   if (activity == Activity::kPaused && !job_.valid() && !IsPaused(local_.dir(), volume_)) {
     endpoint_->NoteRunning();  // a command has woken it
@@ -162,13 +163,13 @@ void LocalEndpoint::StartWake() {
 
 void LocalEndpoint::FinishJob() {
   const absl::StatusOr<bool> paused = job_.get();
-  Story problem;
+  control::Story problem;
   if (!paused.ok()) {
-    const Story cause = StoryOf(paused.status());
+    const control::Story cause = control::StoryOf(paused.status());
     problem = {absl::StrCat(spec_.engine, " on volume ", volume_, " did not ",
                             is_waking_ ? "wake" : "pause"),
                absl::StrCat(cause.what, cause.why.empty() ? "" : ": ", cause.why),
-               cause.next.empty() ? Command({"logs", volume_}) : cause.next};
+               cause.next.empty() ? control::Command({"logs", volume_}) : cause.next};
     retry_at_ = MonotonicMillis() + kWakeRetryDelay;
   }
   SetProblem(job_problem_, std::move(problem));
@@ -183,9 +184,9 @@ void LocalEndpoint::FinishJob() {
 }
 
 void LocalEndpoint::Step() {
-  if (job_.valid() && job_.wait_for(Millis(0)) == std::future_status::ready) FinishJob();
+  if (job_.valid() && job_.wait_for(control::Millis(0)) == std::future_status::ready) FinishJob();
   if (!endpoint_) return;
-  const Millis now = MonotonicMillis();
+  const control::Millis now = MonotonicMillis();
   for (const auto& [index, offered] : std::map(offers_)) {
     const bool has_lapsed = now - offered.renewed >= endpoint::BackendLink::kOfferLifetime;
     if (index != endpoint::kWriterIndex && has_lapsed) Withdraw(offered.link, index);
@@ -205,13 +206,14 @@ void LocalEndpoint::StepPools(const endpoint::EndpointState& state) {
   }
   if (!has_writer_)
     waited_ = std::max(waited_, spec_.endpoint.pool ? pools.waiting : state.waiting);
-  SetProblem(pool_problem_, pools.problem.ok() ? Story()
-                                               : Story{"the pool of volume " + volume_ + " failed",
-                                                       std::string(pools.problem.message()),
-                                                       Command({"logs", volume_})});
+  SetProblem(pool_problem_, pools.problem.ok()
+                                ? control::Story()
+                                : control::Story{"the pool of volume " + volume_ + " failed",
+                                                 std::string(pools.problem.message()),
+                                                 control::Command({"logs", volume_})});
 }
 
-bool LocalEndpoint::FinishDrain(int index, Millis since) {
+bool LocalEndpoint::FinishDrain(int index, control::Millis since) {
   if (!endpoint_) return true;
   const endpoint::EndpointState state = endpoint_->state();
   const bool is_writer = index == endpoint::kWriterIndex;
@@ -229,7 +231,7 @@ endpoint::EndpointReport LocalEndpoint::Report() const {
   constexpr std::array<const char*, 4> kNames = {"running", "pausing", "paused", "waking"};
   if (!endpoint_) return {.is_known = !is_finished()};
   const endpoint::EndpointState now = endpoint_->state();
-  Story problem = listen_problem_.what.empty() ? job_problem_ : listen_problem_;
+  control::Story problem = listen_problem_.what.empty() ? job_problem_ : listen_problem_;
   if (problem.what.empty()) problem = pool_problem_;
   return {.is_known = true,
           .generation = spec_.generation,

@@ -11,8 +11,8 @@
 
 #include "compute/endpoint/forwarder.h"
 #include "compute/endpoint/link.h"
+#include "control/base/wait.h"
 #include "launcher/local_cluster.h"
-#include "launcher/machine/wait.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/pool/local_pools.h"
 
@@ -36,7 +36,7 @@ class LocalEndpoint {
   void NoteLinkClosed(LinkId link);
   void Step();
   // Whether a backend that withdrew at `since` may stop: its sessions have ended, or time is up.
-  bool FinishDrain(int index, Millis since);
+  bool FinishDrain(int index, control::Millis since);
 
   bool is_finished() const { return !endpoint_ && !job_.valid(); }
   std::optional<endpoint::EndpointState> state() const;
@@ -45,7 +45,7 @@ class LocalEndpoint {
  private:
   struct Offered {
     LinkId link;
-    Millis renewed;
+    control::Millis renewed;
   };
   using Job = std::function<absl::StatusOr<bool>(const LocalCluster&)>;
 
@@ -56,7 +56,7 @@ class LocalEndpoint {
   void StartPause();
   void StartWake();
   void FinishJob();
-  void SetProblem(Story& slot, Story problem) const;
+  void SetProblem(control::Story& slot, control::Story problem) const;
 
   const LocalCluster& local_;
   endpoint::Forwarder& forwarder_;
@@ -68,11 +68,11 @@ class LocalEndpoint {
   bool has_writer_ = false;
   uint32_t waited_ = 0;  // see EndpointReport
   uint32_t aborted_ = 0;
-  Story pool_problem_;
+  control::Story pool_problem_;
   std::map<int, Offered> offers_;  // by index
-  Story listen_problem_;
-  Story job_problem_;
-  Millis retry_at_{};
+  control::Story listen_problem_;
+  control::Story job_problem_;
+  control::Millis retry_at_{};
   bool is_waking_ = false;                 // what the job does
   std::future<absl::StatusOr<bool>> job_;  // whether the server was paused
   std::future<void> job_thread_;

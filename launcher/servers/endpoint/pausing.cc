@@ -7,18 +7,18 @@
 #include "absl/strings/str_cat.h"
 #include "compute/endpoint/link.h"
 #include "launcher/machine/runner_name.h"
-#include "launcher/record_json.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/local_supervisors.h"
 #include "launcher/servers/supervisor_core.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
 
-Wait WaitForPauseOrWake(const LocalCluster& local, const std::string& volume) {
+control::Wait WaitForPauseOrWake(const LocalCluster& local, const std::string& volume) {
   return {"the server of volume " + volume + " to finish pausing or waking",
           SupervisorCore::kStopTimeout + 3 * SupervisorCore::kFlushTimeout,
-          Command({"logs", volume}), local.options().interrupted};
+          control::Command({"logs", volume}), local.options().interrupted};
 }
 
 absl::Status RemovePauseMarker(const ClusterDir& dir, const std::string& volume) {
@@ -30,8 +30,8 @@ absl::Status RemovePauseMarker(const ClusterDir& dir, const std::string& volume)
 absl::Status WriteResumeFile(const ClusterDir& dir, const std::string& volume) {
   uint64_t epoch = 0;
   if (!(std::ifstream(EpochFile(dir, volume)) >> epoch)) return absl::OkStatus();
-  return WriteFileAtomically(ResumeFile(dir, volume),
-                             absl::StrCat(epoch + 1, " ", EpochFile(dir, volume), "\n"));
+  return process::WriteFileAtomically(ResumeFile(dir, volume),
+                                      absl::StrCat(epoch + 1, " ", EpochFile(dir, volume), "\n"));
 }
 
 }  // namespace
@@ -48,9 +48,9 @@ absl::Status WakeServer(const LocalCluster& local, const std::string& volume, Fi
   const ClusterDir& dir = local.dir();
   // A command and the endpoint may race.
   FileLock starting(dir.server_folder(volume) + "/wake.lock");
-  const Wait wait = WaitForPauseOrWake(local, volume);
-  absl::Status done = WaitUntil(wait, [&] { return awake.TryShare(); });
-  if (done.ok()) done = WaitUntil(wait, [&] { return starting.TryAcquire(); });
+  const control::Wait wait = WaitForPauseOrWake(local, volume);
+  absl::Status done = control::WaitUntil(wait, [&] { return awake.TryShare(); });
+  if (done.ok()) done = control::WaitUntil(wait, [&] { return starting.TryAcquire(); });
   if (!done.ok()) return done;
   done = EnsureSupervisors(local, volume);
   // Last, so that a failed wake is repeated. One supervisor of the primary is enough to serve.
@@ -66,7 +66,7 @@ absl::StatusOr<bool> PauseServer(const LocalCluster& local, const std::string& v
   const auto server = LoadServer(dir, volume);
   if (!server.ok()) return server.status();
   if (server->spec.stopped || server->spec.endpoint.pause_after_ms == 0) return false;
-  absl::Status done = WriteFileAtomically(PauseMarker(dir, volume), "");
+  absl::Status done = process::WriteFileAtomically(PauseMarker(dir, volume), "");
   if (!done.ok()) return done;
   const auto stop = BeginStop(local, {volume});
   done = stop.ok() ? AwaitStop(local, *stop) : stop.status();
@@ -78,7 +78,7 @@ absl::StatusOr<bool> PauseServer(const LocalCluster& local, const std::string& v
 absl::Status AwaitEndpointRelease(const LocalCluster& local, const std::string& volume) {
   const ClusterDir& dir = local.dir();
   const absl::Status released =
-      WaitUntil(WaitForPauseOrWake(local, volume), [&]() -> absl::StatusOr<bool> {
+      control::WaitUntil(WaitForPauseOrWake(local, volume), [&]() -> absl::StatusOr<bool> {
         const auto process = dir.Remembered(kEndpoint);
         if (!process || absl::IsNotFound(Signal(*process, SIGCONT))) return true;
         const auto report = endpoint::QueryEndpoint(dir.folder(), volume);

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::launcher {
 
@@ -13,7 +13,8 @@ absl::Status ApplyEndpointChange(const EndpointChange& change, control::ServerSp
   endpoint.pause_after_ms = change.pause_after_ms.value_or(endpoint.pause_after_ms);
   endpoint.max_lag_ms = change.max_lag_ms.value_or(endpoint.max_lag_ms);
   if (change.max_lag_ms && endpoint.replicas == 0) {
-    return WrongUsage({"--max-lag needs replicas", "this server has none", "add --replicas N"});
+    return control::WrongUsage(
+        {"--max-lag needs replicas", "this server has none", "add --replicas N"});
   }
   return absl::OkStatus();
 }
@@ -22,20 +23,22 @@ absl::Status CheckEndpointSupported(const std::string& engine, const EndpointCha
                                     bool on_hosts) {
   const bool has_replicas = change.replicas.value_or(0) > 0;
   if (engine == "mariadb" && (has_replicas || change.max_lag_ms)) {
-    return WrongUsage(
+    return control::WrongUsage(
         {"MariaDB has no read replicas",
          "its binary log would double the syncs of each commit, and a replica's pages "
          "differ from the primary's, so it could not share the volume",
-         "read from a clone: " + Command({"clone", "VOLUME", "NAME"})});
+         "read from a clone: " + control::Command({"clone", "VOLUME", "NAME"})});
   }
   if (engine != "postgres" && change.pool.value_or(false)) {
-    return WrongUsage({"--pool is for PostgreSQL only", "the pool is PgBouncer", "omit --pool"});
+    return control::WrongUsage(
+        {"--pool is for PostgreSQL only", "the pool is PgBouncer", "omit --pool"});
   }
   if (on_hosts && has_replicas) {
-    return WrongUsage({"--replicas is not supported on hosts",
-                       "a backtrack could not make sure that an unreachable host's replica stops "
-                       "serving undone rows",
-                       "read from a clone: " + Command({"clone", "VOLUME", "NAME"})});
+    return control::WrongUsage(
+        {"--replicas is not supported on hosts",
+         "a backtrack could not make sure that an unreachable host's replica stops "
+         "serving undone rows",
+         "read from a clone: " + control::Command({"clone", "VOLUME", "NAME"})});
   }
   return absl::OkStatus();
 }

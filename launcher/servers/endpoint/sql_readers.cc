@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/replicas/sql_replicas.h"
 #include "launcher/servers/endpoint/local_endpoint.h"
 #include "launcher/volumes.h"
@@ -11,8 +11,8 @@
 namespace hexad::launcher {
 namespace {
 
-constexpr Millis kReaderCheckInterval{500};
-constexpr Millis kReaderCheckTimeout{1'000};
+constexpr control::Millis kReaderCheckInterval{500};
+constexpr control::Millis kReaderCheckTimeout{1'000};
 // A withdrawal closes sessions, so neither a late response nor the survey after a backtrack of
 // another volume must cause it. Meanwhile the replica refuses statements by itself.
 constexpr int kMaxMissedReaderChecks = 5;

@@ -34,7 +34,7 @@
 namespace hexad::launcher {
 namespace {
 
-constexpr Millis kHostCheckInterval{2'000};
+constexpr control::Millis kHostCheckInterval{2'000};
 
 std::string ReadServerSecret(const CandidateOptions& options, const std::string& name) {
   return hexad::process::ReadFile(options.secrets_dir + "/" + name).value_or("");
@@ -91,14 +91,15 @@ class CandidateLoop {
   };
 
   void Log(const std::string& line) const { launcher_.say("hexad serve: " + line); }
-  void Log(const Story& story) const {
+  void Log(const control::Story& story) const {
     Log(absl::StrCat(story.what, story.why.empty() ? "" : ": ", story.why,
                      story.next.empty() ? "" : ".  Next: ", story.next));
   }
 
   // Logs an error unless it is the topic's previous one.
   void Warn(const std::string& topic, const absl::Status& status) {
-    if (std::exchange(warned_[topic], status) != status && !status.ok()) Log(StoryOf(status));
+    if (std::exchange(warned_[topic], status) != status && !status.ok())
+      Log(control::StoryOf(status));
   }
 
   // Generations start again after a drop, so the core gets a number that changes with every spec.
@@ -106,10 +107,11 @@ class CandidateLoop {
     const std::optional<absl::Status> read = watch_.last_read();
     if (!read) return;
     const bool is_empty = absl::IsNotFound(*read);
-    Story trouble = StoryOf(*read);
+    control::Story trouble = control::StoryOf(*read);
     if (is_empty) trouble.what = "volume " + options_.volume + " has no server";
     Warn("register",
-         read->ok() ? *read : Failed(read->code(), {"waiting: " + trouble.what, trouble.why, ""}));
+         read->ok() ? *read
+                    : control::Failed(read->code(), {"waiting: " + trouble.what, trouble.why, ""}));
     knows_spec_ = knows_spec_ || read->ok() || is_empty;
     const control::ServerSpec latest = watch_.latest();
     if (latest == spec_) return;
@@ -117,7 +119,8 @@ class CandidateLoop {
                               latest.run_generation() == spec_.run_generation();
     spec_ = latest;
     if (!keeps_server) ++revision_;
-    held_until_ = control::IsHeld(spec_) ? MonotonicMillis() + control::kHoldTimeout : Millis();
+    held_until_ =
+        control::IsHeld(spec_) ? MonotonicMillis() + control::kHoldTimeout : control::Millis();
     if (spec_.generation == 0) return;
     Log(absl::StrCat("generation ", spec_.generation, ": ", spec_.engine,
                      spec_.stopped ? " is stopped" : absl::StrCat(" on port ", spec_.port)));
@@ -189,12 +192,12 @@ class CandidateLoop {
       const absl::Status renewed = RenewCertificate(run.process->engine(), serving);
       Warn("certificate", renewed);
       std::vector<std::string> notices = RecipeNotices(serving.recipe_dir);
-      if (!renewed.ok()) notices.push_back(StoryOf(renewed).what);
+      if (!renewed.ok()) notices.push_back(control::StoryOf(renewed).what);
       report_.notice = absl::StrJoin(notices, "; ");
     }
   }
 
-  void NoteIncident(const Story& story) {
+  void NoteIncident(const control::Story& story) {
     report_.incident = story;
     incident_until_ = MonotonicMillis() + kIncidentShownFor;
   }
@@ -216,10 +219,10 @@ class CandidateLoop {
                          : core_.Exited(MonotonicMillis(), absl::IsFailedPrecondition(refusal));
     report_.notice.clear();
     if (why == SupervisorCore::Exit::kStopped && run.stage == MountRun::Stage::kStandby) return;
-    Story story{absl::StrCat(process.engine().title, " on volume ", options_.volume, " ",
-                             DescribeExit(why)),
-                ExplainMountExit(process.mount().pid, "its log says: " + last_lines),
-                control::CandidateLogCommand(options_.advertise, options_.volume)};
+    control::Story story{absl::StrCat(process.engine().title, " on volume ", options_.volume, " ",
+                                      DescribeExit(why)),
+                         ExplainMountExit(process.mount().pid, "its log says: " + last_lines),
+                         control::CandidateLogCommand(options_.advertise, options_.volume)};
     if (why == SupervisorCore::Exit::kStopped) return Log(story.what);
     Warn("lease", lease_return_.Send(nodes_, options_.volume, process));
     // Two standbys can open the volume at once, and one of them loses.
@@ -228,12 +231,12 @@ class CandidateLoop {
         why == SupervisorCore::Exit::kStartFailed && HasTakenOver(process) && !PortIsFree(port)) {
       story.why = absl::StrCat("port ", port, " is in use by ", WhoListensOn(port));
       story.next = "choose another one: " +
-                   Command({process.engine().name, options_.volume, "--port", "PORT"});
+                   control::Command({process.engine().name, options_.volume, "--port", "PORT"});
     }
-    ReportFailure(refusal.ok() ? story : StoryOf(refusal));
+    ReportFailure(refusal.ok() ? story : control::StoryOf(refusal));
   }
 
-  void ReportFailure(Story story) {
+  void ReportFailure(control::Story story) {
     absl::StrAppend(&story.what, " (host ", options_.advertise, ")");
     Log(story);
     metrics_.CountFailure();
@@ -270,7 +273,7 @@ class CandidateLoop {
     if (action == Action::kStart) {
       if (const absl::Status started = Start(); !started.ok()) {
         core_.Exited(MonotonicMillis(), control::IsRoleRefusal(started));
-        ReportFailure(StoryOf(started));
+        ReportFailure(control::StoryOf(started));
       }
     } else if (run_) {
       if (action == Action::kStop) run_->process->StopMount();
@@ -309,7 +312,7 @@ class CandidateLoop {
     if (MonotonicMillis() >= incident_until_) report_.incident = {};
     if (knows_spec_) metrics_.Set(phase, spec_, endpoint_.report(), endpoint_.state());
     control::Candidate report = report_;
-    if (report.notice.empty()) report.notice = StoryOf(endpoint_.problem()).what;
+    if (report.notice.empty()) report.notice = control::StoryOf(endpoint_.problem()).what;
     report.endpoint = endpoint_.report();
     std::string state = control::EncodeCandidate(report);
     if (state == published_) return;
@@ -343,9 +346,9 @@ class CandidateLoop {
   std::string published_;
   std::string refreshed_for_;
   std::map<std::string, absl::Status> warned_;  // by topic
-  Millis next_check_{};
-  Millis incident_until_{};
-  Millis held_until_{};
+  control::Millis next_check_{};
+  control::Millis incident_until_{};
+  control::Millis held_until_{};
 };
 
 // Also makes the paths absolute, because the mount and the server run in other directories.
@@ -359,19 +362,20 @@ absl::Status CheckCandidateOptions(CandidateOptions& options) {
   };
   if (host.empty() || host.size() > kMaxHostBytes || host.front() == '-' ||
       !std::ranges::all_of(host, is_legal)) {
-    return WrongUsage({"--advertise is not a host name or IP address", "", help});
+    return control::WrongUsage({"--advertise is not a host name or IP address", "", help});
   }
   const auto metrics = topology::ParseListenAddress(options.metrics);
   if (!options.metrics.empty() && (!metrics || metrics->port + kMountMetricsOffset > UINT16_MAX)) {
-    return WrongUsage({"--metrics is not HOST:PORT",
-                       absl::StrCat("the mount also needs PORT + ", kMountMetricsOffset), help});
+    return control::WrongUsage({"--metrics is not HOST:PORT",
+                                absl::StrCat("the mount also needs PORT + ", kMountMetricsOffset),
+                                help});
   }
   if (!options.listen.empty() && !topology::ParseListenAddress(options.listen)) {
-    return WrongUsage({"--listen is not HOST:PORT", "", help});
+    return control::WrongUsage({"--listen is not HOST:PORT", "", help});
   }
   // Without secrets the server would have no password.
   if (options.secrets_dir.empty() || options.state_dir.empty()) {
-    return WrongUsage({"--secrets and --state-dir must name directories", "", help});
+    return control::WrongUsage({"--secrets and --state-dir must name directories", "", help});
   }
   std::error_code error;
   for (std::string* path :
@@ -405,7 +409,7 @@ absl::Status RunCandidate(CandidateOptions options, const LauncherOptions& launc
   const auto locked = lock.TryAcquire();
   if (!locked.ok()) return locked.status();
   if (!*locked) {
-    return Refused(
+    return control::Refused(
         {"another hexad serve uses " + options.state_dir, "", "give each one its own --state-dir"});
   }
   auto metrics = CandidateMetrics::Start(options.metrics, options.volume);

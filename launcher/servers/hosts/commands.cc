@@ -180,7 +180,7 @@ absl::Status CheckNoUserMount(const control::Cluster& cluster, const std::string
   if (!found.ok()) return found.status();
   const std::optional<UnclaimedMount>& mount = *found;
   if (!mount || mount->directory == kServerFolder) return absl::OkStatus();
-  return Failed(
+  return control::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("volume ", volume, " is mounted at ", mount->directory, " on ", mount->host),
        "a backtrack would change files while programs have them open", "unmount it there"});
@@ -192,10 +192,11 @@ absl::Status CheckNoServerMount(const control::Cluster& cluster, const std::stri
   if (!found.ok()) return found.status();
   const std::optional<UnclaimedMount>& mount = *found;
   if (!mount || mount->directory != kServerFolder) return absl::OkStatus();
-  return Failed(absl::StatusCode::kUnavailable,
-                {absl::StrCat("the server of volume ", volume, " still runs on ", mount->host),
-                 "it is marked as stopped, but hexad serve on that host does not respond",
-                 control::CandidateLogCommand(mount->host, volume)});
+  return control::Failed(
+      absl::StatusCode::kUnavailable,
+      {absl::StrCat("the server of volume ", volume, " still runs on ", mount->host),
+       "it is marked as stopped, but hexad serve on that host does not respond",
+       control::CandidateLogCommand(mount->host, volume)});
 }
 
 // Stops the server cleanly, after the pools have drained. One that does not stop is left to be fenced.
@@ -282,9 +283,9 @@ absl::Status StopServerOnHosts(Launcher& launcher, const std::string& engine,
   auto spec = ReadSpecOrNone(cluster, volume);
   if (!spec.ok()) return spec.status();
   if (spec->engine != engine) {
-    return Failed(
-        absl::StatusCode::kNotFound,
-        {absl::StrCat("no ", engine, " was started on volume ", volume), "", Command({"status"})});
+    return control::Failed(absl::StatusCode::kNotFound,
+                           {absl::StrCat("no ", engine, " was started on volume ", volume), "",
+                            control::Command({"status"})});
   }
   if (!std::exchange(spec->stopped, true)) spec = ServerRegister(cluster, volume).Advance(*spec);
   absl::Status stopped = spec.ok() ? control::AwaitNoServer(cluster, volume) : spec.status();

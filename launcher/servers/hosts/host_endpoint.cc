@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/hosts/standby_mount.h"
 #include "launcher/servers/supervisor_times.h"
@@ -16,15 +16,15 @@ namespace {
 using control::Candidate;
 
 // Other hosts learn of a stop within two of their polls.
-constexpr Millis kPeerNoticeTimeout{3'000};
+constexpr control::Millis kPeerNoticeTimeout{3'000};
 
 int EndpointPortOf(const control::ServerSpec& spec) {
   return spec.endpoint.pool ? spec.endpoint.pooled_port : spec.port;
 }
 
-Millis PeerPollInterval(bool is_changing, bool has_clients) {
-  if (is_changing) return Millis(50);
-  return Millis(has_clients ? 500 : 1'000);
+control::Millis PeerPollInterval(bool is_changing, bool has_clients) {
+  if (is_changing) return control::Millis(50);
+  return control::Millis(has_clients ? 500 : 1'000);
 }
 
 }  // namespace
@@ -85,10 +85,11 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
     const auto listens = endpoint_->Listen(endpoint::Route::kWriter, absl::StrCat(host, ":", port));
     if (!listens.ok()) {
       endpoint_->StopListening(endpoint::Route::kWriter);
-      return Failed(absl::StatusCode::kUnavailable,
-                    {std::string(listens.status().message()), "",
-                     "free that port, or choose another one: " +
-                         Command({spec.engine, options_.volume, "--port", "PORT"})});
+      return control::Failed(
+          absl::StatusCode::kUnavailable,
+          {std::string(listens.status().message()), "",
+           "free that port, or choose another one: " +
+               control::Command({spec.engine, options_.volume, "--port", "PORT"})});
     }
     report_.port = port;
   }
@@ -108,7 +109,8 @@ absl::Status HostEndpoint::Open(const control::ServerSpec& spec) {
   return absl::OkStatus();
 }
 
-void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own, Millis now) {
+void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own,
+                        control::Millis now) {
   if (spec.stopped || !spec.endpoint.exists()) {
     if (endpoint_ || !listen_error_.ok()) Close();
     return;
@@ -142,7 +144,8 @@ void HostEndpoint::Step(const control::ServerSpec& spec, const OwnServer& own, M
                                        state.clients > 0));
 }
 
-bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& peers, Millis now) {
+bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& peers,
+                            control::Millis now) {
   if (!endpoint_ || !own.must_stop || !own.is_ready) {
     stop_began_.reset();
     drain_began_.reset();
@@ -174,8 +177,8 @@ bool HostEndpoint::StepStop(const OwnServer& own, const std::vector<Candidate>& 
 
 // A lost host closes nothing. Its clients must reconnect, because only that wakes another server.
 void HostEndpoint::CloseLostSessions(const std::vector<Candidate>& peers, bool has_server,
-                                     Millis now) {
-  constexpr Millis kGrace{2'000};  // with the silence before it, longer than a lease
+                                     control::Millis now) {
+  constexpr control::Millis kGrace{2'000};  // with the silence before it, longer than a lease
   if (!endpoint_ || last_peer_.empty()) return;
   if (std::ranges::count(peers, last_peer_, &Candidate::name) > 0) {
     last_peer_heard_ = now;
@@ -186,7 +189,7 @@ void HostEndpoint::CloseLostSessions(const std::vector<Candidate>& peers, bool h
 }
 
 void HostEndpoint::Route(const std::optional<Upstream>& upstream, const OwnServer& own,
-                         Millis now) {
+                         control::Millis now) {
   if (!endpoint_ || upstream == upstream_ || now < route_retry_at_) return;
   endpoint_->Withdraw(endpoint::kWriterIndex);
   route_error_ = absl::OkStatus();
@@ -206,7 +209,8 @@ void HostEndpoint::Route(const std::optional<Upstream>& upstream, const OwnServe
   if (route_error_.ok()) {
     upstream_ = upstream;
   } else {
-    route_retry_at_ = MonotonicMillis() + Millis(1'000);  // resolving a name blocks the loop
+    route_retry_at_ =
+        MonotonicMillis() + control::Millis(1'000);  // resolving a name blocks the loop
   }
 }
 

@@ -32,7 +32,7 @@ class HostEndpoint {
   HostEndpoint(CandidateOptions options, control::Connections nodes, LogRelay::Sink log);
 
   // Call it at every step of the candidate's loop.
-  void Step(const control::ServerSpec& spec, const OwnServer& own, Millis now);
+  void Step(const control::ServerSpec& spec, const OwnServer& own, control::Millis now);
   void NoteFailedStart() { router_.NoteFailedStart(); }
 
   // As of the last step.
@@ -48,9 +48,11 @@ class HostEndpoint {
   void Close();
   absl::Status Open(const control::ServerSpec& spec);
   // Returns whether our server still gets new clients.
-  bool StepStop(const OwnServer& own, const std::vector<control::Candidate>& peers, Millis now);
-  void CloseLostSessions(const std::vector<control::Candidate>& peers, bool has_server, Millis now);
-  void Route(const std::optional<Upstream>& upstream, const OwnServer& own, Millis now);
+  bool StepStop(const OwnServer& own, const std::vector<control::Candidate>& peers,
+                control::Millis now);
+  void CloseLostSessions(const std::vector<control::Candidate>& peers, bool has_server,
+                         control::Millis now);
+  void Route(const std::optional<Upstream>& upstream, const OwnServer& own, control::Millis now);
   void Report(const HostRouter::Decision& decision, bool may_pause);
 
   const CandidateOptions options_;
@@ -64,10 +66,10 @@ class HostEndpoint {
 
   std::optional<Upstream> upstream_;
   std::string last_peer_;  // that got clients
-  Millis last_peer_heard_{};
-  Millis route_retry_at_{};
-  std::optional<Millis> stop_began_;
-  std::optional<Millis> drain_began_;
+  control::Millis last_peer_heard_{};
+  control::Millis route_retry_at_{};
+  std::optional<control::Millis> stop_began_;
+  std::optional<control::Millis> drain_began_;
   uint64_t wakes_ = 0;
   bool may_run_ = true;
   bool delays_stop_ = false;

@@ -56,7 +56,7 @@ bool HoldsCredentials(const ServerOption& option) {
 absl::Status CheckOptionsArePublic(const Engine& engine, const std::vector<std::string>& words) {
   for (const ServerOption& option : engine.parse(words)) {
     if (!HoldsCredentials(option)) continue;
-    return WrongUsage(
+    return control::WrongUsage(
         {absl::StrCat("cannot save the ", engine.title, " option ", option.name, " on hosts"),
          "it appears to contain a password, and every client of the cluster can read saved options",
          "set it in the server's own configuration (docs/engines.md, Settings)"});
@@ -90,10 +90,11 @@ absl::StatusOr<control::ServerSpec> PlanServerOnHosts(
     spec.port = FirstPortOnHosts(spec.engine);
     while (owner_of(spec.port) != all.end()) ++spec.port;
   } else if (const auto owner = owner_of(spec.port); owner != all.end() && !owner->second.stopped) {
-    return Failed(
+    return control::Failed(
         absl::StatusCode::kFailedPrecondition,
         {absl::StrCat("port ", spec.port, " belongs to the server of volume ", owner->first), "",
-         "choose another one: " + Command({spec.engine, request.volume, "--port", "PORT"})});
+         "choose another one: " +
+             control::Command({spec.engine, request.volume, "--port", "PORT"})});
   }
   control::EndpointSpec& endpoint = spec.endpoint;
   for (const auto& [port, is_needed] : {std::pair(&endpoint.server_port, endpoint.exists()),
@@ -112,7 +113,7 @@ absl::Status CheckHostsKnowEndpoints(const control::ServerSpec& spec,
                                      const std::vector<control::Candidate>& candidates) {
   for (const control::Candidate& candidate : candidates) {
     if (candidate.endpoint || !spec.endpoint.exists()) continue;
-    return Refused(
+    return control::Refused(
         {candidate.name + " cannot run an endpoint",
          "its hexad serve is of an older release, which would ignore --pool and --pause-after",
          "upgrade that host (docs/upgrades.md)"});

@@ -42,8 +42,8 @@ absl::Status LocalPools::Open(const ClusterDir& dir, const SavedServer& server) 
   return status;
 }
 
-void LocalPools::Step(const endpoint::EndpointState& endpoint, Millis now) {
-  constexpr Millis kRebalanceFor{1'000};
+void LocalPools::Step(const endpoint::EndpointState& endpoint, control::Millis now) {
+  constexpr control::Millis kRebalanceFor{1'000};
   const bool has_writer = endpoint.writer_generation.has_value();
   if (writer_) writer_->SetDraining(!has_writer);
   // Server connections would otherwise stay with the primary, or with the older replicas.

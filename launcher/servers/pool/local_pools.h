@@ -19,7 +19,7 @@ class LocalPools {
   // REQUIRES: the endpoint has released the public ports.
   absl::Status Open(const ClusterDir& dir, const SavedServer& server);
   // Drains each pool while a server behind it is leaving or missing.
-  void Step(const endpoint::EndpointState& endpoint, Millis now);
+  void Step(const endpoint::EndpointState& endpoint, control::Millis now);
 
   PoolState state() const;  // of both
 
@@ -27,7 +27,7 @@ class LocalPools {
   std::unique_ptr<Pool> writer_;
   std::unique_ptr<Pool> readers_;
   std::vector<int> replicas_;
-  Millis rebalance_until_{};
+  control::Millis rebalance_until_{};
 };
 
 }  // namespace hexad::launcher

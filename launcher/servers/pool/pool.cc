@@ -16,8 +16,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "control/base/explain.h"
 #include "launcher/engines/pool_access.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/ports.h"
 #include "launcher/servers/supervisor_times.h"
 
@@ -25,9 +25,9 @@ namespace hexad::launcher {
 namespace {
 
 constexpr char kPoolProgram[] = "/usr/sbin/pgbouncer";
-constexpr Millis kPoolHangTimeout{10'000};
-constexpr Millis kPoolRestartDelay{1'000};
-constexpr Millis kPoolProblemShownFor{5'000};
+constexpr control::Millis kPoolHangTimeout{10'000};
+constexpr control::Millis kPoolRestartDelay{1'000};
+constexpr control::Millis kPoolProblemShownFor{5'000};
 
 // PgBouncer refuses to run as root. It gets SIGKILL when the calling thread exits.
 std::vector<std::string> PoolCommand(const std::string& user) {
@@ -65,9 +65,9 @@ uint32_t ConsoleSum(const ConsoleRows::value_type& row,
 
 absl::Status CheckPoolInstalled() {
   if (access(kPoolProgram, X_OK) == 0) return absl::OkStatus();
-  return Failed(absl::StatusCode::kNotFound,
-                {"PgBouncer is not installed", absl::StrCat("--pool needs ", kPoolProgram),
-                 "apt-get install pgbouncer"});
+  return control::Failed(absl::StatusCode::kNotFound,
+                         {"PgBouncer is not installed", absl::StrCat("--pool needs ", kPoolProgram),
+                          "apt-get install pgbouncer"});
 }
 
 absl::StatusOr<std::unique_ptr<Pool>> Pool::Start(PoolOptions options) {
@@ -81,10 +81,11 @@ absl::StatusOr<std::unique_ptr<Pool>> Pool::Start(PoolOptions options) {
   auto listener = endpoint::ListenAt(absl::StrCat(options.host, ":", options.port));
   if (!listener.ok()) {
     if (PortIsFree(options.port)) return listener.status();
-    return Failed(
+    return control::Failed(
         absl::StatusCode::kUnavailable,
         {absl::StrCat("port ", options.port, " is in use by ", WhoListensOn(options.port)), "",
-         "choose another one: " + Command({"postgres", options.serving.volume, "--port", "PORT"})});
+         "choose another one: " +
+             control::Command({"postgres", options.serving.volume, "--port", "PORT"})});
   }
   endpoint::Socket wake(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
   if (!wake.is_open()) return absl::ErrnoToStatus(errno, "cannot create an eventfd");
@@ -130,7 +131,7 @@ PoolState Pool::state() const {
 }
 
 void Pool::Run() {
-  for (Millis launch_at{};;) {
+  for (control::Millis launch_at{};;) {
     const bool may_launch = !process_ && MonotonicMillis() >= launch_at;
     std::array<pollfd, 2> ready = {{{wake_.fd(), POLLIN, 0}, {listener_.fd(), POLLIN, 0}}};
     poll(ready.data(), may_launch ? 2 : 1, may_launch ? -1 : static_cast<int>(kSteadyTick.count()));
@@ -156,7 +157,7 @@ void Pool::Run() {
 
 absl::StatusOr<bool> Pool::UpdateFiles() {
   mutex_.Lock();
-  const Millis idle_timeout = idle_timeout_;
+  const control::Millis idle_timeout = idle_timeout_;
   absl::StatusOr<std::string> password = password_;
   mutex_.Unlock();
   // A local server creates it at its first start.
@@ -285,7 +286,7 @@ absl::Status Pool::StopIfUnused(const ProcessIdentity& process) {
 void Pool::Kill() {
   console_.Disconnect();
   const std::optional<ProcessIdentity> process = std::exchange(process_, std::nullopt);
-  while (process && Signal(*process, SIGKILL).ok()) std::this_thread::sleep_for(Millis(1));
+  while (process && Signal(*process, SIGKILL).ok()) std::this_thread::sleep_for(control::Millis(1));
 }
 
 }  // namespace hexad::launcher

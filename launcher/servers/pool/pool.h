@@ -22,7 +22,9 @@ namespace hexad::launcher {
 
 // How long a planned stop waits for the server's sessions. A pool closes each after its transaction.
 // Without one, this only lets a login finish that was just forwarded.
-constexpr Millis DrainTimeout(bool has_pool) { return Millis(has_pool ? 5'000 : 250); }
+constexpr control::Millis DrainTimeout(bool has_pool) {
+  return control::Millis(has_pool ? 5'000 : 250);
+}
 
 absl::Status CheckPoolInstalled();
 
@@ -68,19 +70,19 @@ class Pool {
   mutable absl::Mutex mutex_;
   bool is_draining_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
-  Millis idle_timeout_ ABSL_GUARDED_BY(mutex_) = PoolIdleTimeout(0);
+  control::Millis idle_timeout_ ABSL_GUARDED_BY(mutex_) = PoolIdleTimeout(0);
   // Read around each restart, because a changed password reaches the server only then.
   absl::StatusOr<std::string> password_ ABSL_GUARDED_BY(mutex_) = ReadPassword();
   PoolState state_ ABSL_GUARDED_BY(mutex_);
-  Millis problem_until_ ABSL_GUARDED_BY(mutex_){};
+  control::Millis problem_until_ ABSL_GUARDED_BY(mutex_){};
 
   // Only for the thread.
   std::optional<ProcessIdentity> process_;
   PoolConsole console_{options_.directory};
   PoolFiles files_;
   bool has_short_lifetime_ = false;  // as set in the running PgBouncer
-  Millis responded_{};
-  Millis used_{};
+  control::Millis responded_{};
+  control::Millis used_{};
   std::map<std::string, int> failed_logins_;  // observations, by database
 
   std::thread thread_;

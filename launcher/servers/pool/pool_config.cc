@@ -67,13 +67,14 @@ hostssl all all ::/0 scram-sha-256
 
 }  // namespace
 
-Millis PoolIdleTimeout(int64_t pause_after_ms) {
-  if (pause_after_ms == 0) return Millis(60'000);
-  return std::clamp(Millis(pause_after_ms / 2), Millis(100), Millis(10'000));
+control::Millis PoolIdleTimeout(int64_t pause_after_ms) {
+  if (pause_after_ms == 0) return control::Millis(60'000);
+  return std::clamp(control::Millis(pause_after_ms / 2), control::Millis(100),
+                    control::Millis(10'000));
 }
 
 PoolFiles MakePoolFiles(const PoolOptions& options, const std::string& password,
-                        Millis idle_timeout) {
+                        control::Millis idle_timeout) {
   PoolFiles files = {{"users.txt", absl::StrCat("\"", kPoolRole, "\" \"", password, "\"\n")},
                      {"hba.conf", absl::Substitute(kPoolOwnRules, kPoolRole)}};
   const bool is_wildcard = options.host == "[::]" || options.host == "0.0.0.0";

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "control/base/wait.h"
 #include "launcher/engines/serve_script.h"
-#include "launcher/machine/wait.h"
 
 namespace hexad::launcher {
 
@@ -25,11 +25,11 @@ struct PoolOptions {
 };
 
 // Idle server connections keep a server from pausing, so they are closed sooner then.
-Millis PoolIdleTimeout(int64_t pause_after_ms);
+control::Millis PoolIdleTimeout(int64_t pause_after_ms);
 
 using PoolFiles = std::map<std::string, std::string>;  // by name
 PoolFiles MakePoolFiles(const PoolOptions& options, const std::string& password,
-                        Millis idle_timeout);
+                        control::Millis idle_timeout);
 // Only root and a process that starts in `directory` can read them, if its parent is private.
 absl::Status WritePoolFiles(const PoolFiles& files, const std::string& directory);
 

@@ -25,9 +25,9 @@
 namespace hexad::launcher {
 namespace {
 
-constexpr Millis kReplicaReportInterval{500};
-constexpr Millis kReplicaProgressInterval{5'000};
-constexpr Millis kReplicaSupervisorTimeout{20'000};
+constexpr control::Millis kReplicaReportInterval{500};
+constexpr control::Millis kReplicaProgressInterval{5'000};
+constexpr control::Millis kReplicaSupervisorTimeout{20'000};
 
 absl::StatusOr<PrimaryAccess> LocalPrimaryAccess(const ClusterDir& dir, const SavedServer& server) {
   const std::string path = absl::StrCat(dir.secrets_folder(), "/", server.volume, "/replica-login");
@@ -35,7 +35,7 @@ absl::StatusOr<PrimaryAccess> LocalPrimaryAccess(const ClusterDir& dir, const Sa
                        .login_help =
                            "give the replicas an administrator's login: echo USER:PASSWORD | "
                            "install -Dm 600 /dev/stdin " +
-                           Quoted(path)};
+                           control::Quoted(path)};
   const auto text = hexad::process::ReadFile(path);
   if (absl::IsNotFound(text.status())) return access;
   if (!text.ok()) return text.status();
@@ -43,9 +43,9 @@ absl::StatusOr<PrimaryAccess> LocalPrimaryAccess(const ClusterDir& dir, const Sa
   const size_t colon = line.find(':');
   if (colon == std::string::npos || line.size() > 1'024 ||
       line.find_first_of(std::string("\r\n\0", 3)) != std::string::npos) {
-    return Failed(absl::StatusCode::kFailedPrecondition,
-                  {"its login file is invalid", "it must be one line of at most 1,024 bytes",
-                   access.login_help});
+    return control::Failed(absl::StatusCode::kFailedPrecondition,
+                           {"its login file is invalid",
+                            "it must be one line of at most 1,024 bytes", access.login_help});
   }
   access.user = line.substr(0, colon);
   access.password = line.substr(colon + 1);
@@ -82,10 +82,10 @@ class ReplicaLoop {
   }
 
  private:
-  Millis Step() {
+  control::Millis Step() {
     if (!replica_) replica_.emplace(Options());
-    const Millis pause =
-        replica_->Step(server_.spec.run_generation(), Millis(server_.spec.endpoint.max_lag_ms));
+    const control::Millis pause = replica_->Step(server_.spec.run_generation(),
+                                                 control::Millis(server_.spec.endpoint.max_lag_ms));
     ReplicaReport report = replica_->Report();
     if (report.is_routed()) {
       link_.Offer({id_.index, report.generation, report.port, {report.process.pid}});
@@ -167,27 +167,27 @@ class ReplicaLoop {
   SavedServer server_;
   endpoint::BackendLink link_;
   ReplicaReport published_;
-  Millis quiet_until_{};
+  control::Millis quiet_until_{};
   std::optional<Replica> replica_;
 };
 
 // Returns the names of the replicas that the reader address does not lead to yet.
 absl::StatusOr<ProcessNames> MissingReplicas(const ClusterDir& dir, const SavedServer& server,
-                                             Millis since) {
+                                             control::Millis since) {
   ProcessNames missing;
   std::optional<endpoint::EndpointReport> endpoint;
   for (int index = 1; index <= server.spec.endpoint.replicas; ++index) {
     const ReplicaId id{server.volume, index};
     const auto report = LoadReplicaReport(dir, id);
     if (!report && MonotonicMillis() - since > kReplicaSupervisorTimeout) {
-      return Failed(absl::StatusCode::kUnavailable,
-                    {absl::StrCat("replica ", id.name(), " has no supervisor"), "",
-                     Command({"logs", id.name()})});
+      return control::Failed(absl::StatusCode::kUnavailable,
+                             {absl::StrCat("replica ", id.name(), " has no supervisor"), "",
+                              control::Command({"logs", id.name()})});
     }
     const bool serves = report && report->is_routed() && report->is_alive() &&
                         report->generation == server.spec.run_generation();
     if (report && !serves && report->failed_at_ms > since.count()) {
-      return Failed(absl::StatusCode::kFailedPrecondition, report->problem);
+      return control::Failed(absl::StatusCode::kFailedPrecondition, report->problem);
     }
     if (serves && !endpoint) endpoint = endpoint::QueryEndpoint(dir.folder(), server.volume);
     if (!serves || !endpoint || std::ranges::count(endpoint->replicas, index) == 0) {
@@ -204,18 +204,19 @@ absl::Status SuperviseReplica(LocalCluster& local, const ReplicaId& replica, boo
   const auto server = LoadServer(dir, replica.volume);
   if (!server.ok() && !absl::IsNotFound(server.status())) return server.status();
   if (!server.ok() || (!detached && replica.index > server->spec.endpoint.replicas)) {
-    return Failed(absl::StatusCode::kNotFound,
-                  {"there is no replica " + replica.name(), "",
-                   Command({server.ok() ? server->spec.engine : "postgres", replica.volume,
-                            "--replicas", absl::StrCat(replica.index)})});
+    return control::Failed(
+        absl::StatusCode::kNotFound,
+        {"there is no replica " + replica.name(), "",
+         control::Command({server.ok() ? server->spec.engine : "postgres", replica.volume,
+                           "--replicas", absl::StrCat(replica.index)})});
   }
   FileLock lock(ReplicaLockFile(dir, replica));
   // A command may be deleting the files of its predecessor.
-  absl::Status locked =
-      WaitUntil({"its lock", Millis(3'000), ""}, [&] { return lock.TryAcquire(); });
+  absl::Status locked = control::WaitUntil({"its lock", control::Millis(3'000), ""},
+                                           [&] { return lock.TryAcquire(); });
   if (absl::IsDeadlineExceeded(locked)) {
-    return Refused(
-        {"replica " + replica.name() + " already has a supervisor", "", Command({"status"})});
+    return control::Refused({"replica " + replica.name() + " already has a supervisor", "",
+                             control::Command({"status"})});
   }
   if (!locked.ok()) return locked;
   const auto self = Inspect(getpid());
@@ -230,13 +231,13 @@ absl::Status SuperviseReplica(LocalCluster& local, const ReplicaId& replica, boo
 }
 
 absl::StatusOr<int> AwaitReplicas(const LocalCluster& local, const std::string& volume) {
-  const Millis began = MonotonicMillis();
-  Millis said_at = began;
+  const control::Millis began = MonotonicMillis();
+  control::Millis said_at = began;
   int count = 0;
-  absl::Status waited = WaitUntil(
+  absl::Status waited = control::WaitUntil(
       {"the replicas of volume " + volume,
-       std::chrono::duration_cast<Millis>(ReplicaCore::kStartTimeout), Command({"status"}),
-       local.options().interrupted},
+       std::chrono::duration_cast<control::Millis>(ReplicaCore::kStartTimeout),
+       control::Command({"status"}), local.options().interrupted},
       [&]() -> absl::StatusOr<bool> {
         const auto server = LoadServer(local.dir(), volume);
         if (!server.ok()) return server.status();
@@ -265,14 +266,15 @@ absl::Status DropSlotsOfRemovedReplicas(const ClusterDir& dir, const SavedServer
 absl::StatusOr<pid_t> SignalReplica(const ClusterDir& dir, const ReplicaId& replica, int number) {
   const auto report = LoadReplicaReport(dir, replica);
   if (!report || !report->is_alive()) {
-    return Failed(absl::StatusCode::kNotFound, {"replica " + replica.name() + " is not running", "",
-                                                Command({"restart", replica.name()})});
+    return control::Failed(absl::StatusCode::kNotFound,
+                           {"replica " + replica.name() + " is not running", "",
+                            control::Command({"restart", replica.name()})});
   }
   const ProcessIdentity& process = report->process;
   absl::Status done = Signal(process, number);
   if (done.ok() && number == SIGKILL) {
-    done = WaitUntil(
-        {replica.name() + " to exit", Millis(5'000), Command({"doctor"})},
+    done = control::WaitUntil(
+        {replica.name() + " to exit", control::Millis(5'000), control::Command({"doctor"})},
         [&]() -> absl::StatusOr<bool> { return StateOf(process) == ProcessState::kDown; });
   }
   if (!done.ok()) return done;
@@ -287,9 +289,9 @@ absl::Status RestartReplica(LocalCluster& local, const ReplicaId& replica) {
     const auto server = LoadServer(local.dir(), replica.volume);
     if (!server.ok()) return server.status();
     if (server->spec.stopped) {
-      return Failed(absl::StatusCode::kFailedPrecondition,
-                    {"the server of volume " + replica.volume + " is not running", "",
-                     Command({server->spec.engine, replica.volume})});
+      return control::Failed(absl::StatusCode::kFailedPrecondition,
+                             {"the server of volume " + replica.volume + " is not running", "",
+                              control::Command({server->spec.engine, replica.volume})});
     }
     absl::Status done = WakeServer(local, replica.volume, awake);
     if (done.ok()) done = StopReplicas(local, {replica});

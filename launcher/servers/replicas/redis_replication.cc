@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/servers/replicas/replication.h"
 
 namespace hexad::launcher {
@@ -200,9 +200,9 @@ class RedisReplication final : public Replication {
  private:
   absl::Status Explain(const absl::Status& status) const {
     if (!absl::IsUnauthenticated(status)) return status;
-    return Failed(absl::StatusCode::kFailedPrecondition,
-                  {"the primary rejects its login", std::string(status.message()),
-                   options_.primary.login_help});
+    return control::Failed(absl::StatusCode::kFailedPrecondition,
+                           {"the primary rejects its login", std::string(status.message()),
+                            options_.primary.login_help});
   }
 
   const ReplicationOptions options_;

@@ -9,9 +9,9 @@
 namespace hexad::launcher {
 namespace {
 
-constexpr Millis kLagSampleInterval{500};
-constexpr Millis kReplicaStartTick{25};
-constexpr Millis kSlotReleaseInterval{5'000};
+constexpr control::Millis kLagSampleInterval{500};
+constexpr control::Millis kReplicaStartTick{25};
+constexpr control::Millis kSlotReleaseInterval{5'000};
 constexpr int kReplicaAttempts = 4;  // before a waiting command gives up
 
 }  // namespace
@@ -20,7 +20,7 @@ Replica::~Replica() {
   if (current_ != nullptr) options_.withdraw(/*is_planned=*/true);
 }
 
-Millis Replica::Step(uint64_t generation, Millis max_lag) {
+control::Millis Replica::Step(uint64_t generation, control::Millis max_lag) {
   ReplicaObservation seen{.generation = generation, .max_lag = max_lag};
   for (const auto& [run, observation] :
        {std::pair(current_.get(), &seen.current), std::pair(starting_.get(), &seen.starting)}) {
@@ -38,7 +38,7 @@ Millis Replica::Step(uint64_t generation, Millis max_lag) {
   if (std::exchange(was_routed_, core_.is_routed()) != core_.is_routed() && current_ != nullptr) {
     options_.place.log(core_.is_routed() ? "it serves reads" : "it leaves the reader address");
   }
-  if (action != ReplicaCore::Action::kNone) return Millis(0);
+  if (action != ReplicaCore::Action::kNone) return control::Millis(0);
   if (unreleased_ != nullptr && ReplicaClock() >= release_at_) {
     if (unreleased_->Release().ok()) unreleased_.reset();
     release_at_ = ReplicaClock() + kSlotReleaseInterval;
@@ -73,7 +73,7 @@ void Replica::Discard(std::unique_ptr<ReplicaRun>& run) {
   const std::string why = DescribeDefect(core_.last_defect());
   failure_ = {};
   if (core_.last_defect() < RunDefect::kNewGeneration) {
-    failure_ = failure.ok() ? Story{why, "", ""} : StoryOf(failure);
+    failure_ = failure.ok() ? control::Story{why, "", ""} : control::StoryOf(failure);
     if (absl::IsFailedPrecondition(failure) || core_.failures() >= kReplicaAttempts) {
       gave_up_at_ = ReplicaClock();
     }
@@ -87,8 +87,8 @@ void Replica::Discard(std::unique_ptr<ReplicaRun>& run) {
   run.reset();
 }
 
-Story Replica::Problem() const {
-  const std::string logs = Command({"logs", name_});
+control::Story Replica::Problem() const {
+  const std::string logs = control::Command({"logs", name_});
   if (starting_ != nullptr && starting_->waits_for_transaction()) {
     return {absl::StrCat("replica ", name_,
                          core_.is_routed() ? " serves with its old settings" : " cannot open yet"),
@@ -100,7 +100,7 @@ Story Replica::Problem() const {
     return {absl::StrCat("replica ", name_, " has left the reader address"),
             current_->obstacle().empty() ? "it is further behind than --max-lag, or resynchronizes"
                                          : current_->obstacle(),
-            absl::StrCat(logs, ", or ", Command({"restart", name_}))};
+            absl::StrCat(logs, ", or ", control::Command({"restart", name_}))};
   }
   if (!failure_.what.empty()) {
     return {absl::StrCat("replica ", name_, " is down: ", failure_.what), failure_.why,
@@ -123,8 +123,9 @@ ReplicaReport Replica::Report() const {
   report.problem = Problem();
   report.written_at_ms = MonotonicMillis().count();
   const bool is_blocked = starting_ != nullptr && starting_->waits_for_transaction();
-  report.failed_at_ms =
-      is_blocked ? report.written_at_ms : std::chrono::duration_cast<Millis>(gave_up_at_).count();
+  report.failed_at_ms = is_blocked
+                            ? report.written_at_ms
+                            : std::chrono::duration_cast<control::Millis>(gave_up_at_).count();
   return report;
 }
 

@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "control/base/wait.h"
 #include "launcher/engines/serve_script.h"
-#include "launcher/machine/wait.h"
 #include "launcher/servers/replicas/replica_core.h"
 
 namespace hexad::launcher {
 
-inline constexpr Millis kReplicationTimeout{1'500};
+inline constexpr control::Millis kReplicationTimeout{1'500};
 
 // The primary itself, not its endpoint: these connections must not keep it from pausing.
 struct PrimaryAccess {

@@ -13,11 +13,11 @@
 #include "absl/strings/str_format.h"
 #include "cli/format.h"
 #include "cli/verify/verification.h"
+#include "control/base/wait.h"
 #include "control/repair/repairs.h"
 #include "control/status/picture.h"
 #include "launcher/bring_up.h"
 #include "launcher/look.h"
-#include "launcher/machine/wait.h"
 #include "tests/cluster/chaos/history.h"
 #include "tests/cluster/chaos/inflict.h"
 
@@ -35,7 +35,7 @@ constexpr int kProveEvery = 8;
 constexpr uint64_t kDiskBytes = uint64_t{4} << 30;
 constexpr uint64_t kSomeMtrs = 50;
 constexpr double kResumesWithinSeconds = 45;
-constexpr launcher::Millis kCatchesUpWithin{60'000};
+constexpr control::Millis kCatchesUpWithin{60'000};
 // After a fault began: what was on its way is acknowledged or not, and a writer may first have to
 // open the volume anew.
 constexpr double kSettlesWithinSeconds = 1.5;
@@ -228,7 +228,7 @@ void ChaosRun::Tell(const Told& told) {
 // Until each node holds all that its peers held when everything was healed.
 absl::Status ChaosRun::AwaitCaughtUp() {
   std::optional<uint64_t> goal;
-  return launcher::WaitUntil(
+  return control::WaitUntil(
       {"the nodes to catch up", kCatchesUpWithin, "hexad status"}, [&]() -> absl::StatusOr<bool> {
         for (const control::VolumePicture& volume : launcher::Look(*launcher_).volumes) {
           if (volume.name != kVolume) continue;

@@ -11,7 +11,7 @@
 #include "cli/status_view.h"
 #include "cli/suggest.h"
 #include "cli/table.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 #include "launcher/machine/ports.h"
 
 namespace hexad::cli {
@@ -62,12 +62,12 @@ TEST(Suggest, OffersOnlyWhatMayBeMeant) {
 }
 
 TEST(Explain, TheExitCodeTravelsWithTheError) {
-  using launcher::ExitCode;
-  EXPECT_EQ(launcher::ExitCodeOf(absl::OkStatus()), ExitCode::kDone);
-  EXPECT_EQ(launcher::ExitCodeOf(absl::InternalError("any")), ExitCode::kFailed);
-  EXPECT_EQ(launcher::ExitCodeOf(launcher::WrongUsage({"w", "y", "n"})), ExitCode::kUsage);
-  const absl::Status refused = launcher::Refused({"what", "because", "do this"});
-  EXPECT_EQ(launcher::ExitCodeOf(refused), ExitCode::kRefused);
+  using control::ExitCode;
+  EXPECT_EQ(control::ExitCodeOf(absl::OkStatus()), ExitCode::kDone);
+  EXPECT_EQ(control::ExitCodeOf(absl::InternalError("any")), ExitCode::kFailed);
+  EXPECT_EQ(control::ExitCodeOf(control::WrongUsage({"w", "y", "n"})), ExitCode::kUsage);
+  const absl::Status refused = control::Refused({"what", "because", "do this"});
+  EXPECT_EQ(control::ExitCodeOf(refused), ExitCode::kRefused);
   EXPECT_EQ(refused.message(), "what\n  why:  because\n  next: do this");
 }
 

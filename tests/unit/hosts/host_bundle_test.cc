@@ -10,10 +10,10 @@
 #include <string>
 
 #include "absl/strings/str_format.h"
+#include "control/base/explain.h"
 #include "launcher/hosts/admin_directory.h"
 #include "launcher/hosts/bundle.h"
 #include "launcher/hosts/join.h"
-#include "launcher/machine/explain.h"
 #include "launcher/machine/run_program.h"
 #include "process/read_file.h"
 #include "proto/tls/certificate.h"
@@ -179,11 +179,11 @@ TEST_F(InitAndJoin, RefusesAnotherClustersAnotherHostsAndAnOlderBundle) {
                                           {"prod/h2.tar", "another host"},
                                           {"old.tar", "older"}}) {
     const absl::Status status = Join(bundle).status();
-    EXPECT_EQ(ExitCodeOf(status), ExitCode::kRefused) << bundle;
+    EXPECT_EQ(control::ExitCodeOf(status), control::ExitCode::kRefused) << bundle;
     EXPECT_THAT(std::string(status.message()), HasSubstr(why));
   }
   for (const char* bundle : {"missing.tar", "prod", "prod/ca.crt"}) {
-    EXPECT_EQ(ExitCodeOf(Join(bundle).status()), ExitCode::kUsage) << bundle;
+    EXPECT_EQ(control::ExitCodeOf(Join(bundle).status()), control::ExitCode::kUsage) << bundle;
   }
   EXPECT_THAT(std::string(Join("other/h2.tar", /*force=*/true).status().message()),
               HasSubstr("has other nodes"));

@@ -12,12 +12,12 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
+#include "control/base/explain.h"
 #include "launcher/engines/engine.h"
 #include "launcher/engines/knock_times.h"
 #include "launcher/engines/secret_store.h"
 #include "launcher/engines/serve_script.h"
 #include "launcher/engines/server_options.h"
-#include "launcher/machine/explain.h"
 
 namespace hexad::launcher {
 namespace {
@@ -63,7 +63,8 @@ class ServeScript : public testing::Test {
 
   // Runs in the volume's root, and returns stdout.
   std::string Shell(const std::string& line) {
-    FILE* run = popen(absl::StrCat("cd ", Quoted(root_), "/volume && ", line).c_str(), "r");
+    FILE* run =
+        popen(absl::StrCat("cd ", control::Quoted(root_), "/volume && ", line).c_str(), "r");
     std::array<char, 4096> read{};
     std::string output;
     while (fgets(read.data(), read.size(), run) != nullptr) output += read.data();
@@ -74,17 +75,17 @@ class ServeScript : public testing::Test {
     const std::vector<std::string> command = CommandToServe(engine_, serving_).value();
     std::ofstream(LineageFile(serving_.recipe_dir)) << lineage << "\n";
     std::string line = prefix_ + "env LEAKED=yes";
-    for (const std::string& word : command) absl::StrAppend(&line, " ", Quoted(word));
+    for (const std::string& word : command) absl::StrAppend(&line, " ", control::Quoted(word));
     return Shell(line);
   }
   void DropRoot() {
     if (geteuid() != 0) return;
     prefix_ = "chown -R 65534:65534 .. && setpriv --reuid=65534 --regid=65534 --clear-groups ";
   }
-  Story ExpectRefusal() {
+  control::Story ExpectRefusal() {
     EXPECT_EQ(Serve(), "");
     EXPECT_EQ(exit_code_, kRefusesData);
-    return StoryOf(RecipeRefusal(engine_, serving_));
+    return control::StoryOf(RecipeRefusal(engine_, serving_));
   }
 
   std::string root_;
@@ -191,7 +192,7 @@ TEST_F(ServeScript, KeepsOptionsOutOfItsArguments) {
 TEST_F(ServeScript, RefusesALinkOutOfTheVolumeUntilItsTargetIsCopiedIn) {
   Serve();
   Shell("mkdir ../out && echo row >../out/t && ln -s ../../../out \"fake/data/it's here\"");
-  const Story refusal = ExpectRefusal();
+  const control::Story refusal = ExpectRefusal();
   EXPECT_THAT(refusal.why, HasSubstr("../../../out, which is outside volume shop"));
   Shell(refusal.next.substr(refusal.next.find(" -- ") + 4));
   EXPECT_EQ(Serve(), "serve");
@@ -202,7 +203,7 @@ TEST_F(ServeScript, RefusesALinkOutOfTheVolumeUntilItsTargetIsCopiedIn) {
 TEST_F(ServeScript, RefusesALinkInPlaceOfItsOwnFiles) {
   Serve();
   Shell("echo private >../outside && ln -sf ../../outside fake/options");
-  const Story refusal = ExpectRefusal();
+  const control::Story refusal = ExpectRefusal();
   EXPECT_THAT(refusal.why, HasSubstr("fake/options links to ../../outside"));
   Shell(refusal.next.substr(refusal.next.find(" -- ") + 4));
   EXPECT_EQ(Serve(), "serve");
@@ -268,7 +269,7 @@ TEST_F(ServeScript, ReplaysCreateTablespaceIntoTheCopy) {
   })sh";
   Serve();
   engine_.script = Postgres().script + "serve() { single_user 'TABLE public.t'; }";
-  const Story refusal = ExpectRefusal();
+  const control::Story refusal = ExpectRefusal();
   Shell(refusal.next.substr(refusal.next.find(" -- ") + 4) + " && rm -r ../kept");
   Shell(ExpectRefusal().next);
   EXPECT_THAT(Serve(), HasSubstr("a = \"42\""));
@@ -337,14 +338,15 @@ TEST(MergedOptions, ReplaceOnlyTheNamedSettings) {
   EXPECT_THAT(MergeOptions(Postgres(), saved, {.reset = {"max-connections"}}).value(),
               ElementsAre("-c", "work_mem=1MB"));
   EXPECT_THAT(MergeOptions(Postgres(), saved, {.reset = {"all"}}).value(), IsEmpty());
-  EXPECT_EQ(ExitCodeOf(MergeOptions(Postgres(), saved, {.reset = {"jit"}}).status()),
-            ExitCode::kUsage);
+  EXPECT_EQ(control::ExitCodeOf(MergeOptions(Postgres(), saved, {.reset = {"jit"}}).status()),
+            control::ExitCode::kUsage);
 }
 
 TEST(MergedOptions, RejectUnusableOnes) {
   for (const char* word :
        {"-D/srv", "--data-directory=/srv", "-p1", "-c", "--jit", "--=1", "--a b=1", "x", ""}) {
-    EXPECT_EQ(ExitCodeOf(MergeOptions(Postgres(), {}, {.set = {word}}).status()), ExitCode::kUsage)
+    EXPECT_EQ(control::ExitCodeOf(MergeOptions(Postgres(), {}, {.set = {word}}).status()),
+              control::ExitCode::kUsage)
         << word;
   }
 }

@@ -7,10 +7,10 @@
 #include <filesystem>
 #include <fstream>
 
+#include "control/base/explain.h"
+#include "control/base/wait.h"
 #include "control/status/slack.h"
 #include "launcher/cluster_dir.h"
-#include "launcher/machine/explain.h"
-#include "launcher/machine/wait.h"
 #include "launcher/plan.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/record_json.h"
@@ -61,7 +61,7 @@ TEST(PlanClusterTest, AnUpThatAsksForAnotherClusterIsWrongUsage) {
         ClusterRequest{.nodes = {}, .azs = 2, .topology_file = {}, .volume = {}, .direct_log = {}},
         ClusterRequest{
             .nodes = {}, .azs = {}, .topology_file = {}, .volume = "other", .direct_log = {}}}) {
-    EXPECT_EQ(ExitCodeOf(CheckSameCluster(other, record)), ExitCode::kUsage);
+    EXPECT_EQ(control::ExitCodeOf(CheckSameCluster(other, record)), control::ExitCode::kUsage);
   }
 }
 
@@ -71,7 +71,7 @@ TEST(Targets, NamesNodesZonesAndProcesses) {
   EXPECT_THAT(*ResolveTarget(record, "az:b"), ElementsAre("n3", "n4"));
   EXPECT_THAT(*ResolveTarget(record, "compute"), ElementsAre("compute"));
   const auto unknown = ResolveTarget(record, "az:z");
-  EXPECT_EQ(ExitCodeOf(unknown.status()), ExitCode::kUsage);
+  EXPECT_EQ(control::ExitCodeOf(unknown.status()), control::ExitCode::kUsage);
   EXPECT_THAT(std::string(unknown.status().message()), HasSubstr("az:c"));
 }
 
@@ -178,8 +178,8 @@ TEST(ProcessTest, IsKnownByMoreThanItsPid) {
 
   ASSERT_TRUE(Signal(*sleeper, SIGSTOP).ok());
   const auto becomes = [&](ProcessState state) {
-    return WaitUntil({"a change of state", Millis(30'000), ""},
-                     [&]() -> absl::StatusOr<bool> { return StateOf(*sleeper) == state; });
+    return control::WaitUntil({"a change of state", control::Millis(30'000), ""},
+                              [&]() -> absl::StatusOr<bool> { return StateOf(*sleeper) == state; });
   };
   EXPECT_TRUE(becomes(ProcessState::kPaused).ok());
   ASSERT_TRUE(Signal(*sleeper, SIGKILL).ok());
@@ -221,13 +221,14 @@ TEST(ProcessTest, ThoseStartedTogetherShareANewSessionWhateverBecomesOfOne) {
 }
 
 TEST(WaitTest, SaysWhatItWaitedFor) {
-  const absl::Status in_vain = WaitUntil({"n3 to answer", Millis(30), "hexad logs n3"},
-                                         []() -> absl::StatusOr<bool> { return false; });
+  const absl::Status in_vain =
+      control::WaitUntil({"n3 to answer", control::Millis(30), "hexad logs n3"},
+                         []() -> absl::StatusOr<bool> { return false; });
   EXPECT_TRUE(absl::IsDeadlineExceeded(in_vain));
   EXPECT_THAT(std::string(in_vain.message()), HasSubstr("for n3 to answer"));
-  EXPECT_TRUE(
-      absl::IsCancelled(WaitUntil({.what_for = "x", .next = "", .interrupted = [] { return true; }},
-                                  []() -> absl::StatusOr<bool> { return false; })));
+  EXPECT_TRUE(absl::IsCancelled(
+      control::WaitUntil({.what_for = "x", .next = "", .interrupted = [] { return true; }},
+                         []() -> absl::StatusOr<bool> { return false; })));
 }
 
 // A volume with one PG of six segments, some nodes of which are down.
@@ -309,7 +310,7 @@ TEST(PlanTest, LosingAnAzIsAllowedAndTheNextNodeIsRefused) {
   EXPECT_TRUE(plan.costs.volumes[0].BreaksWrite());
   EXPECT_FALSE(plan.costs.volumes[0].BreaksRead());
   const absl::Status refused = CheckAllowed(plan, false);
-  EXPECT_EQ(ExitCodeOf(refused), ExitCode::kRefused);
+  EXPECT_EQ(control::ExitCodeOf(refused), control::ExitCode::kRefused);
   EXPECT_THAT(std::string(refused.message()), HasSubstr("--force"));
   EXPECT_TRUE(CheckAllowed(plan, true).ok());
 }

@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "cli/console/command_runner.h"
-#include "launcher/machine/explain.h"
+#include "control/base/explain.h"
 
 namespace hexad::console {
 namespace {
@@ -65,7 +65,7 @@ TEST(AllowedCommandTest, AllElseIsDenied) {
 TEST(AllowedCommandTest, TooManyOrTooFewNamesAreWrongUsage) {
   for (const Words& words : std::vector<Words>{
            {"kill"}, {"kill", "n3", "n4"}, {"clone", "main"}, {"backtrack", "main", "--to"}}) {
-    EXPECT_EQ(launcher::ExitCodeOf(Allow(words, kGround).status()), launcher::ExitCode::kUsage)
+    EXPECT_EQ(control::ExitCodeOf(Allow(words, kGround).status()), control::ExitCode::kUsage)
         << testing::PrintToString(words);
   }
 }
@@ -128,7 +128,7 @@ TEST_F(CommandRunnerTest, AWipeNeedsItsDryRunAndDoesNotWaitForTheFilling) {
 }
 
 TEST_F(CommandRunnerTest, ADryRunThatFailedIsNoConsent) {
-  end_.status = launcher::WrongUsage({"there is no target 'n9' here", "", ""});
+  end_.status = control::WrongUsage({"there is no target 'n9' here", "", ""});
   EXPECT_EQ(Run({"kill", "n9"}, /*dry_run=*/true)["rc"], 2);
   EXPECT_THAT(Run({"kill", "n9", "--force"}).dump(), HasSubstr("was not asked"));
 }
@@ -166,7 +166,7 @@ TEST_F(CommandRunnerTest, TheAdviceToAskFirstCanBeTyped) {
 }
 
 TEST_F(CommandRunnerTest, AFailureIsToldInTheVerbsWords) {
-  end_ = {.status = launcher::Refused({"kill az:b was refused", "writes would stop", "--force"})};
+  end_ = {.status = control::Refused({"kill az:b was refused", "writes would stop", "--force"})};
   const auto ran = Run({"kill", "az:b"});
   EXPECT_EQ(ran["rc"], 3);
   EXPECT_EQ(ran["says"], "kill az:b was refused: writes would stop");
