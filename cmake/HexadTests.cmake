@@ -11,6 +11,13 @@ set(hexad_turn_sim COST 3000 RESOURCE_LOCK sim)
 set(hexad_turn_fast COST 1000)
 set(hexad_when_idle chrt --idle 0)
 
+# hexad_python_test(NAME SCRIPT ARGUMENT...): runs it with tests/harness on the path, and with Debian's Python, which has
+# the database drivers.
+function(hexad_python_test name script)
+  cmake_path(ABSOLUTE_PATH script)
+  add_test(NAME ${name} COMMAND env PYTHONPATH=${PROJECT_SOURCE_DIR}/tests /usr/bin/python3 ${script} ${ARGN})
+endfunction()
+
 # hexad_runs_alone(TEST...)
 function(hexad_runs_alone)
   set_tests_properties(${ARGN} PROPERTIES LABELS cluster RESOURCE_LOCK "left;right")

@@ -93,7 +93,7 @@ hexad_runs_alone(cluster.chaos)
 
 # System calls, flushes and bytes per commit. Instrumented code makes calls of its own.
 if(NOT HEXAD_SANITIZE AND NOT HEXAD_COVERAGE)
-  add_test(NAME cluster.commit_cost_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/commit_cost_test.py $<TARGET_FILE:hexad>)
+  hexad_python_test(cluster.commit_cost_test commit_cost_test.py $<TARGET_FILE:hexad>)
   set_tests_properties(cluster.commit_cost_test PROPERTIES TIMEOUT 300)
   hexad_runs_alone(cluster.commit_cost_test)
   hexad_run_in(first cluster.commit_cost_test)
@@ -105,18 +105,17 @@ hexad_runs_in_pairs(right cluster.crash_points_test cluster.links_test cluster.c
                     cluster.time_travel_input_test cluster.recover_test cluster.repair_verbs_test cluster.file_errors_test
                     cluster.sqlite_shell_test)
 
-add_test(NAME cluster.tour_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tour_test.py $<TARGET_FILE:hexad>)
+hexad_python_test(cluster.tour_test tour_test.py $<TARGET_FILE:hexad>)
 set_tests_properties(cluster.tour_test PROPERTIES TIMEOUT 900)
 hexad_runs_alone(cluster.tour_test)
 
-# healing/copies_test.py is cluster.healing.copies_test. All use healing/harness.py, and alternate between the two sides.
+# healing/copies_test.py is cluster.healing.copies_test. They alternate between the two sides.
 set(sides left right)
 foreach(group backup healing jobs mirror monitoring mounts servers upgrades)
   file(GLOB scripts CONFIGURE_DEPENDS ${group}/*_test.py)
   foreach(script ${scripts})
     get_filename_component(stem ${script} NAME_WE)
-    # Debian's Python, which has the database drivers.
-    add_test(NAME cluster.${group}.${stem} COMMAND /usr/bin/python3 ${script} $<TARGET_FILE:hexad>)
+    hexad_python_test(cluster.${group}.${stem} ${script} $<TARGET_FILE:hexad>)
     set_tests_properties(cluster.${group}.${stem} PROPERTIES TIMEOUT ${many_cycles})
     list(REVERSE sides)
     list(GET sides 0 side)
@@ -126,8 +125,7 @@ endforeach()
 set_tests_properties(cluster.servers.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: 30 minutes
 
 foreach(case lifecycle swap recover)
-  add_test(NAME cluster.deploy.${case}
-           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/deploy/deploy_test.py $<TARGET_FILE:hexad> DeployTest.test_${case})
+  hexad_python_test(cluster.deploy.${case} deploy/deploy_test.py $<TARGET_FILE:hexad> DeployTest.test_${case})
   set_tests_properties(cluster.deploy.${case} PROPERTIES TIMEOUT ${many_cycles})
   hexad_runs_in_pairs(left cluster.deploy.${case})
 endforeach()

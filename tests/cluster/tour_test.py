@@ -12,8 +12,7 @@ import sys
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "console"))
-from real_cluster import PATIENCE_S, Cluster, Console  # noqa: E402
+from harness.cluster import PATIENCE_S, Cluster, Console
 
 HEXAD = sys.argv.pop(1)
 CLIENTS = 4

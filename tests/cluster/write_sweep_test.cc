@@ -114,7 +114,8 @@ TEST_F(Sweep, MeasuresEveryCellAtADistanceAndLeavesNothing) {
   ASSERT_EQ(swept.exit_code, 0) << swept.Said();
   EXPECT_TRUE(fs::is_empty(temporary_));
   EXPECT_FALSE(fs::exists(folder_.cluster())) << "--dir is not the sweep's";
-  const Outcome shown = RunProgram({"tests/console/sweep_page.py", page}, 120);
+  const Outcome shown =
+      RunProgram({"/usr/bin/env", "PYTHONPATH=tests", "tests/console/sweep_page.py", page}, 120);
   EXPECT_EQ(shown.exit_code, 0) << shown.Said();
 
   const nlohmann::json json = swept.Json();

@@ -2,14 +2,14 @@
 if(HEXAD_SANITIZE) # nothing of it is compiled
   return()
 endif()
-add_test(NAME console.page_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py)
+hexad_python_test(console.page_test page_test.py)
 math(EXPR patience "600 * ${HEXAD_PATIENCE}")
 set_tests_properties(console.page_test PROPERTIES LABELS fast TIMEOUT ${patience} PROCESSORS 2 COST 2000) # first, alone
 
 # On a real cluster: the same page, its server, and the reports of the benches.
-add_test(NAME cluster.console_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cluster_test.py $<TARGET_FILE:hexad>)
-add_test(NAME cluster.console_server_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/server_test.py $<TARGET_FILE:hexad>)
-add_test(NAME cluster.reports_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/reports_test.py $<TARGET_FILE:hexad>)
-add_test(NAME cluster.console_postgres_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/postgres_test.py $<TARGET_FILE:hexad>)
+hexad_python_test(cluster.console_test cluster_test.py $<TARGET_FILE:hexad>)
+hexad_python_test(cluster.console_server_test server_test.py $<TARGET_FILE:hexad>)
+hexad_python_test(cluster.reports_test reports_test.py $<TARGET_FILE:hexad>)
+hexad_python_test(cluster.console_postgres_test postgres_test.py $<TARGET_FILE:hexad>)
 set_tests_properties(cluster.console_test cluster.console_postgres_test cluster.console_server_test cluster.reports_test PROPERTIES TIMEOUT ${patience})
 hexad_runs_alone(cluster.console_test cluster.console_postgres_test cluster.console_server_test cluster.reports_test)

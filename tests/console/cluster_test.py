@@ -9,8 +9,8 @@ import threading
 import time
 import unittest
 
-import browser
-from real_cluster import Cluster, Console
+from harness import browser
+from harness.cluster import Cluster, Console
 
 HEXAD = sys.argv[1] if len(sys.argv) > 1 else "build/bin/hexad"
 BACK_S = 30

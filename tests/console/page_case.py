@@ -2,7 +2,7 @@
 import unittest
 import urllib.parse
 
-import browser
+from harness import browser
 import stand_in
 
 _browsers = []

@@ -11,9 +11,9 @@ import sys
 import time
 import unittest
 
-import browser
+from harness import browser
 import test_layout
-from real_cluster import PATIENCE_S, Cluster, Console
+from harness.cluster import PATIENCE_S, Cluster, Console
 
 HEXAD = sys.argv[1] if len(sys.argv) > 1 else "build/bin/hexad"
 PICTURE = sys.argv[2] if len(sys.argv) > 2 else None

@@ -7,8 +7,8 @@ import os
 import sys
 import unittest
 
-import browser
-from real_cluster import Cluster
+from harness import browser
+from harness.cluster import Cluster
 
 HEXAD = sys.argv[1] if len(sys.argv) > 1 else "build/bin/hexad"
 SHORT = ("--seconds", "1", "--depth", "1")

@@ -6,7 +6,7 @@
 import sys
 import unittest
 
-import browser
+from harness import browser
 
 ADDRESS = f"file://{sys.argv[1]}"
 GRAPHS = ("headline", "other-faults", "acks", "fourths", "timeline", "offered-load", "recovery", "shipping")

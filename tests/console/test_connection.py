@@ -1,7 +1,7 @@
 """What the page says when news stop, when it may not look, and when little is known."""
 import time
 
-import browser
+from harness import browser
 import page_case
 import simulated_cluster
 

@@ -1,5 +1,5 @@
 """Faults: their cost is there before the click, what stops writes asks twice, and undo ends them."""
-import browser
+from harness import browser
 import page_case
 import simulated_cluster
 

@@ -8,13 +8,12 @@ import re
 import shlex
 import socket
 import subprocess
-import sys
 import tempfile
 import threading
 
+from harness import PATIENCE_S, REFUSED, ClusterTest, main  # noqa: F401
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "healing"))
-from harness import PATIENCE_S, REFUSED, ClusterTest, main  # noqa: E402,F401
 
 USAGE = 2
 LONG = "HEXAD_LONG" in os.environ

@@ -13,7 +13,7 @@ import tempfile
 import time
 import unittest
 
-from fake_systemd import Unit
+from harness.fake_systemd import Unit
 
 PATIENCE_S = 120  # the machine may be busy
 REFUSED = 3

@@ -10,10 +10,8 @@ import sys
 import tempfile
 import urllib.request
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "deploy"), str(HERE.parent / "healing")]
-import harness  # noqa: E402
-from fake_systemd import Unit  # noqa: E402
+import harness
+from harness.fake_systemd import Unit
 
 
 class JobTest(harness.ClusterTest):

@@ -5,10 +5,8 @@ import subprocess
 import sys
 import tempfile
 
-from regions import PATIENCE_S, ClusterTest, main
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "deploy"))
-from fake_systemd import Unit  # noqa: E402
+from harness import PATIENCE_S, ClusterTest, main
+from harness.fake_systemd import Unit
 
 # Stands in for the ssh commands that `mirror start` prints.
 SSH = 'ssh() { host=${1#root@}; shift; [ "$1" = systemctl ] || "${@:1:$#-1}" "$HOSTS/$host${!#}"; }'

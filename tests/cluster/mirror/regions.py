@@ -1,15 +1,12 @@
 """A base class for tests with two clusters, east and west."""
 import contextlib
 import os
-import pathlib
 import signal
 import subprocess
-import sys
 
 import psycopg2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-from harness import PATIENCE_S, REFUSED, ClusterTest, main  # noqa: E402, F401
+from harness import PATIENCE_S, REFUSED, ClusterTest, main  # noqa: F401
 
 LONG = "HEXAD_LONG" in os.environ
 

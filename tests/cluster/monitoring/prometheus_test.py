@@ -13,10 +13,10 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+from harness.fake_systemd import Unit
+from harness.servers import PATIENCE_S, SupervisedTest, main
+
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE.parent / "deploy"), str(HERE.parent / "servers")]
-from fake_systemd import Unit  # noqa: E402
-from supervised import PATIENCE_S, SupervisedTest, main  # noqa: E402
 
 SOURCE = HERE.parents[2]
 FILES = SOURCE / "cluster-scripts/deploy/monitoring"

@@ -10,8 +10,7 @@ import struct
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-import harness  # noqa: E402
+import harness
 
 LONG = "HEXAD_LONG" in os.environ
 MIB = 1 << 20

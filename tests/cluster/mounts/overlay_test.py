@@ -1,7 +1,6 @@
 """`hexad-mount --overlay` through the kernel, without PostgreSQL."""
 import errno
 import os
-import pathlib
 import random
 import shutil
 import signal
@@ -9,11 +8,9 @@ import socket
 import stat
 import struct
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-import harness  # noqa: E402
+import harness
 
 LONG = "HEXAD_LONG" in os.environ
 BLOCK = 8192

@@ -2,13 +2,10 @@
 import contextlib
 import http.client
 import os
-import pathlib
 import socket
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-import harness  # noqa: E402
+import harness
 
 
 def scrape(address):

@@ -1,11 +1,8 @@
 """An idle volume returns the space of a removed file, mounted or not. A mount of the past keeps its view."""
 import contextlib
 import os
-import pathlib
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-import harness  # noqa: E402
+import harness
 
 MIB = 1 << 20
 FILE_BYTES = (80 if "HEXAD_LONG" in os.environ else 32) * MIB

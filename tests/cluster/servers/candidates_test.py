@@ -5,7 +5,7 @@ import shutil
 import signal
 
 from hosted import HOSTS, HostedTest
-from supervised import PATIENCE_S, first_child, main
+from harness.servers import PATIENCE_S, first_child, main
 
 FAILED, USAGE, REFUSED = 1, 2, 3
 

@@ -15,7 +15,7 @@ import urllib.request
 
 import psycopg2
 
-from supervised import LONG, PATIENCE_S, SupervisedTest, active_supervisor, main, port_of, server_process
+from harness.servers import LONG, PATIENCE_S, SupervisedTest, active_supervisor, main, port_of, server_process
 
 
 def query(port, text):

@@ -5,10 +5,8 @@ import pathlib
 import re
 import shlex
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-from harness import PATIENCE_S, ClusterTest, main  # noqa: E402,F401
+from harness import PATIENCE_S, ClusterTest, main  # noqa: F401
 
 DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
 

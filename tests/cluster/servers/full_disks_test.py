@@ -7,14 +7,15 @@ import shutil
 import subprocess
 import urllib.request
 
-import supervised
+from harness import PATIENCE_S, main
+from harness.servers import LONG, SupervisedTest
 
 MIB = 1 << 20
 RESERVE = 128 * MIB
 NODES = 6
 
 
-class SmallDiskTest(supervised.SupervisedTest):
+class SmallDiskTest(SupervisedTest):
     def start_on_tmpfs(self, mib, directory="data"):
         self.assertIn("HEXAD_PRIVATE_MOUNTS", os.environ)
         self.start()
@@ -132,7 +133,7 @@ class Postgres(SmallDiskTest):
 
     def psql(self, statement):
         return subprocess.run(["psql", self.uri, "-XAt", "-v", "VERBOSITY=verbose", "-c", statement],
-                              capture_output=True, text=True, timeout=supervised.PATIENCE_S, check=False)
+                              capture_output=True, text=True, timeout=PATIENCE_S, check=False)
 
     def execute(self, *statements):
         for statement in statements:
@@ -164,11 +165,11 @@ class Postgres(SmallDiskTest):
         self.hexad("volume", "retain", "postgres", "--retention-log", "1GiB")
 
     def test_dropping_a_table_lets_writes_resume(self):
-        self.start_on_tmpfs(2500 if supervised.LONG else 400)
+        self.start_on_tmpfs(2500 if LONG else 400)
         self.hexad("postgres")
         server = self.server("postgres")
         self.uri = f"postgresql://postgres@{server['address']}/postgres"
-        if supervised.LONG:
+        if LONG:
             self.check_that_pgbench_levels_off()
             self.leave_free(4 * RESERVE)
         self.execute("create table big(b bytea)", "create table kept(b bytea)", self.GROW.format("kept"))
@@ -192,4 +193,4 @@ class Postgres(SmallDiskTest):
 
 
 if __name__ == "__main__":
-    supervised.main(private_mounts=True)
+    main(private_mounts=True)

@@ -10,7 +10,7 @@ import psycopg2
 
 from hosted import HOSTS, HostedTest
 from pg_load import Load, query
-from supervised import LONG, PATIENCE_S, first_child, main
+from harness.servers import LONG, PATIENCE_S, first_child, main
 
 FAILED, USAGE = 1, 2
 INSERT = "INSERT INTO t VALUES (1)"

@@ -6,7 +6,7 @@ import sys
 import tempfile
 import urllib.request
 
-from supervised import PATIENCE_S, SupervisedTest
+from harness.servers import PATIENCE_S, SupervisedTest
 
 HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3"]
 RESTARTING = ["sh", "-c", 'until "$@"; do sleep 0.5; done', "restart"]  # a compute exits until the cluster is formed

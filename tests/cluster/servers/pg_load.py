@@ -5,7 +5,7 @@ import time
 
 import psycopg2
 
-from supervised import PATIENCE_S
+from harness.servers import PATIENCE_S
 
 
 def query(conninfo, sql, **overrides):

@@ -8,7 +8,7 @@ import signal
 import psycopg2
 
 from pg_load import Load, query
-from supervised import LONG, SupervisedTest, main, port_of
+from harness.servers import LONG, SupervisedTest, main, port_of
 
 FAILED = 1
 NOW = "SELECT clock_timestamp()::text"

@@ -13,7 +13,7 @@ import urllib.request
 
 import psycopg2
 
-from supervised import LONG, PATIENCE_S, SupervisedTest, active_supervisor, first_child, main, port_of
+from harness.servers import LONG, PATIENCE_S, SupervisedTest, active_supervisor, first_child, main, port_of
 
 MB = 1_000_000
 PASSWORD = "a 'long':pass\\word"

@@ -21,7 +21,7 @@ import tempfile
 import threading
 import time
 
-from supervised import LONG, PATIENCE_S, SupervisedTest, active_supervisor, main, server_process
+from harness.servers import LONG, PATIENCE_S, SupervisedTest, active_supervisor, main, server_process
 
 SECONDS = int(os.environ.get("HEXAD_SOAK_SECONDS", 1800 if LONG else 0))
 SEED = int(os.environ.get("HEXAD_SEED", "1"))

@@ -1,16 +1,13 @@
 """`hexad up --replicas`: read-only SQL from volume replicas. All cases share one cluster."""
 import contextlib
-import pathlib
 import re
 import signal
 import subprocess
-import sys
 import urllib.request
 
 import psycopg2
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-from harness import PATIENCE_S, ClusterTest, main  # noqa: E402
+from harness import PATIENCE_S, ClusterTest, main
 
 NODES = "n1,n2,n3,n4,n5,n6"
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))

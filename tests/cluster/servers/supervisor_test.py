@@ -8,7 +8,7 @@ import signal
 import socket
 import subprocess
 
-from supervised import LONG, PATIENCE_S, SupervisedTest, first_child, main, port_of, server_process
+from harness.servers import LONG, PATIENCE_S, SupervisedTest, first_child, main, port_of, server_process
 
 
 class Supervisor(SupervisedTest):

@@ -8,15 +8,13 @@ import pathlib
 import select
 import signal
 import subprocess
-import sys
 import tempfile
 import threading
 
 import psycopg2
 from psycopg2.extensions import POLL_OK, POLL_READ
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-import harness  # noqa: E402
+import harness
 
 FAULTS = list(itertools.islice(itertools.cycle(("kill", "pause", "cut")), 100 if "HEXAD_LONG" in os.environ else 3))
 NODES = "n1,n2,n3,n4,n5,n6"

@@ -1,12 +1,9 @@
 """Rolling upgrades of a local cluster from and to the pretended releases of tests/release, and back."""
 import json
-import pathlib
 import shutil
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-import harness  # noqa: E402
+import harness
 
 NODES = [f"n{n}" for n in range(1, 7)]
 

@@ -6,8 +6,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-import harness  # noqa: E402
+import harness
 
 WAIT = ["status", "--wait", "--timeout", "100s"]
 CHECK_ONCE = ["status", "--wait", "--timeout", "0s"]

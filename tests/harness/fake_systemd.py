@@ -6,7 +6,7 @@ import shlex
 import subprocess
 import threading
 
-UNITS = pathlib.Path(__file__).resolve().parents[3] / "cluster-scripts/deploy/systemd"
+UNITS = pathlib.Path(__file__).resolve().parents[2] / "cluster-scripts/deploy/systemd"
 RESTART_S = 0.5
 
 

@@ -11,8 +11,7 @@ import sys
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "console"))
-from real_cluster import PATIENCE_S, Cluster  # noqa: E402
+from harness.cluster import PATIENCE_S, Cluster
 
 REFUSED = 3  # the exit code of a guard
 CONCURRENT_CASES = 2  # they mostly wait

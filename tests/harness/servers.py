@@ -3,10 +3,8 @@ import contextlib
 import os
 import pathlib
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "healing"))
-from harness import PATIENCE_S, ClusterTest, main  # noqa: E402, F401
+from harness.case import PATIENCE_S, ClusterTest, main  # noqa: F401
 
 LONG = "HEXAD_LONG" in os.environ
 
