@@ -5,14 +5,14 @@ This is the process test of the sanitizer builds, so its workloads are small and
 """
 import concurrent.futures
 import contextlib
-import json
 import os
 import pathlib
 import sys
-import time
 import unittest
 
-from harness.cluster import PATIENCE_S, Cluster, Console
+from harness import wait_for
+from harness.cluster import Cluster
+from harness.console import Console
 
 HEXAD = sys.argv.pop(1)
 CLIENTS = 4
@@ -31,7 +31,7 @@ class Tour(unittest.TestCase):
         cls.addClassCleanup(cls.cluster.close)
 
     def hexad(self, *words):
-        return json.loads(self.cluster.run(*words, "--json"))
+        return self.cluster.json(*words)
 
     def select(self, query, volume="main"):
         return int(self.hexad("sql", volume, "-c", query)["results"][0][0]["n"])
@@ -40,12 +40,6 @@ class Tour(unittest.TestCase):
         self.hexad("sql", "-c", f"create table if not exists {table} (id serial primary key, client int)")
         transaction = "begin; insert into {0} (client) values ({1}); select count(*) from {0}; commit;"
         in_parallel(lambda client: self.hexad("sql", "-c", transaction.format(table, client) * WRITES))
-
-    def wait_for(self, what, condition):
-        deadline = time.monotonic() + PATIENCE_S
-        while not condition():
-            self.assertLess(time.monotonic(), deadline, f"timed out waiting for {what}")
-            time.sleep(0.2)
 
     def computes(self, role):
         return [compute["id"] for compute in self.cluster.status()["computes"] if compute["role"] == role]
@@ -63,7 +57,7 @@ class Tour(unittest.TestCase):
         self.insert_rows("kept")
         [writer], standbys = self.computes("writer"), self.computes("standby")
         self.hexad("kill", writer)
-        self.wait_for("the failover", lambda: self.computes("writer") == standbys)
+        wait_for("the failover", lambda: self.computes("writer") == standbys)
         self.hexad("up")
         self.insert_rows("kept")
         self.assertEqual(self.select("select count(*) as n from kept"), 2 * CLIENTS * WRITES)

@@ -26,8 +26,9 @@ TEST(PostgreSql, NothingIsSilentlyOtherwise) {
     if (entry.path().extension() == ".sql") endpoint.Make(entry.path().stem());
   }
   const char* const areas = std::getenv("HEXAD_AREAS");
-  const std::string command = absl::StrCat("/usr/bin/python3 -B ", kFolder, "/compare.py ",
-                                           endpoint.port(), " ", areas == nullptr ? "" : areas);
+  const std::string command =
+      absl::StrCat("PYTHONPATH=tests /usr/bin/python3 -B ", kFolder, "/compare.py ",
+                   endpoint.port(), " ", areas == nullptr ? "" : areas);
   EXPECT_EQ(std::system(command.c_str()), 0) << command;
 }
 

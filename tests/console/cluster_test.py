@@ -10,7 +10,8 @@ import time
 import unittest
 
 from harness import browser
-from harness.cluster import Cluster, Console
+from harness.cluster import Cluster
+from harness.console import Console
 
 HEXAD = sys.argv[1] if len(sys.argv) > 1 else "build/bin/hexad"
 BACK_S = 30

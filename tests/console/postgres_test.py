@@ -12,8 +12,10 @@ import time
 import unittest
 
 from harness import browser
+from harness import PATIENCE_S
+from harness.cluster import Cluster
+from harness.console import Console
 import test_layout
-from harness.cluster import PATIENCE_S, Cluster, Console
 
 HEXAD = sys.argv[1] if len(sys.argv) > 1 else "build/bin/hexad"
 PICTURE = sys.argv[2] if len(sys.argv) > 2 else None

@@ -11,7 +11,9 @@ import sys
 import time
 import unittest
 
-from harness.cluster import PATIENCE_S, Cluster, Console
+from harness import PATIENCE_S
+from harness.cluster import Cluster
+from harness.console import Console
 
 HEXAD = sys.argv[1] if len(sys.argv) > 1 else "build/bin/hexad"
 NUMBERS = "with recursive numbers(n) as (select 1 union all select n + 1 from numbers where n < {}) select {} from numbers"

@@ -1,5 +1,8 @@
-"""The Python package of tests and benchmarks."""
-from harness.case import REFUSED, ClusterTest, main
-from harness.cluster import PATIENCE_S
+"""The Python package of tests and benchmarks. docs/testing.md lists its modules."""
+from harness.case import ClusterTest
+from harness.commands import FAILED, REFUSED, USAGE, attempt, check, run
+from harness.runner import LONG, main
+from harness.waiting import PATIENCE_S, wait_for
 
-__all__ = ["PATIENCE_S", "REFUSED", "ClusterTest", "main"]
+__all__ = ["FAILED", "LONG", "PATIENCE_S", "REFUSED", "USAGE", "ClusterTest", "attempt", "check", "main", "run",
+           "wait_for"]

@@ -10,7 +10,7 @@ UNITS = pathlib.Path(__file__).resolve().parents[2] / "cluster-scripts/deploy/sy
 RESTART_S = 0.5
 
 
-def command_of(unit, root, bin_dir):
+def command_of(unit: str, root: pathlib.Path, bin_dir: pathlib.Path) -> list[str]:
     template, at, instance = unit.partition("@")
     text = (UNITS / f"{template}{at}.service").read_text().replace("\\\n", " ").replace("%i", instance)
     defaults = " ".join(re.findall(r"^Environment=(.*)", text, re.M))
@@ -19,7 +19,7 @@ def command_of(unit, root, bin_dir):
         if not optional or (root / name).exists():
             variables.update(line.split("=", 1) for line in (root / name).read_text().splitlines())
     words = []
-    for word in shlex.split(re.search(r"^ExecStart=(.*)", text, re.M)[1]):
+    for word in shlex.split(re.findall(r"^ExecStart=(.*)", text, re.M)[0]):
         if re.fullmatch(r"\$\w+", word):
             words += variables.get(word[1:], "").split()
         else:
@@ -28,7 +28,13 @@ def command_of(unit, root, bin_dir):
 
 
 class Unit:
-    def __init__(self, name, root, bin_dir):
+    """The name of `root` is the loopback address of its host."""
+
+    def __init__(self, name: str, root: pathlib.Path, bin_dir: pathlib.Path) -> None:
+        defaults = root / "etc/default/hexad"
+        if not defaults.exists():
+            defaults.parent.mkdir(exist_ok=True)
+            defaults.write_text(f"LISTEN_HOST={root.name}\nMETRICS_HOST={root.name}\n")
         # The process dies with the thread that started it, so also if the test is killed.
         self.command = ["setpriv", "--pdeathsig", "KILL", *command_of(name, root, bin_dir)]
         self.log = root / f"{name}.log"
@@ -38,7 +44,7 @@ class Unit:
         self.thread = threading.Thread(target=self.run, daemon=True)
         self.thread.start()
 
-    def run(self):
+    def run(self) -> None:
         with self.log.open("a") as log:
             while not self.stopping.is_set():
                 self.starts += 1
@@ -47,6 +53,6 @@ class Unit:
                         pass
                     process.kill()
 
-    def kill(self):
+    def kill(self) -> None:
         self.stopping.set()
         self.thread.join()

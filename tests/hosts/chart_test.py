@@ -3,7 +3,6 @@
 import base64
 import json
 import pathlib
-import subprocess
 import sys
 import tempfile
 import tomllib
@@ -12,6 +11,7 @@ import unittest
 import yaml
 
 import conda_tools
+from harness import attempt
 
 CHART = pathlib.Path(__file__).resolve().parents[2] / "cluster-scripts/deploy/chart"
 ZONES = [{"name": zone, "storageClass": f"zone-{zone}"} for zone in ("b", "123", "no")]  # YAML's number and boolean
@@ -21,13 +21,9 @@ VALUES = {"image": "hexad.test/hexad:1", "zones": ZONES,
 HOSTILE = ['a"b', "a'b", "a b", "a\nkind: Secret", "a\n", "$(id)", "a;b", "a,b=c", "{{ .Values }}", "-a", "a" * 600]
 
 
-def run(*words, stdin=""):
-    return subprocess.run(words, input=stdin, capture_output=True, text=True, timeout=120, check=False)
-
-
 class Chart(unittest.TestCase):
     def helm(self, *words, **values):
-        return run(HELM, *words, CHART, "--kube-version=1.34.0", "--values=-", stdin=json.dumps(VALUES | values))
+        return attempt(HELM, *words, CHART, "--kube-version=1.34.0", "--values=-", input=json.dumps(VALUES | values))
 
     def render(self, **values):
         result = self.helm("template", "db", **values)
@@ -47,7 +43,7 @@ class Chart(unittest.TestCase):
         objects = self.render()
         command = objects["Deployment", "db-admin"]["spec"]["template"]["spec"]["containers"][0]["command"]
         with tempfile.TemporaryDirectory() as directory:
-            result = run(HEXAD, "init", "--dir", f"{directory}/admin", *command[4:])
+            result = attempt(HEXAD, "init", "--dir", f"{directory}/admin", *command[4:])
             self.assertEqual(result.returncode, 0, result.stderr)
             self.assertEqual(tomllib.loads(objects["ConfigMap", "db-cluster"]["data"]["topology.toml"]),
                              tomllib.loads(pathlib.Path(directory, "admin/topology.toml").read_text()))
@@ -55,8 +51,8 @@ class Chart(unittest.TestCase):
                                "server": "db-shop-1.db-shop.default.svc.cluster.local"}.items():
                 for file, text in objects["Secret", f"db-{role}-tls"]["data"].items():
                     pathlib.Path(directory, file).write_bytes(base64.b64decode(text))
-                result = run("openssl", "verify", "-CAfile", f"{directory}/ca.crt", "-verify_hostname", name,
-                             f"{directory}/tls.crt")
+                result = attempt("openssl", "verify", "-CAfile", f"{directory}/ca.crt", "-verify_hostname", name,
+                                 f"{directory}/tls.crt")
                 self.assertEqual(result.returncode, 0, result.stderr)
 
     def test_free_text_stays_text(self):

@@ -3,13 +3,15 @@
 enter() restarts the program in new namespaces. Whatever it starts or mounts there ends with it.
 """
 import contextlib
+import functools
 import os
 import pathlib
 import signal
 import subprocess
 import sys
 import tempfile
-import time
+
+import harness
 
 TIMEOUT_S = 180  # of every command and wait; the machine may be busy
 EXIT_SKIPPED = 77
@@ -36,29 +38,14 @@ PARTITION = f"""table ip partition {{
   chain out {{ type filter hook output priority 0; oif eth0 ip daddr != {BRIDGE_ADDRESS} drop; }}
 }}"""
 
-
-def attempt(*words):
-    """Runs a command that may fail."""
-    return subprocess.run([str(word) for word in words], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                          timeout=TIMEOUT_S, check=False)
+attempt = functools.partial(harness.attempt, timeout=TIMEOUT_S)
+wait_for = functools.partial(harness.wait_for, timeout_s=TIMEOUT_S)
 
 
 def run(*words, code=0):
     """Checks the exit code, and returns stdout followed by stderr."""
-    result = attempt(*words)
-    if result.returncode != code:
-        raise AssertionError(f"{words} exited with {result.returncode}, not {code}:\n{result.stdout}{result.stderr}")
+    result = harness.check(*words, code=code, timeout=TIMEOUT_S)
     return result.stdout + result.stderr
-
-
-def wait_for(what, condition, interval_s=0.2):
-    """Returns the first true result of `condition`."""
-    deadline = time.monotonic() + TIMEOUT_S
-    while not (result := condition()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"timed out waiting for {what}")
-        time.sleep(interval_s)
-    return result
 
 
 def is_inside():
@@ -87,6 +74,7 @@ def enter(cgroup=False, **environment):
     command = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--uts", "--ipc", "--cgroup", "--pid",
                "--kill-child", "--mount-proc", "sh", "-c", '"$@"; exit $?', "sh", sys.executable, "-uB", *sys.argv]
     environment.update(HEXAD_LAB=directory, HOME=directory, LANG="C.UTF-8",
+                       PYTHONPATH=str(pathlib.Path(__file__).resolve().parents[1]),
                        PATH="/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
     try:
         os.chmod(directory, 0o755)

@@ -1,6 +1,5 @@
 """A base class for the tests of `hexad backup` and `hexad restore`, and the S3 store that they use."""
 import contextlib
-import datetime
 import json
 import os
 import pathlib
@@ -11,12 +10,10 @@ import subprocess
 import tempfile
 import threading
 
-from harness import PATIENCE_S, REFUSED, ClusterTest, main  # noqa: F401
+from harness import LONG, PATIENCE_S, ClusterTest, attempt, run
 
 HERE = pathlib.Path(__file__).resolve().parent
 
-USAGE = 2
-LONG = "HEXAD_LONG" in os.environ
 MB = 1_000_000
 COMMAND_TIMEOUT_S = PATIENCE_S * (5 if LONG else 1)
 
@@ -25,10 +22,6 @@ for variable in [name for name in os.environ if name.startswith(("AWS_", "HEXAD_
     del os.environ[variable]
 os.environ.update(AWS_SHARED_CREDENTIALS_FILE="/nonexistent", AWS_ENDPOINT_URL="http://127.0.0.1:1",
                   no_proxy="*")
-
-
-def now():
-    return datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
 
 
 @contextlib.contextmanager
@@ -105,13 +98,10 @@ class BackupCase(ClusterTest):
         del self.environment["AWS_SHARED_CREDENTIALS_FILE"]
 
     def run_program(self, *words):
-        return subprocess.run(list(map(str, words)), stdin=subprocess.DEVNULL, capture_output=True, text=True,
-                              cwd=self.scratch, env=self.environment, timeout=COMMAND_TIMEOUT_S, check=False)
+        return attempt(*words, cwd=self.scratch, env=self.environment, timeout=COMMAND_TIMEOUT_S)
 
     def output_of(self, *words):
-        result = self.run_program(*words)
-        self.assertEqual(result.returncode, 0, f"{words}: {result.stdout}{result.stderr}")
-        return result.stdout.strip()
+        return run(*words, cwd=self.scratch, env=self.environment, timeout=COMMAND_TIMEOUT_S)
 
     def attempt(self, *words):
         return self.run_program(*self.command(*words))
@@ -120,10 +110,8 @@ class BackupCase(ClusterTest):
         return json.loads(self.output_of(*self.command(*words, "--json")))
 
     def spawn(self, *words):
-        process = self.enterContext(subprocess.Popen(self.command(*words), env=self.environment, text=True,
-                                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
-        self.addCleanup(process.kill)
-        return process
+        return self.start_child(self.command(*words), env=self.environment, text=True, stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT)
 
     def follow_advice(self, output, *more):
         """Runs the last command that a message suggests."""

@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Damaged archives, targets that cannot be restored, full disks, and volumes that go away."""
 import contextlib
-import os
 import shutil
 import time
 
-from backup_case import MB, REFUSED, BackupCase, main, now
+from backup_case import MB, BackupCase
+from harness import REFUSED, main
+from harness.case import now
 
 
 @contextlib.contextmanager
@@ -172,12 +173,6 @@ class BadCasesTest(BackupCase):
         self.assertEqual(self.restored_rows("old", "--series", old, volume="shop"), [1])
         self.assertEqual(self.restored_rows("new", volume="shop"), [2])
 
-    def mount_small_disk(self, path, size):
-        self.assertIn("HEXAD_PRIVATE_MOUNTS", os.environ)
-        path.mkdir()
-        self.output_of("mount", "-t", "tmpfs", "-o", f"size={size}", "tmpfs", path)
-        self.addCleanup(self.output_of, "umount", "--lazy", path)
-
     def resize(self, path, size):
         self.output_of("mount", "-o", f"remount,size={size}", path)
 
@@ -186,7 +181,7 @@ class BadCasesTest(BackupCase):
                       lambda: {node["space"]["state"] for node in self.status()["nodes"]} == {state})
 
     def test_full_store_and_full_nodes(self):
-        self.mount_small_disk(self.url, "1m")
+        self.mount_tmpfs(self.url, "1m")
         self.insert(1)
         self.back_up()
         self.sql("create table big(b blob)")
@@ -203,7 +198,7 @@ class BadCasesTest(BackupCase):
         self.hexad("down")
         disk = self.directory / "data"
         saved = disk.rename(self.scratch / "saved")
-        self.mount_small_disk(disk, "200m")
+        self.mount_tmpfs(disk, "200m")
         shutil.copytree(saved, disk, dirs_exist_ok=True)
         self.hexad("up")
         (disk / "ballast").write_bytes(bytes(shutil.disk_usage(disk).free - 56 * MB))

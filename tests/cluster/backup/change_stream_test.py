@@ -2,8 +2,9 @@
 """A consumer of PostgreSQL's logical decoding misses no row across failovers (docs/backup.md)."""
 import re
 
-from backup_case import BackupCase, main
+from backup_case import BackupCase
 from disaster import DisasterCase, integers, values
+from harness import main
 
 
 class ChangeStreamTest(DisasterCase):

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Every backup subcommand once, with the built-in database and a directory (docs/backup.md)."""
-from backup_case import REFUSED, USAGE, BackupCase, main, now
+from backup_case import BackupCase
+from harness import REFUSED, USAGE, main
+from harness.case import now
 
 
 class CommandsTest(BackupCase):

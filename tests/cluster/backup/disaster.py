@@ -4,7 +4,9 @@ import itertools
 import re
 import threading
 
-from backup_case import LONG, BackupCase, now
+from backup_case import BackupCase
+from harness import LONG
+from harness.case import now
 
 COMMITS_PER_PHASE = 200 if LONG else 5
 ROWS_PER_COMMIT = 50

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The disaster of disaster.py for MariaDB, Redis and the built-in SQLite. PostgreSQL's is in s3_test.py."""
-from backup_case import main
 from disaster import DisasterCase, integers, values
+from harness import main
 
 
 class MariadbTest(DisasterCase):

@@ -5,7 +5,9 @@ import pathlib
 import re
 import time
 
-from backup_case import LONG, MB, BackupCase, main, now
+from backup_case import MB, BackupCase
+from harness import LONG, main
+from harness.case import now
 
 SIZE_MB = 1000 if LONG else 100
 LOG_MB = SIZE_MB // 5

@@ -2,7 +2,8 @@
 """Every version must restore the archives in released/. Never change one: add another for a new format."""
 import tarfile
 
-from backup_case import HERE, BackupCase, main
+from backup_case import HERE, BackupCase
+from harness import main
 
 MADE_UP_KEY = "0123456789abcdef" * 4
 

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Backups to Ceph's radosgw: PostgreSQL's disaster, a store that is down or hangs, and interrupted restores."""
-import glob
 import signal
 
-from backup_case import PATIENCE_S, BackupCase, StallingProxy, main, radosgw
+from backup_case import BackupCase, StallingProxy, radosgw
 from disaster import DisasterCase, integers, values
+from harness import PATIENCE_S, main
+from harness.postgres import postgres_bin
 
 
 class PostgresTest(DisasterCase):
@@ -23,7 +24,7 @@ class PostgresTest(DisasterCase):
         return integers(self.query(volume, "select v from t"))
 
     def check(self, volume):
-        amcheck = max(glob.glob("/usr/lib/postgresql/*/bin/pg_amcheck"))
+        amcheck = postgres_bin() / "pg_amcheck"
         self.output_of(amcheck, "--install-missing", "--heapallindexed", self.conninfo(volume))
         # It must not write into the original's WAL archive, whatever its name.
         self.assertEqual([self.query(volume, "show " + name) for name in ("archive_mode", "max_connections")],

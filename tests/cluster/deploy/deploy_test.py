@@ -3,55 +3,18 @@
 
 tests/hosts covers the same with systemd, the package and database servers.
 """
-import json
-import os
-import pathlib
 import shutil
-import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
-from harness.fake_systemd import Unit
+from harness import PATIENCE_S, REFUSED
+from harness.loopback import OWN_ADDRESSES, LoopbackTest
 
-PATIENCE_S = 120  # the machine may be busy
-REFUSED = 3
-# Every host uses the same ports, so concurrent runs need different addresses.
-H1, H2, H3, H4 = (f"127.{64 + os.getpid() // 250 % 128}.{os.getpid() % 250}.{host}" for host in range(1, 5))
+H1, H2, H3, H4 = OWN_ADDRESSES
 
 
-class DeployTest(unittest.TestCase):
-    def setUp(self):
-        self.program = pathlib.Path(sys.argv[1]).absolute()
-        self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="hexad-deploy-"))
-        self.addCleanup(shutil.rmtree, self.scratch)
-        self.directory = self.scratch / "prod"
-        self.units = {}
-
-    def attempt(self, *words):
-        return subprocess.run([self.program, "--dir", self.directory, *map(str, words)], stdin=subprocess.DEVNULL,
-                              capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-
-    def hexad(self, *words, code=0):
-        result = self.attempt(*words)
-        self.assertEqual(result.returncode, code, f"{words}: {result.stdout}{result.stderr}")
-        return result.stdout + result.stderr
-
-    def json(self, *words):
-        return json.loads(self.attempt(*words, "--json").stdout)
-
-    def join(self, *hosts, options=()):
-        for host in hosts:
-            root = self.scratch / host
-            joined = json.loads(self.hexad("join", self.directory / f"{host}.tar", "--root", root, "--json", *options))
-            (root / "etc/default").mkdir(exist_ok=True)
-            (root / "etc/default/hexad").write_text(f"LISTEN_HOST={host}\nMETRICS_HOST={host}\n")
-            for name in joined["units"]:
-                if (host, name) not in self.units:
-                    self.units[host, name] = Unit(name, root, self.program.parent)
-                    self.addCleanup(self.units[host, name].kill)
-
+class DeployTest(LoopbackTest):
     def power_off(self, host):
         for (own, _), unit in self.units.items():
             if own == host:
@@ -123,13 +86,8 @@ class DeployTest(unittest.TestCase):
         self.hexad("verify", "bench", "--ack-log", acks)
 
         # The replaced host boots again. Its repairer must not move the segments back.
-        old = {name: Unit(name, self.scratch / H1, self.program.parent) for host, name in self.units if host == H1}
-        for unit in old.values():
-            self.addCleanup(unit.kill)
-        deadline = time.monotonic() + PATIENCE_S
-        while "repairs are suspended" not in old["hexad-compute"].log.read_text():
-            self.assertLess(time.monotonic(), deadline)
-            time.sleep(0.2)
+        old = {name: self.start_unit(host, name) for host, name in list(self.units) if host == H1}
+        self.wait_for("its repairer", lambda: "repairs are suspended" in old["hexad-compute"].log.read_text())
         for unit in old.values():
             unit.kill()
         self.hexad("status", "--wait")
@@ -154,7 +112,7 @@ class DeployTest(unittest.TestCase):
         for host in (H1, H2, H3):
             self.power_off(host)
         self.units.clear()
-        self.join(H1, H2, H3, options=["--force"])
+        self.join(H1, H2, H3, options=("--force",))
         self.hexad("up")
 
         self.hexad("init", "--hosts", f"{H1},{H2},{H3},c={H4}")
@@ -170,10 +128,7 @@ class DeployTest(unittest.TestCase):
         self.join(H1, H2, H4)
         self.hexad("up")
         self.await_findings(lambda text: not text)
-        deadline = time.monotonic() + PATIENCE_S
-        while (status := self.json("status"))["can_lose"]["write"]["azs"] != 1:
-            self.assertLess(time.monotonic(), deadline, status)
-            time.sleep(0.5)
+        self.wait_for("a zone to spare", lambda: self.status()["can_lose"]["write"]["azs"] == 1)
         self.assertIn("before", self.hexad("page", "main", "0"))
 
     def test_recover(self):

@@ -53,7 +53,7 @@ class Addresses(harness.ClusterTest):
 
     def spawn(self, program, *options):
         command = ["setpriv", "--pdeathsig", "KILL", f"{self.cluster.hexad}-{program}", "--log-level", "error"]
-        self.addCleanup(self.enterContext(subprocess.Popen([*command, *options])).kill)
+        self.start_child([*command, *options])
 
     def start_writer(self, **changed_ports):
         """Replaces the cluster's compute by one with its own cluster file."""

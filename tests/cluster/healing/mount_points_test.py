@@ -10,7 +10,7 @@ RESERVE = 32 << 20  # a node refuses log below this, and pages below a quarter o
 
 class MountPoints(harness.ClusterTest):
     def mount_new_disk(self, node, size="300m"):
-        self.mount_tmpfs(node, size)
+        self.mount_tmpfs(self.data(node), size)
         (self.data(node) / "lost+found").mkdir()
 
     def leave_room(self, node, room):

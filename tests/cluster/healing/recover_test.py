@@ -1,9 +1,9 @@
 """`hexad recover` brings back each volume that can come back, and reports the rest."""
 import re
 import shutil
-import urllib.request
 
 import harness
+from harness.metrics import scrape
 
 
 class Recover(harness.ClusterTest):
@@ -20,11 +20,10 @@ class Recover(harness.ClusterTest):
     def expire(self, name):
         """Waits until a GC floor of n1 has reached the volume's last commit."""
         vdl = next(volume["vdl"] for volume in self.status()["volumes"] if volume["name"] == name)
-        url = f"http://{self.node('n1')['metrics']}/metrics"
+        address = self.node("n1")["metrics"]
 
         def floors():
-            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url) as page:
-                return map(float, re.findall(r"^hexad_node_gc_floor.* (\S+)$", page.read().decode(), re.MULTILINE))
+            return map(float, re.findall(r"^hexad_node_gc_floor.* (\S+)$", scrape(address), re.MULTILINE))
 
         self.wait_for("the history to be collected", lambda: vdl in floors())
 

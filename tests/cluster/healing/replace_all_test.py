@@ -37,9 +37,7 @@ class ReplaceAll(ClusterTest):
         rows = {"main": []}
         self.ack_log("load").touch()
         options = "--volume", "load", "--seconds", 600, "--rate", 100, "--pages", 64, "--ack-log", self.ack_log("load")
-        load = subprocess.Popen(self.command("bench", "write", *options), stdout=subprocess.DEVNULL)
-        self.addCleanup(load.wait)
-        self.addCleanup(load.kill)
+        load = self.start_child(self.command("bench", "write", *options), stdout=subprocess.DEVNULL)
         self.wait_for_commits(load)
         for step, (zone, outage) in enumerate(zip("aabbcc", "bcacab"), 1):
             founder = f"n{step}"

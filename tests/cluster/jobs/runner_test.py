@@ -1,17 +1,14 @@
 """The runner of backups and mirrors as a supervised process: in a local cluster, and on three hosts."""
 import json
 import os
-import pathlib
 import re
 import shutil
 import signal
 import subprocess
-import sys
-import tempfile
-import urllib.request
 
 import harness
-from harness.fake_systemd import Unit
+from harness.loopback import OWN_ADDRESSES, LoopbackTest
+from harness.metrics import scrape
 
 
 class JobTest(harness.ClusterTest):
@@ -41,9 +38,7 @@ class Local(JobTest):
         verified = self.wait_for("the first verification", lambda: self.job()["verified_us"])
         self.assertRegex(self.hexad("status"), r"Backup of main: [\d.]+ s behind, back to \S+, no gaps, verified")
         port = int(self.node("n1")["address"].rpartition(":")[2]) - 1
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(
-                f"http://127.0.0.1:{port}/metrics", timeout=harness.PATIENCE_S) as page:
-            self.assertIn('hexad_job_up{kind="backup",volume="main"} 1', page.read().decode())
+        self.assertIn('hexad_job_up{kind="backup",volume="main"} 1', scrape(f"127.0.0.1:{port}"))
 
         crashed = self.status()["runner_pid"]
         os.kill(crashed, signal.SIGKILL)
@@ -120,29 +115,13 @@ class Local(JobTest):
         self.directory = original
 
 
-class Hosts(JobTest):
-    # Every host uses the same ports, so concurrent runs need different addresses.
-    hosts = [f"127.{64 + os.getpid() // 250 % 128}.{os.getpid() % 250}.{host}" for host in (1, 2, 3)]
-
-    def command(self, *words):
-        return [str(word) for word in (self.program, "--dir", self.directory, *words)]
+class Hosts(JobTest, LoopbackTest):
+    hosts = OWN_ADDRESSES[:3]
 
     def setUp(self):
-        self.program = pathlib.Path(sys.argv[1]).absolute()
-        self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hexad-")))
-        self.directory = self.scratch / "prod"
-        self.runners = {}
+        super().setUp()
         self.hexad("init", "--hosts", ",".join(self.hosts))
-        for host in self.hosts:
-            root = self.scratch / host
-            joined = json.loads(self.hexad("join", self.directory / f"{host}.tar", "--root", root, "--json"))
-            (root / "etc/default").mkdir(exist_ok=True)
-            (root / "etc/default/hexad").write_text(f"LISTEN_HOST={host}\nMETRICS_HOST={host}\n")
-            for name in joined["units"]:
-                unit = Unit(name, root, self.program.parent)
-                self.addCleanup(unit.kill)
-                if name == "hexad-runner":
-                    self.runners[host] = unit
+        self.join(*self.hosts)
         self.hexad("up")
 
     def run_printed_commands(self, printed, host):
@@ -157,7 +136,7 @@ class Hosts(JobTest):
         self.run_printed_commands(printed, h2)
         self.await_job(state="running", runner=h2, gaps=0)
         self.run_printed_commands(printed, h1)
-        self.runners[h2].kill()
+        self.units[h2, "hexad-runner"].kill()
         self.hexad("page", "main", "0", "--write", "during the takeover")
         lsn = self.status()["volumes"][0]["vdl"]
         self.await_job(state="running", runner=h1, lsn=lsn, gaps=0)

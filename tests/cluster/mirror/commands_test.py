@@ -3,7 +3,8 @@ import pathlib
 import shutil
 import subprocess
 
-from regions import PATIENCE_S, REFUSED, MirrorTest, main
+from harness import PATIENCE_S, REFUSED, main
+from regions import MirrorTest
 
 
 class CommandsTest(MirrorTest):

@@ -1,43 +1,36 @@
 """Two clusters on hosts, with TLS, from their administrators' directories. Loopback addresses are the hosts."""
 import pathlib
 import shlex
-import subprocess
 import sys
 import tempfile
 
-from harness import PATIENCE_S, ClusterTest, main
-from harness.fake_systemd import Unit
+from harness import ClusterTest, main, run
+from harness.loopback import LoopbackTest
 
 # Stands in for the ssh commands that `mirror start` prints.
 SSH = 'ssh() { host=${1#root@}; shift; [ "$1" = systemctl ] || "${@:1:$#-1}" "$HOSTS/$host${!#}"; }'
 
 
-class Deployment(ClusterTest):
+class Deployment(LoopbackTest):
     poll_interval_s = 1  # each status costs a dozen TLS handshakes
 
     def deploy(self, directory, hosts):
         """Only the first host has a compute, a runner and a candidate."""
         self.program = pathlib.Path(sys.argv[1]).absolute()
-        self.directory, self.host = directory, hosts[0]
+        self.scratch, self.directory, self.host, self.units = directory.parent, directory, hosts[0], {}
         self.hexad("init", "--hosts", ",".join(hosts))
         for host in hosts:
             root = directory.parent / host
             self.hexad("join", directory / f"{host}.tar", "--root", root)
-            (root / "etc/default").mkdir(exist_ok=True)
-            (root / "etc/default/hexad").write_text(f"LISTEN_HOST={host}\nMETRICS_HOST={host}\n")
             units = [f"hexad-node@{node.name}" for node in (root / "etc/hexad/env").glob("n*")]
             for name in units + ["hexad-compute", "hexad-runner", "hexad-server@cache"] * (host == self.host):
-                self.addCleanup(Unit(name, root, self.program.parent).kill)
+                self.start_unit(host, name)
         self.hexad("up")
-
-    def command(self, *words):
-        return [str(word) for word in (self.program, "--dir", self.directory, *words)]
 
     def redis(self, port, *words):
         password = (self.directory / "password").read_text().strip()
-        return subprocess.run(["redis-cli", "--tls", "--cacert", self.directory / "ca.crt", "-h", self.host, "-p", port,
-                               *words], env={"REDISCLI_AUTH": password}, capture_output=True, text=True,
-                              timeout=PATIENCE_S, check=True).stdout.strip()
+        return run("redis-cli", "--tls", "--cacert", self.directory / "ca.crt", "-h", self.host, "-p", port, *words,
+                   env={"REDISCLI_AUTH": password})
 
 
 class HostsTest(ClusterTest):
@@ -53,8 +46,7 @@ class HostsTest(ClusterTest):
         advice = west.hexad("mirror", "start", "cache", "--from", east.directory, code=1)
         steps = [line for line in advice.splitlines() if line.startswith(("    ssh ", "    hexad "))]
         script = [f"HOSTS={shlex.quote(str(scratch))}", f'hexad() {{ {shlex.quote(str(east.program))} "$@"; }}', SSH]
-        subprocess.run(["bash", "-ec", "\n".join(script + steps)], stdout=subprocess.DEVNULL, timeout=PATIENCE_S,
-                       check=True)
+        run("bash", "-ec", "\n".join(script + steps))
         self.assertIn("cache follows east", west.hexad("mirror", "start", "cache"))
 
         self.assertIn("Redis serves after", west.hexad("mirror", "switch", "cache", "--port", "7380"))

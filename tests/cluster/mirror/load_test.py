@@ -4,7 +4,9 @@ import itertools
 import threading
 
 import psycopg2
-from regions import LONG, PATIENCE_S, MirrorTest, main, query
+from harness import LONG, main
+from harness.postgres import connect, query_column
+from regions import MirrorTest
 
 SWITCHES = 50 if LONG else 4
 
@@ -23,8 +25,7 @@ class Writer(threading.Thread):
     def run(self):
         while not self.stop.wait(0.1):
             with contextlib.suppress(psycopg2.Error):  # no primary here, or it was demoted just now
-                with contextlib.closing(psycopg2.connect(self.url, connect_timeout=PATIENCE_S)) as connection:
-                    connection.autocommit = True
+                with connect(self.url) as connection:
                     self.append(connection.cursor())
 
     def append(self, cursor):
@@ -59,7 +60,8 @@ class LoadTest(MirrorTest):
 
         acknowledged = sorted(commit for writer in writers.values() for commit in writer.acknowledged)
         url = writers[primary.directory].url
-        stored = dict(zip(query(url, "select n from t order by n"), query(url, "select token from t order by n")))
+        stored = dict(zip(query_column(url, "select n from t order by n"),
+                          query_column(url, "select token from t order by n")))
         self.assertEqual([(n, token) for n, token in acknowledged if stored.get(n) != token], [])
         self.assertEqual(mirror.follow("shop", primary)["copied_pages"], 0)
         self.assertEqual(mirror.rows("shop"), list(stored))

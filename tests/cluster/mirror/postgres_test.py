@@ -2,7 +2,10 @@
 import signal
 import socket
 
-from regions import PATIENCE_S, REFUSED, MirrorTest, main, query
+from harness import PATIENCE_S, REFUSED, main
+from harness.postgres import query, query_column
+from harness.servers import frozen
+from regions import MirrorTest
 
 ROWS = "select n from t order by n"
 SLOTS = "select slot_name from pg_replication_slots"
@@ -28,7 +31,7 @@ class PostgresTest(MirrorTest):
 
     def interrupt_before_demotion(self, east, west):
         before = server_of(east)
-        with east.paused(before["supervisors"][0]["pid"]):  # so the switch keeps waiting
+        with frozen(before["supervisors"][0]["pid"]):  # so the switch keeps waiting
             switch = west.begin("mirror", "switch", "pg")
             self.read_until(switch, "stopping the server of east")
             self.assertIn("east is still the primary", self.interrupt(switch))
@@ -36,7 +39,7 @@ class PostgresTest(MirrorTest):
         query(url_of(before), "insert into t values (2)")
 
     def interrupt_after_demotion(self, east, west):
-        with east.paused(server_of(east)["supervisors"][0]["pid"]):
+        with frozen(server_of(east)["supervisors"][0]["pid"]):
             switch = west.begin("mirror", "switch", "pg", "--timeout", "10m")
             self.read_until(switch, "stopping the server of east")
             west.hexad("pause", "runner")
@@ -49,9 +52,10 @@ class PostgresTest(MirrorTest):
     def switch(self, east, west):
         switched = west.json("mirror", "switch", "pg")
         url = url_of(switched["server"])
-        self.assertEqual(query(url, ROWS), [1, 2])
-        self.assertEqual(query(url, "show work_mem") + query(url, "show app.key"), ["5MB", "hidden"])
-        self.assertEqual(query(url, SLOTS) + query(url, WAL_TIMELINE), ["kept", 1])  # neither clone nor backtrack
+        self.assertEqual(query_column(url, ROWS), [1, 2])
+        self.assertEqual(query_column(url, "show work_mem") + query_column(url, "show app.key"), ["5MB", "hidden"])
+        # Neither a clone nor a backtrack.
+        self.assertEqual(query_column(url, SLOTS) + query_column(url, WAL_TIMELINE), ["kept", 1])
         east.wait_for("a stopped server", lambda: server_of(east)["stopped"])
         again = west.json("mirror", "switch", "pg")
         self.assertEqual((again["switched"], again["server"]), (False, switched["server"]))
@@ -71,8 +75,8 @@ class PostgresTest(MirrorTest):
             promoted = east.json("mirror", "promote", "pg", "--force")
         self.assertEqual(promoted["undemoted"], ["west"])
         url = url_of(promoted["server"])
-        self.assertEqual(query(url, ROWS), [1, 2, 3])
-        self.assertEqual(query(url, SLOTS) + query(url, WAL_TIMELINE), [2])  # as after a backtrack
+        self.assertEqual(query_column(url, ROWS), [1, 2, 3])
+        self.assertEqual(query_column(url, SLOTS) + query_column(url, WAL_TIMELINE), [2])  # as after a backtrack
         query(url, "insert into t values (5)")
 
     def fail_back(self, east, west):
@@ -83,8 +87,8 @@ class PostgresTest(MirrorTest):
         self.assertEqual(started["clone"], "pg-lost-1")
         self.assertLess(0, started["copied_pages"])
         self.assertLess(started["copied_pages"], self.first_copy * 0.75)  # mostly the new timeline's WAL segment
-        self.assertEqual(query(url_of(west.json("postgres", "pg-lost-1")), ROWS), [1, 2, 3, 4])
-        self.assertEqual(query(url_of(west.json("mirror", "switch", "pg")["server"]), ROWS), [1, 2, 3, 5])
+        self.assertEqual(query_column(url_of(west.json("postgres", "pg-lost-1")), ROWS), [1, 2, 3, 4])
+        self.assertEqual(query_column(url_of(west.json("mirror", "switch", "pg")["server"]), ROWS), [1, 2, 3, 5])
 
     def test_life_cycle(self):
         east, west = self.region("east"), self.region("west")
@@ -95,7 +99,7 @@ class PostgresTest(MirrorTest):
         self.first_copy = west.follow("pg", east)["copied_pages"]
         self.assertIn("is a mirror", west.hexad("postgres", "pg", code=REFUSED))
         west.hexad("clone", "pg", "reports")
-        self.assertEqual(query(url_of(west.json("postgres", "reports")), ROWS), [1])
+        self.assertEqual(query_column(url_of(west.json("postgres", "reports")), ROWS), [1])
         west.hexad("postgres", "reports", "--stop")
 
         self.interrupt_before_demotion(east, west)

@@ -1,23 +1,7 @@
 """A base class for tests with two clusters, east and west."""
-import contextlib
-import os
-import signal
 import subprocess
 
-import psycopg2
-
-from harness import PATIENCE_S, REFUSED, ClusterTest, main  # noqa: F401
-
-LONG = "HEXAD_LONG" in os.environ
-
-
-def query(url, statement):
-    """Returns the first column."""
-    with contextlib.closing(psycopg2.connect(url, connect_timeout=PATIENCE_S)) as connection:
-        connection.autocommit = True
-        cursor = connection.cursor()
-        cursor.execute(statement)
-        return [row[0] for row in cursor] if cursor.description else None
+from harness import ClusterTest
 
 
 class Region(ClusterTest):
@@ -39,19 +23,8 @@ class Region(ClusterTest):
 
     def begin(self, *words):
         """Starts a subcommand, with both of its outputs in one pipe."""
-        process = subprocess.Popen(self.command(*words), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                   stderr=subprocess.STDOUT, text=True)
-        self.addCleanup(process.communicate)
-        self.addCleanup(process.kill)
-        return process
-
-    @contextlib.contextmanager
-    def paused(self, pid):
-        os.kill(pid, signal.SIGSTOP)
-        try:
-            yield
-        finally:
-            os.kill(pid, signal.SIGCONT)
+        return self.start_child(self.command(*words), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT, text=True)
 
 
 class MirrorTest(ClusterTest):

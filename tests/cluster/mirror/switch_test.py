@@ -1,5 +1,6 @@
 """The shortest way through a mirror's life."""
-from regions import REFUSED, MirrorTest, main
+from harness import REFUSED, main
+from regions import MirrorTest
 
 
 class SwitchTest(MirrorTest):

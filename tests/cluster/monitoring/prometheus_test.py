@@ -6,15 +6,12 @@ import json
 import pathlib
 import re
 import shutil
-import subprocess
-import sys
-import tempfile
 import urllib.error
 import urllib.parse
-import urllib.request
 
-from harness.fake_systemd import Unit
-from harness.servers import PATIENCE_S, SupervisedTest, main
+from harness import ClusterTest, main, run
+from harness.loopback import LoopbackTest
+from harness.metrics import scrape
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -25,62 +22,47 @@ PROMETHEUS = "127.0.0.1:9090"
 DEPEND_ON_THE_MACHINE = {"HexadDiskLow", "HexadDiskFull"}
 
 
-class Rules(SupervisedTest):
+class Rules(ClusterTest):
     def test_unit_tests_pass_and_every_alert_is_tested_and_documented(self):
-        self.run_program("promtool", "test", "rules", HERE / "alerts_test.yml")
+        run("promtool", "test", "rules", HERE / "alerts_test.yml")
         alerts = set(re.findall(r"alert: (\w+)", (FILES / "alerts.yml").read_text()))
         for page in (SOURCE / "docs/monitoring.md", HERE / "alerts_test.yml"):
             self.assertEqual(set(re.findall(r"\bHexad[A-Z]\w+", page.read_text())), alerts, page)
 
 
-class Scraped(SupervisedTest):
+class Scraped(LoopbackTest):
     def setUp(self):
-        self.program = pathlib.Path(sys.argv[1]).absolute()
-        self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hexad-")))
-        self.directory = self.scratch / "prod"
-        self.units = {}
+        super().setUp()
         self.hexad("init", "--hosts", ",".join(HOSTS.values()), "--serve", "redis")
-        for name, host in HOSTS.items():
-            self.start_host(name, host)
+        self.join(*HOSTS.values())
         self.hexad("up")
         self.hexad("status", "--wait", "--timeout", "100s")
+        self.jobs = self.scratch / HOSTS["h1"] / "etc/hexad/jobs"
         self.start_backup()
         self.start_mirror()
         self.start_prometheus(self.start_replica())
         self.wait_for("Prometheus", self.is_ready)
 
-    def command(self, *words):
-        return [str(word) for word in (self.program, "--dir", self.directory, *words)]
-
-    def start_host(self, name, host):
-        root = self.scratch / name
-        joined = json.loads(self.hexad("join", self.directory / f"{host}.tar", "--root", root, "--json"))
-        (root / "etc/default").mkdir(exist_ok=True)
-        (root / "etc/default/hexad").write_text(f"LISTEN_HOST={host}\nMETRICS_HOST={host}\n")
-        for unit in joined["units"]:
-            self.units[f"{name} {unit}"] = Unit(unit, root, self.program.parent)
-            self.addCleanup(self.units[f"{name} {unit}"].kill)
-
     def start_backup(self):
         key = self.scratch / "key"
         key.write_text("5a" * 32)
-        (self.scratch / "h1/etc/hexad/jobs/backup-main").mkdir(parents=True)
-        shutil.copy(key, self.scratch / "h1/etc/hexad/jobs/backup-main/key")
+        (self.jobs / "backup-main").mkdir(parents=True)
+        shutil.copy(key, self.jobs / "backup-main/key")
         self.hexad("backup", "start", "main", self.scratch / "archive", "--key-file", key)
 
     def start_mirror(self):
         west = self.scratch / "west"
-        self.addCleanup(self.run_program, self.program, "--dir", west, "down", "--wipe")
-        self.run_program(self.program, "--dir", west, "up", "--volume", "far")
-        (self.scratch / "h1/etc/hexad/jobs/mirror-far/west").mkdir(parents=True)
-        shutil.copy(west / "topology.toml", self.scratch / "h1/etc/hexad/jobs/mirror-far/west")
+        self.addCleanup(run, self.program, "--dir", west, "down", "--wipe")
+        run(self.program, "--dir", west, "up", "--volume", "far")
+        (self.jobs / "mirror-far/west").mkdir(parents=True)
+        shutil.copy(west / "topology.toml", self.jobs / "mirror-far/west")
         self.hexad("mirror", "start", "far", "--from", west)
 
     def start_replica(self):
         """Only a local cluster has replicas. Returns its endpoint's metrics address."""
         west = (self.program, "--dir", self.scratch / "west")
-        self.run_program(*west, "redis", "cache", "--replicas", "1")
-        volumes = json.loads(self.run_program(*west, "status", "--json"))["volumes"]
+        run(*west, "redis", "cache", "--replicas", "1")
+        volumes = json.loads(run(*west, "status", "--json"))["volumes"]
         return next(volume["server"]["endpoint"]["metrics"] for volume in volumes if volume["name"] == "cache")
 
     def start_prometheus(self, endpoint):
@@ -90,15 +72,12 @@ class Scraped(SupervisedTest):
         scraped = {"labels": {"cluster": "prod"}, "targets": [endpoint]}
         config += f"  - {json.dumps({'job_name': 'endpoint', 'scrape_interval': '2s', 'static_configs': [scraped]})}\n"
         (self.scratch / "prometheus.yml").write_text(config + "global: {evaluation_interval: 1s}\n")
-        self.addCleanup(self.enterContext(subprocess.Popen(
+        self.start_child(
             ["prometheus", f"--config.file={self.scratch}/prometheus.yml", "--log.level=error",
-             f"--storage.tsdb.path={self.scratch}/tsdb", f"--web.listen-address={PROMETHEUS}"])).kill)
+             f"--storage.tsdb.path={self.scratch}/tsdb", f"--web.listen-address={PROMETHEUS}"])
 
     def api(self, path, **parameters):
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        url = f"http://{PROMETHEUS}/api/v1/{path}?{urllib.parse.urlencode(parameters)}"
-        with opener.open(url, timeout=PATIENCE_S) as response:
-            return json.load(response)["data"]
+        return json.loads(scrape(PROMETHEUS, f"api/v1/{path}?{urllib.parse.urlencode(parameters)}"))["data"]
 
     def query(self, expression):
         return self.api("query", query=expression)["result"]
@@ -118,9 +97,9 @@ class Scraped(SupervisedTest):
         except AssertionError as error:
             self.fail(f"{error}\nactive: {active()}")
 
-    def kill(self, pattern):
-        for name, unit in self.units.items():
-            if re.search(pattern, name):
+    def kill(self, text, hosts=HOSTS.values()):
+        for (host, name), unit in self.units.items():
+            if host in hosts and text in name:
                 unit.kill()
 
     def check_queries_return_data(self):
@@ -140,7 +119,7 @@ class Scraped(SupervisedTest):
         self.expect_alerts()
         self.hexad("backup", "stop", "main")  # jobs may or may not fail during the outages below
         self.hexad("volume", "drop", "far")
-        self.kill("h3 hexad-node")
+        self.kill("hexad-node", [HOSTS["h3"]])
         self.expect_alerts("ProcessDown", "CopiesMissing")
         self.kill("hexad-compute")
         self.expect_alerts("ProcessDown", "CopiesMissing", "NoRepairer")

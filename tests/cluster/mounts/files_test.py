@@ -10,9 +10,8 @@ import struct
 import subprocess
 import sys
 
-import harness
+from harness import LONG, PATIENCE_S, ClusterTest, main
 
-LONG = "HEXAD_LONG" in os.environ
 MIB = 1 << 20
 
 
@@ -47,7 +46,7 @@ def listed_parent(path):
     return struct.unpack_from("Q", buffer, struct.unpack_from("QqH", buffer)[2])[0]
 
 
-class FilesTest(harness.ClusterTest):
+class FilesTest(ClusterTest):
     def test_all(self):
         """One case after the other: a concurrent fork would close our descriptors, which writes back memory maps."""
         self.start()
@@ -73,9 +72,7 @@ class FilesTest(harness.ClusterTest):
         self.mount()
 
     def spawn(self, *words, **options):
-        child = self.enterContext(subprocess.Popen(words, **options))
-        self.addCleanup(child.kill)
-        return child
+        return self.start_child(words, **options)
 
     def hold_dirty_map(self, name):
         (self.root / name).write_text("old")
@@ -183,7 +180,7 @@ class FilesTest(harness.ClusterTest):
                            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.assertEqual(child.stdout.readline(), b"\n")
         self.hexad("clone", self.volume, "copy")
-        child.communicate(timeout=harness.PATIENCE_S)
+        child.communicate(timeout=PATIENCE_S)
         self.assertEqual(self.attempt("run", "copy", "--", "cat", "f").stdout, "row\n")
 
     def check_unmount_with_map(self):
@@ -223,7 +220,7 @@ class FilesTest(harness.ClusterTest):
             for _ in range(5):
                 sync(self.root)
             mount.kill()
-            writer.wait(harness.PATIENCE_S)
+            writer.wait(PATIENCE_S)
             self.wait_for("the mount to die", lambda: error_of(os.statvfs, self.root))
             self.hexad("mount", self.volume, self.root, "--force")
             self.assertEqual((self.root / "f").stat().st_size % 8000, 0)
@@ -233,7 +230,7 @@ class FilesTest(harness.ClusterTest):
         child = self.spawn("echo", "line", stdout=subprocess.PIPE)
         with opened(self.root / "f") as file:
             os.splice(child.stdout.fileno(), file, 5)
-            subprocess.run(["sync", self.root], check=True, timeout=harness.PATIENCE_S)
+            subprocess.run(["sync", self.root], check=True, timeout=PATIENCE_S)
             self.crash()
         self.assertEqual((self.root / "f").read_text(), "line\n")
 
@@ -255,9 +252,9 @@ class FilesTest(harness.ClusterTest):
             channel = pathlib.Path(f"/proc/{child.pid}/wchan")
             self.wait_for("fsync to block", lambda: any(word in channel.read_text() for word in ("fuse", "request")))
             child.kill()
-            self.assertEqual(child.wait(harness.PATIENCE_S), -signal.SIGKILL)
+            self.assertEqual(child.wait(PATIENCE_S), -signal.SIGKILL)
         sync(self.root)
 
 
 if __name__ == "__main__":
-    harness.main(private_mounts=True)
+    main(private_mounts=True)

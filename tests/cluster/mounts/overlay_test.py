@@ -10,9 +10,8 @@ import struct
 import subprocess
 import time
 
-import harness
+from harness import LONG, PATIENCE_S, ClusterTest, main
 
-LONG = "HEXAD_LONG" in os.environ
 BLOCK = 8192
 IN_CRASH_RECOVERY, IN_PRODUCTION = 4, 6
 TABLE = "postgres/data/base/5/16384"
@@ -89,7 +88,7 @@ def change_randomly(root, seed, steps):
     return results
 
 
-class OverlayTest(harness.ClusterTest):
+class OverlayTest(ClusterTest):
     poll_interval_s = 0.05
 
     def test_all(self):
@@ -136,14 +135,14 @@ class OverlayTest(harness.ClusterTest):
 
     def stop_overlay(self):
         self.mount.terminate()
-        self.assertEqual(self.mount.wait(harness.PATIENCE_S), 0)
+        self.assertEqual(self.mount.wait(PATIENCE_S), 0)
         self.assertFalse(os.path.ismount(self.replica) or self.local.exists())
 
     def ask(self, request):
         """Returns the fields of the response, or its error."""
         directory = os.open(self.local, os.O_PATH)
         with socket.socket(socket.AF_UNIX) as control:
-            control.settimeout(harness.PATIENCE_S)
+            control.settimeout(PATIENCE_S)
             control.connect(f"/proc/self/fd/{directory}/control")
             os.close(directory)
             control.sendall(f"{request}\n".encode())
@@ -186,8 +185,7 @@ class OverlayTest(harness.ClusterTest):
 
     def check_guards(self):
         write(self.primary / "file", b"x" * 100 * BLOCK)
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=256k", "tmpfs", self.local.parent], check=True)
-        self.addCleanup(subprocess.run, ["umount", "--lazy", self.local.parent], check=True)
+        self.mount_tmpfs(self.local.parent, "256k")
         self.start_overlay()
         file, standby, promote = self.replica / "file", self.replica / "standby.signal", self.replica / "promote"
         standby.touch()
@@ -234,7 +232,7 @@ class OverlayTest(harness.ClusterTest):
         def run_as_user(words, script):
             result = subprocess.run(["unshare", "--map-user=1000", "--map-group=1000", *words,
                                      "--private", "--", "sh", "-c", script],
-                                    capture_output=True, text=True, timeout=harness.PATIENCE_S, check=False)
+                                    capture_output=True, text=True, timeout=PATIENCE_S, check=False)
             self.assertEqual(result.returncode, 0, result.stderr)
             return result.stdout
 
@@ -268,10 +266,10 @@ class OverlayTest(harness.ClusterTest):
         self.mount = subprocess.Popen(words, stdout=subprocess.PIPE)
         self.assertEqual(self.mount.stdout.readline(), b"ready\n")
         self.mount.terminate()
-        self.assertEqual(self.mount.communicate(timeout=harness.PATIENCE_S)[0], b"base new")
+        self.assertEqual(self.mount.communicate(timeout=PATIENCE_S)[0], b"base new")
         self.assertEqual(self.mount.returncode, 7)
         self.assertFalse(self.local.exists())
 
 
 if __name__ == "__main__":
-    harness.main(private_mounts=True)
+    main(private_mounts=True)

@@ -1,17 +1,10 @@
 """Mounts report their state and metrics, even if the launcher did not start them."""
-import contextlib
-import http.client
 import os
 import socket
 import subprocess
 
 import harness
-
-
-def scrape(address):
-    with contextlib.closing(http.client.HTTPConnection(address, timeout=harness.PATIENCE_S)) as connection:
-        connection.request("GET", "/metrics")
-        return connection.getresponse().read().decode()
+from harness.metrics import scrape
 
 
 class Reports(harness.ClusterTest):
@@ -40,9 +33,8 @@ class Reports(harness.ClusterTest):
         root.mkdir()
         topology = self.scratch / "topology.toml"  # a copy, so that the launcher does not adopt the process
         topology.write_text((self.directory / "topology.toml").read_text())
-        mount = self.enterContext(subprocess.Popen(
-            [self.cluster.hexad.with_name("hexad-mount"), "--topology", topology, "--volume", "files", "--dir", root]))
-        self.addCleanup(mount.kill)
+        self.start_child(
+            [self.cluster.hexad.with_name("hexad-mount"), "--topology", topology, "--volume", "files", "--dir", root])
         self.wait_for("the mount", lambda: os.path.ismount(root))
         self.addCleanup(subprocess.run, ["umount", "--lazy", root], check=True)
 

@@ -2,10 +2,10 @@
 import contextlib
 import os
 
-import harness
+from harness import LONG, ClusterTest, main
 
 MIB = 1 << 20
-FILE_BYTES = (80 if "HEXAD_LONG" in os.environ else 32) * MIB
+FILE_BYTES = (80 if LONG else 32) * MIB
 SLACK_BYTES = 16 * MIB
 
 
@@ -16,7 +16,7 @@ def write(path, data):
         os.fsync(file.fileno())
 
 
-class RetentionTest(harness.ClusterTest):
+class RetentionTest(ClusterTest):
     def setUp(self):
         self.start()
         self.hexad("volume", "create", "v", "--page-size", "8192")
@@ -69,4 +69,4 @@ class RetentionTest(harness.ClusterTest):
 
 
 if __name__ == "__main__":
-    harness.main(private_mounts=True)
+    main(private_mounts=True)

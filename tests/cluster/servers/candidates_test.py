@@ -4,10 +4,9 @@ import pathlib
 import shutil
 import signal
 
+from harness import FAILED, PATIENCE_S, REFUSED, USAGE, main, run
+from harness.servers import first_child
 from hosted import HOSTS, HostedTest
-from harness.servers import PATIENCE_S, first_child, main
-
-FAILED, USAGE, REFUSED = 1, 2, 3
 
 
 class CandidatesTest(HostedTest):
@@ -22,9 +21,8 @@ class CandidatesTest(HostedTest):
 
     def redis(self, *words, port=7379):
         password = (self.directory / "password").read_text().strip()
-        return self.run_program("env", f"REDISCLI_AUTH={password}", "redis-cli", "--tls",
-                                "--cacert", self.directory / "ca.crt",
-                                "-p", str(port), *words)
+        return run("env", f"REDISCLI_AUTH={password}", "redis-cli", "--tls", "--cacert", self.directory / "ca.crt",
+                   "-p", port, *words)
 
     def check_failover(self):
         first = self.wait_for_active()

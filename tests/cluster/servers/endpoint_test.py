@@ -1,6 +1,5 @@
 """The local endpoint and --pause-after (docs/endpoint.md). With HEXAD_LONG: 100 paused clones."""
 import concurrent.futures
-import contextlib
 import json
 import os
 import pathlib
@@ -11,19 +10,11 @@ import socket
 import subprocess
 import threading
 import time
-import urllib.request
 
-import psycopg2
-
-from harness.servers import LONG, PATIENCE_S, SupervisedTest, active_supervisor, main, port_of, server_process
-
-
-def query(port, text):
-    with contextlib.closing(psycopg2.connect(host="127.0.0.1", port=port, user="postgres")) as connection:
-        connection.autocommit = True
-        cursor = connection.cursor()
-        cursor.execute(text)
-        return cursor.fetchone()[0] if cursor.description else None
+from harness import LONG, PATIENCE_S, main, run
+from harness.metrics import scrape
+from harness.postgres import query
+from harness.servers import SupervisedTest, active_supervisor, port_of, server_process
 
 
 def redis(port, line):
@@ -46,9 +37,8 @@ class Endpoint(SupervisedTest):
         return json.loads((self.directory / "pids/serve:endpoint.json").read_text())["pid"]
 
     def metric(self, name, volume):
-        address = self.server(volume)["endpoint"]["metrics"]
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{address}/metrics") as page:
-            return int(re.search(rf'hexad_endpoint_{name}{{volume="{volume}"}} (\d+)', page.read().decode())[1])
+        page = scrape(self.server(volume)["endpoint"]["metrics"])
+        return int(re.search(rf'hexad_endpoint_{name}{{volume="{volume}"}} (\d+)', page)[1])
 
     def at_once(self, function, arguments):
         with concurrent.futures.ThreadPoolExecutor(len(arguments)) as pool:
@@ -238,7 +228,7 @@ class Endpoint(SupervisedTest):
         self.addCleanup(subprocess.run, [self.cluster.hexad, "down", "--wipe", "--dir", copy], capture_output=True,
                         check=True)
         self.hexad("up")
-        moved = json.loads(self.run_program(self.cluster.hexad, "up", "--dir", copy, "--json"))
+        moved = json.loads(run(self.cluster.hexad, "up", "--dir", copy, "--json"))
         theirs = [int(port_of(one["server"])) for one in moved["volumes"] if one["name"] in names]
         self.assertEqual(len({*ports, *theirs}), 2 * len(names))
         self.assertEqual(int(port_of(self.server(names[ports.index(max(ports))]))), max(ports))

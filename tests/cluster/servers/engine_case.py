@@ -1,12 +1,10 @@
 """A base class for the tests of one database engine."""
 import concurrent.futures
-import datetime
 import pathlib
 import re
 import shlex
-import subprocess
 
-from harness import PATIENCE_S, ClusterTest, main  # noqa: F401
+from harness import ClusterTest, check
 
 DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
 
@@ -27,7 +25,7 @@ class EngineCase(ClusterTest):
     def concurrently(self, *checks):
         """The checks must use different volumes."""
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            for future in [pool.submit(check) for check in checks]:
+            for future in [pool.submit(one) for one in checks]:
                 future.result()
 
     def serve(self, volume, *words):
@@ -42,9 +40,7 @@ class EngineCase(ClusterTest):
         return self.hexad("run", volume, "--", "sh", "-ec", script)
 
     def execute(self, *command, code=0):
-        result = subprocess.run(command, cwd=self.scratch, stdin=subprocess.DEVNULL, capture_output=True,
-                                encoding="utf-8", timeout=PATIENCE_S, check=False)
-        self.assertEqual(result.returncode, code, f"{command}: {result.stdout}{result.stderr}")
+        result = check(*command, code=code, cwd=self.scratch)
         return (result.stderr if code else result.stdout).strip()
 
     def paste(self, script, code=0):
@@ -53,12 +49,9 @@ class EngineCase(ClusterTest):
         return self.execute("bash", "-ec", hexad + re.sub(" --dir '[^']+'", "", script), code=code)
 
     def documented_import(self, replacements):
-        """The replacements point the manual's commands at this test's source."""
+        """The replacements, by regular expression, point the manual's commands at this test's source."""
         script = (DOCS / f"{self.engine}.md").read_text().split("```bash\n")[1].split("```")[0]
         for old, new in replacements.items():
-            self.assertIn(old, script)
-            script = script.replace(old, new)
+            self.assertRegex(script, old)
+            script = re.sub(old, lambda _: new, script)
         return script
-
-    def now(self):
-        return datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%S.%fZ")

@@ -4,11 +4,10 @@ import mmap
 import os
 import re
 import shutil
-import subprocess
-import urllib.request
 
-from harness import PATIENCE_S, main
-from harness.servers import LONG, SupervisedTest
+from harness import LONG, attempt, main, run
+from harness.metrics import scrape
+from harness.servers import SupervisedTest
 
 MIB = 1 << 20
 RESERVE = 128 * MIB
@@ -17,14 +16,11 @@ NODES = 6
 
 class SmallDiskTest(SupervisedTest):
     def start_on_tmpfs(self, mib, directory="data"):
-        self.assertIn("HEXAD_PRIVATE_MOUNTS", os.environ)
         self.start()
         self.hexad("down")
         self.disk = self.directory / directory
         saved = self.disk.rename(self.scratch / "saved")
-        self.disk.mkdir()
-        self.run_program("mount", "-t", "tmpfs", "-o", f"size={mib}m", "tmpfs", self.disk)
-        self.addCleanup(self.run_program, "umount", "--lazy", self.disk)
+        self.mount_tmpfs(self.disk, f"{mib}m")
         shutil.copytree(saved, self.disk, dirs_exist_ok=True)
         self.hexad("up")
 
@@ -132,8 +128,7 @@ class Postgres(SmallDiskTest):
             "from generate_series(1, 16000) n group by n % 1000")  # 1 MB that does not compress
 
     def psql(self, statement):
-        return subprocess.run(["psql", self.uri, "-XAt", "-v", "VERBOSITY=verbose", "-c", statement],
-                              capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+        return attempt("psql", self.uri, "-XAt", "-v", "VERBOSITY=verbose", "-c", statement)
 
     def execute(self, *statements):
         for statement in statements:
@@ -142,13 +137,13 @@ class Postgres(SmallDiskTest):
         return result.stdout.strip()
 
     def received_bytes(self):
-        with urllib.request.urlopen(f"http://{self.node('n1')['metrics']}/metrics") as metrics:
-            return float(re.search(rb"^hexad_node_received_bytes_total\S* (\S+)", metrics.read(), re.MULTILINE)[1])
+        page = scrape(self.node("n1")["metrics"])
+        return float(re.search(r"^hexad_node_received_bytes_total\S* (\S+)", page, re.M)[1])
 
     def check_that_pgbench_levels_off(self):
         retained = 16 * MIB
         self.hexad("volume", "retain", "postgres", "--retention-log", f"{retained // MIB}MiB")
-        self.run_program("pgbench", "-i", self.uri)
+        run("pgbench", "-i", self.uri)
         # Blank fillers compress to almost no log.
         self.execute("alter table pgbench_accounts alter filler type bytea using sha512(aid::text::bytea)")
         for clone in ("one", "two"):
@@ -156,7 +151,7 @@ class Postgres(SmallDiskTest):
         start = self.received_bytes()
         used = []
         while self.received_bytes() - start < 10 * retained:
-            self.run_program("pgbench", "-n", "-b", "simple-update", "-c", "8", "-t", "100", self.uri)
+            run("pgbench", "-n", "-b", "simple-update", "-c", "8", "-t", "100", self.uri)
             self.execute("checkpoint")
             used.append(shutil.disk_usage(self.disk).used // NODES)
         print("MiB per node:", [size // MIB for size in used])

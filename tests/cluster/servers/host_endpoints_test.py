@@ -8,11 +8,12 @@ import subprocess
 
 import psycopg2
 
+from harness import FAILED, LONG, PATIENCE_S, USAGE, main, run
+from harness.postgres import query
+from harness.servers import first_child
 from hosted import HOSTS, HostedTest
-from pg_load import Load, query
-from harness.servers import LONG, PATIENCE_S, first_child, main
+from pg_load import Load
 
-FAILED, USAGE = 1, 2
 INSERT = "INSERT INTO t VALUES (1)"
 
 
@@ -131,9 +132,9 @@ class HostEndpointsTest(HostedTest):
                       self.hexad("redis", "--", "--enable-debug-command", "local", code=FAILED))
         self.hexad("mariadb", "--pause-after", "1s")
         for host in HOSTS[1:]:
-            self.assertEqual(self.run_program("env", f"REDISCLI_AUTH={password}", "redis-cli", "--tls", "--cacert",
-                                              authority, "-h", host, "-p", "7379", "ping"), "PONG")
-            self.assertEqual(self.run_program(
+            self.assertEqual(run("env", f"REDISCLI_AUTH={password}", "redis-cli", "--tls", "--cacert",
+                                 authority, "-h", host, "-p", "7379", "ping"), "PONG")
+            self.assertEqual(run(
                 "env", f"MYSQL_PWD={password}", "mariadb", "--no-defaults", f"--ssl-ca={authority}", "-uroot",
                 f"-h{host}", "-P7306", "-Ne", "SELECT current_user(), @@max_connect_errors").split(),
                 ["root@%", "4294967295"])

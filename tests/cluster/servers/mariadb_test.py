@@ -3,7 +3,9 @@
 import re
 import shlex
 
-from engine_case import EngineCase, main
+from engine_case import EngineCase
+from harness import main
+from harness.case import now
 
 SMALL_LOG = "--innodb-log-file-size=4M"
 
@@ -71,7 +73,7 @@ class MariadbTest(EngineCase):
         self.query("replica", f"change master 'up' to master_host='127.0.0.1', master_port={self.ports['db']},"
                               "master_user='root', master_use_gtid=slave_pos; start all slaves")
         self.query("db", "create database r; create table r.t select 1 a")
-        target = self.now()
+        target = now()
         position = self.query("db", "insert into r.t values (2); select @@gtid_binlog_pos")
         self.assertEqual(self.query("replica", f"select master_gtid_wait('{position}')"), "0")
         self.hexad("clone", "replica", "dev")

@@ -5,16 +5,7 @@ import time
 
 import psycopg2
 
-from harness.servers import PATIENCE_S
-
-
-def query(conninfo, sql, **overrides):
-    """Returns the first value, if any, over a new connection."""
-    with contextlib.closing(psycopg2.connect(conninfo, connect_timeout=PATIENCE_S, **overrides)) as connection:
-        connection.autocommit = True
-        cursor = connection.cursor()
-        cursor.execute(sql)
-        return cursor.fetchone()[0] if cursor.description else None
+from harness import PATIENCE_S
 
 
 class Load:

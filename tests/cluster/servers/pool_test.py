@@ -7,10 +7,11 @@ import signal
 
 import psycopg2
 
-from pg_load import Load, query
-from harness.servers import LONG, SupervisedTest, main, port_of
+from harness import FAILED, LONG, main
+from harness.postgres import query
+from harness.servers import SupervisedTest, port_of
+from pg_load import Load
 
-FAILED = 1
 NOW = "SELECT clock_timestamp()::text"
 
 

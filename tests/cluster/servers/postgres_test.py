@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """PostgreSQL's settings, clones, backtracks and imports (docs/postgres.md)."""
 import os
-import pathlib
 import re
 import shutil
 
-from engine_case import EngineCase, main
+from engine_case import EngineCase
+from harness import main
+from harness.case import now
+from harness.postgres import postgres_bin
 
 PASSWORD = "imported"
 
@@ -72,7 +74,7 @@ class PostgresTest(EngineCase):
 
     def check_backtracks(self, archive):
         self.psql("db", "select pg_create_physical_replication_slot('s')", "create table t as select 0 a")
-        target = self.now()
+        target = now()
         self.assertEqual(self.archive_row(1), 1)
         for timeline in (2, 3):
             self.hexad("backtrack", "db", "--to", target)
@@ -106,7 +108,7 @@ class PostgresTest(EngineCase):
         self.check_subscriptions()
 
     def import_debian_cluster(self):
-        version = max(int(path.parts[4]) for path in pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"))
+        version = postgres_bin().parent.name
         old, space = self.server_directory("old"), self.server_directory("space")
         etc = self.server_directory("etc")
         self.ports["old"] = self.reserve_port()
@@ -122,9 +124,9 @@ class PostgresTest(EngineCase):
                   "drop database template0", "drop database template1")
         self.psql("old", f"create tablespace s location '{space}'", "create table t tablespace s as select 1 a")
 
-        script = self.documented_import({"pg_ctlcluster 15 main": control,
-                                         "/var/lib/postgresql/15/main": f"{old}/data",
-                                         "/etc/postgresql/15/main": f"{etc}/{version}/imported"})
+        script = self.documented_import({r"pg_ctlcluster \d+ main": control,
+                                         r"/var/lib/postgresql/\d+/main": f"{old}/data",
+                                         r"/etc/postgresql/\d+/main": f"{etc}/{version}/imported"})
         self.assertNotIn("main", script.replace(str(self.scratch), ""), "it must not touch the machine's own cluster")
         refusal = self.shell(script, code=1)
         self.assertIn(f"{space}, which is outside volume postgres", refusal)
@@ -142,7 +144,7 @@ class PostgresTest(EngineCase):
         self.psql("postgres", "create publication p for table t")
         self.psql("sub", f"create subscription s connection '{self.conninfo('postgres')}' publication p"
                          " with (copy_data = false)")
-        target = self.now()
+        target = now()
         self.hexad("clone", "sub", "copy")
         self.hexad("postgres", "sub", "--stop")
         self.serve("copy")

@@ -3,7 +3,9 @@
 import secrets
 import subprocess
 
-from engine_case import EngineCase, main
+from engine_case import EngineCase
+from harness import main
+from harness.case import now
 
 
 class RedisTest(EngineCase):
@@ -118,7 +120,7 @@ class RedisTest(EngineCase):
         self.wait_for("the replica's AOF", lambda: idle <= set(self.redis("replica", "info persistence").split()))
 
     def check_backtrack(self):
-        target = self.now()
+        target = now()
         self.redis("source", "set k 2")
         self.wait_for_replica("2")
         self.hexad("backtrack", "source", "--to", target)
@@ -128,7 +130,7 @@ class RedisTest(EngineCase):
         self.hexad("clone", "replica", "dev")
         self.serve("dev")
         self.assertEqual(self.redis("dev", "incr k"), "2")
-        target = self.now()
+        target = now()
         for command in ("replicaof no one", "config rewrite", "set k 42"):
             self.assertEqual(self.redis("replica", command), "OK")
         self.hexad("kill", "replica")

@@ -9,49 +9,16 @@ import re
 import signal
 import subprocess
 import time
-import urllib.request
 
 import psycopg2
 
-from harness.servers import LONG, PATIENCE_S, SupervisedTest, active_supervisor, first_child, main, port_of
+from harness import LONG, attempt, main, run
+from harness.metrics import scrape
+from harness.postgres import ask, connect, query
+from harness.servers import SupervisedTest, active_supervisor, first_child, frozen, port_of
 
 MB = 1_000_000
 PASSWORD = "a 'long':pass\\word"
-
-
-def connect(port, **login):
-    connection = psycopg2.connect(host="127.0.0.1", port=port, **{"user": "postgres", "dbname": "postgres", **login})
-    connection.autocommit = True
-    return contextlib.closing(connection)
-
-
-def ask(connection, *statements):
-    """Returns the first value of the last result."""
-    cursor = connection.cursor()
-    for statement in statements:
-        cursor.execute(statement)
-    row = cursor.fetchone() if cursor.description else None
-    return row and row[0]
-
-
-def query(port, *statements, **login):
-    with connect(port, **login) as connection:
-        return ask(connection, *statements)
-
-
-def scrape(address):
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{address}/metrics") as page:
-        return page.read().decode()
-
-
-@contextlib.contextmanager
-def frozen(pid):
-    os.kill(pid, signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, signal.SIGCONT)
 
 
 class ReplicaCase(SupervisedTest):
@@ -155,7 +122,7 @@ class Postgres(ReplicaCase):
             self.assertEqual(query(self.reader, f"select count(*) from big{size} where pg_is_in_recovery()"),
                              size * 1000)
             reported = self.wait_for_replica("its size", lambda one: (one["local_bytes"] or 0) > MB)["local_bytes"]
-            used = int(self.run_program("du", "-sB1", self.directory / "temporary/db.1").split()[0])
+            used = int(run("du", "-sB1", self.directory / "temporary/db.1").split()[0])
             print(f"a replica of {size} MB uses {used} bytes, and reports {reported}")
             self.assertLess(max(used, reported), 32 * MB)
             self.serve("postgres", "--replicas", 0)
@@ -293,9 +260,7 @@ class Postgres(ReplicaCase):
     def check_bad_cases(self):
         self.start()
         self.temporary = self.directory / "temporary"
-        self.temporary.mkdir(exist_ok=True)
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=96m", "tmpfs", self.temporary], check=True)
-        self.addCleanup(subprocess.run, ["umount", "--lazy", self.temporary], check=True)
+        self.mount_tmpfs(self.temporary, "96m")
         self.check_refusals()
         self.check_silent_primary_and_supervisor()
         self.check_blocked_replay()
@@ -421,8 +386,7 @@ class Postgres(ReplicaCase):
 class Redis(ReplicaCase):
     def redis(self, port, *words, password=PASSWORD):
         login = {"REDISCLI_AUTH": password} if password else {}
-        return subprocess.run(["redis-cli", "-p", str(port), *words], env={**os.environ, **login}, capture_output=True,
-                              text=True, timeout=PATIENCE_S, check=False).stdout.strip()
+        return attempt("redis-cli", "-p", port, *words, env={**os.environ, **login}).stdout.strip()
 
     def wait_for_key(self, key):
         script = f"return redis.call('get', '{key}') and redis.call('info', 'replication')"

@@ -21,7 +21,8 @@ import tempfile
 import threading
 import time
 
-from harness.servers import LONG, PATIENCE_S, SupervisedTest, active_supervisor, main, server_process
+from harness import LONG, PATIENCE_S, main, run
+from harness.servers import SupervisedTest, active_supervisor, server_process
 
 SECONDS = int(os.environ.get("HEXAD_SOAK_SECONDS", 1800 if LONG else 0))
 SEED = int(os.environ.get("HEXAD_SEED", "1"))
@@ -209,7 +210,7 @@ class Soak(SupervisedTest):
         log(counts.total(), "faults:", dict(counts))
 
     def query(self, text):
-        return self.run_program(*PSQL, self.url, "-c", text)
+        return run(*PSQL, self.url, "-c", text)
 
     def check_data(self):
         stored = set(map(int, self.query("select n from ledger").split()))
@@ -219,7 +220,7 @@ class Soak(SupervisedTest):
         for table in ("accounts", "branches", "tellers"):
             self.assertEqual(self.query(f"select sum({table[0]}balance) from pgbench_{table}"), total)
         programs = self.query("select setting from pg_config where name = 'BINDIR'")
-        self.run_program(f"{programs}/pg_amcheck", "--install-missing", "--heapallindexed", self.url)
+        run(f"{programs}/pg_amcheck", "--install-missing", "--heapallindexed", self.url)
         log(f"{self.clients.transactions} pgbench transactions and {len(self.clients.acknowledged) - 1} rows "
             f"acknowledged, none lost; {self.clients.reads} reads, none stale; pg_amcheck passed")
 
@@ -228,14 +229,14 @@ class Soak(SupervisedTest):
         log(f"seed {SEED} failed at load average {os.getloadavg()[0]:.1f}; logs and status are in {kept}")
         shutil.copytree(self.directory / "logs", kept / "logs")
         print((kept / "logs/postgres.log").read_text(errors="replace")[-4000:], flush=True)
-        (kept / "processes").write_text(self.run_program("ps", "-eHo", "pid,stat,wchan:24,rss,time,comm"))
+        (kept / "processes").write_text(run("ps", "-eHo", "pid,stat,wchan:24,rss,time,comm"))
         for subcommand in ("status", "doctor"):
             (kept / f"{subcommand}.json").write_text(self.attempt(subcommand, "--json").stdout)
 
     def soak(self):
         self.url = f"postgresql://postgres@{self.json('postgres')['address']}/postgres?connect_timeout=10"
         self.hexad("volume", "retain", "postgres", "--retention-log", "128MiB")
-        self.run_program("pgbench", "-iq", self.url)
+        run("pgbench", "-iq", self.url)
         self.query("create table ledger (n int primary key); insert into ledger values (0); checkpoint")
         self.clients = Clients(self.url, self.enterContext(open(self.directory / "logs/clients.txt", "ab")))
         self.addCleanup(self.clients.done.set)

@@ -2,15 +2,14 @@
 import contextlib
 import re
 import signal
-import subprocess
-import urllib.request
 
 import psycopg2
 
 from harness import PATIENCE_S, ClusterTest, main
+from harness.metrics import scrape
+from harness.postgres import ask_column
 
 NODES = "n1,n2,n3,n4,n5,n6"
-DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
 class Session:
@@ -27,10 +26,7 @@ class Session:
         self.connection.close()
 
     def run(self, statement):
-        """Returns the first column."""
-        with self.connection.cursor() as cursor:
-            cursor.execute(statement)
-            return [row[0] for row in cursor] if cursor.description else None
+        return ask_column(self.connection, statement)
 
 
 def name_of(session):
@@ -254,17 +250,14 @@ class SqlReplicas(ClusterTest):
         passwords.touch(0o600)
         passwords.write_text("hexad:secret\n")
         # It uses the links of replica-2.
-        process = subprocess.Popen(
+        process = self.start_child(
             ["setpriv", "--pdeathsig", "KILL", self.cluster.hexad.with_name("hexad-compute"), "--replica",
              "--topology", "faults/replica-2.toml", "--volume", "main", "--sql", sql, "--metrics", metrics,
              "--max-lag", "2s", "--password-file", passwords], cwd=self.directory)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
 
         def metric(name):
             try:
-                with DIRECT.open(f"http://{metrics}/metrics", timeout=PATIENCE_S) as page:
-                    found = re.search(f'hexad_replica_{name}{{volume="main"}} (.*)', page.read().decode())
+                found = re.search(f'hexad_replica_{name}{{volume="main"}} (.*)', scrape(metrics))
             except OSError:
                 return None
             return found and float(found[1])

@@ -8,22 +8,20 @@ import signal
 import socket
 import subprocess
 
-from harness.servers import LONG, PATIENCE_S, SupervisedTest, first_child, main, port_of, server_process
+from harness import LONG, PATIENCE_S, main, run
+from harness.servers import SupervisedTest, first_child, port_of, server_process
 
 
 class Supervisor(SupervisedTest):
     def redis(self, *words):
-        return self.run_program("redis-cli", "-h", "127.0.0.1", "-p", self.port, *words)
+        return run("redis-cli", "-h", "127.0.0.1", "-p", self.port, *words)
 
     def serve(self, *words):
         self.hexad("redis", "db", *words)
         self.port = port_of(self.server("db"))
 
     def background(self, *words):
-        process = subprocess.Popen(self.command(*words), stdout=subprocess.DEVNULL)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
+        return self.start_child(self.command(*words), stdout=subprocess.DEVNULL)
 
     def check_reported(self, text, next_command):
         for subcommand, code in (("doctor", 1), ("status", 0)):
@@ -147,8 +145,7 @@ class Supervisor(SupervisedTest):
             command = [*client.split(), port_of(self.server(engine)), query]
             for count in (slots, 4):  # those of ordinary users, then the reserved ones
                 for _ in range(count):
-                    process = self.enterContext(subprocess.Popen(command, stderr=subprocess.DEVNULL))
-                    self.addCleanup(process.kill)
+                    self.start_child(command, stderr=subprocess.DEVNULL)
                 self.wait_for("a full server", lambda: f"{engine} has too many" in self.attempt("doctor").stdout)
         self.hexad("postgres", "--", "-c", "synchronous_standby_names=gone")
         self.wait_for("the missing standby", lambda: "postgres cannot commit" in self.attempt("doctor").stdout)

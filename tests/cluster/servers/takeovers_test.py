@@ -1,7 +1,6 @@
 """A replaced writer serves no stale read. HEXAD_LONG=1 runs 100 takeovers in each case."""
 import concurrent.futures
 import contextlib
-import glob
 import itertools
 import os
 import pathlib
@@ -14,9 +13,10 @@ import threading
 import psycopg2
 from psycopg2.extensions import POLL_OK, POLL_READ
 
-import harness
+from harness import LONG, PATIENCE_S, ClusterTest, main
+from harness.postgres import postgres_bin
 
-FAULTS = list(itertools.islice(itertools.cycle(("kill", "pause", "cut")), 100 if "HEXAD_LONG" in os.environ else 3))
+FAULTS = list(itertools.islice(itertools.cycle(("kill", "pause", "cut")), 100 if LONG else 3))
 NODES = "n1,n2,n3,n4,n5,n6"
 CREATE = "create table t(n integer); insert into t values (1)"
 READ = "select n from t"
@@ -27,7 +27,7 @@ FENCED = 75
 class Client:
     """A connection that can send a query to a server that hangs."""
 
-    def __init__(self, url, timeout=harness.PATIENCE_S):
+    def __init__(self, url, timeout=PATIENCE_S):
         self.connection = psycopg2.connect(url, async_=True)
         self.wait(timeout)
         self.cursor = self.connection.cursor()
@@ -41,11 +41,11 @@ class Client:
             if not any(select.select(*sockets, [], timeout)):
                 raise TimeoutError("the server does not respond")
 
-    def result(self, timeout=harness.PATIENCE_S):
+    def result(self, timeout=PATIENCE_S):
         self.wait(timeout)
         return int(self.cursor.fetchone()[0])
 
-    def query(self, statement, timeout=harness.PATIENCE_S):
+    def query(self, statement, timeout=PATIENCE_S):
         self.cursor.execute(statement)
         return self.result(timeout)
 
@@ -57,7 +57,7 @@ def try_query(url, statement):
     return None
 
 
-class TakeoverTest(harness.ClusterTest):
+class TakeoverTest(ClusterTest):
     def setUp(self):
         self.start("--standbys", "1", "--faults")
         self.acknowledged = 0
@@ -160,17 +160,14 @@ class StandbyMounts(TakeoverTest):
         self.addCleanup(host.cleanup)
         os.chmod(host.name, 0o1777)
         os.mkdir(f"{host.name}/mount")
-        programs = os.path.dirname(max(glob.glob("/usr/lib/postgresql/*/bin/initdb")))
         log = pathlib.Path(host.name, "log")
         with log.open("w") as output:
-            mount = subprocess.Popen(
+            mount = self.start_child(
                 [self.cluster.hexad.with_name("hexad-mount"), "--topology", self.directory / f"faults/{links}.toml",
                  "--volume", "db", "--dir", f"{host.name}/mount", "--private", "--standby", "--lease",
                  "--stop-signal", str(signal.SIGINT.value), *(["--as", "nobody"] if os.geteuid() == 0 else []),
-                 "--", "sh", "-c", self.SCRIPT, programs, host.name],
+                 "--", "sh", "-c", self.SCRIPT, postgres_bin(), host.name],
                 stdin=subprocess.DEVNULL, stdout=output, stderr=output)
-        self.addCleanup(mount.wait)
-        self.addCleanup(mount.kill)
         self.wait_for("the mount's first message", log.read_text)
         self.assertIsNone(mount.poll(), log.read_text())
         return mount, f"host={host.name} user=postgres"
@@ -190,13 +187,13 @@ class StandbyMounts(TakeoverTest):
                 "stop": (mount.terminate, [0]),  # with SIGTERM, PostgreSQL would wait for the idle session
             }[fault]
             self.check_takeover(url, standby_url, inject, lambda: mount.send_signal(signal.SIGCONT))
-            self.assertIn(mount.wait(harness.PATIENCE_S), exit_codes, fault)
+            self.assertIn(mount.wait(PATIENCE_S), exit_codes, fault)
             self.hexad("heal")
             mount, url, links, other_links = standby, standby_url, other_links, links
         for process in (self.start_mount(other_links)[0], mount):
             process.terminate()
-            self.assertEqual(process.wait(harness.PATIENCE_S), 0)
+            self.assertEqual(process.wait(PATIENCE_S), 0)
 
 
 if __name__ == "__main__":
-    harness.main()
+    main()

@@ -3,12 +3,12 @@ import json
 import shutil
 import subprocess
 
-import harness
+from harness import REFUSED, ClusterTest, check, main
 
 NODES = [f"n{n}" for n in range(1, 7)]
 
 
-class Levels(harness.ClusterTest):
+class Levels(ClusterTest):
     def setUp(self):
         self.start()
         self.old = self.cluster.hexad
@@ -45,31 +45,29 @@ class Levels(harness.ClusterTest):
                 "--topology", self.directory / "topology.toml"]
 
     def assert_node_exits(self, release, node, level):
-        result = subprocess.run(self.node_command(release, node), capture_output=True, text=True,
-                                timeout=harness.PATIENCE_S, check=False)
-        self.assertEqual(result.returncode, 1)
+        result = check(*self.node_command(release, node), code=1)
         self.assertRegex(result.stdout + result.stderr, f"is at level {level}, and Hexad .*install the newer release")
 
     def test_upgrade_rollback_and_finish(self):
         self.assertIn("Nothing to finish", self.hexad("upgrade", "--finish"))
         self.use(self.new)
         self.restart("n1", "compute")
-        self.assertIn("n2 runs Hexad 0.1.0", self.hexad("upgrade", "--finish", code=harness.REFUSED))
+        self.assertIn("n2 runs Hexad 0.1.0", self.hexad("upgrade", "--finish", code=REFUSED))
         self.assertRegex(self.hexad("upgrade"), r"(?s)node n1 +0.2.0 +2 +3\n.*can be installed again")
         self.use(self.old)
         self.restart("n1", "compute")
 
         self.use(self.new)
         self.restart(*NODES)
-        self.assertRegex(self.hexad("upgrade", "--finish", code=harness.REFUSED), "compute on .* runs Hexad 0.1.0")
+        self.assertRegex(self.hexad("upgrade", "--finish", code=REFUSED), "compute on .* runs Hexad 0.1.0")
         self.restart("compute")
         self.wait_for("the old compute's streams to close", lambda: not any(
             caller["max_level"] == 2 and caller["connected"] for caller in self.json("upgrade")["callers"]))
         self.hexad("kill", "n4")
-        self.assertIn("n4 is down", self.hexad("upgrade", "--finish", code=harness.REFUSED))
+        self.assertIn("n4 is down", self.hexad("upgrade", "--finish", code=REFUSED))
         self.hexad("restart", "n4")
         self.use(self.old)
-        self.assertIn("this command runs Hexad 0.1.0", self.hexad("upgrade", "--finish", code=harness.REFUSED))
+        self.assertIn("this command runs Hexad 0.1.0", self.hexad("upgrade", "--finish", code=REFUSED))
         self.use(self.new)
         self.assertEqual(self.levels(), [2] * 6)
         self.assertIn("is at level 3 now", self.hexad("upgrade", "--finish"))
@@ -88,10 +86,9 @@ class Levels(harness.ClusterTest):
 
     def test_an_old_client_holds_up_the_finish_and_a_wiped_node_learns_the_level(self):
         self.restart_all_into_new_release()
-        bench = self.enterContext(subprocess.Popen(
+        bench = self.start_child(
             ["setpriv", "--pdeathsig", "KILL", self.old, "--dir", self.directory, "bench", "write", "--seconds", "600",
-             "--rate", "20"], stdout=subprocess.DEVNULL))
-        self.addCleanup(bench.kill)
+             "--rate", "20"], stdout=subprocess.DEVNULL)
         self.wait_for("the bench to connect", lambda: any(
             caller["kind"] == "client" and caller["connected"] for caller in self.json("upgrade")["callers"]))
         refusal = json.loads(self.attempt("upgrade", "--finish", "--json").stdout)
@@ -124,10 +121,10 @@ class Levels(harness.ClusterTest):
         self.commit()
         self.assertEqual(self.levels(), [1] * 6)
         backup = ("backup", "start", "main", self.scratch / "archive", "--key-file", self.scratch / "key")
-        self.assertIn("hexad upgrade --finish", self.hexad(*backup, code=harness.REFUSED))
+        self.assertIn("hexad upgrade --finish", self.hexad(*backup, code=REFUSED))
         bench = ("bench", "replica-lag", "--replicas", "2", "--rates", "50", "--seconds", "1")
-        self.assertIn("hexad upgrade --finish", self.hexad(*bench, code=harness.REFUSED))
-        self.assertIn("hexad upgrade --finish", self.hexad("up", "--replicas", "1", code=harness.REFUSED))
+        self.assertIn("hexad upgrade --finish", self.hexad(*bench, code=REFUSED))
+        self.assertIn("hexad upgrade --finish", self.hexad("up", "--replicas", "1", code=REFUSED))
         self.assertIn("is at level 2 now", self.hexad("upgrade", "--finish"))
         self.hexad(*backup)
         (result,) = self.json(*bench)["rates"]
@@ -144,4 +141,4 @@ class Levels(harness.ClusterTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    main()

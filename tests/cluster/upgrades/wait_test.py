@@ -2,29 +2,26 @@
 import json
 import pathlib
 import shutil
-import subprocess
 import sys
 import tempfile
 
-import harness
+from harness import ClusterTest, attempt, main
 
 WAIT = ["status", "--wait", "--timeout", "100s"]
 CHECK_ONCE = ["status", "--wait", "--timeout", "0s"]
 
 
-class Wait(harness.ClusterTest):
+class Wait(ClusterTest):
     def probe(self, cluster_file, *words):
         """Runs where there is no cluster directory, like a Kubernetes probe."""
         with tempfile.TemporaryDirectory() as empty:
-            return subprocess.run([pathlib.Path(sys.argv[1]).absolute(), *words, "--topology", cluster_file, "--json"],
-                                  cwd=empty, capture_output=True, text=True, timeout=harness.PATIENCE_S, check=False)
+            return attempt(pathlib.Path(sys.argv[1]).absolute(), *words, "--topology", cluster_file, "--json",
+                           cwd=empty)
 
     def start_node(self, cluster_file, name, data):
-        node = self.enterContext(subprocess.Popen(
+        return self.start_child(
             ["setpriv", "--pdeathsig", "KILL", f"{sys.argv[1]}-storage-node", "--id", name, "--data", data,
-             "--topology", cluster_file, "--log-level", "error"]))
-        self.addCleanup(node.kill)
-        return node
+             "--topology", cluster_file, "--log-level", "error"])
 
     def test_waits_for_a_node_that_is_down_or_does_not_hear_the_writer(self):
         self.start("--faults")
@@ -83,4 +80,4 @@ class Wait(harness.ClusterTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    main()

@@ -12,7 +12,9 @@ import time
 
 from psycopg import pq
 
-PROGRAMS = pathlib.Path("/usr/lib/postgresql/15/bin")
+from harness.postgres import postgres_bin
+
+PROGRAMS = postgres_bin()
 SETTINGS = {"listen_addresses": "", "timezone": "UTC", "fsync": "off", "full_page_writes": "off",
             "autovacuum": "off", "max_wal_senders": "0", "wal_level": "minimal"}
 OWNER = "ann"  # who connects, on both sides
@@ -54,8 +56,6 @@ def scratch_folder():
 @contextlib.contextmanager
 def postgresql():
     """Runs it, and gives what a connection string needs apart from the database's name."""
-    if not (PROGRAMS / "postgres").exists():
-        raise SystemExit("PostgreSQL 15 is missing; next: cluster-scripts/install --test")
     before, user = unprivileged()
     with scratch_folder() as folder:
         if user is not None:
