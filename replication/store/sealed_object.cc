@@ -12,6 +12,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
+#include "quorum/base/hex.h"
 #include "replication/store/backend.h"
 
 namespace hexad::backup {
@@ -115,7 +116,7 @@ std::string SealObject(const SecretKey& key, const std::string& name, std::strin
   std::string object(kSealMagic);
   object += static_cast<char>(kSealFormat);
   object += static_cast<char>(~kSealFormat);
-  object += absl::HexStringToBytes(key.Id()) + RandomBytes(kSaltBytes);
+  object += BytesOfHex(key.Id()).value() + RandomBytes(kSaltBytes);
   INVARIANT(object.size() == kSealHeaderBytes);
 
   const size_t bound = ZSTD_compressBound(plain.size());

@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "quorum/base/hex.h"
 #include "replication/store/durable_file.h"
 
 namespace hexad::backup {
@@ -106,7 +107,7 @@ absl::StatusOr<SecretKey> ParseKeyFile(std::string_view text, const std::string&
     return refuse(absl::StrCat(where, "the key has ", digits.size(), " digits"));
   }
   if (lines->size() > 1) return refuse((*lines)[1].where + "more text follows the key");
-  return SecretKey::FromBytes(absl::HexStringToBytes(digits));
+  return SecretKey::FromBytes(BytesOfHex(digits).value());
 }
 
 absl::StatusOr<SecretKey> ReadKeyFile(const std::string& path) {

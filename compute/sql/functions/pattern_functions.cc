@@ -136,7 +136,7 @@ void Match(sqlite3_context* context, int count, Values values) {
   std::vector<PgArrayElement> elements;
   for (size_t i = groups == 0 ? 0 : 1; i < found.size(); ++i) {
     const bool there = found[i].data() != nullptr;
-    elements.push_back(there ? PgArrayElement(found[i].as_string()) : std::nullopt);
+    elements.push_back(there ? PgArrayElement(std::string(found[i])) : std::nullopt);
   }
   GiveText(context, TextOfArray(elements));
 }

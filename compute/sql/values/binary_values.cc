@@ -19,6 +19,7 @@
 #include "compute/sql/values/pg_types.h"
 #include "compute/sql/values/time_values.h"
 #include "compute/sql/values/types.h"
+#include "quorum/base/hex.h"
 
 namespace hexad::compute::sql {
 namespace {
@@ -320,7 +321,7 @@ std::optional<std::string> BinaryOfText(uint32_t type, std::string_view kept) {
     case kUuid: {
       const auto uuid = KeptText(type, kept);
       if (!uuid.has_value()) return std::nullopt;
-      return absl::HexStringToBytes(absl::StrReplaceAll(*uuid, {{"-", ""}}));
+      return BytesOfHex(absl::StrReplaceAll(*uuid, {{"-", ""}}));
     }
     case kJsonb:
       return absl::StrCat("\1", std::string(kept));

@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <cstring>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "compute/sql/values/sql_state.h"
 #include "quorum/base/check.h"
+#include "quorum/base/hex.h"
 
 namespace hexad::compute::sql {
 namespace {
@@ -47,13 +47,6 @@ bool IsPlain(const char* bytes) {
   return ((word | (word - kOnes)) & kHighBits) == 0;
 }
 
-std::optional<std::string> BytesOfHex(const std::string& digits) {
-  const bool whole = digits.size() % 2 == 0 &&
-                     digits.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos;
-  if (!whole) return std::nullopt;
-  return absl::HexStringToBytes(digits);
-}
-
 }  // namespace
 
 size_t Utf8Length(std::string_view text) {
@@ -83,7 +76,7 @@ Report NotUtf8(std::string_view text) {
 }
 
 std::optional<std::string> BytesOfText(std::string_view text) {
-  if (text.starts_with("\\x")) return BytesOfHex(std::string(text.substr(2)));
+  if (text.starts_with("\\x")) return BytesOfHex(text.substr(2));
   std::string bytes;
   for (size_t at = 0; at < text.size(); ++at) {
     if (text[at] != '\\') {

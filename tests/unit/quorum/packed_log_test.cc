@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/escaping.h"
+#include "quorum/base/hex.h"
 #include "quorum/base/prng.h"
 #include "quorum/log/compressed_payload.h"
 #include "quorum/log/short_boxcar.h"
@@ -75,12 +75,13 @@ TEST(ShortBoxcar, KeepsItsStoredBytes) {
   const std::string checksum(boxcar.bytes.view().substr(0, 8));
   EXPECT_EQ(
       Shorten(boxcar).view(),
-      checksum + absl::HexStringToBytes(
-                     "73"                                                // the mark
+      checksum +
+          BytesOfHex("73"                                                // the mark
                      "71000000000000009600000000000000a1c1000000000000"  // timeline, PG, claimant
                      "0201ed0e0001019b08"                                // epoch, count, five LSNs
                      "320101010700401e18240a0600"                        // the record's header
-                     "09100005006865786164"));
+                     "09100005006865786164")
+              .value());
 }
 
 TEST(ShortBoxcar, DecodesToThePlainForm) {
@@ -167,8 +168,8 @@ TEST(CompressedPayload, IsCheckedAfterItIsExpanded) {
 
 TEST(CompressedPayload, IsRefusedIfItExpandsToNothingOrTooMuch) {
   // One letter, a match that repeats it a million times, and the five letters that end a block.
-  const std::string bomb = absl::HexStringToBytes("1f780100") + std::string(4000, '\xff') +
-                           absl::HexStringToBytes("00507878787878");
+  const std::string bomb = BytesOfHex("1f780100").value() + std::string(4000, '\xff') +
+                           BytesOfHex("00507878787878").value();
   for (const std::string& payload : {std::string(), std::string(1, '\0'), bomb}) {
     RecordView record = CommitAt(9, RecordKind::kNewPage, payload);
     record.is_compressed = true;
@@ -179,7 +180,7 @@ TEST(CompressedPayload, IsRefusedIfItExpandsToNothingOrTooMuch) {
 
 // LZ4 takes a match at distance 0, which its format forbids. Six nodes must still make one page of it.
 TEST(CompressedPayload, ShowsNothingOfItsBuffer) {
-  const std::string block = absl::HexStringToBytes("1e610000c0") + std::string(12, 'b');
+  const std::string block = BytesOfHex("1e610000c0").value() + std::string(12, 'b');
   RecordView record = CommitAt(9, RecordKind::kDelta, block);
   record.is_compressed = true;
   PayloadBuffer buffer;

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "absl/strings/escaping.h"
+#include "quorum/base/hex.h"
 #include "storage-node/store/memory_segment_store.h"
 
 namespace hexad::storage_node {
@@ -16,7 +16,7 @@ class DiskFormatTest : public testing::Test {
  protected:
   // Incarnation 5 of node n1 in zone a.
   static std::string Identity(char format) {
-    return format + absl::HexStringToBytes("0500000000000000026e310161");
+    return format + BytesOfHex("0500000000000000026e310161").value();
   }
   void Store(char format) {
     const StoreBatch batch{{PutMeta{"h/disk", Identity(format)}}};
@@ -52,7 +52,7 @@ TEST_F(DiskFormatTest, RefusesALaterFolder) {
 
 TEST_F(DiskFormatTest, RefusesALevelThatTheReleaseDoesNotSpeak) {
   ASSERT_TRUE(WriteIdentity(store_, {NodeId("n1"), AzId("a"), Incarnation(5), 9}).ok());
-  const std::string stored = absl::HexStringToBytes("0409000000") + Identity(0).substr(1);
+  const std::string stored = BytesOfHex("0409000000").value() + Identity(0).substr(1);
   EXPECT_EQ(Stored(), stored);
   EXPECT_THAT(std::string(Claim("n1").message()),
               testing::ContainsRegex("is at level 9, and Hexad .* install the newer release"));

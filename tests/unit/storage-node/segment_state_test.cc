@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "absl/strings/escaping.h"
 #include "gtest/gtest.h"
+#include "quorum/base/hex.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -87,7 +87,7 @@ TEST(SegmentState, APathOfTheThirdFormatIsRead) {
   const quorum::PgPath three = *two.TryBacktrack(two, EpochId{3, 0x33}, {Lsn(3500), Lsn(3500)},
                                                  Lsn(5000), {Lsn(3600), Lsn(3590)});
   const quorum::PgPath four = three.Fork(EpochId{4, 0x44}, Lsn(5100), Lsn(6200), Lsn(5100));
-  const std::string stored = absl::HexStringToBytes(kThirdFormat);
+  const std::string stored = BytesOfHex(kThirdFormat).value();
   const auto read = DecodePath(stored);
   ASSERT_TRUE(read.ok()) << read.status();
   EXPECT_EQ(*read, four);
