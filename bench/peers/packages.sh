@@ -12,8 +12,8 @@ all_missing() {
   local system
   command -v sysbench >/dev/null || echo sysbench
   command -v curl >/dev/null || echo curl
-  command -v pgbench >/dev/null || echo postgresql-15
-  command -v psql >/dev/null || echo postgresql-client-15
+  command -v pgbench >/dev/null || echo postgresql
+  command -v psql >/dev/null || echo postgresql-client
   if [[ -n $delayed ]]; then missing_programs hexad-relay hexad-faults-preload.so hexad-bench-peers; fi
   for system in $systems; do
     on "$system" missing
@@ -31,7 +31,7 @@ install_packages() {
   next: apt-get update, and run again"
   for package in "$@"; do
     case $package in
-      postgresql-15 | mariadb-server | etcd-server)
+      postgresql | mariadb-server | etcd-server)
         "${as_root[@]}" /usr/sbin/service "${package%-*}" stop ||
           fail "the service that $package started did not stop
   next: service ${package%-*} stop" ;;
@@ -50,4 +50,5 @@ check_packages() {
   [[ -n ${install:-} ]] || fail "missing: $packages
   next: apt-get install --no-install-recommends $packages, or --install"
   install_packages $packages
+  pg_find_newest
 }

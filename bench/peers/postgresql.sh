@@ -2,7 +2,8 @@
 # on one standby's (2 of 3 copies). As `postgresql-4of6` with five standbys, three of which must have it: what Hexad
 # promises. `postgresql-alone` promises its own disk, `postgresql-hexad` runs on a volume of Hexad, `postgresql-floor` has its
 # log on the floor. Sourced by run.
-pg_bin=/usr/lib/postgresql/15/bin
+pg_find_newest() { pg_bin=$(dirname "$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | sort -V | tail -n 1)"); }
+pg_find_newest
 declare -A pg_ports=([postgresql]=17432 [postgresql-4of6]=17440 [postgresql-alone]=17450 [postgresql-hexad]=17460 [postgresql-floor]=17470)
 declare -A pg_standbys=([postgresql]=2 [postgresql-4of6]=5 [postgresql-alone]=0 [postgresql-hexad]=0 [postgresql-floor]=0)
 # The zones of the standbys; the primary is in a.
@@ -15,7 +16,7 @@ pg_twin_settings=(full_page_writes=off wal_init_zero=off wal_recycle=off recover
 pg_floor_log=000000010000000000000001 # the floor covers one file, so that one gets 1 GiB
 
 postgresql_missing() {
-  [[ -x $pg_bin/postgres ]] || echo postgresql-15
+  [[ -x $pg_bin/postgres ]] || echo postgresql
 }
 
 # SYSTEM SERVER PORT [--no-wait]: of what initdb or pg_basebackup left in its folder.

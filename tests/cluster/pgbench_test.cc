@@ -32,7 +32,7 @@ class Pgbench : public testing::Test {
   }
   void SetUp() override {
     if (!cluster_.has_value())
-      GTEST_SKIP() << kPgbench << " does not run here (Debian's postgresql-15 has it)";
+      GTEST_SKIP() << kPgbench << " does not run here (Debian's postgresql has it)";
     ASSERT_FALSE(HasFatalFailure());
     script_ = cluster_->folder().Write("upsert.sql", kUpsert);
     unit::PqClient client(cluster_->sql_port(), "main");

@@ -11,9 +11,10 @@ if [[ $* != '' && $* != --replica ]]; then
 fi
 here=$(cd "$(dirname "$0")" && pwd)
 hexad=$here/../../build/bin/hexad
-version=$(dpkg-query --show --showformat '${source:Version}' postgresql-15)
-programs=/usr/lib/postgresql/15
-source=$("$here/fetch_source.sh" postgresql-15 "$version")/src
+major=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | cut -d/ -f5 | sort -V | tail -n 1) # as `hexad postgres` chooses
+version=$(dpkg-query --show --showformat '${source:Version}' "postgresql-$major")
+programs=/usr/lib/postgresql/$major
+source=$("$here/fetch_source.sh" "postgresql-$major" "$version")/src
 work=$(mktemp -d /tmp/hexad-suite.XXXXXX)
 chmod 755 "$work"
 trap '"$hexad" --dir "$work/cluster" down --wipe >/dev/null 2>&1 || true' EXIT
@@ -22,9 +23,9 @@ trap 'exit 130' INT TERM
 # The tests' own functions in C, with the headers that this server was built with.
 cp -r "$source/test/regress" "$work/regress"
 cd "$work/regress"
-(cd "$work" && apt-get -qq -o APT::Sandbox::User=root download postgresql-server-dev-15 &&
-  dpkg -x postgresql-server-dev-15_*.deb headers)
-gcc -O1 -fPIC -shared -I "$source/include" -I "$work/headers/usr/include/postgresql/15/server" -I "$source/interfaces/libpq" \
+(cd "$work" && apt-get -qq -o APT::Sandbox::User=root download "postgresql-server-dev-$major" &&
+  dpkg -x postgresql-server-dev-"$major"_*.deb headers)
+gcc -O1 -fPIC -shared -I "$source/include" -I "$work/headers/usr/include/postgresql/$major/server" -I "$source/interfaces/libpq" \
   -o regress.so regress.c
 cp "$programs"/lib/{refint,autoinc}.so .
 mkdir out

@@ -1,4 +1,4 @@
-// The same statements to PostgreSQL 15 and to the SQL endpoint: postgresql/compare.py says what is
+// The same statements to PostgreSQL and to the SQL endpoint: postgresql/compare.py says what is
 // compared, and which differences are known.
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Asks PostgreSQL 15 and Hexad's SQL endpoint the same, and fails if Hexad silently answers otherwise.
+"""Asks PostgreSQL and Hexad's SQL endpoint the same, and fails if Hexad silently answers otherwise.
 
   compare.py PORT [AREA...]     a database named as each area (FILE.sql beside this one) is there, empty
 
