@@ -1,4 +1,4 @@
-# Debian 12 packages, found where Debian puts them. First what compute/engine.h and its libraries need, which
+# Debian's packages, found where Debian puts them. First what compute/engine.h and its libraries need, which
 # those find who link them as well (hexad-config.cmake.in).
 set(hexad_engine_packages Threads absl Protobuf gRPC OpenSSL prometheus-cpp tomlplusplus)
 foreach(package ${hexad_engine_packages})
@@ -11,6 +11,7 @@ endif()
 
 find_package(PkgConfig REQUIRED)
 find_package(RocksDB REQUIRED)
+include(HexadRocksDbVersion)
 find_package(civetweb REQUIRED)
 find_package(GTest REQUIRED)
 find_package(benchmark REQUIRED)

@@ -1,4 +1,4 @@
-// The storage node's disk on RocksDB 7.8 (Debian 12). store_format.h gives the layout,
+// The storage node's disk on RocksDB (7.8 or 9.10). store_format.h gives the layout,
 // rocksdb_tuning.h the set-up and its memory, wal_order.h and store_witness.h what makes
 // recovery honest.
 //

@@ -82,6 +82,8 @@ rocksdb::DBOptions DbOptions(size_t memory_bytes, const std::shared_ptr<rocksdb:
   db.avoid_flush_during_recovery = false;  // what was replayed is fsynced before the store opens
   db.max_bgerror_resume_count = 0;         // after a failure this store decides, not a retry loop
   db.paranoid_checks = true;
+  // Nothing reads the OPTIONS file, so a full disk must not fail the calls that rewrite it.
+  db.fail_if_options_file_error = false;
 
   // Writers come one at a time (the store's lock), so the machinery for many only costs.
   db.allow_concurrent_memtable_write = false;
@@ -134,7 +136,7 @@ StoreTuning MakeTuning(size_t memory_bytes, uint64_t table_bytes) {
   table.pin_l0_filter_and_index_blocks_in_cache = true;
   table.checksum =
       rocksdb::kCRC32c;  // four times as fast as the XXH3 of Debian's build: rocksdb_crc.cc
-  table.format_version = 5;
+  table.format_version = 5;  // the newest that RocksDB 7.8 reads
 
   rocksdb::ColumnFamilyOptions unused = Family(64 * kKiB, table);
 

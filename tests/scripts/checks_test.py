@@ -44,6 +44,23 @@ class Checks(unittest.TestCase):
             self.assertIn(finding, output)
         self.assertIn("1 new scripts passed lint, 4 failed", output)
 
+    def test_install_lists_the_packages_on_another_distribution(self):
+        self.write("os-release", 'PRETTY_NAME="Fedora Linux 41"\nID=fedora\nVERSION_ID=41\n')
+        fedora = {"HEXAD_OS_RELEASE": str(self.directory / "os-release"), "HEXAD_SKIP_INSTALL": ""}
+        output = self.run_here(SCRIPTS / "install", exit_code=1, **fedora)
+        self.assertRegex(output, r"(?s)\nlibrocksdb-dev +# hot log.*this is Fedora Linux 41.*HEXAD_SKIP_INSTALL=1")
+        self.assertNotIn("shellcheck", output)
+        self.assertIn("shellcheck", self.run_here(SCRIPTS / "install", "--test", "--dry-run", **fedora))
+        fedora["HEXAD_SKIP_INSTALL"] = "1"
+        self.assertIn("nothing is installed", self.run_here(SCRIPTS / "install", **fedora))
+
+    def test_cmake_refuses_a_rocksdb_that_hides_damage(self):
+        check = SCRIPTS.parent / "cmake/HexadRocksDbVersion.cmake"
+        for version in ("7.8.3", "8.5.2", "9.10.0"):
+            self.run_here("cmake", f"-DRocksDB_VERSION={version}", "-P", check)
+        for version in ("7.7.8", "8.0.0", "8.5.1"):
+            self.assertIn(version, self.run_here("cmake", f"-DRocksDB_VERSION={version}", "-P", check, exit_code=1))
+
     def report(self, output, exit_code=0):
         """ctest's report on one test that prints `output`."""
         self.write("output", output)
