@@ -1,18 +1,13 @@
 # The hexad command.
-file(GLOB cli_sources CONFIGURE_DEPENDS *.cc verbs/*.cc verify/*.cc bench/*.cc demo/*.cc console/*.cc
-     console/sessions/*.cc console/volumes/*.cc hosts/*.cc jobs/*.cc replicas/*.cc)
-list(FILTER cli_sources EXCLUDE REGEX "/main\\.cc$")
-file(GLOB backup_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} backup/*.cc)
-list(JOIN backup_sources " " backup_group)
-list(TRANSFORM backup_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
-file(GLOB sweep_sources CONFIGURE_DEPENDS bench/sweep/*.cc)
+hexad_library(hexad_cli
+              DIRECTORIES . verbs verify bench bench/sweep demo console console/sessions console/volumes hosts jobs
+                          replicas backup mirror
+              SOURCES sqlite/file_server.cc sqlite/read_lease.cc
+              LINK hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11 PkgConfig::libpq
+                   civetweb::civetweb absl::str_format
+              OWN_NAMES Round)
 
-file(GLOB mirror_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} mirror/*.cc)
-list(JOIN mirror_sources " " mirror_group)
-list(TRANSFORM mirror_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
-list(APPEND cli_sources ${mirror_sources})
-
-# The files of a page as the library hexad_NAME_page, in namespace hexad::NAME.
+# Adds the files of a page to hexad_cli, in namespace hexad::NAME.
 function(hexad_page name folder header)
   set(source ${CMAKE_CURRENT_BINARY_DIR}/${name}_page_files.cc)
   file(GLOB files CONFIGURE_DEPENDS ${folder}/*)
@@ -22,8 +17,7 @@ function(hexad_page name folder header)
             -P ${PROJECT_SOURCE_DIR}/cmake/EmbedPage.cmake
     DEPENDS ${files} ${PROJECT_SOURCE_DIR}/cmake/EmbedPage.cmake
     VERBATIM)
-  add_library(hexad_${name}_page STATIC ${source})
-  target_link_libraries(hexad_${name}_page PRIVATE hexad_flags)
+  target_sources(hexad_cli PRIVATE ${source})
 endfunction()
 
 set(page_folder ${CMAKE_CURRENT_SOURCE_DIR}/console/page)
@@ -33,12 +27,6 @@ if(NOT EXISTS ${page_folder}/index.html)
 endif()
 hexad_page(console ${page_folder} cli/console/page_files.h)
 hexad_page(sweep ${CMAKE_CURRENT_SOURCE_DIR}/bench/sweep/page cli/bench/sweep/page_files.h)
-
-hexad_library(hexad_cli SOURCES ${cli_sources} sqlite/file_server.cc sqlite/read_lease.cc ${sweep_sources} ${backup_sources}
-              LINK hexad_hosts hexad_runner hexad_engines hexad_launcher_recovery hexad_launcher_repair hexad_launcher hexad_workload hexad_floor hexad_compute_vfs CLI11::CLI11
-                   PkgConfig::libpq civetweb::civetweb hexad_console_page hexad_sweep_page absl::str_format
-              APART ${backup_group} ${mirror_group} "bench/deep_clone.cc bench/overwrites_bench.cc" bench/floor_rounds.cc bench/scrub_bench.cc
-                    bench/time_travel_bench.cc "jobs/job_text.cc jobs/runner_command.cc")
 
 # Loaded into programs that are not ours: of Hexad it has only what starts the other side, and it
 # exports one symbol.

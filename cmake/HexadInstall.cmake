@@ -41,10 +41,8 @@ if(HEXAD_ARCHIVES)
   endforeach()
 endif()
 
-install(TARGETS hexad_flags hexad_base hexad_quorum hexad_backtrack hexad_proto_generated hexad_proto hexad_topology
-                hexad_metrics hexad_compute_core hexad_failover_core hexad_compute_engine hexad_compute_io
-                hexad_repair_core hexad_registers hexad_repair hexad_blocking_volume hexad_compute_host
-                hexad_follow_core hexad_replica_core
+install(TARGETS hexad_flags hexad_quorum hexad_backtrack hexad_proto_generated hexad_proto hexad_topology hexad_metrics
+                hexad_compute_core hexad_compute_engine hexad_compute_host
         EXPORT hexad DESTINATION lib/hexad)
 install(EXPORT hexad NAMESPACE hexad:: FILE hexad-targets.cmake DESTINATION lib/cmake/hexad)
 install(CODE "set(SOURCE \"${PROJECT_SOURCE_DIR}\")")

@@ -1,4 +1,4 @@
-# How everything is compiled: the language, warnings as errors, sanitizers, ccache and mold.
+# How everything is compiled: the language, warnings, sanitizers, ccache and mold.
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -8,8 +8,9 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${hexad_bin})
 
 set(HEXAD_SANITIZE "" CACHE STRING "address (with undefined), thread, or empty")
 set(HEXAD_PATIENCE 1 CACHE STRING "Tests may take so many times as long (cluster-scripts/test --long)")
+option(HEXAD_WERROR "Fail on a warning in the programs too, not only in the tests; CI sets it" OFF)
 option(HEXAD_COVERAGE "Count the lines that hexad-sim runs in the cores (cluster-scripts/coverage)" OFF)
-option(HEXAD_TOGETHER "Compile libraries two dozen sources at a time: sooner from nothing, later after an edit" ON)
+option(HEXAD_TOGETHER "Compile libraries many sources at a time: sooner from nothing, later after an edit" ON)
 option(HEXAD_BUGS "The bug bank of tests/sim/bugs, which compiles the simulator's cores once more" ON)
 option(HEXAD_FUZZERS "Build the libFuzzer targets (Clang only)" OFF)
 
@@ -23,7 +24,10 @@ target_include_directories(hexad_flags INTERFACE $<BUILD_INTERFACE:${PROJECT_SOU
                                                  $<INSTALL_INTERFACE:include/hexad>)
 target_compile_features(hexad_flags INTERFACE cxx_std_20)
 if(PROJECT_IS_TOP_LEVEL) # other projects choose their own warnings
-  set(warnings -Wall -Wextra -Werror)
+  set(warnings -Wall -Wextra)
+endif()
+if(HEXAD_WERROR)
+  list(APPEND warnings -Werror)
 endif()
 if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # GCC 12 reports the unused alternatives of every std::variant that it inlines a move of.

@@ -1,4 +1,3 @@
 # Counters, gauges and histograms of a process, served to Prometheus.
-file(GLOB sources CONFIGURE_DEPENDS *.cc)
-hexad_library(hexad_metrics SOURCES ${sources}
+hexad_library(hexad_metrics DIRECTORIES .
               LINK prometheus-cpp::pull absl::status absl::statusor absl::strings)

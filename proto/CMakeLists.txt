@@ -18,12 +18,17 @@ endforeach()
 add_custom_target(hexad_proto_sources DEPENDS ${generated}) # all that clang-tidy needs
 
 # Not under hexad_flags: generated code answers to its generator's warnings.
-add_library(hexad_proto_generated STATIC ${generated})
+# The services are compiled as one source. The messages cannot be: their private names collide.
+list(FILTER generated EXCLUDE REGEX "\\.grpc\\.pb\\.cc$")
+list(TRANSFORM protos REPLACE ".+" "#include \"proto/\\0.grpc.pb.cc\"\n" OUTPUT_VARIABLE includes)
+string(JOIN "" includes ${includes})
+file(CONFIGURE OUTPUT services.cc CONTENT "${includes}")
+add_library(hexad_proto_generated STATIC ${generated} ${CMAKE_CURRENT_BINARY_DIR}/services.cc)
 add_dependencies(hexad_proto_generated hexad_proto_sources)
 target_include_directories(hexad_proto_generated SYSTEM PUBLIC $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}>)
 target_link_libraries(hexad_proto_generated PUBLIC gRPC::grpc++ protobuf::libprotobuf)
 
-file(GLOB sources CONFIGURE_DEPENDS *.cc tls/*.cc)
-hexad_library(hexad_proto SOURCES ${sources} LINK hexad_quorum hexad_proto_generated absl::synchronization absl::cleanup
-                                                   OpenSSL::SSL APART release.cc)
+hexad_library(hexad_proto DIRECTORIES . tls
+              LINK hexad_quorum hexad_proto_generated absl::synchronization absl::cleanup OpenSSL::SSL
+              APART release.cc) # tests/release replaces it
 target_compile_definitions(hexad_proto PRIVATE HEXAD_VERSION="${PROJECT_VERSION}")

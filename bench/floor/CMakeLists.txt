@@ -1,6 +1,6 @@
 # The floor that Hexad is measured against: a library for `hexad bench`, and a program of its own.
 hexad_library(hexad_floor SOURCES floor.cc floor_client.cc floor_streams.cc
-              LINK hexad_base gRPC::grpc++ absl::status absl::statusor absl::strings
+              LINK hexad_quorum gRPC::grpc++ absl::status absl::statusor absl::strings
                    absl::synchronization)
 
 add_executable(hexad-bench-floor main.cc floor_file.cc floor_node.cc floor_sockets.cc)

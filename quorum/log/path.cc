@@ -55,7 +55,7 @@ const Path::Closed::Item* LastOn(const Path::Closed::Item* last, TimelineId time
   return last;
 }
 
-absl::Status Refuse(size_t i, const PathStep& step, const char* fault) {
+absl::Status RefuseStep(size_t i, const PathStep& step, const char* fault) {
   return absl::InvalidArgumentError(
       absl::StrCat("path step ", i, " (timeline ", step.timeline.value(), ", epoch ",
                    step.epoch.number, ".", absl::Hex(step.epoch.claimant), ", [",
@@ -96,7 +96,7 @@ absl::StatusOr<Path> Path::Continue(size_t shared, const std::vector<PathStep>& 
       fault = "returns to a timeline";
     }
     if (!newest && !TailFits(LastTail(path.closed_), step, tails[i])) fault = "has no such tail";
-    if (fault != nullptr) return Refuse(shared + i, step, fault);
+    if (fault != nullptr) return RefuseStep(shared + i, step, fault);
     if (newest) {
       path.newest_ = step;
     } else {

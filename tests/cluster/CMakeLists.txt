@@ -1,6 +1,6 @@
 # Tests against real processes. They share two cores with the processes that they start, so most run alone.
 hexad_library(hexad_cluster_testing SOURCES guardian.cc hexad_command.cc scratch_cluster.cc
-              LINK hexad_launcher hexad_launcher_repair GTest::gtest)
+              LINK hexad_launcher GTest::gtest)
 target_compile_definitions(hexad_cluster_testing PRIVATE HEXAD_BIN_DIR="${hexad_bin}")
 add_dependencies(hexad_cluster_testing runtime)
 set(first_tier control_test demo_test engine_test engine_fencing_test engine_pages_test links_test psql_test recover_test
@@ -74,9 +74,6 @@ set_tests_properties(cluster.demo_sql PROPERTIES TIMEOUT 300)
 hexad_runs_alone(cluster.demo_sql)
 
 # HEXAD_ENGINE_KILLS may be high.
-foreach(test engines django servers servers_tls)
-  hexad_test_needs(cluster_${test}_test LINK hexad_engines)
-endforeach()
 set_tests_properties(cluster.engines_test PROPERTIES TIMEOUT ${many_cycles})
 
 # Random faults against a live cluster; a minute of them is a test.

@@ -4,7 +4,7 @@
 set -euo pipefail
 build=$1
 archives=$(for name in hexad_suite_vfs hexad_compute_vfs hexad_compute_engine hexad_compute_core \
-                       hexad_backtrack hexad_quorum hexad_base; do
+                       hexad_backtrack hexad_quorum; do
   find "$build" -mindepth 1 -type d -exec test -e {}/CMakeCache.txt \; -prune -o -name "lib$name.a" -print
 done)
 echo -Wl,--start-group $archives -Wl,--end-group \

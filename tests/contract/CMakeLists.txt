@@ -1,7 +1,7 @@
 # One suite per port, run on every implementation of it.
 add_library(contract_store STATIC store_model.cc store_pattern.cc tested_store.cc
             fault_file_system.cc torn_log_file_system.cc writer_process.cc directory_watch.cc)
-target_link_libraries(contract_store PUBLIC hexad_flags hexad_storage_node_values)
+target_link_libraries(contract_store PUBLIC hexad_flags hexad_storage_node_store)
 hexad_compile_together(contract_store)
 
 hexad_tests(LABELS fast LINK contract_store rapidcheck rapidcheck_gtest

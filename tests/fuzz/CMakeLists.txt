@@ -8,24 +8,22 @@ if(NOT CMAKE_CXX_COMPILER_ID MATCHES Clang)
 endif()
 
 set(under_test_archive_fuzz hexad_replication_core)
-set(under_test_backup_store_fuzz hexad_backup_store)
+set(under_test_backup_store_fuzz hexad_replication_io)
 set(under_test_boxcar_fuzz hexad_quorum)
-set(under_test_bundle_fuzz hexad_bundle)
+set(under_test_bundle_fuzz hexad_quorum absl::str_format nlohmann_json::nlohmann_json)
 set(under_test_record_fuzz hexad_quorum)
 set(under_test_codec_fuzz hexad_proto)
-set(under_test_overlay_fuzz hexad_overlay_control)
-set(under_test_pool_console_fuzz hexad_base absl::statusor)
+set(under_test_overlay_fuzz hexad_files)
+set(under_test_pool_console_fuzz hexad_quorum)
 set(under_test_page_difference_fuzz hexad_compute_vfs)
 set(under_test_file_system_fuzz hexad_files_core)
-set(under_test_line_file_fuzz hexad_process hexad_base)
-set(under_test_value_file_fuzz hexad_storage_node_values)
+set(under_test_line_file_fuzz hexad_process hexad_quorum)
+set(under_test_value_file_fuzz hexad_storage_node_store)
 set(under_test_sql_frames_fuzz hexad_compute_sql)
 
 # What reads bytes from outside tells the fuzzer which branches an input takes.
-get_target_property(sql_libraries hexad_compute_sql INTERFACE_LINK_LIBRARIES)
-foreach(library hexad_base hexad_bundle hexad_process hexad_quorum hexad_proto hexad_files_core hexad_compute_vfs
-                hexad_overlay_core hexad_overlay_control
-                hexad_replication_core hexad_backup_store hexad_values_core hexad_storage_node_values ${sql_libraries})
+foreach(library hexad_quorum hexad_process hexad_proto hexad_files_core hexad_files hexad_compute_vfs hexad_compute_sql
+                hexad_replication_core hexad_replication_io hexad_storage_node_store)
   target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
 endforeach()
 
@@ -50,5 +48,6 @@ foreach(source ${sources})
                    -max_len=4096 -rss_limit_mb=1024 -print_final_stats=1)
   set_tests_properties(fuzz.${stem} PROPERTIES LABELS fuzz TIMEOUT 60)
 endforeach()
-# Its library is the whole launcher.
+# Their library is the whole launcher.
+target_sources(bundle_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/launcher/hosts/bundle.cc ${PROJECT_SOURCE_DIR}/launcher/hosts/tar.cc)
 target_sources(pool_console_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/launcher/servers/pool/console_response.cc)

@@ -1,6 +1,6 @@
 # replication/store. These programs link little else, and see its calls of fsync (store_testing.h).
 add_library(objectstore_testing STATIC store_testing.cc mock_s3.cc)
-target_link_libraries(objectstore_testing PUBLIC hexad_backup_store GTest::gmock -Wl,--wrap=fsync)
+target_link_libraries(objectstore_testing PUBLIC hexad_replication_io GTest::gmock -Wl,--wrap=fsync)
 hexad_compile_together(objectstore_testing)
 hexad_test_code(objectstore_testing)
 hexad_tests(LABELS fast LINK objectstore_testing APART contract_test) # its tests are in a header

@@ -1,22 +1,12 @@
 # The product's libraries that the simulator runs.
-set(sim_core_libraries hexad_base hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_compute_vfs
-                       hexad_repair_core hexad_registers hexad_repair hexad_files_core hexad_mounted_files hexad_recovery
-                       hexad_failover_core hexad_values_core hexad_blocking_volume hexad_follow_core hexad_follow
-                       hexad_replication_core hexad_mirror hexad_backup hexad_replica_core
-                       hexad_overlay_core hexad_endpoint_core)
+set(sim_core_libraries hexad_quorum hexad_backtrack hexad_storage_node_core hexad_compute_core hexad_compute_engine
+                       hexad_compute_vfs hexad_files_core hexad_files hexad_recovery hexad_replication_core
+                       hexad_replication)
 
-file(GLOB sim_sources CONFIGURE_DEPENDS *.cc checkers/*.cc heal/*.cc lease/*.cc recover/*.cc spread/*.cc)
-list(FILTER sim_sources EXCLUDE REGEX "(_test|/main|/heap)\\.cc$")
-hexad_library(hexad_sim_world SOURCES ${sim_sources}
-              LINK hexad_storage_node_memory hexad_compute_vfs hexad_mounted_files hexad_blocking_volume hexad_proto
-                   hexad_process hexad_repair hexad_recovery hexad_failover_core nlohmann_json::nlohmann_json)
-
-file(GLOB replication_sources CONFIGURE_DEPENDS replication/*.cc serving/*.cc)
-list(FILTER replication_sources EXCLUDE REGEX "_test\\.cc$")
-hexad_library(hexad_sim_replication SOURCES ${replication_sources} LINK hexad_sim_world hexad_backup hexad_replica_core
-              hexad_overlay hexad_endpoint_core
-              APART "replication/backup_run.cc replication/mirror_run.cc replication/replica_run.cc"
-                    "serving/endpoint_run.cc serving/overlay_run.cc")
+hexad_library(hexad_sim_world DIRECTORIES . checkers heal lease recover spread EXCEPT heap.cc
+              LINK hexad_storage_node_memory hexad_compute_vfs hexad_files hexad_process hexad_recovery)
+hexad_library(hexad_sim_replication DIRECTORIES replication serving LINK hexad_sim_world hexad_replication
+              OWN_NAMES kReplicas)
 hexad_optimise_less(hexad_sim_replication)
 
 add_library(hexad_sim_main OBJECT main.cc)
