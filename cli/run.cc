@@ -25,7 +25,7 @@
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 #include "launcher/engines/engine.h"
-#include "proto/release.h"
+#include "proto/version_text.h"
 
 namespace hexad::cli {
 namespace {
@@ -163,7 +163,7 @@ void DeclareCommandLine(CLI::App& app, Session& session) {
   UseGroupedHelp(app);
   app.add_option("--dir", session.dir, "Cluster directory")->capture_default_str();
   app.add_flag("--json", session.json, "Print one JSON object to stdout instead of text");
-  app.set_version_flag("--version", std::string("hexad ") + proto::ThisRelease().version);
+  app.set_version_flag("--version", "hexad " + proto::VersionText());
   app.fallthrough();  // and so these options may also follow the verb
   app.require_subcommand(1);
   AddAllVerbs(app, session);

@@ -9,6 +9,7 @@
 #include "cli/replicas/replica_text.h"
 #include "cli/status_view.h"
 #include "cli/target.h"
+#include "proto/version_text.h"
 
 namespace hexad::cli {
 namespace {
@@ -297,6 +298,8 @@ Json StatusJson(const control::ClusterPicture& cluster) {
           {"orphans", ToJson(cluster.health.orphans)},
           {"pending_drops", ToJson(cluster.health.dropped)},
           {"repair_waits", ToJson(cluster.waits)},
+          {"version", proto::ThisRelease().version},
+          {"commit", proto::ThisCommit()},
           {"servers_error", TextOrNull(cluster.servers_error)},
           {"spreading", cluster.spread ? ToJson(*cluster.spread) : Json(nullptr)},
           {"computes", computes},

@@ -13,7 +13,7 @@
 #include "cli/target.h"
 #include "control/base/explain.h"
 #include "launcher/faults.h"
-#include "proto/release.h"
+#include "proto/version_text.h"
 
 namespace hexad::cli {
 namespace {
@@ -392,7 +392,7 @@ void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, 
     if (std::ranges::find(azs, node.az) == azs.end()) azs.push_back(node.az);
   }
   out << "Cluster " << how.folder << "   " << Count(cluster.nodes.size(), "node") << ", "
-      << Count(azs.size(), "AZ") << "   hexad " << proto::ThisRelease().version << "\n";
+      << Count(azs.size(), "AZ") << "   hexad " << proto::VersionText() << "\n";
   PrintNodes(cluster, how.colour, out);
   Findings health;
   CheckHealth(cluster, health);

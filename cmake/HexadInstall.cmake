@@ -49,7 +49,8 @@ install(CODE "set(SOURCE \"${PROJECT_SOURCE_DIR}\")")
 install(SCRIPT cmake/install_headers.cmake)
 include(CMakePackageConfigHelpers)
 configure_file(cmake/hexad-config.cmake.in ${made}/hexad-config.cmake @ONLY)
-write_basic_package_version_file(${made}/hexad-config-version.cmake COMPATIBILITY SameMinorVersion)
+# compute/engine.h stays compatible, so a program that asks for an earlier release finds this one.
+write_basic_package_version_file(${made}/hexad-config-version.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${made}/hexad-config.cmake ${made}/hexad-config-version.cmake DESTINATION lib/cmake/hexad)
 
 set(CPACK_GENERATOR DEB)

@@ -36,7 +36,7 @@
 #include "process/tls/program_tls.h"
 #include "proto/caller.h"
 #include "proto/channel.h"
-#include "proto/release.h"
+#include "proto/version_text.h"
 #include "topology/topology.h"
 
 namespace hexad::compute {
@@ -367,8 +367,7 @@ int main(int argc, char** argv) {
   app.add_option("--log-level", flags.log_level, "Minimum severity to log")
       ->check(CLI::IsMember(hexad::process::LogLevels()))
       ->capture_default_str();
-  app.set_version_flag("--version",
-                       std::string("hexad-compute ") + hexad::proto::ThisRelease().version);
+  app.set_version_flag("--version", "hexad-compute " + hexad::proto::VersionText());
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -32,3 +32,9 @@ hexad_library(hexad_proto DIRECTORIES . tls
               LINK hexad_quorum hexad_proto_generated absl::synchronization absl::cleanup OpenSSL::SSL
               APART release.cc) # tests/release replaces it
 target_compile_definitions(hexad_proto PRIVATE HEXAD_VERSION="${PROJECT_VERSION}")
+
+set(commit ${CMAKE_CURRENT_BINARY_DIR}/commit.cc)
+add_custom_target(hexad_commit BYPRODUCTS ${commit} VERBATIM
+                  COMMAND ${CMAKE_COMMAND} -D SOURCE=${PROJECT_SOURCE_DIR} -D OUTPUT=${commit}
+                          -P ${PROJECT_SOURCE_DIR}/cmake/WriteCommit.cmake)
+target_sources(hexad_proto PRIVATE ${commit})

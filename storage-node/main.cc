@@ -12,7 +12,7 @@
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
-#include "proto/release.h"
+#include "proto/version_text.h"
 #include "quorum/messages.h"
 #include "spdlog/spdlog.h"
 #include "storage-node/host/node_host.h"
@@ -91,8 +91,7 @@ void DeclareQuestions(CLI::App& app) {
 }
 
 void Declare(CLI::App& app, Flags& flags) {
-  app.set_version_flag("--version",
-                       std::string("hexad-storage-node ") + hexad::proto::ThisRelease().version);
+  app.set_version_flag("--version", "hexad-storage-node " + hexad::proto::VersionText());
   app.add_option("--id", flags.id, "ID of this node in the cluster file")->required();
   app.add_option("--data", flags.data, "Data directory; created if it does not exist")->required();
   app.add_option("--topology", flags.topology,

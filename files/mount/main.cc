@@ -38,7 +38,7 @@
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
-#include "proto/release.h"
+#include "proto/version_text.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -327,8 +327,7 @@ int main(int argc, char** argv) {
                  "Command to run in the mount, after --; the volume is unmounted when it exits");
   hexad::compute::files::AddFailoverFlags(app, flags);
   hexad::compute::files::AddOverlayFlags(app, flags);
-  app.set_version_flag("--version",
-                       std::string("hexad-mount ") + hexad::proto::ThisRelease().version);
+  app.set_version_flag("--version", "hexad-mount " + hexad::proto::VersionText());
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

@@ -40,7 +40,9 @@ TEST(Usage, HelpAndVersionSucceed) {
         "replace", "hold", "node", "cut", "slow", "heal", "volume", "verify", "bench"}) {
     EXPECT_THAT(help.out, HasSubstr(verb));
   }
-  EXPECT_EQ(Hexad({"--version"}).exit_code, 0);
+  const Outcome version = Hexad({"--version"});
+  EXPECT_EQ(version.exit_code, 0);
+  EXPECT_THAT(version.out, testing::MatchesRegex("hexad [0-9.]+ \\([0-9a-z-]+\\)\n"));
   EXPECT_EQ(Hexad({"kill", "--help"}).exit_code, 0);
 }
 

@@ -4,6 +4,6 @@
 
 namespace hexad::proto {
 
-Release ThisRelease() { return {.version = "0.2.0", .min_level = 2, .max_level = 3}; }
+Release ThisRelease() { return {.version = "99.0.0", .min_level = 2, .max_level = 3}; }
 
 }  // namespace hexad::proto

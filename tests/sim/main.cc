@@ -13,6 +13,7 @@
 #include "CLI/CLI.hpp"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "proto/version_text.h"
 #include "tests/sim/campaign.h"
 #include "tests/sim/lease/lease_workload.h"
 #include "tests/sim/options.h"
@@ -224,7 +225,7 @@ int Main(int argc, char** argv) {
   CLI::App app(kExplanation, "hexad-sim");
   app.footer(ScenarioHelp());
   Arguments arguments;
-  app.set_version_flag("--version", "hexad-sim " HEXAD_VERSION);
+  app.set_version_flag("--version", "hexad-sim " + hexad::proto::VersionText());
   app.add_option("--seed", arguments.seed, "run this seed")->check(CLI::PositiveNumber);
   app.add_option("--seeds", arguments.seeds, "run the seeds FIRST..LAST");
   app.add_option("--jobs", arguments.jobs, "parallel processes (default: one per core)")

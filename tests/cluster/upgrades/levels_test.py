@@ -13,6 +13,7 @@ class Levels(ClusterTest):
         self.start()
         self.old = self.cluster.hexad
         self.new = self.old.parents[1] / "tests/next-release/hexad"
+        self.version = self.json("status")["version"]
         self.addCleanup(self.use, self.old)
         self.sql("create table t(a int)")
         self.rows = 0
@@ -52,14 +53,15 @@ class Levels(ClusterTest):
         self.assertIn("Nothing to finish", self.hexad("upgrade", "--finish"))
         self.use(self.new)
         self.restart("n1", "compute")
-        self.assertIn("n2 runs Hexad 0.1.0", self.hexad("upgrade", "--finish", code=REFUSED))
-        self.assertRegex(self.hexad("upgrade"), r"(?s)node n1 +0.2.0 +2 +3\n.*can be installed again")
+        self.assertIn(f"n2 runs Hexad {self.version}", self.hexad("upgrade", "--finish", code=REFUSED))
+        self.assertRegex(self.hexad("upgrade"), r"(?s)node n1 +99.0.0 +2 +3\n.*can be installed again")
         self.use(self.old)
         self.restart("n1", "compute")
 
         self.use(self.new)
         self.restart(*NODES)
-        self.assertRegex(self.hexad("upgrade", "--finish", code=REFUSED), "compute on .* runs Hexad 0.1.0")
+        self.assertRegex(self.hexad("upgrade", "--finish", code=REFUSED),
+                         f"compute on .* runs Hexad {self.version}")
         self.restart("compute")
         self.wait_for("the old compute's streams to close", lambda: not any(
             caller["max_level"] == 2 and caller["connected"] for caller in self.json("upgrade")["callers"]))
@@ -67,7 +69,8 @@ class Levels(ClusterTest):
         self.assertIn("n4 is down", self.hexad("upgrade", "--finish", code=REFUSED))
         self.hexad("restart", "n4")
         self.use(self.old)
-        self.assertIn("this command runs Hexad 0.1.0", self.hexad("upgrade", "--finish", code=REFUSED))
+        self.assertIn(f"this command runs Hexad {self.version}",
+                      self.hexad("upgrade", "--finish", code=REFUSED))
         self.use(self.new)
         self.assertEqual(self.levels(), [2] * 6)
         self.assertIn("is at level 3 now", self.hexad("upgrade", "--finish"))
@@ -76,7 +79,8 @@ class Levels(ClusterTest):
         self.commit()
 
         self.use(self.old)
-        self.assertIn("Hexad 0.2.0 at level 3, the caller is Hexad 0.1.0 (levels 1 and 2)", self.hexad("upgrade"))
+        self.assertIn(f"Hexad 99.0.0 at level 3, the caller is Hexad {self.version} (levels 1 and 2)",
+                      self.hexad("upgrade"))
         self.use(self.new)
         self.hexad("kill", "n1")
         self.assert_node_exits(self.old, "n1", level=3)
@@ -92,7 +96,8 @@ class Levels(ClusterTest):
         self.wait_for("the bench to connect", lambda: any(
             caller["kind"] == "client" and caller["connected"] for caller in self.json("upgrade")["callers"]))
         refusal = json.loads(self.attempt("upgrade", "--finish", "--json").stdout)
-        self.assertEqual(refusal["blockers"], ["client on 127.0.0.1 runs Hexad 0.1.0, which does not speak level 3"])
+        self.assertEqual(refusal["blockers"],
+                         [f"client on 127.0.0.1 runs Hexad {self.version}, which does not speak level 3"])
         bench.terminate()
         bench.wait()
         self.wait_for("the nodes to see its streams close", lambda: not any(
