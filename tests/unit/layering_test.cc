@@ -12,12 +12,12 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
-#include <regex>
 #include <set>
 #include <sstream>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "tests/unit/source_text.h"
 
 namespace hexad {
@@ -75,16 +75,10 @@ std::vector<std::string> Ring0Sources() {
   return sources;
 }
 
-std::vector<std::string> IncludesOf(const std::string& text, char open, char close) {
-  const std::regex line(std::string("^\\s*#\\s*include\\s*") + open + "([^" + close + "\n]+)" +
-                        close);
-  std::vector<std::string> includes;
-  std::istringstream lines(text);
-  for (std::string one; std::getline(lines, one);) {
-    std::smatch match;
-    if (std::regex_search(one, match, line)) includes.push_back(match[1]);
-  }
-  return includes;
+std::vector<std::string> IncludesOf(const std::string& text, char open) {
+  static const RE2 kQuoted(R"re((?m)^\s*#\s*include\s*"([^"\n]+)")re");
+  static const RE2 kAngled(R"((?m)^\s*#\s*include\s*<([^>\n]+)>)");
+  return Matches(text, open == '<' ? kAngled : kQuoted);
 }
 
 bool MayInclude(const Row& row, const Row& target) {
@@ -113,12 +107,11 @@ std::string ArchitectureRow(const Row& row) {
 
 // The table's rows with "WHAT" for what is in the folder.
 std::set<std::string> ArchitectureRows(const std::string& text) {
-  static const std::regex kRow(R"(^(\| `[^`]+` \| \d \| )[^|]{3,}( \|)$)");
+  static const RE2 kRow(R"(^(\| `[^`]+` \| \d \| )[^|]{3,}( \|)$)");
   std::set<std::string> rows;
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {
-    std::smatch match;
-    if (std::regex_match(line, match, kRow)) rows.insert(match[1].str() + "WHAT" + match[2].str());
+    if (RE2::Replace(&line, kRow, R"(\1WHAT\2)")) rows.insert(line);
   }
   return rows;
 }
@@ -128,7 +121,7 @@ std::vector<std::string> WrongIncludes(const std::string& path, const std::strin
   std::vector<std::string> wrong;
   const Row* row = RowOf(path);
   if (row == nullptr) return {path + " stands in no row of the matrix"};
-  for (const std::string& include : IncludesOf(text, '"', '"')) {
+  for (const std::string& include : IncludesOf(text, '"')) {
     const Row* target = RowOf(include);
     if (target == nullptr || target == row) continue;  // a library's header, or its own folder
     if (!MayInclude(*row, *target)) wrong.push_back(path + " includes " + include);
@@ -143,7 +136,7 @@ std::vector<std::string> ModulesInCycles(const TextByPath& files) {
   const auto module_of = [](const std::string& path) { return path.substr(0, path.rfind('.')); };
   std::map<std::string, std::set<std::string>> reachable;
   for (const auto& [path, text] : files) {
-    for (const std::string& include : IncludesOf(text, '"', '"')) {
+    for (const std::string& include : IncludesOf(text, '"')) {
       if (module_of(include) == module_of(path)) continue;
       reachable[module_of(path)].insert(module_of(include));
     }
@@ -163,11 +156,10 @@ std::vector<std::string> ModulesInCycles(const TextByPath& files) {
 
 // The first word of code that assumes that the cluster runs on this machine; empty if none.
 std::string LocalOnlyWord(const std::string& text) {
-  static const std::regex kLocal(
-      R"(\b(launcher|Launcher|LocalCluster|ClusterDir|ClusterRecord|(\w+_|get)?pid(s|_t)?)\b|/proc/)");
-  const std::string code = WithoutComments(text);
-  std::smatch match;
-  return std::regex_search(code, match, kLocal) ? match[0].str() : "";
+  static const RE2 kLocal(
+      R"((\b(launcher|Launcher|LocalCluster|ClusterDir|ClusterRecord|(\w+_|get)?pid(s|_t)?)\b|/proc/))");
+  std::string word;
+  return RE2::PartialMatch(WithoutComments(text), kLocal, &word) ? word : "";
 }
 
 // What ring 0 must not say. Each is a word of code, not a part of another word.
@@ -190,12 +182,9 @@ const std::set<std::string> kBannedHeaders = {
 std::vector<std::string> BannedWords(const std::string& path, const std::string& text) {
   std::vector<std::string> found;
   const std::string code = WithoutComments(text);
-  for (const std::string& token : kBannedTokens) {
-    std::smatch match;
-    const std::regex pattern(token);
-    if (std::regex_search(code, match, pattern)) found.push_back(path + " says " + match[0].str());
-  }
-  for (const std::string& header : IncludesOf(code, '<', '>')) {
+  static const RE2 kBanned("(" + absl::StrJoin(kBannedTokens, "|") + ")");
+  for (const std::string& word : Matches(code, kBanned)) found.push_back(path + " says " + word);
+  for (const std::string& header : IncludesOf(code, '<')) {
     if (kBannedHeaders.contains(header)) found.push_back(path + " includes <" + header + ">");
   }
   return found;
@@ -203,7 +192,7 @@ std::vector<std::string> BannedWords(const std::string& path, const std::string&
 
 // What an archive of ring 0 must not need from elsewhere (nm -C names).
 std::vector<std::string> BannedSymbols(const std::string& nm_output) {
-  static const std::regex kBanned(
+  static const RE2 kBanned(
       R"((grpc|rocksdb|google::protobuf|sqlite3|spdlog)|\b(clock_gettime|gettimeofday|time|open|)"
       R"(fopen64|fopen|socket|nanosleep)$|\bpthread_\w+|std::(thread|random_device|condition_)"
       R"(variable)|std::chrono::_V2::\w+::now|std::(__cxx11::)?(basic_)?[io]?fstream)");
@@ -213,7 +202,7 @@ std::vector<std::string> BannedSymbols(const std::string& nm_output) {
     const size_t at = line.find(" U ");
     if (at == std::string::npos) continue;
     const std::string symbol = line.substr(at + 3);
-    if (std::regex_search(symbol, kBanned)) found.insert(symbol);
+    if (RE2::PartialMatch(symbol, kBanned)) found.insert(symbol);
   }
   return {found.begin(), found.end()};
 }
@@ -298,7 +287,7 @@ TEST(Layering, TheMatrixHasNoCircleAndNothingThatNobodyUses) {
   EXPECT_THAT(Circles(Matrix()), IsEmpty());
   std::set<std::pair<std::string, std::string>> used;
   for (const std::string& path : Sources(kFolders)) {
-    for (const std::string& include : IncludesOf(ReadFile(path), '"', '"')) {
+    for (const std::string& include : IncludesOf(ReadFile(path), '"')) {
       const Row* target = RowOf(include);
       if (target != nullptr) used.insert({RowOf(path)->folder, target->folder});
     }
@@ -327,18 +316,18 @@ TEST(Layering, ControlKnowsNoLocalProcess) {
   for (const std::string& path : sources) {
     std::string text = ReadFile(path);
     if (path == "control/status/picture.h") {  // declares fields that only the launcher fills in
-      text = std::regex_replace(text, std::regex(R"(int \w*pid = 0;)"), "");
+      RE2::GlobalReplace(&text, R"(int \w*pid = 0;)", "");
     }
     EXPECT_EQ(LocalOnlyWord(text), "") << path;
   }
 }
 
 TEST(Layering, OnlyConnectionsOpensAdministrativeChannels) {
-  const std::regex opens(
+  const RE2 opens(
       R"(proto::Connect|compute::ConnectNodes|Cluster::Connect\(|make_shared<compute::ClusterNodes>\([^*])");
   std::vector<std::string> found = Sources({"control", "launcher", "cli"});
   std::erase_if(found, [&](const std::string& path) {
-    return !std::regex_search(WithoutComments(ReadFile(path)), opens);
+    return !RE2::PartialMatch(WithoutComments(ReadFile(path)), opens);
   });
   EXPECT_THAT(found, ElementsAre("control/connections.cc"));
 }
@@ -351,10 +340,9 @@ TEST(Layering, ArchitectureHasTheSameTable) {
 
 // A path in backticks, if it begins with one of the tree's folders: with its extension, or without.
 std::vector<std::string> PathsOf(const std::string& text) {
-  static const std::regex kPath(R"(`([\w-]+/[\w./-]+)`)");
+  static const RE2 kPath(R"(`([\w-]+/[\w./-]+)`)");
   std::vector<std::string> paths;
-  for (std::sregex_iterator at(text.begin(), text.end(), kPath), end; at != end; ++at) {
-    const std::string path = (*at)[1];
+  for (const std::string& path : Matches(text, kPath)) {
     if (std::ranges::count(kFolders, path.substr(0, path.find('/'))) != 0) paths.push_back(path);
   }
   return paths;

@@ -5,7 +5,6 @@
 
 #include <filesystem>
 #include <map>
-#include <regex>
 #include <string>
 #include <vector>
 
@@ -22,21 +21,21 @@ constexpr char kThisFile[] = "tests/unit/source_rules_test.cc";  // it quotes wh
 
 // Who reads this tree has its docs/ and the two papers, and nothing else.
 std::vector<std::string> ForeignCitations(const std::string& path, const std::string& text) {
-  static const std::regex kForeign(R"(\b(DESIGN|FAULTS|CLI\.md|AURORA\.md|STYLE\.md)(?!\w))");
-  std::smatch match;
-  if (!std::regex_search(text, match, kForeign)) return {};
-  return {path + " cites " + match[1].str()};
+  static const RE2 kForeign(R"(\b(DESIGN|FAULTS|CLI\.md|AURORA\.md|STYLE\.md)\b)");
+  std::string match;
+  if (!RE2::PartialMatch(text, kForeign, &match)) return {};
+  return {path + " cites " + match};
 }
 
 // A test waits for an event, with a deadline; time alone proves nothing. Only tests/cluster, whose
 // events happen in other processes, may look again after a while.
 std::vector<std::string> Sleeps(const std::string& path, const std::string& text) {
-  static const std::regex kSleep(R"(\b(sleep_for|sleep_until|u?sleep|nanosleep|SleepFor)(\s*)\()");
+  static const RE2 kSleep(R"(\b(sleep_for|sleep_until|u?sleep|nanosleep|SleepFor)(\s*)\()");
   std::vector<std::string> found;
   if (!path.starts_with("tests/") || path.starts_with("tests/cluster/")) return found;
-  std::smatch match;
+  std::string match;
   const std::string code = WithoutComments(text);
-  if (std::regex_search(code, match, kSleep)) found.push_back(path + " calls " + match[1].str());
+  if (RE2::PartialMatch(code, kSleep, &match)) found.push_back(path + " calls " + match);
   return found;
 }
 
@@ -45,19 +44,19 @@ std::vector<std::string> Sleeps(const std::string& path, const std::string& text
 std::vector<std::string> ForeignChannels(const std::string& path, const std::string& text) {
   if (path == "proto/channel.cc" || path.starts_with("bench/floor/") || path.starts_with("tests/"))
     return {};
-  if (!std::regex_search(WithoutComments(text), std::regex(R"(\bCreate(Custom)?Channel\b)")))
-    return {};
+  static const RE2 kCreate(R"(\bCreate(Custom)?Channel\b)");
+  if (!RE2::PartialMatch(WithoutComments(text), kCreate)) return {};
   return {path + " makes a channel; proto::Connect does that"};
 }
 
 // The deadlines of absl's mutexes and condition variables follow the wall clock: when that is set back,
 // they come as much too late. process::CondVar follows the monotonic clock.
 std::vector<std::string> WallClockWaits(const std::string& path, const std::string& text) {
-  static const std::regex kWait(R"(\b([A-Z]\w*With(Timeout|Deadline))(\s*)\()");
-  std::smatch match;
+  static const RE2 kWait(R"(\b([A-Z]\w*With(Timeout|Deadline))(\s*)\()");
+  std::string match;
   const std::string code = WithoutComments(text);
-  if (path.starts_with("tests/") || !std::regex_search(code, match, kWait)) return {};
-  return {path + " calls " + match[1].str()};
+  if (path.starts_with("tests/") || !RE2::PartialMatch(code, kWait, &match)) return {};
+  return {path + " calls " + match};
 }
 
 // std::istreambuf_iterator throws when a read fails, and nobody catches that. process::ReadFile says why.
@@ -101,15 +100,16 @@ TEST(SourceRules, CatchAPlantedWait) {
 // Two headers that define one name of one namespace break no build: the linker takes either of them, and
 // code reads the other one's value.
 std::vector<std::string> TwiceDefined(const std::map<std::string, std::string>& headers) {
-  static const std::regex kNamespace(R"(\nnamespace ([\w:]+) \{)");
-  static const std::regex kConstant(R"(\ninline constexpr [^=;{(\n]*?\b(k\w+))");
+  static const RE2 kNamespace(R"(\nnamespace ([\w:]+) \{)");
+  static const RE2 kConstant(R"(\ninline constexpr [^=;{(\n]*?\b(k\w+))");
   std::map<std::string, std::string> defined;  // names, and the headers that do it
   std::vector<std::string> found;
   for (const auto& [path, text] : headers) {
-    std::smatch space;
-    if (!std::regex_search(text, space, kNamespace)) continue;
-    for (std::sregex_iterator at(text.begin(), text.end(), kConstant), end; at != end; ++at) {
-      const std::string name = space[1].str() + "::" + (*at)[1].str();
+    std::string space;
+    if (!RE2::PartialMatch(text, kNamespace, &space)) continue;
+    space += "::";
+    for (const std::string& constant : Matches(text, kConstant)) {
+      const std::string name = space + constant;
       const auto [known, is_new] = defined.try_emplace(name, path);
       if (is_new) continue;
       found.push_back(known->second);

@@ -4,10 +4,11 @@
 
 #include <filesystem>
 #include <fstream>
-#include <iterator>
-#include <regex>
+#include <sstream>
 #include <string>
 #include <vector>
+
+#include "re2/re2.h"
 
 namespace hexad {
 
@@ -18,13 +19,24 @@ inline const std::vector<std::string> kFolders = {
 
 // Comments blanked, so that prose may name what code must not. Strings hold no "//" in this tree's
 // cores; a string that did would only hide the rest of its line.
-inline std::string WithoutComments(const std::string& text) {
-  return std::regex_replace(text, std::regex("//[^\n]*"), "");
+inline std::string WithoutComments(std::string text) {
+  static const RE2 kComment("//.*");
+  RE2::GlobalReplace(&text, kComment, "");
+  return text;
+}
+
+// The first group of each match.
+inline std::vector<std::string> Matches(const std::string& text, const RE2& pattern) {
+  std::vector<std::string> found;
+  re2::StringPiece rest(text);
+  for (std::string one; RE2::FindAndConsume(&rest, pattern, &one);) found.push_back(one);
+  return found;
 }
 
 inline std::string ReadFile(const std::filesystem::path& path) {
-  std::ifstream in(path, std::ios::binary);
-  return std::string(std::istreambuf_iterator<char>(in), {});
+  std::ostringstream text;
+  text << std::ifstream(path, std::ios::binary).rdbuf();
+  return text.str();
 }
 
 // Every source, as a path from the root.
