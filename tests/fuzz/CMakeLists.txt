@@ -27,6 +27,16 @@ foreach(library hexad_quorum hexad_process hexad_proto hexad_files_core hexad_fi
   target_compile_options(${library} PRIVATE -fsanitize=fuzzer-no-link)
 endforeach()
 
+# With a fixed seed, each run repeats the last. Only cluster-scripts/test --long finds new inputs.
+if(HEXAD_PATIENCE EQUAL 1)
+  set(seconds 10)
+  set(random_seed 1)
+else()
+  set(seconds 300)
+  set(random_seed 0) # libFuzzer chooses one, and prints it
+endif()
+math(EXPR timeout "${seconds} + 40")
+
 add_custom_target(fuzzers)
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc)
 foreach(source ${sources})
@@ -44,9 +54,9 @@ foreach(source ${sources})
   list(JOIN seeds "," seeds)
   list(TRANSFORM seeds PREPEND -seed_inputs=) # nothing, if it has no seeds
   add_test(NAME fuzz.${stem}
-           COMMAND ${stem} ${seeds} -seed=1 -max_total_time=20
+           COMMAND ${stem} ${seeds} -seed=${random_seed} -max_total_time=${seconds}
                    -max_len=4096 -rss_limit_mb=1024 -print_final_stats=1)
-  set_tests_properties(fuzz.${stem} PROPERTIES LABELS fuzz TIMEOUT 60)
+  set_tests_properties(fuzz.${stem} PROPERTIES LABELS fuzz TIMEOUT ${timeout})
 endforeach()
 # Their library is the whole launcher.
 target_sources(bundle_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/launcher/hosts/bundle.cc ${PROJECT_SOURCE_DIR}/launcher/hosts/tar.cc)
