@@ -1,9 +1,9 @@
 """Chromium without a window, driven by keys. It reaches nothing but 127.0.0.1."""
-import time
-
 from selenium import webdriver
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.keys import Keys
+
+from harness.waiting import wait_for
 
 PATIENCE_S = 60  # the machine may be busy
 KILL = "#menu-items button:first-child"  # of a menu: a key chooses it from the moment that it says what it costs
@@ -93,12 +93,7 @@ class Browser:
 
     def wait(self, what, condition):
         """Until the condition returns something true."""
-        end = time.monotonic() + PATIENCE_S
-        while not (found := condition()):
-            if time.monotonic() > end:
-                raise AssertionError(f"{what}: not within {PATIENCE_S} s")
-            time.sleep(0.05)
-        return found
+        return wait_for(what, condition, interval_s=0.05, timeout_s=PATIENCE_S)
 
     def expect(self, selector, text):
         seen = []

@@ -1,13 +1,13 @@
 """Hosts without systemd. They share the machine's programs, and run the ExecStart lines of the real unit files."""
 import os
 import pathlib
-import shlex
 import signal
 import subprocess
 
 import lab
+from harness.servers import first_child
+from harness.unit_files import UnitFile
 
-UNITS = pathlib.Path(__file__).resolve().parents[2] / "cluster-scripts/deploy/systemd"
 PRIVATE_DIRECTORIES = ("etc", "var", "usr/local/sbin", "root", "tmp")
 UNIT_DIRECTORIES = {"StateDirectory": "/var/lib", "CacheDirectory": "/var/cache", "RuntimeDirectory": "/run"}
 
@@ -32,22 +32,6 @@ esac
 """
 
 RESTART = 'while :; do "$@"; echo "the unit exited with $?"; sleep "$0"; done'
-
-
-def read_unit(name):
-    """Returns the unit's settings as (key, value) pairs, with the instance name filled in."""
-    template, at, instance = name.removesuffix(".service").partition("@")
-    text = (UNITS / f"{template}{at}.service").read_text().replace("\\\n", " ").replace("%i", instance)
-    return [line.split("=", 1) for line in text.splitlines() if "=" in line and not line.startswith("#")]
-
-
-def expand(command_line, variables):
-    """As in systemd, $NAME becomes any number of words, and ${NAME} stays within its word."""
-    for word in shlex.split(command_line):
-        if word.startswith("$") and word[1:].isidentifier():
-            yield from shlex.split(variables.get(word[1:], ""))
-        else:
-            yield word.replace("${", "{").format_map(variables)
 
 
 class PlainHost(lab.Host):
@@ -77,7 +61,7 @@ class PlainHost(lab.Host):
         self.start_enabled_units()
 
     def init_pid(self):
-        return int(pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text())
+        return first_child(self.process.pid)
 
     def kill(self):
         os.kill(self.init_pid(), signal.SIGKILL)
@@ -89,25 +73,16 @@ class PlainHost(lab.Host):
             if name not in self.units:
                 self.start_unit(name)
 
-    def variables_of(self, unit):
-        assignments = [word for key, value in unit if key == "Environment" for word in shlex.split(value)]
-        for file in (value for key, value in unit if key == "EnvironmentFile"):
-            path = self.path(file.removeprefix("-"))
-            if path.exists() or not file.startswith("-"):
-                assignments += [" ".join(shlex.split(line, comments=True)) for line in path.read_text().splitlines()]
-        return dict(assignment.split("=", 1) for assignment in assignments if assignment)
-
     def start_unit(self, name):
-        unit = read_unit(name)
-        settings, variables = dict(unit), self.variables_of(unit)
+        unit = UnitFile(name, self.root)
+        settings, variables = unit.settings, unit.variables
         user = settings.get("User", "root")
         for key, parent in UNIT_DIRECTORIES.items():
             if key in settings:
                 self.run("install", "-d", "-o", user, "-g", user, "-m", settings.get(f"{key}Mode", "755"),
                          f"{parent}/{settings[key]}")
         command = ["env", "--chdir=/", *(f"{key}={value}" for key, value in variables.items()),
-                   "setpriv", f"--reuid={user}", f"--regid={user}", "--init-groups",
-                   *expand(settings["ExecStart"], variables)]
+                   "setpriv", f"--reuid={user}", f"--regid={user}", "--init-groups", *unit.command()]
         with open(self.directory / f"{name}.log", "a") as log:
             self.units[name] = subprocess.Popen(self.command("sh", "-c", RESTART, settings["RestartSec"], *command),
                                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)

@@ -4,7 +4,6 @@ import json
 import select
 import socket
 import socketserver
-import subprocess
 import threading
 import tomllib
 
@@ -64,8 +63,7 @@ class Addresses(harness.ClusterTest):
         self.wait_for("the first commit", lambda: self.insert().returncode == 0)
 
     def insert(self):
-        command = ["psql", "-X", f"postgresql://{self.sql_address}/main", "-c", "insert into t values (1)"]
-        return subprocess.run(command, capture_output=True, text=True, timeout=harness.PATIENCE_S, check=False)
+        return harness.attempt("psql", "-X", f"postgresql://{self.sql_address}/main", "-c", "insert into t values (1)")
 
     def test_one_disk_does_not_count_twice(self):
         self.hexad("volume", "create", "kept")

@@ -4,7 +4,7 @@ import shutil
 import signal
 import subprocess
 
-from harness import PATIENCE_S, ClusterTest, main
+from harness import PATIENCE_S, ClusterTest, main, run
 
 
 class ReplaceAll(ClusterTest):
@@ -70,8 +70,7 @@ class ReplaceAll(ClusterTest):
         self.lose_disks("n7", "n8", "n9")
         self.assertCountEqual([volume["name"] for volume in self.status()["volumes"]], [*rows, "load", "early"])
         for volume, expected in rows.items():
-            found = subprocess.check_output(self.command("sqlite", volume), input="select a from t order by a;",
-                                            text=True, timeout=PATIENCE_S)
+            found = run(*self.command("sqlite", volume), input="select a from t order by a;")
             self.assertEqual([int(word) for word in found.split()], expected, volume)
         for volume in "load", "early":
             # It exits with 1, because it cannot compare the lost nodes' pages.

@@ -1,9 +1,8 @@
 """Other commands on volumes that are not primaries, and the cases in which a mirror must refuse or stop."""
 import pathlib
 import shutil
-import subprocess
 
-from harness import PATIENCE_S, REFUSED, main
+from harness import REFUSED, main, run
 from regions import MirrorTest
 
 
@@ -22,8 +21,7 @@ class CommandsTest(MirrorTest):
     def check_reads_and_refusals(self, west):
         for words in (("page", "shop", "0"), ("history", "shop"), ("volume", "show", "shop"), ("doctor",)):
             west.hexad(*words)
-        read = subprocess.check_output(west.command("sqlite", "shop", "--at", "now"), input="select n + 41 from t;",
-                                       text=True, timeout=PATIENCE_S)
+        read = run(*west.command("sqlite", "shop", "--at", "now"), input="select n + 41 from t;")
         self.assertIn("42", read)
         for words in (("backtrack", "shop", "--to", "now"), ("sql", "shop", "-c", "select 1"), ("redis", "shop"),
                       ("run", "shop", "--", "true"), ("bench", "write", "--volume", "shop", "--seconds", "1")):
@@ -38,8 +36,8 @@ class CommandsTest(MirrorTest):
         cluster_file.unlink()
         west.hexad("restart", "runner")
         self.assertEqual(west.json("mirror", "promote", "cache", "--force", "--no-server")["undemoted"], ["far"])
-        written = subprocess.check_output(["redis-cli", "-p", port, "set", "k", "v"], text=True, timeout=PATIENCE_S)
-        self.assertEqual((written, east.role("cache")), ("OK\n", "primary"))
+        written = run("redis-cli", "-p", port, "set", "k", "v")
+        self.assertEqual((written, east.role("cache")), ("OK", "primary"))
         east.hexad("kill", "cache")
         east.wait_for("a refusal", lambda: "no longer the primary" in east.hexad("logs", "cache"))
         self.assertEqual((east.role("cache"), east.cluster.volume("cache")["server"]["state"]), ("demoted", "down"))

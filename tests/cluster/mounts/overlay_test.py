@@ -10,7 +10,7 @@ import struct
 import subprocess
 import time
 
-from harness import LONG, PATIENCE_S, ClusterTest, main
+from harness import LONG, PATIENCE_S, ClusterTest, check, main
 
 BLOCK = 8192
 IN_CRASH_RECOVERY, IN_PRODUCTION = 4, 6
@@ -230,11 +230,8 @@ class OverlayTest(ClusterTest):
 
     def check_without_root(self):
         def run_as_user(words, script):
-            result = subprocess.run(["unshare", "--map-user=1000", "--map-group=1000", *words,
-                                     "--private", "--", "sh", "-c", script],
-                                    capture_output=True, text=True, timeout=PATIENCE_S, check=False)
-            self.assertEqual(result.returncode, 0, result.stderr)
-            return result.stdout
+            return check("unshare", "--map-user=1000", "--map-group=1000", *words, "--private", "--", "sh", "-c",
+                         script).stdout
 
         self.hexad("umount", self.volume)
         run_as_user(self.mount_command(), "printf base >file")

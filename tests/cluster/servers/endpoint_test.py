@@ -7,7 +7,6 @@ import re
 import shutil
 import signal
 import socket
-import subprocess
 import threading
 import time
 
@@ -225,8 +224,7 @@ class Endpoint(SupervisedTest):
         self.hexad("down")
         copy = self.scratch / "copy"
         shutil.copytree(self.directory, copy, symlinks=True)
-        self.addCleanup(subprocess.run, [self.cluster.hexad, "down", "--wipe", "--dir", copy], capture_output=True,
-                        check=True)
+        self.addCleanup(run, self.cluster.hexad, "down", "--wipe", "--dir", copy)
         self.hexad("up")
         moved = json.loads(run(self.cluster.hexad, "up", "--dir", copy, "--json"))
         theirs = [int(port_of(one["server"])) for one in moved["volumes"] if one["name"] in names]

@@ -5,7 +5,7 @@ import time
 
 import psycopg2
 
-from harness import PATIENCE_S
+from harness import PATIENCE_S, wait_for
 
 
 class Load:
@@ -36,10 +36,9 @@ class Load:
 
     def wait_for_commits(self):
         """Until every client has committed a transaction that began after this call."""
-        before, deadline = list(self.commits), time.monotonic() + PATIENCE_S
-        while not self.errors and any(now < then + 2 for now, then in zip(self.commits, before)):
-            assert time.monotonic() < deadline, f"a client is stuck: {before} -> {self.commits}"
-            time.sleep(0.05)
+        before = list(self.commits)
+        wait_for("commits", lambda: self.errors or all(now >= then + 2 for now, then in zip(self.commits, before)),
+                 interval_s=0.05, explain=lambda: f"a client is stuck: {before} -> {self.commits}")
         assert not self.errors, self.errors
 
     def __enter__(self):

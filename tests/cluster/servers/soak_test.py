@@ -21,7 +21,7 @@ import tempfile
 import threading
 import time
 
-from harness import LONG, PATIENCE_S, main, run
+from harness import LONG, PATIENCE_S, attempt, main, run
 from harness.servers import SupervisedTest, active_supervisor, server_process
 
 SECONDS = int(os.environ.get("HEXAD_SOAK_SECONDS", 1800 if LONG else 0))
@@ -168,8 +168,7 @@ class Soak(SupervisedTest):
                            stderr=self.clients.errors, check=False)  # a backend may exit first
             return server_process(server)
         self.send(signal.SIGSTOP, "postmaster and its children", postmaster)
-        self.wait_for("a checkpoint", lambda: subprocess.run(
-            [*PSQL, self.url, "-c", "checkpoint"], timeout=PATIENCE_S, check=False).returncode == 0)
+        self.wait_for("a checkpoint", lambda: attempt(*PSQL, self.url, "-c", "checkpoint").returncode == 0)
 
     def interrupt_recovery(self, server):
         self.send(signal.SIGKILL, "mount", lambda: server["pid"])
