@@ -30,7 +30,7 @@ hexad_page(sweep ${CMAKE_CURRENT_SOURCE_DIR}/bench/sweep/page cli/bench/sweep/pa
 
 # Loaded into programs that are not ours: of Hexad it has only what starts the other side, and it
 # exports one symbol.
-add_library(hexad_sqlite MODULE sqlite/extension.cc sqlite/remote_file.cc)
+add_library(hexad_sqlite MODULE sqlite/extension.cc sqlite/remote_file.cc ../process/spawn.cc)
 target_link_libraries(hexad_sqlite PRIVATE hexad_flags)
 target_include_directories(hexad_sqlite PRIVATE ${SQLite3_INCLUDE_DIRS})
 set_target_properties(hexad_sqlite PROPERTIES

@@ -1,14 +1,11 @@
 #include "process/mount_table.h"
 
-#include <spawn.h>
 #include <sys/mount.h>
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -18,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "process/read_file.h"
+#include "process/spawn.h"
 
 namespace hexad::process {
 namespace {
@@ -41,13 +39,8 @@ std::optional<MountEntry> ParseMountEntry(const std::string& line) {
 
 // The caller checks the outcome in the mount table.
 void RunFusermount(const std::string& path) {
-  std::array<std::string, 4> words = {"fusermount3", "-uqz", "--", path};
-  std::array<char*, 5> argv = {words[0].data(), words[1].data(), words[2].data(), words[3].data(),
-                               nullptr};
-  pid_t child = 0;
-  if (posix_spawnp(&child, argv[0], nullptr, nullptr, argv.data(), environ) != 0) return;
-  while (waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
-  }
+  const Spawned child = Spawn({.argv = {"fusermount3", "-uqz", "--", path}});
+  if (child.error == 0) WaitForExit(child.pid);
 }
 
 }  // namespace

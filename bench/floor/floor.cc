@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -17,9 +16,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "bench/floor/floor_client.h"
+#include "process/spawn.h"
+#include "process/unique_fd.h"
 #include "quorum/base/check.h"
-
-extern char** environ;
 
 namespace hexad::floor {
 namespace {
@@ -76,26 +75,20 @@ absl::Status Floor::StartNode(const FloorOptions& options, int index) {
   const std::string folder = absl::StrCat(folder_, "/", index);
   const std::string fsync = options.fsync ? "--fsync" : "--no-fsync";
   const char* pages = options.pages ? "--pages" : "--no-pages";
-  const char* arguments[] = {binary.c_str(), "node", "--folder", folder.c_str(),
-                             fsync.c_str(),  pages,  nullptr};
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) {
     return absl::ResourceExhaustedError(absl::StrCat("pipe: ", std::strerror(errno)));
   }
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
-  pid_t pid = 0;
-  const int error = posix_spawn(&pid, binary.c_str(), &actions, nullptr,
-                                const_cast<char* const*>(arguments), environ);
-  posix_spawn_file_actions_destroy(&actions);
-  close(ends[1]);
+  const process::UniqueFd reader(ends[0]);
+  process::UniqueFd writer(ends[1]);
+  const auto [error, pid] = process::Spawn(
+      {.argv = {binary, "node", "--folder", folder, fsync, pages}, .output = writer.get()});
+  writer.Reset();
   std::string port;
   if (error == 0) {
     pids_.push_back(pid);
-    port = ReadLine(ends[0]);
+    port = ReadLine(reader.get());
   }
-  close(ends[0]);
   int number = 0;
   if (error != 0 || !absl::SimpleAtoi(port, &number)) {
     return absl::UnavailableError(absl::StrCat("cannot start ", binary, " node",

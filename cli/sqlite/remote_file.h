@@ -11,7 +11,10 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
+
+#include "process/unique_fd.h"
 
 namespace hexad::cli {
 
@@ -31,10 +34,11 @@ class RemoteFile {
   std::optional<size_t> Read(uint64_t offset, std::span<char> out);
 
  private:
-  RemoteFile(pid_t process, int socket) : process_(process), socket_(socket) {}
+  RemoteFile(pid_t process, process::UniqueFd socket)
+      : process_(process), socket_(std::move(socket)) {}
 
   const pid_t process_;
-  const int socket_;
+  process::UniqueFd socket_;
   uint64_t size_ = 0;
 };
 

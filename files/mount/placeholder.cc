@@ -1,10 +1,8 @@
 #include "files/mount/placeholder.h"
 
-#include <fcntl.h>
 #include <linux/fuse.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
@@ -16,6 +14,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "process/server_process.h"
+#include "process/spawn.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -47,34 +46,22 @@ bool IsConnected(int connection) {
 
 absl::Status StartPlaceholder(int connection, const FusePlace& place,
                               const process::MountEntry& entry, const absl::Status& why) {
-  std::vector<std::string> words = {program_invocation_name,
-                                    kPlaceholderFlag,
-                                    place.volume,
-                                    entry.path,
-                                    place.read_only ? "ro" : "rw",
-                                    std::string(why.message()),
-                                    absl::StrCat(entry.id),
-                                    absl::StrCat(entry.device)};
-  std::vector<char*> argv;
-  argv.reserve(words.size() + 1);
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
-
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, connection, STDIN_FILENO);
-  posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-  posix_spawn_file_actions_adddup2(&files, STDOUT_FILENO, STDERR_FILENO);
-  posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
-  pid_t child = 0;
-  const int error =
-      posix_spawn(&child, "/proc/self/exe", &files, &attributes, argv.data(), environ);
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&files);
-  return error == 0 ? absl::OkStatus() : absl::ErrnoToStatus(error, "cannot start a placeholder");
+  const std::vector<std::string> words = {program_invocation_name,
+                                          kPlaceholderFlag,
+                                          place.volume,
+                                          entry.path,
+                                          place.read_only ? "ro" : "rw",
+                                          std::string(why.message()),
+                                          absl::StrCat(entry.id),
+                                          absl::StrCat(entry.device)};
+  const process::Spawned child = process::Spawn({.argv = words,
+                                                 .program = "/proc/self/exe",
+                                                 .input = connection,
+                                                 .output = "/dev/null",
+                                                 .errors_to_output = true,
+                                                 .descriptors = std::vector<int>(),
+                                                 .detach = process::Detach::kSession});
+  return absl::ErrnoToStatus(child.error, "cannot start a placeholder");
 }
 
 int RunPlaceholder(const std::vector<std::string>& arguments) {

@@ -3,7 +3,6 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -21,6 +20,8 @@
 #include "absl/strings/strip.h"
 #include "control/base/explain.h"
 #include "process/read_file.h"
+#include "process/spawn.h"
+#include "process/unique_fd.h"
 
 namespace hexad::launcher {
 namespace {
@@ -53,113 +54,43 @@ bool OtherThreadsLive(pid_t pid) {
   return threads > 1;
 }
 
-struct Spawned {
-  int error = 0;
-  pid_t pid = 0;
-};
+using process::Spawned;
 
-// All that posix_spawn needs, released on every path out. `options` must outlive it.
-class SpawnPlan {
- public:
-  enum class Apart : int16_t { kSession = POSIX_SPAWN_SETSID, kGroup = POSIX_SPAWN_SETPGROUP };
-
-  SpawnPlan(const SpawnOptions& options, Apart apart) {
-    posix_spawn_file_actions_init(&actions_);
-    posix_spawnattr_init(&attributes_);
-    SendOutputTo(options.log_file);
-    PassOnly(options.sockets);
-    WorkIn(options.directory);
-    Detach(apart);
-    for (const std::string& word : options.argv) argv_.push_back(const_cast<char*>(word.c_str()));
-    argv_.push_back(nullptr);
-    // The first of two equal keys counts.
-    for (const std::string& pair : options.environment) {
-      environment_.push_back(const_cast<char*>(pair.c_str()));
-    }
-    for (char** pair = environ; *pair != nullptr; ++pair) environment_.push_back(*pair);
-    environment_.push_back(nullptr);
-  }
-  ~SpawnPlan() {
-    posix_spawnattr_destroy(&attributes_);
-    posix_spawn_file_actions_destroy(&actions_);
-  }
-  SpawnPlan(const SpawnPlan&) = delete;
-  SpawnPlan& operator=(const SpawnPlan&) = delete;
-
-  // Allocates nothing, so it may follow a fork.
-  Spawned Run() const {
-    Spawned spawned;
-    spawned.error = posix_spawn(&spawned.pid, argv_[0], &actions_, &attributes_, argv_.data(),
-                                environment_.data());
-    return spawned;
-  }
-
- private:
-  void SendOutputTo(const std::string& log_file) {
-    posix_spawn_file_actions_addopen(&actions_, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_addopen(&actions_, STDOUT_FILENO, log_file.c_str(),
-                                     O_WRONLY | O_CREAT | O_APPEND, 0600);
-    posix_spawn_file_actions_adddup2(&actions_, STDOUT_FILENO, STDERR_FILENO);
-  }
-
-  // Each takes a detour, because its target may be the number of another one.
-  void PassOnly(const std::vector<int>& sockets) {
-    constexpr int kFirst = STDERR_FILENO + 1;
-    const int count = static_cast<int>(sockets.size());
-    int spare = kFirst + count;
-    for (const int socket : sockets) spare = std::max(spare, socket + 1);
-    for (int i = 0; i < count; ++i) {
-      posix_spawn_file_actions_adddup2(&actions_, sockets[i], spare + i);
-    }
-    for (int i = 0; i < count; ++i) {
-      posix_spawn_file_actions_adddup2(&actions_, spare + i, kFirst + i);
-    }
-    posix_spawn_file_actions_addclosefrom_np(&actions_, kFirst + count);
-  }
-
-  void WorkIn(const std::string& directory) {
-    if (!directory.empty()) posix_spawn_file_actions_addchdir_np(&actions_, directory.c_str());
-  }
-
-  // No signal disposition or mask is inherited from whoever runs the launcher.
-  void Detach(Apart apart) {
-    sigset_t none;
-    sigset_t every;
-    sigemptyset(&none);
-    sigfillset(&every);
-    posix_spawnattr_setsigmask(&attributes_, &none);
-    posix_spawnattr_setsigdefault(&attributes_, &every);
-    posix_spawnattr_setflags(
-        &attributes_, static_cast<int16_t>(apart) | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  }
-
-  posix_spawn_file_actions_t actions_;
-  posix_spawnattr_t attributes_;
-  std::vector<char*> argv_;
-  std::vector<char*> environment_;
-};
+// No descriptor, signal disposition or mask is inherited from whoever runs the launcher.
+process::ChildOptions Detached(const SpawnOptions& options, process::Detach detach) {
+  return {.argv = options.argv,
+          .environment = options.environment,
+          .directory = options.directory,
+          .input = "/dev/null",
+          .output = options.log_file,
+          .errors_to_output = true,
+          .descriptors = options.sockets,
+          .detach = detach,
+          .reset_signals = true};
+}
 
 // A session can only be inherited. So a child of ours begins one, starts them all, writes each
 // result to a pipe, and ends.
-std::vector<Spawned> RunInOneSession(const std::deque<SpawnPlan>& plans) {
+std::vector<Spawned> RunInOneSession(const std::deque<process::SpawnPlan>& plans) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return {plans.size(), Spawned{.error = errno}};
+  const process::UniqueFd reader(ends[0]);
+  process::UniqueFd writer(ends[1]);
   const pid_t leader = fork();
   if (leader == 0) {
     const int error = setsid() < 0 ? errno : 0;
-    for (const SpawnPlan& plan : plans) {
+    for (const process::SpawnPlan& plan : plans) {
       const Spawned spawned = error == 0 ? plan.Run() : Spawned{.error = error};
-      if (TEMP_FAILURE_RETRY(write(ends[1], &spawned, sizeof spawned)) < 0) break;
+      if (TEMP_FAILURE_RETRY(write(writer.get(), &spawned, sizeof spawned)) < 0) break;
     }
     _exit(0);
   }
   std::vector<Spawned> all(plans.size(), Spawned{.error = leader < 0 ? errno : ECHILD});
-  close(ends[1]);
+  writer.Reset();
   for (Spawned& spawned : all) {
-    if (TEMP_FAILURE_RETRY(read(ends[0], &spawned, sizeof spawned)) <= 0) break;
+    if (TEMP_FAILURE_RETRY(read(reader.get(), &spawned, sizeof spawned)) <= 0) break;
   }
-  close(ends[0]);
-  if (leader > 0) TEMP_FAILURE_RETRY(waitpid(leader, nullptr, 0));
+  if (leader > 0) process::WaitForExit(leader);
   return all;
 }
 
@@ -170,7 +101,7 @@ absl::StatusOr<ProcessIdentity> IdentityOf(const SpawnOptions& options, Spawned 
         {absl::StrCat("cannot start ", options.argv[0]), std::strerror(spawned.error),
          "build Hexad (cluster-scripts/build), or install it again"});
   }
-  // posix_spawn returned after the exec, so /proc shows the new program. A process that has ended
+  // Spawn returned after the exec, so /proc shows the new program. A process that has ended
   // already is known by its pid alone, and is down for every later question.
   if (const auto process = Inspect(spawned.pid)) return process->identity;
   return ProcessIdentity{
@@ -219,13 +150,15 @@ absl::Status Signal(const ProcessIdentity& identity, int signal) {
 }
 
 absl::StatusOr<ProcessIdentity> Spawn(const SpawnOptions& options) {
-  return IdentityOf(options, SpawnPlan(options, SpawnPlan::Apart::kSession).Run());
+  return IdentityOf(options, process::Spawn(Detached(options, process::Detach::kSession)));
 }
 
 std::vector<absl::StatusOr<ProcessIdentity>> SpawnTogether(const std::vector<SpawnOptions>& all) {
   if (all.empty()) return {};
-  std::deque<SpawnPlan> plans;
-  for (const SpawnOptions& options : all) plans.emplace_back(options, SpawnPlan::Apart::kGroup);
+  std::deque<process::SpawnPlan> plans;
+  for (const SpawnOptions& options : all) {
+    plans.emplace_back(Detached(options, process::Detach::kGroup));
+  }
   std::vector<absl::StatusOr<ProcessIdentity>> identities;
   std::ranges::transform(all, RunInOneSession(plans), std::back_inserter(identities), IdentityOf);
   return identities;

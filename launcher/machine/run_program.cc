@@ -1,14 +1,14 @@
 #include "launcher/machine/run_program.h"
 
 #include <fcntl.h>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
 
 #include "absl/strings/ascii.h"
+#include "process/spawn.h"
+#include "process/unique_fd.h"
 
 namespace hexad::launcher {
 namespace {
@@ -26,35 +26,18 @@ std::string ReadToEnd(int fd) {
 
 }  // namespace
 
-ProgramResult RunProgram(std::vector<std::string> argv) {
-  std::vector<char*> arguments;
-  arguments.reserve(argv.size() + 1);
-  for (std::string& word : argv) arguments.push_back(word.data());
-  arguments.push_back(nullptr);
+ProgramResult RunProgram(const std::vector<std::string>& argv) {
   std::array<int, 2> pipe{};
   if (pipe2(pipe.data(), O_CLOEXEC) != 0)
     return {false, "cannot create a pipe: too many open files?"};
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, pipe[1], STDOUT_FILENO);
-  posix_spawn_file_actions_adddup2(&files, pipe[1], STDERR_FILENO);
-  pid_t process = 0;
-  const int failed =
-      posix_spawnp(&process, argv.front().c_str(), &files, nullptr, arguments.data(), environ);
-  posix_spawn_file_actions_destroy(&files);
-  close(pipe[1]);
-  ProgramResult result;
-  if (failed == 0) {
-    result.text = std::string(absl::StripAsciiWhitespace(ReadToEnd(pipe[0])));
-    int status = 0;
-    while (waitpid(process, &status, 0) < 0 && errno == EINTR) {
-    }
-    result.ok = WIFEXITED(status) && WEXITSTATUS(status) == 0;
-  } else {
-    result.text = "cannot run " + argv.front();
-  }
-  close(pipe[0]);
-  return result;
+  const process::UniqueFd reader(pipe[0]);
+  process::UniqueFd writer(pipe[1]);
+  const process::Spawned child =
+      process::Spawn({.argv = argv, .output = writer.get(), .errors_to_output = true});
+  writer.Reset();
+  if (child.error != 0) return {false, "cannot run " + argv.front()};
+  const std::string text = ReadToEnd(reader.get());
+  return {process::WaitForExit(child.pid), std::string(absl::StripAsciiWhitespace(text))};
 }
 
 }  // namespace hexad::launcher

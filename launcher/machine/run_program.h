@@ -12,6 +12,6 @@ struct ProgramResult {
 };
 
 // `argv[0]` is looked up in PATH unless it has a slash. No shell is involved.
-ProgramResult RunProgram(std::vector<std::string> argv);
+ProgramResult RunProgram(const std::vector<std::string>& argv);
 
 }  // namespace hexad::launcher
