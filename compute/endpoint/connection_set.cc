@@ -57,7 +57,7 @@ Router& ConnectionSet::MutableRouter() {
 std::optional<int> ConnectionSet::PortAt(Route route, const std::string& address) const {
   const Listener& listener = listeners_.at(static_cast<size_t>(route));
   if (!listener.polled || listener.address != address) return std::nullopt;
-  return LocalPort(listener.polled->socket());
+  return process::LocalPort(listener.polled->socket().fd());
 }
 
 bool ConnectionSet::Listen(Route route, const std::string& address, Socket socket) {

@@ -60,8 +60,8 @@ class PolledSocket {
 
 struct ResolvedBackend {
   Backend backend;
-  std::vector<SocketAddress> addresses;
-  std::vector<SocketAddress> sources;
+  std::vector<process::SocketAddress> addresses;
+  std::vector<process::SocketAddress> sources;
   size_t current = 0;  // moves to the next address when a connect fails
 };
 

@@ -140,7 +140,7 @@ absl::StatusOr<int> Endpoint::Listen(Route route, const std::string& address) {
   StopListening(route);
   auto socket = ListenAt(address);
   if (!socket.ok()) return socket.status();
-  absl::StatusOr<int> port = LocalPort(*socket);
+  absl::StatusOr<int> port = process::LocalPort(socket->fd());
   loop_.Change(id_, [&](ConnectionSet& all) {
     if (!all.Listen(route, address, *std::move(socket))) {
       port = absl::ResourceExhaustedError("cannot add " + address + " to the event loop");
@@ -160,7 +160,8 @@ absl::Status Endpoint::Offer(const Backend& backend) {
   if (backend.index < kWriterIndex) return absl::InvalidArgumentError("negative backend index");
   auto addresses = ResolveHostPort(backend.address);
   if (!addresses.ok()) return addresses.status();
-  absl::StatusOr<std::vector<SocketAddress>> sources = std::vector<SocketAddress>();
+  absl::StatusOr<std::vector<process::SocketAddress>> sources =
+      std::vector<process::SocketAddress>();
   if (!backend.source.empty()) sources = ResolveHostPort(backend.source + ":0");
   if (!sources.ok()) return sources.status();
   loop_.Change(id_, [&](ConnectionSet& all) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "process/unique_fd.h"
 
 namespace hexad::endpoint {
 
@@ -80,9 +81,6 @@ class BackendLink {
   static constexpr std::chrono::seconds kDrainTimeout{7};
 
   BackendLink(std::string cluster_folder, std::string volume);
-  ~BackendLink();
-  BackendLink(const BackendLink&) = delete;
-  BackendLink& operator=(const BackendLink&) = delete;
 
   void Offer(const BackendOffer& offer);
   void Withdraw();
@@ -91,7 +89,7 @@ class BackendLink {
   bool Drain();
 
   // As of the last call. Only Offer connects.
-  bool is_connected() const { return socket_ >= 0; }
+  bool is_connected() const { return socket_.is_open(); }
 
  private:
   void ReadResponses();
@@ -100,7 +98,7 @@ class BackendLink {
 
   const std::string folder_;
   const std::string volume_;
-  int socket_ = -1;
+  process::UniqueFd socket_;
   std::optional<BackendOffer> offered_;  // on this socket
   int unanswered_ = 0;
   std::chrono::steady_clock::time_point sent_;  // the last request

@@ -1,7 +1,6 @@
 #include "compute/endpoint/sockets.h"
 
 #include <fcntl.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
@@ -14,6 +13,7 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
+#include "process/unique_fd.h"
 #include "topology/address.h"
 
 namespace hexad::endpoint {
@@ -24,13 +24,7 @@ void SetOption(const Socket& socket, int level, int name, int value) {
   setsockopt(socket.fd(), level, name, &value, sizeof value);
 }
 
-Socket NewSocket(const SocketAddress& address) {
-  return Socket(socket(address.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-}
-
-const sockaddr* Raw(const SocketAddress& address) {
-  return reinterpret_cast<const sockaddr*>(&address.storage);
-}
+using process::SocketAddress;
 
 }  // namespace
 
@@ -63,48 +57,28 @@ bool Socket::Watch(int epoll, uint32_t events, uint64_t tag) {
 absl::StatusOr<std::vector<SocketAddress>> ResolveHostPort(const std::string& host_port) {
   const auto parsed = topology::ParseListenAddress(host_port);
   if (!parsed) return absl::InvalidArgumentError("'" + host_port + "' is not HOST:PORT");
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_NUMERICSERV;
-  addrinfo* list = nullptr;
-  const int error =
-      getaddrinfo(parsed->BareHost().c_str(), absl::StrCat(parsed->port).c_str(), &hints, &list);
-  if (error != 0) {
-    return absl::UnavailableError(
-        absl::StrCat("cannot resolve ", host_port, ": ", gai_strerror(error)));
-  }
-  std::vector<SocketAddress> addresses;
-  for (const addrinfo* at = list; at != nullptr; at = at->ai_next) {
-    SocketAddress& address = addresses.emplace_back(SocketAddress{.size = at->ai_addrlen});
-    std::memcpy(&address.storage, at->ai_addr, at->ai_addrlen);
-  }
-  freeaddrinfo(list);
-  return addresses;
+  auto addresses = process::ResolveTcp(parsed->BareHost(), absl::StrCat(parsed->port));
+  if (addresses.ok()) return addresses;
+  return absl::UnavailableError(
+      absl::StrCat("cannot resolve ", host_port, ": ", addresses.status().message()));
 }
 
 absl::StatusOr<Socket> ListenAt(const std::string& host_port) {
   const auto addresses = ResolveHostPort(host_port);
   if (!addresses.ok()) return addresses.status();
   const SocketAddress& address = addresses->front();
-  Socket socket = NewSocket(address);
+  Socket socket(process::NewSocket(address).Release());
   if (socket.is_open()) {
     SetOption(socket, SOL_SOCKET, SO_REUSEADDR, 1);
     if (address.storage.ss_family == AF_INET6) SetOption(socket, IPPROTO_IPV6, IPV6_V6ONLY, 0);
     TuneConnection(socket);  // accepted sockets inherit that
-    if (bind(socket.fd(), Raw(address), address.size) == 0 && listen(socket.fd(), SOMAXCONN) == 0) {
+    if (bind(socket.fd(), address.raw(), address.size) == 0 &&
+        listen(socket.fd(), SOMAXCONN) == 0) {
       return socket;
     }
   }
   const int error = errno;
   return absl::ErrnoToStatus(error, "cannot listen on " + host_port);
-}
-
-int LocalPort(const Socket& socket) {
-  sockaddr_in6 address{};
-  static_assert(offsetof(sockaddr_in6, sin6_port) == offsetof(sockaddr_in, sin_port));
-  socklen_t size = sizeof address;
-  getsockname(socket.fd(), reinterpret_cast<sockaddr*>(&address), &size);
-  return ntohs(address.sin6_port);
 }
 
 void TuneConnection(const Socket& socket) {
@@ -116,16 +90,16 @@ void TuneConnection(const Socket& socket) {
 }
 
 Socket BeginConnect(const SocketAddress& address, const std::vector<SocketAddress>& sources) {
-  Socket socket = NewSocket(address);
+  Socket socket(process::NewSocket(address).Release());
   if (!socket.is_open()) return socket;
   TuneConnection(socket);
   for (const SocketAddress& source : sources) {
     if (source.storage.ss_family != address.storage.ss_family) continue;
     SetOption(socket, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1);
-    if (bind(socket.fd(), Raw(source), source.size) != 0) return Socket();
+    if (bind(socket.fd(), source.raw(), source.size) != 0) return Socket();
     break;
   }
-  if (connect(socket.fd(), Raw(address), address.size) != 0 && errno != EINPROGRESS) {
+  if (connect(socket.fd(), address.raw(), address.size) != 0 && errno != EINPROGRESS) {
     return Socket();
   }
   return socket;
@@ -140,9 +114,9 @@ bool HasConnected(const Socket& socket) {
 // A pidfd would tell only when the last thread has exited, milliseconds after the signal.
 bool IsDying(int pid) {
   const std::string path = absl::StrCat("/proc/", pid, "/status");
-  const Socket file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const process::UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   std::array<char, 4096> text{};
-  if (!file.is_open() || read(file.fd(), text.data(), text.size() - 1) < 0) {
+  if (!file.is_open() || read(file.get(), text.data(), text.size() - 1) < 0) {
     return kill(pid, 0) != 0 && errno == ESRCH;
   }
   if (std::strstr(text.data(), "\nVmSize:") == nullptr) return true;  // its memory is released

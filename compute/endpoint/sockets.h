@@ -1,14 +1,13 @@
 // The forwarder's system calls. All sockets are non-blocking.
 #pragma once
 
-#include <sys/socket.h>
-
 #include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "process/sockets.h"
 
 namespace hexad::endpoint {
 
@@ -31,19 +30,14 @@ class Socket {
   uint32_t events_ = 0;
 };
 
-struct SocketAddress {
-  sockaddr_storage storage = {};
-  socklen_t size = 0;
-};
-
 // Blocks on DNS. The result is not empty.
-absl::StatusOr<std::vector<SocketAddress>> ResolveHostPort(const std::string& host_port);
+absl::StatusOr<std::vector<process::SocketAddress>> ResolveHostPort(const std::string& host_port);
 absl::StatusOr<Socket> ListenAt(const std::string& host_port);
-int LocalPort(const Socket& socket);
 // Sets TCP_NODELAY and keepalives.
 void TuneConnection(const Socket& socket);
 // Uses the first source of the address's family, if any. After a failure it is closed, with errno set.
-Socket BeginConnect(const SocketAddress& address, const std::vector<SocketAddress>& sources);
+Socket BeginConnect(const process::SocketAddress& address,
+                    const std::vector<process::SocketAddress>& sources);
 // REQUIRES: epoll has reported it writable.
 bool HasConnected(const Socket& socket);
 

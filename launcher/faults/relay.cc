@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "process/sockets.h"
 #include "topology/address.h"
 
 namespace hexad::faults {
@@ -32,7 +33,7 @@ uint64_t NowUs() {
   return static_cast<uint64_t>(now.tv_sec) * 1'000'000 + static_cast<uint64_t>(now.tv_nsec) / 1'000;
 }
 
-std::optional<sockaddr_in> AddressOf(const std::string& text) {
+std::optional<process::SocketAddress> AddressOf(const std::string& text) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
   const auto parsed = topology::ParseListenAddress(text);
@@ -40,10 +41,8 @@ std::optional<sockaddr_in> AddressOf(const std::string& text) {
     return std::nullopt;
   }
   address.sin_port = htons(static_cast<uint16_t>(parsed->port));
-  return address;
+  return process::SocketAddress::Of(&address, sizeof address);
 }
-
-int NewSocket() { return socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); }
 
 void SendAtOnce(int fd) {
   const int on = 1;
@@ -51,12 +50,11 @@ void SendAtOnce(int fd) {
 }
 
 // Closes with a reset, as a connection that broke.
-void Reset(int& fd) {
-  if (fd < 0) return;
+void Reset(process::UniqueFd& fd) {
+  if (!fd.is_open()) return;
   const linger now{.l_onoff = 1, .l_linger = 0};
-  setsockopt(fd, SOL_SOCKET, SO_LINGER, &now, sizeof now);
-  close(fd);
-  fd = -1;
+  setsockopt(fd.get(), SOL_SOCKET, SO_LINGER, &now, sizeof now);
+  fd.Reset();
 }
 
 bool PeerHasGone(int fd) {
@@ -64,19 +62,16 @@ bool PeerHasGone(int fd) {
   return poll(&ask, 1, 0) > 0 && (ask.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
 }
 
-absl::StatusOr<int> ListenAt(const std::string& where) {
+absl::StatusOr<process::UniqueFd> ListenAt(const std::string& where) {
   const auto address = AddressOf(where);
   if (!address) return absl::InvalidArgumentError(absl::StrCat("not IPv4:PORT: ", where));
-  const int fd = NewSocket();
+  process::UniqueFd fd = process::NewSocket(*address);
   const int on = 1;
-  setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (bind(fd, reinterpret_cast<const sockaddr*>(&*address), sizeof *address) == 0 &&
-      listen(fd, kBacklog) == 0) {
+  setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  if (bind(fd.get(), address->raw(), address->size) == 0 && listen(fd.get(), kBacklog) == 0) {
     return fd;
   }
-  const int error = errno;
-  close(fd);
-  return absl::UnavailableError(absl::StrCat("cannot listen on ", where, ": ", strerror(error)));
+  return absl::UnavailableError(absl::StrCat("cannot listen on ", where, ": ", strerror(errno)));
 }
 
 }  // namespace
@@ -100,9 +95,9 @@ absl::Status Relay::Add(const std::vector<Link>& links) {
       known->link = link;
       continue;
     }
-    const auto fd = ListenAt(link.listen);
+    auto fd = ListenAt(link.listen);
     if (!fd.ok()) return fd.status();
-    listeners_.push_back({link, {.fd = *fd}});
+    listeners_.push_back({link, {.fd = *std::move(fd)}});
     if (!Watch(listeners_.back().socket, EPOLLIN)) {
       return absl::ErrnoToStatus(errno, absl::StrCat("cannot watch ", link.listen));
     }
@@ -128,7 +123,7 @@ bool Relay::Watch(Socket& socket, uint32_t events) const {
   if (socket.watched == 0) change = EPOLL_CTL_ADD;
   if (events == 0) change = EPOLL_CTL_DEL;
   epoll_event event{.events = events, .data = {.ptr = &socket}};
-  if (epoll_ctl(epoll_fd_, change, socket.fd, &event) != 0) return false;
+  if (epoll_ctl(epoll_fd_.get(), change, socket.fd.get(), &event) != 0) return false;
   socket.watched = events;
   return true;
 }
@@ -138,35 +133,31 @@ Relay::~Relay() {
     Reset(connection.near.fd);
     Reset(connection.far.fd);
   }
-  for (const Listener& listener : listeners_) close(listener.socket.fd);
-  close(epoll_fd_);
 }
 
 void Relay::Accept(const Listener& listener) {
   for (;;) {
-    const int fd = accept4(listener.socket.fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    const int fd =
+        accept4(listener.socket.fd.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0) return;
     SendAtOnce(fd);
-    connections_.push_back({.link = &listener.link, .near = {.fd = fd}});
+    connections_.push_back({.link = &listener.link, .near = {.fd = process::UniqueFd(fd)}});
     CopyRules(connections_.back());
   }
 }
 
 // Begins to connect to the far end. False if that is refused at once.
 bool Relay::Dial(Connection& connection) {
-  const auto address = AddressOf(connection.link->target);
-  connection.far.fd = NewSocket();
-  if (connection.far.fd < 0) return false;
-  SendAtOnce(connection.far.fd);
+  connection.far.fd = process::ConnectTcp(*AddressOf(connection.link->target));
+  if (!connection.far.fd.is_open()) return false;
+  SendAtOnce(connection.far.fd.get());
   connection.connecting = true;
-  return connect(connection.far.fd, reinterpret_cast<const sockaddr*>(&*address),
-                 sizeof *address) == 0 ||
-         errno == EINPROGRESS;
+  return true;
 }
 
 std::pair<uint32_t, uint32_t> Relay::Interests(const Connection& c, uint64_t now_us) {
   // Not made yet: only whether who connected gave up.
-  if (c.far.fd < 0) return {EPOLLRDHUP, 0};
+  if (!c.far.fd.is_open()) return {EPOLLRDHUP, 0};
   if (c.connecting) return {0, EPOLLOUT};
   if (c.broken) return {0, 0};
   uint32_t near = 0;
@@ -197,7 +188,7 @@ uint64_t Relay::NextDue(uint64_t now_us) const {
 // Over: both ends learn it, unless a cut stands between them.
 bool Relay::Finish(Connection& c) {
   c.broken = true;
-  if (c.far.fd >= 0 && Held(c)) return true;
+  if (c.far.fd.is_open() && Held(c)) return true;
   Reset(c.near.fd);
   Reset(c.far.fd);
   return false;
@@ -205,17 +196,17 @@ bool Relay::Finish(Connection& c) {
 
 bool Relay::Move(Connection& c, uint64_t now_us) {
   if (c.broken) return Finish(c);
-  if (c.far.fd < 0) {
-    if (PeerHasGone(c.near.fd)) return Finish(c);
+  if (!c.far.fd.is_open()) {
+    if (PeerHasGone(c.near.fd.get())) return Finish(c);
     if (Held(c)) return true;
     if (!Dial(c)) return Finish(c);
   }
   if (c.connecting) {
-    pollfd ask{.fd = c.far.fd, .events = POLLOUT, .revents = 0};
+    pollfd ask{.fd = c.far.fd.get(), .events = POLLOUT, .revents = 0};
     if (poll(&ask, 1, 0) == 0) return true;
     int error = 0;
     socklen_t size = sizeof error;
-    getsockopt(c.far.fd, SOL_SOCKET, SO_ERROR, &error, &size);
+    getsockopt(c.far.fd.get(), SOL_SOCKET, SO_ERROR, &error, &size);
     if (error != 0) return Finish(c);
     c.connecting = false;
   }
@@ -223,20 +214,20 @@ bool Relay::Move(Connection& c, uint64_t now_us) {
                                              std::tuple(&c.back, c.back_rule, &c.far, &c.near)}) {
     const bool ready = std::exchange(from->ready, false);
     if (rule.cut) continue;
-    if (ready && pipe->ReadFrom(from->fd, now_us, rule.delay_us) == PipeState::kBroken) {
+    if (ready && pipe->ReadFrom(from->fd.get(), now_us, rule.delay_us) == PipeState::kBroken) {
       return Finish(c);
     }
-    if (pipe->WriteTo(to->fd, now_us) == PipeState::kBroken) return Finish(c);
+    if (pipe->WriteTo(to->fd.get(), now_us) == PipeState::kBroken) return Finish(c);
   }
   if (!c.out.done() || !c.back.done()) return true;
-  close(c.near.fd);
-  close(c.far.fd);
+  c.near.fd.Reset();
+  c.far.fd.Reset();
   return false;
 }
 
 void Relay::MarkReadySockets() const {
   std::array<epoll_event, kEventsPerStep> events;
-  const int count = epoll_wait(epoll_fd_, events.data(), kEventsPerStep, 0);
+  const int count = epoll_wait(epoll_fd_.get(), events.data(), kEventsPerStep, 0);
   for (int i = 0; i < count; ++i) static_cast<Socket*>(events[i].data.ptr)->ready = true;
 }
 
@@ -247,7 +238,7 @@ bool Relay::Step(int wake_fd) {
     return !(Watch(c.near, near) && Watch(c.far, far)) && !Finish(c);
   });
   // epoll_wait counts in milliseconds, so ppoll does the waiting.
-  std::array<pollfd, 2> polled = {{{wake_fd, POLLIN, 0}, {epoll_fd_, POLLIN, 0}}};
+  std::array<pollfd, 2> polled = {{{wake_fd, POLLIN, 0}, {epoll_fd_.get(), POLLIN, 0}}};
   const uint64_t wait_us = NextDue(now_us) - now_us;
   const timespec wait{static_cast<time_t>(wait_us / 1'000'000),
                       static_cast<long>(wait_us % 1'000'000) * 1'000};

@@ -24,6 +24,7 @@
 #include "absl/status/statusor.h"
 #include "launcher/faults/link_rules.h"
 #include "launcher/faults/pipe.h"
+#include "process/unique_fd.h"
 
 namespace hexad::faults {
 
@@ -48,7 +49,7 @@ class Relay {
  private:
   // The epoll set points at these, so they never move.
   struct Socket {
-    int fd = -1;
+    process::UniqueFd fd = {};
     uint32_t watched = 0;  // epoll events; 0: it is not in the set
     bool ready = false;    // an event came in this step
   };
@@ -56,7 +57,7 @@ class Relay {
     Link link;
     Socket socket;
   };
-  // `near` is the end of who connected, `far` the end of who was connected to (fd -1: not yet).
+  // `near` is the end of who connected, `far` the end of who was connected to (closed: not yet).
   struct Connection {
     const Link* link;
     Socket near = {};
@@ -84,7 +85,7 @@ class Relay {
   static bool Move(Connection& connection, uint64_t now_us);
   static bool Finish(Connection& connection);
 
-  int epoll_fd_;
+  process::UniqueFd epoll_fd_;
   LinkRules rules_;
   std::deque<Listener> listeners_;  // connections point at their links
   std::list<Connection> connections_;

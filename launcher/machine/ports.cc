@@ -1,9 +1,7 @@
 #include "launcher/machine/ports.h"
 
-#include <arpa/inet.h>
 #include <dirent.h>
 #include <fcntl.h>
-#include <netinet/in.h>
 #include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -20,6 +18,7 @@
 #include "absl/strings/str_split.h"
 #include "control/base/explain.h"
 #include "launcher/machine/process.h"
+#include "process/sockets.h"
 
 namespace hexad::launcher {
 namespace {
@@ -29,23 +28,14 @@ namespace fs = std::filesystem;
 std::string ClaimsFolder() { return absl::StrCat("/tmp/hexad-ports-", getuid()); }
 std::string ClaimFile(int block) { return absl::StrCat(ClaimsFolder(), "/", block); }
 
-// Serialises claims of different launchers for as long as it lives.
-class ClaimsLock {
- public:
-  ClaimsLock() {
-    mkdir(ClaimsFolder().c_str(), 0700);
-    fd_ = open((ClaimsFolder() + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (fd_ >= 0) flock(fd_, LOCK_EX);
-  }
-  ~ClaimsLock() {
-    if (fd_ >= 0) close(fd_);
-  }
-  ClaimsLock(const ClaimsLock&) = delete;
-  ClaimsLock& operator=(const ClaimsLock&) = delete;
-
- private:
-  int fd_ = -1;
-};
+// Serialises claims of different launchers for as long as the result lives.
+process::UniqueFd LockClaims() {
+  mkdir(ClaimsFolder().c_str(), 0700);
+  process::UniqueFd lock(
+      open((ClaimsFolder() + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  if (lock.is_open()) flock(lock.get(), LOCK_EX);
+  return lock;
+}
 
 std::string OwnerOf(int block) {
   std::ifstream in(ClaimFile(block));
@@ -114,17 +104,12 @@ bool HoldsSocket(const fs::path& process, const std::string& socket) {
 }  // namespace
 
 bool PortIsFree(int port) {
-  const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return false;
+  const process::SocketAddress address = process::LoopbackAddress(port);
+  const process::UniqueFd fd = process::NewSocket(address);
+  if (!fd.is_open()) return false;
   const int on = 1;
-  setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);  // a port in TIME_WAIT is free
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  address.sin_port = htons(static_cast<uint16_t>(port));
-  const bool free = bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-  close(fd);
-  return free;
+  setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);  // a port in TIME_WAIT is free
+  return bind(fd.get(), address.raw(), address.size) == 0;
 }
 
 std::string WhoListensOn(int port) {
@@ -143,7 +128,7 @@ std::string WhoListensOn(int port) {
 }
 
 absl::StatusOr<int> ClaimPortBlock(const std::string& folder) {
-  const ClaimsLock lock;
+  const process::UniqueFd lock = LockClaims();
   for (int block = kFirstBlock; block <= kLastBlock; block += kPortsPerBlock) {
     if (Claimed(block, folder) || !WholeBlockFree(block)) continue;
     if (!Claim(block, folder)) break;
@@ -162,7 +147,7 @@ std::vector<int> ExtraPortBlocks(const std::string& folder) {
 }
 
 absl::StatusOr<int> ClaimExtraPortBlock(const std::string& folder) {
-  const ClaimsLock lock;
+  const process::UniqueFd lock = LockClaims();
   const std::vector<int> own = ExtraPortBlocks(folder);
   for (int block = kLastBlock; block >= kFirstBlock; block -= kPortsPerBlock) {
     if (std::ranges::count(own, block) > 0 || Claimed(block, "") || !WholeBlockFree(block))
@@ -186,14 +171,14 @@ std::vector<int> KeepExtraPortBlocks(const std::string& folder) {
 }
 
 bool KeepPortBlock(int block, const std::string& folder) {
-  const ClaimsLock lock;
+  const process::UniqueFd lock = LockClaims();
   if (Claimed(block, folder)) return false;
   Claim(block, folder);  // without a note of it the ports are the cluster's all the same
   return true;
 }
 
 void ReleasePortBlock(int block, const std::string& folder) {
-  const ClaimsLock lock;
+  const process::UniqueFd lock = LockClaims();
   if (OwnerOf(block) == folder) fs::remove(ClaimFile(block));
 }
 

@@ -1,15 +1,12 @@
 #include "launcher/replicas/sql_replicas.h"
 
-#include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <future>
 #include <utility>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -19,6 +16,7 @@
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/record_json.h"
+#include "process/sockets.h"
 
 namespace hexad::launcher {
 namespace {
@@ -42,25 +40,16 @@ std::optional<int> FreeReplicaSlot(const ClusterRecord& record) {
 
 // Empty after an error. The timeout applies to each system call.
 std::string FetchMetrics(int port, control::Millis timeout) {
-  const int peer = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (peer < 0) return "";
-  const absl::Cleanup closer = [peer] { close(peer); };
-  const timeval limit{timeout.count() / 1000, timeout.count() % 1000 * 1000};
-  sockaddr_in address = {};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<uint16_t>(port));
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  const process::UniqueFd peer = process::ConnectTcp(process::LoopbackAddress(port), {timeout});
   constexpr std::string_view kRequest = "GET /metrics HTTP/1.0\r\n\r\n";
-  if (setsockopt(peer, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) != 0 ||
-      setsockopt(peer, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) != 0 ||
-      connect(peer, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-      send(peer, kRequest.data(), kRequest.size(), MSG_NOSIGNAL) != std::ssize(kRequest)) {
+  if (!peer.is_open() ||
+      send(peer.get(), kRequest.data(), kRequest.size(), MSG_NOSIGNAL) != std::ssize(kRequest)) {
     return "";
   }
   std::string page;
   std::array<char, 8192> piece{};
   while (page.size() < kMaxMetricsBytes) {
-    const ssize_t got = recv(peer, piece.data(), piece.size(), 0);
+    const ssize_t got = recv(peer.get(), piece.data(), piece.size(), 0);
     if (got == 0) return page;
     if (got < 0) break;
     page.append(piece.data(), static_cast<size_t>(got));

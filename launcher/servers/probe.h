@@ -9,6 +9,7 @@
 
 #include "launcher/engines/engine.h"
 #include "launcher/engines/serve_script.h"
+#include "process/unique_fd.h"
 
 namespace hexad::launcher {
 
@@ -17,9 +18,6 @@ class ServerProbe {
   ServerProbe(const Engine& engine, int port);
   // A server with Serving::secrets_dir is probed through its private Unix socket.
   ServerProbe(const Engine& engine, const Serving& serving);
-  ~ServerProbe();
-  ServerProbe(const ServerProbe&) = delete;
-  ServerProbe& operator=(const ServerProbe&) = delete;
 
   // Nothing while the response is pending. kIsNoSuchServer if the connection was refused or closed.
   // REQUIRES: it has not returned a result yet.
@@ -36,7 +34,7 @@ class ServerProbe {
  private:
   const Engine& engine_;
   std::string hello_ = engine_.hello;
-  int socket_;
+  process::UniqueFd socket_;
   bool sent_ = false;
 };
 

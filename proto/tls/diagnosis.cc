@@ -1,6 +1,5 @@
 #include "proto/tls/diagnosis.h"
 
-#include <netdb.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
@@ -15,12 +14,14 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "process/sockets.h"
+#include "process/status_macros.h"
 #include "proto/tls/pem.h"
 
 namespace hexad::proto::tls {
 namespace {
 
-constexpr timeval kStepTimeout{1, 0};
+constexpr std::chrono::seconds kStepTimeout{1};
 constexpr absl::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 constexpr std::array<unsigned char, 3> kHttp2Protocol = {2, 'h', '2'};
 
@@ -31,32 +32,19 @@ absl::Status NoResponse() {
 // As a server of the other kind does, or a proxy whose target is down.
 absl::Status ClosedEarly() { return absl::AbortedError("it closes each connection"); }
 
-absl::StatusOr<int> ConnectSocket(const std::string& address) {
+absl::StatusOr<process::UniqueFd> ConnectSocket(const std::string& address) {
   const size_t colon = address.rfind(':');
   const std::string written = address.substr(0, colon);
   const std::string host(absl::StripSuffix(absl::StripPrefix(written, "["), "]"));
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  const int resolved = getaddrinfo(host.c_str(), address.substr(colon + 1).c_str(), &hints, &found);
-  if (resolved != 0) {
+  const auto resolved = process::ResolveTcp(host, address.substr(colon + 1));
+  if (!resolved.ok()) {
     return absl::UnavailableError(
-        absl::StrCat("the name ", host, " does not resolve: ", gai_strerror(resolved)));
+        absl::StrCat("the name ", host, " does not resolve: ", resolved.status().message()));
   }
-  const Owned<addrinfo, freeaddrinfo> all(found);
-  int error = 0;
-  for (; found != nullptr; found = found->ai_next) {
-    const int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    // On Linux, the send timeout also limits connect().
-    if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &kStepTimeout, sizeof(timeval)) == 0 &&
-        setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &kStepTimeout, sizeof(timeval)) == 0 &&
-        connect(fd, found->ai_addr, found->ai_addrlen) == 0) {
-      return fd;
-    }
-    error = errno == EINPROGRESS ? ETIMEDOUT : errno;
-    if (fd >= 0) close(fd);
+  for (const process::SocketAddress& one : *resolved) {
+    if (process::UniqueFd fd = process::ConnectTcp(one, {kStepTimeout}); fd.is_open()) return fd;
   }
-  return absl::UnavailableError(absl::StrCat("cannot connect: ", std::strerror(error)));
+  return absl::UnavailableError(absl::StrCat("cannot connect: ", std::strerror(errno)));
 }
 
 // A plaintext gRPC server sends its HTTP/2 settings.
@@ -176,10 +164,8 @@ absl::Status OfferTls(int fd) {
 
 template <class Probe>
 absl::Status WithConnection(const std::string& address, const Probe& probe) {
-  const absl::StatusOr<int> fd = ConnectSocket(address);
-  if (!fd.ok()) return fd.status();
-  const absl::Cleanup closer = [&] { close(*fd); };
-  return probe(*fd);
+  ASSIGN_OR_RETURN(const process::UniqueFd fd, ConnectSocket(address));
+  return probe(fd.get());
 }
 
 }  // namespace

@@ -1,15 +1,13 @@
 #include "storage-node/io/listener_watch.h"
 
-#include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
-#include <cerrno>
 #include <optional>
 #include <utility>
 
 #include "absl/time/time.h"
+#include "process/sockets.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -21,19 +19,13 @@ bool Ready(int fd, short events, std::chrono::milliseconds patience) {
 }
 
 // Nothing if this process cannot ask, or nothing listens at this one of the name's addresses.
-std::optional<bool> Reacts(const addrinfo& address, std::chrono::milliseconds patience) {
-  const int fd = socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd < 0) return std::nullopt;
-  std::optional<bool> reacts;
-  if (connect(fd, address.ai_addr, address.ai_addrlen) == 0 || errno == EINPROGRESS) {
-    if (!Ready(fd, POLLOUT, patience)) {
-      reacts = false;  // the backlog is full
-    } else if (shutdown(fd, SHUT_WR) == 0) {
-      reacts = Ready(fd, POLLIN, patience);
-    }
-  }
-  close(fd);
-  return reacts;
+std::optional<bool> Reacts(const process::SocketAddress& address,
+                           std::chrono::milliseconds patience) {
+  const process::UniqueFd fd = process::ConnectTcp(address);
+  if (!fd.is_open()) return std::nullopt;
+  if (!Ready(fd.get(), POLLOUT, patience)) return false;  // the backlog is full
+  if (shutdown(fd.get(), SHUT_WR) != 0) return std::nullopt;
+  return Ready(fd.get(), POLLIN, patience);
 }
 
 }  // namespace
@@ -74,17 +66,12 @@ void ListenerWatch::Run() {
 
 // True also if this process cannot even ask: that proves nothing about the listener.
 bool ListenerWatch::Answers() const {
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  const std::string port = std::to_string(options_.port);
-  if (getaddrinfo(options_.host.c_str(), port.c_str(), &hints, &found) != 0) return true;
-  std::optional<bool> reacts;
-  for (const addrinfo* next = found; next != nullptr && !reacts.has_value(); next = next->ai_next) {
-    reacts = Reacts(*next, options_.patience);
+  const auto addresses = process::ResolveTcp(options_.host, std::to_string(options_.port));
+  if (!addresses.ok()) return true;
+  for (const process::SocketAddress& address : *addresses) {
+    if (const std::optional<bool> reacts = Reacts(address, options_.patience)) return *reacts;
   }
-  freeaddrinfo(found);
-  return reacts.value_or(true);
+  return true;
 }
 
 }  // namespace hexad::storage_node

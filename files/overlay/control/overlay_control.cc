@@ -1,10 +1,7 @@
 #include "files/overlay/control/overlay_control.h"
 
-#include <fcntl.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/un.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -17,30 +14,21 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "process/sockets.h"
+#include "process/status_macros.h"
 
 namespace hexad::compute::overlay {
 namespace {
 
 constexpr size_t kMaxLineBytes = 4096;
 
-using AttachSocket = int (*)(int, const sockaddr*, socklen_t);  // bind or connect
+std::string ControlPath(const std::string& directory) {
+  return absl::StrCat(directory, "/", kControlSocket);
+}
 
-// Goes through a descriptor of the directory, because a socket's path has at most 107 bytes.
-absl::StatusOr<int> OpenControlSocket(const std::string& directory, AttachSocket attach) {
-  const int parent = open(directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  absl::StrCat("/proc/self/fd/", parent, "/", kControlSocket)
-      .copy(address.sun_path, sizeof address.sun_path - 1);
-  const int fd = parent < 0 ? -1 : socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-  const bool is_open =
-      fd >= 0 && attach(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-  const int error = errno;
-  if (parent >= 0) close(parent);
-  if (is_open) return fd;
-  if (fd >= 0) close(fd);
-  return absl::UnavailableError(
-      absl::StrCat("cannot use ", directory, "/", kControlSocket, ": ", std::strerror(error)));
+absl::Status CannotUseSocket(const std::string& directory) {
+  const char* const why = std::strerror(errno);
+  return absl::UnavailableError(absl::StrCat("cannot use ", ControlPath(directory), ": ", why));
 }
 
 std::vector<std::string> WordsOfLine(std::string_view line) {
@@ -101,13 +89,11 @@ absl::StatusOr<OverlayStatus> OverlayClient::Move(Lsn base, WalLsn message,
 
 absl::StatusOr<OverlayStatus> OverlayClient::Call(const std::string& request,
                                                   Duration timeout) const {
-  const auto fd = OpenControlSocket(directory_, connect);
-  if (!fd.ok()) return fd.status();
-  const absl::Status sent = SendLine(*fd, request);
-  const absl::StatusOr<std::string> line = sent.ok() ? ReceiveLine(*fd, timeout) : sent;
-  close(*fd);
-  if (!line.ok()) return line.status();
-  return ParseResponse(*line);
+  const process::UniqueFd fd = process::ConnectUnix(ControlPath(directory_));
+  if (!fd.is_open()) return CannotUseSocket(directory_);
+  RETURN_IF_ERROR(SendLine(fd.get(), request));
+  ASSIGN_OR_RETURN(const std::string line, ReceiveLine(fd.get(), timeout));
+  return ParseResponse(line);
 }
 
 absl::StatusOr<ControlRequest> ParseRequest(std::string_view line) {
@@ -163,9 +149,9 @@ absl::StatusOr<OverlayStatus> ParseResponse(std::string_view line) {
 }
 
 absl::StatusOr<int> ListenForControl(const std::string& directory) {
-  return OpenControlSocket(directory, [](int fd, const sockaddr* address, socklen_t length) {
-    return bind(fd, address, length) == 0 ? listen(fd, SOMAXCONN) : -1;
-  });
+  process::UniqueFd fd = process::BindUnix(ControlPath(directory));
+  if (!fd.is_open() || listen(fd.get(), SOMAXCONN) != 0) return CannotUseSocket(directory);
+  return fd.Release();
 }
 
 absl::StatusOr<std::string> ReceiveLine(int socket, Duration timeout) {

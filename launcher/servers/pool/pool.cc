@@ -180,7 +180,7 @@ absl::Status Pool::Launch() {
   auto process = Spawn({.argv = PoolCommand(options_.serving.user),
                         .log_file = options_.log,
                         .directory = options_.directory + "/config",
-                        .sockets = {listener_.fd(), console->fd()}});
+                        .sockets = {listener_.fd(), console->get()}});
   if (!process.ok()) return process.status();
   process_ = *std::move(process);
   has_short_lifetime_ = false;

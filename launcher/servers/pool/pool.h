@@ -14,6 +14,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "compute/endpoint/sockets.h"
 #include "launcher/machine/process.h"
 #include "launcher/servers/pool/pool_config.h"
 #include "launcher/servers/pool/pool_console.h"

@@ -5,28 +5,28 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "compute/endpoint/sockets.h"
 #include "launcher/servers/pool/console_response.h"
+#include "process/unique_fd.h"
 
 namespace hexad::launcher {
 
 class PoolConsole {
  public:
   // Returns a listening socket for PgBouncer. The path may have any length.
-  static absl::StatusOr<endpoint::Socket> Listen(const std::string& directory);
+  static absl::StatusOr<process::UniqueFd> Listen(const std::string& directory);
 
   explicit PoolConsole(std::string directory);
 
   // Connects if needed, and disconnects after an error.
   absl::StatusOr<ConsoleRows> Run(const std::string& command);
-  void Disconnect() { socket_ = endpoint::Socket(); }
+  void Disconnect() { socket_.Reset(); }
 
  private:
   absl::Status Connect();
   absl::StatusOr<ConsoleRows> Exchange(std::string_view type, const std::string& body) const;
 
   const std::string directory_;
-  endpoint::Socket socket_;
+  process::UniqueFd socket_;
 };
 
 }  // namespace hexad::launcher

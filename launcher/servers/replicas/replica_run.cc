@@ -1,6 +1,5 @@
 #include "launcher/servers/replicas/replica_run.h"
 
-#include <netinet/in.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -15,6 +14,7 @@
 #include "compute/endpoint/forwarder.h"
 #include "launcher/servers/replicas/moving_base.h"
 #include "launcher/servers/server_process.h"
+#include "process/sockets.h"
 
 namespace hexad::launcher {
 namespace {
@@ -25,18 +25,12 @@ constexpr control::Millis kLongestReplicaOpening{5'000};
 
 // If another process takes the port before the server does, the next run gets another one.
 absl::StatusOr<int> UnusedLoopbackPort() {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  auto* const generic = reinterpret_cast<sockaddr*>(&address);
-  socklen_t size = sizeof address;
-  const int probe = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const bool is_bound =
-      probe >= 0 && bind(probe, generic, size) == 0 && getsockname(probe, generic, &size) == 0;
-  const int error = errno;
-  if (probe >= 0) close(probe);
-  if (!is_bound) return absl::ErrnoToStatus(error, "cannot find a free port");
-  return ntohs(address.sin_port);
+  const process::SocketAddress any_port = process::LoopbackAddress(0);
+  const process::UniqueFd probe = process::NewSocket(any_port);
+  if (!probe.is_open() || bind(probe.get(), any_port.raw(), any_port.size) != 0) {
+    return absl::ErrnoToStatus(errno, "cannot find a free port");
+  }
+  return process::LocalPort(probe.get());
 }
 
 absl::Status RemoveRunDirectory(const std::string& directory) {

@@ -57,7 +57,9 @@ bool Eventually(const std::function<bool()>& condition) {
 struct FakeServer {
   Socket listener = *ListenAt("127.0.0.1:0");
 
-  Backend As(int index) const { return {.index = index, .address = Loopback(LocalPort(listener))}; }
+  Backend As(int index) const {
+    return {.index = index, .address = Loopback(process::LocalPort(listener.fd()))};
+  }
   Socket Accept() const {
     EXPECT_TRUE(IsReady(listener, POLLIN));
     return Socket(accept4(listener.fd(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
@@ -155,7 +157,7 @@ TEST_F(ForwarderTest, ClosesAClientAtItsTimeout) {
 TEST_F(ForwarderTest, RefusesClientsWhileItHasNoDescriptors) {
   Start();
   Offer(server_.As(0));
-  const SocketAddress address = ResolveHostPort(Loopback(writer_))->front();
+  const process::SocketAddress address = ResolveHostPort(Loopback(writer_))->front();
   for (const size_t left : {0, 1}) {  // none for the client; none for the backend
     const Socket client(socket(AF_INET, SOCK_STREAM, 0));
     endpoint_->state();  // the forwarder has finished with the last client
