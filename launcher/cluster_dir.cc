@@ -121,18 +121,12 @@ void ChoosePorts(int block, bool nodes_too, ClusterRecord& record) {
 
 }  // namespace
 
-DirLock::~DirLock() {
-  if (fd_ >= 0) close(fd_);
-}
-
 ClusterDir::ClusterDir(std::string folder, std::string shown, ClusterRecord record)
     : folder_(std::move(folder)),
       shown_(std::move(shown)),
       record_(std::move(record)),
-      open_(new int(open(folder_.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)), [](const int* fd) {
-        if (*fd >= 0) close(*fd);
-        delete fd;
-      }) {
+      open_(std::make_shared<process::UniqueFd>(
+          open(folder_.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC))) {
   LookForProcesses();
 }
 
@@ -307,7 +301,7 @@ void ClusterDir::Forget(const std::string& process) const {
 absl::StatusOr<DirLock> ClusterDir::Lock() const {
   const int fd = open((folder_ + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot open ", folder_, "/lock"));
-  DirLock lock(fd);
+  DirLock lock{process::UniqueFd(fd)};
   const auto deadline = std::chrono::steady_clock::now() + kLockTimeout;
   while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
     if (std::chrono::steady_clock::now() > deadline) {

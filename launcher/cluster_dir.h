@@ -38,20 +38,13 @@
 #include "launcher/cluster_record.h"
 #include "launcher/machine/folder_processes.h"
 #include "launcher/machine/process.h"
+#include "process/unique_fd.h"
 
 namespace hexad::launcher {
 
 // Held while a command changes processes; released when destroyed, or by the kernel at our death.
-class DirLock {
- public:
-  DirLock(DirLock&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-  DirLock& operator=(DirLock&&) = delete;
-  ~DirLock();
-
- private:
-  friend class ClusterDir;
-  explicit DirLock(int fd) : fd_(fd) {}
-  int fd_;
+struct DirLock {
+  process::UniqueFd file;
 };
 
 class ClusterDir {
@@ -127,7 +120,7 @@ class ClusterDir {
   std::shared_ptr<std::vector<FolderProcess>> found_ =
       std::make_shared<std::vector<FolderProcess>>();
   // The folder, open for as long as a command works in it, so that others can see that.
-  std::shared_ptr<const int> open_;
+  std::shared_ptr<const process::UniqueFd> open_;
 };
 
 // What the folder remembers of mounts by name, also of those that ended, and of servers.

@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "process/read_file.h"
+#include "process/unique_fd.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -77,27 +78,23 @@ Head HeadOf(const std::string& first_line) {
 class LockedFile {
  public:
   explicit LockedFile(const std::string& file) {
-    while (Open(file) && !IsStill(file)) close(fd_);
+    while (Open(file) && !IsStill(file)) fd_.Reset();
   }
-  ~LockedFile() {
-    if (fd_ >= 0) close(fd_);
-  }
-  LockedFile(const LockedFile&) = delete;
-  LockedFile& operator=(const LockedFile&) = delete;
 
-  int fd() const { return fd_; }
+  int fd() const { return fd_.get(); }
   const absl::Status& status() const { return status_; }
   size_t size() const { return static_cast<size_t>(opened_.st_size); }
   // A write that was cut off has left half a line.
   bool EndsInALine() const {
     char last = '\n';
-    return size() == 0 || (pread(fd_, &last, 1, opened_.st_size - 1) == 1 && last == '\n');
+    return size() == 0 || (pread(fd_.get(), &last, 1, opened_.st_size - 1) == 1 && last == '\n');
   }
 
  private:
   bool Open(const std::string& file) {
-    fd_ = open(file.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
-    if (fd_ >= 0 && flock(fd_, LOCK_EX) == 0 && fstat(fd_, &opened_) == 0) return true;
+    fd_.Reset(open(file.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0644));
+    if (fd_.is_open() && flock(fd_.get(), LOCK_EX) == 0 && fstat(fd_.get(), &opened_) == 0)
+      return true;
     status_ = absl::ErrnoToStatus(errno, absl::StrCat("cannot open ", file));
     return false;
   }
@@ -106,7 +103,7 @@ class LockedFile {
     return stat(file.c_str(), &there) == 0 && there.st_ino == opened_.st_ino;
   }
 
-  int fd_ = -1;
+  process::UniqueFd fd_;
   struct stat opened_ = {};
   absl::Status status_;
 };

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/machine/process.h"
+#include "process/unique_fd.h"
 
 namespace hexad::console {
 namespace {
@@ -20,13 +21,12 @@ absl::StatusOr<BrowserPage> BrowserPage::Open(const std::string& url, const std:
   if (!HasDesktop()) return absl::FailedPreconditionError("there is no desktop");
   constexpr char kEnding[] = ".html";
   std::string file = absl::StrCat(folder, "/console-XXXXXX", kEnding);
-  const int fd = mkstemps(file.data(), sizeof kEnding - 1);  // with mode 0600
-  if (fd < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write to ", folder));
+  const process::UniqueFd fd(mkstemps(file.data(), sizeof kEnding - 1));  // with mode 0600
+  if (!fd.is_open()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write to ", folder));
   BrowserPage page(file);
   const std::string text =
       absl::StrCat("<!doctype html><meta http-equiv=\"refresh\" content=\"0; url=", url, "\">\n");
-  const bool written = write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size());
-  close(fd);
+  const bool written = write(fd.get(), text.data(), text.size()) == std::ssize(text);
   if (!written) return absl::UnavailableError(absl::StrCat("cannot write ", file));
   const auto opener =
       launcher::Spawn({.argv = {"/usr/bin/env", "xdg-open", file}, .log_file = "/dev/null"});

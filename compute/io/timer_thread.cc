@@ -11,6 +11,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
 #include "compute/io/clocks.h"
+#include "process/unique_fd.h"
 #include "quorum/base/check.h"
 
 namespace hexad::compute {
@@ -19,9 +20,6 @@ namespace hexad::compute {
 class TimerThread::State {
  public:
   explicit State(int timer) : timer_(timer) {}
-  ~State() { close(timer_); }
-  State(const State&) = delete;
-  State& operator=(const State&) = delete;
 
   void At(Instant when, std::function<void()> task) {
     const absl::MutexLock lock(&mutex_);
@@ -66,7 +64,7 @@ class TimerThread::State {
     const int64_t nanos = std::max<int64_t>(when.nanos(), 1);  // 0 would stop the timer
     itimerspec setting{};
     setting.it_value = {nanos / kSecond, nanos % kSecond};
-    INVARIANT(timerfd_settime(timer_, TFD_TIMER_ABSTIME, &setting, nullptr) == 0);
+    INVARIANT(timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &setting, nullptr) == 0);
   }
 
   void Sleep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
@@ -74,12 +72,12 @@ class TimerThread::State {
     sleeps_ = true;
     mutex_.Unlock();
     uint64_t expirations = 0;
-    INVARIANT(read(timer_, &expirations, sizeof expirations) > 0 || errno == EINTR);
+    INVARIANT(read(timer_.get(), &expirations, sizeof expirations) > 0 || errno == EINTR);
     mutex_.Lock();
     sleeps_ = false;
   }
 
-  const int timer_;
+  const process::UniqueFd timer_;
   mutable absl::Mutex mutex_;
   Tasks tasks_ ABSL_GUARDED_BY(mutex_);
   bool sleeps_ ABSL_GUARDED_BY(mutex_) = false;

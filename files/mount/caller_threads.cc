@@ -16,6 +16,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "process/unique_fd.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -31,11 +32,10 @@ std::string ReadThreadFile(pid_t thread, const char* name) {
   static const bool is_usable = ProcMatchesPidNamespace();
   if (thread == 0 || !is_usable) return "";
   const std::string path = absl::StrCat("/proc/", thread, "/task/", thread, "/", name);
-  const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return "";
+  const process::UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.is_open()) return "";
   std::array<char, 1024> bytes{};
-  const ssize_t length = read(file, bytes.data(), bytes.size());
-  close(file);
+  const ssize_t length = read(file.get(), bytes.data(), bytes.size());
   return {bytes.data(), length < 0 ? 0 : static_cast<size_t>(length)};
 }
 

@@ -22,6 +22,7 @@
 #include "files/mount/fuse_names.h"
 #include "files/mount/fuse_operations.h"
 #include "files/mount/placeholder.h"
+#include "process/unique_fd.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -80,22 +81,17 @@ void RaiseReadAhead(dev_t device) {
 }
 
 absl::Status WriteTo(const std::string& file, const std::string& text) {
-  const int fd = open(file.c_str(), O_WRONLY | O_CLOEXEC);
-  const bool written = fd >= 0 && write(fd, text.data(), text.size()) == ssize_t(text.size());
-  const int error = errno;
-  if (fd >= 0) close(fd);
-  if (written) return absl::OkStatus();
-  return absl::ErrnoToStatus(error, absl::StrCat("cannot write ", file));
+  const process::UniqueFd fd(open(file.c_str(), O_WRONLY | O_CLOEXEC));
+  if (fd.is_open() && write(fd.get(), text.data(), text.size()) == std::ssize(text)) {
+    return absl::OkStatus();
+  }
+  return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", file));
 }
 
 }  // namespace
 
 absl::Status CheckDevice() {
-  const int device = open(kDevice, O_RDWR | O_CLOEXEC);
-  if (device >= 0) {
-    close(device);
-    return absl::OkStatus();
-  }
+  if (process::UniqueFd(open(kDevice, O_RDWR | O_CLOEXEC)).is_open()) return absl::OkStatus();
   const int error = errno;
   if (error == EACCES || error == EPERM) {
     return absl::FailedPreconditionError(

@@ -15,6 +15,7 @@
 #include "files/core/superblock.h"
 #include "files/mount/serving.h"
 #include "files/mount/sync_pause.h"
+#include "process/unique_fd.h"
 #include "topology/topology.h"
 
 namespace hexad::compute::files {
@@ -43,10 +44,10 @@ std::string ReadEpoch(int file) {
 
 absl::StatusOr<int> LockEpochFile(const OpenSpec& spec) {
   if (spec.epoch_file.empty()) return -1;
-  const int file = open(spec.epoch_file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
-  if (file < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot open ", spec.epoch_file));
-  if (flock(file, LOCK_EX | LOCK_NB) == 0 || spec.force) return file;
-  close(file);
+  process::UniqueFd file(open(spec.epoch_file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
+  if (!file.is_open())
+    return absl::ErrnoToStatus(errno, absl::StrCat("cannot open ", spec.epoch_file));
+  if (flock(file.get(), LOCK_EX | LOCK_NB) == 0 || spec.force) return file.Release();
   return absl::FailedPreconditionError(
       absl::StrCat("volume ", spec.volume,
                    " is mounted already, by another process; --force takes "

@@ -42,8 +42,6 @@ absl::StatusOr<std::unique_ptr<LocalStore>> LocalStore::Create(const std::string
   return store;
 }
 
-LocalStore::~LocalStore() { close(fd_); }
-
 // Deletes nothing if the directory has a file that no overlay made.
 absl::Status LocalStore::DeleteFiles() const {
   std::vector<std::string> names;
@@ -57,7 +55,7 @@ absl::Status LocalStore::DeleteFiles() const {
   }
   if (error) return Unusable(directory_, error.message());
   for (const std::string& name : names) {
-    if (unlinkat(fd_, name.c_str(), 0) == 0 || errno == ENOENT) continue;
+    if (unlinkat(fd_.get(), name.c_str(), 0) == 0 || errno == ENOENT) continue;
     return absl::ErrnoToStatus(errno, absl::StrCat("cannot delete ", directory_, "/", name));
   }
   return absl::OkStatus();
@@ -73,26 +71,23 @@ absl::Status LocalStore::Destroy() {
 }
 
 // If this fails, Destroy deletes the file or reports why it cannot.
-void LocalStore::Delete(files::Ino file) const { unlinkat(fd_, LocalName(file).c_str(), 0); }
+void LocalStore::Delete(files::Ino file) const { unlinkat(fd_.get(), LocalName(file).c_str(), 0); }
 
 LocalFile::LocalFile(const LocalStore& store, files::Ino file, Mode mode)
-    : fd_(openat(store.fd_, LocalName(file).c_str(),
+    : fd_(openat(store.fd_.get(), LocalName(file).c_str(),
                  O_RDWR | O_CLOEXEC | (mode == Mode::kCreate ? O_CREAT : 0), S_IRUSR | S_IWUSR)),
       open_error_(errno == ENOSPC || errno == EDQUOT ? errno : EIO) {}
 
-LocalFile::~LocalFile() {
-  if (is_open()) close(fd_);
-}
-
 int LocalFile::Read(uint64_t offset, char* bytes, size_t size) const {
-  const ssize_t length = pread(fd_, bytes, size, static_cast<off_t>(offset));
+  const ssize_t length = pread(fd_.get(), bytes, size, static_cast<off_t>(offset));
   return length == static_cast<ssize_t>(size) ? 0 : EIO;
 }
 
 int LocalFile::Write(uint64_t offset, std::string_view bytes) const {
   if (!is_open()) return open_error_;
   while (!bytes.empty()) {
-    const ssize_t length = pwrite(fd_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
+    const ssize_t length =
+        pwrite(fd_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
     if (length <= 0) return length < 0 ? errno : ENOSPC;
     offset += static_cast<uint64_t>(length);
     bytes.remove_prefix(static_cast<size_t>(length));
@@ -102,14 +97,14 @@ int LocalFile::Write(uint64_t offset, std::string_view bytes) const {
 
 int LocalFile::Punch(uint64_t offset, uint64_t size) const {
   if (!is_open()) return open_error_;
-  const int result = fallocate(fd_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+  const int result = fallocate(fd_.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
                                static_cast<off_t>(offset), static_cast<off_t>(size));
   return result == 0 ? 0 : errno;
 }
 
 int LocalFile::Truncate(uint64_t size) const {
   if (!is_open()) return open_error_;
-  return ftruncate(fd_, static_cast<off_t>(size)) == 0 ? 0 : errno;
+  return ftruncate(fd_.get(), static_cast<off_t>(size)) == 0 ? 0 : errno;
 }
 
 }  // namespace hexad::compute::overlay

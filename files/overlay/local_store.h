@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "files/core/types.h"
+#include "process/unique_fd.h"
 
 namespace hexad::compute::overlay {
 
@@ -19,9 +20,6 @@ class LocalStore {
   // Creates and locks the directory, and deletes what a killed overlay has left in it.
   // FAILED_PRECONDITION: it is in use, belongs to another user, or holds other files.
   static absl::StatusOr<std::unique_ptr<LocalStore>> Create(const std::string& directory);
-  ~LocalStore();
-  LocalStore(const LocalStore&) = delete;
-  LocalStore& operator=(const LocalStore&) = delete;
 
   // Deletes the directory. Every later operation on a file fails.
   absl::Status Destroy();
@@ -37,7 +35,7 @@ class LocalStore {
   absl::Status DeleteFiles() const;
 
   const std::string directory_;
-  const int fd_;
+  const process::UniqueFd fd_;
   std::atomic<uint64_t> bytes_ = 0;
 };
 
@@ -47,11 +45,8 @@ class LocalFile {
   enum class Mode : uint8_t { kExisting, kCreate };
 
   LocalFile(const LocalStore& store, files::Ino file, Mode mode = Mode::kExisting);
-  ~LocalFile();
-  LocalFile(const LocalFile&) = delete;
-  LocalFile& operator=(const LocalFile&) = delete;
 
-  bool is_open() const { return fd_ >= 0; }
+  bool is_open() const { return fd_.is_open(); }
   // EIO unless the file has all of these bytes.
   int Read(uint64_t offset, char* bytes, size_t size) const;
   int Write(uint64_t offset, std::string_view bytes) const;
@@ -59,7 +54,7 @@ class LocalFile {
   int Truncate(uint64_t size) const;
 
  private:
-  int fd_;
+  process::UniqueFd fd_;
   int open_error_;
 };
 

@@ -18,6 +18,7 @@
 #include "absl/strings/str_split.h"
 #include "control/base/explain.h"
 #include "process/read_file.h"
+#include "process/unique_fd.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -51,9 +52,8 @@ bool MayContainPassword(const ServerOption& option) {
 }
 
 absl::Status SyncSecretDirectory(const std::filesystem::path& directory) {
-  const int fd = open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  const int error = fd >= 0 && fsync(fd) == 0 ? 0 : errno;
-  if (fd >= 0) close(fd);
+  const process::UniqueFd fd(open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const int error = fd.is_open() && fsync(fd.get()) == 0 ? 0 : errno;
   return absl::ErrnoToStatus(error, absl::StrCat("cannot sync ", directory.string()));
 }
 

@@ -8,19 +8,19 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "process/unique_fd.h"
 
 namespace hexad::faults {
 
 absl::StatusOr<ProcessFaults> ProcessFaults::Map(const std::string& file, int flags) {
-  const int fd = open(file.c_str(), O_RDWR | O_CLOEXEC | flags, 0644);
-  if (fd < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot open ", file));
+  const process::UniqueFd fd(open(file.c_str(), O_RDWR | O_CLOEXEC | flags, 0644));
+  if (!fd.is_open()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot open ", file));
   void* memory = MAP_FAILED;
-  if (ftruncate(fd, sizeof(ProcessFaultsBlock)) == 0) {
-    memory = mmap(nullptr, sizeof(ProcessFaultsBlock), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+  if (ftruncate(fd.get(), sizeof(ProcessFaultsBlock)) == 0) {
+    memory =
+        mmap(nullptr, sizeof(ProcessFaultsBlock), PROT_READ | PROT_WRITE, MAP_SHARED, fd.get(), 0);
   }
-  const int error = errno;
-  close(fd);
-  if (memory == MAP_FAILED) return absl::ErrnoToStatus(error, absl::StrCat("cannot map ", file));
+  if (memory == MAP_FAILED) return absl::ErrnoToStatus(errno, absl::StrCat("cannot map ", file));
   auto* block = static_cast<ProcessFaultsBlock*>(memory);
   block->magic = kProcessFaultsMagic;
   return ProcessFaults(block);

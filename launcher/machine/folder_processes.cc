@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "control/base/explain.h"
 #include "launcher/machine/runner_name.h"
+#include "process/unique_fd.h"
 
 namespace hexad::launcher {
 namespace {
@@ -155,13 +156,12 @@ std::vector<FolderProcess> ProcessesIn(const std::string& folder) {
 // RocksDB holds a lock on this file while it has the folder open, and the kernel knows for whom:
 // also for a process that this user may not look into.
 absl::Status CheckNobodyUses(const std::string& data_folder) {
-  const int file = open((data_folder + "/LOCK").c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return absl::OkStatus();
+  const process::UniqueFd file(open((data_folder + "/LOCK").c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.is_open()) return absl::OkStatus();
   struct flock holder {};
   holder.l_type = F_WRLCK;
   holder.l_whence = SEEK_SET;
-  const bool told = fcntl(file, F_GETLK, &holder) == 0;
-  close(file);
+  const bool told = fcntl(file.get(), F_GETLK, &holder) == 0;
   if (!told || holder.l_type == F_UNLCK) return absl::OkStatus();
   return control::Failed(
       absl::StatusCode::kFailedPrecondition,

@@ -15,6 +15,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "process/unique_fd.h"
 #include "proto/tls/pem.h"
 
 namespace hexad::proto::tls {
@@ -30,18 +31,16 @@ absl::Status BadCertificateFile(const std::string& directory, const char* file,
 // Does not block on a FIFO.
 absl::StatusOr<std::string> ReadPemFile(const std::string& directory, const char* file) {
   const std::string path = absl::StrCat(directory, "/", file);
-  const int fd = open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-  if (fd < 0) return absl::ErrnoToStatus(errno, "cannot read " + path);
+  const process::UniqueFd fd(open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if (!fd.is_open()) return absl::ErrnoToStatus(errno, "cannot read " + path);
   std::string text;
   std::array<char, 4096> buffer{};
   ssize_t length = 0;
   while (text.size() <= kMaxCertificateFileBytes &&
-         (length = read(fd, buffer.data(), buffer.size())) > 0) {
+         (length = read(fd.get(), buffer.data(), buffer.size())) > 0) {
     text.append(buffer.data(), static_cast<size_t>(length));
   }
-  const int error = errno;
-  close(fd);
-  if (length < 0) return absl::ErrnoToStatus(error, "cannot read " + path);
+  if (length < 0) return absl::ErrnoToStatus(errno, "cannot read " + path);
   if (text.size() <= kMaxCertificateFileBytes) return text;
   return BadCertificateFile(directory, file,
                             absl::StrCat("is larger than ", kMaxCertificateFileBytes, " bytes"));

@@ -22,6 +22,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "process/unique_fd.h"
 #include "proto/status.h"
 
 namespace hexad::proto::tls {
@@ -47,19 +48,14 @@ class RoleCheck final : public grpc::AuthMetadataProcessor {
 // Makes `fd` refer to a new in-memory file. gRPC reads key and certificate separately, and starts
 // again if the modification time changed meanwhile, so each version has its own.
 absl::Status ReplaceMemoryFile(int& fd, const std::string& text, int64_t version) {
-  const int next = memfd_create("hexad-tls", MFD_CLOEXEC);
+  process::UniqueFd next(memfd_create("hexad-tls", MFD_CLOEXEC));
   const std::array<timespec, 2> times = {timespec{version, 0}, timespec{version, 0}};
   const bool ready =
-      next >= 0 && write(next, text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
-      futimens(next, times.data()) == 0 && (fd < 0 || dup3(next, fd, O_CLOEXEC) >= 0);
-  const int error = errno;
-  if (ready && fd < 0) {
-    fd = next;
-  } else if (next >= 0) {
-    close(next);
-  }
-  return ready ? absl::OkStatus()
-               : absl::ErrnoToStatus(error, "cannot copy certificates to memory");
+      next.is_open() && write(next.get(), text.data(), text.size()) == std::ssize(text) &&
+      futimens(next.get(), times.data()) == 0 && (fd < 0 || dup3(next.get(), fd, O_CLOEXEC) >= 0);
+  if (!ready) return absl::ErrnoToStatus(errno, "cannot copy certificates to memory");
+  if (fd < 0) fd = next.Release();
+  return absl::OkStatus();
 }
 
 struct OpenDirectories {

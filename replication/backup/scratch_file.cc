@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "process/unique_fd.h"
 
 namespace hexad::backup {
 namespace {
@@ -24,19 +25,16 @@ absl::Status ScratchError(const std::string& directory, int error) {
 class ScratchFile final : public ScratchPages {
  public:
   ScratchFile(std::string directory, int fd) : directory_(std::move(directory)), fd_(fd) {}
-  ScratchFile(const ScratchFile&) = delete;
-  ScratchFile& operator=(const ScratchFile&) = delete;
-  ~ScratchFile() override { close(fd_); }
 
   absl::Status Truncate(uint32_t page_size, PageNo first) override {
     page_size_ = page_size;
     size_ = std::min(size_, OffsetOf(first));
-    return ftruncate(fd_, size_) == 0 ? absl::OkStatus() : ScratchError(directory_, errno);
+    return ftruncate(fd_.get(), size_) == 0 ? absl::OkStatus() : ScratchError(directory_, errno);
   }
 
   absl::Status Write(PageNo page, std::string_view bytes) override {
     for (off_t at = OffsetOf(page); !bytes.empty();) {
-      const ssize_t written = pwrite(fd_, bytes.data(), bytes.size(), at);
+      const ssize_t written = pwrite(fd_.get(), bytes.data(), bytes.size(), at);
       if (written < 0 && errno == EINTR) continue;
       if (written < 0) return ScratchError(directory_, errno);
       bytes.remove_prefix(static_cast<size_t>(written));
@@ -49,7 +47,7 @@ class ScratchFile final : public ScratchPages {
   absl::StatusOr<std::string> Read(PageNo page) override {
     std::string bytes(page_size_, '\0');
     for (size_t done = 0; done < bytes.size();) {
-      const ssize_t read = pread(fd_, bytes.data() + done, bytes.size() - done,
+      const ssize_t read = pread(fd_.get(), bytes.data() + done, bytes.size() - done,
                                  OffsetOf(page) + static_cast<off_t>(done));
       if (read == 0) break;  // beyond the end are zeros
       if (read < 0 && errno == EINTR) continue;
@@ -63,7 +61,7 @@ class ScratchFile final : public ScratchPages {
   off_t OffsetOf(PageNo page) const { return off_t{page.value()} * page_size_; }
 
   const std::string directory_;
-  const int fd_;
+  const process::UniqueFd fd_;
   uint32_t page_size_ = 0;
   off_t size_ = 0;
 };

@@ -24,6 +24,7 @@
 #include "absl/strings/str_split.h"
 #include "files/mount/housekeeping.h"
 #include "process/read_file.h"
+#include "process/unique_fd.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -55,12 +56,10 @@ absl::Status SyncMappedFile(dev_t device, uint64_t ino, const std::vector<std::s
   for (const std::string& path : paths) {
     struct stat about {};
     if (stat(path.c_str(), &about) != 0 || about.st_dev != device || about.st_ino != ino) continue;
-    const int file = open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-    if (file < 0) continue;
-    const int error = fdatasync(file) == 0 ? 0 : errno;
-    close(file);
-    return error == 0 ? absl::OkStatus()
-                      : absl::ErrnoToStatus(error, "cannot sync " + paths.back());
+    const process::UniqueFd file(open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+    if (!file.is_open()) continue;
+    if (fdatasync(file.get()) == 0) return absl::OkStatus();
+    return absl::ErrnoToStatus(errno, "cannot sync " + paths.back());
   }
   spdlog::warn("a flush skipped the memory map of {}: it is gone or unreadable", paths.back());
   return absl::OkStatus();

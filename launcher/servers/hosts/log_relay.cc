@@ -13,10 +13,6 @@ namespace hexad::launcher {
 
 LogRelay::LogRelay(std::string path, Sink sink) : path_(std::move(path)), sink_(std::move(sink)) {}
 
-LogRelay::~LogRelay() {
-  if (fd_ >= 0) close(fd_);
-}
-
 void LogRelay::Emit() {
   constexpr size_t kKeptLines = 4;
   if (line_.empty()) return;
@@ -28,12 +24,12 @@ void LogRelay::Emit() {
 bool LogRelay::Relay() {
   constexpr size_t kMaxLineBytes = size_t{16} << 10;
   constexpr off_t kBytesPerCall = off_t{1} << 20;
-  if (fd_ < 0) fd_ = open(path_.c_str(), O_RDWR | O_CLOEXEC);
-  if (fd_ < 0) return false;  // the mount has not created it yet
+  if (!fd_.is_open()) fd_.Reset(open(path_.c_str(), O_RDWR | O_CLOEXEC));
+  if (!fd_.is_open()) return false;  // the mount has not created it yet
   const off_t began = offset_;
   std::array<char, kMaxLineBytes> buffer{};
   while (offset_ - began < kBytesPerCall) {
-    const ssize_t length = pread(fd_, buffer.data(), buffer.size(), offset_);
+    const ssize_t length = pread(fd_.get(), buffer.data(), buffer.size(), offset_);
     if (length <= 0) break;
     offset_ += length;
     for (const char c : std::string_view(buffer.data(), static_cast<size_t>(length))) {
@@ -44,7 +40,7 @@ bool LogRelay::Relay() {
   }
   if (offset_ == began) return false;
   // Unlike truncation, this loses no concurrent write. Where it is unsupported, the file just grows.
-  fallocate(fd_, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, offset_);
+  fallocate(fd_.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, offset_);
   return true;
 }
 
@@ -52,7 +48,7 @@ std::string LogRelay::Finish() {
   while (Relay()) {
   }
   Emit();
-  if (fd_ >= 0) close(std::exchange(fd_, -1));
+  fd_.Reset();
   unlink(path_.c_str());
   offset_ = 0;
   return absl::StrJoin(std::exchange(last_lines_, {}), "\n        ");

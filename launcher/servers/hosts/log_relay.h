@@ -8,6 +8,8 @@
 #include <functional>
 #include <string>
 
+#include "process/unique_fd.h"
+
 namespace hexad::launcher {
 
 class LogRelay {
@@ -15,9 +17,6 @@ class LogRelay {
   using Sink = std::function<void(const std::string& line)>;
 
   LogRelay(std::string path, Sink sink);
-  ~LogRelay();
-  LogRelay(const LogRelay&) = delete;
-  LogRelay& operator=(const LogRelay&) = delete;
 
   // Passes on the complete lines among the next megabyte, and frees their space. False at the end.
   bool Relay();
@@ -29,7 +28,7 @@ class LogRelay {
 
   const std::string path_;
   const Sink sink_;
-  int fd_ = -1;
+  process::UniqueFd fd_;
   off_t offset_ = 0;
   std::string line_;
   std::deque<std::string> last_lines_;
