@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 #include <filesystem>
 
 #include "absl/strings/escaping.h"
@@ -49,12 +48,8 @@ absl::StatusOr<std::string> AccessDir::ReadToken() const {
 }
 
 absl::Status AccessDir::InstallCertificate(const std::string& pem) const {
-  const std::string draft = path() + "/tls.new";
-  const std::string file = path() + "/tls.pem";
-  absl::Status status = process::WriteFileAtomically(draft, pem, 0600);
-  if (status.ok()) status = ShareWithServer(draft, user_, 0640);
-  if (!status.ok() || std::rename(draft.c_str(), file.c_str()) == 0) return status;
-  return absl::ErrnoToStatus(errno, "cannot replace " + file);
+  const auto share = [&](const std::string& draft) { return ShareWithServer(draft, user_, 0640); };
+  return process::WriteFileAtomically(path() + "/tls.pem", pem, {.mode = 0600, .prepare = share});
 }
 
 absl::Status AccessDir::MarkLoaded(const std::string& pem) const {

@@ -7,8 +7,6 @@
 #include <unistd.h>
 
 #include <cstdio>
-#include <fstream>
-#include <iterator>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +14,8 @@
 #include "launcher/faults/relay.h"
 #include "process/read_file.h"
 #include "process/server_process.h"
+#include "process/status_macros.h"
+#include "process/write_file.h"
 
 namespace hexad::faults {
 namespace {
@@ -29,21 +29,18 @@ int Fail(const absl::Status& status) {
 }
 
 absl::StatusOr<std::vector<Link>> ReadLinks(const std::string& file) {
-  const auto text = process::ReadFile(file);
-  if (!text.ok()) return text.status();
-  return ParseLinks(*text);
+  ASSIGN_OR_RETURN(const std::string text, process::ReadFile(file));
+  return ParseLinks(text);
 }
 
 absl::Status Obey(const std::string& file, Relay& relay) {
-  const auto text = process::ReadFile(file);
-  if (!text.ok()) return text.status();
-  auto rules = ParseRules(*text);
-  if (!rules.ok()) return rules.status();
-  const uint64_t version = rules->version;
-  relay.Apply(*std::move(rules));
-  const std::string draft = file + ".applied.new";
-  std::ofstream(draft) << version << "\n";
-  std::rename(draft.c_str(), (file + ".applied").c_str());
+  ASSIGN_OR_RETURN(const std::string text, process::ReadFile(file));
+  ASSIGN_OR_RETURN(LinkRules rules, ParseRules(text));
+  const uint64_t version = rules.version;
+  relay.Apply(std::move(rules));
+  const absl::Status confirmed =
+      process::WriteFileAtomically(file + ".applied", absl::StrCat(version, "\n"), {.sync = false});
+  if (!confirmed.ok()) Fail(confirmed);  // the rules are in force, so the relay continues
   std::printf("rules %llu: %zu\n", static_cast<unsigned long long>(version),
               relay.rules().rules.size());
   std::fflush(stdout);

@@ -4,12 +4,12 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
-#include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
 #include "launcher/record_json.h"
 #include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -75,14 +75,9 @@ absl::Status SaveReplicaReport(const ClusterDir& dir, const ReplicaId& replica,
   if (report.lag_us) out["lag_us"] = *report.lag_us;
   if (report.base_taken_at_ms) out["base_taken_at_ms"] = *report.base_taken_at_ms;
   if (report.local_bytes) out["local_bytes"] = *report.local_bytes;
-  const std::string path = ReplicaReportFile(dir, replica);
-  const std::string draft = path + ".new";
-  std::ofstream file(draft);
-  file << out.dump(1, ' ', /*ensure_ascii=*/false, nlohmann::json::error_handler_t::replace)
-       << "\n";
-  file.close();
-  if (!file.fail() && std::rename(draft.c_str(), path.c_str()) == 0) return absl::OkStatus();
-  return absl::ErrnoToStatus(errno, "cannot write " + path);
+  const std::string text =
+      out.dump(1, ' ', /*ensure_ascii=*/false, nlohmann::json::error_handler_t::replace) + "\n";
+  return process::WriteFileAtomically(ReplicaReportFile(dir, replica), text, {.sync = false});
 }
 
 std::optional<ReplicaReport> LoadReplicaReport(const ClusterDir& dir, const ReplicaId& replica) {

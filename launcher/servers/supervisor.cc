@@ -30,6 +30,7 @@
 #include "launcher/servers/supervisor_core.h"
 #include "launcher/servers/supervisor_times.h"
 #include "launcher/starter.h"
+#include "process/log_line.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -90,9 +91,7 @@ class SupervisorLoop {
   ClusterDir& dir() { return local_.dir(); }
 
   void Log(const std::string& line) const {
-    local_.options().say(
-        absl::StrCat(absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::Now(), absl::UTCTimeZone()),
-                     " supervisor (", candidate_, "): ", line));
+    local_.options().say(process::LogLine(absl::StrCat("supervisor (", candidate_, ")"), line));
   }
 
   // Supervision continues when a file cannot be written, as on a full disk.

@@ -6,12 +6,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
-#include "absl/time/time.h"
 #include "launcher/machine/ports.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/endpoint/pausing.h"
 #include "launcher/servers/supervisor_times.h"
+#include "process/log_line.h"
 
 namespace hexad::launcher {
 namespace {
@@ -27,9 +26,7 @@ std::string LoopbackAt(int port) { return absl::StrCat("127.0.0.1:", port); }
 }  // namespace
 
 void EndpointLog(const std::string& line) {
-  const std::string time =
-      absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::Now(), absl::UTCTimeZone());
-  std::fputs(absl::StrCat(time, " endpoint: ", line, "\n").c_str(), stderr);
+  std::fputs((process::LogLine("endpoint", line) + "\n").c_str(), stderr);
 }
 
 LocalEndpoint::LocalEndpoint(const LocalCluster& local, endpoint::Forwarder& forwarder,

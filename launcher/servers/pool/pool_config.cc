@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
-#include <fstream>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
 #include "launcher/engines/pool_access.h"
 #include "launcher/machine/ports.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -104,17 +105,16 @@ absl::Status WritePoolFiles(const PoolFiles& files, const std::string& directory
   std::error_code error;
   fs::create_directories(directory, error);
   if (!error) fs::permissions(directory, fs::perms(0755), error);
-  for (const auto& [name, text] : files) {
-    if (error) break;
-    const fs::path draft = fs::path(directory) / "draft";
-    std::ofstream file(draft);
-    file << text;
-    file.close();
-    if (file.fail()) return absl::ErrnoToStatus(errno, "cannot write " + draft.string());
+  if (error) return absl::ErrnoToStatus(error.value(), "cannot write to " + directory);
+  const auto ignore_umask = [&](const std::string& draft) {
     fs::permissions(draft, fs::perms(0644), error);
-    if (!error) fs::rename(draft, fs::path(directory) / name, error);
+    return absl::ErrnoToStatus(error.value(), "cannot write to " + directory);
+  };
+  for (const auto& [name, text] : files) {
+    RETURN_IF_ERROR(process::WriteFileAtomically(fs::path(directory) / name, text,
+                                                 {.sync = false, .prepare = ignore_umask}));
   }
-  return absl::ErrnoToStatus(error.value(), "cannot write to " + directory);
+  return absl::OkStatus();
 }
 
 }  // namespace hexad::launcher

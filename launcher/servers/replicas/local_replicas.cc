@@ -9,8 +9,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "absl/time/clock.h"
-#include "absl/time/time.h"
 #include "compute/endpoint/link.h"
 #include "launcher/engines/secret_store.h"
 #include "launcher/faults.h"
@@ -20,6 +18,7 @@
 #include "launcher/servers/replicas/replica.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor_times.h"
+#include "process/log_line.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -151,9 +150,7 @@ class ReplicaLoop {
   }
 
   void Log(const std::string& line) const {
-    local_.options().say(
-        absl::StrCat(absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::Now(), absl::UTCTimeZone()),
-                     " replica ", id_.name(), ": ", line));
+    local_.options().say(process::LogLine("replica " + id_.name(), line));
   }
 
   void Warn(const absl::Status& status) {
