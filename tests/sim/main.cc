@@ -63,6 +63,7 @@ struct Workload {
 };
 
 constexpr Workload kWorkloads[] = {
+    {"--pages", DrawOptions, "write and read pages (the default)"},
     {"--sql", DrawSqlOptions, "run stock SQLite on the real VFS"},
     {"--files", DrawFileOptions, "use the file system workload"},
     {"--repair", DrawRepairOptions, "lose and replace disks during the page workload"},
@@ -87,6 +88,7 @@ struct Arguments {
   std::string campaign;
   std::string traces;
   SimOptions (*draw)(uint64_t seed) = DrawOptions;
+  bool list_workloads = false;
   bool sweep = false;
   uint64_t points = 0;
   uint64_t point = 0;
@@ -218,6 +220,12 @@ void AddWorkloadFlags(CLI::App& app, Arguments& arguments) {
     if (!workload.takes_scenarios) option->excludes("--scenario");
     workloads.push_back(option);
   }
+  app.add_flag("--list-workloads", arguments.list_workloads, "print each workload's flag");
+}
+
+int ListWorkloads() {
+  for (const Workload& workload : kWorkloads) std::printf("%s\n", workload.flag);
+  return 0;
 }
 
 int Main(int argc, char** argv) {
@@ -248,6 +256,7 @@ int Main(int argc, char** argv) {
     const int code = app.exit(error);
     return code == 0 ? 0 : kExitUsage;
   }
+  if (arguments.list_workloads) return ListWorkloads();
   const int ways = (arguments.seed != 0) + !arguments.seeds.empty() + !arguments.scenario.empty() +
                    !arguments.campaign.empty();
   if (ways > 1) return Wrong("--seed, --seeds, --scenario and --campaign exclude each other");
