@@ -1,8 +1,10 @@
 #include "replication/core/catalog.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <functional>
 #include <iterator>
+#include <limits>
 #include <numeric>
 #include <span>
 #include <tuple>
@@ -23,6 +25,11 @@ bool IsFollowed(const LogName& object, std::span<const LogName> later) {
     covered_to = next.last;
   }
   return false;
+}
+
+// A jump whose time is not a commit's, but the backup's clock when it saw the jump (NameOf).
+bool HasBackupTime(const LogName& object) {
+  return !object.has_commits() && (object.last > object.after || object.after.IsNone());
 }
 
 // A listing may repeat a name. Expiry would keep one entry and delete the object for the other.
@@ -107,6 +114,29 @@ std::optional<Plan> Catalog::PlanFor(Lsn state, Lsn images_below) const {
   }
 }
 
+// A jump happened after the commits before it, even if the backup's clock is behind the writer's.
+CommitTime Catalog::Start(const LogName& object) const {
+  if (!HasBackupTime(object)) return object.from;
+  for (size_t i = IndexOf(&object); i-- > 0;) {
+    const LogName& earlier = log()[i];
+    if (!earlier.has_commits()) continue;
+    const bool can_follow = earlier.to.value() < std::numeric_limits<int64_t>::max();
+    return std::max(object.from, CommitTime(earlier.to.value() + (can_follow ? 1 : 0)));
+  }
+  return object.from;
+}
+
+CommitTime Catalog::End(const LogName& object) const {
+  return HasBackupTime(object) ? Start(object) : object.to;
+}
+
+bool Catalog::Offers(const LogName& object) const {
+  if (!CanRestore(object.final_state())) return false;
+  if (!HasBackupTime(object)) return true;
+  const std::optional<Moment> then = LocateTime(Start(object));
+  return then.has_value() && CanRestore(then->inside ? then->inside->after : then->state);
+}
+
 std::vector<Range> Catalog::Ranges() const {
   std::vector<Range> ranges;
   std::optional<Lsn> covered_to;  // by the last range, while it can go on
@@ -120,10 +150,12 @@ std::vector<Range> Catalog::Ranges() const {
       ranges.push_back({image->time, {}, image->lsn, {}});
     } else if (object.kind == LogKind::kGap || !covered_to.has_value() ||
                object.prev > *covered_to) {
-      ranges.push_back({object.from, object.to, object.after, {}});
+      covered_to.reset();
+      if (HasBackupTime(object) && !Offers(object)) continue;
+      ranges.push_back({Start(object), End(object), object.after, {}});
     }
-    ranges.back().from = std::min(ranges.back().from, object.to);
-    if (object.kind != LogKind::kBacktrack) ranges.back().to = object.to;
+    ranges.back().from = std::min(ranges.back().from, End(object));
+    if (object.kind != LogKind::kBacktrack) ranges.back().to = End(object);
     ranges.back().last_state = object.final_state();
     covered_to = object.last;
   }
@@ -140,11 +172,13 @@ std::optional<Moment> Catalog::Locate(std::variant<Lsn, CommitTime> target) cons
 }
 
 std::optional<Moment> Catalog::LocateTime(CommitTime time) const {
-  const auto newest = std::find_if(log().rbegin(), log().rend(),
-                                   [time](const LogName& object) { return object.from <= time; });
+  const auto newest = std::find_if(log().rbegin(), log().rend(), [&](const LogName& object) {
+    return object.from <= time && Start(object) <= time;
+  });
   if (newest == log().rend()) return std::nullopt;
-  if (time < newest->to) return Moment{*newest, newest->last};
-  if (time > newest->to && !IsFollowed(*newest, {newest.base(), log().end()})) return std::nullopt;
+  const CommitTime end = End(*newest);
+  if (time < end) return Moment{*newest, newest->last};
+  if (time > end && !IsFollowed(*newest, {newest.base(), log().end()})) return std::nullopt;
   return Moment{std::nullopt, newest->final_state()};
 }
 

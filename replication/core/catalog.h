@@ -57,6 +57,9 @@ class Catalog {
   // Oldest first. There is a gap between any two.
   std::vector<Range> Ranges() const;
   bool CanRestore(Lsn state) const;
+  // The state that this object of log() leads to can be restored. If a backup noticed the jump late,
+  // the state at that time must be restorable too: otherwise no range starts there.
+  bool Offers(const LogName& object) const;
 
   // Nothing if the target is in a gap, or outside the archive. A time means what was visible then,
   // also if a backtrack undid it later.
@@ -75,6 +78,8 @@ class Catalog {
  private:
   const LogName* ObjectWith(Lsn commit) const;
   const ImageName* NewestImageIn(Lsn first, Lsn last) const;
+  CommitTime Start(const LogName& object) const;
+  CommitTime End(const LogName& object) const;
   std::optional<Moment> LocateTime(CommitTime time) const;
   size_t IndexOf(const LogName* object) const {
     return static_cast<size_t>(object - listing_.log.data());

@@ -73,7 +73,7 @@ Expired FindExpired(const Catalog& catalog, Duration keep) {
   if (log.empty() || catalog.images().empty()) return {};
   size_t first = FirstOfWindow(log, keep);
   // After a gap, the window keeps the last state that can be restored, until there is a newer one.
-  const auto can_restore = [&](const LogName& o) { return catalog.CanRestore(o.final_state()); };
+  const auto can_restore = [&](const LogName& o) { return catalog.Offers(o); };
   const auto restorable = std::find_if(log.rbegin(), log.rend(), can_restore);
   if (restorable == log.rend()) return {};
   first = std::min(first, static_cast<size_t>(log.rend() - restorable) - 1);

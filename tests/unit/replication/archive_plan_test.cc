@@ -75,6 +75,36 @@ TEST(ArchivePlan, ABacktrackThatWasNoticedLateOffersNoTimeUntilCommitsFollow) {
   EXPECT_EQ(s.StateAt(TimeOf(300)), 300u);
 }
 
+// Found by the simulator. Expiry deletes the objects in any order.
+TEST(ArchivePlan, NoRangeStartsAtABacktrackThatWasNoticedAfterCommitsWithoutABase) {
+  MadeSeries s;
+  s.Log(103);
+  const std::string before = s.Log(105);
+  s.Backtrack(102, 299, /*now=*/3050);
+  const std::string after = s.Log(301);
+  s.Log(309);
+  s.store.objects().erase(before);
+  s.store.objects().erase(after);
+  EXPECT_EQ(s.StateAt(CommitTime(3050)), 0u) << "the volume was at LSN 305";
+  EXPECT_THAT(s.catalog().Ranges(), ElementsAre(Between(100, 103)));
+  s.ExpireAllBut(0);
+  EXPECT_EQ(s.StateAt(Newest{}), 103u);
+}
+
+// Found by the simulator. The backup names the second jump after the first fork's commit.
+TEST(ArchivePlan, AJumpCountsAfterTheCommitsBeforeItAlsoIfTheBackupsClockIsBehind) {
+  for (const JumpCause cause : {JumpCause::kBacktrack, JumpCause::kLogGone}) {
+    MadeSeries s;
+    s.Log(109);
+    s.Backtrack(102, 299, /*now=*/1060);
+    s.Jump({follow::kMadeTimeline, Lsn(104), TimeOf(104), Lsn(499)}, cause, /*now=*/1070);
+    EXPECT_EQ(s.catalog().Ranges().front().to, TimeOf(109));
+    for (uint64_t lsn = 100; lsn <= 109; ++lsn) EXPECT_EQ(s.StateAt(TimeOf(lsn)), lsn);
+    for (const Range& range : s.catalog().Ranges()) EXPECT_NE(s.StateAt(range.to), 0u);
+    EXPECT_EQ(s.StateAt(Newest{}), 104u);
+  }
+}
+
 TEST(ArchivePlan, TheObjectsOfTwoProcessesMayOverlap) {
   MadeSeries s;
   s.Log(103);
