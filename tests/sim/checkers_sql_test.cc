@@ -155,6 +155,34 @@ TEST(SqlDatabase, IsWhatPlainSqliteMakesOfItsTransactions) {
   }
 }
 
+// Changes each byte of an overflow page, a free-list trunk and a free leaf in turn.
+TEST(SqlDatabase, OnlyBytesThatSqliteLeavesUninitializedMayDiffer) {
+  constexpr size_t kPage = 512;
+  SqlShape shape;
+  shape.page_size = kPage;
+  // Page 3 has the last 466 bytes of row 1; the overflow pages of row 2 become trunk 4 and leaf 5.
+  const std::vector<std::string> statements = {kMake, "insert into t values (1, zeroblob(501))",
+                                               "insert into t values (2, zeroblob(1050))",
+                                               "delete from t where a = 2"};
+  std::string image;
+  {
+    SqliteSession session("hand-made", "memdb", shape);
+    for (const std::string& statement : statements) ASSERT_EQ(session.Run(statement), SQLITE_OK);
+    image = session.Image();
+  }
+  ASSERT_EQ(image.size(), 5 * kPage);
+  for (size_t at = 2 * kPage; at < image.size(); ++at) {
+    Databases h{shape};
+    h.Begin(1, statements);
+    std::string changed = image;
+    changed[at] ^= 1;
+    h.See(2, {1}, changed);
+    const bool is_unused =
+        (at >= 2 * kPage + 4 + 466 && at < 3 * kPage) || (at >= 3 * kPage + 12 && at < 4 * kPage);
+    ASSERT_EQ(h.failure() == "accepted", is_unused) << "byte " << at;
+  }
+}
+
 TEST(SqlDatabase, AnswersAreThoseOfPlainSqliteThen) {
   for (const char* answer : {"one\n", "two\n"}) {
     Databases h{SqlShape()};

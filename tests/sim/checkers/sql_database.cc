@@ -1,8 +1,11 @@
 #include "tests/sim/checkers/sql_database.h"
 
+#include <sstream>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "quorum/base/check.h"
 
 namespace hexad::sim {
 namespace {
@@ -16,6 +19,35 @@ std::string WithoutCounters(std::string image) {
     if (at + bytes <= image.size()) image.replace(at, bytes, bytes, '\0');
   }
   return image;
+}
+
+size_t ReadNumber(std::string_view bytes, size_t at, size_t length) {
+  size_t number = 0;
+  for (const char byte : bytes.substr(at, length))
+    number = number << 8 | static_cast<uint8_t>(byte);
+  return number;
+}
+
+// Offsets and lengths: the ends of free-list trunks and of overflow pages (sections 1.5 and 1.7).
+// SQLite makes a trunk from a free page without clearing it, and may reuse that as an overflow page.
+// A cached free page can hold what a rolled-back transaction wrote, in spite of secure_delete.
+std::vector<std::pair<size_t, size_t>> UnusedBytes(SqliteSession& session, std::string_view image) {
+  const size_t page_size = ReadNumber(image, 16, 2) == 1 ? 65536 : ReadNumber(image, 16, 2);
+  std::vector<std::pair<size_t, size_t>> unused;
+  for (size_t trunk = ReadNumber(image, 32, 4); trunk != 0;) {
+    const size_t at = (trunk - 1) * page_size;
+    const size_t used = 8 + 4 * ReadNumber(image, at + 4, 4);
+    unused.emplace_back(at + used, page_size - used);
+    trunk = ReadNumber(image, at, 4);
+  }
+  std::string rows;
+  INVARIANT(session.Run("select pageno, unused from dbstat where pagetype = 'overflow'", rows) ==
+            SQLITE_OK);
+  std::istringstream numbers(rows);
+  for (size_t page = 0, length = 0; numbers >> page >> length;) {
+    unused.emplace_back(page * page_size - length, length);
+  }
+  return unused;
 }
 
 }  // namespace
@@ -77,7 +109,11 @@ void SqlDatabaseChecker::Ask(uint64_t newest, const Answer& answer) {
 
 void SqlDatabaseChecker::ComparePages(const SqlDatabaseSeen& seen) {
   const std::string want = WithoutCounters(plain_.Image());
-  const std::string got = WithoutCounters(std::string(seen.image));
+  std::string got = WithoutCounters(std::string(seen.image));
+  if (got != want && got.size() == want.size()) {
+    for (const auto& [at, length] : UnusedBytes(plain_, want))
+      got.replace(at, length, want, at, length);
+  }
   if (got == want) return;
   size_t at = 0;
   while (at < want.size() && at < got.size() && want[at] == got[at]) ++at;

@@ -1,6 +1,7 @@
 // I5 SQL database: the database is, page by page, the one that stock SQLite makes of exactly the
 // transactions in its ledger, without any of Hexad. Each answer that a client was given is that
-// database's answer, and SQLite's own check finds it whole.
+// database's answer, and SQLite's own check finds it whole. Only the change counters and the bytes
+// that SQLite leaves uninitialized may differ.
 #pragma once
 
 #include <cstdint>
