@@ -20,6 +20,7 @@ constexpr Duration kAgain = Duration::Millis(100);
 constexpr Duration kShortestRest = Duration::Micros(100);  // of who keeps house
 constexpr Duration kTidyEvery = Duration::Millis(700);
 constexpr Duration kWatchEvery = Duration::Millis(1500);
+constexpr Duration kHurriedThink = Duration::Millis(4);
 constexpr Duration kIdleMount = Duration::Millis(800);
 
 }  // namespace
@@ -128,8 +129,11 @@ void FileClients::Tidy() {
 }
 
 void FileClients::Serve() {
-  const auto mean = static_cast<uint64_t>(load_.think.nanos());
-  while (port_.Pause(Duration::Nanos(static_cast<int64_t>(prng_.Below(2 * mean)))) && !over_) {
+  const auto think = [this] {
+    const auto mean = static_cast<uint64_t>((hurried_ ? kHurriedThink : load_.think).nanos());
+    return Duration::Nanos(static_cast<int64_t>(prng_.Below(2 * mean)));
+  };
+  while (port_.Pause(think()) && !over_) {
     if (quiet_) continue;
     const uint64_t draw = prng_.Below(1000);
     if (draw < load_.syncs_per_mille) {

@@ -28,6 +28,8 @@ class FileClients {
 
   // They ask for nothing more; what they have asked for goes on.
   void Quiesce() { quiet_ = true; }
+  // They hardly pause any more.
+  void Hurry() { hurried_ = true; }
   // Somebody looks at everything, again and again until it could be seen.
   void LookOnceMore();
   uint64_t looks() const { return looks_; }
@@ -81,6 +83,7 @@ class FileClients {
   uint64_t looks_ = 0;
   bool quiet_ = false;
   bool over_ = false;
+  bool hurried_ = false;
 };
 
 }  // namespace hexad::sim

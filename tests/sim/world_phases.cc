@@ -115,7 +115,11 @@ void World::CheckLiveness() {
   if (computes_[slot]->process().paused()) computes_[slot]->Stop();
   StartCompute(slot, OpenMode::kOperator);
   const uint64_t before = verdict_.mtrs_acked;
+  const Instant half_time = scheduler_.now() + kLivenessBound / 2;
   const bool works = RunUntilDone(kLivenessBound, [&] {
+    // In a file system with few files most random operations fail, and commit nothing.
+    FileClients* const files = computes_[slot]->files();
+    if (files != nullptr && scheduler_.now() >= half_time) files->Hurry();
     if (computes_[slot]->over()) {
       computes_[slot]->Stop();  // by a zombie's last message: its operator starts it again
       StartCompute(slot, OpenMode::kOperator);
