@@ -19,6 +19,9 @@
 namespace hexad::sim {
 namespace {
 
+// A mirror needs several round trips to hold the commit that it copies (docs/regions.md).
+constexpr int64_t kRetentionForACopyMs = 1000;
+
 class MirrorRun {
  public:
   MirrorRun(const SimOptions& options, const World::Narrate& narrate);
@@ -60,6 +63,7 @@ class MirrorRun {
   std::optional<RoleOperator> operator_;
   bool has_faults_ = true;
   bool clients_write_ = true;
+  Instant clients_pause_at_ = Instant::Never();
   uint64_t mtrs_ = 0;
   uint64_t clones_left_ = 0;
   std::array<std::string, 2> mirror_ends_;  // the last error of each region's mirror
@@ -149,6 +153,7 @@ void MirrorRun::RunClient(Actor& actor, size_t side) {
   if (!volume.ok()) return;
   const auto backtrack_every = static_cast<uint64_t>(options_.load.backtrack_every.millis());
   while (actor.SleepUpTo(options_.load.think * 2) && clients_write_) {
+    if (scheduler_.now() >= clients_pause_at_) continue;
     if (has_faults_ && backtrack_every > 0 &&
         prng.Below(backtrack_every) < static_cast<uint64_t>(options_.load.think.millis())) {
       const Lsn target = DrawCommit(prng, side).value_or(Lsn(1));
@@ -273,8 +278,12 @@ Verdict MirrorRun::Run() {
   for (Region& region : regions_) region.EndFaults();
   for (LogConsumer& consumer : consumers_) consumer.EndStalls();
   operator_->Settle();
+  if (options_.retention.window_ms < kRetentionForACopyMs) {
+    clients_pause_at_ = scheduler_.now() + Duration::Seconds(30);
+  }
   Await([&] { return "a switch; the operator " + operator_->last_command(); },
         [&] { return operator_->is_settled(); });
+  clients_pause_at_ = Instant::Never();
   const uint64_t wanted = verdict_.mtrs_acked + 3;
   Await(waits_for("commits after the switch"), [&] { return verdict_.mtrs_acked >= wanted; });
   clients_write_ = false;
