@@ -234,6 +234,31 @@ TEST_F(Fills, RefuseADiskThatIsWholeBeforeBothSetsCount) {
   EXPECT_THAT(h_.failure(), HasSubstr("before both sets count"));
 }
 
+TEST_F(Fills, RefuseARestoredDiskThatIsWholeBeforeBothSetsCount) {
+  h_.StartFilling();
+  h_.Tell(DiskRestored{kG});
+  CopyAll();
+  h_.Whole();
+  EXPECT_THAT(h_.failure(), HasSubstr("before both sets count"));
+}
+
+TEST_F(Fills, AcceptARestoredDiskThatFinishesAfterTheHandOver) {
+  h_.CountBoth();
+  CopyAll();
+  h_.Install({kG}, HandedOver());
+  h_.Tell(DiskRestored{kG});
+  h_.Whole();
+  EXPECT_EQ(h_.failure(), "accepted");
+}
+
+TEST_F(Fills, RefuseADiskThatIsWholeOnlyAfterTheHandOver) {
+  h_.CountBoth();
+  CopyAll();
+  h_.Install({kG}, HandedOver());
+  h_.Whole();
+  EXPECT_THAT(h_.failure(), HasSubstr("before both sets count"));
+}
+
 TEST_F(Fills, RefuseATargetOfTwoMembers) {
   h_.StartFilling();
   h_.Install({0, 1, kG}, Dual());

@@ -27,6 +27,16 @@ std::optional<MembershipEpoch> DualSince(const MembershipModel& model, NodeIndex
   return since;
 }
 
+// The newest installed epoch in which both sets count for this disk; else the newest installed one.
+MembershipEpoch LastDual(const MembershipModel& model, NodeIndex node, PgId pg) {
+  const MembershipEpoch installed = model.InstalledAt(node, pg);
+  for (const auto* at = model.At(pg, installed); at != nullptr;
+       at = model.At(pg, MembershipEpoch(at->epoch.value() - 1))) {
+    if (DualSince(model, node, *at).has_value()) return at->epoch;
+  }
+  return installed;
+}
+
 // The last commit of the history at or below `lsn`, or where the timeline begins.
 Lsn CommitUpTo(const ReferenceVolume& reference, const quorum::Path& history, Lsn lsn) {
   const auto& mtrs = reference.history().mtrs();
@@ -147,6 +157,8 @@ void FillChecker::See(const Event& event) {
   ExpectSilent(own != nullptr ? *own->event : event);
   if (const auto* moved = std::get_if<VdlMoved>(&event)) {
     vdl_ = std::max(vdl_, moved->vdl);
+  } else if (const auto* restored = std::get_if<DiskRestored>(&event)) {
+    restored_.insert(restored->node);
   } else if (const auto* began = std::get_if<FillBegan>(&event)) {
     held_.erase({began->node, began->pg});
     unread_.erase({began->node, began->pg});
@@ -193,7 +205,10 @@ void FillChecker::ExpectSilent(const Event& event) {
 
 void FillChecker::OnWhole(NodeIndex node, PgId pg) {
   const MembershipModel& model = *disks_->memberships();
-  const quorum::Membership& now = *model.At(pg, model.InstalledAt(node, pg));
+  // A copy that was taken during the fill finishes it again, perhaps after the hand-over.
+  const MembershipEpoch epoch =
+      restored_.contains(node) ? LastDual(model, node, pg) : model.InstalledAt(node, pg);
+  const quorum::Membership& now = *model.At(pg, epoch);
   const auto dual = DualSince(model, node, now);
   if (!dual.has_value()) {
     return Fail(absl::StrCat("n", node + 1, " is whole for PG ", pg.value(),

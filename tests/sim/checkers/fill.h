@@ -58,6 +58,7 @@ class FillChecker : public Checker {
   Lsn vdl_;                                                   // the highest that was told
   std::map<std::pair<PgId, MembershipEpoch>, Lsn> vdl_before_;
   std::set<Place> unread_;  // whole since the last look
+  std::set<NodeIndex> restored_;
 };
 
 }  // namespace hexad::sim
