@@ -4,8 +4,8 @@
 # About 7,000 lines. Larger groups save little more, and take longer to recompile after an edit.
 set(hexad_unity_bytes 300000)
 
-# hexad_compile_together(NAME APART ... OWN_NAMES ...): each source joins the first group that has room for it and does
-# not yet declare any of its private names.
+# hexad_compile_together(NAME APART ... OWN_NAMES ...): each source joins the first group that has room for it, does
+# not yet declare any of its private names, and has no private name that would hide a public one that it mentions.
 #
 #   APART      sources that need an object file or options of their own
 #   OWN_NAMES  private names that many sources use, and no header. Each source's copy is renamed.
@@ -17,16 +17,23 @@ function(hexad_compile_together name)
   get_target_property(sources ${name} SOURCES)
   hexad_absolute_paths(sources ARG_APART)
   list(REMOVE_ITEM sources ${ARG_APART})
-  set(groups)
+  hexad_public_names("${sources}" public_names)
+  set(groups "")
   foreach(source ${sources})
-    hexad_private_names(${source} "${ARG_OWN_NAMES}" names meanings)
-    file(SIZE ${source} bytes)
+    hexad_declared_names(${source} "${ARG_OWN_NAMES}" names meanings)
+    file(READ ${source} text)
+    string(LENGTH "${text}" bytes)
     list(LENGTH groups group) # a new one, unless another fits
     set(bytes_${group} 0)
     foreach(candidate ${groups})
       math(EXPR room "${hexad_unity_bytes} - ${bytes_${candidate}} - ${bytes}")
       foreach(private meaning IN ZIP_LISTS names meanings)
         if(DEFINED in_${candidate}_${private} AND NOT in_${candidate}_${private} STREQUAL meaning)
+          set(room -1)
+        endif()
+      endforeach()
+      foreach(hidden ${hidden_${candidate}})
+        if(text MATCHES "[^A-Za-z0-9_.]${hidden}[^A-Za-z0-9_]")
           set(room -1)
         endif()
       endforeach()
@@ -42,6 +49,10 @@ function(hexad_compile_together name)
     math(EXPR bytes_${group} "${bytes_${group}} + ${bytes}")
     foreach(private meaning IN ZIP_LISTS names meanings)
       set(in_${group}_${private} "${meaning}")
+      if(private IN_LIST public_names)
+        string(REGEX REPLACE ".*\\." "" hidden ${private})
+        list(APPEND hidden_${group} ${hidden})
+      endif()
     endforeach()
   endforeach()
   foreach(group ${groups})
@@ -49,33 +60,49 @@ function(hexad_compile_together name)
   endforeach()
 endfunction()
 
-# Lists what `source` declares in its anonymous namespaces, going by clang-format's layout, and what each name means.
-# Only equal aliases mean the same in two sources. If this misses a name, the compiler reports a redefinition.
-function(hexad_private_names source ignored names_out meanings_out)
-  file(READ ${source} text)
+# Lists what `file` declares outside of classes and functions, as NAMESPACE.NAME, going by clang-format's layout. Of a
+# source, it lists only the anonymous namespaces. Also lists what each name means: only equal aliases mean the same in
+# two sources. If this misses a name, the compiler reports a redefinition.
+function(hexad_declared_names file ignored names_out meanings_out)
+  file(READ ${file} text)
   string(REGEX MATCH "\nnamespace ([a-z_:]+) {" namespace "${text}")
   string(MAKE_C_IDENTIFIER "${CMAKE_MATCH_1}" namespace)
-  string(ASCII 1 end)
   string(REGEX REPLACE "[][;\\]" "" text "${text}") # CMake's lists give these a meaning
-  string(REPLACE "\n}  // namespace\n" "${end}\n" text "${text}")
-  string(REGEX MATCHALL "\nnamespace {[^${end}]*" text "${text}")
+  if(file MATCHES "\\.cc$")
+    string(ASCII 1 end)
+    string(REPLACE "\n}  // namespace\n" "${end}\n" text "${text}")
+    string(REGEX MATCHALL "\nnamespace {[^${end}]*" text "${text}")
+  endif()
   string(REGEX REPLACE "\n(class|struct|enum class) ([A-Za-z0-9_]+)" "\n\\2(" text "${text}")
   string(REGEX MATCHALL "\n[A-Za-z][^\n]*" lines "${text}")
   list(FILTER lines EXCLUDE REGEX "^\n(namespace|template|static_assert)")
-  set(names)
-  set(meanings)
+  set(names "")
+  set(meanings "")
   foreach(line ${lines})
     if(line MATCHES "[\n &*]([A-Za-z0-9_]+)(\\(| =|{)" AND NOT CMAKE_MATCH_1 IN_LIST ignored)
-      list(APPEND names ${namespace}_${CMAKE_MATCH_1})
+      list(APPEND names ${namespace}.${CMAKE_MATCH_1})
       if(line MATCHES "^\nusing ")
         list(APPEND meanings "${line}")
       else()
-        list(APPEND meanings ${source})
+        list(APPEND meanings ${file})
       endif()
     endif()
   endforeach()
-  set(${names_out} ${names} PARENT_SCOPE)
-  set(${meanings_out} ${meanings} PARENT_SCOPE)
+  set(${names_out} "${names}" PARENT_SCOPE)
+  set(${meanings_out} "${meanings}" PARENT_SCOPE)
+endfunction()
+
+# Lists what the headers beside `sources` declare.
+function(hexad_public_names sources out)
+  list(TRANSFORM sources REPLACE "[^/]+$" "*.h")
+  list(REMOVE_DUPLICATES sources)
+  file(GLOB headers ${sources})
+  set(all "")
+  foreach(header ${headers})
+    hexad_declared_names(${header} "" names meanings)
+    list(APPEND all ${names})
+  endforeach()
+  set(${out} "${all}" PARENT_SCOPE)
 endfunction()
 
 # Replaces `sources` in `target` by one generated source that includes them.

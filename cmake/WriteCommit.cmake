@@ -1,4 +1,5 @@
 # cmake -D SOURCE=... -D OUTPUT=... -P WriteCommit.cmake: defines proto::ThisCommit(). OUTPUT changes only with the commit.
+cmake_minimum_required(VERSION 3.25)
 set(commit "$Format:%h$") # `git archive` fills this in (.gitattributes)
 if(EXISTS ${SOURCE}/.git) # not that of a project that has a copy of Hexad
   execute_process(COMMAND git describe --always --dirty --abbrev=8 --exclude=* WORKING_DIRECTORY ${SOURCE}
