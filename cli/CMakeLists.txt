@@ -7,26 +7,13 @@ hexad_library(hexad_cli
                    civetweb::civetweb absl::str_format
               OWN_NAMES Round)
 
-# Adds the files of a page to hexad_cli, in namespace hexad::NAME.
-function(hexad_page name folder header)
-  set(source ${CMAKE_CURRENT_BINARY_DIR}/${name}_page_files.cc)
-  file(GLOB files CONFIGURE_DEPENDS ${folder}/*)
-  add_custom_command(
-    OUTPUT ${source}
-    COMMAND ${CMAKE_COMMAND} -D FOLDER=${folder} -D HEADER=${header} -D SPACE=hexad::${name} -D OUTPUT=${source}
-            -P ${PROJECT_SOURCE_DIR}/cmake/EmbedPage.cmake
-    DEPENDS ${files} ${PROJECT_SOURCE_DIR}/cmake/EmbedPage.cmake
-    VERBATIM)
-  target_sources(hexad_cli PRIVATE ${source})
-endfunction()
-
 set(page_folder ${CMAKE_CURRENT_SOURCE_DIR}/console/page)
 if(NOT EXISTS ${page_folder}/index.html)
   set(page_folder ${CMAKE_CURRENT_BINARY_DIR}/page)
   file(WRITE ${page_folder}/index.html "<!doctype html><title>Hexad</title><p>The page of hexad console is not built in.")
 endif()
-hexad_page(console ${page_folder} cli/console/page_files.h)
-hexad_page(sweep ${CMAKE_CURRENT_SOURCE_DIR}/bench/sweep/page cli/bench/sweep/page_files.h)
+hexad_embed(hexad_cli ${page_folder} cli/console/page_files.h hexad::console)
+hexad_embed(hexad_cli bench/sweep/page cli/bench/sweep/page_files.h hexad::sweep)
 
 # Loaded into programs that are not ours: of Hexad it has only what starts the other side, and it
 # exports one symbol.

@@ -21,6 +21,22 @@ function(hexad_library name)
   hexad_compile_together(${name} APART ${ARG_APART} OWN_NAMES ${ARG_OWN_NAMES})
 endfunction()
 
+# hexad_embed(TARGET DIRECTORY HEADER NAMESPACE): defines what HEADER declares, from the shell scripts or the web page in
+# DIRECTORY (EmbedFiles.cmake).
+function(hexad_embed target directory header space)
+  cmake_path(ABSOLUTE_PATH directory)
+  string(MAKE_C_IDENTIFIER ${header} stem)
+  set(source ${CMAKE_CURRENT_BINARY_DIR}/${stem}.cc)
+  set(script ${PROJECT_SOURCE_DIR}/cmake/EmbedFiles.cmake)
+  file(GLOB files CONFIGURE_DEPENDS ${directory}/*)
+  add_custom_command(
+    OUTPUT ${source}
+    COMMAND ${CMAKE_COMMAND} -D FOLDER=${directory} -D HEADER=${header} -D SPACE=${space} -D OUTPUT=${source} -P ${script}
+    DEPENDS ${files} ${script}
+    VERBATIM)
+  target_sources(${target} PRIVATE ${source})
+endfunction()
+
 # hexad_absolute_paths(LIST...): makes the paths in these variables absolute and normal.
 function(hexad_absolute_paths)
   foreach(variable ${ARGN})

@@ -14,21 +14,13 @@
 #include "compute/endpoint/link.h"
 #include "control/base/wait.h"
 #include "launcher/faults.h"
+#include "launcher/machine/restart_loop.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/server_files.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
-
-// As for a server's supervisor (servers/local_supervisors.cc).
-constexpr char kRunnerLoop[] = R"sh(HEXAD_LOOP=
-while [ -e "$HEXAD_LOOP_MARKER" ]; do
-  "$HEXAD_LOOP_PROGRAM" runner --detached --dir "$HEXAD_LOOP_CLUSTER"
-  code=$?
-  [ $code = 0 ] || [ $code -gt 128 ] || exit $code
-  [ ! -e "$HEXAD_LOOP_MARKER" ] || /bin/sleep 1
-done)sh";
 
 // Only a compute that starts alone opens its volumes at once: it would fence any other.
 std::vector<std::string> CommandLine(const LocalCluster& launcher, const ComputeRecord& compute) {
@@ -207,8 +199,10 @@ absl::Status StartRunner(const LocalCluster& local) {
   const SpawnOptions shell{
       .argv = {"/bin/sh", "-c", "eval \"$HEXAD_LOOP\"", "hexad-restarter"},
       .log_file = dir.log_file(kRunner),
-      .environment = {kRunnerLoop, "HEXAD_LOOP_MARKER=" + marker,
+      .environment = {absl::StrCat("HEXAD_LOOP=", kRestartLoopScript),
+                      "HEXAD_LOOP_MARKER=" + marker,
                       "HEXAD_LOOP_PROGRAM=" + local.options().bin_dir + "/hexad",
+                      "HEXAD_LOOP_ARGUMENTS=runner", "HEXAD_LOOP_DELAY=1",
                       "HEXAD_LOOP_CLUSTER=" + dir.folder()},
       .directory = "/"};
   // Not as our child, which an interrupted command would kill.

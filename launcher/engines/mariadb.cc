@@ -11,8 +11,8 @@
 #include "absl/strings/strip.h"
 #include "control/base/explain.h"
 #include "launcher/engines/engine.h"
-#include "launcher/engines/mariadb_script.h"
 #include "launcher/engines/password_hash.h"
+#include "launcher/engines/scripts.h"
 
 namespace hexad::launcher {
 namespace {

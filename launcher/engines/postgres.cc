@@ -12,8 +12,7 @@
 #include "control/base/explain.h"
 #include "launcher/engines/engine.h"
 #include "launcher/engines/password_hash.h"
-#include "launcher/engines/postgres_script.h"
-#include "launcher/engines/replica_scripts.h"
+#include "launcher/engines/scripts.h"
 
 namespace hexad::launcher {
 namespace {

@@ -11,8 +11,7 @@
 #include "launcher/engines/access_dir.h"
 #include "launcher/engines/engine.h"
 #include "launcher/engines/password_hash.h"
-#include "launcher/engines/redis_script.h"
-#include "launcher/engines/replica_scripts.h"
+#include "launcher/engines/scripts.h"
 
 namespace hexad::launcher {
 namespace {

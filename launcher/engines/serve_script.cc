@@ -10,8 +10,8 @@
 #include "absl/strings/str_split.h"
 #include "control/base/explain.h"
 #include "launcher/engines/access_dir.h"
-#include "launcher/engines/common_script.h"
 #include "launcher/engines/pool_access.h"
+#include "launcher/engines/scripts.h"
 #include "launcher/engines/server_options.h"
 #include "launcher/engines/server_secrets.h"
 #include "process/read_file.h"
@@ -121,8 +121,8 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
   if (!pool.ok()) return pool.status();
   const std::string path = serving.recipe_dir + "/serve.sh";
   std::ofstream script(path);
-  script << ScriptVariables(engine, serving, options) << *access << *pool << kRecipeLibrary
-         << engine.script << kRecipeSteps;
+  script << ScriptVariables(engine, serving, options) << *access << *pool << kLibraryScript
+         << engine.script << kStepsScript;
   script.close();
   if (script.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));
   std::error_code error;

@@ -12,7 +12,7 @@
 //   leave_history       the first start after a backtrack; $backtracks says how many it missed
 //   serve               always: ends with `become`
 //
-// With Serving::replica it calls only serve_replica (replica_scripts.h).
+// With Serving::replica it calls only serve_replica (scripts/*_replica.sh).
 //
 // The recipe also sets two lists: $data_files, name patterns that identify the engine's data, and
 // $temporary_links, the symbolic links in data/ that it points to $temporary.

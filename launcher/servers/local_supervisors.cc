@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "launcher/engines/engine.h"
+#include "launcher/machine/restart_loop.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/servers/supervisor_core.h"
@@ -15,17 +16,6 @@
 
 namespace hexad::launcher {
 namespace {
-
-// Restarts a supervisor after any signal, but not after an error. The script is passed in the
-// environment, so that a search for supervisors by command line does not match the shell.
-constexpr char kRestartLoop[] = R"sh(HEXAD_LOOP=
-while [ -e "$HEXAD_LOOP_MARKER" ]; do
-  "$HEXAD_LOOP_PROGRAM" serve "$HEXAD_LOOP_VOLUME" $HEXAD_LOOP_FLAG "$HEXAD_LOOP_VALUE" \
-    --detached --dir "$HEXAD_LOOP_CLUSTER"
-  code=$?
-  [ $code = 0 ] || [ $code -gt 128 ] || exit $code
-  [ ! -e "$HEXAD_LOOP_MARKER" ] || /bin/sleep 0.2
-done)sh";
 
 // Of a candidate, or of the replica with this index.
 absl::Status EnsureSupervisor(const LocalCluster& local, const std::string& volume,
@@ -43,15 +33,16 @@ absl::Status EnsureSupervisor(const LocalCluster& local, const std::string& volu
   if (const auto known = dir.Remembered(name)) {
     if (absl::Status resumed = Signal(*known, SIGCONT); !absl::IsNotFound(resumed)) return resumed;
   }
+  const std::string role =
+      index == 0 ? "--candidate " + candidate : absl::StrCat("--replica ", index);
   const SpawnOptions shell{
       .argv = {"/bin/sh", "-c", "eval \"$HEXAD_LOOP\"", "hexad-restarter"},
       .log_file = dir.log_file(log),
-      .environment = {kRestartLoop, "HEXAD_LOOP_MARKER=" + marker,
+      .environment = {absl::StrCat("HEXAD_LOOP=", kRestartLoopScript),
+                      "HEXAD_LOOP_MARKER=" + marker,
                       "HEXAD_LOOP_PROGRAM=" + local.options().bin_dir + "/hexad",
-                      "HEXAD_LOOP_VOLUME=" + volume,
-                      index == 0 ? "HEXAD_LOOP_FLAG=--candidate" : "HEXAD_LOOP_FLAG=--replica",
-                      "HEXAD_LOOP_VALUE=" + (index == 0 ? candidate : absl::StrCat(index)),
-                      "HEXAD_LOOP_CLUSTER=" + dir.folder()},
+                      absl::StrCat("HEXAD_LOOP_ARGUMENTS=serve ", volume, " ", role),
+                      "HEXAD_LOOP_DELAY=0.2", "HEXAD_LOOP_CLUSTER=" + dir.folder()},
       .directory = "/"};
   // Not as our child, which an interrupted command would kill.
   const auto spawned = SpawnTogether({shell}).front();

@@ -14,7 +14,7 @@ namespace hexad::launcher {
 // Shared by those who need the server to stay awake, and exclusive during a pause.
 FileLock AwakeLock(const ClusterDir& dir, const std::string& volume);
 
-// A pause leaves this file for the recipe, which removes it and can skip checks (common_script.h).
+// A pause leaves this file for the recipe, which removes it and can skip checks (scripts/steps.sh).
 std::string ResumeFile(const ClusterDir& dir, const std::string& volume);
 
 // Starts its supervisors unless they run, after any pause in progress. It cannot pause again while

@@ -7,12 +7,14 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
 #include "control/base/explain.h"
+#include "control/certs/authority.h"
 #include "launcher/engines/engine.h"
 #include "launcher/engines/knock_times.h"
 #include "launcher/engines/secret_store.h"
@@ -230,6 +232,26 @@ TEST_F(ServeScript, DataOfAVersionThatIsNotInstalledIsRefused) {
   engine_ = Postgres();
   Shell("mkdir -p postgres/data && echo 8 >postgres/data/PG_VERSION");
   EXPECT_EQ(ExpectRefusal().next, "apt-get install postgresql-8");
+}
+
+// With secrets a script has all variables. Each engine gets them all, so some are unused (SC2034).
+TEST_F(ServeScript, EachAssembledScriptPassesShellcheck) {
+  const int64_t now = std::time(nullptr);
+  const auto files = control::Authority::Create(now).value().IssueForServers({"db"}, now).value();
+  std::ofstream(root_ + "/ca.crt") << files.ca;
+  std::ofstream(root_ + "/tls.crt") << files.certificate;
+  std::ofstream(root_ + "/tls.key") << files.key;
+  std::ofstream(root_ + "/password") << "example";
+  serving_.secrets_dir = root_;
+  const auto shellcheck = [this](const Engine& engine) {
+    const std::string script = CommandToServe(engine, serving_).value().back();
+    EXPECT_EQ(Shell("shellcheck --norc --shell=sh --exclude=SC2034 " + control::Quoted(script)),
+              "");
+    EXPECT_EQ(exit_code_, 0) << engine.name;
+  };
+  for (const Engine& engine : AllEngines()) shellcheck(engine);
+  serving_.has_pool = true;
+  shellcheck(Postgres());
 }
 
 // Only a server that is not started by root sees the cluster's path. No FUSE device is needed here.

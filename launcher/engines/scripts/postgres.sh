@@ -1,9 +1,5 @@
-// PostgreSQL's functions for serve_script.h. docs/postgres.md describes what they do.
-#pragma once
+# PostgreSQL's functions for serve_script.h. docs/postgres.md describes what they do.
 
-namespace hexad::launcher {
-
-inline constexpr char kPostgresScript[] = R"sh(
 data_files=PG_VERSION temporary_links=data/base/pgsql_tmp socket_name=.s.PGSQL.$port
 
 find_programs() {
@@ -220,6 +216,7 @@ replay_tablespaces() (
   } >"$recipe_dir/replay.sh"
   flags=--mount
   [ -n "$user" ] || flags='--mount --map-current-user --keep-caps'
+  # shellcheck disable=SC2086 # one argument per flag
   as_user() { unshare $flags sh -e "$recipe_dir/replay.sh" "$@"; }
   single_user CHECKPOINT >&2
 )
@@ -356,6 +353,7 @@ serve() {
     set -f
     for pin in $pins; do set -- "$@" -c "$pin"; done # the command line overrides ALTER SYSTEM
     # A reload logs an error if the file contradicts a setting that needs a restart.
+    # shellcheck disable=SC2086 # one line per pin
     printf '%s\n' $pins | sed -nE "s/^(listen_addresses|unix_socket_directories)=(.*)/\1 = '\2'/p" >>hexad.conf
   else
     report_exposure
@@ -363,6 +361,3 @@ serve() {
   give_way
   become "$programs/postgres" -D "$PWD/data" -c config_file="$PWD/hexad.conf" "$@"
 }
-)sh";
-
-}  // namespace hexad::launcher

@@ -1,9 +1,5 @@
-// MariaDB's functions for serve_script.h. docs/mariadb.md describes what they do.
-#pragma once
+# MariaDB's functions for serve_script.h. docs/mariadb.md describes what they do.
 
-namespace hexad::launcher {
-
-inline constexpr char kMariadbScript[] = R"sh(
 data_files='ibdata1 aria_log_control *.ibd *.frm'
 
 find_programs() {
@@ -289,6 +285,3 @@ serve() {
   give_way
   run_server become
 }
-)sh";
-
-}  // namespace hexad::launcher

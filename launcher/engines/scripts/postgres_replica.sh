@@ -1,14 +1,11 @@
-// The function serve_replica of serve_script.h. docs/replicas.md describes what it does.
-#pragma once
+# PostgreSQL's serve_replica (docs/replicas.md).
+#
+# It runs in an overlay over a snapshot of the running primary, whose hexad.conf it shares. The command
+# line overrides that file and ALTER SYSTEM, on the primary or here.
+#
+# There is no backup_label: PostgreSQL replays all of pg_wal before it calls itself consistent.
+# An overlay is never reused, so it needs no fsync.
 
-namespace hexad::launcher {
-
-// It runs in an overlay over a snapshot of the running primary, whose hexad.conf it shares. The command
-// line overrides that file and ALTER SYSTEM, on the primary or here.
-//
-// There is no backup_label: PostgreSQL replays all of pg_wal before it calls itself consistent.
-// An overlay is never reused, so it needs no fsync.
-inline constexpr char kPostgresReplicaScript[] = R"sh(
 conninfo_value() { printf "'%s'" "$(printf '%s' "$1" | sed "s/['\\\\]/\\\\&/g")"; }
 
 prepare_standby() {
@@ -16,6 +13,7 @@ prepare_standby() {
     echo "hexad: this snapshot is not of the running primary" >&2
     exit 1
   fi
+  # shellcheck disable=SC2016 # the inner shell expands it
   as_user sh -ec 'cd data
     rm -rf postmaster.pid base/pgsql_tmp pg_replslot/* pg_wal/archive_status/* recovery.signal promote
     ln -sr "$1" base/pgsql_tmp
@@ -51,29 +49,3 @@ serve_replica() {
   give_way
   become "$programs/postgres" -D "$PWD/data" -c config_file="$PWD/hexad.conf" "$@"
 }
-)sh";
-
-// Later lines win. The configuration has passwords, and is read from stdin.
-inline constexpr char kRedisReplicaScript[] = R"sh(
-serve_replica() {
-  [ -z "$user" ] || group=$(id -g "$user")
-  [ -z "$user" ] || chown "$user:$group" "$temporary"
-  cd "$temporary"
-  become /usr/bin/redis-server - <<EOF
-$replica_settings
-port $port
-bind 127.0.0.1
-replicaof $primary_host $primary_port
-replica-read-only yes
-replica-serve-stale-data yes
-replica-ignore-maxmemory yes
-replica-priority 0
-repl-diskless-load swapdb
-appendonly no
-save ""
-supervised no
-EOF
-}
-)sh";
-
-}  // namespace hexad::launcher

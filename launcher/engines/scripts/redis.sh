@@ -1,9 +1,5 @@
-// Redis's functions for serve_script.h. docs/redis.md describes what they do.
-#pragma once
+# Redis's functions for serve_script.h. docs/redis.md describes what they do.
 
-namespace hexad::launcher {
-
-inline constexpr char kRedisScript[] = R"sh(
 data_files='*.rdb *.aof'
 # In another server's configuration, these describe its installation.
 foreign_names='dir|port|daemonize|supervised|pidfile|logfile'
@@ -320,6 +316,3 @@ serve() {
   cd data
   become /usr/bin/redis-server ./redis.conf --port "$port" "$@"
 }
-)sh";
-
-}  // namespace hexad::launcher
