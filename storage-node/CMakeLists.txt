@@ -8,7 +8,11 @@ hexad_library(hexad_storage_node_memory DIRECTORIES work SOURCES store/memory_se
               LINK hexad_storage_node_core absl::synchronization)
 
 # Ring 1: the disk, behind its port. Debian builds RocksDB with RTTI, so its listeners can be subclassed.
-hexad_library(hexad_storage_node_store DIRECTORIES store store/wal values EXCEPT store/memory_segment_store.cc
+if(RocksDB_VERSION VERSION_GREATER_EQUAL 8)
+  set(unneeded_workaround store/rocksdb_block_checksum.cc)
+endif()
+hexad_library(hexad_storage_node_store DIRECTORIES store store/wal values
+              EXCEPT store/memory_segment_store.cc ${unneeded_workaround}
               LINK hexad_storage_node_memory hexad::rocksdb PkgConfig::isal Threads::Threads)
 # RocksDB's calls of `symbol` go to the store's function `replacement`.
 function(hexad_replace_in_rocksdb symbol replacement)
@@ -20,9 +24,11 @@ function(hexad_replace_in_rocksdb symbol replacement)
   target_link_options(hexad_storage_node_store INTERFACE LINKER:--undefined=${replacement},${options})
 endfunction()
 hexad_replace_in_rocksdb(_ZN7rocksdb6crc32c6ExtendEjPKcm HexadExtendCrc)
-hexad_replace_in_rocksdb(
-  _ZN7rocksdb19VerifyBlockChecksumENS_12ChecksumTypeEPKcmRKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEEm
-  HexadVerifyBlock)
+if(NOT unneeded_workaround)
+  hexad_replace_in_rocksdb(
+    _ZN7rocksdb19VerifyBlockChecksumENS_12ChecksumTypeEPKcmRKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEEm
+    HexadVerifyBlock)
+endif()
 
 # Ring 1: the network, threads and metrics; and the program.
 hexad_library(hexad_storage_node_host DIRECTORIES io host
