@@ -9,7 +9,7 @@ find_programs() {
     found=$(head -c 16 "$file" | cut -d . -f 1,2 | tr -cd 0-9.)
     [ "$found" = "$version" ] ||
       refuse "volume $volume holds data of MariaDB $found, and $version is installed" \
-             "install MariaDB $found again; to change versions, dump there and load into a new volume"
+             "install MariaDB $found from the Debian release that has it, and apt-mark hold it (docs/upgrades.md); to change versions, dump there and load into a new volume"
     [ "$file" = version ] || break
   done
   export TMPDIR="$temporary"
@@ -151,7 +151,10 @@ run_server() {
   runner=$1
   shift
   [ -n "$(option_lines innodb-doublewrite)" ] ||
-    case $(setting innodb-flush-method) in O_DIRECT*) ;; *) set -- "$@" --innodb-doublewrite=ON ;; esac
+    case $(setting innodb-flush-method):$(setting innodb-data-file-buffering) in # the second is new in 11.0
+      O_DIRECT*: | O_DIRECT*:FALSE) ;;
+      *) set -- "$@" --innodb-doublewrite=ON ;;
+    esac
   [ -n "$(option_lines innodb-temp-data-file-path)" ] ||
     set -- "$@" --innodb-temp-data-file-path=../temporary/ibtmp1:12M:autoextend
   "$runner" /usr/sbin/mariadbd --defaults-file=./hexad.cnf --datadir="$PWD/data" --port="$port" \

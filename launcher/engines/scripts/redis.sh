@@ -93,7 +93,7 @@ find_programs() {
   version=$(/usr/bin/redis-server --version | sed 's/.* v=\([0-9]*\).*/\1/')
   [ ! -f version ] || [ "$(cat version)" -le "$version" ] ||
     refuse "volume $volume holds data of Redis $(cat version), and $version is installed" \
-           "install Redis $(cat version)"
+           "install Redis $(cat version) or later; Debian 13 has Redis 8 (docs/upgrades.md)"
   last_appendonly='' included='' explicit=$options
   if [ -f data/redis.conf ]; then
     last_appendonly=yes
