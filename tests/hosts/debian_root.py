@@ -1,7 +1,8 @@
-"""The disk image of the systemd hosts: a minimal Debian 12, made once by mmdebstrap from this machine's apt source."""
+"""Minimal Debian roots, made by mmdebstrap from this machine's apt sources."""
 import fcntl
 import os
 import pathlib
+import platform
 import shutil
 import subprocess
 
@@ -18,10 +19,30 @@ def dependencies(package):
     return {clause.split()[0] for clause in output("dpkg-deb", "--field", package, "Depends").split(",")}
 
 
+def own_release():
+    """This machine's code name, such as "trixie"."""
+    return platform.freedesktop_os_release()["VERSION_CODENAME"]
+
+
+def source(release, suffix=""):
+    """A line of sources.list for `release`, on the server from which this machine gets its own."""
+    suite = own_release() + suffix
+    servers = output("apt-get", "indextargets", "--format", "$(REPO_URI)", f"Codename: {suite}", "Origin: Debian")
+    if not servers:
+        raise RuntimeError(f"apt knows no source for Debian's {suite}; add one and run apt-get update")
+    return f"deb {servers.split()[0]} {release}{suffix} main"
+
+
+def bootstrap(root, release, packages, sources):
+    output("unshare", "--mount", "--pid", "--kill-child", "--mount-proc", "mmdebstrap", "--variant=essential",
+           "--dpkgopt=force-unsafe-io", f"--include={','.join(sorted(packages))}", release, root, *sources)
+
+
 def prepare(packages):
-    """Returns a root directory that has `packages`. The hosts cannot download any: they have no route out."""
-    wanted = BASE_PACKAGES | packages
-    root, contents = CACHE / "root", CACHE / "packages"
+    """Returns the hosts' disk image, which is made once. It has this machine's release, as Hexad's package needs,
+    and `packages`. The hosts cannot download any: they have no route out."""
+    wanted, release = BASE_PACKAGES | packages, own_release()
+    root, contents = CACHE / release, CACHE / f"{release}.packages"
     CACHE.mkdir(parents=True, exist_ok=True)
     with open(CACHE / "lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -31,12 +52,7 @@ def prepare(packages):
         contents.unlink(missing_ok=True)
         if root.exists():
             shutil.rmtree(root)
-        mirror = output("apt-get", "indextargets", "--format", "$(REPO_URI)", "Codename: bookworm", "Origin: Debian")
-        if not mirror:
-            raise RuntimeError("apt knows no source for Debian 12 (bookworm); add one and run apt-get update")
-        output("unshare", "--mount", "--pid", "--kill-child", "--mount-proc", "mmdebstrap", "--variant=essential",
-               "--dpkgopt=force-unsafe-io", f"--include={','.join(sorted(wanted))}", "bookworm", root,
-               mirror.split()[0])
+        bootstrap(root, release, wanted, [source(release)])
         for name in ("machine-id", "resolv.conf"):
             (root / "etc" / name).unlink(missing_ok=True)
             (root / "etc" / name).touch()
