@@ -39,6 +39,11 @@ constexpr std::array<std::string_view, 6> kPragmasForAll = {
 // Other files are other volumes: a transaction over two of them would be two.
 int Authorize(void*, int action, const char* first, const char* second, const char*, const char*) {
   if (action == SQLITE_ATTACH || action == SQLITE_DETACH) return SQLITE_DENY;
+  // From 3.45, SQLite has functions with these names of PostgreSQL's, and with another meaning.
+  if (action == SQLITE_FUNCTION &&
+      (SameWord(second, "jsonb_insert") || SameWord(second, "jsonb_object"))) {
+    return SQLITE_DENY;
+  }
   if (action != SQLITE_PRAGMA || second == nullptr) return SQLITE_OK;
   const bool for_all = std::ranges::any_of(
       kPragmasForAll, [first](std::string_view name) { return SameWord(name, first); });
@@ -103,6 +108,8 @@ absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Open(const std::st
   // "statsu" is a column that there is not, never a text. Schemas that have such texts are read.
   sqlite3_db_config(db, SQLITE_DBCONFIG_DQS_DML, 0, nullptr);
   sqlite3_db_config(db, SQLITE_DBCONFIG_DQS_DDL, 0, nullptr);
+  // Debian 13's SQLite has this table, with which a client could overwrite any page.
+  sqlite3_create_module(db, "sqlite_dbpage", nullptr, nullptr);
   sqlite3_limit(db, SQLITE_LIMIT_LENGTH, static_cast<int>(kMaxValueBytes));
   const std::string page_size = absl::StrCat("pragma page_size = ", file->database().page_size());
   if (connection->Run(page_size) != SQLITE_OK || connection->Run(kSettings) != SQLITE_OK) {

@@ -71,6 +71,13 @@ TEST_F(SqlServerTest, ErrorsHaveTheirSqlstate) {
   EXPECT_EQ(client->Ask("select 1").Text(), "1");
 }
 
+TEST_F(SqlServerTest, ANewerSqliteAddsNoRawPagesAndNoFunctionWithAnotherMeaning) {
+  const auto client = Client();
+  EXPECT_EQ(client->Ask("update sqlite_dbpage set data = data").sqlstate, "42P01");
+  EXPECT_NE(client->Ask("select jsonb_object('{a}', '{1}')").sqlstate, "");
+  EXPECT_NE(client->Ask("select jsonb_insert('{}', '$.a', 1)").sqlstate, "");
+}
+
 // For SQLite it would be a text, which is never equal to another.
 TEST_F(SqlServerTest, AMisspelledQuotedColumnIsNoText) {
   const auto client = Client();
