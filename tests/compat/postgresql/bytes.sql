@@ -28,4 +28,5 @@ COPY b FROM STDIN;
 SELECT b FROM b WHERE id > 19 ORDER BY id;
 SET client_encoding = 'nonsense';
 SET application_name = 'Müller';
+-- changed: 16
 SHOW application_name;

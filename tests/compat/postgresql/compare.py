@@ -48,6 +48,9 @@ def compare(area, theirs, ours):
     """Each statement of an area with its verdict and both answers."""
     for statement in statements.statements_of(area):
         answers = [side.ask(statement) for side in (theirs, ours)]
+        if float(server.PROGRAMS.parent.name) >= statement.changed_in:
+            print(f"{statement.place}: not compared: PostgreSQL {statement.changed_in:g} changed its answer")
+            continue
         verdict = verdicts.verdict(statement, *answers)
         if statement.otherwise is not None and answers[1].kind == "error" != answers[0].kind:
             instead = ours.ask(statement, statement.otherwise)

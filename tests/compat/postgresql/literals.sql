@@ -35,6 +35,7 @@ SELECT '1e-999'::float8;
 SELECT 1e999::float8;
 SELECT ('1e' || '999')::float8;
 SELECT '1e-50'::real;
+-- changed: 16
 SELECT '0x10'::numeric;
 SELECT '1e9999999'::numeric;
 SELECT '+9223372036854775808'::bigint;

@@ -8,13 +8,15 @@ before it may say more about it:
   -- session: two           not on the first connection
   -- else: SQL              asked of Hexad if it refuses the statement, for those that follow
   -- plan                   only whether there are rows is compared
+  -- changed: 16            PostgreSQL answers otherwise from that version, and Hexad follows 15
 """
 import dataclasses
+import math
 import pathlib
 import re
 
 FOLDER = pathlib.Path(__file__).parent
-OPTION = re.compile(r"-- (values|lines|session|else|plan)(?:: (.*))?")
+OPTION = re.compile(r"-- (values|lines|session|else|plan|changed)(?:: (.*))?")
 
 
 @dataclasses.dataclass
@@ -27,6 +29,7 @@ class Statement:
     session: str = "one"
     otherwise: str | None = None
     plan: bool = False
+    changed_in: float = math.inf  # a major version of PostgreSQL
 
 
 def areas():
@@ -44,7 +47,8 @@ def made(place, sql, options, seen):
     for escaped, character in (("\\t", "\t"), ("\\n", "\n"), ("\\r", "\r")):
         lines = lines.replace(escaped, character)
     return Statement(place, sql, key, values_of(options["values"]) if "values" in options else None, lines,
-                     options.get("session", "one"), options.get("else"), "plan" in options)
+                     options.get("session", "one"), options.get("else"), "plan" in options,
+                     float(options.get("changed", math.inf)))
 
 
 def statements_of(area):
