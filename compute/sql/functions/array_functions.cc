@@ -196,8 +196,8 @@ void AddArrays(sqlite3* db) {
   };
   collate("pg_array_of_numbers", CompareArrays<true>);
   collate("pg_array_of_texts", CompareArrays<false>);
-  const int added = sqlite3_create_function_v2(db, "array_agg", 1, SQLITE_UTF8 | SQLITE_INNOCUOUS,
-                                               nullptr, nullptr, Gather, GiveGathered, nullptr);
+  const int added = sqlite3_create_function_v2(db, "array_agg", 1, kFunctionFlags, nullptr, nullptr,
+                                               Gather, GiveGathered, nullptr);
   INVARIANT(added == SQLITE_OK);
 }
 

@@ -154,9 +154,8 @@ constexpr std::array kFunctions = {
 void AddJsonMaking(sqlite3* db) {
   AddAll(db, kFunctions, nullptr);
   const auto add = [db](const char* name, int arguments, auto step, auto final) {
-    const int added =
-        sqlite3_create_function_v2(db, name, arguments, SQLITE_UTF8 | SQLITE_INNOCUOUS, nullptr,
-                                   nullptr, step, final, nullptr);
+    const int added = sqlite3_create_function_v2(db, name, arguments, kFunctionFlags, nullptr,
+                                                 nullptr, step, final, nullptr);
     INVARIANT(added == SQLITE_OK);
   };
   add("json_agg", 1, AddElement, GiveGathered<kJsons>);

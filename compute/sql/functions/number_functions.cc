@@ -110,8 +110,8 @@ void GiveTruth(sqlite3_context* context) {
 template <bool kAll>
 void AddTruth(sqlite3* db, const char* name) {
   const int added = sqlite3_create_window_function(
-      db, name, 1, SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC, nullptr, Count<1>,
-      GiveTruth<kAll>, GiveTruth<kAll>, Count<-1>, nullptr);
+      db, name, 1, kFunctionFlags | SQLITE_DETERMINISTIC, nullptr, Count<1>, GiveTruth<kAll>,
+      GiveTruth<kAll>, Count<-1>, nullptr);
   INVARIANT(added == SQLITE_OK);
 }
 
@@ -147,9 +147,9 @@ constexpr std::array kFunctions = {
 
 void AddNumbers(sqlite3* db) {
   AddAll(db, kFunctions, nullptr);
-  const int added = sqlite3_create_function_v2(
-      db, "pg_only", 1, SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC, nullptr, nullptr,
-      AddOnly, GiveOnly, nullptr);
+  const int added =
+      sqlite3_create_function_v2(db, "pg_only", 1, kFunctionFlags | SQLITE_DETERMINISTIC, nullptr,
+                                 nullptr, AddOnly, GiveOnly, nullptr);
   INVARIANT(added == SQLITE_OK);
   AddTruth<false>(db, "bool_or");
   AddTruth<true>(db, "bool_and");

@@ -123,8 +123,8 @@ void GiveSum(sqlite3_context* context) {
 template <bool kAverage>
 void AddSum(sqlite3* db, const char* name) {
   const int added = sqlite3_create_window_function(
-      db, name, 1, SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC, nullptr, Add<1>,
-      GiveSum<kAverage>, GiveSum<kAverage>, Add<-1>, nullptr);
+      db, name, 1, kFunctionFlags | SQLITE_DETERMINISTIC, nullptr, Add<1>, GiveSum<kAverage>,
+      GiveSum<kAverage>, Add<-1>, nullptr);
   INVARIANT(added == SQLITE_OK);
 }
 

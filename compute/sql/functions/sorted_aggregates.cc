@@ -170,8 +170,8 @@ void GiveJoined(sqlite3_context* context) {
 
 void AddSortedAggregates(sqlite3* db) {
   const auto add = [db](const char* name, auto step, auto final) {
-    const int added = sqlite3_create_function_v2(db, name, -1, SQLITE_UTF8 | SQLITE_INNOCUOUS,
-                                                 nullptr, nullptr, step, final, nullptr);
+    const int added = sqlite3_create_function_v2(db, name, -1, kFunctionFlags, nullptr, nullptr,
+                                                 step, final, nullptr);
     INVARIANT(added == SQLITE_OK);
   };
   add("pg_sorted_array", Add<2>, GiveArray);

@@ -212,8 +212,8 @@ void GiveTotal(sqlite3_context* context) {
 template <bool kAverage>
 void AddTotal(sqlite3* db, const char* name) {
   const int added = sqlite3_create_window_function(
-      db, name, 1, SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_DETERMINISTIC, nullptr, Add<1>,
-      GiveTotal<kAverage>, GiveTotal<kAverage>, Add<-1>, nullptr);
+      db, name, 1, kFunctionFlags | SQLITE_DETERMINISTIC, nullptr, Add<1>, GiveTotal<kAverage>,
+      GiveTotal<kAverage>, Add<-1>, nullptr);
   INVARIANT(added == SQLITE_OK || added == SQLITE_BUSY);
 }
 

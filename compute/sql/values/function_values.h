@@ -14,6 +14,13 @@
 
 namespace hexad::compute::sql {
 
+// From SQLite 3.45, a function fails if it sets a subtype, as GiveBool does, without declaring that.
+#ifdef SQLITE_RESULT_SUBTYPE
+inline constexpr int kFunctionFlags = SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_RESULT_SUBTYPE;
+#else
+inline constexpr int kFunctionFlags = SQLITE_UTF8 | SQLITE_INNOCUOUS;
+#endif
+
 struct SqlFunction {
   const char* name;
   int arguments;  // -1: any
@@ -25,7 +32,7 @@ struct SqlFunction {
 inline void AddAll(sqlite3* db, std::span<const SqlFunction> functions, const void* data) {
   for (const SqlFunction& function : functions) {
     const int added = sqlite3_create_function_v2(
-        db, function.name, function.arguments, SQLITE_UTF8 | SQLITE_INNOCUOUS | function.flags,
+        db, function.name, function.arguments, kFunctionFlags | function.flags,
         const_cast<void*>(data), function.run, nullptr, nullptr, nullptr);
     // Busy: this SQLite has one of its own, which a statement may be running. It serves as well.
     INVARIANT(added == SQLITE_OK || added == SQLITE_BUSY);

@@ -89,6 +89,9 @@ std::string MessageOf(std::string_view message) {
   for (const auto& [sqlites, what] : kMissing) {
     if (!message.starts_with(sqlites)) continue;
     std::string_view name = message.substr(sqlites.size());
+    // Newer SQLite quotes a name that the statement quoted, and adds advice.
+    constexpr std::string_view kAdvice = "\" - should this be a string literal in single-quotes?";
+    if (name.ends_with(kAdvice)) name = name.substr(1, name.size() - kAdvice.size() - 1);
     if (name.starts_with("main.")) name.remove_prefix(5);
     const char* const quote = name.find('.') == std::string_view::npos ? "\"" : "";
     return absl::StrCat(std::string(what), quote, std::string(name), quote, " does not exist");
