@@ -16,6 +16,7 @@ void ToWire(const quorum::ReadPage& read, v1::ReadPageRequest* out) {
   out->set_sealed(read.sealed);
   out->set_takes_any_form(read.takes_any_form);
   out->set_digest_only(read.digest_only);
+  if (read.written_in.has_value()) ToWire(*read.written_in, out->mutable_written_in());
 }
 
 void ToWire(const ReadAnswer& answer, v1::ReadPageAnswer* out) {
@@ -58,9 +59,11 @@ void ToWire(const GossipAnswer& answer, v1::GossipFill* out) {
 }
 
 quorum::ReadPage FromWire(const v1::ReadPageRequest& wire) {
-  return quorum::ReadPage{FromWire(wire.to()),     PageNo(wire.page()), Lsn(wire.read_point()),
-                          Lsn(wire.complete_to()), wire.sealed(),       wire.takes_any_form(),
-                          wire.digest_only()};
+  quorum::ReadPage read{FromWire(wire.to()),     PageNo(wire.page()), Lsn(wire.read_point()),
+                        Lsn(wire.complete_to()), wire.sealed(),       wire.takes_any_form(),
+                        wire.digest_only()};
+  if (wire.has_written_in()) read.written_in = FromWire(wire.written_in());
+  return read;
 }
 
 absl::StatusOr<quorum::GossipAsk> FromWire(const v1::GossipAsk& wire) {

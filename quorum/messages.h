@@ -325,6 +325,9 @@ struct ReadPage {
   bool sealed = false;
   bool takes_any_form = false;  // otherwise the answer is PageForm::kWhole
   bool digest_only = false;     // the answer is PageForm::kDigest; needs cluster level 2
+  // With `sealed`: Path::EpochOf(read_point). A segment that has begun this epoch or a later one
+  // can serve the read point from its own history, so it needs no inventory. Older nodes ignore it.
+  std::optional<EpochId> written_in = std::nullopt;
 };
 
 // What the bytes of an answer are. The short forms spare a segment the building of a page.

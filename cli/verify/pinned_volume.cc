@@ -39,6 +39,9 @@ absl::StatusOr<PinnedVolume> PinVolume(launcher::Launcher& launcher, const std::
                        .epoch = status.epoch,
                        .sealed = status.sealed,
                        .lsn = pinned.view->read_point()};
+  if (status.sealed && status.history.has_value()) {
+    pinned.read_point.written_in = status.history->path.EpochOf(pinned.read_point.lsn);
+  }
   const auto written_by_compute = launcher.client().PinReadPoint(name, kPinFor, kAskTimeout);
   if (written_by_compute.ok() && !status.sealed) {
     pinned.read_point.lsn = std::max(pinned.read_point.lsn, *written_by_compute);

@@ -132,7 +132,8 @@ void SegmentReader::AskSegment(const std::shared_ptr<PageInFlight>& page, size_t
                                  .page = page->page,
                                  .read_point = read_point_.lsn,
                                  .complete_to = Lsn::None(),
-                                 .sealed = read_point_.sealed},
+                                 .sealed = read_point_.sealed,
+                                 .written_in = read_point_.written_in},
                 &call->ask);
   stub->second->async()->ReadPage(
       &call->context, &call->ask, &call->answer,

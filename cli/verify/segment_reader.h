@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -40,6 +41,7 @@ struct ReadPoint {
   EpochId epoch;
   bool sealed = false;  // it has not begun (quorum::ReadPage)
   Lsn lsn;
+  std::optional<EpochId> written_in = std::nullopt;  // of `lsn`, if it is sealed
 };
 
 class SegmentReader {

@@ -1,6 +1,7 @@
 #include "compute/core/page_sources.h"
 
 #include <algorithm>
+#include <utility>
 #include <variant>
 
 #include "quorum/base/check.h"
@@ -34,7 +35,7 @@ void PageSources::Connect(Pg& pg) const {
 }
 
 void PageSources::Begin(Claim claim, const quorum::Manifest& manifest, const Scls& scls) {
-  claim_ = claim;
+  claim_ = std::move(claim);
   manifest_ = manifest;
   pgs_.clear();
   index_of_.clear();
@@ -103,6 +104,7 @@ std::optional<quorum::ReadPage> PageSources::QuestionFor(PageNo page, Lsn read_p
   read.read_point = read_point;
   read.complete_to = complete_to;
   read.sealed = claim_.sealed;
+  read.written_in = claim_.history.EpochOf(read_point);
   read.takes_any_form = true;
   return read;
 }

@@ -12,6 +12,7 @@
 
 #include "quorum/base/prng.h"
 #include "quorum/base/types.h"
+#include "quorum/log/path.h"
 #include "quorum/messages.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/segment_selector.h"
@@ -32,6 +33,7 @@ class PageSources {
   struct Claim {
     EpochId epoch;
     bool sealed = false;
+    quorum::Path history = {};  // of a sealed snapshot; otherwise empty
   };
 
   explicit PageSources(uint64_t seed) : prng_(seed) {}

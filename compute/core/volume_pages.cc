@@ -93,7 +93,11 @@ void VolumePages::On(const quorum::VdlMoved& moved) {
 void VolumePages::On(const ReadsRestart& restart, Instant now, Effects& out) {
   DropFetches(now, out);
   if (!restart.scls.empty()) {
-    storage_.sources().Begin({restart.epoch, restart.sealed}, core_.manifest(), restart.scls);
+    PageSources::Claim claim{restart.epoch, restart.sealed};
+    if (restart.sealed && core_.mode() == backtrack::OpenMode::kSnapshot) {
+      claim.history = core_.history()->path;
+    }
+    storage_.sources().Begin(std::move(claim), core_.manifest(), restart.scls);
   }
   if (cache_ != nullptr && restart.keep_cache) return;
   ++cache_serial_;

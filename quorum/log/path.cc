@@ -234,6 +234,12 @@ bool Path::Visible(TimelineId timeline, Lsn lsn) const {
   return step != nullptr && step->timeline == timeline;
 }
 
+std::optional<EpochId> Path::EpochOf(Lsn lsn) const {
+  const PathStep* step = Holding(lsn);
+  if (step == nullptr) return std::nullopt;
+  return step->timeline == timeline() ? step->epoch : EpochId::Root();
+}
+
 size_t Path::FirstOfTimeline(size_t i) const {
   const TimelineId timeline = At(i).timeline;
   const Closed::Item* last = nullptr;

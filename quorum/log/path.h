@@ -124,6 +124,8 @@ class Path {
 
   // Is a record that `timeline`'s log holds at `lsn` part of this history?
   bool Visible(TimelineId timeline, Lsn lsn) const;
+  // The epoch of the step that holds `lsn`; Root() if that is an ancestor's. Nothing if no step does.
+  std::optional<EpochId> EpochOf(Lsn lsn) const;
   // The step of an epoch, or nullptr if this history does not pass through it.
   const PathStep* Find(TimelineId timeline, EpochId epoch) const;
   // How many steps come up to that epoch's place on its timeline, which may be none.

@@ -314,8 +314,13 @@ const PgPath* Segment::HistoryOfRead(const quorum::ReadPage& read,
                                      const SegmentTimeline& timeline) {
   const PgPath& begun = timeline.log.begun();
   if (read.to.epoch == begun.path.epoch()) return &begun;
-  if (!read.sealed || read.to.epoch != timeline.promised || !timeline.sealed_parent.has_value()) {
-    return nullptr;
+  if (!read.sealed) return nullptr;
+  if (read.to.epoch != timeline.promised || !timeline.sealed_parent.has_value()) {
+    // The recovery may have died before its inventory, and a restart forgets the inventory. An
+    // older history than the read point's may hold annulled records below it.
+    if (!read.written_in.has_value() || begun.path.epoch() < *read.written_in) return nullptr;
+    SOMETIMES(sealed_read_without_an_inventory);
+    return &begun;
   }
   SOMETIMES(read_of_a_sealed_segment);
   return &*timeline.sealed_parent;

@@ -84,6 +84,23 @@ class PageReadTest : public ::testing::Test {
   int told_ = 0;
 };
 
+TEST_F(PageReadTest, ASealedSnapshotNamesTheEpochThatWroteEachReadPoint) {
+  const auto written_in = [&](uint64_t lsn) {
+    return sources_.QuestionFor(PageNo(3), Lsn(lsn), Lsn(lsn))->written_in;
+  };
+  EXPECT_EQ(written_in(5), std::nullopt);
+  const TimelineId parent(9);
+  const quorum::Path history = quorum::Path::Root(parent)
+                                   .Fork(parent, EpochId{8, 1}, Lsn(), Lsn(1))
+                                   .Fork(manifest_.timeline, EpochId{1, 5}, Lsn(5), Lsn(101))
+                                   .Fork(manifest_.timeline, EpochId{2, 6}, Lsn(110), Lsn(201));
+  sources_.Begin({EpochId{3, 7}, /*sealed=*/true, history}, manifest_, {});
+  EXPECT_EQ(written_in(5), EpochId::Root()) << "every history of a clone has its parent's part";
+  EXPECT_EQ(written_in(110), (EpochId{1, 5}));
+  EXPECT_EQ(written_in(111), std::nullopt) << "annulled";
+  EXPECT_EQ(written_in(201), (EpochId{2, 6}));
+}
+
 TEST_F(PageReadTest, OneSegmentIsAskedAndItsPageIsTheAnswer) {
   Start();
   ASSERT_EQ(asked_.size(), 1u);

@@ -141,6 +141,18 @@ TEST(Read, ShortFormsCrossTheWireAndUnknownOnesAreRefused) {
   EXPECT_FALSE(FromWire(std::move(wire)).ok());
 }
 
+TEST(Read, TheRootEpochOfAReadPointDiffersFromNone) {
+  using Written = std::optional<EpochId>;
+  for (const Written& epoch : {Written(), Written(EpochId::Root()), Written(EpochId{3, 7})}) {
+    quorum::ReadPage read;
+    read.written_in = epoch;
+    v1::ReadPageRequest wire;
+    ToWire(read, &wire);
+    ASSERT_TRUE(wire.ParseFromString(wire.SerializeAsString()));
+    EXPECT_EQ(FromWire(wire).written_in, epoch);
+  }
+}
+
 RC_GTEST_PROP(Read, RoundTrip, ()) {
   const quorum::ReadPage read{AnyEnvelope(), PageNo(testing::AnyU32()), AnyLsn(), AnyLsn(),
                               *rc::gen::arbitrary<bool>()};

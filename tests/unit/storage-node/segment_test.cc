@@ -230,6 +230,40 @@ TEST(Read, OfASealedEpochIsServedAlongItsParentOnlyIfTheReaderSaysThatItHasNotBe
   EXPECT_EQ(page->page_lsn, Lsn(2));
 }
 
+// Found by the simulator. The recovery died after its seal, and no writer may ever come again.
+TEST(Read, OfASealedEpochNeedsNoInventoryIfTheEpochOfTheReadPointHasBegunHere) {
+  NodeUnderTest node;
+  node.Open();
+  node.Ask(node.Append(node.Box(Epoch(1), Lsn(1), 2, Lsn())));
+  node.Ask(quorum::Seal{node.To(Epoch(2))});
+  // Other segments may have promised more.
+  for (const EpochId claimed : {Epoch(2), Epoch(3)}) {
+    quorum::ReadPage read = node.ReadOf(claimed, PageNo(1), Lsn(2), Lsn(2));
+    read.sealed = true;
+    read.written_in = Epoch(1);
+    const auto page = node.Read(read);
+    ASSERT_TRUE(page.ok()) << page.status();
+    EXPECT_EQ(page->page_lsn, Lsn(2));
+  }
+}
+
+// Epoch 2 forked at 2 and wrote 2005 to another PG. This segment missed it, and still holds 3 and 4.
+TEST(Read, OfASealedEpochIsRefusedAlongAnOlderHistoryThanTheReadPoints) {
+  NodeUnderTest node;
+  node.Open();
+  node.Ask(node.Append(node.Box(Epoch(1), Lsn(1), 2, Lsn())));
+  node.Ask(node.Append(node.Box(Epoch(1), Lsn(3), 2, Lsn(2))));
+  node.Ask(quorum::Seal{node.To(Epoch(3))});
+  quorum::ReadPage read = node.ReadOf(Epoch(3), PageNo(1), Lsn(2005), Lsn(2));
+  read.sealed = true;
+  for (const auto& written_in : {std::optional(Epoch(2)), std::optional<EpochId>()}) {
+    read.written_in = written_in;
+    const auto sent = node.Do(ReadAsked{CallId(3), read});
+    ASSERT_TRUE(std::holds_alternative<CallRefused>(sent.at(0))) << "it would show LSN 4";
+    EXPECT_EQ(std::get<CallRefused>(sent.at(0)).refused.reason, RefusalReason::kNeedsBegin);
+  }
+}
+
 // Found by the simulator. Epoch 2 went back to 2 and wrote 2001; epoch 3 is sealed here and returns
 // to the branch: whoever reads the sealed volume reads the head, and the branch ends where it was
 // left although more of epoch 1 is here.
