@@ -25,6 +25,7 @@
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 #include "launcher/engines/engine.h"
+#include "process/command_line.h"
 #include "proto/version_text.h"
 
 namespace hexad::cli {
@@ -66,6 +67,7 @@ std::vector<std::string> VerbsOf(const CLI::App* app) {
 // The first word that nothing took: an unknown flag, an unknown verb, or one word too many.
 std::string DescribeStray(const CLI::App* at, const std::vector<std::string>& stray) {
   if (stray.empty()) return "";
+  if (stray[0].empty()) return "unexpected empty argument; is a shell variable unset?";
   const std::string word = std::vector<std::string>(absl::StrSplit(stray[0], '='))[0];
   const bool flag = absl::StartsWith(word, "-");
   const std::string meant = Nearest(word, flag ? FlagsOf(at) : VerbsOf(at));
@@ -178,7 +180,7 @@ int Run(int argc, char** argv) {
   DeclareCommandLine(app, session);
   if (argc > 1 && argv[1] == "__complete"s) return SayNextWords(app, {argv + 2, argv + argc});
   try {
-    app.parse(argc, argv);
+    process::ParseCommandLine(app, argc, argv);
   } catch (const CLI::ParseError& error) {
     session.json = AsksForJson(argc, argv);
     return ReportParseError(app, error, session);

@@ -31,6 +31,7 @@
 #include "compute/sql/session/server.h"
 #include "metrics/metrics_server.h"
 #include "process/backtrack_file.h"
+#include "process/command_line.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
@@ -369,7 +370,7 @@ int main(int argc, char** argv) {
       ->capture_default_str();
   app.set_version_flag("--version", "hexad-compute " + hexad::proto::VersionText());
   try {
-    app.parse(argc, argv);
+    hexad::process::ParseCommandLine(app, argc, argv);
   } catch (const CLI::ParseError& error) {
     const int code = app.exit(error);
     return code == 0 ? 0 : hexad::compute::kWrongUsage;

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "process/command_line.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
@@ -199,7 +200,7 @@ int main(int argc, char** argv) {
   Declare(app, flags);
   DeclareQuestions(app);
   try {
-    app.parse(argc, argv);
+    hexad::process::ParseCommandLine(app, argc, argv);
   } catch (const CLI::RuntimeError& answered) {
     return answered.get_exit_code();
   } catch (const CLI::ParseError& error) {

@@ -15,6 +15,7 @@
 #include "bench/floor/floor_file.h"
 #include "bench/floor/floor_node.h"
 #include "bench/floor/floor_sockets.h"
+#include "process/command_line.h"
 #include "process/server_process.h"
 
 namespace {
@@ -139,7 +140,7 @@ int main(int argc, char** argv) {
   node->add_flag("--fsync,!--no-fsync", node_options.fsync);
   node->add_flag("--pages,!--no-pages", node_options.pages);
   try {
-    app.parse(argc, argv);
+    hexad::process::ParseCommandLine(app, argc, argv);
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 2;
   }

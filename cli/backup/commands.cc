@@ -55,11 +55,8 @@ class BackupCommand {
   }
 
  private:
-  // An unset shell variable must not select the default.
   void AddValue(const char* name, const char* type, std::string& value, const char* help) {
-    app_->add_option(name, value, help)->type_name(type)->check([](const std::string& text) {
-      return std::string(text.empty() ? "the value is empty" : "");
-    });
+    app_->add_option(name, value, help)->type_name(type);
   }
 
   CLI::App* app_;

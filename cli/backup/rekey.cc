@@ -60,7 +60,6 @@ absl::Status RunBackupRekey(const Session& session, const BackupOptions& options
   const std::string& url = archive->location.url;
   backup::ArchiveLocation typed = archive->location;
   typed.key_file = options.new_key_file;
-  if (typed.key_file.empty()) return control::WrongUsage({"NEW_KEY_FILE is empty", "", ""});
   const auto rekeyed = ResolveArchive(typed);
   if (!rekeyed.ok()) return rekeyed.status();
   const std::string& key_file = rekeyed->location.key_file;

@@ -1,5 +1,4 @@
 // hexad backup start|stop.
-#include <cstdlib>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
@@ -14,6 +13,7 @@
 #include "launcher/plan_cluster.h"
 #include "launcher/volumes.h"
 #include "replication/follow/site.h"
+#include "replication/store/secret_files.h"
 
 namespace hexad::cli {
 namespace {
@@ -36,9 +36,7 @@ absl::StatusOr<control::BackupSpec> WithTypedTimes(control::BackupSpec spec,
 // environment replace the saved ones.
 absl::StatusOr<NamedArchive> ResolveOver(backup::ArchiveLocation typed,
                                          const backup::ArchiveLocation& running) {
-  const auto is_set = [](const char* variable) {
-    return std::getenv(variable) != nullptr;  // NOLINT(concurrency-mt-unsafe)
-  };
+  const auto is_set = [](const char* name) { return !backup::EnvironmentValue(name).empty(); };
   if (typed.key_file.empty()) typed.key_file = running.key_file;
   if (typed.endpoint.empty()) typed.endpoint = running.endpoint;
   if (typed.region.empty()) typed.region = running.region;

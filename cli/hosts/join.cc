@@ -50,8 +50,7 @@ void AddJoin(CLI::App& app, Session& session) {
       ->required();
   verb->add_option("--root", request->root,
                    "Only install the files, into DIR/etc/hexad; create no user and start no unit")
-      ->type_name("DIR")
-      ->check([](const std::string& value) { return value.empty() ? "it is empty" : ""; });
+      ->type_name("DIR");
   verb->add_flag("--force", request->force,
                  "Accept a bundle of another cluster or host, or an older one");
   verb->add_flag("--dry-run", request->dry_run,

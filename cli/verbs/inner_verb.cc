@@ -1,21 +1,20 @@
 #include "cli/verbs/inner_verb.h"
 
 #include <CLI/CLI.hpp>
-#include <algorithm>
 #include <exception>
 
 #include "cli/hosts/subcommands.h"
 #include "cli/session.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
+#include "process/command_line.h"
 
 namespace hexad::cli {
 namespace {
 
 absl::Status Parse(CLI::App& app, std::vector<std::string> words) {
-  std::ranges::reverse(words);  // as CLI11 takes them
   try {
-    app.parse(std::move(words));
+    process::ParseCommandLine(app, std::move(words));
   } catch (const CLI::ParseError& error) {
     return control::WrongUsage({error.what(), "", ""});
   }

@@ -35,6 +35,7 @@
 #include "files/mount/serving.h"
 #include "files/mount/sync_pause.h"
 #include "files/overlay/mount/serve_overlay.h"
+#include "process/command_line.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
@@ -329,7 +330,7 @@ int main(int argc, char** argv) {
   hexad::compute::files::AddOverlayFlags(app, flags);
   app.set_version_flag("--version", "hexad-mount " + hexad::proto::VersionText());
   try {
-    app.parse(argc, argv);
+    hexad::process::ParseCommandLine(app, argc, argv);
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : hexad::compute::files::kWrongUsage;
   }

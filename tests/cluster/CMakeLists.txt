@@ -108,7 +108,7 @@ hexad_runs_alone(cluster.tour_test)
 
 # healing/copies_test.py is cluster.healing.copies_test. They alternate between the two sides.
 set(sides left right)
-foreach(group backup healing jobs mirror monitoring mounts servers upgrades)
+foreach(group backup cli healing jobs mirror monitoring mounts servers upgrades)
   file(GLOB scripts CONFIGURE_DEPENDS ${group}/*_test.py)
   foreach(script ${scripts})
     get_filename_component(stem ${script} NAME_WE)
@@ -126,7 +126,7 @@ foreach(case lifecycle swap recover)
   set_tests_properties(cluster.deploy.${case} PROPERTIES TIMEOUT ${many_cycles})
   hexad_runs_in_pairs(left cluster.deploy.${case})
 endforeach()
-hexad_run_in(first cluster.deploy.lifecycle cluster.backup.commands_test)
+hexad_run_in(first cluster.deploy.lifecycle cluster.backup.commands_test cluster.cli.empty_values_test)
 
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.upgrades.wait_test cluster.tour_test)
