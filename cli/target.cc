@@ -48,7 +48,8 @@ absl::StatusOr<int64_t> ParseRepairAfter(const std::string& text) {
                      "it must be between 1s and 720h", "--repair-after 10m"});
 }
 
-absl::StatusOr<uint64_t> ParseBytes(const std::string& text) {
+absl::StatusOr<uint64_t> ParseLogSize(const std::string& text) {
+  constexpr uint64_t kLeastBareBytes = uint64_t{1} << 20;
   const std::pair<const char*, uint64_t> units[] = {
       {"KiB", 1ULL << 10}, {"MiB", 1ULL << 20}, {"GiB", 1ULL << 30},  {"TiB", 1ULL << 40},
       {"kB", 1'000},       {"MB", 1'000'000},   {"GB", 1'000'000'000}};
@@ -60,8 +61,19 @@ absl::StatusOr<uint64_t> ParseBytes(const std::string& text) {
     unit = bytes;
   }
   uint64_t count = 0;
-  if (absl::SimpleAtoi(number, &count) && count <= UINT64_MAX / unit) return count * unit;
-  return WrongUsage({absl::StrCat("'", text, "' is not a size in bytes"), "", "512MiB   4GiB"});
+  if (!absl::SimpleAtoi(number, &count) || count > UINT64_MAX / unit) {
+    return WrongUsage({absl::StrCat("'", text, "' is not a size in bytes"), "", "512MiB   4GiB"});
+  }
+  if (unit > 1 || count >= kLeastBareBytes) return count * unit;
+  return WrongUsage({absl::StrCat("the log size '", text, "' needs a unit"),
+                     "a bare number is bytes, and so little log would discard the history",
+                     "512MiB   4GiB"});
+}
+
+absl::StatusOr<int64_t> ParseRetentionWindow(const std::string& text) {
+  if (int bare = 0; !absl::SimpleAtoi(text, &bare)) return ParseWindow(text);
+  return WrongUsage({absl::StrCat("the retention '", text, "' needs a unit"),
+                     "0 does not mean unlimited: 0s discards the history", "90s   15m   24h"});
 }
 
 std::string CommitText(const v1::Commit& commit) {

@@ -14,10 +14,13 @@ namespace hexad::cli {
 // INVALID_ARGUMENT (usage) says what would have been understood.
 absl::StatusOr<v1::Target> ParseTarget(const std::string& text, int64_t now_us);
 
-// "90s", "24h", "2h30m" -> milliseconds; "512MiB", "4GB", "1000" -> bytes. Usage errors as above.
+// "90s", "24h", "2h30m" -> milliseconds; "512MiB", "4GB" -> bytes. Usage errors as above.
 absl::StatusOr<int64_t> ParseWindow(const std::string& text);
 absl::StatusOr<int64_t> ParseRepairAfter(const std::string& text);  // 1s to 720h
-absl::StatusOr<uint64_t> ParseBytes(const std::string& text);
+// Expired history does not come back, so these two refuse a number that may have lost its unit: any
+// as a window, even 0, and one under 1 MiB as a size.
+absl::StatusOr<int64_t> ParseRetentionWindow(const std::string& text);
+absl::StatusOr<uint64_t> ParseLogSize(const std::string& text);
 
 // "LSN 12,345 (2026-01-31T12:00:00.123456Z)"; without a time if there is none.
 std::string CommitText(const v1::Commit& commit);

@@ -83,8 +83,7 @@ absl::Status RetainHere(const Cluster& cluster, const std::string& volume,
   auto engine = cluster.ConnectEngine();
   if (!engine.ok()) return engine.status();
   compute::OpenOptions options;
-  // Without a supervisor, nobody has checked for a writer that this would fence.
-  options.automatic = cluster.supervisor() == nullptr;
+  options.automatic = true;  // a benchmark or a program with the library may be writing
   const auto state = ReadReplication(**engine, volume);
   if (!state.ok()) return state.status();
   if (state->role == quorum::VolumeRole::kMirror || state->role == quorum::VolumeRole::kDemoted) {

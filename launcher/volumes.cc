@@ -1,11 +1,13 @@
 #include "launcher/volumes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "control/admin_client.h"
 #include "control/base/explain.h"
 #include "launcher/faults.h"
+#include "launcher/mounts.h"
 #include "launcher/server_files.h"
 
 namespace hexad::launcher {
@@ -34,6 +36,15 @@ absl::StatusOr<control::ServerSpec> FindServerSpec(const Launcher& launcher,
   const auto server = LoadServer(launcher.dir(), volume);
   if (!server.ok()) return server.status();
   return server->spec;
+}
+
+std::string KnownWriterOf(const Launcher& launcher, const std::string& volume) {
+  if (FindMount(launcher.dir(), volume)) return "its mount";
+  const auto server = FindServerSpec(launcher, volume);
+  if (server.ok() && !server->stopped) return "its server";
+  const bool opened = std::ranges::count(VolumesToOpen(launcher.record()), volume) > 0;
+  if (opened && launcher.WriterState() != ProcessState::kDown) return kCompute;
+  return launcher.BenchVolume() == volume ? kBench : "";
 }
 
 absl::Status UnknownVolume(const std::string& name) {

@@ -33,4 +33,8 @@ absl::Status UnknownVolume(const std::string& name);
 absl::StatusOr<control::ServerSpec> FindServerSpec(const Launcher& launcher,
                                                    const std::string& volume);
 
+// The writer that this directory knows of, even if it is paused and no node hears it: "its mount",
+// "its server", kCompute or kBench, the first that applies. Empty if there is none.
+std::string KnownWriterOf(const Launcher& launcher, const std::string& volume);
+
 }  // namespace hexad::launcher

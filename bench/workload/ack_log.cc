@@ -61,6 +61,21 @@ absl::StatusOr<AckLine> ParseAckLine(std::string_view line) {
 
 namespace {
 
+bool MayBeTornLine(std::string_view text) {
+  uint64_t lsn = 0;
+  std::string_view first = text.substr(0, text.find(' '));
+  return text.empty() || (TakeNumber(first, 10, 0, lsn) &&
+                          text.find_first_not_of("0123456789abcdef .-:") == std::string_view::npos);
+}
+
+// Also true if there is no line. An editor may have added white space, or a byte order mark.
+bool EndsWithAckLine(std::string_view lines) {
+  lines = lines.substr(0, lines.find_last_not_of(" \t\r\n") + 1);
+  lines.remove_prefix(lines.rfind('\n') + 1);
+  if (lines.starts_with("\xef\xbb\xbf")) lines.remove_prefix(3);
+  return lines.empty() || ParseAckLine(lines).ok();
+}
+
 // A writer that was killed in the middle of a line leaves half of one: what follows must not be
 // glued to it. (That line's MTR was acknowledged, and nobody will ask for it.)
 absl::Status CutTornLine(int fd, const std::string& file) {
@@ -71,12 +86,10 @@ absl::Status CutTornLine(int fd, const std::string& file) {
   const off_t from = std::max<off_t>(0, end - kLongestLine);
   const ssize_t got = end < 0 ? -1 : pread(fd, tail, static_cast<size_t>(end - from), from);
   if (got < 0) return absl::ErrnoToStatus(errno, absl::StrCat("cannot read the ack log ", file));
-  std::string_view torn(tail, static_cast<size_t>(got));
-  if (const size_t newline = torn.rfind('\n'); newline != std::string_view::npos) {
-    torn.remove_prefix(newline + 1);
-  }
-  if (torn.size() == kLongestLine ||
-      torn.find_first_not_of("0123456789abcdef .-:") != std::string_view::npos) {
+  const std::string_view text(tail, static_cast<size_t>(got));
+  const std::string_view torn = text.substr(text.rfind('\n') + 1);
+  if (torn.size() == kLongestLine || !MayBeTornLine(torn) ||
+      !EndsWithAckLine(text.substr(0, text.size() - torn.size()))) {
     return absl::InvalidArgumentError(absl::StrCat(file, " is no ack log: its last line is none"));
   }
   const off_t whole = end - static_cast<off_t>(torn.size());

@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "cli/bench/bench_guard.h"
 #include "control/base/explain.h"
 #include "control/volume_role.h"
 #include "launcher/volumes.h"
@@ -16,25 +17,14 @@ namespace {
 // Together with a refused commit's own time, below the 15 s in which `bench write` must give up.
 constexpr Duration kOpenTimeout = Duration::Seconds(10);
 
-absl::Status CheckNobodyWrites(launcher::Launcher& launcher, const std::string& name, bool force) {
-  if (launcher.StateOf(launcher::kBench) != launcher::ProcessState::kDown) {
-    return control::Failed(
-        absl::StatusCode::kFailedPrecondition,
-        {absl::StrCat("another bench runs here, pid ",
-                      launcher.dir().Remembered(launcher::kBench)->pid),
-         "", absl::StrCat("wait for it, or: ", control::Command({"kill", "bench"}))});
-  }
-  const bool compute_runs = launcher.WriterState() != launcher::ProcessState::kDown;
-  if (name == launcher.record().volume && compute_runs && !force) {
-    return control::Refused({absl::StrCat("volume ", name, " has a writer, the compute"),
-                             "a second writer would fence it for good",
-                             "use another volume: --volume bench; or insist: --force"});
-  }
-  return absl::OkStatus();
-}
-
 // A volume that cannot be opened for writing takes no writes: say it in the user's four words.
-absl::Status CannotWrite(const std::string& name, const absl::Status& why) {
+absl::Status CannotWrite(const launcher::Launcher& launcher, const std::string& name,
+                         const absl::Status& why) {
+  if (control::IsRoleRefusal(why)) {
+    absl::Status primary = control::CheckPrimary(launcher.cluster(), name);
+    if (!primary.ok()) return primary;
+  }
+  if (control::ExitCodeOf(why) == control::ExitCode::kRefused) return why;
   const std::string reason(why.message());
   const bool named = compute::UserErrorOf(why) != compute::UserError::kNone;
   const bool quorum = absl::IsUnavailable(why) || absl::IsDeadlineExceeded(why);
@@ -49,25 +39,22 @@ absl::StatusOr<std::unique_ptr<BenchVolume>> BenchVolume::Open(launcher::Launche
                                                                const std::string& name, bool force,
                                                                uint32_t pace_at_ack) {
   auto bench = std::unique_ptr<BenchVolume>(new BenchVolume(launcher));
-  if (absl::Status alone = bench->BeTheOnlyOne(name, force); !alone.ok()) return alone;
+  if (absl::Status alone = bench->BeTheOnlyOne(name); !alone.ok()) return alone;
   // Before the volume: a port that is taken must not cost another writer its volume.
   if (absl::Status bound = bench->BindMetrics(); !bound.ok()) return bound;
   auto cluster = launcher::ConnectToNodes(launcher.dir(), launcher::kBench);
   if (!cluster.ok()) return cluster.status();
   bench->cluster_ = *std::move(cluster);
-  if (absl::Status made = launcher::EnsureVolume(launcher, *bench->cluster_, name); !made.ok()) {
-    return CannotWrite(name, made);
-  }
+  absl::Status usable =
+      force ? absl::OkStatus() : CheckBenchVolume(launcher, *bench->cluster_, name);
+  if (usable.ok()) usable = launcher::EnsureVolume(launcher, *bench->cluster_, name);
+  if (!usable.ok()) return CannotWrite(launcher, name, usable);
   compute::OpenOptions options;
   options.open_timeout = kOpenTimeout;
   options.writer.pace_at_ack = pace_at_ack;
   const auto begin = std::chrono::steady_clock::now();
-  auto volume = bench->cluster_->Open(name, options);
-  if (control::IsRoleRefusal(volume.status())) {
-    absl::Status primary = control::CheckPrimary(launcher.cluster(), name);
-    if (!primary.ok()) return primary;
-  }
-  if (!volume.ok()) return CannotWrite(name, volume.status());
+  auto volume = OpenUnlessInUse(*bench->cluster_, name, options, force);
+  if (!volume.ok()) return CannotWrite(launcher, name, volume.status());
   bench->volume_ = *std::move(volume);
   bench->ServeMetrics(name);
   bench->opening_ =
@@ -76,10 +63,10 @@ absl::StatusOr<std::unique_ptr<BenchVolume>> BenchVolume::Open(launcher::Launche
 }
 
 // Of two that start at once the second finds the first.
-absl::Status BenchVolume::BeTheOnlyOne(const std::string& volume, bool force) {
+absl::Status BenchVolume::BeTheOnlyOne(const std::string& volume) {
   const auto lock = launcher_.Lock();
   if (!lock.ok()) return lock.status();
-  if (absl::Status free = CheckNobodyWrites(launcher_, volume, force); !free.ok()) return free;
+  if (absl::Status free = CheckNoOtherBench(launcher_); !free.ok()) return free;
   const auto self = launcher::Inspect(getpid());
   if (!self) return absl::OkStatus();
   launcher::ProcessIdentity identity = self->identity;

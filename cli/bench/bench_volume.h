@@ -16,8 +16,8 @@ namespace hexad::cli {
 
 class BenchVolume {
  public:
-  // Creates the volume on first use. Refused for the volume that the running compute writes to (it
-  // would be fenced), unless `force`. FAILED_PRECONDITION while another bench runs here.
+  // Creates the volume on first use. Unless `force`, refuses one that has a writer or a user's data
+  // (bench_guard.h). FAILED_PRECONDITION while another bench runs here.
   // UNAVAILABLE if the port of its metrics is in use. `pace_at_ack`: as in WriterOptions.
   static absl::StatusOr<std::unique_ptr<BenchVolume>> Open(launcher::Launcher& launcher,
                                                            const std::string& name, bool force,
@@ -30,7 +30,7 @@ class BenchVolume {
 
  private:
   explicit BenchVolume(launcher::Launcher& launcher) : launcher_(launcher) {}
-  absl::Status BeTheOnlyOne(const std::string& volume, bool force);
+  absl::Status BeTheOnlyOne(const std::string& volume);
   absl::Status BindMetrics();
   void ServeMetrics(const std::string& volume);
 

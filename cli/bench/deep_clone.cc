@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/bench/bench_guard.h"
+#include "cli/bench/bench_pages.h"
 #include "cli/bench/median.h"
 #include "cli/interrupt.h"
 #include "control/admin_client.h"
@@ -22,7 +24,6 @@ namespace {
 constexpr int kLevels = 5;
 constexpr uint32_t kPages = 240;
 constexpr uint32_t kPagesPerLevel = 12;  // one page in so many is changed by a level
-constexpr uint32_t kRecordBytes = 4'000;
 // A node coalesces a timeline once it has 64 MiB of hot log, and for the first time before that.
 constexpr uint64_t kLevelBytes = uint64_t{80} << 20;
 constexpr uint32_t kRounds = 6;
@@ -38,14 +39,15 @@ class DeepClone {
  public:
   explicit DeepClone(launcher::Launcher& launcher) : launcher_(launcher) {}
 
-  absl::StatusOr<DeepReads> Run() {
+  absl::StatusOr<DeepReads> Run(bool force) {
     auto cluster = launcher::ConnectToNodes(launcher_.dir(), launcher::kBench);
     if (!cluster.ok()) return cluster.status();
     cluster_ = *std::move(cluster);
-    // What a run that was killed has left.
-    if (absl::Status dropped = DropAll(); !dropped.ok()) return dropped;
+    const absl::Status cleared = DropLeftoverVolumes(launcher_, DeepCloneVolumes(), force);
+    if (!cleared.ok()) return cleared;
     const auto reads = MakeAndRead();
-    if (absl::Status dropped = DropAll(); reads.ok() && !dropped.ok()) return dropped;
+    const absl::Status dropped = DropOwnVolumes(launcher_, DeepCloneVolumes());
+    if (reads.ok() && !dropped.ok()) return dropped;
     return reads;
   }
 
@@ -56,16 +58,6 @@ class DeepClone {
     if (done.ok()) done = AwaitCoalesced();
     if (!done.ok()) return done;
     return Read();
-  }
-
-  absl::Status DropAll() {
-    for (int level = kLevels; level >= 0; --level) {
-      const absl::Status dropped = cluster_->Drop(NameOf(level), true);
-      // A node that coalesces drops afterwards, and may confirm too late.
-      if (absl::IsUnavailable(dropped) || absl::IsNotFound(dropped)) continue;
-      if (!dropped.ok()) return dropped;
-    }
-    return absl::OkStatus();
   }
 
   // Level 0 writes every page; every other level one in kPagesPerLevel, each its own.
@@ -85,12 +77,12 @@ class DeepClone {
         if (level > 0 && page % kPagesPerLevel != static_cast<uint32_t>(level)) continue;
         if (Interrupted()) return absl::CancelledError("interrupted");
         compute::Mtr mtr = (*volume)->BeginMtr();
-        const std::string bytes(kRecordBytes, static_cast<char>('a' + written % 26));
+        const std::string bytes(kDeepCloneRecordBytes, static_cast<char>('a' + written % 26));
         if (absl::Status put = mtr.Write(PageNo(page), 0, bytes); !put.ok()) return put;
         const auto lsn = (*volume)->Commit(std::move(mtr));
         if (!lsn.ok()) return lsn.status();
         newest = *lsn;
-        written += kRecordBytes;
+        written += kDeepCloneRecordBytes;
       }
     }
     if (absl::Status in = (*volume)->WaitDurable(newest, kDurable); !in.ok()) return in;
@@ -167,8 +159,14 @@ class DeepClone {
 
 }  // namespace
 
-absl::StatusOr<DeepReads> ReadDeepClone(launcher::Launcher& launcher) {
-  return DeepClone(launcher).Run();
+std::vector<std::string> DeepCloneVolumes() {
+  std::vector<std::string> names;
+  for (int level = kLevels; level >= 0; --level) names.push_back(NameOf(level));
+  return names;
+}
+
+absl::StatusOr<DeepReads> ReadDeepClone(launcher::Launcher& launcher, bool force) {
+  return DeepClone(launcher).Run(force);
 }
 
 }  // namespace hexad::cli

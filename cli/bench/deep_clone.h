@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "launcher/launcher.h"
@@ -17,7 +19,10 @@ struct DeepReads {
 };
 
 // Writes a root, clones it five times, each from the one before and with some pages changed; waits
-// until the nodes have coalesced all of it; reads; drops what it made.
-absl::StatusOr<DeepReads> ReadDeepClone(launcher::Launcher& launcher);
+// until the nodes have coalesced all of it; reads; drops what it made. `force`: as in bench_guard.h.
+absl::StatusOr<DeepReads> ReadDeepClone(launcher::Launcher& launcher, bool force);
+
+// The volumes that it creates and drops, deepest first.
+std::vector<std::string> DeepCloneVolumes();
 
 }  // namespace hexad::cli

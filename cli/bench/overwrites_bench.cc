@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/workload/write_workload.h"
+#include "cli/bench/bench_guard.h"
 #include "cli/bench/bench_volume.h"
 #include "cli/bench/median.h"
 #include "cli/bench/report_page.h"
@@ -19,7 +20,6 @@
 #include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "launcher/look.h"
-#include "launcher/volumes.h"
 
 namespace hexad::cli {
 namespace {
@@ -82,10 +82,11 @@ class OverwritesRun {
       : session_(session), launcher_(launcher), options_(options) {}
 
   absl::StatusOr<Figures> Run() {
-    if (absl::Status dropped = Drop(); !dropped.ok()) return dropped;  // of a run that was killed
+    const absl::Status cleared = DropLeftoverVolumes(launcher_, {kVolume}, options_.force);
+    if (!cleared.ok()) return cleared;
     const absl::Status done = Measure();
     volume_.reset();
-    const absl::Status dropped = Drop();
+    const absl::Status dropped = DropOwnVolumes(launcher_, {kVolume});
     if (!done.ok()) return done;
     if (!dropped.ok()) return dropped;
     return figures_;
@@ -93,7 +94,7 @@ class OverwritesRun {
 
  private:
   absl::Status Measure() {
-    auto opened = BenchVolume::Open(launcher_, kVolume, false);
+    auto opened = BenchVolume::Open(launcher_, kVolume, options_.force);
     if (!opened.ok()) return opened.status();
     volume_ = *std::move(opened);
     // The first run fills caches and memtables: it counts for neither side.
@@ -167,15 +168,6 @@ class OverwritesRun {
     if (!result->ended.ok()) return result->ended;
     if (Interrupted()) return absl::CancelledError("interrupted");
     return result;
-  }
-
-  absl::Status Drop() {
-    auto cluster = launcher::ConnectToNodes(launcher_.dir(), launcher::kBench);
-    if (!cluster.ok()) return cluster.status();
-    const absl::Status dropped = (*cluster)->Drop(kVolume, true);
-    // A node that coalesces much drops it afterwards, and confirms too late.
-    if (absl::IsUnavailable(dropped) || absl::IsNotFound(dropped)) return absl::OkStatus();
-    return dropped;
   }
 
   const Session& session_;

@@ -18,6 +18,7 @@ struct OverwritesOptions {
   uint32_t pages = 4'096;
   uint32_t depth = 256;   // MTRs in flight
   std::string html = {};  // a file for the report; empty: none
+  bool force = false;
 };
 
 // Each round writes twice for `seconds`: with a retention so long that nothing may be forgotten,

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/synchronization/mutex.h"
+#include "cli/bench/bench_pages.h"
 #include "cli/bench/bench_volume.h"
 #include "cli/bench/report_page.h"
 #include "cli/format.h"
@@ -38,7 +39,7 @@ constexpr auto kReadEvery = std::chrono::milliseconds(2);
 
 // Commit n writes its row to page 0 and to one more page, so a view of half a commit shows.
 PageNo RowPageOf(uint64_t commit) { return PageNo(static_cast<uint32_t>(1 + commit % kRowPages)); }
-std::string RowOf(uint64_t commit) { return absl::StrFormat("%-100d", commit); }
+std::string RowOf(uint64_t commit) { return absl::StrFormat("%-*d", kReplicaLagRowBytes, commit); }
 
 // The times at which a handle's durable or applied LSN rose. Thread-safe.
 class LsnTimes {
@@ -311,7 +312,7 @@ absl::Status Run(const Session& session, const ReplicaLagOptions& options) {
   if (!launcher.ok()) return launcher.status();
   absl::Status status = control::RequireLevel(launcher->cluster(), kReplicaLevel, "a replica");
   if (!status.ok()) return status;
-  const auto writer = BenchVolume::Open(*launcher, kVolume, /*force=*/false);
+  const auto writer = BenchVolume::Open(*launcher, kVolume, options.force);
   if (!writer.ok()) return writer.status();
   LagBench bench(session, (*writer)->volume());
   session.Say(absl::StrCat("opening ", Count(options.replicas, "replica"), " of volume ", kVolume));

@@ -1,7 +1,10 @@
 #include "cli/bench/report_page.h"
 
+#include <filesystem>
+#include <fstream>
 #include <iostream>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "control/base/explain.h"
@@ -30,6 +33,19 @@ absl::Status WriteReportPage(const Session& session, RunPage page, const std::st
   }
   session.Say(absl::StrCat("report: ", file));
   return absl::OkStatus();
+}
+
+std::string WhyNotReplaceable(const std::string& file) {
+  constexpr size_t kHeadBytes = 1024;
+  std::error_code absent;
+  if (!std::filesystem::is_regular_file(file, absent)) return "";
+  std::string head(kHeadBytes, '\0');
+  std::ifstream in(file);
+  in.read(head.data(), kHeadBytes);
+  const bool is_ours = (head.starts_with("<!doctype") && absl::StrContains(head, "<title>Hexad")) ||
+                       (head.starts_with("<svg") && absl::StrContains(head, "\"16\">Volume "));
+  if (is_ours || std::filesystem::is_empty(file, absent)) return "";
+  return file + " exists and is not a report of Hexad's; choose another file, or delete it";
 }
 
 }  // namespace hexad::cli

@@ -23,4 +23,8 @@ struct FigureTable {
 // empty.
 absl::Status WriteReportPage(const Session& session, RunPage page, const std::string& file);
 
+// The check of --html and --svg. Empty, unless `file` is a regular file that holds something other
+// than a report or diagram of Hexad's.
+std::string WhyNotReplaceable(const std::string& file);
+
 }  // namespace hexad::cli

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/workload/write_workload.h"
+#include "cli/bench/bench_guard.h"
 #include "cli/bench/bench_volume.h"
 #include "cli/bench/median.h"
 #include "cli/bench/report_page.h"
@@ -47,7 +48,7 @@ absl::StatusOr<Latency> Write(const Session& session, const ScrubBenchOptions& o
   if (Interrupted()) return absl::CancelledError("interrupted");
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto bench = BenchVolume::Open(*launcher, kVolume, false);
+  auto bench = BenchVolume::Open(*launcher, kVolume, options.force);
   if (!bench.ok()) return bench.status();
   workload::WriteOptions write;
   write.depth = options.depth;
@@ -120,6 +121,11 @@ RunPage Report(const Session& session, const std::vector<Round>& rounds) {
 }  // namespace
 
 absl::Status RunScrubBench(const Session& session, const ScrubBenchOptions& options) {
+  const auto launcher = session.OpenCluster();
+  if (!launcher.ok()) return launcher.status();
+  // Before any node is restarted.
+  const absl::Status usable = CheckBenchVolumes(*launcher, {kVolume}, options.force);
+  if (!usable.ok()) return usable;
   const auto rounds = RunRounds(session, options);
   const absl::Status scrubs_again = RestartNodes(session, launcher::ScrubMode::kPeriodic);
   if (!rounds.ok()) return rounds.status();

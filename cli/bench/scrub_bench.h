@@ -14,6 +14,7 @@ struct ScrubBenchOptions {
   uint64_t rounds = 5;
   uint32_t depth = 64;    // MTRs in flight
   std::string html = {};  // a file for the report; empty: none
+  bool force = false;
 };
 
 // Each round writes twice for `seconds`, with the scrub and without, in turn; the storage nodes are

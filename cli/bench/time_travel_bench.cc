@@ -13,6 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "bench/workload/write_workload.h"
 #include "cli/bench/backtrack_command.h"
+#include "cli/bench/bench_guard.h"
+#include "cli/bench/bench_pages.h"
 #include "cli/bench/bench_volume.h"
 #include "cli/bench/deep_clone.h"
 #include "cli/bench/median.h"
@@ -24,12 +26,10 @@
 #include "control/base/micros_since.h"
 #include "control/status/picture.h"
 #include "launcher/look.h"
-#include "launcher/volumes.h"
 
 namespace hexad::cli {
 namespace {
 
-constexpr uint32_t kRecordBytes = 2'000;
 constexpr uint32_t kDepth = 256;
 constexpr uint64_t kMegabyte = 1'000'000;
 constexpr Duration kWriting = Duration::Seconds(240);  // for the largest log
@@ -58,22 +58,29 @@ struct SizeFigures {
   uint64_t copied_bytes = 0;  // by all clones together
 };
 
+std::string SizeVolume(uint64_t log_mb) { return absl::StrCat("time-travel-", log_mb); }
+
+// The clones, in the order of kStays, and then their parent.
+std::vector<std::string> SizeVolumes(uint64_t log_mb) {
+  std::vector<std::string> names;
+  for (size_t i = 0; i < std::size(kStays); ++i) {
+    names.push_back(absl::StrCat(SizeVolume(log_mb), "-clone-", i));
+  }
+  names.push_back(SizeVolume(log_mb));
+  return names;
+}
+
 class SizeRun {
  public:
   SizeRun(const Session& session, launcher::Launcher& launcher, uint64_t log_mb)
-      : session_(session),
-        launcher_(launcher),
-        log_mb_(log_mb),
-        name_(absl::StrCat("time-travel-", log_mb)) {}
+      : session_(session), launcher_(launcher), log_mb_(log_mb), name_(SizeVolume(log_mb)) {}
 
-  absl::StatusOr<SizeFigures> Run() {
-    // What a run that was killed has left.
-    for (size_t i = 0; i < std::size(kStays); ++i) clones_.push_back(CloneName(i));
-    if (absl::Status dropped = Drop(); !dropped.ok()) return dropped;
-    clones_.clear();
+  absl::StatusOr<SizeFigures> Run(bool force) {
+    const absl::Status cleared = DropLeftoverVolumes(launcher_, SizeVolumes(log_mb_), force);
+    if (!cleared.ok()) return cleared;
     const absl::Status done = Measure();
     volume_.reset();
-    const absl::Status dropped = Drop();
+    const absl::Status dropped = DropOwnVolumes(launcher_, SizeVolumes(log_mb_));
     if (!done.ok()) return done;
     if (!dropped.ok()) return dropped;
     return figures_;
@@ -157,9 +164,9 @@ class SizeRun {
   absl::Status WriteLog() {
     session_.Say(absl::StrCat("writing ", Bytes(log_mb_ * kMegabyte), " of log"));
     workload::WriteOptions write;
-    write.record_bytes = kRecordBytes;
+    write.record_bytes = kTimeTravelRecordBytes;
     write.depth = kDepth;
-    write.count = log_mb_ * kMegabyte / kRecordBytes;
+    write.count = log_mb_ * kMegabyte / kTimeTravelRecordBytes;
     write.duration = kWriting;
     write.interrupted = Interrupted;
     const auto result = workload::RunWriteWorkload(volume_->volume(), write);
@@ -175,7 +182,7 @@ class SizeRun {
     const auto back = volume.Backtrack(at);
     if (!back.ok()) return back.status();
     compute::Mtr mtr = volume.BeginMtr();
-    if (absl::Status put = mtr.Write(PageNo(0), 0, "after"); !put.ok()) return put;
+    if (absl::Status put = mtr.Write(PageNo(0), 0, kTimeTravelMark); !put.ok()) return put;
     const auto lsn = volume.Commit(std::move(mtr));
     if (!lsn.ok()) return lsn.status();
     if (absl::Status durable = volume.WaitDurable(*lsn, kCommit); !durable.ok()) return durable;
@@ -186,7 +193,7 @@ class SizeRun {
   absl::Status CloneAt(Lsn at) {
     compute::CloneSpec spec;
     spec.parent = name_;
-    spec.name = CloneName(clones_.size());
+    spec.name = SizeVolumes(log_mb_)[clones_.size()];
     spec.at = at;
     const auto begin = std::chrono::steady_clock::now();
     const auto made = volume_->cluster().Clone(spec);
@@ -203,22 +210,6 @@ class SizeRun {
     }
     return copied;
   }
-
-  absl::Status Drop() {
-    auto cluster = launcher::ConnectToNodes(launcher_.dir(), launcher::kBench);
-    if (!cluster.ok()) return cluster.status();
-    std::vector<std::string> volumes = clones_;
-    volumes.push_back(name_);
-    for (const std::string& volume : volumes) {
-      const absl::Status dropped = (*cluster)->Drop(volume, true);
-      // A node that coalesces a gigabyte drops it afterwards, and confirms too late.
-      if (absl::IsUnavailable(dropped) || absl::IsNotFound(dropped)) continue;
-      if (!dropped.ok()) return dropped;
-    }
-    return absl::OkStatus();
-  }
-
-  std::string CloneName(size_t i) const { return absl::StrCat(name_, "-clone-", i); }
 
   const Session& session_;
   launcher::Launcher& launcher_;
@@ -300,12 +291,19 @@ void Report(const Session& session, const std::vector<SizeFigures>& sizes, const
 absl::Status RunTimeTravelBench(const Session& session, const TimeTravelBenchOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
+  // Before minutes are spent on the first parts.
+  std::vector<std::string> names = DeepCloneVolumes();
+  for (const uint64_t log_mb : options.log_mb) {
+    std::ranges::move(SizeVolumes(log_mb), std::back_inserter(names));
+  }
+  const absl::Status usable = CheckBenchVolumes(*launcher, names, options.force);
+  if (!usable.ok()) return usable;
   session.Say("reading a root and its clone five levels deep");
-  const auto reads = ReadDeepClone(*launcher);
+  const auto reads = ReadDeepClone(*launcher, options.force);
   if (!reads.ok()) return reads.status();
   std::vector<SizeFigures> sizes;
   for (const uint64_t log_mb : options.log_mb) {
-    auto figures = SizeRun(session, *launcher, log_mb).Run();
+    auto figures = SizeRun(session, *launcher, log_mb).Run(options.force);
     if (!figures.ok()) return figures.status();
     sizes.push_back(*std::move(figures));
     SizeFigures& size = sizes.back();

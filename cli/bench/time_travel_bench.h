@@ -14,6 +14,7 @@ namespace hexad::cli {
 struct TimeTravelBenchOptions {
   std::vector<uint64_t> log_mb = {10, 100, 1000};  // a volume is written for each, and dropped
   std::string html = {};                           // a file for the report; empty: none
+  bool force = false;
 };
 
 // Prints, for each size, once the nodes have turned the log into pages: from Volume::Backtrack to

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/bench/bench_guard.h"
 #include "cli/bench/bench_volume.h"
 #include "cli/demo/load_process.h"
 #include "cli/format.h"
@@ -46,8 +47,8 @@ class Tour {
   explicit Tour(const TourOptions& options) : options_(options) {}
 
   absl::Status Run() {
-    for (const auto step : {&Tour::BringUp, &Tour::StartLoad, &Tour::LoseNode, &Tour::LoseAz,
-                            &Tour::KillWriter, &Tour::Recover, &Tour::Prove}) {
+    for (const auto step : {&Tour::BringUp, &Tour::CheckVolume, &Tour::StartLoad, &Tour::LoseNode,
+                            &Tour::LoseAz, &Tour::KillWriter, &Tour::Recover, &Tour::Prove}) {
       const absl::Status done = (this->*step)();
       if (done.ok()) continue;
       if (load_) load_->Kill().IgnoreError();
@@ -85,6 +86,14 @@ class Tour {
     }
     options_.tell("", "an earlier workload still ran; it is ended");
     return launcher_->Kill({launcher::kBench});
+  }
+
+  absl::Status CheckVolume() {
+    const absl::Status usable = CheckBenchVolumes(*launcher_, {kVolume}, /*force=*/false);
+    if (control::ExitCodeOf(usable) != control::ExitCode::kRefused) return usable;
+    control::Story story = control::StoryOf(usable);
+    story.next = "run the demo on a cluster of its own: hexad demo --dir lab";
+    return control::Refused(story);
   }
 
   absl::Status StartLoad() {

@@ -1,4 +1,5 @@
 // hexad cert ROLE NAME: a certificate for a client of the storage nodes.
+#include <filesystem>
 #include <memory>
 #include <nlohmann/json.hpp>
 
@@ -17,11 +18,26 @@ struct CertOptions {
   std::string out;
 };
 
+// Only this client's own certificate is replaced. One that has expired can no longer be identified.
+absl::Status CheckHoldsNoOtherKey(const std::string& out, const std::string& name) {
+  std::error_code absent;
+  const bool has_key = std::filesystem::exists(out + "/tls.key", absent);
+  const bool has_topology = std::filesystem::exists(out + "/topology.toml", absent);
+  const auto identity = proto::tls::ReadIdentity(out);
+  if (has_key == has_topology && (!identity.ok() || identity->name == name)) {
+    return absl::OkStatus();
+  }
+  return control::Refused({absl::StrCat(out, " has a ", has_key ? "tls.key" : "topology.toml",
+                                        " that is not ", name, "'s"),
+                           "it would be overwritten",
+                           "choose another directory with --out, or delete the file"});
+}
+
 absl::Status RunCert(const Session& session, const CertOptions& options) {
   constexpr size_t kMaxNameBytes = 48;
   const std::string& name = options.name;
   const auto role = proto::tls::ParseRole(options.role);
-  if (!role || name.empty() || name.size() > kMaxNameBytes ||
+  if (!role || name.size() > kMaxNameBytes ||
       name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
     return control::WrongUsage({"the client's name is invalid",
                                 "a name is 1 to 48 characters of a-z, 0-9, - and _",
@@ -31,6 +47,9 @@ absl::Status RunCert(const Session& session, const CertOptions& options) {
   if (!dir.ok()) return dir.status();
   const std::string out =
       options.out.empty() ? absl::StrCat(session.dir, "/clients/", name) : options.out;
+  if (!options.out.empty()) {
+    if (absl::Status vacant = CheckHoldsNoOtherKey(out, name); !vacant.ok()) return vacant;
+  }
   const auto expires_s = launcher::IssueClientCertificate(*dir, *role, name, out);
   if (!expires_s.ok()) return expires_s.status();
   if (session.json) {

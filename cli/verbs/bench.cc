@@ -157,7 +157,13 @@ absl::Status RunBenchWrite(const Session& session, const BenchOptions& options) 
 }
 
 CLI::Option* AddHtml(CLI::App& verb, std::string& file) {
-  return verb.add_option("--html", file, "Also write the report to this HTML file");
+  return verb.add_option("--html", file, "Also write the report to this HTML file")
+      ->check(WhyNotReplaceable);
+}
+
+void AddBenchForce(CLI::App& verb, bool& force) {
+  verb.add_flag("--force", force,
+                "Run even if this fences a volume's writer, or destroys data on the volume");
 }
 
 void AddTimeTravel(CLI::App& bench, Session& session) {
@@ -170,6 +176,7 @@ void AddTimeTravel(CLI::App& bench, Session& session) {
       ->delimiter(',')
       ->capture_default_str();
   AddHtml(*verb, options->html);
+  AddBenchForce(*verb, options->force);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunTimeTravelBench(session, *options); };
   });
@@ -197,6 +204,7 @@ void AddOverwrites(CLI::App& bench, Session& session) {
       ->check(number)
       ->capture_default_str();
   AddHtml(*verb, options->html);
+  AddBenchForce(*verb, options->force);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunOverwritesBench(session, *options); };
   });
@@ -218,6 +226,7 @@ void AddScrub(CLI::App& bench, Session& session) {
       ->check(number)
       ->capture_default_str();
   AddHtml(*verb, options->html);
+  AddBenchForce(*verb, options->force);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunScrubBench(session, *options); };
   });
@@ -238,6 +247,7 @@ void AddReplicaLag(CLI::App& bench, Session& session) {
   verb->add_option("--seconds", options->seconds, "Duration at each rate")
       ->check(CLI::Range(1, 600))
       ->capture_default_str();
+  AddBenchForce(*verb, options->force);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunReplicaLagBench(session, *options); };
   });
@@ -294,7 +304,7 @@ void AddBench(CLI::App& app, Session& session) {
   verb->add_flag("--with-floor", options->with_floor,
                  "Compare with a baseline that only sends to six processes and calls fsync")
       ->excludes(html, rate, count_at);
-  verb->add_flag("--force", options->force, "Run even if this fences the volume's current writer");
+  AddBenchForce(*verb, options->force);
   verb->callback([&session, options, depth, rate] {
     if (rate->count() > 0 && depth->count() == 0) options->write.depth = kOpenLoopDepth;
     session.run = [&session, options] { return RunBenchWrite(session, *options); };

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "cli/bench/report_page.h"
 #include "cli/bench/sweep/sweep.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
@@ -75,7 +76,8 @@ void AddBenchSweep(CLI::App& bench, Session& session) {
                    "Number of rounds over which the configurations are interleaved")
       ->check(CLI::Range(1, 100))
       ->capture_default_str();
-  verb->add_option("--html", flags->html, "Also write the report to this HTML file");
+  verb->add_option("--html", flags->html, "Also write the report to this HTML file")
+      ->check(WhyNotReplaceable);
   verb->callback([&session, flags] {
     session.run = [&session, flags]() -> absl::Status {
       const auto options = SweepOptionsOf(*flags);

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "cli/bench/report_page.h"
 #include "cli/format.h"
 #include "cli/history_times.h"
 #include "cli/history_tree.h"
@@ -124,7 +125,7 @@ void AddHistory(CLI::App& app, Session& session) {
   auto volume = std::make_shared<std::string>();
   auto svg = std::make_shared<std::string>();
   verb->add_option("VOLUME", *volume, "Volume name")->required();
-  verb->add_option("--svg", *svg, "Also write the tree to this SVG file");
+  verb->add_option("--svg", *svg, "Also write the tree to this SVG file")->check(WhyNotReplaceable);
   verb->callback([&session, volume, svg] {
     session.run = [&session, volume, svg] { return RunHistory(session, *volume, *svg); };
   });

@@ -30,6 +30,7 @@ struct PageOptions {
   uint32_t page = 0;
   std::string at;
   std::string text;  // to write
+  bool force = false;
 };
 
 // Sixteen bytes a line; lines that repeat the one above are left out, as hexdump does.
@@ -60,6 +61,16 @@ absl::StatusOr<v1::ReadPagesAnswer> Read(control::VolumeView& view, const PageOp
   return view.ReadPage(options.page, *read_point);
 }
 
+absl::Status CheckHoldsNoDatabase(const launcher::Launcher& launcher, const std::string& volume) {
+  auto view = control::VolumeView::Of(launcher.cluster(), volume);
+  if (!view.ok() || view->state().vdl() == 0) return view.status();
+  const auto first = view->ReadPage(0, 0);
+  if (!first.ok() || !first->data().starts_with("SQLite format 3")) return first.status();
+  return control::Refused({absl::StrCat("volume ", volume, " holds an SQL database"),
+                           "writing to one of its pages would corrupt it",
+                           "use another volume; to override, add --force"});
+}
+
 // The compute has the volume open: it is its writer.
 absl::Status RunWrite(const Session& session, const PageOptions& options) {
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
@@ -67,6 +78,9 @@ absl::Status RunWrite(const Session& session, const PageOptions& options) {
   if (!launcher.ok()) return launcher.status();
   const auto state = control::OpenInCompute(launcher->cluster(), options.volume);
   if (!state.ok()) return state.status();
+  if (!options.force) {
+    if (absl::Status raw = CheckHoldsNoDatabase(*launcher, options.volume); !raw.ok()) return raw;
+  }
   v1::WritePagesRequest request;
   request.set_volume(options.volume);
   v1::PageRange* range = request.add_ranges();
@@ -135,6 +149,8 @@ void AddPage(CLI::App& app, Session& session) {
       "Read as of an LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)");
   verb->add_option("--write", options->text, "Write this text at the start of the page and commit")
       ->excludes("--at");
+  verb->add_flag("--force", options->force, "Write even if the volume holds an SQL database")
+      ->needs("--write");
   verb->callback([&session, options] {
     session.run = [&session, options] {
       return options->text.empty() ? RunRead(session, *options) : RunWrite(session, *options);

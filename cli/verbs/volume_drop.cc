@@ -60,18 +60,6 @@ absl::Status ShowDrop(const Session& session, launcher::Launcher& launcher,
   return cluster.jobs.all.empty() ? absl::OkStatus() : StopJobsOf(session, name, /*dry_run=*/true);
 }
 
-// The process of this folder that writes to the volume, even if it is paused and nobody hears it.
-std::string WriterHere(const launcher::Launcher& launcher, const std::string& volume) {
-  if (launcher.BenchVolume() == volume) return launcher::kBench;
-  if (launcher::FindMount(launcher.dir(), volume)) return "its mount";
-  const auto server = launcher::FindServerSpec(launcher, volume);
-  if (server.ok() && !server->stopped) return "its server";
-  const launcher::ClusterRecord& record = launcher.record();
-  const bool opened = volume == record.volume || std::ranges::count(record.clones, volume) > 0;
-  const bool compute = opened && launcher.WriterState() != launcher::ProcessState::kDown;
-  return compute ? launcher::kCompute : "";
-}
-
 // Nothing if it cannot be read; the drop then reports the cause.
 std::optional<quorum::VolumeRole> RoleToDrop(const launcher::Launcher& launcher,
                                              const std::string& volume) {
@@ -95,7 +83,8 @@ absl::Status RunDrop(const Session& session, const DropOptions& options) {
   }
   // Only a replayer writes a mirror, and it ends with the drop.
   const bool force = options.force || role == quorum::VolumeRole::kMirror;
-  if (const std::string writer = WriterHere(*launcher, options.name); !writer.empty() && !force) {
+  const std::string writer = launcher::KnownWriterOf(*launcher, options.name);
+  if (!writer.empty() && !force) {
     return control::Refused(
         {absl::StrCat("volume ", options.name, " is open"), absl::StrCat(writer, " writes to it"),
          absl::StrCat("to override: ",

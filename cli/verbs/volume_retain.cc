@@ -23,12 +23,12 @@ std::string RetentionText(const quorum::Retention& retention) {
 
 absl::StatusOr<quorum::Retention> RetentionOf(const RetainOptions& options, quorum::Retention now) {
   if (!options.window.empty()) {
-    const auto window = ParseWindow(options.window);
+    const auto window = ParseRetentionWindow(options.window);
     if (!window.ok()) return window.status();
     now.window_ms = *window;
   }
   if (!options.log.empty()) {
-    const auto bytes = ParseBytes(options.log);
+    const auto bytes = ParseLogSize(options.log);
     if (!bytes.ok()) return bytes.status();
     now.log_bytes = *bytes;
   }

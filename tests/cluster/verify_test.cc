@@ -19,9 +19,12 @@ class VerifyAckLog : public testing::Test {
   std::string Path(const std::string& name) const { return folder_.root() + "/" + name; }
 
   // Three MTRs overwrite all of an earlier run.
-  void Write(const std::string& volume, const std::string& log) const {
-    Hexad({"bench", "write", "--volume", volume, "--seconds", "1", "--rate", "200", "--pages", "4",
-           "--record-bytes", "4096", "--ack-log", Path(log)});
+  void Write(const std::string& volume, const std::string& log,
+             std::vector<std::string> words = {}) const {
+    words.insert(words.begin(),
+                 {"bench", "write", "--volume", volume, "--seconds", "1", "--rate", "200",
+                  "--pages", "4", "--record-bytes", "4096", "--ack-log", Path(log)});
+    Hexad(words);
   }
   // Expects verify to count every MTR of the log under the JSON field `verdict`.
   void ExpectAll(const std::string& verdict, const std::string& volume,
@@ -53,7 +56,7 @@ TEST_F(VerifyAckLog, FindsARunThatARestoredDirectoryLost) {
   ExpectAll("missing", "bench", "lost");
 
   Hexad({"clone", "bench", "clone"});
-  Write("clone", "of-clone");
+  Write("clone", "of-clone", {"--force"});  // the compute writes a new clone
   ExpectAll("present", "clone", "later");
 
   Hexad({"backtrack", "bench", "--to", kept_lsn});

@@ -53,6 +53,7 @@ class DeployTest(LoopbackTest):
 
         acks = self.scratch / "acks.log"
         self.hexad("bench", "write", "--seconds", "1", "--rate", "50", "--ack-log", acks)
+        self.assertIn("has a writer", self.hexad("bench", "write", "--volume", "main", code=REFUSED))
         self.hexad("page", "main", "0", "--write", "hello")
         self.hexad("clone", "main", "dev")
         self.assertIn("hello", self.hexad("page", "dev", "0", "--at", "now"))
