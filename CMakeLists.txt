@@ -30,8 +30,8 @@ add_subdirectory(cli)
 add_subdirectory(tests)
 add_subdirectory(bench)
 
-hexad_optimise_less(hexad_control hexad_recovery hexad_launcher hexad_cli hexad-compute hexad-mount hexad-storage-node
-                    hexad_sim_main)
+hexad_optimise_less(hexad_json hexad_control hexad_recovery hexad_launcher hexad_cli hexad-compute hexad-mount
+                    hexad-storage-node hexad_sim_main)
 
 # `hexad` and all that it starts: what cluster-scripts/quickstart builds.
 add_custom_target(runtime DEPENDS hexad hexad-storage-node hexad-compute hexad-bench-floor)

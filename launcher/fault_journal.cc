@@ -9,9 +9,9 @@
 #include <cerrno>
 #include <fstream>
 #include <iterator>
-#include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "control/json/fields.h"
 #include "process/read_file.h"
 #include "process/unique_fd.h"
 #include "process/write_file.h"
@@ -19,45 +19,22 @@
 namespace hexad::launcher {
 namespace {
 
-using Json = nlohmann::ordered_json;
-
-constexpr char kDropped[] = "dropped";
-
-std::string LineOf(const FaultEntry& entry) {
-  const Json line = {{"id", entry.id},
-                     {"t", entry.begun_ms},
-                     {"until", entry.until_ms ? Json(*entry.until_ms) : Json(nullptr)},
-                     {"what", entry.what},
-                     {"target", entry.target},
-                     {"processes", entry.processes},
-                     {"from", entry.from},
-                     {"disk_us", entry.disk_us},
-                     {"net_us", entry.net_us},
-                     {"argv", entry.argv},
-                     {"ended_by", entry.ended_by}};
-  // Arguments may hold bytes that are not UTF-8, which JSON cannot.
-  return line.dump(-1, ' ', /*ensure_ascii=*/false, Json::error_handler_t::replace) + "\n";
+void FaultEntryFields(control::JsonValue json, FaultEntry& entry) {
+  json.Field("id", entry.id);
+  json.Field("t", entry.begun_ms);
+  json.Field("until", entry.until_ms);
+  json.Field("what", entry.what);
+  json.Field("target", entry.target);
+  json.Field("processes", entry.processes);
+  json.Field("from", entry.from);
+  json.Field("disk_us", entry.disk_us);
+  json.Field("net_us", entry.net_us);
+  json.Field("argv", entry.argv);
+  json.Field("ended_by", entry.ended_by);
 }
 
-std::optional<FaultEntry> EntryOf(const std::string& line) {
-  const Json from = Json::parse(line, nullptr, /*allow_exceptions=*/false);
-  if (!from.is_object()) return std::nullopt;
-  try {
-    FaultEntry entry{.id = from.at("id"),
-                     .begun_ms = from.at("t"),
-                     .what = from.at("what"),
-                     .target = from.at("target"),
-                     .processes = from.at("processes"),
-                     .from = from.at("from"),
-                     .disk_us = from.at("disk_us"),
-                     .net_us = from.at("net_us"),
-                     .argv = from.at("argv"),
-                     .ended_by = from.at("ended_by")};
-    if (!from.at("until").is_null()) entry.until_ms = from.at("until").get<int64_t>();
-    return entry;
-  } catch (const Json::exception&) {
-    return std::nullopt;
-  }
+std::string LineOf(const FaultEntry& entry) {
+  return control::WriteJson(entry, FaultEntryFields, {.sorts_keys = false}) + "\n";
 }
 
 // After lines were deleted, the first line says how many bytes they had.
@@ -66,12 +43,15 @@ struct Head {
   uint64_t bytes = 0;  // of that line
 };
 
+void JournalHeadFields(control::JsonValue json, Head& head) {
+  const control::JsonValue dropped = json.At("dropped");
+  dropped.Require(dropped.IsUnsigned(), "not a number of bytes");
+  dropped.Bind(head.dropped);
+}
+
 Head HeadOf(const std::string& first_line) {
-  const Json from = Json::parse(first_line, nullptr, /*allow_exceptions=*/false);
-  if (!from.is_object() || !from.contains(kDropped) || !from[kDropped].is_number_unsigned()) {
-    return {};
-  }
-  return {from[kDropped], first_line.size() + 1};
+  return control::ReadJson(first_line, Head{.bytes = first_line.size() + 1}, JournalHeadFields)
+      .value_or(Head());
 }
 
 // The journal, open and locked. Others may have replaced the file while this process waited.
@@ -116,8 +96,9 @@ absl::Status DropOldLines(const std::string& file) {
   const size_t half = head.bytes + (text->size() - head.bytes) / 2;
   size_t kept = text->find('\n', half) + 1;
   if (kept == 0 || kept == text->size()) kept = text->rfind('\n', text->size() - 2) + 1;
-  const Json dropped = {{kDropped, head.dropped + kept - head.bytes}};
-  return process::WriteFileAtomically(file, absl::StrCat(dropped.dump(), "\n", text->substr(kept)));
+  const std::string dropped =
+      control::WriteJson(Head{.dropped = head.dropped + kept - head.bytes}, JournalHeadFields);
+  return process::WriteFileAtomically(file, absl::StrCat(dropped, "\n", text->substr(kept)));
 }
 
 }  // namespace
@@ -149,8 +130,8 @@ FaultsRead ReadFaults(const std::string& file, uint64_t position) {
   // A line without its end is being written just now.
   while (std::getline(in, line) && !in.eof()) {
     read.next += line.size() + 1;
-    auto entry = EntryOf(line);
-    if (entry) {
+    auto entry = control::ReadJson(line, FaultEntry(), FaultEntryFields);
+    if (entry.ok()) {
       read.entries.push_back(*std::move(entry));
     } else {
       ++read.damaged;

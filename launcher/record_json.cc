@@ -1,244 +1,171 @@
 #include "launcher/record_json.h"
 
-#include <filesystem>
-#include <fstream>
-#include <iterator>
-#include <nlohmann/json.hpp>
+#include <array>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "control/json/fields.h"
 
 namespace hexad::launcher {
 namespace {
 
-using nlohmann::json;
+using control::JsonValue;
+using control::ListOf;
 
 // Identities are hexadecimal text: 64 bits do not survive every JSON reader as a number.
-std::string Hex(uint64_t value) { return absl::StrCat(absl::Hex(value, absl::kZeroPad16)); }
-
-uint64_t FromHex(const json& text) {
-  uint64_t value = 0;
-  if (!absl::SimpleHexAtoi(text.get<std::string>(), &value)) {
-    throw json::other_error::create(501, "not a hexadecimal number", &text);
-  }
-  return value;
+void HexIdentity(JsonValue json, uint64_t& id) {
+  std::string text = absl::StrCat(absl::Hex(id, absl::kZeroPad16));
+  json.Bind(text);
+  json.Require(absl::SimpleHexAtoi(text, &id), "not a hexadecimal number");
 }
 
-const char* NameOf(Forming forming) {
-  switch (forming) {
-    case Forming::kFresh:
-      return "fresh";
-    case Forming::kForming:
-      return "forming";
-    case Forming::kFormed:
-      return "formed";
-  }
-  return "fresh";
+void FormingName(JsonValue json, Forming& forming) {
+  static constexpr std::array kNames = {"fresh", "forming", "formed"};
+  const auto name_of = [](Forming value) { return kNames.at(static_cast<size_t>(value)); };
+  json.Require(json.IsString() && json.BindName(forming, Forming::kFormed, name_of),
+               "neither fresh, forming nor formed");
 }
 
-Forming FormingOf(const json& name) {
-  for (const Forming forming : {Forming::kFresh, Forming::kForming, Forming::kFormed}) {
-    if (name == NameOf(forming)) return forming;
-  }
-  throw json::other_error::create(501, "neither fresh, forming nor formed", &name);
+void NodeRecordFields(JsonValue json, NodeRecord& node) {
+  json.Field("id", node.id);
+  json.Field("az", node.az);
+  json.Field("address", node.address);
+  json.Field("metrics", node.metrics);
+  json.Field("incarnation", node.incarnation, HexIdentity);
+  json.Defaulted("added", node.added);
 }
 
-json ToJson(const NodeRecord& node) {
-  return {{"id", node.id},
-          {"az", node.az},
-          {"address", node.address},
-          {"metrics", node.metrics},
-          {"incarnation", Hex(node.incarnation)},
-          {"added", node.added}};
+void LegacyServerFields(JsonValue json, LegacyServer& server) {
+  json.Field("volume", server.volume);
+  json.Field("engine", server.engine);
+  json.Field("address", server.address);
+  json.Field("options", server.options);
+  json.Field("retired", server.retired);
 }
 
-NodeRecord NodeFromJson(const json& from) {
-  return {.id = from.at("id"),
-          .az = from.at("az"),
-          .address = from.at("address"),
-          .metrics = from.at("metrics"),
-          .incarnation = FromHex(from.at("incarnation")),
-          .added = from.value("added", 0)};
+// A replica has no gRPC address.
+template <bool kHasAddress>
+void ComputeRecordFields(JsonValue json, ComputeRecord& compute) {
+  json.Field("id", compute.id);
+  json.Field("az", compute.az);
+  if (kHasAddress) json.Field("address", compute.address);
+  json.Field("metrics", compute.metrics);
+  json.Field("sql", compute.sql);
 }
 
-json ToJson(const LegacyServer& server) {
-  return {{"volume", server.volume},
-          {"engine", server.engine},
-          {"address", server.address},
-          {"options", server.options},
-          {"retired", server.retired}};
+void RosterNodeFields(JsonValue json, quorum::RosterNode& seat) {
+  json.Field("id", seat.node);
+  json.Field("az", seat.az);
+  uint64_t incarnation = seat.incarnation.value();
+  json.Field("incarnation", incarnation, HexIdentity);
+  seat.incarnation = Incarnation(incarnation);
 }
 
-LegacyServer ServerFromJson(const json& from) {
-  return {.volume = from.at("volume"),
-          .engine = from.at("engine"),
-          .address = from.at("address"),
-          .options = from.at("options").get<std::vector<std::string>>(),
-          .retired = from.at("retired")};
+void HostRecordFields(JsonValue json, HostRecord& host) {
+  json.Field("name", host.name);
+  json.Field("az", host.az);
+  json.Field("number", host.number);
 }
 
-json ToJson(const Deployment& deployment) {
-  json out = {{"id", Hex(deployment.id)},
-              {"serial", deployment.serial},
-              {"insecure", deployment.insecure},
-              {"hosts", json::array()},
-              {"servers", json::array()}};
-  for (const HostRecord& host : deployment.hosts) {
-    out["hosts"].push_back({{"name", host.name}, {"az", host.az}, {"number", host.number}});
-  }
-  for (const HostedServer& server : deployment.servers) {
-    out["servers"].push_back({{"volume", server.volume},
-                              {"engine", server.engine},
-                              {"port", server.port},
-                              {"mount_port", server.mount_port}});
-  }
-  return out;
+void HostedServerFields(JsonValue json, HostedServer& server) {
+  json.Field("volume", server.volume);
+  json.Field("engine", server.engine);
+  json.Field("port", server.port);
+  json.Field("mount_port", server.mount_port);
 }
 
-Deployment DeploymentFromJson(const json& from) {
-  Deployment deployment;
-  deployment.id = FromHex(from.at("id"));
-  deployment.serial = from.at("serial");
-  deployment.insecure = from.at("insecure");
-  for (const json& host : from.at("hosts")) {
-    deployment.hosts.push_back({host.at("name"), host.at("az"), host.at("number")});
-  }
-  if (deployment.hosts.empty()) throw json::other_error::create(501, "no hosts", &from);
-  for (const json& server : from.at("servers")) {
-    deployment.servers.push_back(
-        {server.at("volume"), server.at("engine"), server.at("port"), server.at("mount_port")});
-  }
-  return deployment;
+void DeploymentFields(JsonValue json, Deployment& deployment) {
+  json.Field("id", deployment.id, HexIdentity);
+  json.Field("serial", deployment.serial);
+  json.Field("insecure", deployment.insecure);
+  json.Field("hosts", deployment.hosts, ListOf(HostRecordFields));
+  json.Require(!deployment.hosts.empty(), "no hosts");
+  json.Field("servers", deployment.servers, ListOf(HostedServerFields));
 }
 
-ClusterRecord RecordFromJson(const json& from) {
-  ClusterRecord record;
-  record.format = from.at("format");
-  record.port_block = from.at("port_block");
-  for (const json& node : from.at("nodes")) record.nodes.push_back(NodeFromJson(node));
-  record.compute_address = from.at("compute").at("address");
-  record.compute_metrics = from.at("compute").at("metrics");
-  record.compute_sql = from.at("compute").at("sql");
-  record.bench_metrics = from.at("bench").at("metrics");
-  record.volume = from.at("compute").at("volume");
-  record.clones = from.at("compute").at("clones").get<std::vector<std::string>>();
-  record.forming = FormingOf(from.at("forming"));
-  record.cluster = FromHex(from.at("cluster"));
-  record.faults = from.at("faults");
+void ClusterRecordFields(JsonValue json, ClusterRecord& record) {
+  json.Field("port_block", record.port_block);
+  json.Field("nodes", record.nodes, ListOf(NodeRecordFields));
+  json.At("compute").Field("address", record.compute_address);
+  json.At("compute").Field("metrics", record.compute_metrics);
+  json.At("compute").Field("sql", record.compute_sql);
+  json.At("bench").Field("metrics", record.bench_metrics);
+  json.At("compute").Field("volume", record.volume);
+  json.At("compute").Field("clones", record.clones);
+  json.Field("forming", record.forming, FormingName);
+  json.Field("cluster", record.cluster, HexIdentity);
+  json.Field("faults", record.faults);
   // Younger than the format. An older "direct_log" says only that the log was an option then.
-  record.direct_log = !from.value("ordinary_log", false);
-  record.repair_after_ms = from.value("repair_after_ms", int64_t{0});
-  record.fill_rate = from.value("fill_rate", uint32_t{0});
-  for (const json& server : from.value("servers", json::array())) {
-    record.legacy_servers.push_back(ServerFromJson(server));
-  }
-  for (const json& standby : from.value("standbys", json::array())) {
-    record.standbys.push_back({standby.at("id"), standby.at("az"), standby.at("address"),
-                               standby.at("metrics"), standby.at("sql")});
-  }
-  for (const json& replica : from.value("replicas", json::array())) {
-    record.replicas.push_back(
-        {replica.at("id"), replica.at("az"), "", replica.at("metrics"), replica.at("sql")});
-  }
-  if (!record.replicas.empty()) record.reader_sql = from.at("reader_sql");
-  for (const json& node : from.value("founders", json::array())) {
-    record.founders.push_back(NodeFromJson(node));
-  }
-  for (const json& seat : from.value("roster", json::array())) {
-    record.roster.push_back({NodeId(seat.at("id").get<std::string>()),
-                             AzId(seat.at("az").get<std::string>()),
-                             Incarnation(FromHex(seat.at("incarnation")))});
-  }
+  bool ordinary_log = !json.is_reading() && !record.direct_log;
+  json.Defaulted("ordinary_log", ordinary_log);
+  record.direct_log = !ordinary_log;
+  json.Defaulted("repair_after_ms", record.repair_after_ms);
+  json.Defaulted("fill_rate", record.fill_rate);
+  json.Defaulted("servers", record.legacy_servers, ListOf(LegacyServerFields));
+  json.OmittedIfEmpty("standbys", record.standbys, ListOf(ComputeRecordFields<true>));
+  json.OmittedIfEmpty("replicas", record.replicas, ListOf(ComputeRecordFields<false>));
+  if (!record.replicas.empty()) json.Field("reader_sql", record.reader_sql);
+  json.OmittedIfEmpty("founders", record.founders, ListOf(NodeRecordFields));
+  json.OmittedIfEmpty("roster", record.roster, ListOf(RosterNodeFields));
   if (record.format == kHostsRecordFormat) {
-    record.deployment = DeploymentFromJson(from.at("deployment"));
+    json.Field("deployment", record.deployment, DeploymentFields);
   }
-  return record;
+}
+
+// What every format has.
+struct VersionedRecord {
+  ClusterRecord record = {};
+  std::string written_by = "of an unknown version";
+
+  bool has_known_format() const {
+    return record.format >= kOldestRecordFormat && record.format <= kHostsRecordFormat;
+  }
+};
+
+void VersionedRecordFields(JsonValue json, VersionedRecord& file) {
+  json.Field("format", file.record.format);
+  if (!json.is_reading() || !file.has_known_format()) json.Defaulted("hexad", file.written_by);
+  if (file.has_known_format()) ClusterRecordFields(json, file.record);
+}
+
+void ProcessIdentityFields(JsonValue json, ProcessIdentity& identity) {
+  json.Field("pid", identity.pid);
+  json.Field("start_ticks", identity.start_ticks);
+  json.Field("exe", identity.exe);
+  json.Field("boot_id", identity.boot_id);
+  json.Defaulted("writes_to", identity.writes_to);
 }
 
 }  // namespace
 
 std::string EncodeRecord(const ClusterRecord& record) {
-  json out = {{"format", FormatOf(record)},
-              {"hexad", HEXAD_VERSION},
-              {"cluster", Hex(record.cluster)},
-              {"forming", NameOf(record.forming)},
-              {"port_block", record.port_block},
-              {"nodes", json::array()},
-              {"compute",
-               {{"address", record.compute_address},
-                {"metrics", record.compute_metrics},
-                {"sql", record.compute_sql},
-                {"volume", record.volume},
-                {"clones", record.clones}}},
-              {"bench", {{"metrics", record.bench_metrics}}},
-              {"faults", record.faults},
-              {"ordinary_log", !record.direct_log},
-              {"repair_after_ms", record.repair_after_ms},
-              {"fill_rate", record.fill_rate},
-              {"servers", json::array()}};
-  for (const NodeRecord& node : record.nodes) out["nodes"].push_back(ToJson(node));
-  for (const LegacyServer& server : record.legacy_servers) out["servers"].push_back(ToJson(server));
-  for (const ComputeRecord& standby : record.standbys) {
-    out["standbys"].push_back({{"id", standby.id},
-                               {"az", standby.az},
-                               {"address", standby.address},
-                               {"metrics", standby.metrics},
-                               {"sql", standby.sql}});
-  }
-  for (const ComputeRecord& replica : record.replicas) {
-    out["replicas"].push_back({{"id", replica.id},
-                               {"az", replica.az},
-                               {"metrics", replica.metrics},
-                               {"sql", replica.sql}});
-    out["reader_sql"] = record.reader_sql;
-  }
-  for (const NodeRecord& node : record.founders) out["founders"].push_back(ToJson(node));
-  for (const quorum::RosterNode& seat : record.roster) {
-    out["roster"].push_back({{"id", seat.node.value()},
-                             {"az", seat.az.value()},
-                             {"incarnation", Hex(seat.incarnation.value())}});
-  }
-  if (record.on_hosts()) out["deployment"] = ToJson(record.deployment);
-  return out.dump(2) + "\n";
+  VersionedRecord file{.record = record, .written_by = HEXAD_VERSION};
+  file.record.format = FormatOf(record);
+  return control::WriteJson(file, VersionedRecordFields,
+                            {.indent = 2, .throws_unless_utf8 = true}) +
+         "\n";
 }
 
-// nlohmann reports by exception; none leaves this file.
 absl::StatusOr<ClusterRecord> DecodeRecord(const std::string& text) {
-  try {
-    const json from = json::parse(text);
-    const int format = from.at("format");
-    if (format < kOldestRecordFormat || format > kHostsRecordFormat) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "format ", format, ", and this hexad ", HEXAD_VERSION, " knows formats ",
-          kOldestRecordFormat, " to ", kHostsRecordFormat, "; it was written by hexad ",
-          from.value("hexad", std::string("of an unknown version"))));
-    }
-    return RecordFromJson(from);
-  } catch (const json::exception& error) {
-    return absl::DataLossError(error.what());
+  const auto file = control::ReadJson(text, VersionedRecord(), VersionedRecordFields);
+  if (absl::IsInvalidArgument(file.status())) {  // worded like the other errors of this file
+    return absl::DataLossError(
+        absl::StrCat("[json.exception.other_error.501] ", file.status().message()));
   }
+  if (!file.ok()) return file.status();
+  if (file->has_known_format()) return file->record;
+  return absl::FailedPreconditionError(
+      absl::StrCat("format ", file->record.format, ", and this hexad ", HEXAD_VERSION,
+                   " knows formats ", kOldestRecordFormat, " to ", kHostsRecordFormat,
+                   "; it was written by hexad ", file->written_by));
 }
 
 std::string EncodeIdentity(const ProcessIdentity& identity) {
-  const json out = {{"pid", identity.pid},
-                    {"start_ticks", identity.start_ticks},
-                    {"exe", identity.exe},
-                    {"boot_id", identity.boot_id},
-                    {"writes_to", identity.writes_to}};
-  return out.dump() + "\n";
+  return control::WriteJson(identity, ProcessIdentityFields, {.throws_unless_utf8 = true}) + "\n";
 }
 
 absl::StatusOr<ProcessIdentity> DecodeIdentity(const std::string& text) {
-  try {
-    const json from = json::parse(text);
-    return ProcessIdentity{.pid = from.at("pid"),
-                           .start_ticks = from.at("start_ticks"),
-                           .exe = from.at("exe"),
-                           .boot_id = from.at("boot_id"),
-                           .writes_to = from.value("writes_to", std::string())};
-  } catch (const json::exception& error) {
-    return absl::DataLossError(error.what());
-  }
+  return control::ReadJson(text, ProcessIdentity(), ProcessIdentityFields);
 }
 
 }  // namespace hexad::launcher

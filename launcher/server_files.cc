@@ -2,14 +2,15 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "control/json/fields.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/replicas/replica_id.h"
 #include "process/read_file.h"
+#include "process/status_macros.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -17,53 +18,65 @@ namespace {
 
 constexpr mode_t kServerFileMode = 0600;  // errors quote the server's log
 
-nlohmann::json StoryToJson(const control::Story& story) {
-  return {{"what", story.what}, {"why", story.why}, {"next", story.next}};
+void EndpointSpecFields(control::JsonValue json, control::EndpointSpec& spec) {
+  json.Field("replicas", spec.replicas);
+  json.Field("pool", spec.pool);
+  json.Field("pause_after_ms", spec.pause_after_ms);
+  json.Field("max_lag_ms", spec.max_lag_ms);
+  json.Field("reader_port", spec.reader_port);
+  json.Field("server_port", spec.server_port);
+  json.Field("pooled_port", spec.pooled_port);
+  json.Field("pooled_reader_port", spec.pooled_reader_port);
 }
 
-control::Story StoryFromJson(const nlohmann::json& from) {
-  return {.what = from.at("what"), .why = from.at("why"), .next = from.at("next")};
+void SavedServerFields(control::JsonValue json, SavedServer& server) {
+  json.Field("generation", server.spec.generation);
+  json.Field("engine", server.spec.engine);
+  json.Field("port", server.spec.port);
+  json.Field("options", server.spec.options);
+  json.Field("stopped", server.spec.stopped);
+  json.Defaulted("use_reserve", server.spec.use_reserve);
+  json.Defaulted("endpoint", server.spec.endpoint, EndpointSpecFields);
+  json.Defaulted("adjusted_in", server.spec.adjusted_in);
+  json.Defaulted("adjusted_from", server.spec.adjusted_from);
+  json.Field("error", server.error, StoryFields);
 }
 
-nlohmann::json EndpointToJson(const control::EndpointSpec& spec) {
-  return {{"replicas", spec.replicas},
-          {"pool", spec.pool},
-          {"pause_after_ms", spec.pause_after_ms},
-          {"max_lag_ms", spec.max_lag_ms},
-          {"reader_port", spec.reader_port},
-          {"server_port", spec.server_port},
-          {"pooled_port", spec.pooled_port},
-          {"pooled_reader_port", spec.pooled_reader_port}};
+void ServerRunFields(control::JsonValue json, ServerRun& run) {
+  json.Field("candidate", run.candidate);
+  json.Field("generation", run.generation);
+  json.Field("has_served", run.has_served);
+  json.Field("backtracked_for", run.backtracked_for);
 }
 
-control::EndpointSpec EndpointFromJson(const nlohmann::json& from) {
-  return {.replicas = from.at("replicas"),
-          .pool = from.at("pool"),
-          .pause_after_ms = from.at("pause_after_ms"),
-          .max_lag_ms = from.at("max_lag_ms"),
-          .reader_port = from.at("reader_port"),
-          .server_port = from.at("server_port"),
-          .pooled_port = from.at("pooled_port"),
-          .pooled_reader_port = from.at("pooled_reader_port")};
+void SupervisorReportFields(control::JsonValue json, SupervisorReport& report) {
+  json.Field("pid", report.pid);
+  json.Field("generation", report.generation);
+  json.Field("phase", report.phase);
+  json.Field("has_storage", report.has_storage);
+  json.Field("mount", report.mount);
+  json.Field("failure", report.failure, StoryFields);
+  json.Field("incident", report.incident, StoryFields);
 }
 
-std::string DumpServerJson(const nlohmann::json& value) {
-  return value.dump(1, ' ', /*ensure_ascii=*/false, nlohmann::json::error_handler_t::replace) +
-         "\n";
+template <class T, class Codec>
+std::string ServerFileText(const T& value, Codec codec) {
+  return control::WriteJson(value, codec, {.indent = 1}) + "\n";
 }
 
-template <class T, class Decode>
-absl::StatusOr<T> ReadServerJson(const std::string& path, const Decode& decode) {
-  const auto text = hexad::process::ReadFile(path);
-  if (!text.ok()) return text.status();
-  try {
-    return decode(nlohmann::json::parse(*text));
-  } catch (const nlohmann::json::exception& error) {
-    return absl::DataLossError(error.what());
-  }
+template <class T, class Codec>
+absl::StatusOr<T> ReadServerFile(const std::string& path, const T& defaults, Codec codec) {
+  ASSIGN_OR_RETURN(const std::string text, process::ReadFile(path));
+  return control::ReadJson(text, defaults, codec);
 }
 
 }  // namespace
+
+void StoryFields(control::JsonValue json, control::Story& story) {
+  json.Field("what", story.what);
+  json.Field("why", story.why);
+  json.Field("next", story.next);
+}
 
 std::string SavedServer::address() const { return absl::StrCat("127.0.0.1:", spec.port); }
 
@@ -78,20 +91,7 @@ absl::StatusOr<SavedServer> LoadServer(const ClusterDir& dir, const std::string&
                                 .stopped = old.retired || port == 0}};
   }
   const std::string path = dir.server_folder(volume) + "/server.json";
-  auto server = ReadServerJson<SavedServer>(path, [&](const nlohmann::json& from) {
-    SavedServer saved{.volume = volume};
-    from.at("generation").get_to(saved.spec.generation);
-    from.at("engine").get_to(saved.spec.engine);
-    from.at("port").get_to(saved.spec.port);
-    from.at("options").get_to(saved.spec.options);
-    from.at("stopped").get_to(saved.spec.stopped);
-    saved.spec.use_reserve = from.value("use_reserve", false);
-    if (from.contains("endpoint")) saved.spec.endpoint = EndpointFromJson(from.at("endpoint"));
-    saved.spec.adjusted_in = from.value("adjusted_in", uint64_t{0});
-    saved.spec.adjusted_from = from.value("adjusted_from", uint64_t{0});
-    saved.error = StoryFromJson(from.at("error"));
-    return saved;
-  });
+  auto server = ReadServerFile(path, SavedServer{.volume = volume}, SavedServerFields);
   if (server.ok() ? server->spec.IsValid() : !absl::IsDataLoss(server.status())) return server;
   return control::Failed(absl::StatusCode::kDataLoss,
                          {path + " is damaged", std::string(server.status().message()),
@@ -104,18 +104,9 @@ absl::Status SaveServer(const ClusterDir& dir, const SavedServer& server) {
   std::filesystem::create_directories(folder, error);
   if (!error) std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
   if (error) return absl::ErrnoToStatus(error.value(), "cannot create " + folder);
-  const nlohmann::json out = {{"generation", server.spec.generation},
-                              {"engine", server.spec.engine},
-                              {"port", server.spec.port},
-                              {"options", server.spec.options},
-                              {"stopped", server.spec.stopped},
-                              {"use_reserve", server.spec.use_reserve},
-                              {"endpoint", EndpointToJson(server.spec.endpoint)},
-                              {"adjusted_in", server.spec.adjusted_in},
-                              {"adjusted_from", server.spec.adjusted_from},
-                              {"error", StoryToJson(server.error)}};
-  const std::string text = DumpServerJson(out);
-  if (nlohmann::json::parse(text).at("options") != out.at("options")) {
+  const std::string text = ServerFileText(server, SavedServerFields);
+  ASSIGN_OR_RETURN(const SavedServer stored, control::ReadJson(text, server, SavedServerFields));
+  if (stored.spec.options != server.spec.options) {
     return control::WrongUsage({"server options must be valid UTF-8", "",
                                 control::Command({server.spec.engine, "--help"})});
   }
@@ -137,23 +128,13 @@ bool IsPaused(const ClusterDir& dir, const std::string& volume) {
 
 // Losing this file costs one restart at most.
 ServerRun LoadServerRun(const ClusterDir& dir, const std::string& volume) {
-  const auto decode = [](const nlohmann::json& from) {
-    return ServerRun{.candidate = from.at("candidate"),
-                     .generation = from.at("generation"),
-                     .has_served = from.at("has_served"),
-                     .backtracked_for = from.at("backtracked_for")};
-  };
-  return ReadServerJson<ServerRun>(dir.server_folder(volume) + "/run.json", decode)
+  return ReadServerFile(dir.server_folder(volume) + "/run.json", ServerRun(), ServerRunFields)
       .value_or(ServerRun());
 }
 
 absl::Status SaveServerRun(const ClusterDir& dir, const std::string& volume, const ServerRun& run) {
-  const nlohmann::json out = {{"candidate", run.candidate},
-                              {"generation", run.generation},
-                              {"has_served", run.has_served},
-                              {"backtracked_for", run.backtracked_for}};
-  return process::WriteFileAtomically(dir.server_folder(volume) + "/run.json", DumpServerJson(out),
-                                      kServerFileMode);
+  return process::WriteFileAtomically(dir.server_folder(volume) + "/run.json",
+                                      ServerFileText(run, ServerRunFields), kServerFileMode);
 }
 
 std::string ActiveCandidate(const ClusterDir& dir, const std::string& volume) {
@@ -163,13 +144,7 @@ std::string ActiveCandidate(const ClusterDir& dir, const std::string& volume) {
 }
 
 std::string EncodeReport(const SupervisorReport& report) {
-  return DumpServerJson({{"pid", report.pid},
-                         {"generation", report.generation},
-                         {"phase", static_cast<int>(report.phase)},
-                         {"has_storage", report.has_storage},
-                         {"mount", report.mount},
-                         {"failure", StoryToJson(report.failure)},
-                         {"incident", StoryToJson(report.incident)}});
+  return ServerFileText(report, SupervisorReportFields);
 }
 
 std::string ReportPath(const ClusterDir& dir, const std::string& volume,
@@ -178,20 +153,12 @@ std::string ReportPath(const ClusterDir& dir, const std::string& volume,
 }
 
 std::vector<SupervisorReport> LoadReports(const ClusterDir& dir, const std::string& volume) {
-  const auto decode = [](const nlohmann::json& from) {
-    return SupervisorReport{.pid = from.at("pid"),
-                            .generation = from.at("generation"),
-                            .phase = static_cast<ServerPhase>(from.at("phase").get<int>()),
-                            .has_storage = from.at("has_storage"),
-                            .mount = from.at("mount"),
-                            .failure = StoryFromJson(from.at("failure")),
-                            .incident = StoryFromJson(from.at("incident"))};
-  };
   std::vector<SupervisorReport> reports;
   for (const ComputeRecord& compute : dir.record().Computes()) {
     const auto supervisor = dir.Remembered(SupervisorName(volume, compute.id));
     if (!supervisor || StateOf(*supervisor) != ProcessState::kUp) continue;
-    const auto read = ReadServerJson<SupervisorReport>(ReportPath(dir, volume, compute.id), decode);
+    const auto read = ReadServerFile(ReportPath(dir, volume, compute.id), SupervisorReport(),
+                                     SupervisorReportFields);
     // A new supervisor has not replaced its predecessor's report yet.
     const bool is_current = read.ok() && read->pid == supervisor->pid;
     reports.push_back(is_current ? *read : SupervisorReport{.pid = supervisor->pid});

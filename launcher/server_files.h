@@ -12,7 +12,14 @@
 #include "control/server_register.h"
 #include "launcher/cluster_dir.h"
 
+namespace hexad::control {
+class JsonValue;
+}  // namespace hexad::control
+
 namespace hexad::launcher {
+
+// The field list (control/json/fields.h) of a story in these files, and in a replica's report.
+void StoryFields(control::JsonValue json, control::Story& story);
 
 // The local copy of the register. Of the two, the higher generation applies.
 struct SavedServer {

@@ -1,64 +1,50 @@
 #include "control/jobs/job_codec.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <set>
-#include <stdexcept>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "control/json/fields.h"
 #include "quorum/sets/membership.h"
 #include "quorum/sets/register.h"
 
 namespace hexad::control {
 namespace {
 
-using Json = nlohmann::json;
-
 constexpr size_t kMaxJobTextBytes = 1'500;
 constexpr size_t kMaxJobPathBytes = 4'096;
 // About 250 years: as nanoseconds it fits an int64_t, and so does the difference of two times.
-constexpr uint64_t kMaxJobMicros = uint64_t{8'000'000'000} * 1'000'000;
+constexpr int64_t kMaxJobMicros = int64_t{8'000'000'000} * 1'000'000;
 
-std::string DumpJobJson(const Json& json) {
-  return json.dump(-1, ' ', /*ensure_ascii=*/false, Json::error_handler_t::replace);
-}
-
-void Expect(bool holds, const char* field) {
-  if (!holds) throw std::invalid_argument(absl::StrCat("its ", field, " is invalid"));
-}
-
-template <class Decode>
-auto DecodeJobJson(const std::string& what, std::string_view value, Decode decode)
-    -> absl::StatusOr<decltype(decode(Json()))> {
-  try {
-    Expect(value.size() <= quorum::kMaxRegisterValueBytes, "size");
-    return decode(Json::parse(value));
-  } catch (const Json::exception&) {
-    return absl::DataLossError(what + " is damaged");
-  } catch (const std::invalid_argument& error) {
-    return absl::DataLossError(absl::StrCat(what, " is damaged: ", error.what()));
+template <class T, class Codec>
+absl::StatusOr<T> DecodeJobJson(const std::string& what, std::string_view value, T defaults,
+                                Codec codec) {
+  if (value.size() > quorum::kMaxRegisterValueBytes) {
+    return absl::DataLossError(what + " is damaged: its size is invalid");
   }
+  auto read = ReadJson(value, std::move(defaults), codec);
+  if (read.ok()) return read;
+  if (absl::IsDataLoss(read.status())) return absl::DataLossError(what + " is damaged");
+  return absl::DataLossError(absl::StrCat(what, " is damaged: ", read.status().message()));
 }
 
-uint64_t NumberAt(const Json& from, const char* field, uint64_t most = UINT64_MAX) {
-  const Json& number = from.at(field);
-  Expect(number.is_number_unsigned() && number.get<uint64_t>() <= most, field);
-  return number.get<uint64_t>();
-}
-
-CommitTime TimeAt(const Json& from, const char* field) {
-  return CommitTime(static_cast<int64_t>(NumberAt(from, field, kMaxJobMicros)));
-}
-
-Duration DurationAt(const Json& from, const char* field) {
-  return Duration::Micros(TimeAt(from, field).value());
+void JobPeriod(JsonValue json, Duration& period) {
+  int64_t micros = period.micros();
+  Unsigned(kMaxJobMicros)(json, micros);
+  period = Duration::Micros(micros);
 }
 
 // A writer's clock may say anything.
-uint64_t StoredMicros(int64_t micros) {
-  return std::min(static_cast<uint64_t>(std::max<int64_t>(micros, 0)), kMaxJobMicros);
+void ReportedTime(JsonValue json, CommitTime& time) {
+  time = CommitTime(std::clamp<int64_t>(time.value(), 0, kMaxJobMicros));
+  Unsigned(kMaxJobMicros)(json, time);
+}
+
+void ReportedPeriod(JsonValue json, Duration& period) {
+  period = std::clamp(period, Duration(), Duration::Micros(kMaxJobMicros));
+  JobPeriod(json, period);
 }
 
 // The text reaches a terminal.
@@ -73,225 +59,145 @@ std::string Printable(std::string text) {
   return text;
 }
 
-std::string TextAt(const Json& from, const char* field) {
-  return Printable(from.at(field).get<std::string>());
+void JobText(JsonValue json, std::string& text) {
+  if (!json.is_reading()) text = Printable(text);
+  json.Bind(text);
+  text = Printable(text);
 }
 
-std::string PathAt(const Json& from, const char* field) {
-  auto path = from.at(field).get<std::string>();
-  Expect(path.size() <= kMaxJobPathBytes && std::ranges::none_of(path, absl::ascii_iscntrl), field);
-  return path;
+void JobPath(JsonValue json, std::string& path) {
+  json.Bind(path);
+  json.RequireValid(path.size() <= kMaxJobPathBytes &&
+                    std::ranges::none_of(path, absl::ascii_iscntrl));
 }
 
 // It becomes part of a file's or an object's name.
-std::string NameAt(const Json& from, const char* field) {
-  auto name = from.at(field).get<std::string>();
-  Expect(quorum::CheckVolumeName(name).ok(), field);
-  return name;
-}
-
-template <class Enum>
-Enum EnumAt(const Json& from, const char* field, Enum last) {
-  const auto name = from.at(field).get<std::string>();
-  int number = 0;
-  while (name != NameOf(static_cast<Enum>(number))) {
-    Expect(++number <= static_cast<int>(last), field);
-  }
-  return static_cast<Enum>(number);
+void JobName(JsonValue json, std::string& name) {
+  json.Bind(name);
+  json.RequireValid(quorum::CheckVolumeName(name).ok());
 }
 
 // --- specs
 
-Json WorkToJson(const BackupSpec& spec) {
-  const backup::ArchiveLocation& at = spec.location;
-  return {{"series", spec.series},
-          {"url", at.url},
-          {"key_file", at.key_file},
-          {"endpoint", at.endpoint},
-          {"region", at.region},
-          {"ca_bundle", at.ca_bundle},
-          {"credentials_file", at.credentials_file},
-          {"profile", at.profile},
-          {"every_us", spec.every.micros()},
-          {"keep_us", spec.keep.micros()}};
+void WorkFields(JsonValue json, BackupSpec& spec) {
+  backup::ArchiveLocation& at = spec.location;
+  json.Field("series", spec.series, JobName);
+  const JsonValue url = json.Field("url", at.url, JobPath);
+  const JsonValue key_file = json.Field("key_file", at.key_file, JobPath);
+  json.Field("endpoint", at.endpoint, JobPath);
+  json.Field("region", at.region, JobPath);
+  json.Field("ca_bundle", at.ca_bundle, JobPath);
+  json.Field("credentials_file", at.credentials_file, JobPath);
+  json.Field("profile", at.profile, JobPath);
+  const JsonValue every = json.Field("every_us", spec.every, JobPeriod);
+  const JsonValue keep = json.Field("keep_us", spec.keep, JobPeriod);
+  url.RequireValid(at.is_s3() || at.url.starts_with('/'));
+  key_file.RequireValid(at.key_file.starts_with('/'));
+  every.RequireValid(spec.every > Duration());
+  keep.RequireValid(spec.keep >= Duration::Seconds(1));
 }
 
-Json WorkToJson(const MirrorSpec& spec) {
-  Json peers = Json::array();
-  for (const Peer& peer : spec.peers) {
-    peers.push_back({{"label", peer.label}, {"path", peer.path}, {"tls_dir", peer.tls_dir}});
-  }
-  return {{"peers", std::move(peers)}};
-}
-
-BackupSpec BackupSpecFrom(const Json& from) {
-  BackupSpec spec{.series = NameAt(from, "series"),
-                  .location = {.url = PathAt(from, "url"),
-                               .key_file = PathAt(from, "key_file"),
-                               .endpoint = PathAt(from, "endpoint"),
-                               .region = PathAt(from, "region"),
-                               .ca_bundle = PathAt(from, "ca_bundle"),
-                               .credentials_file = PathAt(from, "credentials_file"),
-                               .profile = PathAt(from, "profile")},
-                  .every = DurationAt(from, "every_us"),
-                  .keep = DurationAt(from, "keep_us")};
-  Expect(spec.location.is_s3() || spec.location.url.starts_with('/'), "url");
-  Expect(spec.location.key_file.starts_with('/'), "key_file");
-  Expect(spec.every > Duration(), "every_us");
-  Expect(spec.keep >= Duration::Seconds(1), "keep_us");
-  return spec;
-}
-
-MirrorSpec MirrorSpecFrom(const Json& from) {
-  const Json& peers = from.at("peers");
-  Expect(peers.is_array() && !peers.empty() && peers.size() <= MirrorSpec::kMaxPeers, "peer list");
-  MirrorSpec spec;
+void WorkFields(JsonValue json, MirrorSpec& spec) {
   std::set<std::string> labels;
-  for (const Json& peer : peers) {
-    spec.peers.push_back({NameAt(peer, "label"), PathAt(peer, "path"), PathAt(peer, "tls_dir")});
-    Expect(labels.insert(spec.peers.back().label).second, "label");
-    Expect(spec.peers.back().path.starts_with('/'), "path");
-  }
-  return spec;
+  const auto peer_fields = [&labels](JsonValue element, Peer& peer) {
+    const JsonValue label = element.Field("label", peer.label, JobName);
+    const JsonValue path = element.Field("path", peer.path, JobPath);
+    element.Field("tls_dir", peer.tls_dir, JobPath);
+    label.RequireValid(labels.insert(peer.label).second);
+    path.RequireValid(peer.path.starts_with('/'));
+  };
+  const JsonValue peers = json.At("peers");
+  peers.Require(peers.IsArray(1, MirrorSpec::kMaxPeers), "its peer list is invalid");
+  ListOf(peer_fields)(peers, spec.peers);
+}
+
+void JobSpecFields(JsonValue json, JobSpec& spec) {
+  const JsonValue timeline = json.Field("timeline", spec.timeline, Unsigned());
+  const JsonValue revision = json.Field("revision", spec.revision, Unsigned());
+  json.Field("home", spec.home, JobPath);
+  timeline.RequireValid(spec.timeline != TimelineId());
+  revision.RequireValid(spec.revision != 0);
+  std::visit([json](auto& work) { WorkFields(json, work); }, spec.work);
 }
 
 // --- reports
 
-Json PartToJson(const BackupReport& part) {
-  return {{"series", Printable(part.series)},
-          {"has_base", part.has_base},
-          {"image_bytes", part.image_bytes},
-          {"restorable_from_us", StoredMicros(part.restorable_from.value())},
-          {"gaps", part.gaps},
-          {"verified_at_us", StoredMicros(part.verified_at.value())},
-          {"problem", Printable(part.problem)},
-          {"upkeep_error", Printable(part.upkeep_error)}};
+void LogPositionFields(JsonValue json, quorum::LogPosition& position) {
+  json.Field("timeline", position.timeline, Unsigned());
+  json.Field("lsn", position.lsn, Unsigned());
+  json.Field("time_us", position.time, ReportedTime);
+  json.Field("read_to", position.read_to, Unsigned());
 }
 
-Json PartToJson(const MirrorReport& part) {
-  Json json = {{"term", part.term},
-               {"source", Printable(part.source)},
-               {"copied_pages", part.copied_pages},
-               {"peer_error", Printable(part.peer_error)}};
-  if (part.role.has_value()) json["role"] = NameOf(*part.role);
-  return json;
+void JobCopyFields(JsonValue json, JobCopy& copy) {
+  json.Field("done_bytes", copy.done_bytes, Unsigned());
+  json.Field("total_bytes", copy.total_bytes, Unsigned());
+  json.Field("copied_pages", copy.copied_pages, Unsigned());
 }
 
-BackupReport BackupReportFrom(const Json& from) {
-  return {.series = TextAt(from, "series"),
-          .has_base = from.at("has_base").get<bool>(),
-          .image_bytes = NumberAt(from, "image_bytes"),
-          .restorable_from = TimeAt(from, "restorable_from_us"),
-          .gaps = NumberAt(from, "gaps"),
-          .verified_at = TimeAt(from, "verified_at_us"),
-          .problem = TextAt(from, "problem"),
-          .upkeep_error = TextAt(from, "upkeep_error")};
+void BackupReportFields(JsonValue json, BackupReport& part) {
+  json.Field("series", part.series, JobText);
+  json.Field("has_base", part.has_base);
+  json.Field("image_bytes", part.image_bytes, Unsigned());
+  json.Field("restorable_from_us", part.restorable_from, ReportedTime);
+  json.Field("gaps", part.gaps, Unsigned());
+  json.Field("verified_at_us", part.verified_at, ReportedTime);
+  json.Field("problem", part.problem, JobText);
+  json.Field("upkeep_error", part.upkeep_error, JobText);
 }
 
-MirrorReport MirrorReportFrom(const Json& from) {
-  MirrorReport part{.term = NumberAt(from, "term"),
-                    .source = TextAt(from, "source"),
-                    .copied_pages = NumberAt(from, "copied_pages"),
-                    .peer_error = TextAt(from, "peer_error")};
-  if (from.contains("role")) part.role = EnumAt(from, "role", quorum::VolumeRole::kRestoring);
-  return part;
+void MirrorReportFields(JsonValue json, MirrorReport& part) {
+  json.Field("term", part.term, Unsigned());
+  json.Field("source", part.source, JobText);
+  json.Field("copied_pages", part.copied_pages, Unsigned());
+  json.Field("peer_error", part.peer_error, JobText);
+  json.Optional("role", part.role, NamesUpTo(quorum::VolumeRole::kRestoring));
 }
 
-JobReport JobReportFrom(const Json& from) {
-  JobReport report{.revision = NumberAt(from, "revision"),
-                   .runner = TextAt(from, "runner"),
-                   .reported_at = TimeAt(from, "reported_at_us"),
-                   .phase = EnumAt(from, "phase", JobPhase::kStopped),
-                   .error = TextAt(from, "error"),
-                   .errors = NumberAt(from, "errors"),
-                   .current_at = TimeAt(from, "current_at_us"),
-                   .retention = DurationAt(from, "retention_us"),
-                   .waiting_for = TextAt(from, "waiting_for")};
-  if (from.contains("position")) {
-    const Json& at = from.at("position");
-    report.position = {TimelineId(NumberAt(at, "timeline")), Lsn(NumberAt(at, "lsn")),
-                       TimeAt(at, "time_us"), Lsn(NumberAt(at, "read_to"))};
-  }
-  if (from.contains("copy")) {
-    const Json& copy = from.at("copy");
-    report.copy = {NumberAt(copy, "done_bytes"), NumberAt(copy, "total_bytes"),
-                   NumberAt(copy, "copied_pages")};
-  }
-  if (from.contains("backup")) report.backup = BackupReportFrom(from.at("backup"));
-  if (from.contains("mirror")) report.mirror = MirrorReportFrom(from.at("mirror"));
-  return report;
+void JobReportFields(JsonValue json, JobReport& report) {
+  json.Field("revision", report.revision, Unsigned());
+  json.Field("runner", report.runner, JobText);
+  json.Field("reported_at_us", report.reported_at, ReportedTime);
+  json.Field("phase", report.phase, NamesUpTo(JobPhase::kStopped));
+  json.Field("error", report.error, JobText);
+  json.Field("errors", report.errors, Unsigned());
+  json.Field("current_at_us", report.current_at, ReportedTime);
+  json.Field("retention_us", report.retention, ReportedPeriod);
+  json.Field("waiting_for", report.waiting_for, JobText);
+  json.Optional("position", report.position, LogPositionFields);
+  json.Optional("copy", report.copy, JobCopyFields);
+  json.OmittedIf(report.backup == BackupReport(), "backup", report.backup, BackupReportFields);
+  json.OmittedIf(report.mirror == MirrorReport(), "mirror", report.mirror, MirrorReportFields);
+}
+
+void SettingsFields(JsonValue json, ServerSpec& server) {
+  json.Field("engine", server.engine, JobName);
+  json.Field("port", server.port, Unsigned(UINT16_MAX));
+  json.Field("options", server.options);
 }
 
 }  // namespace
 
-std::string EncodeJobSpec(const JobSpec& spec) {
-  Json json = std::visit([](const auto& work) { return WorkToJson(work); }, spec.work);
-  json["timeline"] = spec.timeline.value();
-  json["revision"] = spec.revision;
-  json["home"] = spec.home;
-  return DumpJobJson(json);
-}
+std::string EncodeJobSpec(const JobSpec& spec) { return WriteJson(spec, JobSpecFields); }
 
 absl::StatusOr<JobSpec> DecodeJobSpec(const JobId& id, std::string_view value) {
-  return DecodeJobJson("the spec of the " + id.text(), value, [&id](const Json& from) {
-    JobSpec spec{.volume = id.volume,
-                 .timeline = TimelineId(NumberAt(from, "timeline")),
-                 .revision = NumberAt(from, "revision"),
-                 .home = PathAt(from, "home")};
-    Expect(spec.timeline != TimelineId(), "timeline");
-    Expect(spec.revision != 0, "revision");
-    if (id.kind == JobKind::kBackup) {
-      spec.work = BackupSpecFrom(from);
-    } else {
-      spec.work = MirrorSpecFrom(from);
-    }
-    return spec;
-  });
+  JobSpec spec{.volume = id.volume};
+  if (id.kind != JobKind::kBackup) spec.work = MirrorSpec();
+  return DecodeJobJson("the spec of the " + id.text(), value, spec, JobSpecFields);
 }
 
-std::string EncodeJobReport(const JobReport& report) {
-  Json json = {{"revision", report.revision},
-               {"runner", Printable(report.runner)},
-               {"reported_at_us", StoredMicros(report.reported_at.value())},
-               {"phase", NameOf(report.phase)},
-               {"error", Printable(report.error)},
-               {"errors", report.errors},
-               {"current_at_us", StoredMicros(report.current_at.value())},
-               {"retention_us", StoredMicros(report.retention.micros())},
-               {"waiting_for", Printable(report.waiting_for)}};
-  if (const auto& at = report.position) {
-    json["position"] = {{"timeline", at->timeline.value()},
-                        {"lsn", at->lsn.value()},
-                        {"time_us", StoredMicros(at->time.value())},
-                        {"read_to", at->read_to.value()}};
-  }
-  if (const auto& copy = report.copy) {
-    json["copy"] = {{"done_bytes", copy->done_bytes},
-                    {"total_bytes", copy->total_bytes},
-                    {"copied_pages", copy->copied_pages}};
-  }
-  if (report.backup != BackupReport()) json["backup"] = PartToJson(report.backup);
-  if (report.mirror != MirrorReport()) json["mirror"] = PartToJson(report.mirror);
-  return DumpJobJson(json);
-}
+std::string EncodeJobReport(const JobReport& report) { return WriteJson(report, JobReportFields); }
 
 absl::StatusOr<JobReport> DecodeJobReport(std::string_view value) {
-  return DecodeJobJson("a job's report", value, JobReportFrom);
+  return DecodeJobJson("a job's report", value, JobReport(), JobReportFields);
 }
 
-std::string EncodeSettings(const ServerSpec& server) {
-  return DumpJobJson(
-      {{"engine", server.engine}, {"port", server.port}, {"options", server.options}});
-}
+std::string EncodeSettings(const ServerSpec& server) { return WriteJson(server, SettingsFields); }
 
 absl::StatusOr<std::optional<ServerSpec>> DecodeSettings(std::string_view settings) {
   if (settings.empty()) return std::nullopt;
-  return DecodeJobJson("the image's server description", settings, [](const Json& from) {
-    return std::optional(ServerSpec{.generation = 1,
-                                    .engine = NameAt(from, "engine"),
-                                    .port = static_cast<int>(NumberAt(from, "port", UINT16_MAX)),
-                                    .options = from.at("options").get<std::vector<std::string>>()});
-  });
+  return DecodeJobJson("the image's server description", settings, ServerSpec{.generation = 1},
+                       SettingsFields);
 }
 
 }  // namespace hexad::control

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "control/json/fields.h"
 
 namespace hexad::control {
 namespace {
@@ -23,44 +23,49 @@ std::string WithoutControlCharacters(std::string text) {
   return text;
 }
 
-std::string EncodeCandidateWithin(const Candidate& candidate, size_t text_bytes) {
-  const auto cut = [text_bytes](const std::string& text) {
-    return text.size() <= text_bytes ? text : text.substr(0, text_bytes) + "...";
-  };
-  const auto story = [&cut](const Story& from) {
-    return nlohmann::json::array({cut(from.what), cut(from.why), cut(from.next)});
-  };
-  nlohmann::json state = {{"phase", NameOf(candidate.phase)},
-                          {"generation", candidate.generation},
-                          {"epoch", candidate.epoch},
-                          {"failure", story(candidate.failure)},
-                          {"incident", story(candidate.incident)},
-                          {"notice", cut(candidate.notice)}};
-  if (const auto& endpoint = candidate.endpoint) {
-    state["endpoint"] = {{"port", endpoint->port},
-                         {"upstream_epoch", endpoint->upstream_epoch},
-                         {"has_served", endpoint->has_served},
-                         {"wants_server", endpoint->wants_server},
-                         {"clients", endpoint->clients},
-                         {"waiting", endpoint->waiting},
-                         {"waited", endpoint->waited}};
-  }
-  return state.dump(-1, ' ', /*ensure_ascii=*/false, nlohmann::json::error_handler_t::replace);
+void CandidateText(JsonValue json, std::string& text) {
+  json.Bind(text);
+  text = WithoutControlCharacters(text);
 }
 
-std::optional<CandidateEndpoint> DecodeCandidateEndpoint(const nlohmann::json& state) {
-  if (!state.contains("endpoint")) return std::nullopt;
-  const nlohmann::json& from = state.at("endpoint");
-  const auto number = [&from](const char* key) {
-    return from.at(key).is_number_unsigned() ? from.at(key).get<uint32_t>() : 0;
+void CandidateStory(JsonValue json, Story& story) {
+  CandidateText(json.At(0), story.what);
+  CandidateText(json.At(1), story.why);
+  CandidateText(json.At(2), story.next);
+}
+
+void CandidateEndpointFields(JsonValue json, CandidateEndpoint& endpoint) {
+  const auto unsigned_or_zero = [](JsonValue field, auto& number) {
+    if (field.IsUnsigned()) field.Bind(number);
   };
-  return CandidateEndpoint{.port = static_cast<uint16_t>(number("port")),
-                           .upstream_epoch = number("upstream_epoch"),
-                           .has_served = from.at("has_served").get<bool>(),
-                           .wants_server = from.at("wants_server").get<bool>(),
-                           .clients = number("clients"),
-                           .waiting = number("waiting"),
-                           .waited = number("waited")};
+  json.Field("port", endpoint.port, unsigned_or_zero);
+  endpoint.port = static_cast<uint16_t>(endpoint.port);
+  json.Field("upstream_epoch", endpoint.upstream_epoch, unsigned_or_zero);
+  json.Field("has_served", endpoint.has_served);
+  json.Field("wants_server", endpoint.wants_server);
+  json.Field("clients", endpoint.clients, unsigned_or_zero);
+  json.Field("waiting", endpoint.waiting, unsigned_or_zero);
+  json.Field("waited", endpoint.waited, unsigned_or_zero);
+}
+
+void CandidateFields(JsonValue json, Candidate& candidate) {
+  json.Field("phase", candidate.phase, NamesUpTo(CandidatePhase::kStopping));
+  json.Field("generation", candidate.generation, Unsigned());
+  json.Field("epoch", candidate.epoch, Unsigned());
+  json.Field("failure", candidate.failure, CandidateStory);
+  json.Field("incident", candidate.incident, CandidateStory);
+  json.Field("notice", candidate.notice, CandidateText);
+  json.Optional("endpoint", candidate.endpoint, CandidateEndpointFields);
+}
+
+std::string EncodeCandidateWithin(Candidate candidate, size_t text_bytes) {
+  Story& failure = candidate.failure;
+  Story& incident = candidate.incident;
+  for (std::string* text : {&failure.what, &failure.why, &failure.next, &incident.what,
+                            &incident.why, &incident.next, &candidate.notice}) {
+    if (text->size() > text_bytes) *text = text->substr(0, text_bytes) + "...";
+  }
+  return WriteJson(std::move(candidate), CandidateFields);
 }
 
 }  // namespace
@@ -82,33 +87,9 @@ std::string EncodeCandidate(const Candidate& candidate) {
 
 std::optional<Candidate> DecodeCandidate(const proto::Caller& caller) {
   if (caller.kind != kCandidateCaller) return std::nullopt;
-  const auto text = [](const nlohmann::json& from) {
-    return WithoutControlCharacters(from.get<std::string>());
-  };
-  const auto story = [&text](const nlohmann::json& from) {
-    return Story{text(from.at(0)), text(from.at(1)), text(from.at(2))};
-  };
-  try {
-    const auto state = nlohmann::json::parse(caller.state);
-    const auto phase =
-        std::ranges::find(kCandidatePhaseNames, state.at("phase").get<std::string>()) -
-        kCandidatePhaseNames.begin();
-    if (std::cmp_equal(phase, kCandidatePhaseNames.size()) ||
-        !state.at("generation").is_number_unsigned() || !state.at("epoch").is_number_unsigned()) {
-      return std::nullopt;
-    }
-    return Candidate{.name = WithoutControlCharacters(caller.name),
-                     .machine = caller.host,
-                     .phase = static_cast<CandidatePhase>(phase),
-                     .generation = state.at("generation").get<uint64_t>(),
-                     .epoch = state.at("epoch").get<uint32_t>(),
-                     .failure = story(state.at("failure")),
-                     .incident = story(state.at("incident")),
-                     .notice = text(state.at("notice")),
-                     .endpoint = DecodeCandidateEndpoint(state)};
-  } catch (const nlohmann::json::exception&) {
-    return std::nullopt;
-  }
+  const Candidate known{.name = WithoutControlCharacters(caller.name), .machine = caller.host};
+  auto candidate = ReadJson(caller.state, known, CandidateFields);
+  return candidate.ok() ? std::optional(*std::move(candidate)) : std::nullopt;
 }
 
 std::vector<Candidate> CandidatesOf(const std::vector<proto::Caller>& callers,

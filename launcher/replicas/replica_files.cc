@@ -1,12 +1,10 @@
 #include "launcher/replicas/replica_files.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
-#include <cstdio>
-#include <nlohmann/json.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "control/json/fields.h"
 #include "launcher/record_json.h"
 #include "process/read_file.h"
 #include "process/write_file.h"
@@ -17,32 +15,27 @@ namespace {
 // The endpoint drops a replica whose supervisor is silent for this long.
 constexpr int64_t kReplicaReportLifetimeMs = 5'000;
 
-template <class T>
-void ReadOptionalField(const nlohmann::json& from, const char* name, std::optional<T>& to) {
-  if (from.contains(name)) to = from.at(name).get<T>();
+// A string with the text of pids/NAME.json. A damaged one stands for no process.
+void QuotedIdentity(control::JsonValue json, ProcessIdentity& identity) {
+  std::string text = EncodeIdentity(identity);
+  json.Bind(text);
+  identity = DecodeIdentity(text).value_or(ProcessIdentity());
 }
 
-std::optional<ReplicaReport> DecodeReplicaReport(const std::string& text) {
-  try {
-    const auto from = nlohmann::json::parse(text);
-    const auto process = DecodeIdentity(from.at("process").get<std::string>());
-    ReplicaReport report{.supervisor = from.at("supervisor"),
-                         .written_at_ms = from.at("written_at_ms"),
-                         .state = from.at("state"),
-                         .restarts = from.at("restarts"),
-                         .problem = {from.at("what"), from.at("why"), from.at("next")},
-                         .failed_at_ms = from.at("failed_at_ms"),
-                         .generation = from.at("generation"),
-                         .port = from.at("port"),
-                         .process = process.value_or(ProcessIdentity()),
-                         .base_moves = from.at("base_moves")};
-    ReadOptionalField(from, "lag_us", report.lag_us);
-    ReadOptionalField(from, "base_taken_at_ms", report.base_taken_at_ms);
-    ReadOptionalField(from, "local_bytes", report.local_bytes);
-    return report;
-  } catch (const nlohmann::json::exception&) {
-    return std::nullopt;  // the supervisor replaces it within a second
-  }
+void ReplicaReportFields(control::JsonValue json, ReplicaReport& report) {
+  json.Field("supervisor", report.supervisor);
+  json.Field("written_at_ms", report.written_at_ms);
+  json.Field("state", report.state);
+  json.Field("restarts", report.restarts);
+  StoryFields(json, report.problem);
+  json.Field("failed_at_ms", report.failed_at_ms);
+  json.Field("generation", report.generation);
+  json.Field("port", report.port);
+  json.Field("process", report.process, QuotedIdentity);
+  json.Field("base_moves", report.base_moves);
+  json.Optional("lag_us", report.lag_us);
+  json.Optional("base_taken_at_ms", report.base_taken_at_ms);
+  json.Optional("local_bytes", report.local_bytes);
 }
 
 }  // namespace
@@ -60,33 +53,18 @@ std::optional<ReplicaId> FindReplica(const ClusterDir& dir, const std::string& n
 // Without fsync: it is written twice a second, and means nothing after a reboot.
 absl::Status SaveReplicaReport(const ClusterDir& dir, const ReplicaId& replica,
                                const ReplicaReport& report) {
-  nlohmann::json out = {{"supervisor", report.supervisor},
-                        {"written_at_ms", report.written_at_ms},
-                        {"state", report.state},
-                        {"restarts", report.restarts},
-                        {"what", report.problem.what},
-                        {"why", report.problem.why},
-                        {"next", report.problem.next},
-                        {"failed_at_ms", report.failed_at_ms},
-                        {"generation", report.generation},
-                        {"port", report.port},
-                        {"process", EncodeIdentity(report.process)},
-                        {"base_moves", report.base_moves}};
-  if (report.lag_us) out["lag_us"] = *report.lag_us;
-  if (report.base_taken_at_ms) out["base_taken_at_ms"] = *report.base_taken_at_ms;
-  if (report.local_bytes) out["local_bytes"] = *report.local_bytes;
-  const std::string text =
-      out.dump(1, ' ', /*ensure_ascii=*/false, nlohmann::json::error_handler_t::replace) + "\n";
+  const std::string text = control::WriteJson(report, ReplicaReportFields, {.indent = 1}) + "\n";
   return process::WriteFileAtomically(ReplicaReportFile(dir, replica), text, {.sync = false});
 }
 
 std::optional<ReplicaReport> LoadReplicaReport(const ClusterDir& dir, const ReplicaId& replica) {
   const auto supervisor = dir.Remembered(replica.supervisor());
   if (!supervisor || StateOf(*supervisor) == ProcessState::kDown) return std::nullopt;
-  auto report =
-      DecodeReplicaReport(hexad::process::ReadFile(ReplicaReportFile(dir, replica)).value_or(""));
-  if (report && report->supervisor != supervisor->pid) return std::nullopt;
-  return report;
+  const std::string text = process::ReadFile(ReplicaReportFile(dir, replica)).value_or("");
+  const auto report = control::ReadJson(text, ReplicaReport(), ReplicaReportFields);
+  // The supervisor replaces a damaged one within a second.
+  if (!report.ok() || report->supervisor != supervisor->pid) return std::nullopt;
+  return *report;
 }
 
 control::ReplicaStatus StatusOfReplica(const ReplicaId& replica,
