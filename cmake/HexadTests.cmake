@@ -9,6 +9,7 @@
 # come first in the other two. A test of real processes takes both, unless it is one of a pair.
 set(hexad_turn_sim COST 3000 RESOURCE_LOCK sim)
 set(hexad_turn_fast COST 1000)
+set(hexad_turn_compat RESOURCE_LOCK right)
 set(hexad_when_idle chrt --idle 0)
 
 # hexad_python_test(NAME SCRIPT ARGUMENT...): runs it with tests/harness on the path, and with Debian's Python, which has
@@ -42,6 +43,23 @@ function(hexad_run_in step)
       add_dependencies(${step}_tests ${target})
     endif()
   endforeach()
+endfunction()
+
+# hexad_exhaustive_cases(TEST CASE...): moves these cases of a fast test to the second tier, as the test TEST.exhaustive.
+# tests/slow_under_asan.txt does the same for the sanitizers.
+function(hexad_exhaustive_cases test)
+  if(HEXAD_SANITIZE)
+    return()
+  endif()
+  list(JOIN ARGN : cases)
+  set_property(TEST ${test} APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-${cases})
+  get_test_property(${test} ENVIRONMENT environment)
+  string(REPLACE . _ target ${test})
+  math(EXPR timeout "3600 * ${HEXAD_PATIENCE}")
+  add_test(NAME ${test}.exhaustive
+           COMMAND ${hexad_when_idle} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${target} --gtest_filter=${cases})
+  set_tests_properties(${test}.exhaustive PROPERTIES TIMEOUT ${timeout} ENVIRONMENT "${environment}" ${hexad_turn_sim}
+                                                     FAIL_REGULAR_EXPRESSION "PASSED  . 0 tests")
 endfunction()
 
 # hexad_tests(LABELS ... TIMEOUT ... LINK ... APART ... FIRST ...): every *_test.cc of this folder and below. Those with one
@@ -98,13 +116,35 @@ function(hexad_test_needs target)
   endif()
 endfunction()
 
-# hexad_test_code(TARGET...): compiles in half the time. The code under test keeps its -O2.
+# Clang with a precompiled header takes less than half of GCC's time for test code, and their objects link together.
+option(HEXAD_CLANG_TESTS "In a GCC build, compile the tests with Clang if it is installed" ON)
+find_program(CLANG_PROGRAM clang++-22)
+if(HEXAD_CLANG_TESTS AND CLANG_PROGRAM AND HEXAD_TOGETHER AND NOT HEXAD_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  set(hexad_clang_instead ${PROJECT_SOURCE_DIR}/cmake/clang_instead ${CLANG_PROGRAM})
+  set(hexad_test_header ${PROJECT_BINARY_DIR}/tests/precompiled.pch)
+  add_custom_command(
+    OUTPUT ${hexad_test_header}
+    COMMAND ${hexad_clang_instead} c++ -std=c++20 -fpch-instantiate-templates -MD -MF ${hexad_test_header}.d
+            -x c++-header ${PROJECT_SOURCE_DIR}/cmake/precompiled.h -o ${hexad_test_header}
+    DEPENDS ${CLANG_PROGRAM} ${PROJECT_SOURCE_DIR}/cmake/clang_instead
+    DEPFILE ${hexad_test_header}.d
+    VERBATIM)
+  add_custom_target(hexad_test_header DEPENDS ${hexad_test_header})
+endif()
+
+# hexad_test_code(TARGET...): compiles them quickly. The code under test keeps its compiler and its -O2.
 function(hexad_test_code)
-  if(NOT HEXAD_SANITIZE)
-    foreach(target ${ARGN})
-      target_compile_options(${target} PRIVATE -O0 -g0 -Werror)
-    endforeach()
+  if(HEXAD_SANITIZE)
+    return()
   endif()
+  foreach(target ${ARGN})
+    target_compile_options(${target} PRIVATE -O0 -g0 -Werror)
+    if(hexad_clang_instead)
+      set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "${hexad_clang_instead}")
+      target_compile_options(${target} PRIVATE "SHELL:-include-pch ${hexad_test_header}")
+      add_dependencies(${target} hexad_test_header)
+    endif()
+  endforeach()
 endfunction()
 
 function(hexad_test_program name)

@@ -36,5 +36,8 @@ add_test(NAME contract.ordinary_log_power_cut COMMAND contract_power_cut)
 set_tests_properties(contract.ordinary_log_power_cut PROPERTIES TIMEOUT ${power_cut_timeout} ENVIRONMENT HEXAD_ORDINARY_LOG=1)
 hexad_runs_in_pairs(right contract.power_cut contract.ordinary_log_power_cut)
 
+hexad_exhaustive_cases(contract.wal_file_test WalFileTest.RandomRunsEqualTheTwin)
+hexad_exhaustive_cases(contract.rocksdb_tables_test RocksDbTables.ABitFlippedInAnyBlockIsToldAndCostsLittle)
+
 hexad_run_in(first contract.power_cut)
 hexad_run_in(tsan contract.value_store_test contract.rocksdb_segment_store_test contract.rocksdb_failure_test)

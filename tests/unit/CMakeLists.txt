@@ -41,6 +41,8 @@ endforeach()
 list(JOIN ring0_archives ":" ring0_archives)
 hexad_test_needs(unit_layering_test DEFINE HEXAD_RING0_ARCHIVES="${ring0_archives}")
 
+hexad_exhaustive_cases(unit.volume_recovery_test Recover.FindsEverythingAcknowledgedFromEveryReadQuorum)
+
 hexad_run_in(tsan unit.node_host_test unit.node_driver_test unit.rpc_server_test unit.work_threads_test
              unit.call_thread_test unit.timer_thread_test unit.open_volumes_test unit.succession_test
              unit.mounted_files_test unit.sql_server_test unit.sql_shutdown_test unit.sql_durable_test
