@@ -3,7 +3,7 @@
 
 #include <cerrno>
 
-#include "tests/unit/files/mounted_fixture.h"
+#include "tests/unit/compute/files/mounted_fixture.h"
 
 namespace hexad::compute::files {
 namespace {

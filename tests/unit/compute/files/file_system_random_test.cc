@@ -14,8 +14,8 @@
 #include "files/core/file_system.h"
 #include "quorum/base/prng.h"
 #include "tests/model/file_system_twin.h"
-#include "tests/unit/files/memory_pages.h"
-#include "tests/unit/files/page_census.h"
+#include "tests/unit/compute/files/memory_pages.h"
+#include "tests/unit/compute/files/page_census.h"
 
 namespace hexad::compute::files {
 namespace {

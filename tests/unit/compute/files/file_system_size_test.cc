@@ -6,8 +6,8 @@
 #include <set>
 #include <string>
 
-#include "tests/unit/files/memory_pages.h"
-#include "tests/unit/files/page_census.h"
+#include "tests/unit/compute/files/memory_pages.h"
+#include "tests/unit/compute/files/page_census.h"
 
 namespace hexad::compute::files {
 namespace {

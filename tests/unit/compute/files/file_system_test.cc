@@ -10,7 +10,7 @@
 #include <set>
 #include <string>
 
-#include "tests/unit/files/memory_pages.h"
+#include "tests/unit/compute/files/memory_pages.h"
 
 namespace hexad::compute::files {
 namespace {

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "tests/unit/files/mounted_fixture.h"
+#include "tests/unit/compute/files/mounted_fixture.h"
 
 namespace hexad::compute::files {
 namespace {

@@ -13,7 +13,7 @@
 #include "files/core/superblock.h"
 #include "files/core/tree_node.h"
 #include "quorum/base/bytes.h"
-#include "tests/unit/files/memory_pages.h"
+#include "tests/unit/compute/files/memory_pages.h"
 
 namespace hexad::compute::files {
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "files/mount/write_order.h"
-#include "tests/unit/files/mounted_fixture.h"
+#include "tests/unit/compute/files/mounted_fixture.h"
 
 namespace hexad::compute::files {
 namespace {

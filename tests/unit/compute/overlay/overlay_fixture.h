@@ -18,7 +18,7 @@
 #include "files/overlay/overlay_tree.h"
 #include "quorum/base/bytes.h"
 #include "quorum/base/check.h"
-#include "tests/unit/files/memory_pages.h"
+#include "tests/unit/compute/files/memory_pages.h"
 
 namespace hexad::compute::overlay {
 
