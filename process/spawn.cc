@@ -7,9 +7,15 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <string_view>
 #include <utility>
 
 namespace hexad::process {
+namespace {
+
+std::string_view KeyOf(std::string_view pair) { return pair.substr(0, pair.find('=')); }
+
+}  // namespace
 
 SpawnPlan::SpawnPlan(ChildOptions options) : options_(std::move(options)) {
   if (options_.program.empty()) options_.program = options_.argv.at(0);
@@ -17,7 +23,10 @@ SpawnPlan::SpawnPlan(ChildOptions options) : options_(std::move(options)) {
   argv_.push_back(nullptr);
   for (std::string& pair : options_.environment) environment_.push_back(pair.data());
   for (char** pair = environ; pair != nullptr && *pair != nullptr; ++pair) {
-    environment_.push_back(*pair);
+    // Of two pairs with one key, getenv takes the first, and a shell the last.
+    const std::string_view key = KeyOf(*pair);
+    const auto replaces = [key](const std::string& own) { return KeyOf(own) == key; };
+    if (std::ranges::none_of(options_.environment, replaces)) environment_.push_back(*pair);
   }
   environment_.push_back(nullptr);
 

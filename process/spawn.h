@@ -26,7 +26,7 @@ enum class Detach : int16_t {
 struct ChildOptions {
   std::vector<std::string> argv;
   std::string program = {};  // empty: argv[0]. Looked up in PATH unless it has a slash
-  std::vector<std::string> environment = {};  // KEY=VALUE, in front of ours
+  std::vector<std::string> environment = {};  // KEY=VALUE; they add to ours, or replace them
   std::string directory = {};                 // to work in; paths of redirects are relative to ours
   Redirect input = {};
   Redirect output = {};

@@ -175,6 +175,13 @@ TEST_F(SystemTest, AChildGetsItsStreamsDirectoryAndEnvironment) {
             "input\ninput\nword\n");
 }
 
+TEST_F(SystemTest, AChildsVariableReplacesTheInheritedOne) {
+  ASSERT_EQ(setenv("HEXAD_INHERITED", "old", 1), 0);
+  EXPECT_EQ(Shell("echo $HEXAD_INHERITED"), "old\n");
+  EXPECT_EQ(Shell("echo $HEXAD_INHERITED", {.argv = {}, .environment = {"HEXAD_INHERITED=new"}}),
+            "new\n");
+}
+
 TEST_F(SystemTest, AChildGetsOnlyTheListedDescriptorsInTheirOrder) {
   ASSERT_TRUE(WriteFileAtomically(Path("a"), "a").ok());
   ASSERT_TRUE(WriteFileAtomically(Path("b"), "b").ok());
