@@ -20,6 +20,7 @@
 #include "control/status/picture.h"
 #include "launcher/bring_up.h"
 #include "launcher/look.h"
+#include "launcher/machine/process.h"
 #include "launcher/plan.h"
 
 namespace hexad::cli {
@@ -79,10 +80,12 @@ class Tour {
     return EndOldLoad();
   }
 
-  // A demo that was killed leaves its workload behind.
+  // A demo that was killed leaves its workload behind. Any other benchmark is the user's.
   absl::Status EndOldLoad() {
-    if (launcher_->StateOf(launcher::kBench) == launcher::ProcessState::kDown) {
-      return absl::OkStatus();
+    const auto bench = launcher_->dir().Remembered(launcher::kBench);
+    if (!bench || launcher_->StateOf(launcher::kBench) == launcher::ProcessState::kDown ||
+        std::ranges::count(launcher::ArgumentsOf(bench->pid), AckLog()) == 0) {
+      return CheckNoOtherBench(*launcher_);
     }
     options_.tell("", "an earlier workload still ran; it is ended");
     return launcher_->Kill({launcher::kBench});

@@ -55,6 +55,8 @@ class KeepsDataTest(harness.ClusterTest):
         self.wait_for("a commit", lambda: acks.exists() and acks.stat().st_size)
         epoch = self.epoch("bench")
         self.assertIn("another writer", self.hexad("volume", "retain", "bench", "--retention", "2h", code=FAILED))
+        self.assertIn("another bench runs here", self.hexad("demo", code=FAILED))
+        self.assertIsNone(bench.poll())
         self.assertEqual(self.epoch("bench"), epoch)
         bench.kill()
         bench.wait()
