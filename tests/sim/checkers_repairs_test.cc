@@ -251,6 +251,16 @@ TEST_F(Fills, AcceptARestoredDiskThatFinishesAfterTheHandOver) {
   EXPECT_EQ(h_.failure(), "accepted");
 }
 
+TEST_F(Fills, ForgetARestoreWhenTheDiskIsDiscarded) {
+  h_.CountBoth();
+  CopyAll();
+  h_.Install({kG}, HandedOver());
+  h_.Tell(DiskRestored{kG});
+  h_.Tell(DiskDiscarded{kG});
+  h_.Whole();
+  EXPECT_THAT(h_.failure(), HasSubstr("before both sets count"));
+}
+
 TEST_F(Fills, RefuseADiskThatIsWholeOnlyAfterTheHandOver) {
   h_.CountBoth();
   CopyAll();

@@ -159,6 +159,8 @@ void FillChecker::See(const Event& event) {
     vdl_ = std::max(vdl_, moved->vdl);
   } else if (const auto* restored = std::get_if<DiskRestored>(&event)) {
     restored_.insert(restored->node);
+  } else if (const auto* discarded = std::get_if<DiskDiscarded>(&event)) {
+    restored_.erase(discarded->node);
   } else if (const auto* began = std::get_if<FillBegan>(&event)) {
     held_.erase({began->node, began->pg});
     unread_.erase({began->node, began->pg});
