@@ -13,6 +13,7 @@
 #include "CLI/CLI.hpp"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "process/command_line.h"
 #include "proto/version_text.h"
 #include "tests/sim/campaign.h"
 #include "tests/sim/lease/lease_workload.h"
@@ -251,7 +252,7 @@ int Main(int argc, char** argv) {
   app.add_flag("--quiet", arguments.quiet, "print the result without the events");
   app.add_flag("--no-minimize", arguments.no_minimize, "do not look for the shortest fault plan");
   try {
-    app.parse(argc, argv);
+    hexad::process::ParseCommandLine(app, argc, argv);
   } catch (const CLI::ParseError& error) {
     const int code = app.exit(error);
     return code == 0 ? 0 : kExitUsage;
