@@ -1,5 +1,5 @@
 # Precompiled headers for the sanitizer builds, which otherwise spend a third of their time parsing libraries' headers.
-# The other builds do without: they use ccache, and must notice a missing #include.
+# Other builds compile the programs without, for ccache. The preset dev notices a missing #include.
 
 # hexad_precompile_headers(DIRECTORY): applies to the programs and static libraries in and below it. Clang accepts
 # a header only with the options that it was compiled with, so each set of options gets one.
