@@ -120,7 +120,7 @@ class Formatter {
   std::string error_;
 };
 
-void Format(sqlite3_context* context, int count, sqlite3_value** values) {
+void FormatArguments(sqlite3_context* context, int count, sqlite3_value** values) {
   if (count == 0 || IsNull(values[0])) return;
   Formatter formatter(TextOf(values[0]), count, values);
   formatter.Run() ? GiveText(context, formatter.result()) : GiveError(context, formatter.error());
@@ -130,7 +130,7 @@ constexpr std::array kFunctions = {
     SqlFunction{"pg_lower", 1, Change<Letters::kSmall>},
     SqlFunction{"pg_upper", 1, Change<Letters::kCapital>},
     SqlFunction{"initcap", 1, Change<Letters::kInitial>},
-    SqlFunction{"pg_format", -1, Format},
+    SqlFunction{"pg_format", -1, FormatArguments},
 };
 
 }  // namespace
