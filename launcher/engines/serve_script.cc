@@ -122,7 +122,8 @@ absl::StatusOr<std::vector<std::string>> CommandToServe(const Engine& engine,
   const std::string path = serving.recipe_dir + "/serve.sh";
   std::ofstream script(path);
   script << ScriptVariables(engine, serving, options) << *access << *pool << kLibraryScript
-         << engine.script << kStepsScript;
+         << engine.script << "\n"
+         << kStepsScript;
   script.close();
   if (script.fail()) return absl::ErrnoToStatus(errno, absl::StrCat("cannot write ", path));
   std::error_code error;

@@ -237,6 +237,7 @@ TEST_F(ServeScript, DataOfAVersionThatIsNotInstalledIsRefused) {
 }
 
 // With secrets a script has all variables. Each engine gets them all, so some are unused (SC2034).
+// Password hashes contain a literal $ (SC2016).
 TEST_F(ServeScript, EachAssembledScriptPassesShellcheck) {
   const int64_t now = std::time(nullptr);
   const auto files = control::Authority::Create(now).value().IssueForServers({"db"}, now).value();
@@ -247,8 +248,9 @@ TEST_F(ServeScript, EachAssembledScriptPassesShellcheck) {
   serving_.secrets_dir = root_;
   const auto shellcheck = [this](const Engine& engine) {
     const std::string script = CommandToServe(engine, serving_).value().back();
-    EXPECT_EQ(Shell("shellcheck --norc --shell=sh --exclude=SC2034 " + control::Quoted(script)),
-              "");
+    EXPECT_EQ(
+        Shell("shellcheck --norc --shell=sh --exclude=SC2034,SC2016 " + control::Quoted(script)),
+        "");
     EXPECT_EQ(exit_code_, 0) << engine.name;
   };
   for (const Engine& engine : AllEngines()) shellcheck(engine);
