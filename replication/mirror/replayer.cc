@@ -229,7 +229,10 @@ absl::StatusOr<quorum::LogPosition> Replayer::OwnPosition() {
 
 absl::Status Replayer::MarkFork() {
   absl::Status status = Publish();
-  return status.ok() ? volume_->Backtrack(last_).status() : status;
+  if (status.ok()) status = volume_->Backtrack(last_).status();
+  // Another replayer may have opened the volume and written just before the backtrack fenced it.
+  if (status.ok()) has_partial_ = HighestBranchEnd(volume_->Status()) > last_;
+  return status;
 }
 
 absl::Status Replayer::BecomePrimary(uint64_t term) {
