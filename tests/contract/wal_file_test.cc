@@ -73,6 +73,7 @@ class DiskFile : public rocksdb::FSWritableFile {
     return IOStatus::OK();
   }
   IOStatus Close(const IOOptions&, IODebugContext*) override { return IOStatus::OK(); }
+  uint64_t GetFileSize(const IOOptions&, IODebugContext*) override { return disk_.seen.size(); }
 
  private:
   Disk& disk_;
