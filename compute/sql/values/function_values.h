@@ -15,11 +15,10 @@
 namespace hexad::compute::sql {
 
 // From SQLite 3.45, a function fails if it sets a subtype, as GiveBool does, without declaring that.
-#ifdef SQLITE_RESULT_SUBTYPE
-inline constexpr int kFunctionFlags = SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_RESULT_SUBTYPE;
-#else
-inline constexpr int kFunctionFlags = SQLITE_UTF8 | SQLITE_INNOCUOUS;
+#ifndef SQLITE_RESULT_SUBTYPE
+#define SQLITE_RESULT_SUBTYPE 0
 #endif
+inline constexpr int kFunctionFlags = SQLITE_UTF8 | SQLITE_INNOCUOUS | SQLITE_RESULT_SUBTYPE;
 
 struct SqlFunction {
   const char* name;
