@@ -40,12 +40,12 @@ void Note(int) {
 }
 
 void Watch(int flags) {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = Note;
   action.sa_flags = flags;
   sigaction(SIGINT, &action, nullptr);
   sigaction(SIGTERM, &action, nullptr);
-  struct sigaction hang_up {};
+  struct sigaction hang_up{};
   sigaction(SIGHUP, nullptr, &hang_up);
   if (hang_up.sa_handler != SIG_IGN)
     sigaction(SIGHUP, &action, nullptr);  // nohup(1) keeps its word

@@ -75,7 +75,7 @@ std::optional<MountEntry> MountTable::Find(int id, dev_t device) const {
 }
 
 bool HasFailed(const std::string& mount_point) {
-  struct statfs space {};
+  struct statfs space{};
   if (statfs(mount_point.c_str(), &space) == 0) return false;
   return errno == ENOTCONN || errno == ECONNABORTED || errno == EIO;
 }

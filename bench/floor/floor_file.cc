@@ -59,7 +59,7 @@ class WaitingSyncs {
 };
 
 struct CoveredFile {
-  struct stat attributes {};
+  struct stat attributes{};
   std::span<char> bytes;  // a private mapping
   size_t changed = 0;     // bytes, since the last sync
   WaitingSyncs syncs;

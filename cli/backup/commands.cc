@@ -21,16 +21,16 @@ class BackupCommand {
     });
   }
 
-  BackupCommand& Argument(const char* name, std::string BackupOptions::*field, const char* help) {
+  BackupCommand& Argument(const char* name, std::string BackupOptions::* field, const char* help) {
     app_->add_option(name, (*options_).*field, help)->required();
     return *this;
   }
-  BackupCommand& Option(const char* name, const char* type, std::string BackupOptions::*field,
+  BackupCommand& Option(const char* name, const char* type, std::string BackupOptions::* field,
                         const char* help) {
     AddValue(name, type, (*options_).*field, help);
     return *this;
   }
-  BackupCommand& Flag(const char* name, bool BackupOptions::*field, const char* help) {
+  BackupCommand& Flag(const char* name, bool BackupOptions::* field, const char* help) {
     app_->add_flag(name, (*options_).*field, help);
     return *this;
   }

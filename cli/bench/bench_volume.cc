@@ -87,9 +87,8 @@ absl::Status BenchVolume::BindMetrics() {
 }
 
 void BenchVolume::ServeMetrics(const std::string& volume) {
-  metrics_ = std::make_unique<compute::ComputeMetrics>(*metrics_server_, [this, volume] {
-    return compute::VolumesByName{{volume, volume_}};
-  });
+  metrics_ = std::make_unique<compute::ComputeMetrics>(
+      *metrics_server_, [this, volume] { return compute::VolumesByName{{volume, volume_}}; });
 }
 
 BenchVolume::~BenchVolume() {

@@ -87,8 +87,7 @@ absl::StatusOr<SqlReader> SqlReader::Connect(const Login& login, std::chrono::mi
     if (!WaitFor(connection.get(), events, deadline)) return Silent();
   }
   // libpq would print a restarting server's warnings to the terminal.
-  PQsetNoticeProcessor(
-      connection.get(), [](void*, const char*) {}, nullptr);
+  PQsetNoticeProcessor(connection.get(), [](void*, const char*) {}, nullptr);
   return SqlReader(std::move(connection));
 }
 

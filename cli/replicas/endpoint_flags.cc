@@ -31,8 +31,8 @@ void AddEndpointFlags(CLI::App& verb, const std::string& engine, EndpointFlags& 
   CLI::Option* pool = verb.add_flag_callback(
       "--pool", [&flags] { flags.pool = true; },
       "Pool connections with PgBouncer; saved for later starts");
-  CLI::Option* no_pool = verb.add_flag_callback(
-      "--no-pool", [&flags] { flags.pool = false; }, "Remove the pool");
+  CLI::Option* no_pool =
+      verb.add_flag_callback("--no-pool", [&flags] { flags.pool = false; }, "Remove the pool");
   verb.add_option("--pause-after", flags.pause_after,
                   "Pause after this long without a connection, such as 5m; a connection wakes it")
       ->type_name("DURATION|never");

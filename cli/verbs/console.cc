@@ -70,7 +70,7 @@ absl::StatusOr<std::unique_ptr<console::Console>> Start(const Session& session,
 // Until Ctrl-C, or until the cluster was wiped.
 absl::Status AwaitEnd(launcher::ClusterDir dir) {
   const auto file_id = [&dir] {
-    struct stat file {};
+    struct stat file{};
     return stat(dir.topology_file().c_str(), &file) == 0 ? file.st_ino : 0;
   };
   for (ino_t seen = file_id(); !Interrupted();) {

@@ -42,7 +42,9 @@ class Forwarded final : public process::Completion {
 
   void Complete(bool) override {
     const std::unique_ptr<Forwarded> self(this);
-    { const absl::MutexLock set_has_returned(&setting_); }
+    {
+      const absl::MutexLock set_has_returned(&setting_);
+    }
     tag_.Complete(ok_);
   }
 

@@ -41,7 +41,8 @@ class Key {
   }
 
   template <class T>
-  requires std::is_unsigned_v<T> Key& Add(T number) {
+    requires std::is_unsigned_v<T>
+  Key& Add(T number) {
     INVARIANT(size_ + sizeof(T) <= bytes_.size());
     for (size_t i = sizeof(T); i-- > 0;) {
       bytes_[size_++] = static_cast<char>(uint64_t{number} >> (8 * i));

@@ -52,7 +52,7 @@ void DescribeSpace(fuse_req_t request, fuse_ino_t) {
       },
       [request](const Answer<Space>& space) {
         if (!space.ok()) return (void)fuse_reply_err(request, space.error);
-        struct statvfs stat {};
+        struct statvfs stat{};
         stat.f_bsize = stat.f_frsize = FilesOf(request).page_size();
         stat.f_blocks = space.value.pages;
         stat.f_bfree = stat.f_bavail = space.value.free_pages;

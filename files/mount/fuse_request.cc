@@ -58,7 +58,7 @@ FileTime TimeOf(const timespec& time) {
 }
 
 struct stat StatOf(const Attributes& file, uint32_t page_size) {
-  struct stat stat {};
+  struct stat stat{};
   stat.st_ino = file.ino.value();
   stat.st_mode = file.mode;
   stat.st_nlink = file.links;
@@ -87,9 +87,7 @@ void ForgetLookups(MountedFiles& files, Ino ino, uint64_t times) {
   if (ino == kRoot) return;
   // Never waits, and adds nothing.
   files.Read(
-      [ino, times](MountState& state) {
-        return Answer<bool>{0, state.lookups.Forget(ino, times)};
-      },
+      [ino, times](MountState& state) { return Answer<bool>{0, state.lookups.Forget(ino, times)}; },
       [&files, ino](const Answer<bool>& is_last) {
         const ForgetStep step{files, ino};
         if (is_last.value) files.Change(step, step);

@@ -30,11 +30,8 @@ constexpr timespec kLookEvery{0, 200'000'000};
 absl::Status CheckWriteBack(MountedFiles& files) {
   bool refused = false;
   // It needs no pages, so it is answered at once.
-  files.Read(
-      [](MountState& state) {
-        return Answer<bool>{0, state.refused_write_back};
-      },
-      [&refused](const Answer<bool>& answer) { refused = answer.value; });
+  files.Read([](MountState& state) { return Answer<bool>{0, state.refused_write_back}; },
+             [&refused](const Answer<bool>& answer) { refused = answer.value; });
   if (!refused) return absl::OkStatus();
   return absl::DataLossError(
       "unsynced changes to memory maps were lost while there was no space for them; all other "
@@ -157,11 +154,8 @@ Ending Serving::Finish(std::optional<int> code) {
 absl::Status Serving::WriteBackMappedPages() {
   std::vector<Ino> cached;
   // It needs no pages, so it is answered at once.
-  files_.Read(
-      [](MountState& state) {
-        return Answer<std::vector<Ino>>{0, state.lookups.All()};
-      },
-      [&cached](const Answer<std::vector<Ino>>& known) { cached = known.value; });
+  files_.Read([](MountState& state) { return Answer<std::vector<Ino>>{0, state.lookups.All()}; },
+              [&cached](const Answer<std::vector<Ino>>& known) { cached = known.value; });
   std::atomic<bool> is_done = false;
   const std::jthread write_back([&] {
     mount_.DropCaches(cached);

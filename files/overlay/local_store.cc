@@ -32,7 +32,7 @@ absl::StatusOr<std::unique_ptr<LocalStore>> LocalStore::Create(const std::string
       exists ? open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1;
   if (fd < 0) return Unusable(directory, std::generic_category().message(errno));
   std::unique_ptr<LocalStore> store(new LocalStore(directory, fd));
-  struct stat status {};
+  struct stat status{};
   if (fstat(fd, &status) != 0 || status.st_uid != geteuid()) {
     return Unusable(directory, "it belongs to another user");
   }

@@ -34,7 +34,7 @@ ProcessFaultsBlock* MapBlock() {
   // Not through open() below, which asks for the block.
   const int fd = static_cast<int>(syscall(SYS_openat, AT_FDCWD, file, O_RDWR | O_CLOEXEC));
   if (fd < 0) return nullptr;
-  struct stat info {};
+  struct stat info{};
   void* memory = MAP_FAILED;
   if (fstat(fd, &info) == 0 && info.st_size == sizeof(ProcessFaultsBlock)) {
     memory = mmap(nullptr, sizeof(ProcessFaultsBlock), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
@@ -89,7 +89,7 @@ int FaultySync(Sync real, int fd) {
 bool NoSpace(int fd) {
   ProcessFaultsBlock* block = Block();
   if (block == nullptr || block->disk_full == 0 || fd <= STDERR_FILENO) return false;
-  struct stat info {};
+  struct stat info{};
   return fstat(fd, &info) == 0 && S_ISREG(info.st_mode);
 }
 

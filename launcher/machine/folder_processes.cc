@@ -26,8 +26,8 @@ constexpr std::array<const char*, 4> kPrograms = {"hexad-storage-node", "hexad-c
 std::string Proc(pid_t pid) { return absl::StrCat("/proc/", pid); }
 
 bool IsSameFolder(const std::string& a, const std::string& b) {
-  struct stat one {};
-  struct stat other {};
+  struct stat one{};
+  struct stat other{};
   return stat(a.c_str(), &one) == 0 && stat(b.c_str(), &other) == 0 && one.st_dev == other.st_dev &&
          one.st_ino == other.st_ino;
 }
@@ -158,7 +158,7 @@ std::vector<FolderProcess> ProcessesIn(const std::string& folder) {
 absl::Status CheckNobodyUses(const std::string& data_folder) {
   const process::UniqueFd file(open((data_folder + "/LOCK").c_str(), O_RDONLY | O_CLOEXEC));
   if (!file.is_open()) return absl::OkStatus();
-  struct flock holder {};
+  struct flock holder{};
   holder.l_type = F_WRLCK;
   holder.l_whence = SEEK_SET;
   const bool told = fcntl(file.get(), F_GETLK, &holder) == 0;

@@ -69,8 +69,7 @@ S3Cause FindS3Cause(long http_status, std::string_view name) {
 
 std::string PrintableText(std::string_view text) {
   std::string shown(text.substr(0, 300));
-  std::ranges::replace_if(
-      shown, [](char c) { return !absl::ascii_isprint(c); }, '?');
+  std::ranges::replace_if(shown, [](char c) { return !absl::ascii_isprint(c); }, '?');
   return shown;
 }
 

@@ -72,7 +72,7 @@ NodeMetrics::NodeMetrics(metrics::MetricsServer& server)
       [](const auto& s) { return Of(s.gc_floor); });
   add("hexad_node_hot_log_bytes", "Boxcars not yet coalesced",
       [](const auto& s) { return static_cast<double>(s.hot_log_bytes); });
-  const auto add_scrub = [&](const char* name, const char* help, uint64_t ScrubProgress::*value) {
+  const auto add_scrub = [&](const char* name, const char* help, uint64_t ScrubProgress::* value) {
     scrub_.push_back({server.Gauge(name, help), value});
   };
   add_scrub("hexad_node_scrub_rounds", "Times that the scrub has checked everything here",

@@ -53,7 +53,7 @@ class NodeMetrics {
   std::map<metrics::Labels, std::vector<prometheus::Gauge*>> shown_;
   struct ScrubGauge {
     prometheus::Gauge& gauge;
-    uint64_t ScrubProgress::*value;
+    uint64_t ScrubProgress::* value;
   };
   std::vector<ScrubGauge> scrub_;
   prometheus::Gauge& disk_full_;

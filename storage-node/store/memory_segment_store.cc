@@ -341,7 +341,7 @@ void MemorySegmentStore::SetFull(bool full) {
 }
 
 template <class Map, class Change>
-bool MemorySegmentStore::Damage(Map Contents::*map, const typename Map::key_type& key,
+bool MemorySegmentStore::Damage(Map Contents::* map, const typename Map::key_type& key,
                                 const Change& change) {
   absl::MutexLock lock(&mutex_);
   bool found = false;

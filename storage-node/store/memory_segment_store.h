@@ -138,7 +138,7 @@ class MemorySegmentStore : public SegmentStore {
   void StoreOps(Ops ops, Durability durability) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Applies the change to the entry in both states; false if neither has it.
   template <class Map, class Change>
-  bool Damage(Map Contents::*map, const typename Map::key_type& key, const Change& change);
+  bool Damage(Map Contents::* map, const typename Map::key_type& key, const Change& change);
   void SyncLocked() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   mutable absl::Mutex mutex_;

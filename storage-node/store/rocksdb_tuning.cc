@@ -135,7 +135,7 @@ StoreTuning MakeTuning(size_t memory_bytes, uint64_t table_bytes) {
   table.cache_index_and_filter_blocks = true;
   table.pin_l0_filter_and_index_blocks_in_cache = true;
   table.checksum =
-      rocksdb::kCRC32c;  // four times as fast as the XXH3 of Debian's build: rocksdb_crc.cc
+      rocksdb::kCRC32c;      // four times as fast as the XXH3 of Debian's build: rocksdb_crc.cc
   table.format_version = 5;  // the newest that RocksDB 7.8 reads
 
   rocksdb::ColumnFamilyOptions unused = Family(64 * kKiB, table);

@@ -176,9 +176,8 @@ TEST_F(Commands, AnAckLogWithoutAnMtrProvesNothing) {
 }
 
 TEST_F(Commands, SqlExplainsThatItsServerDied) {
-  const Outcome sql = RunEndlessSqlAndThen("killed", [](pid_t) {
-    EXPECT_EQ(Run({"kill", "compute"}).exit_code, 0);
-  });
+  const Outcome sql = RunEndlessSqlAndThen(
+      "killed", [](pid_t) { EXPECT_EQ(Run({"kill", "compute"}).exit_code, 0); });
   EXPECT_EQ(sql.exit_code, kFailed) << sql.Said();
   EXPECT_THAT(sql.err, StartsWith("hexad: the connection to the SQL endpoint failed"));
   EXPECT_THAT(sql.err, HasSubstr("may or may not have committed\n  why:  "));

@@ -173,9 +173,8 @@ class MountWithDescendant : public MountedCluster {
     const std::string pids = absl::StrCat(cluster->folder().root(), "/", volume);
     const std::string script = R"(setsid sh -c 'sleep 300 & echo $1 $! > "$0"; wait' "$0" \
                                     "$PPID $$" > /dev/null 2>&1 & wait)";
-    run_ = std::async(std::launch::async, [=] {
-      return Run({"run", volume, "--", "sh", "-c", script, pids});
-    });
+    run_ = std::async(std::launch::async,
+                      [=] { return Run({"run", volume, "--", "sh", "-c", script, pids}); });
     ASSERT_TRUE(Comes([&] { return Text(pids).ends_with("\n"); }));
     pid_t descendant = 0;
     std::istringstream(Text(pids)) >> keeper_ >> command_ >> descendant;

@@ -138,7 +138,7 @@ std::string TwinFolders::Run(int operations) {
 std::string TwinFolders::Describe(const std::string& root) const {
   std::vector<std::string> lines;
   for (const auto& entry : fs::recursive_directory_iterator(root)) {
-    struct stat stat {};
+    struct stat stat{};
     lstat(entry.path().c_str(), &stat);
     std::string line = absl::StrCat(entry.path().string().substr(root.size()), " ", stat.st_mode,
                                     " ", stat.st_uid, " ", stat.st_gid);

@@ -62,10 +62,7 @@ std::string NewUrl() { return "s3://backups/" + RandomHexId(); }
 std::unique_ptr<ObjectStore> Connect(const std::string& url, const std::string& endpoint) {
   return std::make_unique<S3Store>(
       S3Connection{ParseS3Address(url, endpoint, "us-east-1").value()},
-      [] {
-        return S3Credentials{"hexad", "made-up-secret"};
-      },
-      2);
+      [] { return S3Credentials{"hexad", "made-up-secret"}; }, 2);
 }
 
 ArchiveLocation NewLocation(Sandbox& box) {

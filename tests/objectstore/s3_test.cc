@@ -20,9 +20,7 @@ constexpr S3Timeouts kPatient = {.stall = 10min, .retry = 10min};
 
 S3Store Connect(const std::string& endpoint, S3Timeouts timeouts, std::stop_token stop = {}) {
   return {{ParseS3Address("s3://b/p", endpoint, "eu-1").value(), "", timeouts, std::move(stop)},
-          [] {
-            return S3Credentials{"id", "hush", "token"};
-          }};
+          [] { return S3Credentials{"id", "hush", "token"}; }};
 }
 
 MockS3::Handler Always(const MockReply& reply) {

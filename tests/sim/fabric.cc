@@ -279,7 +279,7 @@ void Fabric::AskNode(NodeIndex asker, PeerQuestion<Outcome> question) {
 }
 
 template <class Outcome>
-void Fabric::OnOutcome(NodeIndex node, CallId call, std::function<void(Outcome)> Call::*slot,
+void Fabric::OnOutcome(NodeIndex node, CallId call, std::function<void(Outcome)> Call::* slot,
                        Outcome outcome) {
   auto found = calls_.find({node, call});
   if (found == calls_.end() || found->second.*slot == nullptr) return;

@@ -136,7 +136,7 @@ class Fabric : public NodeSurroundings {
   template <class Outcome>
   struct PeerQuestion {
     NodeId peer;
-    std::function<void(Outcome)> Call::*slot;
+    std::function<void(Outcome)> Call::* slot;
     std::function<storage_node::NodeInput(storage_node::CallId)> asked;
     std::function<void(const Outcome*)> end;
   };
@@ -144,7 +144,7 @@ class Fabric : public NodeSurroundings {
   void AskNode(NodeIndex asker, PeerQuestion<Outcome> question);
   template <class Outcome>
   void OnOutcome(NodeIndex node, storage_node::CallId call,
-                 std::function<void(Outcome)> Call::*slot, Outcome outcome);
+                 std::function<void(Outcome)> Call::* slot, Outcome outcome);
 
   void TryDial(Endpoint from, NodeIndex to);
   void Answered(Endpoint from, NodeIndex to, uint64_t calls, Incarnation incarnation);

@@ -103,8 +103,7 @@ void FileClients::Write() {
   mount_ = ++*load_.mounts;
   tell_(FilesMounted{compute_.id(), mount_});
   const auto now = TimeOf({mount_, 0});
-  const auto opened = Ask(
-      files, [now](FileSystem& f) { return f.Open(now); }, /*changes=*/true);
+  const auto opened = Ask(files, [now](FileSystem& f) { return f.Open(now); }, /*changes=*/true);
   if (port_.ended() || over_) return;
   if (!opened.ok()) {
     const std::string problem = files.problem();
@@ -237,8 +236,7 @@ bool FileClients::Look(MountedFiles& files, Lsn read_point, uint64_t mount) {
   const int error = LookAtFiles(
       [&](auto operation) {
         // What is asked of a file system and its twin alike; here it is the file system.
-        return Ask(
-            files, [operation](FileSystem& f) { return operation(f); }, /*changes=*/false);
+        return Ask(files, [operation](FileSystem& f) { return operation(f); }, /*changes=*/false);
       },
       all);
   const std::string problem = files.problem();

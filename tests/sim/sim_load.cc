@@ -57,8 +57,7 @@ void SimCompute::Begin() {
     const auto ordered = [this](const absl::StatusOr<Lsn>& commit) {
       if (!commit.ok()) return Finished();  // nothing has happened
       Visit([&](compute::PagedVolume& v, Instant at, compute::PagedVolume::Effects& more) {
-        v.WaitFor(
-            *commit, at, [this](const absl::Status&) { Finished(); }, more);
+        v.WaitFor(*commit, at, [this](const absl::Status&) { Finished(); }, more);
       });
       // Whoever is next may have read, and wait until that is durable.
       if (options_.load.in_line && prng_.OneIn(4)) Step(quorum::LineStands{});

@@ -38,8 +38,7 @@ class PqClient {
       : connection_(PQconnectdb(absl::StrCat("host=127.0.0.1 port=", port, " user=tester dbname=",
                                              database, " sslmode=disable connect_timeout=10 ", more)
                                     .c_str())) {
-    PQsetNoticeProcessor(
-        connection_.get(), [](void*, const char*) {}, nullptr);
+    PQsetNoticeProcessor(connection_.get(), [](void*, const char*) {}, nullptr);
   }
 
   bool connected() const { return PQstatus(connection_.get()) == CONNECTION_OK; }

@@ -98,7 +98,7 @@ absl::Status OwnCluster::Remove() {
 std::string OwnCluster::folder() const { return ClusterIn(root_); }
 
 bool OwnCluster::InMemory() const {
-  struct statfs system {};
+  struct statfs system{};
   return statfs(root_.c_str(), &system) == 0 && system.f_type == TMPFS_MAGIC;
 }
 

@@ -61,7 +61,7 @@ bool HoldsAtWriteQuorum(const MemberCopies& copies, const Predicate& predicate) 
 // The first value, in this order, that a write quorum reaches. REQUIRES: `copies` form a write
 // quorum.
 template <class Value, class Order>
-Value ValueAtWriteQuorum(const MemberCopies& copies, Value quorum::RetentionReport::*field,
+Value ValueAtWriteQuorum(const MemberCopies& copies, Value quorum::RetentionReport::* field,
                          Order order) {
   std::multimap<Value, int, Order> sorted(order);
   for (const auto& [member, copy] : copies.by_member)

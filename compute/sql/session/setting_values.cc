@@ -46,8 +46,7 @@ bool ShowsOtherwise(std::string_view name, const std::string& value) {
 
 // Whatever encoding it comes in, it can be shown to every client.
 std::string InAscii(std::string text) {
-  std::ranges::replace_if(
-      text, [](unsigned char byte) { return !absl::ascii_isprint(byte); }, '?');
+  std::ranges::replace_if(text, [](unsigned char byte) { return !absl::ascii_isprint(byte); }, '?');
   return text;
 }
 

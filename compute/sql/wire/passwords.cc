@@ -50,7 +50,7 @@ absl::StatusOr<Passwords> Passwords::Parse(const process::LineFile& file) {
 }
 
 absl::StatusOr<Passwords> Passwords::Load(const std::string& file) {
-  struct stat about {};
+  struct stat about{};
   if (stat(file.c_str(), &about) != 0 || S_ISDIR(about.st_mode)) {
     return absl::NotFoundError(absl::StrCat("cannot read the password file ", file));
   }

@@ -54,7 +54,7 @@ void CollectMappedFiles(const std::string& proc, dev_t device, MappedFiles& foun
 
 absl::Status SyncMappedFile(dev_t device, uint64_t ino, const std::vector<std::string>& paths) {
   for (const std::string& path : paths) {
-    struct stat about {};
+    struct stat about{};
     if (stat(path.c_str(), &about) != 0 || about.st_dev != device || about.st_ino != ino) continue;
     const process::UniqueFd file(open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
     if (!file.is_open()) continue;

@@ -105,7 +105,7 @@ void ReadDirectory(fuse_req_t request, fuse_ino_t directory, size_t size, off_t 
   std::string bytes(size, '\0');
   size_t used = 0;
   for (auto at = static_cast<size_t>(offset); at < listing.size(); ++at) {
-    struct stat stat {};
+    struct stat stat{};
     stat.st_ino = listing[at].ino.value();
     stat.st_mode = listing[at].type;
     const size_t needed =
@@ -178,7 +178,7 @@ void AddFileHandlers(fuse_lowlevel_ops& ops) {
   };
   ops.fallocate = Allocate;
   ops.statfs = [](fuse_req_t request, fuse_ino_t) {
-    struct statvfs space {};
+    struct statvfs space{};
     if (statvfs(OverlayOf(request).directory.c_str(), &space) != 0) {
       return (void)fuse_reply_err(request, EIO);
     }

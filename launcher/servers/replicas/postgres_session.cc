@@ -69,8 +69,7 @@ absl::Status PostgresSession::Connect() {
   connection_.reset(PQconnectStartParams(names.data(), values.data(), /*expand_dbname=*/0));
   PGconn* const connection = connection_.get();
   if (PQstatus(connection) == CONNECTION_BAD) return Fail(absl::StatusCode::kUnavailable);
-  PQsetNoticeProcessor(
-      connection, [](void*, const char*) {}, nullptr);
+  PQsetNoticeProcessor(connection, [](void*, const char*) {}, nullptr);
   // libpq gives the SQLSTATE of a failed connection only in this form of its message.
   PQsetErrorVerbosity(connection, PQERRORS_VERBOSE);
   const Clock::time_point deadline = Clock::now() + kReplicationTimeout;

@@ -12,8 +12,7 @@ namespace {
 std::string PrintableReader(const std::string& name) {
   constexpr size_t kMaxBytes = 200;
   std::string printable = name.empty() ? "unnamed reader" : name.substr(0, kMaxBytes);
-  std::ranges::replace_if(
-      printable, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(printable, [](char c) { return c < ' ' || c > '~'; }, '?');
   return printable;
 }
 

@@ -51,8 +51,7 @@ struct Reject {
     if constexpr (requires { in.order; }) {
       return OrderDone{in.call, reason};
     } else {
-      static_assert(
-          !requires { in.call; }, "decide whether a quarantined node serves this call");
+      static_assert(!requires { in.call; }, "decide whether a quarantined node serves this call");
       return std::nullopt;
     }
   }

@@ -21,7 +21,7 @@ using rocksdb::Slice;
 bool CopiesOnWrite(const std::string& directory) {
   constexpr unsigned kZfs = 0x2fc12fc1;
   constexpr unsigned kBcachefs = 0xca451a4e;
-  struct statfs info {};
+  struct statfs info{};
   if (statfs(directory.c_str(), &info) != 0) return false;
   const auto type = static_cast<unsigned>(info.f_type);
   return type == BTRFS_SUPER_MAGIC || type == F2FS_SUPER_MAGIC || type == NILFS_SUPER_MAGIC ||

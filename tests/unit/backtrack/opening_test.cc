@@ -289,22 +289,13 @@ TEST(Opening, InventoriesThatNoHistoryHasAreDataLoss) {
     EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss) << status;
     EXPECT_THAT(status.message(), HasSubstr(why));
   };
-  lost(
-      [](auto& inventory) {
-        inventory = {Lsn(500), Lsn(500), Lsn(1), {}};
-      },
-      "the fork is outside the history");
-  lost(
-      [](auto& inventory) {
-        inventory = {Lsn::Max().Prev(), Lsn::Max().Prev(), Lsn(1), {}};
-      },
-      "no LSN is left to start at");
+  lost([](auto& inventory) { inventory = {Lsn(500), Lsn(500), Lsn(1), {}}; },
+       "the fork is outside the history");
+  lost([](auto& inventory) { inventory = {Lsn::Max().Prev(), Lsn::Max().Prev(), Lsn(1), {}}; },
+       "no LSN is left to start at");
   lost([](auto& inventory) { inventory = {Lsn(1001), Lsn(1001), Lsn(), {}}; }, "no history of it");
-  lost(
-      [](auto& inventory) {
-        inventory = {Lsn(1500), Lsn(1500), Lsn(700), {}};
-      },
-      "is not of that step");
+  lost([](auto& inventory) { inventory = {Lsn(1500), Lsn(1500), Lsn(700), {}}; },
+       "is not of that step");
 }
 
 TEST(Opening, AVdlHeardAboveTheRecoveredOneIsDataLoss) {
