@@ -46,7 +46,7 @@ class KeepsDataTest(harness.ClusterTest):
         self.sql("select 1", "bench-overwrites")  # the compute opens it, and writes nothing
         for words in ((*WRITE, "--volume", "bench-overwrites"), ("bench", "overwrites")):
             self.assertIn("has a writer", self.hexad(*words, code=REFUSED))
-        self.assertEqual(self.cluster.volume("bench-overwrites")["mode"], "read-write")
+        self.assertEqual(self.cluster.volume("bench-overwrites")["writer"], "compute")
 
     def test_a_running_benchmark_survives_a_change_of_retention_and_a_killed_one_is_succeeded(self):
         acks = self.scratch / "acks"
@@ -65,11 +65,12 @@ class KeepsDataTest(harness.ClusterTest):
 
     def test_only_the_pages_of_benchmarks_are_overwritten(self):
         self.hexad("bench", "replica-lag", "--replicas", "1", "--rates", "10", "--seconds", "1")
-        self.hexad(*WRITE, "--volume", "bench-replica-lag", "--record-bytes", "2000")
+        self.hexad(*WRITE, "--volume", "bench-replica-lag")
+        self.hexad(*WRITE, "--record-bytes", "2000")  # as bench time-travel fills a new volume
         # The compute writes a clone. Once it is down, only the pages tell.
         edits = {"leftover": {0: "after", 300: "q" * 4000}, "marked": {1: "after"}, "far": {4000: "mine"}}
         for clone, pages in edits.items():
-            self.hexad("clone", "bench-replica-lag", clone)
+            self.hexad("clone", "bench", clone)
             for page, text in pages.items():
                 self.hexad("page", clone, page, "--write", text)
         self.hexad("clone", "main", "sparse")
