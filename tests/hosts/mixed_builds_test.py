@@ -72,11 +72,11 @@ class MixedBuilds(ClusterTest):
             self.hexad("wipe", node)
             self.wait_until_healthy()
             self.hexad("kill", "az:c")  # the quorum now needs the rebuilt node
-            self.check()
+            self.check_rows()
             self.write()
             self.hexad("up")
             self.hexad("status", "--wait")
-        self.check()
+            self.check()
 
     def test_each_reads_the_files_and_backups_of_the_other(self):
         for name, writer, reader in (("own", OWN, OTHER), ("other", OTHER, OWN)):
