@@ -95,7 +95,8 @@ class Tour {
     const absl::Status usable = CheckBenchVolumes(*launcher_, {kVolume}, /*force=*/false);
     if (control::ExitCodeOf(usable) != control::ExitCode::kRefused) return usable;
     control::Story story = control::StoryOf(usable);
-    story.next = "run the demo on a cluster of its own: hexad demo --dir lab";
+    story.next =
+        "run the demo on a cluster of its own: " + control::Command({"demo", "--dir", "lab"});
     return control::Refused(story);
   }
 
