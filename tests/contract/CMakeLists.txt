@@ -37,6 +37,7 @@ set_tests_properties(contract.ordinary_log_power_cut PROPERTIES TIMEOUT ${power_
 hexad_runs_in_pairs(right contract.power_cut contract.ordinary_log_power_cut)
 
 hexad_exhaustive_cases(contract.wal_file_test WalFileTest.RandomRunsEqualTheTwin)
+hexad_exhaustive_cases(contract.rocksdb_failure_test RocksDbFailure.TheDiskMayBecomeFullAtAnyAppend)
 hexad_exhaustive_cases(contract.rocksdb_tables_test RocksDbTables.ABitFlippedInAnyBlockIsToldAndCostsLittle)
 
 hexad_run_in(first contract.power_cut)
