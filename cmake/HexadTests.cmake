@@ -29,10 +29,10 @@ function(hexad_runs_in_pairs side)
   set_tests_properties(${ARGN} PROPERTIES LABELS cluster RESOURCE_LOCK ${side} COST 500)
 endfunction()
 
-# hexad_run_in(STEP TEST...): adds tests of this directory to a step of cluster-scripts/test: first, asan or tsan. The
-# target STEP_tests builds them. Tests labelled fast always run in first and asan; the rest default to second.
+# hexad_run_in(STEP TEST...): adds tests of this directory to a step of cluster-scripts/test: first, slow, asan or tsan.
+# The target STEP_tests builds them. Tests labelled fast always run in first and asan; the rest default to second.
 # Call it last: the functions above replace a test's labels.
-foreach(step first asan tsan)
+foreach(step first slow asan tsan)
   add_custom_target(${step}_tests)
 endforeach()
 function(hexad_run_in step)

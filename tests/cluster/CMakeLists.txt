@@ -131,6 +131,12 @@ hexad_run_in(first cluster.deploy.lifecycle cluster.backup.commands_test cluster
 list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.upgrades.wait_test cluster.tour_test)
 hexad_run_in(first cluster.mirror.switch_test)
+# CI has no time for these. It has other tests of the same features.
+hexad_run_in(slow cluster.chaos cluster.compute_memory_test cluster.survey_size_test cluster.write_sweep_test
+             cluster.repair_cycles_test cluster.backup.engines_test cluster.healing.replace_all_test
+             cluster.mirror.hosts_test cluster.mirror.postgres_test cluster.mounts.retention_test
+             cluster.servers.full_disks_test cluster.servers.host_endpoints_test cluster.servers.soak_test
+             cluster.servers.takeovers_test)
 hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test cluster.tour_test)
 hexad_run_in(tsan cluster.engine_test cluster.tour_test)
 if(HEXAD_SANITIZE) # slow enough to meet the product's timeouts if they had to share the cores
