@@ -104,7 +104,7 @@ absl::StatusOr<ClusterRecord> FromFile(const std::string& file) {
 }  // namespace
 
 absl::Status CheckVolumeName(const std::string& name) {
-  const absl::Status named = quorum::CheckVolumeName(name);
+  absl::Status named = quorum::CheckVolumeName(name);
   if (named.ok()) return named;
   return control::WrongUsage(
       {absl::StrCat("a volume cannot be called '", name, "'"), std::string(named.message()), ""});
@@ -141,7 +141,7 @@ absl::StatusOr<std::vector<ComputeRecord>> PlanStandbys(const ClusterRecord& rec
 absl::StatusOr<ClusterRecord> PlanCluster(const ClusterRequest& request) {
   ClusterRecord record;
   record.volume = request.volume.value_or("main");
-  if (const absl::Status named = CheckVolumeName(record.volume); !named.ok()) return named;
+  if (absl::Status named = CheckVolumeName(record.volume); !named.ok()) return named;
   if (request.topology_file) {
     if (request.nodes || request.azs) {
       return control::WrongUsage(
