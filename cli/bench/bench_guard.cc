@@ -15,7 +15,6 @@
 #include "control/base/explain.h"
 #include "control/volume_role.h"
 #include "launcher/volumes.h"
-#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -136,15 +135,10 @@ absl::Status CheckBenchVolume(const launcher::Launcher& launcher, compute::Clust
   compute::OpenOptions options;
   options.read_only = true;
   options.open_timeout = kInspectOpenTimeout;
-  ASSIGN_OR_RETURN(auto volume, cluster.Open(name, options));
-  RETURN_IF_ERROR(control::CheckPrimary(volume->Status().manifest.replication, name));
-  absl::Status contents = CheckHoldsOnlyBenchPages(*volume, name);
-  if (!absl::IsUnavailable(contents)) return contents;
-  // With nodes down, an interrupted recovery can leave too few segments that serve a snapshot.
-  // Completing the recovery changes no page.
-  options.read_only = false;
-  ASSIGN_OR_RETURN(volume, OpenUnlessInUse(cluster, name, options, /*force=*/false));
-  return CheckHoldsOnlyBenchPages(*volume, name);
+  const auto volume = cluster.Open(name, options);
+  if (!volume.ok()) return volume.status();
+  absl::Status primary = control::CheckPrimary((*volume)->Status().manifest.replication, name);
+  return primary.ok() ? CheckHoldsOnlyBenchPages(**volume, name) : primary;
 }
 
 absl::Status CheckBenchVolumes(const launcher::Launcher& launcher,

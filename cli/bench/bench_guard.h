@@ -16,7 +16,7 @@ namespace hexad::cli {
 absl::Status CheckNoOtherBench(const launcher::Launcher& launcher);
 
 // Refuses a volume whose writer this directory knows, or that holds anything but benchmark pages.
-// Fences no live writer, and reads a bounded number of pages. OK if there is no such volume; fails if
+// Fences nobody, and reads a bounded number of pages. OK if the volume does not exist; an error if
 // it cannot be read.
 absl::Status CheckBenchVolume(const launcher::Launcher& launcher, compute::Cluster& cluster,
                               const std::string& name);

@@ -96,6 +96,7 @@ void PageReadCore::EndRound(const PageSources::Pg& pg, Instant now, Effects& out
   if (out_of_range_ == members) {
     return End(absl::OutOfRangeError(absl::StrCat(what, ": ", trouble_)), out);
   }
+  if (sources_.is_snapshot() && pg.membership.Quorums().CanRead(stale_)) return EndFenced(out);
   if (now + kRetryPause >= deadline_) {
     return End(absl::UnavailableError(absl::StrCat(
                    what, ": no segment that is whole up to ", question_.complete_to.value(),
@@ -161,20 +162,24 @@ void PageReadCore::Note(PageSources::Pg& pg, const SegmentAnswered& answered, Ef
 
 // True if the read has ended.
 bool PageReadCore::Decide(const PageSources::Pg& pg, Effects& out) {
-  if (stale_.empty()) {
+  if (stale_.empty() || (sources_.is_snapshot() && page_.has_value())) {
     if (page_.has_value()) End(*std::exchange(page_, std::nullopt), out);
     return ended_;
   }
   const quorum::QuorumSet quorums = pg.membership.Quorums();
   if (!quorums.CanRead(quorums.read.members() - stale_)) {
     SOMETIMES(fenced_by_a_page_read);
-    End(MakeUserError(UserError::kFenced, absl::StrCat("segments refuse the epoch: ", trouble_)),
-        out);
+    EndFenced(out);
   } else if (page_.has_value() && quorums.CanRead(agree_)) {
     SOMETIMES(page_proven_under_suspicion);
     End(*std::exchange(page_, std::nullopt), out);
   }
   return ended_;
+}
+
+void PageReadCore::EndFenced(Effects& out) {
+  End(MakeUserError(UserError::kFenced, absl::StrCat("segments refuse the epoch: ", trouble_)),
+      out);
 }
 
 void PageReadCore::End(absl::StatusOr<quorum::PageRead> page, Effects& out) {

@@ -14,7 +14,8 @@
 // half-way and we are still the writer; perhaps we are a zombie, and the next segment has only
 // missed the new epoch's Begin. A begun epoch is held by a write quorum, so a read quorum of
 // segments that do not refuse proves that none had begun when they answered: then the page is as
-// fresh as we claim.
+// fresh as we claim. A snapshot makes no such claim, and takes the page from any segment. If a read
+// quorum refuses it and no other segment serves it, it is FENCED, and polls for an epoch again.
 //
 // When every segment was asked in vain the round ends, and all are asked again after a pause.
 #pragma once
@@ -105,6 +106,7 @@ class PageReadCore {
   void EndRound(const PageSources::Pg& pg, Instant now, Effects& out);
   void Note(PageSources::Pg& pg, const SegmentAnswered& answered, Effects& out);
   bool Decide(const PageSources::Pg& pg, Effects& out);
+  void EndFenced(Effects& out);
   void End(absl::StatusOr<quorum::PageRead> page, Effects& out);
 
   PageSources& sources_;

@@ -34,6 +34,7 @@ class PageSources {
     EpochId epoch;
     bool sealed = false;
     quorum::Path history = {};  // of a sealed snapshot; otherwise empty
+    bool is_snapshot = false;   // its pages are right even if a newer epoch has begun
   };
 
   explicit PageSources(uint64_t seed) : prng_(seed) {}
@@ -63,6 +64,7 @@ class PageSources {
   // nullptr: the volume has no such PG. Valid until the next Begin or Grown.
   Pg* Find(PgId pg);
   uint32_t page_size() const { return manifest_.page_size; }
+  bool is_snapshot() const { return claim_.is_snapshot; }
 
  private:
   void AddPg(const quorum::Membership& membership);

@@ -94,9 +94,8 @@ void VolumePages::On(const ReadsRestart& restart, Instant now, Effects& out) {
   DropFetches(now, out);
   if (!restart.scls.empty()) {
     PageSources::Claim claim{restart.epoch, restart.sealed};
-    if (restart.sealed && core_.mode() == backtrack::OpenMode::kSnapshot) {
-      claim.history = core_.history()->path;
-    }
+    claim.is_snapshot = core_.mode() == backtrack::OpenMode::kSnapshot;
+    if (claim.sealed && claim.is_snapshot) claim.history = core_.history()->path;
     storage_.sources().Begin(std::move(claim), core_.manifest(), restart.scls);
   }
   if (cache_ != nullptr && restart.keep_cache) return;

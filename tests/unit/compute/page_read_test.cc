@@ -74,6 +74,18 @@ class PageReadTest : public ::testing::Test {
       Refuses(asked_[0], reason);
     }
   }
+  // Three segments have promised the epoch of a recovery that died. Returns the other three.
+  std::vector<int> ThreeRefuseASnapshot() {
+    const std::vector<std::optional<Lsn>> scls(kMembers, kReadPoint);
+    sources_.Begin({.epoch = EpochId{1, 5}, .is_snapshot = true}, manifest_, {scls});
+    Start();
+    Refuses(asked_[0], quorum::RefusalReason::kStaleEpoch);
+    std::vector<int> others = asked_;
+    for (; others.size() > 3; others.pop_back()) {
+      Refuses(others.back(), quorum::RefusalReason::kStaleEpoch);
+    }
+    return others;
+  }
 
   quorum::Manifest manifest_;
   PageSources sources_{1};
@@ -205,6 +217,20 @@ TEST_F(PageReadTest, FencedOnceNoReadQuorumIsLeft) {
     Refuses(others[static_cast<size_t>(i)], quorum::RefusalReason::kStaleEpoch);
   EXPECT_FALSE(outcome_.has_value());
   Refuses(others[2], quorum::RefusalReason::kStaleEpoch);
+  ASSERT_TRUE(outcome_.has_value());
+  EXPECT_EQ(UserErrorOf(*outcome_), UserError::kFenced) << *outcome_;
+}
+
+TEST_F(PageReadTest, ASnapshotNeedsOnlyOneSegmentThatServesItsEpoch) {
+  Gives(ThreeRefuseASnapshot().front());
+  EXPECT_EQ(outcome_, absl::OkStatus());
+}
+
+TEST_F(PageReadTest, ASnapshotPollsAgainIfOnlySegmentsThatRefuseItAreUp) {
+  for (const int member : ThreeRefuseASnapshot()) {
+    EXPECT_EQ(outcome_, std::nullopt);
+    Step(SegmentAnswered{member, absl::UnavailableError("down")});
+  }
   ASSERT_TRUE(outcome_.has_value());
   EXPECT_EQ(UserErrorOf(*outcome_), UserError::kFenced) << *outcome_;
 }
