@@ -41,6 +41,10 @@ Instant PageReadCore::NextDeadline() const {
 
 void PageReadCore::On(const PageReadTick&, Instant now, Effects& out) {
   if (next_round_ <= now) {
+    const PageSources::Pg* pg = sources_.Find(question_.to.pg);
+    if (sources_.is_snapshot() && pg != nullptr && pg->membership.Quorums().CanRead(stale_)) {
+      return EndFenced(out);  // only after the pause, because the poll may find the same epoch
+    }
     next_round_ = Instant::Never();
     tried_ = quorum::MemberSet();
     damaged_ = out_of_range_ = 0;
@@ -96,7 +100,6 @@ void PageReadCore::EndRound(const PageSources::Pg& pg, Instant now, Effects& out
   if (out_of_range_ == members) {
     return End(absl::OutOfRangeError(absl::StrCat(what, ": ", trouble_)), out);
   }
-  if (sources_.is_snapshot() && pg.membership.Quorums().CanRead(stale_)) return EndFenced(out);
   if (now + kRetryPause >= deadline_) {
     return End(absl::UnavailableError(absl::StrCat(
                    what, ": no segment that is whole up to ", question_.complete_to.value(),

@@ -413,8 +413,8 @@ void VolumePages::Renew(PageNo page, Instant now, Effects& out) {
 void VolumePages::Failed(Reader reader, const absl::Status& why, Instant now, Effects& out) {
   // A snapshot claims the epoch that it found; that a new writer has begun since is no end of it.
   const bool snapshot = core_.mode() == backtrack::OpenMode::kSnapshot;
-  if (IsFenced(why) && snapshot && now < reader.deadline) {
-    reads_.push_back(std::move(reader));
+  if (IsFenced(why) && snapshot) {
+    reads_.push_back(std::move(reader));  // UNAVAILABLE at its deadline
     if (core_.is_replica()) {
       stale_epoch_ = true;
     } else if (WantsRefresh(now)) {

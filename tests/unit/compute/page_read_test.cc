@@ -226,11 +226,13 @@ TEST_F(PageReadTest, ASnapshotNeedsOnlyOneSegmentThatServesItsEpoch) {
   EXPECT_EQ(outcome_, absl::OkStatus());
 }
 
-TEST_F(PageReadTest, ASnapshotPollsAgainIfOnlySegmentsThatRefuseItAreUp) {
+TEST_F(PageReadTest, ASnapshotGivesUpItsEpochIfOnlySegmentsThatRefuseItAreUp) {
   for (const int member : ThreeRefuseASnapshot()) {
     EXPECT_EQ(outcome_, std::nullopt);
     Step(SegmentAnswered{member, absl::UnavailableError("down")});
   }
+  EXPECT_EQ(outcome_, std::nullopt);
+  Wait();
   ASSERT_TRUE(outcome_.has_value());
   EXPECT_EQ(UserErrorOf(*outcome_), UserError::kFenced) << *outcome_;
 }

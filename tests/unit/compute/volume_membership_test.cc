@@ -228,6 +228,24 @@ TEST_F(VolumeMembership, APageReadTeachesASnapshotWhichTeachesSegmentsThatAreBeh
   ExpectReadUnder(filling_);
 }
 
+TEST_F(VolumeMembership, ASnapshotWhoseEpochIsRefusedPollsAgainAndIsNeverFenced) {
+  Open(OpenMode::kSnapshot);
+  Read();
+  sent_.clear();
+  cluster_.now = cluster_.now + VolumePages::kReadTimeout;
+  for (size_t i = 0; i < 4; ++i) {
+    const PageReads::Ask ask = asks_.at(i);
+    quorum::Refused refused;
+    refused.reason = quorum::RefusalReason::kStaleEpoch;
+    Visit([&](PagedVolume::Effects& out) {
+      volume_->Answered(ask.read, {ask.member, refused}, cluster_.now, out);
+    });
+  }
+  EXPECT_FALSE(sent_.empty());
+  Step(VolumeTick{});
+  EXPECT_TRUE(absl::IsUnavailable(read_)) << "FENCED would end a mount";
+}
+
 TEST_F(VolumeMembership, ALookUpIsRepeatedWithAndWithoutAWriter) {
   const Lsn commit = core().vdl();
   for (const Membership& membership : {filling_, TakeBack(filling_, 5)}) {
