@@ -26,6 +26,12 @@ TEST(Psql, SaysWhatItSaidBefore) {
   if (std::getenv("HEXAD_REWRITE") != nullptr) std::ofstream(kExpected) << outcome.out;
   std::ifstream expected(kExpected);
   EXPECT_EQ(outcome.out, std::string(std::istreambuf_iterator<char>(expected), {}));
+
+  // The other columns of this list depend on the release of psql.
+  const Outcome listed = RunProgram(
+      {"/bin/sh", "-c",
+       absl::StrCat("psql -XAt -h 127.0.0.1 -U ann -d main -c '\\l' -p ", cluster.sql_port())});
+  EXPECT_TRUE(listed.out.starts_with("main|hexad|UTF8|")) << listed.Said();
 }
 
 }  // namespace

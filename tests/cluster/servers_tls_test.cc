@@ -291,7 +291,7 @@ TEST_F(ServersTls, Mariadb) {
   for (const char* host : {"127.0.0.1", kOwnAddress}) {
     const auto log_in = [host](const std::string& words) {
       return Shell(absl::StrCat("mariadb --no-defaults -Ne 'SET ROLE staff; SELECT 1' -P 7000 -h ",
-                                host, " ", words));
+                                host, " --skip-ssl-verify-server-cert ", words));
     };
     EXPECT_EQ(log_in("--ssl -u app -papp"), "1");
     EXPECT_THAT(log_in("--skip-ssl -u app -papp"), Fails("ERROR"));

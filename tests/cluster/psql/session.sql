@@ -16,7 +16,6 @@ create view spent as select c.name, sum(o.amount) as total from customer c join 
 \d customer
 \d orders
 \d missing
-\l
 
 insert into customer (name) values ('ann'), ('bob') returning id, name;
 \copy orders (id, customer, amount) from stdin with (format csv)
