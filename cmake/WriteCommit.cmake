@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 3.25)
 set(commit "$Format:%h$") # `git archive` fills this in (.gitattributes)
 if(EXISTS ${SOURCE}/.git) # not that of a project that has a copy of Hexad
   execute_process(COMMAND git describe --always --dirty --abbrev=8 --exclude=* WORKING_DIRECTORY ${SOURCE}
-                  OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+                  OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE)
 endif()
 if(NOT commit MATCHES "^[0-9a-f]+(-dirty)?$")
   set(commit unknown)

@@ -14,8 +14,8 @@ import debian_root
 
 HERE = pathlib.Path(__file__).resolve().parent
 OTHER_RELEASE = {"bookworm": "trixie", "trixie": "bookworm"}
-COMMANDS = ("cluster-scripts/quickstart", "cluster-scripts/test", "cluster-scripts/package",
-            "apt-get install -y ./build/package/*.deb")
+COMMANDS = ("cluster-scripts/quickstart", 'build/bin/hexad --version | grep -F "($(git rev-parse --short=8 HEAD))"',
+            "cluster-scripts/test", "cluster-scripts/package", "apt-get install -y ./build/package/*.deb")
 
 
 def make_root(root, release):
