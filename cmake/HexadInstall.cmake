@@ -34,7 +34,7 @@ foreach(folder site-functions vendor-completions) # where zsh looks under /usr/l
   install(FILES cli/completion/_hexad DESTINATION share/zsh/${folder})
 endforeach()
 install(DIRECTORY cluster-scripts/deploy/systemd/ DESTINATION lib/systemd/system)
-install(FILES cmake/copyright docs/deploy.md DESTINATION share/doc/hexad)
+install(FILES cmake/copyright docs/deploy.md docs/upgrades.md DESTINATION share/doc/hexad)
 if(HEXAD_ARCHIVES)
   foreach(package libgrpc-dev libabsl-dev librocksdb-dev libprotobuf-dev) # OPTIONAL: a system may keep no docs
     install(FILES /usr/share/doc/${package}/copyright DESTINATION share/doc/hexad RENAME copyright.${package} OPTIONAL)
