@@ -177,6 +177,8 @@ void Clone::AfterPolls() {
   if (!state.is_primary() && !options_.ignore_retention) {
     if (absl::Status status = CheckReadable(state, parent_.name); !status.ok()) return Fail(status);
     vdl_ = state.complete_to;
+  } else if (!options_.ignore_retention) {
+    vdl_ = std::max(*vdl_, state.complete_from);  // as for a snapshot
   }
   poll_round_ = prng_.Next();
   for (Pg& pg : pgs_) {

@@ -361,7 +361,8 @@ void OpeningRun::ChooseReadPoint() {
   const Geometry geometry = TakeNewest(manifests.front());
   if (geometry == Geometry::kOther) return StartOver();
   if (geometry == Geometry::kGrown) return;
-  read_point_ = options_.at_least;
+  // A power cut can lose the last VDL that a replayer reported, and earlier commits may be partial.
+  read_point_ = std::max(options_.at_least, manifest_.replication.complete_from);
   for (Pg& pg : pgs_) {
     for (Member& member : pg.members) {
       if (!member.polled.has_value()) continue;

@@ -103,6 +103,8 @@ ReplicationState Demoted(const Manifest& primary, Lsn vdl, uint64_t term, Timeli
 ReplicationState Promoted(ReplicationState state, uint64_t term) {
   INVARIANT(!state.is_primary() && !state.complete_to.IsNone() && !state.copying);
   INVARIANT(term > state.term || state.role == VolumeRole::kRestoring);
+  // Nobody may see the states through which a restore has passed.
+  if (state.role == VolumeRole::kRestoring) state.complete_from = state.complete_to;
   state.role = VolumeRole::kPrimary;
   state.term = term;
   state.successor = TimelineId();

@@ -126,6 +126,19 @@ class CloneTest : public ::testing::Test {
   Manifest manifest;
 };
 
+TEST_F(CloneTest, ARestoredVolumeIsCompleteEvenIfNoSegmentHeardItsLastVdl) {
+  Commit(epoch, 9, 8, 7);
+  manifest.geometry_epoch = GeometryEpoch(3);
+  manifest.replication.complete_from = Lsn(9);
+  TellManifest(kAll);
+  OpeningOptions options = cluster.Options(2);
+  options.mode = OpenMode::kSnapshot;
+  OpeningDrive snapshot(cluster, options);
+  snapshot.Up(kAll).Run([&] { return snapshot.read_only.has_value(); });
+  EXPECT_EQ(snapshot.read_only.value().read_point, Lsn(9));
+  EXPECT_EQ(Make(CloneNow()).forked_at.lsn, Lsn(9));
+}
+
 TEST_F(CloneTest, SeesExactlyTheParentAtTheFork) {
   const Cloned cloned = Make(Lsn(5));
   EXPECT_EQ(cloned.forked_at, (quorum::CommitPoint{Lsn(5), CommitTime(50)}));

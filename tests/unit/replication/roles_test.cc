@@ -179,5 +179,13 @@ TEST(MirrorOpening, ReadersAndTheRetentionFloorStopAtThePublishedCommit) {
   EXPECT_EQ(m.Poll().manifest->retained_from, m.published);
 }
 
+TEST(Roles, OnlyTheLastStateOfARestoreBecomesReadable) {
+  for (const auto role : {quorum::VolumeRole::kRestoring, quorum::VolumeRole::kMirror}) {
+    const auto image = Published(quorum::ReplicationState::Empty(role), Lsn(3), true);
+    EXPECT_EQ(Promoted(Published(image, Lsn(7), false), 1).complete_from,
+              Lsn(role == quorum::VolumeRole::kRestoring ? 7 : 3));
+  }
+}
+
 }  // namespace
 }  // namespace hexad::mirror
