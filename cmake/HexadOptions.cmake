@@ -36,6 +36,8 @@ endif()
 if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID MATCHES Clang)
   # Clang 22 reports a deprecated call inside libstdc++ 12's std::stable_sort. GCC still reports ours.
   list(APPEND warnings -Wthread-safety -Wno-deprecated-declarations)
+  # It also rejects the compile-time check of format strings in Debian 13's fmt 10.1. GCC still checks them.
+  add_compile_definitions(FMT_CONSTEVAL=)
 endif()
 target_compile_options(hexad_flags INTERFACE "$<BUILD_INTERFACE:${warnings}>")
 
