@@ -305,6 +305,8 @@ void PgLane::OnRefused(int index, const Refused& refused, LaneTurn& turn) {
 void PgLane::OnBadRequest(int index, LaneTurn& turn) {
   MemberStream& member = members_[index];
   member.refused = true;
+  // Only gossip can move its SCL, so a resend would not help, and no progress is no sign of a fault.
+  if (member.begun() && member.scl < queue_.attach_lsn()) return;
   if (member.bad_rounds > 0 && turn.now < member.bad_since + options_.resend_after) return;
   if (member.bad_rounds == kMaxBadRounds) return Distrust(index, member.trouble);
   ++member.bad_rounds;

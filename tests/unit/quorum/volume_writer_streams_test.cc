@@ -288,6 +288,25 @@ TEST(WriterStreams, SegmentLeftToGossipIsNotResentTo) {
   EXPECT_EQ(world.writer.vdl(), Lsn(1906)) << "gossip had the last one too";
 }
 
+TEST(WriterStreams, SegmentLeftToGossipIsNotGivenUpForDamagedMessages) {
+  WriterOptions options;
+  options.retain_bytes = 0;
+  WriterWorld world(options);
+  world.BeginAll();
+  world.SegmentAt("n6").RefuseWith(RefusalReason::kBadRequest);
+  for (int round = 0; round < 10; ++round) {
+    SubmitBytes(world, 1000);
+    for (const char* name : {"n1", "n2", "n3", "n4", "n5", "n6"}) world.Deliver(name);
+    world.Tick(options.resend_after);
+  }
+  world.SegmentAt("n6").RefuseWith(std::nullopt);
+  world.SegmentAt("n6").TakeFrom(world.SegmentAt("n1"));
+  world.Tick(options.heartbeat);
+  world.DeliverAll();
+  EXPECT_TRUE(StateOf(world, 5).trusted);
+  EXPECT_EQ(StateOf(world, 5).scl, world.writer.vdl());
+}
+
 TEST(WriterStreams, SlowSegmentsThatAreNeededGetEverythingInWindows) {
   WriterOptions options;
   options.boxcar_target_bytes = 1;
