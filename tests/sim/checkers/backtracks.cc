@@ -7,6 +7,7 @@
 namespace hexad::sim {
 
 void BacktracksChecker::See(const Event& event) {
+  retained_.See(event);
   if (const auto* issued = std::get_if<MtrIssued>(&event)) {
     mtrs_.emplace(issued->commit, issued->first);
   } else if (const auto* asked = std::get_if<BacktrackAsked>(&event)) {
@@ -15,8 +16,6 @@ void BacktracksChecker::See(const Event& event) {
     OnOpened(*opened->start);
   } else if (const auto* ended = std::get_if<BacktrackEnded>(&event)) {
     OnEnded(*ended);
-  } else if (const auto* persisted = std::get_if<BatchPersisted>(&event)) {
-    retained_.See(*persisted);
   }
 }
 

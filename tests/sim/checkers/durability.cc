@@ -16,7 +16,7 @@ void DurabilityChecker::See(const Event& event) {
   }
   if (const auto* opened = std::get_if<EpochOpened>(&event)) OnOpened(*opened);
   if (const auto* acked = std::get_if<MtrAcked>(&event)) OnAcked(*acked);
-  if (const auto* persisted = std::get_if<BatchPersisted>(&event)) retained_.See(*persisted);
+  retained_.See(event);
   history_.See(event);
 }
 

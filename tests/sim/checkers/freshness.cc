@@ -7,14 +7,13 @@
 namespace hexad::sim {
 
 void FreshnessChecker::See(const Event& event) {
+  retained_.See(event);
   if (const auto* issued = std::get_if<MtrIssued>(&event)) {
     mtrs_.emplace(issued->commit, issued->first);
   } else if (const auto* moved = std::get_if<VdlMoved>(&event)) {
     highest_vdl_ = std::max(highest_vdl_, moved->vdl);
   } else if (const auto* opened = std::get_if<EpochOpened>(&event)) {
     OnOpened(*opened->start);
-  } else if (const auto* persisted = std::get_if<BatchPersisted>(&event)) {
-    retained_.See(*persisted);
   } else if (const auto* offered = std::get_if<ReadPointOffered>(&event)) {
     OnOffered(*offered);
   }

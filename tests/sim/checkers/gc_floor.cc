@@ -11,7 +11,10 @@
 namespace hexad::sim {
 
 void GcFloorChecker::See(const Event& event) {
-  if (const auto* persisted = std::get_if<BatchPersisted>(&event)) OnPersisted(*persisted);
+  ForEachManifest(event, root_.timeline, [this](NodeIndex disk, const quorum::Manifest& manifest) {
+    write_ = manifest.pgs.front().write;
+    retained_from_[disk] = std::max(retained_from_[disk], manifest.retained_from);
+  });
   if (const auto* expiry = std::get_if<ExpiryOrdered>(&event)) OnExpiry(*expiry->order);
   TrackHolds(event);
   if (const auto* held = std::get_if<ReadPointsHeld>(&event)) {
@@ -23,20 +26,6 @@ void GcFloorChecker::See(const Event& event) {
     // of its read points.
     if (writer_ != opened->writer) found_ = std::max(found_, opened->start->manifest.retained_from);
     writer_ = opened->writer;
-  }
-}
-
-void GcFloorChecker::OnPersisted(const BatchPersisted& persisted) {
-  for (const storage_node::StoreOp& op : persisted.batch->ops) {
-    const auto* meta = std::get_if<storage_node::PutMeta>(&op);
-    if (meta == nullptr) continue;
-    const auto name = NameIn(root_.timeline, meta->key);
-    if (!name.has_value() || name->kind != storage_node::MetaKind::kManifest) continue;
-    const auto manifest = storage_node::DecodeManifest(meta->value);
-    if (!manifest.ok()) continue;
-    write_ = manifest->pgs.front().write;
-    Lsn& kept = retained_from_[persisted.node];
-    kept = std::max(kept, manifest->retained_from);
   }
 }
 

@@ -24,7 +24,6 @@ class GcFloorChecker : public Checker {
   void Look(const WorldView& world) override;
 
  private:
-  void OnPersisted(const BatchPersisted& persisted);
   Lsn HighestKept() const;
   void OnExpiry(const quorum::ExpireHistory& order);
   void TrackHolds(const Event& event);

@@ -48,20 +48,26 @@ void ForEachMeta(const Event& event, const Visit& visit) {
   }
 }
 
+// Likewise for a timeline's manifests. A write can survive a crash without having been reported.
+template <class Visit>
+void ForEachManifest(const Event& event, TimelineId timeline, const Visit& visit) {
+  ForEachMeta(event, [&](NodeIndex disk, std::string_view key, std::string_view value) {
+    const auto name = NameIn(timeline, key);
+    if (!name.has_value() || name->kind != storage_node::MetaKind::kManifest) return;
+    const auto manifest = storage_node::DecodeManifest(value);
+    if (manifest.ok()) visit(disk, *manifest);
+  });
+}
+
 // The highest R of any manifest that a disk has kept.
 class HighestRetained {
  public:
   explicit HighestRetained(TimelineId timeline) : timeline_(timeline) {}
 
-  void See(const BatchPersisted& persisted) {
-    for (const storage_node::StoreOp& op : persisted.batch->ops) {
-      const auto* meta = std::get_if<storage_node::PutMeta>(&op);
-      if (meta == nullptr) continue;
-      const auto name = NameIn(timeline_, meta->key);
-      if (!name.has_value() || name->kind != storage_node::MetaKind::kManifest) continue;
-      const auto manifest = storage_node::DecodeManifest(meta->value);
-      if (manifest.ok()) from_ = std::max(from_, manifest->retained_from);
-    }
+  void See(const Event& event) {
+    ForEachManifest(event, timeline_, [this](NodeIndex, const quorum::Manifest& manifest) {
+      from_ = std::max(from_, manifest.retained_from);
+    });
   }
   Lsn from() const { return from_; }
 
