@@ -138,7 +138,6 @@ void AddCatalogue(sqlite3* db, const SessionFacts& facts) {
   AddCasts(db);
   AddOperators(db);
   AddContainment(db);
-  AddJsonChanges(db);
   AddJsonMaking(db);
   AddArrays(db);
   AddSortedAggregates(db);

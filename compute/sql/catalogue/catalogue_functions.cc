@@ -203,6 +203,7 @@ constexpr std::array kFunctions = {
     SqlFunction{"pg_relation_is_publishable", 1, No},
     SqlFunction{"pg_advisory_unlock_all", 0,
                 [](auto* context, int, Values) { GiveText(context, ""); }},
+    SqlFunction{"pg_has_role", -1, Yes},
     SqlFunction{"has_database_privilege", -1, Yes},
     SqlFunction{"has_schema_privilege", -1, Yes},
     SqlFunction{"has_table_privilege", -1, Yes},

@@ -121,6 +121,8 @@ absl::StatusOr<std::unique_ptr<SqlConnection>> SqlConnection::Open(const std::st
   AddFunctions(db, connection->facts_.database, &connection->time_);
   AddIntervalCollation(db);
   AddLike(db);
+  AddTextOverrides(db);
+  AddJsonChanges(db);
   AddLetters(db);
   AddKeptValues(db);
   AddSequences(db, connection->facts_.database);

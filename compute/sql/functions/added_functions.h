@@ -35,8 +35,12 @@ void AddIntervalCollation(sqlite3* db);
 // LIKE and ILIKE: every statement knows them.
 void AddLike(sqlite3* db);
 
+// SQLite 3.46 has other functions of these names, so no error would ask for AddCatalogue.
+void AddTextOverrides(sqlite3* db);  // concat, concat_ws, octet_length
+void AddJsonChanges(sqlite3* db);    // jsonb_set
+
 // What AddCatalogue adds, part by part.
-void AddTextFunctions(sqlite3* db);  // lpad, concat, greatest ...
+void AddTextFunctions(sqlite3* db);  // lpad, greatest ...
 void AddPatterns(sqlite3* db);       // regexp_replace, initcap, translate ...
 void AddTimeMaking(sqlite3* db);     // make_date, to_date, age
 void AddNumbers(sqlite3* db);        // div, cbrt; what / and % become
@@ -47,7 +51,6 @@ void AddCatalogueFunctions(sqlite3* db, const SessionFacts& facts);  // pg_get_i
 void AddCasts(sqlite3* db);                                          // what x::type becomes; ~
 void AddOperators(sqlite3* db);                                      // data -> 'a', tags || 'a'
 void AddContainment(sqlite3* db);                                    // tags @> '{a}'
-void AddJsonChanges(sqlite3* db);                                    // jsonb_set
 void AddJsonMaking(sqlite3* db);                                     // to_json, json_agg
 void AddSortedAggregates(sqlite3* db);
 void AddArrays(sqlite3* db);        // array_agg, array_to_string: an array is its text, '{a,b}'

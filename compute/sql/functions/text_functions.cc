@@ -242,9 +242,12 @@ void RandomUuid(sqlite3_context* context, int, Values) {
   GiveText(context, text);
 }
 
-constexpr std::array kFunctions = {
+constexpr std::array kTextOverrides = {
     SqlFunction{"concat", -1, Concat},
     SqlFunction{"concat_ws", -1, ConcatWith},
+    SqlFunction{"octet_length", 1, OctetLength},
+};
+constexpr std::array kFunctions = {
     SqlFunction{"lpad", 2, PadLeft},
     SqlFunction{"lpad", 3, PadLeft},
     SqlFunction{"rpad", 2, PadRight},
@@ -258,7 +261,6 @@ constexpr std::array kFunctions = {
     SqlFunction{"starts_with", 2, StartsWith},
     SqlFunction{"char_length", 1, CharLength},
     SqlFunction{"character_length", 1, CharLength},
-    SqlFunction{"octet_length", 1, OctetLength},
     SqlFunction{"greatest", -1, Greatest},
     SqlFunction{"least", -1, Least},
     SqlFunction{"pg_position", 2, PositionOf},
@@ -271,6 +273,7 @@ constexpr std::array kFunctions = {
 
 }  // namespace
 
+void AddTextOverrides(sqlite3* db) { AddAll(db, kTextOverrides, nullptr); }
 void AddTextFunctions(sqlite3* db) { AddAll(db, kFunctions, nullptr); }
 
 }  // namespace hexad::compute::sql

@@ -127,6 +127,10 @@ TEST_F(SqlCatalogTest, TheQueriesOfPsqlAreAnswered) {
   for (size_t i = 6; i < answers.size(); ++i) EXPECT_EQ(answers[i], "") << unit::kPsqlTable[i];
 }
 
+TEST_F(SqlCatalogTest, AFirstStatementGetsPostgresFunctionsAndNotThoseOfSqlite) {
+  EXPECT_EQ(Text("select concat_ws(',', 'a', '', 'b')"), "a,,b");
+}
+
 TEST_F(SqlCatalogTest, PsqlItselfShowsTablesAndTheirParts) {
   MakeSchema();
   EXPECT_EQ(Psql("\\d p"),
