@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/sql/language/dialect.h"
+#include "compute/sql/language/tokens.h"
 #include "compute/sql/session/session.h"
 #include "compute/sql/typing/operand_types.h"
 #include "compute/sql/typing/statement_types.h"
@@ -11,6 +12,25 @@
 #include "compute/sql/values/sql_state.h"
 
 namespace hexad::compute::sql {
+namespace {
+
+// The passes over a statement rely on a bounded depth. Before 3.46, SQLite's parser enforced this
+// one; now neither parentheses nor unary plus count toward any limit of its own.
+bool IsNestedTooDeeply(std::string_view sql) {
+  constexpr int kMaxNesting = 100;
+  if (sqlite3_libversion_number() < 3'046'000) return false;
+  int parentheses = 0;
+  int signs = 0;  // in a row
+  Tokens tokens(sql);
+  while (const auto token = tokens.Next()) {
+    parentheses += (token->Is("(") ? 1 : 0) - (token->Is(")") ? 1 : 0);
+    signs = token->Is("+") || token->Is("-") ? signs + 1 : 0;
+    if (parentheses + signs > kMaxNesting) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 std::shared_ptr<PreparedStatement> Session::PrepareFirst(std::string_view& sql, bool lasting) {
   auto prepared = std::make_shared<PreparedStatement>();
@@ -90,6 +110,10 @@ bool Session::Fit(StatementPtr& statement, std::string& text, PreparedStatement&
 // With what can be said of its values before there are any. False: it failed.
 bool Session::Keep(StatementPtr statement, PreparedStatement& prepared, bool lasting) {
   if (statement == nullptr) return true;
+  if (IsNestedTooDeeply(prepared.text)) {
+    Fail(kTooLarge, "the statement is nested more than 100 levels deep");
+    return false;
+  }
   prepared.types.resize(static_cast<size_t>(ParametersOf(statement.get())), kUnspecified);
   if (!Fit(statement, prepared.text, prepared, lasting)) return false;
   prepared.words.text = SkipBlanks(prepared.text);

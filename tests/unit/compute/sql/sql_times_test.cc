@@ -263,6 +263,9 @@ TEST_F(SqlTimesTest, WhatWasInConflictMayBeAdded) {
 TEST_F(SqlTimesTest, HostileValuesAreErrors) {
   EXPECT_FALSE(
       client_->Ask(absl::StrCat("select now()", std::string(100'000, '+'), "1")).message.empty());
+  EXPECT_FALSE(
+      client_->Ask(absl::StrCat("select ", std::string(5000, '('), "1 + 1", std::string(5000, ')')))
+          .ok());
   for (const char* query :
        {"interval 'inf:0 -inf:0'", "current_date - 1e300", "interval '1 day' * 1e300",
         "interval '1 day' / 1e-300", "to_timestamp(1e300)", "make_date(2026, 2, 30)",
