@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "rocksdb/version.h"
 #include "tests/contract/directory_watch.h"
 #include "tests/contract/fault_file_system.h"
 #include "tests/contract/tested_store.h"
@@ -111,7 +112,9 @@ TEST_F(RocksDbReclaim, WhatAnEarlierDropHidesStaysHidden) {
     Put(421);
     ASSERT_EQ(store_->Flush(), absl::OkStatus());
   }
-  while (Tables() > tables + 1) ASSERT_TRUE(watch.AwaitChanges(1));
+  // RocksDB 9 splits the tombstone over two files.
+  const size_t outputs = ROCKSDB_MAJOR < 8 ? 1 : 2;
+  while (Tables() > tables + outputs) ASSERT_TRUE(watch.AwaitChanges(1));
   ASSERT_EQ(Log(), From(420));
   Drop(424);
   EXPECT_EQ(Log(), From(424));
