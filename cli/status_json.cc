@@ -7,6 +7,7 @@
 #include "cli/jobs/job_text.h"
 #include "cli/repair_text.h"
 #include "cli/replicas/replica_text.h"
+#include "cli/status/page_reads.h"
 #include "cli/status_view.h"
 #include "cli/target.h"
 #include "proto/version_text.h"
@@ -204,6 +205,7 @@ Json ToJson(const control::VolumePicture& volume, const control::ClusterPicture&
       {"shared_bytes", volume.shared_bytes},
       {"space", SpaceJson(cluster, volume.timeline)},
       {"held_by", volume.held_by},
+      {"reads", volume.reads.has_value() ? PageReadsJson(*volume.reads) : Json(nullptr)},
       {"can_go_back_to", volume.retained_from == 0 ? Json(nullptr) : Json(volume.retained_from)},
       {"can_go_back_to_time",
        volume.retained_time_us == 0 ? Json(nullptr) : Json(TimeText(volume.retained_time_us))},

@@ -8,6 +8,7 @@
 #include "cli/past.h"
 #include "cli/repair_text.h"
 #include "cli/replicas/replica_text.h"
+#include "cli/status/page_reads.h"
 #include "cli/status_view.h"
 #include "cli/table.h"
 #include "cli/target.h"
@@ -237,6 +238,7 @@ void PrintVolume(const control::VolumePicture& volume, const control::ClusterPic
       << CanLoseInWords(slack.write, slack.read, control::AcceptsOnlyDeletions(volume, cluster))
       << ".\n";
   PrintPast(volume, out);
+  if (volume.reads.has_value()) out << PageReadsText(*volume.reads);
 }
 
 void PrintComputes(const control::ClusterPicture& cluster, bool colour, std::ostream& out) {

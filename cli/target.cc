@@ -1,14 +1,15 @@
 #include "cli/target.h"
 
 #include <algorithm>
+#include <optional>
 
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "cli/format.h"
 #include "compute/place_text.h"
 #include "control/base/explain.h"
+#include "process/byte_size.h"
 
 namespace hexad::cli {
 
@@ -50,21 +51,11 @@ absl::StatusOr<int64_t> ParseRepairAfter(const std::string& text) {
 
 absl::StatusOr<uint64_t> ParseLogSize(const std::string& text) {
   constexpr uint64_t kLeastBareBytes = uint64_t{1} << 20;
-  const std::pair<const char*, uint64_t> units[] = {
-      {"KiB", 1ULL << 10}, {"MiB", 1ULL << 20}, {"GiB", 1ULL << 30},  {"TiB", 1ULL << 40},
-      {"kB", 1'000},       {"MB", 1'000'000},   {"GB", 1'000'000'000}};
-  std::string number = text;
-  uint64_t unit = 1;
-  for (const auto& [name, bytes] : units) {
-    if (!absl::EndsWith(text, name)) continue;
-    number = text.substr(0, text.size() - std::string(name).size());
-    unit = bytes;
-  }
-  uint64_t count = 0;
-  if (!absl::SimpleAtoi(number, &count) || count > UINT64_MAX / unit) {
+  const std::optional<uint64_t> bytes = process::ParseByteSize(text);
+  if (!bytes.has_value()) {
     return WrongUsage({absl::StrCat("'", text, "' is not a size in bytes"), "", "512MiB   4GiB"});
   }
-  if (unit > 1 || count >= kLeastBareBytes) return count * unit;
+  if (text.ends_with('B') || *bytes >= kLeastBareBytes) return *bytes;
   return WrongUsage({absl::StrCat("the log size '", text, "' needs a unit"),
                      "a bare number is bytes, and so little log would discard the history",
                      "512MiB   4GiB"});

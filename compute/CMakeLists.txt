@@ -1,6 +1,6 @@
 # Ring 0.
-hexad_library(hexad_compute_core DIRECTORIES core endpoint/core failover/core follow/core repair/core replica/core
-              LINK hexad_backtrack)
+hexad_library(hexad_compute_core DIRECTORIES core cache/core endpoint/core failover/core follow/core repair/core replica/core
+              LINK hexad_backtrack absl::btree)
 
 # compute/engine.h, registers and repairs. They reach the nodes through ports alone, so the simulator runs them too.
 hexad_library(hexad_compute_engine DIRECTORIES repair
@@ -9,8 +9,8 @@ hexad_library(hexad_compute_engine DIRECTORIES repair
               APART engine.cc place_text.cc) # programs that use only these link no gRPC
 
 # Their connections and threads. Other projects link this as hexad::engine.
-hexad_library(hexad_compute_host DIRECTORIES io host EXCEPT host/blocking_volume.cc io/register_client.cc
-              LINK hexad_compute_engine hexad_topology hexad_metrics gRPC::grpc++ Threads::Threads)
+hexad_library(hexad_compute_host DIRECTORIES cache io host EXCEPT host/blocking_volume.cc io/register_client.cc
+              LINK hexad_compute_engine hexad_topology hexad_metrics gRPC::grpc++ OpenSSL::Crypto Threads::Threads)
 add_library(hexad::engine ALIAS hexad_compute_host)
 set_target_properties(hexad_compute_host PROPERTIES EXPORT_NAME engine)
 target_compile_definitions(hexad_compute_host PUBLIC HEXAD_VERSION="${PROJECT_VERSION}")

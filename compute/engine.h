@@ -35,6 +35,7 @@
 #include "absl/status/statusor.h"
 #include "backtrack/clone.h"
 #include "backtrack/commit_lookup.h"
+#include "compute/cache/core/cache_terms.h"
 #include "compute/core/commit_receipts.h"
 #include "compute/core/histogram.h"
 #include "compute/core/mtr.h"
@@ -75,6 +76,8 @@ struct OpenOptions {
   // history. A wait for vdl().Next() ends at every move, also a backtrack. Needs cluster level 2.
   bool follow = false;
   AzId zone = {};  // with `follow`: reads the log from this zone's nodes, while they respond
+  // Keeps the pages that do not fit in `cache_bytes` on a local disk (docs/caches.md). Off by default.
+  CacheFileOptions cache_file = {};
 };
 
 enum class VolumeMode : uint8_t { kOpening, kReadWrite, kReadOnly, kFenced };
@@ -108,6 +111,7 @@ struct VolumeStatus {
   std::vector<quorum::PgDescription> pgs;
   std::optional<CommitTime> epoch_began;  // if this process began it: before its first commit
   std::optional<FollowStatus> following = {};
+  ReadStatistics reads = {};
 };
 
 // Counted since the volume was opened by this process.
@@ -250,6 +254,8 @@ class Volume {
   }
   // A hint that the caller needs these pages no more: they leave the cache if they are durable.
   virtual void Uncache(const std::vector<PageNo>& /*pages*/) {}
+  // A hint: ReadNewest would probably need no storage node. Runs no callback.
+  virtual bool IsCached(PageNo /*page*/) const { return false; }
 
   // What the end of the last handle does, at once and for all handles: commits that wait become
   // COMMIT_UNKNOWN, calls that are held back end, later ones say that it is not open. Idempotent.

@@ -31,6 +31,7 @@
 #include "compute/sql/session/server.h"
 #include "metrics/metrics_server.h"
 #include "process/backtrack_file.h"
+#include "process/cache_flags.h"
 #include "process/command_line.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
@@ -73,6 +74,7 @@ struct Flags {
   std::string writer_sql;
   std::string backtrack_file;
   uint32_t max_lag_ms = 30'000;
+  process::CacheSettings cache;
 };
 
 int Fail(const absl::Status& status) {
@@ -236,7 +238,7 @@ int RunReplica(const Flags& flags, const sigset_t& signals, const topology::Topo
                metrics::MetricsServer& metrics_server) {
   const auto nodes = ConnectNodes(topology, kConnectTimeout);
   if (!nodes.ok()) return Fail(nodes.status());
-  ReplicaVolumes volumes(std::make_unique<ClusterClient>(*nodes),
+  ReplicaVolumes volumes(std::make_unique<ClusterClient>(*nodes, flags.cache),
                          {flags.id, flags.volumes, flags.backtrack_file,
                           Duration::Millis(flags.max_lag_ms), AzId(flags.az)});
   const auto sql = StartSql(flags, volumes);
@@ -269,7 +271,7 @@ int Run(const Flags& flags, const sigset_t& signals) {
   const auto nodes = ConnectNodes(*topology, kConnectTimeout);
   if (!nodes.ok()) return Fail(nodes.status());
 
-  OpenVolumes volumes(std::make_unique<ClusterClient>(*nodes));
+  OpenVolumes volumes(std::make_unique<ClusterClient>(*nodes, flags.cache));
   ComputeMetrics metrics(**metrics_server, [&volumes] { return volumes.All(); });
   if (flags.standby) volumes.StandBy();
   Succession succession({flags.id, flags.computes, flags.volumes, *tls}, volumes);
@@ -365,6 +367,7 @@ int main(int argc, char** argv) {
                "Start as a standby: open no volume until the writer fails")
       ->needs(computes);
   hexad::compute::AddReplicaFlags(app, flags);
+  hexad::process::AddCacheFlags(app, flags.cache);
   app.add_option("--log-level", flags.log_level, "Minimum severity to log")
       ->check(CLI::IsMember(hexad::process::LogLevels()))
       ->capture_default_str();

@@ -44,6 +44,9 @@ std::string EncodeServerSpec(const ServerSpec& spec) {
   if (spec.endpoint != EndpointSpec()) EncodeEndpointSpec(spec.endpoint, *wire.mutable_endpoint());
   wire.set_adjusted_in(spec.adjusted_in);
   wire.set_adjusted_from(spec.adjusted_from);
+  wire.set_cache_memory(spec.cache.memory);
+  wire.set_cache_disk(spec.cache.disk);
+  wire.set_cache_directory(spec.cache.directory);
   return wire.SerializeAsString();
 }
 
@@ -59,7 +62,8 @@ absl::StatusOr<ServerSpec> DecodeServerSpec(const std::string& key,
                   .stopped = wire.stopped(),
                   .use_reserve = wire.use_reserve(),
                   .adjusted_in = wire.adjusted_in(),
-                  .adjusted_from = wire.adjusted_from()};
+                  .adjusted_from = wire.adjusted_from(),
+                  .cache = {wire.cache_memory(), wire.cache_disk(), wire.cache_directory()}};
   if (wire.has_endpoint()) spec.endpoint = DecodeEndpointSpec(wire.endpoint());
   spec.options.assign(wire.options().begin(), wire.options().end());
   if (parsed && spec.IsValid()) return spec;

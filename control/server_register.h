@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "control/connections.h"
+#include "process/cache_settings.h"
 
 namespace hexad::control {
 
@@ -47,6 +48,7 @@ struct ServerSpec {
   // Generation `adjusted_in` changed only the endpoint, so a server of `adjusted_from` keeps running.
   uint64_t adjusted_in = 0;
   uint64_t adjusted_from = 0;
+  process::CacheSettings cache = {};  // hosts ignore its directory
 
   bool operator==(const ServerSpec&) const = default;
   bool IsValid() const;

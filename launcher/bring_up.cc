@@ -46,6 +46,7 @@ absl::Status KeepSettings(Launcher& launcher, const ClusterRequest& request) {
   record.direct_log = request.direct_log.value_or(record.direct_log);
   record.repair_after_ms = request.repair_after_ms.value_or(record.repair_after_ms);
   record.fill_rate = request.fill_rate.value_or(record.fill_rate);
+  record.cache = record.cache.With(request.cache);
   if (record.repair_after_ms != before.repair_after_ms &&
       launcher.WriterState() != ProcessState::kDown) {
     launcher.options().say(absl::StrCat("--repair-after takes effect when the compute restarts: ",
@@ -53,6 +54,9 @@ absl::Status KeepSettings(Launcher& launcher, const ClusterRequest& request) {
   }
   if (record.fill_rate != before.fill_rate && !launcher.InState(ProcessState::kUp).empty()) {
     launcher.options().say("--fill-rate takes effect when each node restarts");
+  }
+  if (record.cache != before.cache && !launcher.InState(ProcessState::kUp).empty()) {
+    launcher.options().say("the cache settings take effect when each compute or server restarts");
   }
   if (EncodeRecord(record) == EncodeRecord(before)) return absl::OkStatus();
   return launcher.dir().Save(record);

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "control/base/processes.h"
 #include "control/cluster_spec.h"
+#include "process/cache_settings.h"
 #include "quorum/sets/membership.h"
 #include "topology/topology.h"
 
@@ -88,6 +89,7 @@ struct ClusterRecord {
   std::vector<ComputeRecord> standbys;  // the computes beyond the first
   int64_t repair_after_ms = 0;  // a node that is silent for so long is replaced; 0: the default
   uint32_t fill_rate = 0;       // MB/s that a node copies at most; 0: the default
+  process::CacheSettings cache = {};            // of computes and mounts
   std::vector<NodeRecord> founders = {};        // all of them, once one was removed from `nodes`
   std::vector<quorum::RosterNode> roster = {};  // if `hexad recover` has chosen one
   Deployment deployment = {};

@@ -232,6 +232,7 @@ absl::StatusOr<std::vector<std::string>> MountCommand(const LocalCluster& launch
   if (spec.hidden) command.emplace_back("--private");
   if (spec.pauses_syncs) command.emplace_back("--pause-syncs");
   if (spec.use_reserve) command.emplace_back("--use-reserve");
+  launcher.record().cache.With(spec.cache).OrInDirectory(dir.folder()).AppendFlagsTo(command);
   if (spec.lease) command.emplace_back("--lease");
   if (spec.force) command.emplace_back("--force");
   if (!spec.user.empty()) command.insert(command.end(), {"--as", spec.user});

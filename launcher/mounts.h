@@ -17,6 +17,7 @@
 #include "control/base/wait.h"
 #include "launcher/cluster_dir.h"
 #include "launcher/local_cluster.h"
+#include "process/cache_settings.h"
 #include "quorum/base/types.h"
 
 namespace hexad::launcher {
@@ -29,13 +30,14 @@ struct MountSpec {
   std::string user = {};                  // whom the command runs as; empty: who runs this
   std::vector<std::string> command = {};  // runs in `folder`; may be empty
   std::string log_level = "info";
-  bool force = false;             // even if another writer has the volume, which is fenced
-  std::string serves = {};        // the engine, if `command` is a database server (engines/)
-  bool pauses_syncs = false;      // files/mount/sync_pause.h
-  std::string lineage_file = {};  // files/mount/lineage.h
-  bool lease = false;             // the command runs only while no other writer can take over
-  int metrics_port = 0;           // 0: any free one
-  bool use_reserve = false;       // of the nodes' disks
+  bool force = false;                 // even if another writer has the volume, which is fenced
+  std::string serves = {};            // the engine, if `command` is a database server (engines/)
+  bool pauses_syncs = false;          // files/mount/sync_pause.h
+  std::string lineage_file = {};      // files/mount/lineage.h
+  bool lease = false;                 // the command runs only while no other writer can take over
+  int metrics_port = 0;               // 0: any free one
+  bool use_reserve = false;           // of the nodes' disks
+  process::CacheSettings cache = {};  // overrides the cluster's
 };
 
 struct Mount {

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "launcher/cluster_dir.h"
+#include "process/cache_settings.h"
 
 namespace hexad::launcher {
 
@@ -23,6 +24,7 @@ struct ClusterRequest {
   std::optional<bool> direct_log;               // default: as it is, at first true
   std::optional<int64_t> repair_after_ms = {};  // default: as it is
   std::optional<uint32_t> fill_rate = {};       // MB/s; default: as it is
+  process::CacheSettings cache = {};            // changes the saved ones
   std::optional<int> standbys = {};             // default: as it is, at first none
   std::optional<int> replicas = {};             // likewise
 };

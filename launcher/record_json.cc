@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "control/json/cache_fields.h"
 #include "control/json/fields.h"
 
 namespace hexad::launcher {
@@ -101,6 +102,7 @@ void ClusterRecordFields(JsonValue json, ClusterRecord& record) {
   record.direct_log = !ordinary_log;
   json.Defaulted("repair_after_ms", record.repair_after_ms);
   json.Defaulted("fill_rate", record.fill_rate);
+  control::CacheSettingsField(json, record.cache);
   json.Defaulted("servers", record.legacy_servers, ListOf(LegacyServerFields));
   json.OmittedIfEmpty("standbys", record.standbys, ListOf(ComputeRecordFields<true>));
   json.OmittedIfEmpty("replicas", record.replicas, ListOf(ComputeRecordFields<false>));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "control/json/cache_fields.h"
 #include "control/json/fields.h"
 #include "launcher/machine/ports.h"
 #include "launcher/machine/runner_name.h"
@@ -39,6 +40,7 @@ void SavedServerFields(control::JsonValue json, SavedServer& server) {
   json.Defaulted("endpoint", server.spec.endpoint, EndpointSpecFields);
   json.Defaulted("adjusted_in", server.spec.adjusted_in);
   json.Defaulted("adjusted_from", server.spec.adjusted_from);
+  control::CacheSettingsField(json, server.spec.cache);
   json.Field("error", server.error, StoryFields);
 }
 

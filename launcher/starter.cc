@@ -22,6 +22,12 @@
 namespace hexad::launcher {
 namespace {
 
+std::vector<std::string> WithCacheFlags(const LocalCluster& launcher,
+                                        std::vector<std::string> command) {
+  launcher.record().cache.OrInDirectory(launcher.dir().folder()).AppendFlagsTo(command);
+  return command;
+}
+
 // Only a compute that starts alone opens its volumes at once: it would fence any other.
 std::vector<std::string> CommandLine(const LocalCluster& launcher, const ComputeRecord& compute) {
   std::vector<std::string> command = {launcher.options().bin_dir + "/hexad-compute",
@@ -93,10 +99,10 @@ std::vector<std::string> CommandLine(const LocalCluster& launcher, const std::st
     return {launcher.options().bin_dir + "/hexad-relay", folder + "/links", folder + "/rules"};
   }
   if (const auto compute = launcher.record().FindCompute(name)) {
-    return CommandLine(launcher, *compute);
+    return WithCacheFlags(launcher, CommandLine(launcher, *compute));
   }
   if (const ComputeRecord* replica = launcher.record().FindReplica(name)) {
-    return ReplicaCommandLine(launcher, *replica);
+    return WithCacheFlags(launcher, ReplicaCommandLine(launcher, *replica));
   }
   const NodeRecord* node = launcher.record().FindNode(name);
   std::vector<std::string> command = {launcher.options().bin_dir + "/hexad-storage-node",

@@ -37,7 +37,7 @@ absl::Status CannotWrite(const launcher::Launcher& launcher, const std::string& 
 
 absl::StatusOr<std::unique_ptr<BenchVolume>> BenchVolume::Open(launcher::Launcher& launcher,
                                                                const std::string& name, bool force,
-                                                               uint32_t pace_at_ack) {
+                                                               compute::OpenOptions options) {
   auto bench = std::unique_ptr<BenchVolume>(new BenchVolume(launcher));
   if (absl::Status alone = bench->BeTheOnlyOne(name); !alone.ok()) return alone;
   // Before the volume: a port that is taken must not cost another writer its volume.
@@ -49,9 +49,7 @@ absl::StatusOr<std::unique_ptr<BenchVolume>> BenchVolume::Open(launcher::Launche
       force ? absl::OkStatus() : CheckBenchVolume(launcher, *bench->cluster_, name);
   if (usable.ok()) usable = launcher::EnsureVolume(launcher, *bench->cluster_, name);
   if (!usable.ok()) return CannotWrite(launcher, name, usable);
-  compute::OpenOptions options;
   options.open_timeout = kOpenTimeout;
-  options.writer.pace_at_ack = pace_at_ack;
   const auto begin = std::chrono::steady_clock::now();
   auto volume = OpenUnlessInUse(*bench->cluster_, name, options, force);
   if (!volume.ok()) return CannotWrite(launcher, name, volume.status());

@@ -18,10 +18,10 @@ class BenchVolume {
  public:
   // Creates the volume on first use. Unless `force`, refuses one that has a writer or a user's data
   // (bench_guard.h). FAILED_PRECONDITION while another bench runs here.
-  // UNAVAILABLE if the port of its metrics is in use. `pace_at_ack`: as in WriterOptions.
+  // UNAVAILABLE if the port of its metrics is in use.
   static absl::StatusOr<std::unique_ptr<BenchVolume>> Open(launcher::Launcher& launcher,
                                                            const std::string& name, bool force,
-                                                           uint32_t pace_at_ack = 0);
+                                                           compute::OpenOptions options = {});
   ~BenchVolume();  // closes the volume and is forgotten
 
   compute::Volume& volume() { return *volume_; }

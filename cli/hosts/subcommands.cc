@@ -88,6 +88,7 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"umount", OnHosts::kOffline},
     {"run"},
     {"bench write"},
+    {"bench read"},
     {"bench replica-lag"},
     {"bench time-travel"},
     {"bench sweep", OnHosts::kOffline},  // on a local cluster of its own

@@ -1,7 +1,7 @@
 // hexad bench write: redo at full speed into a volume of its own, and what it cost. hexad bench
 // time-travel: what backtracks and clones cost. hexad bench overwrites: what garbage costs.
 // hexad bench scrub: what it costs to verify all the time. hexad bench replica-lag: how far
-// volume replicas trail.
+// volume replicas trail. hexad bench read: page reads, cold and warm.
 #include <algorithm>
 #include <iostream>
 #include <memory>
@@ -15,6 +15,7 @@
 #include "cli/bench/load_report.h"
 #include "cli/bench/load_trace.h"
 #include "cli/bench/overwrites_bench.h"
+#include "cli/bench/read_bench.h"
 #include "cli/bench/replica_lag_bench.h"
 #include "cli/bench/report_page.h"
 #include "cli/bench/scrub_bench.h"
@@ -25,6 +26,7 @@
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 #include "launcher/plan_cluster.h"
+#include "process/cache_flags.h"
 
 namespace hexad::cli {
 namespace {
@@ -141,7 +143,9 @@ absl::Status RunBenchWrite(const Session& session, const BenchOptions& options) 
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto bench = BenchVolume::Open(*launcher, options.volume, options.force, options.write.count_at);
+  compute::OpenOptions open;
+  open.writer.pace_at_ack = options.write.count_at;
+  auto bench = BenchVolume::Open(*launcher, options.volume, options.force, open);
   if (!bench.ok()) return bench.status();
   session.Say(absl::StrCat("volume ", options.volume, " open for writing after ",
                            Micros(static_cast<uint64_t>((*bench)->opening().micros())), ", epoch ",
@@ -164,6 +168,28 @@ CLI::Option* AddHtml(CLI::App& verb, std::string& file) {
 void AddBenchForce(CLI::App& verb, bool& force) {
   verb.add_flag("--force", force,
                 "Run even if this fences a volume's writer, or destroys data on the volume");
+}
+
+void AddReadBench(CLI::App& bench, Session& session) {
+  CLI::App* verb = bench.add_subcommand(
+      "read", "Measure sequential and random page reads, with cold and warm caches");
+  verb->fallthrough();
+  auto options = std::make_shared<ReadBenchOptions>();
+  const auto add = [verb](const char* flag, uint32_t& value, const CLI::Range& range,
+                          const char* help) {
+    verb->add_option(flag, value, help)->check(range)->capture_default_str();
+  };
+  add("--pages", options->pages, {256, 100'000'000}, "Size of the data, in pages of 4 KiB");
+  add("--seconds", options->seconds, {1, 3'600}, "Duration of each of the four phases, at most");
+  add("--clients", options->clients, {1, 256}, "Threads that read at random");
+  add("--writes", options->write_percent, {0, 100},
+      "Percentage of reads that also change the page");
+  AddHtml(*verb, options->html);
+  AddBenchForce(*verb, options->force);
+  process::AddCacheFlags(*verb, options->cache);
+  verb->callback([&session, options] {
+    session.run = [&session, options] { return RunReadBench(session, *options); };
+  });
 }
 
 void AddTimeTravel(CLI::App& bench, Session& session) {
@@ -257,9 +283,10 @@ void AddReplicaLag(CLI::App& bench, Session& session) {
 
 void AddBench(CLI::App& app, Session& session) {
   CLI::App* bench = app.add_subcommand(
-      "bench", "Run benchmarks: quorum writes, time travel, GC, scrubbing, replicas");
+      "bench", "Run benchmarks: quorum writes, reads, time travel, GC, scrubbing, replicas");
   bench->require_subcommand(1);
   AddBenchSweep(*bench, session);
+  AddReadBench(*bench, session);
   AddTimeTravel(*bench, session);
   AddOverwrites(*bench, session);
   AddScrub(*bench, session);

@@ -70,7 +70,8 @@ std::vector<HelpGroup> HelpGroups() {
        {"hexad bench write --seconds 10 --ack-log acks.log", "hexad bench write --count-at 6",
         "hexad bench sweep --html sweep.html", "hexad bench time-travel --log-mb 10,100",
         "hexad bench overwrites --seconds 10", "hexad bench scrub --rounds 3",
-        "hexad bench replica-lag --rates 1000", "hexad verify bench --ack-log acks.log"}},
+        "hexad bench read --writes 10", "hexad bench replica-lag --rates 1000",
+        "hexad verify bench --ack-log acks.log"}},
   };
 }
 

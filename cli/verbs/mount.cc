@@ -11,6 +11,7 @@
 #include "launcher/failed_mounts.h"
 #include "launcher/mounts.h"
 #include "launcher/servers/servers.h"
+#include "process/cache_flags.h"
 #include "process/mount_table.h"
 
 namespace hexad::cli {
@@ -23,6 +24,7 @@ struct MountOptions {
   std::string folder;
   bool force = false;
   bool use_reserve = false;
+  process::CacheSettings cache;
 };
 
 absl::Status RunMount(const Session& session, const MountOptions& options) {
@@ -33,6 +35,7 @@ absl::Status RunMount(const Session& session, const MountOptions& options) {
   spec->folder = options.folder;
   spec->force = options.force;
   spec->use_reserve = options.use_reserve;
+  spec->cache = options.cache;
   auto lock = launcher->Lock();
   if (!lock.ok()) return lock.status();
   const auto mounted = launcher::StartMount(*launcher, *spec);
@@ -112,6 +115,7 @@ void AddMount(CLI::App& app, Session& session) {
   verb->add_flag("--force", options->force, "Take over the volume, fencing its current writer");
   verb->add_flag("--use-reserve", options->use_reserve,
                  "Keep writing when disk space is low, in order to delete data");
+  process::AddCacheFlags(*verb, options->cache);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunMount(session, *options); };
   });

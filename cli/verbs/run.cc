@@ -12,6 +12,7 @@
 #include "control/base/explain.h"
 #include "launcher/mounts.h"
 #include "launcher/volumes.h"
+#include "process/cache_flags.h"
 
 namespace hexad::cli {
 namespace {
@@ -25,6 +26,7 @@ struct RunOptions {
   std::string user;
   bool force = false;
   bool use_reserve = false;
+  process::CacheSettings cache;
   std::vector<std::string> command;
 };
 
@@ -62,6 +64,7 @@ absl::Status RunCommand(const Session& session, const RunOptions& options) {
   spec->hidden = true;
   spec->force = options.force;
   spec->use_reserve = options.use_reserve;
+  spec->cache = options.cache;
   spec->user = options.user;
   spec->command = options.command;
   spec->log_level = "warn";  // the terminal is the command's
@@ -99,6 +102,7 @@ void AddRun(CLI::App& app, Session& session) {
   verb->add_flag("--force", options->force, "Take over the volume, fencing its current writer");
   verb->add_flag("--use-reserve", options->use_reserve,
                  "Keep writing when disk space is low, in order to delete data");
+  process::AddCacheFlags(*verb, options->cache);
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunCommand(session, *options); };
   });

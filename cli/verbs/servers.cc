@@ -23,6 +23,7 @@
 #include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor.h"
+#include "process/cache_flags.h"
 
 namespace hexad::cli {
 namespace {
@@ -35,6 +36,7 @@ struct ServerOptions {
   int port = 0;  // 0: not given
   bool stop = false;
   bool use_reserve = false;
+  process::CacheSettings cache;
   EndpointFlags endpoint;
 };
 
@@ -49,6 +51,11 @@ absl::Status RunStop(const Session& session, launcher::Launcher& launcher,
 
 absl::Status RunServerOnHosts(const Session& session, launcher::Launcher& launcher,
                               const launcher::ServerRequest& request) {
+  if (!request.cache.directory.empty()) {
+    return control::Refused({"--cache-dir does not apply to a cluster on hosts",
+                             "each host chooses its own directory",
+                             "set CACHE_DIR in /etc/default/hexad on the hosts"});
+  }
   const auto server = launcher::ServeOnHosts(launcher, request);
   if (!server.ok()) return server.status();
   if (session.json) {
@@ -81,7 +88,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
          absl::StrCat("hexad ", engine.name, " --help")});
   }
   if (absl::Status named = launcher::CheckVolumeName(volume); !named.ok()) return named;
-  if (options.stop && options.endpoint.any()) {
+  if (options.stop && (options.endpoint.any() || options.cache != process::CacheSettings())) {
     return control::WrongUsage({"--stop changes no settings", "", "give them at the next start"});
   }
   const auto change = ParseEndpointFlags(options.endpoint);
@@ -93,6 +100,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   launcher::ServerRequest request{.engine = engine.name, .volume = volume};
   if (options.port != 0) request.port = options.port;
   request.use_reserve = options.use_reserve;
+  request.cache = options.cache;
   request.options = {.set = std::move(words), .reset = options.reset};
   request.endpoint = *change;
   absl::Status supported =
@@ -159,6 +167,7 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
   verb->add_flag("--stop", options->stop,
                  "Stop the server, and keep it stopped when the cluster restarts");
   AddEndpointFlags(*verb, engine.name, options->endpoint);
+  process::AddCacheFlags(*verb, options->cache, "Page caches, saved for later starts");
   verb->callback([&session, &engine, options] {
     session.run = [&session, &engine, options] { return RunServer(session, engine, *options); };
   });
@@ -225,6 +234,8 @@ void AddCandidateOptions(CLI::App& verb, launcher::CandidateOptions& options) {
       "Address of the mount's gRPC service (default: any port)");
   add("--metrics", "HOST:PORT", options.metrics,
       "Serve Prometheus metrics here, and the mount's at PORT + 100");
+  for (CLI::Option* flag : process::AddCacheFlags(verb, options.cache, kGroup))
+    flag->needs(topology);
 }
 
 void AddSupervisor(CLI::App& app, Session& session) {

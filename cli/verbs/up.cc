@@ -25,6 +25,7 @@
 #include "launcher/look.h"
 #include "launcher/servers/servers.h"
 #include "launcher/serving.h"
+#include "process/cache_flags.h"
 
 namespace hexad::cli {
 namespace {
@@ -221,6 +222,8 @@ void AddUp(CLI::App& app, Session& session) {
   verb->add_option("--fill-rate", request->fill_rate,
                    "Rebuild rate limit per node, in MB/s (default: 100); saved for later starts")
       ->check(CLI::Range(1, 100'000));
+  process::AddCacheFlags(*verb, request->cache,
+                         "Page caches of computes and mounts, saved for later starts");
   verb->callback([&session, request, repair_after] {
     session.run = [&session, request, repair_after] {
       const absl::Status understood = SetRepairAfter(*repair_after, *request);

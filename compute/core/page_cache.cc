@@ -4,14 +4,16 @@
 #include <span>
 #include <utility>
 
+#include "compute/cache/core/cache_index.h"
 #include "quorum/base/check.h"
 #include "quorum/log/apply_record.h"
 
 namespace hexad::compute {
 
-PageCache::PageCache(uint32_t page_size, size_t limit_bytes, Lsn vdl)
-    : page_size_(page_size), limit_bytes_(limit_bytes), vdl_(vdl), images_(page_size) {
+PageCache::PageCache(uint32_t page_size, size_t limit_bytes, Lsn vdl, CacheIndex* file)
+    : page_size_(page_size), limit_bytes_(limit_bytes), vdl_(vdl), file_(file), images_(page_size) {
   INVARIANT(page_size > 0);
+  if (file_ != nullptr) file_->Clear();
 }
 
 const KeptPage* PageCache::Find(PageNo page) {
@@ -74,6 +76,7 @@ bool PageCache::IsNew(size_t pg, PageNo page) const {
 
 void PageCache::Apply(const quorum::RecordView& record) {
   if (record.kind == quorum::RecordKind::kNop) return;
+  ForgetInFile(record);
   if (record.kind == quorum::RecordKind::kTruncate) return Truncate(record.page, record.lsn);
   pages_applied_ = std::max(pages_applied_, uint64_t{record.page.value()} + 1);
   const auto at = frame_of_.find(record.page);
@@ -97,6 +100,7 @@ void PageCache::Apply(const quorum::RecordView& record) {
 
 void PageCache::Replay(const quorum::RecordView& record) {
   if (record.kind == quorum::RecordKind::kNop) return;
+  ForgetInFile(record);
   if (record.kind == quorum::RecordKind::kTruncate) {
     for (size_t i = 0; i < frames_.size(); ++i) {
       if (frames_[i].occupied && frames_[i].page >= record.page) Free(i);
@@ -112,6 +116,12 @@ void PageCache::Replay(const quorum::RecordView& record) {
   if (!follows || !quorum::CheckPayload(record, page_size_).ok()) return Free(at->second);
   quorum::ApplyRecord(record, images_.At(at->second));
   cached.page_lsn = record.lsn;
+}
+
+void PageCache::ForgetInFile(const quorum::RecordView& record) {
+  if (file_ == nullptr) return;
+  if (record.kind == quorum::RecordKind::kTruncate) return file_->ForgetFrom(record.page);
+  file_->Forget(record.page);
 }
 
 void PageCache::Truncate(PageNo from, Lsn lsn) {
@@ -138,7 +148,7 @@ void PageCache::Unpin(PageNo page) {
 
 void PageCache::Uncache(PageNo page) {
   const auto at = frame_of_.find(page);
-  if (at != frame_of_.end() && MayLeave(frames_[at->second])) Free(at->second);
+  if (at != frame_of_.end() && MayLeave(frames_[at->second])) Evict(at->second);
 }
 
 void PageCache::VdlMoved(Lsn vdl) {
@@ -204,10 +214,16 @@ bool PageCache::EvictOne() {
     if (!frame.occupied || !MayLeave(frame)) continue;
     if (std::exchange(frame.used, false)) continue;
     INVARIANT(frame.content.page_lsn <= vdl_);
-    Free(index);
+    Evict(index);
     return true;
   }
   return false;
+}
+
+void PageCache::Evict(size_t index) {
+  const Frame& frame = frames_[index];
+  if (file_ != nullptr) file_->Offer(frame.page, frame.content.page_lsn, frame.content.image);
+  Free(index);
 }
 
 void PageCache::Free(size_t index) {

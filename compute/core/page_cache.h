@@ -19,6 +19,8 @@
 // told by any answer of a segment: it was whole up to some VDL, so it has seen every page that was
 // written by then, and what this writer has written since is applied here.
 //
+// Evicted pages go to the cache file (cache_index.h), and every record removes its pages from there.
+//
 // Deterministic: the same calls evict the same pages. Not thread-safe.
 #pragma once
 
@@ -42,9 +44,12 @@ struct KeptPage {
   std::string_view image;
 };
 
+class CacheIndex;
+
 class PageCache {
  public:
-  PageCache(uint32_t page_size, size_t limit_bytes, Lsn vdl);
+  // Evicted pages go to `file`, if there is one. It starts empty. REQUIRES: it outlives this object.
+  PageCache(uint32_t page_size, size_t limit_bytes, Lsn vdl, CacheIndex* file = nullptr);
 
   // nullptr if absent. Gives the page its second chance. Valid until the next non-const call.
   const KeptPage* Find(PageNo page);
@@ -120,12 +125,15 @@ class PageCache {
   // What the cache had beyond its bound.
   void DropUnusedFrames();
   bool EvictOne();
+  void Evict(size_t index);
+  void ForgetInFile(const quorum::RecordView& record);
   void Free(size_t index);
   void Truncate(PageNo from, Lsn lsn);
 
   uint32_t page_size_;
   size_t limit_bytes_;
   Lsn vdl_;
+  CacheIndex* file_;
   // Small nodes that stay for long would each keep a page of freed memory around them from the system.
   std::pmr::unsynchronized_pool_resource nodes_;
   std::pmr::unordered_map<PageNo, size_t> frame_of_{&nodes_};  // looked up only, never walked

@@ -69,6 +69,14 @@ bool PagedVolume::Answered(uint64_t read, const SegmentAnswered& answered, Insta
   return believed;
 }
 
+void PagedVolume::FileAnswered(const std::vector<CacheReadResult>& results, Instant now,
+                               Effects& out) {
+  for (const CacheReadResult& result : results) {
+    pages_.FileAnswered(result, now, out);
+    TryAgain(now, out);  // a commit must pin this page before the next one evicts it
+  }
+}
+
 void PagedVolume::TryAgain(Instant now, Effects& out) {
   for (const VolumePages::Lost& lost : pages_.TakeLost()) End(lost, out);
   const bool late = !commits_.empty() && commits_.front()->since + options_.commit_timeout <= now;
@@ -238,16 +246,23 @@ PagedVolume::Attempt PagedVolume::AttemptCommit(const Mtr& mtr, const PagesOfMtr
 // however small the cache is.
 bool PagedVolume::AllCached(const std::vector<PageNo>& pages, Held& held, Instant now,
                             Effects& out) {
-  const auto cached = [&](PageNo page) { return pages_.cache()->Find(page) != nullptr; };
-  if (std::ranges::all_of(pages, cached)) return true;
+  // Each page that arrives causes a round, so a round covers only the first incomplete group.
+  constexpr size_t kGroup = 128;
   if (held.cache != pages_.cache_serial()) held = Held{pages_.cache_serial(), {}};
-  const Held before = std::exchange(held, Held{pages_.cache_serial(), {}});
-  for (const PageNo page : pages) {
-    if (pages_.FindOrFetch(page, now, out) == nullptr) continue;
-    pages_.cache()->Pin(page);
-    held.pages.push_back(page);
+  size_t first = held.pages.size() / kGroup * kGroup;
+  const auto cached = [&](PageNo page) { return pages_.cache()->Find(page) != nullptr; };
+  if (std::ranges::all_of(std::span(pages).subspan(first), cached)) return true;
+  const std::vector<PageNo> before(held.pages.begin() + static_cast<ptrdiff_t>(first),
+                                   held.pages.end());
+  held.pages.resize(first);
+  for (; first == held.pages.size() && first < pages.size(); first += kGroup) {
+    for (size_t i = first; i < std::min(first + kGroup, pages.size()); ++i) {
+      if (pages_.FindOrFetch(pages[i], now, out) == nullptr) continue;
+      pages_.cache()->Pin(pages[i]);
+      held.pages.push_back(pages[i]);
+    }
   }
-  for (const PageNo page : before.pages) pages_.cache()->Unpin(page);
+  for (const PageNo page : before) pages_.cache()->Unpin(page);
   return held.pages.size() == pages.size();
 }
 

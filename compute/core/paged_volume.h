@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "compute/cache/core/cache_reads.h"
 #include "compute/core/commit_receipts.h"
 #include "compute/core/mtr.h"
 #include "compute/core/redo_generator.h"
@@ -64,6 +65,7 @@ class PagedVolume {
   void Step(const VolumeInput& in, Instant now, Effects& out);
   // True if the page that this segment gave is believed.
   bool Answered(uint64_t read, const SegmentAnswered& answered, Instant now, Effects& out);
+  void FileAnswered(const std::vector<CacheReadResult>& results, Instant now, Effects& out);
   Instant NextDeadline(Instant now) const;
   void CheckInvariants() const;
 

@@ -55,6 +55,12 @@ void VolumePages::Tick(Instant now, Effects& out) {
   PageReads::Effects reads;
   storage_.Tick(now, reads);
   Follow(std::move(reads), now, out);
+  if (file_ != nullptr) {
+    while (const std::optional<uint64_t> late = file_->reads.TakeLate(now)) {
+      SOMETIMES(cache_file_read_is_late);
+      FileMissed(*late, now, out);
+    }
+  }
   for (const Reader& reader : reads_) changed_ = changed_ || reader.deadline <= now;
 }
 
@@ -100,7 +106,7 @@ void VolumePages::On(const ReadsRestart& restart, Instant now, Effects& out) {
   }
   if (cache_ != nullptr && restart.keep_cache) return;
   ++cache_serial_;
-  cache_ = std::make_unique<PageCache>(named_.page_size, cache_bytes_, restart.vdl);
+  cache_ = std::make_unique<PageCache>(named_.page_size, cache_bytes_, restart.vdl, file_index());
 }
 
 bool VolumePages::TryAgain(Instant now, Effects& out) {
@@ -113,6 +119,7 @@ bool VolumePages::TryAgain(Instant now, Effects& out) {
 
 Instant VolumePages::NextDeadline(Instant now) const {
   Instant next = std::min(core_.NextDeadline(now), storage_.NextDeadline());
+  if (file_ != nullptr && !closed_) next = std::min(next, file_->reads.NextDeadline());
   for (const Reader& reader : reads_) next = std::min(next, reader.deadline);
   return next;
 }
@@ -128,6 +135,7 @@ void VolumePages::Close(Instant now, Effects& out) {
 void VolumePages::CheckInvariants() const {
   core_.CheckInvariants();
   storage_.CheckInvariants();
+  if (file_ != nullptr) file_->index.CheckInvariants();
   INVARIANT(newest_.size() <= fetches_.size());
   for (const auto& [page, id] : newest_) {
     INVARIANT(fetches_.contains(id) && fetches_.at(id).newest && fetches_.at(id).page == page);
@@ -257,7 +265,6 @@ void VolumePages::Serve(Reader reader, Instant now, Effects& out) {
     return;
   }
   if (const auto fetch = newest_.find(reader.page); fetch != newest_.end() && !reader.past_cache) {
-    storage_.Await(fetch->second, now);
     fetches_.at(fetch->second).readers.push_back(std::move(reader));
     return;
   }
@@ -281,7 +288,11 @@ void VolumePages::Serve(Reader reader, Instant now, Effects& out) {
 
 const KeptPage* VolumePages::FindOrFetch(PageNo page, Instant now, Effects& out, bool ahead) {
   const KeptPage* cached = cache_->Find(page);
-  if (cached != nullptr || core_.between_epochs() || newest_.contains(page)) return cached;
+  if (cached != nullptr || core_.between_epochs()) return cached;
+  if (const auto fetch = newest_.find(page); fetch != newest_.end()) {
+    if (!ahead) storage_.Await(fetch->second, now);
+    return nullptr;
+  }
   const Lsn read_at = core_.vdl();
   const size_t pg = core_.manifest().PgIndexOf(page);
   const Lsn complete_to = core_.CompleteTo(pg, read_at);
@@ -289,8 +300,10 @@ const KeptPage* VolumePages::FindOrFetch(PageNo page, Instant now, Effects& out,
     cache_->Insert(page, {Lsn::None(), std::string(named_.page_size, '\0')}, read_at);
     return cache_->Find(page);
   }
+  if (FetchFromFile(page, now, out)) return cache_->Find(page);
   ++cache_misses_;
   Fetch(page, read_at, ahead ? For::kCacheAhead : For::kCache, now, out);
+  if (!ahead) FetchAround(page, now, out);
   return nullptr;
 }
 
@@ -305,7 +318,7 @@ uint64_t VolumePages::Fetch(PageNo page, Lsn read_at, For whom, Instant now, Eff
   const bool in_bulk = whom == For::kCacheAhead || whom == For::kDigest;
   const uint64_t read = storage_.Start(*question, /*awaited=*/!in_bulk, now, reads);
   Pin(read_at, now, out);
-  fetches_.emplace(read, Fetching{page, read_at, for_cache});
+  fetches_.emplace(read, Fetching{page, read_at, now, for_cache});
   if (for_cache) newest_[page] = read;
   Follow(std::move(reads), now, out);
   return read;
@@ -328,7 +341,10 @@ void VolumePages::Follow(PageReads::Effects reads, Instant now, Effects& out) {
     core_.Step(refused, now, out.volume);
     Follow(first, now, out);
   }
-  for (const PageReads::Ended& ended : reads.ended) Fetched(ended.read, ended.page, now, out);
+  for (const PageReads::Ended& ended : reads.ended) {
+    if (ended.page.ok()) CountFetch(ended.read, now, statistics_.from_nodes);
+    Fetched(ended.read, ended.page, now, out);
+  }
 }
 
 // The pages that follow, for who reads in order; and a few for who comes to a page that is empty in
@@ -374,7 +390,9 @@ void VolumePages::Fetched(uint64_t read, const absl::StatusOr<quorum::PageRead>&
     if (!page->page_lsn.IsNone()) {
       pages_seen_ = std::max(pages_seen_, uint64_t{number.value()} + 1);
     }
+    const uint64_t hits_before = cache_hits_;
     for (Reader& reader : fetch.readers) Serve(std::move(reader), now, out);
+    hits_after_fetch_ += cache_hits_ - hits_before;
   } else {
     const PageSnapshot snapshot{std::string(page->page.view()), page->page_lsn, page->pages_seen};
     for (Reader& reader : fetch.readers) {
@@ -435,6 +453,93 @@ bool VolumePages::IsOurOwnEpoch(const absl::Status& refusal) const {
   const bool changing =
       phase == VolumeCore::Phase::kDraining || phase == VolumeCore::Phase::kSucceeding;
   return IsFenced(refusal) && changing;
+}
+
+// ---- the cache file -----------------------------------------------------------------------------
+
+void VolumePages::UseCacheFile(const CacheTuning& tuning) {
+  INVARIANT(cache_ == nullptr && file_ == nullptr);
+  file_ = std::make_unique<File>(tuning);
+}
+
+bool VolumePages::IsCached(PageNo page) const {
+  if (cache_ == nullptr || core_.between_epochs()) return false;
+  if (cache_->Contains(page)) return true;
+  if (file_ == nullptr) return false;
+  if (file_->index.FindPending(page) != nullptr) return true;
+  return !file_->reads.is_stalled() && file_->index.FindStored(page).has_value();
+}
+
+// True: the page is in memory now, or on its way. An entry is the page as of the VDL.
+bool VolumePages::FetchFromFile(PageNo page, Instant now, Effects& out) {
+  if (file_ == nullptr) return false;
+  const Lsn read_at = core_.vdl();
+  if (const CacheEntry* pending = file_->index.FindPending(page)) {
+    cache_->Insert(page, {pending->page_lsn, pending->image.view()}, read_at);
+    return true;
+  }
+  const std::optional<CacheSlot> slot = file_->index.FindStored(page);
+  if (!slot.has_value() || file_->reads.is_stalled()) return false;
+  const uint64_t read = file_->reads.Start(now);
+  Pin(read_at, now, out);
+  fetches_.emplace(read, Fetching{page, read_at, now});
+  newest_[page] = read;
+  out.file_reads.push_back({read, page, *slot});
+  return true;
+}
+
+void VolumePages::FileAnswered(const CacheReadResult& result, Instant now, Effects& out) {
+  file_->reads.End(result.id);
+  if (!result.entry.has_value()) return FileMissed(result.id, now, out);
+  CountFetch(result.id, now, statistics_.from_file);
+  const quorum::PageRead page{result.entry->page_lsn, Lsn::None(), result.entry->image};
+  Fetched(result.id, page, now, out);
+}
+
+// Whoever waits for the page asks again, and then reaches the nodes.
+void VolumePages::FileMissed(uint64_t read, Instant now, Effects& out) {
+  auto node = fetches_.extract(read);
+  if (node.empty()) return;  // it was cancelled
+  SOMETIMES(cache_file_read_falls_back_to_the_nodes);
+  Fetching& fetch = node.mapped();
+  ++statistics_.file_errors;
+  if (!file_->reads.is_stalled()) file_->index.Forget(fetch.page);  // a late entry may be sound
+  if (fetch.newest) newest_.erase(fetch.page);
+  for (Reader& waiting : fetch.readers) Serve(std::move(waiting), now, out);
+  Unpin(fetch.read_at, now, out);
+  fetched_ = true;
+}
+
+// The run passes through memory, so that no page has a second way into the file.
+void VolumePages::FetchAround(PageNo page, Instant now, Effects& out) {
+  if (file_ == nullptr || file_->reads.is_stalled() || !file_->index.has_room()) return;
+  const WarmUp::Run run = file_->warm_up.Missed(page, fetches_.size(), now);
+  const size_t pg = core_.manifest().PgIndexOf(page);
+  const size_t first_ask = out.asks.size();
+  for (uint64_t at = run.first; at < run.end; ++at) {
+    const PageNo near(static_cast<uint32_t>(at));
+    if (core_.manifest().PgIndexOf(near) != pg || cache_->IsNew(pg, near)) continue;
+    if (near == page || IsCached(near)) continue;
+    SOMETIMES(page_fetched_to_warm_up);
+    FindOrFetch(near, now, out, /*ahead=*/true);
+  }
+  for (size_t i = first_ask; i < out.asks.size(); ++i) out.asks[i].is_warm_up = true;
+}
+
+void VolumePages::CountFetch(uint64_t read, Instant now, ReadStatistics::Source& source) {
+  const auto fetch = fetches_.find(read);
+  if (fetch == fetches_.end()) return;
+  ++source.pages;
+  source.micros += (now - fetch->second.since).micros();
+}
+
+ReadStatistics VolumePages::read_statistics() const {
+  ReadStatistics statistics = statistics_;
+  statistics.from_memory = cache_hits_ - hits_after_fetch_;
+  if (file_ == nullptr) return statistics;
+  statistics.file = file_->index.usage();
+  if (file_->reads.is_stalled()) statistics.file->problem = "its disk does not respond";
+  return statistics;
 }
 
 }  // namespace hexad::compute

@@ -3,7 +3,8 @@
 //
 // A page is read from storage once, at the VDL of that moment, for everybody who waits for it; an
 // older version than the newest one is read for one reader and not kept. Who reads in order finds
-// the next pages there (read_ahead.h).
+// the next pages there (read_ahead.h). A read of the cache file is a fetch like any other, so the
+// same rules protect it from records that arrive meanwhile.
 //
 //   TryRead  --> at once: the page, or why not
 //      |  must be read                        an answer, or the core has changed
@@ -22,6 +23,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "compute/cache/core/cache_reads.h"
+#include "compute/cache/core/warm_up.h"
 #include "compute/core/mtr.h"
 #include "compute/core/page_cache.h"
 #include "compute/core/page_reads.h"
@@ -41,6 +44,7 @@ struct PagedEffects {
   VolumeCore::Effects volume;
   std::vector<Ordered> ordered;  // one for each MtrIssued in `volume`
   std::vector<PageReads::Ask> asks;
+  std::vector<CacheRead> file_reads;
   std::vector<std::function<void()>> told;  // to be called, with no lock held
 };
 
@@ -59,10 +63,15 @@ class VolumePages {
   static constexpr Duration kReadTimeout = Duration::Seconds(8);
 
   VolumePages(const VolumeCoreOptions& options, size_t cache_bytes);
+  // The driver then carries out `file_reads`, and after each input file_index()'s batch. REQUIRES:
+  // before the first input.
+  void UseCacheFile(const CacheTuning& tuning);
+  CacheIndex* file_index() { return file_ == nullptr ? nullptr : &file_->index; }
 
   void Step(const VolumeInput& in, Instant now, Effects& out);
   // True if the page that this segment gave is believed.
   bool Answered(uint64_t read, const SegmentAnswered& answered, Instant now, Effects& out);
+  void FileAnswered(const CacheReadResult& result, Instant now, Effects& out);
   // Everybody who waits tries once, if something has changed: what must wait again does so for the
   // next change. True if something has.
   bool TryAgain(Instant now, Effects& out);
@@ -77,6 +86,8 @@ class VolumePages {
   void Read(PageNo page, Lsn read_point, Instant now, ReadDone done, Effects& out);
   // Read, past the cache: the snapshot has the page's checksum for its bytes.
   void ReadDigest(PageNo page, Lsn read_point, Instant now, ReadDone done, Effects& out);
+  // The newest version is in memory or in the cache file.
+  bool IsCached(PageNo page) const;
   // Can something be read there? Pin it then.
   absl::Status CheckReadPoint(Lsn read_point) const;
   void Pin(Lsn read_point, Instant now, Effects& out);
@@ -116,6 +127,7 @@ class VolumePages {
   uint64_t cache_hits() const { return cache_hits_; }
   uint64_t cache_misses() const { return cache_misses_; }
   uint64_t hedged_reads() const { return storage_.hedged(); }
+  ReadStatistics read_statistics() const;
   // One more than the highest page that was found written.
   uint64_t pages_seen() const { return pages_seen_; }
 
@@ -128,12 +140,19 @@ class VolumePages {
     bool digest_only = false;
     bool past_cache = digest_only;  // the newest version is of no use
   };
-  // A read from storage.
+  // A read from storage, or from the cache file.
   struct Fetching {
     PageNo page;
     Lsn read_at;
+    Instant since;
     bool newest = true;  // for the cache
     std::vector<Reader> readers = {};
+  };
+  struct File {
+    explicit File(const CacheTuning& tuning) : index(tuning), warm_up(tuning) {}
+    CacheIndex index;
+    CacheReads reads;
+    WarmUp warm_up;
   };
   void LearnFrom(const VolumeInput& in);
   void Follow(size_t first, Instant now, Effects& out);
@@ -150,6 +169,10 @@ class VolumePages {
   void Fetched(uint64_t read, const absl::StatusOr<quorum::PageRead>& page, Instant now,
                Effects& out);
   void FetchAhead(PageNo page, bool empty, Instant now, Effects& out);
+  bool FetchFromFile(PageNo page, Instant now, Effects& out);
+  void FileMissed(uint64_t read, Instant now, Effects& out);
+  void FetchAround(PageNo page, Instant now, Effects& out);
+  void CountFetch(uint64_t read, Instant now, ReadStatistics::Source& source);
   void DropFetches(Instant now, Effects& out);
   void Failed(Reader reader, const absl::Status& why, Instant now, Effects& out);
   bool IsOurOwnEpoch(const absl::Status& refusal) const;
@@ -160,6 +183,7 @@ class VolumePages {
   bool closed_ = false;
   bool changed_ = false;  // somebody who waits should try again
 
+  std::unique_ptr<File> file_;        // may be null
   std::unique_ptr<PageCache> cache_;  // from the first ReadsRestart on
   uint64_t cache_serial_ = 0;
   PageReads storage_;
@@ -173,6 +197,8 @@ class VolumePages {
   bool stale_epoch_ = false;
   uint64_t cache_hits_ = 0;
   uint64_t cache_misses_ = 0;
+  uint64_t hits_after_fetch_ = 0;  // of cache_hits_
+  ReadStatistics statistics_;      // of fetches
   uint64_t pages_seen_ = 0;
 };
 

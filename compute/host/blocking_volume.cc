@@ -306,6 +306,12 @@ void BlockingVolume::Uncache(const std::vector<PageNo>& pages) {
   });
 }
 
+bool BlockingVolume::IsCached(PageNo page) const {
+  bool is_cached = false;
+  Look([&](const PagedVolume& volume) { is_cached = volume.pages().IsCached(page); });
+  return is_cached;
+}
+
 // ---- how it is ----------------------------------------------------------------------------------
 
 // For messages.

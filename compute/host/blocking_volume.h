@@ -38,6 +38,7 @@ class BlockingVolume : public Volume,
   absl::StatusOr<PageSnapshot> ReadNewest(PageNo page) override;
   void ReadPages(const std::vector<PageNo>& pages, Lsn read_point, PagesCallback done) override;
   void Uncache(const std::vector<PageNo>& pages) override;
+  bool IsCached(PageNo page) const override;
   absl::Status SetRetention(const quorum::Retention& retention) override;
   absl::Status SetReplication(const quorum::ReplicationState& state) override;
   absl::StatusOr<std::vector<PageDigest>> ReadDigests(const std::vector<PageNo>& pages,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/host/cache_options.h"
 #include "compute/host/clone_run.h"
 #include "compute/host/lease_return.h"
 #include "compute/host/volume_host.h"
@@ -55,8 +56,10 @@ absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Connect(const topology::Topolo
   return std::make_unique<ClusterClient>(*std::move(nodes));
 }
 
-ClusterClient::ClusterClient(std::shared_ptr<const ClusterNodes> nodes)
-    : nodes_(std::move(nodes)),
+ClusterClient::ClusterClient(std::shared_ptr<const ClusterNodes> nodes,
+                             std::optional<process::CacheSettings> cache)
+    : cache_(std::move(cache)),
+      nodes_(std::move(nodes)),
       calls_(std::make_shared<GrpcNodeCalls>(nodes_)),
       registers_(calls_) {}
 
@@ -311,7 +314,10 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   auto entry = Find(name);
   if (!entry.ok()) return entry.status();
   nodes_->directory->Refresh();
-  const auto host = std::make_shared<VolumeHost>(nodes_, *std::move(entry), options);
+  OpenOptions cached = options;
+  if (cache_.has_value() && (!options.read_only || options.follow))
+    ApplyCacheSettings(*cache_, cached);
+  const auto host = std::make_shared<VolumeHost>(nodes_, *std::move(entry), std::move(cached));
   if (const absl::Status status = host->Open(); !status.ok()) return status;
   // The user's handle closes the host: its streams and timers hold it only while they run.
   std::shared_ptr<Volume> volume(host.get(), [host](Volume*) { host->Close(); });

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,13 +13,16 @@
 #include "compute/io/cluster_nodes.h"
 #include "compute/io/register_client.h"
 #include "compute/repair/core/health.h"
+#include "process/cache_settings.h"
 
 namespace hexad::compute {
 
 // Thread-safe; blocking.
 class ClusterClient final : public Cluster {
  public:
-  explicit ClusterClient(std::shared_ptr<const ClusterNodes> nodes);
+  // `cache` applies to every writer and replica that it opens.
+  explicit ClusterClient(std::shared_ptr<const ClusterNodes> nodes,
+                         std::optional<process::CacheSettings> cache = std::nullopt);
 
   ClusterId id() const override { return nodes_->id; }
   absl::Status Create(const std::string& name, const CreateOptions& options) override;
@@ -45,6 +49,7 @@ class ClusterClient final : public Cluster {
   // What a placement of `copies` segments needs to know (placement.h).
   absl::StatusOr<ClusterView> ViewForPlacing(size_t copies);
 
+  const std::optional<process::CacheSettings> cache_;
   const std::shared_ptr<const ClusterNodes> nodes_;
   const std::shared_ptr<NodeCalls> calls_;
   absl::Mutex orphans_mutex_;

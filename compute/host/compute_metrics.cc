@@ -71,6 +71,7 @@ class VolumePart {
   void Write(const VolumeStatus& status, const VolumeStatistics& statistics) {
     WriteHistograms(statistics);
     WriteCounters(statistics);
+    WriteReads(status.reads);
     WriteGauges(status, statistics);
     for (const quorum::PgDescription& pg : status.pgs) WritePg(pg);
   }
@@ -115,6 +116,27 @@ class VolumePart {
       Count("fourth_ack_total", "Boxcars whose fourth acknowledgement this node gave", count,
             {{"node", node}});
     }
+  }
+
+  void WriteReads(const ReadStatistics& reads) {
+    const auto count = [this](const char* source, uint64_t pages) {
+      Count("page_reads_total", "Pages read, by source", pages, {{"source", source}});
+    };
+    count("memory", reads.from_memory);
+    for (const auto& [source, read] :
+         {std::pair("file", reads.from_file), {"nodes", reads.from_nodes}}) {
+      count(source, read.pages);
+      Add(MetricType::Counter, "page_read_seconds_total", "Time of those reads, summed over pages",
+          {{"source", source}})
+          .counter.value = static_cast<double>(read.micros) / kMicrosPerSecond;
+    }
+    const CacheFileUsage file = reads.file.value_or(CacheFileUsage());
+    Count("cache_file_errors_total", "Reads of the cache file that failed or timed out",
+          reads.file_errors);
+    Set("cache_file_bytes", "Size of the cache file", file.bytes);
+    Set("cache_file_limit_bytes", "Size to which the cache file may grow", file.limit_bytes);
+    Set("cache_file_failing", "1 if the cache file's disk cannot be used",
+        file.problem.empty() ? 0 : 1);
   }
 
   void WriteGauges(const VolumeStatus& status, const VolumeStatistics& s) {

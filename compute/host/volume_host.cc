@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/cache/cache_file.h"
 #include "compute/host/volume_turn.h"
 #include "compute/io/clocks.h"
 
@@ -58,6 +59,26 @@ VolumeHost::~VolumeHost() = default;
 
 std::weak_ptr<VolumeHost> VolumeHost::Weak() {
   return std::static_pointer_cast<VolumeHost>(weak_from_this().lock());
+}
+
+void VolumeHost::StartCacheFile() {
+  CacheFile::Listener listener;
+  listener.reported = [weak = Weak()](CacheReport report) {
+    const auto host = weak.lock();
+    if (host == nullptr) return;
+    const Turn turn(*host);
+    host->volume_.pages().file_index()->Update(std::move(report));
+  };
+  listener.read = [weak = Weak()](const std::vector<CacheReadResult>& results) {
+    const auto host = weak.lock();
+    if (host == nullptr) return;
+    Turn turn(*host);
+    host->volume_.FileAnswered(results, turn.now(), turn.out());
+  };
+  cache_file_ = std::make_shared<CacheFile>(options_.cache_file, page_size(), std::move(listener));
+  const absl::MutexLock lock(&mutex_);
+  constexpr size_t kIndexBytesPerPage = 16;  // so the index takes at most as much as the pages
+  volume_.pages().UseCacheFile({.max_pages = options_.cache_bytes / kIndexBytesPerPage});
 }
 
 bool VolumeHost::Visit(Visitor visitor) {

@@ -1,7 +1,9 @@
 // A volume's life in this process: opened, gone back, closed.
+#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/cache/cache_file.h"
 #include "compute/host/volume_host.h"
 #include "compute/host/volume_turn.h"
 #include "process/baton.h"
@@ -27,6 +29,7 @@ absl::Status VolumeHost::Open() {
   if (options_.automatic) open.mode = OpenMode::kAutomatic;
   if (options_.read_only) open.mode = OpenMode::kSnapshot;
   open_event_ = nodes_->port->NewEvent();
+  if (options_.cache_file.is_enabled()) StartCacheFile();
   {
     Turn turn(*this);
     turn.Step(open);
@@ -141,6 +144,7 @@ void VolumeHost::Close() {
   const auto all_ended = nodes_->port->NewEvent();
   links_->Stop([all_ended] { all_ended->Set(); });
   all_ended->WaitUntil(nodes_->port->Now() + kCloseTimeout);
+  if (cache_file_ != nullptr) cache_file_->Stop(std::chrono::milliseconds(kCloseTimeout.millis()));
 }
 
 }  // namespace hexad::compute

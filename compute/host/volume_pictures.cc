@@ -1,4 +1,5 @@
 // What a volume tells of itself: how it is, what it has counted, who had a commit durably and when.
+#include "compute/cache/cache_file.h"
 #include "compute/host/volume_host.h"
 #include "compute/io/clocks.h"
 
@@ -38,6 +39,9 @@ VolumeStatus VolumeHost::Status() const {
   status.reason = core.reason();
   status.pages_seen = volume_.pages_seen();
   status.pgs = core.Describe();
+  status.reads = volume_.pages().read_statistics();
+  if (cache_file_ != nullptr && cache_file_->IsHung())
+    status.reads.file->problem = "its disk takes no writes";
   if (replica_ != nullptr) {
     status.following = {replica_->Lag(now), replica_->applied_commits(), replica_->jumps()};
     if (std::string waits = replica_->Describe(); !waits.empty()) status.reason = std::move(waits);

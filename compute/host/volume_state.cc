@@ -33,6 +33,20 @@ void Tell(const VolumeStatus& status, const quorum::PgDescription& pg, uint32_t 
   }
 }
 
+void Tell(const ReadStatistics& reads, v1::PageReadCounts* out) {
+  out->set_from_memory(reads.from_memory);
+  out->set_from_file(reads.from_file.pages);
+  out->set_file_us(reads.from_file.micros);
+  out->set_from_nodes(reads.from_nodes.pages);
+  out->set_nodes_us(reads.from_nodes.micros);
+  out->set_file_errors(reads.file_errors);
+  if (!reads.file.has_value()) return;
+  out->set_has_file(true);
+  out->set_file_bytes(reads.file->bytes);
+  out->set_file_limit_bytes(reads.file->limit_bytes);
+  out->set_file_problem(reads.file->problem);
+}
+
 template <class Wire>
 void TellSteps(const quorum::Path& path, size_t shared, Wire* out) {
   const std::vector<quorum::PathStep> steps = path.steps();
@@ -85,6 +99,7 @@ void Tell(const VolumeStatus& status, v1::VolumeState* out) {
   out->set_mode(std::string(NameOf(status.mode)));
   out->set_mode_reason(status.reason);
   out->set_pages_seen(status.pages_seen);
+  Tell(status.reads, out->mutable_reads());
   if (status.history.has_value()) {
     v1::History* history = out->mutable_history();
     history->set_retained_from(

@@ -1,11 +1,13 @@
 #include "compute/host/volume_turn.h"
 
 #include <algorithm>
+#include <optional>
 #include <stop_token>
 #include <thread>
 #include <utility>
 #include <variant>
 
+#include "compute/cache/cache_file.h"
 #include "compute/io/clocks.h"
 #include "compute/io/grpc_node_calls.h"
 #include "compute/io/page_calls.h"
@@ -24,9 +26,13 @@ VolumeHost::Turn::~Turn() {
   }
   NoteNewEpoch();
   ArmTimer();
+  CacheIndex* const index = host_.volume_.pages().file_index();
+  std::optional<CacheBatch> evicted = index == nullptr ? std::nullopt : index->TakeBatch();
   host_.mutex_.Unlock();
   for (StorageLink* link : flush_) link->Flush();
   if (!out_.asks.empty()) AskForPages();
+  if (evicted.has_value()) host_.cache_file_->Append(*std::move(evicted));
+  if (!out_.file_reads.empty()) host_.cache_file_->Read(out_.file_reads);
   for (const auto& tell : out_.told) tell();
   host_.callbacks_.Drain();
 }

@@ -1,6 +1,6 @@
 // One visit to a volume's core. Holds the mutex from start to end, and carries out what the core
 // wants done. What may not happen under the mutex happens when the visit ends, in this order:
-// streams are flushed, pages are asked for, waiters are told, callbacks run.
+// streams are flushed, the nodes and the cache file get their work, waiters are told, callbacks run.
 #pragma once
 
 #include <memory>

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <tuple>
 #include <utility>
 
 #include "proto/read_codec.h"
@@ -54,10 +55,11 @@ void AskTogether(const std::shared_ptr<NodeChannel>& node, Asks asks, const Page
 }  // namespace
 
 void AskForPages(const ClusterNodes& nodes, Asks asks, const PageAnswers& done) {
-  std::ranges::stable_sort(asks, {}, &PageReads::Ask::node);
+  const auto call_of = [](const PageReads::Ask& ask) { return std::tie(ask.is_warm_up, ask.node); };
+  std::ranges::stable_sort(asks, {}, call_of);
   for (auto first = asks.begin(); first != asks.end();) {
-    const auto other =
-        std::find_if(first, asks.end(), [&](const auto& ask) { return ask.node != first->node; });
+    const auto other = std::find_if(
+        first, asks.end(), [&](const auto& ask) { return call_of(ask) != call_of(*first); });
     const auto last = first + std::min<ptrdiff_t>(other - first, proto::kMaxPagesAtOnce);
     const auto channel = nodes.ChannelOf(first->node);
     if (!channel.ok()) {

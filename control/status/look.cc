@@ -194,6 +194,16 @@ void AddSegmentView(const v1::SegmentState& said, SegmentPicture& segment) {
   if (segment.state == NameOf(NodeState::kUp)) segment.state = said.state();
 }
 
+compute::ReadStatistics ReadStatisticsOf(const v1::PageReadCounts& wire) {
+  compute::ReadStatistics reads{wire.from_memory(),
+                                {wire.from_file(), wire.file_us()},
+                                {wire.from_nodes(), wire.nodes_us()},
+                                wire.file_errors()};
+  if (wire.has_file())
+    reads.file = {wire.file_bytes(), wire.file_limit_bytes(), wire.file_problem()};
+  return reads;
+}
+
 // What the compute says replaces what the segments say.
 void AddComputeView(const v1::VolumeState& said, VolumePicture& volume) {
   volume.mode = said.mode();
@@ -201,6 +211,7 @@ void AddComputeView(const v1::VolumeState& said, VolumePicture& volume) {
   volume.epoch = said.epoch_number();
   volume.vdl = said.vdl();
   volume.vcl = said.vcl();
+  if (said.has_reads()) volume.reads = ReadStatisticsOf(said.reads());
   volume.retained_from = said.history().retained_from();
   volume.retained_log_limit = said.history().retention_log_bytes();
   for (const v1::Lease& lease : said.leases()) {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "compute/cache/core/cache_terms.h"
 #include "compute/repair/core/health.h"
 #include "compute/repair/core/repair_plan.h"
 #include "control/base/explain.h"
@@ -212,6 +213,7 @@ struct VolumePicture {
   uint32_t page_size = 0;
   uint32_t pages_per_pg = 0;
   uint64_t pages_seen = 0;  // one more than the highest page that was ever written
+  std::optional<compute::ReadStatistics> reads = {};  // of its writer, if that reports them
   // "compute", "bench", or empty; with a writer its process and its Prometheus endpoint. A compute
   // is the writer if it says so, a bench for as long as it lives: who opened last has fenced
   // others.

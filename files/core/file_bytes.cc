@@ -129,6 +129,19 @@ void FileBytes::WritePage(PageNo page, bool is_new, uint32_t from, std::string_v
   if (image != nullptr) image->replace(from, bytes.size(), bytes);
 }
 
+void FileBytes::WantCached(uint64_t offset, size_t size,
+                           const std::function<bool(PageNo)>& is_cached) {
+  constexpr size_t kLargestDatabasePage = 64 << 10;  // a longer write rarely keeps the old bytes
+  if (is_cached == nullptr || size > kLargestDatabasePage) return;
+  const uint64_t end = std::min(offset + size, inode_.size);
+  bool is_all_here = true;
+  for (uint64_t page = offset / page_size_; page * page_size_ < end; ++page) {
+    const PageNo at(PageOf(page));
+    if (at != PageNo(0) && !turn_.IsKnown(at) && is_cached(at)) is_all_here &= turn_.IsHere(at);
+  }
+  if (!is_all_here) turn_.Fail(kWantsPages);
+}
+
 void FileBytes::Write(uint64_t offset, std::string_view bytes) {
   const uint64_t end = offset + bytes.size();
   if (bytes.empty() || !HasEdges(offset, end)) return;

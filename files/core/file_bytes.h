@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,9 @@ class FileBytes {
   std::string Read(uint64_t offset, size_t size);
   // The pages of the volume that Read has covered from their first byte to their last.
   const std::vector<PageNo>& read_whole() const { return read_whole_; }
+  // Before a Write: wants the pages that it will overwrite, if they are cached. It then logs their
+  // differences instead of whole pages.
+  void WantCached(uint64_t offset, size_t size, const std::function<bool(PageNo)>& is_cached);
   void Write(uint64_t offset, std::string_view bytes);
   // REQUIRES: offset <= end. What lies behind the file's end counts as written over.
   void Zero(uint64_t offset, uint64_t end);

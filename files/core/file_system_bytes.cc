@@ -87,7 +87,9 @@ Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes
   const bool grows = before.size > kLargeFileBytes && offset + bytes.size() > before.size;
   if (grows && disk_state_ != quorum::SpaceState::kOk) operation.turn.Fail(ENOSPC);
   Inode inode = before;
-  if (operation.turn.ok()) FileBytes(operation.tree, room_, file, inode).Write(offset, bytes);
+  FileBytes body(operation.tree, room_, file, inode);
+  if (operation.turn.ok()) body.WantCached(offset, bytes.size(), options_.is_cached);
+  if (operation.turn.ok()) body.Write(offset, bytes);
   inode.modified = inode.changed = now;
   const bool is_recent =
       inode.stored <= now && inode.stored.value() > now.value() - kTimeIsStoredAfter;

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -84,9 +85,10 @@ struct WantedPage {
 struct FileSystemOptions {
   uint32_t page_size = 8192;
   bool read_only = false;
-  uint64_t most_pages = uint64_t{1} << 27;  // beyond it: ENOSPC
-  size_t cache_bytes = 64 << 20;            // of pages that are as the volume has them
-  uint64_t max_extents_per_step = 250'000;  // removing one takes about 60 bytes of log
+  uint64_t most_pages = uint64_t{1} << 27;     // beyond it: ENOSPC
+  size_t cache_bytes = 64 << 20;               // of pages that are as the volume has them
+  uint64_t max_extents_per_step = 250'000;     // removing one takes about 60 bytes of log
+  std::function<bool(PageNo)> is_cached = {};  // Volume::IsCached
 };
 
 }  // namespace hexad::compute::files

@@ -35,6 +35,7 @@
 #include "files/mount/serving.h"
 #include "files/mount/sync_pause.h"
 #include "files/overlay/mount/serve_overlay.h"
+#include "process/cache_flags.h"
 #include "process/command_line.h"
 #include "process/freed_memory.h"
 #include "process/server_process.h"
@@ -145,7 +146,11 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
     options.run_sync =
         std::bind_front(&SyncPause::Run, std::make_shared<SyncPause>(*std::move(machine)));
   }
-  if (opened->view != nullptr) options.read_point = opened->view->read_point();
+  if (opened->view != nullptr) {
+    options.read_point = opened->view->read_point();
+    // The volume caches only the newest version of a page.
+    options.cache_bytes = process::ParseByteSize(flags.open.cache.memory).value_or(256 << 20);
+  }
   if (!flags.open.at.has_value()) AwaitSpaceReport(*opened->volume);
   auto* files = new MountedFiles(opened->volume, options, [events](const absl::Status& why) {
     {
@@ -272,7 +277,8 @@ void AddOverlayFlags(CLI::App& app, Flags& flags) {
           ->check(is_path);
   for (const char* other :
        {"--at", "--force", "--standby", "--lease", "--epoch-file", "--lineage-file",
-        "--use-reserve", "--pause-syncs", "--most-pages", "--metrics", "--listen", "--advertise"}) {
+        "--use-reserve", "--pause-syncs", "--most-pages", "--metrics", "--listen", "--advertise",
+        "--cache", "--cache-disk", "--cache-dir"}) {
     overlay->excludes(other);
   }
   app.add_option("--pgdata", flags.pgdata, "PostgreSQL's data directory within the volume")
@@ -327,6 +333,7 @@ int main(int argc, char** argv) {
   app.add_option("COMMAND", flags.command,
                  "Command to run in the mount, after --; the volume is unmounted when it exits");
   hexad::compute::files::AddFailoverFlags(app, flags);
+  hexad::process::AddCacheFlags(app, flags.open.cache);
   hexad::compute::files::AddOverlayFlags(app, flags);
   app.set_version_flag("--version", "hexad-mount " + hexad::proto::VersionText());
   try {

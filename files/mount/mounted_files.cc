@@ -21,6 +21,7 @@ FileSystemOptions CoreOptions(const Volume& volume, const MountOptions& options)
   core.read_only = options.read_point != Volume::kNewest;
   core.most_pages = options.most_pages;
   core.cache_bytes = options.cache_bytes;
+  core.is_cached = [&volume](PageNo page) { return volume.IsCached(page); };
   return core;
 }
 

@@ -17,7 +17,7 @@
 // an epoch cuts one off (compute/core/gapless.h). Changed pages stay here until they are durable:
 // between two epochs the volume shows only durable pages.
 //
-// The volume's callbacks may come on the calling thread: it is never called under the mutex.
+// The volume's callbacks may come on the calling thread: only IsCached is called under the mutex.
 #pragma once
 
 #include <atomic>
@@ -54,9 +54,9 @@ Instant SteadyNow();
 struct MountOptions {
   Lsn read_point = Volume::kNewest;  // any other: to read only, and a view keeps it
   uint64_t most_pages = uint64_t{1} << 27;
-  bool use_reserve = false;  // of the nodes' disks
-  size_t cache_bytes = 256 << 20;
-  size_t flush_bytes = 4 << 20;  // a window of so many leaves without anybody asking for it,
+  bool use_reserve = false;       // of the nodes' disks
+  size_t cache_bytes = 32 << 20;  // for the tree and the pages in use; the volume caches the rest
+  size_t flush_bytes = 4 << 20;   // a window of so many leaves without anybody asking for it,
   Duration flush_after = Duration::Seconds(1);  // and any window after so long
   size_t most_bytes = 48 << 20;  // that were written and not ordered; beyond it writers wait
   Duration retry_after = Duration::Millis(100);

@@ -5,6 +5,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <sstream>
@@ -12,9 +13,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "compute/host/cache_options.h"
 #include "files/core/superblock.h"
 #include "files/mount/serving.h"
 #include "files/mount/sync_pause.h"
+#include "process/memory_limit.h"
 #include "process/unique_fd.h"
 #include "topology/topology.h"
 
@@ -78,12 +81,20 @@ absl::Status CheckHoldsFiles(Cluster& cluster, const std::string& volume) {
       absl::StrCat("volume ", volume, " cannot be mounted: this volume ", problem));
 }
 
+// The database and the kernel cache the same pages, and a host may have many mounts.
+OpenOptions OptionsWithCaches(const OpenSpec& spec) {
+  OpenOptions options;
+  options.cache_bytes = std::clamp<size_t>(process::MemoryLimit() / 64, 128 << 20, 1 << 30);
+  ApplyCacheSettings(spec.cache, options);
+  return options;
+}
+
 absl::StatusOr<std::shared_ptr<Volume>> OpenForWriting(Cluster& cluster, const OpenSpec& spec,
                                                        const std::string& last_epoch) {
   if (spec.force) {
     if (absl::Status files = CheckHoldsFiles(cluster, spec.volume); !files.ok()) return files;
   }
-  OpenOptions options;
+  OpenOptions options = OptionsWithCaches(spec);
   options.automatic = !spec.force;
   if (spec.leased) options.lease = kCommandLease;
   options.writer.packs_log = true;

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "compute/engine.h"
+#include "process/cache_settings.h"
 
 namespace hexad::compute::files {
 
@@ -21,6 +22,7 @@ struct OpenSpec {
   bool leased = false;
   std::string reader_name = {};  // OpenOptions::reader_name
   std::string tls_dir = {};
+  process::CacheSettings cache = {};
 };
 
 struct OpenedVolume {

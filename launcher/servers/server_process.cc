@@ -93,6 +93,7 @@ absl::StatusOr<MountSpec> PrepareServerMount(const ClusterDir& dir, const SavedS
   spec.command = *command;
   spec.serves = engine.name;
   spec.use_reserve = server.spec.use_reserve;
+  spec.cache = server.spec.cache;
   spec.pauses_syncs = engine.pauses_syncs;
   spec.lineage_file = LineageFile(serving.recipe_dir);
   spec.lease = !dir.record().standbys.empty();

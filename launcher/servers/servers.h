@@ -12,6 +12,7 @@
 #include "launcher/launcher.h"
 #include "launcher/server_files.h"
 #include "launcher/servers/endpoint/settings.h"
+#include "process/cache_settings.h"
 #include "proto/compute.pb.h"
 
 namespace hexad::launcher {
@@ -26,6 +27,7 @@ struct ServerRequest {
   bool restart = false;                  // even if nothing changes
   std::optional<bool> use_reserve = {};  // default: the saved setting
   EndpointChange endpoint = {};
+  process::CacheSettings cache = {};  // changes the saved ones
 };
 
 // Applies all of the request but its ports and options. Refuses a volume of another engine.

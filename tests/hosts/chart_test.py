@@ -72,6 +72,14 @@ class Chart(unittest.TestCase):
                               "storageClass"):
                     self.assertRegex(result.stderr, field + "'?:")
 
+    def test_cache_sizes_reach_the_server(self):
+        def command(**sizes):
+            server = self.render(servers=[SERVER | sizes], generateSecrets=False)["StatefulSet", "db-shop"]
+            return " ".join(server["spec"]["template"]["spec"]["containers"][0]["command"])
+        self.assertNotIn("--cache", command())
+        self.assertIn(" --cache 2GiB --cache-disk 0 --listen ", command(cache="2GiB", cacheDisk="0"))
+        self.assert_refused("cacheDisk", servers=[SERVER | {"cacheDisk": "1GiB, --force"}])
+
     def test_conflicts_are_refused(self):
         self.assert_refused("zones", zones=ZONES[:2])
         self.assert_refused("zone b is listed twice", zones=[ZONES[0], *ZONES[:2]])

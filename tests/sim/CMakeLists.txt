@@ -3,7 +3,7 @@ set(sim_core_libraries hexad_quorum hexad_backtrack hexad_storage_node_core hexa
                        hexad_compute_vfs hexad_files_core hexad_files hexad_recovery hexad_replication_core
                        hexad_replication)
 
-hexad_library(hexad_sim_world DIRECTORIES . checkers heal lease recover spread EXCEPT heap.cc
+hexad_library(hexad_sim_world DIRECTORIES . cache checkers heal lease recover spread EXCEPT heap.cc
               LINK hexad_storage_node_memory hexad_compute_vfs hexad_files hexad_process hexad_recovery)
 hexad_library(hexad_sim_replication DIRECTORIES replication serving LINK hexad_sim_world hexad_replication
               OWN_NAMES kReplicas)
@@ -95,6 +95,7 @@ else()
   hexad_sim_test(unreported_manifest_on_a_returned_disk second --heal --seed 824747767438 --quiet)
   hexad_sim_test(liveness_when_most_file_operations_fail second --files --seed 7421067 --quiet)
   hexad_sim_test(learner_restored_after_its_hand_over second --heal --seed 595846320731 --quiet)
+  hexad_sim_test(truncated_new_page_in_the_cache_file second --sql --seed 512161018529 --quiet)
   hexad_sim_test(seeds second --seeds 1..$<IF:${long},100,25> --twice)
   hexad_sim_test(sweep second --sweep --seed 1 --points $<IF:${long},3000,600>)
   hexad_sim_test(probes probes --campaign standard)

@@ -142,6 +142,12 @@ void DrawClears(uint64_t seed, SimOptions& options) {
   options.load.clears_per_mille = static_cast<uint32_t>(draws.Between(5, 250));
 }
 
+// Memory is so small that most reads reach the file.
+void DrawCacheFile(uint64_t seed, SimOptions& options) {
+  options.has_cache_file = seed % 7 == 6;
+  if (options.has_cache_file) options.cache_pages /= 6;
+}
+
 }  // namespace
 
 SimOptions DrawOptions(uint64_t seed) {
@@ -158,6 +164,7 @@ SimOptions DrawOptions(uint64_t seed) {
   DrawLine(seed, options);
   DrawRefusingDisks(seed, options);
   DrawClears(seed, options);
+  DrawCacheFile(seed, options);
   return options;
 }
 
@@ -365,8 +372,9 @@ std::string SimOptions::Describe() const {
                   "ms pages=", load.pages, " largest_mtr=", load.largest_mtr,
                   " images=", load.images_per_mille, "/1000 truncates=", load.truncates_per_mille,
                   "/1000 clears=", load.clears_per_mille, "/1000 in_line=", load.in_line,
-                  " cache=", cache_pages, " pages retention=", retention.window_ms, "ms/",
-                  retention.log_bytes, " backtrack=", load.backtrack_every.millis(),
+                  " cache=", cache_pages, has_cache_file ? " pages+file" : " pages",
+                  " retention=", retention.window_ms, "ms/", retention.log_bytes,
+                  " backtrack=", load.backtrack_every.millis(),
                   "ms clones=", clones.every > Duration() ? clones.at_most : 0, "/",
                   clones.every.millis(), "ms written_for=", clones.write_for.millis(), "ms\n");
   if (sql.clients > 0) {

@@ -50,6 +50,7 @@ struct SimOptions {
   SqlLoad sql;     // instead of `load`'s clients
   FileLoad files;  // the same
   size_t cache_pages = 16;
+  bool has_cache_file = false;
   CloneLoad clones;
   RepairLoad repair;
   bool recover = false;  // a run of its own kind: recover/recovery_run.h

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "compute/repair/node_list.h"
 #include "quorum/base/check.h"
+#include "tests/sim/cache/sim_cache_file.h"
 #include "tests/sim/file_clients.h"
 #include "tests/sim/sim_node_calls.h"
 #include "tests/sim/sql_clients.h"
@@ -72,6 +73,12 @@ void SimCompute::Start(ProcessId id, compute::OpenVolume open) {
     core.lease_length = lease_->length();
   }
   volume_ = std::make_unique<compute::PagedVolume>(std::move(core), options_.cache_bytes);
+  if (options_.has_cache_file) {
+    SimCacheFile::Host host{std::bind_front(&Process::After, &process_),
+                            std::bind_front(&SimCompute::Visit, this)};
+    cache_file_ = std::make_unique<SimCacheFile>(std::move(host), prng_.Next());
+    volume_->pages().UseCacheFile(cache_file_->tuning());
+  }
   if (open.backtrack.has_value()) tell_(BacktrackAsked{id_, *open.backtrack});
   Step(open);
   fabric_.Dial(self_, process_, *this);
@@ -145,6 +152,7 @@ void SimCompute::Visit(Visitor visitor) {
 
 void SimCompute::CarryOut(const compute::PagedVolume::Effects& effects) {
   TellPins();
+  if (cache_file_ != nullptr) cache_file_->CarryOut(*volume_, effects);
   size_t ordered = 0;
   for (const auto& effect : effects.volume) {
     if (const auto* issued = std::get_if<quorum::MtrIssued>(&effect)) {

@@ -25,6 +25,7 @@
 namespace hexad::sim {
 
 class FileClients;
+class SimCacheFile;
 class SimNodeCalls;
 class SqlClients;
 
@@ -53,6 +54,7 @@ struct ComputeOptions {
   SqlLoad sql;
   FileLoad files;
   size_t cache_bytes = 16 * 4096;
+  bool has_cache_file = false;
   uint64_t lal = quorum::kMaxLal;
   Duration mark_every = compute::RetentionMarks::kShortestStep;
   std::optional<compute::LeaseRenewal> leases = std::nullopt;  // lease/lease_workload.h
@@ -170,7 +172,8 @@ class SimCompute : public StreamOwner {
   std::unique_ptr<SqlClients> sql_;
   std::unique_ptr<FileClients> files_;
   std::unique_ptr<SimLease> lease_;
-  std::shared_ptr<SimNodeCalls> calls_;  // from the first growth on
+  std::unique_ptr<SimCacheFile> cache_file_;  // may be null
+  std::shared_ptr<SimNodeCalls> calls_;       // from the first growth on
 };
 
 }  // namespace hexad::sim

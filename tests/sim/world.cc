@@ -123,6 +123,7 @@ ComputeOptions World::MakeComputeOptions() const {
   compute.files.mounts = mounts_;
   compute.cache_bytes = options_.cache_pages * named_.page_size;
   compute.lal = options_.lal;
+  compute.has_cache_file = options_.has_cache_file;
   compute.mark_every = options_.mark_every;
   return compute;
 }

@@ -13,6 +13,7 @@ hexad_unit_tests_link(backtrack hexad_storage_node_core)
 hexad_unit_tests_link(cli hexad_cli)
 hexad_unit_tests_link(cli/console hexad_cli)
 hexad_unit_tests_link(compute hexad_compute_server hexad_compute_vfs hexad_storage_node_core)
+hexad_unit_tests_link(compute/cache hexad_compute_host)
 hexad_unit_tests_link(compute/files hexad_files_mount)
 hexad_unit_tests_link(compute/overlay hexad_files)
 hexad_unit_tests_link(compute/repair hexad_compute_engine hexad_storage_node_core)
@@ -46,4 +47,4 @@ hexad_exhaustive_cases(unit.volume_recovery_test Recover.FindsEverythingAcknowle
 hexad_run_in(tsan unit.node_host_test unit.node_driver_test unit.rpc_server_test unit.work_threads_test
              unit.call_thread_test unit.timer_thread_test unit.open_volumes_test unit.succession_test
              unit.mounted_files_test unit.sql_server_test unit.sql_shutdown_test unit.sql_durable_test
-             unit.console_server_test unit.forwarder_test)
+             unit.console_server_test unit.forwarder_test unit.cache_file_test)

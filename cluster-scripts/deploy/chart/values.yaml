@@ -8,7 +8,7 @@ zones: []
 # The size of each node's disk.
 storage: 100Gi
 
-# One replica of a server is active, and the others stand by.
+# One replica of a server is active, and the others stand by. Optional: cache and cacheDisk, such as 20GiB (docs/caches.md).
 servers:
   - {engine: postgres, volume: postgres, port: 5432, replicas: 3}
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "launcher/servers/start_check.h"
+#include "process/cache_settings.h"
 
 namespace hexad::launcher {
 
@@ -20,6 +21,7 @@ struct CandidateOptions {
   std::string listen = {};       // HOST:PORT of the mount's gRPC service; empty: any port
   std::string metrics = {};      // HOST:PORT; empty: none
   StartCheck::Function check = {};
+  process::CacheSettings cache = {};  // the server's own sizes override these
 };
 
 }  // namespace hexad::launcher

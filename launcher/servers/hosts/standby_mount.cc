@@ -100,6 +100,9 @@ absl::StatusOr<std::unique_ptr<ServerProcess>> SpawnStandby(const CandidateOptio
   if (!script.ok()) return script.status();
   std::vector<std::string> command = StandbyMountCommand(options, engine, serving, bin_dir);
   if (spec.use_reserve) command.emplace_back("--use-reserve");
+  const process::CacheSettings sizes{spec.cache.memory,
+                                     spec.cache.disk};  // a register names no path
+  options.cache.With(sizes).OrInDirectory(options.state_dir).AppendFlagsTo(command);
   command.emplace_back("--");
   command.insert(command.end(), script->begin(), script->end());
   auto mount = Spawn({.argv = command, .log_file = files.log, .directory = options.state_dir});

@@ -22,6 +22,7 @@ class KeepsDataTest(harness.ClusterTest):
     def test_a_database_is_neither_fenced_nor_overwritten_nor_dropped(self):
         commands = {"shop": (*WRITE, "--volume", "shop"), "bench": ("demo",),
                     "bench-overwrites": ("bench", "overwrites"), "bench-scrub": ("bench", "scrub"),
+                    "bench-read": ("bench", "read"),
                     "bench-replica-lag": ("bench", "replica-lag"), "deep-clone-2": ("bench", "time-travel")}
         for volume in commands:
             self.make_database(volume)

@@ -105,6 +105,7 @@ class ReplicaRun {
     compute::OpenOptions open;
     open.read_only = open.follow = true;
     open.cache_bytes = size_t{4096} << prng.Below(7);
+    if (options_.has_cache_file) open.cache_file.directory = "simulated";
     Reader reader{++last_reader_, DrawReplicaOptions(prng)};
     const auto volume = OpenSiteReplica(
         {actor, cluster_}, entry_, open, reader.options,

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "compute/host/blocking_volume.h"
+#include "tests/sim/cache/sim_cache_file.h"
 #include "tests/sim/replication/commit_model.h"
 
 namespace hexad::sim {
@@ -36,6 +37,7 @@ class SiteVolume final : public compute::BlockingVolume, private Connection {
     compute::OpenVolume open;
     if (options_.automatic) open.mode = backtrack::OpenMode::kAutomatic;
     if (options_.read_only) open.mode = backtrack::OpenMode::kSnapshot;
+    if (options_.cache_file.is_enabled()) StartCacheFile();
     Dial();
     const auto ended = Ask<compute::OpenEnded>(open, options_.open_timeout);
     return ended.ok() ? ended->status : ended.status();
@@ -101,6 +103,14 @@ class SiteVolume final : public compute::BlockingVolume, private Connection {
     return core;
   }
 
+  void StartCacheFile() {
+    SimCacheFile::Host host{
+        [this](Duration delay, Task task) { At(Now() + delay, std::move(task)); },
+        [this](Visitor visitor) { Visit(visitor); }};
+    cache_file_.emplace(std::move(host), actor().prng().Next());
+    volume_.pages().UseCacheFile(cache_file_->tuning());
+  }
+
   const compute::VolumeCore& core() const { return volume_.core(); }
   ProcessId id() const { return options_.claim.term.has_value() ? kReplayerId : kClientId; }
   bool IsWriting() const {
@@ -143,6 +153,7 @@ class SiteVolume final : public compute::BlockingVolume, private Connection {
     visitor(volume_, Now(), effects);
     if (++visits_ % 16 == 0) volume_.CheckInvariants();
     if (replica_ != nullptr) replica_->observer(volume_, replica_->core);
+    if (cache_file_.has_value()) cache_file_->CarryOut(volume_, effects);
     size_t ordered = 0;
     for (const compute::VolumeEffect& effect : effects.volume) {
       if (const auto* issued = std::get_if<quorum::MtrIssued>(&effect)) {
@@ -207,6 +218,7 @@ class SiteVolume final : public compute::BlockingVolume, private Connection {
   const TimelineId timeline_;
   const std::unique_ptr<ObservedReplica> replica_;  // may be null
   compute::PagedVolume volume_;
+  std::optional<SimCacheFile> cache_file_;
   std::function<void(const compute::VolumeEffect&)> awaited_;
   uint64_t visits_ = 0;
 };

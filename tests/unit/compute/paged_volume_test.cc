@@ -19,11 +19,12 @@ using backtrack::OpeningCluster;
 
 class PagedVolumeTest : public ::testing::Test {
  protected:
-  explicit PagedVolumeTest(size_t cached_pages = 64) {
+  explicit PagedVolumeTest(size_t cached_pages = 64, std::optional<CacheTuning> file = {}) {
     VolumeCoreOptions options;
     options.named = cluster_.named;
     options.lal = options.writer.lal = backtrack::kLal;
     volume_ = std::make_unique<PagedVolume>(options, cached_pages * options.named.page_size);
+    if (file.has_value()) volume_->pages().UseCacheFile(*file);
     Step(OpenVolume{});
     for (const auto& node : cluster_.roster) Step(quorum::NodeUp{node.node, node.incarnation});
     EXPECT_EQ(volume_->core().phase(), VolumeCore::Phase::kWriting);
@@ -60,6 +61,7 @@ class PagedVolumeTest : public ::testing::Test {
       }
     }
     for (auto& ask : out.asks) asks_.push_back(std::move(ask));
+    for (const CacheRead& read : out.file_reads) file_reads_.push_back(read);
     for (const auto& tell : out.told) tell();
   }
   void RunFor(Duration time) {
@@ -114,6 +116,7 @@ class PagedVolumeTest : public ::testing::Test {
   std::unique_ptr<PagedVolume> volume_;
   std::deque<VolumeInput> answers_;
   std::deque<PageReads::Ask> asks_;
+  std::vector<CacheRead> file_reads_;
   quorum::DiskSpace space_;
   int written_ = 0;
   absl::StatusOr<Lsn> commit_;
@@ -269,6 +272,91 @@ TEST_F(SmallCacheTest, AnMtrOfMorePagesThanTheCacheHoldsGetsThrough) {
   int questions = 0;
   for (; !asks_.empty() && questions < 10; ++questions) Give('x', vdl);
   EXPECT_TRUE(commit_.ok()) << commit_.status() << " after " << questions << " questions";
+}
+
+// Pages 1 and 2 are only in the cache file, and full of 'f'.
+class PagedVolumeWithFileTest : public PagedVolumeTest {
+ protected:
+  PagedVolumeWithFileTest() : PagedVolumeTest(4, CacheTuning{.batch_pages = 2}) {
+    CacheReport report{CacheReport::Stored()};
+    for (const PageNo page : {PageNo(1), PageNo(2)}) {
+      Read(page, VolumePages::kNewest);
+      Give('f', Lsn::None());
+      volume_->pages().cache()->Uncache(page);
+      report.batch->emplace_back(page, CacheSlot(uint64_t{16} * page.value(), 16));
+    }
+    stored_ = volume_->pages().file_index()->TakeBatch().value().entries;
+    volume_->pages().file_index()->Update(report);
+    reads_.clear();
+  }
+
+  void FileAnswers(const std::optional<CacheEntry>& entry) {
+    Visit([&](PagedVolume::Effects& out) {
+      volume_->FileAnswered({{file_reads_.at(0).id, entry}}, cluster_.now, out);
+    });
+  }
+  void CommitNow(const Mtr& mtr) {
+    Visit([&](PagedVolume::Effects& out) {
+      const PagedVolume::Terms terms{CommitTime(++written_), std::nullopt};
+      EXPECT_TRUE(volume_->TryCommit(mtr, terms, cluster_.now, out).value().ok());
+    });
+    RunFor(Duration::Millis(10));
+  }
+
+  std::vector<CacheEntry> stored_;
+};
+
+TEST_F(PagedVolumeWithFileTest, AHitAsksNoNode) {
+  Read(PageNo(1), VolumePages::kNewest);
+  FileAnswers(stored_[0]);
+  EXPECT_EQ(reads_.at(0).value().page[0], 'f');
+  EXPECT_TRUE(asks_.empty());
+  const ReadStatistics counted = volume_->pages().read_statistics();
+  EXPECT_EQ(counted.from_memory, 0u);
+  EXPECT_EQ(counted.from_file.pages, 1u);
+  EXPECT_EQ(counted.from_nodes.pages, 2u);
+}
+
+TEST_F(PagedVolumeWithFileTest, ADamagedEntryIsReadFromTheNodes) {
+  Read(PageNo(1), VolumePages::kNewest);
+  FileAnswers(std::nullopt);
+  Give('f', Lsn::None());
+  EXPECT_EQ(reads_.at(0).value().page[0], 'f');
+}
+
+TEST_F(PagedVolumeWithFileTest, ACommitBypassesAHungDiskUntilItResponds) {
+  EXPECT_FALSE(Commit({PageNo(1)}).ok());
+  RunFor(CacheReads::kTimeout);
+  Give('f', Lsn::None());
+  EXPECT_TRUE(commit_.ok());
+  EXPECT_FALSE(volume_->pages().IsCached(PageNo(2)));
+  EXPECT_EQ(volume_->pages().read_statistics().file->problem, "its disk does not respond");
+  FileAnswers(stored_[0]);
+  EXPECT_TRUE(volume_->pages().IsCached(PageNo(2)));
+  Read(PageNo(1), VolumePages::kNewest);
+  EXPECT_EQ(reads_.at(0).value().page_lsn, *commit_) << "the late answer is older";
+}
+
+TEST_F(PagedVolumeWithFileTest, AReadThatRacesATruncateSeesIt) {
+  Read(PageNo(1), VolumePages::kNewest);
+  Mtr truncation = MtrOf({});
+  truncation.Truncate(PageNo(1));
+  CommitNow(truncation);
+  FileAnswers(stored_[0]);
+  EXPECT_EQ(reads_.at(0).value().page[0], '\0');
+  EXPECT_FALSE(volume_->pages().IsCached(PageNo(2)));
+}
+
+TEST_F(PagedVolumeWithFileTest, AReadThatRacesAWriteSeesIt) {
+  Read(PageNo(1), VolumePages::kNewest);
+  Mtr rewrite = MtrOf({});
+  rewrite.Clear(PageNo(1));
+  ASSERT_TRUE(rewrite.Write(PageNo(1), 0, "new").ok());
+  CommitNow(rewrite);
+  volume_->pages().cache()->Uncache(PageNo(1));
+  FileAnswers(stored_[0]);
+  Read(PageNo(1), VolumePages::kNewest);
+  EXPECT_EQ(reads_.at(1).value().page.substr(0, 3), "new");
 }
 
 }  // namespace

@@ -46,6 +46,8 @@ spec:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
           command: [hexad, serve, {{ quote .volume }}, --topology, /cluster/topology.toml, --tls, /tls, --secrets, /secrets,
                     --advertise, "$(POD).{{ include "hexad.service" $component }}", --state-dir, /state/server,
+                    {{- with .cache }} --cache, {{ quote . }},{{ end }}
+                    {{- with .cacheDisk }} --cache-disk, {{ quote . }},{{ end }}
                     --listen, "0.0.0.0:7410", --metrics, "{{ include "hexad.metricsHost" $ }}:9410"]
           ports: [{name: {{ .engine }}, containerPort: {{ int .port }}}]
           volumeMounts:

@@ -39,7 +39,7 @@ struct MemoryPages {
 class MountedPages {
  public:
   MountedPages(MemoryPages& volume, FileSystemOptions options)
-      : volume_(volume), files(WithPageSize(options, volume.page_size)) {}
+      : volume_(volume), files(WithPageSize(std::move(options), volume.page_size)) {}
 
   // Until it has the pages that it wants.
   template <class Operation>

@@ -1,0 +1,190 @@
+#include "compute/cache/cache_file.h"
+
+#include <pthread.h>
+
+#include <algorithm>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "compute/cache/disk_share.h"
+#include "process/status_macros.h"
+#include "quorum/base/check.h"
+#include "quorum/base/disk_space.h"
+
+namespace hexad::compute {
+namespace {
+
+constexpr int kMaxCacheReaders = 8;
+constexpr size_t kCacheReadGroup = 32;
+constexpr size_t kCacheWriteBytes = 256 << 10;
+constexpr std::chrono::milliseconds kDiskSurveyInterval{500};
+
+// A small database that is written for a month must not fill its whole share with old versions.
+uint64_t UsefulCacheBytes(uint64_t live_bytes) {
+  return std::max(8 * live_bytes, uint64_t{256} << 20);
+}
+
+}  // namespace
+
+CacheFile::CacheFile(CacheFileOptions options, uint32_t page_size, Listener listener)
+    : options_(std::move(options)),
+      page_size_(page_size),
+      listener_(std::move(listener)),
+      log_(options_.directory) {}
+
+void CacheFile::StartThread(void (CacheFile::*run)()) {
+  ++threads_;
+  std::thread([self = shared_from_this(), run] {
+    pthread_setname_np(pthread_self(), "cache-file");
+    std::invoke(run, *self);
+    const absl::MutexLock lock(&self->mutex_);
+    --self->threads_;
+    self->thread_ended_.SignalAll();
+  }).detach();
+}
+
+void CacheFile::Stop(std::chrono::milliseconds timeout) {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  const absl::MutexLock lock(&mutex_);
+  is_stopped_ = true;
+  writer_wanted_.Signal();
+  reader_wanted_.SignalAll();
+  while (threads_ > 0 && thread_ended_.WaitUntil(&mutex_, deadline)) {
+  }
+}
+
+bool CacheFile::IsHung() const {
+  const auto long_ago = std::chrono::steady_clock::now() - std::chrono::seconds(10);
+  const absl::MutexLock lock(&mutex_);
+  return !is_stopped_ && writer_woke_at_.has_value() && *writer_woke_at_ < long_ago;
+}
+
+// ---- appends ------------------------------------------------------------------------------------
+
+void CacheFile::Append(CacheBatch batch) {
+  const absl::MutexLock lock(&mutex_);
+  if (is_stopped_) return;
+  INVARIANT(!batch_.has_value());
+  batch_ = std::move(batch);
+  if (threads_ == 0) StartThread(&CacheFile::RunWriter);
+  writer_wanted_.Signal();
+}
+
+void CacheFile::RunWriter() {
+  key_ = CacheEntryCodec::RandomKey();
+  DiskShare disk_share(options_);
+  absl::StatusOr<uint64_t> share;
+  absl::Status written;  // of the last batch
+  uint64_t live_bytes = 0;
+  for (auto survey_at = std::chrono::steady_clock::now();;) {
+    std::optional<CacheBatch> batch;
+    {
+      const absl::MutexLock lock(&mutex_);
+      if (!batch_.has_value() && !is_stopped_) writer_wanted_.WaitUntil(&mutex_, survey_at);
+      if (is_stopped_) break;
+      batch.swap(batch_);
+      writer_woke_at_ = std::chrono::steady_clock::now();
+    }
+    if (const auto now = std::chrono::steady_clock::now(); now >= survey_at) {
+      survey_at = now + kDiskSurveyInterval;
+      const absl::StatusOr<CacheDisk> disk = disk_share.Survey(log_.size_bytes());
+      share = disk.ok() ? CacheLimitOn(*disk, options_.limit_bytes) : disk.status();
+    }
+    if (batch.has_value()) live_bytes = batch->live_bytes;
+    const uint64_t limit = std::min(share.value_or(0), UsefulCacheBytes(live_bytes));
+    log_.Trim(limit);
+    CacheReport report;
+    if (batch.has_value()) report.batch.emplace();
+    if (batch.has_value() && limit > 0) written = Store(*batch, limit, *report.batch);
+    const absl::Status& problem = share.ok() ? written : share.status();
+    report.oldest = log_.oldest();
+    report.refresh_below = quorum::BytesAbove(log_.end(), limit / 4 * 3);
+    report.has_room = problem.ok() && log_.size_bytes() < *share / 4 * 3;
+    report.usage = {log_.size_bytes(), share.value_or(0), std::string(problem.message())};
+    listener_.reported(std::move(report));
+  }
+  log_.Trim(0);
+}
+
+absl::Status CacheFile::Store(const CacheBatch& batch, uint64_t limit_bytes,
+                              CacheReport::Stored& stored) {
+  CacheEntryCodec codec(key_, page_size_);
+  std::string bytes;
+  CacheReport::Stored encoded;
+  for (const CacheEntry& entry : batch.entries) {
+    encoded.emplace_back(entry.page, codec.Encode(entry, log_.end() + bytes.size(), bytes));
+    if (bytes.size() < kCacheWriteBytes && &entry != &batch.entries.back()) continue;
+    RETURN_IF_ERROR(log_.Append(bytes, limit_bytes));
+    stored.insert(stored.end(), encoded.begin(), encoded.end());
+    bytes.clear();
+    encoded.clear();
+  }
+  return absl::OkStatus();
+}
+
+// ---- reads --------------------------------------------------------------------------------------
+
+// The caller may be a timer or a network thread, so it does a bounded part of the work.
+void CacheFile::Read(const std::vector<CacheRead>& reads) {
+  CacheEntryCodec codec(key_, page_size_);
+  std::vector<CacheReadResult> results;
+  std::vector<CacheRead> deferred;
+  for (size_t i = 0; i < reads.size(); ++i) {
+    CacheReadResult result;
+    if (i < kCacheReadGroup) result = ReadEntry(reads[i], CacheLog::Wait::kNo, codec);
+    if (result.entry.has_value()) {
+      results.push_back(std::move(result));
+      continue;
+    }
+    deferred.push_back(reads[i]);
+    if (deferred.size() == kCacheReadGroup) Defer(std::exchange(deferred, {}));
+  }
+  if (!deferred.empty()) Defer(std::move(deferred));
+  if (!results.empty()) listener_.read(results);
+}
+
+void CacheFile::Defer(std::vector<CacheRead> reads) {
+  const absl::MutexLock lock(&mutex_);
+  if (is_stopped_) return;
+  reads_.push_back(std::move(reads));
+  if (reads_.size() > idle_readers_ && threads_ <= kMaxCacheReaders) {
+    StartThread(&CacheFile::RunReader);
+  }
+  reader_wanted_.Signal();
+}
+
+void CacheFile::RunReader() {
+  CacheEntryCodec codec(key_, page_size_);
+  for (;;) {
+    std::vector<CacheRead> reads;
+    {
+      const absl::MutexLock lock(&mutex_);
+      ++idle_readers_;
+      while (reads_.empty() && !is_stopped_) reader_wanted_.Wait(&mutex_);
+      --idle_readers_;
+      if (is_stopped_) return;
+      reads = std::move(reads_.front());
+      reads_.pop_front();
+    }
+    std::vector<CacheReadResult> results;
+    results.reserve(reads.size());
+    // A read that would block still starts its I/O, so those of a group overlap.
+    for (const CacheRead& read : reads)
+      results.push_back(ReadEntry(read, CacheLog::Wait::kNo, codec));
+    for (size_t i = 0; i < reads.size(); ++i) {
+      if (!results[i].entry.has_value())
+        results[i] = ReadEntry(reads[i], CacheLog::Wait::kYes, codec);
+    }
+    listener_.read(results);
+  }
+}
+
+CacheReadResult CacheFile::ReadEntry(const CacheRead& read, CacheLog::Wait wait,
+                                     CacheEntryCodec& codec) {
+  std::string stored(read.slot.bytes(), '\0');
+  if (!log_.Read(read.slot.position(), stored, wait)) return {read.id};
+  return {read.id, codec.Decode(read.page, read.slot.position(), stored)};
+}
+
+}  // namespace hexad::compute

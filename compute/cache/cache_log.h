@@ -1,0 +1,50 @@
+// The cache file's bytes: a log that is appended to, never synced, and trimmed at its start. It
+// consists of unnamed files (O_TMPFILE), so trimming closes one, and nothing outlives the process.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/synchronization/mutex.h"
+#include "process/unique_fd.h"
+
+namespace hexad::compute {
+
+// Read is thread-safe. All else belongs to one thread. No lock is held during I/O.
+class CacheLog {
+ public:
+  enum class Wait { kNo, kYes };
+
+  explicit CacheLog(std::string directory) : directory_(std::move(directory)) {}
+
+  // Writes at end(), which advances even after an error. Trims first, to stay within the limit.
+  absl::Status Append(std::string_view bytes, uint64_t limit_bytes);
+  void Trim(uint64_t limit_bytes);
+  uint64_t oldest() const;
+  uint64_t end() const { return end_; }
+  uint64_t size_bytes() const { return end_ - oldest(); }
+
+  // False unless it filled `out`. With Wait::kNo, that needs the bytes in the kernel's cache.
+  bool Read(uint64_t position, std::span<char> out, Wait wait) const;
+
+ private:
+  struct Part {
+    uint64_t start = 0;
+    process::UniqueFd file;
+  };
+
+  const std::string directory_;
+  uint64_t end_ = 0;
+  std::shared_ptr<const Part> tail_;  // reaches end_; null if the next append needs a new part
+  mutable absl::Mutex mutex_;
+  std::map<uint64_t, std::shared_ptr<const Part>> parts_ ABSL_GUARDED_BY(mutex_);  // by start
+};
+
+}  // namespace hexad::compute

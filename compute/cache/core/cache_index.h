@@ -1,0 +1,123 @@
+// Which pages the cache file has, and where (docs/caches.md).
+//
+//           Offer             TakeBatch              Update
+//   absent -------> queued -------------> writing ----------> stored
+//      ^              |                      |                  |
+//      +--------------+----------------------+------------------+  Forget, ForgetFrom, Clear
+//
+// In every state, an entry is the page's newest version, and durable. PageCache keeps that true: it
+// offers only pages that it evicts, and forgets a page whenever a record touches it.
+//
+// The file is a log. Positions grow and are never reused, and its oldest part is dropped.
+//
+// Deterministic. Not thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "compute/cache/core/cache_terms.h"
+#include "quorum/base/bytes.h"
+#include "quorum/base/types.h"
+
+namespace hexad::compute {
+
+// A range of the file, in eight bytes with the alignment of a page number.
+class CacheSlot {
+ public:
+  static constexpr uint32_t kUnitBytes = 16;
+
+  // REQUIRES: both are multiples of kUnitBytes; 0 < bytes < 128 KiB.
+  CacheSlot(uint64_t position, uint64_t bytes);
+
+  uint64_t position() const { return ((uint64_t{high_} << 32 | low_) >> kSizeBits) * kUnitBytes; }
+  uint32_t bytes() const { return low_ % (1U << kSizeBits) * kUnitBytes; }
+
+ private:
+  static constexpr int kSizeBits = 13;
+  uint32_t high_;
+  uint32_t low_;
+};
+
+struct CacheEntry {
+  PageNo page;
+  Lsn page_lsn;
+  BytesRef image;
+};
+
+struct CacheBatch {
+  std::vector<CacheEntry> entries;  // by page
+  uint64_t live_bytes = 0;          // of the file's entries that are still indexed
+};
+
+// The file sends one after each batch, and whenever it has checked its disk.
+struct CacheReport {
+  using Stored = std::vector<std::pair<PageNo, CacheSlot>>;
+
+  std::optional<Stored> batch = {};  // the pages that it could store
+  uint64_t oldest = 0;               // earlier positions are gone
+  uint64_t refresh_below = 0;        // earlier positions will be gone soon
+  bool has_room = true;              // it can grow without dropping anything
+  CacheFileUsage usage = {};
+};
+
+// The simulator scales these down.
+struct CacheTuning {
+  size_t batch_pages = 32;        // fewer stay queued
+  size_t queue_bytes = 16 << 20;  // pages beyond this are not stored
+  size_t max_pages = SIZE_MAX;    // in the index; further pages replace arbitrary ones
+  uint32_t run_pages = 64;        // see WarmUp for these three
+  uint64_t warm_up_after = 4096;
+  uint64_t warm_up_rate = 50;
+};
+
+class CacheIndex {
+ public:
+  explicit CacheIndex(const CacheTuning& tuning) : tuning_(tuning) {}
+
+  // REQUIRES: this is the page's newest version, and it is durable.
+  void Offer(PageNo page, Lsn page_lsn, std::string_view image);
+  void Forget(PageNo page);
+  void ForgetFrom(PageNo first);
+  void Clear() { ForgetFrom(PageNo(0)); }
+
+  // Of a page that is queued or being written. Valid until the next non-const call other than Offer.
+  const CacheEntry* FindPending(PageNo page) const;
+  std::optional<CacheSlot> FindStored(PageNo page) const;
+
+  // One at a time: the next follows the report of this one.
+  std::optional<CacheBatch> TakeBatch();
+  void Update(CacheReport report);
+
+  // Whether pages that nobody has asked for would be stored, and displace nothing.
+  bool has_room() const {
+    return file_.has_room && !is_backlogged_ && stored_.size() < tuning_.max_pages;
+  }
+  const CacheFileUsage& usage() const { return file_.usage; }
+  size_t stored_pages() const { return stored_.size(); }
+  void CheckInvariants() const;
+
+ private:
+  using Slots = absl::btree_map<PageNo, CacheSlot>;
+
+  Slots::iterator Erase(Slots::iterator entry);
+  void Sweep(size_t steps);
+
+  const CacheTuning tuning_;
+  std::map<PageNo, CacheEntry> queued_;   // has no page of `writing_`
+  std::map<PageNo, CacheEntry> writing_;  // the batch in flight, less what was forgotten since
+  bool is_writing_ = false;               // a batch is in flight, even if `writing_` is empty
+  bool is_backlogged_ = false;            // `queued_` has been half full since the last batch
+  Slots stored_;                          // may include expired slots until they are swept
+  uint64_t live_bytes_ = 0;               // the sum over `stored_`
+  PageNo sweep_from_;
+  CacheReport file_;  // the last one, without its batch
+};
+
+}  // namespace hexad::compute

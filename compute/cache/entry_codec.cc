@@ -1,0 +1,92 @@
+#include "compute/cache/entry_codec.h"
+
+#include <lz4.h>
+#include <openssl/rand.h>
+
+#include <utility>
+
+#include "quorum/base/check.h"
+
+namespace hexad::compute {
+namespace {
+
+constexpr size_t kEntrySizeOffset = sizeof(uint64_t);
+constexpr size_t kEntryHeaderBytes = kEntrySizeOffset + sizeof(uint32_t);
+constexpr int kEntryTagBytes = 16;
+
+}  // namespace
+
+CacheEntryCodec::Key CacheEntryCodec::RandomKey() {
+  Key key{};
+  INVARIANT(RAND_bytes(key.data(), sizeof(key)) == 1);
+  return key;
+}
+
+CacheEntryCodec::CacheEntryCodec(const Key& key, uint32_t page_size)
+    : page_size_(page_size), cipher_(EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free) {
+  // EVP_aes_256_gcm() would look the algorithm up by name at every use.
+  static const EVP_CIPHER* const kAes = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);
+  INVARIANT(kAes != nullptr && cipher_ != nullptr);
+  INVARIANT(EVP_EncryptInit_ex2(cipher_.get(), kAes, key.data(), nullptr, nullptr) == 1);
+}
+
+CacheSlot CacheEntryCodec::Encode(const CacheEntry& entry, uint64_t position, std::string& out) {
+  const std::string_view image = entry.image.view();
+  INVARIANT(image.size() == page_size_);
+  const size_t start = out.size();
+  out.resize(start + kEntryHeaderBytes + page_size_);
+  char* const payload = &out[start + kEntryHeaderBytes];
+  const auto whole = static_cast<int>(page_size_);
+  size_t size = LZ4_compress_default(image.data(), payload, whole, whole - whole / 8);
+  if (size == 0) size = image.copy(payload, page_size_);
+  StoreLe(&out[start], entry.page_lsn.value());
+  StoreLe(&out[start + kEntrySizeOffset], static_cast<uint32_t>(size));
+  constexpr size_t kUnit = CacheSlot::kUnitBytes;
+  const size_t bytes = (kEntryHeaderBytes + size + kEntryTagBytes + kUnit - 1) / kUnit * kUnit;
+  out.resize(start + bytes);
+  INVARIANT(Crypt(Direction::kEncrypt, entry.page, position, {&out[start], bytes}));
+  return {position, bytes};
+}
+
+std::optional<CacheEntry> CacheEntryCodec::Decode(PageNo page, uint64_t position,
+                                                  std::span<char> stored) {
+  if (stored.size() < kEntryHeaderBytes + kEntryTagBytes) return std::nullopt;
+  if (!Crypt(Direction::kDecrypt, page, position, stored)) return std::nullopt;
+  // Only Encode can have written these bytes.
+  const auto size = LoadLe<uint32_t>(&stored[kEntrySizeOffset]);
+  INVARIANT(size <= stored.size() - kEntryHeaderBytes - kEntryTagBytes);
+  const char* const payload = &stored[kEntryHeaderBytes];
+  std::string image;
+  if (size == page_size_) {
+    image.assign(payload, size);
+  } else {
+    image.resize(page_size_);
+    const auto whole = static_cast<int>(page_size_);
+    INVARIANT(LZ4_decompress_safe(payload, image.data(), static_cast<int>(size), whole) == whole);
+  }
+  return CacheEntry{page, Lsn(LoadLe<uint64_t>(stored.data())), BytesRef::Own(std::move(image))};
+}
+
+bool CacheEntryCodec::Crypt(Direction direction, PageNo page, uint64_t position,
+                            std::span<char> stored) {
+  std::array<char, sizeof(uint64_t) + sizeof(uint32_t)> nonce{};
+  StoreLe(nonce.data(), position);
+  StoreLe(&nonce[sizeof(position)], page.value());
+  auto* const body = reinterpret_cast<unsigned char*>(stored.data());
+  const int size = static_cast<int>(stored.size()) - kEntryTagBytes;
+  unsigned char* const tag = body + size;
+  EVP_CIPHER_CTX* const cipher = cipher_.get();
+  int written = 0;
+  INVARIANT(EVP_CipherInit_ex2(cipher, nullptr, nullptr,
+                               reinterpret_cast<const unsigned char*>(nonce.data()),
+                               static_cast<int>(direction), nullptr) == 1);
+  INVARIANT(EVP_CipherUpdate(cipher, body, &written, body, size) == 1);
+  if (direction == Direction::kDecrypt) {
+    return EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_GCM_SET_TAG, kEntryTagBytes, tag) == 1 &&
+           EVP_CipherFinal_ex(cipher, tag, &written) == 1;
+  }
+  return EVP_CipherFinal_ex(cipher, tag, &written) == 1 &&
+         EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_GCM_GET_TAG, kEntryTagBytes, tag) == 1;
+}
+
+}  // namespace hexad::compute

@@ -1,0 +1,192 @@
+// The cache file on a real disk. It is beside this program, because /tmp may be a tmpfs.
+#include "compute/cache/cache_file.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <string>
+
+#include "compute/cache/disk_share.h"
+#include "quorum/base/prng.h"
+
+namespace hexad::compute {
+namespace {
+
+using testing::HasSubstr;
+
+constexpr uint32_t kCachedPageBytes = 4096;
+constexpr uint64_t kGigabyte = uint64_t{1} << 30;
+
+// Odd pages do not compress.
+CacheEntry EntryOf(uint32_t page) {
+  std::string image = "a secret row";
+  Prng prng(page);
+  while (page % 2 == 1 && image.size() < kCachedPageBytes) AppendLe(image, prng.Next());
+  image.resize(kCachedPageBytes, 'x');
+  return {PageNo(page), Lsn(page + 100), BytesRef::Own(image)};
+}
+
+TEST(CacheEntryCodec, DecodesOnlyWhatItWroteForThatPageAndPosition) {
+  CacheEntryCodec codec(CacheEntryCodec::RandomKey(), kCachedPageBytes);
+  const auto decode = [&](uint32_t page, uint64_t position, std::string stored) {
+    return codec.Decode(PageNo(page), position, stored);
+  };
+  for (const uint32_t page : {2, 3}) {
+    std::string stored;
+    EXPECT_LE(codec.Encode(EntryOf(page), 160, stored).bytes(), page == 2 ? 96u : 4128u);
+    EXPECT_THAT(stored, testing::Not(HasSubstr("secret")));
+    EXPECT_FALSE(decode(page + 2, 160, stored).has_value());
+    EXPECT_FALSE(decode(page, 176, stored).has_value());
+    for (size_t at = 0; at < stored.size(); ++at) {
+      std::string flipped = stored;
+      flipped[at] ^= 4;
+      ASSERT_FALSE(decode(page, 160, flipped).has_value()) << at;
+      ASSERT_FALSE(decode(page, 160, stored.substr(0, at)).has_value()) << at;
+    }
+    EXPECT_TRUE(decode(page, 160, stored).value().image == EntryOf(page).image);
+    EXPECT_EQ(decode(page, 160, stored).value().page_lsn, Lsn(page + 100));
+  }
+}
+
+TEST(CacheLimit, FilesShareATenthOfTheDisk) {
+  const auto limit = [](std::vector<uint64_t> others) {
+    return *CacheLimitOn({1200 * kGigabyte, 900 * kGigabyte, 0, std::move(others)}, {}) / kGigabyte;
+  };
+  EXPECT_EQ(limit({}), 120u);
+  EXPECT_EQ(limit({kGigabyte, kGigabyte}), 118u);
+  EXPECT_EQ(limit({120 * kGigabyte}), 60u) << "the other one then shrinks";
+}
+
+TEST(CacheLimit, GivesSpaceBackBeforeANodeIsLow) {
+  const auto limit = [](uint64_t free, uint64_t own) {
+    return CacheLimitOn({100 * kGigabyte, free * kGigabyte, own * kGigabyte}, 20 * kGigabyte);
+  };
+  EXPECT_EQ(*limit(50, 20), 20 * kGigabyte);
+  EXPECT_EQ(*limit(8, 20), 19 * kGigabyte) << "a node is low at 4 GiB";
+  EXPECT_TRUE(absl::IsResourceExhausted(limit(8, 1).status()));
+  CacheDisk crowded{100 * kGigabyte, 15 * kGigabyte};
+  EXPECT_EQ(*CacheLimitOn(crowded, {}), 3 * kGigabyte);
+  crowded.is_in_pod = true;
+  EXPECT_FALSE(CacheLimitOn(crowded, {}).ok());
+}
+
+class CacheFileTest : public ::testing::Test {
+ protected:
+  static constexpr uint64_t kLimit = 4 << 20;
+
+  void SetUp() override {
+    directory_ = std::filesystem::read_symlink("/proc/self/exe").parent_path() / "cache-XXXXXX";
+    ASSERT_NE(mkdtemp(directory_.data()), nullptr);
+  }
+  void TearDown() override {
+    if (file_ != nullptr) file_->Stop(std::chrono::minutes(1));
+    EXPECT_THAT(Parts(), testing::IsEmpty());
+    EXPECT_TRUE(std::filesystem::remove(directory_));
+  }
+
+  void Start(const std::string& directory) {
+    CacheFile::Listener listener;
+    listener.reported = [this](CacheReport report) {
+      const absl::MutexLock lock(&mutex_);
+      if (report.batch.has_value()) report_ = std::move(report);
+    };
+    listener.read = [this](const std::vector<CacheReadResult>& results) {
+      const absl::MutexLock lock(&mutex_);
+      result_ = results.at(0);
+    };
+    file_ = std::make_shared<CacheFile>(CacheFileOptions{directory, kLimit}, kCachedPageBytes,
+                                        listener);
+  }
+  template <class T>
+  T Await(std::optional<T>& arrived) {
+    const absl::MutexLock lock(&mutex_);
+    const auto has_arrived = [&] { return arrived.has_value(); };
+    mutex_.AwaitWithTimeout(absl::Condition(&has_arrived), absl::Minutes(1));
+    return std::exchange(arrived, std::nullopt).value();
+  }
+  CacheReport Append(uint32_t pages) {
+    CacheBatch batch;
+    for (uint32_t page = 0; page < pages; ++page) batch.entries.push_back(EntryOf(page));
+    file_->Append(batch);
+    return Await(report_);
+  }
+  bool Hits(const std::pair<PageNo, CacheSlot>& stored) {
+    file_->Read({{1, stored.first, stored.second}});
+    const std::optional<CacheEntry> entry = Await(result_).entry;
+    EXPECT_TRUE(!entry.has_value() || entry->image == EntryOf(stored.first.value()).image);
+    return entry.has_value();
+  }
+  std::vector<std::string> Parts() const {
+    std::vector<std::string> parts;
+    for (const auto& open : std::filesystem::directory_iterator("/proc/self/fd")) {
+      std::error_code closed;
+      if (read_symlink(open.path(), closed).parent_path() == directory_)
+        parts.push_back(open.path());
+    }
+    return parts;
+  }
+
+  std::string directory_;
+  std::shared_ptr<CacheFile> file_;
+  absl::Mutex mutex_;
+  std::optional<CacheReport> report_;
+  std::optional<CacheReadResult> result_;
+};
+
+TEST_F(CacheFileTest, KeepsTheNewestPagesWithinItsLimit) {
+  Start(directory_);
+  const CacheReport report = Append(4000);
+  ASSERT_EQ(report.usage.problem, "");
+  ASSERT_EQ(report.batch->size(), 4000u);
+  EXPECT_FALSE(report.has_room);
+  uint64_t on_disk = 0;
+  for (const std::string& part : Parts()) on_disk += std::filesystem::file_size(part);
+  EXPECT_EQ(on_disk, report.usage.bytes);
+  EXPECT_THAT(on_disk, testing::AllOf(testing::Gt(kLimit / 4 * 3), testing::Le(kLimit)));
+  for (const auto& stored : *report.batch) {
+    ASSERT_EQ(Hits(stored), stored.second.position() >= report.oldest);
+  }
+}
+
+TEST_F(CacheFileTest, DamageIsAMiss) {
+  Start(directory_);
+  const CacheReport::Stored stored = *Append(3).batch;
+  std::fstream(Parts().at(0)) << "overwritten";
+  std::filesystem::resize_file(Parts().at(0), stored.at(2).second.position() + 5);
+  EXPECT_FALSE(Hits(stored[0]));
+  EXPECT_TRUE(Hits(stored[1]));
+  EXPECT_FALSE(Hits(stored[2]));
+}
+
+TEST_F(CacheFileTest, SaysWhyItStoresNothing) {
+  const std::map<std::string, std::string> cases = {
+      {directory_ + "/missing", "No such file"}, {"/dev/shm", "tmpfs"}, {"/proc", "MiB free"}};
+  for (const auto& [directory, problem] : cases) {
+    Start(directory);
+    const CacheReport report = Append(3);
+    EXPECT_TRUE(report.batch->empty());
+    EXPECT_FALSE(report.has_room);
+    EXPECT_THAT(report.usage.problem, HasSubstr(problem));
+    file_->Stop(std::chrono::minutes(1));
+  }
+}
+
+TEST_F(CacheFileTest, FilesInADirectoryKnowEachOthersSizes) {
+  const CacheFileOptions shared{directory_};
+  DiskShare first(shared), second(shared);
+  auto third = std::make_unique<DiskShare>(shared);
+  ASSERT_TRUE(second.Survey(9 * kGigabyte).ok());
+  ASSERT_TRUE(second.Survey(2 * kGigabyte - 1).ok());
+  ASSERT_TRUE(third->Survey(3 * kGigabyte - 1).ok());
+  EXPECT_THAT(first.Survey(5)->other_files,
+              testing::UnorderedElementsAre(2 * kGigabyte, 3 * kGigabyte));
+  third.reset();
+  EXPECT_THAT(first.Survey(5)->other_files, testing::ElementsAre(2 * kGigabyte));
+}
+
+}  // namespace
+}  // namespace hexad::compute
