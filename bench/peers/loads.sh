@@ -16,6 +16,7 @@ systems_of() {
   local system
   for system in $systems; do
     if has_own_client "$system" && [[ $1 != upsert ]]; then continue; fi
+    if [[ $1 == real-size* && ($system != postgresql* || $system == *-floor) ]]; then continue; fi
     if [[ $1 != pgbench-* || $system != mariadb* ]]; then echo "$system"; fi
   done
 }
@@ -33,7 +34,7 @@ check_loads() {
   local load
   for load in $loads; do
     case $load in
-      upsert | pgbench-simple | pgbench-extended | pgbench-prepared | pgbench-init) ;;
+      upsert | pgbench-simple | pgbench-extended | pgbench-prepared | pgbench-init | real-size | real-size-text) ;;
       *) [[ $load != pgbench-* ]] && sysbench "$load" help >/dev/null 2>&1 || refuse "unknown load $load" "bench/peers/run --help" ;;
     esac
   done
@@ -99,11 +100,12 @@ sysbench_cell() {
     END { if (!all) exit 1; print tps, percentile(0.5), percentile(0.99), errors + 0 }'
 }
 
+# SYSTEM LOAD CLIENTS [SCRIPT-OPTION]
 pgbench_cell() {
   local system=$1 mode=${2#pgbench-} count=$3 address said
   address=($(on "$system" address))
   rm -f "$work"/pgbench_log.*
-  said=$(cd "$work" && PGSSLMODE=disable pgbench -n -M "$mode" -c "$count" -j 1 -T "$seconds" -l -f "$here/upsert.pgbench" \
+  said=$(cd "$work" && PGSSLMODE=disable pgbench -n -M "$mode" -c "$count" -j 1 -T "$seconds" -l "${4:---file=$here/upsert.pgbench}" \
     -h "${address[0]}" -p "${address[1]}" -U bench main 2>&1) || fail "pgbench on $system: $said"
   printf '%s ' "$(sed -n 's/^tps = \([0-9.]*\).*/\1/p' <<<"$said")"  # one line with what follows
   cut -d ' ' -f 3 "$work"/pgbench_log.* | sort -n | awk -v seconds="$seconds" '

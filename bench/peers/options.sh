@@ -16,8 +16,11 @@ bench/peers/run [OPTIONS]: Hexad and other replicated databases side by side; ab
   --loads "LOAD ..."      of: upsert pgbench-simple pgbench-extended pgbench-prepared oltp_insert
                           oltp_update_non_index oltp_update_index oltp_write_only oltp_read_write
                           oltp_point_select, or another of sysbench's ($loads);
-                          pgbench-init times pgbench -i with one client, and counts rows as transactions
-  --scale N               of pgbench-init, in 100,000 rows ($scale)
+                          pgbench-init times pgbench -i with one client, and counts rows as transactions;
+                          real-size and real-size-text run PostgreSQL with 3 GB and shared_buffers=256MB, for about
+                          twelve minutes a round. Their defaults: --systems "postgresql postgresql-hexad" --scale 200
+                          --seconds 10; TPC-B runs six times as long
+  --scale N               of pgbench-init and real-size, in 100,000 rows ($scale)
   --clients "N ..."       connections at once ($clients)
   --systems "SYSTEM ..."  ($systems), also postgresql-4of6 (five standbys, three of which must have a commit),
                           etcd and dqlite (five members; they run upsert only),
@@ -92,6 +95,10 @@ take_value() {
 
 read_options() {
   local word
+  if [[ " $*" =~ \ --loads\ ([a-z][a-z_-]*\ +)*real-size ]]; then
+    systems="postgresql postgresql-hexad" scale=200 seconds=10
+    pg_settings=("${pg_settings[@]/shared_buffers=*/shared_buffers=256MB}")
+  fi
   while (($#)); do
     case $1 in
       --loads | --clients | --systems | --seconds | --rounds | --scale | --distance | --disk | --programs | --keep)
@@ -117,5 +124,6 @@ read_options() {
   done
   [[ -z $delayed || "$systems " != *"-floor "* ]] || refuse "the floor has no relay for --distance and --disk" "leave out the floor, or the delays"
   [[ -z $bytes || $loads != *pgbench-init* ]] || refuse "--bytes does not support pgbench-init" "leave out one of them"
+  [[ -z $bytes || $loads != *real-size* ]] || refuse "real-size always counts log bytes" "leave out --bytes"
   [[ -z $bytes || " $systems " == *"hexad "* ]] || refuse "--bytes counts the log of the system hexad, and of servers on it" "add hexad to --systems"
 }

@@ -1,0 +1,125 @@
+# shellcheck shell=bash disable=SC2154 # run and options.sh set the variables
+# The loads real-size and real-size-text: PostgreSQL with data far larger than its memory. Sourced by run.
+#
+# The kernel could cache all of the data, and would then hide the storage. So before each read or write cell, it drops
+# its cache of the server's files. It may keep Hexad's cache file, which is compressed, and the nodes' files.
+
+real_size_sql() { psql -XqAt -v ON_ERROR_STOP=1 "host=127.0.0.1 port=${pg_ports[$1]} user=bench dbname=main" -c "$2"; }
+
+# SYSTEM: the server does it, because only it sees a volume's files.
+real_size_drop_kernel_cache() {
+  real_size_sql "$1" CHECKPOINT
+  real_size_sql "$1" "COPY (SELECT WHERE false) TO PROGRAM
+    'find base -type f -size +1M -exec dd if={} iflag=nocache count=0 status=none \\;'"
+}
+
+# SYSTEM
+real_size_restart() {
+  real_size_drop_kernel_cache "$1"
+  if [[ $1 == *-hexad ]]; then
+    hexad_engine postgres --stop
+    hexad_engine postgres
+  else
+    as_server "$pg_user" "$pg_bin/pg_ctl" -D "$work/$1/primary" -s -m fast stop
+    pg_launch "$1" primary "${pg_ports[$1]}"
+  fi
+  on "$1" settle
+}
+
+# SYSTEM: prints the pages that its mount has read from the nodes, and the bytes of log that it has sealed.
+real_size_counters() {
+  local address
+  if [[ $1 != *-hexad ]]; then return; fi
+  address=$(hexad_do status --json | awk -F '"' '$2 == "name" { name = $4 } $2 == "writer_metrics" && name == "postgres" { print $4 }')
+  echo "$(hexad_counter compute_cache_misses_total "$address") $(hexad_counter compute_boxcar_bytes_sum "$address")"
+}
+
+# SYSTEM ROW COMMAND...: a cell in rows per second, with the total time as both percentiles.
+real_size_time() {
+  local began=${EPOCHREALTIME/[.,]/} ms
+  "${@:3}" >/dev/null
+  ms=$(((${EPOCHREALTIME/[.,]/} - began) / 1000 + 1))
+  echo "$2 1 $1 $((scale * 100000 * 1000 / ms)) $ms $ms 0"
+}
+
+# SYSTEM ROW CLIENTS BUILTIN SECONDS: a cell of one of pgbench's scripts.
+real_size_pgbench() {
+  local before costs figures
+  before=$(real_size_counters "$1")
+  costs=$(costs_now "$1")
+  figures=$(seconds=$5 pgbench_cell "$1" pgbench-prepared "$3" "--builtin=$4")
+  costs_note "$1" "$3" "$costs"
+  echo "$2 $3 $1 $figures"
+  if [[ -z $before ]]; then return; fi
+  awk '{ n = $3 * $4; printf "  %-22s %7s %12.3f %10.0f\n", $1, $2, ($7 - $5) / n, ($8 - $6) / n }' \
+    <<<"$2 $3 $5 ${figures%% *} $before $(real_size_counters "$1")" >>"$work/real-size"
+}
+
+# SYSTEM LOAD: real-size-text fills each row with hex digits, which LZ4 cannot compress.
+real_size_load() {
+  if [[ $2 == real-size ]]; then
+    pgbench_init "$1" -s "$scale"
+    return
+  fi
+  pgbench_init "$1" -I dt
+  real_size_sql "$1" "INSERT INTO pgbench_branches SELECT i, 0 FROM generate_series(1, $scale) i;
+    INSERT INTO pgbench_tellers SELECT i, (i - 1) / 10 + 1, 0 FROM generate_series(1, $scale * 10) i;
+    INSERT INTO pgbench_accounts SELECT i, (i - 1) / 100000 + 1, 0, left(encode(sha384(int4send(i)), 'hex'), 84)
+      FROM (SELECT generate_series(1, $scale * 100000) AS i) AS ids"
+  pgbench_init "$1" -I vp
+}
+
+# SYSTEM LOAD STEP: prints the step's cells.
+real_size_step() {
+  local row=${2/real-size/real} count scan="SELECT sum(abalance) FROM pgbench_accounts"
+  case $3 in
+    load) real_size_time "$1" "$row/load" real_size_load "$1" "$2" ;;
+    scan)
+      real_size_restart "$1"
+      real_size_time "$1" "$row/scan-cold" real_size_sql "$1" "$scan"
+      real_size_drop_kernel_cache "$1"
+      real_size_time "$1" "$row/scan-warm" real_size_sql "$1" "$scan" ;;
+    restart)
+      real_size_restart "$1"
+      real_size_pgbench "$1" "$row/read-0-${seconds}s" 16 select-only "$seconds"
+      real_size_pgbench "$1" "$row/read-$seconds-$((3 * seconds))s" 16 select-only $((2 * seconds))
+      real_size_pgbench "$1" "$row/read-$((3 * seconds))-$((4 * seconds))s" 16 select-only "$seconds"
+      real_size_sql "$1" "CREATE EXTENSION IF NOT EXISTS pg_prewarm;
+        SELECT pg_prewarm('pgbench_accounts', 'read'), pg_prewarm('pgbench_accounts_pkey', 'read')" >/dev/null ;;
+    read)
+      for count in 1 16; do
+        real_size_drop_kernel_cache "$1"
+        real_size_pgbench "$1" "$row/read-warm" "$count" select-only "$seconds"
+      done ;;
+    index)
+      real_size_drop_kernel_cache "$1"
+      real_size_time "$1" "$row/create-index" real_size_sql "$1" "CREATE INDEX by_branch ON pgbench_accounts (bid)"
+      real_size_sql "$1" "DROP INDEX by_branch" ;;
+    tpc-b)
+      real_size_drop_kernel_cache "$1"
+      real_size_pgbench "$1" "$row/tpc-b" 16 tpcb-like $((6 * seconds)) ;;
+    drop) pgbench_init "$1" -I d ;;
+  esac
+  real_size_sql "$1" CHECKPOINT
+  on "$1" settle
+  sync -f "$work"
+}
+
+# LOAD SYSTEM...: the systems take turns at each step.
+real_size_measure() {
+  local load=$1 round step system
+  shift
+  for ((round = 1; round <= rounds; ++round)); do
+    for step in load scan restart read index tpc-b drop; do
+      echo "$load, round $round of $rounds: $step" >&2
+      for system in "$@"; do real_size_step "$system" "$load" "$step"; done
+    done
+    set -- "${@:2}" "$1"
+  done
+}
+
+real_size_report() {
+  if [[ ! -e $work/real-size ]]; then return; fi
+  printf '\nPer transaction of postgresql-hexad, in each round:\n  %-22s %7s %12s %10s\n' load clients "node pages" "log bytes"
+  cat "$work/real-size"
+}
