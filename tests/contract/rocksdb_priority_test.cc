@@ -1,6 +1,5 @@
 // Commits can wait for a compaction, so a busy machine must not starve its thread.
 #include <gtest/gtest.h>
-#include <linux/ioprio.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -15,6 +14,10 @@
 namespace hexad::storage_node {
 namespace {
 
+// From ioprio_get(2). Some releases of <linux/ioprio.h> are not valid C++.
+constexpr int kIoPriorityOfThread = 1;
+constexpr int kIoClassShift = 13;
+
 TEST(RocksDbPriority, CompactionsKeepTheirIoClassAndAShareOfTheCpu) {
   const TemporaryDirectory directory;
   const auto store = RocksDbSegmentStore::Open(directory.path(), SmallStore());
@@ -24,7 +27,7 @@ TEST(RocksDbPriority, CompactionsKeepTheirIoClassAndAShareOfTheCpu) {
   ASSERT_EQ((*store)->Compact(), absl::OkStatus());
 
   const auto io_class = [](id_t thread) {
-    return syscall(SYS_ioprio_get, IOPRIO_WHO_PROCESS, thread) >> IOPRIO_CLASS_SHIFT;
+    return syscall(SYS_ioprio_get, kIoPriorityOfThread, thread) >> kIoClassShift;
   };
   int compaction_threads = 0;
   for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
