@@ -31,13 +31,16 @@ bool Fill::StartStep(Instant now) {
     case Phase::kResting:
       return StartRound(now);
     case Phase::kSurveying: {
-      std::optional<TimelineId> hopeless;
-      if (stall_.has_value() && now - stall_->since >= kPatience) {
-        hopeless = stall_->timeline;
+      std::set<TimelineId> hopeless;
+      const bool has_ancestors = stall_.has_value() && stall_->suspects.size() > 1;
+      if (stall_.has_value() &&
+          now - stall_->since >= (has_ancestors ? ancestors_patience_ : kPatience)) {
+        if (has_ancestors) ancestors_patience_ = ancestors_patience_ * 2;
+        hopeless = std::move(stall_->suspects);
         stall_.reset();
       }
       phase_ = Phase::kMatching;
-      step_ = std::make_unique<MatchTimelines>(survey_, rules_, hopeless, wanted_);
+      step_ = std::make_unique<MatchTimelines>(survey_, rules_, std::move(hopeless), wanted_);
       return true;
     }
     case Phase::kMatching:
@@ -180,15 +183,20 @@ void Fill::EndRound(Instant now, const absl::Status& how) {
 }
 
 void Fill::NoteStall(Instant now, const absl::Status& why) {
-  if (!absl::IsOutOfRange(why) || at_ >= wanted_.size()) {
+  if (!(absl::IsOutOfRange(why) || absl::IsAborted(why)) || at_ >= wanted_.size()) {
     // Members that do not answer prove nothing either way.
     if (why.ok()) stall_.reset();
     return;
   }
   const TimelineId timeline = wanted_[at_].id;
   const uint64_t reached = Reached(timeline);
-  if (stall_.has_value() && stall_->timeline == timeline && stall_->reached == reached) return;
-  stall_ = Stall{timeline, now, reached};
+  if (!stall_.has_value() || stall_->timeline != timeline || stall_->reached != reached) {
+    stall_ = Stall{timeline, now, reached, {timeline}};
+  }
+  if (!absl::IsAborted(why)) return;
+  for (const quorum::Inherited& from : quorum::InheritedBy(wanted_[at_].path)) {
+    stall_->suspects.insert(from.timeline());
+  }
 }
 
 uint64_t Fill::Reached(TimelineId timeline) const {

@@ -10,6 +10,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,7 +26,8 @@ class Fill {
   static constexpr Duration kPause = Duration::Millis(200);  // between rounds
   // After a round that took no longer, the disk lacks no more log than is written in this time.
   static constexpr Duration kShortRound = Duration::Seconds(1);
-  // A timeline starts anew when no member has had what it lacks for so long.
+  // A timeline starts anew when no member has had what it lacks for so long. If its pages cannot be
+  // built, its ancestors do too.
   static constexpr Duration kPatience = Duration::Seconds(10);
   // A minority timeline is left out when it has failed for so long. After a lost quorum, so is a
   // corrupt one; any other first gets time to start anew.
@@ -89,9 +91,12 @@ class Fill {
   struct Stall {
     TimelineId timeline;
     Instant since;
-    uint64_t reached = 0;  // its cursor, or its mark once it has none
+    uint64_t reached = 0;                // its cursor, or its mark once it has none
+    std::set<TimelineId> suspects = {};  // the timelines that restart if it lasts
   };
   std::optional<Stall> stall_;
+  // Doubles with each restart of ancestors: that is costly, and useless if the members are at fault.
+  Duration ancestors_patience_ = kPatience;
   std::optional<Stall> failing_;  // for any reason, and across new starts
   size_t failed_rounds_ = 0;      // in a row
   std::string trouble_;

@@ -116,7 +116,10 @@ absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
   const bool whole = std::ranges::all_of(
       ended->digests, [](const PageDigest& own) { return own.state == PageDigest::State::kWhole; });
   if (!whole) {
-    SourceFailed(copy, absl::DataLossError("its versions make no whole page"));
+    const bool inherits = !copy.site.timelines().At(copy.wanted.id).log.InheritedUpTo().IsNone();
+    SourceFailed(
+        copy, inherits ? absl::AbortedError("cannot build them on this node's copy of the parent")
+                       : absl::DataLossError("its versions make no whole page"));
     return absl::OkStatus();
   }
   unconfirmed_.assign(ended->digests.begin(), ended->digests.end());

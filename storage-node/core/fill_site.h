@@ -98,7 +98,7 @@ class FillStep {
  public:
   virtual ~FillStep() = default;
   // Does what can be done now. True: it is done. An error ends the round; OUT_OF_RANGE says that no
-  // member has what is needed.
+  // member has what is needed, and ABORTED that an ancestor's pages may be damaged on this disk.
   virtual absl::StatusOr<bool> Advance(FillSite& site) = 0;
 };
 

@@ -168,7 +168,7 @@ absl::StatusOr<bool> TakeSurvey::Advance(FillSite& site) {
 
 bool MatchTimelines::StartsAnew(const WantedTimeline& wanted, const SegmentTimelines& here) const {
   const SegmentTimeline& own = *here.Find(wanted.id);
-  if (hopeless_ == wanted.id) return true;
+  if (hopeless_.contains(wanted.id)) return true;
   const bool is_newer = wanted.path.path.epoch() > own.log.begun().path.epoch();
   if (is_newer && !own.log.CanAdopt(wanted.path)) return true;
   // What was copied so far may lack the pages of a clone that this disk did not know.

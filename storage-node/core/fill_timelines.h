@@ -4,6 +4,8 @@
 
 #include <map>
 #include <optional>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "storage-node/core/fill_site.h"
@@ -51,10 +53,10 @@ class TakeSurvey final : public FillStep {
 // history and nothing else yet, so that its ancestors keep what it sees from the start.
 class MatchTimelines final : public FillStep {
  public:
-  // `hopeless`: a timeline that starts from nothing again. All outlive the step; it sets `wanted`.
-  MatchTimelines(const Survey& survey, const TargetRules& rules, std::optional<TimelineId> hopeless,
+  // `hopeless`: timelines that start from nothing again. The others outlive the step; it sets `wanted`.
+  MatchTimelines(const Survey& survey, const TargetRules& rules, std::set<TimelineId> hopeless,
                  std::vector<WantedTimeline>& wanted)
-      : survey_(survey), rules_(rules), hopeless_(hopeless), wanted_(wanted) {}
+      : survey_(survey), rules_(rules), hopeless_(std::move(hopeless)), wanted_(wanted) {}
   absl::StatusOr<bool> Advance(FillSite& site) override;
 
  private:
@@ -62,7 +64,7 @@ class MatchTimelines final : public FillStep {
 
   const Survey& survey_;
   const TargetRules& rules_;
-  const std::optional<TimelineId> hopeless_;
+  const std::set<TimelineId> hopeless_;
   std::vector<WantedTimeline>& wanted_;
   std::optional<FillSite::Task> write_;
 };

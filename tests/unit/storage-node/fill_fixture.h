@@ -179,6 +179,23 @@ class FillTest : public testing::Test {
     const auto root = node(i).First().TryClone(kClone, {last_, last_}).value();
     ASSERT_EQ(Reason(node(i).Ask(quorum::CreateTimeline{ToClone(), root, {}})), std::nullopt);
   }
+  // The members then store a version of the clone that needs the parent's page.
+  void CloneAndCoalesceADelta(PageNo page) {
+    const auto root = node(0).First().TryClone(kClone, {last_, last_}).value();
+    const auto begun = root.Fork(Epoch(1), last_, last_.Next(), last_);
+    const TimelineId parent = std::exchange(node(0).timeline, kClone);
+    const quorum::Envelope to = To();
+    const quorum::Boxcar boxcar = node(0).Box(Epoch(1), last_.Next(), 1, last_, page);
+    node(0).timeline = parent;
+    for (int i = 0; i < kJoining; ++i) {
+      node(i).options.coalesce_at_bytes = 1;
+      ASSERT_TRUE(node(i).Start().ok());
+      CloneAt(i);
+      ASSERT_EQ(Reason(node(i).Ask(quorum::Begin{to, begun, std::nullopt})), std::nullopt);
+      node(i).Ask(quorum::Append{to, last_.Next(), last_, boxcar.bytes});
+      for (node(i).Tick(); !node(i).coalesces.empty(); node(i).Tick()) node(i).RunCoalesce();
+    }
+  }
   quorum::Envelope ToClone() { return {kClone, node(0).pg, EpochId::Root(), membership_.epoch}; }
   void ExpectSameClone(int reference) {
     for (uint32_t page = 0; page < kPages; ++page) {

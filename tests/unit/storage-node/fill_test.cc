@@ -282,6 +282,17 @@ TEST_F(FillTest, CopiesACloneThatOnlyOneMemberHolds) {
   ExpectSameClone(2);
 }
 
+TEST_F(FillTest, CopiesAParentAgainThatIsDamagedOnTheLearnerBeforeItsCloneArrives) {
+  StartFilling();
+  ASSERT_TRUE(CatchUp());
+  const VersionPlace at = joining().store.VersionPlaces().front();
+  ASSERT_TRUE(joining().store.CorruptVersion(at.pg, at.page, at.timeline, at.lsn));
+  CloneAndCoalesceADelta(at.page);
+  CountBoth();
+  ASSERT_TRUE(BecomeWhole()) << Progress()->trouble;
+  ExpectSamePages();
+}
+
 TEST_F(FillTest, DoesNotWaitForAMinorityCloneThatCannotBeCopied) {
   CloneAt(2);
   forge_ = [&](int, quorum::FillPart& part) {
