@@ -1,9 +1,11 @@
 // Parses the command line of every Hexad program. An unset shell variable gives an empty argument,
-// which must not select a default, so no option or positional accepts one.
+// which must not select a default, so no option or positional accepts one. Unquoted, it gives no
+// argument at all, so no option takes another option as its value.
 #pragma once
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -14,10 +16,21 @@ namespace command_line {
 
 inline constexpr char kEmptyValue[] = "the value is empty; is a shell variable unset?";
 
-// Also adds "--name=" to `bare_flags` for each option.
-inline void RefuseEmptyValues(CLI::App& app, std::set<std::string>& bare_flags) {
+// "--name=" for each option of the program.
+using BareFlags = std::shared_ptr<std::set<std::string>>;
+
+inline CLI::Validator NotAnOption(const BareFlags& bare_flags) {
+  const auto check = [bare_flags](const std::string& value) -> std::string {
+    if (!bare_flags->contains(value.substr(0, value.find('=')) + "=")) return "";
+    return "the value is missing before " + value + "; is a shell variable unset?";
+  };
+  return {check, ""};
+}
+
+// Also fills `bare_flags`.
+inline void RefuseEmptyValues(CLI::App& app, const BareFlags& bare_flags) {
   for (CLI::Option* option : app.get_options()) {
-    for (const std::string& name : option->get_lnames()) bare_flags.insert("--" + name + "=");
+    for (const std::string& name : option->get_lnames()) bare_flags->insert("--" + name + "=");
     if (option->get_items_expected_max() == 0) continue;
     CLI::Validator not_empty(
         [](const std::string& value) { return std::string(value.empty() ? kEmptyValue : ""); }, "");
@@ -27,6 +40,7 @@ inline void RefuseEmptyValues(CLI::App& app, std::set<std::string>& bare_flags) 
       not_empty.application_index(0);  // the program's name
     }
     option->transform(not_empty);  // unlike a check, this runs before the option's own checks
+    if (!option->get_positional()) option->transform(NotAnOption(bare_flags));
   }
   for (CLI::App* subcommand : app.get_subcommands({})) RefuseEmptyValues(*subcommand, bare_flags);
 }
@@ -35,12 +49,12 @@ inline void RefuseEmptyValues(CLI::App& app, std::set<std::string>& bare_flags) 
 
 // `words` excludes the program's name. Throws CLI::ParseError, as CLI::App::parse does.
 inline void ParseCommandLine(CLI::App& app, std::vector<std::string> words) {
-  std::set<std::string> bare_flags;
+  const auto bare_flags = std::make_shared<std::set<std::string>>();
   command_line::RefuseEmptyValues(app, bare_flags);
   // CLI11 reads "--at=" as "--at", which takes the next word, and "--force=" as "--force".
   for (const std::string& word : words) {
     if (word == "--") break;
-    if (bare_flags.contains(word)) {
+    if (bare_flags->contains(word)) {
       throw CLI::ValidationError(word.substr(0, word.size() - 1), command_line::kEmptyValue);
     }
   }

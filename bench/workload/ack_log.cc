@@ -90,7 +90,8 @@ absl::Status CutTornLine(int fd, const std::string& file) {
   const std::string_view torn = text.substr(text.rfind('\n') + 1);
   if (torn.size() == kLongestLine || !MayBeTornLine(torn) ||
       !EndsWithAckLine(text.substr(0, text.size() - torn.size()))) {
-    return absl::InvalidArgumentError(absl::StrCat(file, " is no ack log: its last line is none"));
+    return absl::InvalidArgumentError(
+        absl::StrCat(file, " exists and is not an ack log; name a new file"));
   }
   const off_t whole = end - static_cast<off_t>(torn.size());
   if (whole < end && ftruncate(fd, whole) != 0) {

@@ -73,6 +73,14 @@ class EmptyValuesTest(unittest.TestCase):
             error = json.loads(check(program(), *words, "--json", code=USAGE, cwd=self.scratch).stdout)["error"]
             self.assertIn(EMPTY, error["what"])
 
+    def test_the_next_option_is_no_value(self):
+        """That is what an unset variable without quotes leaves."""
+        for words in (("up", "--dir", "--faults"), ("down", "--dir", "--wipe"),
+                      ("bench", "write", "--html", "--dir=lab")):
+            said = check(program(), *words, code=USAGE, cwd=self.scratch).stderr
+            self.assertIn(f"{words[-2]}: the value is missing before {words[-1]}", said)
+        self.assertEqual(list(pathlib.Path(self.scratch).iterdir()), [])
+
     def test_words_for_another_program_may_be_empty(self):
         for words in (("redis", "--", "--save", ""), ("run", "files", "--", "echo", "", "--dir=")):
             said = attempt(program(), *words, cwd=self.scratch).stderr
