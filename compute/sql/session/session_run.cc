@@ -2,6 +2,7 @@
 #include <chrono>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "compute/sql/language/dialect.h"
 #include "compute/sql/language/tokens.h"
@@ -24,7 +25,9 @@ bool IsNestedTooDeeply(std::string_view sql) {
   Tokens tokens(sql);
   while (const auto token = tokens.Next()) {
     parentheses += (token->Is("(") ? 1 : 0) - (token->Is(")") ? 1 : 0);
-    signs = token->Is("+") || token->Is("-") ? signs + 1 : 0;
+    const bool is_sign = token->Is("+") || token->Is("-") || token->Is("~") ||
+                         absl::EqualsIgnoreCase({token->text.data(), token->text.size()}, "not");
+    signs = is_sign ? signs + 1 : 0;
     if (parentheses + signs > kMaxNesting) return true;
   }
   return false;
@@ -93,6 +96,10 @@ std::shared_ptr<PreparedStatement> Session::PrepareTranslated(std::string_view& 
 // as their columns' types want them. False: it failed.
 bool Session::Fit(StatementPtr& statement, std::string& text, PreparedStatement& prepared,
                   bool lasting) {
+  if (IsNestedTooDeeply(text)) {
+    Fail(kTooLarge, "the statement is nested more than 100 levels deep");
+    return false;
+  }
   Fitted fitted = FitOperands(*connection_, text, prepared.types, prepared.column_types);
   if (fitted.refusal.has_value()) Fail(*fitted.refusal);
   if (!fitted.text.has_value()) return !fitted.refusal.has_value();
@@ -110,10 +117,6 @@ bool Session::Fit(StatementPtr& statement, std::string& text, PreparedStatement&
 // With what can be said of its values before there are any. False: it failed.
 bool Session::Keep(StatementPtr statement, PreparedStatement& prepared, bool lasting) {
   if (statement == nullptr) return true;
-  if (IsNestedTooDeeply(prepared.text)) {
-    Fail(kTooLarge, "the statement is nested more than 100 levels deep");
-    return false;
-  }
   prepared.types.resize(static_cast<size_t>(ParametersOf(statement.get())), kUnspecified);
   if (!Fit(statement, prepared.text, prepared, lasting)) return false;
   prepared.words.text = SkipBlanks(prepared.text);

@@ -266,6 +266,11 @@ TEST_F(SqlTimesTest, HostileValuesAreErrors) {
   EXPECT_FALSE(
       client_->Ask(absl::StrCat("select ", std::string(5000, '('), "1 + 1", std::string(5000, ')')))
           .ok());
+  const std::string signs(100'000, '+');
+  EXPECT_FALSE(client_->Ask(absl::StrCat("copy (select now()", signs, "1) to stdout")).ok());
+  std::string mixed;
+  for (int i = 0; i < 900; ++i) absl::StrAppend(&mixed, signs.substr(0, 99), "~");
+  EXPECT_FALSE(client_->Ask(absl::StrCat("select now()", mixed, "1")).ok());
   for (const char* query :
        {"interval 'inf:0 -inf:0'", "current_date - 1e300", "interval '1 day' * 1e300",
         "interval '1 day' / 1e-300", "to_timestamp(1e300)", "make_date(2026, 2, 30)",
