@@ -1,6 +1,7 @@
 #include "storage-node/log/page_chain.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "quorum/log/compressed_payload.h"
@@ -31,9 +32,23 @@ bool InRanges(const std::vector<LsnRange>& ranges, TimelineId timeline, Lsn lsn)
                      [&](const LsnRange& range) { return range.Holds(timeline, lsn); });
 }
 
-std::string ImageOf(std::string page) {
-  if (page.find_first_not_of('\0') == std::string::npos) page.clear();
-  return page;
+PutVersion ImageOf(const CoalescePlan& plan, PageNo page, Lsn lsn, std::string bytes) {
+  PutVersion image{plan.pg, page, plan.timeline, lsn, VersionKind::kImage, {}};
+  if (bytes.find_first_not_of('\0') == std::string::npos) return image;
+  RecordView record;
+  record.lsn = lsn;
+  record.page = page;
+  record.kind = quorum::RecordKind::kPageImage;
+  record.payload = bytes;
+  quorum::PayloadBuffer buffer;
+  record = quorum::Compress(record, buffer);
+  if (record.is_compressed) {
+    image.kind = VersionKind::kRecordImage;
+    quorum::EncodeRecord(record, image.bytes);
+  } else {
+    image.bytes = std::move(bytes);
+  }
+  return image;
 }
 
 // An image of no bytes is a page of zeros.

@@ -15,8 +15,9 @@ namespace hexad::storage_node {
 
 bool InRanges(const std::vector<LsnRange>& ranges, TimelineId timeline, Lsn lsn);
 
-// The bytes of a kImage: none for a page of zeros.
-std::string ImageOf(std::string page);
+// The smallest version that stores `bytes` as the page at `lsn`: an empty image for zeros, a record
+// image if LZ4 shrinks it, and otherwise a plain image.
+PutVersion ImageOf(const CoalescePlan& plan, PageNo page, Lsn lsn, std::string bytes);
 
 // What a page is made of: versions, and records of hot logs that may be in none of them yet. Of a
 // clone's ancestor, these may belong between two versions.

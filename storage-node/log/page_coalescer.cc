@@ -68,7 +68,8 @@ class Runs {
   void Add(const PageRecord& record, const RecordView& view) {
     if (view.replaces_page()) {
       if (view.payload.empty()) return AddImage(record.lsn, {});
-      return Put(record.lsn, VersionKind::kRecordImage, std::string(record.bytes));
+      return Put({plan_.pg, page_, plan_.timeline, record.lsn, VersionKind::kRecordImage,
+                  std::string(record.bytes)});
     }
     const uint32_t epoch = view.epoch_number;
     const Lsn cut = LastTruncate(plan_, page_, record.lsn, plan_.visible);
@@ -88,16 +89,13 @@ class Runs {
   }
 
   // In the place of the record at `lsn`: every history that holds the record holds that page.
-  void AddImage(Lsn lsn, std::string page) {
-    Put(lsn, VersionKind::kImage, ImageOf(std::move(page)));
-  }
+  void AddImage(Lsn lsn, std::string page) { Put(ImageOf(plan_, page_, lsn, std::move(page))); }
 
  private:
-  void Put(Lsn lsn, VersionKind kind, std::string bytes) {
+  void Put(PutVersion image) {
     out_.MayEndWrite();
     open_ = false;
-    out_.batch.ops.push_back(
-        PutVersion{plan_.pg, page_, plan_.timeline, lsn, kind, std::move(bytes)});
+    out_.batch.ops.push_back(std::move(image));
   }
 
   LsnRange RangeOf(Lsn lsn) const {
@@ -311,8 +309,8 @@ absl::Status CoalescePage(const CoalescePlan& plan, const PageWork& work, const 
     return status;
   }
   const Lsn lsn = page.at();
-  out.batch.ops.push_back(PutVersion{plan.pg, work.page, plan.timeline, lsn, VersionKind::kImage,
-                                     ImageOf(fold.split == end ? page.Take() : page.Page())});
+  out.batch.ops.push_back(
+      ImageOf(plan, work.page, lsn, fold.split == end ? page.Take() : page.Page()));
   return PutTail(plan, work, fold.split, std::move(page), 0, out);
 }
 

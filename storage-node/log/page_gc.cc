@@ -172,7 +172,7 @@ PageGc::LongChains PageGc::FindLongChains(PageNo page, const Versions& kept) con
 absl::StatusOr<PageGc::Versions> PageGc::Collapse(PageNo page, const Versions& kept,
                                                   const Read& read, StoreBatch& out) const {
   INVARIANT(plan_.floor == floor_);
-  std::map<Lsn, std::string> images;
+  std::map<Lsn, PutVersion> images;
   for (const Reader& reader : readers_) {
     const VersionInfo* newest = NewestUsed(page, kept, reader);
     if (newest == nullptr || IsImage(newest->kind)) continue;
@@ -189,15 +189,14 @@ absl::StatusOr<PageGc::Versions> PageGc::Collapse(PageNo page, const Versions& k
       return absl::DataLossError(status.message());
     }
     const Lsn lsn = chain.at();
-    images[lsn] = ImageOf(chain.Take());
+    images[lsn] = ImageOf(plan_, page, lsn, chain.Take());
   }
   Versions all = kept;
   std::erase_if(all, [&](const VersionInfo& version) { return images.contains(version.lsn); });
   StoreBatch batch;
-  for (auto& [lsn, bytes] : images) {
-    all.push_back({lsn, VersionKind::kImage, bytes.size()});
-    batch.ops.emplace_back(
-        PutVersion{plan_.pg, page, plan_.timeline, lsn, VersionKind::kImage, std::move(bytes)});
+  for (auto& [lsn, image] : images) {
+    all.push_back({lsn, image.kind, image.bytes.size()});
+    batch.ops.emplace_back(std::move(image));
   }
   std::ranges::sort(all, std::greater<>(), &VersionInfo::lsn);
   Versions after = Keep(page, all, batch);

@@ -41,7 +41,7 @@ enum class VersionKind : uint8_t {
   kRun = 2,  // records in LSN order, the FIRST one at `lsn`; bytes: encoded records, all above the
              // version before it and below the version after it
   // One encoded record that replaces the page, at `lsn`: the bytes that its boxcar has, compressed
-  // or not.
+  // or not; or a page that the node built and compressed, without links or an epoch.
   kRecordImage = 3,
 };
 

@@ -1,4 +1,5 @@
 // The sweep at a whole node: old versions go once the GC floor has passed them, without further writes.
+#include "quorum/base/prng.h"
 #include "storage-node/log/page_gc.h"
 #include "tests/unit/clone_on_a_node.h"
 #include "tests/unit/node_under_test.h"
@@ -8,13 +9,21 @@ namespace {
 
 constexpr int kFilePages = 8;  // pages 1 to 8 hold a file
 
+// A page that LZ4 does not shrink, without a zero byte.
+std::string Incompressible(uint64_t seed) {
+  Prng prng(seed);
+  std::string page(kTestPageSize, '\0');
+  for (char& byte : page) byte = static_cast<char>(1 + prng.Below(255));
+  return page;
+}
+
 // A node with a file on it, coalesced, and then removed.
 struct NodeWithFile : NodeUnderTest {
   Lsn last;
 
   NodeWithFile() {
     Open();
-    for (int page = 1; page <= kFilePages; ++page) Write(page, std::string(kTestPageSize, 'x'));
+    for (int page = 1; page <= kFilePages; ++page) Write(page, Incompressible(1));
     Coalesce(Lsn(1));
   }
 
@@ -92,7 +101,7 @@ struct NodeWithFile : NodeUnderTest {
   }
 };
 
-const std::string kOld(kTestPageSize, 'x');  // NOLINT(cert-err58-cpp)
+const std::string kOld = Incompressible(1);  // NOLINT(cert-err58-cpp)
 
 TEST(ClearedPages, GiveStorageBackOnceTheFloorHasPassedThem) {
   NodeWithFile node;
@@ -218,14 +227,26 @@ TEST(NodeSweep, DropsTruncatedPages) {
 
 TEST(NodeSweep, ReplacesLongChainsOnlyAtRest) {
   NodeWithFile node;
-  for (int page = 1; page <= kFilePages; ++page) node.Write(page, std::string(kTestPageSize, 'y'));
+  for (int page = 1; page <= kFilePages; ++page) node.Write(page, Incompressible(2));
   node.Rest(Lsn(1));
   node.Coalesce(node.last);
   EXPECT_GE(node.Held(), 2 * kImageBytes);
   EXPECT_EQ(node.Sweep(), 1);
   EXPECT_EQ(node.Held(), kFilePages * kTestPageSize);
-  EXPECT_EQ(node.At(1, node.last), std::string(kTestPageSize, 'y'));
+  EXPECT_EQ(node.At(1, node.last), Incompressible(2));
   EXPECT_EQ(node.Sweep(), 0);
+}
+
+TEST(NodeSweep, CompressesTheImagesThatItBuilds) {
+  NodeWithFile node;
+  const std::string text(kTestPageSize, 'y');
+  for (int page = 1; page <= kFilePages; ++page) node.Write(page, text);
+  node.Rest(Lsn(1));
+  node.Rest(node.last);
+  EXPECT_LT(node.Held(), kFilePages * kTestPageSize / 10);
+  node.Write(1, "n");
+  EXPECT_EQ(node.At(1, node.last), "n" + text.substr(1));
+  EXPECT_EQ(node.At(2, node.last), text);
 }
 
 TEST(NodeSweep, StartsAtOnceOnAFullDiskAndDropsWithoutSpaceForImages) {

@@ -173,7 +173,7 @@ TEST_F(CloneOnANode, MergesItsOwnRecordsOntoTheParentsPage) {
   EXPECT_EQ(Coalesce(nullptr, 5000), std::set<TimelineId>{kClone}) << "the parent's log is small";
   const auto image_at = [&](Lsn lsn) {
     const auto versions = node.store.ReadVersions(node.pg, kPage, {{kClone, lsn, lsn}});
-    return versions->size() == 1 && versions->front().kind == VersionKind::kImage;
+    return versions->size() == 1 && versions->front().kind == VersionKind::kRecordImage;
   };
   EXPECT_TRUE(image_at(Lsn(304)));
   EXPECT_EQ(Read(kClone, Lsn(304)), "lsn 304");
