@@ -1,6 +1,8 @@
 #include "storage-node/host/read_work.h"
 
+#include <algorithm>
 #include <memory>
+#include <span>
 #include <utility>
 
 #include "proto/read_codec.h"
@@ -9,40 +11,35 @@
 #include "storage-node/work/plan_runner.h"
 
 namespace hexad::storage_node {
-namespace {
-
-// A shorter run is no scan: its pages are read one by one, which keeps them in the store's cache.
-constexpr size_t kShortestScan = 8;
-
-}  // namespace
 
 ReadWork::ReadWork(ScrubWork::Site site, WorkThreads& threads)
     : site_(std::move(site)), threads_(threads) {}
 
 void ReadWork::On(std::vector<ServeRead> reads) {
-  for (auto read = reads.begin(); read != reads.end();) {
-    const auto run = std::make_shared<Run>();
-    do {
-      run->calls.push_back(read->call);
-      run->plans.push_back(std::move(read->plan));
-      ++read;
-    } while (read != reads.end() && Continues(run->plans.back(), read->plan));
-    if (threads_.Post([this, run] { Serve(*run); }, run->plans.size())) continue;
-    for (size_t i = 0; i < run->plans.size(); ++i) {
-      site_.router.Answer(run->calls[i], proto::ReadAnswer(Busy(run->plans[i].envelope)));
-    }
+  std::ranges::sort(reads, {}, [](const ServeRead& read) {
+    return std::pair(read.plan.envelope.pg, read.plan.page);
+  });
+  const auto batch = std::make_shared<Batch>();
+  batch->calls.reserve(reads.size());
+  batch->plans.reserve(reads.size());
+  for (ServeRead& read : reads) {
+    batch->calls.push_back(read.call);
+    batch->plans.push_back(std::move(read.plan));
+  }
+  if (threads_.Post([this, batch] { Serve(*batch); }, reads.size())) return;
+  for (size_t i = 0; i < reads.size(); ++i) {
+    site_.router.Answer(batch->calls[i], proto::ReadAnswer(Busy(batch->plans[i].envelope)));
   }
 }
 
-void ReadWork::Serve(const Run& run) const {
-  if (run.plans.size() < kShortestScan) {
-    for (size_t i = 0; i < run.plans.size(); ++i) {
-      Answer(run.calls[i], run.plans[i], RunRead(site_.store, run.plans[i]));
+void ReadWork::Serve(const Batch& batch) const {
+  for (size_t at = 0; at < batch.plans.size();) {
+    const auto rest = std::span(batch.plans).subspan(at);
+    for (auto& page : RunReads(site_.store, rest.first(PlansReadTogether(rest)))) {
+      Answer(batch.calls[at], batch.plans[at], std::move(page));
+      ++at;
     }
-    return;
   }
-  auto pages = RunReads(site_.store, run.plans);
-  for (size_t i = 0; i < pages.size(); ++i) Answer(run.calls[i], run.plans[i], std::move(pages[i]));
 }
 
 void ReadWork::Answer(CallId call, const ReadPlan& plan,

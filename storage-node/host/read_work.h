@@ -1,5 +1,5 @@
-// Serves page reads from the store. Reads of consecutive pages in one call share one look at the
-// store, which costs more to begin than to move on by a page.
+// Serves page reads from the store. The reads of one call are one piece of work, and share the
+// store's iterators, which cost more to create than to move.
 #pragma once
 
 #include <vector>
@@ -17,12 +17,12 @@ class ReadWork {
   void On(std::vector<ServeRead> reads);
 
  private:
-  struct Run {
+  struct Batch {
     std::vector<CallId> calls;
-    std::vector<ReadPlan> plans;  // one for each call
+    std::vector<ReadPlan> plans;  // one for each call, by PG and page
   };
 
-  void Serve(const Run& run) const;
+  void Serve(const Batch& batch) const;
   void Answer(CallId call, const ReadPlan& plan, absl::StatusOr<quorum::PageRead> page) const;
 
   const ScrubWork::Site site_;

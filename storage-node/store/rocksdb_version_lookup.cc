@@ -125,7 +125,7 @@ std::vector<SegmentStore::Versions> ReadPageByPage(const RocksDbDatabase& databa
   read.reserve(pages.size());
   rocksdb::ReadOptions options;
   options.prefix_same_as_start = true;
-  options.fill_cache = pages.size() == 1;
+  options.fill_cache = pages.size() <= SegmentStore::kMaxCachedPages;
   std::unique_ptr<WholeIterator> it;
   for (size_t i = 0; i < pages.size(); ++i) {
     if (it == nullptr) {

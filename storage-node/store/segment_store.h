@@ -52,8 +52,9 @@ class SegmentStore {
   Versions ReadVersions(PgId pg, PageNo page, const std::vector<LsnRange>& visible) const {
     return std::move(ReadVersions(pg, std::span(&page, 1), visible).front());
   }
-  // The same for each of some pages, which costs less in rising order than one by one. They are not
-  // kept in a cache if there are several: a coalescing replaces them, and a scan moves on.
+  // The same for each of some pages, which costs less in rising order than one by one. More than
+  // kMaxCachedPages are not kept in a cache: a coalescing replaces them, and a scan moves on.
+  static constexpr size_t kMaxCachedPages = 8;
   virtual std::vector<Versions> ReadVersions(PgId pg, std::span<const PageNo> pages,
                                              const std::vector<LsnRange>& visible) const = 0;
 

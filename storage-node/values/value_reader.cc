@@ -1,5 +1,7 @@
 #include "storage-node/values/value_reader.h"
 
+#include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -64,9 +66,22 @@ absl::Status ValueReader::ReadExtent(const ValueOwner& owner, const ValueExtent&
                    " at offset ", extent.offset));
 }
 
-void ValueReader::Prefetch(const ValueFileId& id, uint64_t bytes) {
-  const auto file = Open(id);
-  if (file.ok()) (*file)->Prefetch(0, bytes, rocksdb::IOOptions(), nullptr).PermitUncheckedError();
+void ValueReader::Prefetch(std::vector<Range> ranges) {
+  std::ranges::sort(ranges, {},
+                    [](const Range& range) { return std::tie(range.file, range.begin); });
+  for (auto next = ranges.begin(); next != ranges.end();) {
+    Range joined = *next++;
+    for (; next != ranges.end() && next->file == joined.file &&
+           next->begin <= joined.end + kValueBlockBytes;
+         ++next) {
+      joined.end = std::max(joined.end, next->end);
+    }
+    const auto file = Open(joined.file);
+    if (!file.ok()) continue;  // the read reports it
+    (*file)
+        ->Prefetch(joined.begin, joined.end - joined.begin, rocksdb::IOOptions(), nullptr)
+        .PermitUncheckedError();
+  }
 }
 
 void ValueReader::Close(const ValueFileId& id) {

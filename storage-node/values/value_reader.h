@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
@@ -29,8 +30,13 @@ class ValueReader {
                                 const DamageHandler& on_damage = nullptr);
   absl::StatusOr<std::string> ReadExtents(const ValueOwner& owner, const ValuePointer& extents,
                                           const DamageHandler& on_damage);
-  // A hint that most of the file will be read, in any order.
-  void Prefetch(const ValueFileId& id, uint64_t bytes);
+  struct Range {
+    ValueFileId file;
+    uint64_t begin = 0;
+    uint64_t end = 0;
+  };
+  // A hint that these bytes will be read. The disk reads of all ranges then overlap.
+  void Prefetch(std::vector<Range> ranges);
   void Close(const ValueFileId& id);
 
   const std::string& directory() const { return directory_; }

@@ -6,6 +6,27 @@
 #include "storage-node/values/value_cleaner.h"
 
 namespace hexad::storage_node {
+namespace {
+
+// A malformed pointer is left to the read that follows.
+std::vector<ValueReader::Range> RangesOf(PgId pg,
+                                         const std::vector<SegmentStore::Versions>& chains) {
+  std::vector<ValueReader::Range> ranges;
+  for (const SegmentStore::Versions& chain : chains) {
+    if (!chain.ok()) continue;
+    for (const PageVersion& version : *chain) {
+      if (!IsPointer(version.kind)) continue;
+      for (const ValueExtent& extent :
+           DecodePointer(version.bytes.view()).value_or(ValuePointer())) {
+        const ValueFileId file{{pg, version.timeline}, extent.file};
+        ranges.push_back({file, extent.offset, extent.offset + extent.length});
+      }
+    }
+  }
+  return ranges;
+}
+
+}  // namespace
 
 ValueStore::ValueStore(std::unique_ptr<RocksDbSegmentStore> index, const StoreOptions& options,
                        const ValueOptions& values)
@@ -58,6 +79,8 @@ std::vector<SegmentStore::Versions> ValueStore::ReadVersions(
     PgId pg, std::span<const PageNo> pages, const std::vector<LsnRange>& visible) const {
   const ValueFiles::Pin pin(files_);
   std::vector<Versions> chains = index_->ReadVersions(pg, pages, visible);
+  if (auto ranges = RangesOf(pg, chains); ranges.size() > 1)
+    files_.reader().Prefetch(std::move(ranges));
   for (Versions& chain : chains) {
     for (size_t i = 0; chain.ok() && i < chain->size(); ++i) {
       if (auto status = Resolve(pg, (*chain)[i]); !status.ok()) chain = std::move(status);

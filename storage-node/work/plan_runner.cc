@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "quorum/base/check.h"
 #include "quorum/whole_page.h"
 #include "storage-node/log/chain_index.h"
 #include "storage-node/log/page_builder.h"
@@ -168,6 +169,10 @@ std::vector<PageNo> PagesToRead(const SegmentStore& store, const CoalescePlan& p
   return pages;
 }
 
+bool HaveSameHistory(const ReadPlan& a, const ReadPlan& b) {
+  return a.envelope.pg == b.envelope.pg && a.visible == b.visible;
+}
+
 absl::StatusOr<quorum::PageRead> PageOf(const ReadPlan& plan,
                                         const SegmentStore::Versions& stored) {
   if (!stored.ok()) return stored.status();
@@ -184,8 +189,17 @@ absl::StatusOr<quorum::PageRead> RunRead(const SegmentStore& store, const ReadPl
 }
 
 bool Continues(const ReadPlan& plan, const ReadPlan& next) {
-  return next.envelope.pg == plan.envelope.pg && next.page.value() == plan.page.value() + 1 &&
-         next.visible == plan.visible;
+  return next.page.value() == plan.page.value() + 1 && HaveSameHistory(plan, next);
+}
+
+size_t PlansReadTogether(std::span<const ReadPlan> plans) {
+  size_t count = 1;
+  while (count < plans.size() && Continues(plans[count - 1], plans[count])) ++count;
+  while (count < std::min(plans.size(), SegmentStore::kMaxCachedPages) &&
+         HaveSameHistory(plans.front(), plans[count])) {
+    ++count;
+  }
+  return count;
 }
 
 std::vector<absl::StatusOr<quorum::PageRead>> RunReads(const SegmentStore& store,
@@ -194,6 +208,7 @@ std::vector<absl::StatusOr<quorum::PageRead>> RunReads(const SegmentStore& store
   std::vector<size_t> cold;  // places in `plans`
   std::vector<PageNo> pages;
   for (size_t i = 0; i < plans.size(); ++i) {
+    INVARIANT(HaveSameHistory(plans.front(), plans[i]));
     if (auto page = ShortHotPage(plans[i])) {
       read[i] = *std::move(page);
       continue;

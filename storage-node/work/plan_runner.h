@@ -18,7 +18,10 @@ namespace hexad::storage_node {
 absl::StatusOr<quorum::PageRead> RunRead(const SegmentStore& store, const ReadPlan& plan);
 // `next` reads the page behind that of `plan`, on the same history.
 bool Continues(const ReadPlan& plan, const ReadPlan& next);
-// RunRead for each, with one look at the store. REQUIRES: at least one; each Continues the one before.
+// How many plans from the first on one RunReads should take: a run of consecutive pages, or so few
+// others that the store caches them. REQUIRES: at least one.
+size_t PlansReadTogether(std::span<const ReadPlan> plans);
+// RunRead for each, with one look at the store. REQUIRES: at least one; all of one PG and history.
 std::vector<absl::StatusOr<quorum::PageRead>> RunReads(const SegmentStore& store,
                                                        std::span<const ReadPlan> plans);
 

@@ -27,6 +27,21 @@ TEST(PageRuns, EndAtAGapAnotherHistoryOrAnotherPg) {
   EXPECT_FALSE(Continues(PlanToRead(3), PlanToRead(4, Lsn(9), PgId(2))));
 }
 
+TEST(PageRuns, AreReadTogetherAndSoAreAFewScatteredPages) {
+  std::vector<ReadPlan> run;
+  std::vector<ReadPlan> scattered;
+  for (uint32_t i = 0; i < 40; ++i) {
+    run.push_back(PlanToRead(i < 30 ? i : i + 1));
+    scattered.push_back(PlanToRead(i * 7));
+  }
+  EXPECT_EQ(PlansReadTogether(run), 30U);
+  EXPECT_EQ(PlansReadTogether(scattered), SegmentStore::kMaxCachedPages);
+  scattered[3] = PlanToRead(21, Lsn(8));
+  EXPECT_EQ(PlansReadTogether(scattered), 3U);
+  scattered[1] = PlanToRead(7, Lsn(9), PgId(2));
+  EXPECT_EQ(PlansReadTogether(scattered), 1U);
+}
+
 TEST(PageRuns, GiveEachPageItsOwnBytesOrError) {
   const std::vector<std::string> images = {std::string(4096, 'a'), "torn", std::string(4096, 'c')};
   StoreBatch batch;
