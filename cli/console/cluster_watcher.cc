@@ -171,6 +171,8 @@ void ClusterWatcher::TellState(int64_t now) {
                         .rows = rows_.rows(),
                         .holds_files = !prober_.applies(),
                         .endpoint = endpoint}));
+  state["reads"] = read_rates_.Update(
+      volume == cluster_.volumes.end() ? std::nullopt : volume->reads, Clock::now());
   hub_.Publish(EventText("state", now, state));
 }
 

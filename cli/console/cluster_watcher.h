@@ -12,6 +12,7 @@
 #include "cli/console/row_counter.h"
 #include "cli/console/sessions/session_sampler.h"
 #include "cli/console/writer.h"
+#include "cli/status/read_rates.h"
 #include "control/status/node_answers.h"
 #include "control/status/picture.h"
 #include "launcher/launcher.h"
@@ -58,6 +59,7 @@ class ClusterWatcher {
   RowCounter& rows_;
   EventHub& hub_;
   FaultFeed faults_;
+  cli::ReadRates read_rates_;
   SessionSampler sessions_{hub_};
   uint64_t files_timeline_ = 0;     // the volume's, once it was seen mounted
   nlohmann::ordered_json volumes_;  // as last published

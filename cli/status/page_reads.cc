@@ -1,5 +1,6 @@
 #include "cli/status/page_reads.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
@@ -41,6 +42,26 @@ std::string PageReadsText(const compute::ReadStatistics& reads) {
                       PagesFrom("the cache file", reads.from_file), ", ",
                       PagesFrom("the nodes", reads.from_nodes), ".\n  The cache file ",
                       CacheFileText(reads), ".\n");
+}
+
+std::string PageReadRatesText(const compute::ReadStatistics& before,
+                              const compute::ReadStatistics& after,
+                              std::chrono::milliseconds between) {
+  using Source = compute::ReadStatistics::Source;
+  bool has_restarted = false;
+  const auto rate = [&](uint64_t from, uint64_t to) {
+    has_restarted = has_restarted || to < from;
+    return (to - from) * 1000 / static_cast<uint64_t>(std::max<int64_t>(between.count(), 1));
+  };
+  const auto rates = [&](const Source& from, const Source& to) {
+    return Source{rate(from.pages, to.pages), rate(from.micros, to.micros)};
+  };
+  const uint64_t memory = rate(before.from_memory, after.from_memory);
+  const Source file = rates(before.from_file, after.from_file);
+  const Source nodes = rates(before.from_nodes, after.from_nodes);
+  if (has_restarted || file.pages + nodes.pages == 0) return "";
+  return absl::StrCat("Pages read per second: ", Thousands(memory), " from memory, ",
+                      PagesFrom("the cache file", file), ", ", PagesFrom("the nodes", nodes), ".");
 }
 
 nlohmann::ordered_json PageReadsJson(const compute::ReadStatistics& reads) {

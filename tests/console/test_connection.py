@@ -138,6 +138,11 @@ class Unknown(page_case.PageCase):
         self.page.expect("#repair", "1 of 2 replicas serves reads.")
         self.assertEqual(self.page.run("document.querySelectorAll('#writer.bad, #verdict.bad').length"), 0)
 
+    def test_shows_where_pages_are_read_from(self):
+        reads = "Pages read per second: 9 from memory, 0 from the cache file, 40 from the nodes (0.50 ms)."
+        self.open(edit=lambda name, data: {**data, "reads": reads} if name == "state" else data)
+        self.page.expect("#repair", reads)
+
     def test_works_without_a_history(self):
         self.open(simulated_cluster.Options(minutes=0),
                   edit=lambda name, data: {**data, "epochs": []} if name == "history" else data)

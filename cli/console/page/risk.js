@@ -67,7 +67,7 @@ drawOn(['state'], () => {
   showTable(state.can_lose?.if ?? []);
   const slow = state.nodes.filter(node => node.slow).map(node => `${node.slow.text}.`);
   setText(byId('repair'), [...slow, repairText(state), state.repair?.text.replace(/ s\b/g, '\xa0s'), state.jobs,
-                           state.replicas]
+                           state.replicas, state.reads]
       .filter(Boolean).join(' '));
   const filling = state.nodes.filter(node => node.refill);
   const left = filling.reduce((sum, node) => sum + node.refill.left, 0);
