@@ -75,7 +75,7 @@ struct OpenOptions {
   // asks nobody. OnDurable takes any LSN, and waits until it is applied: RETRY if it is not on the
   // history. A wait for vdl().Next() ends at every move, also a backtrack. Needs cluster level 2.
   bool follow = false;
-  AzId zone = {};  // with `follow`: reads the log from this zone's nodes, while they respond
+  AzId zone = {};  // its nodes serve the reads while they respond; default: the nearest zone
   // Keeps the pages that do not fit in `cache_bytes` on a local disk (docs/caches.md). Off by default.
   CacheFileOptions cache_file = {};
 };
@@ -132,6 +132,8 @@ struct VolumeStatistics {
   uint64_t log_bytes_sent = 0;      // boxcars, to all nodes together
   uint64_t log_bytes_received = 0;  // answers
   size_t unsent_bytes = 0;          // queued in the process for slow nodes
+  uint64_t home_reads = 0;          // pages that their PG's home node served
+  uint64_t read_calls = 0;          // to the nodes, each for one or more pages
 };
 
 // What a backtrack did: the newest commit that is visible now, and the first one that is not any

@@ -11,7 +11,8 @@ namespace hexad::compute {
 namespace {
 
 constexpr size_t kEntrySizeOffset = sizeof(uint64_t);
-constexpr size_t kEntryHeaderBytes = kEntrySizeOffset + sizeof(uint32_t);
+constexpr size_t kEntryFormOffset = kEntrySizeOffset + sizeof(uint32_t);
+constexpr size_t kEntryHeaderBytes = kEntryFormOffset + sizeof(uint8_t);
 constexpr int kEntryTagBytes = 16;
 
 }  // namespace
@@ -32,13 +33,16 @@ CacheEntryCodec::CacheEntryCodec(const Key& key, uint32_t page_size)
 
 CacheSlot CacheEntryCodec::Encode(const CacheEntry& entry, uint64_t position, std::string& out) {
   const std::string_view image = entry.image.view();
-  INVARIANT(image.size() == page_size_);
+  const bool is_whole = entry.form == quorum::PageForm::kWhole;
+  INVARIANT(!is_whole || image.size() == page_size_);
   const size_t start = out.size();
-  out.resize(start + kEntryHeaderBytes + page_size_);
+  out.resize(start + kEntryHeaderBytes + image.size());
   char* const payload = &out[start + kEntryHeaderBytes];
   const auto whole = static_cast<int>(page_size_);
-  size_t size = LZ4_compress_default(image.data(), payload, whole, whole - whole / 8);
-  if (size == 0) size = image.copy(payload, page_size_);
+  size_t size =
+      is_whole ? LZ4_compress_default(image.data(), payload, whole, whole - whole / 8) : 0;
+  if (size == 0) size = image.copy(payload, image.size());
+  StoreLe(&out[start + kEntryFormOffset], static_cast<uint8_t>(entry.form));
   StoreLe(&out[start], entry.page_lsn.value());
   StoreLe(&out[start + kEntrySizeOffset], static_cast<uint32_t>(size));
   constexpr size_t kUnit = CacheSlot::kUnitBytes;
@@ -57,14 +61,16 @@ std::optional<CacheEntry> CacheEntryCodec::Decode(PageNo page, uint64_t position
   INVARIANT(size <= stored.size() - kEntryHeaderBytes - kEntryTagBytes);
   const char* const payload = &stored[kEntryHeaderBytes];
   std::string image;
-  if (size == page_size_) {
+  const auto form = static_cast<quorum::PageForm>(LoadLe<uint8_t>(&stored[kEntryFormOffset]));
+  if (form != quorum::PageForm::kWhole || size == page_size_) {
     image.assign(payload, size);
   } else {
     image.resize(page_size_);
     const auto whole = static_cast<int>(page_size_);
     INVARIANT(LZ4_decompress_safe(payload, image.data(), static_cast<int>(size), whole) == whole);
   }
-  return CacheEntry{page, Lsn(LoadLe<uint64_t>(stored.data())), BytesRef::Own(std::move(image))};
+  const Lsn page_lsn(LoadLe<uint64_t>(stored.data()));
+  return ExpandEntry({page, page_lsn, BytesRef::Own(std::move(image)), form}, page_size_);
 }
 
 bool CacheEntryCodec::Crypt(Direction direction, PageNo page, uint64_t position,

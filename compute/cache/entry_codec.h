@@ -1,7 +1,8 @@
 // A page as the cache file stores it: compressed, and encrypted with AES-GCM.
 //
-//   entry     := encrypt(page_lsn:u64 size:u32 payload padding) tag:16
-//   payload   := an LZ4 block, or the page itself if `size` is the page size
+//   entry     := encrypt(page_lsn:u64 size:u32 form:u8 payload padding) tag:16
+//   payload   := in PageForm::kWhole, an LZ4 block, or the page itself if `size` is the page size;
+//                in another form, the bytes that a node sent
 //   the nonce := position:u64 page:u32
 //
 // So an entry decodes only as the page, and at the position, for which it was written. The key and
@@ -31,7 +32,7 @@ class CacheEntryCodec {
 
   // Appends the entry to `out`. REQUIRES: `position` was never used with this key.
   CacheSlot Encode(const CacheEntry& entry, uint64_t position, std::string& out);
-  // Takes any bytes, and overwrites them.
+  // Takes any bytes, and overwrites them. The result is in PageForm::kWhole.
   std::optional<CacheEntry> Decode(PageNo page, uint64_t position, std::span<char> stored);
 
  private:

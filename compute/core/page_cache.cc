@@ -166,6 +166,14 @@ void PageCache::ForgetTruncatesUpTo(Lsn read_at) {
   }
 }
 
+bool PageCache::IsAheadOfStorage(PageNo page) const {
+  const auto clear = newest_clear_.find(page);
+  if (clear != newest_clear_.end() && clear->second > vdl_) return true;
+  return std::ranges::any_of(truncates_, [&](const PendingTruncate& truncate) {
+    return truncate.lsn > vdl_ && page >= truncate.from;
+  });
+}
+
 void PageCache::Grown(PageNo first_new) {
   for (PendingTruncate& truncate : truncates_) {
     if (!truncate.end.has_value()) truncate.end = first_new;

@@ -91,6 +91,8 @@ class PageCache {
   // The volume has grown; this is the first new page. What was truncated before has no record in
   // the new PG: its pages start without any.
   void Grown(PageNo first_new);
+  // A truncate or a clear that is not durable has made the page zeros. REQUIRES: it is absent.
+  bool IsAheadOfStorage(PageNo page) const;
   bool has_truncates() const { return !truncates_.empty() || !cleared_.empty(); }
 
   // Far above its bound: take no more MTRs until VDL has moved.

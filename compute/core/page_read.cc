@@ -28,8 +28,10 @@ void PageReadCore::Await(Instant now) {
 }
 
 Duration PageReadCore::Patience(const PageSources::Pg& pg, int member) const {
-  const bool is_in_run = member == preferred_ && !pg.selector.HasFailed(member);
-  return pg.selector.HedgeAfter(member) + (is_in_run ? kRunTakes : Duration());
+  const Duration own = pg.selector.HedgeAfter(member);
+  if (pg.selector.HasFailed(member)) return own;
+  const Duration usual = std::max(own, sources_.hedge_delay().value());
+  return usual + (member == preferred_ ? kRunTakes : Duration());
 }
 
 Instant PageReadCore::NextDeadline() const {
@@ -63,7 +65,7 @@ void PageReadCore::On(const PageReadTick&, Instant now, Effects& out) {
 void PageReadCore::AskMore(bool hedges, Instant now, Effects& out) {
   PageSources::Pg* pg = sources_.Find(question_.to.pg);
   if (pg == nullptr) return End(absl::UnavailableError("the volume's geometry changed"), out);
-  while (const auto member = Choose(*pg)) {
+  while (const auto member = Choose(*pg, now)) {
     tried_.Add(*member);
     const Duration patience =
         awaited_ ? Patience(*pg, *member) : quorum::SegmentSelector::kMaxHedge;
@@ -75,9 +77,10 @@ void PageReadCore::AskMore(bool hedges, Instant now, Effects& out) {
   if (asked_.empty()) EndRound(*pg, now, out);
 }
 
-std::optional<int> PageReadCore::Choose(PageSources::Pg& pg) const {
+std::optional<int> PageReadCore::Choose(PageSources::Pg& pg, Instant now) const {
   if (preferred_ && tried_.empty() && pg.selector.CanAnswer(*preferred_, question_.complete_to))
     return preferred_;
+  if (stale_.empty() && tried_.empty()) return pg.Pick(question_.complete_to, now);
   if (stale_.empty()) return pg.selector.Pick(question_.complete_to, tried_);
   for (int i = 0; i < static_cast<int>(pg.membership.members.size()); ++i) {
     if (!tried_.Has(i) && pg.askable.Has(i)) return i;
@@ -100,7 +103,7 @@ void PageReadCore::EndRound(const PageSources::Pg& pg, Instant now, Effects& out
   if (out_of_range_ == members) {
     return End(absl::OutOfRangeError(absl::StrCat(what, ": ", trouble_)), out);
   }
-  if (now + kRetryPause >= deadline_) {
+  if (now + kRetryPause >= began_ + kReadDeadline) {
     return End(absl::UnavailableError(absl::StrCat(
                    what, ": no segment that is whole up to ", question_.complete_to.value(),
                    " answers: ", trouble_.empty() ? pg.selector.Describe() : trouble_)),
@@ -108,6 +111,7 @@ void PageReadCore::EndRound(const PageSources::Pg& pg, Instant now, Effects& out
   }
   SOMETIMES(page_asked_for_in_vain);
   preferred_.reset();
+  is_timed_ = false;
   next_round_ = now + kRetryPause;
 }
 
@@ -126,18 +130,19 @@ void PageReadCore::On(const SegmentAnswered& answered, Instant now, Effects& out
                                   : quorum::WholePage(*page, question_.page, sources_.page_size());
   }
   if (whole.ok()) {
-    pg->selector.ObserveSuccess(answered.member);
-    if (awaited_) pg->selector.Observe(answered.member, latency);  // many take longer than one
+    sources_.Served(*pg, answered.member, is_timed_ ? std::optional(latency) : std::nullopt, now);
+    if (is_timed_ && stale_.empty()) sources_.hedge_delay().Observe(now - began_, now);
     sources_.HeardScl(*pg, answered.member, whole->scl);
     // The answers of overtaken segments will find no read: unmeasured, they would stay the first choice.
     for (const Asked& other : asked_) {
-      if (now - other.at > latency) pg->selector.ObserveFailure(other.member);
+      if (now - other.at > latency) PageSources::Failed(*pg, other.member, now);
     }
     agree_.Add(answered.member);
     page_ = *std::move(whole);
     from_ = pg->membership.members[static_cast<size_t>(answered.member)].node;
+    is_from_home_ = pg->home.IsFirstChoice(answered.member);
   } else {
-    pg->selector.ObserveFailure(answered.member);
+    PageSources::Failed(*pg, answered.member, now);
     Note(*pg, page == nullptr ? answered : SegmentAnswered{answered.member, whole.status()}, out);
   }
   if (!Decide(*pg, out)) AskMore(/*hedges=*/false, now, out);
@@ -188,7 +193,7 @@ void PageReadCore::EndFenced(Effects& out) {
 void PageReadCore::End(absl::StatusOr<quorum::PageRead> page, Effects& out) {
   INVARIANT(!ended_);
   ended_ = true;
-  out.emplace_back(PageReadDone{std::move(page), from_});
+  out.emplace_back(PageReadDone{std::move(page), from_, is_from_home_});
 }
 
 void PageReadCore::CheckInvariants() const {

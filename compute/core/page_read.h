@@ -1,6 +1,6 @@
-// How one page is read from its segments: one complete segment is asked, the fastest first; a
-// second one as well when the first is late against its own history (Verbitski 2018, section 3.1).
-// No quorum read in normal operation.
+// How one page is read from its segments: one complete segment is asked, its PG's home or else the
+// fastest; a second one as well when the first is late (Verbitski 2018, section 3.1). No quorum read
+// in normal operation.
 //
 //            answer in time                     the page
 //   [asked] ------------------------------------------------------> done
@@ -62,6 +62,7 @@ struct ReadRefused {
 struct PageReadDone {
   absl::StatusOr<quorum::PageRead> page;
   NodeId from;  // who gave it
+  bool is_from_home = false;
 };
 using PageReadEffect = std::variant<AskSegment, ReadRefused, PageReadDone>;
 
@@ -78,11 +79,18 @@ class PageReadCore {
   // `awaited`: somebody waits for the page; otherwise it is read ahead, with many others. REQUIRES:
   // `sources` outlives it.
   PageReadCore(PageSources& sources, const quorum::ReadPage& question, bool awaited, Instant now)
-      : sources_(sources), question_(question), deadline_(now + kReadDeadline), awaited_(awaited) {}
+      : sources_(sources),
+        question_(question),
+        began_(now),
+        awaited_(awaited),
+        is_timed_(awaited) {}
 
   // Asks `member` first if it can answer: one call then carries this page with its neighbours.
   // REQUIRES: before the first input.
-  void Prefer(int member) { preferred_ = member; }
+  void Prefer(int member) {
+    preferred_ = member;
+    is_timed_ = false;
+  }
   void Step(const PageReadInput& in, Instant now, Effects& out);
   // From now on somebody waits for it: who is late by then has the usual time left.
   void Await(Instant now);
@@ -101,7 +109,7 @@ class PageReadCore {
   void On(const SegmentAnswered& answered, Instant now, Effects& out);
   void On(const PageReadTick& tick, Instant now, Effects& out);
   void AskMore(bool hedges, Instant now, Effects& out);
-  std::optional<int> Choose(PageSources::Pg& pg) const;
+  std::optional<int> Choose(PageSources::Pg& pg, Instant now) const;
   Duration Patience(const PageSources::Pg& pg, int member) const;
   void EndRound(const PageSources::Pg& pg, Instant now, Effects& out);
   void Note(PageSources::Pg& pg, const SegmentAnswered& answered, Effects& out);
@@ -111,8 +119,9 @@ class PageReadCore {
 
   PageSources& sources_;
   const quorum::ReadPage question_;
-  const Instant deadline_;
+  const Instant began_;
   bool awaited_;
+  bool is_timed_;  // it travels alone or with a few others, so its latency is typical
   std::optional<int> preferred_;
   bool ended_ = false;
   std::vector<Asked> asked_;  // and not answered yet
@@ -123,7 +132,8 @@ class PageReadCore {
   int out_of_range_ = 0;      // so many said so in this round
   int damaged_ = 0;           // the same
   std::optional<quorum::PageRead> page_;
-  NodeId from_;          // who gave `page_`
+  NodeId from_;  // who gave `page_`
+  bool is_from_home_ = false;
   std::string trouble_;  // the last one, for people
 };
 

@@ -50,6 +50,7 @@ void PageReads::Step(Reads::iterator at, const PageReadInput& input, Instant now
     } else if (auto* refused = std::get_if<ReadRefused>(&effect)) {
       out.refused.push_back(std::move(*refused));
     } else if (auto* done = std::get_if<PageReadDone>(&effect)) {
+      from_home_ += done->page.ok() && done->is_from_home ? 1 : 0;
       out.ended.push_back({read, std::move(done->page)});
       reads_.erase(at);  // the last effect
     }

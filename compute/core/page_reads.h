@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -33,7 +34,7 @@ class PageReads {
     std::vector<Ended> ended;
   };
 
-  explicit PageReads(uint64_t seed) : sources_(seed) {}
+  explicit PageReads(uint64_t seed, AzId zone = {}) : sources_(seed, std::move(zone)) {}
 
   PageSources& sources() { return sources_; }
   // The read's number, which no other one had. `awaited`: as in PageReadCore.
@@ -52,6 +53,7 @@ class PageReads {
   bool Contains(uint64_t read) const { return reads_.contains(read); }
   // So many questions were asked because another segment was late.
   uint64_t hedged() const { return hedged_; }
+  uint64_t from_home() const { return from_home_; }  // pages
   void CheckInvariants() const;
 
  private:
@@ -71,6 +73,7 @@ class PageReads {
   std::optional<Run> run_;
   uint64_t last_ = 0;
   uint64_t hedged_ = 0;
+  uint64_t from_home_ = 0;
 };
 
 }  // namespace hexad::compute

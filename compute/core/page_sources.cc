@@ -12,12 +12,38 @@ void PageSources::AddPg(const quorum::Membership& membership) {
   const int members = static_cast<int>(membership.members.size());
   index_of_[membership.pg] = pgs_.size();
   pgs_.push_back(Pg{membership, quorum::SegmentSelector(members, prng_.Next())});
+  pgs_.back().home = PageHome(membership, zone_);
   Connect(pgs_.back());
   for (int i = 0; i < members; ++i) HeardScl(pgs_.back(), i, Lsn::None());
 }
 
 void PageSources::HeardScl(Pg& pg, int member, Lsn scl) const {
   pg.selector.SetScl(member, assumes_complete_ ? Lsn::Max() : scl);
+}
+
+void PageSources::Served(Pg& pg, int member, std::optional<Duration> latency, Instant now) {
+  pg.selector.ObserveSuccess(member);
+  if (latency.has_value()) {
+    pg.selector.Observe(member, *latency);
+    if (!zone_is_given_) LocateReader(pg.membership.members[member].az, *latency);
+  }
+  pg.home.OnAnswer(member, pg.selector, now);
+}
+
+void PageSources::Failed(Pg& pg, int member, Instant now) {
+  pg.selector.ObserveFailure(member);
+  pg.home.OnFailure(member, now);
+}
+
+// The fastest response shows the distance, whatever the load. Another zone must beat it by a third,
+// so a reader that is equally near to all of them stays with one.
+void PageSources::LocateReader(const AzId& zone, Duration latency) {
+  if (zone != zone_) {
+    if (fastest_in_zone_.has_value() && latency >= *fastest_in_zone_ * 2 / 3) return;
+    zone_ = zone;
+    for (Pg& pg : pgs_) pg.home = PageHome(pg.membership, zone_);
+  }
+  fastest_in_zone_ = std::min(latency, fastest_in_zone_.value_or(latency));
 }
 
 void PageSources::Connect(Pg& pg) const {
@@ -64,6 +90,7 @@ void PageSources::Adopt(const quorum::Membership& membership, bool has_writer) {
   }
   pg->membership = membership;
   pg->selector.Renumber(before);
+  pg->home = PageHome(membership, zone_);
   Connect(*pg);
   if (has_writer) return;
   for (int i = 0; i < static_cast<int>(before.size()); ++i) {

@@ -8,8 +8,11 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
+#include "compute/core/reads/hedge_delay.h"
+#include "compute/core/reads/page_home.h"
 #include "quorum/base/prng.h"
 #include "quorum/base/types.h"
 #include "quorum/log/path.h"
@@ -26,6 +29,12 @@ class PageSources {
     quorum::SegmentSelector selector;
     // The members that count, without those whose node has, or may have, another disk.
     quorum::MemberSet askable = {};
+    PageHome home = {};  // among `membership`, for the reader's zone
+
+    // The first member to ask. Nothing if none is up and complete.
+    std::optional<int> Pick(Lsn complete_to, Instant now) {
+      return selector.Pick(complete_to, {}, home.Choose(selector, complete_to, now));
+    }
   };
   // Per PG and member: the SCL that it told along the epoch's path.
   using Scls = std::vector<std::vector<std::optional<Lsn>>>;
@@ -37,13 +46,19 @@ class PageSources {
     bool is_snapshot = false;   // its pages are right even if a newer epoch has begun
   };
 
-  explicit PageSources(uint64_t seed) : prng_(seed) {}
+  // Without a `zone`, the reader takes the one from which it gets the fastest response.
+  explicit PageSources(uint64_t seed, AzId zone = {})
+      : prng_(seed), zone_(std::move(zone)), zone_is_given_(!zone_.value().empty()) {}
 
   // For a replica, which hears no SCLs while its read point moves: any member is tried, and refuses
   // if it is not complete. REQUIRES: before Begin.
   void AssumeComplete() { assumes_complete_ = true; }
   // The SCL that came with a page.
   void HeardScl(Pg& pg, int member, Lsn scl) const;
+  // The member served a page. `latency`: unless the page was one of many, which take longer.
+  void Served(Pg& pg, int member, std::optional<Duration> latency, Instant now);
+  // The read failed there, or a hedge overtook it.
+  static void Failed(Pg& pg, int member, Instant now);
   // From now on reads make this claim. Forgets older SCLs: they belong to an epoch.
   void Begin(Claim claim, const quorum::Manifest& manifest, const Scls& scls);
   // The volume has more PGs. REQUIRES: Begin before.
@@ -63,14 +78,20 @@ class PageSources {
 
   // nullptr: the volume has no such PG. Valid until the next Begin or Grown.
   Pg* Find(PgId pg);
+  HedgeDelay& hedge_delay() { return hedge_delay_; }
   uint32_t page_size() const { return manifest_.page_size; }
   bool is_snapshot() const { return claim_.is_snapshot; }
 
  private:
   void AddPg(const quorum::Membership& membership);
   void Connect(Pg& pg) const;  // by `up_`
+  void LocateReader(const AzId& zone, Duration latency);
 
   Prng prng_;
+  AzId zone_;  // of the homes; empty until one is known
+  bool zone_is_given_;
+  std::optional<Duration> fastest_in_zone_;  // unless the zone is given
+  HedgeDelay hedge_delay_;
   bool assumes_complete_ = false;
   Claim claim_;
   quorum::Manifest manifest_;  // empty until Begin

@@ -184,6 +184,7 @@ struct VolumeCoreOptions {
   std::string reader_name = {};  // of its holds
   quorum::RoleClaim claim = {};
   bool is_replica = false;  // REQUIRES: it is opened as a snapshot
+  AzId zone = {};           // whose nodes serve its reads; empty: the nearest
 };
 
 class VolumeCore {

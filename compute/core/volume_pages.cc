@@ -24,7 +24,7 @@ VolumePages::VolumePages(const VolumeCoreOptions& options, size_t cache_bytes)
     : named_(options.named),
       cache_bytes_(cache_bytes),
       core_(options),
-      storage_(~options.seed),
+      storage_(~options.seed, options.zone),
       ahead_(std::min(kReadAheadPages, cache_bytes / named_.page_size / kReadAheadOfCache)) {
   if (options.is_replica) storage_.sources().AssumeComplete();
 }
@@ -326,6 +326,7 @@ uint64_t VolumePages::Fetch(PageNo page, Lsn read_at, For whom, Instant now, Eff
 
 bool VolumePages::Answered(uint64_t read, const SegmentAnswered& answered, Instant now,
                            Effects& out) {
+  if (const auto page = WarmUp::PageOf(read)) return RunAnswered(read, *page, answered, now);
   const bool wanted = storage_.Contains(read);  // it has not ended, nor was it of an earlier epoch
   PageReads::Effects reads;
   storage_.Answered(read, answered, now, reads);
@@ -410,6 +411,7 @@ void VolumePages::Fetched(uint64_t read, const absl::StatusOr<quorum::PageRead>&
 // What was read under an earlier epoch or membership is asked again for those who wait for it.
 void VolumePages::DropFetches(Instant now, Effects& out) {
   storage_.Forget();
+  if (file_ != nullptr) file_->index.CancelExpected();
   newest_.clear();
   for (auto& [id, fetch] : std::exchange(fetches_, {})) {
     Unpin(fetch.read_at, now, out);
@@ -475,8 +477,12 @@ bool VolumePages::FetchFromFile(PageNo page, Instant now, Effects& out) {
   if (file_ == nullptr) return false;
   const Lsn read_at = core_.vdl();
   if (const CacheEntry* pending = file_->index.FindPending(page)) {
-    cache_->Insert(page, {pending->page_lsn, pending->image.view()}, read_at);
-    return true;
+    const std::optional<CacheEntry> entry = ExpandEntry(*pending, named_.page_size);
+    if (entry.has_value()) {
+      cache_->Insert(page, {entry->page_lsn, entry->image.view()}, read_at);
+      return true;
+    }
+    file_->index.Forget(page);
   }
   const std::optional<CacheSlot> slot = file_->index.FindStored(page);
   if (!slot.has_value() || file_->reads.is_stalled()) return false;
@@ -510,20 +516,50 @@ void VolumePages::FileMissed(uint64_t read, Instant now, Effects& out) {
   fetched_ = true;
 }
 
-// The run passes through memory, so that no page has a second way into the file.
+// A run goes to the file alone, as the node sent it. Nobody waits for it, so it is neither hedged
+// nor retried, and needs no pin: a node refuses a read point that it has lost.
 void VolumePages::FetchAround(PageNo page, Instant now, Effects& out) {
   if (file_ == nullptr || file_->reads.is_stalled() || !file_->index.has_room()) return;
-  const WarmUp::Run run = file_->warm_up.Missed(page, fetches_.size(), now);
+  const WarmUp::Run run = file_->warm_up.Missed(page, file_->index.expected_pages(), now);
+  if (run.first == run.end) return;
   const size_t pg = core_.manifest().PgIndexOf(page);
-  const size_t first_ask = out.asks.size();
+  const Lsn read_at = core_.vdl();
+  quorum::ReadPage question =
+      storage_.sources().QuestionFor(page, read_at, core_.CompleteTo(pg, read_at)).value();
+  PageSources::Pg& sources = *storage_.sources().Find(question.to.pg);
+  const std::optional<int> member = sources.Pick(question.complete_to, now);
+  if (!member.has_value()) return;
   for (uint64_t at = run.first; at < run.end; ++at) {
     const PageNo near(static_cast<uint32_t>(at));
     if (core_.manifest().PgIndexOf(near) != pg || cache_->IsNew(pg, near)) continue;
-    if (near == page || IsCached(near)) continue;
+    if (IsCached(near) || newest_.contains(near) || file_->index.IsExpected(near)) continue;
+    if (cache_->IsAheadOfStorage(near)) continue;
     SOMETIMES(page_fetched_to_warm_up);
-    FindOrFetch(near, now, out, /*ahead=*/true);
+    ++cache_misses_;
+    question.page = near;
+    file_->index.Expect(near, {run.ReadOf(near), read_at, now});
+    out.asks.push_back({run.ReadOf(near), *member, sources.membership.members[*member].node,
+                        question, /*is_warm_up=*/true});
   }
-  for (size_t i = first_ask; i < out.asks.size(); ++i) out.asks[i].is_warm_up = true;
+}
+
+// A record is checked when it is read from the file, which may never happen.
+bool VolumePages::RunAnswered(uint64_t read, PageNo page, const SegmentAnswered& answered,
+                              Instant now) {
+  const std::optional<CacheIndex::Expected> expected = file_->index.TakeExpected(page, read);
+  if (!expected.has_value() || !answered.answer.ok()) return false;
+  if (cache_->Contains(page) || newest_.contains(page)) return false;  // that copy will be offered
+  const auto* sent = std::get_if<quorum::PageRead>(&*answered.answer);
+  if (sent == nullptr || sent->page_lsn > expected->read_at) return false;
+  const bool fits =
+      sent->form == quorum::PageForm::kWhole
+          ? sent->page.size() == named_.page_size
+          : sent->page.size() <= quorum::kRecordHeaderBytes + quorum::kMaxPayloadBytes;
+  if (!fits) return false;
+  file_->index.Arrive({page, sent->page_lsn, sent->page, sent->form}, named_.page_size);
+  ++statistics_.from_nodes.pages;
+  statistics_.from_nodes.micros += (now - expected->since).micros();
+  return true;
 }
 
 void VolumePages::CountFetch(uint64_t read, Instant now, ReadStatistics::Source& source) {

@@ -127,6 +127,7 @@ class VolumePages {
   uint64_t cache_hits() const { return cache_hits_; }
   uint64_t cache_misses() const { return cache_misses_; }
   uint64_t hedged_reads() const { return storage_.hedged(); }
+  uint64_t home_reads() const { return storage_.from_home(); }
   ReadStatistics read_statistics() const;
   // One more than the highest page that was found written.
   uint64_t pages_seen() const { return pages_seen_; }
@@ -172,6 +173,7 @@ class VolumePages {
   bool FetchFromFile(PageNo page, Instant now, Effects& out);
   void FileMissed(uint64_t read, Instant now, Effects& out);
   void FetchAround(PageNo page, Instant now, Effects& out);
+  bool RunAnswered(uint64_t read, PageNo page, const SegmentAnswered& answered, Instant now);
   void CountFetch(uint64_t read, Instant now, ReadStatistics::Source& source);
   void DropFetches(Instant now, Effects& out);
   void Failed(Reader reader, const absl::Status& why, Instant now, Effects& out);

@@ -112,6 +112,8 @@ class VolumePart {
     Count("cache_hits_total", "Page reads served from the page cache", s.cache_hits);
     Count("cache_misses_total", "Page reads that asked a segment", s.cache_misses);
     Count("hedged_reads_total", "Page reads that asked a second segment", s.hedged_reads);
+    Count("home_reads_total", "Pages that their PG's home node served", s.home_reads);
+    Count("read_calls_total", "Calls to the nodes, each for one or more pages", s.read_calls);
     for (const auto& [node, count] : s.fourth_ack) {
       Count("fourth_ack_total", "Boxcars whose fourth acknowledgement this node gave", count,
             {{"node", node}});

@@ -11,6 +11,7 @@
 #include "compute/cache/cache_file.h"
 #include "compute/host/volume_turn.h"
 #include "compute/io/clocks.h"
+#include "compute/io/page_calls.h"
 
 namespace hexad::compute {
 namespace {
@@ -32,6 +33,7 @@ VolumeCoreOptions CoreOptions(const VolumeEntry& entry, const OpenOptions& optio
   core.lease_length = options.lease.length;
   if (options.read_only) core.reader_name = ReaderName(options.reader_name);
   core.is_replica = options.follow;
+  core.zone = options.zone;
   return core;
 }
 
@@ -59,6 +61,19 @@ VolumeHost::~VolumeHost() = default;
 
 std::weak_ptr<VolumeHost> VolumeHost::Weak() {
   return std::static_pointer_cast<VolumeHost>(weak_from_this().lock());
+}
+
+void VolumeHost::StartPageCalls() {
+  auto calls = std::make_shared<PageCalls>([weak = Weak()](const std::vector<PageAnswer>& answers) {
+    const auto host = weak.lock();
+    if (host == nullptr) return;
+    Turn turn(*host);
+    for (const PageAnswer& answer : answers) {
+      host->volume_.Answered(answer.read, answer.answered, turn.now(), turn.out());
+    }
+  });
+  const absl::MutexLock lock(&mutex_);  // Statistics may be called meanwhile
+  page_calls_ = std::move(calls);
 }
 
 void VolumeHost::StartCacheFile() {

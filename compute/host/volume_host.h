@@ -26,6 +26,7 @@
 namespace hexad::compute {
 
 class CacheFile;
+class PageCalls;
 
 // Thread-safe. Held by shared_ptr; Close() before the last one goes.
 class VolumeHost final : public BlockingVolume, public LinkListener {
@@ -58,6 +59,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   bool Look(absl::FunctionRef<void(const PagedVolume&)> looker) const override;
   CommitTime WallClock() const override;
   std::weak_ptr<VolumeHost> Weak();
+  void StartPageCalls();
   void StartCacheFile();
   void LetLastVdlBeTold();
   void OnDeadline(Instant armed);
@@ -68,6 +70,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   const std::shared_ptr<StorageLinks> links_ = std::make_shared<StorageLinks>(nodes_);
   const std::shared_ptr<LeaseHost> lease_;  // may be null
   std::shared_ptr<Event> open_event_;       // fixed after Open
+  std::shared_ptr<PageCalls> page_calls_;   // fixed after Open
   std::shared_ptr<CacheFile> cache_file_;   // fixed after Open; may be null
   CallbackLane callbacks_;
 

@@ -29,6 +29,7 @@ absl::Status VolumeHost::Open() {
   if (options_.automatic) open.mode = OpenMode::kAutomatic;
   if (options_.read_only) open.mode = OpenMode::kSnapshot;
   open_event_ = nodes_->port->NewEvent();
+  StartPageCalls();
   if (options_.cache_file.is_enabled()) StartCacheFile();
   {
     Turn turn(*this);

@@ -2,6 +2,7 @@
 #include "compute/cache/cache_file.h"
 #include "compute/host/volume_host.h"
 #include "compute/io/clocks.h"
+#include "compute/io/page_calls.h"
 
 namespace hexad::compute {
 namespace {
@@ -80,6 +81,8 @@ VolumeStatistics VolumeHost::Statistics() const {
   statistics.cache_misses = pages.cache_misses();
   statistics.cache_bytes = pages.cache() == nullptr ? 0 : pages.cache()->size_bytes();
   statistics.hedged_reads = pages.hedged_reads();
+  statistics.home_reads = pages.home_reads();
+  statistics.read_calls = page_calls_ == nullptr ? 0 : page_calls_->calls();
   statistics.commits_waiting = volume_.core().commits_waiting();
   const StorageLink::Counters counters = links_->counters();
   statistics.log_bytes_sent = counters.bytes_sent;

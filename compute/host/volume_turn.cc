@@ -30,7 +30,7 @@ VolumeHost::Turn::~Turn() {
   std::optional<CacheBatch> evicted = index == nullptr ? std::nullopt : index->TakeBatch();
   host_.mutex_.Unlock();
   for (StorageLink* link : flush_) link->Flush();
-  if (!out_.asks.empty()) AskForPages();
+  if (!out_.asks.empty()) host_.page_calls_->Ask(*host_.nodes_, std::move(out_.asks));
   if (evicted.has_value()) host_.cache_file_->Append(*std::move(evicted));
   if (!out_.file_reads.empty()) host_.cache_file_->Read(out_.file_reads);
   for (const auto& tell : out_.told) tell();
@@ -65,18 +65,6 @@ void VolumeHost::Turn::ArmTimer() {
   host_.nodes_->timer->At(next, [weak = host_.Weak(), next] {
     if (const auto host = weak.lock()) host->OnDeadline(next);
   });
-}
-
-void VolumeHost::Turn::AskForPages() {
-  const auto answered = [weak = host_.Weak()](const std::vector<PageAnswer>& answers) {
-    const auto host = weak.lock();
-    if (host == nullptr) return;
-    Turn turn(*host);
-    for (const PageAnswer& answer : answers) {
-      host->volume_.Answered(answer.read, answer.answered, turn.now(), turn.out());
-    }
-  };
-  compute::AskForPages(*host_.nodes_, std::move(out_.asks), answered);
 }
 
 void VolumeHost::Turn::On(quorum::Send& send) {

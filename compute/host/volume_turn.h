@@ -48,7 +48,6 @@ class ABSL_SCOPED_LOCKABLE VolumeHost::Turn {
   void UpdateLease() ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void NoteNewEpoch() ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
   void ArmTimer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(host_.mutex_);
-  void AskForPages();
 
   VolumeHost& host_;
   Instant now_;

@@ -64,6 +64,21 @@ void SegmentSelector::ObserveSuccess(int member) { At(members_, member).failed =
 
 bool SegmentSelector::HasFailed(int member) const { return At(members_, member).failed; }
 
+std::optional<Duration> SegmentSelector::Mean(int member) const {
+  const Estimate& estimate = At(members_, member);
+  if (!estimate.up || !estimate.measured || estimate.failed) return std::nullopt;
+  return estimate.mean;
+}
+
+std::optional<Duration> SegmentSelector::BestMean() const {
+  std::optional<Duration> best;
+  for (int member = 0; member < std::ssize(members_); ++member) {
+    const std::optional<Duration> mean = Mean(member);
+    if (mean.has_value()) best = std::min(*mean, best.value_or(*mean));
+  }
+  return best;
+}
+
 bool SegmentSelector::CanAnswer(int member, Lsn complete_to) const {
   const Estimate& estimate = At(members_, member);
   return estimate.up && estimate.scl >= complete_to;
@@ -71,7 +86,8 @@ bool SegmentSelector::CanAnswer(int member, Lsn complete_to) const {
 
 // A member never measured has mean zero, so it is asked soon: that is how it gets its estimate.
 // Equals are drawn, or every PG of a fresh process would ask its first member first.
-std::optional<int> SegmentSelector::Pick(Lsn complete_to, MemberSet tried) {
+std::optional<int> SegmentSelector::Pick(Lsn complete_to, MemberSet tried,
+                                         std::optional<int> home) {
   std::vector<int> complete;
   for (size_t i = 0; i < members_.size(); ++i) {
     const int member = static_cast<int>(i);
@@ -83,6 +99,10 @@ std::optional<int> SegmentSelector::Pick(Lsn complete_to, MemberSet tried) {
   // bounds what that costs. A second attempt is not the time for experiments.
   if (tried.empty() && complete.size() > 1 && prng_.OneIn(kProbeOneIn)) {
     return complete[prng_.Below(complete.size())];
+  }
+  if (home.has_value()) {
+    INVARIANT(CanAnswer(*home, complete_to) && !tried.Has(*home));
+    return home;
   }
   const auto better = [this](int a, int b) {
     const Estimate& x = members_[a];

@@ -32,12 +32,15 @@ class SegmentSelector {
   // An answer whose time says nothing, as one of many: the member has not failed any more.
   void ObserveSuccess(int member);
   bool HasFailed(int member) const;
+  // Of a member that is up, was measured and has not failed; and the lowest of those.
+  std::optional<Duration> Mean(int member) const;
+  std::optional<Duration> BestMean() const;
 
   // The member is up, and complete so far.
   bool CanAnswer(int member, Lsn complete_to) const;
   // The member to ask for a page whose PG needs `complete_to`; `tried` are left out. Nothing if no
-  // member that is up is complete.
-  std::optional<int> Pick(Lsn complete_to, MemberSet tried);
+  // member that is up is complete. `home` takes the place of the fastest. REQUIRES: it can answer.
+  std::optional<int> Pick(Lsn complete_to, MemberSet tried, std::optional<int> home = {});
   // How long to wait for this member before asking another as well: its mean plus four deviations,
   // within [kMinHedge, kMaxHedge].
   Duration HedgeAfter(int member) const;

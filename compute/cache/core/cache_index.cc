@@ -4,6 +4,7 @@
 
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "quorum/whole_page.h"
 
 namespace hexad::compute {
 
@@ -14,33 +15,59 @@ CacheSlot::CacheSlot(uint64_t position, uint64_t bytes) {
   INVARIANT(bytes > 0 && this->position() == position && this->bytes() == bytes);
 }
 
-// A page that was read from the file comes back here when it leaves memory again. So pages in use
-// are stored again before their part of the file is dropped.
+std::optional<CacheEntry> ExpandEntry(CacheEntry entry, uint32_t page_size) {
+  auto whole = quorum::WholePage({entry.page_lsn, Lsn(), std::move(entry.image), 0, entry.form},
+                                 entry.page, page_size);
+  if (!whole.ok()) return std::nullopt;
+  return CacheEntry{entry.page, entry.page_lsn, std::move(whole->page)};
+}
+
 void CacheIndex::Offer(PageNo page, Lsn page_lsn, std::string_view image) {
-  if (file_.usage.limit_bytes == 0 && !file_.usage.problem.empty()) return;  // it is off for now
-  if (const CacheEntry* pending = FindPending(page)) {
-    // The LSNs may differ: a page that was never written has that of a truncate, or none.
-    INVARIANT(pending->image.view() == image);
-    return;
-  }
-  const std::optional<CacheSlot> slot = FindStored(page);
-  if (slot.has_value() && slot->position() >= file_.refresh_below) return;
-  const size_t queued_bytes = queued_.size() * image.size();
-  is_backlogged_ = is_backlogged_ || queued_bytes >= tuning_.queue_bytes / 2;
-  if (queued_bytes >= tuning_.queue_bytes) {
-    SOMETIMES(cache_file_queue_is_full);
-    return;
-  }
+  const CacheEntry* pending = FindPending(page);
+  // The LSNs may differ: a page that was never written has that of a truncate, or none.
+  INVARIANT(pending == nullptr || pending->form != quorum::PageForm::kWhole ||
+            pending->image.view() == image);
+  if (!Admit(page, image.size())) return;
   queued_.emplace(page, CacheEntry{page, page_lsn, BytesRef::Own(std::string(image))});
 }
 
+std::optional<CacheIndex::Expected> CacheIndex::TakeExpected(PageNo page, uint64_t read) {
+  const auto expected = expected_.find(page);
+  if (expected == expected_.end() || expected->second.read != read) {
+    SOMETIMES(page_changed_while_its_run_was_read);
+    return std::nullopt;
+  }
+  return expected_.extract(expected).mapped();
+}
+
+void CacheIndex::Arrive(CacheEntry entry, uint32_t page_size) {
+  const PageNo page = entry.page;
+  if (Admit(page, page_size)) queued_.emplace(page, std::move(entry));
+}
+
+// A page that was read from the file is offered again when it leaves memory. So pages in use are
+// stored again before their part of the file is dropped.
+bool CacheIndex::Admit(PageNo page, size_t page_size) {
+  if (file_.usage.limit_bytes == 0 && !file_.usage.problem.empty()) return false;  // it is off now
+  if (FindPending(page) != nullptr) return false;
+  const std::optional<CacheSlot> slot = FindStored(page);
+  if (slot.has_value() && slot->position() >= file_.refresh_below) return false;
+  const size_t queued_bytes = queued_.size() * page_size;
+  is_backlogged_ = is_backlogged_ || queued_bytes >= tuning_.queue_bytes / 2;
+  if (queued_bytes < tuning_.queue_bytes) return true;
+  SOMETIMES(cache_file_queue_is_full);
+  return false;
+}
+
 void CacheIndex::Forget(PageNo page) {
+  expected_.erase(page);
   queued_.erase(page);
   writing_.erase(page);
   if (const auto entry = stored_.find(page); entry != stored_.end()) Erase(entry);
 }
 
 void CacheIndex::ForgetFrom(PageNo first) {
+  expected_.erase(expected_.lower_bound(first), expected_.end());
   queued_.erase(queued_.lower_bound(first), queued_.end());
   writing_.erase(writing_.lower_bound(first), writing_.end());
   const auto from = stored_.lower_bound(first);

@@ -1,12 +1,15 @@
 // Which pages the cache file has, and where (docs/caches.md).
 //
-//           Offer             TakeBatch              Update
-//   absent -------> queued -------------> writing ----------> stored
-//      ^              |                      |                  |
-//      +--------------+----------------------+------------------+  Forget, ForgetFrom, Clear
+//      +------------- Offer ---------------+
+//      |    Expect              Arrive     v    TakeBatch             Update
+//   absent --------> expected ---------> queued ---------> writing ----------> stored
+//      ^                |                  |                  |                  |
+//      +----------------+------------------+------------------+------------------+
+//                                Forget, ForgetFrom, Clear
 //
 // In every state, an entry is the page's newest version, and durable. PageCache keeps that true: it
-// offers only pages that it evicts, and forgets a page whenever a record touches it.
+// offers only pages that it evicts, and forgets a page whenever a record touches it. An expected
+// page is on its way from a node, and never passes through PageCache.
 //
 // The file is a log. Positions grow and are never reused, and its oldest part is dropped.
 //
@@ -24,7 +27,9 @@
 #include "absl/container/btree_map.h"
 #include "compute/cache/core/cache_terms.h"
 #include "quorum/base/bytes.h"
+#include "quorum/base/instant.h"
 #include "quorum/base/types.h"
+#include "quorum/messages.h"
 
 namespace hexad::compute {
 
@@ -49,7 +54,11 @@ struct CacheEntry {
   PageNo page;
   Lsn page_lsn;
   BytesRef image;
+  quorum::PageForm form = quorum::PageForm::kWhole;  // of `image`, as received from a node
 };
+
+// The entry in PageForm::kWhole. Nothing if its bytes do not make its page.
+std::optional<CacheEntry> ExpandEntry(CacheEntry entry, uint32_t page_size);
 
 struct CacheBatch {
   std::vector<CacheEntry> entries;  // by page
@@ -83,6 +92,21 @@ class CacheIndex {
 
   // REQUIRES: this is the page's newest version, and it is durable.
   void Offer(PageNo page, Lsn page_lsn, std::string_view image);
+  struct Expected {
+    uint64_t read = 0;  // its id
+    Lsn read_at;
+    Instant since;
+  };
+  // REQUIRES: no record or truncate above `read_at` has touched the page.
+  void Expect(PageNo page, const Expected& expected) { expected_.insert_or_assign(page, expected); }
+  // Ends that read. Nothing if the page has changed since it began.
+  std::optional<Expected> TakeExpected(PageNo page, uint64_t read);
+  // REQUIRES: TakeExpected has just returned its read.
+  void Arrive(CacheEntry entry, uint32_t page_size);
+  void CancelExpected() { expected_.clear(); }
+  bool IsExpected(PageNo page) const { return expected_.contains(page); }
+  size_t expected_pages() const { return expected_.size(); }
+
   void Forget(PageNo page);
   void ForgetFrom(PageNo first);
   void Clear() { ForgetFrom(PageNo(0)); }
@@ -106,10 +130,12 @@ class CacheIndex {
  private:
   using Slots = absl::btree_map<PageNo, CacheSlot>;
 
+  bool Admit(PageNo page, size_t page_size);
   Slots::iterator Erase(Slots::iterator entry);
   void Sweep(size_t steps);
 
   const CacheTuning tuning_;
+  absl::btree_map<PageNo, Expected> expected_;
   std::map<PageNo, CacheEntry> queued_;   // has no page of `writing_`
   std::map<PageNo, CacheEntry> writing_;  // the batch in flight, less what was forgotten since
   bool is_writing_ = false;               // a batch is in flight, even if `writing_` is empty

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 
 #include "compute/cache/core/cache_index.h"
 #include "quorum/base/instant.h"
@@ -17,8 +18,18 @@ class WarmUp {
  public:
   struct Run {
     uint64_t first = 0;
-    uint64_t end = 0;  // may be beyond the volume's end
+    uint64_t end = 0;     // may be beyond the volume's end
+    uint64_t serial = 0;  // differs from that of any other run in flight
+
+    // An id that no other read in flight has, and that names the page.
+    uint64_t ReadOf(PageNo page) const { return kFirstRead | serial << 32 | page.value(); }
   };
+
+  // Nothing if that read belongs to no run.
+  static std::optional<PageNo> PageOf(uint64_t read) {
+    if (read / kFirstRead != 1) return std::nullopt;
+    return PageNo(static_cast<uint32_t>(read));
+  }
 
   explicit WarmUp(const CacheTuning& tuning) : tuning_(tuning) {}
 
@@ -36,10 +47,11 @@ class WarmUp {
     if (!is_busy || misses_ <= tuning_.warm_up_after) return {};
     if (pages_in_flight >= kRunsInFlight * run_pages) return {};
     const uint64_t first = page.value() / run_pages * run_pages;
-    return {first, first + run_pages};
+    return {first, first + run_pages, misses_ % (kFirstRead >> 32)};
   }
 
  private:
+  static constexpr uint64_t kFirstRead = uint64_t{1} << 62;
   static constexpr Duration kWindow = Duration::Seconds(1);
   static constexpr uint64_t kRunsInFlight = 4;
 

@@ -29,7 +29,7 @@ void SimCacheFile::CarryOut(compute::PagedVolume& volume,
   for (const compute::CacheRead& read : effects.file_reads) {
     host_.after(DrawLatency(), [this, read] {
       host_.visit([&](compute::PagedVolume& paged, Instant now, Effects& out) {
-        paged.FileAnswered({Read(read)}, now, out);
+        paged.FileAnswered({Read(read, paged.core().manifest().page_size)}, now, out);
       });
     });
   }
@@ -60,11 +60,11 @@ compute::CacheReport SimCacheFile::Store(const compute::CacheBatch& batch) {
   return report;
 }
 
-compute::CacheReadResult SimCacheFile::Read(const compute::CacheRead& read) {
+compute::CacheReadResult SimCacheFile::Read(const compute::CacheRead& read, uint32_t page_size) {
   const auto entry = entries_.find(read.slot.position());
   if (entry == entries_.end() || prng_.OneIn(40)) return {read.id};
   INVARIANT(entry->second.page == read.page);
-  return {read.id, entry->second};
+  return {read.id, compute::ExpandEntry(entry->second, page_size)};
 }
 
 }  // namespace hexad::sim

@@ -32,7 +32,7 @@ class SimCacheFile {
  private:
   Duration DrawLatency();
   compute::CacheReport Store(const compute::CacheBatch& batch);
-  compute::CacheReadResult Read(const compute::CacheRead& read);
+  compute::CacheReadResult Read(const compute::CacheRead& read, uint32_t page_size);
 
   const Host host_;
   Prng prng_;

@@ -24,12 +24,14 @@ class OldNode : public v1::SegmentService::Service {
  public:
   grpc::Status ReadPage(grpc::ServerContext*, const v1::ReadPageRequest* ask,
                         v1::ReadPageAnswer* answer) override {
+    const std::lock_guard passing(gate);
     ++calls;
     answer->mutable_page()->set_page_lsn(ask->page());
     answer->mutable_page()->set_page(std::string(4096, 'x'));
     return grpc::Status::OK;
   }
   std::atomic<int> calls = 0;
+  std::mutex gate;
 };
 
 class NewNode final : public OldNode {
@@ -44,8 +46,10 @@ class NewNode final : public OldNode {
 
 class PageCallsTest : public ::testing::Test {
  protected:
+  enum class Pace : uint8_t { kAtOnce, kOneByOneWhileTheNodeIsBusy };
+
   // Pages of that node, and one of a node that is in no topology.
-  void AskFor(int reads, OldNode& service) {
+  void AskFor(int reads, OldNode& service, Pace pace = Pace::kAtOnce) {
     int port = 0;
     grpc::ServerBuilder builder;
     builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
@@ -62,11 +66,17 @@ class PageCallsTest : public ::testing::Test {
       asks.push_back({static_cast<uint64_t>(i), 0, NodeId("n1"), question});
     }
     asks.push_back({kReads, 5, NodeId("nobody"), {}});
-    AskForPages(nodes, std::move(asks), [&](const std::vector<PageAnswer>& answers) {
+    const auto calls = std::make_shared<PageCalls>([&](const std::vector<PageAnswer>& answers) {
       const std::lock_guard lock(mutex_);
       for (const PageAnswer& answer : answers) Take(answer);
       if (answered_.size() == static_cast<size_t>(reads) + 1) all->Set();
     });
+    if (pace == Pace::kAtOnce) {
+      calls->Ask(nodes, std::move(asks));
+    } else {
+      const std::lock_guard held(service.gate);
+      for (const PageReads::Ask& ask : asks) calls->Ask(nodes, {ask});
+    }
     EXPECT_TRUE(all->WaitUntil(nodes.port->Now() + Duration::Seconds(20)));
     server->Shutdown();
   }
@@ -90,6 +100,24 @@ TEST_F(PageCallsTest, PagesOfOneNodeTravelTogether) {
   NewNode node;
   AskFor(kReads, node);
   EXPECT_EQ(node.calls, 2) << "at most " << proto::kMaxPagesAtOnce << " in a call";
+}
+
+TEST_F(PageCallsTest, ReadsWaitForOneOfTwoCallsAndThenLeaveTogether) {
+  NewNode node;
+  AskFor(20, node, Pace::kOneByOneWhileTheNodeIsBusy);
+  EXPECT_EQ(node.calls, PageCalls::kCallsInFlight + 1);
+}
+
+TEST_F(PageCallsTest, AFullCallDoesNotWait) {
+  NewNode node;
+  AskFor(kReads, node, Pace::kOneByOneWhileTheNodeIsBusy);
+  EXPECT_EQ(node.calls, PageCalls::kCallsInFlight + 2);
+}
+
+TEST_F(PageCallsTest, ANodeOfAnEarlierReleaseServesReadsThatWaited) {
+  OldNode node;
+  AskFor(20, node, Pace::kOneByOneWhileTheNodeIsBusy);
+  EXPECT_EQ(node.calls, 20);
 }
 
 TEST_F(PageCallsTest, ANodeOfAnEarlierReleaseIsAskedPageByPage) {

@@ -306,6 +306,89 @@ class PagedVolumeWithFileTest : public PagedVolumeTest {
   std::vector<CacheEntry> stored_;
 };
 
+// Every miss fetches the other pages of the volume, which has four. Page 0 is in memory.
+class PagedVolumeWarmUpTest : public PagedVolumeTest {
+ protected:
+  PagedVolumeWarmUpTest()
+      : PagedVolumeTest(64, CacheTuning{.run_pages = 4, .warm_up_after = 0, .warm_up_rate = 0}) {}
+
+  void MissPage2() {
+    Read(PageNo(2), VolumePages::kNewest);
+    ASSERT_EQ(asks_.size(), 3u);
+    Give('m', Lsn(1));
+  }
+  void GiveTheRun() {
+    while (!asks_.empty() && asks_.front().is_warm_up) Give('r', Lsn(1));
+  }
+  // Leaves it in flight: the segments' acknowledgements wait for the next Visit.
+  void Order(const Mtr& mtr) {
+    VisitOnce([&](PagedVolume::Effects& out) {
+      const PagedVolume::Terms terms{CommitTime(++written_), std::nullopt};
+      EXPECT_TRUE(volume_->TryCommit(mtr, terms, cluster_.now, out).value().ok());
+    });
+  }
+  void OrderClearOf1AndTruncateOf3() {
+    Mtr clearing = MtrOf({});
+    clearing.Clear(PageNo(1));
+    Order(clearing);
+    Mtr truncation = MtrOf({});
+    truncation.Truncate(PageNo(3));
+    Order(truncation);
+  }
+  bool IsCached(uint32_t page) { return volume_->pages().IsCached(PageNo(page)); }
+};
+
+TEST_F(PagedVolumeWarmUpTest, ARunEntersTheFileAndNotMemory) {
+  MissPage2();
+  GiveTheRun();
+  EXPECT_TRUE(IsCached(1) && IsCached(3));
+  EXPECT_FALSE(volume_->pages().cache()->Contains(PageNo(1)));
+  Read(PageNo(1), VolumePages::kNewest);
+  EXPECT_EQ(reads_.at(1).value().page[0], 'r');
+  EXPECT_TRUE(asks_.empty());
+}
+
+TEST_F(PagedVolumeWarmUpTest, APageOfTheWrongSizeOrAboveTheReadPointIsDropped) {
+  MissPage2();
+  Answer(quorum::PageRead{Lsn(1), Lsn(), BytesRef::Own("short"), 0});
+  Give('r', volume_->core().vdl().Next());
+  EXPECT_TRUE(asks_.empty()) << "a run is not retried";
+  EXPECT_FALSE(IsCached(1) || IsCached(3));
+}
+
+TEST_F(PagedVolumeWarmUpTest, ARecordThatMakesNoPageIsReadAgain) {
+  MissPage2();
+  Answer(quorum::PageRead{Lsn(1), Lsn(), BytesRef::Own("torn"), 0, quorum::PageForm::kRecord});
+  GiveTheRun();
+  Read(PageNo(1), VolumePages::kNewest);
+  Give('n', Lsn(1));
+  EXPECT_EQ(reads_.at(1).value().page[0], 'n');
+}
+
+TEST_F(PagedVolumeWarmUpTest, ARunLosesThePagesThatChangeMeanwhile) {
+  MissPage2();
+  OrderClearOf1AndTruncateOf3();
+  GiveTheRun();
+  EXPECT_FALSE(IsCached(1));
+  EXPECT_FALSE(IsCached(3));
+}
+
+TEST_F(PagedVolumeWarmUpTest, ARunLeavesOutPagesWhoseTruncateOrClearIsInFlight) {
+  OrderClearOf1AndTruncateOf3();
+  Read(PageNo(2), VolumePages::kNewest);
+  EXPECT_EQ(asks_.size(), 1u);
+}
+
+TEST_F(PagedVolumeWarmUpTest, ANodeThatContradictsAnotherStopsNothing) {
+  MissPage2();
+  Read(PageNo(1), VolumePages::kNewest);
+  GiveTheRun();
+  Give('x', Lsn(1));
+  volume_->pages().cache()->Uncache(PageNo(1));
+  Read(PageNo(1), VolumePages::kNewest);
+  EXPECT_EQ(reads_.at(2).value().page[0], 'x');
+}
+
 TEST_F(PagedVolumeWithFileTest, AHitAsksNoNode) {
   Read(PageNo(1), VolumePages::kNewest);
   FileAnswers(stored_[0]);

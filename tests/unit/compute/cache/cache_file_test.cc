@@ -12,6 +12,7 @@
 
 #include "compute/cache/disk_share.h"
 #include "quorum/base/prng.h"
+#include "quorum/log/record.h"
 
 namespace hexad::compute {
 namespace {
@@ -50,6 +51,28 @@ TEST(CacheEntryCodec, DecodesOnlyWhatItWroteForThatPageAndPosition) {
     EXPECT_TRUE(decode(page, 160, stored).value().image == EntryOf(page).image);
     EXPECT_EQ(decode(page, 160, stored).value().page_lsn, Lsn(page + 100));
   }
+}
+
+TEST(CacheEntryCodec, StoresARecordAsItCameAndDecodesItsPage) {
+  CacheEntryCodec codec(CacheEntryCodec::RandomKey(), kCachedPageBytes);
+  const CacheEntry whole = EntryOf(2);
+  quorum::RecordView record;
+  record.lsn = whole.page_lsn;
+  record.page = whole.page;
+  record.kind = quorum::RecordKind::kPageImage;
+  record.payload = whole.image.view();
+  std::string bytes;
+  quorum::EncodeRecord(record, bytes);
+  const auto round_trip = [&](PageNo page, const std::string& sent, quorum::PageForm form) {
+    std::string stored;
+    codec.Encode({page, whole.page_lsn, BytesRef::Own(sent), form}, 160, stored);
+    return codec.Decode(page, 160, stored);
+  };
+  EXPECT_TRUE(round_trip(whole.page, bytes, quorum::PageForm::kRecord).value().image ==
+              whole.image);
+  EXPECT_FALSE(round_trip(PageNo(3), bytes, quorum::PageForm::kRecord).has_value());
+  EXPECT_EQ(round_trip(PageNo(4), "", quorum::PageForm::kZeros).value().image.view(),
+            std::string(kCachedPageBytes, '\0'));
 }
 
 TEST(CacheLimit, FilesShareATenthOfTheDisk) {
