@@ -12,6 +12,7 @@ option(HEXAD_WERROR "Fail on a warning in the programs too, not only in the test
 option(HEXAD_COVERAGE "Count the lines that hexad-sim runs in the cores (cluster-scripts/coverage)" OFF)
 option(HEXAD_TOGETHER "Compile libraries many sources at a time: sooner from nothing, later after an edit" ON)
 option(HEXAD_BUGS "The bug bank of tests/sim/bugs, which compiles the simulator's cores once more" ON)
+option(HEXAD_USE_AFTER_RETURN "ASan also finds uses of a stack frame after its return, which costs a third more" OFF)
 option(HEXAD_FUZZERS "Build the libFuzzer targets (Clang only)" OFF)
 
 if(NOT CMAKE_BUILD_TYPE)
@@ -55,6 +56,9 @@ if(HEXAD_SANITIZE STREQUAL "address")
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer
                       -fsanitize-ignorelist=${CMAKE_CURRENT_LIST_DIR}/ubsan_ignores.txt)
   add_link_options(-fsanitize=address,undefined)
+  if(NOT HEXAD_USE_AFTER_RETURN)
+    add_compile_options(-fsanitize-address-use-after-return=never)
+  endif()
 elseif(HEXAD_SANITIZE STREQUAL "thread")
   add_compile_options(-fsanitize=thread -fno-omit-frame-pointer)
   add_link_options(-fsanitize=thread)

@@ -45,7 +45,7 @@ function(hexad_run_in step)
   endforeach()
 endfunction()
 
-# hexad_exhaustive_cases(TEST CASE...): moves these cases of a fast test to the second tier, as the test TEST.exhaustive.
+# hexad_exhaustive_cases(TEST CASE...): moves these cases of a fast test to the step slow, as the test TEST.exhaustive.
 # tests/slow_under_asan.txt does the same for the sanitizers.
 function(hexad_exhaustive_cases test)
   if(HEXAD_SANITIZE)
@@ -59,7 +59,7 @@ function(hexad_exhaustive_cases test)
   add_test(NAME ${test}.exhaustive
            COMMAND ${hexad_when_idle} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${target} --gtest_filter=${cases})
   set_tests_properties(${test}.exhaustive PROPERTIES TIMEOUT ${timeout} ENVIRONMENT "${environment}" ${hexad_turn_sim}
-                                                     FAIL_REGULAR_EXPRESSION "PASSED  . 0 tests")
+                                                     LABELS slow FAIL_REGULAR_EXPRESSION "PASSED  . 0 tests")
 endfunction()
 
 # hexad_tests(LABELS ... TIMEOUT ... LINK ... APART ... FIRST ...): every *_test.cc of this folder and below. Those with one

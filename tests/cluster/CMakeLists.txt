@@ -132,11 +132,17 @@ list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.upgrades.wait_test cluster.tour_test)
 hexad_run_in(first cluster.mirror.switch_test)
 # CI has no time for these. It has other tests of the same features.
-hexad_run_in(slow cluster.chaos cluster.compute_memory_test cluster.survey_size_test cluster.write_sweep_test
-             cluster.repair_cycles_test cluster.backup.engines_test cluster.healing.replace_all_test
-             cluster.mirror.hosts_test cluster.mirror.postgres_test cluster.mounts.retention_test
-             cluster.servers.full_disks_test cluster.servers.host_endpoints_test cluster.servers.soak_test
-             cluster.servers.takeovers_test)
+set(slow_tests chaos cli_test compute_memory_test crash_points_test engines_test file_errors_test operations_test
+    refused_folder_test repair_cycles_test survey_size_test time_travel_input_test write_sweep_test
+    backup.bad_cases_test backup.engines_test backup.limits_test backup.s3_test
+    healing.copies_test healing.mount_points_test healing.recover_test healing.replace_all_test healing.restores_test
+    healing.value_files_test healing.writers_test jobs.runner_test
+    mirror.commands_test mirror.hosts_test mirror.load_test mirror.postgres_test monitoring.prometheus_test
+    mounts.files_test mounts.retention_test
+    servers.candidates_test servers.endpoint_test servers.full_disks_test servers.host_endpoints_test servers.soak_test
+    servers.sql_replicas_test servers.supervisor_test servers.takeovers_test)
+list(TRANSFORM slow_tests PREPEND cluster.)
+hexad_run_in(slow ${slow_tests})
 hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test cluster.tour_test)
 hexad_run_in(tsan cluster.engine_test cluster.tour_test)
 if(HEXAD_SANITIZE) # slow enough to meet the product's timeouts if they had to share the cores

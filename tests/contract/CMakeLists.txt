@@ -41,4 +41,5 @@ hexad_exhaustive_cases(contract.rocksdb_failure_test RocksDbFailure.TheDiskMayBe
 hexad_exhaustive_cases(contract.rocksdb_tables_test RocksDbTables.ABitFlippedInAnyBlockIsToldAndCostsLittle)
 
 hexad_run_in(first contract.power_cut)
+hexad_run_in(slow contract.ordinary_log_power_cut)
 hexad_run_in(tsan contract.value_store_test contract.rocksdb_segment_store_test contract.rocksdb_failure_test)

@@ -5,6 +5,7 @@ endif()
 hexad_python_test(hosts.network_test network_test.py $<TARGET_FILE:hexad>)
 set_tests_properties(hosts.network_test PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77)
 hexad_runs_alone(hosts.network_test)
+hexad_run_in(slow hosts.network_test)
 
 hexad_python_test(hosts.chart_test chart_test.py $<TARGET_FILE:hexad>)
 set_tests_properties(hosts.chart_test PROPERTIES TIMEOUT 900)

@@ -10,3 +10,4 @@ target_link_libraries(objectstore_radosgw PRIVATE objectstore_testing GTest::gte
 add_test(NAME objectstore.radosgw COMMAND objectstore_radosgw WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(objectstore.radosgw PROPERTIES TIMEOUT 600)
 hexad_runs_in_pairs(right objectstore.radosgw)
+hexad_run_in(slow objectstore.radosgw)

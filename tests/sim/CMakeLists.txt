@@ -98,7 +98,7 @@ else()
   hexad_sim_test(learner_restored_after_its_hand_over second --heal --seed 595846320731 --quiet)
   hexad_sim_test(truncated_new_page_in_the_cache_file second --sql --seed 512161018529 --quiet)
   hexad_sim_test(seeds second --seeds 1..$<IF:${long},100,25> --twice)
-  hexad_sim_test(sweep second --sweep --seed 1 --points $<IF:${long},3000,600>)
+  hexad_sim_test(sweep slow --sweep --seed 1 --points $<IF:${long},3000,600>)
   hexad_sim_test(probes probes --campaign standard)
 endif()
 
