@@ -206,13 +206,13 @@ class SmallDisks {
   SmallDisks(const SmallDisks&) = delete;
   SmallDisks& operator=(const SmallDisks&) = delete;
 
-  // To the last byte.
+  // To the last byte, although the node may free some of its own space right afterwards.
   void Fill(const std::string& node) {
     std::ofstream ballast(Ballast(node), std::ios::binary);
     const std::string block(64 << 10, 'b');
     while (ballast.write(block.data(), static_cast<std::streamsize>(block.size())).flush()) {
     }
-    EXPECT_LT(fs::space(disks_.at(node)).available, block.size());
+    EXPECT_EQ(errno, ENOSPC);
   }
   void Free(const std::string& node) { fs::remove(Ballast(node)); }
 
