@@ -21,8 +21,9 @@ struct SweepResult {
   uint64_t versions = 0;     // that remain
   uint64_t above_floor = 0;  // of those
   uint64_t dropped = 0;
-  bool postponed = false;  // a sweep at rest would free more
-  bool reclaimed = true;   // false: the log and the garbage were not counted
+  uint64_t dropped_bytes = 0;  // their values
+  bool postponed = false;      // a sweep at rest would free more
+  bool reclaimed = true;       // false: the log and the garbage were not counted
 };
 
 }  // namespace hexad::storage_node

@@ -80,6 +80,8 @@ class SweepRunner {
   absl::Status SweepPage(PageNo page, const PageGc::Versions& versions) {
     PageGc::Versions kept = gc_.Keep(page, versions, drops_);
     result_.dropped += versions.size() - kept.size();
+    for (const VersionInfo& version : versions) result_.dropped_bytes += version.bytes;
+    for (const VersionInfo& version : kept) result_.dropped_bytes -= version.bytes;
     if (auto status = Collapse(page, kept); !status.ok()) return status;
     gc_.Count(page, kept, result_);
     const size_t drops = drops_.ops.size();

@@ -9,12 +9,22 @@ namespace hexad::storage_node {
 namespace {
 
 constexpr uint64_t kKeysScannedPerRecord = 16;
-// After a sweep that dropped next to nothing, as during a fill.
+// After a sweep that dropped next to nothing, and after several costly ones that freed next to nothing.
 constexpr uint64_t kKeysScannedInVain = 4;
+constexpr uint64_t kKeysScannedInAFill = 2;
 // Whether a postponed copy fits by now is known only after a scan.
 constexpr uint64_t kChecksPerRetry = 10;
 // With less new log than this, a sweep waits for the timer.
 constexpr uint64_t kLeastNewBytes = uint64_t{8} << 20;
+// A scan of fewer keys is cheap. One of more keys, after a small change, waits a check for each so
+// many, and twice as long for each costly sweep in vain.
+constexpr uint64_t kKeysScannedPerCheck = 16 << 10;
+constexpr uint32_t kMaxInVain = 5;
+constexpr uint64_t kMaxChecksAtRest = 360;
+
+uint64_t VersionBytes(const TimelineUsage& usage) {
+  return usage.live_bytes + usage.history_bytes + usage.clone_bytes + usage.held_bytes;
+}
 
 }  // namespace
 
@@ -27,27 +37,45 @@ uint64_t SweepSchedule::RecordsPassed(const Inputs& now) const {
   return (floor.value() - swept_->floor.value()) / std::max<uint64_t>(spacing, 1);
 }
 
+// Only a sweep deletes the files of log that was kept for a lagging peer.
+uint64_t SweepSchedule::LogReleased(const Inputs& now) const {
+  const bool caught_up =
+      swept_->log_needed_above < swept_->coalesced && swept_->coalesced <= now.log_needed_above;
+  return caught_up ? last_->usage.log_bytes : 0;
+}
+
 SweepMode SweepSchedule::Choose(const Inputs& now, SweepTrigger trigger) const {
   if (trigger == SweepTrigger::kCoalesced && new_bytes_ < kLeastNewBytes) return SweepMode::kNone;
   if (swept_ == now && !last_->postponed) return SweepMode::kNone;
   if (now.disk_low) return SweepMode::kUrgent;
-  if (checked_ == now) return SweepMode::kAtRest;
-  if (!swept_.has_value()) return SweepMode::kBusy;
+  const bool is_at_rest = checked_ == now;
+  if (!swept_.has_value() || IsWorthItUnderLoad(now))
+    return is_at_rest ? SweepMode::kAtRest : SweepMode::kBusy;
+  return is_at_rest && IsWorthItAtRest(now) ? SweepMode::kAtRest : SweepMode::kNone;
+}
+
+bool SweepSchedule::IsWorthItUnderLoad(const Inputs& now) const {
   const TimelineUsage& usage = last_->usage;
-  const uint64_t bytes =
-      usage.live_bytes + usage.history_bytes + usage.clone_bytes + usage.held_bytes;
-  // Only a sweep deletes the files of log that was kept for a lagging peer.
-  const bool caught_up =
-      swept_->log_needed_above < swept_->coalesced && swept_->coalesced <= now.log_needed_above;
-  const bool grew =
-      new_bytes_ + (caught_up ? usage.log_bytes : 0) >= std::max(kLeastNewBytes, bytes / 4);
+  const bool is_filling = busy_in_vain_ >= 2;
+  const uint64_t least_growth = VersionBytes(usage) / (is_filling ? 1 : 4);
+  const bool grew = new_bytes_ + LogReleased(now) >= std::max(kLeastNewBytes, least_growth);
   const bool lost_reader =
       now.dropped != swept_->dropped || !std::ranges::includes(now.forks, swept_->forks);
   const bool was_in_vain = last_->dropped < last_->versions / kKeysScannedPerRecord / 8;
-  const uint64_t keys_per_record = was_in_vain ? kKeysScannedInVain : kKeysScannedPerRecord;
+  uint64_t keys_per_record = was_in_vain ? kKeysScannedInVain : kKeysScannedPerRecord;
+  if (is_filling) keys_per_record = kKeysScannedInAFill;
   const bool floor_rose =
       now.last_truncate > swept_->floor || RecordsPassed(now) > last_->versions / keys_per_record;
-  return grew || lost_reader || floor_rose ? SweepMode::kBusy : SweepMode::kNone;
+  return grew || lost_reader || floor_rose;
+}
+
+// Otherwise a trickle of writes, such as an idle database's checkpoints, would keep a node scanning.
+bool SweepSchedule::IsWorthItAtRest(const Inputs& now) const {
+  const uint64_t records = std::max(new_records_, RecordsPassed(now));
+  const bool changed_much =
+      records > last_->versions / kKeysScannedPerRecord || LogReleased(now) >= kLeastNewBytes;
+  const uint64_t wait = (last_->versions / kKeysScannedPerCheck) << in_vain_;
+  return last_->postponed || changed_much || checks_ >= std::min(wait, kMaxChecksAtRest);
 }
 
 SweepMode SweepSchedule::Start(const Inputs& now, SweepTrigger trigger) {
@@ -57,18 +85,26 @@ SweepMode SweepSchedule::Start(const Inputs& now, SweepTrigger trigger) {
   if (swept_ == now && mode == SweepMode::kUrgent && retries_++ % kChecksPerRetry != 0) {
     mode = SweepMode::kNone;
   }
-  if (trigger == SweepTrigger::kTimer) checked_ = now;
+  if (trigger == SweepTrigger::kTimer) {
+    checked_ = now;
+    ++checks_;
+  }
   if (mode != SweepMode::kNone) running_ = now;
+  is_under_load_ = mode == SweepMode::kBusy;
   return mode;
 }
 
 void SweepSchedule::Finish(const std::optional<SweepResult>& result) {
   INVARIANT(running());
   swept_ = std::exchange(running_, std::nullopt);
-  new_records_ = new_bytes_ = 0;
+  new_records_ = new_bytes_ = checks_ = 0;
   if (result.has_value()) {
     const TimelineUsage before = last_.value_or(SweepResult()).usage;
     last_ = result;
+    const bool is_in_vain = result->versions >= kKeysScannedPerCheck &&
+                            result->dropped_bytes < VersionBytes(result->usage) / 32;
+    in_vain_ = is_in_vain ? std::min(in_vain_ + 1, kMaxInVain) : 0;
+    busy_in_vain_ = is_in_vain && is_under_load_ ? busy_in_vain_ + 1 : 0;
     if (result->reclaimed) {
       if (result->usage.garbage_bytes < before.garbage_bytes) retries_ = 0;
       return;

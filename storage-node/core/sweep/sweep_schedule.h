@@ -1,6 +1,6 @@
 // When one timeline of a segment is worth a sweep. A sweep scans all its keys, so under load it waits
-// for enough garbage to pay for that. At rest it runs once. Nothing here is stored: a node sweeps
-// each timeline after it starts.
+// for enough garbage to pay for that. At rest it runs once: at once if the timeline is small or much
+// has changed, and otherwise later. Nothing here is stored: a node sweeps each timeline after it starts.
 #pragma once
 
 #include <cstdint>
@@ -45,7 +45,11 @@ class SweepSchedule {
 
  private:
   SweepMode Choose(const Inputs& now, SweepTrigger trigger) const;
+  // These REQUIRE that a sweep has finished.
   uint64_t RecordsPassed(const Inputs& now) const;
+  uint64_t LogReleased(const Inputs& now) const;
+  bool IsWorthItUnderLoad(const Inputs& now) const;
+  bool IsWorthItAtRest(const Inputs& now) const;
 
   std::optional<Inputs> checked_;  // at the last timer
   std::optional<Inputs> running_;
@@ -53,7 +57,11 @@ class SweepSchedule {
   std::optional<SweepResult> last_;
   uint64_t new_records_ = 0;  // coalesced since the last sweep
   uint64_t new_bytes_ = 0;
-  uint64_t retries_ = 0;  // checks on a low disk that found nothing changed
+  uint64_t retries_ = 0;        // checks on a low disk that found nothing changed
+  uint64_t checks_ = 0;         // since the last sweep
+  bool is_under_load_ = false;  // of the running sweep
+  uint32_t in_vain_ = 0;        // costly sweeps in a row that freed next to nothing
+  uint64_t busy_in_vain_ = 0;   // the last of those that ran under load
 };
 
 }  // namespace hexad::storage_node

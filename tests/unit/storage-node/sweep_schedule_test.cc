@@ -34,6 +34,90 @@ TEST(SweepSchedule, ScansLessOftenWhileNothingIsDropped) {
   EXPECT_EQ(SweepsWhileTheFloorRises(0), 4);
 }
 
+// 1 GiB of pages, all below the floor.
+constexpr uint64_t kVersions = 128 << 10;
+constexpr SweepResult kLargeInVain{.usage = {.live_bytes = 1 << 30}, .versions = kVersions};
+
+void AddRecords(SweepSchedule& schedule, SweepSchedule::Inputs& inputs, uint32_t records) {
+  CoalescePlan plan;
+  plan.boxcars.emplace_back().header.record_count = records;
+  schedule.CountCoalescing(plan);
+  inputs.floor = inputs.coalesced = Lsn(inputs.coalesced.value() + records);
+}
+
+int ChecksUntilASweep(SweepSchedule& schedule, const SweepSchedule::Inputs& inputs,
+                      const SweepResult& result) {
+  int checks = 1;
+  while (checks < 1000 && !Check(schedule, inputs, result)) ++checks;
+  return checks;
+}
+
+TEST(SweepSchedule, ATrickleOfWritesRarelyScansALargeTimeline) {
+  SweepSchedule schedule;
+  SweepSchedule::Inputs inputs;
+  ASSERT_TRUE(Check(schedule, inputs, kLargeInVain));
+  for (const int checks : {17, 33, 65, 129, 257, 257}) {
+    AddRecords(schedule, inputs, 10);
+    EXPECT_EQ(ChecksUntilASweep(schedule, inputs, kLargeInVain), checks);
+  }
+  AddRecords(schedule, inputs, kVersions / 10);
+  SweepResult freed = kLargeInVain;
+  freed.dropped_bytes = 100 << 20;
+  EXPECT_EQ(ChecksUntilASweep(schedule, inputs, freed), 2) << "a large change does not wait";
+  AddRecords(schedule, inputs, 10);
+  EXPECT_EQ(ChecksUntilASweep(schedule, inputs, kLargeInVain), 9);
+}
+
+TEST(SweepSchedule, ATruncateADroppedCloneOrALowDiskNeverWaits) {
+  SweepSchedule schedule;
+  SweepSchedule::Inputs inputs;
+  inputs.forks = {Lsn(1)};
+  ASSERT_TRUE(Check(schedule, inputs, kLargeInVain));
+  inputs.forks.clear();
+  EXPECT_TRUE(Check(schedule, inputs, kLargeInVain));
+  AddRecords(schedule, inputs, 1);
+  inputs.last_truncate = inputs.floor;
+  EXPECT_TRUE(Check(schedule, inputs, kLargeInVain));
+  inputs.disk_low = true;
+  EXPECT_TRUE(Check(schedule, inputs, kLargeInVain));
+}
+
+TEST(SweepSchedule, LogThatAPeerNoLongerNeedsDoesNotWait) {
+  SweepSchedule schedule;
+  SweepSchedule::Inputs inputs;
+  inputs.floor = inputs.coalesced = Lsn(100);
+  SweepResult with_log = kLargeInVain;
+  with_log.usage.log_bytes = 50 << 20;
+  ASSERT_TRUE(Check(schedule, inputs, with_log));
+  inputs.log_needed_above = inputs.coalesced;
+  EXPECT_EQ(ChecksUntilASweep(schedule, inputs, kLargeInVain), 2);
+}
+
+// Between two checks the floor passes 1/128 of the versions.
+TEST(SweepSchedule, ABulkLoadHalvesTheSweepsOfALargeTimeline) {
+  SweepSchedule schedule;
+  SweepSchedule::Inputs inputs;
+  ASSERT_TRUE(Check(schedule, inputs, kLargeInVain));
+  for (const int expected : {33, 65, 65}) {
+    int checks = 0;
+    do {
+      AddRecords(schedule, inputs, kVersions / 128);
+    } while (++checks < 1000 && !Check(schedule, inputs, kLargeInVain));
+    EXPECT_EQ(checks, expected);
+  }
+}
+
+TEST(SweepSchedule, ASmallTimelineIsSweptAsSoonAsItIsAtRest) {
+  SweepSchedule schedule;
+  SweepSchedule::Inputs inputs;
+  const SweepResult small{.usage = {.live_bytes = 80 << 20}, .versions = 10'000};
+  ASSERT_TRUE(Check(schedule, inputs, small));
+  for (int round = 0; round < 5; ++round) {
+    AddRecords(schedule, inputs, 1);
+    EXPECT_EQ(ChecksUntilASweep(schedule, inputs, small), 2);
+  }
+}
+
 TEST(SweepSchedule, RetriesOnALowDiskAtEveryTenthCheck) {
   SweepSchedule schedule;
   SweepSchedule::Inputs inputs;
