@@ -44,6 +44,10 @@ struct PageOutput {
 // CoalescePage then needs no stored versions.
 bool StartsWithImage(const CoalescePlan& plan, const PageWork& work);
 
+// Whether CoalescePage would build on the image in `stored.head`. If not, the versions of
+// SegmentStore::ReadRuns are enough for it, as they always are for this function and for `stored.all`.
+bool NeedsStoredImage(const CoalescePlan& plan, const PageWork& work, const StoredPage& stored);
+
 // The versions to write for one page, appended to `out`; only a sweep drops any. Records at or
 // below plan.floor are left out if a later one there replaces the page, and merged into an image
 // once their bytes exceed a quarter of the page. The rest become runs, so that every read point

@@ -245,15 +245,26 @@ absl::Status PutTail(const CoalescePlan& plan, const PageWork& work, RecordIter 
   return status;
 }
 
-// Nothing is merged: all records stay, with images between them where the chain is long.
-absl::Status PutAll(const CoalescePlan& plan, const PageWork& work, Fold& fold, PageOutput& out) {
+// Whether the head's chain outgrows kPagesOfChain among the new records.
+bool HasLongChain(const CoalescePlan& plan, const PageWork& work, const Fold& fold) {
   const size_t limit = size_t{kPagesOfChain} * plan.page_size;
   size_t chain_bytes = fold.chain_bytes;
   for (auto record = fold.begin; record != work.records.end() && chain_bytes <= limit; ++record) {
     if (!OnHead(plan, *record)) continue;
     chain_bytes = ViewOf(*record).replaces_page() ? 0 : chain_bytes + record->bytes.size();
   }
-  if (chain_bytes <= limit) {
+  return chain_bytes > limit;
+}
+
+// Of a dropped parent nobody reads the head any more, only clones what they share.
+bool Merges(const CoalescePlan& plan, const Fold& fold) {
+  const bool is_due = fold.mergeable_bytes > plan.page_size / kImageFraction;
+  return is_due && !plan.head.empty() && fold.begin != fold.split;
+}
+
+// Nothing is merged: all records stay, with images between them where the chain is long.
+absl::Status PutAll(const CoalescePlan& plan, const PageWork& work, Fold& fold, PageOutput& out) {
+  if (!HasLongChain(plan, work, fold)) {
     PutRuns(plan, work, fold.begin, out);
     return absl::OkStatus();
   }
@@ -286,6 +297,15 @@ bool StartsWithImage(const CoalescePlan& plan, const PageWork& work) {
   return ViewOf(work.records.front()).replaces_page() && OnHead(plan, work.records.front());
 }
 
+bool NeedsStoredImage(const CoalescePlan& plan, const PageWork& work, const StoredPage& stored) {
+  if (!stored.head.ok() || (stored.all.has_value() && !stored.all->ok())) return false;
+  if (stored.head->empty() || !IsImage(stored.head->front().kind)) return false;
+  const Fold fold = PlanFold(plan, work, stored);
+  if (!fold.status.ok() || fold.begin == work.records.end()) return false;
+  if (fold.base.empty() || !IsImage(fold.base.front().kind)) return false;
+  return Merges(plan, fold) || HasLongChain(plan, work, fold);
+}
+
 absl::Status CoalescePage(const CoalescePlan& plan, const PageWork& work, const StoredPage& stored,
                           PageOutput& out) {
   const auto end = work.records.end();
@@ -299,10 +319,7 @@ absl::Status CoalescePage(const CoalescePlan& plan, const PageWork& work, const 
     PutRuns(plan, work, fold.begin, out);
     return fold.status;
   }
-  // Of a dropped parent nobody reads the head any more, only clones what they share.
-  const bool is_due = fold.mergeable_bytes > plan.page_size / kImageFraction;
-  const bool merge = !plan.head.empty() && is_due;
-  if (fold.begin == fold.split || !merge) return PutAll(plan, work, fold, out);
+  if (!Merges(plan, fold)) return PutAll(plan, work, fold, out);
   PageChain page(work.page, plan.page_size, LastTruncate(plan, work.page, plan.floor, plan.head));
   if (auto status = Merge(plan, fold, page); !status.ok()) {
     PutRuns(plan, work, fold.begin, out);

@@ -57,6 +57,15 @@ class SegmentStore {
   static constexpr size_t kMaxCachedPages = 8;
   virtual std::vector<Versions> ReadVersions(PgId pg, std::span<const PageNo> pages,
                                              const std::vector<LsnRange>& visible) const = 0;
+  // The same without the bytes of images, which a store need not read or check then.
+  virtual std::vector<Versions> ReadRuns(PgId pg, std::span<const PageNo> pages,
+                                         const std::vector<LsnRange>& visible) const {
+    std::vector<Versions> chains = ReadVersions(pg, pages, visible);
+    for (Versions& chain : chains) {
+      if (chain.ok() && !chain->empty() && IsImage(chain->front().kind)) Hollow(chain->front());
+    }
+    return chains;
+  }
 
   // Every version that one timeline has of some pages, by page and newest first, until the visitor
   // says false. They are not kept in a cache.
@@ -104,6 +113,13 @@ class SegmentStore {
   virtual uint64_t ReservedBytes() const { return 0; }
   // Stored log that becomes page versions without a second copy, coalesced or not.
   virtual uint64_t ReusableLogBytes() const { return 0; }
+
+ protected:
+  // A page that is built from this by mistake is DATA_LOSS. An empty kImage would give zeros.
+  static void Hollow(PageVersion& image) {
+    image.kind = VersionKind::kRecordImage;
+    image.bytes = {};
+  }
 };
 
 }  // namespace hexad::storage_node

@@ -79,6 +79,23 @@ std::vector<SegmentStore::Versions> ValueStore::ReadVersions(
     PgId pg, std::span<const PageNo> pages, const std::vector<LsnRange>& visible) const {
   const ValueFiles::Pin pin(files_);
   std::vector<Versions> chains = index_->ReadVersions(pg, pages, visible);
+  ResolveAll(pg, chains);
+  return chains;
+}
+
+std::vector<SegmentStore::Versions> ValueStore::ReadRuns(
+    PgId pg, std::span<const PageNo> pages, const std::vector<LsnRange>& visible) const {
+  const ValueFiles::Pin pin(files_);
+  std::vector<Versions> chains = index_->ReadVersions(pg, pages, visible);
+  for (Versions& chain : chains) {
+    if (!chain.ok() || chain->empty()) continue;
+    if (IsImage(ValueKind(chain->front().kind))) Hollow(chain->front());
+  }
+  ResolveAll(pg, chains);
+  return chains;
+}
+
+void ValueStore::ResolveAll(PgId pg, std::vector<Versions>& chains) const {
   if (auto ranges = RangesOf(pg, chains); ranges.size() > 1)
     files_.reader().Prefetch(std::move(ranges));
   for (Versions& chain : chains) {
@@ -86,7 +103,6 @@ std::vector<SegmentStore::Versions> ValueStore::ReadVersions(
       if (auto status = Resolve(pg, (*chain)[i]); !status.ok()) chain = std::move(status);
     }
   }
-  return chains;
 }
 
 absl::Status ValueStore::ScanVersions(const PageSpan& span, const VersionVisitor& visit) const {

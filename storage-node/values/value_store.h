@@ -39,6 +39,8 @@ class ValueStore final : public SegmentStore {
   using SegmentStore::ReadVersions;
   std::vector<Versions> ReadVersions(PgId pg, std::span<const PageNo> pages,
                                      const std::vector<LsnRange>& visible) const override;
+  std::vector<Versions> ReadRuns(PgId pg, std::span<const PageNo> pages,
+                                 const std::vector<LsnRange>& visible) const override;
   absl::Status ScanVersions(const PageSpan& span, const VersionVisitor& visit) const override;
   absl::Status ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const override;
   absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) override;
@@ -59,6 +61,7 @@ class ValueStore final : public SegmentStore {
              const ValueOptions& values);
   absl::StatusOr<BytesRef> Read(const ValueOwner& owner, std::string_view pointer) const;
   absl::Status Resolve(PgId pg, PageVersion& version) const;
+  void ResolveAll(PgId pg, std::vector<Versions>& chains) const;
   absl::Status AddDamagedLog(const std::set<uint64_t>& files, Damage& damage) const;
   absl::Status AddDamagedPages(const std::set<uint64_t>& files, Damage& damage) const;
 

@@ -138,13 +138,13 @@ absl::StatusOr<std::vector<StoredPage>> ReadStored(const SegmentStore& store,
                                                    const std::vector<PageNo>& pages) {
   std::vector<StoredPage> stored;
   if (pages.empty()) return stored;
-  for (auto& head : store.ReadVersions(plan.pg, pages, plan.head)) {
+  for (auto& head : store.ReadRuns(plan.pg, pages, plan.head)) {
     if (!head.ok() && !absl::IsDataLoss(head.status())) return head.status();
     stored.push_back({std::move(head)});
   }
   if (plan.only_head) return stored;
   auto page = stored.begin();
-  for (auto& all : store.ReadVersions(plan.pg, pages, plan.visible)) {
+  for (auto& all : store.ReadRuns(plan.pg, pages, plan.visible)) {
     if (!all.ok() && !absl::IsDataLoss(all.status())) return all.status();
     (page++)->all = std::move(all);
   }
@@ -161,12 +161,38 @@ std::vector<PageNo> PagesToRead(const SegmentStore& store, const CoalescePlan& p
     (StartsWithImage(plan, work) ? replaced : pages).push_back(work.page);
   if (replaced.empty()) return pages;
   const LsnRange ahead{plan.timeline, plan.boxcars.front().header.first_lsn, Lsn::Max()};
-  const auto found = store.ReadVersions(plan.pg, replaced, {ahead});
+  const auto found = store.ReadRuns(plan.pg, replaced, {ahead});
   for (size_t i = 0; i < replaced.size(); ++i) {
     if (!found[i].ok() || !found[i]->empty()) pages.push_back(replaced[i]);
   }
   std::ranges::sort(pages);
   return pages;
+}
+
+// One for each of `works`. Most pages only get another run, so their images stay on the disk.
+absl::StatusOr<std::vector<StoredPage>> ReadForCoalescing(const SegmentStore& store,
+                                                          const CoalescePlan& plan,
+                                                          std::span<const PageWork> works) {
+  const std::vector<PageNo> pages = PagesToRead(store, plan, works);
+  auto read = ReadStored(store, plan, pages);
+  if (!read.ok()) return read;
+  std::vector<StoredPage> stored(works.size(), {std::vector<PageVersion>()});
+  std::vector<PageNo> rebuilt;
+  std::vector<StoredPage*> lacking;  // one for each of `rebuilt`
+  for (size_t i = 0, next = 0; next < pages.size(); ++i) {
+    if (works[i].page != pages[next]) continue;
+    stored[i] = std::move((*read)[next++]);
+    if (!NeedsStoredImage(plan, works[i], stored[i])) continue;
+    rebuilt.push_back(works[i].page);
+    lacking.push_back(&stored[i]);
+  }
+  if (rebuilt.empty()) return stored;
+  auto page = lacking.begin();
+  for (auto& head : store.ReadVersions(plan.pg, rebuilt, plan.head)) {
+    if (!head.ok() && !absl::IsDataLoss(head.status())) return head.status();
+    (*page++)->head = std::move(head);
+  }
+  return stored;
 }
 
 bool HaveSameHistory(const ReadPlan& a, const ReadPlan& b) {
@@ -189,7 +215,9 @@ absl::StatusOr<quorum::PageRead> RunRead(const SegmentStore& store, const ReadPl
 }
 
 bool Continues(const ReadPlan& plan, const ReadPlan& next) {
-  return next.page.value() == plan.page.value() + 1 && HaveSameHistory(plan, next);
+  constexpr uint32_t kLongestStep = 4;  // a warm-up run leaves out the pages that are cached
+  return next.page > plan.page && next.page.value() - plan.page.value() <= kLongestStep &&
+         HaveSameHistory(plan, next);
 }
 
 size_t PlansReadTogether(std::span<const ReadPlan> plans) {
@@ -248,17 +276,13 @@ absl::StatusOr<CoalesceRun> RunCoalesce(SegmentStore& store, const CoalescePlan&
   if (plan.sweep != SweepMode::kNone) return RunSweep(store, plan, write_bytes);
   CoalesceRun run;
   PageWrites out(store, plan.start, write_bytes);
-  const StoredPage unread{std::vector<PageVersion>()};
   const PlanWork all = GroupByPage(plan);
   for (auto work = all.begin(); work != all.end();) {
     const auto end = work + std::min(all.end() - work, kPagesAtOnce);
-    const std::vector<PageNo> pages = PagesToRead(store, plan, {work, end});
-    const auto stored = ReadStored(store, plan, pages);
+    const auto stored = ReadForCoalescing(store, plan, {work, end});
     if (!stored.ok()) return stored.status();
-    for (size_t next = 0; work != end; ++work) {
-      const bool was_read = next < pages.size() && pages[next] == work->page;
-      const StoredPage& page = was_read ? (*stored)[next++] : unread;
-      if (auto status = CoalescePage(plan, *work, page, out); !status.ok()) {
+    for (const StoredPage& page : *stored) {
+      if (auto status = CoalescePage(plan, *work++, page, out); !status.ok()) {
         ++run.damaged_pages;
         run.damage = std::move(status);
       }

@@ -16,9 +16,9 @@ namespace hexad::storage_node {
 
 // The page as the plan asks. DATA_LOSS: bytes here fail their checksum, or the history has a hole.
 absl::StatusOr<quorum::PageRead> RunRead(const SegmentStore& store, const ReadPlan& plan);
-// `next` reads the page behind that of `plan`, on the same history.
+// `next` reads a page shortly after that of `plan`, on the same history.
 bool Continues(const ReadPlan& plan, const ReadPlan& next);
-// How many plans from the first on one RunReads should take: a run of consecutive pages, or so few
+// How many plans from the first on one RunReads should take: a run of neighboring pages, or so few
 // others that the store caches them. REQUIRES: at least one.
 size_t PlansReadTogether(std::span<const ReadPlan> plans);
 // RunRead for each, with one look at the store. REQUIRES: at least one; all of one PG and history.

@@ -160,6 +160,21 @@ TEST_P(SegmentStoreContract, SeveralPagesAtOnceAreReadLikeEachAlone) {
   EXPECT_TRUE(store().ReadVersions(kPg, std::span<const PageNo>(), path).empty());
 }
 
+TEST_P(SegmentStoreContract, ReadRunsLeavesOutOnlyTheBytesOfImages) {
+  Write({Run(Lsn(1)), Image(Lsn(2)), Run(Lsn(3)), Run(Lsn(4), kMain, kNext)});
+  const PageNo pages[] = {kPage, kNext, PageNo(9)};
+  auto read = store().ReadRuns(kPg, pages, AllOf(kMain));
+  ASSERT_EQ(read.size(), 3U);
+  const PageVersion image = read[0].value().at(0);
+  EXPECT_EQ(image.lsn, Lsn(2));
+  EXPECT_EQ(image.kind, VersionKind::kRecordImage);
+  EXPECT_TRUE(image.bytes.empty());
+  read[0]->erase(read[0]->begin());
+  EXPECT_EQ(AsText(read[0]), "run 1/3");
+  EXPECT_EQ(AsText(read[1]), "run 1/4");
+  EXPECT_EQ(AsText(read[2]), "");
+}
+
 TEST_P(SegmentStoreContract, DropVersionTakesExactlyOne) {
   Write({Image(Lsn(3)), Run(Lsn(5)), Image(Lsn(5), kClone), Image(Lsn(2), kMain, kNext)});
   ASSERT_EQ(fixture().Settle(), absl::OkStatus());

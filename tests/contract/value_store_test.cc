@@ -347,6 +347,20 @@ TEST_P(ValueDamageTest, LosesOnlyWhatItHitAndIsRepairedByRewriting) {
   EXPECT_EQ(Verify(), absl::OkStatus());
 }
 
+TEST_P(ValueDamageTest, DoesNotAffectAReadThatLeavesOutImages) {
+  AppendLog();
+  Coalesce();
+  ASSERT_EQ(Verify(), absl::OkStatus());
+  const PageNo lost(Damage().front());
+  ASSERT_EQ(Reopen(), absl::OkStatus());
+  const auto read = store_->ReadRuns(kPg, {&lost, 1}, {{kMain, Lsn::First(), Lsn::Max()}}).front();
+  ASSERT_EQ(read.status(), absl::OkStatus());
+  ASSERT_EQ(read->size(), 1U);
+  EXPECT_EQ(read->front().lsn, Lsn(lost.value()));
+  EXPECT_EQ(read->front().kind, VersionKind::kRecordImage);
+  EXPECT_TRUE(read->front().bytes.empty());
+}
+
 TEST_P(ValueDamageTest, ARepairDoesNotPointToDamageThatNobodyHasNoticed) {
   AppendLog();
   Coalesce();

@@ -36,6 +36,19 @@ struct StoreOfATest : MemorySegmentStore {
     if (writes_left-- <= 0) return absl::UnavailableError("the test ends here");
     return MemorySegmentStore::Write(batches, durability);
   }
+
+  mutable int reads_of_images = 0;
+  using SegmentStore::ReadVersions;
+  std::vector<Versions> ReadVersions(PgId pg, std::span<const PageNo> pages,
+                                     const std::vector<LsnRange>& visible) const override {
+    ++reads_of_images;
+    return MemorySegmentStore::ReadVersions(pg, pages, visible);
+  }
+  std::vector<Versions> ReadRuns(PgId pg, std::span<const PageNo> pages,
+                                 const std::vector<LsnRange>& visible) const override {
+    --reads_of_images;  // the base class calls ReadVersions
+    return MemorySegmentStore::ReadRuns(pg, pages, visible);
+  }
 };
 
 struct NodeUnderTest {

@@ -56,6 +56,29 @@ TEST(Coalescing, CutShortAtAnyWriteServesNoHole) {
   }
 }
 
+TEST(Coalescing, ReadsAnImageOnlyToBuildTheNextOne) {
+  Busy node;
+  node.CoalesceWith(Lsn(Busy::kRecords));
+  node.RunCoalesce();
+  uint64_t last = Busy::kRecords;
+  const auto reads_of_images_for = [&](uint64_t records) {
+    node.Ask(node.Append(node.Box(Epoch(1), Lsn(last + 1), records, Lsn(last))));
+    last += records;
+    node.Ask(node.Tell(Epoch(1), Lsn(last), Lsn(last)));
+    node.Tick();
+    node.store.reads_of_images = 0;
+    node.RunCoalesce();
+    return node.store.reads_of_images;
+  };
+  EXPECT_EQ(reads_of_images_for(1), 0);
+  EXPECT_EQ(Start(node.Read(node.At(last))), "lsn 41");
+  EXPECT_EQ(reads_of_images_for(Busy::kRecords), 1);
+  const auto versions =
+      node.store.ReadVersions(node.pg, PageNo(1), {{node.timeline, Lsn(1), Lsn(last)}});
+  EXPECT_EQ(versions.value().at(0).lsn, Lsn(last));
+  EXPECT_EQ(Start(node.Read(node.At(last))), "lsn 81");
+}
+
 // A read that was planned before the floor rose finds the image only, which is too new for it.
 TEST(Coalescing, UnderAReadThatWaitsRefusesIt) {
   Busy node;

@@ -20,9 +20,11 @@ ReadPlan PlanToRead(uint32_t page, Lsn read_point = Lsn(9), PgId pg = PgId(1)) {
   return plan;
 }
 
-TEST(PageRuns, EndAtAGapAnotherHistoryOrAnotherPg) {
+TEST(PageRuns, EndAtALongGapAnotherHistoryOrAnotherPg) {
   EXPECT_TRUE(Continues(PlanToRead(3), PlanToRead(4)));
-  EXPECT_FALSE(Continues(PlanToRead(3), PlanToRead(5)));
+  EXPECT_TRUE(Continues(PlanToRead(3), PlanToRead(7)));
+  EXPECT_FALSE(Continues(PlanToRead(3), PlanToRead(8)));
+  EXPECT_FALSE(Continues(PlanToRead(3), PlanToRead(3)));
   EXPECT_FALSE(Continues(PlanToRead(3), PlanToRead(4, Lsn(8))));
   EXPECT_FALSE(Continues(PlanToRead(3), PlanToRead(4, Lsn(9), PgId(2))));
 }
@@ -31,7 +33,7 @@ TEST(PageRuns, AreReadTogetherAndSoAreAFewScatteredPages) {
   std::vector<ReadPlan> run;
   std::vector<ReadPlan> scattered;
   for (uint32_t i = 0; i < 40; ++i) {
-    run.push_back(PlanToRead(i < 30 ? i : i + 1));
+    run.push_back(PlanToRead(i < 30 ? i : i + 4));
     scattered.push_back(PlanToRead(i * 7));
   }
   EXPECT_EQ(PlansReadTogether(run), 30U);
