@@ -78,6 +78,9 @@ struct OpenOptions {
   AzId zone = {};  // its nodes serve the reads while they respond; default: the nearest zone
   // Keeps the pages that do not fit in `cache_bytes` on a local disk (docs/caches.md). Off by default.
   CacheFileOptions cache_file = {};
+  // With `read_only`, without `follow`: the one LSN at which pages will be read. Both caches then hold
+  // the pages as of that LSN, instead of the newest. A read elsewhere is INVALID_ARGUMENT.
+  std::optional<Lsn> only_at = {};
 };
 
 enum class VolumeMode : uint8_t { kOpening, kReadWrite, kReadOnly, kFenced };

@@ -3,14 +3,17 @@
 #include <signal.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cinttypes>
 #include <cstdio>
 #include <optional>
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "process/byte_size.h"
 #include "process/command_line.h"
 #include "process/freed_memory.h"
+#include "process/memory_limit.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
 #include "proto/version_text.h"
@@ -32,6 +35,7 @@ using hexad::storage_node::NodeHostOptions;
 constexpr int kExitFailed = 1;
 constexpr int kExitUsage = 2;
 constexpr int kDiscardSignal = SIGUSR1;  // only wakes the main thread
+constexpr uint64_t kLeastStoreMemory = hexad::storage_node::StoreOptions::kMemoryBytes;
 
 struct Flags {
   std::string id;
@@ -42,6 +46,7 @@ struct Flags {
   std::string tls_dir;
   std::string metrics;
   std::string log_level = "info";
+  std::string memory = "auto";
   bool direct_log = true;
   uint32_t nodes_on_disk = 1;
   uint32_t scrub_pages = hexad::quorum::kMaxScrubPages;
@@ -91,6 +96,18 @@ void DeclareQuestions(CLI::App& app) {
       [](const std::string& folder) { return Verify(folder, IfWhole::kGiveBack); });
 }
 
+std::string CheckMemory(const std::string& text) {
+  const uint64_t bytes = hexad::process::ParseByteSize(text).value_or(0);
+  if (text == "auto" || (bytes >= kLeastStoreMemory && bytes <= uint64_t{1} << 40)) return "";
+  return "'" + text + "' is not a size from 64MiB to 1TiB; write 512MiB, 4GB or auto";
+}
+
+// Most memory is left to the kernel, which caches the value files, and to database servers.
+uint64_t StoreMemory(const Flags& flags) {
+  const uint64_t share = hexad::process::MemoryLimit() / 16 / flags.nodes_on_disk;
+  return hexad::process::ParseByteSize(flags.memory).value_or(std::max(share, kLeastStoreMemory));
+}
+
 void Declare(CLI::App& app, Flags& flags) {
   app.set_version_flag("--version", "hexad-storage-node " + hexad::proto::VersionText());
   app.add_option("--id", flags.id, "ID of this node in the cluster file")->required();
@@ -122,6 +139,11 @@ void Declare(CLI::App& app, Flags& flags) {
                  "Number of nodes that share the data directory's file system")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
+  app.add_option("--memory", flags.memory,
+                 "RocksDB's block cache and memtables (default: auto, 1/16 of the machine's or "
+                 "cgroup's memory, divided by --nodes-on-disk)")
+      ->type_name("SIZE")
+      ->check(CheckMemory);
   app.add_flag("--direct-log,!--no-direct-log", flags.direct_log,
                "Write the log with direct I/O into preallocated blocks: one disk flush per commit "
                "instead of two on a journaling file system (default: on)");
@@ -156,6 +178,7 @@ absl::StatusOr<NodeHostOptions> OptionsFrom(const Flags& flags) {
   options.scrub_period_seconds = flags.scrub_period_seconds;
   options.scrub_share = flags.scrub_share;
   options.store.direct_log = flags.direct_log;
+  options.store.cache_bytes = StoreMemory(flags);
   options.nodes_on_disk = flags.nodes_on_disk;
   hexad::storage_node::ConfigureReserve(options);
   for (const auto& [what, address] :
@@ -180,9 +203,9 @@ int Run(NodeHostOptions options, sigset_t signals) {
   for (int signal = kDiscardSignal; signal == kDiscardSignal; options.erase = discarded) {
     auto node = NodeHost::Start(options);
     if (!node.ok()) return Fail(kExitFailed, node.status());
-    spdlog::info("{} (AZ {}) serves on {}, data in {}, incarnation {:x}", options.node.value(),
-                 options.az.value(), options.listen, options.data_dir,
-                 (*node)->incarnation().value());
+    spdlog::info("{} (AZ {}) serves on {}, data in {}, incarnation {:x}, {} MiB of block cache",
+                 options.node.value(), options.az.value(), options.listen, options.data_dir,
+                 (*node)->incarnation().value(), options.store.cache_bytes >> 20);
     sigwait(&signals, &signal);
     if (signal != kDiscardSignal)
       spdlog::info("{} stops on signal {}", options.node.value(), signal);

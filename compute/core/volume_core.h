@@ -185,6 +185,8 @@ struct VolumeCoreOptions {
   quorum::RoleClaim claim = {};
   bool is_replica = false;  // REQUIRES: it is opened as a snapshot
   AzId zone = {};           // whose nodes serve its reads; empty: the nearest
+  // OpenOptions::only_at. REQUIRES: it is opened as a snapshot, and is no replica.
+  std::optional<Lsn> only_at = {};
 };
 
 class VolumeCore {

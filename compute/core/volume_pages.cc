@@ -23,9 +23,11 @@ bool IsFenced(const absl::Status& status) { return UserErrorOf(status) == UserEr
 VolumePages::VolumePages(const VolumeCoreOptions& options, size_t cache_bytes)
     : named_(options.named),
       cache_bytes_(cache_bytes),
+      only_at_(options.only_at),
       core_(options),
       storage_(~options.seed, options.zone),
       ahead_(std::min(kReadAheadPages, cache_bytes / named_.page_size / kReadAheadOfCache)) {
+  INVARIANT(!options.is_replica || !only_at_.has_value());
   if (options.is_replica) storage_.sources().AssumeComplete();
 }
 
@@ -104,9 +106,12 @@ void VolumePages::On(const ReadsRestart& restart, Instant now, Effects& out) {
     if (claim.sealed && claim.is_snapshot) claim.history = core_.history()->path;
     storage_.sources().Begin(std::move(claim), core_.manifest(), restart.scls);
   }
-  if (cache_ != nullptr && restart.keep_cache) return;
+  INVARIANT(!only_at_.has_value() || core_.mode() == backtrack::OpenMode::kSnapshot);
+  if (cache_ != nullptr && (restart.keep_cache || only_at_.has_value())) return;
   ++cache_serial_;
-  cache_ = std::make_unique<PageCache>(named_.page_size, cache_bytes_, restart.vdl, file_index());
+  ahead_.Forget();
+  cache_ = std::make_unique<PageCache>(named_.page_size, cache_bytes_,
+                                       only_at_.value_or(restart.vdl), file_index());
 }
 
 bool VolumePages::TryAgain(Instant now, Effects& out) {
@@ -212,6 +217,10 @@ bool VolumePages::WantsRefresh(Instant now) const {
 
 absl::Status VolumePages::CheckRead(PageNo page, Lsn read_point) const {
   if (absl::Status status = CheckReadPoint(read_point); !status.ok()) return status;
+  if (only_at_.has_value() && read_point != *only_at_) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(core_.Where(), " was opened to read only at LSN ", only_at_->value()));
+  }
   const quorum::Manifest& manifest = core_.manifest();
   if (manifest.PgIndexOf(page) >= manifest.pgs.size()) {
     return absl::OutOfRangeError(
@@ -223,15 +232,21 @@ absl::Status VolumePages::CheckRead(PageNo page, Lsn read_point) const {
 
 std::optional<absl::StatusOr<PageSnapshot>> VolumePages::TryRead(PageNo page, Lsn read_point,
                                                                  Instant now, Effects& out) {
-  if (absl::Status status = CheckRead(page, read_point); !status.ok()) return status;
+  return ReadCached({page, read_point, now, nullptr}, now, out);
+}
+
+std::optional<absl::StatusOr<PageSnapshot>> VolumePages::ReadCached(const Reader& reader,
+                                                                    Instant now, Effects& out) {
+  const Lsn read_point = reader.read_point;
+  if (absl::Status status = CheckRead(reader.page, read_point); !status.ok()) return status;
   std::optional<absl::StatusOr<PageSnapshot>> snapshot;
-  const KeptPage* cached = FindOrFetch(page, now, out);
+  const KeptPage* cached = FindOrFetch(reader.page, now, out);
   if (cached != nullptr && cached->page_lsn <= read_point) {
     ++cache_hits_;
     snapshot = PageSnapshot{std::string(cached->image), cached->page_lsn};
   }
   const bool empty = snapshot.has_value() && (*snapshot)->page_lsn.IsNone();
-  FetchAhead(page, empty, now, out);  // may put `cached` out
+  FetchAhead(reader, empty, now, out);  // may put `cached` out
   return snapshot;
 }
 
@@ -248,7 +263,8 @@ void VolumePages::ReadDigest(PageNo page, Lsn read_point, Instant now, ReadDone 
 void VolumePages::Serve(Reader reader, Instant now, Effects& out) {
   std::optional<absl::StatusOr<PageSnapshot>> served;
   if (!reader.past_cache) {
-    served = TryRead(reader.page, reader.read_point, now, out);
+    served = ReadCached(reader, now, out);
+    reader.has_waited = true;
   } else if (absl::Status status = CheckRead(reader.page, reader.read_point); !status.ok()) {
     served = std::move(status);
   }
@@ -293,7 +309,7 @@ const KeptPage* VolumePages::FindOrFetch(PageNo page, Instant now, Effects& out,
     if (!ahead) storage_.Await(fetch->second, now);
     return nullptr;
   }
-  const Lsn read_at = core_.vdl();
+  const Lsn read_at = CachedLsn();
   const size_t pg = core_.manifest().PgIndexOf(page);
   const Lsn complete_to = core_.CompleteTo(pg, read_at);
   if (complete_to.IsNone() || cache_->IsNew(pg, page)) {  // nobody needs to be asked
@@ -351,8 +367,10 @@ void VolumePages::Follow(PageReads::Effects reads, Instant now, Effects& out) {
 // The pages that follow, for who reads in order; and a few for who comes to a page that is empty in
 // storage: that is the end of what was, and a database goes on from there. Not those that are known
 // to be new: after a backtrack they are not, nor in a clone whose parent has grown.
-void VolumePages::FetchAhead(PageNo page, bool empty, Instant now, Effects& out) {
-  ReadAhead::Range range = ahead_.Read(page);
+void VolumePages::FetchAhead(const Reader& reader, bool empty, Instant now, Effects& out) {
+  const PageNo page = reader.page;
+  // Counted twice, a scan would look like a second one that follows it.
+  ReadAhead::Range range = reader.has_waited ? ReadAhead::Range() : ahead_.Read(page);
   if (empty && core_.phase() == VolumeCore::Phase::kWriting) {
     const uint64_t first = uint64_t{page.value()} + 1;
     range = {first, std::max(range.end, first + std::min(kEmptyAhead, ahead_.limit()))};
@@ -461,31 +479,24 @@ bool VolumePages::IsOurOwnEpoch(const absl::Status& refusal) const {
 
 void VolumePages::UseCacheFile(const CacheTuning& tuning) {
   INVARIANT(cache_ == nullptr && file_ == nullptr);
-  file_ = std::make_unique<File>(tuning);
+  file_ = std::make_unique<FileTier>(tuning, named_.page_size);
 }
 
 bool VolumePages::IsCached(PageNo page) const {
   if (cache_ == nullptr || core_.between_epochs()) return false;
-  if (cache_->Contains(page)) return true;
-  if (file_ == nullptr) return false;
-  if (file_->index.FindPending(page) != nullptr) return true;
-  return !file_->reads.is_stalled() && file_->index.FindStored(page).has_value();
+  return cache_->Contains(page) || (file_ != nullptr && file_->Has(page));
 }
 
-// True: the page is in memory now, or on its way. An entry is the page as of the VDL.
+// True: the page is in memory now, or on its way. An entry is the page as of CachedLsn().
 bool VolumePages::FetchFromFile(PageNo page, Instant now, Effects& out) {
   if (file_ == nullptr) return false;
-  const Lsn read_at = core_.vdl();
-  if (const CacheEntry* pending = file_->index.FindPending(page)) {
-    const std::optional<CacheEntry> entry = ExpandEntry(*pending, named_.page_size);
-    if (entry.has_value()) {
-      cache_->Insert(page, {entry->page_lsn, entry->image.view()}, read_at);
-      return true;
-    }
-    file_->index.Forget(page);
+  const Lsn read_at = CachedLsn();
+  if (const std::optional<CacheEntry> entry = file_->ReadPending(page)) {
+    cache_->Insert(page, {entry->page_lsn, entry->image.view()}, read_at);
+    return true;
   }
-  const std::optional<CacheSlot> slot = file_->index.FindStored(page);
-  if (!slot.has_value() || file_->reads.is_stalled()) return false;
+  const std::optional<CacheSlot> slot = file_->Locate(page);
+  if (!slot.has_value()) return false;
   const uint64_t read = file_->reads.Start(now);
   Pin(read_at, now, out);
   fetches_.emplace(read, Fetching{page, read_at, now});
@@ -523,7 +534,7 @@ void VolumePages::FetchAround(PageNo page, Instant now, Effects& out) {
   const WarmUp::Run run = file_->warm_up.Missed(page, file_->index.expected_pages(), now);
   if (run.first == run.end) return;
   const size_t pg = core_.manifest().PgIndexOf(page);
-  const Lsn read_at = core_.vdl();
+  const Lsn read_at = CachedLsn();
   quorum::ReadPage question =
       storage_.sources().QuestionFor(page, read_at, core_.CompleteTo(pg, read_at)).value();
   PageSources::Pg& sources = *storage_.sources().Find(question.to.pg);
@@ -543,20 +554,13 @@ void VolumePages::FetchAround(PageNo page, Instant now, Effects& out) {
   }
 }
 
-// A record is checked when it is read from the file, which may never happen.
 bool VolumePages::RunAnswered(uint64_t read, PageNo page, const SegmentAnswered& answered,
                               Instant now) {
   const std::optional<CacheIndex::Expected> expected = file_->index.TakeExpected(page, read);
   if (!expected.has_value() || !answered.answer.ok()) return false;
   if (cache_->Contains(page) || newest_.contains(page)) return false;  // that copy will be offered
   const auto* sent = std::get_if<quorum::PageRead>(&*answered.answer);
-  if (sent == nullptr || sent->page_lsn > expected->read_at) return false;
-  const bool fits =
-      sent->form == quorum::PageForm::kWhole
-          ? sent->page.size() == named_.page_size
-          : sent->page.size() <= quorum::kRecordHeaderBytes + quorum::kMaxPayloadBytes;
-  if (!fits) return false;
-  file_->index.Arrive({page, sent->page_lsn, sent->page, sent->form}, named_.page_size);
+  if (sent == nullptr || !file_->Accept(page, *sent, expected->read_at)) return false;
   ++statistics_.from_nodes.pages;
   statistics_.from_nodes.micros += (now - expected->since).micros();
   return true;
@@ -572,9 +576,7 @@ void VolumePages::CountFetch(uint64_t read, Instant now, ReadStatistics::Source&
 ReadStatistics VolumePages::read_statistics() const {
   ReadStatistics statistics = statistics_;
   statistics.from_memory = cache_hits_ - hits_after_fetch_;
-  if (file_ == nullptr) return statistics;
-  statistics.file = file_->index.usage();
-  if (file_->reads.is_stalled()) statistics.file->problem = "its disk does not respond";
+  if (file_ != nullptr) statistics.file = file_->Usage();
   return statistics;
 }
 

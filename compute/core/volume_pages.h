@@ -6,6 +6,9 @@
 // the next pages there (read_ahead.h). A read of the cache file is a fetch like any other, so the
 // same rules protect it from records that arrive meanwhile.
 //
+// A handle with `only_at` caches the pages as of that LSN instead. Those never change, so its cache
+// outlives every move of the VDL, and it refuses reads at any other LSN.
+//
 //   TryRead  --> at once: the page, or why not
 //      |  must be read                        an answer, or the core has changed
 //      v                                         |      ^
@@ -23,8 +26,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "compute/cache/core/cache_reads.h"
-#include "compute/cache/core/warm_up.h"
+#include "compute/cache/core/file_tier.h"
 #include "compute/core/mtr.h"
 #include "compute/core/page_cache.h"
 #include "compute/core/page_reads.h"
@@ -140,6 +142,7 @@ class VolumePages {
     ReadDone done;
     bool digest_only = false;
     bool past_cache = digest_only;  // the newest version is of no use
+    bool has_waited = false;
   };
   // A read from storage, or from the cache file.
   struct Fetching {
@@ -149,12 +152,6 @@ class VolumePages {
     bool newest = true;  // for the cache
     std::vector<Reader> readers = {};
   };
-  struct File {
-    explicit File(const CacheTuning& tuning) : index(tuning), warm_up(tuning) {}
-    CacheIndex index;
-    CacheReads reads;
-    WarmUp warm_up;
-  };
   void LearnFrom(const VolumeInput& in);
   void Follow(size_t first, Instant now, Effects& out);
   void Follow(PageReads::Effects reads, Instant now, Effects& out);
@@ -162,14 +159,18 @@ class VolumePages {
   void On(const quorum::VdlMoved& moved);
   void Tick(Instant now, Effects& out);
 
+  // The read point of a fetch for the caches.
+  Lsn CachedLsn() const { return only_at_.value_or(core_.vdl()); }
   absl::Status CheckRead(PageNo page, Lsn read_point) const;
+  std::optional<absl::StatusOr<PageSnapshot>> ReadCached(const Reader& reader, Instant now,
+                                                         Effects& out);
   void Serve(Reader reader, Instant now, Effects& out);
   // Who a page is read for.
   enum class For : uint8_t { kOneReader, kDigest, kCache, kCacheAhead };
   uint64_t Fetch(PageNo page, Lsn read_at, For whom, Instant now, Effects& out);
   void Fetched(uint64_t read, const absl::StatusOr<quorum::PageRead>& page, Instant now,
                Effects& out);
-  void FetchAhead(PageNo page, bool empty, Instant now, Effects& out);
+  void FetchAhead(const Reader& reader, bool empty, Instant now, Effects& out);
   bool FetchFromFile(PageNo page, Instant now, Effects& out);
   void FileMissed(uint64_t read, Instant now, Effects& out);
   void FetchAround(PageNo page, Instant now, Effects& out);
@@ -181,11 +182,12 @@ class VolumePages {
 
   const quorum::Manifest named_;
   const size_t cache_bytes_;
+  const std::optional<Lsn> only_at_;
   VolumeCore core_;
   bool closed_ = false;
   bool changed_ = false;  // somebody who waits should try again
 
-  std::unique_ptr<File> file_;        // may be null
+  std::unique_ptr<FileTier> file_;    // may be null
   std::unique_ptr<PageCache> cache_;  // from the first ReadsRestart on
   uint64_t cache_serial_ = 0;
   PageReads storage_;

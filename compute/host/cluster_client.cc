@@ -307,6 +307,10 @@ absl::StatusOr<std::shared_ptr<Volume>> ClusterClient::Open(const std::string& n
   if (options.follow && !options.read_only) {
     return absl::InvalidArgumentError("OpenOptions::follow needs read_only: replicas do not write");
   }
+  if (options.only_at.has_value() && (!options.read_only || options.follow))
+    return absl::InvalidArgumentError("OpenOptions::only_at needs read_only, and excludes follow");
+  if (options.only_at == Volume::kNewest)
+    return absl::OutOfRangeError("that read point lies above every VDL");
   absl::Status may = options.read_only ? nodes_->Require(Role::kReader, "reading a volume")
                                        : nodes_->Require(Role::kWriter, "writing to a volume");
   if (may.ok() && options.follow) may = CheckLevelForReplicas(options);

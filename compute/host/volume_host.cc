@@ -34,6 +34,7 @@ VolumeCoreOptions CoreOptions(const VolumeEntry& entry, const OpenOptions& optio
   if (options.read_only) core.reader_name = ReaderName(options.reader_name);
   core.is_replica = options.follow;
   core.zone = options.zone;
+  core.only_at = options.only_at;
   return core;
 }
 

@@ -146,11 +146,7 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
     options.run_sync =
         std::bind_front(&SyncPause::Run, std::make_shared<SyncPause>(*std::move(machine)));
   }
-  if (opened->view != nullptr) {
-    options.read_point = opened->view->read_point();
-    // The volume caches only the newest version of a page.
-    options.cache_bytes = process::ParseByteSize(flags.open.cache.memory).value_or(256 << 20);
-  }
+  if (opened->view != nullptr) options.read_point = opened->view->read_point();
   if (!flags.open.at.has_value()) AwaitSpaceReport(*opened->volume);
   auto* files = new MountedFiles(opened->volume, options, [events](const absl::Status& why) {
     {
@@ -191,6 +187,7 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
 
 Ending ServeReplica(const Flags& flags, OwnedCommand& command, const sigset_t& signals) {
   process::RaiseFileLimit();
+  const process::FreedMemory freed_memory(process::FreedMemory::kLittle);
   const FusePlace place{flags.folder, flags.open.volume, false, false, flags.is_private};
   std::string pgdata = std::filesystem::path(flags.pgdata + "/").lexically_normal().relative_path();
   if (pgdata.ends_with('/')) pgdata.pop_back();
@@ -277,8 +274,7 @@ void AddOverlayFlags(CLI::App& app, Flags& flags) {
           ->check(is_path);
   for (const char* other :
        {"--at", "--force", "--standby", "--lease", "--epoch-file", "--lineage-file",
-        "--use-reserve", "--pause-syncs", "--most-pages", "--metrics", "--listen", "--advertise",
-        "--cache", "--cache-disk", "--cache-dir"}) {
+        "--use-reserve", "--pause-syncs", "--most-pages", "--metrics", "--listen", "--advertise"}) {
     overlay->excludes(other);
   }
   app.add_option("--pgdata", flags.pgdata, "PostgreSQL's data directory within the volume")

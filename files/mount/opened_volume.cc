@@ -81,14 +81,6 @@ absl::Status CheckHoldsFiles(Cluster& cluster, const std::string& volume) {
       absl::StrCat("volume ", volume, " cannot be mounted: this volume ", problem));
 }
 
-// The database and the kernel cache the same pages, and a host may have many mounts.
-OpenOptions OptionsWithCaches(const OpenSpec& spec) {
-  OpenOptions options;
-  options.cache_bytes = std::clamp<size_t>(process::MemoryLimit() / 64, 128 << 20, 1 << 30);
-  ApplyCacheSettings(spec.cache, options);
-  return options;
-}
-
 absl::StatusOr<std::shared_ptr<Volume>> OpenForWriting(Cluster& cluster, const OpenSpec& spec,
                                                        const std::string& last_epoch) {
   if (spec.force) {
@@ -137,8 +129,9 @@ absl::Status TryOpen(const OpenSpec& spec, OpenedVolume& opened) {
     WriteEpoch(opened.epoch_file, opened.volume->Status().epoch);
     return absl::OkStatus();
   }
-  OpenOptions options;
+  OpenOptions options = OptionsWithCaches(spec);
   options.read_only = true;
+  options.only_at = spec.at;
   options.reader_name = spec.reader_name;
   auto volume = opened.cluster->Open(spec.volume, options);
   if (!volume.ok()) return volume.status();
@@ -150,6 +143,14 @@ absl::Status TryOpen(const OpenSpec& spec, OpenedVolume& opened) {
 }
 
 }  // namespace
+
+// The database and the kernel cache the same pages, and a host may have many mounts.
+OpenOptions OptionsWithCaches(const OpenSpec& spec) {
+  OpenOptions options;
+  options.cache_bytes = std::clamp<size_t>(process::MemoryLimit() / 64, 128 << 20, 1 << 30);
+  ApplyCacheSettings(spec.cache, options);
+  return options;
+}
 
 absl::StatusOr<std::unique_ptr<Cluster>> ConnectForMount(const OpenSpec& spec) {
   auto topology = topology::LoadTopology(spec.topology);

@@ -38,6 +38,7 @@ struct OpenedVolume {
 absl::StatusOr<OpenedVolume> OpenForMount(const OpenSpec& spec);
 
 absl::StatusOr<std::unique_ptr<Cluster>> ConnectForMount(const OpenSpec& spec);
+OpenOptions OptionsWithCaches(const OpenSpec& spec);
 
 // Adds the volume's role to `ending`, if it is no longer the primary.
 absl::Status ExplainFencing(const OpenedVolume& opened, const absl::Status& ending);

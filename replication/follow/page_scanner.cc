@@ -62,6 +62,7 @@ absl::StatusOr<PageScanner> PageScanner::Open(Site& site, const std::string& nam
   compute::OpenOptions options;
   options.read_only = true;
   options.reader_name = std::move(reader);
+  options.only_at = at.lsn;
   const auto volume = OpenVolume(site, name, at.timeline, std::move(options));
   if (!volume.ok()) return volume.status();
   for (int attempt = 1;; ++attempt) {

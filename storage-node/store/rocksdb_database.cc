@@ -146,7 +146,7 @@ absl::StatusOr<std::unique_ptr<RocksDbDatabase>> RocksDbDatabase::OpenToRead(
 
 absl::Status RocksDbDatabase::OpenRocksDb(const StoreOptions& options, StoreWitness& witness,
                                           Access access) {
-  StoreTuning tuning = MakeTuning(options.memory_bytes, options.table_bytes);
+  StoreTuning tuning = MakeTuning(options.memory_bytes, options.table_bytes, options.cache_bytes);
   tuning.db.listeners.push_back(background_errors_);
   tuning.db.listeners.push_back(std::make_shared<ManifestListener>(
       [&witness](ManifestSize synced) { witness.ManifestSynced(synced); }));

@@ -25,8 +25,11 @@
 namespace hexad::storage_node {
 
 struct StoreOptions {
-  size_t memory_bytes = 64 << 20;     // block cache and memtables: see rocksdb_tuning.h
-  uint64_t reserve_bytes = 64 << 20;  // free space kept for meta and drops
+  static constexpr size_t kMemoryBytes = 64 << 20;
+
+  size_t memory_bytes = kMemoryBytes;  // block cache and memtables: see rocksdb_tuning.h
+  size_t cache_bytes = 0;              // raises the block cache alone to this size
+  uint64_t reserve_bytes = 64 << 20;   // free space kept for meta and drops
   // A drop of log gives back whole files once the tables hold so much of what it drops.
   uint64_t reclaim_bytes = 32 << 20;
   uint64_t table_bytes = kTableBytes;  // tests have several tables in little data

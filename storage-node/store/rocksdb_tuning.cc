@@ -128,8 +128,9 @@ rocksdb::ColumnFamilyOptions Family(size_t write_buffer_bytes,
 
 }  // namespace
 
-StoreTuning MakeTuning(size_t memory_bytes, uint64_t table_bytes) {
-  const auto cache = rocksdb::NewLRUCache(memory_bytes, /*num_shard_bits=*/2);
+StoreTuning MakeTuning(size_t memory_bytes, uint64_t table_bytes, size_t cache_bytes) {
+  const auto cache =
+      rocksdb::NewLRUCache(std::max(memory_bytes, cache_bytes), /*num_shard_bits=*/2);
   rocksdb::BlockBasedTableOptions table;
   table.block_cache = cache;
   table.cache_index_and_filter_blocks = true;

@@ -39,7 +39,8 @@ inline constexpr uint64_t kTableBytes = 16 << 20;
 constexpr uint64_t WalBytes(size_t memory_bytes) { return memory_bytes / 6; }
 
 // `memory_bytes`: block cache and memtables together; the shares above scale with it. `table_bytes`:
-// of each table below level 0.
-StoreTuning MakeTuning(size_t memory_bytes, uint64_t table_bytes = kTableBytes);
+// of each table below level 0. `cache_bytes`: of the block cache, if that is more than `memory_bytes`.
+StoreTuning MakeTuning(size_t memory_bytes, uint64_t table_bytes = kTableBytes,
+                       size_t cache_bytes = 0);
 
 }  // namespace hexad::storage_node

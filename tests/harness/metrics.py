@@ -1,4 +1,6 @@
 """Reads HTTP pages of local processes, past any proxy in the environment."""
+import json
+import pathlib
 import urllib.request
 
 from harness.waiting import PATIENCE_S
@@ -9,3 +11,11 @@ DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 def scrape(address: str, path: str = "metrics") -> str:
     with DIRECT.open(f"http://{address}/{path}", timeout=PATIENCE_S) as page:
         return str(page.read(), "utf-8")
+
+
+def sum_over_nodes(cluster_directory: pathlib.Path, metric: str) -> float:
+    nodes = json.loads((cluster_directory / "cluster.json").read_text())["nodes"]
+    lines = (line for node in nodes for line in scrape(node["metrics"]).splitlines())
+    values = [float(line.split()[-1]) for line in lines if line.startswith(metric)]
+    assert len(values) == len(nodes), f"{len(values)} values of {metric} from {len(nodes)} nodes"
+    return sum(values)

@@ -53,7 +53,7 @@ class WarmUp {
  private:
   static constexpr uint64_t kFirstRead = uint64_t{1} << 62;
   static constexpr Duration kWindow = Duration::Seconds(1);
-  static constexpr uint64_t kRunsInFlight = 4;
+  static constexpr uint64_t kRunsInFlight = 8;
 
   const CacheTuning tuning_;
   uint64_t misses_ = 0;

@@ -23,7 +23,7 @@ namespace hexad::compute {
 
 class PageHome {
  public:
-  static constexpr Duration kFirstPause = Duration::Millis(10);
+  static constexpr Duration kFirstPause = Duration::Millis(1);
   static constexpr Duration kLongestPause = Duration::Seconds(10);
   static constexpr Duration kSlowFor = Duration::Seconds(1);
 

@@ -14,7 +14,6 @@
 namespace hexad::compute::overlay {
 namespace {
 
-constexpr size_t kReadAheadCacheBytes = 16 << 20;
 constexpr Duration kPollTimeout = Duration::Seconds(2);
 constexpr std::chrono::milliseconds kReadRetry{100};
 
@@ -22,6 +21,22 @@ absl::StatusOr<quorum::PgPath> HistoryIn(VolumeStatus status) {
   if (status.history.has_value()) return *std::move(status.history);
   return absl::UnavailableError(
       absl::StrCat("the history of volume ", status.name, " is unknown: ", status.reason));
+}
+
+// A cached page of a volume replica serves every base at or after the page's last change. So a move
+// of the base costs only the pages that have changed.
+absl::StatusOr<std::shared_ptr<Volume>> OpenForBases(Cluster& cluster,
+                                                     const files::OpenSpec& spec) {
+  OpenOptions options = files::OptionsWithCaches(spec);
+  options.read_only = options.follow = true;
+  options.reader_name = spec.reader_name;
+  auto volume = cluster.Open(spec.volume, options);
+  if (!absl::IsFailedPrecondition(volume.status())) return volume;
+  options.follow = false;  // nodes at cluster level 1 do not serve their log
+  volume = cluster.Open(spec.volume, options);
+  if (volume.ok())
+    spdlog::warn("at cluster level 1, each move of the base empties the page caches");
+  return volume;
 }
 
 }  // namespace
@@ -33,11 +48,7 @@ absl::StatusOr<std::unique_ptr<Snapshots>> Snapshots::Open(const files::OpenSpec
   auto cluster = files::ConnectForMount(spec);
   if (!cluster.ok()) return cluster.status();
   snapshots->cluster_ = *std::move(cluster);
-  OpenOptions options;
-  options.read_only = true;
-  options.reader_name = spec.reader_name;
-  options.cache_bytes = kReadAheadCacheBytes;
-  auto volume = snapshots->cluster_->Open(spec.volume, options);
+  auto volume = OpenForBases(*snapshots->cluster_, spec);
   if (!volume.ok()) return volume.status();
   snapshots->volume_ = *std::move(volume);
 

@@ -138,7 +138,9 @@ class ReplicaLoop {
     auto options = SecretStore(local_.dir().secrets_folder(), id_.volume)
                        .Reveal(**engine, server_.spec.options);
     if (!options.ok()) return options.status();
-    return ReplicaPrimary{*engine, *std::move(access), *std::move(options)};
+    const process::CacheSettings cache = local_.record().cache.With(server_.spec.cache);
+    return ReplicaPrimary{*engine, *std::move(access), *std::move(options),
+                          cache.OrInDirectory(local_.dir().folder())};
   }
 
   // A backtrack raises the generation first, and keeps its primary from starting until it is done.

@@ -151,6 +151,7 @@ std::vector<std::string> ReplicaRun::OverlayCommand() const {
                                       absl::StrCat(SIGQUIT),
                                       "--private"};
   if (!place_.tls_dir.empty()) command.insert(command.end(), {"--tls", place_.tls_dir});
+  primary_.cache.AppendFlagsTo(command);
   command.emplace_back("--");
   return command;
 }

@@ -16,6 +16,7 @@
 #include "launcher/machine/process.h"
 #include "launcher/replicas/replica_files.h"
 #include "launcher/servers/replicas/replication.h"
+#include "process/cache_settings.h"
 
 namespace hexad::endpoint {
 class Endpoint;
@@ -43,6 +44,7 @@ struct ReplicaPrimary {
   const Engine* engine = nullptr;  // PostgreSQL or Redis
   PrimaryAccess access = {};
   std::vector<std::string> options = {};  // its saved ones, secrets included
+  process::CacheSettings cache = {};
 };
 
 ReplicaTime ReplicaClock();

@@ -11,6 +11,7 @@ import subprocess
 import time
 
 from harness import LONG, PATIENCE_S, ClusterTest, check, main
+from harness.metrics import sum_over_nodes
 
 BLOCK = 8192
 IN_CRASH_RECOVERY, IN_PRODUCTION = 4, 6
@@ -128,9 +129,9 @@ class OverlayTest(ClusterTest):
         self.hexad("umount", self.volume)
         self.hexad("mount", self.volume, self.primary)
 
-    def start_overlay(self):
+    def start_overlay(self, *words):
         self.publish()
-        self.mount = subprocess.Popen(self.overlay_command())
+        self.mount = subprocess.Popen(self.overlay_command(*words))
         self.wait_for("the overlay", lambda: os.path.ismount(self.replica))
 
     def stop_overlay(self):
@@ -226,6 +227,28 @@ class OverlayTest(ClusterTest):
         self.hexad("backtrack", self.volume, "--to", kept)
         self.assertIn("was backtracked", self.ask(f"move {kept} 99"))
         self.assertEqual(self.ask("check")["backtracked"], 1)
+        self.stop_overlay()
+
+    def check_caching(self):
+        self.make_cluster_files()
+        table = bytearray(os.urandom(2000 * BLOCK))
+        write(self.primary / TABLE, table)
+        self.start_overlay("--cache", "4MiB")
+
+        def pages_fetched_by_a_scan():
+            before = sum_over_nodes(self.directory, "hexad_node_sent_page_bytes_total")
+            self.assertTrue((self.replica / TABLE).read_bytes() == table)
+            return (sum_over_nodes(self.directory, "hexad_node_sent_page_bytes_total") - before) / BLOCK
+
+        self.wait_for("a scan that needs no node", lambda: pages_fetched_by_a_scan() == 0)
+        for redo in (10, 20, 30):
+            changed, offset = os.urandom(20 * BLOCK), redo * 50 * BLOCK
+            write(self.primary / TABLE, changed, offset)
+            candidate = self.checkpoint(IN_PRODUCTION, redo)
+            self.assertLess(pages_fetched_by_a_scan(), 200)
+            self.assertEqual(self.ask(f"move {candidate} 99")["base_lsn"], candidate)
+            table[offset:offset + len(changed)] = changed
+            self.assertLess(pages_fetched_by_a_scan(), 200)
         self.stop_overlay()
 
     def check_without_root(self):

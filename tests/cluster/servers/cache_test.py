@@ -6,8 +6,8 @@ import pathlib
 import sys
 import tempfile
 
-from harness import main
-from harness.metrics import scrape
+from harness import check, main
+from harness.metrics import scrape, sum_over_nodes
 from harness.postgres import query
 from harness.servers import SupervisedTest, port_of
 
@@ -36,6 +36,12 @@ class CacheTest(SupervisedTest):
                     files.append(descriptor)
         return files
 
+    def replica_command(self):
+        pid = self.cluster.volume("postgres")["replicas"][0]["pid"]
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            return pathlib.Path(f"/proc/{pid}/cmdline").read_text()
+        return ""
+
     def test_overwrites_log_differences_and_survive_a_damaged_file(self):
         self.hexad("volume", "create", "files", "--page-size", "8192")
         folder = self.scratch / "files"
@@ -46,7 +52,7 @@ class CacheTest(SupervisedTest):
         file.write(content)
         os.fsync(file.fileno())
 
-        def check():
+        def verify():
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
             self.assertTrue(os.pread(file.fileno(), len(content), 0) == content)
 
@@ -56,7 +62,7 @@ class CacheTest(SupervisedTest):
 
         def is_warm():
             before = self.reads("files")["from_nodes"]
-            check()
+            verify()
             return self.reads("files")["from_nodes"] == before
 
         self.wait_for("a pass that needs no node", is_warm)
@@ -66,15 +72,41 @@ class CacheTest(SupervisedTest):
             os.pwrite(file.fileno(), content[offset:offset + 8192], offset)
         os.fsync(file.fileno())
         self.assertLess((log_bytes() - before) / pages, 2000)
-        check()
+        verify()
 
         errors = self.reads("files")["cache_file"]["errors"]
         for part in self.cache_files(self.cluster.volume("files")["writer_pid"]):
             with open(part, "r+b") as damaged:
                 damaged.write(bytes(min(part.stat().st_size, 1 << 20)))
-        check()
+        verify()
         self.assertGreater(self.reads("files")["cache_file"]["errors"], errors)
         self.assertRegex(self.hexad("status"), r"The cache file uses .* fell back to the nodes")
+
+    def test_a_mount_of_the_past_caches_pages_that_have_changed_since(self):
+        self.hexad("volume", "create", "files", "--page-size", "8192")
+        now, past = self.scratch / "now", self.scratch / "past"
+        now.mkdir()
+        past.mkdir()
+        self.hexad("mount", "files", now)
+        content = os.urandom(48 << 20)
+        (now / "data").write_bytes(content)
+        self.hexad("umount", "files")
+        lsn = self.cluster.volume("files")["vdl"]
+        self.hexad("mount", "files", now)
+        with open(now / "data", "r+b") as overwritten:
+            overwritten.write(b"x" * len(content))
+        self.hexad("umount", "files")
+        self.hexad("mount", "files", past, "--at", lsn)
+        file = self.enterContext(open(past / "data", "rb", buffering=0))
+
+        def is_warm():
+            before = sum_over_nodes(self.directory, "hexad_node_sent_page_bytes_total")
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            self.assertTrue(os.pread(file.fileno(), len(content), 0) == content)
+            return sum_over_nodes(self.directory, "hexad_node_sent_page_bytes_total") == before
+
+        self.assertFalse(is_warm())
+        self.wait_for("a pass that needs no node", is_warm)
 
     def test_a_server_keeps_its_settings_and_runs_without_the_directory(self):
         self.hexad("postgres", "--cache-dir", self.scratch / "missing")
@@ -87,8 +119,10 @@ class CacheTest(SupervisedTest):
         self.assertEqual(query(port, "select count(*) from t"), ROWS)
         self.assertEqual(self.reads("postgres")["cache_file"]["limit_bytes"], 8 << 20)
         self.assertTrue(self.cache_files(self.server("postgres")["pid"]))
+        self.hexad("postgres", "--replicas", "1")
         self.hexad("postgres", "--cache-disk", "0")
         self.assertIsNone(self.reads("postgres")["cache_file"])
+        self.wait_for("the replica to get the new setting", lambda: "--cache-disk=0" in self.replica_command())
         for size in ("100", "-1GB", "many", "99999999999TiB"):
             self.assertIn("is not a size", self.hexad("postgres", f"--cache={size}", code=WRONG_USAGE))
 
@@ -100,6 +134,12 @@ class CacheTest(SupervisedTest):
         self.assertGreater(self.reads("main")["from_file"], 0)
         self.hexad("backtrack", "main", "--to", lsn)
         self.assertEqual(self.column("select sum(n) from t"), [ROWS])
+
+    def test_a_node_refuses_too_little_memory(self):
+        node = (f"{self.cluster.hexad}-storage-node", "--id", "n1", "--data", self.scratch / "unused",
+                "--topology", self.directory / "topology.toml")
+        for size in ("63MiB", "many", "2TiB"):
+            self.assertIn("is not a size from 64MiB", check(*node, "--memory", size, code=WRONG_USAGE).stderr)
 
     def test_bench_read_counts_where_pages_came_from(self):
         report = self.scratch / "report.html"

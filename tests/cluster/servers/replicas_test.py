@@ -13,7 +13,7 @@ import time
 import psycopg2
 
 from harness import LONG, attempt, main, run
-from harness.metrics import scrape
+from harness.metrics import scrape, sum_over_nodes
 from harness.postgres import ask, connect, query
 from harness.servers import SupervisedTest, active_supervisor, first_child, frozen, port_of
 
@@ -98,8 +98,7 @@ class Postgres(ReplicaCase):
         self.assertEqual(self.overlays(), [])
 
     def received_bytes(self):
-        pages = (scrape(node["metrics"]) for node in json.loads((self.directory / "cluster.json").read_text())["nodes"])
-        return sum(float(re.search(r"^hexad_node_received_bytes_total\S* (\S+)", page, re.M)[1]) for page in pages)
+        return sum_over_nodes(self.directory, "hexad_node_received_bytes_total")
 
     def log_of_a_workload(self, table, replicas):
         before = self.received_bytes()

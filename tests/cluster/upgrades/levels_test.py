@@ -107,6 +107,16 @@ class Levels(ClusterTest):
         self.hexad("wipe", "n2")
         self.wait_for("n2 to learn the level", lambda: self.levels() == [3] * 6)
 
+    def check_overlay_at_level_1(self):
+        self.hexad("volume", "create", "files", "--page-size", "8192")
+        (self.scratch / "files").mkdir()
+        mount = (f"{self.old}-mount", "--topology", self.directory / "topology.toml", "--volume", "files",
+                 "--dir", self.scratch / "files", "--private")
+        check(*mount, "--", "sh", "-c", "printf base >file")
+        result = check(*mount, "--overlay", self.scratch / "overlay", "--", "cat", "file")
+        self.assertEqual(result.stdout, "base")
+        self.assertIn("at cluster level 1", result.stderr)
+
     def test_a_cluster_of_the_previous_release_stays_at_level_1_until_the_finish(self):
         self.assertEqual(self.levels(), [2] * 6, "a new cluster")
         self.hexad("down", "--wipe")
@@ -130,6 +140,7 @@ class Levels(ClusterTest):
         bench = ("bench", "replica-lag", "--replicas", "2", "--rates", "50", "--seconds", "1")
         self.assertIn("hexad upgrade --finish", self.hexad(*bench, code=REFUSED))
         self.assertIn("hexad upgrade --finish", self.hexad("up", "--replicas", "1", code=REFUSED))
+        self.check_overlay_at_level_1()
         self.assertIn("is at level 2 now", self.hexad("upgrade", "--finish"))
         self.hexad(*backup)
         (result,) = self.json(*bench)["rates"]

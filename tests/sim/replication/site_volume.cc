@@ -37,7 +37,9 @@ class SiteVolume final : public compute::BlockingVolume, private Connection {
     compute::OpenVolume open;
     if (options_.automatic) open.mode = backtrack::OpenMode::kAutomatic;
     if (options_.read_only) open.mode = backtrack::OpenMode::kSnapshot;
-    if (options_.cache_file.is_enabled()) StartCacheFile();
+    // Mounts of the past have a cache file. Here, half of the backups and mirrors stand in for them.
+    const bool is_like_a_mount = options_.only_at.has_value() && actor().prng().OneIn(2);
+    if (options_.cache_file.is_enabled() || is_like_a_mount) StartCacheFile();
     Dial();
     const auto ended = Ask<compute::OpenEnded>(open, options_.open_timeout);
     return ended.ok() ? ended->status : ended.status();
@@ -99,6 +101,7 @@ class SiteVolume final : public compute::BlockingVolume, private Connection {
     core.claim = options_.claim;
     core.reader_name = options_.reader_name;
     core.is_replica = options_.follow;
+    core.only_at = options_.only_at;
     core.seed = actor().prng().Next();
     return core;
   }

@@ -122,7 +122,7 @@ TEST_F(PageHomeTest, ALongTailCausesFewHedgesAndDoesNotMoveIt) {
   };
   Read(20'000);
   EXPECT_LT(reads_->hedged(), 200U);
-  EXPECT_GT(reads_->from_home(), 18'000U);
+  EXPECT_GT(reads_->from_home(), 19'000U);
 }
 
 TEST_F(PageHomeTest, AHungHomeDelaysFewReadsAndGetsThemBack) {

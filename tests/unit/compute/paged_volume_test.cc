@@ -274,6 +274,37 @@ TEST_F(SmallCacheTest, AnMtrOfMorePagesThanTheCacheHoldsGetsThrough) {
   EXPECT_TRUE(commit_.ok()) << commit_.status() << " after " << questions << " questions";
 }
 
+TEST_F(PagedVolumeTest, AHandleForOneLsnCachesThatVersionAndServesNoOther) {
+  const Lsn at = Commit({PageNo(0)}).value();
+  const Lsn later = Commit({PageNo(0)}).value();
+  RunFor(Duration::Seconds(1));
+  VolumeCoreOptions options;
+  options.named = cluster_.named;
+  options.only_at = at;
+  auto other = std::exchange(volume_, std::make_unique<PagedVolume>(options, 1 << 20));
+  Step(OpenVolume{backtrack::OpenMode::kSnapshot});
+  for (const auto& node : cluster_.roster) Step(quorum::NodeUp{node.node, node.incarnation});
+  RunFor(Duration::Seconds(1));
+  Read(PageNo(0), at);
+  ASSERT_EQ(asks_.size(), 1u);
+  EXPECT_EQ(asks_.front().question.read_point, at);
+  Give('o', at);
+
+  volume_.swap(other);
+  const Lsn newest = Commit({PageNo(0)}).value();
+  RunFor(Duration::Seconds(1));
+  volume_.swap(other);
+  Step(AskAgain{});
+  RunFor(Duration::Seconds(1));
+  ASSERT_EQ(volume_->core().vdl(), newest);
+  Read(PageNo(0), at);
+  Read(PageNo(0), later);
+  EXPECT_TRUE(asks_.empty());
+  ASSERT_EQ(reads_.size(), 3u);
+  EXPECT_EQ(reads_[1].value().page[0], 'o');
+  EXPECT_TRUE(absl::IsInvalidArgument(reads_[2].status()));
+}
+
 // Pages 1 and 2 are only in the cache file, and full of 'f'.
 class PagedVolumeWithFileTest : public PagedVolumeTest {
  protected:
