@@ -54,7 +54,7 @@ class LogRunner {
     const auto visit = [&](Lsn first_lsn, BytesRef bytes) {
       return first_lsn <= last && Take(std::move(bytes), first, last);
     };
-    const auto status = store_.ScanLog(pg, timeline, from, visit);
+    auto status = store_.ScanLog(pg, timeline, from, visit);
     if (status.code() == absl::StatusCode::kDataLoss) {
       ++run_.damaged;  // the scan has gone on behind it
       return absl::OkStatus();

@@ -96,7 +96,7 @@ class CacheTest(SupervisedTest):
         with open(now / "data", "r+b") as overwritten:
             overwritten.write(b"x" * len(content))
         self.hexad("umount", "files")
-        self.hexad("mount", "files", past, "--at", lsn)
+        self.hexad("mount", f"files@{lsn}", past)
         file = self.enterContext(open(past / "data", "rb", buffering=0))
 
         def is_warm():

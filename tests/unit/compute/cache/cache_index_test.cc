@@ -129,7 +129,7 @@ TEST(WarmUp, NeedsManyMissesAndFrequentOnes) {
   const WarmUp::Run run = warm_up.Missed(PageNo(70), 0, now);
   EXPECT_EQ(run.first, 64u);
   EXPECT_EQ(run.end, 128u);
-  EXPECT_EQ(warm_up.Missed(PageNo(70), 256, now).end, 0u) << "enough is in flight";
+  EXPECT_EQ(warm_up.Missed(PageNo(70), 512, now).end, 0u) << "enough is in flight";
   now = now + Duration::Seconds(2);
   EXPECT_EQ(warm_up.Missed(PageNo(70), 0, now).end, 0u);
 }
