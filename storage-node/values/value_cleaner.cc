@@ -104,7 +104,7 @@ absl::Status ValueCleaner::CopyRound(const ValueCatalog::Sizes& sources) {
   const ValueFiles::Pin pin(files_);
   // A drop before the pin may be unlinking the files, and opening them would keep their space.
   if (!files_.cleaning()) return CleaningConflict();
-  for (const auto& [id, bytes] : sources) files_.reader().Prefetch({{id, 0, bytes}});
+  for (const auto& [id, bytes] : sources) files_.reader().Prefetch({id, 0, bytes});
   absl::Status status;
   const absl::Status scanned = ScanCandidates([&](PageNo page, Lsn lsn, const auto& stored) {
     status = Copy(page, lsn, stored);

@@ -19,6 +19,27 @@ absl::Status TakeReadError(const rocksdb::IOStatus& status) {
   return error;
 }
 
+struct JoinedRange {
+  ValueReader::Range range;
+  size_t parts = 1;
+};
+
+std::vector<JoinedRange> JoinNeighbors(std::vector<ValueReader::Range> ranges) {
+  std::ranges::sort(ranges, {},
+                    [](const auto& range) { return std::tie(range.file, range.begin); });
+  std::vector<JoinedRange> joined;
+  for (const ValueReader::Range& next : ranges) {
+    if (joined.empty() || joined.back().range.file != next.file ||
+        joined.back().range.end + kValueBlockBytes < next.begin) {
+      joined.push_back({next});
+      continue;
+    }
+    joined.back().range.end = std::max(joined.back().range.end, next.end);
+    ++joined.back().parts;
+  }
+  return joined;
+}
+
 }  // namespace
 
 ValueReader::ValueReader(StoreFiles& files, const std::string& store)
@@ -66,22 +87,58 @@ absl::Status ValueReader::ReadExtent(const ValueOwner& owner, const ValueExtent&
                    " at offset ", extent.offset));
 }
 
-void ValueReader::Prefetch(std::vector<Range> ranges) {
-  std::ranges::sort(ranges, {},
-                    [](const Range& range) { return std::tie(range.file, range.begin); });
-  for (auto next = ranges.begin(); next != ranges.end();) {
-    Range joined = *next++;
-    for (; next != ranges.end() && next->file == joined.file &&
-           next->begin <= joined.end + kValueBlockBytes;
-         ++next) {
-      joined.end = std::max(joined.end, next->end);
-    }
-    const auto file = Open(joined.file);
-    if (!file.ok()) continue;  // the read reports it
-    (*file)
-        ->Prefetch(joined.begin, joined.end - joined.begin, rocksdb::IOOptions(), nullptr)
-        .PermitUncheckedError();
+void ValueReader::Prefetch(const Range& range) {
+  const auto file = Open(range.file);
+  if (!file.ok()) return;  // the read reports it
+  (*file)
+      ->Prefetch(range.begin, range.end - range.begin, rocksdb::IOOptions(), nullptr)
+      .PermitUncheckedError();
+}
+
+ValueReader::Preloaded ValueReader::Preload(std::vector<Range> ranges) {
+  Preloaded loaded;
+  const std::vector<JoinedRange> all = JoinNeighbors(std::move(ranges));
+  for (size_t i = 0; all.size() > 1 && i < all.size(); ++i) Prefetch(all[i].range);
+  for (const auto& [range, parts] : all) {
+    if (parts == 1) continue;
+    const auto file = Open(range.file);
+    if (!file.ok()) continue;
+    const size_t size = range.end - range.begin;
+    const std::shared_ptr<char[]> bytes = std::make_unique_for_overwrite<char[]>(size);
+    rocksdb::Slice read;
+    const rocksdb::IOStatus status =
+        (*file)->Read(range.begin, size, rocksdb::IOOptions(), &read, bytes.get(), nullptr);
+    if (!status.ok()) StoreFiles::ForgetFailedRead();
+    if (!status.ok() || read.size() < size) continue;
+    loaded.blocks_.emplace(std::pair(range.file, range.end), BytesRef(bytes, {bytes.get(), size}));
   }
+  return loaded;
+}
+
+std::optional<BytesRef> ValueReader::Preloaded::Find(const ValueOwner& owner,
+                                                     std::string_view pointer) const {
+  const auto extents = blocks_.empty() ? std::nullopt : DecodePointer(pointer);
+  if (!extents.has_value()) return std::nullopt;
+  if (extents->size() == 1) return Find(owner, extents->front());
+  std::string value;
+  for (const ValueExtent& extent : *extents) {
+    const std::optional<BytesRef> part = Find(owner, extent);
+    if (!part.has_value()) return std::nullopt;
+    value += part->view();
+  }
+  return BytesRef::Own(std::move(value));
+}
+
+std::optional<BytesRef> ValueReader::Preloaded::Find(const ValueOwner& owner,
+                                                     const ValueExtent& extent) const {
+  const ValueFileId file{owner, extent.file};
+  const auto block = blocks_.lower_bound({file, extent.offset + extent.length});
+  if (block == blocks_.end() || block->first.first != file) return std::nullopt;
+  const uint64_t begin = block->first.second - block->second.size();
+  if (extent.offset < begin) return std::nullopt;
+  BytesRef value = block->second.Part(extent.offset - begin, extent.length);
+  if (Checksum(value.view()) != extent.checksum) return std::nullopt;
+  return value;
 }
 
 void ValueReader::Close(const ValueFileId& id) {

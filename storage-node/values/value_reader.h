@@ -4,8 +4,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -35,8 +37,12 @@ class ValueReader {
     uint64_t begin = 0;
     uint64_t end = 0;
   };
-  // A hint that these bytes will be read. The disk reads of all ranges then overlap.
-  void Prefetch(std::vector<Range> ranges);
+  // A hint that these bytes will be read.
+  void Prefetch(const Range& range);
+  // Overlaps the disk reads of all ranges, and loads those that are neighbors with one system call.
+  // What it cannot load is left to Read, which reports why.
+  class Preloaded;
+  Preloaded Preload(std::vector<Range> ranges);
   void Close(const ValueFileId& id);
 
   const std::string& directory() const { return directory_; }
@@ -52,6 +58,18 @@ class ValueReader {
   const std::string directory_;
   absl::Mutex mutex_;
   std::map<ValueFileId, File> open_ ABSL_GUARDED_BY(mutex_);
+};
+
+class ValueReader::Preloaded {
+ public:
+  // The value, if all its extents were loaded and pass their checksums.
+  std::optional<BytesRef> Find(const ValueOwner& owner, std::string_view pointer) const;
+
+ private:
+  friend class ValueReader;
+  std::optional<BytesRef> Find(const ValueOwner& owner, const ValueExtent& extent) const;
+
+  std::map<std::pair<ValueFileId, uint64_t>, BytesRef> blocks_;  // by file and end
 };
 
 }  // namespace hexad::storage_node

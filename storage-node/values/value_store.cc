@@ -52,9 +52,12 @@ absl::StatusOr<BytesRef> ValueStore::Read(const ValueOwner& owner, std::string_v
   return value;
 }
 
-absl::Status ValueStore::Resolve(PgId pg, PageVersion& version) const {
+absl::Status ValueStore::Resolve(PgId pg, PageVersion& version,
+                                 const ValueReader::Preloaded& loaded) const {
   if (!IsPointer(version.kind)) return absl::OkStatus();
-  auto value = Read({pg, version.timeline}, version.bytes.view());
+  const ValueOwner owner{pg, version.timeline};
+  std::optional<BytesRef> found = loaded.Find(owner, version.bytes.view());
+  auto value = found.has_value() ? *std::move(found) : Read(owner, version.bytes.view());
   if (!value.ok()) return value.status();
   version.kind = ValueKind(version.kind);
   version.bytes = *std::move(value);
@@ -96,11 +99,10 @@ std::vector<SegmentStore::Versions> ValueStore::ReadRuns(
 }
 
 void ValueStore::ResolveAll(PgId pg, std::vector<Versions>& chains) const {
-  if (auto ranges = RangesOf(pg, chains); ranges.size() > 1)
-    files_.reader().Prefetch(std::move(ranges));
+  const ValueReader::Preloaded loaded = files_.reader().Preload(RangesOf(pg, chains));
   for (Versions& chain : chains) {
     for (size_t i = 0; chain.ok() && i < chain->size(); ++i) {
-      if (auto status = Resolve(pg, (*chain)[i]); !status.ok()) chain = std::move(status);
+      if (auto status = Resolve(pg, (*chain)[i], loaded); !status.ok()) chain = std::move(status);
     }
   }
 }

@@ -60,7 +60,8 @@ class ValueStore final : public SegmentStore {
   ValueStore(std::unique_ptr<RocksDbSegmentStore> index, const StoreOptions& options,
              const ValueOptions& values);
   absl::StatusOr<BytesRef> Read(const ValueOwner& owner, std::string_view pointer) const;
-  absl::Status Resolve(PgId pg, PageVersion& version) const;
+  absl::Status Resolve(PgId pg, PageVersion& version,
+                       const ValueReader::Preloaded& loaded = {}) const;
   void ResolveAll(PgId pg, std::vector<Versions>& chains) const;
   absl::Status AddDamagedLog(const std::set<uint64_t>& files, Damage& damage) const;
   absl::Status AddDamagedPages(const std::set<uint64_t>& files, Damage& damage) const;

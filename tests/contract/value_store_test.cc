@@ -347,6 +347,28 @@ TEST_P(ValueDamageTest, LosesOnlyWhatItHitAndIsRepairedByRewriting) {
   EXPECT_EQ(Verify(), absl::OkStatus());
 }
 
+TEST_P(ValueDamageTest, ABatchLosesOnlyWhatItHit) {
+  AppendLog();
+  Coalesce();
+  ASSERT_EQ(Verify(), absl::OkStatus());
+  const Pages lost = Damage();
+  ASSERT_EQ(Reopen(), absl::OkStatus());
+  std::vector<PageNo> pages;
+  for (uint32_t n = 1; n <= kPages; ++n) {
+    if (n != 12 && n != 13) pages.emplace_back(n);
+  }
+  const auto read = store_->ReadVersions(kPg, pages, {{kMain, Lsn::First(), Lsn::Max()}});
+  Pages unreadable;
+  for (size_t i = 0; i < pages.size(); ++i) {
+    if (absl::IsDataLoss(read[i].status())) {
+      unreadable.push_back(pages[i].value());
+    } else {
+      EXPECT_EQ(read[i].value().at(0).bytes.view(), Version(pages[i].value()).bytes);
+    }
+  }
+  EXPECT_EQ(unreadable, lost);
+}
+
 TEST_P(ValueDamageTest, DoesNotAffectAReadThatLeavesOutImages) {
   AppendLog();
   Coalesce();
