@@ -6,13 +6,14 @@
 
 #include "quorum/base/check.h"
 #include "quorum/base/checksum.h"
+#include "quorum/log/apply_record.h"
 #include "quorum/log/compressed_payload.h"
 #include "quorum/log/record.h"
 
 namespace hexad::quorum {
 namespace {
 
-absl::Status ApplyAnswer(const PageRead& answer, PageNo page, std::string& image) {
+absl::Status ApplyAnswer(const PageRead& answer, PageNo page, std::span<char> image) {
   const auto decoded = DecodeRecord(answer.page.view());
   if (!decoded.ok()) return decoded.status();
   RecordView record = decoded->record;
@@ -30,17 +31,25 @@ absl::Status ApplyAnswer(const PageRead& answer, PageNo page, std::string& image
 
 }  // namespace
 
-absl::StatusOr<PageRead> WholePage(PageRead answer, PageNo page, uint32_t page_size) {
+absl::Status WritePage(const PageRead& answer, PageNo page, std::span<char> image) {
   if (answer.form == PageForm::kDigest) return absl::InvalidArgumentError("a digest for a page");
+  if (answer.form == PageForm::kRecord) return ApplyAnswer(answer, page, image);
   const bool is_whole = answer.form == PageForm::kWhole;
-  if (answer.form != PageForm::kRecord && answer.page.size() != (is_whole ? page_size : 0)) {
+  if (answer.page.size() != (is_whole ? image.size() : 0)) {
     return absl::InvalidArgumentError("a page of the wrong size");
   }
-  if (is_whole) return answer;
-  std::string image(page_size, '\0');
-  if (answer.form == PageForm::kRecord) {
-    if (absl::Status status = ApplyAnswer(answer, page, image); !status.ok()) return status;
+  if (is_whole) {
+    answer.page.view().copy(image.data(), image.size());
+  } else {
+    std::ranges::fill(image, '\0');
   }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<PageRead> WholePage(PageRead answer, PageNo page, uint32_t page_size) {
+  if (answer.form == PageForm::kWhole && answer.page.size() == page_size) return answer;
+  std::string image(page_size, '\0');
+  if (absl::Status status = WritePage(answer, page, image); !status.ok()) return status;
   answer.page = BytesRef::Own(std::move(image));
   answer.form = PageForm::kWhole;
   return answer;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -11,6 +12,8 @@ namespace hexad::quorum {
 
 // The answer in PageForm::kWhole. INVALID_ARGUMENT if its bytes do not make this page.
 absl::StatusOr<PageRead> WholePage(PageRead answer, PageNo page, uint32_t page_size);
+// The same into `image`, which is one page long. After an error it holds anything.
+absl::Status WritePage(const PageRead& answer, PageNo page, std::span<char> image);
 
 // Tells whether two pages are equal without sending either. 0 for a page of zeros, and for no other.
 uint64_t PageChecksum(std::string_view page);

@@ -125,14 +125,65 @@ absl::Status CacheFile::Store(const CacheBatch& batch, uint64_t limit_bytes,
 
 // ---- reads --------------------------------------------------------------------------------------
 
+class CacheFile::BorrowedCodec {
+ public:
+  explicit BorrowedCodec(CacheFile& file) : file_(file) {
+    const absl::MutexLock lock(&file_.mutex_);
+    if (file_.idle_codecs_.empty()) {
+      codec_ = std::make_unique<CacheEntryCodec>(file_.key_, file_.page_size_);
+      return;
+    }
+    codec_ = std::move(file_.idle_codecs_.back());
+    file_.idle_codecs_.pop_back();
+  }
+  BorrowedCodec(const BorrowedCodec&) = delete;
+  BorrowedCodec& operator=(const BorrowedCodec&) = delete;
+  ~BorrowedCodec() {
+    const absl::MutexLock lock(&file_.mutex_);
+    file_.idle_codecs_.push_back(std::move(codec_));
+  }
+
+  CacheEntryCodec& get() const { return *codec_; }
+
+ private:
+  CacheFile& file_;
+  std::unique_ptr<CacheEntryCodec> codec_;
+};
+
+// Entries that are adjacent in the file take one system call.
+bool CacheFile::ReadNow(std::span<const CacheTarget> targets, Lsn read_point,
+                        std::span<char> buffer) {
+  const BorrowedCodec codec(*this);
+  for (auto next = targets.begin(); next != targets.end();) {
+    const uint64_t start = next->slot.position();
+    size_t size = 0;
+    auto end = next;
+    for (; end != targets.end() && end->slot.position() == start + size; ++end) {
+      size += end->slot.bytes();
+    }
+    const auto stored = std::make_unique_for_overwrite<char[]>(size);
+    if (!log_.Read(start, {stored.get(), size}, CacheLog::Wait::kNo)) return false;
+    for (; next != end; ++next) {
+      INVARIANT(next->offset + page_size_ <= buffer.size());
+      const uint64_t position = next->slot.position();
+      const std::optional<Lsn> page_lsn = codec.get().DecodeInto(
+          next->page, position, {&stored[position - start], next->slot.bytes()},
+          buffer.subspan(next->offset, page_size_));
+      if (!page_lsn.has_value() || *page_lsn > read_point) return false;
+    }
+  }
+  return true;
+}
+
 // The caller may be a timer or a network thread, so it does a bounded part of the work.
 void CacheFile::Read(const std::vector<CacheRead>& reads) {
-  CacheEntryCodec codec(key_, page_size_);
   std::vector<CacheReadResult> results;
   std::vector<CacheRead> deferred;
   for (size_t i = 0; i < reads.size(); ++i) {
     CacheReadResult result;
-    if (i < kCacheReadGroup) result = ReadEntry(reads[i], CacheLog::Wait::kNo, codec);
+    if (i < kCacheReadGroup) {
+      result = ReadEntry(reads[i], CacheLog::Wait::kNo, BorrowedCodec(*this).get());
+    }
     if (result.entry.has_value()) {
       results.push_back(std::move(result));
       continue;

@@ -1,6 +1,6 @@
 // Carries out the batches and reads of a CacheIndex on a local disk (docs/caches.md). Callers never
 // wait for that disk: one thread appends, and a few serve the reads that would block. They start
-// when they are first needed, so there is no thread and no file until pages leave memory.
+// when they are first needed, so there is no thread and no file until there are pages to store.
 #pragma once
 
 #include <chrono>
@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -35,12 +36,16 @@ class CacheFile : public std::enable_shared_from_this<CacheFile> {
   void Append(CacheBatch batch);
   // Results that need no wait may arrive before this returns.
   void Read(const std::vector<CacheRead>& reads);
+  // False if that needs a wait, or an entry is gone, damaged or above `read_point`.
+  bool ReadNow(std::span<const CacheTarget> targets, Lsn read_point, std::span<char> buffer);
   // The writer has waited for its disk for seconds, and so cannot report that.
   bool IsHung() const;
   // Frees the disk space, and ends the threads. Waits for them up to `timeout`.
   void Stop(std::chrono::milliseconds timeout);
 
  private:
+  class BorrowedCodec;
+
   void StartThread(void (CacheFile::*run)()) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void RunWriter();
   absl::Status Store(const CacheBatch& batch, uint64_t limit_bytes, CacheReport::Stored& stored);
@@ -64,6 +69,8 @@ class CacheFile : public std::enable_shared_from_this<CacheFile> {
   size_t idle_readers_ ABSL_GUARDED_BY(mutex_) = 0;
   std::optional<CacheBatch> batch_ ABSL_GUARDED_BY(mutex_);
   std::deque<std::vector<CacheRead>> reads_ ABSL_GUARDED_BY(mutex_);  // bounded by CacheReads
+  // At most one for each thread that reads. A codec costs about as much to create as a page to read.
+  std::vector<std::unique_ptr<CacheEntryCodec>> idle_codecs_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace hexad::compute

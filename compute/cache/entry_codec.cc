@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "quorum/base/check.h"
+#include "quorum/whole_page.h"
 
 namespace hexad::compute {
 namespace {
@@ -52,25 +53,32 @@ CacheSlot CacheEntryCodec::Encode(const CacheEntry& entry, uint64_t position, st
   return {position, bytes};
 }
 
-std::optional<CacheEntry> CacheEntryCodec::Decode(PageNo page, uint64_t position,
-                                                  std::span<char> stored) {
+std::optional<Lsn> CacheEntryCodec::DecodeInto(PageNo page, uint64_t position,
+                                               std::span<char> stored, std::span<char> image) {
+  INVARIANT(image.size() == page_size_);
   if (stored.size() < kEntryHeaderBytes + kEntryTagBytes) return std::nullopt;
   if (!Crypt(Direction::kDecrypt, page, position, stored)) return std::nullopt;
   // Only Encode can have written these bytes.
   const auto size = LoadLe<uint32_t>(&stored[kEntrySizeOffset]);
   INVARIANT(size <= stored.size() - kEntryHeaderBytes - kEntryTagBytes);
   const char* const payload = &stored[kEntryHeaderBytes];
-  std::string image;
   const auto form = static_cast<quorum::PageForm>(LoadLe<uint8_t>(&stored[kEntryFormOffset]));
-  if (form != quorum::PageForm::kWhole || size == page_size_) {
-    image.assign(payload, size);
-  } else {
-    image.resize(page_size_);
+  const Lsn page_lsn(LoadLe<uint64_t>(stored.data()));
+  if (form == quorum::PageForm::kWhole && size < page_size_) {
     const auto whole = static_cast<int>(page_size_);
     INVARIANT(LZ4_decompress_safe(payload, image.data(), static_cast<int>(size), whole) == whole);
+    return page_lsn;
   }
-  const Lsn page_lsn(LoadLe<uint64_t>(stored.data()));
-  return ExpandEntry({page, page_lsn, BytesRef::Own(std::move(image)), form}, page_size_);
+  const quorum::PageRead sent{page_lsn, Lsn(), BytesRef(nullptr, {payload, size}), 0, form};
+  return quorum::WritePage(sent, page, image).ok() ? std::optional(page_lsn) : std::nullopt;
+}
+
+std::optional<CacheEntry> CacheEntryCodec::Decode(PageNo page, uint64_t position,
+                                                  std::span<char> stored) {
+  std::string image(page_size_, '\0');
+  const std::optional<Lsn> page_lsn = DecodeInto(page, position, stored, image);
+  if (!page_lsn.has_value()) return std::nullopt;
+  return CacheEntry{page, *page_lsn, BytesRef::Own(std::move(image))};
 }
 
 bool CacheEntryCodec::Crypt(Direction direction, PageNo page, uint64_t position,

@@ -22,7 +22,7 @@
 
 namespace hexad::compute {
 
-// Not thread-safe; cheap to create.
+// Not thread-safe.
 class CacheEntryCodec {
  public:
   using Key = std::array<unsigned char, 32>;
@@ -32,7 +32,10 @@ class CacheEntryCodec {
 
   // Appends the entry to `out`. REQUIRES: `position` was never used with this key.
   CacheSlot Encode(const CacheEntry& entry, uint64_t position, std::string& out);
-  // Takes any bytes, and overwrites them. The result is in PageForm::kWhole.
+  // Takes any bytes, and overwrites them. Fills `image`, and returns its LSN.
+  std::optional<Lsn> DecodeInto(PageNo page, uint64_t position, std::span<char> stored,
+                                std::span<char> image);
+  // The same as an entry in PageForm::kWhole.
   std::optional<CacheEntry> Decode(PageNo page, uint64_t position, std::span<char> stored);
 
  private:

@@ -122,8 +122,7 @@ void PageReadCore::On(const SegmentAnswered& answered, Instant now, Effects& out
   asked_.erase(asked);
   PageSources::Pg* pg = sources_.Find(question_.to.pg);
   if (pg == nullptr) return End(absl::UnavailableError("the volume's geometry changed"), out);
-  const auto* page =
-      answered.answer.ok() ? std::get_if<quorum::PageRead>(&*answered.answer) : nullptr;
+  const quorum::PageRead* page = answered.page();
   absl::StatusOr<quorum::PageRead> whole;
   if (page != nullptr) {
     whole = question_.digest_only ? quorum::CheckDigest(*page)

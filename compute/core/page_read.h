@@ -36,6 +36,11 @@ namespace hexad::compute {
 
 // Each AskSegment is answered once; by an error if nothing came within kAskDeadline.
 struct SegmentAnswered {
+  // nullptr after an error or a refusal.
+  const quorum::PageRead* page() const {
+    return answer.ok() ? std::get_if<quorum::PageRead>(&*answer) : nullptr;
+  }
+
   int member = 0;
   absl::StatusOr<std::variant<quorum::PageRead, quorum::Refused>> answer;
 };

@@ -22,7 +22,7 @@ class PageReads {
     int member = 0;
     NodeId node;
     quorum::ReadPage question;
-    bool is_warm_up = false;  // shares no call with the page that somebody waits for
+    bool is_run = false;  // shares no call with a single read
   };
   struct Ended {
     uint64_t read = 0;

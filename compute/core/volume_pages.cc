@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "compute/core/reads/read_bounds.h"
 #include "compute/core/user_error.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
@@ -115,6 +116,7 @@ void VolumePages::On(const ReadsRestart& restart, Instant now, Effects& out) {
 }
 
 bool VolumePages::TryAgain(Instant now, Effects& out) {
+  EndRunWaits(now, out);
   if (!std::exchange(changed_, false)) return false;
   for (auto& watcher : std::exchange(watchers_, {})) out.told.push_back(std::move(watcher));
   for (Reader& reader : std::exchange(reads_, {})) Serve(std::move(reader), now, out);
@@ -124,7 +126,7 @@ bool VolumePages::TryAgain(Instant now, Effects& out) {
 
 Instant VolumePages::NextDeadline(Instant now) const {
   Instant next = std::min(core_.NextDeadline(now), storage_.NextDeadline());
-  if (file_ != nullptr && !closed_) next = std::min(next, file_->reads.NextDeadline());
+  if (file_ != nullptr && !closed_) next = std::min(next, file_->NextDeadline());
   for (const Reader& reader : reads_) next = std::min(next, reader.deadline);
   return next;
 }
@@ -194,17 +196,7 @@ absl::Status VolumePages::CheckReadPoint(Lsn read_point) const {
   if (closed_ || cache_ == nullptr) {
     return absl::FailedPreconditionError(absl::StrCat(core_.Where(), " is not open"));
   }
-  if (read_point == kNewest) return absl::OkStatus();
-  if (read_point > core_.vdl()) {
-    return absl::OutOfRangeError(
-        absl::StrCat("read point ", read_point.value(), " lies above the VDL of ", core_.Where()));
-  }
-  if (!core_.IsOnHistory(read_point)) {
-    return absl::OutOfRangeError(
-        absl::StrCat("read point ", read_point.value(), " is not on the history of ", core_.Where(),
-                     ": the volume went back below it, or it never was there"));
-  }
-  return absl::OkStatus();
+  return read_point == kNewest ? absl::OkStatus() : CheckOnHistory(core_, read_point);
 }
 
 bool VolumePages::WantsRefresh(Instant now) const {
@@ -221,13 +213,7 @@ absl::Status VolumePages::CheckRead(PageNo page, Lsn read_point) const {
     return absl::InvalidArgumentError(
         absl::StrCat(core_.Where(), " was opened to read only at LSN ", only_at_->value()));
   }
-  const quorum::Manifest& manifest = core_.manifest();
-  if (manifest.PgIndexOf(page) >= manifest.pgs.size()) {
-    return absl::OutOfRangeError(
-        absl::StrCat("page ", page.value(), " lies beyond the end of ", core_.Where(), ": it has ",
-                     manifest.pgs.size() * uint64_t{manifest.pages_per_pg}, " pages"));
-  }
-  return absl::OkStatus();
+  return CheckInVolume(core_, page);
 }
 
 std::optional<absl::StatusOr<PageSnapshot>> VolumePages::TryRead(PageNo page, Lsn read_point,
@@ -319,7 +305,7 @@ const KeptPage* VolumePages::FindOrFetch(PageNo page, Instant now, Effects& out,
   if (FetchFromFile(page, now, out)) return cache_->Find(page);
   ++cache_misses_;
   Fetch(page, read_at, ahead ? For::kCacheAhead : For::kCache, now, out);
-  if (!ahead) FetchAround(page, now, out);
+  if (!ahead && file_ != nullptr) cache_misses_ += Runs().StartAround(page, now, out.asks);
   return nullptr;
 }
 
@@ -342,12 +328,19 @@ uint64_t VolumePages::Fetch(PageNo page, Lsn read_at, For whom, Instant now, Eff
 
 bool VolumePages::Answered(uint64_t read, const SegmentAnswered& answered, Instant now,
                            Effects& out) {
-  if (const auto page = WarmUp::PageOf(read)) return RunAnswered(read, *page, answered, now);
+  if (RunIds::PageOf(read)) return Runs().Answered(read, answered, now, statistics_.from_nodes);
   const bool wanted = storage_.Contains(read);  // it has not ended, nor was it of an earlier epoch
   PageReads::Effects reads;
   storage_.Answered(read, answered, now, reads);
   const bool believed = wanted && !reads.ended.empty() && reads.ended[0].page.ok();
+  const auto fetch = fetches_.find(read);
+  const bool for_cache = believed && fetch != fetches_.end() && fetch->second.newest;
+  const PageNo page = for_cache ? fetch->second.page : PageNo();
   Follow(std::move(reads), now, out);
+  const KeptPage* kept = for_cache && file_ != nullptr ? cache_->Peek(page) : nullptr;
+  if (const quorum::PageRead* sent = answered.page(); kept != nullptr && sent != nullptr) {
+    file_->KeepAsSent(page, kept->page_lsn, *sent);
+  }
   return believed;
 }
 
@@ -375,12 +368,17 @@ void VolumePages::FetchAhead(const Reader& reader, bool empty, Instant now, Effe
     const uint64_t first = uint64_t{page.value()} + 1;
     range = {first, std::max(range.end, first + std::min(kEmptyAhead, ahead_.limit()))};
   }
+  FetchRange(range, now, out);
+}
+
+void VolumePages::FetchRange(ReadAhead::Range range, Instant now, Effects& out) {
   const quorum::Manifest& manifest = core_.manifest();
   const uint64_t end = std::min(range.end, manifest.pgs.size() * uint64_t{manifest.pages_per_pg});
   for (uint64_t at = range.first; at < end; ++at) {
     const PageNo next(static_cast<uint32_t>(at));
     if (cache_->IsNew(manifest.PgIndexOf(next), next)) return;
-    if (!cache_->Contains(next)) FindOrFetch(next, now, out, /*ahead=*/true);
+    if (cache_->Contains(next) || (file_ != nullptr && file_->index.IsExpected(next))) continue;
+    FindOrFetch(next, now, out, /*ahead=*/true);
   }
 }
 
@@ -475,6 +473,51 @@ bool VolumePages::IsOurOwnEpoch(const absl::Status& refusal) const {
   return IsFenced(refusal) && changing;
 }
 
+// ---- direct reads -------------------------------------------------------------------------------
+
+std::optional<DirectRead> VolumePages::StartDirectRead(const DirectRequest& request,
+                                                       Lsn read_point) const {
+  if (request.targets.empty() || core_.between_epochs()) return std::nullopt;
+  if (!CheckRead(request.targets.front().page, read_point).ok()) return std::nullopt;
+  DirectRead read{read_point};
+  if (!read.Start(*cache_, file_.get(), request)) return std::nullopt;
+  return read;
+}
+
+void VolumePages::AwaitMissing(const DirectRead& read, RunWaits::Done done, Instant now,
+                               Effects& out) {
+  if (CanFetch()) cache_misses_ += Runs().Start(read.missing, now, out.asks);
+  file_->run_waits.Add(read.missing, now, std::move(done));
+  EndRunWaits(now, out);
+}
+
+void VolumePages::EndRunWaits(Instant now, Effects& out) {
+  if (file_ == nullptr) return;
+  const auto is_in_flight = [&](PageNo page) {
+    return file_->index.IsExpected(page, RunWaits::kTimeout, now) || newest_.contains(page);
+  };
+  file_->run_waits.End(is_in_flight, now, out.told);
+}
+
+void VolumePages::DirectReadDone(const DirectRead& read, Duration took, Instant now, Effects& out) {
+  cache_hits_ += read.pages.size();
+  hits_after_fetch_ += read.from_file.size() + read.pending.size();
+  statistics_.from_file.pages += read.from_file.size();
+  statistics_.from_file.micros += read.from_file.size() * took.micros();
+  if (!CanFetch()) return;
+  const bool in_runs = file_ != nullptr && file_->AcceptsRuns();
+  if (in_runs && read.pages.size() >= file_->run_pages) return;  // the kernel is reading ahead
+  for (const PageNo page : read.pages) {
+    cache_->Find(page);  // its second chance
+    const ReadAhead::Range range = ahead_.Read(page);
+    if (in_runs) {
+      cache_misses_ += Runs().Start(range, now, out.asks);
+    } else {
+      FetchRange(range, now, out);
+    }
+  }
+}
+
 // ---- the cache file -----------------------------------------------------------------------------
 
 void VolumePages::UseCacheFile(const CacheTuning& tuning) {
@@ -525,45 +568,6 @@ void VolumePages::FileMissed(uint64_t read, Instant now, Effects& out) {
   for (Reader& waiting : fetch.readers) Serve(std::move(waiting), now, out);
   Unpin(fetch.read_at, now, out);
   fetched_ = true;
-}
-
-// A run goes to the file alone, as the node sent it. Nobody waits for it, so it is neither hedged
-// nor retried, and needs no pin: a node refuses a read point that it has lost.
-void VolumePages::FetchAround(PageNo page, Instant now, Effects& out) {
-  if (file_ == nullptr || file_->reads.is_stalled() || !file_->index.has_room()) return;
-  const WarmUp::Run run = file_->warm_up.Missed(page, file_->index.expected_pages(), now);
-  if (run.first == run.end) return;
-  const size_t pg = core_.manifest().PgIndexOf(page);
-  const Lsn read_at = CachedLsn();
-  quorum::ReadPage question =
-      storage_.sources().QuestionFor(page, read_at, core_.CompleteTo(pg, read_at)).value();
-  PageSources::Pg& sources = *storage_.sources().Find(question.to.pg);
-  const std::optional<int> member = sources.Pick(question.complete_to, now);
-  if (!member.has_value()) return;
-  for (uint64_t at = run.first; at < run.end; ++at) {
-    const PageNo near(static_cast<uint32_t>(at));
-    if (core_.manifest().PgIndexOf(near) != pg || cache_->IsNew(pg, near)) continue;
-    if (IsCached(near) || newest_.contains(near) || file_->index.IsExpected(near)) continue;
-    if (cache_->IsAheadOfStorage(near)) continue;
-    SOMETIMES(page_fetched_to_warm_up);
-    ++cache_misses_;
-    question.page = near;
-    file_->index.Expect(near, {run.ReadOf(near), read_at, now});
-    out.asks.push_back({run.ReadOf(near), *member, sources.membership.members[*member].node,
-                        question, /*is_warm_up=*/true});
-  }
-}
-
-bool VolumePages::RunAnswered(uint64_t read, PageNo page, const SegmentAnswered& answered,
-                              Instant now) {
-  const std::optional<CacheIndex::Expected> expected = file_->index.TakeExpected(page, read);
-  if (!expected.has_value() || !answered.answer.ok()) return false;
-  if (cache_->Contains(page) || newest_.contains(page)) return false;  // that copy will be offered
-  const auto* sent = std::get_if<quorum::PageRead>(&*answered.answer);
-  if (sent == nullptr || !file_->Accept(page, *sent, expected->read_at)) return false;
-  ++statistics_.from_nodes.pages;
-  statistics_.from_nodes.micros += (now - expected->since).micros();
-  return true;
 }
 
 void VolumePages::CountFetch(uint64_t read, Instant now, ReadStatistics::Source& source) {

@@ -32,6 +32,8 @@
 #include "compute/core/page_reads.h"
 #include "compute/core/page_snapshot.h"
 #include "compute/core/read_ahead.h"
+#include "compute/core/reads/direct_read.h"
+#include "compute/core/reads/page_runs.h"
 #include "compute/core/volume_core.h"
 
 namespace hexad::compute {
@@ -88,6 +90,11 @@ class VolumePages {
   void Read(PageNo page, Lsn read_point, Instant now, ReadDone done, Effects& out);
   // Read, past the cache: the snapshot has the page's checksum for its bytes.
   void ReadDigest(PageNo page, Lsn read_point, Instant now, ReadDone done, Effects& out);
+  // See DirectReads. The driver awaits the pages that are missing, or reads those of the cache file
+  // and reports a read that has succeeded.
+  std::optional<DirectRead> StartDirectRead(const DirectRequest& request, Lsn read_point) const;
+  void AwaitMissing(const DirectRead& read, RunWaits::Done done, Instant now, Effects& out);
+  void DirectReadDone(const DirectRead& read, Duration took, Instant now, Effects& out);
   // The newest version is in memory or in the cache file.
   bool IsCached(PageNo page) const;
   // Can something be read there? Pin it then.
@@ -171,10 +178,13 @@ class VolumePages {
   void Fetched(uint64_t read, const absl::StatusOr<quorum::PageRead>& page, Instant now,
                Effects& out);
   void FetchAhead(const Reader& reader, bool empty, Instant now, Effects& out);
+  void FetchRange(ReadAhead::Range range, Instant now, Effects& out);
   bool FetchFromFile(PageNo page, Instant now, Effects& out);
   void FileMissed(uint64_t read, Instant now, Effects& out);
-  void FetchAround(PageNo page, Instant now, Effects& out);
-  bool RunAnswered(uint64_t read, PageNo page, const SegmentAnswered& answered, Instant now);
+  void EndRunWaits(Instant now, Effects& out);
+  bool CanFetch() const { return CheckReadPoint(kNewest).ok() && !core_.between_epochs(); }
+  // REQUIRES: there is a cache file, and something can be read.
+  PageRuns Runs() { return {core_, *cache_, *file_, storage_.sources(), newest_, CachedLsn()}; }
   void CountFetch(uint64_t read, Instant now, ReadStatistics::Source& source);
   void DropFetches(Instant now, Effects& out);
   void Failed(Reader reader, const absl::Status& why, Instant now, Effects& out);

@@ -1,6 +1,7 @@
 #include "compute/host/blocking_volume.h"
 
 #include <atomic>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -296,6 +297,37 @@ absl::StatusOr<std::vector<PageDigest>> BlockingVolume::ReadDigests(
     digests.push_back({LoadLe<uint64_t>(read->page.data()), read->page_lsn, read->pages_seen});
   }
   return digests;
+}
+
+FinishRead BlockingVolume::StartDirectRead(const DirectRequest& request, Lsn read_point) {
+  std::optional<DirectRead> read;
+  Look([&](const PagedVolume& volume) {
+    read = volume.pages().StartDirectRead(request, read_point);
+  });
+  if (!read.has_value()) return nullptr;
+  return std::bind_front(&BlockingVolume::FinishDirectRead, this, *std::move(read));
+}
+
+bool BlockingVolume::FinishDirectRead(const DirectRead& read, std::span<char> buffer,
+                                      const RetryRead& retry) {
+  if (!read.missing.empty()) {
+    const bool waits = Visit([&](PagedVolume& volume, Instant now, PagedVolume::Effects& out) {
+      volume.pages().AwaitMissing(read, std::bind_front(retry, ReadPath::kDirect), now, out);
+    });
+    if (!waits) retry(ReadPath::kReadPages);
+    return false;
+  }
+  const Instant since = port_->Now();
+  const bool is_read = (read.from_file.empty() || ReadCacheFile(read, buffer)) &&
+                       read.ExpandPending(page_size(), buffer);
+  if (!is_read) {
+    retry(ReadPath::kReadPages);
+    return false;
+  }
+  Visit([&](PagedVolume& volume, Instant now, PagedVolume::Effects& out) {
+    volume.pages().DirectReadDone(read, now - since, now, out);
+  });
+  return true;
 }
 
 void BlockingVolume::Uncache(const std::vector<PageNo>& pages) {

@@ -6,12 +6,14 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "compute/core/gapless.h"
 #include "compute/core/paged_volume.h"
+#include "compute/core/reads/direct_reads.h"
 #include "compute/engine.h"
 #include "compute/io/blocking_port.h"
 
@@ -20,6 +22,7 @@ namespace hexad::compute {
 // As thread-safe as Visit and Look. Held by shared_ptr.
 class BlockingVolume : public Volume,
                        public Gapless,
+                       public DirectReads,
                        public std::enable_shared_from_this<BlockingVolume> {
  public:
   absl::StatusOr<Lsn> Commit(Mtr mtr) override { return Order(std::move(mtr), std::nullopt); }
@@ -37,6 +40,7 @@ class BlockingVolume : public Volume,
   absl::StatusOr<PageSnapshot> ReadPage(PageNo page, Lsn read_point) override;
   absl::StatusOr<PageSnapshot> ReadNewest(PageNo page) override;
   void ReadPages(const std::vector<PageNo>& pages, Lsn read_point, PagesCallback done) override;
+  FinishRead StartDirectRead(const DirectRequest& request, Lsn read_point) override;
   void Uncache(const std::vector<PageNo>& pages) override;
   bool IsCached(PageNo page) const override;
   absl::Status SetRetention(const quorum::Retention& retention) override;
@@ -61,6 +65,10 @@ class BlockingVolume : public Volume,
   virtual bool Visit(Visitor visitor) = 0;
   virtual bool Look(absl::FunctionRef<void(const PagedVolume&)> looker) const = 0;
   virtual CommitTime WallClock() const = 0;
+  // The pages of `read.from_file`, if that needs no wait.
+  virtual bool ReadCacheFile(const DirectRead& /*read*/, std::span<char> /*buffer*/) {
+    return false;
+  }
   BlockingPort& port() const { return *port_; }
 
  private:
@@ -70,6 +78,7 @@ class BlockingVolume : public Volume,
 
   absl::StatusOr<Lsn> Order(Mtr mtr, std::optional<Lsn> after);
   absl::StatusOr<PageSnapshot> ReadAt(PageNo page, Lsn read_point);
+  bool FinishDirectRead(const DirectRead& read, std::span<char> buffer, const RetryRead& retry);
   absl::Status ChangeManifest(const VolumeInput& change, const char* what,
                               absl::FunctionRef<bool(const quorum::Manifest&)> is_done);
   void RefreshSnapshot();

@@ -111,6 +111,10 @@ bool VolumeHost::Look(absl::FunctionRef<void(const PagedVolume&)> looker) const 
 
 CommitTime VolumeHost::WallClock() const { return WallClockNow(); }
 
+bool VolumeHost::ReadCacheFile(const DirectRead& read, std::span<char> buffer) {
+  return cache_file_->ReadNow(read.from_file, read.read_point, buffer);
+}
+
 bool VolumeHost::ListenToAcks(const AckListener& listener) {
   const absl::MutexLock lock(&mutex_);
   ack_listener_ = listener ? std::make_shared<const AckListener>(listener) : nullptr;

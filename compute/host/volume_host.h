@@ -58,6 +58,7 @@ class VolumeHost final : public BlockingVolume, public LinkListener {
   bool Visit(Visitor visitor) override;
   bool Look(absl::FunctionRef<void(const PagedVolume&)> looker) const override;
   CommitTime WallClock() const override;
+  bool ReadCacheFile(const DirectRead& read, std::span<char> buffer) override;
   std::weak_ptr<VolumeHost> Weak();
   void StartPageCalls();
   void StartCacheFile();

@@ -38,7 +38,7 @@ Instant NewAskDeadline() { return MonotonicNow() + PageReadCore::kAskDeadline; }
 }  // namespace
 
 void PageCalls::Ask(const ClusterNodes& nodes, Asks asks) {
-  const auto call_of = [](const PageReads::Ask& ask) { return std::tie(ask.is_warm_up, ask.node); };
+  const auto call_of = [](const PageReads::Ask& ask) { return std::tie(ask.is_run, ask.node); };
   std::ranges::stable_sort(asks, {}, call_of);
   for (auto first = asks.begin(); first != asks.end();) {
     const auto other = std::find_if(
@@ -49,7 +49,7 @@ void PageCalls::Ask(const ClusterNodes& nodes, Asks asks) {
     const auto channel = nodes.ChannelOf(call.front().node);
     if (!channel.ok()) {
       listener_(AllFailed(call, channel.status()));
-    } else if (call.size() >= kShortestRun || call.front().is_warm_up) {
+    } else if (call.size() >= kShortestRun || call.front().is_run) {
       Send(*channel, std::move(call), NewAskDeadline(), [] {});
     } else {
       Enqueue(*channel, std::move(call));

@@ -79,14 +79,24 @@ std::string FileBytes::Read(uint64_t offset, size_t size) {
       const PageNo at(extent->first + static_cast<uint32_t>(offset / page_size_ - extent->at));
       const uint64_t from = offset % page_size_;
       const uint64_t length = std::min(page_size_ - from, until - offset);
-      is_all_here &= turn_.IsHere(at);
-      if (is_all_here) bytes.append(*turn_.Read(at), from, length);
+      if (length == page_size_ && turn_.IsAbsent(at)) {
+        gaps_.push_back({at, bytes.size()});
+        bytes.append(length, '\0');
+      } else {
+        is_all_here &= turn_.IsHere(at);
+        if (is_all_here) bytes.append(*turn_.Read(at), from, length);
+      }
       if (length == page_size_) read_whole_.push_back(at);
       offset += length;
     }
   }
   if (!is_all_here) turn_.Fail(kWantsPages);
   return bytes;
+}
+
+void FileBytes::WantGaps() {
+  turn_.Fail(kWantsPages);
+  for (const PageTarget& gap : gaps_) turn_.WantSoon(gap.page.value());
 }
 
 bool FileBytes::IsPartly(uint64_t page, uint64_t offset, uint64_t end) const {

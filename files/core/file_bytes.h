@@ -20,7 +20,10 @@ class FileBytes {
  public:
   FileBytes(Tree& tree, Room& room, Ino ino, Inode& inode);
 
+  // Whole pages that are not here become gaps. The caller fills them, or calls WantGaps.
   std::string Read(uint64_t offset, size_t size);
+  const std::vector<PageTarget>& gaps() const { return gaps_; }
+  void WantGaps();
   // The pages of the volume that Read has covered from their first byte to their last.
   const std::vector<PageNo>& read_whole() const { return read_whole_; }
   // Before a Write: wants the pages that it will overwrite, if they are cached. It then logs their
@@ -58,6 +61,7 @@ class FileBytes {
   Extents extents_;
   const uint64_t page_size_;
   std::vector<PageNo> read_whole_;
+  std::vector<PageTarget> gaps_;
 };
 
 }  // namespace hexad::compute::files

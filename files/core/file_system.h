@@ -71,6 +71,14 @@ class FileSystem {
   // kOnce: the reader keeps the bytes and changes none, so pages that only it has needed are dropped.
   enum class Reading : uint8_t { kAndKeep, kOnce };
   Answer<std::string> Read(Ino file, uint64_t offset, size_t size, Reading how = Reading::kAndKeep);
+  struct ReadRequest {
+    Ino file;
+    uint64_t offset = 0;
+    size_t size = 0;
+    Reading how = Reading::kAndKeep;
+    ReadPath path = ReadPath::kDirectOrFetch;  // of the whole pages that are not here
+  };
+  Answer<StartedRead> StartRead(const ReadRequest& request);
   Answer<Done> Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now);
   // Its size becomes at least so many bytes. Takes no pages: what nobody wrote is zeros.
   Answer<Done> Reserve(Ino file, uint64_t size, FileTime now);

@@ -63,20 +63,31 @@ Answer<Attributes> FileSystem::Alter(Ino file, const Alteration& alteration, Fil
 }
 
 Answer<std::string> FileSystem::Read(Ino file, uint64_t offset, size_t size, Reading how) {
+  Answer<StartedRead> read = StartRead({file, offset, size, how, ReadPath::kReadPages});
+  return {read.error, std::move(read.value.bytes)};
+}
+
+Answer<StartedRead> FileSystem::StartRead(const ReadRequest& request) {
   Operation operation = Begin(Purpose::kRead);
-  Inode inode = LoadFile(operation, file);
-  FileBytes body(operation.tree, room_, file, inode);
-  std::string bytes = body.Read(offset, size);
-  const int error = End(operation);
-  if (error != 0) return {error};
+  Inode inode = LoadFile(operation, request.file);
+  FileBytes body(operation.tree, room_, request.file, inode);
+  StartedRead read{body.Read(request.offset, request.size)};
+  if (!body.gaps().empty()) {
+    const bool is_direct = request.path != ReadPath::kReadPages && options_.start_direct_read;
+    if (is_direct && operation.turn.ok()) {
+      read.finish = options_.start_direct_read({body.gaps(), read.bytes, request.path});
+    }
+    if (read.finish == nullptr) body.WantGaps();
+  }
+  if (const int error = End(operation); error != 0) return {error};
   for (const PageNo page : body.read_whole()) {
-    if (how == Reading::kOnce) {
+    if (request.how == Reading::kOnce) {
       store_.Spend(page);
     } else {
       store_.Keep(page);
     }
   }
-  return {0, std::move(bytes)};
+  return {0, std::move(read)};
 }
 
 Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes, FileTime now) {

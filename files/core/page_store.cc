@@ -65,6 +65,10 @@ void PageStore::Put(PageNo page, PageImage image, bool is_new) {
   changed_bytes_ += WeightOf(frame);
 }
 
+void PageStore::Keep(PageNo page) {
+  if (const auto found = frames_.find(page); found != frames_.end()) found->second.is_kept = true;
+}
+
 size_t PageStore::clean_bytes() const {
   return (clean_nodes_.size() + clean_others_.size()) * page_size_;
 }
@@ -73,10 +77,12 @@ std::vector<PageNo> PageStore::Trim() {
   std::vector<PageNo> dropped;
   for (const PageNo page : std::exchange(spent_, {})) {
     const auto found = frames_.find(page);
-    if (found == frames_.end() || found->second.is_kept) continue;
-    INVARIANT(found->second.clean != nullptr);
-    found->second.clean->erase(found->second.place);
-    frames_.erase(found);
+    if (found != frames_.end()) {
+      if (found->second.is_kept) continue;
+      INVARIANT(found->second.clean != nullptr);
+      found->second.clean->erase(found->second.place);
+      frames_.erase(found);
+    }
     dropped.push_back(page);
   }
   while (clean_bytes() > cache_bytes_) {

@@ -43,12 +43,12 @@ class PageStore {
   // REQUIRES: it is here or new.
   void Put(PageNo page, PageImage image, bool is_new);
   // Drops what is too much. Between two calls nothing is dropped.
-  // Returns the spent pages that it has dropped.
+  // Returns the spent pages that are not here afterwards.
   std::vector<PageNo> Trim();
   // The reader keeps this page itself: the next Trim drops it, unless it was ever changed or kept here.
   void Spend(PageNo page) { spent_.push_back(page); }
-  // The reader may change this page later. REQUIRES: it is here.
-  void Keep(PageNo page) { frames_.at(page).is_kept = true; }
+  // The reader may change this page later.
+  void Keep(PageNo page);
 
   std::vector<WantedPage> TakeWanted();
   PageNo last_wanted() const { return last_wanted_; }

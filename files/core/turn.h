@@ -40,6 +40,8 @@ class Turn {
   // wanted at once.
   bool IsHere(PageNo page);
   bool IsKnown(PageNo page) const;  // without wanting it
+  // It is in use, and not here. The operation does not want it yet.
+  bool IsAbsent(PageNo page) { return ok() && IsInside(page) && !IsKnown(page); }
   // The operation has failed for want of a page, and will need this one as well.
   void WantSoon(uint32_t page);
   // nullptr: the operation has failed.

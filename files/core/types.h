@@ -6,7 +6,9 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 
+#include "compute/core/reads/direct_reads.h"
 #include "quorum/base/types.h"
 
 namespace hexad::compute::files {
@@ -82,6 +84,15 @@ struct WantedPage {
   uint64_t ticket = 0;
 };
 
+// A read whose bytes may lack whole pages, which the volume reads directly.
+struct StartedRead {
+  // Adds them, as FinishRead does. To be called once, with no lock held.
+  bool Finish(RetryRead retry) { return finish == nullptr || finish(bytes, std::move(retry)); }
+
+  std::string bytes = {};
+  FinishRead finish = {};
+};
+
 struct FileSystemOptions {
   uint32_t page_size = 8192;
   bool read_only = false;
@@ -89,6 +100,8 @@ struct FileSystemOptions {
   size_t cache_bytes = 64 << 20;               // of pages that are as the volume has them
   uint64_t max_extents_per_step = 250'000;     // removing one takes about 60 bytes of log
   std::function<bool(PageNo)> is_cached = {};  // Volume::IsCached
+  // DirectReads::StartDirectRead, at the read point of this file system.
+  std::function<FinishRead(const DirectRequest&)> start_direct_read = {};
 };
 
 }  // namespace hexad::compute::files

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -14,22 +15,26 @@
 namespace hexad::compute::files {
 namespace {
 
+// Of a thread that is in the midst of a write(), what it writes may be read from here.
+void ServeRead(fuse_req_t request, FileSystem::ReadRequest what, ReadPath path) {
+  what.path = path;
+  FilesOf(request).Read([what](MountState& state) { return state.files.StartRead(what); },
+                        [request, what](Answer<StartedRead> read) {
+                          if (!read.ok()) return (void)fuse_reply_err(request, read.error);
+                          if (!read.value.Finish(std::bind_front(ServeRead, request, what))) return;
+                          fuse_reply_buf(request, read.value.bytes.data(), read.value.bytes.size());
+                        },
+                        fuse_req_ctx(request)->pid);
+}
+
 void ReadBytes(fuse_req_t request, fuse_ino_t file, size_t size, off_t offset,
                fuse_file_info* info) {
   // The kernel caches these bytes, and no write through this descriptor needs them for its difference.
   // Kept here, a log's replay or a backup would push out the pages that are written next.
   const bool is_once = (info->flags & (O_ACCMODE | O_DIRECT)) == O_RDONLY;
   const auto how = is_once ? FileSystem::Reading::kOnce : FileSystem::Reading::kAndKeep;
-  // Of a thread that is in the midst of a write(), what it writes may be read from here.
-  FilesOf(request).Read(
-      [file = Ino(file), offset = static_cast<uint64_t>(offset), size, how](MountState& state) {
-        return state.files.Read(file, offset, size, how);
-      },
-      [request](const Answer<std::string>& bytes) {
-        if (!bytes.ok()) return (void)fuse_reply_err(request, bytes.error);
-        fuse_reply_buf(request, bytes.value.data(), bytes.value.size());
-      },
-      fuse_req_ctx(request)->pid);
+  ServeRead(request, {Ino(file), static_cast<uint64_t>(offset), size, how},
+            ReadPath::kDirectOrFetch);
 }
 
 // The bytes lie in the request's buffer, which is used again once the handler has returned.

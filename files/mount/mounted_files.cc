@@ -15,13 +15,18 @@ namespace {
 
 constexpr Duration kRetryForSpaceAfter = Duration::Millis(5);
 
-FileSystemOptions CoreOptions(const Volume& volume, const MountOptions& options) {
+FileSystemOptions CoreOptions(Volume& volume, const MountOptions& options) {
   FileSystemOptions core;
   core.page_size = volume.page_size();
   core.read_only = options.read_point != Volume::kNewest;
   core.most_pages = options.most_pages;
   core.cache_bytes = options.cache_bytes;
   core.is_cached = [&volume](PageNo page) { return volume.IsCached(page); };
+  if (auto* direct = dynamic_cast<DirectReads*>(&volume)) {
+    core.start_direct_read = [direct, at = options.read_point](const DirectRequest& request) {
+      return direct->StartDirectRead(request, at);
+    };
+  }
   return core;
 }
 

@@ -17,7 +17,8 @@
 // an epoch cuts one off (compute/core/gapless.h). Changed pages stay here until they are durable:
 // between two epochs the volume shows only durable pages.
 //
-// The volume's callbacks may come on the calling thread: only IsCached is called under the mutex.
+// The volume's callbacks may come on the calling thread: only IsCached and StartDirectRead are called
+// under the mutex.
 #pragma once
 
 #include <atomic>

@@ -10,9 +10,11 @@
 
 namespace hexad::sim {
 
+using compute::ReadPath;
 using compute::files::Answer;
 using compute::files::FileSystem;
 using compute::files::Ino;
+using compute::files::StartedRead;
 
 namespace {
 
@@ -162,9 +164,16 @@ void FileClients::Change() {
   Free([file = lost.value](FileSystem& files) { return files.Forget(file); });
 }
 
+// Other clients may change the file between the start of a direct read and its finish.
 void FileClients::Read() {
   const FileOperation where = DrawFileOperation(load_, prng_);
-  const auto attempt = [this, where](FileSystem& files) -> Answer<std::string> {
+  std::optional path = where.pattern % 5 == 0 ? ReadPath::kReadPages : ReadPath::kDirectOrFetch;
+  while (path.has_value() && !port_.ended()) path = TryRead(where, *path);
+}
+
+std::optional<ReadPath> FileClients::TryRead(const FileOperation& where, ReadPath path) {
+  FileRead seen{mount_, 0, Ino(), where.offset, where.size};
+  const auto attempt = [this, where, path, &seen](FileSystem& files) -> Answer<StartedRead> {
     const auto folder = where.at.folder.empty()
                             ? files.Describe(compute::files::kRoot)
                             : files.Find(compute::files::kRoot, where.at.folder);
@@ -173,13 +182,27 @@ void FileClients::Read() {
     if (!found.ok()) return {found.error};
     const auto how =
         where.pattern % 2 == 0 ? FileSystem::Reading::kAndKeep : FileSystem::Reading::kOnce;
-    auto bytes = files.Read(found.value.ino, where.offset, where.size, how);
-    if (bytes.ok()) {
-      tell_(FileRead{mount_, done_, found.value.ino, where.offset, where.size, &bytes.value});
-    }
-    return bytes;
+    seen.number = done_;
+    seen.file = found.value.ino;
+    return files.StartRead({seen.file, where.offset, where.size, how, path});
   };
-  Ask(*files_, attempt, /*changes=*/false);
+  Answer<StartedRead> read = Ask(*files_, attempt, /*changes=*/false);
+  if (!read.ok()) return std::nullopt;
+  if (read.value.finish != nullptr && where.pattern % 3 == 0) port_.Pause(kAgain);
+  if (port_.ended()) return std::nullopt;
+  const auto retry = std::make_shared<std::pair<std::shared_ptr<compute::Event>, ReadPath>>(
+      port_.NewEvent(), ReadPath::kReadPages);
+  if (!read.value.Finish([retry](ReadPath next) {
+        retry->second = next;
+        retry->first->Set();
+      })) {
+    retry->first->WaitUntil(Instant::Never());
+    INVARIANT(retry->second > path);
+    return retry->second;
+  }
+  seen.bytes = &read.value.bytes;
+  tell_(seen);
+  return std::nullopt;
 }
 
 void FileClients::Sync() {

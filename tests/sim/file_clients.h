@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -62,6 +63,8 @@ class FileClients {
   void Serve();
   void Change();
   void Read();
+  // Returns the path of the next attempt, if one is needed.
+  std::optional<compute::ReadPath> TryRead(const FileOperation& where, compute::ReadPath path);
   void Sync();
   void Watch();
   // False: not everything could be seen.

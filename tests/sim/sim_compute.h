@@ -101,6 +101,7 @@ class SimCompute : public StreamOwner {
   void Visit(Visitor visitor);
   CommitTime WallClock() const { return CommitTime(process_.now().nanos() / 1000); }
   uint32_t page_size() const { return options_.named.page_size; }
+  SimCacheFile* cache_file() { return cache_file_.get(); }  // may be null
 
   void OnUp(NodeIndex node, Incarnation incarnation) override;
   void OnDown(NodeIndex node) override;

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "compute/host/blocking_volume.h"
+#include "tests/sim/cache/sim_cache_file.h"
 #include "tests/sim/fiber_port.h"
 #include "tests/sim/sim_compute.h"
 
@@ -45,6 +46,9 @@ class SimVolume final : public compute::BlockingVolume {
   }
   CommitTime WallClock() const override {
     return compute_ == nullptr ? CommitTime() : compute_->WallClock();
+  }
+  bool ReadCacheFile(const compute::DirectRead& read, std::span<char> buffer) override {
+    return compute_ != nullptr && compute_->cache_file()->ReadNow(read, page_size_, buffer);
   }
 
   SimCompute* compute_;

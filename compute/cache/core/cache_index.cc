@@ -45,13 +45,13 @@ void CacheIndex::Arrive(CacheEntry entry, uint32_t page_size) {
   if (Admit(page, page_size)) queued_.emplace(page, std::move(entry));
 }
 
-// A page that was read from the file is offered again when it leaves memory. So pages in use are
-// stored again before their part of the file is dropped.
+// A page that was read from the file into memory is offered again when it leaves. So pages in use
+// are stored again before their part of the file is dropped.
 bool CacheIndex::Admit(PageNo page, size_t page_size) {
   if (file_.usage.limit_bytes == 0 && !file_.usage.problem.empty()) return false;  // it is off now
   if (FindPending(page) != nullptr) return false;
   const std::optional<CacheSlot> slot = FindStored(page);
-  if (slot.has_value() && slot->position() >= file_.refresh_below) return false;
+  if (slot.has_value() && !ExpiresSoon(*slot)) return false;
   const size_t queued_bytes = queued_.size() * page_size;
   is_backlogged_ = is_backlogged_ || queued_bytes >= tuning_.queue_bytes / 2;
   if (queued_bytes < tuning_.queue_bytes) return true;

@@ -9,7 +9,8 @@
 //
 // In every state, an entry is the page's newest version, and durable. PageCache keeps that true: it
 // offers only pages that it evicts, and forgets a page whenever a record touches it. An expected
-// page is on its way from a node, and never passes through PageCache.
+// page is on its way from a node, and never passes through PageCache. Other pages from a node arrive
+// here as they enter PageCache.
 //
 // The file is a log. Positions grow and are never reused, and its oldest part is dropped.
 //
@@ -81,8 +82,8 @@ struct CacheTuning {
   size_t batch_pages = 32;        // fewer stay queued
   size_t queue_bytes = 16 << 20;  // pages beyond this are not stored
   size_t max_pages = SIZE_MAX;    // in the index; further pages replace arbitrary ones
-  uint32_t run_pages = 64;        // see WarmUp for these three
-  uint64_t warm_up_after = 4096;
+  uint32_t run_pages = 64;        // see WarmUp for these three; also see DirectRead
+  uint64_t warm_up_after = 1024;
   uint64_t warm_up_rate = 50;
 };
 
@@ -101,10 +102,15 @@ class CacheIndex {
   void Expect(PageNo page, const Expected& expected) { expected_.insert_or_assign(page, expected); }
   // Ends that read. Nothing if the page has changed since it began.
   std::optional<Expected> TakeExpected(PageNo page, uint64_t read);
-  // REQUIRES: TakeExpected has just returned its read.
+  // REQUIRES: as Offer, or TakeExpected has just returned its read.
   void Arrive(CacheEntry entry, uint32_t page_size);
   void CancelExpected() { expected_.clear(); }
   bool IsExpected(PageNo page) const { return expected_.contains(page); }
+  // From a read that is younger than `age`.
+  bool IsExpected(PageNo page, Duration age, Instant now) const {
+    const auto expected = expected_.find(page);
+    return expected != expected_.end() && now - expected->second.since < age;
+  }
   size_t expected_pages() const { return expected_.size(); }
 
   void Forget(PageNo page);
@@ -114,11 +120,14 @@ class CacheIndex {
   // Of a page that is queued or being written. Valid until the next non-const call other than Offer.
   const CacheEntry* FindPending(PageNo page) const;
   std::optional<CacheSlot> FindStored(PageNo page) const;
+  bool ExpiresSoon(CacheSlot slot) const { return slot.position() < file_.refresh_below; }
 
   // One at a time: the next follows the report of this one.
   std::optional<CacheBatch> TakeBatch();
   void Update(CacheReport report);
 
+  // Whether a page that arrives now would be stored.
+  bool is_accepting() const { return file_.usage.problem.empty() && !is_backlogged_; }
   // Whether pages that nobody has asked for would be stored, and displace nothing.
   bool has_room() const {
     return file_.has_room && !is_backlogged_ && stored_.size() < tuning_.max_pages;

@@ -4,6 +4,7 @@
 // Deterministic. Not thread-safe.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -18,6 +19,13 @@ struct CacheRead {
   uint64_t id = 0;
   PageNo page;
   CacheSlot slot;
+};
+
+// A page that bypasses the memory cache, and goes into a buffer at `offset`.
+struct CacheTarget {
+  PageNo page;
+  CacheSlot slot;
+  size_t offset = 0;
 };
 
 // At most one for each CacheRead.

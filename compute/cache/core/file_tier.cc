@@ -1,6 +1,13 @@
 #include "compute/cache/core/file_tier.h"
 
+#include "quorum/base/marks.h"
+
 namespace hexad::compute {
+
+bool FileTier::AcceptsRuns() const {
+  return !reads.is_stalled() && index.is_accepting() &&
+         index.expected_pages() <= max_expected_pages;
+}
 
 std::optional<CacheSlot> FileTier::Locate(PageNo page) const {
   return reads.is_stalled() ? std::nullopt : index.FindStored(page);
@@ -21,6 +28,14 @@ bool FileTier::Accept(PageNo page, const quorum::PageRead& sent, Lsn read_at) {
   if (!fits || sent.page_lsn > read_at) return false;
   index.Arrive({page, sent.page_lsn, sent.page, sent.form}, page_size);
   return true;
+}
+
+void FileTier::KeepAsSent(PageNo page, Lsn page_lsn, const quorum::PageRead& sent) {
+  // A truncate or a clear during the fetch has given the page in memory another LSN.
+  if (sent.form != quorum::PageForm::kRecord || sent.page_lsn != page_lsn) return;
+  if (index.stored_pages() == 0) return;
+  SOMETIMES(page_enters_memory_and_the_cache_file);
+  Accept(page, sent, page_lsn);
 }
 
 CacheFileUsage FileTier::Usage() const {

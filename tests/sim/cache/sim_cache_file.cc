@@ -42,6 +42,16 @@ void SimCacheFile::CarryOut(compute::PagedVolume& volume,
   });
 }
 
+bool SimCacheFile::ReadNow(const compute::DirectRead& read, uint32_t page_size,
+                           std::span<char> buffer) {
+  for (const compute::CacheTarget& target : read.from_file) {
+    const auto entry = Read({0, target.page, target.slot}, page_size).entry;
+    if (!entry.has_value() || entry->page_lsn > read.read_point) return false;
+    entry->image.view().copy(&buffer[target.offset], page_size);
+  }
+  return true;
+}
+
 compute::CacheReport SimCacheFile::Store(const compute::CacheBatch& batch) {
   constexpr uint64_t kBytes = compute::CacheSlot::kUnitBytes;
   compute::CacheReport report;

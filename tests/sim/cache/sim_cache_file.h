@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 
 #include "absl/functional/function_ref.h"
 #include "compute/core/paged_volume.h"
@@ -28,6 +29,8 @@ class SimCacheFile {
   const compute::CacheTuning& tuning() const { return tuning_; }
   // After each visit.
   void CarryOut(compute::PagedVolume& volume, const compute::PagedVolume::Effects& effects);
+  // As CacheFile::ReadNow.
+  bool ReadNow(const compute::DirectRead& read, uint32_t page_size, std::span<char> buffer);
 
  private:
   Duration DrawLatency();

@@ -334,7 +334,25 @@ class PagedVolumeWithFileTest : public PagedVolumeTest {
     RunFor(Duration::Millis(10));
   }
 
+  std::optional<DirectRead> StartDirectRead(std::vector<PageTarget> targets,
+                                            Lsn read_point = VolumePages::kNewest) {
+    return volume_->pages().StartDirectRead({targets, buffer_, ReadPath::kDirect}, read_point);
+  }
+  // Answers the fetch of page 3 with an image of 'r'.
+  void GiveRecord() {
+    const std::string image(cluster_.named.page_size, 'r');
+    quorum::RecordView record;
+    record.lsn = Lsn(1);
+    record.page = PageNo(3);
+    record.kind = quorum::RecordKind::kPageImage;
+    record.payload = image;
+    std::string bytes;
+    quorum::EncodeRecord(record, bytes);
+    Answer(quorum::PageRead{record.lsn, Lsn(), BytesRef::Own(bytes), 0, quorum::PageForm::kRecord});
+  }
+
   std::vector<CacheEntry> stored_;
+  std::string buffer_ = std::string(size_t{2} * cluster_.named.page_size, '?');
 };
 
 // Every miss fetches the other pages of the volume, which has four. Page 0 is in memory.
@@ -349,7 +367,7 @@ class PagedVolumeWarmUpTest : public PagedVolumeTest {
     Give('m', Lsn(1));
   }
   void GiveTheRun() {
-    while (!asks_.empty() && asks_.front().is_warm_up) Give('r', Lsn(1));
+    while (!asks_.empty() && asks_.front().is_run) Give('r', Lsn(1));
   }
   // Leaves it in flight: the segments' acknowledgements wait for the next Visit.
   void Order(const Mtr& mtr) {
@@ -366,8 +384,50 @@ class PagedVolumeWarmUpTest : public PagedVolumeTest {
     truncation.Truncate(PageNo(3));
     Order(truncation);
   }
+  std::optional<DirectRead> StartReadOf1And2(ReadPath path) {
+    const std::vector<PageTarget> targets{{PageNo(1), 0}, {PageNo(2), buffer_.size() / 2}};
+    return volume_->pages().StartDirectRead({targets, buffer_, path}, VolumePages::kNewest);
+  }
+  void AwaitPages1And2() {
+    const DirectRead read = StartReadOf1And2(ReadPath::kDirectOrFetch).value();
+    Visit([&](PagedVolume::Effects& out) {
+      volume_->pages().AwaitMissing(read, [this] { ++retries_; }, cluster_.now, out);
+    });
+  }
   bool IsCached(uint32_t page) { return volume_->pages().IsCached(PageNo(page)); }
+
+  std::string buffer_ = std::string(size_t{2} * cluster_.named.page_size, '?');
+  int retries_ = 0;
 };
+
+TEST_F(PagedVolumeWarmUpTest, DirectReadsShareARunAndLeaveMemoryAlone) {
+  AwaitPages1And2();
+  AwaitPages1And2();
+  ASSERT_EQ(asks_.size(), 2u);
+  Give('r', Lsn(1));
+  EXPECT_EQ(retries_, 0);
+  Give('r', Lsn(1));
+  EXPECT_EQ(retries_, 2);
+  const DirectRead read = StartReadOf1And2(ReadPath::kDirect).value();
+  ASSERT_TRUE(read.ExpandPending(cluster_.named.page_size, buffer_));
+  EXPECT_EQ(buffer_, std::string(buffer_.size(), 'r'));
+  EXPECT_EQ(volume_->pages().cache()->pages(), 1u);
+}
+
+TEST_F(PagedVolumeWarmUpTest, ADirectReadGivesUpOnALateRun) {
+  AwaitPages1And2();
+  RunFor(RunWaits::kTimeout);
+  EXPECT_EQ(retries_, 1);
+  EXPECT_FALSE(StartReadOf1And2(ReadPath::kDirect).has_value());
+  AwaitPages1And2();
+  EXPECT_EQ(retries_, 2) << "nobody joins a late run";
+}
+
+TEST_F(PagedVolumeWarmUpTest, CloseEndsTheWaitForARun) {
+  AwaitPages1And2();
+  Visit([&](PagedVolume::Effects& out) { volume_->Close(cluster_.now, out); });
+  EXPECT_EQ(retries_, 1);
+}
 
 TEST_F(PagedVolumeWarmUpTest, ARunEntersTheFileAndNotMemory) {
   MissPage2();
@@ -429,6 +489,55 @@ TEST_F(PagedVolumeWithFileTest, AHitAsksNoNode) {
   EXPECT_EQ(counted.from_memory, 0u);
   EXPECT_EQ(counted.from_file.pages, 1u);
   EXPECT_EQ(counted.from_nodes.pages, 2u);
+}
+
+TEST_F(PagedVolumeWithFileTest, ADirectReadCopiesFromMemoryAndLocatesTheRest) {
+  const size_t second = cluster_.named.page_size;
+  const DirectRead read = StartDirectRead({{PageNo(2), 0}, {PageNo(0), second}}).value();
+  EXPECT_EQ(buffer_.substr(second), volume_->pages().cache()->Peek(PageNo(0))->image);
+  ASSERT_EQ(read.from_file.size(), 1u);
+  EXPECT_EQ(read.from_file[0].slot.position(), 32u);
+  Visit([&](PagedVolume::Effects& out) {
+    volume_->pages().DirectReadDone(read, Duration::Micros(9), cluster_.now, out);
+  });
+  EXPECT_FALSE(volume_->pages().cache()->Contains(PageNo(2)));
+  const ReadStatistics counted = volume_->pages().read_statistics();
+  EXPECT_EQ(counted.from_memory, 1u);
+  EXPECT_EQ(counted.from_file.pages, 1u);
+  EXPECT_EQ(counted.from_file.micros, 9u);
+}
+
+TEST_F(PagedVolumeWithFileTest, ADirectReadNeedsEveryPageAtItsReadPoint) {
+  EXPECT_FALSE(StartDirectRead({{PageNo(1)}, {PageNo(3)}}).has_value());
+  const Lsn before = volume_->core().vdl();
+  EXPECT_TRUE(StartDirectRead({{PageNo(0)}}, before).has_value());
+  ASSERT_TRUE(Commit({PageNo(0)}).ok());
+  EXPECT_FALSE(StartDirectRead({{PageNo(0)}}, before).has_value());
+  EXPECT_FALSE(StartDirectRead({{PageNo(0)}}, volume_->core().vdl().Next()).has_value());
+}
+
+TEST_F(PagedVolumeWithFileTest, AnEntryThatExpiresSoonIsNotReadDirectly) {
+  volume_->pages().file_index()->Update({.refresh_below = 32});
+  EXPECT_FALSE(StartDirectRead({{PageNo(1)}}).has_value());
+  EXPECT_TRUE(StartDirectRead({{PageNo(2)}}).has_value());
+}
+
+TEST_F(PagedVolumeWithFileTest, AFetchedRecordEntersTheFileAsItCame) {
+  Read(PageNo(3), VolumePages::kNewest);
+  GiveRecord();
+  const CacheEntry* queued = volume_->pages().file_index()->FindPending(PageNo(3));
+  ASSERT_NE(queued, nullptr);
+  EXPECT_EQ(queued->form, quorum::PageForm::kRecord);
+}
+
+TEST_F(PagedVolumeWithFileTest, AFetchedRecordThatRacesATruncateStaysOutOfTheFile) {
+  Read(PageNo(3), VolumePages::kNewest);
+  Mtr truncation = MtrOf({});
+  truncation.Truncate(PageNo(3));
+  CommitNow(truncation);
+  GiveRecord();
+  EXPECT_EQ(reads_.at(0).value().page[0], '\0');
+  EXPECT_EQ(volume_->pages().file_index()->FindPending(PageNo(3)), nullptr);
 }
 
 TEST_F(PagedVolumeWithFileTest, ADamagedEntryIsReadFromTheNodes) {

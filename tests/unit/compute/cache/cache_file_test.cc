@@ -185,6 +185,23 @@ TEST_F(CacheFileTest, DamageIsAMiss) {
   EXPECT_FALSE(Hits(stored[2]));
 }
 
+TEST_F(CacheFileTest, ReadsIntoABufferUnlessAnEntryIsTooNewOrDamaged) {
+  Start(directory_);
+  const CacheReport::Stored stored = *Append(6).batch;
+  std::vector<CacheTarget> targets;
+  std::string expected;
+  for (const uint32_t page : {3, 4, 5, 0}) {
+    targets.push_back({PageNo(page), stored.at(page).second, expected.size()});
+    expected += EntryOf(page).image.view();
+  }
+  std::string buffer(expected.size(), '?');
+  ASSERT_TRUE(file_->ReadNow(targets, EntryOf(5).page_lsn, buffer));
+  EXPECT_TRUE(buffer == expected);
+  EXPECT_FALSE(file_->ReadNow(targets, EntryOf(4).page_lsn, buffer));
+  std::fstream(Parts().at(0)) << "overwritten";
+  EXPECT_FALSE(file_->ReadNow(targets, Lsn::Max(), buffer));
+}
+
 TEST_F(CacheFileTest, SaysWhyItStoresNothing) {
   const std::map<std::string, std::string> cases = {
       {directory_ + "/missing", "No such file"}, {"/dev/shm", "tmpfs"}, {"/proc", "MiB free"}};

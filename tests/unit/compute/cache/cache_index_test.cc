@@ -122,6 +122,15 @@ TEST(CacheSlot, HoldsTheLargestPageAfterYearsOfWriting) {
   EXPECT_EQ(slot.bytes(), 65'568u);
 }
 
+TEST(WarmUp, ConsecutiveMissesCountOnce) {
+  WarmUp warm_up({.warm_up_after = 2, .warm_up_rate = 0});
+  const Instant now(1);
+  for (uint32_t page = 0; page < 500; ++page)
+    ASSERT_EQ(warm_up.Missed(PageNo(page), 0, now).end, 0u);
+  EXPECT_EQ(warm_up.Missed(PageNo(900), 0, now).end, 0u);
+  EXPECT_EQ(warm_up.Missed(PageNo(70), 0, now).end, 128u);
+}
+
 TEST(WarmUp, NeedsManyMissesAndFrequentOnes) {
   WarmUp warm_up({.warm_up_after = 100, .warm_up_rate = 10});
   Instant now(1);
@@ -129,7 +138,7 @@ TEST(WarmUp, NeedsManyMissesAndFrequentOnes) {
   const WarmUp::Run run = warm_up.Missed(PageNo(70), 0, now);
   EXPECT_EQ(run.first, 64u);
   EXPECT_EQ(run.end, 128u);
-  EXPECT_EQ(warm_up.Missed(PageNo(70), 512, now).end, 0u) << "enough is in flight";
+  EXPECT_EQ(warm_up.Missed(PageNo(70), 1024, now).end, 0u) << "enough is in flight";
   now = now + Duration::Seconds(2);
   EXPECT_EQ(warm_up.Missed(PageNo(70), 0, now).end, 0u);
 }
