@@ -189,7 +189,10 @@ void Fill::NoteStall(Instant now, const absl::Status& why) {
     return;
   }
   const TimelineId timeline = wanted_[at_].id;
-  const uint64_t reached = Reached(timeline);
+  // A writer keeps the mark of a damaged log moving, which does not repair it.
+  const bool is_damaged =
+      phase_ == Phase::kCatchingUp && site_.timelines().Find(timeline)->log.is_damaged();
+  const uint64_t reached = is_damaged ? 0 : Reached(timeline);
   if (!stall_.has_value() || stall_->timeline != timeline || stall_->reached != reached) {
     stall_ = Stall{timeline, now, reached, {timeline}};
   }
