@@ -156,7 +156,14 @@ class Verifier {
     return Lsn::None();
   }
 
-  // Expiry deletes log in any order, so there can be holes before the window.
+  // Where the plan for a state breaks off. REQUIRES: it cannot be restored.
+  Lsn MissingBefore(Lsn state) const {
+    while (const LogName* object = catalog_.StepBack(state).object) state = object->after;
+    return state;
+  }
+
+  // Expiry deletes log in any order, so there can be holes before the window. Later log that a
+  // backtrack has based on such a hole is no finding either.
   void CheckContinuity() {
     const std::vector<LogName>& log = catalog_.log();
     const Lsn window = WindowStart();
@@ -166,6 +173,7 @@ class Verifier {
           &object != &log.front() && object.prev > std::max(covered, window);
       covered = object.last;
       if (!follows_a_hole || !object.has_commits() || catalog_.CanRestore(object.last)) continue;
+      if (MissingBefore(object.last) < window) continue;
       problems_.emplace(
           PathOf(object),
           absl::StrCat("the log before ", series_.FullName(PathOf(object)), " is missing"));

@@ -52,6 +52,24 @@ TEST(ArchivePlan, AMissingObjectIsAGap) {
               ElementsAre(HasSubstr("newest state"), HasSubstr("is missing")));
 }
 
+TEST(ArchivePlan, AnAbandonedBranchWhoseBaseHasExpiredIsNoFinding) {
+  MadeSeries s;
+  const std::string oldest_image = s.reader.FullName(PathOf(s.catalog().images().front()));
+  const std::string oldest_log = s.Log(103);
+  s.Log(106);
+  s.Image();
+  s.Log(109);
+  const std::string backtrack = s.Backtrack(102, 199, /*now=*/1100);
+  s.Log(202);
+  s.Backtrack(108, 299, /*now=*/2100);
+  s.Log(302);
+  for (const std::string& expired : {oldest_image, oldest_log, backtrack}) {
+    ASSERT_EQ(s.store.objects().erase(expired), 1u);
+  }
+  EXPECT_FALSE(s.catalog().CanRestore(Lsn(202)));
+  EXPECT_THAT(s.Check(VerifyDepth::kListing).problems, ElementsAre());
+}
+
 TEST(ArchivePlan, ATimeMeansWhatWasVisibleThenAlsoIfABacktrackUndidIt) {
   MadeSeries s;
   s.Log(105);
