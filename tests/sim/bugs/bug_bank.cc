@@ -75,8 +75,11 @@ Run RunCommand(const std::string& command) {
   FILE* out = popen(command.c_str(), "r");
   if (out == nullptr) return {-1, "cannot be started"};
   std::array<char, 1 << 12> buffer;
+  std::string test;  // the line that began the running unit test
   while (fgets(buffer.data(), buffer.size(), out) != nullptr) {
     const std::string line = buffer.data();
+    if (line.starts_with("[ RUN ")) test = line;
+    if (line.starts_with("INVARIANT failed")) run.verdict = test;
     const size_t said = line.find("FAILED ");
     if (said == 0 || line.starts_with("[  FAILED  ]")) {
       run.verdict = line.substr(said + 7, line.find('\n') - said - 7);
