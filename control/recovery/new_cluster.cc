@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "compute/host/volume_names.h"
@@ -63,12 +64,10 @@ absl::Status GiveRegisters(compute::NodeCalls& calls, const NodeId& voter,
   return absl::OkStatus();
 }
 
-absl::Status StageDisks(RecoveryHost& host, const Plan& plan) {
-  const auto reports = ReadPlannedDisks(host, plan);
-  if (!reports.ok()) return reports.status();
+absl::Status StageDisks(RecoveryHost& host, const Plan& plan, const DiskReports& reports) {
   const auto values = FirstValues(plan);
   if (!values.ok()) return values.status();
-  for (const auto& [node, report] : *reports) {
+  for (const auto& [node, report] : reports) {
     const ClusterId staging = report.cluster == plan.to ? plan.to : StagingId(plan.to, node);
     const auto calls = host.Connect(staging, plan.Roster());
     compute::DiskOrder move = quorum::Reform{report.cluster, staging, plan.Roster()};
@@ -135,6 +134,18 @@ absl::Status DecideMemberships(RecoveryHost& host, const Plan& plan) {
   return absl::OkStatus();
 }
 
+absl::Status MoveDisks(RecoveryHost& host, const Plan& plan, const DiskReports& disks) {
+  if (absl::Status staged = StageDisks(host, plan, disks); !staged.ok()) return staged;
+  const auto reports = InstallMemberships(host, plan);
+  if (!reports.ok()) return reports.status();
+  compute::AddressedOrders enter;
+  for (const auto& [node, report] : *reports) {
+    enter.emplace_back(node, quorum::Reform{report.cluster, plan.to, plan.Roster()});
+  }
+  const absl::Status entered = GiveAll(*host.Connect(plan.to, plan.Roster()), enter);
+  return entered.ok() ? DecideMemberships(host, plan) : entered;
+}
+
 }  // namespace
 
 absl::StatusOr<DiskReports> ReadPlannedDisks(RecoveryHost& host, const Plan& plan) {
@@ -163,16 +174,20 @@ absl::StatusOr<DiskReports> ReadPlannedDisks(RecoveryHost& host, const Plan& pla
   return reports;
 }
 
+// An order of a killed run may still arrive, and move a disk on to its next cluster id. That happens
+// at most twice to each disk.
 absl::Status FormNewCluster(RecoveryHost& host, const Plan& plan) {
-  if (absl::Status staged = StageDisks(host, plan); !staged.ok()) return staged;
-  const auto reports = InstallMemberships(host, plan);
-  if (!reports.ok()) return reports.status();
-  compute::AddressedOrders enter;
-  for (const auto& [node, report] : *reports) {
-    enter.emplace_back(node, quorum::Reform{report.cluster, plan.to, plan.Roster()});
+  const auto cluster_of = [](const auto& disk) { return disk.second.cluster; };
+  auto reports = ReadPlannedDisks(host, plan);
+  while (reports.ok()) {
+    absl::Status moved = MoveDisks(host, plan, *reports);
+    if (!absl::IsFailedPrecondition(moved)) return moved;
+    const DiskReports before = *std::exchange(reports, ReadPlannedDisks(host, plan));
+    if (reports.ok() && std::ranges::equal(before, *reports, {}, cluster_of, cluster_of)) {
+      return moved;
+    }
   }
-  const absl::Status entered = GiveAll(*host.Connect(plan.to, plan.Roster()), enter);
-  return entered.ok() ? DecideMemberships(host, plan) : entered;
+  return reports.status();
 }
 
 // A cut volume's name points to its clone from the start, so that nobody opens the old timeline.
