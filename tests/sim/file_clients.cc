@@ -23,6 +23,7 @@ constexpr Duration kShortestRest = Duration::Micros(100);  // of who keeps house
 constexpr Duration kTidyEvery = Duration::Millis(700);
 constexpr Duration kWatchEvery = Duration::Millis(1500);
 constexpr Duration kHurriedThink = Duration::Millis(4);
+constexpr uint32_t kLongRead = 256 << 10;
 constexpr Duration kIdleMount = Duration::Millis(800);
 
 }  // namespace
@@ -166,7 +167,11 @@ void FileClients::Change() {
 
 // Other clients may change the file between the start of a direct read and its finish.
 void FileClients::Read() {
-  const FileOperation where = DrawFileOperation(load_, prng_);
+  FileOperation where = DrawFileOperation(load_, prng_);
+  if (where.pattern % 7 < 5) {  // a write's range rarely has a whole page of the file
+    where.offset %= 2 * uint64_t{volume_->page_size()};
+    where.size = kLongRead;
+  }
   std::optional path = where.pattern % 5 == 0 ? ReadPath::kReadPages : ReadPath::kDirectOrFetch;
   while (path.has_value() && !port_.ended()) path = TryRead(where, *path);
 }
