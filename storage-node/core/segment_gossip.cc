@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
@@ -172,7 +173,9 @@ void SegmentGossip::Take(const PeerAnswered& answered, SegmentOutlet& out) {
   const auto history = HistoryOfFill(fill, timeline);
   if (!history.has_value()) return;
   HearPeer(answered.peer, fill, timeline);
-  const Room room = RoomAskedBy(fill, *history, timeline);
+  Room room = RoomAskedBy(fill, *history, timeline);
+  // A running coalescing may make room. If it does not, the boxcar is asked for when it has ended.
+  const bool is_put_off = timeline.coalescing && std::exchange(room.first_at_any_rate, false);
   const std::vector<BytesRef> boxcars = RoomFor(fill, room, out);
   const bool cut_short = boxcars.size() < fill.boxcars.size();
   AfterGossip then;
@@ -180,7 +183,8 @@ void SegmentGossip::Take(const PeerAnswered& answered, SegmentOutlet& out) {
   then.peer = answered.peer;
   then.more = fill.more || cut_short;
   if (room.unblocks) then.rest = GossipRest::kWithRoomForTheChain;
-  if (room.first_at_any_rate && cut_short && boxcars.size() == 1) then.rest = GossipRest::kAtOnce;
+  const bool took_one = room.first_at_any_rate && boxcars.size() == 1;
+  if (cut_short && (took_one || is_put_off)) then.rest = GossipRest::kAtOnce;
   StoreBatch batch;
   auto taken = timelines_.TakeBoxcars(timeline, answered.timeline, boxcars, *history, batch);
   if (!taken.ok()) {
@@ -218,8 +222,7 @@ SegmentGossip::Room SegmentGossip::RoomAskedBy(const quorum::GossipFill& fill,
   room.unblocks = lacking == nullptr ? !fill.branch.has_value() : fill.branch == lacking->left_by;
   if (!room.unblocks) return room;
   room.whole_to = timeline.log.SclOn(history);
-  room.first_at_any_rate = !timeline.coalescing && (fill.branch.has_value() ||
-                                                    timeline.log.vdl_heard() > timeline.log.scl());
+  room.first_at_any_rate = fill.branch.has_value() || timeline.log.vdl_heard() > timeline.log.scl();
   return room;
 }
 
@@ -306,8 +309,8 @@ void SegmentGossip::GoOn(SegmentOutlet& out) {
   for (auto& [id, timeline] : timelines_) {
     if (timeline.asking || timeline.dropping || !timeline.more_at.has_value()) continue;
     const auto [peer, rest] = *timeline.more_at;
-    const bool closes_gap = rest == GossipRest::kWithRoomForTheChain;
-    if (rest != GossipRest::kAtOnce && !out.MayTake(closes_gap)) continue;
+    const bool needs_room = rest != GossipRest::kAtOnce || timeline.coalescing;
+    if (needs_room && !out.MayTake(/*closes_gap=*/rest != GossipRest::kWithRoom)) continue;
     Ask(id, timeline, peer, out);
   }
 }

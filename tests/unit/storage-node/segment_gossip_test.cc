@@ -133,6 +133,30 @@ TEST(Gossip, GoesOnAlsoWhenWhatDeadWritersLeftFillsTheHotLog) {
   EXPECT_GT(node.asks[0].ask.scl, Lsn(1));
 }
 
+// Another PG keeps the hot log above twice its limit, so this one catches up one boxcar at a time.
+TEST(Gossip, AsksAgainForABoxcarThatCameDuringACoalescing) {
+  Gossiping node;
+  node.options.hot_log_limit_bytes = 2048;
+  ASSERT_TRUE(node.Start().ok());
+  const PgId ours = std::exchange(node.pg, quorum::MakePgId(node.timeline, 1));
+  node.Open();
+  ASSERT_EQ(Reason(node.Ask(node.Append(node.Box(Epoch(1), Lsn(1), 200, Lsn())))), std::nullopt);
+  node.pg = ours;
+  node.page_tail.clear();
+  node.Open();
+  node.Ask(node.Tell(Epoch(1), Lsn(1000)));
+  const std::vector missing = {node.Box(Epoch(1), Lsn(1), 1, Lsn()),
+                               node.Box(Epoch(1), Lsn(2), 1, Lsn(1))};
+  node.Do(node.Fill(node.First(), missing));
+  ASSERT_EQ(node.coalesces.size(), 1u);
+  node.asks.clear();
+  node.Do(node.Fill(node.First(), {missing[1]}));
+  EXPECT_TRUE(node.asks.empty());
+  node.RunCoalesce();
+  ASSERT_EQ(node.asks.size(), 1u);
+  EXPECT_EQ(node.asks[0].ask.scl, Lsn(1));
+}
+
 // An epoch without a record may be half-begun: it does not spread.
 TEST(Gossip, DoesNotLearnAnEpochWithoutARecordOfIt) {
   Gossiping node;
