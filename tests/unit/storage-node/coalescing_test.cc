@@ -56,6 +56,24 @@ TEST(Coalescing, CutShortAtAnyWriteServesNoHole) {
   }
 }
 
+TEST(Coalescing, RepeatedAfterACrashPutsNoRunInTheImagesPlace) {
+  Busy node;
+  node.CoalesceWith(Lsn(1));
+  node.RunCoalesce();
+  node.Ask(node.Append(node.Box(Epoch(1), Lsn(41), 1, Lsn(40))));
+  for (const int writes : {1, 2}) {  // the first run stores the image, but not the mark
+    node.Ask(node.Tell(Epoch(1), Lsn(41), Lsn(41)));
+    node.Tick();
+    node.RunCoalesce(writes);
+    node.store.Sync();
+    ASSERT_TRUE(node.Start().ok());
+  }
+  // A sweep may have deleted the runs below it in between.
+  const auto stored =
+      node.store.ReadVersions(node.pg, PageNo(1), {{node.timeline, Lsn(41), Lsn(41)}});
+  EXPECT_TRUE(IsImage(stored.value().at(0).kind));
+}
+
 TEST(Coalescing, ReadsAnImageOnlyToBuildTheNextOne) {
   Busy node;
   node.CoalesceWith(Lsn(Busy::kRecords));
