@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <limits>
+#include <memory>
 
 #include "files/core/key.h"
 #include "quorum/base/bytes.h"
@@ -58,11 +59,11 @@ uint32_t FileBytes::PageOf(uint64_t page) {
   return extent->first + static_cast<uint32_t>(page - extent->at);
 }
 
-std::string FileBytes::Read(uint64_t offset, size_t size) {
-  std::string bytes;
+StartedRead FileBytes::Read(uint64_t offset, size_t size) {
   const uint64_t end = std::min(inode_.size, size > kEnd - offset ? kEnd : offset + size);
-  if (offset >= end) return bytes;
-  bytes.reserve(end - offset);
+  if (offset >= end) return {};
+  const uint64_t begin = offset;
+  StartedRead read{std::make_unique_for_overwrite<char[]>(end - begin), end - begin};
   bool is_all_here = true;
   while (offset < end && turn_.ok()) {
     const uint64_t page = offset / page_size_;
@@ -70,7 +71,7 @@ std::string FileBytes::Read(uint64_t offset, size_t size) {
     if (!extent.has_value() || extent->at > page) {
       const uint64_t hole_end = extent.has_value() ? extent->at * page_size_ : end;
       const uint64_t until = std::min(end, hole_end);
-      bytes.append(until - offset, '\0');
+      std::fill_n(&read.buffer[offset - begin], until - offset, '\0');
       offset = until;
       continue;
     }
@@ -80,18 +81,17 @@ std::string FileBytes::Read(uint64_t offset, size_t size) {
       const uint64_t from = offset % page_size_;
       const uint64_t length = std::min(page_size_ - from, until - offset);
       if (length == page_size_ && turn_.IsAbsent(at)) {
-        gaps_.push_back({at, bytes.size()});
-        bytes.append(length, '\0');
+        gaps_.push_back({at, offset - begin});
       } else {
         is_all_here &= turn_.IsHere(at);
-        if (is_all_here) bytes.append(*turn_.Read(at), from, length);
+        if (is_all_here) turn_.Read(at)->copy(&read.buffer[offset - begin], length, from);
       }
       if (length == page_size_) read_whole_.push_back(at);
       offset += length;
     }
   }
   if (!is_all_here) turn_.Fail(kWantsPages);
-  return bytes;
+  return read;
 }
 
 void FileBytes::WantGaps() {

@@ -21,7 +21,7 @@ class FileBytes {
   FileBytes(Tree& tree, Room& room, Ino ino, Inode& inode);
 
   // Whole pages that are not here become gaps. The caller fills them, or calls WantGaps.
-  std::string Read(uint64_t offset, size_t size);
+  StartedRead Read(uint64_t offset, size_t size);
   const std::vector<PageTarget>& gaps() const { return gaps_; }
   void WantGaps();
   // The pages of the volume that Read has covered from their first byte to their last.

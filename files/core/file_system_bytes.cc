@@ -63,19 +63,19 @@ Answer<Attributes> FileSystem::Alter(Ino file, const Alteration& alteration, Fil
 }
 
 Answer<std::string> FileSystem::Read(Ino file, uint64_t offset, size_t size, Reading how) {
-  Answer<StartedRead> read = StartRead({file, offset, size, how, ReadPath::kReadPages});
-  return {read.error, std::move(read.value.bytes)};
+  const Answer<StartedRead> read = StartRead({file, offset, size, how, ReadPath::kReadPages});
+  return {read.error, std::string(read.value.buffer.get(), read.value.size)};
 }
 
 Answer<StartedRead> FileSystem::StartRead(const ReadRequest& request) {
   Operation operation = Begin(Purpose::kRead);
   Inode inode = LoadFile(operation, request.file);
   FileBytes body(operation.tree, room_, request.file, inode);
-  StartedRead read{body.Read(request.offset, request.size)};
+  StartedRead read = body.Read(request.offset, request.size);
   if (!body.gaps().empty()) {
     const bool is_direct = request.path != ReadPath::kReadPages && options_.start_direct_read;
     if (is_direct && operation.turn.ok()) {
-      read.finish = options_.start_direct_read({body.gaps(), read.bytes, request.path});
+      read.finish = options_.start_direct_read({body.gaps(), read.bytes(), request.path});
     }
     if (read.finish == nullptr) body.WantGaps();
   }

@@ -4,7 +4,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -87,9 +89,11 @@ struct WantedPage {
 // A read whose bytes may lack whole pages, which the volume reads directly.
 struct StartedRead {
   // Adds them, as FinishRead does. To be called once, with no lock held.
-  bool Finish(RetryRead retry) { return finish == nullptr || finish(bytes, std::move(retry)); }
+  bool Finish(RetryRead retry) { return finish == nullptr || finish(bytes(), std::move(retry)); }
+  std::span<char> bytes() const { return {buffer.get(), size}; }
 
-  std::string bytes = {};
+  std::unique_ptr<char[]> buffer = {};  // not zeroed first: a read can have a megabyte
+  size_t size = 0;
   FinishRead finish = {};
 };
 

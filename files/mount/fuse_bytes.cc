@@ -22,7 +22,7 @@ void ServeRead(fuse_req_t request, FileSystem::ReadRequest what, ReadPath path) 
                         [request, what](Answer<StartedRead> read) {
                           if (!read.ok()) return (void)fuse_reply_err(request, read.error);
                           if (!read.value.Finish(std::bind_front(ServeRead, request, what))) return;
-                          fuse_reply_buf(request, read.value.bytes.data(), read.value.bytes.size());
+                          fuse_reply_buf(request, read.value.buffer.get(), read.value.size);
                         },
                         fuse_req_ctx(request)->pid);
 }

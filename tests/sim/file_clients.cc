@@ -205,7 +205,8 @@ std::optional<ReadPath> FileClients::TryRead(const FileOperation& where, ReadPat
     INVARIANT(retry->second > path);
     return retry->second;
   }
-  seen.bytes = &read.value.bytes;
+  const std::string bytes(read.value.buffer.get(), read.value.size);
+  seen.bytes = &bytes;
   tell_(seen);
   return std::nullopt;
 }
