@@ -78,6 +78,16 @@ absl::StatusOr<quorum::GossipAsk> FromWire(const v1::GossipAsk& wire) {
   return ask;
 }
 
+absl::StatusOr<quorum::PageForm> FormFromWire(v1::PageRead::Form form, size_t page_bytes) {
+  if (!v1::PageRead::Form_IsValid(form)) {
+    return absl::InvalidArgumentError(absl::StrCat("a page in the unknown form ", form));
+  }
+  if (form == v1::PageRead::WHOLE && !quorum::IsValidPageSize(page_bytes)) {
+    return absl::InvalidArgumentError(absl::StrCat("a page of ", page_bytes, " bytes"));
+  }
+  return static_cast<quorum::PageForm>(form);
+}
+
 absl::StatusOr<ReadAnswer> FromWire(v1::ReadPageAnswer&& wire) {
   if (wire.has_refused()) {
     auto refused = FromWire(wire.refused());
@@ -86,15 +96,10 @@ absl::StatusOr<ReadAnswer> FromWire(v1::ReadPageAnswer&& wire) {
   }
   if (!wire.has_page()) return absl::InvalidArgumentError("an answer without a page or a refusal");
   v1::PageRead& read = *wire.mutable_page();
-  if (!v1::PageRead::Form_IsValid(read.form())) {
-    return absl::InvalidArgumentError(absl::StrCat("a page in the unknown form ", read.form()));
-  }
-  const auto form = static_cast<quorum::PageForm>(read.form());
-  if (form == quorum::PageForm::kWhole && !quorum::IsValidPageSize(read.page().size())) {
-    return absl::InvalidArgumentError(absl::StrCat("a page of ", read.page().size(), " bytes"));
-  }
+  const auto form = FormFromWire(read.form(), read.page().size());
+  if (!form.ok()) return form.status();
   return quorum::PageRead{Lsn(read.page_lsn()), Lsn(read.scl()),
-                          BytesRef::Own(std::move(*read.mutable_page())), read.pages_seen(), form};
+                          BytesRef::Own(std::move(*read.mutable_page())), read.pages_seen(), *form};
 }
 
 absl::StatusOr<GossipAnswer> FromWire(v1::GossipFill&& wire) {

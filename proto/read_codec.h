@@ -27,6 +27,9 @@ absl::StatusOr<quorum::GossipAsk> FromWire(const v1::GossipAsk& wire);
 absl::StatusOr<NodeId> FromWire(const v1::SummaryRequest& wire);  // the asker
 absl::StatusOr<quorum::GossipSummary> FromWire(const v1::GossipSummary& wire);
 
+// Also checks that a whole page has a legal size.
+absl::StatusOr<quorum::PageForm> FormFromWire(v1::PageRead::Form form, size_t page_bytes);
+
 // These take the page's and the boxcars' bytes out of `wire` instead of copying them.
 // A page must have a legal size; the reader compares it to its volume's. A refusal of a page read
 // carries no envelope: the caller knows what it asked.

@@ -27,6 +27,31 @@ uint64_t UsefulCacheBytes(uint64_t live_bytes) {
 
 }  // namespace
 
+class CacheFile::BorrowedCodec {
+ public:
+  explicit BorrowedCodec(CacheFile& file) : file_(file) {
+    const absl::MutexLock lock(&file_.mutex_);
+    if (file_.idle_codecs_.empty()) {
+      codec_ = std::make_unique<CacheEntryCodec>(file_.key_, file_.page_size_);
+      return;
+    }
+    codec_ = std::move(file_.idle_codecs_.back());
+    file_.idle_codecs_.pop_back();
+  }
+  BorrowedCodec(const BorrowedCodec&) = delete;
+  BorrowedCodec& operator=(const BorrowedCodec&) = delete;
+  ~BorrowedCodec() {
+    const absl::MutexLock lock(&file_.mutex_);
+    file_.idle_codecs_.push_back(std::move(codec_));
+  }
+
+  CacheEntryCodec& get() const { return *codec_; }
+
+ private:
+  CacheFile& file_;
+  std::unique_ptr<CacheEntryCodec> codec_;
+};
+
 CacheFile::CacheFile(CacheFileOptions options, uint32_t page_size, Listener listener)
     : options_(std::move(options)),
       page_size_(page_size),
@@ -109,11 +134,11 @@ void CacheFile::RunWriter() {
 
 absl::Status CacheFile::Store(const CacheBatch& batch, uint64_t limit_bytes,
                               CacheReport::Stored& stored) {
-  CacheEntryCodec codec(key_, page_size_);
+  const BorrowedCodec codec(*this);
   std::string bytes;
   CacheReport::Stored encoded;
   for (const CacheEntry& entry : batch.entries) {
-    encoded.emplace_back(entry.page, codec.Encode(entry, log_.end() + bytes.size(), bytes));
+    encoded.emplace_back(entry.page, codec.get().Encode(entry, log_.end() + bytes.size(), bytes));
     if (bytes.size() < kCacheWriteBytes && &entry != &batch.entries.back()) continue;
     RETURN_IF_ERROR(log_.Append(bytes, limit_bytes));
     stored.insert(stored.end(), encoded.begin(), encoded.end());
@@ -124,31 +149,6 @@ absl::Status CacheFile::Store(const CacheBatch& batch, uint64_t limit_bytes,
 }
 
 // ---- reads --------------------------------------------------------------------------------------
-
-class CacheFile::BorrowedCodec {
- public:
-  explicit BorrowedCodec(CacheFile& file) : file_(file) {
-    const absl::MutexLock lock(&file_.mutex_);
-    if (file_.idle_codecs_.empty()) {
-      codec_ = std::make_unique<CacheEntryCodec>(file_.key_, file_.page_size_);
-      return;
-    }
-    codec_ = std::move(file_.idle_codecs_.back());
-    file_.idle_codecs_.pop_back();
-  }
-  BorrowedCodec(const BorrowedCodec&) = delete;
-  BorrowedCodec& operator=(const BorrowedCodec&) = delete;
-  ~BorrowedCodec() {
-    const absl::MutexLock lock(&file_.mutex_);
-    file_.idle_codecs_.push_back(std::move(codec_));
-  }
-
-  CacheEntryCodec& get() const { return *codec_; }
-
- private:
-  CacheFile& file_;
-  std::unique_ptr<CacheEntryCodec> codec_;
-};
 
 // Entries that are adjacent in the file take one system call.
 bool CacheFile::ReadNow(std::span<const CacheTarget> targets, Lsn read_point,

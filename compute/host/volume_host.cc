@@ -65,14 +65,15 @@ std::weak_ptr<VolumeHost> VolumeHost::Weak() {
 }
 
 void VolumeHost::StartPageCalls() {
-  auto calls = std::make_shared<PageCalls>([weak = Weak()](const std::vector<PageAnswer>& answers) {
-    const auto host = weak.lock();
-    if (host == nullptr) return;
-    Turn turn(*host);
-    for (const PageAnswer& answer : answers) {
-      host->volume_.Answered(answer.read, answer.answered, turn.now(), turn.out());
-    }
-  });
+  auto calls = std::make_shared<PageCalls>(
+      page_size(), [weak = Weak()](const std::vector<PageAnswer>& answers) {
+        const auto host = weak.lock();
+        if (host == nullptr) return;
+        Turn turn(*host);
+        for (const PageAnswer& answer : answers) {
+          host->volume_.Answered(answer.read, answer.answered, turn.now(), turn.out());
+        }
+      });
   const absl::MutexLock lock(&mutex_);  // Statistics may be called meanwhile
   page_calls_ = std::move(calls);
 }

@@ -191,4 +191,11 @@ void NodeChannel::ReadMany(const v1::ReadManyRequest& ask, Duration timeout,
   });
 }
 
+void NodeChannel::ReadRun(const v1::ReadRunRequest& ask, Duration timeout,
+                          Done<v1::ReadRunAnswer> done) {
+  Call(timeout, std::move(done), [&](grpc::ClientContext* context, grpc::CompletionQueue* queue) {
+    return segments_->AsyncReadRun(context, ask, queue);
+  });
+}
+
 }  // namespace hexad::compute

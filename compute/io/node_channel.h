@@ -64,6 +64,7 @@ class NodeChannel {
   void ReadPage(const v1::ReadPageRequest& ask, Duration timeout, Done<v1::ReadPageAnswer> done);
   void Fill(const v1::FillAsk& ask, Duration timeout, Done<v1::FillPart> done);
   void ReadMany(const v1::ReadManyRequest& ask, Duration timeout, Done<v1::ReadManyAnswer> done);
+  void ReadRun(const v1::ReadRunRequest& ask, Duration timeout, Done<v1::ReadRunAnswer> done);
 
  private:
   // `start` is the stub's method: AsyncDescribe, ...

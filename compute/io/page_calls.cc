@@ -7,11 +7,15 @@
 
 #include "compute/io/clocks.h"
 #include "proto/read_codec.h"
+#include "proto/run_codec.h"
 
 namespace hexad::compute {
 namespace {
 
 using PageAsks = PageCalls::Asks;
+
+constexpr uint32_t kMaxRunBytes = proto::kMaxPagesAtOnce * quorum::kMaxPageSize;
+constexpr Duration kRetryRunsAfter = Duration::Seconds(60);
 
 std::vector<PageAnswer> AllFailed(const PageAsks& asks, const absl::Status& why) {
   std::vector<PageAnswer> answers;
@@ -33,27 +37,92 @@ std::vector<PageAnswer> AnswersOf(const PageAsks& asks, absl::StatusOr<v1::ReadM
   return answers;
 }
 
+std::vector<PageAnswer> AnswersOf(const PageAsks& asks, absl::StatusOr<v1::ReadRunAnswer> wire) {
+  if (!wire.ok()) return AllFailed(asks, wire.status());
+  auto pages = proto::FromWire(*std::move(wire));
+  if (!pages.ok()) return AllFailed(asks, pages.status());
+  if (pages->size() != asks.size()) {
+    return AllFailed(asks, absl::InternalError("not one answer per page"));
+  }
+  std::vector<PageAnswer> answers;
+  answers.reserve(asks.size());
+  for (size_t i = 0; i < asks.size(); ++i) {
+    answers.push_back({asks[i].read, {asks[i].member, std::move((*pages)[i])}});
+  }
+  return answers;
+}
+
+// With TLS, a node refuses a method that it does not know.
+bool IsUnknownMethod(const absl::Status& status) {
+  return absl::IsUnimplemented(status) || absl::IsPermissionDenied(status);
+}
+
 Instant NewAskDeadline() { return MonotonicNow() + PageReadCore::kAskDeadline; }
 
 }  // namespace
 
+PageCalls::PageCalls(uint32_t page_size, Listener listener)
+    : max_run_pages_(std::min<ptrdiff_t>(kMaxRunBytes / page_size, proto::kMaxRunPages)),
+      listener_(std::move(listener)) {}
+
 void PageCalls::Ask(const ClusterNodes& nodes, Asks asks) {
   const auto call_of = [](const PageReads::Ask& ask) { return std::tie(ask.is_run, ask.node); };
-  std::ranges::stable_sort(asks, {}, call_of);
+  if (!std::ranges::is_sorted(asks, {}, call_of)) std::ranges::stable_sort(asks, {}, call_of);
   for (auto first = asks.begin(); first != asks.end();) {
-    const auto other = std::find_if(
-        first, asks.end(), [&](const auto& ask) { return call_of(ask) != call_of(*first); });
-    const auto last = first + std::min<ptrdiff_t>(other - first, proto::kMaxPagesAtOnce);
+    const ptrdiff_t most = first->is_run ? max_run_pages_ : proto::kMaxPagesAtOnce;
+    const auto last =
+        std::find_if(first, first + std::min(asks.end() - first, most), [&](const auto& ask) {
+          return call_of(ask) != call_of(*first) ||
+                 (ask.is_run && !proto::FitInOneRun(ask.question, first->question));
+        });
     Asks call(std::make_move_iterator(first), std::make_move_iterator(last));
     first = last;
     const auto channel = nodes.ChannelOf(call.front().node);
-    if (!channel.ok()) {
-      listener_(AllFailed(call, channel.status()));
-    } else if (call.size() >= kShortestRun || call.front().is_run) {
-      Send(*channel, std::move(call), NewAskDeadline(), [] {});
+    if (channel.ok()) {
+      Dispatch(*channel, std::move(call));
     } else {
-      Enqueue(*channel, std::move(call));
+      listener_(AllFailed(call, channel.status()));
     }
+  }
+}
+
+void PageCalls::Dispatch(const Channel& channel, Asks asks) {
+  if (asks.size() < kShortestRun && !asks.front().is_run) return Enqueue(channel, std::move(asks));
+  bool is_one_run = std::ranges::all_of(asks, [&](const PageReads::Ask& ask) {
+    return proto::FitInOneRun(ask.question, asks.front().question);
+  });
+  {
+    const absl::MutexLock lock(&mutex_);
+    is_one_run = is_one_run && MonotonicNow() >= lanes_[asks.front().node].runs_from;
+  }
+  if (is_one_run) return SendRun(channel, std::move(asks));
+  SendInParts(channel, asks, NewAskDeadline());
+}
+
+void PageCalls::SendRun(const Channel& channel, Asks asks) {
+  ++calls_;
+  v1::ReadRunRequest request;
+  proto::ToWire(asks.front().question, request.mutable_read());
+  for (const PageReads::Ask& ask : asks) request.add_pages(ask.question.page.value());
+  channel->ReadRun(request, PageReadCore::kAskDeadline,
+                   [self = shared_from_this(), channel, asks = std::move(asks),
+                    deadline = NewAskDeadline()](absl::StatusOr<v1::ReadRunAnswer> wire) {
+                     if (!IsUnknownMethod(wire.status())) {
+                       return self->listener_(AnswersOf(asks, std::move(wire)));
+                     }
+                     {
+                       const absl::MutexLock lock(&self->mutex_);
+                       self->lanes_[asks.front().node].runs_from = MonotonicNow() + kRetryRunsAfter;
+                     }
+                     self->SendInParts(channel, asks, deadline);
+                   });
+}
+
+void PageCalls::SendInParts(const Channel& channel, const Asks& asks, Instant deadline) {
+  for (auto first = asks.begin(); first != asks.end();) {
+    const auto last = first + std::min<ptrdiff_t>(asks.end() - first, proto::kMaxPagesAtOnce);
+    Send(channel, {first, last}, deadline, [] {});
+    first = last;
   }
 }
 

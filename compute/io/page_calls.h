@@ -6,6 +6,8 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -33,7 +35,7 @@ class PageCalls : public std::enable_shared_from_this<PageCalls> {
   static constexpr int kCallsInFlight = 2;
   static constexpr size_t kShortestRun = 16;  // reads for one node in one Ask
 
-  explicit PageCalls(Listener listener) : listener_(std::move(listener)) {}
+  PageCalls(uint32_t page_size, Listener listener);
 
   // Each read is answered once: by an error if its node does not respond, at the latest
   // PageReadCore::kAskDeadline from now.
@@ -46,13 +48,19 @@ class PageCalls : public std::enable_shared_from_this<PageCalls> {
     int in_flight = 0;  // at most kCallsInFlight
     Asks waiting;       // fewer than kMaxPagesAtOnce; empty unless all calls are in flight
     Instant deadline;   // of their call: that of the read that has waited longest
+    Instant runs_from;  // before that, the node is believed to be too old for ReadRun
   };
 
+  void Dispatch(const Channel& channel, Asks asks);
+  void SendRun(const Channel& channel, Asks asks);
+  // With ReadMany, in as many calls as that takes.
+  void SendInParts(const Channel& channel, const Asks& asks, Instant deadline);
   void Enqueue(const Channel& channel, Asks asks);
   // For a call that its lane has counted.
   void SendInLane(const Channel& channel, Asks asks, Instant deadline);
   void Send(const Channel& channel, Asks asks, Instant deadline, std::function<void()> then);
 
+  const ptrdiff_t max_run_pages_;
   const Listener listener_;
   std::atomic<uint64_t> calls_ = 0;
   absl::Mutex mutex_;

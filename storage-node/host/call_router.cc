@@ -18,8 +18,6 @@ constexpr int kMaxDroppedPgs = 1 << 16;
 constexpr size_t kMaxRegistersBytes = 6 << 20;  // of one answer, below the largest message
 constexpr size_t kRegisterOverheadBytes = 64;   // of an entry: ballots, tags and lengths
 
-constexpr char kReadPage[] = "/hexad.v1.SegmentService/ReadPage";
-constexpr char kReadMany[] = "/hexad.v1.SegmentService/ReadMany";
 constexpr char kGossip[] = "/hexad.v1.SegmentService/Gossip";
 constexpr char kScrub[] = "/hexad.v1.SegmentService/Scrub";
 
@@ -35,20 +33,8 @@ bool Parse(UnaryCall& call, google::protobuf::Message& request) {
 CallRouter::CallRouter(NodeDriver& driver, NodeLevel& level, Describe describe)
     : driver_(driver), level_(level), describe_(std::move(describe)) {}
 
-struct CallRouter::ManyPages {
-  absl::Mutex mutex;
-  v1::ReadManyAnswer answer ABSL_GUARDED_BY(mutex);
-  int left ABSL_GUARDED_BY(mutex) = 0;  // 0: the call has ended
-};
-
-bool CallRouter::IsRead(const std::string& method) {
-  return method == kReadPage || method == kReadMany;
-}
-
 const std::map<std::string, CallRouter::Method>& CallRouter::Methods() {
   static const auto* methods = new std::map<std::string, Method>{
-      {kReadPage, &CallRouter::ReadPage},
-      {kReadMany, &CallRouter::ReadMany},
       {kGossip, &CallRouter::Gossip},
       {"/hexad.v1.SegmentService/Summarize", &CallRouter::Summarize},
       {kScrub, &CallRouter::Scrub},
@@ -72,6 +58,7 @@ const std::map<std::string, CallRouter::Method>& CallRouter::Methods() {
 }
 
 void CallRouter::Route(UnaryCall& call) {
+  if (IsRead(call.method())) return (void)driver_.StepDrained(reads_.Start(call));
   if (call.method() == "/hexad.v1.NodeService/RaiseLevel") return level_.OnRaiseCall(call);
   const auto method = Methods().find(call.method());
   if (method == Methods().end()) {
@@ -113,35 +100,6 @@ void CallRouter::Ask(UnaryCall& call, Kind kind, Asked asked) {
 }
 
 // ---- methods ------------------------------------------------------------------------------------
-
-void CallRouter::ReadPage(UnaryCall& call) {
-  v1::ReadPageRequest request;
-  if (!Parse(call, request)) return;
-  Ask(call, Kind::kRead, ReadAsked{{}, proto::FromWire(request)});
-}
-
-void CallRouter::ReadMany(UnaryCall& call) {
-  v1::ReadManyRequest request;
-  if (!Parse(call, request)) return;
-  const int count = request.reads_size();
-  if (count == 0) return call.Answer(v1::ReadManyAnswer());
-  if (count > proto::kMaxPagesAtOnce) {
-    return call.Fail(absl::InvalidArgumentError(
-        absl::StrCat(count, " pages in one call; at most ", proto::kMaxPagesAtOnce)));
-  }
-  const auto many = std::make_shared<ManyPages>();
-  {
-    absl::MutexLock lock(&many->mutex);
-    many->left = count;
-    for (int i = 0; i < count; ++i) many->answer.add_answers();
-  }
-  std::vector<NodeInput> inputs;
-  for (int i = 0; i < count; ++i) {
-    const CallId id = Wait({&call, Kind::kRead, many, i});
-    inputs.push_back(ReadAsked{id, proto::FromWire(request.reads(i))});
-  }
-  driver_.StepDrained(inputs);
-}
 
 void CallRouter::Gossip(UnaryCall& call) {
   v1::GossipAsk request;
@@ -328,19 +286,6 @@ void CallRouter::AnswerAs(CallId call, const Outcome& answer) {
   waiting.call->Answer(wire);
 }
 
-void CallRouter::Answer(CallId call, const proto::ReadAnswer& answer) {
-  const Waiting waiting = Take(call);
-  if (waiting.call == nullptr) return;
-  v1::ReadPageAnswer wire;
-  proto::ToWire(answer, &wire);
-  if (waiting.many == nullptr) return waiting.call->Answer(wire);
-  ManyPages& many = *waiting.many;
-  absl::MutexLock lock(&many.mutex);
-  if (many.left == 0) return;  // it has failed
-  *many.answer.mutable_answers(waiting.index) = std::move(wire);
-  if (--many.left == 0) waiting.call->Answer(many.answer);
-}
-
 void CallRouter::Answer(CallId call, const proto::GossipAnswer& answer) {
   AnswerAs<v1::GossipFill>(call, answer);
 }
@@ -410,14 +355,8 @@ void CallRouter::Done(const StampsDone& done) {
 
 void CallRouter::Fail(CallId call, const absl::Status& status) {
   const Waiting waiting = Take(call);
-  if (waiting.call != nullptr) Fail(waiting, status);
-}
-
-// A call that reads many pages fails once, with the first of them.
-void CallRouter::Fail(const Waiting& waiting, const absl::Status& status) {
-  if (waiting.many == nullptr) return waiting.call->Fail(status);
-  absl::MutexLock lock(&waiting.many->mutex);
-  if (std::exchange(waiting.many->left, 0) > 0) waiting.call->Fail(status);
+  if (waiting.call == nullptr) return reads_.Fail(call, status);
+  waiting.call->Fail(status);
 }
 
 void CallRouter::FailAll(const absl::Status& status) {
@@ -426,7 +365,8 @@ void CallRouter::FailAll(const absl::Status& status) {
     absl::MutexLock lock(&mutex_);
     all.swap(waiting_);
   }
-  for (const auto& [id, waiting] : all) Fail(waiting, status);
+  for (const auto& [id, waiting] : all) waiting.call->Fail(status);
+  reads_.FailAll(status);
 }
 
 }  // namespace hexad::storage_node

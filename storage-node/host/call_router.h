@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/status.h"
@@ -18,6 +18,7 @@
 #include "storage-node/core/node_core.h"
 #include "storage-node/host/node_driver.h"
 #include "storage-node/host/node_level.h"
+#include "storage-node/host/read_calls.h"
 #include "storage-node/io/unary_call.h"
 
 namespace hexad::storage_node {
@@ -34,10 +35,10 @@ class CallRouter {
   // Loop thread, inside a drain. Answers at once what needs no plan and no write.
   void Route(UnaryCall& call);
   // Is this one of the calls that must not wait for an fsync?
-  static bool IsRead(const std::string& method);
+  static bool IsRead(const std::string& method) { return ReadCalls::Serves(method); }
 
   // The ends of calls. Each does nothing if the call has been answered already.
-  void Answer(CallId call, const proto::ReadAnswer& answer);
+  void Answer(CallId call, proto::ReadAnswer answer) { reads_.Answer(call, std::move(answer)); }
   void Answer(CallId call, const proto::GossipAnswer& answer);
   void Answer(CallId call, const proto::ScrubAnswer& answer);
   void Answer(CallId call, const quorum::FillAnswer& answer);
@@ -56,8 +57,6 @@ class CallRouter {
   using Method = void (CallRouter::*)(UnaryCall&);
   static const std::map<std::string, Method>& Methods();
 
-  void ReadPage(UnaryCall& call);
-  void ReadMany(UnaryCall& call);
   void Gossip(UnaryCall& call);
   void Summarize(UnaryCall& call);
   void Scrub(UnaryCall& call);
@@ -79,7 +78,7 @@ class CallRouter {
 
   // What the answer to a waiting call looks like.
   enum class Kind {
-    kRead,
+    kRead,  // waits in `reads_`
     kGossip,
     kSummary,
     kScrub,
@@ -90,19 +89,14 @@ class CallRouter {
     kOrder,
     kStamps
   };
-  // A call that reads many pages, until the last one is answered. Each page waits by itself.
-  struct ManyPages;
   struct Waiting {
     UnaryCall* call;
     Kind kind;
-    std::shared_ptr<ManyPages> many = nullptr;
-    int index = 0;  // among them
   };
   CallId Wait(Waiting waiting);
   // Takes the call out; {nullptr} if it is not waiting.
   Waiting Take(CallId call);
   Kind KindOf(CallId call);
-  static void Fail(const Waiting& waiting, const absl::Status& status);
   template <class Wire, class Outcome>
   void AnswerAs(CallId call, const Outcome& answer);
   // Hands the input to the core; the call is waiting for its end.
@@ -112,6 +106,7 @@ class CallRouter {
   NodeDriver& driver_;
   NodeLevel& level_;
   const Describe describe_;
+  ReadCalls reads_;
   absl::Mutex mutex_;
   uint64_t last_call_ ABSL_GUARDED_BY(mutex_) = 0;
   std::map<CallId, Waiting> waiting_ ABSL_GUARDED_BY(mutex_);

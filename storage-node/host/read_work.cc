@@ -44,7 +44,7 @@ void ReadWork::Serve(const Batch& batch) const {
 
 void ReadWork::Answer(CallId call, const ReadPlan& plan,
                       absl::StatusOr<quorum::PageRead> page) const {
-  const auto answer = [&](const proto::ReadAnswer& with) { site_.router.Answer(call, with); };
+  const auto answer = [&](proto::ReadAnswer with) { site_.router.Answer(call, std::move(with)); };
   // The coalescer may have merged away, while this read waited, what the plan was made for.
   bool may_serve = false;
   site_.driver.Look([&](const NodeCore& core, Instant) { may_serve = core.MayServe(plan); });

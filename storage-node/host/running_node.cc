@@ -19,6 +19,7 @@ namespace {
 
 constexpr int kExitDeaf = 71;
 constexpr int kWorkThreads = 2;
+constexpr size_t kMaxQueuedWork = 4096;  // a page counts as one: the runs of several readers fit
 // With 10 it falls behind a writer at full speed, which then waits for it in jerks (decision 0016).
 constexpr int kCoalescerNice = 5;
 // Events handled before a write: bounds what the first of them waits for.
@@ -176,7 +177,8 @@ absl::Status RunningNode::Serve() {
   server_options.level = disk_.level;
   server_options.listen = options_.listen;
   server_options.credentials = options_.credentials;
-  work_ = std::make_unique<WorkThreads>(WorkThreadsOptions{"hexad-work", kWorkThreads});
+  work_ =
+      std::make_unique<WorkThreads>(WorkThreadsOptions{"hexad-work", kWorkThreads, kMaxQueuedWork});
   describer_ = std::make_unique<WorkThreads>(WorkThreadsOptions{"hexad-describe"});
   coalescer_ = std::make_unique<WorkThreads>(
       WorkThreadsOptions{"hexad-coalesce", /*threads=*/1, /*max_queue=*/4, kCoalescerNice});

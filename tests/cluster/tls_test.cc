@@ -61,8 +61,9 @@ bool MayCall(Role role, const std::string& method) {
        "Segment/Scrub Segment/Fill Segment/ExchangeStamps"},
       {Role::kReader,
        "Node/Describe Node/ReadRegisters Node/ReadCopies Segment/Log Segment/ReadPage "
-       "Segment/ReadMany Compute/Describe Compute/Role Compute/ReadPages Compute/PinReadPoint "
-       "Compute/Locate Compute/RecentCommits Mount/Describe Mount/RecentCommits"},
+       "Segment/ReadMany Segment/ReadRun Compute/Describe Compute/Role Compute/ReadPages "
+       "Compute/PinReadPoint Compute/Locate Compute/RecentCommits Mount/Describe "
+       "Mount/RecentCommits"},
       {Role::kWriter, "Node/PrepareRegister Node/AcceptRegister Compute/WritePages Mount/Flush"},
       // Form is missing because the test's empty request is for a new cluster.
       {Role::kCompute,

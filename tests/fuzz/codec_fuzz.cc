@@ -13,6 +13,7 @@
 #include "proto/read_codec.h"
 #include "proto/repair_codec.h"
 #include "proto/request_codec.h"
+#include "proto/run_codec.h"
 #include "proto/scrub_codec.h"
 
 namespace {
@@ -62,6 +63,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       proto::DecodeNodeFrame(frame), [](const auto& a) { return proto::EncodeNodeFrame(a); },
       [](const BytesRef& f) { return proto::DecodeNodeFrame(f); });
   DecodeOne<v1::ReadPageAnswer>(bytes);
+  DecodeOne<v1::ReadRunRequest>(bytes);
+  DecodeOne<v1::ReadRunAnswer>(bytes);
   DecodeOne<v1::GossipFill>(bytes);
   DecodeOne<v1::GossipAsk>(bytes);
   DecodeOne<v1::ScrubFill>(bytes);

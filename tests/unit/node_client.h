@@ -118,6 +118,11 @@ class NodeClient {
     return segment_->ReadMany(&context, request, &answer);
   }
 
+  grpc::Status ReadRun(const v1::ReadRunRequest& request, v1::ReadRunAnswer& answer) {
+    grpc::ClientContext context;
+    return segment_->ReadRun(&context, request, &answer);
+  }
+
   // ---- the volume -------------------------------------------------------------------------------
   static quorum::Envelope To(EpochId epoch = kEpoch) {
     return {kTimeline, kPg, epoch, MembershipEpoch(1)};

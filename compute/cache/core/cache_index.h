@@ -82,7 +82,9 @@ struct CacheTuning {
   size_t batch_pages = 32;        // fewer stay queued
   size_t queue_bytes = 16 << 20;  // pages beyond this are not stored
   size_t max_pages = SIZE_MAX;    // in the index; further pages replace arbitrary ones
-  uint32_t run_pages = 64;        // see WarmUp for these three; also see DirectRead
+  uint32_t run_pages = 64;        // see DirectRead
+  uint32_t warm_up_pages = 256;   // see WarmUp for these four
+  uint32_t warm_up_runs = 4;
   uint64_t warm_up_after = 1024;
   uint64_t warm_up_rate = 50;
 };

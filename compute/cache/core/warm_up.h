@@ -2,6 +2,7 @@
 // a busy database fills its cache file far sooner that way. One that wakes for a query or two must
 // not: the warm-up needs `warm_up_after` misses in all, and `warm_up_rate` in a second. Misses of
 // consecutive pages count once: they come from one large read, or from a scan that is read ahead.
+// A run has `warm_up_pages`, and at most `warm_up_runs` are in flight.
 //
 // Deterministic. Not thread-safe.
 #pragma once
@@ -34,17 +35,16 @@ class WarmUp {
     }
     ++misses_;
     ++in_window_;
-    const uint64_t run_pages = tuning_.run_pages;
+    const uint64_t run_pages = tuning_.warm_up_pages;
     const bool is_busy = std::max(in_window_, in_last_window_) >= tuning_.warm_up_rate;
     if (!is_busy || misses_ <= tuning_.warm_up_after) return {};
-    if (pages_in_flight >= kRunsInFlight * run_pages) return {};
+    if (pages_in_flight >= tuning_.warm_up_runs * run_pages) return {};
     const uint64_t first = page.value() / run_pages * run_pages;
     return {first, first + run_pages};
   }
 
  private:
   static constexpr Duration kWindow = Duration::Seconds(1);
-  static constexpr uint64_t kRunsInFlight = 16;
 
   const CacheTuning tuning_;
   uint64_t misses_ = 0;

@@ -11,6 +11,8 @@ SimCacheFile::SimCacheFile(Host host, uint64_t seed) : host_(std::move(host)), p
   tuning_.batch_pages = 1 + prng_.Below(3);
   tuning_.queue_bytes = (tuning_.batch_pages + prng_.Below(8)) * 8192;
   tuning_.run_pages = static_cast<uint32_t>(1 + prng_.Below(6));
+  tuning_.warm_up_pages = tuning_.run_pages;
+  tuning_.warm_up_runs = 16;
   tuning_.warm_up_after = prng_.Below(20);
   tuning_.warm_up_rate = prng_.Below(5);
   limit_pages_ = uint64_t{8} << prng_.Below(7);

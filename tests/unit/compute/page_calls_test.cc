@@ -12,12 +12,14 @@
 #include <vector>
 
 #include "proto/read_codec.h"
+#include "proto/run_codec.h"
 #include "proto/segment.grpc.pb.h"
 
 namespace hexad::compute {
 namespace {
 
 constexpr int kReads = 100;
+constexpr uint64_t kStrayRead = 1000;
 
 // Knows no ReadMany. Each page says its own number.
 class OldNode : public v1::SegmentService::Service {
@@ -34,7 +36,7 @@ class OldNode : public v1::SegmentService::Service {
   std::mutex gate;
 };
 
-class NewNode final : public OldNode {
+class NewNode : public OldNode {
  public:
   grpc::Status ReadMany(grpc::ServerContext* context, const v1::ReadManyRequest* ask,
                         v1::ReadManyAnswer* answer) override {
@@ -44,9 +46,26 @@ class NewNode final : public OldNode {
   }
 };
 
+class NodeWithRuns final : public NewNode {
+ public:
+  grpc::Status ReadRun(grpc::ServerContext*, const v1::ReadRunRequest* ask,
+                       v1::ReadRunAnswer* answer) override {
+    ++runs;
+    if (denies) return {grpc::StatusCode::PERMISSION_DENIED, "as an older node with TLS"};
+    for (const uint32_t page : ask->pages()) {
+      answer->add_page_lsns(page);
+      answer->add_forms(v1::PageRead::ZEROS);
+      answer->add_sizes(0);
+    }
+    return grpc::Status::OK;
+  }
+  bool denies = false;
+  std::atomic<int> runs = 0;
+};
+
 class PageCallsTest : public ::testing::Test {
  protected:
-  enum class Pace : uint8_t { kAtOnce, kOneByOneWhileTheNodeIsBusy };
+  enum class Pace : uint8_t { kAtOnce, kAsRuns, kOneByOneWhileTheNodeIsBusy };
 
   // Pages of that node, and one of a node that is in no topology.
   void AskFor(int reads, OldNode& service, Pace pace = Pace::kAtOnce) {
@@ -63,15 +82,16 @@ class PageCallsTest : public ::testing::Test {
     for (int i = 0; i < reads; ++i) {
       quorum::ReadPage question;
       question.page = PageNo(static_cast<uint32_t>(i));
-      asks.push_back({static_cast<uint64_t>(i), 0, NodeId("n1"), question});
+      asks.push_back({static_cast<uint64_t>(i), 0, NodeId("n1"), question, pace == Pace::kAsRuns});
     }
-    asks.push_back({kReads, 5, NodeId("nobody"), {}});
-    const auto calls = std::make_shared<PageCalls>([&](const std::vector<PageAnswer>& answers) {
-      const std::lock_guard lock(mutex_);
-      for (const PageAnswer& answer : answers) Take(answer);
-      if (answered_.size() == static_cast<size_t>(reads) + 1) all->Set();
-    });
-    if (pace == Pace::kAtOnce) {
+    asks.push_back({kStrayRead, 5, NodeId("nobody"), {}});
+    const auto calls =
+        std::make_shared<PageCalls>(page_size_, [&](const std::vector<PageAnswer>& answers) {
+          const std::lock_guard lock(mutex_);
+          for (const PageAnswer& answer : answers) Take(answer);
+          if (answered_.size() == static_cast<size_t>(reads) + 1) all->Set();
+        });
+    if (pace != Pace::kOneByOneWhileTheNodeIsBusy) {
       calls->Ask(nodes, std::move(asks));
     } else {
       const std::lock_guard held(service.gate);
@@ -83,7 +103,7 @@ class PageCallsTest : public ::testing::Test {
   void Take(const PageAnswer& answer) {
     EXPECT_EQ(++answered_[answer.read], 1) << "answered twice";
     const auto& told = answer.answered.answer;
-    if (answer.read == kReads) {
+    if (answer.read == kStrayRead) {
       EXPECT_TRUE(absl::IsNotFound(told.status())) << told.status();
       EXPECT_EQ(answer.answered.member, 5);
       return;
@@ -92,6 +112,7 @@ class PageCallsTest : public ::testing::Test {
     EXPECT_EQ(std::get<quorum::PageRead>(*told).page_lsn, Lsn(answer.read)) << "another's page";
   }
 
+  uint32_t page_size_ = 4096;
   std::mutex mutex_;
   std::map<uint64_t, int> answered_;
 };
@@ -100,6 +121,28 @@ TEST_F(PageCallsTest, PagesOfOneNodeTravelTogether) {
   NewNode node;
   AskFor(kReads, node);
   EXPECT_EQ(node.calls, 2) << "at most " << proto::kMaxPagesAtOnce << " in a call";
+}
+
+TEST_F(PageCallsTest, ARunTakesFewerCalls) {
+  NodeWithRuns node;
+  AskFor(proto::kMaxRunPages + 1, node, Pace::kAsRuns);
+  EXPECT_EQ(node.runs, 2);
+  EXPECT_EQ(node.calls, 0);
+}
+
+TEST_F(PageCallsTest, ARunOfTheLargestPagesFitsIntoAMessage) {
+  page_size_ = quorum::kMaxPageSize;
+  NodeWithRuns node;
+  AskFor(proto::kMaxRunPages, node, Pace::kAsRuns);
+  EXPECT_EQ(node.runs, 4);
+}
+
+TEST_F(PageCallsTest, ARunThatANodeDeniesIsReadInParts) {
+  NodeWithRuns node;
+  node.denies = true;
+  AskFor(proto::kMaxRunPages, node, Pace::kAsRuns);
+  EXPECT_EQ(node.runs, 1);
+  EXPECT_EQ(node.calls, 4);
 }
 
 TEST_F(PageCallsTest, ReadsWaitForOneOfTwoCallsAndThenLeaveTogether) {

@@ -359,7 +359,9 @@ class PagedVolumeWithFileTest : public PagedVolumeTest {
 class PagedVolumeWarmUpTest : public PagedVolumeTest {
  protected:
   PagedVolumeWarmUpTest()
-      : PagedVolumeTest(64, CacheTuning{.run_pages = 4, .warm_up_after = 0, .warm_up_rate = 0}) {}
+      : PagedVolumeTest(
+            64, CacheTuning{
+                    .run_pages = 4, .warm_up_pages = 4, .warm_up_after = 0, .warm_up_rate = 0}) {}
 
   void MissPage2() {
     Read(PageNo(2), VolumePages::kNewest);

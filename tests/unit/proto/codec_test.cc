@@ -10,6 +10,7 @@
 #include "proto/parts_codec.h"
 #include "proto/read_codec.h"
 #include "proto/request_codec.h"
+#include "proto/run_codec.h"
 #include "proto/scrub_codec.h"
 #include "proto/wire.h"
 #include "tests/unit/codec_generators.h"
@@ -124,6 +125,24 @@ RC_GTEST_PROP(WriterFrame, FieldsInAnotherOrderGoToTheGeneratedParser, ()) {
   RC_ASSERT(decoded.ok());
   RC_ASSERT(decoded->size() == 1u);
   RC_ASSERT(BytesOf<v1::SegmentRequest>(decoded->front()) == wire.SerializeAsString());
+}
+
+TEST(Read, ARunWhoseFieldsDisagreeIsRefused) {
+  const quorum::PageRead page{Lsn(1), Lsn(2), BytesRef::Own("abc"), 3, quorum::PageForm::kRecord};
+  quorum::Refused refused;
+  refused.reason = quorum::RefusalReason::kOutOfRange;
+  v1::ReadRunAnswer sound;
+  ToWire(std::vector<ReadAnswer>{page, refused, page}, &sound);
+  const auto last = std::get<quorum::PageRead>(FromWire(v1::ReadRunAnswer(sound)).value().at(2));
+  EXPECT_EQ(std::tuple(last.page_lsn, last.scl, last.page.view(), last.pages_seen, last.form),
+            std::tuple(page.page_lsn, page.scl, page.page.view(), page.pages_seen, page.form));
+  std::vector<v1::ReadRunAnswer> damaged(5, sound);
+  damaged[0].set_sizes(1, 4);
+  damaged[1].set_sizes(1, 2);
+  damaged[2].add_page_lsns(1);
+  damaged[3].set_forms(0, v1::PageRead::WHOLE);
+  (*damaged[4].mutable_refused())[9] = sound.refused().at(1);
+  for (v1::ReadRunAnswer& wire : damaged) EXPECT_FALSE(FromWire(std::move(wire)).ok());
 }
 
 TEST(Read, ShortFormsCrossTheWireAndUnknownOnesAreRefused) {

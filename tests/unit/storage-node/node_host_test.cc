@@ -16,6 +16,7 @@
 #include <mutex>
 
 #include "proto/receiver.h"
+#include "proto/run_codec.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
 #include "storage-node/io/listener_watch.h"
@@ -395,6 +396,28 @@ TEST_F(NodeHostTest, ManyPagesAreReadInOneCallEachForItself) {
   EXPECT_TRUE(answer.answers(2).has_page());
   while (request.reads_size() <= proto::kMaxPagesAtOnce) request.add_reads();
   EXPECT_EQ(client.ReadMany(request, answer).error_code(), grpc::StatusCode::INVALID_ARGUMENT);
+}
+
+TEST_F(NodeHostTest, ARunIsAnsweredInTheOrderOfItsRequest) {
+  const auto node = StartOrDie(options_);
+  NodeClient client(node->port());
+  ASSERT_TRUE(client.Form(RosterOf(*node)).ok());
+  ASSERT_TRUE(client.OpenVolume(RosterOf(*node)));
+  LogMaker log;
+  client.Send({log.Image(PageNo(0), 'a'), log.Image(PageNo(1), 'b')});
+  ASSERT_TRUE(client.AwaitAck(Lsn(2)));
+  v1::ReadRunRequest request;
+  proto::ToWire(quorum::ReadPage{NodeClient::To(), {}, Lsn(2), Lsn(2)}, request.mutable_read());
+  for (const uint32_t page : {1U, UINT32_MAX, 0U}) request.add_pages(page);
+  v1::ReadRunAnswer wire;
+  ASSERT_TRUE(client.ReadRun(request, wire).ok());
+  const auto answers = proto::FromWire(v1::ReadRunAnswer(wire)).value();
+  ASSERT_EQ(answers.size(), 3u);
+  EXPECT_EQ(std::get<quorum::PageRead>(answers[0]).page.view().front(), 'b');
+  EXPECT_TRUE(std::holds_alternative<quorum::Refused>(answers[1])) << "a page of another PG";
+  EXPECT_EQ(std::get<quorum::PageRead>(answers[2]).page.view().front(), 'a');
+  while (request.pages_size() <= proto::kMaxRunPages) request.add_pages(0);
+  EXPECT_EQ(client.ReadRun(request, wire).error_code(), grpc::StatusCode::INVALID_ARGUMENT);
 }
 
 // ---- the disk fails -----------------------------------------------------------------------------

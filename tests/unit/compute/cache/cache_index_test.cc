@@ -123,7 +123,7 @@ TEST(CacheSlot, HoldsTheLargestPageAfterYearsOfWriting) {
 }
 
 TEST(WarmUp, ConsecutiveMissesCountOnce) {
-  WarmUp warm_up({.warm_up_after = 2, .warm_up_rate = 0});
+  WarmUp warm_up({.warm_up_pages = 64, .warm_up_after = 2, .warm_up_rate = 0});
   const Instant now(1);
   for (uint32_t page = 0; page < 500; ++page)
     ASSERT_EQ(warm_up.Missed(PageNo(page), 0, now).end, 0u);
@@ -132,7 +132,8 @@ TEST(WarmUp, ConsecutiveMissesCountOnce) {
 }
 
 TEST(WarmUp, NeedsManyMissesAndFrequentOnes) {
-  WarmUp warm_up({.warm_up_after = 100, .warm_up_rate = 10});
+  WarmUp warm_up(
+      {.warm_up_pages = 64, .warm_up_runs = 16, .warm_up_after = 100, .warm_up_rate = 10});
   Instant now(1);
   for (int i = 0; i < 100; ++i) ASSERT_EQ(warm_up.Missed(PageNo(70), 0, now).end, 0u);
   const WarmUp::Run run = warm_up.Missed(PageNo(70), 0, now);

@@ -1,0 +1,47 @@
+// The calls that read pages, from their request to their answer. The core and the store handle each
+// page by itself, under an id of its own. A call is answered when its last page is.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "absl/base/thread_annotations.h"
+#include "absl/status/status.h"
+#include "absl/synchronization/mutex.h"
+#include "proto/read_codec.h"
+#include "storage-node/core/node_messages.h"
+#include "storage-node/io/unary_call.h"
+
+namespace hexad::storage_node {
+
+// Thread-safe.
+class ReadCalls {
+ public:
+  static bool Serves(const std::string& method);
+
+  // Returns the core's inputs, which it must take in one step. None if the call has been answered.
+  std::vector<NodeInput> Start(UnaryCall& call);
+  // These do nothing if the call has ended. Any page fails its whole call.
+  void Answer(CallId page, proto::ReadAnswer answer);
+  void Fail(CallId page, const absl::Status& status);
+  void FailAll(const absl::Status& status);
+
+ private:
+  struct Waiting {
+    UnaryCall* call;
+    std::vector<proto::ReadAnswer> answers;
+    size_t pages_left;
+  };
+  using Calls = std::map<CallId, Waiting>;  // by the id of their first page
+
+  Calls::iterator Find(CallId page) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
+  absl::Mutex mutex_;
+  uint64_t next_id_ ABSL_GUARDED_BY(mutex_) = uint64_t{1} << 63;  // CallRouter's are lower
+  Calls waiting_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace hexad::storage_node
