@@ -204,7 +204,9 @@ void SegmentOpenings::On(ConnId conn, const quorum::FindCommit& asked, Instant,
   const auto refuse = [&](RefusalReason reason, const char* why) {
     out.Emit(Reply{conn, timelines_.Refusal(request.to, reason, why)});
   };
-  if (request.to.epoch != timeline->promised_durably) {
+  // A question that names its history needs no promise. A reader claims the highest epoch that it has
+  // heard of, and that recovery may have died before any member of this PG stored its promise.
+  if (request.history.path.empty() && request.to.epoch != timeline->promised_durably) {
     return refuse(RefusalReason::kNeedsBegin, "this epoch was neither begun nor promised here");
   }
   if (!FillIn(timeline->log, request.history).ok()) {

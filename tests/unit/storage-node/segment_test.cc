@@ -247,6 +247,19 @@ TEST(Read, OfASealedEpochNeedsNoInventoryIfTheEpochOfTheReadPointHasBegunHere) {
   }
 }
 
+// The recovery of epoch 2 died before its promise was stored here.
+TEST(FindCommit, NeedsNoPromiseIfItNamesItsHistory) {
+  NodeUnderTest node;
+  node.Open();
+  node.Ask(node.Append(node.Box(Epoch(1), Lsn(1), 2, Lsn())));
+  const quorum::FindCommit along_own{node.To(Epoch(2)), {}, Lsn(2), Lsn(2)};
+  EXPECT_EQ(Reason(node.Ask(along_own)), RefusalReason::kNeedsBegin);
+  const quorum::FindCommit named{node.To(Epoch(2)), node.First(), Lsn(2), Lsn(2)};
+  const auto effects = node.Do(RequestReceived{kConn, named});
+  const auto found = RunFind(node.store, std::get<ServeFind>(effects.at(0)).plan).value();
+  EXPECT_EQ(found.before.value().lsn, Lsn(2));
+}
+
 // Epoch 2 forked at 2 and wrote 2005 to another PG. This segment missed it, and still holds 3 and 4.
 TEST(Read, OfASealedEpochIsRefusedAlongAnOlderHistoryThanTheReadPoints) {
   NodeUnderTest node;
