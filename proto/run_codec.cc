@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "proto/parts_codec.h"
+#include "quorum/base/check.h"
 
 namespace hexad::proto {
 
@@ -29,6 +30,8 @@ void ToWire(std::span<const ReadAnswer> answers, v1::ReadRunAnswer* out) {
       ToWire(std::get<quorum::Refused>(answers[i]), &(*out->mutable_refused())[i]);
       continue;
     }
+    INVARIANT(out->sizes().empty() ||
+              (out->scl() == read->scl.value() && out->pages_seen() == read->pages_seen));
     out->set_scl(read->scl.value());
     out->set_pages_seen(read->pages_seen);
     out->add_page_lsns(read->page_lsn.value());

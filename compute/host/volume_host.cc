@@ -95,7 +95,10 @@ void VolumeHost::StartCacheFile() {
   cache_file_ = std::make_shared<CacheFile>(options_.cache_file, page_size(), std::move(listener));
   const absl::MutexLock lock(&mutex_);
   constexpr size_t kIndexBytesPerPage = 16;  // so the index takes at most as much as the pages
-  volume_.pages().UseCacheFile({.max_pages = options_.cache_bytes / kIndexBytesPerPage});
+  constexpr uint32_t kMaxWarmUpBytes = 2 << 20;
+  CacheTuning tuning{.max_pages = options_.cache_bytes / kIndexBytesPerPage};
+  tuning.warm_up_pages = std::min(tuning.warm_up_pages, kMaxWarmUpBytes / page_size());
+  volume_.pages().UseCacheFile(tuning);
 }
 
 bool VolumeHost::Visit(Visitor visitor) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <utility>
 
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
@@ -175,7 +174,8 @@ void SegmentGossip::Take(const PeerAnswered& answered, SegmentOutlet& out) {
   HearPeer(answered.peer, fill, timeline);
   Room room = RoomAskedBy(fill, *history, timeline);
   // A running coalescing may make room. If it does not, the boxcar is asked for when it has ended.
-  const bool is_put_off = timeline.coalescing && std::exchange(room.first_at_any_rate, false);
+  const bool is_deferred = room.first_at_any_rate && timeline.coalescing;
+  if (is_deferred) room.first_at_any_rate = false;
   const std::vector<BytesRef> boxcars = RoomFor(fill, room, out);
   const bool cut_short = boxcars.size() < fill.boxcars.size();
   AfterGossip then;
@@ -184,7 +184,7 @@ void SegmentGossip::Take(const PeerAnswered& answered, SegmentOutlet& out) {
   then.more = fill.more || cut_short;
   if (room.unblocks) then.rest = GossipRest::kWithRoomForTheChain;
   const bool took_one = room.first_at_any_rate && boxcars.size() == 1;
-  if (cut_short && (took_one || is_put_off)) then.rest = GossipRest::kAtOnce;
+  if (cut_short && (took_one || is_deferred)) then.rest = GossipRest::kAtOnce;
   StoreBatch batch;
   auto taken = timelines_.TakeBoxcars(timeline, answered.timeline, boxcars, *history, batch);
   if (!taken.ok()) {
@@ -303,7 +303,7 @@ void SegmentGossip::Done(AfterGossip& then, SegmentOutlet& out) {
 // in each of gossip's periods, however fast the coalescer is. What follows the chain is asked for
 // as soon as RoomFor would take it: the hot log may be full for good of what dead writers left.
 // What the coalescer waits for comes boxcar by boxcar then, each of which would otherwise take a
-// period.
+// period. That can cost the peer two full answers for each boxcar.
 void SegmentGossip::GoOn(SegmentOutlet& out) {
   if (!timelines_.serves()) return;
   for (auto& [id, timeline] : timelines_) {

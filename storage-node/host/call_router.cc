@@ -355,8 +355,7 @@ void CallRouter::Done(const StampsDone& done) {
 
 void CallRouter::Fail(CallId call, const absl::Status& status) {
   const Waiting waiting = Take(call);
-  if (waiting.call == nullptr) return reads_.Fail(call, status);
-  waiting.call->Fail(status);
+  if (waiting.call != nullptr) waiting.call->Fail(status);
 }
 
 void CallRouter::FailAll(const absl::Status& status) {

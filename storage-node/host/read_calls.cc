@@ -6,6 +6,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "proto/run_codec.h"
+#include "quorum/base/check.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -77,7 +78,8 @@ std::vector<NodeInput> ReadCalls::Start(UnaryCall& call) {
   }
   std::vector<NodeInput> inputs;
   inputs.reserve(reads->size());
-  Waiting waiting{&call, std::vector<proto::ReadAnswer>(reads->size()), reads->size()};
+  Waiting waiting{&call, std::vector<proto::ReadAnswer>(reads->size()),
+                  std::vector<bool>(reads->size()), reads->size()};
   const absl::MutexLock lock(&mutex_);
   waiting_.emplace(CallId(next_id_), std::move(waiting));
   for (const quorum::ReadPage& read : *reads) {
@@ -86,31 +88,20 @@ std::vector<NodeInput> ReadCalls::Start(UnaryCall& call) {
   return inputs;
 }
 
-ReadCalls::Calls::iterator ReadCalls::Find(CallId page) {
-  const auto after = waiting_.upper_bound(page);
-  if (after == waiting_.begin()) return waiting_.end();
-  const auto call = std::prev(after);
-  return page.value() - call->first.value() < call->second.answers.size() ? call : waiting_.end();
-}
-
 void ReadCalls::Answer(CallId page, proto::ReadAnswer answer) {
   absl::ReleasableMutexLock lock(&mutex_);
-  const auto call = Find(page);
-  if (call == waiting_.end()) return;
-  call->second.answers[page.value() - call->first.value()] = std::move(answer);
-  if (--call->second.pages_left > 0) return;
-  const Calls::node_type ended = waiting_.extract(call);
+  const auto after = waiting_.upper_bound(page);
+  if (after == waiting_.begin()) return;
+  auto& [first, waiting] = *std::prev(after);
+  const uint64_t index = page.value() - first.value();
+  if (index >= waiting.answers.size()) return;
+  INVARIANT(!waiting.is_answered[index]);
+  waiting.is_answered[index] = true;
+  waiting.answers[index] = std::move(answer);
+  if (--waiting.pages_left > 0) return;
+  const Calls::node_type ended = waiting_.extract(std::prev(after));
   lock.Release();
   SendPages(*ended.mapped().call, ended.mapped().answers);
-}
-
-void ReadCalls::Fail(CallId page, const absl::Status& status) {
-  absl::ReleasableMutexLock lock(&mutex_);
-  const auto call = Find(page);
-  if (call == waiting_.end()) return;
-  const Calls::node_type ended = waiting_.extract(call);
-  lock.Release();
-  ended.mapped().call->Fail(status);
 }
 
 void ReadCalls::FailAll(const absl::Status& status) {

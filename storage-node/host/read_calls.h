@@ -24,20 +24,18 @@ class ReadCalls {
 
   // Returns the core's inputs, which it must take in one step. None if the call has been answered.
   std::vector<NodeInput> Start(UnaryCall& call);
-  // These do nothing if the call has ended. Any page fails its whole call.
+  // Does nothing if the call has failed. REQUIRES: each page is answered once.
   void Answer(CallId page, proto::ReadAnswer answer);
-  void Fail(CallId page, const absl::Status& status);
   void FailAll(const absl::Status& status);
 
  private:
   struct Waiting {
     UnaryCall* call;
     std::vector<proto::ReadAnswer> answers;
+    std::vector<bool> is_answered;
     size_t pages_left;
   };
   using Calls = std::map<CallId, Waiting>;  // by the id of their first page
-
-  Calls::iterator Find(CallId page) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   absl::Mutex mutex_;
   uint64_t next_id_ ABSL_GUARDED_BY(mutex_) = uint64_t{1} << 63;  // CallRouter's are lower

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <climits>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -21,14 +22,14 @@ namespace {
 constexpr int kReads = 100;
 constexpr uint64_t kStrayRead = 1000;
 
-// Knows no ReadMany. Each page says its own number.
+// Knows no ReadMany. A page's LSN is the sum of its number and its read point.
 class OldNode : public v1::SegmentService::Service {
  public:
   grpc::Status ReadPage(grpc::ServerContext*, const v1::ReadPageRequest* ask,
                         v1::ReadPageAnswer* answer) override {
     const std::lock_guard passing(gate);
     ++calls;
-    answer->mutable_page()->set_page_lsn(ask->page());
+    answer->mutable_page()->set_page_lsn(ask->page() + ask->read_point());
     answer->mutable_page()->set_page(std::string(4096, 'x'));
     return grpc::Status::OK;
   }
@@ -53,7 +54,7 @@ class NodeWithRuns final : public NewNode {
     ++runs;
     if (denies) return {grpc::StatusCode::PERMISSION_DENIED, "as an older node with TLS"};
     for (const uint32_t page : ask->pages()) {
-      answer->add_page_lsns(page);
+      answer->add_page_lsns(page + ask->read().read_point());
       answer->add_forms(v1::PageRead::ZEROS);
       answer->add_sizes(0);
     }
@@ -77,27 +78,31 @@ class PageCallsTest : public ::testing::Test {
     ASSERT_NE(server, nullptr);
     const ClusterNodes nodes({"", {{NodeId("n1"), AzId("a"), "127.0.0.1:" + std::to_string(port)}}},
                              TimerThread::Start().value());
-    const auto all = nodes.port->NewEvent();
+    all_answered_ = nodes.port->NewEvent();
     std::vector<PageReads::Ask> asks;
     for (int i = 0; i < reads; ++i) {
       quorum::ReadPage question;
-      question.page = PageNo(static_cast<uint32_t>(i));
+      question.read_point = Lsn(i < second_read_point_from_ ? 0 : 1);
+      question.page = PageNo(static_cast<uint32_t>(i - question.read_point.value()));
       asks.push_back({static_cast<uint64_t>(i), 0, NodeId("n1"), question, pace == Pace::kAsRuns});
     }
     asks.push_back({kStrayRead, 5, NodeId("nobody"), {}});
-    const auto calls =
-        std::make_shared<PageCalls>(page_size_, [&](const std::vector<PageAnswer>& answers) {
-          const std::lock_guard lock(mutex_);
-          for (const PageAnswer& answer : answers) Take(answer);
-          if (answered_.size() == static_cast<size_t>(reads) + 1) all->Set();
-        });
+    answered_.clear();
+    expected_ = asks.size();
+    if (calls_ == nullptr) {
+      calls_ = std::make_shared<PageCalls>(page_size_, [this](const auto& answers) {
+        const std::lock_guard lock(mutex_);
+        for (const PageAnswer& answer : answers) Take(answer);
+        if (answered_.size() == expected_) all_answered_->Set();
+      });
+    }
     if (pace != Pace::kOneByOneWhileTheNodeIsBusy) {
-      calls->Ask(nodes, std::move(asks));
+      calls_->Ask(nodes, std::move(asks));
     } else {
       const std::lock_guard held(service.gate);
-      for (const PageReads::Ask& ask : asks) calls->Ask(nodes, {ask});
+      for (const PageReads::Ask& ask : asks) calls_->Ask(nodes, {ask});
     }
-    EXPECT_TRUE(all->WaitUntil(nodes.port->Now() + Duration::Seconds(20)));
+    EXPECT_TRUE(all_answered_->WaitUntil(nodes.port->Now() + Duration::Seconds(20)));
     server->Shutdown();
   }
   void Take(const PageAnswer& answer) {
@@ -113,6 +118,10 @@ class PageCallsTest : public ::testing::Test {
   }
 
   uint32_t page_size_ = 4096;
+  int second_read_point_from_ = INT_MAX;
+  std::shared_ptr<PageCalls> calls_;
+  std::shared_ptr<Event> all_answered_;
+  size_t expected_ = 0;
   std::mutex mutex_;
   std::map<uint64_t, int> answered_;
 };
@@ -141,8 +150,20 @@ TEST_F(PageCallsTest, ARunThatANodeDeniesIsReadInParts) {
   NodeWithRuns node;
   node.denies = true;
   AskFor(proto::kMaxRunPages, node, Pace::kAsRuns);
-  EXPECT_EQ(node.runs, 1);
   EXPECT_EQ(node.calls, 4);
+  AskFor(proto::kMaxRunPages, node, Pace::kAsRuns);
+  EXPECT_EQ(node.calls, 8);
+  EXPECT_EQ(node.runs, 1) << "the denial is remembered";
+}
+
+TEST_F(PageCallsTest, ReadsAtTwoReadPointsShareNoRun) {
+  second_read_point_from_ = 20;
+  NodeWithRuns node;
+  AskFor(40, node, Pace::kAsRuns);
+  EXPECT_EQ(node.runs, 2);
+  AskFor(40, node);
+  EXPECT_EQ(node.runs, 2);
+  EXPECT_EQ(node.calls, 1);
 }
 
 TEST_F(PageCallsTest, ReadsWaitForOneOfTwoCallsAndThenLeaveTogether) {
