@@ -194,6 +194,8 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const Refused& refused) {
   if (refused.from.epoch != epoch_) return;
   if (refused.reason == RefusalReason::kStaleEpoch) {
     if (polling) return;
+    // A repeated Seal has arrived after this attempt's own Begin. Nobody has outbid it.
+    if (phase_ == Phase::kBeginning && refused.promised == epoch_) return;
     SOMETIMES(opening_outbid);
     StartOver();
     return;

@@ -93,6 +93,21 @@ TEST(Opening, OutnumbersAHigherPromise) {
   EXPECT_EQ(drive.opened->start.epoch, (EpochId{10, 1}));
 }
 
+TEST(Opening, IsNotOutbidByItsOwnLateSeal) {
+  OpeningCluster cluster;
+  OpeningDrive drive(cluster, cluster.Options(1));
+  drive.Through([&](const quorum::Send& send) -> std::optional<Answers> {
+    const auto* begin = std::get_if<quorum::Begin>(&send.request);
+    if (begin == nullptr) return std::nullopt;
+    Answers answers = cluster.Ask(send.node, send.request);
+    answers.push_back(cluster.Ask(send.node, quorum::Seal{begin->to}).at(0));
+    return answers;
+  });
+  drive.Up(kAll).Run();
+  ASSERT_TRUE(drive.opened.has_value());
+  EXPECT_EQ(drive.opened->start.epoch, (EpochId{1, 1}));
+}
+
 // A contender that is always faster: the pauses grow, so that a slow opening gets its time, and end
 // at five seconds.
 TEST(Opening, PausesLongerEachTimeItIsOutbid) {
