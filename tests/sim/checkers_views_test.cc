@@ -232,26 +232,6 @@ TEST(Bounds, AcceptAHotLogBelowItsLimitAndRefuseOneFarAbove) {
   }
 }
 
-TEST(Bounds, AllowForTheRefillsOfThatNodeOnly) {
-  for (const NodeIndex refilled : {0U, 1U}) {
-    auto h = Bounded(512 << 10);
-    h.StartFirstEpoch();
-    std::vector<Cargo> all = {Large(900 << 10)};
-    quorum::Refill refill;
-    while (all.size() < 4) {
-      const uint64_t prev = all.back().last;
-      all.push_back({Epoch(1), prev, prev + 1, prev + (900 << 10) / 64});
-      refill.boxcars.push_back(Encoded(all.back()));
-    }
-    const quorum::SegmentRequest request = refill;
-    h.Tell(OpeningAsked{1, refilled, &request});
-    const auto core = CoreOn(h, 0, all);
-    h.Run(0, core.get());
-    h.Look();
-    EXPECT_EQ(h.refused(), refilled == 1) << h.failure();
-  }
-}
-
 TEST(Bounds, RefuseEpochsThatGrowWithoutEnd) {
   for (const uint32_t number : {5U, 500U}) {
     auto h = Bounded(1 << 20);

@@ -4,14 +4,6 @@
 
 namespace hexad::sim {
 
-void BoundsChecker::See(const Event& event) {
-  if (const auto* of_clone = std::get_if<OfClone>(&event)) return See(*of_clone->event);
-  const auto* asked = std::get_if<OpeningAsked>(&event);
-  const auto* refill = asked == nullptr ? nullptr : std::get_if<quorum::Refill>(asked->request);
-  if (refill == nullptr) return;
-  for (const BytesRef& boxcar : refill->boxcars) refilled_bytes_[asked->node] += boxcar.size();
-}
-
 void BoundsChecker::Look(const WorldView& world) {
   const auto seconds = static_cast<uint32_t>(world.now().nanos() / 1'000'000'000);
   const uint32_t epochs = kFirstEpochs + kEpochsPerSecond * seconds;
@@ -24,9 +16,8 @@ void BoundsChecker::Look(const WorldView& world) {
       Expect(d.promised.number <= epochs, "n", node + 1, " has promised epoch ", d.promised.number,
              " after ", seconds, " s: epochs are used up by a livelock");
     }
-    Expect(hot <= 2 * hot_log_limit_bytes_ + kOnTopBytes + refilled_bytes_[node],
-           "the hot log of n", node + 1, " has ", hot, " bytes, its limit is ",
-           hot_log_limit_bytes_, "; refills brought ", refilled_bytes_[node]);
+    Expect(hot <= 2 * hot_log_limit_bytes_ + kOnTopBytes, "the hot log of n", node + 1, " has ",
+           hot, " bytes, its limit is ", hot_log_limit_bytes_);
   }
 }
 
