@@ -194,11 +194,14 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const Refused& refused) {
   if (refused.from.epoch != epoch_) return;
   if (refused.reason == RefusalReason::kStaleEpoch) {
     if (polling) return;
-    // A repeated Seal has arrived after this attempt's own Begin. Nobody has outbid it.
+    // A repeated Seal has arrived after this attempt's own Begin. A real outbid shows at the retry.
     if (phase_ == Phase::kBeginning && refused.promised == epoch_) return;
     SOMETIMES(opening_outbid);
     StartOver();
     return;
+  }
+  if (refused.reason == RefusalReason::kOverloaded && pg.refills.IsStoring(member)) {
+    ExtendBacktrack();
   }
   pg.refills.Refused(member, now_);
   if (refused.reason == RefusalReason::kNotPromised) {

@@ -93,6 +93,12 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::Refilled& refilled) 
   const bool moved = refilled.scl > m.scl;
   m.scl = std::max(m.scl, refilled.scl);
   pg.refills.Stored(member, moved, now_);
+  if (moved) ExtendBacktrack();
+}
+
+// A backtrack fails without a write quorum, but not because a member takes long to catch up.
+void OpeningRun::ExtendBacktrack() {
+  if (options_.backtrack.has_value() && phase_ == Phase::kRefilling) phase_since_ = now_;
 }
 
 void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::Created& created) {

@@ -107,6 +107,7 @@ class OpeningRun {
   // kOther: it does not list the PGs of this attempt, which must start over.
   Geometry TakeNewest(const std::vector<const quorum::Manifest*>& manifests);
   void OfferReadOnly();
+  void ExtendBacktrack();
   void Enter(Phase phase);
   void StartOver();  // after a random pause, twice as long each time: contenders part by it
   void StartOverNow();

@@ -40,6 +40,11 @@ std::optional<int> PgRefills::Fetched(int source, bool is_empty, Instant now) {
   return std::nullopt;
 }
 
+bool PgRefills::IsStoring(int target) const {
+  const auto refill = refills_.find(target);
+  return refill != refills_.end() && refill->second.storing;
+}
+
 void PgRefills::Stored(int target, bool moved, Instant now) {
   const auto refill = refills_.find(target);
   if (refill == refills_.end() || !refill->second.storing) return;
@@ -53,9 +58,9 @@ void PgRefills::Stored(int target, bool moved, Instant now) {
 }
 
 void PgRefills::Refused(int member, Instant now) {
-  if (const auto own = refills_.find(member); own != refills_.end() && own->second.storing) {
+  if (IsStoring(member)) {
     SOMETIMES(refill_refused_by_target);
-    refills_.erase(own);
+    refills_.erase(member);
     for (int source = 0; source < members_; ++source) failed_[{source, member}] = now;
     return;
   }

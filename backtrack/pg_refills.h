@@ -50,6 +50,7 @@ class PgRefills {
   // A part of the log came from this source. The target that is to store it; nothing if nobody
   // waits for it, or if it is empty.
   std::optional<int> Fetched(int source, bool is_empty, Instant now);
+  bool IsStoring(int target) const;
   void Stored(int target, bool moved, Instant now);
   // The member refused something. If it was a fetch, its target looks elsewhere; if it was a part to
   // be stored, another target takes its place.

@@ -381,6 +381,7 @@ void NodeCore::On(const Coalesced& coalesced, Instant now, Effects& out) {
   const auto [ticket, pg, timeline, up_to] = *coalescing_;
   INVARIANT(ticket == coalesced.ticket);
   coalescing_.reset();
+  if (!coalesced.swept.has_value()) coalescing_failed_ = !coalesced.status.ok();
   const auto segment = segments_.find(pg);
   INVARIANT(segment != segments_.end());  // drops wait for the coalescer
   // Named again: C++20 lets a lambda capture structured bindings, Clang 14 does not.

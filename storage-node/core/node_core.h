@@ -292,7 +292,8 @@ class NodeCore {
   uint64_t last_coalescing_ = 0;
   std::deque<Pending> pending_;  // by ticket
   std::optional<std::tuple<Ticket, PgId, TimelineId, Lsn>> coalescing_;
-  size_t hot_bytes_ = 0;  // over all segments, after each step
+  bool coalescing_failed_ = false;  // the last one that ended
+  size_t hot_bytes_ = 0;            // over all segments, after each step
   // After an attempt that found nothing to coalesce: what hot_bytes_ was then.
   std::optional<size_t> idle_at_bytes_;
   bool has_urgent_ = false;  // as of the last tick: a little hot log is coalesced for it, too

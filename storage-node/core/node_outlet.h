@@ -24,6 +24,13 @@ class NodeCore::Outlet : public SegmentOutlet {
     const size_t limit = node_.options_.hot_log_limit_bytes * (closes_gap ? 2 : 1);
     return node_.hot_bytes_ + taken_bytes < limit && !BUGGIFY(segment_takes_nothing_now);
   }
+  HotLogPressure Pressure() const override {
+    const size_t limit = node_.options_.hot_log_limit_bytes;
+    if (node_.hot_bytes_ < limit) return HotLogPressure::kNone;
+    const bool makes_room = node_.coalescing_.has_value() && !node_.coalescing_failed_;
+    return makes_room && node_.hot_bytes_ >= 2 * limit ? HotLogPressure::kDraining
+                                                       : HotLogPressure::kFull;
+  }
 
  private:
   NodeCore& node_;

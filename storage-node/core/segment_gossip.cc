@@ -86,6 +86,9 @@ void SegmentGossip::Answer(CallId call, const quorum::GossipAsk& ask, SegmentOut
   }
   if (found == nullptr) return refuse(RefusalReason::kUnknownSegment, "no such timeline");
   SegmentTimeline& timeline = *found;
+  // A branch ends at a recovered VDL, so no recovery can annul any of it. The asker may need it to
+  // make room for a recovery's refills.
+  if (ask.branch.has_value()) return AnswerBranch(call, ask, timeline, out);
   const PgPath& begun = timeline.log.begun();
   // Sealed: until the opening is over, what this segment holds is the opening's alone to read.
   if (timeline.promised > begun.path.epoch()) {
@@ -98,7 +101,6 @@ void SegmentGossip::Answer(CallId call, const quorum::GossipAsk& ask, SegmentOut
   if (!theirs.has_value()) {
     return refuse(RefusalReason::kStaleEpoch, "that epoch is not on this segment's history");
   }
-  if (ask.branch.has_value()) return AnswerBranch(call, ask, timeline, out);
   if (ask.to.epoch == begun.path.epoch()) {
     Lsn& scl = timeline.peer_scl[ask.asker];
     scl = std::max(scl, ask.scl);
@@ -165,7 +167,7 @@ void SegmentGossip::Take(const PeerAnswered& answered, SegmentOutlet& out) {
   } else if (!CheckHistory(fill.begun, answered.timeline).ok()) {
     return;
   }
-  if (fill.begun.path.epoch() < timeline.promised) {
+  if (fill.begun.path.epoch() < timeline.promised && !fill.branch.has_value()) {
     SOMETIMES(gossip_comes_too_late);
     return;
   }

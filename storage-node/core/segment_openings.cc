@@ -260,10 +260,16 @@ void SegmentOpenings::On(ConnId conn, const quorum::FetchLog& asked, Instant, Se
   out.Emit(ServeFetch{conn, std::move(plan)});
 }
 
-void SegmentOpenings::On(ConnId conn, const quorum::Refill& asked, Instant, SegmentOutlet& out) {
+void SegmentOpenings::On(ConnId conn, const quorum::Refill& asked, Instant now,
+                         SegmentOutlet& out) {
   quorum::Refill request = asked;
   SegmentTimeline* const timeline = AdmitAlong(conn, request.to, request.parent, out);
   if (timeline == nullptr) return;
+  if (!timeline->refills.Admit(timeline->log, request, out.Pressure(), now)) {
+    out.Emit(Reply{
+        conn, timelines_.Refusal(request.to, RefusalReason::kOverloaded, "the hot log is full")});
+    return;
+  }
   StoreBatch batch;
   auto taken = timelines_.TakeBoxcars(*timeline, request.to.timeline, request.boxcars,
                                       request.parent, batch);

@@ -10,6 +10,7 @@
 
 #include "quorum/messages.h"
 #include "storage-node/core/node_messages.h"
+#include "storage-node/log/refill_gate.h"
 
 namespace hexad::storage_node {
 
@@ -81,6 +82,7 @@ class SegmentOutlet {
   // One that closes a gap has twice as much: only a chain that is whole can be coalesced, and that
   // makes room.
   virtual bool MayTake(bool closes_gap, size_t taken_bytes = 0) const = 0;
+  virtual HotLogPressure Pressure() const = 0;
 };
 
 }  // namespace hexad::storage_node

@@ -17,6 +17,7 @@
 #include "storage-node/core/segment_lease.h"
 #include "storage-node/core/segment_outlet.h"
 #include "storage-node/core/sweep/sweep_schedule.h"
+#include "storage-node/log/refill_gate.h"
 #include "storage-node/log/segment_state.h"
 #include "storage-node/log/timeline_log.h"
 
@@ -83,6 +84,7 @@ struct SegmentTimeline {
   CopyCondition condition;
   SegmentLease writer_lease;
   FollowedLog followed;
+  RefillGate refills;
 };
 
 // A history that came from outside: not empty, of this timeline, and whole in itself.

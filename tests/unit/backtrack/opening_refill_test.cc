@@ -52,6 +52,20 @@ TEST(OpeningRefill, AFullTargetIsPassedOver) {
   EXPECT_EQ(drive.opened->start.vdl, w.lsn);
 }
 
+TEST(OpeningRefill, ABacktrackWaitsForABusyTargetButNotForAFullDisk) {
+  for (const auto reason : {quorum::RefusalReason::kOverloaded, quorum::RefusalReason::kDiskFull}) {
+    Written w({1, 2, 3});
+    OpeningOptions options = w.cluster.Options(2);
+    options.backtrack = w.lsn;
+    OpeningDrive drive(w.cluster, options);
+    drive.Through(When<Refill>(w.cluster, 4,
+                               [&](const Refill& refill) { return Refuse(refill.to, reason); }));
+    drive.Up({1, 2, 3, 4}).Run(nullptr, options.read_only_after * 3);
+    drive.Through(nullptr).Run();
+    EXPECT_EQ(drive.opened.has_value(), reason == quorum::RefusalReason::kOverloaded);
+  }
+}
+
 TEST(OpeningRefill, ASourceThatRefusesIsPassedOver) {
   Written w({1, 2, 3});
   OpeningDrive drive(w.cluster, w.cluster.Options(2));
