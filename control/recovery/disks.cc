@@ -49,6 +49,9 @@ absl::Status SurveyRegisters(compute::NodeCalls& calls, SurveyedNode& node) {
     auto page = AwaitCall<compute::RegisterPage>(calls, node.node, [&](auto done) {
       calls.ReadRegisters(node.node, ask, kNodeTimeout, std::move(done));
     });
+    // An order of a killed run or of a repairer has changed its cluster id or vote since its report.
+    if (absl::IsFailedPrecondition(page.status()))
+      return absl::AbortedError(page.status().message());
     if (!page.ok() || page->entries.empty()) return page.status();
     ask.after = page->entries.rbegin()->first;
     node.registers.merge(page->entries);
