@@ -8,11 +8,16 @@ namespace {
 
 constexpr size_t kChecksumBytes = 8;
 
-template <class T>
-void AppendBe(std::string& out, T value) {
-  for (int shift = 8 * (sizeof(T) - 1); shift >= 0; shift -= 8) {
-    out.push_back(static_cast<char>(value >> shift));
-  }
+uint32_t SwapBytes(uint32_t value) { return __builtin_bswap32(value); }
+uint64_t SwapBytes(uint64_t value) { return __builtin_bswap64(value); }
+
+// Big-endian, so that keys sort as their fields do.
+template <class... Fields>
+std::string KeyOfFields(Fields... fields) {
+  std::string key;
+  key.reserve(kVersionKeyBytes + 1);  // the end of a range has one byte more
+  (AppendLe(key, SwapBytes(fields)), ...);
+  return key;
 }
 
 uint64_t LoadBe64(std::string_view bytes) {
@@ -29,22 +34,14 @@ std::optional<std::string_view> Unseal(std::string_view key, std::string_view va
 
 }  // namespace
 
-std::string PgPrefix(PgId pg) {
-  std::string key;
-  key.reserve(kVersionKeyBytes);
-  AppendBe(key, pg.value());
-  return key;
-}
+std::string PgPrefix(PgId pg) { return KeyOfFields(pg.value()); }
 
 std::string TimelinePrefix(PgId pg, TimelineId timeline) {
-  std::string key = PgPrefix(pg);
-  AppendBe(key, timeline.value());
-  return key;
+  return KeyOfFields(pg.value(), timeline.value());
 }
 
 std::string LogKey(PgId pg, TimelineId timeline, Lsn first_lsn) {
-  std::string key = TimelinePrefix(pg, timeline);
-  AppendBe(key, first_lsn.value());
+  std::string key = KeyOfFields(pg.value(), timeline.value(), first_lsn.value());
   INVARIANT(key.size() == kLogKeyBytes);
   return key;
 }
@@ -55,9 +52,7 @@ Lsn LsnOfLogKey(std::string_view key) {
 }
 
 std::string VersionKey(PgId pg, PageNo page, TimelineId timeline, Lsn lsn) {
-  std::string key = TimelinePrefix(pg, timeline);
-  AppendBe(key, page.value());
-  AppendBe(key, ~lsn.value());
+  std::string key = KeyOfFields(pg.value(), timeline.value(), page.value(), ~lsn.value());
   INVARIANT(key.size() == kVersionKeyBytes);
   return key;
 }
