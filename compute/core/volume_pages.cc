@@ -506,6 +506,7 @@ void VolumePages::DirectReadDone(const DirectRead& read, Duration took, Instant 
   statistics_.from_file.micros += read.from_file.size() * took.micros();
   if (!CanFetch()) return;
   const bool in_runs = file_ != nullptr && file_->AcceptsRuns();
+  if (in_runs) cache_misses_ += Runs().StartAhead(read.ahead, now, out.asks);
   if (in_runs && read.pages.size() >= file_->run_pages) return;  // the kernel is reading ahead
   for (const PageNo page : read.pages) {
     cache_->Find(page);  // its second chance

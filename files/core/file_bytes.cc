@@ -94,6 +94,19 @@ StartedRead FileBytes::Read(uint64_t offset, size_t size) {
   return read;
 }
 
+std::vector<PageNo> FileBytes::Locate(uint64_t offset, size_t size) {
+  std::vector<PageNo> pages;
+  const uint64_t end = (std::min(inode_.size, offset + size) + page_size_ - 1) / page_size_;
+  for (uint64_t page = offset / page_size_; page < end;) {
+    const auto extent = extents_.FindFrom(page);
+    if (!extent.has_value() || !turn_.ok()) break;
+    for (page = std::max(page, extent->at); page < std::min(end, extent->end()); ++page) {
+      pages.emplace_back(extent->first + static_cast<uint32_t>(page - extent->at));
+    }
+  }
+  return pages;
+}
+
 void FileBytes::WantGaps() {
   turn_.Fail(kWantsPages);
   for (const PageTarget& gap : gaps_) turn_.WantSoon(gap.page.value());

@@ -26,6 +26,8 @@ class FileBytes {
   void WantGaps();
   // The pages of the volume that Read has covered from their first byte to their last.
   const std::vector<PageNo>& read_whole() const { return read_whole_; }
+  // The pages of the volume that hold these bytes, as far as the cached part of the tree shows.
+  std::vector<PageNo> Locate(uint64_t offset, size_t size);
   // Before a Write: wants the pages that it will overwrite, if they are cached. It then logs their
   // differences instead of whole pages.
   void WantCached(uint64_t offset, size_t size, const std::function<bool(PageNo)>& is_cached);

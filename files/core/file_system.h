@@ -115,6 +115,8 @@ class FileSystem {
   Operation Begin(Purpose purpose) const;
   // What the operation answers. If it has succeeded, its changes join the window.
   int End(Operation& operation);
+  // What a scan that makes this request will soon read.
+  std::vector<PageNo> PagesAhead(const ReadRequest& request);
   void Format(Operation& operation, FileTime now);
   // The last name of a file may go: it lives until Forget.
   static void DropLink(Operation& operation, Ino ino, FileTime now);

@@ -67,6 +67,22 @@ Answer<std::string> FileSystem::Read(Ino file, uint64_t offset, size_t size, Rea
   return {read.error, std::string(read.value.buffer.get(), read.value.size)};
 }
 
+// The kernel's read-ahead starts small again whenever a worker of a parallel scan moves on. So a large
+// read that reaches the end of a chunk also fetches a later chunk. That needs no state, works for any
+// order of the workers, and on average fetches no more bytes than were read.
+std::vector<PageNo> FileSystem::PagesAhead(const ReadRequest& request) {
+  constexpr uint64_t kChunkBytes = 2 << 20;
+  constexpr uint64_t kChunksAhead = 3;
+  constexpr size_t kLargeReadBytes = 32 << 10;
+  if (request.size < kLargeReadBytes || IsTooLarge(request.offset, request.size)) return {};
+  const uint64_t next_chunk = (request.offset + request.size) / kChunkBytes;
+  if (next_chunk == request.offset / kChunkBytes) return {};
+  Operation lookup = Begin(Purpose::kRead);  // its own, so that its failure does not fail the read
+  Inode inode = LoadFile(lookup, request.file);
+  return FileBytes(lookup.tree, room_, request.file, inode)
+      .Locate((next_chunk + kChunksAhead) * kChunkBytes, kChunkBytes);
+}
+
 Answer<StartedRead> FileSystem::StartRead(const ReadRequest& request) {
   Operation operation = Begin(Purpose::kRead);
   Inode inode = LoadFile(operation, request.file);
@@ -75,7 +91,8 @@ Answer<StartedRead> FileSystem::StartRead(const ReadRequest& request) {
   if (!body.gaps().empty()) {
     const bool is_direct = request.path != ReadPath::kReadPages && options_.start_direct_read;
     if (is_direct && operation.turn.ok()) {
-      read.finish = options_.start_direct_read({body.gaps(), read.bytes(), request.path});
+      read.finish = options_.start_direct_read(
+          {body.gaps(), read.bytes(), request.path, PagesAhead(request)});
     }
     if (read.finish == nullptr) body.WantGaps();
   }

@@ -45,6 +45,7 @@ bool DirectRead::Start(const PageCache& memory, const FileTier* file,
   }
   if (!missing.empty())
     return request.path == ReadPath::kDirectOrFetch && WaitsForRuns(*this, *file);
+  ahead.assign(request.ahead.begin(), request.ahead.end());
   if (!from_file.empty()) SOMETIMES(direct_read_of_the_cache_file);
   for (const auto& [image, offset] : copies) {
     INVARIANT(offset + image.size() <= request.buffer.size());

@@ -29,6 +29,7 @@ struct DirectRead {
   std::vector<PageNo> missing = {};  // if there are any, this attempt only waits for them
   std::vector<std::pair<CacheEntry, size_t>> pending = {};  // not yet written; with their offsets
   std::vector<CacheTarget> from_file = {};  // an entry above `read_point` fails the read
+  std::vector<PageNo> ahead = {};           // fetched once this read has succeeded
 };
 
 }  // namespace hexad::compute

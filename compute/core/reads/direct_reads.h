@@ -24,6 +24,7 @@ struct DirectRequest {
   std::span<const PageTarget> targets;
   std::span<char> buffer;
   ReadPath path = ReadPath::kDirectOrFetch;
+  std::span<const PageNo> ahead = {};  // likely to be read soon; may be fetched into the cache file
 };
 
 using RetryRead = std::function<void(ReadPath)>;

@@ -56,6 +56,11 @@ size_t PageRuns::Start(ReadAhead::Range range, Instant now, Asks& asks) const {
   return Start(pages, now, asks);
 }
 
+size_t PageRuns::StartAhead(std::span<const PageNo> pages, Instant now, Asks& asks) const {
+  const bool fits = file.index.expected_pages() + pages.size() <= file.max_expected_pages / 4 * 3;
+  return fits && !pages.empty() ? Start(pages, now, asks) : 0;
+}
+
 size_t PageRuns::StartAround(PageNo miss, Instant now, Asks& asks) const {
   if (file.reads.is_stalled() || !file.index.has_room()) return 0;
   const WarmUp::Run run = file.warm_up.Missed(miss, file.index.expected_pages(), now);

@@ -26,6 +26,8 @@ struct PageRuns {
   // These append the reads of the pages that are neither cached nor being fetched, and count them.
   size_t Start(std::span<const PageNo> pages, Instant now, Asks& asks) const;
   size_t Start(ReadAhead::Range range, Instant now, Asks& asks) const;
+  // Nobody waits for these yet. Skips them if they would crowd out the runs of waiting readers.
+  size_t StartAhead(std::span<const PageNo> pages, Instant now, Asks& asks) const;
   // Somebody waits for this page from the nodes. Warms the file up around it, if that is due.
   size_t StartAround(PageNo miss, Instant now, Asks& asks) const;
   // True if the page has entered the file.

@@ -35,6 +35,42 @@ class FileSystemSize : public testing::Test {
   MountedPages mount{volume, Options()};
 };
 
+TEST_F(FileSystemSize, AScanReadsAheadInItsOwnFileAndSmallReadsDoNot) {
+  constexpr uint64_t kMiB = 1 << 20;
+  constexpr uint64_t kFileBytes = 13 * kMiB;
+  constexpr uint64_t kHole = 10 * kMiB;
+  const Ino scanned = Make(mount, "scanned").value.ino;
+  const Ino other = Make(mount, "other").value.ino;
+  for (uint64_t at = 0; at < kFileBytes; at += kMiB) {
+    if (at == kHole) continue;
+    for (const Ino file : {scanned, other}) {
+      const std::string bytes(kMiB, file == scanned ? static_cast<char>('a' + at / kMiB) : '?');
+      ASSERT_TRUE(mount.Do([&](FileSystem& f) { return f.Write(file, at, bytes, kNow); }).ok());
+    }
+    mount.Commit();
+  }
+  std::map<char, uint64_t> bytes_ahead;  // by content
+  FileSystemOptions options = Options();
+  options.start_direct_read = [&](const DirectRequest& request) -> FinishRead {
+    for (const PageNo page : request.ahead) bytes_ahead[volume.Read(page)[0]] += volume.page_size;
+    return [](std::span<char>, const RetryRead&) { return true; };
+  };
+  MountedPages again(volume, options);
+  ASSERT_TRUE(again.Open().ok());
+  const auto scan = [&](size_t step) {
+    for (uint64_t at = 0; at < kFileBytes; at += step) {
+      FileSystem::ReadRequest request{scanned, at, step};
+      request.path = ReadPath::kDirectOrFetch;
+      ASSERT_TRUE(again.Do([&](FileSystem& f) { return f.StartRead(request); }).ok());
+    }
+  };
+  scan(16 << 10);
+  EXPECT_TRUE(bytes_ahead.empty());
+  scan(96 << 10);
+  const std::map<char, uint64_t> from_8_mib = {{'i', kMiB}, {'j', kMiB}, {'l', kMiB}, {'m', kMiB}};
+  EXPECT_EQ(bytes_ahead, from_8_mib);
+}
+
 TEST_F(FileSystemSize, AFolderOfAHundredThousandFiles) {
   constexpr int kFiles = 100000;
   for (int i = 0; i < kFiles; ++i) {
