@@ -96,9 +96,13 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::Refilled& refilled) 
   if (moved) ExtendBacktrack();
 }
 
-// A backtrack fails without a write quorum, but not because a member takes long to catch up.
+// A backtrack fails without a write quorum, but waits for a member that is catching up. It must still
+// end before its caller gives up, which is after 20 s.
 void OpeningRun::ExtendBacktrack() {
-  if (options_.backtrack.has_value() && phase_ == Phase::kRefilling) phase_since_ = now_;
+  constexpr Duration kLongestExtension = Duration::Seconds(10);
+  if (!options_.backtrack.has_value() || phase_ != Phase::kRefilling) return;
+  extended_until_ = std::min(extended_until_, now_ + kLongestExtension);
+  if (now_ < extended_until_) phase_since_ = now_;
 }
 
 void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::Created& created) {
@@ -182,8 +186,9 @@ void OpeningRun::OfferReadOnly() {
   // What the volume would be read at is not known to whoever asked to go back: he may open it as it
   // is. (If some segments have begun the new epoch, the next opening decides: docs/fork.md.)
   if (options_.backtrack.has_value()) {
-    return Fail(absl::UnavailableError(
-        absl::StrCat("volume ", manifest_.name, " has no write quorum to go back with")));
+    return Fail(absl::UnavailableError(absl::StrCat(
+        "volume ", manifest_.name, " has no write quorum to go back with",
+        now_ < extended_until_ ? "" : ": a node is still catching up; try again later")));
   }
   offered_read_only_ = true;
   OpenedReadOnly offer = next_->Sealed();

@@ -139,7 +139,8 @@ class OpeningRun {
   bool offered_read_only_ = false;
   LeaseWait lease_;  // of `next_`'s parent
   Instant phase_since_;
-  Instant resume_at_;  // kBackingOff
+  Instant extended_until_ = Instant::Never();  // set by the first ExtendBacktrack of all attempts
+  Instant resume_at_;                          // kBackingOff
   Duration pause_ = kFirstPause;
 };
 

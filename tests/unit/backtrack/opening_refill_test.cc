@@ -66,6 +66,19 @@ TEST(OpeningRefill, ABacktrackWaitsForABusyTargetButNotForAFullDisk) {
   }
 }
 
+TEST(OpeningRefill, ABacktrackFailsInTimeIfItsTargetStaysBusy) {
+  Written w({1, 2, 3});
+  OpeningOptions options = w.cluster.Options(2);
+  options.backtrack = w.lsn;
+  OpeningDrive drive(w.cluster, options);
+  drive.Through(When<Refill>(w.cluster, 4, [](const Refill& refill) {
+    return Refuse(refill.to, quorum::RefusalReason::kOverloaded);
+  }));
+  drive.Up({1, 2, 3, 4}).Run(nullptr, Duration::Seconds(15));
+  ASSERT_TRUE(drive.failed.has_value());
+  EXPECT_NE(drive.failed->ToString().find("catching up"), std::string::npos) << *drive.failed;
+}
+
 TEST(OpeningRefill, ASourceThatRefusesIsPassedOver) {
   Written w({1, 2, 3});
   OpeningDrive drive(w.cluster, w.cluster.Options(2));
