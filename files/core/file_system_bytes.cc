@@ -71,16 +71,17 @@ Answer<std::string> FileSystem::Read(Ino file, uint64_t offset, size_t size, Rea
 // read that reaches the end of a chunk also fetches a later chunk. That needs no state, works for any
 // order of the workers, and on average fetches no more bytes than were read.
 std::vector<PageNo> FileSystem::PagesAhead(const ReadRequest& request) {
-  constexpr uint64_t kChunkBytes = 2 << 20;
   constexpr uint64_t kChunksAhead = 3;
-  constexpr size_t kLargeReadBytes = 32 << 10;
-  if (request.size < kLargeReadBytes || IsTooLarge(request.offset, request.size)) return {};
-  const uint64_t next_chunk = (request.offset + request.size) / kChunkBytes;
-  if (next_chunk == request.offset / kChunkBytes) return {};
+  const uint64_t chunk_bytes = options_.read_ahead_bytes;
+  const bool is_large = request.size >= chunk_bytes / 64;
+  if (!is_large || IsTooLarge(request.offset, request.size)) return {};
+  const uint64_t next_chunk = (request.offset + request.size) / chunk_bytes;
+  if (next_chunk == request.offset / chunk_bytes) return {};
   Operation lookup = Begin(Purpose::kRead);  // its own, so that its failure does not fail the read
+  lookup.turn.FetchNothing();
   Inode inode = LoadFile(lookup, request.file);
   return FileBytes(lookup.tree, room_, request.file, inode)
-      .Locate((next_chunk + kChunksAhead) * kChunkBytes, kChunkBytes);
+      .Locate((next_chunk + kChunksAhead) * chunk_bytes, chunk_bytes);
 }
 
 Answer<StartedRead> FileSystem::StartRead(const ReadRequest& request) {

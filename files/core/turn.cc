@@ -40,6 +40,10 @@ bool Turn::IsInside(PageNo page) {
   return false;
 }
 
+void Turn::Want(PageNo page) {
+  if (fetches_) store_.Want(page);
+}
+
 bool Turn::IsKnown(PageNo page) const {
   return changed_.contains(page) || store_.Find(page) != nullptr;
 }
@@ -47,13 +51,13 @@ bool Turn::IsKnown(PageNo page) const {
 bool Turn::IsHere(PageNo page) {
   if (!ok() || !IsInside(page)) return false;
   if (IsKnown(page)) return true;
-  store_.Want(page);
+  Want(page);
   return false;
 }
 
 void Turn::WantSoon(uint32_t page) {
   const bool is_inside = page > 0 && page < superblock.end;
-  if (error_ == kWantsPages && is_inside && !IsKnown(PageNo(page))) store_.Want(PageNo(page));
+  if (error_ == kWantsPages && is_inside && !IsKnown(PageNo(page))) Want(PageNo(page));
 }
 
 const std::string* Turn::Read(PageNo page) {
@@ -65,7 +69,7 @@ const std::string* Turn::Read(PageNo page) {
   }
   const PageImage* image = store_.Find(page);
   if (image != nullptr) return image->bytes.get();
-  store_.Want(page);
+  Want(page);
   Fail(kWantsPages);
   return nullptr;
 }

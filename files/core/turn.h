@@ -44,6 +44,8 @@ class Turn {
   bool IsAbsent(PageNo page) { return ok() && IsInside(page) && !IsKnown(page); }
   // The operation has failed for want of a page, and will need this one as well.
   void WantSoon(uint32_t page);
+  // For an operation that will not be retried: the pages that it lacks are not asked for.
+  void FetchNothing() { fetches_ = false; }
   // nullptr: the operation has failed.
   const std::string* Read(PageNo page);
   std::string* Change(PageNo page);
@@ -68,12 +70,14 @@ class Turn {
   };
 
   bool IsInside(PageNo page);
+  void Want(PageNo page);
   std::string* ChangeAs(PageNo page, bool is_node);
 
   PageStore& store_;
   const Superblock before_;
   uint64_t most_pages_;
   int error_ = 0;
+  bool fetches_ = true;
   std::string damage_;
   std::unordered_map<PageNo, Changed> changed_;
 };

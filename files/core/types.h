@@ -103,6 +103,7 @@ struct FileSystemOptions {
   uint64_t most_pages = uint64_t{1} << 27;     // beyond it: ENOSPC
   size_t cache_bytes = 64 << 20;               // of pages that are as the volume has them
   uint64_t max_extents_per_step = 250'000;     // removing one takes about 60 bytes of log
+  uint64_t read_ahead_bytes = 2 << 20;         // fetched at a time, ahead of a scan
   std::function<bool(PageNo)> is_cached = {};  // Volume::IsCached
   // DirectReads::StartDirectRead, at the read point of this file system.
   std::function<FinishRead(const DirectRequest&)> start_direct_read = {};

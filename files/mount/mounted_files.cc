@@ -21,6 +21,7 @@ FileSystemOptions CoreOptions(Volume& volume, const MountOptions& options) {
   core.read_only = options.read_point != Volume::kNewest;
   core.most_pages = options.most_pages;
   core.cache_bytes = options.cache_bytes;
+  core.read_ahead_bytes = options.read_ahead_bytes;
   core.is_cached = [&volume](PageNo page) { return volume.IsCached(page); };
   if (auto* direct = dynamic_cast<DirectReads*>(&volume)) {
     core.start_direct_read = [direct, at = options.read_point](const DirectRequest& request) {

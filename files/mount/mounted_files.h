@@ -60,6 +60,7 @@ struct MountOptions {
   size_t flush_bytes = 4 << 20;   // a window of so many leaves without anybody asking for it,
   Duration flush_after = Duration::Seconds(1);  // and any window after so long
   size_t most_bytes = 48 << 20;  // that were written and not ordered; beyond it writers wait
+  uint64_t read_ahead_bytes = FileSystemOptions().read_ahead_bytes;
   Duration retry_after = Duration::Millis(100);
   std::function<Instant()> clock = SteadyNow;  // the simulator has its own
   // As caller_threads.h, for parts that come with a count.

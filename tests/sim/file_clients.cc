@@ -55,6 +55,7 @@ compute::files::MountOptions FileClients::OptionsAt(Lsn read_point) {
   options.flush_bytes = load_.flush_bytes;
   options.flush_after = load_.flush_after;
   options.most_bytes = load_.most_bytes;
+  if (volume_->Status().reads.file.has_value()) options.read_ahead_bytes = volume_->page_size();
   return options;
 }
 

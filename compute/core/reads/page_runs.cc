@@ -58,7 +58,9 @@ size_t PageRuns::Start(ReadAhead::Range range, Instant now, Asks& asks) const {
 
 size_t PageRuns::StartAhead(std::span<const PageNo> pages, Instant now, Asks& asks) const {
   const bool fits = file.index.expected_pages() + pages.size() <= file.max_expected_pages / 4 * 3;
-  return fits && !pages.empty() ? Start(pages, now, asks) : 0;
+  const size_t started = fits && !pages.empty() ? Start(pages, now, asks) : 0;
+  if (started > 0) SOMETIMES(run_fetched_ahead_of_a_scan);
+  return started;
 }
 
 size_t PageRuns::StartAround(PageNo miss, Instant now, Asks& asks) const {
