@@ -100,10 +100,16 @@ void PageReadCore::EndRound(const PageSources::Pg& pg, Instant now, Effects& out
                    absl::StrCat(what, ": damaged at every segment that has it: ", trouble_)),
                out);
   }
-  if (out_of_range_ == members) {
-    return End(absl::OutOfRangeError(absl::StrCat(what, ": ", trouble_)), out);
+  // A retained read point is kept by a write quorum. An absent member may never return to confirm
+  // that this one is not.
+  const bool is_late = now + kRetryPause >= began_ + kReadDeadline;
+  const bool has_expired = std::cmp_less(members - out_of_range_, pg.membership.write);
+  if (out_of_range_ == members || (is_late && has_expired)) {
+    return End(absl::OutOfRangeError(absl::StrCat(what, ": out of range at ", out_of_range_, " of ",
+                                                  members, " segments; ", trouble_)),
+               out);
   }
-  if (now + kRetryPause >= began_ + kReadDeadline) {
+  if (is_late) {
     return End(absl::UnavailableError(absl::StrCat(
                    what, ": no segment that is whole up to ", question_.complete_to.value(),
                    " answers: ", trouble_.empty() ? pg.selector.Describe() : trouble_)),

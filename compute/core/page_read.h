@@ -61,7 +61,7 @@ struct ReadRefused {
   NodeId node;
   quorum::Refused refused;
 };
-// Once, and the last effect. OUT_OF_RANGE: no segment retains the read point. DATA_LOSS: every
+// Once, and the last effect. OUT_OF_RANGE: no write quorum has the read point. DATA_LOSS: every
 // segment that could have the page has answered, and has it damaged. FENCED (user error).
 // UNAVAILABLE: no complete segment in time.
 struct PageReadDone {

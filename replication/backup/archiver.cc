@@ -245,7 +245,9 @@ class Archiver {
     image_pause_ = done.ok() ? kFirstRetry : std::min(image_pause_ * 2, kLongestRetry);
     if (!done.ok()) {
       image_retry_at_ = Now() + image_pause_;
-      const bool is_lost = absl::IsOutOfRange(image_error_) || absl::IsAborted(image_error_);
+      // If only a damaged copy still retains its LSN, the others have the page at a newer one.
+      const bool is_lost = absl::IsOutOfRange(image_error_) || absl::IsAborted(image_error_) ||
+                           absl::IsDataLoss(image_error_);
       if (is_lost && image_.has_value()) {
         image_.reset();
         log_since_image_ = UINT64_MAX / 2;  // it is still due

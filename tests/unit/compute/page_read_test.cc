@@ -263,6 +263,24 @@ TEST_F(PageReadTest, OneThatIsDownMayHaveASoundCopy) {
   EXPECT_LE(questions, rounds * (kMembers - 1)) << "each once in a round";
 }
 
+TEST_F(PageReadTest, AnExpiredReadPointIsFinalAlthoughMembersAreDown) {
+  for (int down = 1; down <= 4; ++down) {
+    sources_.NodeDown(manifest_.pgs[0].members[down].node);
+    outcome_.reset();
+    Start();
+    while (!outcome_.has_value()) {
+      if (asked_.empty()) {
+        Wait();
+      } else {
+        Refuses(asked_[0], quorum::RefusalReason::kOutOfRange);
+      }
+    }
+    // Four may be the write quorum that granted a read hold.
+    EXPECT_EQ(outcome_->code(),
+              down < 4 ? absl::StatusCode::kOutOfRange : absl::StatusCode::kUnavailable);
+  }
+}
+
 TEST_F(PageReadTest, APageOfAnotherSizeIsNoAnswer) {
   Start();
   const int first = asked_[0];
