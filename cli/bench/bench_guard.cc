@@ -29,8 +29,8 @@ constexpr std::chrono::milliseconds kAwaitSilenceStep{200};
 
 absl::Status VolumeInUse(const std::string& name, const std::string& writer) {
   return control::Refused({absl::StrCat("volume ", name, " has a writer, ", writer),
-                           "a benchmark would fence it for good",
-                           "stop it, or use another volume or cluster; to override, add --force"});
+                           "a benchmark would fence that writer and overwrite its data",
+                           "use another volume or cluster; to destroy the data, add --force"});
 }
 
 absl::Status VolumeHoldsData(const std::string& name, PageNo page) {
