@@ -28,7 +28,9 @@ class LaggingSegment : public ::testing::Test, public NodeUnderTest {
     Ask(BeginOf(parent));
     Ask(Tell(Epoch(2), Lsn(100'000)));
     Ask(quorum::Seal{To(Epoch(3))});
+    Tick();
     Drain();
+    EXPECT_EQ(hot_bytes(), 0U);
   }
   void Drain() {
     while (!coalesces.empty()) RunCoalesce();
