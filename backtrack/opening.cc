@@ -201,7 +201,7 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const Refused& refused) {
     return;
   }
   if (refused.reason == RefusalReason::kOverloaded && pg.refills.IsStoring(member)) {
-    ExtendBacktrack();
+    timeout_.Extend(now_);
   }
   pg.refills.Refused(member, now_);
   if (refused.reason == RefusalReason::kNotPromised) {
@@ -223,7 +223,7 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const Refused& refused) {
 
 void OpeningRun::Enter(Phase phase) {
   phase_ = phase;
-  phase_since_ = now_;
+  timeout_.Restart(now_);
   poll_round_ = prng_.Next();
   pgs_.AskAnew();
   for (Pg& pg : pgs_) pg.refills.Stop();

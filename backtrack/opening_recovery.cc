@@ -93,16 +93,7 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::Refilled& refilled) 
   const bool moved = refilled.scl > m.scl;
   m.scl = std::max(m.scl, refilled.scl);
   pg.refills.Stored(member, moved, now_);
-  if (moved) ExtendBacktrack();
-}
-
-// A backtrack fails without a write quorum, but waits for a member that is catching up. It must still
-// end before its caller gives up, which is after 20 s.
-void OpeningRun::ExtendBacktrack() {
-  constexpr Duration kLongestExtension = Duration::Seconds(10);
-  if (!options_.backtrack.has_value() || phase_ != Phase::kRefilling) return;
-  extended_until_ = std::min(extended_until_, now_ + kLongestExtension);
-  if (now_ < extended_until_) phase_since_ = now_;
+  if (moved && phase_ == Phase::kRefilling) timeout_.Extend(now_);
 }
 
 void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::Created& created) {
@@ -173,7 +164,7 @@ void OpeningRun::AfterRefills() {
   }
   if (!ready) lease_.Suspend();
   if (ready && !lease_.Advance(pgs_.Those(pgs_[0], HasInventory), now_, *out_)) {
-    phase_since_ = now_;  // waiting for a lease is no reason to open read-only
+    timeout_.Restart(now_);  // waiting for a lease is no reason to open read-only
     return;
   }
   if (!ready) return OfferReadOnly();
@@ -182,14 +173,10 @@ void OpeningRun::AfterRefills() {
 }
 
 void OpeningRun::OfferReadOnly() {
-  if (offered_read_only_ || now_ - phase_since_ < options_.read_only_after) return;
+  if (offered_read_only_ || now_ < timeout_.deadline()) return;
   // What the volume would be read at is not known to whoever asked to go back: he may open it as it
   // is. (If some segments have begun the new epoch, the next opening decides: docs/fork.md.)
-  if (options_.backtrack.has_value()) {
-    return Fail(absl::UnavailableError(absl::StrCat(
-        "volume ", manifest_.name, " has no write quorum to go back with",
-        now_ < extended_until_ ? "" : ": a node is still catching up; try again later")));
-  }
+  if (options_.backtrack.has_value()) return Fail(timeout_.BacktrackError(manifest_.name, now_));
   offered_read_only_ = true;
   OpenedReadOnly offer = next_->Sealed();
   offer.manifest = manifest_;
@@ -290,9 +277,7 @@ Instant OpeningRun::NextDeadline() const {
   if (phase_ == Phase::kBackingOff) return resume_at_;
   Instant next = pgs_.NextDeadline();
   const bool offers = phase_ == Phase::kRefilling || phase_ == Phase::kBeginning;
-  if (offers && !offered_read_only_) {
-    next = std::min(next, phase_since_ + options_.read_only_after);
-  }
+  if (offers && !offered_read_only_) next = std::min(next, timeout_.deadline());
   if (phase_ != Phase::kRefilling) return next;
   for (const Pg& pg : pgs_) next = std::min(next, pg.refills.NextDeadline(now_));
   return std::min(next, lease_.NextDeadline());

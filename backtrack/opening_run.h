@@ -16,6 +16,7 @@
 #include "backtrack/new_epoch.h"
 #include "backtrack/opening.h"
 #include "backtrack/pg_refills.h"
+#include "backtrack/quorum_timeout.h"
 #include "quorum/base/prng.h"
 
 namespace hexad::backtrack {
@@ -107,7 +108,6 @@ class OpeningRun {
   // kOther: it does not list the PGs of this attempt, which must start over.
   Geometry TakeNewest(const std::vector<const quorum::Manifest*>& manifests);
   void OfferReadOnly();
-  void ExtendBacktrack();
   void Enter(Phase phase);
   void StartOver();  // after a random pause, twice as long each time: contenders part by it
   void StartOverNow();
@@ -138,9 +138,8 @@ class OpeningRun {
   bool provisional_ = false;  // `next_` comes from less than a write quorum (opening_evidence.h)
   bool offered_read_only_ = false;
   LeaseWait lease_;  // of `next_`'s parent
-  Instant phase_since_;
-  Instant extended_until_ = Instant::Never();  // set by the first ExtendBacktrack of all attempts
-  Instant resume_at_;                          // kBackingOff
+  QuorumTimeout timeout_{options_};
+  Instant resume_at_;  // kBackingOff
   Duration pause_ = kFirstPause;
 };
 

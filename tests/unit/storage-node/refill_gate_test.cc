@@ -29,6 +29,8 @@ class LaggingSegment : public ::testing::Test, public NodeUnderTest {
     Ask(Tell(Epoch(2), Lsn(100'000)));
     Ask(quorum::Seal{To(Epoch(3))});
     Tick();
+    Do(PeerAnswered{asks.at(0).peer, pg, timeline, std::nullopt});  // sealed peers send no head
+    asks.clear();
     Drain();
     EXPECT_EQ(hot_bytes(), 0U);
   }
