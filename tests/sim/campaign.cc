@@ -32,7 +32,9 @@ class Campaign {
     const SeedRange range{options_.first, options_.last, options_.jobs};
     const auto run = [this](uint64_t seed) {
       const SimOptions options = options_.draw(seed);
-      return RunHere(options, DrawFaults(options), nullptr);
+      RunResult result = RunHere(options, DrawFaults(options), nullptr);
+      result.seed = seed;  // `draw` may map it to another one
+      return result;
     };
     RunSeeds(range, run, [&](const RunResult& result) { return Take(result); });
     if (options_.twice && !failed_.has_value()) {

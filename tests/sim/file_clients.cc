@@ -55,7 +55,7 @@ compute::files::MountOptions FileClients::OptionsAt(Lsn read_point) {
   options.flush_bytes = load_.flush_bytes;
   options.flush_after = load_.flush_after;
   options.most_bytes = load_.most_bytes;
-  if (volume_->Status().reads.file.has_value()) options.read_ahead_bytes = volume_->page_size();
+  if (load_.reads_ahead) options.read_ahead_bytes = volume_->page_size();
   return options;
 }
 
@@ -171,7 +171,8 @@ void FileClients::Read() {
   FileOperation where = DrawFileOperation(load_, prng_);
   if (where.pattern % 7 < 5) {  // a write's range rarely has a whole page of the file
     where.offset %= 2 * uint64_t{volume_->page_size()};
-    where.size = kLongRead;
+    const bool reads_ahead = where.pattern % 7 < 2 && load_.reads_ahead;
+    where.size = reads_ahead ? 2 * volume_->page_size() : kLongRead;
   }
   std::optional path = where.pattern % 5 == 0 ? ReadPath::kReadPages : ReadPath::kDirectOrFetch;
   while (path.has_value() && !port_.ended()) path = TryRead(where, *path);

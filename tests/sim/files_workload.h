@@ -27,6 +27,7 @@ struct FileLoad {
   uint32_t names = 6;                     // in each folder
   uint32_t longest_write = 20'000;
   uint32_t highest_offset = 60'000;
+  bool reads_ahead = false;  // a page at a time; it needs a cache file
   uint32_t syncs_per_mille = 150;
   // Mean time between backtracks; zero: none. Each happens before a mount, never under one.
   Duration backtrack_every;

@@ -38,7 +38,7 @@ constexpr char kExplanation[] =
   hexad-sim --scenario FILE           inject the faults listed in a file (see below)
   hexad-sim --sql --seeds 1..200      use another workload; the options below list them
   hexad-sim --sweep --seed 7          crash each process at each send and write, in turn
-  hexad-sim --campaign standard       run 3,200 seeds, check coverage probes and measure speed
+  hexad-sim --campaign standard       run 3,260 seeds, check coverage probes and measure speed
 
 Exit codes: 0 passed; 2 usage error; 10 safety violation; 11 liveness violation; 12 no convergence;
 13 virtual time stalled; 14 failed invariant; 15 crash or timeout; 16 nondeterministic run;
@@ -55,6 +55,8 @@ constexpr uint64_t kStandardSpreadSeeds = 40;
 constexpr uint64_t kStandardBackupSeeds = 140;
 constexpr uint64_t kStandardMirrorSeeds = 60;
 constexpr uint64_t kStandardReplicaSeeds = 60;
+constexpr uint64_t kStandardFileSeeds = 59;          // those with a cache file, for direct reads
+constexpr uint64_t kLaggingNodeSeed = 996476794640;  // the last one: recoveries fill a hot log
 
 struct Workload {
   const char* flag;
@@ -118,8 +120,13 @@ SimOptions DrawStandardOptions(uint64_t seed) {
   if (seed <= kLastSpreadSeed) return DrawSpreadOptions(seed);
   constexpr uint64_t kLastBackupSeed = kLastSpreadSeed + kStandardBackupSeeds;
   if (seed <= kLastBackupSeed) return DrawBackupOptions(seed);
-  return seed <= kLastBackupSeed + kStandardMirrorSeeds ? DrawMirrorOptions(seed)
-                                                        : DrawReplicaRunOptions(seed);
+  if (seed <= kLastBackupSeed + kStandardMirrorSeeds) return DrawMirrorOptions(seed);
+  constexpr uint64_t kLastReplicaSeed =
+      kLastBackupSeed + kStandardMirrorSeeds + kStandardReplicaSeeds;
+  if (seed <= kLastReplicaSeed) return DrawReplicaRunOptions(seed);
+  const uint64_t file_run = seed - kLastReplicaSeed;
+  return file_run <= kStandardFileSeeds ? DrawFileOptions(7 * file_run - 1)
+                                        : DrawOptions(kLaggingNodeSeed);
 }
 
 int RunOne(const Scenario& scenario, const Arguments& arguments) {
@@ -195,7 +202,8 @@ int RunMany(const Arguments& arguments) {
     }
     options.last = kStandardSeeds + kStandardRepairSeeds + kStandardHealSeeds +
                    kStandardRecoverSeeds + kStandardLeaseSeeds + kStandardSpreadSeeds +
-                   kStandardBackupSeeds + kStandardMirrorSeeds + kStandardReplicaSeeds;
+                   kStandardBackupSeeds + kStandardMirrorSeeds + kStandardReplicaSeeds +
+                   kStandardFileSeeds + 1;
     if (options.draw == DrawOptions) options.draw = DrawStandardOptions;
     options.marks = true;
     if (const int code = MeasureSpeed(); code != 0 || speed) return code;

@@ -211,6 +211,7 @@ SimOptions DrawFileOptions(uint64_t seed) {
   files.think = draws.OneIn(4) ? draws.Micros(4'000, 30'000) : draws.Micros(30'000, 200'000);
   files.names = static_cast<uint32_t>(draws.Between(2, 9));
   files.longest_write = static_cast<uint32_t>(draws.Between(2'000, 24'000));
+  files.reads_ahead = options.has_cache_file;
   files.highest_offset = static_cast<uint32_t>(draws.Between(4'000, 70'000));
   files.syncs_per_mille = static_cast<uint32_t>(draws.Between(20, 400));
   files.most_pages = draws.Between(120, 500);
