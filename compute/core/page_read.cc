@@ -48,7 +48,7 @@ void PageReadCore::On(const PageReadTick&, Instant now, Effects& out) {
       return EndFenced(out);  // only after the pause, because the poll may find the same epoch
     }
     next_round_ = Instant::Never();
-    tried_ = quorum::MemberSet();
+    tried_ = expired_ = quorum::MemberSet();
     damaged_ = out_of_range_ = 0;
     return AskMore(/*hedges=*/false, now, out);
   }
@@ -93,17 +93,20 @@ void PageReadCore::EndRound(const PageSources::Pg& pg, Instant now, Effects& out
   const std::string what =
       absl::StrCat("page ", question_.page.value(), " at ", question_.read_point.value(),
                    " from PG ", absl::Hex(question_.to.pg.value()));
-  const int members = pg.membership.Quorums().read.members().size();
+  const quorum::QuorumSet quorums = pg.membership.Quorums();
+  const int members = quorums.read.members().size();
   // One that is down or behind may have a copy that is sound.
   if (damaged_ > 0 && damaged_ + out_of_range_ == members) {
     return End(absl::DataLossError(
                    absl::StrCat(what, ": damaged at every segment that has it: ", trouble_)),
                out);
   }
-  // A retained read point is kept by a write quorum. An absent member may never return to confirm
-  // that this one is not.
+  // A read point counts as retained while a write quorum keeps it. An absent member may never return
+  // to confirm that this one has expired. Only members outside a write quorum can lag.
   const bool is_late = now + kRetryPause >= began_ + kReadDeadline;
-  const bool has_expired = std::cmp_less(members - out_of_range_, pg.membership.write);
+  const int spare = members - static_cast<int>(pg.membership.write);
+  const bool has_expired =
+      !quorums.CanWrite(quorums.read.members() - expired_) || out_of_range_ - spare > spare;
   if (out_of_range_ == members || (is_late && has_expired)) {
     return End(absl::OutOfRangeError(absl::StrCat(what, ": out of range at ", out_of_range_, " of ",
                                                   members, " segments; ", trouble_)),
@@ -161,7 +164,12 @@ void PageReadCore::Note(PageSources::Pg& pg, const SegmentAnswered& answered, Ef
       refused != nullptr ? refused->message : std::string(answered.answer.status().message());
   trouble_ = absl::StrCat(node.value(), ": ", why);
   if (refused == nullptr) return;
-  out_of_range_ += refused->reason == RefusalReason::kOutOfRange ? 1 : 0;
+  if (refused->reason == RefusalReason::kOutOfRange) {
+    ++out_of_range_;
+    // A lagging member gives the same reason. An SCL of Max() is only assumed.
+    const Lsn scl = pg.selector.scl(answered.member);
+    if (scl >= question_.complete_to && scl != Lsn::Max()) expired_.Add(answered.member);
+  }
   damaged_ += refused->reason == RefusalReason::kDamaged ? 1 : 0;
   if (refused->reason == RefusalReason::kStaleEpoch) {
     stale_.Add(answered.member);

@@ -136,6 +136,8 @@ class PageReadCore {
   quorum::MemberSet stale_;   // refused the epoch
   int out_of_range_ = 0;      // so many said so in this round
   int damaged_ = 0;           // the same
+  // Those of `out_of_range_` that are known to be complete.
+  quorum::MemberSet expired_;
   std::optional<quorum::PageRead> page_;
   NodeId from_;  // who gave `page_`
   bool is_from_home_ = false;

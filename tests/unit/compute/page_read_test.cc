@@ -56,6 +56,15 @@ class PageReadTest : public ::testing::Test {
     Step(SegmentAnswered{member, quorum::PageRead{kReadPoint, kReadPoint,
                                                   BytesRef::Own(std::string(4096, 'x')), 0}});
   }
+  void RefuseAsOutOfRange() {
+    while (!outcome_.has_value()) {
+      if (asked_.empty()) {
+        Wait();
+      } else {
+        Refuses(asked_[0], quorum::RefusalReason::kOutOfRange);
+      }
+    }
+  }
   void Refuses(int member, quorum::RefusalReason reason) {
     quorum::Refused refused;
     refused.reason = reason;
@@ -268,16 +277,25 @@ TEST_F(PageReadTest, AnExpiredReadPointIsFinalAlthoughMembersAreDown) {
     sources_.NodeDown(manifest_.pgs[0].members[down].node);
     outcome_.reset();
     Start();
-    while (!outcome_.has_value()) {
-      if (asked_.empty()) {
-        Wait();
-      } else {
-        Refuses(asked_[0], quorum::RefusalReason::kOutOfRange);
-      }
-    }
+    const Instant began = now_;
+    RefuseAsOutOfRange();
+    EXPECT_GT(now_ - began, Duration::Seconds(4)) << "an absent member may return in time";
     // Four may be the write quorum that granted a read hold.
     EXPECT_EQ(outcome_->code(),
               down < 4 ? absl::StatusCode::kOutOfRange : absl::StatusCode::kUnavailable);
+  }
+}
+
+TEST_F(PageReadTest, MembersThatMayOnlyLagDoNotExpireAReadPoint) {
+  sources_.AssumeComplete();
+  sources_.Begin({EpochId{1, 5}}, manifest_, {{kMembers, kReadPoint}});
+  for (int down = 1; down <= 3; ++down) {
+    sources_.NodeDown(manifest_.pgs[0].members[down].node);
+    outcome_.reset();
+    Start();
+    RefuseAsOutOfRange();
+    EXPECT_EQ(outcome_->code(),
+              down == 1 ? absl::StatusCode::kOutOfRange : absl::StatusCode::kUnavailable);
   }
 }
 
