@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "replication/core/image_restarts.h"
 
 namespace hexad::backup {
 namespace {
@@ -245,14 +246,12 @@ class Archiver {
     image_pause_ = done.ok() ? kFirstRetry : std::min(image_pause_ * 2, kLongestRetry);
     if (!done.ok()) {
       image_retry_at_ = Now() + image_pause_;
-      // If only a damaged copy still retains its LSN, the others have the page at a newer one.
-      const bool is_lost = absl::IsOutOfRange(image_error_) || absl::IsAborted(image_error_) ||
-                           absl::IsDataLoss(image_error_);
-      if (is_lost && image_.has_value()) {
+      if (image_.has_value() && image_restarts_.Abandons(image_error_, Now())) {
         image_.reset();
         log_since_image_ = UINT64_MAX / 2;  // it is still due
       }
     } else if (*done) {
+      image_restarts_.ImageCompleted();
       progress_.has_base = true;
       progress_.image = image_->name();
       progress_.image_bytes = image_->uploaded_bytes();
@@ -299,6 +298,7 @@ class Archiver {
   std::optional<ImageWriter> image_;
   Instant image_retry_at_;
   Duration image_pause_ = kFirstRetry;
+  ImageRestarts image_restarts_;
   absl::Status image_error_;
   std::string image_settings_;
   uint64_t volume_bytes_ = 0;
