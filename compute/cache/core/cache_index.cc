@@ -1,5 +1,6 @@
 #include "compute/cache/core/cache_index.h"
 
+#include <algorithm>
 #include <string>
 
 #include "quorum/base/check.h"
@@ -27,7 +28,7 @@ void CacheIndex::Offer(PageNo page, Lsn page_lsn, std::string_view image) {
   // The LSNs may differ: a page that was never written has that of a truncate, or none.
   INVARIANT(pending == nullptr || pending->form != quorum::PageForm::kWhole ||
             pending->image.view() == image);
-  if (!Admit(page, image.size())) return;
+  if (!Admit(page, image.size(), image.size())) return;
   queued_.emplace(page, CacheEntry{page, page_lsn, BytesRef::Own(std::string(image))});
 }
 
@@ -42,21 +43,26 @@ std::optional<CacheIndex::Expected> CacheIndex::TakeExpected(PageNo page, uint64
 
 void CacheIndex::Arrive(CacheEntry entry, uint32_t page_size) {
   const PageNo page = entry.page;
-  if (Admit(page, page_size)) queued_.emplace(page, std::move(entry));
+  const size_t bytes = std::max<size_t>(entry.image.size(), page_size / 8);  // bounds the entries
+  if (Admit(page, bytes, page_size)) queued_.emplace(page, std::move(entry));
 }
 
 // A page that was read from the file into memory is offered again when it leaves. So pages in use
 // are stored again before their part of the file is dropped.
-bool CacheIndex::Admit(PageNo page, size_t page_size) {
+bool CacheIndex::Admit(PageNo page, size_t bytes, size_t page_size) {
   if (file_.usage.limit_bytes == 0 && !file_.usage.problem.empty()) return false;  // it is off now
   if (FindPending(page) != nullptr) return false;
   const std::optional<CacheSlot> slot = FindStored(page);
   if (slot.has_value() && !ExpiresSoon(*slot)) return false;
-  const size_t queued_bytes = queued_.size() * page_size;
-  is_backlogged_ = is_backlogged_ || queued_bytes >= tuning_.queue_bytes / 2;
-  if (queued_bytes < tuning_.queue_bytes) return true;
-  SOMETIMES(cache_file_queue_is_full);
-  return false;
+  // Entries are not subtracted when they leave, so this also restarts the count after a batch.
+  queued_bytes_ = std::min(queued_bytes_, queued_.size() * page_size);
+  is_backlogged_ = is_backlogged_ || queued_bytes_ >= tuning_.queue_bytes / 2;
+  if (queued_bytes_ >= tuning_.queue_bytes) {
+    SOMETIMES(cache_file_queue_is_full);
+    return false;
+  }
+  queued_bytes_ += bytes;
+  return true;
 }
 
 void CacheIndex::Forget(PageNo page) {

@@ -141,7 +141,7 @@ class CacheIndex {
  private:
   using Slots = absl::btree_map<PageNo, CacheSlot>;
 
-  bool Admit(PageNo page, size_t page_size);
+  bool Admit(PageNo page, size_t bytes, size_t page_size);
   Slots::iterator Erase(Slots::iterator entry);
   void Sweep(size_t steps);
 
@@ -149,6 +149,7 @@ class CacheIndex {
   absl::btree_map<PageNo, Expected> expected_;
   std::map<PageNo, CacheEntry> queued_;   // has no page of `writing_`
   std::map<PageNo, CacheEntry> writing_;  // the batch in flight, less what was forgotten since
+  size_t queued_bytes_ = 0;               // may include some of entries that were forgotten
   bool is_writing_ = false;               // a batch is in flight, even if `writing_` is empty
   bool is_backlogged_ = false;            // `queued_` has been half full since the last batch
   Slots stored_;                          // may include expired slots until they are swept

@@ -93,6 +93,17 @@ TEST_F(CacheIndexTest, QueuesABoundedNumberOfPagesForAHungDisk) {
   EXPECT_EQ(index_.TakeBatch()->entries.size(), 100u);
 }
 
+TEST(CacheIndex, QueuesMorePagesIfTheyAreCompressedButNotWithoutLimit) {
+  for (const auto& [size, fit] : {std::pair(4096, 10U), {1024, 40U}, {1, 80U}}) {
+    CacheIndex index({.batch_pages = 1, .queue_bytes = 40960});
+    const BytesRef record = BytesRef::Own(std::string(size, 'x'));
+    for (uint32_t page = 0; page < 100; ++page) {
+      index.Arrive({PageNo(page), Lsn(1), record, quorum::PageForm::kRecord}, 4096);
+    }
+    EXPECT_EQ(index.TakeBatch()->entries.size(), fit);
+  }
+}
+
 // A sanitizer's allocator does not report to mallinfo2; the release build checks this.
 TEST_F(CacheIndexTest, TakesAtMost32BytesPerPage) {
   constexpr uint32_t kPages = 20'000;
