@@ -3,6 +3,7 @@
 #include <lz4.h>
 #include <openssl/rand.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "quorum/base/check.h"
@@ -32,6 +33,21 @@ CacheEntryCodec::CacheEntryCodec(const Key& key, uint32_t page_size)
   INVARIANT(EVP_EncryptInit_ex2(cipher_.get(), kAes, key.data(), nullptr, nullptr) == 1);
 }
 
+// LZ4 is slowest on the pages that it shrinks least, and then limits how fast the file fills. Such
+// pages have neighbors of their kind, so each one in a row doubles the number that are not tried.
+size_t CacheEntryCodec::Compress(std::string_view image, char* out) {
+  constexpr uint32_t kMaxSkipped = 32;
+  if (to_skip_ > 0) {
+    --to_skip_;
+    return 0;
+  }
+  const auto whole = static_cast<int>(image.size());
+  const int size = LZ4_compress_default(image.data(), out, whole, whole / 3 * 2);
+  if (size == 0) to_skip_ = next_skip_;
+  next_skip_ = size == 0 ? std::clamp(2 * next_skip_, 1U, kMaxSkipped) : 0;
+  return size;
+}
+
 CacheSlot CacheEntryCodec::Encode(const CacheEntry& entry, uint64_t position, std::string& out) {
   const std::string_view image = entry.image.view();
   const bool is_whole = entry.form == quorum::PageForm::kWhole;
@@ -39,9 +55,7 @@ CacheSlot CacheEntryCodec::Encode(const CacheEntry& entry, uint64_t position, st
   const size_t start = out.size();
   out.resize(start + kEntryHeaderBytes + image.size());
   char* const payload = &out[start + kEntryHeaderBytes];
-  const auto whole = static_cast<int>(page_size_);
-  size_t size =
-      is_whole ? LZ4_compress_default(image.data(), payload, whole, whole - whole / 8) : 0;
+  size_t size = is_whole ? Compress(image, payload) : 0;
   if (size == 0) size = image.copy(payload, image.size());
   StoreLe(&out[start + kEntryFormOffset], static_cast<uint8_t>(entry.form));
   StoreLe(&out[start], entry.page_lsn.value());

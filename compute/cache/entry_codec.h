@@ -17,6 +17,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "compute/cache/core/cache_index.h"
 
@@ -41,11 +42,15 @@ class CacheEntryCodec {
  private:
   enum class Direction { kDecrypt = 0, kEncrypt = 1 };
 
+  // Returns the size, or 0 if the page is to be stored as it is.
+  size_t Compress(std::string_view image, char* out);
   // In place. Returns whether the entry is authentic.
   bool Crypt(Direction direction, PageNo page, uint64_t position, std::span<char> stored);
 
   const uint32_t page_size_;
   const std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> cipher_;
+  uint32_t to_skip_ = 0;    // pages that Compress will not try
+  uint32_t next_skip_ = 0;  // `to_skip_` after the next attempt, if that fails
 };
 
 }  // namespace hexad::compute

@@ -53,6 +53,21 @@ TEST(CacheEntryCodec, DecodesOnlyWhatItWroteForThatPageAndPosition) {
   }
 }
 
+TEST(CacheEntryCodec, PausesCompressionOnlyAfterSeveralPagesThatDoNotShrink) {
+  CacheEntryCodec codec(CacheEntryCodec::RandomKey(), kCachedPageBytes);
+  std::string stored;
+  const auto skipped_after = [&](int random_pages) {
+    for (int i = 0; i < random_pages; ++i) codec.Encode(EntryOf(3), stored.size(), stored);
+    int skipped = 0;
+    for (int i = 0; i < 100; ++i) {
+      skipped += codec.Encode(EntryOf(2), stored.size(), stored).bytes() > kCachedPageBytes ? 1 : 0;
+    }
+    return skipped;
+  };
+  EXPECT_THAT(skipped_after(500), testing::AllOf(testing::Gt(0), testing::Le(32)));
+  EXPECT_EQ(skipped_after(1), 0);
+}
+
 TEST(CacheEntryCodec, StoresARecordAsItCameAndDecodesItsPage) {
   CacheEntryCodec codec(CacheEntryCodec::RandomKey(), kCachedPageBytes);
   const CacheEntry whole = EntryOf(2);
