@@ -75,6 +75,19 @@ Ranges RangesThatDiffer(std::string_view before, std::string_view after, size_t 
   return ranges;
 }
 
+// A lower bound, which is much faster to find than the ranges. The cheapest way to log two words is
+// one range of two bytes.
+size_t MinLogBytesOnZeros(std::string_view page) {
+  static_assert(quorum::kDeltaRangeHeaderBytes >= 4);
+  std::array<uint32_t, 64> words{};  // a fixed count lets the compiler vectorize the loop
+  uint32_t nonzero = 0;
+  for (; page.size() >= sizeof(words); page.remove_prefix(sizeof(words))) {
+    std::memcpy(words.data(), page.data(), sizeof(words));
+    for (const uint32_t word : words) nonzero += word != 0 ? 1 : 0;
+  }
+  return size_t{3} * nonzero;
+}
+
 struct Difference {
   std::vector<Range> ranges;
   bool anew = false;  // they are all of the page that is not zero
@@ -85,6 +98,7 @@ Difference Compare(std::string_view before, std::string_view after) {
   const std::string_view zeros(kZeros.data(), after.size());
   const bool was_empty = before == zeros;
   const size_t half = after.size() / 2;
+  if (was_empty && MinLogBytesOnZeros(after) > half) return {{}, false, true};
   Ranges changed = RangesThatDiffer(before, after, was_empty ? half : SIZE_MAX);
   if (!was_empty && changed.log_bytes > after.size() / 8) {
     // Bytes that only moved cost nothing on the page as it was (RedoGenerator): so by half at least.

@@ -45,5 +45,16 @@ TEST(PageDifference, BridgesOnlyGapsThatCostLessThanARange) {
   }
 }
 
+TEST(PageDifference, ANewPageIsAnImageOnlyIfItsRangesTakeOverHalfOfIt) {
+  const std::string zeros(4096, '\0');
+  std::string page = zeros;
+  size_t log_bytes = 0;
+  for (size_t at = 3; at < page.size(); at += 8) {
+    page.replace(at, 2, "xx");
+    log_bytes += 2 + quorum::kDeltaRangeHeaderBytes;
+    ASSERT_EQ(TakesAnImage(zeros, page), log_bytes > page.size() / 2) << at;
+  }
+}
+
 }  // namespace
 }  // namespace hexad::compute
