@@ -4,9 +4,11 @@
 #include <linux/falloc.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -15,15 +17,27 @@
 namespace hexad::compute::files {
 namespace {
 
+// Only whole pages are read directly, and the kernel's read-ahead may start or end inside one. A reader
+// that reads once is left alone: its next read needs the rest of that page.
+FileSystem::ReadRequest ToWholePages(FileSystem::ReadRequest read, uint32_t page_size) {
+  if (read.how == FileSystem::Reading::kOnce || read.size <= page_size) return read;
+  const uint64_t lead = read.offset % page_size;
+  read.offset -= lead;
+  read.size = (lead + read.size + page_size - 1) / page_size * page_size;
+  return read;
+}
+
 // Of a thread that is in the midst of a write(), what it writes may be read from here.
 void ServeRead(fuse_req_t request, FileSystem::ReadRequest what, ReadPath path) {
   what.path = path;
-  FilesOf(request).Read([what](MountState& state) { return state.files.StartRead(what); },
-                        [request, what](Answer<StartedRead> read) {
-                          if (!read.ok()) return (void)fuse_reply_err(request, read.error);
-                          if (!read.value.Finish(std::bind_front(ServeRead, request, what))) return;
-                          fuse_reply_buf(request, read.value.buffer.get(), read.value.size);
-                        },
+  const FileSystem::ReadRequest wide = ToWholePages(what, FilesOf(request).page_size());
+  const auto reply = [request, what, lead = what.offset - wide.offset](Answer<StartedRead> read) {
+    if (!read.ok()) return (void)fuse_reply_err(request, read.error);
+    if (!read.value.Finish(std::bind_front(ServeRead, request, what))) return;
+    const std::span<char> rest = read.value.bytes().subspan(std::min(lead, read.value.size));
+    fuse_reply_buf(request, rest.data(), std::min(rest.size(), what.size));
+  };
+  FilesOf(request).Read([wide](MountState& state) { return state.files.StartRead(wide); }, reply,
                         fuse_req_ctx(request)->pid);
 }
 

@@ -189,6 +189,15 @@ class FilesTest(ClusterTest):
         self.mount()
         self.assertEqual((self.root / "f").read_text(), "new")
 
+    def check_unaligned_reads(self):
+        data = os.urandom(100_000)
+        (self.root / "f").write_bytes(data)
+        sync(self.root)
+        self.crash()
+        with opened(self.root / "f", os.O_RDWR | os.O_DIRECT) as file:
+            for offset in (4096, 8191, 8192, 90_000, 99_999, 100_001):
+                self.assertEqual(os.pread(file, 20_000, offset), data[offset:offset + 20_000], offset)
+
     def check_split_writes(self):
         memory = memoryview(mmap.mmap(-1, 2 * MIB))
         memory[:] = b"n" * len(memory)
