@@ -84,6 +84,11 @@ class SegmentStore {
   // then ends with DATA_LOSS.
   using KeyVisitor = std::function<bool(PageNo page, const VersionInfo& version)>;
   virtual absl::Status ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const = 0;
+  // ScanKeys before a Reclaim with the same arguments, which may then skip its own scan.
+  virtual absl::Status ScanForReclaim(PgId pg, TimelineId timeline, bool /*urgent*/,
+                                      const KeyVisitor& visit) {
+    return ScanKeys(pg, timeline, visit);
+  }
 
   // Returns the space of a timeline's dropped versions and log to the file system. `urgent`: the
   // disk is low. DATA_LOSS if ScanKeys finds damage; other errors as for Write.

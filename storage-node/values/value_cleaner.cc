@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "quorum/base/check.h"
 #include "quorum/base/disk_space.h"
 
 namespace hexad::storage_node {
@@ -26,8 +27,8 @@ ValueCleaner::ValueCleaner(ValueWriter& writer, ValueOwner owner, bool urgent)
       plan_(writer.BeginCleaning(owner_), files_.options().file_bytes, urgent) {}
 
 absl::StatusOr<StoreUsage> ValueCleaner::Run() && {
+  INVARIANT(has_all_versions_);
   if (auto status = CountLog(); !status.ok()) return status;
-  if (auto status = CountVersions(); !status.ok()) return status;
   absl::Status status = Clean();
   if (!status.ok() && !IsPassing(status)) return status;
   // Also without room for copies: this may make some. Its error comes first, since it may be fatal.
@@ -52,27 +53,39 @@ absl::Status ValueCleaner::CountLog() {
   return index_.ScanLog(owner_.first, owner_.second, Lsn::None(), count);
 }
 
-absl::Status ValueCleaner::CountVersions() {
+absl::Status ValueCleaner::CountVersions(const RocksDbSegmentStore::EntryVisitor& visit) {
+  INVARIANT(entries_.version_bytes == 0);
+  bool continues = true;
   const auto count = [&](PageNo page, Lsn lsn, const OpenedVersion& stored) {
-    const size_t size = stored.bytes.size();
-    entries_.version_bytes += LiveEntries::kOverhead + size;
-    if (!IsPointer(stored.kind)) {
-      if (BelongsInValueFile(page, size)) inline_bytes_ += size;
-      return true;
-    }
-    plan_.CountVersion(ExtentsOf(stored.bytes));
-    if (!pointers_ || pointers_->size() + LiveEntries::kOverhead + size > kMaxCachedPointerBytes) {
-      pointers_.reset();
-      return true;
-    }
-    AppendLe(*pointers_, page.value());
-    AppendVarint(*pointers_, lsn.value());
-    pointers_->push_back(static_cast<char>(stored.kind));
-    AppendVarint(*pointers_, size);
-    pointers_->append(stored.bytes);
-    return true;
+    CountVersion(page, lsn, stored);
+    continues = visit == nullptr || visit(page, lsn, stored);
+    return continues;
   };
-  return index_.ScanEntries(owner_.first, owner_.second, count);
+  absl::Status status = index_.ScanEntries(owner_.first, owner_.second, count);
+  has_all_versions_ = status.ok() && continues;
+  return status;
+}
+
+bool ValueCleaner::HasCounted(const ValueOwner& owner, bool urgent) const {
+  return has_all_versions_ && owner == owner_ && urgent == urgent_ && files_.cleaning() == owner_;
+}
+
+void ValueCleaner::CountVersion(PageNo page, Lsn lsn, const OpenedVersion& stored) {
+  const size_t size = stored.bytes.size();
+  entries_.version_bytes += LiveEntries::kOverhead + size;
+  if (!IsPointer(stored.kind)) {
+    if (BelongsInValueFile(page, size)) inline_bytes_ += size;
+    return;
+  }
+  plan_.CountVersion(ExtentsOf(stored.bytes));
+  if (!pointers_ || pointers_->size() + LiveEntries::kOverhead + size > kMaxCachedPointerBytes) {
+    return pointers_.reset();
+  }
+  AppendLe(*pointers_, page.value());
+  AppendVarint(*pointers_, lsn.value());
+  pointers_->push_back(static_cast<char>(stored.kind));
+  AppendVarint(*pointers_, size);
+  pointers_->append(stored.bytes);
 }
 
 CleaningSpace ValueCleaner::FreeSpace() const {

@@ -16,12 +16,17 @@ class ValueCleaner {
  public:
   ValueCleaner(ValueWriter& writer, ValueOwner owner, bool urgent);
 
+  // Call it once. `visit` sees each version too, and may write to the store or stop the scan.
+  absl::Status CountVersions(const RocksDbSegmentStore::EntryVisitor& visit = nullptr);
+  // Whether it has counted all versions for such a run, and none was written or dropped since.
+  bool HasCounted(const ValueOwner& owner, bool urgent) const;
   // SegmentStore::Reclaim. DATA_LOSS: the index is damaged, so nothing was deleted.
+  // REQUIRES: CountVersions has reached the end without an error.
   absl::StatusOr<StoreUsage> Run() &&;
 
  private:
   absl::Status CountLog();
-  absl::Status CountVersions();
+  void CountVersion(PageNo page, Lsn lsn, const OpenedVersion& stored);
   absl::Status Clean();
   absl::Status CopyRound(const ValueCatalog::Sizes& sources);
   absl::Status ScanCandidates(const RocksDbSegmentStore::EntryVisitor& visit) const;
@@ -36,6 +41,7 @@ class ValueCleaner {
   const ValueOwner owner_;
   const bool urgent_;
   CleaningPlan plan_;
+  bool has_all_versions_ = false;  // in `plan_`
   LiveEntries entries_;
   uint64_t log_bytes_ = 0;
   uint64_t inline_bytes_ = 0;  // of versions that belong in a file

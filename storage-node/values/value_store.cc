@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage-node/values/value_cleaner.h"
-
 namespace hexad::storage_node {
 namespace {
 
@@ -24,6 +22,17 @@ std::vector<ValueReader::Range> RangesOf(PgId pg,
     }
   }
   return ranges;
+}
+
+// Sets `damage` if it skips an entry.
+RocksDbSegmentStore::EntryVisitor VisitAsKeys(const SegmentStore::KeyVisitor& visit,
+                                              absl::Status& damage) {
+  return [&](PageNo page, Lsn lsn, const OpenedVersion& stored) {
+    if (!IsPointer(stored.kind)) return visit(page, {lsn, stored.kind, stored.bytes.size()});
+    const auto pointer = DecodePointer(stored.bytes);
+    if (!pointer) damage = absl::DataLossError("a pointer into a value file is malformed");
+    return !pointer || visit(page, {lsn, ValueKind(stored.kind), ValueBytes(*pointer)});
+  };
 }
 
 }  // namespace
@@ -119,13 +128,17 @@ absl::Status ValueStore::ScanVersions(const PageSpan& span, const VersionVisitor
 
 absl::Status ValueStore::ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const {
   absl::Status damage;
-  const absl::Status scanned =
-      index_->ScanEntries(pg, timeline, [&](PageNo page, Lsn lsn, const OpenedVersion& stored) {
-        if (!IsPointer(stored.kind)) return visit(page, {lsn, stored.kind, stored.bytes.size()});
-        const auto pointer = DecodePointer(stored.bytes);
-        if (!pointer) damage = absl::DataLossError("a pointer into a value file is malformed");
-        return !pointer || visit(page, {lsn, ValueKind(stored.kind), ValueBytes(*pointer)});
-      });
+  const absl::Status scanned = index_->ScanEntries(pg, timeline, VisitAsKeys(visit, damage));
+  return scanned.ok() ? damage : scanned;
+}
+
+// `visit` runs under the lock, so it must not call Reclaim.
+absl::Status ValueStore::ScanForReclaim(PgId pg, TimelineId timeline, bool urgent,
+                                        const KeyVisitor& visit) {
+  const absl::MutexLock lock(&reclaim_mutex_);
+  cleaner_ = std::make_unique<ValueCleaner>(writer_, ValueOwner{pg, timeline}, urgent);
+  absl::Status damage;
+  const absl::Status scanned = cleaner_->CountVersions(VisitAsKeys(visit, damage));
   return scanned.ok() ? damage : scanned;
 }
 
@@ -137,7 +150,13 @@ absl::Status ValueStore::ScanMeta(std::string_view prefix, const MetaVisitor& vi
 
 absl::StatusOr<StoreUsage> ValueStore::Reclaim(PgId pg, TimelineId timeline, bool urgent) {
   const absl::MutexLock lock(&reclaim_mutex_);
-  return ValueCleaner(writer_, {pg, timeline}, urgent).Run();
+  const ValueOwner owner{pg, timeline};
+  std::unique_ptr<ValueCleaner> cleaner = std::exchange(cleaner_, nullptr);
+  if (cleaner == nullptr || !cleaner->HasCounted(owner, urgent)) {
+    cleaner = std::make_unique<ValueCleaner>(writer_, owner, urgent);
+    if (auto status = cleaner->CountVersions(); !status.ok()) return status;
+  }
+  return std::move(*cleaner).Run();
 }
 
 std::vector<SegmentStore::Damage> ValueStore::FindDamage() {

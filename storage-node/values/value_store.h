@@ -16,6 +16,7 @@
 
 #include "absl/synchronization/mutex.h"
 #include "storage-node/store/rocksdb_verification.h"
+#include "storage-node/values/value_cleaner.h"
 #include "storage-node/values/value_writer.h"
 
 namespace hexad::storage_node {
@@ -43,6 +44,8 @@ class ValueStore final : public SegmentStore {
                                  const std::vector<LsnRange>& visible) const override;
   absl::Status ScanVersions(const PageSpan& span, const VersionVisitor& visit) const override;
   absl::Status ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const override;
+  absl::Status ScanForReclaim(PgId pg, TimelineId timeline, bool urgent,
+                              const KeyVisitor& visit) override;
   absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool urgent) override;
   std::vector<Damage> FindDamage() override;
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override;
@@ -71,6 +74,8 @@ class ValueStore final : public SegmentStore {
   ValueWriter writer_;
   absl::Mutex reclaim_mutex_;  // one Reclaim at a time
   absl::Mutex damage_mutex_;   // one FindDamage at a time, so that none misses a running search
+  // From a ScanForReclaim until the next Reclaim.
+  std::unique_ptr<ValueCleaner> cleaner_ ABSL_GUARDED_BY(reclaim_mutex_);
 };
 
 // Verifies the index, and every value that it points to.

@@ -28,6 +28,8 @@ class SweepRunner {
  private:
   static constexpr size_t kDropBytes = 48;  // a key and its framing
 
+  bool is_urgent() const { return plan_.sweep == SweepMode::kUrgent; }
+
   absl::Status Write(const StoreBatch& batch) {
     return batch.ops.empty() ? absl::OkStatus() : store_.Write({&batch}, Durability::kOrdered);
   }
@@ -39,7 +41,7 @@ class SweepRunner {
 
   // Damaged keys wait for their repair, which starts another sweep.
   absl::Status Reclaim() {
-    const auto space = store_.Reclaim(plan_.pg, plan_.timeline, plan_.sweep == SweepMode::kUrgent);
+    const auto space = store_.Reclaim(plan_.pg, plan_.timeline, is_urgent());
     result_.reclaimed = space.ok();
     if (space.ok()) {
       result_.usage.log_bytes = space->log_bytes;
@@ -59,8 +61,8 @@ class SweepRunner {
     absl::Status status;
     PageNo current;
     PageGc::Versions versions;
-    absl::Status scanned =
-        store_.ScanKeys(plan_.pg, plan_.timeline, [&](PageNo page, const VersionInfo& version) {
+    absl::Status scanned = store_.ScanForReclaim(
+        plan_.pg, plan_.timeline, is_urgent(), [&](PageNo page, const VersionInfo& version) {
           if (page != current) {
             status = SweepPage(std::exchange(current, page), versions);
             versions.clear();

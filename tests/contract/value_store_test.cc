@@ -193,6 +193,40 @@ TEST_F(ValueStoreTest, CleaningFreesDeadSpaceAndThenWritesNothing) {
   EXPECT_EQ(Unreadable(4), Pages());
 }
 
+TEST_F(ValueStoreTest, CleaningAfterACompleteOrStoppedScanKeepsEveryVersion) {
+  for (const bool continues : {true, false}) {
+    Reset();
+    MakeSparse();
+    const uint64_t before = FileBytes();
+    const auto visit = [&](PageNo, const VersionInfo&) { return continues; };
+    ASSERT_EQ(store_->ScanForReclaim(kPg, kMain, /*urgent=*/true, visit), absl::OkStatus());
+    ASSERT_EQ(Reclaim(), absl::OkStatus());
+    EXPECT_LT(FileBytes(), before / 2);
+    EXPECT_EQ(Unreadable(4), Pages());
+  }
+}
+
+TEST_F(ValueStoreTest, CleaningSeesTheLogAsItIsAfterTheScan) {
+  AppendLog();
+  const auto first = Files().front();
+  ASSERT_EQ(store_->ScanForReclaim(kPg, kMain, /*urgent=*/true, [](auto, auto) { return true; }),
+            absl::OkStatus());
+  Write({DropLog{kPg, kMain, Lsn(33)}, Boxcar(33)});
+  ASSERT_EQ(Reclaim(), absl::OkStatus());
+  EXPECT_FALSE(std::filesystem::exists(first));
+  EXPECT_EQ(Log(), "+");
+}
+
+TEST_F(ValueStoreTest, CleaningCountsAgainIfTheScanDroppedVersions) {
+  MakeSparse();
+  const auto drop = [&](PageNo page, const VersionInfo& version) {
+    return TryWrite({DropVersion{kPg, page, kMain, version.lsn}}).ok();
+  };
+  ASSERT_EQ(store_->ScanForReclaim(kPg, kMain, /*urgent=*/true, drop), absl::OkStatus());
+  ASSERT_EQ(Reclaim(), absl::OkStatus());
+  EXPECT_EQ(FileBytes(), 0U);
+}
+
 TEST_F(ValueStoreTest, CleaningBeginsNoCopyThatDoesNotFit) {
   MakeSparse();
   const auto files = Files();
