@@ -7,6 +7,7 @@
 
 #include "files/core/key.h"
 #include "quorum/base/bytes.h"
+#include "quorum/base/marks.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -165,7 +166,8 @@ void FileBytes::WantCached(uint64_t offset, size_t size,
   if (!is_all_here) turn_.Fail(kWantsPages);
 }
 
-void FileBytes::Write(uint64_t offset, std::string_view bytes) {
+void FileBytes::Write(uint64_t offset, std::string_view bytes,
+                      const std::function<bool(PageNo)>& was_blank) {
   const uint64_t end = offset + bytes.size();
   if (bytes.empty() || !HasEdges(offset, end)) return;
   const uint64_t end_page = (end - 1) / page_size_ + 1;
@@ -183,8 +185,14 @@ void FileBytes::Write(uint64_t offset, std::string_view bytes) {
       const uint64_t begin = page * page_size_;
       const uint64_t from = std::max(begin, offset);
       const uint64_t until = std::min(begin + page_size_, end);
-      WritePage(PageNo(run.first), is_hole, static_cast<uint32_t>(from - begin),
-                bytes.substr(from - offset, until - from), !IsPartly(page, offset, end));
+      const std::string_view part = bytes.substr(from - offset, until - from);
+      // Freeing a page clears it, so a free page that was once blank is blank now.
+      if (is_hole && turn_.IsZeroPage(part) && was_blank && was_blank(PageNo(run.first))) {
+        SOMETIMES(zeros_written_to_a_blank_page);
+        continue;
+      }
+      WritePage(PageNo(run.first), is_hole, static_cast<uint32_t>(from - begin), part,
+                !IsPartly(page, offset, end));
     }
   }
   inode_.size = std::max(inode_.size, end);

@@ -31,7 +31,9 @@ class FileBytes {
   // Before a Write: wants the pages that it will overwrite, if they are cached. It then logs their
   // differences instead of whole pages.
   void WantCached(uint64_t offset, size_t size, const std::function<bool(PageNo)>& is_cached);
-  void Write(uint64_t offset, std::string_view bytes);
+  // A new page of zeros, with which PostgreSQL extends a file, takes no log if it `was_blank`.
+  void Write(uint64_t offset, std::string_view bytes,
+             const std::function<bool(PageNo)>& was_blank = nullptr);
   // REQUIRES: offset <= end. What lies behind the file's end counts as written over.
   void Zero(uint64_t offset, uint64_t end);
   void Resize(uint64_t size);

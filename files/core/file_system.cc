@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "files/core/file_bytes.h"
 #include "files/core/key.h"
+#include "quorum/base/check.h"
 
 namespace hexad::compute::files {
 namespace {
@@ -21,7 +22,9 @@ uint64_t PagesForFreeing(uint64_t most_pages) {
 }  // namespace
 
 FileSystem::FileSystem(const FileSystemOptions& options)
-    : options_(options), store_(options.page_size, options.cache_bytes) {}
+    : options_(options), store_(options.page_size, options.cache_bytes) {
+  INVARIANT(options.read_ahead_bytes > 0);
+}
 
 Operation FileSystem::Begin(Purpose purpose) const {
   const uint64_t most = options_.most_pages;

@@ -117,8 +117,11 @@ Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes
   if (grows && disk_state_ != quorum::SpaceState::kOk) operation.turn.Fail(ENOSPC);
   Inode inode = before;
   FileBytes body(operation.tree, room_, file, inode);
-  if (operation.turn.ok()) body.WantCached(offset, bytes.size(), options_.is_cached);
-  if (operation.turn.ok()) body.Write(offset, bytes);
+  // The lookup waits while a commit is ordered. A bulk load only replaces the zeros at the file's end.
+  const bool may_have_data = offset + preallocations_.bytes(file) < before.size;
+  if (operation.turn.ok() && may_have_data)
+    body.WantCached(offset, bytes.size(), options_.is_cached);
+  if (operation.turn.ok()) body.Write(offset, bytes, options_.was_blank);
   inode.modified = inode.changed = now;
   const bool is_recent =
       inode.stored <= now && inode.stored.value() > now.value() - kTimeIsStoredAfter;

@@ -41,6 +41,10 @@ class Preallocations {
     if (unwritten.bytes == 0) files_.erase(found);
   }
   uint64_t bytes() const { return bytes_; }
+  uint64_t bytes(Ino file) const {
+    const auto found = files_.find(file);
+    return found == files_.end() ? 0 : found->second.bytes;
+  }
 
  private:
   static constexpr size_t kMaxFiles = 65536;

@@ -75,6 +75,9 @@ const std::string* Turn::Read(PageNo page) {
 }
 
 const std::string* Turn::ReadNode(PageNo page) {
+  if (!ok() || !IsInside(page)) return nullptr;
+  const PageImage* stored = changed_.contains(page) ? nullptr : store_.Find(page);
+  if (stored != nullptr && stored->is_node) return stored->bytes.get();
   const std::string* bytes = Read(page);
   if (bytes == nullptr) return nullptr;
   const auto changed = changed_.find(page);

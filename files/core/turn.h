@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 
 #include "files/core/page_store.h"
@@ -31,6 +32,7 @@ class Turn {
   const std::string& damage() const { return damage_; }
 
   uint32_t page_size() const { return store_.page_size(); }
+  bool IsZeroPage(std::string_view bytes) const { return bytes == *store_.zeros(); }
   uint64_t most_pages() const { return most_pages_; }
   // Counts pages as used. ENOSPC: there are not so many.
   bool Use(uint32_t pages);

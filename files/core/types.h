@@ -105,6 +105,8 @@ struct FileSystemOptions {
   uint64_t max_extents_per_step = 250'000;     // removing one takes about 60 bytes of log
   uint64_t read_ahead_bytes = 2 << 20;         // fetched at a time, ahead of a scan
   std::function<bool(PageNo)> is_cached = {};  // Volume::IsCached
+  // Whether the volume has the page, and nobody wrote it before this file system was opened.
+  std::function<bool(PageNo)> was_blank = {};
   // DirectReads::StartDirectRead, at the read point of this file system.
   std::function<FinishRead(const DirectRequest&)> start_direct_read = {};
 };

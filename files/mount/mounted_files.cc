@@ -23,6 +23,11 @@ FileSystemOptions CoreOptions(Volume& volume, const MountOptions& options) {
   core.cache_bytes = options.cache_bytes;
   core.read_ahead_bytes = options.read_ahead_bytes;
   core.is_cached = [&volume](PageNo page) { return volume.IsCached(page); };
+  const uint64_t first_blank = volume.pages_with_pg();
+  core.was_blank = [&volume, first_blank, end = first_blank](PageNo page) mutable {
+    if (page.value() >= end) end = volume.pages_with_pg();  // waits while a commit is ordered
+    return page.value() >= first_blank && page.value() < end;
+  };
   if (auto* direct = dynamic_cast<DirectReads*>(&volume)) {
     core.start_direct_read = [direct, at = options.read_point](const DirectRequest& request) {
       return direct->StartDirectRead(request, at);

@@ -53,6 +53,44 @@ TEST_F(MountedFilesTest, AFileShowsNothingOfTheOneThatHadItsPages) {
   EXPECT_EQ(Read("b"), want);
 }
 
+TEST_F(MountedFilesTest, ExtendingAFileWithZerosLogsNoBlankPages) {
+  constexpr uint64_t kFirstFilePage = 33;
+  const std::string zeros(size_t{8} * volume_->page_size(), '\0');
+  volume_->end = kFirstFilePage;
+  Mount();
+  volume_->end = kFirstFilePage + 6;
+  EXPECT_EQ(Make("a"), 0);
+  EXPECT_EQ(Write("a", std::string(zeros.size() / 2, 'o')), 0);
+  Sync(1);
+  const auto shrink = [](MountState& state) {
+    Alteration alteration;
+    alteration.size = 3;
+    return state.files.Alter(state.files.Find(kRoot, "a").value.ino, alteration, kNow);
+  };
+  EXPECT_EQ(Do(shrink), 0);
+  Sync(2);
+  volume_->cleared = 0;
+  EXPECT_EQ(Write("a", zeros), 0);
+  Sync(3);
+  EXPECT_EQ(volume_->cleared, 2U) << "those that make the volume grow";
+  Mount();
+  EXPECT_TRUE(Read("a") == zeros);
+}
+
+TEST_F(MountedFilesTest, ZerosReplaceWhatAnotherWriterLeftInFreePages) {
+  Sync(1);
+  Mtr junk(volume_->page_size());
+  ASSERT_TRUE(junk.Write(PageNo(100), 0, "junk").ok());
+  ASSERT_TRUE(volume_->Commit(std::move(junk)).ok());
+  Mount();
+  const std::string zeros(size_t{120} * volume_->page_size(), '\0');
+  EXPECT_EQ(Make("a"), 0);
+  EXPECT_EQ(Write("a", zeros), 0);
+  Sync(2);
+  Mount();
+  EXPECT_TRUE(Read("a") == zeros);
+}
+
 TEST_F(MountedFilesTest, ASyncDoesNotWaitForTheOneBeforeIt) {
   Sync(0);
   EXPECT_EQ(Make("a"), 0);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -26,12 +27,16 @@ class FussyVolume : public unit::MemoryVolume, public Gapless {
   bool reads_wait = false;     // until Answer()
   bool reads_durable = false;  // only, as between two epochs
   bool fences_at_a_gap = false;
-  size_t uncached = 0;  // pages
+  uint64_t end = uint64_t{1} << 32;  // of its PGs
+  size_t uncached = 0;               // pages
+  size_t cleared = 0;                // pages
 
+  uint64_t pages_with_pg() const override { return end; }
   void Uncache(const std::vector<PageNo>& pages) override { uncached += pages.size(); }
   void FenceAtAGap() override { fences_at_a_gap = true; }
   void CommitAsync(Mtr mtr, OrderedCallback ordered) override {
     ++offered;
+    cleared += std::ranges::count(mtr.changes(), quorum::RecordKind::kNewPage, &Mtr::Change::kind);
     if (!refuses.ok()) return ordered(refuses);
     MemoryVolume::CommitAsync(std::move(mtr), std::move(ordered));
   }
