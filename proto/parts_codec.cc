@@ -191,6 +191,7 @@ void ToWire(const quorum::Refused& refused, v1::Refused* out) {
   ToWire(refused.promised, out->mutable_promised());
   out->set_membership_epoch(refused.membership_epoch.value());
   out->set_message(refused.message);
+  out->set_has_expired(refused.has_expired);
   if (refused.membership.has_value()) ToWire(*refused.membership, out->mutable_membership());
 }
 
@@ -271,6 +272,7 @@ absl::StatusOr<quorum::Refused> FromWire(const v1::Refused& wire) {
   refused.promised = FromWire(wire.promised());
   refused.membership_epoch = MembershipEpoch(wire.membership_epoch());
   refused.message = wire.message();
+  refused.has_expired = wire.has_expired();
   if (!wire.has_membership()) return refused;
   auto membership = FromWire(wire.membership());
   if (!membership.ok()) return membership.status();

@@ -304,6 +304,9 @@ struct Refused {
   MembershipEpoch membership_epoch;
   std::string message;  // for people: what, and which LSNs, epochs, PG
   std::optional<Membership> membership = std::nullopt;  // with kStaleMembership: the segment's
+  // With kOutOfRange for a page: the segment will never have the read point. False if it only lags,
+  // and from nodes of 0.1.
+  bool has_expired = false;
 };
 
 using SegmentAnswer = std::variant<Created, Polled, Promised, InventoryTaken, LogPart, Refilled,

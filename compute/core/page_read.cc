@@ -80,8 +80,14 @@ void PageReadCore::AskMore(bool hedges, Instant now, Effects& out) {
 std::optional<int> PageReadCore::Choose(PageSources::Pg& pg, Instant now) const {
   if (preferred_ && tried_.empty() && pg.selector.CanAnswer(*preferred_, question_.complete_to))
     return preferred_;
-  if (stale_.empty() && tried_.empty()) return pg.Pick(question_.complete_to, now);
-  if (stale_.empty()) return pg.selector.Pick(question_.complete_to, tried_);
+  if (stale_.empty()) {
+    const std::optional<int> complete = tried_.empty()
+                                            ? pg.Pick(question_.complete_to, now)
+                                            : pg.selector.Pick(question_.complete_to, tried_);
+    if (complete.has_value() || !sources_.is_snapshot()) return complete;
+    // A snapshot's SCLs are as old as its last poll. A member that still lags refuses.
+    return pg.selector.Pick(Lsn::None(), tried_);
+  }
   for (int i = 0; i < static_cast<int>(pg.membership.members.size()); ++i) {
     if (!tried_.Has(i) && pg.askable.Has(i)) return i;
   }
@@ -96,17 +102,13 @@ void PageReadCore::EndRound(const PageSources::Pg& pg, Instant now, Effects& out
   const quorum::QuorumSet quorums = pg.membership.Quorums();
   const int members = quorums.read.members().size();
   // One that is down or behind may have a copy that is sound.
-  if (damaged_ > 0 && damaged_ + out_of_range_ == members) {
+  if (damaged_ > 0 && damaged_ + expired_.size() == members) {
     return End(absl::DataLossError(
                    absl::StrCat(what, ": damaged at every segment that has it: ", trouble_)),
                out);
   }
-  // A read point counts as retained while a write quorum keeps it. An absent member may never return
-  // to confirm that this one has expired. Only members outside a write quorum can lag.
   const bool is_late = now + kRetryPause >= began_ + kReadDeadline;
-  const int spare = members - static_cast<int>(pg.membership.write);
-  const bool has_expired =
-      !quorums.CanWrite(quorums.read.members() - expired_) || out_of_range_ - spare > spare;
+  const bool has_expired = !quorums.CanWrite(quorums.read.members() - expired_);
   if (out_of_range_ == members || (is_late && has_expired)) {
     return End(absl::OutOfRangeError(absl::StrCat(what, ": out of range at ", out_of_range_, " of ",
                                                   members, " segments; ", trouble_)),
@@ -166,9 +168,7 @@ void PageReadCore::Note(PageSources::Pg& pg, const SegmentAnswered& answered, Ef
   if (refused == nullptr) return;
   if (refused->reason == RefusalReason::kOutOfRange) {
     ++out_of_range_;
-    // A lagging member gives the same reason. An SCL of Max() is only assumed.
-    const Lsn scl = pg.selector.scl(answered.member);
-    if (scl >= question_.complete_to && scl != Lsn::Max()) expired_.Add(answered.member);
+    if (refused->has_expired) expired_.Add(answered.member);
   }
   damaged_ += refused->reason == RefusalReason::kDamaged ? 1 : 0;
   if (refused->reason == RefusalReason::kStaleEpoch) {
@@ -211,6 +211,7 @@ void PageReadCore::End(absl::StatusOr<quorum::PageRead> page, Effects& out) {
 
 void PageReadCore::CheckInvariants() const {
   for (const Asked& asked : asked_) INVARIANT(tried_.Has(asked.member));
+  INVARIANT((expired_ - tried_).empty() && expired_.size() <= out_of_range_);
   INVARIANT(ended_ || !asked_.empty() || next_round_ < Instant::Never());
 }
 

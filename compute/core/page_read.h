@@ -17,7 +17,9 @@
 // fresh as we claim. A snapshot makes no such claim, and takes the page from any segment. If a read
 // quorum refuses it and no other segment serves it, it is FENCED, and polls for an epoch again.
 //
-// When every segment was asked in vain the round ends, and all are asked again after a pause.
+// When every segment was asked in vain the round ends, and all are asked again after a pause. A read
+// point counts as retained while a write quorum may keep it. Once too many segments have reported its
+// expiry, the others have until the deadline to serve it: an absent one may never return.
 #pragma once
 
 #include <string>
@@ -136,7 +138,7 @@ class PageReadCore {
   quorum::MemberSet stale_;   // refused the epoch
   int out_of_range_ = 0;      // so many said so in this round
   int damaged_ = 0;           // the same
-  // Those of `out_of_range_` that are known to be complete.
+  // Those of `out_of_range_` that will never have the read point. The others may only lag.
   quorum::MemberSet expired_;
   std::optional<quorum::PageRead> page_;
   NodeId from_;  // who gave `page_`

@@ -165,8 +165,13 @@ inline quorum::SegmentInventory AnyInventory() {
 
 inline quorum::Refused AnyRefused(const quorum::Envelope& from) {
   constexpr int kReasons = static_cast<int>(quorum::RefusalReason::kOverloaded);
-  return {from, static_cast<quorum::RefusalReason>(1 + Below(kReasons)), AnyEpoch(),
-          MembershipEpoch(AnyU32()), "said " + std::to_string(AnyU32())};
+  return {from,
+          static_cast<quorum::RefusalReason>(1 + Below(kReasons)),
+          AnyEpoch(),
+          MembershipEpoch(AnyU32()),
+          "said " + std::to_string(AnyU32()),
+          std::nullopt,
+          AnyBool()};
 }
 
 inline quorum::SegmentAnswer AnyAnswer() {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "compute/core/page_reads.h"
@@ -56,17 +57,36 @@ class PageReadTest : public ::testing::Test {
     Step(SegmentAnswered{member, quorum::PageRead{kReadPoint, kReadPoint,
                                                   BytesRef::Own(std::string(4096, 'x')), 0}});
   }
-  void RefuseAsOutOfRange() {
-    while (!outcome_.has_value()) {
+  // Runs a read to its end. A letter for each member: it serves the Page, has it Damaged, has
+  // Expired the read point, Lags, or is Absent.
+  absl::StatusCode ReadFrom(std::string_view members) {
+    for (size_t i = 0; i < members.size(); ++i) {
+      const quorum::Member& member = manifest_.pgs[0].members[i];
+      sources_.NodeUp(member.node, member.incarnation);
+      if (members[i] == 'A') sources_.NodeDown(member.node);
+    }
+    outcome_.reset();
+    for (Start(); !outcome_.has_value();) {
       if (asked_.empty()) {
         Wait();
+      } else if (const char state = members[asked_[0]]; state == 'P') {
+        Gives(asked_[0]);
+      } else if (state == 'D') {
+        Refuses(asked_[0], quorum::RefusalReason::kDamaged);
       } else {
-        Refuses(asked_[0], quorum::RefusalReason::kOutOfRange);
+        Refuses(asked_[0], quorum::RefusalReason::kOutOfRange, state == 'E');
       }
     }
+    return outcome_->code();
   }
-  void Refuses(int member, quorum::RefusalReason reason) {
+  // Only the first `complete` members had the read point at the snapshot's poll.
+  void BeginSnapshot(size_t complete) {
+    sources_.Begin({.epoch = EpochId{1, 5}, .is_snapshot = true}, manifest_,
+                   {std::vector<std::optional<Lsn>>(complete, kReadPoint)});
+  }
+  void Refuses(int member, quorum::RefusalReason reason, bool has_expired = false) {
     quorum::Refused refused;
+    refused.has_expired = has_expired;
     refused.reason = reason;
     refused.message = "no";
     Step(SegmentAnswered{member, refused});
@@ -273,30 +293,43 @@ TEST_F(PageReadTest, OneThatIsDownMayHaveASoundCopy) {
 }
 
 TEST_F(PageReadTest, AnExpiredReadPointIsFinalAlthoughMembersAreDown) {
-  for (int down = 1; down <= 4; ++down) {
-    sources_.NodeDown(manifest_.pgs[0].members[down].node);
-    outcome_.reset();
-    Start();
-    const Instant began = now_;
-    RefuseAsOutOfRange();
-    EXPECT_GT(now_ - began, Duration::Seconds(4)) << "an absent member may return in time";
-    // Four may be the write quorum that granted a read hold.
-    EXPECT_EQ(outcome_->code(),
-              down < 4 ? absl::StatusCode::kOutOfRange : absl::StatusCode::kUnavailable);
-  }
+  const Instant began = now_;
+  EXPECT_EQ(ReadFrom("EEEAAA"), absl::StatusCode::kOutOfRange);
+  EXPECT_GT(now_ - began, Duration::Seconds(4)) << "an absent member may return in time";
+  EXPECT_EQ(ReadFrom("EEAAAA"), absl::StatusCode::kUnavailable) << "four may have granted a hold";
 }
 
-TEST_F(PageReadTest, MembersThatMayOnlyLagDoNotExpireAReadPoint) {
-  sources_.AssumeComplete();
-  sources_.Begin({EpochId{1, 5}}, manifest_, {{kMembers, kReadPoint}});
-  for (int down = 1; down <= 3; ++down) {
-    sources_.NodeDown(manifest_.pgs[0].members[down].node);
-    outcome_.reset();
-    Start();
-    RefuseAsOutOfRange();
-    EXPECT_EQ(outcome_->code(),
-              down == 1 ? absl::StatusCode::kOutOfRange : absl::StatusCode::kUnavailable);
-  }
+TEST_F(PageReadTest, ExpiryFollowsTheQuorumsOfThreeCopiesAndOfAJointConfiguration) {
+  quorum::Membership& pg = manifest_.pgs[0];
+  pg.members.push_back({NodeId("n6"), AzId("c"), Incarnation(7)});
+  pg.replacing = {{.leaving = 5, .joining = 6, .both = true, .since = pg.epoch}};
+  BeginSnapshot(7);
+  EXPECT_EQ(ReadFrom("EEAAAAE"), absl::StatusCode::kOutOfRange);
+  EXPECT_EQ(ReadFrom("EAAAAEE"), absl::StatusCode::kUnavailable);
+  pg.replacing.clear();
+  pg.members.resize(3);
+  pg.write = 2;
+  BeginSnapshot(3);
+  EXPECT_EQ(ReadFrom("EEA"), absl::StatusCode::kOutOfRange);
+  EXPECT_EQ(ReadFrom("ELA"), absl::StatusCode::kUnavailable);
+}
+
+TEST_F(PageReadTest, MembersThatOnlyLagDoNotExpireAReadPoint) {
+  BeginSnapshot(kMembers);
+  EXPECT_EQ(ReadFrom("EELLAA"), absl::StatusCode::kUnavailable);
+}
+
+TEST_F(PageReadTest, AMemberThatLagsMayGetASoundCopy) {
+  BeginSnapshot(kMembers);
+  EXPECT_EQ(ReadFrom("DDDDLL"), absl::StatusCode::kUnavailable);
+  EXPECT_EQ(ReadFrom("DDDDEE"), absl::StatusCode::kDataLoss);
+}
+
+TEST_F(PageReadTest, ASnapshotAlsoAsksMembersThatLaggedAtItsPoll) {
+  BeginSnapshot(3);
+  EXPECT_EQ(ReadFrom("EEELLP"), absl::StatusCode::kOk);
+  BeginSnapshot(4);
+  EXPECT_EQ(ReadFrom("AAEEEE"), absl::StatusCode::kOutOfRange);
 }
 
 TEST_F(PageReadTest, APageOfAnotherSizeIsNoAnswer) {

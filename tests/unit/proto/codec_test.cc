@@ -131,8 +131,10 @@ TEST(Read, ARunWhoseFieldsDisagreeIsRefused) {
   const quorum::PageRead page{Lsn(1), Lsn(2), BytesRef::Own("abc"), 3, quorum::PageForm::kRecord};
   quorum::Refused refused;
   refused.reason = quorum::RefusalReason::kOutOfRange;
+  refused.has_expired = true;
   v1::ReadRunAnswer sound;
   ToWire(std::vector<ReadAnswer>{page, refused, page}, &sound);
+  EXPECT_TRUE(FromWire(sound.refused().at(1)).value().has_expired);
   const auto last = std::get<quorum::PageRead>(FromWire(v1::ReadRunAnswer(sound)).value().at(2));
   EXPECT_EQ(std::tuple(last.page_lsn, last.scl, last.page.view(), last.pages_seen, last.form),
             std::tuple(page.page_lsn, page.scl, page.page.view(), page.pages_seen, page.form));

@@ -125,6 +125,7 @@ TEST_F(NodeHostTest, WhatWasAcknowledgedIsThereAfterARestart) {
   const auto missing = client.Read(PageNo(3), Lsn(4), Lsn(4));
   ASSERT_NE(std::get_if<quorum::Refused>(&missing), nullptr);
   EXPECT_EQ(std::get<quorum::Refused>(missing).reason, quorum::RefusalReason::kOutOfRange);
+  EXPECT_FALSE(std::get<quorum::Refused>(missing).has_expired) << "it only lags";
 }
 
 TEST_F(NodeHostTest, AFolderOfAnotherNodeIsRefused) {

@@ -128,6 +128,10 @@ TEST_F(CloneOnANode, SeesTheParentAtTheForkFromTheHotLog) {
   EXPECT_EQ(Read(node.timeline, Lsn(7)), "lsn 6");
   EXPECT_EQ(Read(kClone, Lsn(4), kQuiet), "");
   EXPECT_THAT(Read(kClone, Lsn(3)), testing::HasSubstr("GC floor"));
+  quorum::ReadPage expired = node.ReadOf(Epoch(1), kPage, Lsn(3), Lsn());
+  expired.to.timeline = kClone;
+  const auto sent = node.Do(ReadAsked{CallId(3), expired});
+  EXPECT_TRUE(std::get<CallRefused>(sent.at(0)).refused.has_expired);
 }
 
 TEST_F(CloneOnANode, GoesItsOwnWayUnderTheSameLsns) {
