@@ -74,7 +74,8 @@ class Campaign {
     if (result.failed()) {
       ++failures_;
       if (!failed_.has_value() || result.seed < failed_->seed) failed_ = result;
-      std::printf("seed %lu: %s\n", result.seed, result.message.c_str());
+      std::printf("%s: %s\n", options_.draw(result.seed).Arguments().c_str(),
+                  result.message.c_str());
       std::fflush(stdout);
     }
     Progress();
@@ -140,7 +141,9 @@ class Campaign {
     }
     for (const auto& [mark, count] : marks_) std::printf("  %12lu  %s\n", count, mark.c_str());
     if (options_.twice) std::printf("%lu seeds run twice\n", compared_);
-    if (differs_ != 0) std::printf("seed %lu: two runs, two traces\n", differs_);
+    if (differs_ != 0) {
+      std::printf("%s: two runs, two traces\n", options_.draw(differs_).Arguments().c_str());
+    }
     if (!options_.traces_file.empty()) {
       std::ofstream out(options_.traces_file);
       for (const auto& [seed, trace] : traces_) out << seed << " " << trace << "\n";
