@@ -117,7 +117,8 @@ Answer<Done> FileSystem::Write(Ino file, uint64_t offset, std::string_view bytes
   if (grows && disk_state_ != quorum::SpaceState::kOk) operation.turn.Fail(ENOSPC);
   Inode inode = before;
   FileBytes body(operation.tree, room_, file, inode);
-  // The lookup waits while a commit is ordered. A bulk load only replaces the zeros at the file's end.
+  // The lookup waits while a commit is ordered, and a bulk load only replaces zeros. This assumes
+  // that the unwritten bytes are at the file's end. If they are not, whole pages are logged.
   const bool may_have_data = offset + preallocations_.bytes(file) < before.size;
   if (operation.turn.ok() && may_have_data)
     body.WantCached(offset, bytes.size(), options_.is_cached);

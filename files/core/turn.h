@@ -56,7 +56,7 @@ class Turn {
   std::string* ChangeNode(PageNo page);
   // Zeros, whatever the page held.
   std::string* Renew(PageNo page, bool is_node = false);
-  // Nobody reads these pages any more; their storage is given back.
+  // Clears the pages, which gives their storage back. FileBytes::Write relies on their zeros.
   void Release(PageNo first, uint32_t count);
 
   // REQUIRES: ok(), and page 0 is here.

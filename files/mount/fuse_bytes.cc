@@ -17,8 +17,8 @@
 namespace hexad::compute::files {
 namespace {
 
-// Only whole pages are read directly, and the kernel's read-ahead may start or end inside one. A reader
-// that reads once is left alone: its next read needs the rest of that page.
+// Only whole pages are read directly, and the kernel's read-ahead may start or end inside one.
+// A reader that reads once is left alone: its next read needs the rest of that page.
 FileSystem::ReadRequest ToWholePages(FileSystem::ReadRequest read, uint32_t page_size) {
   if (read.how == FileSystem::Reading::kOnce || read.size <= page_size) return read;
   const uint64_t lead = read.offset % page_size;

@@ -15,8 +15,8 @@ class ImageRestarts {
   // False: retry the failed step.
   bool Abandons(const absl::Status& error, Instant now) {
     if (absl::IsOutOfRange(error) || absl::IsAborted(error)) return true;
-    // If only a damaged copy still retains the LSN, the others have the page at a newer one. But it may
-    // be damaged at every LSN, and an abandoned image's chunks stay until an image is complete.
+    // If only a damaged copy still retains the LSN, the others have the page at a newer one.
+    // But it may be damaged at every LSN, and abandoned chunks stay until an image is complete.
     if (!absl::IsDataLoss(error) || now < next_for_damage_) return false;
     next_for_damage_ = now + pause_;
     pause_ = std::min(pause_ * 4, kLongestPause);

@@ -85,6 +85,7 @@ class SegmentStore {
   using KeyVisitor = std::function<bool(PageNo page, const VersionInfo& version)>;
   virtual absl::Status ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor& visit) const = 0;
   // ScanKeys before a Reclaim with the same arguments, which may then skip its own scan.
+  // REQUIRES: `visit` does not call Reclaim.
   virtual absl::Status ScanForReclaim(PgId pg, TimelineId timeline, bool /*urgent*/,
                                       const KeyVisitor& visit) {
     return ScanKeys(pg, timeline, visit);

@@ -132,7 +132,6 @@ absl::Status ValueStore::ScanKeys(PgId pg, TimelineId timeline, const KeyVisitor
   return scanned.ok() ? damage : scanned;
 }
 
-// `visit` runs under the lock, so it must not call Reclaim.
 absl::Status ValueStore::ScanForReclaim(PgId pg, TimelineId timeline, bool urgent,
                                         const KeyVisitor& visit) {
   const absl::MutexLock lock(&reclaim_mutex_);

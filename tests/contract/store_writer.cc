@@ -51,6 +51,10 @@ int main(int argc, char** argv) {
     const auto& boxcar = std::get<PutBoxcar>(write.batch.ops.front());
     absl::Status status;
     if (n % 8 == 0) status = (*store)->Reclaim(boxcar.pg, boxcar.timeline, n % 16 == 0).status();
+    if (n % 32 == 15) {  // a write comes between this scan and its Reclaim
+      status = (*store)->ScanForReclaim(boxcar.pg, boxcar.timeline, /*urgent=*/true,
+                                        [](auto, auto) { return true; });
+    }
     if (status.ok()) status = (*store)->Write({&write.batch}, write.durability);
     if (!status.ok()) {
       std::printf("failed %s\n", status.ToString().c_str());

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "quorum/log/boxcar.h"
+#include "rocksdb/perf_context.h"
 #include "tests/contract/directory_watch.h"
 #include "tests/contract/fault_file_system.h"
 #include "tests/contract/tested_store.h"
@@ -93,6 +94,10 @@ class ValueStoreTest : public testing::Test {
     for (uint32_t n = 1; n <= kPages; ++n) {
       if (n % 4 != 0) Write({DropVersion{kPg, PageNo(n), kMain, Lsn(n)}});
     }
+  }
+  void ScanForReclaim(TimelineId timeline = kMain) {
+    const auto visit = [](PageNo, const VersionInfo&) { return true; };
+    ASSERT_EQ(store_->ScanForReclaim(kPg, timeline, /*urgent=*/true, visit), absl::OkStatus());
   }
   absl::Status Reclaim() { return store_->Reclaim(kPg, kMain, /*urgent=*/true).status(); }
 
@@ -209,12 +214,34 @@ TEST_F(ValueStoreTest, CleaningAfterACompleteOrStoppedScanKeepsEveryVersion) {
 TEST_F(ValueStoreTest, CleaningSeesTheLogAsItIsAfterTheScan) {
   AppendLog();
   const auto first = Files().front();
-  ASSERT_EQ(store_->ScanForReclaim(kPg, kMain, /*urgent=*/true, [](auto, auto) { return true; }),
-            absl::OkStatus());
+  ScanForReclaim();
   Write({DropLog{kPg, kMain, Lsn(33)}, Boxcar(33)});
   ASSERT_EQ(Reclaim(), absl::OkStatus());
   EXPECT_FALSE(std::filesystem::exists(first));
   EXPECT_EQ(Log(), "+");
+}
+
+TEST_F(ValueStoreTest, CleaningKeepsVersionsThatWereWrittenAfterTheScan) {
+  AppendLog();
+  ScanForReclaim();
+  Coalesce();
+  Write({DropLog{kPg, kMain, Lsn::Max()}});
+  ASSERT_EQ(Reclaim(), absl::OkStatus());
+  ASSERT_EQ(Reopen(), absl::OkStatus());
+  EXPECT_EQ(Unreadable(), Pages());
+}
+
+TEST_F(ValueStoreTest, CleaningReusesOnlyTheScanOfItsOwnTimeline) {
+  AppendLog();
+  Coalesce();
+  const auto keys_read_after_scan_of = [&](TimelineId timeline) {
+    ScanForReclaim(timeline);
+    rocksdb::get_perf_context()->Reset();
+    EXPECT_EQ(Reclaim(), absl::OkStatus());
+    return rocksdb::get_perf_context()->next_on_memtable_count;
+  };
+  EXPECT_LT(keys_read_after_scan_of(kMain), kPages);
+  EXPECT_GE(keys_read_after_scan_of(TimelineId(2)), kPages);
 }
 
 TEST_F(ValueStoreTest, CleaningCountsAgainIfTheScanDroppedVersions) {

@@ -1,5 +1,7 @@
 // Refill, when members refuse, are silent, lack what they should have, or die: the opening goes
 // another way at once, comes back after retry_after, and never asks at network speed.
+#include "absl/strings/match.h"
+#include "backtrack/quorum_timeout.h"
 #include "tests/unit/opening_cluster.h"
 
 namespace hexad::backtrack {
@@ -77,6 +79,19 @@ TEST(OpeningRefill, ABacktrackFailsInTimeIfItsTargetStaysBusy) {
   drive.Up({1, 2, 3, 4}).Run(nullptr, Duration::Seconds(15));
   ASSERT_TRUE(drive.failed.has_value());
   EXPECT_NE(drive.failed->ToString().find("catching up"), std::string::npos) << *drive.failed;
+}
+
+TEST(OpeningRefill, ABacktrackBlamesALaggingNodeOnlyIfItHeldUpTheLastAttempt) {
+  Written w({1, 2, 3});
+  OpeningOptions options = w.cluster.Options(2);
+  options.backtrack = w.lsn;
+  QuorumTimeout timeout(options);
+  const Instant late = Instant() + QuorumTimeout::kLongestExtension;
+  timeout.Extend(Instant());
+  timeout.Extend(late);
+  EXPECT_TRUE(absl::StrContains(timeout.BacktrackError("v").message(), "catching up"));
+  timeout.Restart(late);
+  EXPECT_FALSE(absl::StrContains(timeout.BacktrackError("v").message(), "catching up"));
 }
 
 TEST(OpeningRefill, ASourceThatRefusesIsPassedOver) {

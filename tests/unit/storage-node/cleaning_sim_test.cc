@@ -214,10 +214,10 @@ class CleaningWorld {
   void Clean() {
     CleaningPlan plan(catalog_.BeginCleaning(kOwner), kFileBytes, prng_.OneIn(2));
     if (!Yield()) return;
-    for (const auto& [lsn, pointer] : index_.log) plan.CountBoxcar(pointer);
-    if (!Yield()) return;
     const Pointers counted = index_.versions;
     for (const auto& [key, pointer] : counted) plan.CountVersion(pointer);
+    if (!Yield()) return;
+    for (const auto& [lsn, pointer] : index_.log) plan.CountBoxcar(pointer);
     if (!Yield()) return;
     plan.PickVictims([&](const ValueFileId& id, uint64_t bytes) {
       const bool sealed = catalog_.Seal(id, bytes);

@@ -77,6 +77,23 @@ TEST_F(MountedFilesTest, ExtendingAFileWithZerosLogsNoBlankPages) {
   EXPECT_TRUE(Read("a") == zeros);
 }
 
+TEST_F(MountedFilesTest, AWriteLooksForCachedPagesUnlessItReplacesTheZerosAtTheEnd) {
+  const std::string zeros(size_t{2} * volume_->page_size(), '\0');
+  const std::string data(zeros.size(), 'o');
+  volume_->end = 0;
+  Mount();
+  volume_->end = 1000;
+  EXPECT_EQ(Make("a"), 0);
+  EXPECT_EQ(Write("a", zeros), 0);
+  EXPECT_EQ(Write("a", data), 0);
+  EXPECT_EQ(volume_->looked_up, 0U);
+  Sync(1);
+  Mount();
+  EXPECT_EQ(Write("a", zeros, data.size()), 0);
+  EXPECT_EQ(Write("a", data), 0);
+  EXPECT_GE(volume_->looked_up, 2U);
+}
+
 TEST_F(MountedFilesTest, ZerosReplaceWhatAnotherWriterLeftInFreePages) {
   Sync(1);
   Mtr junk(volume_->page_size());

@@ -30,8 +30,13 @@ class FussyVolume : public unit::MemoryVolume, public Gapless {
   uint64_t end = uint64_t{1} << 32;  // of its PGs
   size_t uncached = 0;               // pages
   size_t cleared = 0;                // pages
+  mutable size_t looked_up = 0;      // pages
 
   uint64_t pages_with_pg() const override { return end; }
+  bool IsCached(PageNo page) const override {
+    ++looked_up;
+    return MemoryVolume::IsCached(page);
+  }
   void Uncache(const std::vector<PageNo>& pages) override { uncached += pages.size(); }
   void FenceAtAGap() override { fences_at_a_gap = true; }
   void CommitAsync(Mtr mtr, OrderedCallback ordered) override {
