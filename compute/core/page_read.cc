@@ -166,9 +166,13 @@ void PageReadCore::Note(PageSources::Pg& pg, const SegmentAnswered& answered, Ef
       refused != nullptr ? refused->message : std::string(answered.answer.status().message());
   trouble_ = absl::StrCat(node.value(), ": ", why);
   if (refused == nullptr) return;
-  if (refused->reason == RefusalReason::kOutOfRange) {
+  // Without `has_expired`, the member may lag or follow a backtrack that died. So it counts only if
+  // it was complete. An SCL of Max() is only assumed.
+  const Lsn scl = pg.selector.scl(answered.member);
+  if (refused->reason == RefusalReason::kOutOfRange &&
+      (refused->has_expired || scl >= question_.complete_to)) {
     ++out_of_range_;
-    if (refused->has_expired) expired_.Add(answered.member);
+    if (refused->has_expired || scl != Lsn::Max()) expired_.Add(answered.member);
   }
   damaged_ += refused->reason == RefusalReason::kDamaged ? 1 : 0;
   if (refused->reason == RefusalReason::kStaleEpoch) {

@@ -331,12 +331,6 @@ std::optional<Refused> Segment::RefuseRead(const quorum::ReadPage& read, const T
   const auto refuse = [&](RefusalReason reason, std::string why) {
     return timelines_.Refusal(read.to, reason, std::move(why));
   };
-  const auto expired = [&](const std::string& why) {
-    Refused refused = refuse(RefusalReason::kOutOfRange,
-                             absl::StrCat("read point ", read.read_point.value(), " is ", why));
-    refused.has_expired = true;
-    return refused;
-  };
   if (BUGGIFY(segment_refuses_a_read)) return refuse(RefusalReason::kOverloaded, "busy");
   const uint64_t page = read.page.value();
   const uint64_t first = timelines_.config().first_page.value();
@@ -346,11 +340,17 @@ std::optional<Refused> Segment::RefuseRead(const quorum::ReadPage& read, const T
   // Whoever asks found it on the history that the epoch continued; the epoch may have begun with a
   // backtrack since.
   if (!path.path.CanForkAt(read.read_point)) {
-    return expired(absl::StrCat("not on the history of epoch ", read.to.epoch.number));
+    return refuse(RefusalReason::kOutOfRange,
+                  absl::StrCat("read point ", read.read_point.value(), " is not on the history of ",
+                               "epoch ", read.to.epoch.number));
   }
   if (read.read_point < log.gc_floor()) {
     SOMETIMES(read_below_the_gc_floor);
-    return expired(absl::StrCat("below the GC floor ", log.gc_floor().value()));
+    Refused refused = refuse(RefusalReason::kOutOfRange,
+                             absl::StrCat("read point ", read.read_point.value(),
+                                          " is below the GC floor ", log.gc_floor().value()));
+    refused.has_expired = true;
+    return refused;
   }
   if (scl < read.complete_to) {
     SOMETIMES(read_of_a_segment_that_lags);

@@ -309,18 +309,29 @@ TEST_F(PageReadTest, ExpiryFollowsTheQuorumsOfThreeCopiesAndOfAJointConfiguratio
   pg.replacing.clear();
   pg.members.resize(3);
   pg.write = 2;
-  BeginSnapshot(3);
+  BeginSnapshot(1);
   EXPECT_EQ(ReadFrom("EEA"), absl::StatusCode::kOutOfRange);
   EXPECT_EQ(ReadFrom("ELA"), absl::StatusCode::kUnavailable);
 }
 
 TEST_F(PageReadTest, MembersThatOnlyLagDoNotExpireAReadPoint) {
+  BeginSnapshot(0);
+  EXPECT_EQ(ReadFrom("LLLLLL"), absl::StatusCode::kUnavailable) << "as after a backtrack died";
+  sources_.AssumeComplete();
   BeginSnapshot(kMembers);
   EXPECT_EQ(ReadFrom("EELLAA"), absl::StatusCode::kUnavailable);
+  EXPECT_EQ(ReadFrom("EEELAA"), absl::StatusCode::kOutOfRange);
+}
+
+// Nodes of 0.1 refuse an expired read point as if they lagged.
+TEST_F(PageReadTest, TheRefusalOfACompleteMemberIsFinal) {
+  BeginSnapshot(kMembers);
+  EXPECT_EQ(ReadFrom("LLLAAA"), absl::StatusCode::kOutOfRange);
+  EXPECT_EQ(ReadFrom("DLLLLL"), absl::StatusCode::kDataLoss);
 }
 
 TEST_F(PageReadTest, AMemberThatLagsMayGetASoundCopy) {
-  BeginSnapshot(kMembers);
+  BeginSnapshot(4);
   EXPECT_EQ(ReadFrom("DDDDLL"), absl::StatusCode::kUnavailable);
   EXPECT_EQ(ReadFrom("DDDDEE"), absl::StatusCode::kDataLoss);
 }
