@@ -132,15 +132,20 @@ list(TRANSFORM first_tier PREPEND cluster.)
 hexad_run_in(first ${first_tier} cluster.upgrades.wait_test cluster.tour_test)
 hexad_run_in(first cluster.mirror.switch_test)
 # CI has no time for these. It has other tests of the same features.
-set(slow_tests chaos cli_test compute_memory_test crash_points_test engines_test file_errors_test operations_test
-    refused_folder_test repair_cycles_test survey_size_test time_travel_input_test write_sweep_test
+set(slow_tests
+    chaos cli_test compute_memory_test crash_points_test cycles_test damaged_disk_test
+    engines_test file_errors_test operations_test partial_start_test quorum_loss_test refused_folder_test
+    repair_cycles_test repair_status_test sql_killed_test standby_test survey_size_test time_travel_input_test
+    write_sweep_test writer_killed_test
     backup.bad_cases_test backup.engines_test backup.limits_test backup.s3_test
-    healing.copies_test healing.mount_points_test healing.recover_test healing.replace_all_test healing.restores_test
-    healing.value_files_test healing.writers_test jobs.runner_test
-    mirror.commands_test mirror.hosts_test mirror.load_test mirror.postgres_test monitoring.prometheus_test
+    healing.addresses_test healing.copies_test healing.mount_points_test healing.recover_test healing.replace_all_test
+    healing.restores_test healing.value_files_test healing.writers_test
+    jobs.runner_test
+    mirror.commands_test mirror.hosts_test mirror.load_test mirror.postgres_test
+    monitoring.prometheus_test
     mounts.files_test mounts.retention_test
-    servers.candidates_test servers.endpoint_test servers.full_disks_test servers.host_endpoints_test servers.soak_test
-    servers.sql_replicas_test servers.supervisor_test servers.takeovers_test)
+    servers.candidates_test servers.endpoint_test servers.full_disks_test servers.host_endpoints_test servers.pool_test
+    servers.replicas_test servers.soak_test servers.sql_replicas_test servers.supervisor_test servers.takeovers_test)
 list(TRANSFORM slow_tests PREPEND cluster.)
 hexad_run_in(slow ${slow_tests})
 hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test cluster.tour_test)
