@@ -25,6 +25,11 @@ uint64_t UsefulCacheBytes(uint64_t live_bytes) {
   return std::max(8 * live_bytes, uint64_t{256} << 20);
 }
 
+// Runs stop while writes fail, so no batch may come to show that they work again.
+absl::Status TryCacheWrite(const std::string& directory) {
+  return CacheLog(directory).Append(std::string(kCacheWriteBytes, '\0'), kCacheWriteBytes);
+}
+
 }  // namespace
 
 class CacheFile::BorrowedCodec {
@@ -100,7 +105,7 @@ void CacheFile::RunWriter() {
   key_ = CacheEntryCodec::RandomKey();
   DiskShare disk_share(options_);
   absl::StatusOr<uint64_t> share;
-  absl::Status written;  // of the last batch
+  absl::Status written;  // of the last batch or trial
   uint64_t live_bytes = 0;
   for (auto survey_at = std::chrono::steady_clock::now();;) {
     std::optional<CacheBatch> batch;
@@ -115,6 +120,7 @@ void CacheFile::RunWriter() {
       survey_at = now + kDiskSurveyInterval;
       const absl::StatusOr<CacheDisk> disk = disk_share.Survey(log_.size_bytes());
       share = disk.ok() ? CacheLimitOn(*disk, options_.limit_bytes) : disk.status();
+      if (share.ok() && !written.ok()) written = TryCacheWrite(options_.directory);
     }
     if (batch.has_value()) live_bytes = batch->live_bytes;
     const uint64_t limit = std::min(share.value_or(0), UsefulCacheBytes(live_bytes));

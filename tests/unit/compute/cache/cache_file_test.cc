@@ -3,7 +3,9 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -130,7 +132,7 @@ class CacheFileTest : public ::testing::Test {
     CacheFile::Listener listener;
     listener.reported = [this](CacheReport report) {
       const absl::MutexLock lock(&mutex_);
-      if (report.batch.has_value()) report_ = std::move(report);
+      (report.batch.has_value() ? report_ : survey_) = std::move(report);
     };
     listener.read = [this](const std::vector<CacheReadResult>& results) {
       const absl::MutexLock lock(&mutex_);
@@ -172,6 +174,7 @@ class CacheFileTest : public ::testing::Test {
   std::shared_ptr<CacheFile> file_;
   absl::Mutex mutex_;
   std::optional<CacheReport> report_;
+  std::optional<CacheReport> survey_;  // a report without a batch
   std::optional<CacheReadResult> result_;
 };
 
@@ -228,6 +231,27 @@ TEST_F(CacheFileTest, SaysWhyItStoresNothing) {
     EXPECT_THAT(report.usage.problem, HasSubstr(problem));
     file_->Stop(std::chrono::minutes(1));
   }
+}
+
+// A volume that reads only in runs sends no batch to a file that has a problem.
+TEST_F(CacheFileTest, NoticesWithoutABatchThatWritesWorkAgain) {
+  rlimit before{};
+  ASSERT_EQ(getrlimit(RLIMIT_FSIZE, &before), 0);
+  const rlimit tiny{kCachedPageBytes, before.rlim_max};
+  const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &tiny), 0);
+  Start(directory_);
+  const CacheReport failed = Append(6);
+  Await(survey_);
+  const CacheReport still_failing = Await(survey_);
+  ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &before), 0);
+  std::signal(SIGXFSZ, handler);
+  EXPECT_THAT(failed.usage.problem, HasSubstr("cannot write"));
+  EXPECT_THAT(still_failing.usage.problem, HasSubstr("cannot write"));
+  CacheReport survey;
+  for (int i = 0; i < 3; ++i) survey = Await(survey_);  // two may have begun before
+  EXPECT_EQ(survey.usage.problem, "");
+  EXPECT_TRUE(survey.has_room);
 }
 
 TEST_F(CacheFileTest, FilesInADirectoryKnowEachOthersSizes) {
