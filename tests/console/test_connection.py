@@ -141,7 +141,7 @@ class Unknown(page_case.PageCase):
     def test_shows_where_pages_are_read_from(self):
         reads = "Pages read per second: 9 from memory, 0 from the cache file, 40 from the nodes (0.50 ms)."
         self.open(edit=lambda name, data: {**data, "reads": reads} if name == "state" else data)
-        self.page.expect("#repair", reads)
+        self.page.expect("#reads", reads)
 
     def test_works_without_a_history(self):
         self.open(simulated_cluster.Options(minutes=0),

@@ -67,8 +67,10 @@ drawOn(['state'], () => {
   showTable(state.can_lose?.if ?? []);
   const slow = state.nodes.filter(node => node.slow).map(node => `${node.slow.text}.`);
   setText(byId('repair'), [...slow, repairText(state), state.repair?.text.replace(/ s\b/g, '\xa0s'), state.jobs,
-                           state.replicas, state.reads]
+                           state.replicas]
       .filter(Boolean).join(' '));
+  setText(byId('read-rates'), state.reads ?? '');
+  byId('reads').hidden = !state.reads;
   const filling = state.nodes.filter(node => node.refill);
   const left = filling.reduce((sum, node) => sum + node.refill.left, 0);
   const all = filling.reduce((sum, node) => sum + node.refill.records, 0);
