@@ -207,6 +207,16 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
   }
 }
 
+void CheckCacheFile(const control::VolumePicture& volume, Findings& findings) {
+  if (!volume.reads.has_value() || !volume.reads->file.has_value()) return;
+  const std::string& problem = volume.reads->file->problem;
+  if (problem.empty()) return;
+  findings.push_back(
+      {Severity::kNote,
+       absl::StrCat("volume ", volume.name, " cannot use its cache file, so reads are slower"),
+       problem, "fix that directory, or choose another with --cache-dir (docs/caches.md)"});
+}
+
 }  // namespace
 
 void CheckHealth(const control::ClusterPicture& cluster, Findings& findings) {
@@ -234,6 +244,7 @@ void CheckServers(const control::ClusterPicture& cluster, Findings& findings) {
     for (const control::Story& note : volume.server_status.notes) {
       findings.push_back({Severity::kNote, note.what, note.why, note.next});
     }
+    CheckCacheFile(volume, findings);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstdint>
 #include <filesystem>
+#include <iostream>
 #include <string>
 #include <system_error>
 
@@ -19,6 +20,16 @@ inline std::string CheckCacheSize(const std::string& text) {
   const uint64_t bytes = ParseByteSize(text).value_or(0);
   if (text == CacheSettings::kAuto || (bytes >= kLeast && bytes <= kMost)) return "";
   return "'" + text + "' is not a size from 4MiB to 16TiB; write 512MiB, 20GB or auto";
+}
+
+// For commands that save the setting, where a typo would otherwise last.
+inline void WarnOfMissingCacheDirectory(const CacheSettings& settings) {
+  const std::string& path = settings.directory;
+  std::error_code error;
+  if (path.empty() || path == CacheSettings::kAuto) return;
+  if (std::filesystem::is_directory(path, error)) return;
+  std::cerr << "warning: --cache-dir " << path
+            << " is not a directory; there is no cache file until you create it\n";
 }
 
 // The directory need not exist: a server must start without its cache's disk.

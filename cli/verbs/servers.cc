@@ -109,6 +109,7 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   if (launcher->record().on_hosts()) return RunServerOnHosts(session, *launcher, request);
   const auto server = launcher::Serve(*launcher, request);
   if (!server.ok()) return server.status();
+  process::WarnOfMissingCacheDirectory(request.cache);
   const bool imported = launcher::ServesImportedData(
       launcher::ServingOf(launcher->dir(), engine, *server).recipe_dir);
   const std::string connect =
@@ -167,7 +168,8 @@ void AddServer(CLI::App& app, Session& session, const launcher::Engine& engine) 
   verb->add_flag("--stop", options->stop,
                  "Stop the server, and keep it stopped when the cluster restarts");
   AddEndpointFlags(*verb, engine.name, options->endpoint);
-  process::AddCacheFlags(*verb, options->cache, "Page caches, saved for later starts");
+  process::AddCacheFlags(*verb, options->cache,
+                         "Page caches, saved for later starts; a change restarts the server");
   verb->callback([&session, &engine, options] {
     session.run = [&session, &engine, options] { return RunServer(session, engine, *options); };
   });

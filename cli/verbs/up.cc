@@ -227,6 +227,7 @@ void AddUp(CLI::App& app, Session& session) {
   verb->callback([&session, request, repair_after] {
     session.run = [&session, request, repair_after] {
       const absl::Status understood = SetRepairAfter(*repair_after, *request);
+      process::WarnOfMissingCacheDirectory(request->cache);
       return understood.ok() ? RunUp(session, *request) : understood;
     };
   });

@@ -109,10 +109,11 @@ class CacheTest(SupervisedTest):
         self.wait_for("a pass that needs no node", is_warm)
 
     def test_a_server_keeps_its_settings_and_runs_without_the_directory(self):
-        self.hexad("postgres", "--cache-dir", self.scratch / "missing")
+        self.assertIn("missing is not a directory", self.hexad("postgres", "--cache-dir", self.scratch / "missing"))
         port = port_of(self.server("postgres"))
         query(port, TABLE, "checkpoint")
         self.assertRegex(self.hexad("status"), "cache file cannot be used: cannot open .*missing: No such file")
+        self.assertIn("volume postgres cannot use its cache file", self.hexad("doctor"))
         self.hexad("postgres", "--cache-dir", "auto", "--cache-disk", "8MiB")
         self.hexad("postgres", "--stop")
         self.hexad("postgres")
