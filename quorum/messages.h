@@ -304,8 +304,8 @@ struct Refused {
   MembershipEpoch membership_epoch;
   std::string message;  // for people: what, and which LSNs, epochs, PG
   std::optional<Membership> membership = std::nullopt;  // with kStaleMembership: the segment's
-  // With kOutOfRange for a page: the segment will never have the read point. False if it only lags,
-  // and from nodes of 0.1.
+  // With kOutOfRange for a page: the read point is below the segment's GC floor. Nodes up to 0.2.0
+  // never set it.
   bool has_expired = false;
 };
 
