@@ -56,7 +56,7 @@ void WholeIterator::Seek(const KeyRange& range) {
 }
 
 void WholeIterator::Advance(const KeyRange& range) {
-  constexpr int kMaxSteps = 4;  // a seek costs about as much
+  constexpr int kMaxSteps = 16;  // a seek costs more: it loads a block of each table
   INVARIANT(status_.ok());
   if (range_.end.empty() || range.begin < range_.end) return Seek(range);
   // Nobody has probed a table that begins between the ranges: it may have been passed unread.
