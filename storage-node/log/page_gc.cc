@@ -10,6 +10,7 @@
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
 #include "storage-node/log/chain_index.h"
+#include "storage-node/log/garbage_forecast.h"
 #include "storage-node/log/page_chain.h"
 
 namespace hexad::storage_node {
@@ -230,6 +231,15 @@ void PageGc::Count(PageNo page, const Versions& kept, SweepResult& result) const
     if (kept[i].lsn > floor_) ++result.above_floor;
   }
   result.versions += kept.size();
+}
+
+void PageGc::Forecast(const Versions& kept, GarbageForecast& forecast) const {
+  Lsn next_image = Lsn::Max();
+  for (const VersionInfo& version : kept) {
+    const bool was_undone = !InRanges(plan_.head, plan_.timeline, version.lsn);
+    forecast.Add(version.bytes, was_undone ? version.lsn : next_image);
+    if (!was_undone && IsImage(version.kind)) next_image = version.lsn;
+  }
 }
 
 }  // namespace hexad::storage_node

@@ -32,6 +32,8 @@ void KeepTruncates(Lsn floor, const std::vector<ReadView>& readers,
 // The last truncate of `page` at or below `up_to` that `visible` sees; None() if there is none.
 Lsn LastTruncate(const CoalescePlan& plan, PageNo page, Lsn up_to, const ReadView& visible);
 
+class GarbageForecast;
+
 class PageGc {
  public:
   // One page's versions under the plan's timeline, newest first.
@@ -56,6 +58,7 @@ class PageGc {
                                     StoreBatch& out) const;
 
   void Count(PageNo page, const Versions& kept, SweepResult& result) const;
+  void Forecast(const Versions& kept, GarbageForecast& forecast) const;
 
  private:
   struct Reader {

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 
+#include "quorum/base/types.h"
+
 namespace hexad::storage_node {
 
 // A version counts once, under the first cause that applies.
@@ -21,9 +23,11 @@ struct SweepResult {
   uint64_t versions = 0;     // that remain
   uint64_t above_floor = 0;  // of those
   uint64_t dropped = 0;
-  uint64_t dropped_bytes = 0;  // their values
-  bool postponed = false;      // a sweep at rest would free more
-  bool reclaimed = true;       // false: the log and the garbage were not counted
+  uint64_t dropped_bytes = 0;           // their values
+  uint64_t long_chain_bytes = 0;        // in chains that a sweep at rest would replace with images
+  Lsn floor_with_garbage = Lsn::Max();  // see GarbageForecast
+  bool postponed = false;  // work was left for another sweep, for lack of space or time
+  bool reclaimed = true;   // false: the log and the garbage were not counted
 };
 
 }  // namespace hexad::storage_node

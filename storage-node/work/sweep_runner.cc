@@ -1,7 +1,9 @@
 #include "storage-node/work/sweep_runner.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "storage-node/log/garbage_forecast.h"
 #include "storage-node/log/page_gc.h"
 
 namespace hexad::storage_node {
@@ -10,7 +12,11 @@ namespace {
 class SweepRunner {
  public:
   SweepRunner(SegmentStore& store, const CoalescePlan& plan, size_t write_bytes)
-      : store_(store), plan_(plan), gc_(plan), write_bytes_(write_bytes) {}
+      : store_(store),
+        plan_(plan),
+        gc_(plan),
+        forecast_(std::min(plan.floor, plan.up_to), plan.up_to),
+        write_bytes_(write_bytes) {}
 
   absl::StatusOr<CoalesceRun> Run() && {
     // The floor goes first: after a crash, no read below it is admitted.
@@ -21,6 +27,7 @@ class SweepRunner {
     if (status.ok()) status = Write(plan_.finish);
     if (status.ok()) status = Reclaim();
     if (!status.ok()) return status;
+    result_.floor_with_garbage = forecast_.FloorWithGarbage();
     run_.swept = result_;
     return std::move(run_);
   }
@@ -86,6 +93,7 @@ class SweepRunner {
     for (const VersionInfo& version : kept) result_.dropped_bytes -= version.bytes;
     if (auto status = Collapse(page, kept); !status.ok()) return status;
     gc_.Count(page, kept, result_);
+    gc_.Forecast(kept, forecast_);
     const size_t drops = drops_.ops.size();
     if (drops < kCoalesceWriteOps && drops * kDropBytes + image_bytes_ < write_bytes_)
       return absl::OkStatus();
@@ -97,7 +105,9 @@ class SweepRunner {
     const PageGc::LongChains chains = gc_.FindLongChains(page, kept);
     if (chains == PageGc::LongChains::kNone || no_space_) return absl::OkStatus();
     if (chains == PageGc::LongChains::kHead && plan_.sweep == SweepMode::kBusy) {
-      result_.postponed = true;
+      for (const VersionInfo& version : kept) {
+        if (version.lsn <= plan_.floor) result_.long_chain_bytes += version.bytes;
+      }
       return absl::OkStatus();
     }
     const auto read = [&](const ReadView& view) {
@@ -128,6 +138,7 @@ class SweepRunner {
   SegmentStore& store_;
   const CoalescePlan& plan_;
   const PageGc gc_;
+  GarbageForecast forecast_;
   const size_t write_bytes_;
   StoreBatch drops_;
   StoreBatch images_;  // with the drops of the chains that they replace

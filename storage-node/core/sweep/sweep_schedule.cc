@@ -20,6 +20,7 @@ constexpr uint64_t kLeastNewBytes = uint64_t{8} << 20;
 // many, and twice as long for each costly sweep in vain.
 constexpr uint64_t kKeysScannedPerCheck = 16 << 10;
 constexpr uint32_t kMaxInVain = 5;
+constexpr uint64_t kNegligibleShare = 32;  // of a timeline's bytes
 constexpr uint64_t kMaxChecksAtRest = 360;
 
 uint64_t VersionBytes(const TimelineUsage& usage) {
@@ -37,6 +38,14 @@ uint64_t SweepSchedule::RecordsPassed(const Inputs& now) const {
   return (floor.value() - swept_->floor.value()) / std::max<uint64_t>(spacing, 1);
 }
 
+// The same for the records that were coalesced since the last sweep, which it could not forecast.
+uint64_t SweepSchedule::NewRecordsPassed(const Inputs& now) const {
+  const Lsn floor = std::min(now.floor, now.coalesced);
+  if (new_records_ == 0 || floor <= swept_->coalesced) return 0;
+  const uint64_t spacing = (now.coalesced.value() - swept_->coalesced.value()) / new_records_;
+  return (floor.value() - swept_->coalesced.value()) / std::max<uint64_t>(spacing, 1);
+}
+
 // Only a sweep deletes the files of log that was kept for a lagging peer.
 uint64_t SweepSchedule::LogReleased(const Inputs& now) const {
   const bool caught_up =
@@ -46,7 +55,7 @@ uint64_t SweepSchedule::LogReleased(const Inputs& now) const {
 
 SweepMode SweepSchedule::Choose(const Inputs& now, SweepTrigger trigger) const {
   if (trigger == SweepTrigger::kCoalesced && new_bytes_ < kLeastNewBytes) return SweepMode::kNone;
-  if (swept_ == now && !last_->postponed) return SweepMode::kNone;
+  if (swept_ == now && !last_->postponed && last_->long_chain_bytes == 0) return SweepMode::kNone;
   if (now.disk_low) return SweepMode::kUrgent;
   const bool is_at_rest = checked_ == now;
   if (!swept_.has_value() || IsWorthItUnderLoad(now))
@@ -57,15 +66,19 @@ SweepMode SweepSchedule::Choose(const Inputs& now, SweepTrigger trigger) const {
 bool SweepSchedule::IsWorthItUnderLoad(const Inputs& now) const {
   const TimelineUsage& usage = last_->usage;
   const bool is_filling = busy_in_vain_ >= 2;
-  const uint64_t least_growth = VersionBytes(usage) / (is_filling ? 1 : 4);
+  // New log that is still retained makes no version obsolete.
+  const bool is_retained = last_->versions >= kKeysScannedPerCheck &&
+                           now.floor <= swept_->coalesced && LogReleased(now) == 0;
+  const uint64_t least_growth = VersionBytes(usage) / (is_filling || is_retained ? 1 : 4);
   const bool grew = new_bytes_ + LogReleased(now) >= std::max(kLeastNewBytes, least_growth);
   const bool lost_reader =
       now.dropped != swept_->dropped || !std::ranges::includes(now.forks, swept_->forks);
   const bool was_in_vain = last_->dropped < last_->versions / kKeysScannedPerRecord / 8;
   uint64_t keys_per_record = was_in_vain ? kKeysScannedInVain : kKeysScannedPerRecord;
   if (is_filling) keys_per_record = kKeysScannedInAFill;
-  const bool floor_rose =
-      now.last_truncate > swept_->floor || RecordsPassed(now) > last_->versions / keys_per_record;
+  const bool floor_rose = now.last_truncate > swept_->floor ||
+                          now.floor >= last_->floor_with_garbage ||
+                          NewRecordsPassed(now) > last_->versions / keys_per_record;
   return grew || lost_reader || floor_rose;
 }
 
@@ -75,7 +88,9 @@ bool SweepSchedule::IsWorthItAtRest(const Inputs& now) const {
   const bool changed_much =
       records > last_->versions / kKeysScannedPerRecord || LogReleased(now) >= kLeastNewBytes;
   const uint64_t wait = (last_->versions / kKeysScannedPerCheck) << in_vain_;
-  return last_->postponed || changed_much || checks_ >= std::min(wait, kMaxChecksAtRest);
+  const bool left_much =
+      last_->postponed || last_->long_chain_bytes > VersionBytes(last_->usage) / kNegligibleShare;
+  return left_much || changed_much || checks_ >= std::min(wait, kMaxChecksAtRest);
 }
 
 SweepMode SweepSchedule::Start(const Inputs& now, SweepTrigger trigger) {
@@ -102,7 +117,7 @@ void SweepSchedule::Finish(const std::optional<SweepResult>& result) {
     const TimelineUsage before = last_.value_or(SweepResult()).usage;
     last_ = result;
     const bool is_in_vain = result->versions >= kKeysScannedPerCheck &&
-                            result->dropped_bytes < VersionBytes(result->usage) / 32;
+                            result->dropped_bytes < VersionBytes(result->usage) / kNegligibleShare;
     in_vain_ = is_in_vain ? std::min(in_vain_ + 1, kMaxInVain) : 0;
     busy_in_vain_ = is_in_vain && is_under_load_ ? busy_in_vain_ + 1 : 0;
     if (result->reclaimed) {

@@ -47,6 +47,7 @@ class SweepSchedule {
   SweepMode Choose(const Inputs& now, SweepTrigger trigger) const;
   // These REQUIRE that a sweep has finished.
   uint64_t RecordsPassed(const Inputs& now) const;
+  uint64_t NewRecordsPassed(const Inputs& now) const;
   uint64_t LogReleased(const Inputs& now) const;
   bool IsWorthItUnderLoad(const Inputs& now) const;
   bool IsWorthItAtRest(const Inputs& now) const;

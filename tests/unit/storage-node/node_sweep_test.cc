@@ -1,5 +1,6 @@
 // The sweep at a whole node: old versions go once the GC floor has passed them, without further writes.
 #include "quorum/base/prng.h"
+#include "storage-node/log/garbage_forecast.h"
 #include "storage-node/log/page_gc.h"
 #include "tests/unit/clone_on_a_node.h"
 #include "tests/unit/node_under_test.h"
@@ -336,6 +337,39 @@ TEST(PageGc, AnImageThatABacktrackUndidServesOnlyAForkThatSeesIt) {
   EXPECT_EQ(usage(), (TimelineUsage{.live_bytes = 5, .clone_bytes = 2}));
   plan.head.clear();  // the parent was dropped
   EXPECT_EQ(usage(), (TimelineUsage{.clone_bytes = 2}));
+}
+
+TEST(PageGc, ForecastsTheFloorThatMakesVersionsObsolete) {
+  CoalescePlan plan;
+  plan.sweep = SweepMode::kBusy;
+  plan.floor = Lsn(10);
+  plan.up_to = Lsn(120);
+  plan.head = {{plan.timeline, Lsn(100), Lsn(120)}, {plan.timeline, Lsn(1), Lsn(50)}};
+  const auto floor_for = [&](const PageGc::Versions& versions, int other_pages) {
+    GarbageForecast forecast(plan.floor, plan.up_to);
+    PageGc(plan).Forecast(versions, forecast);
+    for (int i = 0; i < other_pages; ++i) forecast.Add(100, Lsn::Max());
+    return forecast.FloorWithGarbage();
+  };
+  const auto image = [](uint64_t lsn, size_t bytes = 100) {
+    return VersionInfo{Lsn(lsn), VersionKind::kImage, bytes};
+  };
+  EXPECT_EQ(floor_for({{Lsn(110), VersionKind::kRun, 100}, image(5)}, 0), Lsn::Max());
+  EXPECT_EQ(floor_for({image(110), image(40), image(5)}, 0), Lsn(40));
+  EXPECT_EQ(floor_for({image(110), image(40), image(5)}, 10), Lsn(110));
+  EXPECT_EQ(floor_for({image(110), image(40), image(5)}, 20), Lsn::Max()) << "too little";
+  EXPECT_EQ(floor_for({image(40, 0), image(5, 1000)}, 20), Lsn(40)) << "a clear of many bytes";
+  EXPECT_EQ(floor_for({image(70)}, 0), Lsn(70)) << "a backtrack undid it";
+  EXPECT_EQ(floor_for({image(8), image(5)}, 0), Lsn::Max()) << "a clone keeps it";
+}
+
+TEST(NodeSweep, RunsUnderLoadWhenTheFloorReachesItsForecast) {
+  NodeWithFile node;
+  node.Overwrite('a');
+  node.Rest(Lsn(1));
+  node.Raise(node.last);
+  EXPECT_EQ(node.Sweep(), 1) << "without waiting for a check that finds no change";
+  EXPECT_EQ(node.Held(), kImageBytes);
 }
 
 TEST(PageGc, AForkKeepsATruncateThatALaterOneCovers) {

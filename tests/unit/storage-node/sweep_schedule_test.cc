@@ -14,36 +14,47 @@ bool Check(SweepSchedule& schedule, const SweepSchedule::Inputs& inputs,
   return true;
 }
 
-// The floor passes 1% of the versions between two checks.
-int SweepsWhileTheFloorRises(uint64_t dropped) {
-  SweepSchedule schedule;
-  SweepSchedule::Inputs inputs;
-  inputs.coalesced = Lsn(10'000);
-  int sweeps = 0;
-  for (uint64_t floor = 100; floor < 10'000; floor += 100) {
-    inputs.floor = Lsn(floor);
-    const SweepResult result{
-        .usage = {}, .versions = 10'000, .above_floor = 10'000 - floor, .dropped = dropped};
-    sweeps += Check(schedule, inputs, result) ? 1 : 0;
-  }
-  return sweeps;
-}
-
-TEST(SweepSchedule, ScansLessOftenWhileNothingIsDropped) {
-  EXPECT_EQ(SweepsWhileTheFloorRises(600), 15);
-  EXPECT_EQ(SweepsWhileTheFloorRises(0), 4);
-}
-
-// 1 GiB of pages, all below the floor.
-constexpr uint64_t kVersions = 128 << 10;
-constexpr SweepResult kLargeInVain{.usage = {.live_bytes = 1 << 30}, .versions = kVersions};
-
 void AddRecords(SweepSchedule& schedule, SweepSchedule::Inputs& inputs, uint32_t records) {
   CoalescePlan plan;
   plan.boxcars.emplace_back().header.record_count = records;
   schedule.CountCoalescing(plan);
   inputs.floor = inputs.coalesced = Lsn(inputs.coalesced.value() + records);
 }
+
+// Between two checks, the floor passes new records that are 1% of the versions.
+int SweepsUnderLoad(uint64_t dropped) {
+  SweepSchedule schedule;
+  SweepSchedule::Inputs inputs;
+  int sweeps = 0;
+  for (int check = 1; check < 100; ++check) {
+    AddRecords(schedule, inputs, 100);
+    sweeps +=
+        Check(schedule, inputs, {.usage = {}, .versions = 10'000, .dropped = dropped}) ? 1 : 0;
+  }
+  return sweeps;
+}
+
+TEST(SweepSchedule, ScansLessOftenWhileNothingIsDropped) {
+  EXPECT_EQ(SweepsUnderLoad(600), 15);
+  EXPECT_EQ(SweepsUnderLoad(0), 4);
+}
+
+TEST(SweepSchedule, ARisingFloorWaitsForTheForecast) {
+  SweepSchedule schedule;
+  SweepSchedule::Inputs inputs;
+  inputs.coalesced = Lsn(10'000);
+  const SweepResult result{
+      .usage = {}, .versions = 10'000, .above_floor = 10'000, .floor_with_garbage = Lsn(9'000)};
+  ASSERT_TRUE(Check(schedule, inputs, result));
+  do {
+    inputs.floor = inputs.floor.Plus(100);
+  } while (inputs.floor < inputs.coalesced && !Check(schedule, inputs, result));
+  EXPECT_EQ(inputs.floor, Lsn(9'000));
+}
+
+// 1 GiB of pages, all below the floor.
+constexpr uint64_t kVersions = 128 << 10;
+constexpr SweepResult kLargeInVain{.usage = {.live_bytes = 1 << 30}, .versions = kVersions};
 
 int ChecksUntilASweep(SweepSchedule& schedule, const SweepSchedule::Inputs& inputs,
                       const SweepResult& result) {
@@ -66,6 +77,16 @@ TEST(SweepSchedule, ATrickleOfWritesRarelyScansALargeTimeline) {
   EXPECT_EQ(ChecksUntilASweep(schedule, inputs, freed), 2) << "a large change does not wait";
   AddRecords(schedule, inputs, 10);
   EXPECT_EQ(ChecksUntilASweep(schedule, inputs, kLargeInVain), 9);
+}
+
+TEST(SweepSchedule, OnlyManyLongChainsMakeALargeTimelineSweepAgainAtOnce) {
+  for (const auto& [chain_bytes, checks] : {std::pair(0, 1000), {1 << 20, 17}, {64 << 20, 1}}) {
+    SweepSchedule schedule;
+    SweepResult result = kLargeInVain;
+    result.long_chain_bytes = chain_bytes;
+    ASSERT_TRUE(Check(schedule, {}, result));
+    EXPECT_EQ(ChecksUntilASweep(schedule, {}, kLargeInVain), checks);
+  }
 }
 
 TEST(SweepSchedule, ATruncateADroppedCloneOrALowDiskNeverWaits) {
@@ -105,6 +126,25 @@ TEST(SweepSchedule, ABulkLoadHalvesTheSweepsOfALargeTimeline) {
     } while (++checks < 1000 && !Check(schedule, inputs, kLargeInVain));
     EXPECT_EQ(checks, expected);
   }
+}
+
+TEST(SweepSchedule, RetainedLogMustDoubleALargeTimeline) {
+  const auto mib_until_a_sweep = [](bool expires) {
+    SweepSchedule schedule;
+    SweepSchedule::Inputs inputs;
+    EXPECT_TRUE(Check(schedule, inputs, kLargeInVain));
+    CoalescePlan plan;
+    plan.boxcars.push_back({{}, BytesRef::Own(std::string(1 << 20, 'x'))});
+    int mib = 0;
+    do {
+      schedule.CountCoalescing(plan);
+      inputs.coalesced = inputs.coalesced.Next();
+      if (expires) inputs.floor = inputs.coalesced;
+    } while (++mib < 2000 && !Check(schedule, inputs, kLargeInVain));
+    return mib;
+  };
+  EXPECT_EQ(mib_until_a_sweep(true), 256);
+  EXPECT_EQ(mib_until_a_sweep(false), 1024);
 }
 
 TEST(SweepSchedule, ASmallTimelineIsSweptAsSoonAsItIsAtRest) {
