@@ -30,6 +30,32 @@ absl::Status TryCacheWrite(const std::string& directory) {
   return CacheLog(directory).Append(std::string(kCacheWriteBytes, '\0'), kCacheWriteBytes);
 }
 
+struct ByteRange {
+  uint64_t position = 0;
+  uint64_t bytes = 0;
+};
+
+std::vector<ByteRange> JoinAdjacent(const std::vector<CacheSlot>& slots) {
+  std::vector<ByteRange> ranges;
+  for (const CacheSlot& slot : slots) {
+    if (ranges.empty() || ranges.back().position + ranges.back().bytes != slot.position()) {
+      ranges.push_back({slot.position()});
+    }
+    ranges.back().bytes += slot.bytes();
+  }
+  return ranges;
+}
+
+// A failure shows in the read that follows.
+void LoadIntoKernel(const CacheLog& log, const std::vector<CacheSlot>& slots) {
+  const std::vector<ByteRange> ranges = JoinAdjacent(slots);
+  for (size_t i = 1; i < ranges.size(); ++i) log.Prefetch(ranges[i].position, ranges[i].bytes);
+  for (const auto& [position, bytes] : ranges) {
+    const auto scratch = std::make_unique_for_overwrite<char[]>(bytes);
+    if (!log.Read(position, {scratch.get(), bytes}, CacheLog::Wait::kYes)) return;
+  }
+}
+
 }  // namespace
 
 class CacheFile::BorrowedCodec {
@@ -142,6 +168,7 @@ absl::Status CacheFile::Store(const CacheBatch& batch, uint64_t limit_bytes,
                               CacheReport::Stored& stored) {
   const BorrowedCodec codec(*this);
   std::string bytes;
+  bytes.reserve(kCacheWriteBytes + size_t{2} * page_size_);
   CacheReport::Stored encoded;
   for (const CacheEntry& entry : batch.entries) {
     encoded.emplace_back(entry.page, codec.get().Encode(entry, log_.end() + bytes.size(), bytes));
@@ -186,11 +213,12 @@ void CacheFile::Read(const std::vector<CacheRead>& reads) {
   std::vector<CacheReadResult> results;
   std::vector<CacheRead> deferred;
   for (size_t i = 0; i < reads.size(); ++i) {
-    CacheReadResult result;
-    if (i < kCacheReadGroup) {
+    const bool is_load = !reads[i].to_load.empty();
+    CacheReadResult result{reads[i].id};
+    if (i < kCacheReadGroup && !is_load) {
       result = ReadEntry(reads[i], CacheLog::Wait::kNo, BorrowedCodec(*this).get());
     }
-    if (result.entry.has_value()) {
+    if (result.entry.has_value() || (is_load && log_.always_waits())) {
       results.push_back(std::move(result));
       continue;
     }
@@ -226,12 +254,15 @@ void CacheFile::RunReader() {
     }
     std::vector<CacheReadResult> results;
     results.reserve(reads.size());
-    // A read that would block still starts its I/O, so those of a group overlap.
-    for (const CacheRead& read : reads)
-      results.push_back(ReadEntry(read, CacheLog::Wait::kNo, codec));
-    for (size_t i = 0; i < reads.size(); ++i) {
-      if (!results[i].entry.has_value())
-        results[i] = ReadEntry(reads[i], CacheLog::Wait::kYes, codec);
+    std::vector<CacheSlot> slots;
+    for (const CacheRead& read : reads) slots.push_back(read.slot);
+    if (slots.size() > 1) {
+      for (const auto& [position, bytes] : JoinAdjacent(slots)) log_.Prefetch(position, bytes);
+    }
+    for (const CacheRead& read : reads) {
+      LoadIntoKernel(log_, read.to_load);
+      results.push_back(read.to_load.empty() ? ReadEntry(read, CacheLog::Wait::kYes, codec)
+                                             : CacheReadResult{read.id});
     }
     listener_.read(results);
   }

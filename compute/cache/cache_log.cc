@@ -49,17 +49,29 @@ uint64_t CacheLog::oldest() const {
   return parts_.empty() ? end_ : parts_.begin()->first;
 }
 
+std::shared_ptr<const CacheLog::Part> CacheLog::PartAt(uint64_t position) const {
+  const absl::MutexLock lock(&mutex_);
+  const auto next = parts_.upper_bound(position);
+  return next == parts_.begin() ? nullptr : std::prev(next)->second;
+}
+
+// A read with RWF_NOWAIT would not do: in Linux 6.1 it starts no I/O.
+void CacheLog::Prefetch(uint64_t position, uint64_t bytes) const {
+  const std::shared_ptr<const Part> part = PartAt(position);
+  if (part == nullptr) return;
+  posix_fadvise(part->file.get(), static_cast<off_t>(position - part->start),
+                static_cast<off_t>(bytes), POSIX_FADV_WILLNEED);  // only a hint
+}
+
 bool CacheLog::Read(uint64_t position, std::span<char> out, Wait wait) const {
-  std::shared_ptr<const Part> part;
-  {
-    const absl::MutexLock lock(&mutex_);
-    const auto next = parts_.upper_bound(position);
-    if (next == parts_.begin()) return false;
-    part = std::prev(next)->second;
-  }
+  const std::shared_ptr<const Part> part = PartAt(position);
+  if (part == nullptr) return false;
   const iovec into{out.data(), out.size()};
-  return preadv2(part->file.get(), &into, 1, static_cast<off_t>(position - part->start),
-                 wait == Wait::kNo ? RWF_NOWAIT : 0) == std::ssize(out);
+  const ssize_t size =
+      preadv2(part->file.get(), &into, 1, static_cast<off_t>(position - part->start),
+              wait == Wait::kNo ? RWF_NOWAIT : 0);
+  if (size < 0 && errno == EOPNOTSUPP) always_waits_ = true;
+  return size == std::ssize(out);
 }
 
 }  // namespace hexad::compute

@@ -2,6 +2,7 @@
 // consists of unnamed files (O_TMPFILE), so trimming closes one, and nothing outlives the process.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -33,6 +34,10 @@ class CacheLog {
 
   // False unless it filled `out`. With Wait::kNo, that needs the bytes in the kernel's cache.
   bool Read(uint64_t position, std::span<char> out, Wait wait) const;
+  // The file system has refused a read with Wait::kNo, and so will refuse all.
+  bool always_waits() const { return always_waits_; }
+  // Starts to read into the kernel's cache. It may block.
+  void Prefetch(uint64_t position, uint64_t bytes) const;
 
  private:
   struct Part {
@@ -40,9 +45,13 @@ class CacheLog {
     process::UniqueFd file;
   };
 
+  // Null if `position` was trimmed.
+  std::shared_ptr<const Part> PartAt(uint64_t position) const;
+
   const std::string directory_;
   uint64_t end_ = 0;
   std::shared_ptr<const Part> tail_;  // reaches end_; null if the next append needs a new part
+  mutable std::atomic<bool> always_waits_ = false;
   mutable absl::Mutex mutex_;
   std::map<uint64_t, std::shared_ptr<const Part>> parts_ ABSL_GUARDED_BY(mutex_);  // by start
 };

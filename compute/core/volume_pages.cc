@@ -236,8 +236,11 @@ std::optional<absl::StatusOr<PageSnapshot>> VolumePages::ReadCached(const Reader
   return snapshot;
 }
 
-void VolumePages::Read(PageNo page, Lsn read_point, Instant now, ReadDone done, Effects& out) {
-  Serve({page, read_point, now + kReadTimeout, std::move(done)}, now, out);
+void VolumePages::Read(PageNo page, Lsn read_point, Instant now, ReadDone done, Effects& out,
+                       Ahead ahead) {
+  Reader reader{page, read_point, now + kReadTimeout, std::move(done)};
+  reader.ahead = ahead;
+  Serve(std::move(reader), now, out);
 }
 
 void VolumePages::ReadDigest(PageNo page, Lsn read_point, Instant now, ReadDone done,
@@ -250,7 +253,7 @@ void VolumePages::Serve(Reader reader, Instant now, Effects& out) {
   std::optional<absl::StatusOr<PageSnapshot>> served;
   if (!reader.past_cache) {
     served = ReadCached(reader, now, out);
-    reader.has_waited = true;
+    reader.ahead = Ahead::kNo;  // counted twice, a scan would look like two
   } else if (absl::Status status = CheckRead(reader.page, reader.read_point); !status.ok()) {
     served = std::move(status);
   }
@@ -362,8 +365,7 @@ void VolumePages::Follow(PageReads::Effects reads, Instant now, Effects& out) {
 // to be new: after a backtrack they are not, nor in a clone whose parent has grown.
 void VolumePages::FetchAhead(const Reader& reader, bool empty, Instant now, Effects& out) {
   const PageNo page = reader.page;
-  // Counted twice, a scan would look like a second one that follows it.
-  ReadAhead::Range range = reader.has_waited ? ReadAhead::Range() : ahead_.Read(page);
+  ReadAhead::Range range = reader.ahead == Ahead::kYes ? ahead_.Read(page) : ReadAhead::Range();
   if (empty && core_.phase() == VolumeCore::Phase::kWriting) {
     const uint64_t first = uint64_t{page.value()} + 1;
     range = {first, std::max(range.end, first + std::min(kEmptyAhead, ahead_.limit()))};
@@ -484,10 +486,13 @@ std::optional<DirectRead> VolumePages::StartDirectRead(const DirectRequest& requ
   return read;
 }
 
-void VolumePages::AwaitMissing(const DirectRead& read, RunWaits::Done done, Instant now,
-                               Effects& out) {
+void VolumePages::Await(const DirectRead& read, RunWaits::Done done, Instant now, Effects& out) {
+  if (read.missing.empty()) {
+    if (closed_ || file_->reads.is_stalled()) return out.told.push_back(std::move(done));
+    return out.file_reads.push_back(file_->StartLoad(read.from_file, now, std::move(done)));
+  }
   if (CanFetch()) cache_misses_ += Runs().Start(read.missing, now, out.asks);
-  file_->run_waits.Add(read.missing, now, std::move(done));
+  file_->run_waits.Add(read.missing, /*load=*/0, now, std::move(done));
   EndRunWaits(now, out);
 }
 
@@ -496,7 +501,7 @@ void VolumePages::EndRunWaits(Instant now, Effects& out) {
   const auto is_in_flight = [&](PageNo page) {
     return file_->index.IsExpected(page, RunWaits::kTimeout, now) || newest_.contains(page);
   };
-  file_->run_waits.End(is_in_flight, now, out.told);
+  file_->run_waits.End(is_in_flight, file_->reads, closed_ ? Instant::Never() : now, out.told);
 }
 
 void VolumePages::DirectReadDone(const DirectRead& read, Duration took, Instant now, Effects& out) {

@@ -86,14 +86,16 @@ class VolumePages {
   // Nothing: it must be read from storage first, or nothing can be read for a moment.
   std::optional<absl::StatusOr<PageSnapshot>> TryRead(PageNo page, Lsn read_point, Instant now,
                                                       Effects& out);
+  enum class Ahead : uint8_t { kYes, kNo };  // whether a read may be part of a scan
   // `done` is told once.
-  void Read(PageNo page, Lsn read_point, Instant now, ReadDone done, Effects& out);
+  void Read(PageNo page, Lsn read_point, Instant now, ReadDone done, Effects& out,
+            Ahead ahead = Ahead::kYes);
   // Read, past the cache: the snapshot has the page's checksum for its bytes.
   void ReadDigest(PageNo page, Lsn read_point, Instant now, ReadDone done, Effects& out);
-  // See DirectReads. The driver awaits the pages that are missing, or reads those of the cache file
-  // and reports a read that has succeeded.
+  // See DirectReads. The driver reads the pages of the cache file, and reports a read that has
+  // succeeded. It awaits the missing pages, or else those that it cannot read without blocking.
   std::optional<DirectRead> StartDirectRead(const DirectRequest& request, Lsn read_point) const;
-  void AwaitMissing(const DirectRead& read, RunWaits::Done done, Instant now, Effects& out);
+  void Await(const DirectRead& read, RunWaits::Done done, Instant now, Effects& out);
   void DirectReadDone(const DirectRead& read, Duration took, Instant now, Effects& out);
   // The newest version is in memory or in the cache file.
   bool IsCached(PageNo page) const;
@@ -149,7 +151,7 @@ class VolumePages {
     ReadDone done;
     bool digest_only = false;
     bool past_cache = digest_only;  // the newest version is of no use
-    bool has_waited = false;
+    Ahead ahead = Ahead::kYes;
   };
   // A read from storage, or from the cache file.
   struct Fetching {

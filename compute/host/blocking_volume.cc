@@ -246,6 +246,15 @@ absl::StatusOr<PageSnapshot> BlockingVolume::ReadAt(PageNo page, Lsn read_point)
 
 void BlockingVolume::ReadPages(const std::vector<PageNo>& pages, Lsn read_point,
                                PagesCallback done) {
+  ReadAll(pages, read_point, VolumePages::Ahead::kYes, std::move(done));
+}
+
+void BlockingVolume::ReadToReplace(const std::vector<PageNo>& pages, PagesCallback done) {
+  ReadAll(pages, kNewest, VolumePages::Ahead::kNo, std::move(done));
+}
+
+void BlockingVolume::ReadAll(const std::vector<PageNo>& pages, Lsn read_point,
+                             VolumePages::Ahead ahead, PagesCallback done) {
   struct Reading {
     std::atomic<size_t> left;
     std::vector<absl::StatusOr<PageSnapshot>> read;
@@ -262,7 +271,7 @@ void BlockingVolume::ReadPages(const std::vector<PageNo>& pages, Lsn read_point,
         reading->read[i] = std::move(page);
         if (--reading->left == 0) reading->done(std::move(reading->read));
       };
-      volume.pages().Read(pages[i], read_point, now, take, out);
+      volume.pages().Read(pages[i], read_point, now, take, out, ahead);
     }
   });
   if (!alive) reading->done(std::move(reading->read));
@@ -310,17 +319,15 @@ FinishRead BlockingVolume::StartDirectRead(const DirectRequest& request, Lsn rea
 
 bool BlockingVolume::FinishDirectRead(const DirectRead& read, std::span<char> buffer,
                                       const RetryRead& retry) {
-  if (!read.missing.empty()) {
-    const bool waits = Visit([&](PagedVolume& volume, Instant now, PagedVolume::Effects& out) {
-      volume.pages().AwaitMissing(read, std::bind_front(retry, ReadPath::kDirect), now, out);
-    });
-    if (!waits) retry(ReadPath::kReadPages);
+  const Instant since = port_->Now();
+  if (!read.missing.empty() || (!read.from_file.empty() && !ReadCacheFile(read, buffer))) {
+    const auto await = [&](PagedVolume& volume, Instant now, PagedVolume::Effects& out) {
+      volume.pages().Await(read, std::bind_front(retry, ReadPath::kDirect), now, out);
+    };
+    if (!read.may_wait || !Visit(await)) retry(ReadPath::kReadPages);
     return false;
   }
-  const Instant since = port_->Now();
-  const bool is_read = (read.from_file.empty() || ReadCacheFile(read, buffer)) &&
-                       read.ExpandPending(page_size(), buffer);
-  if (!is_read) {
+  if (!read.ExpandPending(page_size(), buffer)) {
     retry(ReadPath::kReadPages);
     return false;
   }

@@ -41,6 +41,7 @@ class BlockingVolume : public Volume,
   absl::StatusOr<PageSnapshot> ReadNewest(PageNo page) override;
   void ReadPages(const std::vector<PageNo>& pages, Lsn read_point, PagesCallback done) override;
   FinishRead StartDirectRead(const DirectRequest& request, Lsn read_point) override;
+  void ReadToReplace(const std::vector<PageNo>& pages, PagesCallback done) override;
   void Uncache(const std::vector<PageNo>& pages) override;
   bool IsCached(PageNo page) const override;
   absl::Status SetRetention(const quorum::Retention& retention) override;
@@ -78,6 +79,8 @@ class BlockingVolume : public Volume,
 
   absl::StatusOr<Lsn> Order(Mtr mtr, std::optional<Lsn> after);
   absl::StatusOr<PageSnapshot> ReadAt(PageNo page, Lsn read_point);
+  void ReadAll(const std::vector<PageNo>& pages, Lsn read_point, VolumePages::Ahead ahead,
+               PagesCallback done);
   bool FinishDirectRead(const DirectRead& read, std::span<char> buffer, const RetryRead& retry);
   absl::Status ChangeManifest(const VolumeInput& change, const char* what,
                               absl::FunctionRef<bool(const quorum::Manifest&)> is_done);

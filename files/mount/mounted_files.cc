@@ -67,14 +67,15 @@ size_t MountedFiles::waiting_bytes() const {
 // ---- pages --------------------------------------------------------------------------------------
 
 // Nothing is wanted: another operation has asked for the same pages already.
-void MountedFiles::Fetch(std::vector<WantedPage> wanted) {
+void MountedFiles::Fetch(std::vector<WantedPage> wanted, bool replaces_pages) {
   if (wanted.empty()) return;
   std::vector<PageNo> pages;
   pages.reserve(wanted.size());
   for (const WantedPage& page : wanted) pages.push_back(page.page);
-  volume_->ReadPages(pages, options_.read_point, [this, wanted = std::move(wanted)](auto read) {
-    Fetched(wanted, std::move(read));
-  });
+  auto done = [this, wanted = std::move(wanted)](auto read) { Fetched(wanted, std::move(read)); };
+  auto* direct = replaces_pages ? dynamic_cast<DirectReads*>(volume_.get()) : nullptr;
+  if (direct != nullptr) return direct->ReadToReplace(pages, std::move(done));
+  volume_->ReadPages(pages, options_.read_point, std::move(done));
 }
 
 void MountedFiles::Fetched(const std::vector<WantedPage>& wanted,

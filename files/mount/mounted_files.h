@@ -216,6 +216,7 @@ class MountedFiles {
     if (part != nullptr && !waits) Note(*part, is_rest, answer.error);
     if (waits || answer.error == kWantsPages) {
       if constexpr (requires { attempt.Keep(); }) attempt.Keep();
+      const bool replaces_pages = part != nullptr && part->IsAligned(page_size());
       if (is_rest || answer.error == kHasMoreSteps) request.thread = 0;  // it is partly applied
       auto waiting = std::make_unique<WaitingFor<Attempt, Reply>>(
           *this, request, std::move(attempt), std::move(reply));
@@ -225,7 +226,7 @@ class MountedFiles {
       if (!waits) wanted = state_.files.TakeWanted();
       lock.Release();
       if (order) OrderNext();
-      return Fetch(std::move(wanted));
+      return Fetch(std::move(wanted), replaces_pages);
     }
     const std::vector<PageNo> spent = state_.files.Trim();
     if (changes) order = Depart(Now()) || order;
@@ -238,7 +239,7 @@ class MountedFiles {
 
   void Postpone(std::unique_ptr<Waiting> change);
   void StartSync(Synced done);
-  void Fetch(std::vector<WantedPage> wanted);
+  void Fetch(std::vector<WantedPage> wanted, bool replaces_pages);
   void Fetched(const std::vector<WantedPage>& wanted,
                std::vector<absl::StatusOr<PageSnapshot>> read);
 

@@ -57,6 +57,9 @@ struct WritePart {
   std::optional<uint64_t> calls = std::nullopt;
   Kind kind = Kind::kBuffered;
 
+  bool IsAligned(uint32_t page_size) const {
+    return offset % page_size == 0 && size % page_size == 0;
+  }
   // Write-back of a memory map belongs to no call.
   CallerId caller() const { return kind == Kind::kMapped ? 0 : CallerOf(thread, file); }
   uint64_t end() const { return offset + size; }

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "compute/cache/core/cache_index.h"
 #include "quorum/base/check.h"
@@ -19,6 +20,8 @@ struct CacheRead {
   uint64_t id = 0;
   PageNo page;
   CacheSlot slot;
+  // If there are any, the read only brings these entries into the kernel's cache, and returns none.
+  std::vector<CacheSlot> to_load = {};
 };
 
 // A page that bypasses the memory cache, and goes into a buffer at `offset`.
@@ -59,6 +62,7 @@ class CacheReads {
   Instant NextDeadline() const {
     return deadlines_.empty() ? Instant::Never() : deadlines_.begin()->second;
   }
+  bool IsPending(uint64_t id) const { return deadlines_.contains(id); }
   bool is_stalled() const { return late_ > 0; }
 
  private:

@@ -1,5 +1,8 @@
 #include "compute/cache/core/file_tier.h"
 
+#include <utility>
+
+#include "quorum/base/check.h"
 #include "quorum/base/marks.h"
 
 namespace hexad::compute {
@@ -36,6 +39,15 @@ void FileTier::KeepAsSent(PageNo page, Lsn page_lsn, const quorum::PageRead& sen
   if (index.stored_pages() == 0) return;
   SOMETIMES(page_enters_memory_and_the_cache_file);
   Accept(page, sent, page_lsn);
+}
+
+CacheRead FileTier::StartLoad(std::span<const CacheTarget> targets, Instant now,
+                              RunWaits::Done done) {
+  INVARIANT(!targets.empty());
+  CacheRead read{reads.Start(now), targets.front().page, targets.front().slot};
+  for (const CacheTarget& target : targets) read.to_load.push_back(target.slot);
+  run_waits.Add({}, read.id, now, std::move(done));
+  return read;
 }
 
 CacheFileUsage FileTier::Usage() const {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <span>
 
 #include "compute/cache/core/cache_index.h"
 #include "compute/cache/core/cache_reads.h"
@@ -37,6 +38,8 @@ struct FileTier {
   // Queues a page that has just entered memory with this LSN, if its node sent it as a record and
   // the file is in use. Its eviction then need not compress it. REQUIRES: that LSN is durable.
   void KeepAsSent(PageNo page, Lsn page_lsn, const quorum::PageRead& sent);
+  // Returns the read that `done` now waits for. REQUIRES: some targets, and no stalled read.
+  CacheRead StartLoad(std::span<const CacheTarget> targets, Instant now, RunWaits::Done done);
   CacheFileUsage Usage() const;
   Instant NextDeadline() const { return std::min(reads.NextDeadline(), run_waits.NextDeadline()); }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "compute/cache/core/cache_reads.h"
 #include "quorum/base/check.h"
 #include "quorum/base/instant.h"
 #include "quorum/base/marks.h"
@@ -36,25 +37,29 @@ class RunIds {
   uint64_t runs_ = 0;
 };
 
-// The readers that wait for pages of runs.
+// The readers that wait for pages of runs, or for the cache file's disk.
 class RunWaits {
  public:
   using Done = std::function<void()>;
   static constexpr Duration kTimeout = Duration::Millis(100);
 
-  void Add(std::vector<PageNo> pages, Instant now, Done done) {
+  // `load` is a read of CacheReads, or 0.
+  void Add(std::vector<PageNo> pages, uint64_t load, Instant now, Done done) {
     INVARIANT(waits_.empty() || waits_.back().deadline <= now + kTimeout);
-    waits_.push_back({std::move(pages), now + kTimeout, std::move(done)});
+    waits_.push_back({std::move(pages), load, now + kTimeout, std::move(done)});
   }
   // Moves the waits that are over or late to `ended`.
-  void End(absl::FunctionRef<bool(PageNo)> is_in_flight, Instant now, std::vector<Done>& ended) {
+  void End(absl::FunctionRef<bool(PageNo)> is_in_flight, const CacheReads& reads, Instant now,
+           std::vector<Done>& ended) {
     for (auto wait = waits_.begin(); wait != waits_.end();) {
       while (!wait->pages.empty() && !is_in_flight(wait->pages.back())) wait->pages.pop_back();
-      if (!wait->pages.empty() && now < wait->deadline) {
+      const bool is_over = wait->pages.empty() && !reads.IsPending(wait->load);
+      if (!is_over && now < wait->deadline) {
         ++wait;
         continue;
       }
-      if (wait->pages.empty()) SOMETIMES(direct_read_waits_for_a_run);
+      if (is_over && wait->load == 0) SOMETIMES(direct_read_waits_for_a_run);
+      if (is_over && wait->load != 0) SOMETIMES(direct_read_waits_for_the_disk);
       ended.push_back(std::move(wait->done));
       wait = waits_.erase(wait);
     }
@@ -64,6 +69,7 @@ class RunWaits {
  private:
   struct Wait {
     std::vector<PageNo> pages;
+    uint64_t load = 0;
     Instant deadline;
     Done done;
   };

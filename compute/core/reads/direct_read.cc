@@ -43,8 +43,8 @@ bool DirectRead::Start(const PageCache& memory, const FileTier* file,
       missing.push_back(page);
     }
   }
-  if (!missing.empty())
-    return request.path == ReadPath::kDirectOrFetch && WaitsForRuns(*this, *file);
+  may_wait = request.path == ReadPath::kDirectOrFetch;
+  if (!missing.empty()) return may_wait && WaitsForRuns(*this, *file);
   ahead.assign(request.ahead.begin(), request.ahead.end());
   if (!from_file.empty()) SOMETIMES(direct_read_of_the_cache_file);
   for (const auto& [image, offset] : copies) {

@@ -25,6 +25,7 @@ struct DirectRead {
   bool ExpandPending(uint32_t page_size, std::span<char> buffer) const;
 
   Lsn read_point;
+  bool may_wait = false;             // this is the first attempt
   std::vector<PageNo> pages = {};    // all of them, in the reader's order
   std::vector<PageNo> missing = {};  // if there are any, this attempt only waits for them
   std::vector<std::pair<CacheEntry, size_t>> pending = {};  // not yet written; with their offsets

@@ -7,7 +7,10 @@
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <vector>
 
+#include "absl/status/statusor.h"
+#include "compute/core/page_snapshot.h"
 #include "quorum/base/types.h"
 
 namespace hexad::compute {
@@ -39,6 +42,11 @@ class DirectReads {
   // callback and does no I/O. nullptr: use Volume::ReadPages.
   // REQUIRES: the volume outlives the result.
   virtual FinishRead StartDirectRead(const DirectRequest& request, Lsn read_point) = 0;
+  // Volume::ReadPages of the newest state, for a write that replaces these pages. It never counts
+  // as part of a scan: a checkpoint writes scattered pages in order, and would look like one.
+  virtual void ReadToReplace(
+      const std::vector<PageNo>& pages,
+      std::function<void(std::vector<absl::StatusOr<PageSnapshot>>)> done) = 0;
 };
 
 }  // namespace hexad::compute

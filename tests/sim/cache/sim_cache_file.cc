@@ -31,7 +31,10 @@ void SimCacheFile::CarryOut(compute::PagedVolume& volume,
   for (const compute::CacheRead& read : effects.file_reads) {
     host_.after(DrawLatency(), [this, read] {
       host_.visit([&](compute::PagedVolume& paged, Instant now, Effects& out) {
-        paged.FileAnswered({Read(read, paged.core().manifest().page_size)}, now, out);
+        const uint32_t page_size = paged.core().manifest().page_size;
+        paged.FileAnswered(
+            {read.to_load.empty() ? Read(read, page_size) : compute::CacheReadResult{read.id}}, now,
+            out);
       });
     });
   }
@@ -46,6 +49,7 @@ void SimCacheFile::CarryOut(compute::PagedVolume& volume,
 
 bool SimCacheFile::ReadNow(const compute::DirectRead& read, uint32_t page_size,
                            std::span<char> buffer) {
+  if (read.may_wait && prng_.OneIn(4)) return false;  // the kernel has evicted an entry
   for (const compute::CacheTarget& target : read.from_file) {
     const auto entry = Read({0, target.page, target.slot}, page_size).entry;
     if (!entry.has_value() || entry->page_lsn > read.read_point) return false;

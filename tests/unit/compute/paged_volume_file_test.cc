@@ -92,7 +92,7 @@ class PagedVolumeWarmUpTest : public PagedVolumeTest {
   void AwaitPages1And2() {
     const DirectRead read = StartReadOf1And2(ReadPath::kDirectOrFetch).value();
     Visit([&](PagedVolume::Effects& out) {
-      volume_->pages().AwaitMissing(read, [this] { ++retries_; }, cluster_.now, out);
+      volume_->pages().Await(read, [this] { ++retries_; }, cluster_.now, out);
     });
   }
   bool IsCached(uint32_t page) { return volume_->pages().IsCached(PageNo(page)); }
@@ -100,6 +100,14 @@ class PagedVolumeWarmUpTest : public PagedVolumeTest {
   std::string buffer_ = std::string(size_t{2} * cluster_.named.page_size, '?');
   int retries_ = 0;
 };
+
+TEST_F(PagedVolumeTest, ReadsForAWriteAreNoScan) {
+  for (const uint32_t page : {0, 1, 2})
+    Read(PageNo(page), VolumePages::kNewest, VolumePages::Ahead::kNo);
+  EXPECT_EQ(asks_.size(), 2u);
+  for (const uint32_t page : {0, 1, 2}) Read(PageNo(page), VolumePages::kNewest);
+  EXPECT_EQ(asks_.size(), 3u);
+}
 
 TEST_F(PagedVolumeWarmUpTest, DirectReadsShareARunAndLeaveMemoryAlone) {
   AwaitPages1And2();
@@ -223,6 +231,51 @@ TEST_F(PagedVolumeWithFileTest, ADirectReadCopiesFromMemoryAndLocatesTheRest) {
   EXPECT_EQ(counted.from_memory, 1u);
   EXPECT_EQ(counted.from_file.pages, 1u);
   EXPECT_EQ(counted.from_file.micros, 9u);
+}
+
+// The kernel does not have the entries of pages 1 and 2.
+class ColdCacheFileTest : public PagedVolumeWithFileTest {
+ protected:
+  void Await() {
+    Visit([&](PagedVolume::Effects& out) {
+      volume_->pages().Await(read_, [this] { ++retries_; }, cluster_.now, out);
+    });
+  }
+
+  const DirectRead read_ = StartDirectRead({{PageNo(1)}, {PageNo(2)}}).value();
+  int retries_ = 0;
+};
+
+TEST_F(ColdCacheFileTest, ADirectReadWaitsForOneLoad) {
+  Await();
+  ASSERT_EQ(file_reads_.size(), 1u);
+  EXPECT_EQ(file_reads_[0].to_load.size(), 2u);
+  EXPECT_EQ(retries_, 0);
+  FileAnswers(std::nullopt);
+  EXPECT_EQ(retries_, 1);
+  EXPECT_TRUE(StartDirectRead({{PageNo(1)}, {PageNo(2)}}).has_value());
+  EXPECT_EQ(volume_->pages().read_statistics().file_errors, 0u);
+}
+
+TEST_F(ColdCacheFileTest, NobodyWaitsLongForAHungLoad) {
+  Await();
+  RunFor(RunWaits::kTimeout);
+  EXPECT_EQ(retries_, 1);
+  RunFor(CacheReads::kTimeout);
+  EXPECT_FALSE(StartDirectRead({{PageNo(1)}}).has_value()) << "the file is bypassed";
+  Await();
+  EXPECT_EQ(retries_, 2);
+  ASSERT_EQ(file_reads_.size(), 1u);
+  FileAnswers(std::nullopt);
+  EXPECT_TRUE(StartDirectRead({{PageNo(1)}}).has_value());
+}
+
+TEST_F(ColdCacheFileTest, CloseEndsTheWait) {
+  Await();
+  Visit([&](PagedVolume::Effects& out) { volume_->Close(cluster_.now, out); });
+  EXPECT_EQ(retries_, 1);
+  Await();
+  EXPECT_EQ(retries_, 2);
 }
 
 TEST_F(PagedVolumeWithFileTest, ADirectReadNeedsEveryPageAtItsReadPoint) {

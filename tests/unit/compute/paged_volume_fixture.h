@@ -88,10 +88,11 @@ class PagedVolumeTest : public ::testing::Test {
     RunFor(Duration::Millis(1));
     return commit_;
   }
-  void Read(PageNo page, Lsn read_point) {
+  void Read(PageNo page, Lsn read_point, VolumePages::Ahead ahead = VolumePages::Ahead::kYes) {
     Visit([&](PagedVolume::Effects& out) {
       volume_->pages().Read(
-          page, read_point, cluster_.now, [this](const auto& r) { reads_.push_back(r); }, out);
+          page, read_point, cluster_.now, [this](const auto& r) { reads_.push_back(r); }, out,
+          ahead);
     });
   }
   // The next question, answered with a page that was changed last at `lsn`.

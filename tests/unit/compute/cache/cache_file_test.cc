@@ -1,9 +1,11 @@
 // The cache file on a real disk. It is beside this program, because /tmp may be a tmpfs.
 #include "compute/cache/cache_file.h"
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <cstdlib>
@@ -218,6 +220,28 @@ TEST_F(CacheFileTest, ReadsIntoABufferUnlessAnEntryIsTooNewOrDamaged) {
   EXPECT_FALSE(file_->ReadNow(targets, EntryOf(4).page_lsn, buffer));
   std::fstream(Parts().at(0)) << "overwritten";
   EXPECT_FALSE(file_->ReadNow(targets, Lsn::Max(), buffer));
+}
+
+TEST_F(CacheFileTest, ALoadLetsTheNextReadProceedWithoutBlocking) {
+  Start(directory_);
+  const CacheReport::Stored stored = *Append(100).batch;
+  for (const std::string& part : Parts()) {
+    const process::UniqueFd file(open(part.c_str(), O_RDONLY | O_CLOEXEC));
+    ASSERT_EQ(fdatasync(file.get()), 0);
+    ASSERT_EQ(posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED), 0);
+  }
+  std::vector<CacheTarget> targets;
+  CacheRead load{7, stored.at(3).first, stored.at(3).second};
+  for (const uint32_t page : {3, 4, 5, 91, 50}) {
+    targets.push_back({PageNo(page), stored.at(page).second, targets.size() * kCachedPageBytes});
+    load.to_load.push_back(stored.at(page).second);
+  }
+  file_->Read({load});
+  const CacheReadResult result = Await(result_);
+  EXPECT_EQ(result.id, 7u);
+  EXPECT_FALSE(result.entry.has_value());
+  std::string buffer(targets.size() * kCachedPageBytes, '?');
+  EXPECT_TRUE(file_->ReadNow(targets, Lsn::Max(), buffer));
 }
 
 TEST_F(CacheFileTest, SaysWhyItStoresNothing) {

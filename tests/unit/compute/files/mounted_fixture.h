@@ -20,22 +20,24 @@
 namespace hexad::compute::files {
 
 // Orders when it is told to, and reads when it is told to.
-class FussyVolume : public unit::MemoryVolume, public Gapless {
+class FussyVolume : public unit::MemoryVolume, public Gapless, public DirectReads {
  public:
   absl::Status refuses;        // each MTR, while it is not OK
   int offered = 0;             // MTRs, each time they were
   bool reads_wait = false;     // until Answer()
   bool reads_durable = false;  // only, as between two epochs
   bool fences_at_a_gap = false;
+  bool caches_all = false;
   uint64_t end = uint64_t{1} << 32;  // of its PGs
   size_t uncached = 0;               // pages
   size_t cleared = 0;                // pages
   mutable size_t looked_up = 0;      // pages
+  size_t read_to_replace = 0;        // pages
 
   uint64_t pages_with_pg() const override { return end; }
   bool IsCached(PageNo page) const override {
     ++looked_up;
-    return MemoryVolume::IsCached(page);
+    return caches_all || MemoryVolume::IsCached(page);
   }
   void Uncache(const std::vector<PageNo>& pages) override { uncached += pages.size(); }
   void FenceAtAGap() override { fences_at_a_gap = true; }
@@ -50,6 +52,11 @@ class FussyVolume : public unit::MemoryVolume, public Gapless {
     if (!reads_wait) return MemoryVolume::ReadPages(pages, at, std::move(done));
     waiting_.push_back(
         [this, pages, at, done = std::move(done)] { MemoryVolume::ReadPages(pages, at, done); });
+  }
+  FinishRead StartDirectRead(const DirectRequest&, Lsn) override { return nullptr; }
+  void ReadToReplace(const std::vector<PageNo>& pages, PagesCallback done) override {
+    read_to_replace += pages.size();
+    ReadPages(pages, kNewest, std::move(done));
   }
   void Answer() {
     while (!waiting_.empty()) {

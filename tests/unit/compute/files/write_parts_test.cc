@@ -79,6 +79,15 @@ TEST_F(WritePartsTest, ASyncWaitsForWritesThatHaveBegunAndForNoOthers) {
   EXPECT_EQ(answers_.back(), Answered(2, 0));
 }
 
+TEST_F(WritePartsTest, OnlyAWriteOfWholePagesIsNoScan) {
+  const uint64_t page = volume_->page_size();
+  volume_->caches_all = true;
+  EXPECT_EQ(Send(1, page, 2 * page), 0);
+  EXPECT_EQ(volume_->read_to_replace, 1u);
+  EXPECT_EQ(Send(1, 3 * page, 3 * page + 512), 0);
+  EXPECT_EQ(volume_->read_to_replace, 1u) << "a circular log needs its next pages";
+}
+
 TEST_F(WritePartsTest, ARestMayBeCutAgain) {
   EXPECT_EQ(Send(1, 0, 100), 0);
   EXPECT_EQ(Send(1, 100, 4096), 0);
