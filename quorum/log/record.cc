@@ -62,6 +62,11 @@ void ApplyRanges(std::string_view payload, std::span<char> page) {
   INVARIANT(reader.ok());
 }
 
+bool StartsWithWholePage(std::string_view ranges, size_t page_size) {
+  DeltaRange first;
+  return DeltaReader(ranges).Next(first) && first.bytes.size() == page_size;
+}
+
 absl::Status CheckCompressed(const RecordView& record, uint32_t page_size) {
   PayloadBuffer buffer;
   const std::optional<RecordView> plain = Expand(record, buffer);
@@ -170,7 +175,7 @@ void ApplyRecord(const RecordView& record, std::span<char> page) {
       return ApplyRanges(record.payload.substr(kShiftBytes), page);
     }
     case RecordKind::kNewPage:
-      std::ranges::fill(page, '\0');
+      if (!StartsWithWholePage(record.payload, page.size())) std::ranges::fill(page, '\0');
       return ApplyRanges(record.payload, page);
     case RecordKind::kTruncate:
       std::ranges::fill(page, '\0');
