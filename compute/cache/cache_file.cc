@@ -255,6 +255,7 @@ void CacheFile::RunReader() {
     std::vector<CacheReadResult> results;
     results.reserve(reads.size());
     std::vector<CacheSlot> slots;
+    slots.reserve(reads.size());
     for (const CacheRead& read : reads) slots.push_back(read.slot);
     if (slots.size() > 1) {
       for (const auto& [position, bytes] : JoinAdjacent(slots)) log_.Prefetch(position, bytes);

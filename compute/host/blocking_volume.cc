@@ -244,28 +244,22 @@ absl::StatusOr<PageSnapshot> BlockingVolume::ReadAt(PageNo page, Lsn read_point)
   return std::move(answer->value);
 }
 
-void BlockingVolume::ReadPages(const std::vector<PageNo>& pages, Lsn read_point,
-                               PagesCallback done) {
-  ReadAll(pages, read_point, VolumePages::Ahead::kYes, std::move(done));
-}
+namespace {
 
-void BlockingVolume::ReadToReplace(const std::vector<PageNo>& pages, PagesCallback done) {
-  ReadAll(pages, kNewest, VolumePages::Ahead::kNo, std::move(done));
-}
-
-void BlockingVolume::ReadAll(const std::vector<PageNo>& pages, Lsn read_point,
-                             VolumePages::Ahead ahead, PagesCallback done) {
+template <class Visit>
+void ReadAll(Visit visit, const std::vector<PageNo>& pages, Lsn read_point,
+             VolumePages::Ahead ahead, Volume::PagesCallback done) {
   struct Reading {
     std::atomic<size_t> left;
     std::vector<absl::StatusOr<PageSnapshot>> read;
-    PagesCallback done;
+    Volume::PagesCallback done;
   };
   if (pages.empty()) return done({});
   const auto reading = std::make_shared<Reading>();
   reading->left = pages.size();
   reading->read.assign(pages.size(), ProcessIsDead());
   reading->done = std::move(done);
-  const bool alive = Visit([&](PagedVolume& volume, Instant now, PagedVolume::Effects& out) {
+  const bool alive = visit([&](PagedVolume& volume, Instant now, PagedVolume::Effects& out) {
     for (size_t i = 0; i < pages.size(); ++i) {
       const auto take = [reading, i](absl::StatusOr<PageSnapshot> page) {
         reading->read[i] = std::move(page);
@@ -275,6 +269,19 @@ void BlockingVolume::ReadAll(const std::vector<PageNo>& pages, Lsn read_point,
     }
   });
   if (!alive) reading->done(std::move(reading->read));
+}
+
+}  // namespace
+
+void BlockingVolume::ReadPages(const std::vector<PageNo>& pages, Lsn read_point,
+                               PagesCallback done) {
+  ReadAll(std::bind_front(&BlockingVolume::Visit, this), pages, read_point,
+          VolumePages::Ahead::kYes, std::move(done));
+}
+
+void BlockingVolume::ReadToReplace(const std::vector<PageNo>& pages, PagesCallback done) {
+  ReadAll(std::bind_front(&BlockingVolume::Visit, this), pages, kNewest, VolumePages::Ahead::kNo,
+          std::move(done));
 }
 
 absl::StatusOr<std::vector<PageDigest>> BlockingVolume::ReadDigests(

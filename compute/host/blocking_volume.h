@@ -79,8 +79,6 @@ class BlockingVolume : public Volume,
 
   absl::StatusOr<Lsn> Order(Mtr mtr, std::optional<Lsn> after);
   absl::StatusOr<PageSnapshot> ReadAt(PageNo page, Lsn read_point);
-  void ReadAll(const std::vector<PageNo>& pages, Lsn read_point, VolumePages::Ahead ahead,
-               PagesCallback done);
   bool FinishDirectRead(const DirectRead& read, std::span<char> buffer, const RetryRead& retry);
   absl::Status ChangeManifest(const VolumeInput& change, const char* what,
                               absl::FunctionRef<bool(const quorum::Manifest&)> is_done);
