@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/fault_marks.h"
+#include "cli/report.h"
 #include "cli/verbs/costs.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
@@ -159,6 +160,7 @@ absl::Status RunWipe(const Session& session, const std::string& target, const Re
   done = launcher::Execute(launcher, *plan);
   NoteFaults(session, launcher, fault);
   if (!done.ok()) return done;
+  const InterruptMessage message(cost.stuck ? "interrupted" : repairs->InterruptedText());
   cluster->lock.reset();
   if (session.json) session.Print(json);
   if (!cost.stuck) session.Say(copying);

@@ -62,7 +62,6 @@ absl::Status AwaitRepair(const Session& session, control::Repairs& repairs,
   const auto begin = std::chrono::steady_clock::now();
   absl::Status ended;
   {
-    const InterruptMessage message(repairs.InterruptedText());
     Progress progress("copying", "kB", session.progress);
     ended = repairs.RunUntil(goal, [&progress](uint64_t copied, uint64_t of) {
       progress.SetShare(copied, of, copied / 1'000);
@@ -94,6 +93,7 @@ absl::Status RunCancellation(const Session& session, LockedCluster& cluster,
   }
   const auto goal = order.cancel(*repairs);
   if (!goal.ok()) return goal.status();
+  const InterruptMessage message(repairs->InterruptedText());
   cluster.lock.reset();
   session.Say(absl::StrCat(order.what, " is cancelled", kMovesStay));
   if (!order.why_not_wait.empty()) session.Say(order.why_not_wait);

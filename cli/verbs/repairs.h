@@ -39,6 +39,7 @@ nlohmann::ordered_json RepairJson(const control::RepairCost& cost,
 void PrintRefusal(const control::RepairCost& cost);
 
 // Waits for the goal with progress, says `done`, and adds "finished" and "took_ms" to the JSON.
+// The caller sets its InterruptMessage as soon as the repair is ordered.
 absl::Status AwaitRepair(const Session& session, control::Repairs& repairs,
                          const control::RepairGoal& goal, const std::string& done);
 // Says who goes on with a repair that the verb does not wait for, and adds "finished" to the JSON.

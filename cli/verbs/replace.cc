@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/data_folders.h"
+#include "cli/report.h"
 #include "cli/verbs/costs.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
@@ -116,6 +117,7 @@ absl::Status RunMove(const Session& session, const Move& move, const RepairFlags
   }
   const auto goal = control::OrderMove(*repairs, *now, move);
   if (!goal.ok()) return goal.status();
+  const InterruptMessage message(repairs->InterruptedText());
   cluster->lock.reset();
   if (flags.no_wait || cost.stuck) {
     LeaveRepair(session, launcher, cost);
