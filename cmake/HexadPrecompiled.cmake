@@ -1,5 +1,5 @@
 # Precompiled headers for the sanitizer builds, which otherwise spend a third of their time parsing libraries' headers.
-# Other builds compile the programs without, for ccache. The preset dev notices a missing #include.
+# Other builds compile the programs without. The preset dev notices a missing #include.
 
 # hexad_precompile_headers(DIRECTORY): applies to the programs and static libraries in and below it. Clang accepts
 # a header only with the options that it was compiled with, so each set of options gets one.
@@ -11,7 +11,8 @@ function(hexad_precompile_headers directory)
       continue()
     endif()
     get_property(options TARGET ${target} PROPERTY COMPILE_OPTIONS)
-    string(MD5 key "${options}")
+    string(REPLACE ${PROJECT_SOURCE_DIR} "" key "${options}") # ccache shares dependency files between checkouts
+    string(MD5 key "${key}")
     set(header precompiled_${key})
     if(NOT TARGET ${header})
       file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cc CONTENT "")
