@@ -122,11 +122,12 @@ find_program(CLANG_PROGRAM clang++-22)
 if(HEXAD_CLANG_TESTS AND CLANG_PROGRAM AND HEXAD_TOGETHER AND NOT HEXAD_SANITIZE AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   set(hexad_clang_instead ${PROJECT_SOURCE_DIR}/cmake/clang_instead ${CLANG_PROGRAM})
   set(hexad_test_header ${PROJECT_BINARY_DIR}/tests/precompiled.pch)
+  file(GLOB installed_packages /var/lib/dpkg/status) # an upgraded header keeps its package's date
   add_custom_command(
     OUTPUT ${hexad_test_header}
     COMMAND ${hexad_clang_instead} c++ -std=c++20 -fpch-instantiate-templates -MD -MF ${hexad_test_header}.d
             -x c++-header ${PROJECT_SOURCE_DIR}/cmake/precompiled.h -o ${hexad_test_header}
-    DEPENDS ${CLANG_PROGRAM} ${PROJECT_SOURCE_DIR}/cmake/clang_instead
+    DEPENDS ${CLANG_PROGRAM} ${PROJECT_SOURCE_DIR}/cmake/clang_instead ${installed_packages}
     DEPFILE ${hexad_test_header}.d
     VERBATIM)
   add_custom_target(hexad_test_header DEPENDS ${hexad_test_header})
@@ -141,7 +142,7 @@ function(hexad_test_code)
     target_compile_options(${target} PRIVATE -O0 -g0 -Werror)
     if(hexad_clang_instead)
       set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "${hexad_clang_instead}")
-      target_compile_options(${target} PRIVATE "SHELL:-include-pch ${hexad_test_header}")
+      target_compile_options(${target} PRIVATE "SHELL:-include-pch \"${hexad_test_header}\"")
       add_dependencies(${target} hexad_test_header)
     endif()
   endforeach()

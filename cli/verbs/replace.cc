@@ -117,7 +117,7 @@ absl::Status RunMove(const Session& session, const Move& move, const RepairFlags
   }
   const auto goal = control::OrderMove(*repairs, *now, move);
   if (!goal.ok()) return goal.status();
-  const InterruptMessage message(repairs->InterruptedText());
+  const InterruptMessage message(cost.stuck ? "interrupted" : repairs->InterruptedText());
   cluster->lock.reset();
   if (flags.no_wait || cost.stuck) {
     LeaveRepair(session, launcher, cost);
