@@ -1,5 +1,7 @@
 #include "storage-node/store/rocksdb_batch.h"
 
+#include <utility>
+
 #include "quorum/base/check.h"
 #include "storage-node/store/store_format.h"
 
@@ -76,6 +78,12 @@ void RocksDbBatch::On(const DropSegment& drop) {
   DropPrefix(kPagesFamily, PgPrefix(drop.pg));
   DropPrefix(kMetaFamily, SegmentMetaPrefix(drop.pg));
   dropped_prefixes_.push_back(PgPrefix(drop.pg));
+  for (const DroppedLogs* logs : {&dropped_, &std::as_const(changed_)}) {
+    auto log = logs->lower_bound({drop.pg, TimelineId(0)});
+    for (; log != logs->end() && log->first.first == drop.pg; ++log) {
+      changed_[log->first] = Lsn::None();
+    }
+  }
 }
 
 void RocksDbBatch::On(const DropTimeline& drop) {
@@ -84,6 +92,7 @@ void RocksDbBatch::On(const DropTimeline& drop) {
   DropPrefix(kPagesFamily, prefix);
   DropPrefix(kMetaFamily, TimelineMetaPrefix(drop.pg, drop.timeline));
   dropped_prefixes_.push_back(prefix);
+  changed_[{drop.pg, drop.timeline}] = Lsn::None();
 }
 
 void RocksDbBatch::DropPrefix(ColumnFamily family, std::string_view prefix) {
@@ -102,7 +111,13 @@ Lsn RocksDbBatch::DroppedBelow(PgId pg, TimelineId timeline) const {
 }
 
 void RocksDbBatch::TakeOver(DroppedLogs& dropped) const {
-  for (const auto& [log, below] : changed_) dropped[log] = below;
+  for (const auto& [log, below] : changed_) {
+    if (below.IsNone()) {
+      dropped.erase(log);
+    } else {
+      dropped[log] = below;
+    }
+  }
 }
 
 }  // namespace hexad::storage_node
