@@ -3,7 +3,6 @@
 // RocksDB 7.8 forgets an iterator's error when it seeks past a range deletion (facebook/rocksdb
 // #11785), and then omits the rest of the damaged table. So the linker redirects its calls here
 // (storage-node/CMakeLists.txt), and WholeIterator looks at the note. RocksDB 8.5.2 has the fix.
-// A table's footer has no checksum, so a wrong magic number there leaves no note.
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>

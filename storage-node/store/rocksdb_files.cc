@@ -3,12 +3,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "storage-node/store/rocksdb_table_footer.h"
 #include "storage-node/store/store_errors.h"
 
 namespace hexad::storage_node {
@@ -154,6 +156,19 @@ class WritableFile : public rocksdb::FSWritableFileOwnerWrapper {
 
 bool IsLog(const std::string& file) { return absl::EndsWith(file, ".log"); }
 
+IOStatus CheckFooter(StoreFiles& files, const std::string& name, const FSRandomAccessFile& table,
+                     uint64_t bytes) {
+  std::array<char, kTableFooterBytes> scratch{};
+  Slice footer;
+  errno = 0;
+  IOStatus read =
+      files.JudgeRead(table.Read(bytes - std::min(bytes, scratch.size()), scratch.size(),
+                                 IOOptions(), &footer, scratch.data(), nullptr));
+  if (!read.ok() || IsValidTableFooter(footer.ToStringView(), bytes)) return read;
+  StoreFiles::NoteFailedRead(EBADMSG);
+  return IOStatus::Corruption("damaged footer", name);
+}
+
 }  // namespace
 
 absl::Status StoreFiles::failed_sync() const {
@@ -211,6 +226,7 @@ IOStatus StoreFiles::NewRandomAccessFile(const std::string& file,
   uint64_t bytes = 0;
   if (status.ok() && file.ends_with(".sst")) {
     status = JudgeRead(FileSystemWrapper::GetFileSize(file, IOOptions(), &bytes, debug));
+    if (status.ok()) status = CheckFooter(*this, file, **result, bytes);
   }
   if (status.ok()) *result = std::make_unique<RandomAccessFile>(*this, std::move(*result), bytes);
   return status;

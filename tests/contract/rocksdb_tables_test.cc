@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "quorum/base/prng.h"
+#include "storage-node/store/rocksdb_table_footer.h"
 #include "tests/contract/tested_store.h"
 
 namespace hexad::storage_node {
@@ -201,6 +202,7 @@ class BehindARangeDeletion : public RocksDbTables {
  protected:
   static constexpr TimelineId kOther{2};
   static constexpr PageNo kRepaired{110};
+  static constexpr int64_t kFooterBytes = kTableFooterBytes;
 
   BehindARangeDeletion() {
     Open();
@@ -253,9 +255,42 @@ TEST_F(BehindARangeDeletion, ATableThatIsCutWhileOpenIsTold) {
   EXPECT_TRUE(absl::IsDataLoss(Scan()));
 }
 
+// RocksDB opens 16 tables when it starts, here those of the log, and the others at their first read.
+TEST_F(BehindARangeDeletion, ADamagedFooterOfATableThatIsNotYetOpenIsReported) {
+  const PageNo page(100);  // no table below level 0 begins here, so WholeIterator probes none
+  Open();
+  for (uint64_t i = 1; i <= 2 * kBoxcars; ++i) {
+    Write({PutBoxcar{kPg, kOther, Lsn(i), BytesRef::Own(Text(i))}});
+  }
+  Write({DropPage{kPg, page, kOther}});
+  ASSERT_TRUE(store_->Flush().ok());
+  const auto before = FilesEnding(path(), ".sst");
+  Write({PutVersion{kPg, page, kOther, Lsn(3), VersionKind::kImage, "page"}});
+  ASSERT_TRUE(store_->Flush().ok());
+  store_.reset();
+  fs::path table;  // a compaction of the log may have written larger ones
+  for (const fs::path& file : FilesEnding(path(), ".sst")) {
+    if (file > before.back() && fs::file_size(file) < kValueBytes) table = file;
+  }
+  int failed = 0;
+  for (int64_t at = -kFooterBytes; at < 0; ++at) {
+    SCOPED_TRACE(at);
+    FlipBit(table, at);
+    Open();
+    int versions = 0;
+    const absl::Status read = store_->ScanVersions({kPg, kOther, PageNo(99), Lsn::Max(), page},
+                                                   [&](auto, auto) { return ++versions > 0; });
+    EXPECT_TRUE(read.ok() ? versions == 1 : absl::IsDataLoss(read)) << read;
+    EXPECT_EQ(Read({&page, 1}).code(), read.code());
+    failed += read.ok() ? 0 : 1;
+    store_.reset();
+    FlipBit(table, at);
+  }
+  EXPECT_GE(failed, 13) << "the checksum type, the version and the magic number have 13 bytes";
+}
+
 // A scan uses no filter, so it shows whether the versions are intact.
 TEST_F(BehindARangeDeletion, DamageAfterTheDataFailsNoIntactPageAndHidesNone) {
-  constexpr int64_t kFooterBytes = 53;
   int intact = 0;
   const auto end = static_cast<int64_t>(fs::file_size(newest_)) - kFooterBytes;
   for (int64_t at = 32 * static_cast<int64_t>(kValueBytes + 30); at < end; at += 41) {
