@@ -198,6 +198,15 @@ std::shared_ptr<const TableStarts> RocksDbDatabase::table_starts(ColumnFamily wh
   }
 }
 
+bool RocksDbDatabase::HasCompactionBacklog() const {
+  return std::ranges::any_of(families_, [this](rocksdb::ColumnFamilyHandle* family) {
+    rocksdb::ColumnFamilyMetaData tables;
+    db_->GetColumnFamilyMetaData(family, &tables);
+    return std::ssize(tables.levels.front().files) >
+           db_->GetOptions(family).level0_file_num_compaction_trigger;
+  });
+}
+
 RocksDbDatabase::~RocksDbDatabase() {
   if (db_ == nullptr) return;
   for (rocksdb::ColumnFamilyHandle* family : families_) db_->DestroyColumnFamilyHandle(family);

@@ -32,7 +32,8 @@ struct StoreOptions {
   uint64_t reserve_bytes = 64 << 20;   // free space kept for meta and drops
   // A drop of log gives back whole files once the tables hold so much of what it drops.
   uint64_t reclaim_bytes = 32 << 20;
-  uint64_t table_bytes = kTableBytes;  // tests have several tables in little data
+  uint64_t manifest_growth_bytes = 4 << 20;  // see ManifestLimit
+  uint64_t table_bytes = kTableBytes;        // tests have several tables in little data
   // None: the machine's. Tests plant faults here.
   std::shared_ptr<rocksdb::FileSystem> file_system = nullptr;
   // Write the log directly into prepared blocks: a synced write costs one disk flush, where a
@@ -82,6 +83,8 @@ class RocksDbDatabase {
   // Changes with every flush and compaction of the family.
   uint64_t version(ColumnFamily which) const;
   std::shared_ptr<const TableStarts> table_starts(ColumnFamily which) const;
+  // Whether a family has so many tables in level 0 that writes could stall after a reopening.
+  bool HasCompactionBacklog() const;
 
  private:
   RocksDbDatabase(const StoreDirectory& directory, const StoreOptions& options);

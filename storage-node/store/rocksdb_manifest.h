@@ -26,6 +26,24 @@ struct ManifestSize {
 // FileError.
 absl::StatusOr<ManifestSize> CurrentManifest(const std::string& directory);
 
+// When the store reopens the database to get a new MANIFEST. RocksDB's own rollover is off: in 7.8
+// it can leave a MANIFEST that lists a deleted WAL, and then the database does not open
+// (facebook/rocksdb#10892). The witness would not follow it either.
+class ManifestLimit {
+ public:
+  explicit ManifestLimit(uint64_t growth_bytes) : growth_bytes_(growth_bytes) {}
+
+  // A new MANIFEST lists every table. Letting it double keeps rollovers rare in a large store.
+  void Opened(uint64_t bytes) { limit_bytes_ = 2 * bytes + growth_bytes_; }
+  // For a rollover that cannot be done now.
+  void Postpone(uint64_t bytes) { limit_bytes_ = bytes + growth_bytes_ / 64; }
+  bool IsExceeded(uint64_t bytes) const { return bytes > limit_bytes_; }
+
+ private:
+  const uint64_t growth_bytes_;
+  uint64_t limit_bytes_ = 0;
+};
+
 // Reports the size of a MANIFEST after each of its fsyncs, from RocksDB's threads. Only RocksDB's
 // one manifest writer appends, and it waits for the report, so the size is exactly what was synced.
 class ManifestListener : public rocksdb::EventListener {

@@ -101,6 +101,7 @@ absl::Status RocksDbSegmentStore::OpenDatabase() {
   auto opened = RocksDbDatabase::Open(*directory_, options_, *witness_, postponed_);
   if (!opened.ok()) return opened.status();
   database_ = *std::move(opened);
+  manifest_limit_.Opened(witness_->manifest().bytes);
   return absl::OkStatus();
 }
 
@@ -243,12 +244,12 @@ absl::Status RocksDbSegmentStore::CheckSpace(const std::vector<const StoreBatch*
 }
 
 // Can the database be opened afresh? It must not be closed before that, or reads end as well.
-absl::Status RocksDbSegmentStore::CheckRecoverable() {
+absl::Status RocksDbSegmentStore::CheckRecoverable(uint64_t spare_bytes) {
   const auto logs = LogBytes(directory_->path());
   if (!logs.ok()) return directory_->Named(logs.status());
   // Recovery writes what the logs hold into tables.
   const uint64_t needed = logs->bytes + kRecoveryBytes;
-  if (free_bytes_ < needed) {
+  if (free_bytes_ < needed + spare_bytes) {
     return absl::ResourceExhaustedError(
         absl::StrCat("the disk is full: ", directory_->name(), " has ", free_bytes_,
                      " bytes free, and needs ", needed, " to recover from a failed write"));
@@ -266,8 +267,27 @@ absl::Status RocksDbSegmentStore::KeepAccepted() {
   return IsPassing(judged) ? judged : Stop(judged);
 }
 
+// Shuts the database down, so that Recover reopens it with a new MANIFEST.
+absl::Status RocksDbSegmentStore::BeginRolloverIfDue() {
+  const uint64_t bytes = witness_->manifest().bytes;
+  if (health_ != Health::kWell || !manifest_limit_.IsExceeded(bytes)) return absl::OkStatus();
+  manifest_limit_.Postpone(bytes);
+  // A reopening that fails would refuse even the writes that the reserve is kept for.
+  if (!CheckRecoverable(/*spare_bytes=*/options_.reserve_bytes).ok()) return absl::OkStatus();
+  {
+    absl::ReaderMutexLock use(&database_mutex_);
+    if (database_->HasCompactionBacklog()) return absl::OkStatus();
+    // So that the witness covers the ordered writes.
+    RocksDbBatch empty(*database_, dropped_logs_, 0);
+    if (auto status = WriteToDatabase(empty, /*sync=*/true); !status.ok()) return status;
+    rocksdb::CancelAllBackgroundWork(&database_->db(), /*wait=*/true);
+  }
+  health_ = Health::kFailed;
+  return CheckServing();  // an fsync of that work may have failed
+}
+
 absl::Status RocksDbSegmentStore::Recover(const std::vector<const StoreBatch*>& batches) {
-  if (health_ == Health::kWell) return absl::OkStatus();
+  if (auto status = BeginRolloverIfDue(); !status.ok() || health_ == Health::kWell) return status;
   if (auto status = CheckRecoverable(); !status.ok()) {
     if (health_ == Health::kRests && !Grows(batches)) return absl::OkStatus();
     return Refusal(status);

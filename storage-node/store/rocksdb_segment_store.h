@@ -34,9 +34,12 @@
 // - Anything else: no space, a used-up quota, a read-only mount, no descriptors, a disk that answers
 //   with an error. RESOURCE_EXHAUSTED or UNAVAILABLE with the cause, nothing stored. It works again
 //   when the cause is gone: the Write that finds it gone closes the database and recovers it first,
-//   while reads wait. (DB::Resume() of 7.8 can abort the process then. It follows that the visitor
-//   of a scan must not call Write.) If that recovery fails, the database is read as it is until a
-//   Write succeeds with it.
+//   while reads wait. (DB::Resume() of 7.8 can abort the process then.) If that recovery fails, the
+//   database is read as it is until a Write succeeds with it.
+//
+// A Write also reopens the database when the MANIFEST has outgrown its limit (rocksdb_manifest.h).
+// Damage that would fail the next Open then stops the store. Because Write and Admit may reopen it,
+// only the visitors of ScanKeys and ScanEntries may call them.
 //
 // Below StoreOptions::reserve_bytes of free space boxcars are refused, below a quarter of it urgent ones and page
 // versions too, so that promises (meta) and drops still find room: a full node can be fenced, and
@@ -115,7 +118,7 @@ class RocksDbSegmentStore : public SegmentStore {
     // Flush or compaction failed, and rests until the database is opened afresh. Small writes go on
     // as long as memtables have room.
     kRests,
-    // A write failed: RocksDB 7.8 must not be given another one before that.
+    // A write failed, or a rollover began: RocksDB 7.8 must not be given another write before that.
     kFailed,
   };
 
@@ -128,9 +131,11 @@ class RocksDbSegmentStore : public SegmentStore {
   absl::Status CheckServing() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status CheckSpace(const std::vector<const StoreBatch*>& batches)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
-  absl::Status CheckRecoverable() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
+  absl::Status CheckRecoverable(uint64_t spare_bytes = 0)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status KeepAccepted() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_)
       ABSL_SHARED_LOCKS_REQUIRED(database_mutex_);
+  absl::Status BeginRolloverIfDue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   absl::Status Recover(const std::vector<const StoreBatch*>& batches)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
   bool SawPlentyLately() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(write_mutex_);
@@ -156,6 +161,7 @@ class RocksDbSegmentStore : public SegmentStore {
   absl::Mutex write_mutex_;  // one Write at a time
   absl::Status stopped_ ABSL_GUARDED_BY(write_mutex_);
   Health health_ ABSL_GUARDED_BY(write_mutex_) = Health::kWell;
+  ManifestLimit manifest_limit_ ABSL_GUARDED_BY(write_mutex_){options_.manifest_growth_bytes};
   DroppedLogs dropped_logs_ ABSL_GUARDED_BY(write_mutex_);
   CompactionPolicy compactions_ ABSL_GUARDED_BY(write_mutex_);
   uint64_t free_bytes_ ABSL_GUARDED_BY(write_mutex_) = 0;  // when it was last looked at

@@ -13,6 +13,7 @@
 #include "rocksdb/slice_transform.h"
 #include "rocksdb/table.h"
 #include "rocksdb/write_buffer_manager.h"
+#include "storage-node/store/rocksdb_table_footer.h"
 #include "storage-node/store/store_format.h"
 
 namespace hexad::storage_node {
@@ -104,7 +105,8 @@ rocksdb::DBOptions DbOptions(size_t memory_bytes, const std::shared_ptr<rocksdb:
   db.write_buffer_manager =
       std::make_shared<rocksdb::WriteBufferManager>(memory_bytes / 2, cache, /*allow_stall=*/false);
   db.max_total_wal_size = memory_bytes;
-  db.max_open_files = 4096;  // RocksDB never closes the first quarter
+  db.max_manifest_file_size = UINT64_MAX;  // the store rolls it over: see ManifestLimit
+  db.max_open_files = 4096;                // RocksDB never closes the first quarter
   db.info_log = std::make_shared<NoDiary>();
   db.info_log_level = rocksdb::InfoLogLevel::FATAL_LEVEL;
 
@@ -136,8 +138,8 @@ StoreTuning MakeTuning(size_t memory_bytes, uint64_t table_bytes, size_t cache_b
   table.cache_index_and_filter_blocks = true;
   table.pin_l0_filter_and_index_blocks_in_cache = true;
   table.checksum =
-      rocksdb::kCRC32c;      // four times as fast as the XXH3 of Debian's build: rocksdb_crc.cc
-  table.format_version = 5;  // the newest that RocksDB 7.8 reads
+      rocksdb::kCRC32c;  // four times as fast as the XXH3 of Debian's build: rocksdb_crc.cc
+  table.format_version = kTableFormatVersion;
 
   rocksdb::ColumnFamilyOptions unused = Family(64 * kKiB, table);
 

@@ -28,6 +28,7 @@ int main(int argc, char** argv) {
   StoreOptions options;
   options.memory_bytes = std::strtoull(argv[5], nullptr, 10);
   options.reserve_bytes = 0;
+  options.manifest_growth_bytes = 1000;  // so that crashes also hit rollovers
   options.direct_log = HasDirectLog();
   const std::string variant = argc > 6 ? argv[6] : "";
   if (variant.ends_with("lying")) {
