@@ -116,7 +116,8 @@ class OneSmallDisk(SmallDiskTest):
         self.wait_for("advice", lambda: "hexad wipe n6" in self.hexad("status"))
         (mount / "big").unlink()
         self.hexad("volume", "retain", "v", "--retention", "1s")
-        self.wait_for("the file to expire", lambda: self.space()["live_bytes"] in range(MIB))
+        # The peers keep the log that n6 lacks. LIVE could still be from a sweep before the write.
+        self.wait_for("the file to expire", lambda: self.space()["total_bytes"] < 40 * MIB)
         self.hexad("wipe", "n6")
         self.wait_for("the peers' log", lambda: self.space()["total_bytes"] < 4 * MIB)
         self.hexad("umount", "v")
