@@ -278,8 +278,9 @@ TEST_F(BehindARangeDeletion, ADamagedFooterOfATableThatIsNotYetOpenIsReported) {
     FlipBit(table, at);
     Open();
     int versions = 0;
-    const absl::Status read = store_->ScanVersions({kPg, kOther, PageNo(99), Lsn::Max(), page},
-                                                   [&](auto, auto) { return ++versions > 0; });
+    const absl::Status read =
+        store_->ScanVersions({kPg, kOther, PageNo(99), Lsn::Max(), page},
+                             [&](auto, const auto&) { return ++versions > 0; });
     EXPECT_TRUE(read.ok() ? versions == 1 : absl::IsDataLoss(read)) << read;
     EXPECT_EQ(Read({&page, 1}).code(), read.code());
     failed += read.ok() ? 0 : 1;
