@@ -40,25 +40,44 @@ void RetentionMarks::Issued(Lsn commit, CommitTime time, uint64_t bytes) {
   if (kept_.empty() || IsStepFrom(kept_.back())) pending_ = newest_;
 }
 
-// The newest mark that is out of reach by time or by bytes.
-Lsn RetentionMarks::Floor(const std::vector<RetentionMark>& marks, Duration steady) const {
+Duration RetentionMarks::Step() const {
+  return std::max(shortest_, Duration::Millis(retention_.window_ms) / kSteps);
+}
+
+Lsn RetentionMarks::FloorByTime(Duration step) const {
+  int64_t age_us = 0;
+  CommitTime later = newest_.time;
+  for (auto mark = kept_.rbegin(); mark != kept_.rend(); ++mark) {
+    const int64_t gap_us = std::exchange(later, mark->time).value() - mark->time.value();
+    age_us += gap_us < (step + min_outage_).micros() ? gap_us : step.micros();
+    if (age_us >= retention_.window_ms * 1000) return mark->lsn;
+  }
+  return Lsn::None();
+}
+
+Lsn RetentionMarks::FloorByBytes() const {
   Lsn floor;
-  const bool by_time =
-      steady.millis() >= std::min(retention_.window_ms, CommitClock::kMoment.millis());
-  for (const RetentionMark& mark : marks) {
-    const bool old =
-        by_time && newest_.time.value() - mark.time.value() >= retention_.window_ms * 1000;
-    const bool deep = newest_.log_bytes - mark.log_bytes >= retention_.log_bytes;
-    if (old || deep) floor = std::max(floor, mark.lsn);
+  for (const RetentionMark& mark : kept_) {
+    if (newest_.log_bytes - mark.log_bytes >= retention_.log_bytes) floor = mark.lsn;
   }
   return floor;
+}
+
+// The marks are as far apart as the old window made them. Later they would pass for pauses.
+Lsn RetentionMarks::SetRetention(const quorum::Retention& retention) {
+  const Duration step = Step();
+  retention_ = retention;
+  return std::max(FloorByBytes(), FloorByTime(step));
 }
 
 std::optional<quorum::Retain> RetentionMarks::Due(Lsn vdl, Duration steady) {
   if (!pending_.has_value() || pending_->lsn > vdl) return std::nullopt;
   kept_.push_back(*std::exchange(pending_, std::nullopt));
   quorum::Retain retain;
-  retain.from = Floor(kept_, steady);
+  retain.from = FloorByBytes();
+  if (steady.millis() >= std::min(retention_.window_ms, CommitClock::kMoment.millis())) {
+    retain.from = std::max(retain.from, FloorByTime(Step()));
+  }
   // Of those below the floor one is left: it tells the time of R.
   const auto above = std::find_if(kept_.begin(), kept_.end(), [&](const RetentionMark& mark) {
     return mark.lsn > retain.from;

@@ -3,7 +3,8 @@
 // the writer. What is older than the retention window, or behind more log than is retained, may go:
 // the newest such mark is the next retention floor R (docs/fork.md).
 //
-// Time here is commit time: between commits, quorum/writer/idle_expiry.h takes over.
+// Time here is commit time: between commits, quorum/writer/idle_expiry.h takes over. A long pause
+// between two marks may have been an outage or a jump of the clock, so it counts as one step.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +23,9 @@ class RetentionMarks {
   static constexpr Duration kShortestStep = Duration::Seconds(1);
   static constexpr int kSteps = 32;
 
-  explicit RetentionMarks(Duration shortest_step = kShortestStep) : shortest_(shortest_step) {}
+  // A pause is long if it exceeds a step by `min_outage`.
+  RetentionMarks(Duration shortest_step, Duration min_outage)
+      : shortest_(shortest_step), min_outage_(min_outage) {}
 
   // A tenure begins at `vdl`: what the manifest keeps, without what lies above (a backtrack undid
   // it).
@@ -33,9 +36,8 @@ class RetentionMarks {
   // durable, at or below `vdl`. `steady`: for how long the clock has not jumped. Nothing is old by
   // the word of a clock that has just jumped ahead, and may jump back.
   std::optional<quorum::Retain> Due(Lsn vdl, Duration steady);
-  void SetRetention(const quorum::Retention& retention) { retention_ = retention; }
-  // The floor that the limit on log bytes allows.
-  Lsn FloorByBytes() const { return Floor(kept_, Duration()); }
+  // Returns the floor that the new limits allow.
+  Lsn SetRetention(const quorum::Retention& retention);
   // The times of what is remembered: the earliest one, and that of the last commit. Of no commit:
   // none.
   CommitTime oldest() const;
@@ -43,9 +45,13 @@ class RetentionMarks {
 
  private:
   bool IsStepFrom(const quorum::RetentionMark& last) const;
-  Lsn Floor(const std::vector<quorum::RetentionMark>& marks, Duration steady) const;
+  Duration Step() const;
+  // The newest marks that are out of reach; None() if there is none.
+  Lsn FloorByTime(Duration step) const;
+  Lsn FloorByBytes() const;
 
   Duration shortest_;
+  Duration min_outage_;
   quorum::Retention retention_;
   std::vector<quorum::RetentionMark> kept_;       // in the manifest, by LSN
   std::optional<quorum::RetentionMark> pending_;  // the next one, perhaps not durable yet

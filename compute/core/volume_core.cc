@@ -13,12 +13,15 @@ namespace hexad::compute {
 using backtrack::OpenMode;
 
 VolumeCore::VolumeCore(VolumeCoreOptions options)
-    : options_(std::move(options)), prng_(options_.seed), marks_(options_.mark_every) {}
+    : options_(std::move(options)),
+      prng_(options_.seed),
+      marks_(options_.mark_every, options_.min_outage) {}
 
 VolumeCore::~VolumeCore() = default;
 
 void VolumeCore::Step(const VolumeInput& in, Instant now, Effects& out) {
   std::visit([&](const auto& input) { On(input, now, out); }, in);
+  expiry_.SetAvailable(phase_ == Phase::kWriting && !quorums_.LacksMembers(), now);
 }
 
 void VolumeCore::Feed(const quorum::WriterInput& input, Instant now, Effects& out) {
@@ -204,9 +207,8 @@ void VolumeCore::AskFor(const backtrack::CommitLookup& lookup, const NodeId& nod
 
 void VolumeCore::On(const ChangeRetention& change, Instant now, Effects& out) {
   INVARIANT(phase_ == Phase::kWriting);
-  marks_.SetRetention(change.retention);
   expiry_.SetRetention(change.retention);
-  Feed(quorum::Retain{marks_.FloorByBytes(), change.retention}, now, out);
+  Feed(quorum::Retain{marks_.SetRetention(change.retention), change.retention}, now, out);
 }
 
 void VolumeCore::On(const ChangeReplication& change, Instant now, Effects& out) {

@@ -178,6 +178,7 @@ struct VolumeCoreOptions {
   uint64_t lal = quorum::kMaxLal;  // that openings assume of earlier writers
   Duration commit_timeout = Duration::Seconds(10);
   Duration mark_every = RetentionMarks::kShortestStep;
+  Duration min_outage = QuorumWatch::kGrace;  // history keeps aging during a shorter one
   uint64_t seed = 1;           // random: claimants are drawn from it, and never twice in a cluster
   Duration lease_length = {};  // that its epochs declare (quorum/lease.h)
   Duration hold_ttl = quorum::kHoldTtl;
@@ -381,7 +382,7 @@ class VolumeCore {
   ReadPins pins_;
   backtrack::ReadHolder holder_{options_.seed, options_.reader_name, options_.hold_ttl};
   RetentionMarks marks_;
-  quorum::IdleExpiry expiry_{options_.mark_every};
+  quorum::IdleExpiry expiry_{options_.mark_every, options_.min_outage};
   CommitClock clock_;
   bool retaining_ = false;  // a Retain is on its way
   struct Submitting {

@@ -17,6 +17,10 @@ void CommitAges::Observe(Lsn vdl, Instant now) {
   while (samples_.size() > 1 && samples_[1].at + window_ <= now) samples_.erase(samples_.begin());
 }
 
+void CommitAges::Exclude(Instant since, Instant now) {
+  for (Sample& sample : samples_) sample.at = std::min(sample.at + (now - since), now);
+}
+
 Lsn CommitAges::Expired(Instant now) const {
   Lsn expired;
   for (const Sample& sample : samples_) {

@@ -18,6 +18,8 @@ class CommitAges {
   // A new epoch. If VDL has changed, the known commits may have been undone, and are forgotten.
   void BeginEpoch(Lsn vdl, Instant now);
   void Observe(Lsn vdl, Instant now);
+  // The time from `since` to `now` does not count: the history could not be used.
+  void Exclude(Instant since, Instant now);
   // The newest known commit that was durable a window ago; None() if there is none.
   Lsn Expired(Instant now) const;
   // When Expired will exceed `lsn`; Never() if that takes another commit.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <optional>
 
 #include "quorum/base/instant.h"
 #include "quorum/sets/commit_ages.h"
@@ -14,8 +15,9 @@ class IdleExpiry {
   // A clone may cap R, and each attempt writes the manifest.
   static constexpr Duration kRetryAfter = Duration::Seconds(10);
 
-  // A writer is idle after `pause` without a commit.
-  explicit IdleExpiry(Duration pause) : pause_(pause) {}
+  // A writer is idle after `pause` without a commit. History ages during an outage that is shorter
+  // than `min_outage`.
+  IdleExpiry(Duration pause, Duration min_outage) : pause_(pause), min_outage_(min_outage) {}
 
   void SetRetention(const Retention& retention) {
     ages_.SetWindow(Duration::Millis(retention.window_ms));
@@ -30,8 +32,15 @@ class IdleExpiry {
     ages_.Observe(vdl, now);
     last_activity_ = now;
   }
+  void SetAvailable(bool available, Instant now) {
+    if (available && outage_since_.has_value() && now - *outage_since_ >= min_outage_) {
+      ages_.Exclude(*outage_since_, now);
+    }
+    outage_since_ = available ? std::nullopt : std::optional(outage_since_.value_or(now));
+  }
   // When Next is due, given the R that a write quorum stores.
   Instant Deadline(Lsn retained_from) const {
+    if (outage_since_.has_value()) return Instant::Never();
     const Duration pause = requested_ > retained_from ? kRetryAfter : pause_;
     return std::max(ages_.Passes(retained_from), last_activity_ + pause);
   }
@@ -44,6 +53,8 @@ class IdleExpiry {
 
  private:
   Duration pause_;
+  Duration min_outage_;
+  std::optional<Instant> outage_since_;
   CommitAges ages_;
   Instant last_activity_;
   Lsn requested_;

@@ -10,6 +10,8 @@ namespace hexad::compute {
 namespace {
 
 constexpr int kMaxReconnectPeriods = 30;
+// After a longer one, this process may have been frozen together with the nodes.
+constexpr Duration kLongestSurveyGap = Duration::Seconds(30);
 
 // One timeline's copies in one PG, on the members that have its newest membership.
 struct MemberCopies {
@@ -119,12 +121,19 @@ std::optional<RetentionState> RetentionOf(TimelineId timeline, PgId first_pg,
 
 std::optional<quorum::ExpireHistory> ExpiryPlanner::Plan(const ClusterView& view,
                                                          const ClusterHealth& health, Instant now) {
-  // After a lost quorum, `hexad recover` may need an older commit.
+  // Without a write quorum nobody can backtrack, and `hexad recover` may need an older commit.
+  const auto can_write = [](const PgHealth& pg) { return pg.membership.Quorums().CanWrite(pg.up); };
   if (!view.catalog.has_value() || !health.vanished.empty() ||
-      std::ranges::any_of(health.pgs, &PgHealth::lost)) {
+      std::ranges::any_of(health.pgs, &PgHealth::lost) ||
+      !std::ranges::all_of(health.pgs, can_write)) {
     for (auto& [timeline, watched] : watched_) watched.idle_since = Instant::Never();
+    is_paused_ = true;
     return std::nullopt;
   }
+  if (std::exchange(is_paused_, false) || now - available_at_ > kLongestSurveyGap) {
+    for (auto& [timeline, watched] : watched_) watched.ages.Exclude(available_at_, now);
+  }
+  available_at_ = now;
   std::erase_if(watched_,
                 [&](const auto& entry) { return !view.catalog->named.contains(entry.first); });
   auto copies = CopiesByVolume(view, health);

@@ -32,6 +32,8 @@ class ExpiryPlanner {
   std::map<TimelineId, Watched> watched_;
   std::vector<quorum::ExpireHistory::Volume> ordered_;
   Instant ordered_at_;
+  Instant available_at_;  // the last survey that found a write quorum in every PG
+  bool is_paused_ = false;
 };
 
 }  // namespace hexad::compute

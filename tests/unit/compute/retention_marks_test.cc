@@ -10,6 +10,8 @@ namespace {
 
 constexpr int64_t kMillisecond = 1000;  // of commit time
 
+RetentionMarks Marks() { return {RetentionMarks::kShortestStep, Duration::Seconds(2)}; }
+
 struct Written {
   int times = 0;
   Lsn from;
@@ -30,7 +32,7 @@ Written Write(RetentionMarks& marks, int64_t milliseconds, uint64_t bytes) {
 }
 
 TEST(RetentionMarks, LittleRetainedLogDoesNotWriteTheManifestAllTheTime) {
-  RetentionMarks marks;
+  RetentionMarks marks = Marks();
   quorum::Retention retention;
   retention.log_bytes = 0;
   marks.SetRetention(retention);
@@ -40,7 +42,7 @@ TEST(RetentionMarks, LittleRetainedLogDoesNotWriteTheManifestAllTheTime) {
 }
 
 TEST(RetentionMarks, TheWindowMovesInAThirtySecondOfItsLength) {
-  RetentionMarks marks;
+  RetentionMarks marks = Marks();
   quorum::Retention retention;
   retention.window_ms = 320'000;
   marks.SetRetention(retention);
@@ -48,7 +50,7 @@ TEST(RetentionMarks, TheWindowMovesInAThirtySecondOfItsLength) {
 }
 
 TEST(RetentionMarks, NothingInReachIsForgotten) {
-  RetentionMarks marks;
+  RetentionMarks marks = Marks();
   quorum::Retention retention;
   retention.log_bytes = 100'000;
   marks.SetRetention(retention);
@@ -57,25 +59,35 @@ TEST(RetentionMarks, NothingInReachIsForgotten) {
   EXPECT_GE(written.from, Lsn(10'000 - 4'000));
 }
 
-// A day passes between two commits: so says a clock that has just jumped, or a machine that slept.
-TEST(RetentionMarks, AClockThatHasJustJumpedForgetsNothing) {
-  RetentionMarks marks;
+// A year passes between two commits: the cluster was stopped, or the clock has jumped.
+TEST(RetentionMarks, ALongPauseCountsAsOneStep) {
+  RetentionMarks marks = Marks();
+  marks.SetRetention({.window_ms = 10'000});
   Write(marks, 2'000, 100);
-  const CommitTime tomorrow(int64_t{86'400'000} * kMillisecond);
-  marks.Issued(Lsn(2'001), tomorrow, 100);
-  const auto doubtful = marks.Due(Lsn(2'001), Duration::Seconds(1));
-  ASSERT_TRUE(doubtful.has_value());
-  EXPECT_EQ(doubtful->from, Lsn::None());
-  marks.Issued(Lsn(2'002), CommitTime(tomorrow.value() + 200'000 * kMillisecond), 100);
-  const auto sure = marks.Due(Lsn(2'002), CommitClock::kMoment);
-  ASSERT_TRUE(sure.has_value());
-  EXPECT_GT(sure->from, Lsn::None());
-  EXPECT_LE(sure->from, Lsn(2'000));
+  const int64_t year_ms = int64_t{365} * 86'400'000;
+  Lsn from;
+  const auto commit_after_the_pause = [&](uint64_t first, uint64_t last) {
+    for (uint64_t i = first; i <= last; ++i) {
+      marks.Issued(Lsn(i), CommitTime((year_ms + static_cast<int64_t>(i)) * kMillisecond), 100);
+      if (const auto retain = marks.Due(Lsn(i), CommitClock::kMoment)) from = retain->from;
+    }
+  };
+  commit_after_the_pause(2'001, 10'000);
+  EXPECT_EQ(from, Lsn::None());
+  commit_after_the_pause(10'001, 12'001);
+  EXPECT_EQ(from, Lsn(2'001));
+}
+
+TEST(RetentionMarks, AShorterWindowTakesEffectAtOnce) {
+  RetentionMarks marks = Marks();
+  marks.SetRetention({.window_ms = 320'000});
+  EXPECT_EQ(Write(marks, 60'001, 100).from, Lsn::None());
+  EXPECT_EQ(marks.SetRetention({.window_ms = 20'000}), Lsn(40'001));
 }
 
 // The marks of a time that was wrong do not keep those of the right time from being set, or passed.
 TEST(RetentionMarks, AfterAClockThatWasAheadTimesCountAnew) {
-  RetentionMarks marks;
+  RetentionMarks marks = Marks();
   marks.Issued(Lsn(1), CommitTime(int64_t{86'400'000} * kMillisecond), 100);
   ASSERT_TRUE(marks.Due(Lsn(1), CommitClock::kMoment).has_value());
   quorum::Retention retention;

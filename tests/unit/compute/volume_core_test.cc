@@ -152,6 +152,19 @@ TEST_F(VolumeCoreTest, AnIdleWriterExpiresHistoryButNotForItsDowntime) {
   EXPECT_EQ(core_->manifest().retained_from, second);
 }
 
+TEST_F(VolumeCoreTest, HistoryDoesNotAgeWhileTheWriterHasNoQuorum) {
+  Step(ChangeRetention{{.window_ms = 20'000}});
+  const Lsn commit = Commit();
+  RunTo(cluster_.now + Duration::Seconds(5));
+  for (const auto& node : cluster_.roster) Step(quorum::NodeDown{node.node});
+  RunTo(cluster_.now + Duration::Seconds(60));
+  for (const auto& node : cluster_.roster) Step(quorum::NodeUp{node.node, node.incarnation});
+  RunTo(cluster_.now + Duration::Seconds(14));
+  EXPECT_EQ(core_->manifest().retained_from, Lsn::None());
+  RunTo(cluster_.now + Duration::Seconds(3));
+  EXPECT_EQ(core_->manifest().retained_from, commit);
+}
+
 TEST_F(VolumeCoreTest, ASnapshotRenewsItsHoldUntilItUnpins) {
   const Lsn commit = Commit();
   core_ = std::make_unique<VolumeCore>(Options());

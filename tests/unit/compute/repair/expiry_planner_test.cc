@@ -28,6 +28,7 @@ class ExpiryPlannerTest : public ::testing::Test {
     for (int i = 0; i < 6; ++i) view.reports[Node(i)].segments = {segment};
     view.catalog.emplace().named[copy.timeline] = {"v", PgId(1)};
     health.pgs.emplace_back().membership = segment.membership;
+    health.pgs[0].up = quorum::MemberSet::FirstN(6);
   }
 
   static NodeId Node(int i) { return NodeId(absl::StrCat("n", i)); }
@@ -62,6 +63,18 @@ TEST_F(ExpiryPlannerTest, WaitsAWindowAndThenForAWriteQuorum) {
 TEST_F(ExpiryPlannerTest, DowntimeDoesNotCount) {
   for (int i = 0; i < 6; ++i) Copy(i).retention->window_ms = 3'600'000;
   EXPECT_EQ(RunFor(3600).retain_from, Lsn::None());
+  EXPECT_EQ(RunFor(1).retain_from, Lsn(9));
+}
+
+TEST_F(ExpiryPlannerTest, TimeWithoutAWriteQuorumDoesNotCount) {
+  for (int i = 0; i < 6; ++i) Copy(i).retention->window_ms = 3'600'000;
+  RunFor(1001);
+  health.pgs[0].up = quorum::MemberSet::FirstN(3);
+  EXPECT_EQ(RunFor(5000).retain_from, Lsn::None());
+  health.pgs[0].up = quorum::MemberSet::FirstN(4);
+  RunFor(600);
+  now = now + Duration::Seconds(5000);  // the repairer is frozen
+  EXPECT_EQ(RunFor(2001).retain_from, Lsn::None());
   EXPECT_EQ(RunFor(1).retain_from, Lsn(9));
 }
 
