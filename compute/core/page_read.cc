@@ -48,7 +48,7 @@ void PageReadCore::On(const PageReadTick&, Instant now, Effects& out) {
       return EndFenced(out);  // only after the pause, because the poll may find the same epoch
     }
     next_round_ = Instant::Never();
-    tried_ = expired_ = quorum::MemberSet();
+    tried_ = expired_ = unknown_ = quorum::MemberSet();
     damaged_ = out_of_range_ = 0;
     return AskMore(/*hedges=*/false, now, out);
   }
@@ -108,6 +108,11 @@ void PageReadCore::EndRound(const PageSources::Pg& pg, Instant now, Effects& out
                out);
   }
   const bool is_late = now + kRetryPause >= began_ + kReadDeadline;
+  // A live timeline is on a write quorum, and two of those overlap. Disks may have been wiped since.
+  if (unknown_.size() == members || (is_late && quorums.CanWrite(unknown_))) {
+    return End(absl::NotFoundError(absl::StrCat("the volume was dropped: ", what, ": ", trouble_)),
+               out);
+  }
   const bool has_expired = !quorums.CanWrite(quorums.read.members() - expired_);
   if (out_of_range_ == members || (is_late && has_expired)) {
     return End(absl::OutOfRangeError(absl::StrCat(what, ": out of range at ", out_of_range_, " of ",
@@ -174,6 +179,7 @@ void PageReadCore::Note(PageSources::Pg& pg, const SegmentAnswered& answered, Ef
     ++out_of_range_;
     if (refused->has_expired || scl != Lsn::Max()) expired_.Add(answered.member);
   }
+  if (refused->reason == RefusalReason::kUnknownSegment) unknown_.Add(answered.member);
   damaged_ += refused->reason == RefusalReason::kDamaged ? 1 : 0;
   if (refused->reason == RefusalReason::kStaleEpoch) {
     stale_.Add(answered.member);

@@ -65,7 +65,7 @@ struct ReadRefused {
 };
 // Once, and the last effect. OUT_OF_RANGE: no write quorum has the read point. DATA_LOSS: every
 // segment that could have the page has answered, and has it damaged. FENCED (user error).
-// UNAVAILABLE: no complete segment in time.
+// NOT_FOUND: the volume was dropped. UNAVAILABLE: no complete segment in time.
 struct PageReadDone {
   absl::StatusOr<quorum::PageRead> page;
   NodeId from;  // who gave it
@@ -140,6 +140,7 @@ class PageReadCore {
   int damaged_ = 0;           // the same
   // Those of `out_of_range_` that will never have the read point. The others may only lag.
   quorum::MemberSet expired_;
+  quorum::MemberSet unknown_;  // in this round, they store no such timeline
   std::optional<quorum::PageRead> page_;
   NodeId from_;  // who gave `page_`
   bool is_from_home_ = false;

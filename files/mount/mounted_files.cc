@@ -84,6 +84,7 @@ void MountedFiles::Fetched(const std::vector<WantedPage>& wanted,
   const bool is_past = options_.read_point != Volume::kNewest;
   absl::Status fatal;
   WaitingList again;
+  WaitingList lost;
   {
     const absl::MutexLock lock(&mutex_);
     absl::Status failed;
@@ -97,9 +98,14 @@ void MountedFiles::Fetched(const std::vector<WantedPage>& wanted,
       } else {
         state_.files.Give(wanted[i], {});
         failed = page.status();
-        // A place in the past that is gone does not come back.
-        const bool is_gone = is_past && absl::IsOutOfRange(failed);
+        // Neither a dropped volume nor an expired past comes back.
+        const bool is_gone = absl::IsNotFound(failed) || (is_past && absl::IsOutOfRange(failed));
         if (is_gone || UserErrorOf(failed) == UserError::kFenced) fatal = failed;
+        if (!absl::IsDataLoss(failed)) continue;
+        for (auto& one : std::exchange(for_pages_, {})) {
+          const bool may_fail = !one->request.changes || one->request.thread != 0;
+          (one->page == wanted[i].page && may_fail ? lost : for_pages_).push_back(std::move(one));
+        }
       }
     }
     if (failed.ok()) {
@@ -115,6 +121,10 @@ void MountedFiles::Fetched(const std::vector<WantedPage>& wanted,
       read_again_ = Now() + options_.retry_after;
       WakeBy(read_again_);
     }
+  }
+  for (const auto& waiting : lost) {
+    spdlog::error("page {} is damaged on every copy: EIO", waiting->page.value());
+    waiting->Fail(EIO);
   }
   if (!fatal.ok()) return End(fatal);
   for (const auto& waiting : again) waiting->TryAgain();

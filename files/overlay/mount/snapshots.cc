@@ -104,7 +104,8 @@ void Snapshots::Close() {
 bool Snapshots::IsFinal(const absl::Status& failure) {
   const std::string why(failure.message());
   if (is_closed_) return true;
-  if (absl::IsOutOfRange(failure) || UserErrorOf(failure) == UserError::kFenced) {
+  if (absl::IsOutOfRange(failure) || absl::IsNotFound(failure) ||
+      UserErrorOf(failure) == UserError::kFenced) {
     if (!hold_lost_.exchange(true)) spdlog::error("the base is no longer readable: {}", why);
     return true;
   }

@@ -71,6 +71,8 @@ class PageReadTest : public ::testing::Test {
         Wait();
       } else if (const char state = members[asked_[0]]; state == 'P') {
         Gives(asked_[0]);
+      } else if (state == 'U') {
+        Refuses(asked_[0], quorum::RefusalReason::kUnknownSegment);
       } else if (state == 'D') {
         Refuses(asked_[0], quorum::RefusalReason::kDamaged);
       } else {
@@ -328,6 +330,13 @@ TEST_F(PageReadTest, TheRefusalOfACompleteMemberIsFinal) {
   BeginSnapshot(kMembers);
   EXPECT_EQ(ReadFrom("LLLAAA"), absl::StatusCode::kOutOfRange);
   EXPECT_EQ(ReadFrom("DLLLLL"), absl::StatusCode::kDataLoss);
+}
+
+TEST_F(PageReadTest, AVolumeIsDroppedIfAWriteQuorumDoesNotKnowIt) {
+  BeginSnapshot(kMembers);
+  EXPECT_EQ(ReadFrom("UUUUAA"), absl::StatusCode::kNotFound);
+  EXPECT_EQ(ReadFrom("UUUAAA"), absl::StatusCode::kUnavailable);
+  EXPECT_EQ(ReadFrom("UUUUUP"), absl::StatusCode::kOk);
 }
 
 TEST_F(PageReadTest, AMemberThatLagsMayGetASoundCopy) {
