@@ -12,6 +12,7 @@
 #include "control/base/wait.h"
 #include "launcher/machine/process.h"
 #include "launcher/server_files.h"
+#include "process/log_rotation.h"
 #include "process/read_file.h"
 #include "process/write_file.h"
 
@@ -218,8 +219,10 @@ absl::Status RenewLinks(LocalCluster& launcher) {
 }
 
 std::vector<std::string> EnvironmentOf(const LocalCluster& launcher, const std::string& name) {
-  if (!launcher.record().faults || name == kRelay) return {};
-  return {absl::StrCat("LD_PRELOAD=", launcher.options().bin_dir, "/hexad-faults-preload.so"),
+  const std::string log =
+      absl::StrCat(process::kLogFileVariable, "=", launcher.dir().log_file(name));
+  if (!launcher.record().faults || name == kRelay) return {log};
+  return {log, absl::StrCat("LD_PRELOAD=", launcher.options().bin_dir, "/hexad-faults-preload.so"),
           absl::StrCat(faults::kProcessFaultsVariable, "=", BlockFile(launcher.dir(), name))};
 }
 

@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "absl/synchronization/mutex.h"
+#include "process/log_rotation.h"
 #include "spdlog/sinks/stdout_sinks.h"
 #include "spdlog/spdlog.h"
 
@@ -28,6 +29,7 @@ void StartLog(const std::string& program, const std::string& level) {
   spdlog::set_default_logger(spdlog::stderr_logger_mt(program));
   spdlog::set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %l %v", spdlog::pattern_time_type::utc);
   spdlog::set_level(spdlog::level::from_str(level));
+  if (const char* const log = std::getenv(kLogFileVariable)) RotateWhileLogging(log);
 }
 
 sigset_t BlockStopSignals() {

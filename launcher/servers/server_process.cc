@@ -188,19 +188,6 @@ absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const Sav
   return mount;
 }
 
-absl::Status RotateLog(const std::string& log) {
-  constexpr size_t kMaxBytes = size_t{32} << 20;
-  constexpr std::streamsize kKeptBytes = std::streamsize{8} << 20;
-  if (FileBytes(log) <= kMaxBytes) return absl::OkStatus();
-  std::string tail(kKeptBytes, '\0');
-  std::ifstream in(log, std::ios::binary);
-  in.seekg(-kKeptBytes, std::ios::end).read(tail.data(), kKeptBytes);
-  tail.resize(static_cast<size_t>(in.gcount()));
-  // First, so that it also works on a full disk.
-  if (truncate(log.c_str(), 0) != 0) return absl::ErrnoToStatus(errno, "cannot truncate " + log);
-  return process::WriteFileAtomically(log + ".1", tail, 0600);
-}
-
 ServerProcess::ServerProcess(const Engine& engine, Serving serving, MountFiles files,
                              ProcessIdentity mount)
     : engine_(engine),

@@ -34,10 +34,6 @@ Serving ServingOf(const ClusterDir& dir, const Engine& engine, const SavedServer
 absl::StatusOr<ProcessIdentity> SpawnServer(const LocalCluster& local, const SavedServer& server,
                                             const std::string& candidate);
 
-// Once the log exceeds 32 MiB, moves its last 8 MiB to LOG.1 and truncates it. The server writes to
-// the file itself, because a pipe would block it while its supervisor is down.
-absl::Status RotateLog(const std::string& log);
-
 struct MountFiles {
   std::string log;
   std::string epoch;

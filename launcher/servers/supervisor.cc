@@ -31,6 +31,7 @@
 #include "launcher/servers/supervisor_times.h"
 #include "launcher/starter.h"
 #include "process/log_line.h"
+#include "process/log_rotation.h"
 #include "process/write_file.h"
 
 namespace hexad::launcher {
@@ -77,7 +78,7 @@ class SupervisorLoop {
       TellEndpoint(seen);
       Publish(seen);
       if (is_exiting && process_ == nullptr) return absl::OkStatus();
-      if (seen.is_preferred) Warn(RotateLog(dir().log_file(volume_)));
+      if (seen.is_preferred) Warn(process::RotateLog(dir().log_file(volume_)));
       const bool is_changing = action != Action::kNone || core_.phase() == ServerPhase::kStarting ||
                                core_.phase() == ServerPhase::kStopping;
       std::this_thread::sleep_for(is_changing ? kTransitionTick : kSteadyTick);

@@ -29,6 +29,7 @@
 #include "launcher/servers/server_ports.h"
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor_times.h"
+#include "process/log_rotation.h"
 
 namespace hexad::launcher {
 namespace {
@@ -212,7 +213,8 @@ class EndpointProcess {
     if (const absl::Status reloaded = local_.dir().Reload(); !reloaded.ok()) {
       EndpointLog(std::string(reloaded.message()));
     }
-    if (const absl::Status rotated = RotateLog(local_.dir().log_file(kEndpoint)); !rotated.ok()) {
+    if (const absl::Status rotated = process::RotateLog(local_.dir().log_file(kEndpoint));
+        !rotated.ok()) {
       EndpointLog(std::string(rotated.message()));
     }
     if (sql_readers_ != nullptr || !local_.record().replicas.empty()) LoadSqlReaders();

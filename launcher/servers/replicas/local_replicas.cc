@@ -19,6 +19,7 @@
 #include "launcher/servers/server_process.h"
 #include "launcher/servers/supervisor_times.h"
 #include "process/log_line.h"
+#include "process/log_rotation.h"
 #include "process/read_file.h"
 
 namespace hexad::launcher {
@@ -95,7 +96,7 @@ class ReplicaLoop {
     if (report.state != published_.state || report.process != published_.process ||
         report.written_at_ms - published_.written_at_ms >= kReplicaReportInterval.count()) {
       Warn(SaveReplicaReport(local_.dir(), id_, report));
-      Warn(RotateLog(local_.dir().log_file(id_.name())));
+      Warn(process::RotateLog(local_.dir().log_file(id_.name())));
       published_ = std::move(report);
     }
     return pause;
