@@ -79,7 +79,7 @@ void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::InventoryTaken& take
 
 void OpeningRun::OnAnswer(Pg& pg, int member, const quorum::LogPart& part) {
   if (part.from.epoch != epoch_ || phase_ != Phase::kRefilling) return;
-  const auto target = pg.refills.Fetched(member, part.boxcars.empty(), now_);
+  const auto target = pg.refills.Fetched(member, now_);
   if (!target.has_value()) return;
   const quorum::PgPath history = HistoryFor(pg, pg.members[*target]);
   out_->push_back(quorum::Send{pg.membership.members[*target].node,

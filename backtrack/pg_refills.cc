@@ -26,13 +26,9 @@ MemberSet PgRefills::Held::Complete() const {
 
 // --- answers -------------------------------------------------------------------------------------
 
-std::optional<int> PgRefills::Fetched(int source, bool is_empty, Instant now) {
+std::optional<int> PgRefills::Fetched(int source, Instant now) {
   for (auto& [target, refill] : refills_) {
     if (refill.source != source || refill.storing) continue;
-    if (is_empty) {
-      Fail(target, now);
-      return std::nullopt;
-    }
     refill.since = now;
     refill.storing = true;
     return target;

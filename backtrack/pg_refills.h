@@ -48,8 +48,9 @@ class PgRefills {
   quorum::MemberSet Faulty(quorum::MemberSet of) const;
 
   // A part of the log came from this source. The target that is to store it; nothing if nobody
-  // waits for it, or if it is empty.
-  std::optional<int> Fetched(int source, bool is_empty, Instant now);
+  // waits for it. An empty part is sent too: it makes the target rebuild its copy, and the response
+  // has the target's SCL.
+  std::optional<int> Fetched(int source, Instant now);
   bool IsStoring(int target) const;
   void Stored(int target, bool moved, Instant now);
   // The member refused something. If it was a fetch, its target looks elsewhere; if it was a part to

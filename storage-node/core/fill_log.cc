@@ -164,14 +164,15 @@ absl::StatusOr<std::optional<AskLog>> CopyLog::Lacking(FillSite& site) {
 
 // Log that no member has, either as log or as pages, was lost with a quorum.
 bool CopyLog::DoWithout(const FillSite& site, const AskLog& asked) {
-  const bool is_lost =
-      site.record().fill_from != 0 || wanted().holders.front().mark.up_to <= asked.after;
+  const Lsn coalesced = std::max(wanted().holders.front().mark.up_to, deleted_to_);
+  const bool is_lost = site.record().fill_from != 0 || coalesced <= asked.after;
   return is_lost && lost_branches_.insert(asked.history.path.epoch()).second;
 }
 
 // Only what follows the chain: what lies behind a source's own gap could not be coalesced.
 absl::StatusOr<FillSite::Task> CopyLog::Store(FillSite& site, const AskLog& asked,
                                               const quorum::FillPart& part) {
+  deleted_to_ = std::max(deleted_to_, part.floor);
   std::vector<BytesRef> following;
   Lsn whole_to = asked.after;
   for (const BytesRef& bytes : part.boxcars) {

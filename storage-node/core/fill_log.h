@@ -70,6 +70,7 @@ class CopyLog final : public LogStep {
   bool DoWithout(const FillSite& site, const quorum::AskLog& asked) override;
 
   std::set<EpochId> lost_branches_;  // after a lost quorum: no survivor has them whole
+  Lsn deleted_to_;                   // at some source, perhaps since the survey
 };
 
 // While the newest epoch may be only half begun, the next opening may continue another one, with

@@ -99,6 +99,7 @@ class SourcePlanner {
     log.after = ask.after;
     log.up_to = ask.up_to;
     plan_.work = std::move(log);
+    plan_.floor = timeline_.backlog.deleted_to();  // tells deleted log from lost log
     return AwaitCoalesced(ask.coalesced);
   }
 

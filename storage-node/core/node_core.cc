@@ -38,6 +38,8 @@ void NodeCore::Dispatch(const Input& in, Instant now, Effects& out) {
   const auto handle = [&]<class Kind>(const Kind& input) {
     if constexpr (StampInput<Kind>) {
       stamps_.On(input, now, out);
+    } else if constexpr (std::is_same_v<Kind, LevelRaised>) {
+      options_.level = std::max(options_.level, input.level);
     } else if (stamps_.Admit(in, out)) {
       On(input, now, out);
     }
@@ -237,7 +239,10 @@ void NodeCore::On(const ReadAsked& asked, Instant, Effects& out) {
 
 // --- background ----------------------------------------------------------------------------------
 
-void NodeCore::AdvanceHolds(Instant now, Effects& out) {
+void NodeCore::VisitSegments(Instant now, Effects& out) {
+  const SegmentCoalescing::Policy policy{.bounds_space = options_.level >= kBoundedSpaceLevel,
+                                         .disk_low = sweeps_.disk_low(),
+                                         .min_backlog_bytes = options_.coalesce_at_bytes / 2};
   std::vector<HoldLapsed> lapsed;
   Outlet outlet(*this, out);
   for (const auto& [pg, segment] : segments_) {
@@ -247,6 +252,10 @@ void NodeCore::AdvanceHolds(Instant now, Effects& out) {
     }
     segment->holds().Advance(now, sweeps_.disk_low(), lapsed);
     segment->followers().Advance(now, sweeps_.disk_low(), outlet);
+    segment->coalescing().SetPolicy(policy);
+    // Only the repairer knows whether a low disk still takes writes.
+    if (policy.bounds_space && !policy.disk_low) segment->rebuild().RequestLagging(now, outlet);
+    if (segment->rebuild().has_work()) changing_.insert(pg);
   }
   for (HoldLapsed& lapse : lapsed) out.emplace_back(std::move(lapse));
 }
@@ -254,7 +263,7 @@ void NodeCore::AdvanceHolds(Instant now, Effects& out) {
 void NodeCore::On(const Tick&, Instant now, Effects& out) {
   const bool visit = pace_.IsDue(now);
   if (visit) {
-    AdvanceHolds(now, out);
+    VisitSegments(now, out);
     idle_at_bytes_.reset();
   }
   sweeps_.OnTick(now, segments_);

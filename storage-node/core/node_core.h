@@ -35,6 +35,9 @@ namespace hexad::storage_node {
 
 // ---- the core -----------------------------------------------------------------------------------
 
+// From this level on, log is deleted before an absent member has it (docs/upgrades.md).
+inline constexpr uint32_t kBoundedSpaceLevel = 3;
+
 struct NodeOptions {
   NodeId node;
   AzId az;
@@ -58,6 +61,7 @@ struct NodeOptions {
   StampOptions stamps = {};
   // After a start, and after joining a PG, readers get this long to renew their holds.
   Duration hold_grace = {};
+  uint32_t level = 1;  // the cluster's
 };
 
 // What the scrub has done since the node started.
@@ -103,6 +107,9 @@ struct SegmentDescription {
   std::vector<std::string> readers = {};              // that have a read hold on it
   Lsn read_hold = Lsn::Max();                   // caps the GC floor; None() during the grace period
   std::vector<TimelineId> held_ancestors = {};  // whose R waits for this clone's release
+  Lsn pgmrpl = {};
+  bool is_copied = false;    // to or from this member, so sweeps wait
+  bool is_followed = false;  // its log stays down to the GC floor
 };
 
 class Scrub;
@@ -252,8 +259,9 @@ class NodeCore {
 
   void PersistFor(Wait wait, StoreBatch batch, Effects& out);
   void Complete(Ticket ticket, bool persisted, Effects& out);
+  // The periodic work on what each segment keeps, and on what it lacks.
+  void VisitSegments(Instant now, Effects& out);
   // Starts a coalescing if one is due and none is under way: one at a time per node.
-  void AdvanceHolds(Instant now, Effects& out);
   void MaybeCoalesce(Effects& out);
   void MaybeSweep(Effects& out);
   void StartCoalescing(CoalescePlan plan, Effects& out);

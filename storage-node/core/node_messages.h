@@ -186,13 +186,18 @@ struct DiskSpaceChanged {
   bool low = false;
 };
 
+// The cluster's level (docs/upgrades.md) has risen, durably.
+struct LevelRaised {
+  uint32_t level = 0;
+};
+
 using NodeInput =
     std::variant<Tick, RequestReceived, StreamClosed, Persisted, NotPersisted, ReadAsked,
                  GossipAsked, PeerAnswered, Coalesced, ScrubAsked, Scrubbed, Repaired, FormAsked,
                  RegisterAsked, DropSegmentsAsked, FillAsked, FillAnswered, InstallAsked,
                  RebuildAsked, PageUnreadable, LogFileDamaged, FloorAsked, StampsReceived,
                  StampsAnswered, SummaryAsked, SummaryAnswered, StopAnnounced, DiscardAsked,
-                 ReformAsked, ExpireAsked, DiskSpaceChanged>;
+                 ReformAsked, ExpireAsked, DiskSpaceChanged, LevelRaised>;
 
 // ---- effects ------------------------------------------------------------------------------------
 
@@ -360,10 +365,17 @@ struct HoldLapsed {
   friend bool operator==(const HoldLapsed&, const HoldLapsed&) = default;
 };
 
+// For the log: a peer no longer has the log after this copy's SCL, so a rebuild starts.
+struct LogUnavailable {
+  PgId pg;
+  TimelineId timeline;
+  Lsn scl;
+};
+
 using NodeEffect =
     std::variant<Persist, Reply, ServeRead, ServeGossip, ServeFetch, ServeFind, AskPeer, Coalesce,
                  ServeScrub, ScrubOwn, ScrubPeer, Repair, CallRefused, FormDone, RegisterDone,
                  DropSegmentsDone, AskFill, ServeFill, CheckFill, OrderDone, SendStamps, StampsDone,
-                 AskSummary, SummaryDone, DiskQuarantined, HoldLapsed, EraseDisk>;
+                 AskSummary, SummaryDone, DiskQuarantined, HoldLapsed, EraseDisk, LogUnavailable>;
 
 }  // namespace hexad::storage_node

@@ -12,6 +12,21 @@
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
+namespace {
+
+// A lease stops sweeps and the deletion of log. So a request for deleted log takes none, which a
+// stuck member repeats for ever. Nor does a learner that fetches the newest log until its
+// replacement ends.
+bool NeedsLease(const quorum::FillAsk& ask, const SegmentTimeline& timeline,
+                const quorum::Membership& membership, uint32_t level) {
+  const auto* log = std::get_if<quorum::AskLog>(&ask.what);
+  if (log == nullptr) return true;
+  if (level < kBoundedSpaceLevel) return membership.replacing.empty();  // which keeps all log
+  return log->after >= timeline.backlog.deleted_to() &&
+         (membership.replacing.empty() || log->after < timeline.log.coalesced());
+}
+
+}  // namespace
 
 void NodeCore::On(const InstallAsked& asked, Instant /*now*/, Effects& out) {
   const quorum::InstallMembership& order = asked.order;
@@ -105,11 +120,9 @@ void NodeCore::On(const FillAsked& asked, Instant now, Effects& out) {
   Outlet outlet(*this, out);
   segment->membership().Install(asked.ask.membership, outlet);
   if (auto refused = segment->timelines().RefuseMembership(to)) return refuse(*std::move(refused));
-  // A learner keeps fetching log until the replacement ends, and that log is kept anyway.
-  const bool needs_lease = segment->config().membership.replacing.empty() ||
-                           !std::holds_alternative<quorum::AskLog>(asked.ask.what);
   SegmentTimeline* timeline = segment->timelines().Here(to.timeline);
-  if (timeline != nullptr && needs_lease) {
+  if (timeline != nullptr &&
+      NeedsLease(asked.ask, *timeline, segment->config().membership, options_.level)) {
     segment->timelines().Lease(*timeline, now + kSourceLease);
   }
   if (overloaded() && !std::holds_alternative<quorum::AskSurvey>(asked.ask.what)) {

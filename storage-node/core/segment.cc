@@ -419,6 +419,10 @@ void Segment::Describe(Instant now, std::vector<SegmentDescription>& out) const 
     d.dropped = timeline.dropped;
     d.readers = holds_.Readers(id);
     d.read_hold = timeline.log.read_hold();
+    d.pgmrpl = timeline.log.pgmrpl();
+    d.is_copied = timeline.leased_until.has_value() || rebuild_.has_work() ||
+                  !timelines_.config().membership.replacing.empty();
+    d.is_followed = timeline.followed.is_kept();
     if (timeline.sweep.last().has_value()) d.usage = timeline.sweep.last()->usage;
     out.push_back(std::move(d));
   }

@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "quorum/base/check.h"
+#include "quorum/base/disk_space.h"
 #include "quorum/base/marks.h"
 #include "storage-node/log/kept_forks.h"
 #include "storage-node/log/meta_keys.h"
+#include "storage-node/log/undone_log.h"
 
 namespace hexad::storage_node {
 
@@ -76,8 +78,10 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanForFloor(TimelineId id, bool 
   if (timeline == nullptr || IsBusy(*timeline)) return std::nullopt;
   const TimelineLog& log = timeline->log;
   const bool holds_space = disk_low && log.hot_bytes() >= (size_t{1} << 20);
-  if (log.hot_bytes() == 0 || (!holds_space && !log.HotLogHoldsFloor())) return std::nullopt;
-  auto plan = log.PlanCoalesce(timelines_.AncestorsOf(log.begun().path));
+  const bool is_due = log.hot_bytes() > 0 && (holds_space || log.HotLogHoldsFloor());
+  const Lsn undone_to = policy_.bounds_space ? EndOfUndoneLog(log) : Lsn::None();
+  if (!is_due && undone_to.IsNone()) return std::nullopt;
+  auto plan = log.PlanCoalesce(timelines_.AncestorsOf(log.begun().path), undone_to);
   if (!plan.has_value()) return std::nullopt;
   SOMETIMES(expired_log_is_coalesced_early);
   Complete(id, *timeline, *plan);
@@ -114,9 +118,7 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
   return plan;
 }
 
-// The log on disk goes only as far as every peer is known to be.
-Lsn SegmentCoalescing::LogNeededAbove(const SegmentTimeline& timeline,
-                                      const CoalescePlan& plan) const {
+Lsn SegmentCoalescing::LogNeededAbove(SegmentTimeline& timeline, const CoalescePlan& plan) const {
   const Lsn coalesced = plan.up_to;
   Lsn needed = coalesced;
   // After a start, followers get the same grace period as read holds.
@@ -125,15 +127,52 @@ Lsn SegmentCoalescing::LogNeededAbove(const SegmentTimeline& timeline,
   }
   // What a dropped timeline logged after its last fork is never coalesced.
   if (timeline.dropped && LastTail(ForksOf(timeline.log)) <= coalesced) needed = Lsn::Max().Prev();
-  for (const auto& member : timelines_.config().membership.members) {
-    if (member.node == timelines_.self() || timeline.dropped) continue;
-    const auto peer = timeline.peer_scl.find(member.node);
-    needed = std::min(needed, peer == timeline.peer_scl.end() ? Lsn::None() : peer->second);
+  if (!timeline.dropped) needed = std::min(needed, PeersNeedLogAbove(timeline, plan));
+  needed = std::min(needed, LearnersNeedLogAbove(timeline));
+  return timeline.leased_until.has_value() ? Lsn::None() : needed;
+}
+
+Lsn SegmentCoalescing::PeersNeedLogAbove(SegmentTimeline& timeline,
+                                         const CoalescePlan& plan) const {
+  const quorum::Membership& membership = timelines_.config().membership;
+  PeerBacklog::Scls peers;
+  for (size_t i = 0; i < membership.copies(); ++i) {
+    if (static_cast<int>(i) == timelines_.place()) continue;
+    const NodeId& node = membership.members[i].node;
+    const auto reported = timeline.peer_scl.find(node);
+    Lsn& scl = peers[node];
+    if (reported == timeline.peer_scl.end()) continue;
+    scl = reported->second;
+    // What else is logged below the floor was undone, and has expired.
+    if (policy_.bounds_space && scl >= timeline.log.scl()) scl = std::max(scl, plan.floor);
   }
-  // A joining disk tells no SCL, and needs the log of dropped timelines as well.
-  if (!timelines_.config().membership.replacing.empty()) needed = Lsn::None();
-  if (timeline.leased_until.has_value()) needed = Lsn::None();
-  return needed;
+  const uint64_t budget = policy_.disk_low ? 0 : BacklogBudget(timeline);
+  const bool is_joining = peers.size() == membership.copies();  // so it does not count itself
+  return timeline.backlog.NeededAbove(peers, membership.write + (is_joining ? 1 : 0),
+                                      policy_.bounds_space ? budget : UINT64_MAX);
+}
+
+// A learner reports no SCL, and needs the log of dropped timelines as well. One that falls out of the
+// window starts over.
+Lsn SegmentCoalescing::LearnersNeedLogAbove(SegmentTimeline& timeline) const {
+  if (timelines_.config().membership.replacing.empty()) return Lsn::Max();
+  if (!policy_.bounds_space || timeline.dropped || !timelines_.serves()) return Lsn::None();
+  const uint64_t window =
+      policy_.disk_low ? policy_.min_backlog_bytes : 2 * BacklogBudget(timeline);
+  const Lsn start = timeline.backlog.WindowStart(window);
+  if (start <= timeline.coalesced_at_change) return start;
+  SOMETIMES(replacement_outgrows_its_log);
+  timeline.outran_learner = true;
+  return start;
+}
+
+// Half of the pages: log is applied as well as copied, and the copy's size at most doubles.
+uint64_t SegmentCoalescing::BacklogBudget(const SegmentTimeline& timeline) const {
+  const SegmentConfig& config = timelines_.config();
+  const uint64_t first = config.first_page.value();
+  uint64_t bytes = (std::max(timeline.log.pages_seen(), first) - first) * config.page_size;
+  if (const auto& swept = timeline.sweep.last()) bytes = VersionBytes(swept->usage);
+  return std::max(policy_.min_backlog_bytes, bytes / 2);
 }
 
 void SegmentCoalescing::Complete(TimelineId id, SegmentTimeline& timeline, CoalescePlan& plan) {
@@ -147,6 +186,9 @@ void SegmentCoalescing::Complete(TimelineId id, SegmentTimeline& timeline, Coale
   }
   const Lsn needed = LogNeededAbove(timeline, plan);
   if (!needed.IsNone()) plan.finish.ops.push_back(DropLog{plan.pg, id, needed.Next()});
+  // Only now: reports lag, so the newest log would always look like a backlog.
+  timeline.backlog.OnCoalescing(plan);
+  timeline.backlog.OnDeleting(needed);
   timeline.log.CoalesceStarted(plan);
   timeline.coalescing = true;
 }
@@ -156,7 +198,13 @@ void SegmentCoalescing::Done(TimelineId id, Lsn up_to, const Coalesced& outcome)
   INVARIANT(timeline.coalescing);
   timeline.coalescing = false;
   const bool done = outcome.status.ok();
-  if (timeline.sweep.running()) return timeline.sweep.Finish(done ? outcome.swept : std::nullopt);
+  if (timeline.sweep.running()) {
+    if (done && outcome.swept.has_value()) {
+      const uint64_t stored = outcome.swept->usage.log_bytes;
+      timeline.backlog.OnCounted(up_to, quorum::BytesAbove(stored, timeline.log.hot_bytes()));
+    }
+    return timeline.sweep.Finish(done ? outcome.swept : std::nullopt);
+  }
   if (!done) SOMETIMES(coalescing_fails);
   if (done) timeline.log.CoalesceDone(up_to);
   if (done) timeline.followed.OnCoalesced(up_to, timeline.log.gc_floor());

@@ -13,6 +13,14 @@ class SegmentCoalescing {
  public:
   explicit SegmentCoalescing(SegmentTimelines& timelines) : timelines_(timelines) {}
 
+  // What the node allows. The default keeps everything, as the levels below 3 require.
+  struct Policy {
+    bool bounds_space = false;
+    bool disk_low = false;
+    uint64_t min_backlog_bytes = 0;  // kept for an absent member however small the copy is
+  };
+  void SetPolicy(const Policy& policy) { policy_ = policy; }
+
   // Has a timeline been opened so often that its history should be told more shortly, which waits
   // for what lies before the newest opening to be coalesced here (docs/fork.md, Short paths)?
   bool HasLongPath() const;
@@ -38,11 +46,16 @@ class SegmentCoalescing {
   // How much hot log a coalescing of it waits for: less for its first one.
   size_t DueAt(const TimelineLog& log, size_t bytes) const;
   // The stored log up to this may go once `coalesced` is; None() if all of it stays.
-  Lsn LogNeededAbove(const SegmentTimeline& timeline, const CoalescePlan& plan) const;
+  Lsn LogNeededAbove(SegmentTimeline& timeline, const CoalescePlan& plan) const;
+  Lsn PeersNeedLogAbove(SegmentTimeline& timeline, const CoalescePlan& plan) const;
+  Lsn LearnersNeedLogAbove(SegmentTimeline& timeline) const;
+  // How much log is worth keeping for a member, given what a rebuild would copy.
+  uint64_t BacklogBudget(const SegmentTimeline& timeline) const;
   // Fills what the log does not know: pages, marks, what may be dropped; and starts the plan.
   void Complete(TimelineId id, SegmentTimeline& timeline, CoalescePlan& plan);
 
   SegmentTimelines& timelines_;
+  Policy policy_;
 };
 
 }  // namespace hexad::storage_node

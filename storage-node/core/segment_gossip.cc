@@ -174,6 +174,8 @@ void SegmentGossip::Take(const PeerAnswered& answered, SegmentOutlet& out) {
   const auto history = HistoryOfFill(fill, timeline);
   if (!history.has_value()) return;
   HearPeer(answered.peer, fill, timeline);
+  const Lsn scl = timeline.log.SclOn(*history);
+  if (fill.scl > scl && !ContinuesChain(fill.boxcars, scl)) timeline.lacks_old_log = true;
   Room room = RoomAskedBy(fill, *history, timeline);
   // A running coalescing may make room. If it does not, the boxcar is asked for when it has ended.
   const bool is_deferred = room.first_at_any_rate && timeline.coalescing;

@@ -265,6 +265,9 @@ void SegmentOpenings::On(ConnId conn, const quorum::Refill& asked, Instant now,
   quorum::Refill request = asked;
   SegmentTimeline* const timeline = AdmitAlong(conn, request.to, request.parent, out);
   if (timeline == nullptr) return;
+  if (!ContinuesChain(request.boxcars, timeline->log.SclOn(request.parent))) {
+    timeline->lacks_old_log = true;
+  }
   if (!timeline->refills.Admit(timeline->log, request, out.Pressure(), now)) {
     out.Emit(Reply{
         conn, timelines_.Refusal(request.to, RefusalReason::kOverloaded, "the hot log is full")});

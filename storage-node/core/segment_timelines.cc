@@ -39,6 +39,8 @@ void SegmentTimelines::Add(TimelineId id, TimelineState&& state) {
 void SegmentTimelines::Hold(SegmentTimeline& timeline) const {
   timeline.held = !serves();
   timeline.leased_until.reset();
+  timeline.coalesced_at_change = timeline.log.coalesced();
+  timeline.outran_learner = false;
   timeline.log.HoldFloor(!config_.membership.replacing.empty());
 }
 
@@ -49,7 +51,8 @@ void SegmentTimelines::Lease(SegmentTimeline& timeline, std::optional<Instant> u
 
 bool SegmentTimelines::UpdateFloorFreeze(SegmentTimeline& timeline, bool disk_low) const {
   const bool for_learner = !config_.membership.replacing.empty() && !(disk_low && serves());
-  const bool frozen = for_learner || timeline.leased_until.has_value();
+  const bool frozen =
+      (for_learner && !timeline.outran_learner) || timeline.leased_until.has_value();
   timeline.log.HoldFloor(frozen);
   return !frozen;
 }
@@ -122,6 +125,12 @@ absl::Status CheckHistory(const PgPath& path, TimelineId timeline) {
     return absl::InvalidArgumentError("the history is empty or of another timeline");
   }
   return path.Check();
+}
+
+bool ContinuesChain(const std::vector<BytesRef>& boxcars, Lsn scl) {
+  if (boxcars.empty()) return false;
+  const auto first = quorum::DecodeBoxcar(boxcars.front());
+  return !first.ok() || first->header.pg_prev <= scl;  // damage in transit proves no gap
 }
 
 // --- admission -----------------------------------------------------------------------------------

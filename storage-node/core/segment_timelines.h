@@ -14,6 +14,7 @@
 #include "quorum/messages.h"
 #include "storage-node/core/follow/followed_log.h"
 #include "storage-node/core/rebuild/copy_condition.h"
+#include "storage-node/core/retention/peer_backlog.h"
 #include "storage-node/core/segment_lease.h"
 #include "storage-node/core/segment_outlet.h"
 #include "storage-node/core/sweep/sweep_schedule.h"
@@ -67,7 +68,7 @@ struct SegmentTimeline {
   Lsn retained;                    // the highest R that was accepted, durable or on its way
   Lsn stored_vdl;                  // the stored mark has at least this VDL
   std::set<Lsn> unreleased_forks;  // of the clones through it
-  bool released = false;  // a clone that all members store; the repairer repeats it after a restart
+  bool released = false;  // a clone that a quorum stores; the repairer repeats it after a restart
   // Versions that peers read under one generation fit together. A sweep or a page repair resets it
   // to 0, and the next request begins another one.
   uint64_t generation = 0;
@@ -84,11 +85,18 @@ struct SegmentTimeline {
   CopyCondition condition;
   SegmentLease writer_lease;
   FollowedLog followed;
+  PeerBacklog backlog;
+  Lsn coalesced_at_change;      // when the membership last changed
+  bool outran_learner = false;  // the replacement has cost too much space: the GC floor moves again
+  bool lacks_old_log = false;   // a peer could not send the log that follows this copy's SCL
   RefillGate refills;
 };
 
 // A history that came from outside: not empty, of this timeline, and whole in itself.
 absl::Status CheckHistory(const quorum::PgPath& path, TimelineId timeline);
+
+// False if there is a gap between `scl` and the first of these boxcars, or if there are none.
+bool ContinuesChain(const std::vector<BytesRef>& boxcars, Lsn scl);
 
 class SegmentTimelines {
  public:
@@ -136,7 +144,7 @@ class SegmentTimelines {
   // Starts, extends or ends a peer's lease.
   void Lease(SegmentTimeline& timeline, std::optional<Instant> until) const;
   // Freezes or unfreezes the GC floor, and returns whether a sweep may run. A replacement freezes it,
-  // unless the disk is low and no learner has a lease: a stalled one must not keep the disk full.
+  // but without a lease only until the disk is low or the learner is outrun: it may have stalled.
   bool UpdateFloorFreeze(SegmentTimeline& timeline, bool disk_low) const;
   // Before a peer's request for versions is planned.
   void BeginGeneration(TimelineId id, Instant now);

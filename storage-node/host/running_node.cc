@@ -40,11 +40,12 @@ uint64_t DrawNonZero() {
   return drawn;
 }
 
-NodeOptions CoreOptions(const NodeHostOptions& options, Incarnation incarnation) {
+NodeOptions CoreOptions(const NodeHostOptions& options, const DiskIdentity& disk) {
   NodeOptions core;
   core.node = options.node;
   core.az = options.az;
-  core.incarnation = incarnation;
+  core.incarnation = disk.incarnation;
+  core.level = disk.level;
   core.seed = DrawNonZero();
   core.hold_grace = quorum::kHoldTtl;
   if (options.coalesce_at_bytes != 0) core.coalesce_at_bytes = options.coalesce_at_bytes;
@@ -136,7 +137,7 @@ absl::Status RunningNode::Load() {
   const auto identity = OpenDisk(*store_, options_);
   if (!identity.ok()) return identity.status();
   disk_ = *identity;
-  core_ = std::make_unique<NodeCore>(CoreOptions(options_, disk_.incarnation));
+  core_ = std::make_unique<NodeCore>(CoreOptions(options_, disk_));
   absl::Status loaded;
   const auto scanned = store_->ScanMeta("", [&](std::string_view key, std::string_view value) {
     if ((key.starts_with(kHostMetaPrefix) && !IsStampKey(key)) || !loaded.ok()) return;
@@ -186,7 +187,10 @@ absl::Status RunningNode::Serve() {
   driver_ = std::make_unique<NodeDriver>(*core_, *store_, metrics_, outside);
   level_ = std::make_unique<NodeLevel>(
       disk_, NodeLevel::Site{*store_, *work_, [this] { return Identity().cluster; },
-                             [this](uint32_t level) { server_->SetLevel(level); },
+                             [this](uint32_t level) {
+                               server_->SetLevel(level);
+                               if (!stopping_) driver_->Step(LevelRaised{level});
+                             },
                              [this](const absl::Status& status) { FailStop(status); }});
   router_ = std::make_unique<CallRouter>(
       *driver_, *level_,

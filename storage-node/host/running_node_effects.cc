@@ -147,6 +147,12 @@ void Log(const NodeHostOptions& options, const HoldLapsed& lapse) {
       LapseText(lapse.cause));
 }
 
+void Log(const NodeHostOptions& options, const LogUnavailable& copy) {
+  spdlog::info(
+      "{}: PG {:x}, timeline {:x}: a peer no longer has the log after LSN {}; rebuilding this copy",
+      options.node.value(), copy.pg.value(), copy.timeline.value(), copy.scl.value());
+}
+
 }  // namespace
 
 void RunningNode::QueueReply(Reply reply) {

@@ -144,8 +144,10 @@ class TimelineLog {
   // What may leave the hot log now: durable boxcars, whole and at or below min(SCL, VDL heard), and
   // what branches see below the newest epoch; not beyond where a branch still lacks something.
   // Nothing if there is none. Fills up_to, floor, visible, boxcars, and what ancestors have not
-  // coalesced yet of what this timeline sees.
-  std::optional<CoalescePlan> PlanCoalesce(const Ancestors& ancestors = {}) const;
+  // coalesced yet of what this timeline sees. The plan reaches up to `undone_to` (undone_log.h),
+  // even without boxcars, if the floor can follow.
+  std::optional<CoalescePlan> PlanCoalesce(const Ancestors& ancestors = {},
+                                           Lsn undone_to = Lsn::None()) const;
   // A plan without boxcars, at the highest floor that the page store allows.
   CoalescePlan PlanSweep(const Ancestors& ancestors = {}) const;
   // Would the floor rise further if the hot log were coalesced?
@@ -213,6 +215,7 @@ class TimelineLog {
   // Up to where a branch is here, if it is kept at that floor and lacks something.
   std::optional<Lsn> Lacking(const quorum::Branch& branch, Lsn floor) const;
   Lsn CoalesceLimit() const;
+  bool CanPass(Lsn undone_to) const;
   void TakeUpTo(Lsn limit, const KeptLog& kept, CoalescePlan& plan) const;
   // For each branch of the next head: up to where it is that head's history.
   std::vector<Lsn> LeftAt(const quorum::PgPath& next) const;

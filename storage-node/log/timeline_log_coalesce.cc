@@ -70,7 +70,15 @@ Lsn TimelineLog::CoalesceLimit() const {
   return std::max(durable, begun_.path.newest().first_lsn.Prev());
 }
 
-std::optional<CoalescePlan> TimelineLog::PlanCoalesce(const Ancestors& ancestors) const {
+bool TimelineLog::CanPass(Lsn undone_to) const {
+  const auto is_durable = [](const auto& hot) { return hot.second.durable; };
+  return !retired_ && undone_to > mark_.up_to && FloorAt(undone_to) == undone_to &&
+         BranchesWholeTo(undone_to) == Lsn::Max() &&
+         std::all_of(hot_.begin(), hot_.upper_bound(undone_to), is_durable);
+}
+
+std::optional<CoalescePlan> TimelineLog::PlanCoalesce(const Ancestors& ancestors,
+                                                      Lsn undone_to) const {
   CoalescePlan plan;
   const KeptLog kept(Histories());
   TakeUpTo(CoalesceLimit(), kept, plan);
@@ -83,7 +91,13 @@ std::optional<CoalescePlan> TimelineLog::PlanCoalesce(const Ancestors& ancestors
        whole = branches_whole_to()) {
     TakeUpTo(whole, kept, plan);
   }
-  if (plan.boxcars.empty()) return std::nullopt;
+  if ((plan.boxcars.empty() || plan.up_to < undone_to) && CanPass(undone_to)) {
+    SOMETIMES(idle_pg_passes_a_backtrack);
+    TakeUpTo(undone_to, kept, plan);
+    plan.up_to = undone_to;
+  } else if (plan.boxcars.empty()) {
+    return std::nullopt;
+  }
   PlanHistories(ancestors, plan);
   for (const TimelineLog* ancestor : ancestors) {
     ancestor->AddBoxcars(begun_.path, InheritedUpTo(), plan.inherited);

@@ -1,9 +1,9 @@
-// Takes the place of proto/release.cc in the programs of a pretended next release. Its level 3 changes
+// Takes the place of proto/release.cc in the programs of a pretended next release. Its level 4 changes
 // no protocol or format.
 #include "proto/release.h"
 
 namespace hexad::proto {
 
-Release ThisRelease() { return {.version = "99.0.0", .min_level = 2, .max_level = 3}; }
+Release ThisRelease() { return {.version = "99.0.0", .min_level = 3, .max_level = 4}; }
 
 }  // namespace hexad::proto

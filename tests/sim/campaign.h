@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,11 +18,11 @@ struct CampaignOptions {
   uint64_t first = 1;
   uint64_t last = 1;
   int jobs = 1;
-  SimOptions (*draw)(uint64_t seed) = DrawOptions;  // what a seed means
-  bool twice = false;                               // each seed a second time: equal traces?
-  std::optional<std::chrono::minutes> minutes;      // stop after so long
-  bool marks = false;                               // fail if a mark was never reached
-  bool minimize = true;                             // the fault plan of the first failure
+  std::function<SimOptions(uint64_t seed)> draw = DrawOptions;  // what a seed means
+  bool twice = false;                           // each seed a second time: equal traces?
+  std::optional<std::chrono::minutes> minutes;  // stop after so long
+  bool marks = false;                           // fail if a mark was never reached
+  bool minimize = true;                         // the fault plan of the first failure
   std::string traces_file;  // "SEED TRACE" a line, to be compared between builds
 };
 

@@ -154,7 +154,7 @@ TEST(Membership, RefusesAnAnswerUnderALowerEpoch) {
 TEST(Membership, RefusesADiskOfAnotherAz) {
   auto h = OfMemberships();
   h.Install({0}, Filling("a"));
-  EXPECT_THAT(h.failure(), HasSubstr("two members in each AZ"));
+  EXPECT_THAT(h.failure(), HasSubstr("a third of its members in each AZ"));
 }
 
 // ---- quorums during a change --------------------------------------------------------------------

@@ -8,6 +8,7 @@
 #include <iostream>
 #include <random>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "CLI/CLI.hpp"
@@ -98,6 +99,12 @@ struct Arguments {
   bool twice = false;
   bool quiet = false;
   bool no_minimize = false;
+  bool baseline = false;
+
+  SimOptions Vary(SimOptions options) const {
+    options.is_baseline = baseline;
+    return baseline ? options : DrawLevelAndQuorum(std::move(options));
+  }
 };
 
 int Wrong(const std::string& what) {
@@ -169,14 +176,15 @@ int RunOne(const Scenario& scenario, const Arguments& arguments) {
 }
 
 int RunSeed(const Arguments& arguments) {
-  const SimOptions options = arguments.draw(arguments.seed);
+  const SimOptions options = arguments.Vary(arguments.draw(arguments.seed));
   return RunOne({options, DrawFaults(options), options.Arguments()}, arguments);
 }
 
 int RunScenario(const Arguments& arguments) {
   const auto file = process::ReadLineFile(arguments.scenario);
   if (!file.ok()) return Wrong(std::string(file.status().message()));
-  const auto scenario = ParseScenario(*file, arguments.draw);
+  const auto scenario =
+      ParseScenario(*file, [&](uint64_t seed) { return arguments.Vary(arguments.draw(seed)); });
   if (!scenario.ok()) return Wrong(std::string(scenario.status().message()));
   return RunOne(*scenario, arguments);
 }
@@ -194,7 +202,10 @@ int RunMany(const Arguments& arguments) {
   options.minimize = !arguments.no_minimize;
   options.twice = arguments.twice;
   options.traces_file = arguments.traces;
-  options.draw = arguments.draw;
+  const bool is_standard = !arguments.campaign.empty() && arguments.draw == DrawOptions;
+  options.draw = [&, draw = is_standard ? DrawStandardOptions : arguments.draw](uint64_t seed) {
+    return arguments.Vary(draw(seed));
+  };
   if (!arguments.campaign.empty()) {
     const bool speed = arguments.campaign == "speed";
     if (!speed && arguments.campaign != "standard") {
@@ -204,7 +215,6 @@ int RunMany(const Arguments& arguments) {
                    kStandardRecoverSeeds + kStandardLeaseSeeds + kStandardSpreadSeeds +
                    kStandardBackupSeeds + kStandardMirrorSeeds + kStandardReplicaSeeds +
                    kStandardFileSeeds + 1;
-    if (options.draw == DrawOptions) options.draw = DrawStandardOptions;
     options.marks = true;
     if (const int code = MeasureSpeed(); code != 0 || speed) return code;
   } else if (!arguments.seeds.empty()) {
@@ -256,6 +266,8 @@ int Main(int argc, char** argv) {
   app.add_option("--points", arguments.points, "crash points to try in a sweep (default: all)");
   app.add_option("--point", arguments.point, "run only this crash point and print its events");
   app.add_option("--traces", arguments.traces, "write each seed and its trace hash to this file");
+  app.add_flag("--baseline", arguments.baseline,
+               "run at level 2 with 4 of 6, where the known seeds of old bugs were found");
   app.add_flag("--twice", arguments.twice, "run each seed twice and compare the traces");
   app.add_flag("--quiet", arguments.quiet, "print the result without the events");
   app.add_flag("--no-minimize", arguments.no_minimize, "do not look for the shortest fault plan");

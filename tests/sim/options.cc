@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/prng.h"
@@ -327,7 +328,7 @@ SimOptions DrawForkOptions(uint64_t seed) {
   Draws draws(seed ^ 0x666f726b73ULL);
   options.forks = true;
   options.safety = Duration::Seconds(20);
-  options.fault_every = draws.Micros(1'000'000, 4'000'000);  // a release needs all members
+  options.fault_every = draws.Micros(1'000'000, 4'000'000);  // time for releases
   options.retention.window_ms = static_cast<int64_t>(draws.Between(0, 1500));
   options.retention.log_bytes = draws.Between(1 << 10, 16 << 10);
   options.load.read_point_age = draws.Micros(10'000, 300'000);
@@ -345,15 +346,39 @@ SimOptions DrawForkOptions(uint64_t seed) {
   return options;
 }
 
+SimOptions DrawLevelAndQuorum(SimOptions baseline) {
+  SimOptions options = std::move(baseline);
+  const uint64_t variant = options.seed % 10;
+  if (variant == 9) return options;
+  options.level = storage_node::kBoundedSpaceLevel;
+  options.min_outage = Duration::Millis(300);
+  const bool has_own_cluster =
+      options.recover || (options.own_run.has_value() && options.own_run->flag == "--mirror");
+  if (variant % 5 != 0 || has_own_cluster || options.spread) return options;
+  options.write = 2;
+  options.copies = 3;
+  options.fragile = std::min<size_t>(options.fragile, 1);
+  options.repair.lost_at_once = 1;
+  return options;
+}
+
+namespace {
+
+std::string WorkloadArgument(const SimOptions& options) {
+  if (options.own_run.has_value()) return options.own_run->flag + " ";
+  if (options.spread) return "--spread ";
+  if (options.forks) return "--forks ";
+  if (options.leases.has_value()) return "--lease ";
+  if (options.recover) return "--recover ";
+  if (options.repair.heal) return "--heal ";
+  if (options.repair.on) return "--repair ";
+  return options.sql.clients > 0 ? "--sql " : options.files.clients > 0 ? "--files " : "";
+}
+
+}  // namespace
+
 std::string SimOptions::LoadArgument() const {
-  if (own_run.has_value()) return own_run->flag + " ";
-  if (spread) return "--spread ";
-  if (forks) return "--forks ";
-  if (leases.has_value()) return "--lease ";
-  if (recover) return "--recover ";
-  if (repair.heal) return "--heal ";
-  if (repair.on) return "--repair ";
-  return sql.clients > 0 ? "--sql " : files.clients > 0 ? "--files " : "";
+  return WorkloadArgument(*this) + (is_baseline ? "--baseline " : "");
 }
 
 std::string SimOptions::Arguments() const { return absl::StrCat(LoadArgument(), "--seed ", seed); }
@@ -361,7 +386,8 @@ std::string SimOptions::Arguments() const { return absl::StrCat(LoadArgument(), 
 std::string SimOptions::Describe() const {
   if (own_run.has_value() && !own_run->has_cluster) return "";
   std::string text = absl::StrCat(
-      "nodes=", nodes, " pages_per_pg=", pages_per_pg, " coalesce_at=", coalesce_at_bytes,
+      "level=", level, " quorum=", write, "/", copies, " nodes=", nodes,
+      " pages_per_pg=", pages_per_pg, " coalesce_at=", coalesce_at_bytes,
       " hot_log_limit=", hot_log_limit_bytes, " gossip=", gossip_every.millis(),
       "ms scrub=", scrub_pages, "/", scrub_every.millis(), "ms sync=", disk.sync.micros(), "+",
       disk.jitter.micros(), "us net=", link.delay.micros(), "+", link.jitter.micros(),

@@ -32,6 +32,13 @@ struct SimOptions {
   uint64_t seed = 1;
   Duration safety = Duration::Seconds(30);  // the phase with faults
 
+  uint32_t level = 2;  // the cluster's
+  uint32_t write = 4;
+  uint32_t copies = 6;
+  // History ages during a shorter outage. The default is longer than any run.
+  Duration min_outage = Duration::Seconds(1'000'000);
+  bool is_baseline = false;  // asked for with --baseline
+
   size_t nodes = 6;
   uint32_t pages_per_pg = 8;
   size_t coalesce_at_bytes = 8 << 10;
@@ -67,6 +74,9 @@ struct SimOptions {
   std::vector<uint32_t> fault_weights;  // by FaultKind
   size_t fragile = 0;  // so many nodes may lose what they have stored, one after the other
 
+  size_t spare_copies() const { return copies - write; }
+  bool bounds_space() const { return level >= storage_node::kBoundedSpaceLevel; }
+
   // What runs this seed again: "--seed 7".
   std::string Arguments() const;
   std::string LoadArgument() const;  // "--sql ", "--files ", "--repair ", "--heal " or ""
@@ -86,5 +96,8 @@ SimOptions DrawRepairOptions(uint64_t seed);
 SimOptions DrawHealOptions(uint64_t seed);
 // The same with short retention and frequent clones, so that GC floors pass their forks.
 SimOptions DrawForkOptions(uint64_t seed);
+// The functions above draw the baseline: level 2, and 4 of 6. This moves nine seeds in ten to level
+// 3, and every fifth one to 2 of 3 as well, if its workload allows that.
+SimOptions DrawLevelAndQuorum(SimOptions baseline);
 
 }  // namespace hexad::sim

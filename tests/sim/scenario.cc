@@ -77,7 +77,6 @@ std::string QuoteForShell(const std::string& path) {
 
 absl::StatusOr<Scenario> ParseScenario(const process::LineFile& file,
                                        const std::function<SimOptions(uint64_t)>& options_of) {
-  constexpr size_t kMostHarmed = 2;
   const auto seed = FindSeed(file);
   if (!seed.ok()) return seed.status();
   const SimOptions options = options_of(*seed);
@@ -91,10 +90,10 @@ absl::StatusOr<Scenario> ParseScenario(const process::LineFile& file,
     if (!status.ok()) return file.ErrorAt(line, std::string(status.message()));
     // A run with repairs skips the faults that no volume could survive.
     if (IsHarm(fault->kind) && !options.repair.on) harmed.insert(fault->target);
-    if (harmed.size() > kMostHarmed) {
+    if (harmed.size() > options.spare_copies()) {
       return file.ErrorAt(
           line, absl::StrCat(harmed.size(), " nodes lose data, but without --repair the limit is ",
-                             kMostHarmed));
+                             options.spare_copies()));
     }
     plan.push_back(*fault);
   }

@@ -235,22 +235,34 @@ bool SimCloner::MayDrop(TimelineId timeline) const {
 void SimCloner::Drop(TimelineId timeline, const std::vector<quorum::Membership>& pgs) {
   if (writers_ != nullptr) writers_->Leave(timeline);
   tell_(CloneDropped{timeline});
+  dropped_.push_back(timeline);
   std::erase_if(clones_, [&](const LiveClone& clone) { return clone.named.timeline == timeline; });
   if (catalog_ != nullptr) return catalog_->Drop(timeline);
   for (NodeIndex node = 0; node < fabric_.nodes(); ++node) {
     storage_node::DropSegmentsAsked drop{kNoCall, kClusterId, timeline, {}};
     for (const quorum::Membership& pg : pgs) drop.pgs.push_back(pg.pg);
-    fabric_.scheduler().After(Around(kDropSpread), [this, node, drop]() mutable {
-      const storage_node::NodeCore* core = fabric_.node(node).core();
-      if (core == nullptr) return;
-      for (const auto& segment : core->Describe(fabric_.node(node).process().now())) {
-        if (segment.timeline == drop.timeline) drop.pgs.push_back(segment.pg);
-      }
-      std::ranges::sort(drop.pgs);
-      drop.pgs.erase(std::unique(drop.pgs.begin(), drop.pgs.end()), drop.pgs.end());
-      if (!drop.pgs.empty()) fabric_.node(node).Give(drop);
-    });
+    fabric_.scheduler().After(Around(kDropSpread), [this, node, drop] { DropAt(node, drop); });
   }
+}
+
+void SimCloner::DropAt(NodeIndex node, storage_node::DropSegmentsAsked drop) {
+  const storage_node::NodeCore* core = fabric_.node(node).core();
+  if (core == nullptr) return;
+  for (const auto& segment : core->Describe(fabric_.node(node).process().now())) {
+    if (segment.timeline == drop.timeline) drop.pgs.push_back(segment.pg);
+  }
+  std::ranges::sort(drop.pgs);
+  drop.pgs.erase(std::unique(drop.pgs.begin(), drop.pgs.end()), drop.pgs.end());
+  if (!drop.pgs.empty()) fabric_.node(node).Give(drop);
+}
+
+void SimCloner::RepeatDrops() {
+  for (const TimelineId timeline : dropped_) {
+    for (NodeIndex node = 0; node < fabric_.nodes(); ++node) {
+      DropAt(node, {kNoCall, kClusterId, timeline, {}});
+    }
+  }
+  fabric_.scheduler().After(kDropSpread, [this] { RepeatDrops(); });
 }
 
 // ---- reading ------------------------------------------------------------------------------------

@@ -49,6 +49,9 @@ class SimCloner : public StreamOwner {
   void Start(SimCatalog* catalog);
   // Makes no more, and stops reading.
   void Quiesce();
+  // From now on tells the nodes again of drops that they missed, as a repairer would. A clone that
+  // only one member has left keeps that member from rebuilding its parent.
+  void RepeatDrops();
   const std::vector<LiveClone>& clones() const { return clones_; }
   // nullptr: nobody writes to clones in this run.
   SimCloneWriters* writers() { return writers_.get(); }
@@ -85,6 +88,7 @@ class SimCloner : public StreamOwner {
   bool MayDrop(TimelineId timeline) const;
   // Every node is told, some time: those that are down then keep what they have.
   void Drop(TimelineId timeline, const std::vector<quorum::Membership>& pgs);
+  void DropAt(NodeIndex node, storage_node::DropSegmentsAsked drop);
   Duration Around(Duration mean);
   const NodeId& NameOf(NodeIndex node) const { return fabric_.node(node).options().node; }
 
@@ -105,6 +109,7 @@ class SimCloner : public StreamOwner {
   Instant tick_at_ = Instant::Never();
   uint64_t started_ = 0;
   std::vector<LiveClone> clones_;
+  std::vector<TimelineId> dropped_;
   std::unique_ptr<SimCloneWriters> writers_;
   // The last one reads; those before it have stopped, and what was planned for them may still come.
   std::vector<std::unique_ptr<SimCompute>> readers_;

@@ -66,6 +66,7 @@ void SimCompute::Start(ProcessId id, compute::OpenVolume open) {
   core.lal = options_.lal;
   core.commit_timeout = options_.load.commit_timeout;
   core.mark_every = options_.mark_every;
+  core.min_outage = options_.min_outage;
   core.hold_ttl = kSimHoldTtl;
   core.seed = prng_.Next();
   if (options_.leases.has_value() && open.mode != OpenMode::kSnapshot) {

@@ -57,6 +57,7 @@ struct ComputeOptions {
   bool has_cache_file = false;
   uint64_t lal = quorum::kMaxLal;
   Duration mark_every = compute::RetentionMarks::kShortestStep;
+  Duration min_outage = compute::QuorumWatch::kGrace;
   std::optional<compute::LeaseRenewal> leases = std::nullopt;  // lease/lease_workload.h
 };
 

@@ -49,7 +49,19 @@ class WriteCollector : public SegmentStore {
     return store_.ScanKeys(pg, timeline, visit);
   }
   // The drops are not written yet, and the simulated disk has no files to clean.
-  absl::StatusOr<StoreUsage> Reclaim(PgId, TimelineId, bool) override { return StoreUsage(); }
+  absl::StatusOr<StoreUsage> Reclaim(PgId pg, TimelineId timeline, bool) override {
+    Lsn kept = Lsn::First();
+    for (const StoreOp& op : writes_.back().ops) {
+      if (const auto* drop = std::get_if<DropLog>(&op)) kept = drop->below;
+    }
+    StoreUsage usage;
+    const absl::Status status = store_.ScanLog(pg, timeline, kept, [&](Lsn, const BytesRef& bytes) {
+      usage.log_bytes += bytes.size();
+      return true;
+    });
+    if (IsPassing(status)) return status;
+    return usage;  // without damaged boxcars
+  }
   absl::Status ScanMeta(std::string_view prefix, const MetaVisitor& visit) const override {
     return store_.ScanMeta(prefix, visit);
   }

@@ -140,6 +140,7 @@ class SimNode {
     around_.OnEvent(RollbackFound{disk_number(), found.rollback.served});
   }
   void Carry(const storage_node::HoldLapsed&) {}  // a real node only logs it
+  void Carry(const storage_node::LogUnavailable&) { around_.OnEvent(HoldsWaived{disk_number()}); }
   void Carry(const storage_node::EraseDisk&) { around_.OnEvent(DiskDiscarded{disk_number()}); }
   void Carry(const storage_node::DropSegmentsDone& done) {
     if (expected_.contains(done.call)) EndCall(done.call, {done.status});

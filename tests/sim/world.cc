@@ -7,7 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "quorum/base/check.h"
 #include "quorum/base/checksum.h"
-#include "tests/sim/checkers/space.h"
+#include "tests/sim/checkers/segments_at_rest.h"
 
 namespace hexad::sim {
 
@@ -62,6 +62,7 @@ void World::MakeCluster() {
     node.az = AzId(std::string(1, static_cast<char>('a' + AzOf(i))));
     node.incarnation = Incarnation(kFirstIncarnation + i);
     node.seed = prng_.Next();
+    node.level = options_.level;
     node.coalesce_at_bytes = options_.coalesce_at_bytes;
     node.hot_log_limit_bytes = options_.hot_log_limit_bytes;
     node.sweep_every = kSweepPeriod;
@@ -100,8 +101,10 @@ void World::MakeCluster() {
   named_.retention = options_.retention;
   quorum::Membership first;
   first.pg = quorum::MakePgId(named_.timeline, 0);
-  auto members = quorum::PlaceSegments(first.pg.value(), roster_, 6);
+  auto members =
+      quorum::PlaceSegments(first.pg.value(), roster_, static_cast<int>(options_.copies));
   INVARIANT(members.ok());
+  first.write = options_.write;
   first.members = *std::move(members);
   named_.pgs.push_back(std::move(first));
   ComputeOptions compute = MakeComputeOptions();
@@ -125,6 +128,7 @@ ComputeOptions World::MakeComputeOptions() const {
   compute.lal = options_.lal;
   compute.has_cache_file = options_.has_cache_file;
   compute.mark_every = options_.mark_every;
+  compute.min_outage = options_.min_outage;
   return compute;
 }
 

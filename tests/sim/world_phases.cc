@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "tests/sim/checkers/space.h"
+#include "tests/sim/checkers/segments_at_rest.h"
 #include "tests/sim/file_clients.h"
 #include "tests/sim/injector.h"
 #include "tests/sim/lease/lease_workload.h"
@@ -71,6 +71,7 @@ Verdict World::Run(const FaultPlan& plan) {
   Say("LIVENESS: a core is healed");
   injector.Heal(WhoStaysBroken());
   Tell(Healed{false});
+  if (cloner_ != nullptr && repairs_ == nullptr && options_.bounds_space()) cloner_->RepeatDrops();
   CheckLiveness();
 
   Say("CONVERGENCE: everything is healed");
@@ -85,21 +86,24 @@ Verdict World::Run(const FaultPlan& plan) {
   if (!options_.repair.heal) CheckClones();
   CheckSql();
   CheckFiles();
-  if (!options_.repair.on) RunUntil(scheduler_.now() + kSpaceRest + kSweepPeriod);
+  const Duration rest = options_.bounds_space() ? kLogRest + kSpaceRest : kSpaceRest;
+  if (!options_.repair.on || options_.bounds_space())
+    RunUntil(scheduler_.now() + rest + kSweepPeriod);
   LookAround();
   verdict_.trace = scheduler_.trace();
   if (!failed()) verdict_.at = scheduler_.now();
   return verdict_;
 }
 
-// Who is broken may stay so, as long as every PG keeps four healthy members.
+// Who is broken may stay so, as long as every PG keeps a write quorum of healthy members.
 std::vector<NodeIndex> World::WhoStaysBroken() {
   std::set<NodeIndex> broken;
   if (repairs_ != nullptr) broken = repairs_->Hurt();
   for (NodeIndex node = 0; node < options_.nodes; ++node) {
     if (harmed(node)) broken.insert(node);
   }
-  for (NodeIndex node = 0; node < options_.nodes && broken.size() < 2; ++node) {
+  for (NodeIndex node = 0; node < options_.nodes && broken.size() < options_.spare_copies();
+       ++node) {
     if (core(node) == nullptr || fabric_->node(node).process().paused()) broken.insert(node);
   }
   return {broken.begin(), broken.end()};
@@ -215,7 +219,7 @@ void World::RebuildIfBelowReadQuorum(const LiveClone& clone) {
     }
   }
   for (const auto& [pg, found] : copies) {
-    if (found.second >= 3) continue;
+    if (std::cmp_greater(found.second, options_.spare_copies())) continue;
     const quorum::RebuildCopies order{
         kClusterId, disks_->NewestMemberships().at(pg), found.first, {clone.named.timeline}};
     for (const quorum::Member& member : order.membership.members) {

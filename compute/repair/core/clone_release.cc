@@ -8,9 +8,9 @@
 namespace hexad::compute {
 namespace {
 
-bool AllMembersStore(const PgHealth& pg, TimelineId clone) {
-  const auto stored = static_cast<size_t>(pg.ReadableFor(clone).size());
-  return pg.membership.replacing.empty() && stored == pg.members.size();
+// The same members for all clones: a rebuild copies the parent from one member, with every fork.
+bool QuorumStoresAllTimelines(const PgHealth& pg) {
+  return pg.membership.Quorums().CanWrite(pg.readable);
 }
 
 bool MayRelease(TimelineId clone, const TimelineIndex& timelines, const ClusterHealth& health) {
@@ -18,7 +18,7 @@ bool MayRelease(TimelineId clone, const TimelineIndex& timelines, const ClusterH
   return std::ranges::all_of(timelines.PgsOf(clone), [&](PgId id) {
     const auto pg = std::ranges::lower_bound(health.pgs, id, {},
                                              [](const PgHealth& one) { return one.membership.pg; });
-    return pg != health.pgs.end() && pg->membership.pg == id && AllMembersStore(*pg, clone);
+    return pg != health.pgs.end() && pg->membership.pg == id && QuorumStoresAllTimelines(*pg);
   });
 }
 

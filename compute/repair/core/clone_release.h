@@ -1,5 +1,6 @@
-// When a clone stops holding back its ancestors' retention (docs/fork.md): once every member of all
-// its PGs stores it, and so keeps its pages through garbage collection.
+// When a clone stops holding back its ancestors' retention (docs/fork.md): once a write quorum of all
+// its PGs stores it, and so keeps its pages through garbage collection. A member that has missed it
+// is rebuilt from those.
 #pragma once
 
 #include <set>

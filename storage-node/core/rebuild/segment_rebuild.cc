@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
+#include "quorum/base/marks.h"
 #include "storage-node/log/meta_keys.h"
 
 namespace hexad::storage_node {
@@ -36,6 +37,18 @@ void SegmentRebuild::Request(const std::vector<TimelineId>& timelines, Instant n
   for (const TimelineId id : timelines) {
     const auto failure = failures_.find(id);
     if (failure == failures_.end() || now >= failure->second.retry_at) requested_.insert(id);
+  }
+}
+
+void SegmentRebuild::RequestLagging(Instant now, SegmentOutlet& out) {
+  for (auto& [id, timeline] : site_.timelines()) {
+    // If the running round does not help, the next gossip or refill notices it again.
+    if (!std::exchange(timeline.lacks_old_log, false) || timeline.dropped || is_running()) continue;
+    if (requested_.contains(id)) continue;
+    Request({id}, now);
+    if (!requested_.contains(id)) continue;
+    SOMETIMES(member_starts_its_own_rebuild);
+    out.Emit(LogUnavailable{site_.timelines().pg(), id, timeline.log.scl()});
   }
 }
 

@@ -1,6 +1,7 @@
-// Carries out the repairer's RebuildCopies for one segment, in rounds. A round surveys the peers,
-// then rebuilds the requested timelines and their ancestors one at a time, ancestors first. A
-// timeline that fails is skipped, and requests for it are ignored for a growing delay.
+// Rebuilds one segment's copies, in rounds: on the repairer's order, or because peers have deleted the
+// log that a copy lacks. A round surveys the peers, then rebuilds the requested timelines and their
+// ancestors one at a time, ancestors first. A timeline that fails is skipped, and requests for it
+// are ignored for a growing delay.
 #pragma once
 
 #include <deque>
@@ -26,6 +27,9 @@ class SegmentRebuild {
   // At loading: the disk may hold part of a missing timeline.
   void LoadPartial(TimelineId timeline, PartialCopy partial);
   void Request(const std::vector<TimelineId>& timelines, Instant now);
+  // Requests the copies that cannot catch up from the log. This must not depend on the repairer,
+  // which may itself be waiting for this member.
+  void RequestLagging(Instant now, SegmentOutlet& out);
   // The timeline is being dropped. Erases a partial copy, ahead of the drop's own write.
   void Drop(TimelineId timeline, SegmentOutlet& out);
 

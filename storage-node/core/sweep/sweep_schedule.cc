@@ -23,11 +23,11 @@ constexpr uint32_t kMaxInVain = 5;
 constexpr uint64_t kNegligibleShare = 32;  // of a timeline's bytes
 constexpr uint64_t kMaxChecksAtRest = 360;
 
+}  // namespace
+
 uint64_t VersionBytes(const TimelineUsage& usage) {
   return usage.live_bytes + usage.history_bytes + usage.clone_bytes + usage.held_bytes;
 }
-
-}  // namespace
 
 // An estimate, which assumes that the records above the last sweep's floor are evenly spaced.
 uint64_t SweepSchedule::RecordsPassed(const Inputs& now) const {

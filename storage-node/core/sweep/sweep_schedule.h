@@ -14,6 +14,9 @@ namespace hexad::storage_node {
 
 enum class SweepTrigger : uint8_t { kCoalesced, kTimer };
 
+// Of all page versions, whoever reads them.
+uint64_t VersionBytes(const TimelineUsage& usage);
+
 class SweepSchedule {
  public:
   // What the outcome of a sweep depends on.

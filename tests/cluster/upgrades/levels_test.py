@@ -54,7 +54,7 @@ class Levels(ClusterTest):
         self.use(self.new)
         self.restart("n1", "compute")
         self.assertIn(f"n2 runs Hexad {self.version}", self.hexad("upgrade", "--finish", code=REFUSED))
-        self.assertRegex(self.hexad("upgrade"), r"(?s)node n1 +99.0.0 +2 +3\n.*can be installed again")
+        self.assertRegex(self.hexad("upgrade"), r"(?s)node n1 +99.0.0 +3 +4\n.*can be installed again")
         self.use(self.old)
         self.restart("n1", "compute")
 
@@ -64,7 +64,7 @@ class Levels(ClusterTest):
                          f"compute on .* runs Hexad {self.version}")
         self.restart("compute")
         self.wait_for("the old compute's streams to close", lambda: not any(
-            caller["max_level"] == 2 and caller["connected"] for caller in self.json("upgrade")["callers"]))
+            caller["max_level"] == 3 and caller["connected"] for caller in self.json("upgrade")["callers"]))
         self.hexad("kill", "n4")
         self.assertIn("n4 is down", self.hexad("upgrade", "--finish", code=REFUSED))
         self.hexad("restart", "n4")
@@ -72,20 +72,24 @@ class Levels(ClusterTest):
         self.assertIn(f"this command runs Hexad {self.version}",
                       self.hexad("upgrade", "--finish", code=REFUSED))
         self.use(self.new)
-        self.assertEqual(self.levels(), [2] * 6)
-        self.assertIn("is at level 3 now", self.hexad("upgrade", "--finish"))
         self.assertEqual(self.levels(), [3] * 6)
+        self.assertIn("is at level 4 now", self.hexad("upgrade", "--finish"))
+        self.assertEqual(self.levels(), [4] * 6)
         self.assertEqual(self.json("upgrade", "--finish")["state"], "current")
         self.commit()
 
         self.use(self.old)
-        self.assertIn(f"Hexad 99.0.0 at level 3, the caller is Hexad {self.version} (levels 1 and 2)",
+        self.assertIn(f"Hexad 99.0.0 at level 4, the caller is Hexad {self.version} (levels 1 to 3)",
                       self.hexad("upgrade"))
         self.use(self.new)
         self.hexad("kill", "n1")
-        self.assert_node_exits(self.old, "n1", level=3)
+        self.assert_node_exits(self.old, "n1", level=4)
+        # An empty directory does not tell the old release that it is too old. Its peers do.
+        shutil.rmtree(self.data("n1"))
+        self.assert_node_exits(self.old, "n1", level=4)
         self.hexad("restart", "n1")
-        self.assertEqual(self.levels(), [3] * 6)
+        self.hexad("status", "--wait", "--timeout", "100s")
+        self.assertEqual(self.levels(), [4] * 6)
         self.assertEqual(self.column("select a from t order by a"), list(range(1, self.rows + 1)))
 
     def test_an_old_client_holds_up_the_finish_and_a_wiped_node_learns_the_level(self):
@@ -97,7 +101,7 @@ class Levels(ClusterTest):
             caller["kind"] == "client" and caller["connected"] for caller in self.json("upgrade")["callers"]))
         refusal = json.loads(self.attempt("upgrade", "--finish", "--json").stdout)
         self.assertEqual(refusal["blockers"],
-                         [f"client on 127.0.0.1 runs Hexad {self.version}, which does not speak level 3"])
+                         [f"client on 127.0.0.1 runs Hexad {self.version}, which does not speak level 4"])
         bench.terminate()
         bench.wait()
         self.wait_for("the nodes to see its streams close", lambda: not any(
@@ -105,7 +109,7 @@ class Levels(ClusterTest):
         self.hexad("upgrade", "--finish")
 
         self.hexad("wipe", "n2")
-        self.wait_for("n2 to learn the level", lambda: self.levels() == [3] * 6)
+        self.wait_for("n2 to learn the level", lambda: self.levels() == [4] * 6)
 
     def check_overlay_at_level_1(self):
         self.hexad("volume", "create", "files", "--page-size", "8192")
@@ -118,7 +122,7 @@ class Levels(ClusterTest):
         self.assertIn("at cluster level 1", result.stderr)
 
     def test_a_cluster_of_the_previous_release_stays_at_level_1_until_the_finish(self):
-        self.assertEqual(self.levels(), [2] * 6, "a new cluster")
+        self.assertEqual(self.levels(), [3] * 6, "a new cluster")
         self.hexad("down", "--wipe")
         previous = self.scratch / "previous/hexad"
         previous.parent.mkdir()
@@ -141,19 +145,11 @@ class Levels(ClusterTest):
         self.assertIn("hexad upgrade --finish", self.hexad(*bench, code=REFUSED))
         self.assertIn("hexad upgrade --finish", self.hexad("up", "--replicas", "1", code=REFUSED))
         self.check_overlay_at_level_1()
-        self.assertIn("is at level 2 now", self.hexad("upgrade", "--finish"))
+        self.assertIn("is at level 3 now", self.hexad("upgrade", "--finish"))
         self.hexad(*backup)
         (result,) = self.json(*bench)["rates"]
         self.assertGreater(result["samples"], 0)
         self.assertGreater(result["pages_verified"], 2 * 256)
-
-        # An empty directory does not tell the old release that it is too old. Its peers do.
-        self.hexad("kill", "n3")
-        shutil.rmtree(self.data("n3"))
-        self.assert_node_exits(previous, "n3", level=2)
-        self.hexad("restart", "n3")
-        self.hexad("status", "--wait", "--timeout", "100s")
-        self.assertEqual(self.levels(), [2] * 6)
 
 
 if __name__ == "__main__":

@@ -64,10 +64,12 @@ std::vector<Bug> ReadBugs(const fs::path& folder, const std::vector<std::string>
   return bugs;
 }
 
-// What a bug's program is run with, under the load that its text names.
+// What a bug's program is run with, under the load that its text names. Only a bug that names a
+// `level` needs more than the baseline, whose seeds stay put when later levels change.
 std::string Program(const fs::path& program, const Bug& bug) {
   const auto load = bug.fields.find("load");
-  return program.string() + (load == bug.fields.end() ? "" : " --" + load->second);
+  const char* const variant = bug.fields.contains("level") ? "" : " --baseline";
+  return program.string() + variant + (load == bug.fields.end() ? "" : " --" + load->second);
 }
 
 Run RunCommand(const std::string& command) {

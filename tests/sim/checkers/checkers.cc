@@ -6,6 +6,7 @@
 #include "tests/sim/checkers/backtracks.h"
 #include "tests/sim/checkers/begin_quorum.h"
 #include "tests/sim/checkers/bounds.h"
+#include "tests/sim/checkers/bytes_at_rest.h"
 #include "tests/sim/checkers/claims.h"
 #include "tests/sim/checkers/clones.h"
 #include "tests/sim/checkers/copies.h"
@@ -75,7 +76,10 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
   all.push_back(std::make_unique<GcFloorChecker>());
   all.push_back(std::make_unique<GaveUpChecker>());
   all.push_back(std::make_unique<BoundsChecker>(options.hot_log_limit_bytes));
-  if (!options.repair.on) all.push_back(std::make_unique<SpaceChecker>());
+  all.push_back(std::make_unique<SpaceChecker>());
+  if (options.bounds_space()) {
+    all.push_back(std::make_unique<BytesAtRestChecker>(options.coalesce_at_bytes));
+  }
   if (options.sql.clients > 0) {
     all.push_back(std::make_unique<SqlTransactionsChecker>());
     all.push_back(std::make_unique<SqlDatabaseChecker>(options.sql.shape));

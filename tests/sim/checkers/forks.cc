@@ -66,7 +66,7 @@ void ForksChecker::OnMeta(NodeIndex disk, std::string_view key, std::string_view
     if (fork.passed_by.size() < fork.pgs.front().write) continue;
     for (const quorum::Membership& pg : fork.pgs) {
       const size_t stored = ever_stored_[{clone, pg.pg}].size();
-      Expect(stored >= pg.copies(), "R passes the fork of clone ", absl::Hex(clone.value()),
+      Expect(stored >= pg.write, "R passes the fork of clone ", absl::Hex(clone.value()),
              ", which only ", stored, " disks have stored in PG ", pg.pg.value());
     }
   }

@@ -59,12 +59,13 @@ void MembershipChecker::OnTold(const quorum::Membership& membership) {
 void MembershipChecker::ExpectSpread(const quorum::Membership& membership) {
   std::map<AzId, int> places;
   for (size_t i = 0; i < membership.copies(); ++i) ++places[membership.members[i].az];
-  const bool spread = std::ranges::all_of(places, [](const auto& az) { return az.second == 2; });
+  const bool spread = std::ranges::all_of(
+      places, [&](const auto& az) { return std::cmp_equal(3 * az.second, membership.copies()); });
   const bool stays = std::ranges::all_of(membership.replacing, [&](const auto& change) {
     return membership.members[change.leaving].az == membership.members[change.joining].az;
   });
   Expect(spread && stays, "membership epoch ", membership.epoch.value(), " of PG ",
-         membership.pg.value(), " does not keep two members in each AZ");
+         membership.pg.value(), " does not keep a third of its members in each AZ");
 }
 
 // Two quorums miss each other if one lies in some disks, and the other one in the rest.

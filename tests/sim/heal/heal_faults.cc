@@ -30,7 +30,6 @@ void LoseLogOfOnePg(storage_node::MemorySegmentStore& disk, uint64_t draw) {
 }
 
 void TrimLogOfPeers(World& world, NodeIndex absent) {
-  constexpr size_t kPeers = 5;
   std::map<std::pair<PgId, TimelineId>, std::vector<std::pair<Lsn, NodeIndex>>> coalesced;
   for (NodeIndex node = 0; node < world.nodes(); ++node) {
     if (node == absent || world.core(node) == nullptr || world.harmed(node)) continue;
@@ -39,7 +38,7 @@ void TrimLogOfPeers(World& world, NodeIndex absent) {
     }
   }
   for (const auto& [copy, peers] : coalesced) {
-    if (peers.size() != kPeers) continue;
+    if (peers.size() + 1 != world.options().copies) continue;
     const auto& [pg, timeline] = copy;
     for (const auto& [mark, node] : peers) {
       storage_node::SegmentStore& disk = world.fabric().node(node).disk();

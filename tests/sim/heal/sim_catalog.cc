@@ -96,7 +96,9 @@ bool SimCatalog::CreateFirstPg(quorum::Manifest& volume) {
   const compute::ClusterView view = compute::Repairer(client_.calls()).Look().view;
   quorum::Membership& first = volume.pgs.front();
   first.pg = quorum::MakePgId(volume.timeline, 0);
-  auto members = quorum::PlaceSegments(first.pg.value(), compute::DisksForNewPg(view, 6), 6);
+  const auto copies = static_cast<int>(first.copies());
+  auto members =
+      quorum::PlaceSegments(first.pg.value(), compute::DisksForNewPg(view, copies), copies);
   if (!members.ok() || client_.calls()->stopped()) return false;
   first.members = *std::move(members);
   return SegmentCreator(client_, volume).Run();

@@ -127,7 +127,7 @@ std::string ToleranceCheck::WhatIsUnrepaired() {
     repairs.WipeIfNoSpare(world_.fabric().IndexOf(node));
   }
   const compute::Tolerance tolerance = compute::CanLose(health, compute::Access::kWrite);
-  if (tolerance.nodes < 2 || !tolerance.az) {
+  if (std::cmp_less(tolerance.nodes, world_.options().spare_copies()) || !tolerance.az) {
     return absl::StrCat("can_lose is ", tolerance.nodes, tolerance.az ? " or a zone" : ", no zone");
   }
   for (NodeIndex node = 0; node < world_.nodes(); ++node) {

@@ -76,6 +76,7 @@ RecoveryRun::RecoveryRun(const SimOptions& options, const World::Narrate& narrat
   compute_.load = options.load;
   compute_.lal = options.lal;
   compute_.mark_every = options.mark_every;
+  compute_.min_outage = options.min_outage;
 }
 
 // Of nine nodes, the last three are spares.
@@ -83,6 +84,7 @@ void RecoveryRun::MakeNodes() {
   std::vector<storage_node::NodeOptions> nodes(options_.nodes);
   for (size_t i = 0; i < nodes.size(); ++i) {
     storage_node::NodeOptions& node = nodes[i];
+    node.level = options_.level;
     node.node = NodeId(absl::StrCat("n", i + 1));
     node.az = AzId(std::string(1, "aabbccabc"[i]));
     node.incarnation = Incarnation(kFirstIncarnation + i);

@@ -11,6 +11,7 @@ compute::VolumeCoreOptions VolumeOptionsOf(const SimOptions& options) {
   core.writer.lal = quorum::kMaxLal;
   core.commit_timeout = options.load.commit_timeout;
   core.mark_every = options.mark_every;
+  core.min_outage = options.min_outage;
   core.hold_ttl = kSimHoldTtl;
   return core;
 }
@@ -24,6 +25,7 @@ Region::Region(Scheduler& scheduler, const SimOptions& options, Narrator say, ui
     node.az = AzId(std::string(1, "aabbcc"[i]));
     node.incarnation = Incarnation(kFirstIncarnation + i);
     node.seed = prng_.Next();
+    node.level = options.level;
     node.coalesce_at_bytes = options.coalesce_at_bytes;
     node.sweep_every = Duration::Millis(700);
     node.gossip_every = Duration::Millis(300);

@@ -34,14 +34,15 @@ TEST_F(Refills, FillOnlyTheMembersThatAWriteQuorumLacks) {
   EXPECT_EQ(fetches[0].target, 4) << "it lacks least";
   EXPECT_EQ(fetches[0].source, 0);
   EXPECT_TRUE(refills.Plan(held, now).empty()) << "that one is on its way";
-  EXPECT_EQ(refills.Fetched(0, /*is_empty=*/false, now), 4);
-  EXPECT_EQ(refills.Fetched(0, /*is_empty=*/false, now), std::nullopt) << "nobody waits for it";
+  EXPECT_EQ(refills.Fetched(0, now), 4);
+  EXPECT_EQ(refills.Fetched(0, now), std::nullopt) << "nobody waits for it";
 }
 
 TEST_F(Refills, APairThatFailedIsTriedLastAndNotAtOnce) {
   held.listed = quorum::MemberSet(0b010011);  // two sources and one target
   ASSERT_EQ(refills.Plan(held, now).at(0).source, 0);
-  EXPECT_EQ(refills.Fetched(0, /*is_empty=*/true, now), std::nullopt);
+  EXPECT_EQ(refills.Fetched(0, now), 4);
+  refills.Stored(4, /*moved=*/false, now);
   ASSERT_EQ(refills.Plan(held, now).at(0).source, 1);
   refills.Refused(1, now);
   EXPECT_TRUE(refills.Plan(held, now).empty());
@@ -54,7 +55,7 @@ TEST_F(Refills, ASourceThatGivesNothingIsDoneWithoutOnlyIfTheOthersAreEnough) {
   for (int round = 0; round < 3; ++round, now = now + kRetryAfter) {
     EXPECT_FALSE(refills.CanDoWithoutSources(held, now));
     ASSERT_FALSE(refills.Plan(held, now).empty());
-    refills.Fetched(0, /*is_empty=*/true, now);
+    refills.Stored(refills.Fetched(0, now).value(), /*moved=*/false, now);
   }
   EXPECT_EQ(refills.Faulty(held.Complete()), quorum::MemberSet(0b1));
   EXPECT_FALSE(refills.CanDoWithoutSources(held, now)) << "it may still recover";

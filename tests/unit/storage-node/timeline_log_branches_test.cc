@@ -5,6 +5,7 @@
 #include "gtest/gtest.h"
 #include "quorum/base/prng.h"
 #include "storage-node/log/timeline_log.h"
+#include "storage-node/log/undone_log.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -63,6 +64,38 @@ TEST_F(Backtracked, TheHeadIsCutAndTheBranchStaysWhole) {
   EXPECT_EQ(log.SclOn(left), Lsn(9));
   EXPECT_EQ(log.VdlOn(left.path), Lsn(9)) << "what is left behind was recovered";
   EXPECT_EQ(log.BranchToFill(), nullptr);
+}
+
+TEST_F(Backtracked, AnIdlePgPassesTheBranchOnceItHasExpired) {
+  TimelineLog log = With(second);
+  log.HearVdl(E(2), Lsn(2002));
+  log.HearPgmrpl(Lsn(4));
+  LoadBranch(log);
+  EXPECT_EQ(EndOfUndoneLog(log), Lsn::None()) << "the backtrack can still be undone";
+  log.HearPgmrpl(Lsn(2001));
+  log.SetReadHold(Lsn(3));
+  EXPECT_EQ(EndOfUndoneLog(log), Lsn::None());
+  log.SetReadHold(Lsn::Max());
+  const auto plan = log.PlanCoalesce({}, EndOfUndoneLog(log));
+  ASSERT_TRUE(plan.has_value());
+  EXPECT_EQ(plan->floor, Lsn(2000));
+  EXPECT_EQ(plan->visible, plan->head);
+  log.CoalesceStarted(*plan);
+  log.CoalesceDone(plan->up_to);
+  EXPECT_EQ(EndOfUndoneLog(log), Lsn::None());
+
+  TimelineLog restarted(kTimeline, second, log.Mark());
+  EXPECT_EQ(restarted.scl(), Lsn(4));
+  LoadHead(restarted);
+  EXPECT_EQ(restarted.scl(), Lsn(2002));
+}
+
+TEST_F(Backtracked, APgThatLacksPartOfTheHeadPassesNothing) {
+  TimelineLog log = With(second);
+  log.Load(Box(E(1), 1, 3, 0));
+  log.HearVdl(E(2), Lsn(2002));
+  log.HearPgmrpl(Lsn(2001));
+  EXPECT_EQ(EndOfUndoneLog(log), Lsn::None());
 }
 
 TEST_F(Backtracked, TheCoalescerTakesTheBranchWithTheHead) {

@@ -97,19 +97,22 @@ TEST_F(CopyHealthTest, AMissedCloneIsRebuiltAndDoesNotTaintItsParent) {
   EXPECT_THAT(StepsAt(0), IsEmpty());
 }
 
-TEST_F(CopyHealthTest, ACloneIsReleasedOnceItIsNamedAndOnEveryMemberOfEveryPg) {
+TEST_F(CopyHealthTest, ACloneIsReleasedOnceItIsNamedAndOnAWriteQuorumOfEveryPg) {
   const auto releases = [&] { return watch_.Plan(view_, AssessHealth(view_), Instant()).releases; };
-  CloneOn({1, 2, 3, 4, 5});
+  CloneOn({1, 2, 3});
   Segment(1).copies.back().unreleased = true;
+  releases();
   EXPECT_THAT(releases(), IsEmpty());
-  CloneOn({6});
+  CloneOn({4, 5, 6});
   Disk(2).disk_full = true;  // that is when the space is needed
   ASSERT_EQ(releases().size(), 1U);
   EXPECT_EQ(Describe(releases()[0]), "PG 1: n1 releases 1 clone");
   EXPECT_THAT(StepsAt(0), IsEmpty());
 
   const ClusterView complete = view_;
-  view_.reports.erase(Node(6));
+  for (const int n : {5, 6}) view_.reports.erase(Node(n));
+  EXPECT_EQ(releases().size(), 1U) << "a zone is away";
+  view_.reports.erase(Node(4));
   EXPECT_THAT(releases(), IsEmpty());
   view_ = complete;
   view_.catalog->named.erase(kClone);
@@ -125,8 +128,10 @@ TEST_F(CopyHealthTest, ACloneIsReleasedOnceItIsNamedAndOnEveryMemberOfEveryPg) {
     for (quorum::CopyReport& copy : Segment(n).copies) copy.pg_count = 2;
   }
   EXPECT_EQ(releases().size(), 1U);
-  Disk(6).segments.back().copies.pop_back();
-  --Disk(6).segments.back().timelines;
+  for (const int n : {4, 5, 6}) {
+    Disk(n).segments.back().copies.pop_back();
+    --Disk(n).segments.back().timelines;
+  }
   EXPECT_THAT(releases(), IsEmpty());
 }
 

@@ -1,0 +1,34 @@
+// I31: at rest, a segment stores little more than volumes, holds and followers can read. I19 trusts
+// the node's GC floor, so it cannot see a floor that is stuck, nor any log.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "tests/sim/checker.h"
+#include "tests/sim/checkers/segments_at_rest.h"
+
+namespace hexad::sim {
+
+// REQUIRES: cluster level 3.
+class BytesAtRestChecker : public Checker {
+ public:
+  // A copy of any size may keep `spare_log_bytes` for absent members.
+  explicit BytesAtRestChecker(uint64_t spare_log_bytes) : spare_log_bytes_(spare_log_bytes) {}
+
+  std::string name() const override { return "I31 bytes at rest"; }
+  void See(const Event& event) override { at_rest_.See(event); }
+  void Look(const WorldView& world) override;
+
+ private:
+  using Copy = storage_node::SegmentDescription;
+
+  void ExpectLittleLog(NodeIndex node, const Copy& copy, const storage_node::SegmentStore& disk);
+  void ExpectNothingUndone(const RestingSegment& segment, const Copy& copy,
+                           const storage_node::SegmentStore& disk);
+
+  const uint64_t spare_log_bytes_;
+  SegmentsAtRest at_rest_{kLogRest};
+};
+
+}  // namespace hexad::sim
