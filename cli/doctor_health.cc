@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/doctor.h"
+#include "cli/format.h"
 #include "cli/replicas/replica_text.h"
+#include "cli/volume_space.h"
 #include "control/base/explain.h"
 #include "control/status/slack.h"
 
@@ -174,8 +176,8 @@ void CheckFullMinority(const control::ClusterPicture& cluster, Findings& finding
   for (const control::NodePicture& node : cluster.nodes) {
     if (!node.disk_full || node.space.headroom().until_full > 0) continue;
     findings.push_back(
-        {Severity::kProblem, node.id + " has a full disk, and its peers keep all log that it lacks",
-         "deleting data frees no space on it, and its peers fill up too",
+        {Severity::kProblem, node.id + " has a full disk, and falls behind its peers",
+         "it stores no more log, so deleting data frees no space on it",
          absl::StrCat("enlarge its disk; or ", control::Command({"replace", node.id}),
                       "; or delete data, let it expire, and run ",
                       control::Command({"wipe", node.id}), " (docs/space.md)")});
@@ -188,14 +190,16 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
     if (!node.disk_full && node.space.headroom().until_low == 0) low.push_back(node.id);
   }
   if (low.empty()) return;
-  findings.push_back(
-      {Severity::kProblem,
-       absl::StrCat("disk space is low on ", absl::StrJoin(low, ", "), ", so writes may fail"),
-       "a volume that needs these nodes for its write quorum cannot grow, and read holds lapse; "
-       "deleted data keeps its space until retention expires",
-       absl::StrCat(control::Command({"volume", "list"}), "; delete data, then ",
-                    control::Command({"volume", "retain", "NAME", "--retention", "1s"}),
-                    " (docs/space.md)")});
+  Finding& finding = findings.emplace_back(Finding{
+      Severity::kProblem,
+      absl::StrCat("disk space is low on ", absl::StrJoin(low, ", "), ", so writes may fail"),
+      "a volume that needs these nodes for its write quorum cannot grow, and read holds lapse",
+      control::Command({"volume", "list"}) + " shows what uses the space (docs/space.md)"});
+  if (const auto holder = LargestSpaceHolder(cluster)) {
+    absl::StrAppend(&finding.why, "; the largest part, ", Bytes(holder->bytes), " per copy, is ",
+                    holder->what);
+    finding.next = absl::StrCat(holder->remedy, "; ", finding.next);
+  }
   for (const control::VolumePicture& volume : cluster.volumes) {
     if (volume.server.empty() || volume.server_status.stopped) continue;
     if (!control::AcceptsOnlyDeletions(volume, cluster)) continue;

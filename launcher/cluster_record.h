@@ -96,6 +96,8 @@ struct ClusterRecord {
   std::vector<ComputeRecord> replicas = {};  // of the SQL endpoint; they have no gRPC address
   std::string reader_sql = {};               // leads to them; empty without any
 
+  bool three_copies = false;  // new volumes get a quorum of 2 of 3, unless they name one
+
   // systemd runs the processes on other machines, and this is the administrator's directory.
   bool on_hosts() const { return !deployment.hosts.empty(); }
   const HostRecord* HostOf(const std::string& process) const;  // of a node or compute, or nullptr

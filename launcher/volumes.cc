@@ -52,6 +52,14 @@ absl::Status UnknownVolume(const std::string& name) {
                                                        "", control::Command({"volume", "list"})});
 }
 
+compute::CreateOptions WithDefaultQuorum(const ClusterRecord& record,
+                                         compute::CreateOptions options) {
+  if (!record.three_copies) return options;
+  options.write = 2;
+  options.of = 3;
+  return options;
+}
+
 absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
                           const std::string& name, const compute::CreateOptions& options) {
   absl::Status found = cluster.Find(name).status();
@@ -61,7 +69,7 @@ absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
                            {absl::StrCat("cannot find out whether volume ", name, " exists"),
                             std::string(found.message()), control::Command({"status"})});
   }
-  const absl::Status created = cluster.Create(name, options);
+  const absl::Status created = cluster.Create(name, WithDefaultQuorum(launcher.record(), options));
   if (absl::IsAlreadyExists(created)) return absl::OkStatus();
   if (!created.ok()) {
     return control::Failed(created.code(),

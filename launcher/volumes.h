@@ -22,7 +22,10 @@ absl::StatusOr<std::unique_ptr<compute::Cluster>> ConnectToNodes(const ClusterDi
 // Where SQL's clients find the cluster. UNAVAILABLE if its compute does not run, for the same reason.
 absl::StatusOr<std::string> SqlAddressOf(const ClusterDir& dir);
 
-// Creates the volume unless it exists.
+compute::CreateOptions WithDefaultQuorum(const ClusterRecord& record,
+                                         compute::CreateOptions options);
+
+// Creates the volume, with the cluster's default quorum, unless it exists.
 absl::Status EnsureVolume(const Launcher& launcher, compute::Cluster& cluster,
                           const std::string& name, const compute::CreateOptions& options = {});
 

@@ -14,7 +14,7 @@
 #include "cli/verbs/verbs.h"
 #include "cli/verbs/volume_drop.h"
 #include "cli/verbs/volume_retain.h"
-#include "cli/verbs/volume_space.h"
+#include "cli/volume_space.h"
 #include "control/base/explain.h"
 #include "control/status/picture.h"
 #include "control/status/slack.h"
@@ -33,7 +33,7 @@ struct VolumeOptions {
   std::string name;
   uint32_t page_size = 4096;
   uint32_t pages_per_pg = 0;
-  std::string quorum = "4/6";
+  std::optional<std::string> quorum;
   RetainOptions retain;
 };
 
@@ -41,13 +41,14 @@ constexpr uint32_t kMinPageSize = 4096;
 constexpr uint32_t kMaxPageSize = 65536;
 
 absl::StatusOr<compute::CreateOptions> CheckedOptions(const VolumeOptions& options) {
+  const std::string quorum = options.quorum.value_or("4/6");
   const uint32_t size = options.page_size;
   if ((size & (size - 1)) != 0 || size < kMinPageSize || size > kMaxPageSize) {
     return WrongUsage({absl::StrCat("--page-size ", size, " is invalid"),
                        "the page size must be a power of two from 4096 to 65536 bytes",
                        "--page-size 4096"});
   }
-  const std::vector<std::string> parts = absl::StrSplit(options.quorum, '/');
+  const std::vector<std::string> parts = absl::StrSplit(quorum, '/');
   compute::CreateOptions create;
   create.page_size = size;
   create.pages_per_pg = options.pages_per_pg;
@@ -55,7 +56,7 @@ absl::StatusOr<compute::CreateOptions> CheckedOptions(const VolumeOptions& optio
                        absl::SimpleAtoi(parts[1], &create.of);
   if (!numbers ||
       !quorum::QuorumSet::KOfN(static_cast<int>(create.write), static_cast<int>(create.of)).ok()) {
-    return WrongUsage({absl::StrCat("--quorum ", options.quorum, " is invalid"),
+    return WrongUsage({absl::StrCat("--quorum ", quorum, " is invalid"),
                        "the format is WRITE/COPIES, and WRITE must be a majority of the copies",
                        "--quorum 4/6"});
   }
@@ -81,12 +82,13 @@ absl::StatusOr<control::ClusterPicture> LookAt(launcher::Launcher& launcher) {
 
 absl::Status RunCreate(const Session& session, const VolumeOptions& options) {
   if (absl::Status named = launcher::CheckVolumeName(options.name); !named.ok()) return named;
-  const auto create = CheckedOptions(options);
+  auto create = CheckedOptions(options);
   if (!create.ok()) return create.status();
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   auto cluster = launcher::ConnectToNodes(launcher->dir());
   if (!cluster.ok()) return cluster.status();
+  if (!options.quorum) *create = launcher::WithDefaultQuorum(launcher->record(), *create);
   const absl::Status created = (*cluster)->Create(options.name, *create);
   if (!created.ok()) {
     return Explained(created, absl::StrCat("cannot create volume ", options.name),
@@ -95,7 +97,7 @@ absl::Status RunCreate(const Session& session, const VolumeOptions& options) {
   }
   if (session.json) session.Print({{"name", options.name}, {"page_size", create->page_size}});
   session.Say(absl::StrCat("volume ", options.name, " created: pages of ", create->page_size,
-                           " bytes, write quorum ", options.quorum));
+                           " bytes, write quorum ", create->write, "/", create->of));
   return absl::OkStatus();
 }
 
@@ -216,8 +218,9 @@ void AddVolume(CLI::App& app, Session& session) {
       ->capture_default_str();
   create->add_option("--pages-per-pg", options->pages_per_pg,
                      "Pages per protection group (default: 1 GiB of pages)");
-  create->add_option("--quorum", options->quorum, "Write quorum, as WRITE/COPIES")
-      ->capture_default_str();
+  create->add_option(
+      "--quorum", options->quorum,
+      "Write quorum, as WRITE/COPIES, such as 2/3 (default: 4/6, or as in hexad init)");
   create->callback([&session, options] {
     session.run = [&session, options] { return RunCreate(session, *options); };
   });

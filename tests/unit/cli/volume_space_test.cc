@@ -1,5 +1,5 @@
 // From the nodes' descriptions to the space table of `hexad volume list`.
-#include "cli/verbs/volume_space.h"
+#include "cli/volume_space.h"
 
 #include <gmock/gmock.h>
 
@@ -82,6 +82,34 @@ TEST_F(VolumeSpaceTest, HeldNamesTheReadersOfAllCopiesAndUnreleasedClones) {
   clone.set_name("c");
   clone.add_held_ancestors(1);
   EXPECT_THAT(Printed(), testing::HasSubstr("9 B (mount /m on h, unreleased clone c)"));
+}
+
+TEST_F(VolumeSpaceTest, TheAdviceFitsTheLargestHolder) {
+  Name(1, "v");
+  Name(2, "child");
+  v1::TimelineUsage& usage = *AddCopy(1, 1, 500).mutable_usage();
+  const auto advice = [&] {
+    cluster_.usage.clear();
+    control::AddSpaceUsage(descriptions_, cluster_);
+    const auto holder = LargestSpaceHolder(cluster_);
+    return holder.has_value() ? holder->what + ": " + holder->remedy : "";
+  };
+  EXPECT_EQ(advice(), "");
+  usage.set_history_bytes(10);
+  EXPECT_THAT(advice(), testing::ContainsRegex("^history of v: .*retain v .*deletes its history"));
+  usage.set_log_bytes(20);
+  cluster_.volumes[0].pgs.emplace_back().segments.push_back({.node = "n6"});
+  EXPECT_THAT(advice(), testing::StartsWith("log of v (n6): bring these nodes back"));
+  usage.set_clone_bytes(30);
+  AddCopy(2, 1, 40).add_ancestors(1);
+  EXPECT_THAT(advice(), testing::StartsWith("old pages of v for clones (child): drop the clones"));
+}
+
+TEST_F(VolumeSpaceTest, LogNamesTheBackup) {
+  Name(1, "v");
+  AddCopy(1, 1, 500).mutable_usage()->set_log_bytes(9);
+  cluster_.jobs.all.push_back({{control::JobKind::kBackup, "v"}, control::JobSpec()});
+  EXPECT_THAT(Printed(), testing::HasSubstr("9 B (backup)"));
 }
 
 TEST_F(VolumeSpaceTest, ADroppedParentIsListedWithTheClonesThatKeepIt) {
