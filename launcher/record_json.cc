@@ -107,6 +107,7 @@ void ClusterRecordFields(JsonValue json, ClusterRecord& record) {
   json.OmittedIfEmpty("standbys", record.standbys, ListOf(ComputeRecordFields<true>));
   json.OmittedIfEmpty("replicas", record.replicas, ListOf(ComputeRecordFields<false>));
   if (!record.replicas.empty()) json.Field("reader_sql", record.reader_sql);
+  if (json.is_reading() || record.three_copies) json.Defaulted("three_copies", record.three_copies);
   json.OmittedIfEmpty("founders", record.founders, ListOf(NodeRecordFields));
   json.OmittedIfEmpty("roster", record.roster, ListOf(RosterNodeFields));
   if (record.format == kHostsRecordFormat) {

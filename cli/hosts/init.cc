@@ -22,6 +22,7 @@ using launcher::HostRecord;
 struct InitOptions {
   launcher::InitRequest request;
   std::optional<std::string> repair_after;
+  std::optional<std::string> quorum;
   bool dry_run = false;
 };
 
@@ -47,6 +48,7 @@ nlohmann::ordered_json InitJson(const Session& session, const launcher::HostsPla
   nlohmann::ordered_json json = {{"hosts", nlohmann::ordered_json::array()},
                                  {"servers", nlohmann::ordered_json::array()},
                                  {"tls", !record.deployment.insecure},
+                                 {"quorum", record.three_copies ? "2/3" : "4/6"},
                                  {"new_ca", plan.new_authority},
                                  {"new_password", plan.new_password},
                                  {"added", plan.added},
@@ -73,6 +75,10 @@ void SayLayout(const Session& session, const launcher::HostsPlan& plan) {
       record.deployment.insecure
           ? ", without TLS: anyone who reaches them can read and change all data"
           : ", with mutual TLS"));
+  if (record.three_copies) {
+    session.Say(
+        "  new volumes have three copies, and survive the loss of one (docs/three-copies.md)");
+  }
   for (const HostRecord& host : record.deployment.hosts) {
     std::string line = absl::StrCat("  ", host.name, ": zone ", host.az, ", ",
                                     absl::StrJoin(NodeIdsOn(record, host), " and "), ", bundle ",
@@ -113,6 +119,7 @@ absl::Status RunInit(const Session& session, InitOptions options) {
     if (!ms.ok()) return ms.status();
     options.request.repair_after_ms = *ms;
   }
+  if (options.quorum) options.request.three_copies = *options.quorum == "2/3";
   const auto plan = launcher::InitDirectory(session.dir, options.request, options.dry_run);
   if (!plan.ok()) return plan.status();
   if (session.json) {
@@ -172,6 +179,8 @@ void AddInit(CLI::App& app, Session& session) {
   verb->add_option("--fill-rate", request.fill_rate,
                    "Rebuild rate limit per node, in MB/s (default: 100)")
       ->check(CLI::Range(1, 100'000));
+  verb->add_option("--quorum", options->quorum, "Write quorum of new volumes (default: 4/6)")
+      ->check(CLI::IsMember({"4/6", "2/3"}));
   verb->add_flag("--dry-run", options->dry_run, "Show the layout; change nothing");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunInit(session, *options); };

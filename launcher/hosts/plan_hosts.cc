@@ -287,6 +287,7 @@ absl::StatusOr<HostsPlan> PlanHosts(const InitRequest& request, const ClusterRec
   if (absl::Status changed = ChangeServers(request, record); !changed.ok()) return changed;
   record.repair_after_ms = request.repair_after_ms.value_or(record.repair_after_ms);
   record.fill_rate = request.fill_rate.value_or(record.fill_rate);
+  record.three_copies = request.three_copies.value_or(record.three_copies);
   return plan;
 }
 

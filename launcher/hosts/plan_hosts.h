@@ -28,6 +28,7 @@ struct InitRequest {
   bool insecure = false;
   std::optional<int64_t> repair_after_ms = {};
   std::optional<uint32_t> fill_rate = {};
+  std::optional<bool> three_copies = {};
 };
 
 struct HostsPlan {

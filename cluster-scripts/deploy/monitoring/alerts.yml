@@ -20,12 +20,20 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: A volume or the metadata has fewer than four healthy copies, so writes may be blocked
+          summary: A volume or the metadata has too few healthy copies for a write quorum, so writes may be blocked
           description: Start the nodes that are down. hexad doctor names them.
 
       - alert: HexadCopiesMissing
         expr: |
-          max by (cluster) (hexad_compute_can_lose_nodes) < 2
+          (
+            max by (cluster) (hexad_compute_can_lose_nodes) < 2
+            # A healthy volume with three copies can lose only one.
+            unless (
+              max by (cluster) (hexad_compute_can_lose_nodes) == 1
+              and max by (cluster) (hexad_compute_pgs_not_whole) == 0
+              and min by (cluster) (count by (cluster, pg) (group by (cluster, pg, instance) (hexad_node_scl))) == 3
+            )
+          )
           or (
             (
               min by (cluster) (count by (cluster, pg) (group by (cluster, pg, instance) (hexad_node_scl))) < 6
@@ -37,7 +45,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Some data has fewer than six healthy copies
+          summary: Some data lacks a healthy copy
           description: Restart no other node. hexad doctor says what the repair waits for.
 
       - alert: HexadNoRepairer
@@ -58,7 +66,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} is near its disk reserve, or will reach it within six hours"
-          description: Enlarge the disk or delete data. hexad volume list shows what uses the space.
+          description: Enlarge the disk, or free space. hexad volume list shows what uses it.
 
       - alert: HexadDiskFull
         expr: |

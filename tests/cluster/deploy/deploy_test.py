@@ -98,6 +98,19 @@ class DeployTest(LoopbackTest):
         self.hexad("up")
         self.hexad("page", "dev", "1", "--write", "moved")
 
+    def test_three_copies(self):
+        self.assertEqual(self.json("init", "--hosts", f"{H1},{H2},{H3}", "--quorum", "2/3")["quorum"], "2/3")
+        self.assertEqual(self.json("init")["quorum"], "2/3", "a renewal keeps it")
+        self.join(H1, H2, H3)
+        self.hexad("up")
+        self.assertIn("write quorum 2/3", self.hexad("volume", "create", "small"))
+        self.assertIn("write quorum 4/6", self.hexad("volume", "create", "large", "--quorum", "4/6"))
+        self.assertRegex(self.hexad("volume", "list"), r"main .* 2/3 ")
+        self.await_findings(lambda text: not text)
+        self.power_off(H3)
+        self.hexad("page", "main", "0", "--write", "two of three")
+        self.assertIn("two of three", self.hexad("page", "main", "0"))
+
     def test_swap(self):
         """A host is added, and another drained and removed. Before that, the directory is lost and made anew."""
         self.hexad("init", "--hosts", f"{H1},{H2},{H3}")

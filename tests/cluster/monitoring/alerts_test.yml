@@ -39,6 +39,19 @@ tests:
       - {expr: *firing, eval_time: 42m, exp_samples: [*repairer, *copies, *quorum]}
       - {expr: *firing, eval_time: 75m, exp_samples: [*repairer, *copies, *quorum]}
 
+  - name: a volume with three copies is healthy, and then loses one
+    interval: 1m
+    input_series:
+      - {series: 'up{job="hexad", instance="c1"}', values: 1x60}
+      - {series: 'hexad_compute_can_lose_nodes{instance="c1"}', values: 1x29 0x30}
+      - {series: 'hexad_compute_pgs_not_whole{instance="c1"}', values: 0x29 1x30}
+      - {series: 'hexad_node_scl{instance="n1", pg="1"}', values: 5x60}
+      - {series: 'hexad_node_scl{instance="n3", pg="1"}', values: 5x60}
+      - {series: 'hexad_node_scl{instance="n5", pg="1"}', values: 5x29 stale}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 25m, exp_samples: []}
+      - {expr: *firing, eval_time: 45m, exp_samples: [*copies]}
+
   - name: n1 is near its reserve and then dies, n2 fills fast, n3 is below its reserve, n4 refuses writes, n5 is fine
     interval: 1m
     input_series:
