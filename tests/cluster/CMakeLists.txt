@@ -120,8 +120,9 @@ foreach(group backup cli healing jobs mirror monitoring mounts servers upgrades)
   endforeach()
 endforeach()
 set_tests_properties(cluster.servers.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: 30 minutes
+set_tests_properties(cluster.servers.zone_away_test PROPERTIES TIMEOUT 5400)  # HEXAD_LONG: an hour
 
-foreach(case lifecycle swap recover)
+foreach(case lifecycle swap recover three_copies)
   hexad_python_test(cluster.deploy.${case} deploy/deploy_test.py $<TARGET_FILE:hexad> DeployTest.test_${case})
   set_tests_properties(cluster.deploy.${case} PROPERTIES TIMEOUT ${many_cycles})
   hexad_runs_in_pairs(left cluster.deploy.${case})
@@ -145,7 +146,8 @@ set(slow_tests
     monitoring.prometheus_test
     mounts.files_test mounts.retention_test
     servers.candidates_test servers.endpoint_test servers.full_disks_test servers.host_endpoints_test servers.pool_test
-    servers.replicas_test servers.soak_test servers.sql_replicas_test servers.supervisor_test servers.takeovers_test)
+    servers.replicas_test servers.soak_test servers.sql_replicas_test servers.supervisor_test servers.takeovers_test
+    servers.zone_away_test)
 list(TRANSFORM slow_tests PREPEND cluster.)
 hexad_run_in(slow ${slow_tests})
 hexad_run_in(asan cluster.engine_test cluster.engine_pages_test cluster.usage_test cluster.tour_test)
