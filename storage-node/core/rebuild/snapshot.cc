@@ -112,7 +112,12 @@ absl::StatusOr<SnapshotPlan> PlanSnapshot(const WantedTimeline& wanted, const Su
   }
   std::erase_if(sources,
                 [&](const SnapshotSource& source) { return !source.KeepsAll(plan.clones); });
-  std::swap(sources.front(), sources[attempt % sources.size()]);
+  // A member that was away as well has an old snapshot, whose log is gone too.
+  const Holder& best = *sources.front().holder;
+  const Lsn recent = wanted.dropped ? Lsn::None() : std::min(best.mark.up_to, best.told.scl);
+  const auto lagging = std::ranges::stable_partition(
+      sources, [&](const SnapshotSource& source) { return source.holder->told.scl >= recent; });
+  std::swap(sources.front(), sources[attempt % (sources.size() - lagging.size())]);
   plan.mark = sources.front().holder->mark;
   plan.needed = plan.mark.gc_floor;  // it is above the mark while the source coalesces
   if (wanted.dropped) plan.needed = LastCoalesced(plan.clones, plan.needed);
