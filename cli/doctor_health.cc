@@ -10,7 +10,7 @@
 #include "cli/doctor.h"
 #include "cli/format.h"
 #include "cli/replicas/replica_text.h"
-#include "cli/volume_space.h"
+#include "cli/status/volume_space.h"
 #include "control/base/explain.h"
 #include "control/status/slack.h"
 
@@ -196,8 +196,8 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
       "a volume that needs these nodes for its write quorum cannot grow, and read holds lapse",
       control::Command({"volume", "list"}) + " shows what uses the space (docs/space.md)"});
   if (const auto holder = LargestSpaceHolder(cluster)) {
-    absl::StrAppend(&finding.why, "; the largest part, ", Bytes(holder->bytes), " per copy, is ",
-                    holder->what);
+    absl::StrAppend(&finding.why, "; other programs' files count too. Hexad's largest part, ",
+                    Bytes(holder->bytes), " per copy, is ", holder->what);
     finding.next = absl::StrCat(holder->remedy, "; ", finding.next);
   }
   for (const control::VolumePicture& volume : cluster.volumes) {

@@ -1,5 +1,5 @@
 // From the nodes' descriptions to the space table of `hexad volume list`.
-#include "cli/volume_space.h"
+#include "cli/status/volume_space.h"
 
 #include <gmock/gmock.h>
 

@@ -1,4 +1,4 @@
-#include "cli/volume_space.h"
+#include "cli/status/volume_space.h"
 
 #include <algorithm>
 #include <set>
