@@ -181,7 +181,7 @@ absl::Status PrepareFaults(const ClusterDir& dir, const std::string& name) {
   fs::create_directories(FaultsFolder(dir), error);
   if (name == kRelay) {
     // What was in force when an earlier relay ended is in force no more.
-    const absl::Status healed = process::WriteFileAtomically(
+    absl::Status healed = process::WriteFileAtomically(
         RulesFile(dir), faults::FormatRules({.version = 1, .rules = {}}));
     if (!healed.ok()) return healed;
     return process::WriteFileAtomically(FaultsFolder(dir) + "/links",
