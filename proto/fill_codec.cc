@@ -28,6 +28,7 @@ struct QuestionEncoder {
     wire->set_first_page(in.first_page.value());
     wire->set_page_count(in.page_count);
     wire->set_up_to(in.up_to.value());
+    wire->set_with_holes(in.with_holes);
   }
   void operator()(const quorum::AskDigests& in) const {
     v1::FillAsk::Digests* wire = out->mutable_digests();
@@ -45,7 +46,30 @@ struct QuestionEncoder {
     wire->set_up_to(in.up_to.value());
     wire->set_coalesced(in.coalesced.value());
   }
+  void operator()(const quorum::AskUnread& /*in*/) const { out->mutable_unread(); }
 };
+
+void UnreadToWire(TimelineId timeline, const quorum::PageSet& pages, v1::UnreadPages* out) {
+  out->set_timeline(timeline.value());
+  uint32_t end = 0;
+  for (const quorum::PageSet::Range range : pages.ranges()) {
+    out->add_runs(range.first - std::exchange(end, range.end));
+    out->add_runs(range.end - range.first);
+  }
+}
+
+absl::StatusOr<quorum::PageSet> UnreadFromWire(const v1::UnreadPages& wire) {
+  if (wire.runs_size() % 2 != 0) return absl::InvalidArgumentError("a page range without its end");
+  quorum::PageSet pages;
+  uint64_t end = 0;
+  for (int i = 0; i < wire.runs_size(); i += 2) {
+    const uint64_t first = end + wire.runs(i);
+    end = first + wire.runs(i + 1);
+    if (end > quorum::PageSet::kEnd) return absl::InvalidArgumentError("a page number too high");
+    pages.Append({static_cast<uint32_t>(first), static_cast<uint32_t>(end)});
+  }
+  return pages;
+}
 
 void SurveyToWire(const quorum::TimelineSurvey& told, v1::TimelineSurvey* out) {
   out->set_timeline(told.timeline.value());
@@ -99,6 +123,11 @@ absl::Status TakeLists(v1::FillPart& wire, quorum::FillPart& part) {
     if (!decoded.ok()) return decoded.status();
     part.digests.push_back(*decoded);
   }
+  for (const v1::UnreadPages& unread : wire.unread()) {
+    auto pages = UnreadFromWire(unread);
+    if (!pages.ok()) return pages.status();
+    part.unread[TimelineId(unread.timeline())] = *std::move(pages);
+  }
   for (std::string& boxcar : *wire.mutable_boxcars()) {
     if (auto status = CheckBoxcarSize(boxcar.size()); !status.ok()) return status;
     part.boxcars.push_back(BytesRef::Own(std::move(boxcar)));
@@ -134,6 +163,7 @@ void ToWire(const quorum::FillAnswer& answer, v1::FillPart* out) {
   for (const BytesRef& boxcar : part.boxcars) out->add_boxcars(std::string(boxcar.view()));
   out->set_more(part.more);
   out->set_generation(part.generation);
+  for (const auto& [id, pages] : part.unread) UnreadToWire(id, pages, out->add_unread());
 }
 
 absl::StatusOr<quorum::FillAsk> FromWire(const v1::FillAsk& wire) {
@@ -145,7 +175,7 @@ absl::StatusOr<quorum::FillAsk> FromWire(const v1::FillAsk& wire) {
     const v1::FillAsk::Versions& in = wire.versions();
     ask.what = quorum::AskVersions{Lsn(in.coalesced()),     Lsn(in.floor()), in.dropped(),
                                    PageNo(in.first_page()), in.page_count(), Lsn(in.up_to()),
-                                   FromWire(in.forks()),    in.generation()};
+                                   FromWire(in.forks()),    in.generation(), in.with_holes()};
   } else if (wire.has_digests()) {
     const v1::FillAsk::Digests& in = wire.digests();
     ask.what = quorum::AskDigests{Lsn(in.at()),    Lsn(in.floor()),      PageNo(in.first_page()),
@@ -156,6 +186,8 @@ absl::StatusOr<quorum::FillAsk> FromWire(const v1::FillAsk& wire) {
     if (!history.ok()) return history.status();
     ask.what =
         quorum::AskLog{*std::move(history), Lsn(in.after()), Lsn(in.up_to()), Lsn(in.coalesced())};
+  } else if (wire.has_unread()) {
+    ask.what = quorum::AskUnread{};
   } else if (wire.survey().paged()) {
     ask.what = quorum::AskSurvey{TimelineId(wire.survey().after())};
   } else if (!wire.has_survey()) {

@@ -12,8 +12,7 @@ namespace {
 using State = quorum::PageDigest::State;
 
 bool IsState(int value) {
-  return value >= static_cast<int>(State::kWhole) &&
-         value <= static_cast<int>(State::kInheritedDamage);
+  return value >= static_cast<int>(State::kWhole) && value <= static_cast<int>(State::kHole);
 }
 
 }  // namespace

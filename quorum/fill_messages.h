@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "quorum/messages.h"
+#include "quorum/sets/page_set.h"
 
 namespace hexad::quorum {
 
@@ -33,6 +35,7 @@ struct AskVersions {
   Lsn up_to;                // of the first page only these: the others came with earlier parts
   std::vector<ForkPoint> forks = {};  // the asker's: refused by a member that does not keep them
   uint64_t generation = 0;            // of the earlier parts, if any: refused if it has changed
+  bool with_holes = false;            // holes stand in for unreadable versions; needs level 3
 };
 
 // What some pages are at `at`, a record of the newest history. `floor` as above.
@@ -54,10 +57,15 @@ struct AskLog {
   Lsn coalesced;
 };
 
+// "Which pages of your dropped timelines do none of your clones read?" Needs cluster level 3.
+struct AskUnread {};
+using UnreadPages = std::map<TimelineId, PageSet>;
+inline constexpr size_t kMaxUnreadRanges = size_t{1} << 18;  // in one response
+
 struct FillAsk {
   Envelope to;            // to.epoch means nothing
   Membership membership;  // the asker's, for a member that is behind
-  std::variant<AskSurvey, AskVersions, AskDigests, AskLog> what;
+  std::variant<AskSurvey, AskVersions, AskDigests, AskLog, AskUnread> what;
   bool salvage = false;  // for `hexad recover`: a quarantined disk responds too
 };
 
@@ -92,6 +100,7 @@ struct FillPart {
   std::vector<BytesRef> boxcars;
   bool more = false;        // ask again behind the last timeline, version or boxcar
   uint64_t generation = 0;  // of the page store; it changes when versions are rewritten
+  UnreadPages unread = {};
 };
 
 using FillAnswer = std::variant<FillPart, Refused>;

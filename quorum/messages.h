@@ -398,6 +398,7 @@ struct PageDigest {
     kWhole = 1,
     kDamaged = 2,          // the timeline's own versions fail a checksum, or have a hole
     kInheritedDamage = 3,  // those of an ancestor do: the ancestor's scrub is to mend them
+    kHole = 4,             // only in a FillPart: it depends on a version that was freed or lost
   };
   State state = State::kWhole;
   Lsn page_lsn;           // as PageRead's

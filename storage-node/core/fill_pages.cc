@@ -12,6 +12,7 @@
 #include "storage-node/log/chain_index.h"
 #include "storage-node/log/foreign_version.h"
 #include "storage-node/log/kept_forks.h"
+#include "storage-node/log/page_hole.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -84,6 +85,13 @@ absl::StatusOr<bool> Stretch::Advance(Copy& copy) {
 
 absl::Status Stretch::Fetch(Copy& copy) {
   if (!source_.has_value()) source_ = Choose(copy, failed_, turn_);
+  const bool accepts_loss = copy.site.record().fill_from != 0 && copy.site.turn().allows_holes;
+  if (!source_.has_value() && has_met_damage_ && accepts_loss && !with_holes_) {
+    SOMETIMES(fill_accepts_lost_pages);
+    with_holes_ = true;
+    failed_.clear();
+    source_ = Choose(copy, failed_, turn_);
+  }
   if (!source_.has_value()) return failures_;
   task_ = copy.site.Ask(*source_, copy.wanted.id, NextPart(copy));
   phase_ = Phase::kFetching;
@@ -102,6 +110,7 @@ absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
     if (status.ok()) {
       Write(copy, *ended);
     } else {
+      has_met_damage_ = has_met_damage_ || absl::IsDataLoss(status);
       SourceFailed(copy, status);
     }
     return absl::OkStatus();
@@ -113,25 +122,35 @@ absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
     if (!more_) Build(copy);
     return absl::OkStatus();
   }
-  const bool whole = std::ranges::all_of(
-      ended->digests, [](const PageDigest& own) { return own.state == PageDigest::State::kWhole; });
-  if (!whole) {
+  return TakeOwnDigests(copy, ended->digests);
+}
+
+// No witness can confirm a hole. One at a fork may have been freed, or its clone may have replaced it.
+absl::Status Stretch::TakeOwnDigests(Copy& copy, const std::vector<PageDigest>& digests) {
+  unconfirmed_.assign(digests.begin(), digests.end());
+  contradicted_.assign(digests.size(), false);
+  for (size_t i = 0; i < digests.size(); ++i) {
+    if (digests[i].state == PageDigest::State::kWhole) continue;
+    const bool may_be_hole = with_holes_ || copy.wanted.dropped || i >= count_;
+    if (may_be_hole && digests[i].state == PageDigest::State::kHole) {
+      unconfirmed_[i].reset();
+      continue;
+    }
     const bool inherits = !copy.site.timelines().At(copy.wanted.id).log.InheritedUpTo().IsNone();
+    has_met_damage_ = true;
     SourceFailed(
         copy, inherits ? absl::AbortedError("cannot build them on this node's copy of the parent")
                        : absl::DataLossError("its versions make no whole page"));
     return absl::OkStatus();
   }
-  unconfirmed_.assign(ended->digests.begin(), ended->digests.end());
-  contradicted_.assign(unconfirmed_.size(), false);
   return AskWitness(copy);
 }
 
 quorum::AskVersions Stretch::NextPart(const Copy& copy) const {
   const TimelineLog& log = copy.site.timelines().At(copy.wanted.id).log;
   const auto count = static_cast<uint32_t>(end() - page_);
-  return {log.coalesced(), log.gc_floor(), copy.wanted.dropped, AsPage(page_),
-          count,           up_to_,         ForksOf(log),        generation_};
+  return {log.coalesced(), log.gc_floor(), copy.wanted.dropped, AsPage(page_), count,
+          up_to_,          ForksOf(log),   generation_,         with_holes_};
 }
 
 quorum::AskDigests Stretch::Digests(const Copy& copy) const {
@@ -178,6 +197,9 @@ void Stretch::Write(Copy& copy, const quorum::FillPart& part) {
     const VersionKind kind = KindOf(version);
     batch.ops.emplace_back(PutVersion{copy.site.timelines().pg(), page, copy.wanted.id, version.lsn,
                                       kind, std::string(version.bytes.view())});
+    if (with_holes_ && page != kChainPage && HoleIn(kind, version.bytes.view()) == Hole::kLost) {
+      copy.site.timelines().At(copy.wanted.id).condition.damaged_pages.insert(page);
+    }
     page_ = page.value();
     up_to_ = version.lsn.Prev();
   }

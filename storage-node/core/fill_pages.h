@@ -41,6 +41,7 @@ class Stretch {
 
   absl::Status Fetch(Copy& copy);
   absl::Status Take(Copy& copy, FillSite::Ended ended);
+  absl::Status TakeOwnDigests(Copy& copy, const std::vector<quorum::PageDigest>& digests);
   quorum::AskVersions NextPart(const Copy& copy) const;
   quorum::AskDigests Digests(const Copy& copy) const;
   void Write(Copy& copy, const quorum::FillPart& part);
@@ -58,6 +59,9 @@ class Stretch {
   std::set<NodeId> failed_;
   absl::Status failures_;
   bool written_ = false;  // some versions of it are on the disk
+  bool has_met_damage_ = false;
+  // After a lost quorum, once every source has failed: holes stand in for what is unreadable.
+  bool with_holes_ = false;
 
   // Of the source that is tried:
   std::optional<NodeId> source_;

@@ -1,11 +1,13 @@
 #include "storage-node/core/fill_source.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "quorum/base/marks.h"
+#include "storage-node/core/sweep/unread_pages.h"
 #include "storage-node/log/chain_index.h"
 #include "storage-node/log/kept_forks.h"
 
@@ -37,6 +39,26 @@ void PlanSurvey(const SegmentTimelines& timelines, const quorum::AskSurvey& ask,
   plan.work = std::move(all);
 }
 
+// The first LSN of each interval that every reader either enters at its start, or does not see. So a
+// hole there is found by all readers of the interval. Forks end intervals too, which spares their
+// clones the damage that follows.
+std::vector<Lsn> HoleLsns(const TimelineLog& log) {
+  std::set<Lsn> lsns;
+  const auto add = [&](const quorum::Path& path) {
+    for (const LsnRange& range : RangesUpTo(path, log.coalesced())) {
+      if (range.timeline == path.timeline()) lsns.insert(range.first);
+    }
+  };
+  add(log.begun().path);
+  for (const quorum::Branch& branch : log.begun().branches) add(branch.path);
+  for (const quorum::Inherited& clone : log.clones()) {
+    add(clone.history.path);
+    lsns.insert(clone.end.at.Next());
+  }
+  for (const TruncateMark& truncate : log.Mark().truncates) lsns.insert(truncate.lsn.Next());
+  return {lsns.begin(), lsns.end()};
+}
+
 // Plans the answer to a question about one timeline. OUT_OF_RANGE and UNAVAILABLE become refusals of
 // their kind, all other errors a bad request.
 class SourcePlanner {
@@ -45,6 +67,7 @@ class SourcePlanner {
       : timelines_(timelines), timeline_(timeline), plan_(plan) {}
 
   absl::Status operator()(const quorum::AskSurvey&) const { return absl::OkStatus(); }
+  absl::Status operator()(const quorum::AskUnread&) const { return absl::OkStatus(); }
 
   absl::Status operator()(const quorum::AskVersions& ask) {
     const bool indexes = ask.first_page == kChainPage && ask.page_count == 1;
@@ -62,6 +85,7 @@ class SourcePlanner {
     if (auto status = CheckFloor(floor); !status.ok()) return status;
     if (auto status = RequireForks(ask.forks); !status.ok()) return status;
     plan_.work = ask;
+    if (ask.with_holes) plan_.hole_lsns = HoleLsns(timeline_.log);
     return AwaitCoalesced(ask.dropped ? std::min(ask.coalesced, last_tail) : ask.coalesced);
   }
 
@@ -171,6 +195,10 @@ std::variant<FillPlan, quorum::Refused> PlanFill(SegmentTimelines& timelines,
     PlanSurvey(timelines, *survey, plan);
     return plan;
   }
+  if (std::holds_alternative<quorum::AskUnread>(ask.what)) {
+    plan.work = FindUnreadPages(timelines);
+    return plan;
+  }
   SegmentTimeline* const timeline = timelines.Here(ask.to.timeline);
   if (timeline == nullptr) {
     return timelines.Refusal(ask.to, RefusalReason::kOutOfRange, "no such timeline");
@@ -187,6 +215,7 @@ std::variant<FillPlan, quorum::Refused> PlanFill(SegmentTimelines& timelines,
 
 bool MayServeFill(const SegmentTimelines& timelines, const FillPlan& plan) {
   if (std::holds_alternative<std::vector<quorum::TimelineSurvey>>(plan.work)) return true;
+  if (std::holds_alternative<quorum::UnreadPages>(plan.work)) return true;
   const SegmentTimeline* timeline = timelines.Find(plan.envelope.timeline);
   if (timeline == nullptr || timeline->dropping || timelines.RefuseMembership(plan.envelope))
     return false;

@@ -35,7 +35,8 @@ namespace hexad::storage_node {
 
 // ---- the core -----------------------------------------------------------------------------------
 
-// From this level on, log is deleted before an absent member has it (docs/upgrades.md).
+// From this level on, log is deleted before an absent member has it, and pages may be holes
+// (docs/upgrades.md).
 inline constexpr uint32_t kBoundedSpaceLevel = 3;
 
 struct NodeOptions {

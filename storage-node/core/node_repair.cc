@@ -151,8 +151,12 @@ void NodeCore::On(const FillAnswered& answered, Instant now, Effects& out) {
     if (fill != nullptr) fill->Answered(answered, now, fill_share_);
     if (segment != nullptr) segment->rebuild().Answered(answered, now, fill_share_);
   }
-  const auto* refused =
-      answered.answer.has_value() ? std::get_if<quorum::Refused>(&*answered.answer) : nullptr;
+  if (!answered.answer.has_value()) return;
+  if (const auto* part = std::get_if<quorum::FillPart>(&*answered.answer)) {
+    Segment* segment = Find(part->from.pg);
+    if (segment != nullptr) segment->unread_pages().Answered(answered.question, *part);
+  }
+  const auto* refused = std::get_if<quorum::Refused>(&*answered.answer);
   if (refused == nullptr || !refused->membership.has_value()) return;
   Outlet outlet(*this, out);
   if (Segment* segment = Find(refused->membership->pg)) {
@@ -207,6 +211,7 @@ void NodeCore::AdvanceChanges(Instant now, Effects& out) {
     const bool may_copy = std::ranges::count_if(changing_, is_copying) < kFillsAtOnce;
     WithSegment(*segment, out, [&](Segment& s, SegmentOutlet& outlet) {
       FillTurn turn{now, outlet, fill_share_, may_copy, pressed, is_at_rest};
+      turn.allows_holes = options_.level >= kBoundedSpaceLevel;
       s.membership().Advance(turn);
     });
     Fill* fill = segment->membership().fill();

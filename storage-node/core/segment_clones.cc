@@ -52,7 +52,8 @@ std::optional<Refused> SegmentClones::RefuseClone(const quorum::CreateTimeline& 
   const Inherited from = ancestors.back();
   ancestors.pop_back();
   const SegmentTimeline* parent = timelines_.Here(from.timeline());
-  if (parent == nullptr) {
+  // What no existing clone reads of a dropped parent may be freed (sweep/unread_pages.h).
+  if (parent == nullptr || parent->dropped) {
     return refuse(RefusalReason::kUnknownSegment,
                   absl::StrCat("no timeline ", absl::Hex(from.timeline().value()), " to continue"));
   }

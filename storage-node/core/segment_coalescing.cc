@@ -95,7 +95,8 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
   // A peer copies the versions in several parts, which must fit together.
   if (!timelines_.UpdateFloorFreeze(*timeline, disk_low)) return std::nullopt;
   const TimelineLog& log = timeline->log;
-  CoalescePlan plan = log.PlanSweep(timelines_.AncestorsOf(log.begun().path));
+  const TimelineLog::Ancestors ancestors = timelines_.AncestorsOf(log.begun().path);
+  CoalescePlan plan = log.PlanSweep(ancestors);
   SweepSchedule::Inputs inputs;
   inputs.floor = plan.floor;
   inputs.coalesced = plan.up_to;
@@ -109,9 +110,14 @@ std::optional<CoalescePlan> SegmentCoalescing::PlanSweep(TimelineId id, SweepTri
   inputs.hot_mib = log.hot_bytes() >> 20;
   inputs.epoch = log.begun().path.epoch();
   inputs.dropped = timeline->dropped;
+  inputs.parent_dropped = policy_.bounds_space && !ancestors.empty() &&
+                          timelines_.At(ancestors.back()->begun().path.timeline()).dropped;
+  inputs.freeable_pages = timeline->freeable.size();
   inputs.disk_low = disk_low;
   plan.sweep = timeline->sweep.Start(inputs, trigger);
   if (plan.sweep == SweepMode::kNone) return std::nullopt;
+  if (inputs.parent_dropped) plan.inherited_up_to = log.InheritedUpTo();
+  plan.freeable = timeline->freeable;
   if (!timelines_.config().membership.replacing.empty()) SOMETIMES(sweep_during_a_replacement);
   timeline->generation = 0;
   Complete(id, *timeline, plan);

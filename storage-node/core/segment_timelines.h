@@ -65,6 +65,7 @@ struct SegmentTimeline {
   std::optional<std::pair<NodeId, GossipRest>> more_at;
   bool coalescing = false;  // or sweeping
   SweepSchedule sweep;
+  quorum::PageSet freeable;        // if it is dropped: pages that no member's clones read
   Lsn retained;                    // the highest R that was accepted, durable or on its way
   Lsn stored_vdl;                  // the stored mark has at least this VDL
   std::set<Lsn> unreleased_forks;  // of the clones through it

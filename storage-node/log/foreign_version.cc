@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "quorum/log/boxcar.h"
+#include "storage-node/log/page_hole.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -34,6 +35,7 @@ absl::Status CheckRun(const quorum::StoredVersion& run, PageNo page, uint32_t pa
 absl::Status CheckVersion(const quorum::StoredVersion& version, PageNo page, uint32_t page_size) {
   if (KindOf(version) == VersionKind::kImage) {
     if (version.bytes.empty() || version.bytes.size() == page_size) return absl::OkStatus();
+    if (HoleIn(VersionKind::kImage, version.bytes.view())) return absl::OkStatus();
     return absl::InvalidArgumentError("an image of another size");
   }
   if (version.bytes.empty()) return absl::InvalidArgumentError("a run without records");

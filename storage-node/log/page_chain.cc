@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "quorum/log/compressed_payload.h"
+#include "storage-node/log/page_hole.h"
 
 namespace hexad::storage_node {
 
@@ -54,7 +55,8 @@ PutVersion ImageOf(const CoalescePlan& plan, PageNo page, Lsn lsn, std::string b
 // An image of no bytes is a page of zeros.
 absl::Status PageChain::StartFrom(const PageVersion& image) {
   if (image.kind == VersionKind::kRecordImage) return Apply(image.bytes.view());
-  if (!image.bytes.empty() && image.bytes.size() != page_size_) {
+  is_hole_ = HoleIn(image).has_value();
+  if (!is_hole_ && !image.bytes.empty() && image.bytes.size() != page_size_) {
     return absl::DataLossError(
         absl::StrCat("a page image of ", image.bytes.size(), " bytes, page size ", page_size_));
   }
@@ -70,6 +72,8 @@ absl::Status PageChain::Apply(std::string_view encoded) {
 
 absl::Status PageChain::Apply(const RecordView& record) {
   if (record.lsn <= at_) return absl::OkStatus();  // in an image or a run already
+  if (is_hole_ && !record.replaces_page()) return absl::OkStatus();
+  if (std::exchange(is_hole_, false)) bytes_.clear();
   // Expanded once, for its check and its effect. If that fails, CheckPayload says so below.
   if (record.is_compressed) {
     quorum::PayloadBuffer buffer;
@@ -110,7 +114,8 @@ absl::Status PageChain::Apply(const PageMaterial& material) {
     }
     if (!status.ok()) return status;
   }
-  return apply_below(Lsn::Max());
+  if (auto status = apply_below(Lsn::Max()); !status.ok() || !is_hole_) return status;
+  return absl::DataLossError(absl::StrCat("page ", page_.value(), " is not stored on this node"));
 }
 
 const std::string& PageChain::Page() {

@@ -53,6 +53,7 @@ class PageChain {
   std::string bytes_;  // empty: nothing applied yet, so zeros
   Lsn at_;
   Lsn truncated_at_;
+  bool is_hole_ = false;  // it began with one (page_hole.h), and no record has replaced it
 };
 
 // The last record of a run that is seen: an ancestor's run may go on above the fork, with LSNs that

@@ -12,6 +12,7 @@
 #include "storage-node/log/chain_index.h"
 #include "storage-node/log/garbage_forecast.h"
 #include "storage-node/log/page_chain.h"
+#include "storage-node/log/page_hole.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -192,19 +193,64 @@ absl::StatusOr<PageGc::Versions> PageGc::Collapse(PageNo page, const Versions& k
     const Lsn lsn = chain.at();
     images[lsn] = ImageOf(plan_, page, lsn, chain.Take());
   }
-  Versions all = kept;
-  std::erase_if(all, [&](const VersionInfo& version) { return images.contains(version.lsn); });
   StoreBatch batch;
-  for (auto& [lsn, image] : images) {
-    all.push_back({lsn, image.kind, image.bytes.size()});
-    batch.ops.emplace_back(std::move(image));
-  }
-  std::ranges::sort(all, std::greater<>(), &VersionInfo::lsn);
-  Versions after = Keep(page, all, batch);
+  Versions after = PutImages(page, kept, std::move(images), batch);
   if (BytesUpTo(after, floor_) >= BytesUpTo(kept, floor_)) return kept;
   SOMETIMES(sweep_replaces_chains_with_images);
   for (StoreOp& op : batch.ops) out.ops.push_back(std::move(op));
   return after;
+}
+
+PageGc::Versions PageGc::PutImages(PageNo page, Versions kept, std::map<Lsn, PutVersion> images,
+                                   StoreBatch& out) const {
+  std::erase_if(kept, [&](const VersionInfo& version) { return images.contains(version.lsn); });
+  for (auto& [lsn, image] : images) {
+    kept.push_back({lsn, image.kind, image.bytes.size()});
+    out.ops.emplace_back(std::move(image));
+  }
+  std::ranges::sort(kept, std::greater<>(), &VersionInfo::lsn);
+  return Keep(page, kept, out);
+}
+
+PageGc::Versions PageGc::Free(PageNo page, const Versions& kept, StoreBatch& out) const {
+  INVARIANT(plan_.head.empty());
+  INVARIANT(page != kChainPage);
+  const std::string hole = Encode(Hole::kFreed);
+  std::map<Lsn, PutVersion> holes;
+  for (const Reader& reader : readers_) {
+    const VersionInfo* newest = NewestUsed(page, kept, reader);
+    if (newest == nullptr || newest->bytes <= hole.size()) continue;
+    SOMETIMES(sweep_frees_an_inherited_page);
+    holes[newest->lsn] = {plan_.pg, page, plan_.timeline, newest->lsn, VersionKind::kImage, hole};
+  }
+  return PutImages(page, kept, std::move(holes), out);
+}
+
+std::span<const PageGc::Reader> PageGc::LiveReaders() const {
+  return std::span(readers_).subspan(plan_.head.empty() ? 1 : 0);
+}
+
+bool PageGc::IsReplaced(PageNo page, const Versions& kept) const {
+  const auto has_own_base = [&](const Reader& reader) {
+    bool found = reader.TruncatedAt(page) > plan_.inherited_up_to.value();
+    ForEachUsed(page, kept, reader, [&](size_t i) { found = found || IsImage(kept[i].kind); });
+    return found;
+  };
+  return !LiveReaders().empty() && std::ranges::all_of(LiveReaders(), has_own_base);
+}
+
+quorum::PageSet PageGc::TruncatedPages() const {
+  uint32_t first = LiveReaders().empty() ? quorum::PageSet::kEnd : 0;
+  for (const Reader& reader : LiveReaders()) {
+    uint32_t lowest = quorum::PageSet::kEnd;
+    for (const TruncateMark& mark : reader.truncates) {
+      if (mark.lsn > plan_.inherited_up_to.value()) lowest = mark.from_page.value();
+    }
+    first = std::max(first, lowest);
+  }
+  quorum::PageSet pages;
+  pages.Append({first, quorum::PageSet::kEnd});
+  return pages;
 }
 
 void PageGc::Count(PageNo page, const Versions& kept, SweepResult& result) const {

@@ -6,6 +6,8 @@
 #pragma once
 
 #include <functional>
+#include <map>
+#include <span>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -57,6 +59,16 @@ class PageGc {
   absl::StatusOr<Versions> Collapse(PageNo page, const Versions& kept, const Read& read,
                                     StoreBatch& out) const;
 
+  // Appends an atomic write that gives each reader a hole, and returns the versions after it.
+  // REQUIRES: the timeline is dropped, and no clone reads the page.
+  Versions Free(PageNo page, const Versions& kept, StoreBatch& out) const;
+
+  // Whether no reader goes on to an ancestor's versions of the page.
+  // These two REQUIRE that the plan has `inherited_up_to`.
+  bool IsReplaced(PageNo page, const Versions& kept) const;
+  // The pages for which the timeline's own truncates ensure that.
+  quorum::PageSet TruncatedPages() const;
+
   void Count(PageNo page, const Versions& kept, SweepResult& result) const;
   void Forecast(const Versions& kept, GarbageForecast& forecast) const;
 
@@ -73,6 +85,11 @@ class PageGc {
   template <class Use>
   void ForEachUsed(PageNo page, const Versions& versions, const Reader& reader, Use use) const;
   const VersionInfo* NewestUsed(PageNo page, const Versions& versions, const Reader& reader) const;
+  // `readers_` without the head of a dropped timeline.
+  std::span<const Reader> LiveReaders() const;
+  // Appends the images and the drops that they allow, and returns the versions after that.
+  Versions PutImages(PageNo page, Versions kept, std::map<Lsn, PutVersion> images,
+                     StoreBatch& out) const;
 
   const CoalescePlan& plan_;
   // A crash or a rebuild can leave the plan's floor above what is coalesced; this one never is.

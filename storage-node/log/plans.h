@@ -94,10 +94,11 @@ struct FillPlan {
   size_t part_bytes = quorum::kFillPartBytes;
   bool more = false;  // of a survey: further timelines follow
   std::variant<std::vector<quorum::TimelineSurvey>, quorum::AskVersions, std::vector<ReadPlan>,
-               LogPlan>
+               LogPlan, quorum::UnreadPages>
       work;
   std::vector<quorum::ForkPoint> forks = {};  // that must be kept until the work is done
   uint64_t generation = 0;                    // SegmentTimeline's
+  std::vector<Lsn> hole_lsns = {};            // for AskVersions::with_holes, rising: see HoleLsns
 };
 
 // Where a history can be forked: FindInChain (chain_index.h) carries it out.
@@ -136,6 +137,9 @@ struct CoalescePlan {
   std::vector<quorum::Boxcar> inherited;
   SweepMode sweep = SweepMode::kNone;
   Lsn pgmrpl;  // a sweep counts what only reads below it need as held
+  // If the parent was dropped, the fork: the sweep then finds SweepResult::replaced.
+  std::optional<Lsn> inherited_up_to;
+  quorum::PageSet freeable;  // of a dropped timeline: the sweep leaves holes in their place
   // Written first: the mark as it was, with the new floor. After a crash in the middle nobody is
   // admitted below images that replaced what they were made from.
   StoreBatch start;

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "quorum/base/types.h"
+#include "quorum/sets/page_set.h"
 
 namespace hexad::storage_node {
 
@@ -28,6 +29,8 @@ struct SweepResult {
   Lsn floor_with_garbage = Lsn::Max();  // see GarbageForecast
   bool postponed = false;  // work was left for another sweep, for lack of space or time
   bool reclaimed = true;   // false: the log and the garbage were not counted
+  // No read of this timeline or through it needs an ancestor's version of these. That is durable.
+  quorum::PageSet replaced;
 };
 
 }  // namespace hexad::storage_node

@@ -1,6 +1,7 @@
 #include "storage-node/work/fill_runner.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "quorum/base/checksum.h"
 #include "storage-node/log/foreign_version.h"
 #include "storage-node/log/page_builder.h"
+#include "storage-node/log/page_hole.h"
 #include "storage-node/work/plan_runner.h"
 
 namespace hexad::storage_node {
@@ -28,12 +30,23 @@ class FillRunner {
     const SegmentStore::PageSpan span{plan_.envelope.pg, plan_.envelope.timeline, ask.first_page,
                                       ask.up_to,
                                       PageNo(ask.first_page.value() + (ask.page_count - 1))};
-    return store_.ScanVersions(span, [&](PageNo page, PageVersion version) {
-      if (version.lsn > ask.coalesced) return true;
-      if (!HasRoomFor(version.bytes.size())) return false;
-      part_.versions.push_back({page, ForPeer(std::move(version))});
-      return true;
+    absl::Status status = store_.ScanVersions(span, [&](PageNo page, PageVersion version) {
+      return version.lsn > ask.coalesced || Add(page, std::move(version));
     });
+    if (!ask.with_holes || !absl::IsDataLoss(status)) return status;
+    part_.versions.clear();
+    bytes_ = 0;
+    status = absl::OkStatus();
+    for (uint32_t i = 0; i < ask.page_count && status.ok() && !part_.more; ++i) {
+      const Lsn last = i == 0 ? std::min(ask.up_to, ask.coalesced) : ask.coalesced;
+      status = AddWithHoles(PageNo(ask.first_page.value() + i), last);
+    }
+    return status;
+  }
+
+  absl::Status operator()(const quorum::UnreadPages& unread) {
+    part_.unread = unread;
+    return absl::OkStatus();
   }
 
   // Pages that see the same ranges are read together. Each fork starts at the first page again.
@@ -71,12 +84,41 @@ class FillRunner {
     return !part_.more;
   }
 
+  bool Add(PageNo page, PageVersion version) {
+    if (!HasRoomFor(version.bytes.size())) return false;
+    part_.versions.push_back({page, ForPeer(std::move(version))});
+    return true;
+  }
+
+  // Reads down from `last`, to an image or the start of an interval at a time. A hole takes the place
+  // of the rest of an interval that cannot be read.
+  absl::Status AddWithHoles(PageNo page, Lsn last) {
+    const TimelineId timeline = plan_.envelope.timeline;
+    for (const Lsn first : plan_.hole_lsns | std::views::reverse) {
+      while (first <= last) {
+        auto versions = store_.ReadVersions(plan_.envelope.pg, page, {{timeline, first, last}});
+        if (absl::IsDataLoss(versions.status())) {
+          const BytesRef hole = BytesRef::Own(Encode(Hole::kLost));
+          versions = std::vector<PageVersion>{{timeline, first, VersionKind::kImage, hole}};
+        }
+        if (!versions.ok()) return versions.status();
+        last = (versions->empty() ? first : versions->front().lsn).Prev();
+        for (PageVersion& version : *versions | std::views::reverse) {
+          if (!Add(page, std::move(version))) return absl::OkStatus();
+        }
+      }
+    }
+    return absl::OkStatus();
+  }
+
   absl::Status AddDigest(const ReadPlan& plan, const SegmentStore::Versions& versions) {
     const auto page = versions.ok() ? BuildPage(plan, *versions) : versions.status();
     if (!page.ok() && IsPassing(page.status())) return page.status();
     quorum::PageDigest& digest = part_.digests.emplace_back();
     if (!page.ok()) {
-      digest.state = quorum::PageDigest::State::kDamaged;
+      using State = quorum::PageDigest::State;
+      const bool is_hole = versions.ok() && !versions->empty() && HoleIn(versions->front());
+      digest.state = is_hole ? State::kHole : State::kDamaged;
     } else if (!page->page_lsn.IsNone()) {
       digest.page_lsn = page->page_lsn;
       digest.checksum = Checksum(page->page.view());

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "quorum/base/checksum.h"
 #include "storage-node/log/foreign_version.h"
+#include "storage-node/log/page_hole.h"
 #include "storage-node/work/plan_runner.h"
 
 namespace hexad::storage_node {
@@ -42,12 +43,21 @@ bool IsInherited(const ReadPlan& plan) {
   });
 }
 
+// Only other versions of this timeline can repair its own hole, or avoid a freed page.
+bool ReadsHoleThroughOwnFault(const SegmentStore& store, const ReadPlan& plan) {
+  const auto versions = store.ReadVersions(plan.envelope.pg, plan.page, plan.visible);
+  if (!versions.ok() || versions->empty()) return false;
+  const std::optional<Hole> hole = HoleIn(versions->front());
+  return hole == Hole::kFreed || (hole && versions->front().timeline == plan.envelope.timeline);
+}
+
 absl::StatusOr<quorum::PageDigest> DigestOf(const SegmentStore& store, const ReadPlan& plan) {
   const auto page = RunRead(store, plan);
   quorum::PageDigest digest;
   if (absl::IsDataLoss(page.status())) {
     digest.state = State::kDamaged;
-    if (IsInherited(plan) && CheckEveryVersion(store, plan).ok()) {
+    if (IsInherited(plan) && CheckEveryVersion(store, plan).ok() &&
+        !ReadsHoleThroughOwnFault(store, plan)) {
       digest.state = State::kInheritedDamage;
     }
     return digest;

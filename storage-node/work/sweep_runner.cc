@@ -1,6 +1,7 @@
 #include "storage-node/work/sweep_runner.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "storage-node/log/garbage_forecast.h"
@@ -25,6 +26,7 @@ class SweepRunner {
     if (status.ok()) status = Write(drops_);
     if (status.ok()) status = WriteImages();
     if (status.ok()) status = Write(plan_.finish);
+    if (status.ok()) status = ReportReplaced();
     if (status.ok()) status = Reclaim();
     if (!status.ok()) return status;
     result_.floor_with_garbage = forecast_.FloorWithGarbage();
@@ -44,6 +46,19 @@ class SweepRunner {
   void NoteDamage(const absl::Status& damage) {
     ++run_.damaged_pages;
     run_.damage = damage;
+  }
+
+  // Peers free pages on the strength of this, so a crash must not undo the floor or the images.
+  absl::Status ReportReplaced() {
+    if (!plan_.inherited_up_to.has_value()) return absl::OkStatus();
+    result_.replaced = Union(no_space_ ? replaced_before_ : replaced_, gc_.TruncatedPages());
+    if (result_.replaced.empty()) return absl::OkStatus();
+    return store_.Write({&plan_.start}, Durability::kSynced);
+  }
+
+  void NoteIfReplaced(PageNo page, const PageGc::Versions& kept, quorum::PageSet& pages) const {
+    if (!plan_.inherited_up_to.has_value() || page == kChainPage) return;
+    if (gc_.IsReplaced(page, kept)) pages.Append({page.value(), page.value() + 1});
   }
 
   // Damaged keys wait for their repair, which starts another sweep.
@@ -88,14 +103,23 @@ class SweepRunner {
 
   absl::Status SweepPage(PageNo page, const PageGc::Versions& versions) {
     PageGc::Versions kept = gc_.Keep(page, versions, drops_);
+    NoteIfReplaced(page, kept, replaced_before_);
+    const size_t image_ops = images_.ops.size();
+    if (plan_.freeable.Contains(page)) kept = gc_.Free(page, kept, images_);
     result_.dropped += versions.size() - kept.size();
     for (const VersionInfo& version : versions) result_.dropped_bytes += version.bytes;
     for (const VersionInfo& version : kept) result_.dropped_bytes -= version.bytes;
     if (auto status = Collapse(page, kept); !status.ok()) return status;
+    NoteIfReplaced(page, kept, replaced_);
+    for (const StoreOp& op : images_.ops | std::views::drop(image_ops)) {
+      const auto* put = std::get_if<PutVersion>(&op);
+      image_bytes_ += put == nullptr ? kDropBytes : put->bytes.size();
+    }
     gc_.Count(page, kept, result_);
     gc_.Forecast(kept, forecast_);
     const size_t drops = drops_.ops.size();
-    if (drops < kCoalesceWriteOps && drops * kDropBytes + image_bytes_ < write_bytes_)
+    if (std::max(drops, images_.ops.size()) < kCoalesceWriteOps &&
+        drops * kDropBytes + image_bytes_ < write_bytes_)
       return absl::OkStatus();
     if (auto status = Write(std::exchange(drops_, {})); !status.ok()) return status;
     return WriteImages();
@@ -113,16 +137,11 @@ class SweepRunner {
     const auto read = [&](const ReadView& view) {
       return store_.ReadVersions(plan_.pg, page, view);
     };
-    const size_t before = images_.ops.size();
     auto after = gc_.Collapse(page, kept, read, images_);
     // The chain stays. Only the scrub, which also reads hot logs, can tell whether it is damaged.
     if (absl::IsDataLoss(after.status())) return absl::OkStatus();
     if (!after.ok()) return after.status();
     kept = *std::move(after);
-    for (size_t i = before; i < images_.ops.size(); ++i) {
-      const auto* put = std::get_if<PutVersion>(&images_.ops[i]);
-      image_bytes_ += put == nullptr ? kDropBytes : put->bytes.size();
-    }
     return absl::OkStatus();
   }
 
@@ -144,6 +163,8 @@ class SweepRunner {
   StoreBatch images_;  // with the drops of the chains that they replace
   size_t image_bytes_ = 0;
   bool no_space_ = false;
+  quorum::PageSet replaced_before_;  // without the images of this sweep
+  quorum::PageSet replaced_;
   SweepResult result_;
   CoalesceRun run_;
 };

@@ -134,6 +134,8 @@ absl::Status ReplacePages::TakeDigests(FillSite& site, const quorum::FillPart& p
   if (part.digests.size() != views * count())
     return absl::InvalidArgumentError("wrong number of digests");
   for (size_t i = 0; i < part.digests.size(); ++i) {
+    const bool is_at_fork = site.staged()->dropped || i >= count();
+    if (is_at_fork && part.digests[i].state == quorum::PageDigest::State::kHole) continue;
     if (part.digests[i].state != quorum::PageDigest::State::kWhole) {
       return absl::DataLossError("it is damaged there");
     }
@@ -213,8 +215,8 @@ absl::Status ReplacePages::ReadBack(FillSite& site, const FillSite::Ended& ended
     }
   }
   if (!ended.ok()) return ended.status();
-  if (phase_ == Phase::kBuilding && ended->digests != chunk_->digests) {
-    MarkDifferences(site, ended->digests);
+  if (phase_ == Phase::kBuilding && !Differences(site, ended->digests).empty()) {
+    MarkDamaged(site, Differences(site, ended->digests));
     return absl::DataLossError(absl::StrCat("pages from ", first().value(),
                                             " differ from those of ", chunk_->source.value(),
                                             " after they were copied"));
@@ -237,16 +239,26 @@ absl::Status ReplacePages::ReadBack(FillSite& site, const FillSite::Ended& ended
   return absl::OkStatus();
 }
 
+// Members free the pages of dropped timelines at different times.
+std::set<PageNo> ReplacePages::Differences(FillSite& site,
+                                           const std::vector<quorum::PageDigest>& own) const {
+  using State = quorum::PageDigest::State;
+  INVARIANT(own.size() == chunk_->digests.size());
+  std::set<PageNo> pages;
+  for (size_t i = 0; i < own.size(); ++i) {
+    const quorum::PageDigest& theirs = chunk_->digests[i];
+    if (own[i] == theirs || theirs.state == State::kHole) continue;
+    if (own[i].state == State::kHole && site.staged()->dropped) continue;
+    pages.emplace(first().value() + static_cast<uint32_t>(i % count()));
+  }
+  return pages;
+}
+
 // The wrong version may be an inherited one, so the ancestors' pages are replaced as well.
-void ReplacePages::MarkDifferences(FillSite& site,
-                                   const std::vector<quorum::PageDigest>& own) const {
+void ReplacePages::MarkDamaged(FillSite& site, const std::set<PageNo>& pages) {
   for (auto& [id, timeline] : site.timelines()) {
     if (!site.staged()->log.begun().path.Crosses(id)) continue;
-    for (size_t i = 0; i < std::min(own.size(), chunk_->digests.size()); ++i) {
-      if (own[i] == chunk_->digests[i]) continue;
-      timeline.condition.damaged_pages.emplace(first().value() +
-                                               static_cast<uint32_t>(i % count()));
-    }
+    timeline.condition.damaged_pages.insert(pages.begin(), pages.end());
   }
 }
 

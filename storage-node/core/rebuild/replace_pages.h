@@ -59,7 +59,8 @@ class ReplacePages final : public FillStep {
   void Compare(const FillSite::Ended& theirs);
   void Write(FillSite& site);
   absl::Status ReadBack(FillSite& site, const FillSite::Ended& ended);
-  void MarkDifferences(FillSite& site, const std::vector<quorum::PageDigest>& own) const;
+  std::set<PageNo> Differences(FillSite& site, const std::vector<quorum::PageDigest>& own) const;
+  static void MarkDamaged(FillSite& site, const std::set<PageNo>& pages);
   void FinishChunk(FillSite& site);
 
   quorum::AskVersions NextVersions(FillSite& site) const;

@@ -72,7 +72,9 @@ bool SweepSchedule::IsWorthItUnderLoad(const Inputs& now) const {
   const uint64_t least_growth = VersionBytes(usage) / (is_filling || is_retained ? 1 : 4);
   const bool grew = new_bytes_ + LogReleased(now) >= std::max(kLeastNewBytes, least_growth);
   const bool lost_reader =
-      now.dropped != swept_->dropped || !std::ranges::includes(now.forks, swept_->forks);
+      now.dropped != swept_->dropped || now.parent_dropped != swept_->parent_dropped ||
+      !std::ranges::includes(now.forks, swept_->forks) ||
+      now.freeable_pages - swept_->freeable_pages > last_->versions / kKeysScannedPerRecord;
   const bool was_in_vain = last_->dropped < last_->versions / kKeysScannedPerRecord / 8;
   uint64_t keys_per_record = was_in_vain ? kKeysScannedInVain : kKeysScannedPerRecord;
   if (is_filling) keys_per_record = kKeysScannedInAFill;
@@ -116,6 +118,7 @@ void SweepSchedule::Finish(const std::optional<SweepResult>& result) {
   if (result.has_value()) {
     const TimelineUsage before = last_.value_or(SweepResult()).usage;
     last_ = result;
+    replaced_ = std::exchange(last_->replaced, {});
     const bool is_in_vain = result->versions >= kKeysScannedPerCheck &&
                             result->dropped_bytes < VersionBytes(result->usage) / kNegligibleShare;
     in_vain_ = is_in_vain ? std::min(in_vain_ + 1, kMaxInVain) : 0;

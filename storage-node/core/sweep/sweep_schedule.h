@@ -29,7 +29,9 @@ class SweepSchedule {
     std::vector<Lsn> forks;  // sorted
     uint64_t hot_mib = 0;
     EpochId epoch;
+    uint64_t freeable_pages = 0;  // it never falls
     bool dropped = false;
+    bool parent_dropped = false;
     bool disk_low = false;
     friend bool operator==(const Inputs&, const Inputs&) = default;
   };
@@ -41,10 +43,15 @@ class SweepSchedule {
 
   void CountCoalescing(const CoalescePlan& plan);
   // A peer's versions may include garbage.
-  void VersionsReplaced() { swept_.reset(); }
+  void VersionsReplaced() {
+    swept_.reset();
+    replaced_ = {};
+  }
 
   bool running() const { return running_.has_value(); }
   const std::optional<SweepResult>& last() const { return last_; }
+  // Of the last sweep, unless versions were replaced since.
+  const quorum::PageSet& replaced_pages() const { return replaced_; }
 
  private:
   SweepMode Choose(const Inputs& now, SweepTrigger trigger) const;
@@ -58,7 +65,8 @@ class SweepSchedule {
   std::optional<Inputs> checked_;  // at the last timer
   std::optional<Inputs> running_;
   std::optional<Inputs> swept_;
-  std::optional<SweepResult> last_;
+  std::optional<SweepResult> last_;  // without its `replaced`
+  quorum::PageSet replaced_;
   uint64_t new_records_ = 0;  // coalesced since the last sweep
   uint64_t new_bytes_ = 0;
   uint64_t retries_ = 0;        // checks on a low disk that found nothing changed

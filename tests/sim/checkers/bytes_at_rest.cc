@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "quorum/base/check.h"
+#include "storage-node/log/chain_index.h"
+#include "storage-node/log/visible_run.h"
 
 namespace hexad::sim {
 namespace {
@@ -21,6 +23,25 @@ Lsn ExpiredBacktrack(const storage_node::SegmentDescription& copy, const quorum:
   return std::ranges::any_of(history.branches, is_readable) ? Lsn::None() : expired;
 }
 
+// Whether the member has dropped `parent`, and each of its clones has an image of the page at its GC
+// floor. False for clones of clones.
+bool HasReplaced(const RestingSegment& member, const storage_node::SegmentStore& disk,
+                 TimelineId parent, PageNo page) {
+  bool has_clone = false;
+  for (const storage_node::SegmentDescription& copy : member.copies) {
+    if (copy.timeline == parent && !copy.dropped) return false;
+    if (std::ranges::count(copy.ancestors, parent) == 0) continue;
+    if (copy.dropped || copy.ancestors.back() != parent) return false;
+    const Lsn floor = std::min(copy.gc_floor, copy.coalesced);
+    const auto visible = storage_node::RangesUpTo(member.live.at(copy.timeline).path, floor);
+    const auto chain = disk.ReadVersions(copy.pg, page, visible).value();
+    if (chain.empty() || chain.front().timeline != copy.timeline || !IsImage(chain.front().kind))
+      return false;
+    has_clone = true;
+  }
+  return has_clone;
+}
+
 }  // namespace
 
 void BytesAtRestChecker::Look(const WorldView& world) {
@@ -30,6 +51,28 @@ void BytesAtRestChecker::Look(const WorldView& world) {
       ExpectLittleLog(segment.node, copy, world.disk(segment.node));
       ExpectNothingUndone(segment, copy, world.disk(segment.node));
     }
+    if (std::ranges::none_of(segment.copies, &Copy::dropped)) continue;
+    const std::vector<RestingSegment> members = at_rest_.Members(segment.copies.front().pg);
+    for (const Copy& copy : segment.copies) {
+      if (copy.dropped && members.size() == copies_) ExpectNothingUnread(members, copy, world);
+    }
+  }
+}
+
+void BytesAtRestChecker::ExpectNothingUnread(const std::vector<RestingSegment>& members,
+                                             const Copy& parent, const WorldView& world) {
+  for (const RestingSegment& segment : members) {
+    const auto check = [&](PageNo page, const storage_node::VersionInfo& version) {
+      const auto has_replaced = [&](const RestingSegment& member) {
+        return HasReplaced(member, world.disk(member.node), parent.timeline, page);
+      };
+      Expect(version.bytes <= 1 || page == storage_node::kChainPage ||
+                 !std::ranges::all_of(members, has_replaced),
+             "n", segment.node + 1, " keeps page ", page.value(), " of the dropped timeline ",
+             absl::Hex(parent.timeline.value()), ", which every clone has replaced");
+      return true;
+    };
+    INVARIANT(world.disk(segment.node).ScanKeys(parent.pg, parent.timeline, check).ok());
   }
 }
 

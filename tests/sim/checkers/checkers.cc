@@ -78,7 +78,7 @@ std::vector<std::unique_ptr<Checker>> AllCheckers(const SimOptions& options) {
   all.push_back(std::make_unique<BoundsChecker>(options.hot_log_limit_bytes));
   all.push_back(std::make_unique<SpaceChecker>());
   if (options.bounds_space()) {
-    all.push_back(std::make_unique<BytesAtRestChecker>(options.coalesce_at_bytes));
+    all.push_back(std::make_unique<BytesAtRestChecker>(options.coalesce_at_bytes, options.copies));
   }
   if (options.sql.clients > 0) {
     all.push_back(std::make_unique<SqlTransactionsChecker>());

@@ -5,6 +5,7 @@
 
 #include "quorum/base/marks.h"
 #include "quorum/base/prng.h"
+#include "storage-node/log/page_hole.h"
 #include "storage-node/log/timeline_log.h"
 #include "storage-node/work/plan_runner.h"
 #include "tests/sim/checkers/volume_meta.h"
@@ -37,6 +38,23 @@ absl::StatusOr<storage_node::TimelineLog> LoadInherited(const storage_node::Segm
   if (!status.ok()) return status;
   if (log.scl() < from.end.tail) return absl::DataLossError("the inherited log has a gap");
   return log;
+}
+
+bool IsFreed(const storage_node::SegmentStore& store, const storage_node::ReadPlan& plan) {
+  const auto chain = store.ReadVersions(plan.envelope.pg, plan.page, plan.visible);
+  return chain.ok() && !chain->empty() && HoleIn(chain->front()) == storage_node::Hole::kFreed;
+}
+
+// The oldest read of the page that the clone still serves.
+storage_node::ReadPlan ReadAtFloor(const storage_node::SegmentStore& store,
+                                   const quorum::PgPath& history, storage_node::ReadPlan plan) {
+  const quorum::Envelope& clone = plan.envelope;
+  const std::string stored =
+      StoredMeta(store, storage_node::CoalescedKey(clone.pg, clone.timeline));
+  const auto mark = storage_node::DecodeCoalesced(stored).value();
+  storage_node::TimelineLog(clone.timeline, history, mark)
+      .PlanRead(history.path, mark.gc_floor, plan);
+  return plan;
 }
 
 }  // namespace
@@ -122,6 +140,7 @@ void ForksChecker::ExpectInherited(const WorldView& world, NodeIndex disk,
     logs.back().PlanRead(history.path, clone.forked_at, plan, ancestors);
     const auto read = RunRead(store, plan);
     if (!read.ok()) {
+      if (IsFreed(store, plan) && !IsFreed(store, ReadAtFloor(store, history, plan))) continue;
       Expect(world.harmed(disk), who, read.status().ToString());
       continue;
     }

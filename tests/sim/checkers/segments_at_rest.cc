@@ -46,6 +46,9 @@ std::vector<RestingSegment> SegmentsAtRest::Look(const WorldView& world) {
     }
     std::map<PgId, std::vector<SegmentDescription>> by_pg;
     for (const auto& copy : world.core(node)->Describe(world.now())) by_pg[copy.pg].push_back(copy);
+    std::erase_if(segments_, [&](const auto& entry) {
+      return entry.first.first == node && !by_pg.contains(entry.first.second);
+    });
     for (auto& [pg, copies] : by_pg) {
       const std::string state = StateOf(copies);
       Unchanged& segment = segments_[{node, pg}];
@@ -56,9 +59,18 @@ std::vector<RestingSegment> SegmentsAtRest::Look(const WorldView& world) {
       segment.check_at = Instant::Never();
       resting.push_back({node, std::move(copies), {}});
       ReadHistories(world.disk(node), resting.back());
+      segment.resting = resting.back();
     }
   }
   return resting;
+}
+
+std::vector<RestingSegment> SegmentsAtRest::Members(PgId pg) const {
+  std::vector<RestingSegment> members;
+  for (const auto& [place, segment] : segments_) {
+    if (place.second == pg && segment.resting.has_value()) members.push_back(*segment.resting);
+  }
+  return members;
 }
 
 }  // namespace hexad::sim

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -30,11 +31,14 @@ class SegmentsAtRest {
   void See(const Event& event);
   // Those that have come to rest since the last call. A segment that copies, or is copied, has not.
   std::vector<RestingSegment> Look(const WorldView& world);
+  // The segments of the PG that are at rest, as of the last Look.
+  std::vector<RestingSegment> Members(PgId pg) const;
 
  private:
   struct Unchanged {
     std::string state;
     Instant check_at;
+    std::optional<RestingSegment> resting = {};  // since `check_at`
   };
 
   const Duration rest_;

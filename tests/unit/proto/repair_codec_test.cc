@@ -197,6 +197,21 @@ Question AfterRoundTrip(const Question& question) {
   return std::get<Question>(FromWire(WireOf<v1::FillAsk>(ask)).value().what);
 }
 
+TEST(RepairCodec, UnreadPagesRoundTripAndStayInRange) {
+  quorum::FillPart part;
+  part.unread[TimelineId(7)].Append({3, 5});
+  part.unread[TimelineId(7)].Append({9, quorum::PageSet::kEnd});
+  const auto wire = WireOf<v1::FillPart>(quorum::FillAnswer(part));
+  EXPECT_TRUE(std::get<quorum::FillPart>(FromWire(v1::FillPart(wire)).value()).unread ==
+              part.unread);
+  v1::FillPart wrong = wire;
+  wrong.mutable_unread(0)->set_runs(0, 4);
+  EXPECT_FALSE(FromWire(std::move(wrong)).ok());
+  wrong = wire;
+  wrong.mutable_unread(0)->add_runs(0);
+  EXPECT_FALSE(FromWire(std::move(wrong)).ok());
+}
+
 TEST(RepairCodec, ForksRoundTrip) {
   const std::vector<quorum::ForkPoint> forks = {{Lsn(5), Lsn(3)}, {Lsn(9), Lsn(8)}};
   quorum::AskVersions versions;

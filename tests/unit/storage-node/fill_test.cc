@@ -319,6 +319,22 @@ TEST_F(FillTest, AfterALostQuorumACorruptTimelineIsLeftOutAndNeverCreatedEmpty) 
   EXPECT_EQ(Reason(joining().Ask(create)), RefusalReason::kOverloaded);
 }
 
+TEST_F(FillTest, AtLevel3ALostQuorumCostsOnlyTheCorruptPage) {
+  joining().options.level = kBoundedSpaceLevel;
+  ASSERT_TRUE(joining().Start().ok());
+  for (const VersionPlace& at : node(0).store.VersionPlaces()) {
+    if (at.page == PageNo(3)) node(0).store.CorruptVersion(at.pg, at.page, at.timeline, at.lsn);
+  }
+  FillFromOneSurvivor();
+  for (uint32_t page = 0; page < kPages; ++page) {
+    if (page == 3) continue;
+    EXPECT_EQ(Page(kJoining, page, last_).value_or("refused"), Page(0, page, last_).value());
+  }
+  EXPECT_TRUE(absl::IsDataLoss(Page(kJoining, 3, last_).status()));
+  const quorum::SegmentReport report = joining().core->Report(joining().now, true).segments.at(0);
+  EXPECT_EQ(report.copies.at(0).damage, quorum::CopyDamage::kPages);
+}
+
 TEST_F(FillTest, AfterALostQuorumACloneThatIsLeftOutIsReported) {
   CloneAndDropTheParent(0);
   CloneAndDropTheParent(1, /*with_clone=*/false);  // it has another one
