@@ -60,12 +60,17 @@ bool PlanAdmission(Planning& all, const quorum::Voter& current, const NodeId& to
   const NodeHealth& target = all.health.nodes.at(to);
   INVARIANT(target.state == NodeState::kUp && !target.votes);
   std::set<NodeId> excluded;
+  bool takes_a_vote = false;
   for (const auto& [id, node] : all.health.nodes) {
     if (!node.votes) continue;
+    takes_a_vote = takes_a_vote || node.seat == current.seat;
     if (node.seat == current.seat || !all.view.reports.at(id).can_repair) excluded.insert(id);
   }
   const int have = AcceptorsLeft(all.health, excluded);
-  const int need = RegisterWriteQuorum(RegisterCopies(all.health.founders));
+  // A seat has no vote while it moves. If it has one now, the others must survive a failure meanwhile.
+  const int copies = RegisterCopies(all.health.founders);
+  const int quorum = RegisterWriteQuorum(copies);
+  const int need = takes_a_vote && quorum + 1 < copies ? quorum + 1 : quorum;
   if (have < need) {
     all.plan.waits.push_back(
         {.reason = RepairWait::Reason::kNoVoters, .node = to, .have = have, .need = need});

@@ -96,6 +96,20 @@ TEST_F(SeatsTest, AnUnreachableHolderLosesItsSeatAfterTheTimeoutAndItsHold) {
   EXPECT_EQ(Holder(3), N(8));
 }
 
+TEST_F(SeatsTest, ASeatThatVotesMovesOnlyWhileAllOthersDo) {
+  nodes_->Hang({3});
+  const auto drain = [](NodeOrders& orders) {
+    orders[N(1)].drained = true;
+    return absl::OkStatus();
+  };
+  ASSERT_TRUE(repairer_.ChangeOrders(drain).ok());
+  EXPECT_EQ(repairer_.Turn().state.plan.waits.at(0).reason, RepairWait::Reason::kNoVoters);
+  EXPECT_EQ(Holder(1), N(1));
+  nodes_->Hang({});
+  Settle();
+  EXPECT_EQ(Holder(1), N(7));
+}
+
 TEST_F(SeatsTest, ASeatWaitsForAFreeNodeOfItsZoneWhichMayBeAFormerHolder) {
   Order(1, {.drained = true});
   Order(2, {.drained = true});
