@@ -12,6 +12,19 @@ namespace hexad::compute {
 
 using backtrack::OpenMode;
 
+namespace {
+
+// A writer never again counts a member that has lost its segment.
+bool HasLostWriteQuorum(const quorum::VolumeWriter& writer, const quorum::Manifest& manifest) {
+  return std::ranges::any_of(writer.Describe(), [&](const quorum::PgDescription& pg) {
+    const auto lost =
+        std::ranges::count(pg.members, false, &quorum::PgDescription::MemberState::trusted);
+    return lost >= manifest.pgs.front().write;
+  });
+}
+
+}  // namespace
+
 VolumeCore::VolumeCore(VolumeCoreOptions options)
     : options_(std::move(options)),
       prng_(options_.seed),
@@ -95,7 +108,15 @@ void VolumeCore::On(const quorum::NodeAnswered& answered, Instant now, Effects& 
   }
   if (refused != nullptr && writer_ == nullptr) LearnFrom(*refused, now, out);
   const auto* found = std::get_if<quorum::CommitFound>(&answered.answer);
-  if (found == nullptr || opening_ != nullptr) return FeedEither(answered, now, out);
+  if (found == nullptr || opening_ != nullptr) {
+    FeedEither(answered, now, out);
+    const bool is_unknown =
+        refused != nullptr && refused->reason == quorum::RefusalReason::kUnknownSegment;
+    if (is_unknown && phase_ == Phase::kWriting && HasLostWriteQuorum(*writer_, manifest_)) {
+      Fence(absl::StrCat(Where(), " was dropped, or a write quorum of its disks was lost"), out);
+    }
+    return;
+  }
   if (search_.has_value()) {
     search_->Take(*found);
     if (const auto around = search_->Result()) {

@@ -202,7 +202,9 @@ bool OpenVolumes::IsDropped(const std::string& name, const Volume& volume) {
 int OpenVolumes::CloseDropped() {
   int closed = 0;
   for (const auto& [name, volume] : All()) {
-    if (!HasLostSegments(volume->Status()) || !IsDropped(name, *volume)) continue;
+    const VolumeStatus status = volume->Status();
+    const bool is_suspect = status.mode == VolumeMode::kFenced || HasLostSegments(status);
+    if (!is_suspect || !IsDropped(name, *volume)) continue;
     if (Close(name).ok()) ++closed;
   }
   return closed;
@@ -255,11 +257,11 @@ absl::StatusOr<std::shared_ptr<Volume>> OpenVolumes::Serve(const std::string& na
       lost_segments = entry.lost_segments;
     }
   }
-  if (fenced) return TakeBack(name);
+  if (fenced && !IsDropped(name, *volume)) return TakeBack(name);
   if (volume == nullptr) return Open(name, checks_.ForClient(name), deadline);
   // A failed renewal is the first sign of a drop.
   const bool suspect = lost_segments || (writable && !AwaitLease(*volume, kUsualRenewalTime).ok());
-  if (!suspect || !IsDropped(name, *volume)) return volume;
+  if (!fenced && (!suspect || !IsDropped(name, *volume))) return volume;
   volume.reset();
   Close(name).IgnoreError();  // NOT_FOUND: somebody else has found out as well
   return Open(name, checks_.ForClient(name), deadline);

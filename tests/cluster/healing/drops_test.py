@@ -5,6 +5,17 @@ import harness
 
 
 class Drops(harness.ClusterTest):
+    def test_a_sync_fails_after_a_forced_drop(self):
+        self.start()
+        files = self.scratch / "files"
+        files.mkdir()
+        self.hexad("volume", "create", "v")
+        self.hexad("mount", "v", files)
+        self.hexad("volume", "drop", "v", "--force")
+        write = self.start_child(["dd", "if=/dev/urandom", f"of={files}/f", "count=1", "conv=fsync", "status=none"])
+        self.wait_for("the write to end", lambda: write.poll() is not None)
+        self.assertNotEqual(write.returncode, 0)
+
     def test_a_volume_dropped_during_an_outage_is_removed_from_the_returning_zone(self):
         self.start()
         self.hexad("volume", "create", "old")
@@ -22,4 +33,4 @@ class Drops(harness.ClusterTest):
 
 
 if __name__ == "__main__":
-    harness.main()
+    harness.main(private_mounts=True)

@@ -241,6 +241,13 @@ TEST_F(OpenVolumesTest, WhatWasDroppedIsClosed) {
   EXPECT_EQ(cluster_.open, 1) << "main";
 }
 
+TEST_F(OpenVolumesTest, OneThatADropHasFencedIsClosed) {
+  Named(Clone("gone").value()).mode = VolumeMode::kFenced;
+  EXPECT_EQ(volumes_.CloseDropped(), 0) << "another writer may have it";
+  ASSERT_TRUE(cluster_.Drop("gone", true).ok());
+  EXPECT_EQ(volumes_.CloseDropped(), 1);
+}
+
 TEST_F(OpenVolumesTest, OneThatAnotherWriterTookAndLeftIsTakenBack) {
   const auto fenced = Serve("main");
   ASSERT_TRUE(fenced.ok()) << fenced.status();

@@ -165,6 +165,18 @@ TEST_F(VolumeCoreTest, HistoryDoesNotAgeWhileTheWriterHasNoQuorum) {
   EXPECT_EQ(core_->manifest().retained_from, commit);
 }
 
+TEST_F(VolumeCoreTest, AWriterEndsWhenAWriteQuorumHasDroppedItsVolume) {
+  Commit();
+  quorum::Refused unknown;
+  unknown.from = cluster_.To(0, core_->epoch());
+  unknown.reason = quorum::RefusalReason::kUnknownSegment;
+  for (int node = 1; node <= 4; ++node) {
+    EXPECT_EQ(core_->phase(), VolumeCore::Phase::kWriting);
+    Step(quorum::NodeAnswered{OpeningCluster::N(node), unknown});
+  }
+  EXPECT_EQ(core_->phase(), VolumeCore::Phase::kFenced);
+}
+
 TEST_F(VolumeCoreTest, ASnapshotRenewsItsHoldUntilItUnpins) {
   const Lsn commit = Commit();
   core_ = std::make_unique<VolumeCore>(Options());
