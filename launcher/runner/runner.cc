@@ -20,6 +20,7 @@
 #include "launcher/server_files.h"
 #include "launcher/servers/file_lock.h"
 #include "launcher/starter.h"
+#include "process/log_rotation.h"
 #include "process/tls/program_tls.h"
 #include "proto/caller.h"
 
@@ -57,7 +58,11 @@ class Runner {
     RunnerLog(absl::StrCat("runner ", options_.name, " started, pid ", getpid()));
     Announce("");
     for (Instant list_at; !should_exit(); std::this_thread::sleep_for(kRunnerTick)) {
-      if (MonotonicNow() >= list_at) list_at = MonotonicNow() + Refresh();
+      if (MonotonicNow() >= list_at) {
+        list_at = MonotonicNow() + Refresh();
+        const absl::Status rotated = process::RotateLog(options_.log_file);
+        if (!rotated.ok()) RunnerLog(std::string(rotated.message()));
+      }
       for (auto& [id, slot] : slots_) Advance(id, slot);
       PublishMetrics();
     }
@@ -297,7 +302,8 @@ absl::Status RunLocalRunner(const LocalCluster& local, bool detached) {
   const RunnerOptions options{.topology = dir.folder(),
                               .name = control::kLocalRunner,
                               .state_dir = RunnerFolder(dir.folder()),
-                              .metrics = absl::StrCat("127.0.0.1:", dir.record().port_block)};
+                              .metrics = absl::StrCat("127.0.0.1:", dir.record().port_block),
+                              .log_file = dir.log_file(kRunner)};
   FileLock lock(options.state_dir + "/runner.lock");
   absl::Status status = MakeRunnerFolder(dir);
   if (status.ok()) status = LockRunner(lock);

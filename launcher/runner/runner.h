@@ -17,6 +17,7 @@ struct RunnerOptions {
   std::string files_dir = kHostJobFiles;
   std::string state_dir = {};  // private to this runner; it need not survive a reboot
   std::string metrics = {};    // HOST:PORT; empty: none
+  std::string log_file = {};   // to rotate; empty: none
 };
 
 // Both return after `interrupted`, once the backups have stored their last commits.
