@@ -65,6 +65,10 @@ Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std:
   } else if (copy.rebuild) {
     absl::StrAppend(&finding.what, "; the rebuild is stalled");
     finding.why = copy.rebuild->trouble;
+    if (copy.state == control::CopyState::kDamaged) {
+      finding.next =
+          "list the pages that no copy can read: " + control::Command({"recover", "--dry-run"});
+    }
   }
   const auto node = std::ranges::find(cluster.nodes, copy.node, &control::NodePicture::id);
   if (node != cluster.nodes.end() && !node->writer_error.empty()) {

@@ -1,5 +1,5 @@
 // hexad recover [--dry-run] [--yes] [--unsafe]: gives up the disks that are lost, when so many are
-// that no repair can begin (docs/operations.md, "A quorum is lost").
+// that no repair can begin (docs/operations.md, "A quorum is lost"), and pages that no copy can read.
 #include <unistd.h>
 
 #include <algorithm>
@@ -16,6 +16,7 @@
 #include "cli/table.h"
 #include "cli/target.h"
 #include "cli/verbs/inner_verb.h"
+#include "cli/verbs/recover_pages.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 #include "control/recovery/plan_json.h"
@@ -141,6 +142,23 @@ void ShowRecoveryPlan(const Session& session, const launcher::Launcher& launcher
   if (dry_run) session.Add("dry_run", true);
 }
 
+// `lost`: "disks" or "pages".
+absl::Status Confirm(const Session& session, const RecoverOptions& options, const char* lost) {
+  if (options.yes) return absl::OkStatus();
+  std::vector<std::string> again = {"recover", "--yes"};
+  if (options.unsafe) again.emplace_back("--unsafe");
+  if (session.json || isatty(STDIN_FILENO) == 0) {
+    return control::Refused(
+        {"nothing was changed",
+         absl::StrCat("recovery needs confirmation that the ", lost, " are permanently lost"),
+         control::Command(again)});
+  }
+  std::cout << "Are the missing " << lost << " permanently lost? Type yes: " << std::flush;
+  std::string answer;
+  if (std::getline(std::cin, answer) && answer == "yes") return absl::OkStatus();
+  return control::Refused({"nothing was changed", "the answer was not yes", ""});
+}
+
 absl::Status GetConsent(const Session& session, const RecoverOptions& options,
                         const control::Plan& plan) {
   if (plan.IsUnsafe() && !options.unsafe) {
@@ -149,23 +167,13 @@ absl::Status GetConsent(const Session& session, const RecoverOptions& options,
                              "bring a lost node back, or accept the loss: " +
                                  control::Command({"recover", "--unsafe"})});
   }
-  if (options.yes) return absl::OkStatus();
-  std::vector<std::string> again = {"recover", "--yes"};
-  if (options.unsafe) again.emplace_back("--unsafe");
-  if (session.json || isatty(STDIN_FILENO) == 0) {
-    return control::Refused({"nothing was changed",
-                             "recovery needs confirmation that the disks are permanently lost",
-                             control::Command(again)});
-  }
-  std::cout << "Are the missing disks permanently lost? Type yes: " << std::flush;
-  std::string answer;
-  if (std::getline(std::cin, answer) && answer == "yes") return absl::OkStatus();
-  return control::Refused({"nothing was changed", "the answer was not yes", ""});
+  return Confirm(session, options, "disks");
 }
 
-// What this run does: it resumes a stored plan in one of its phases, or begins a new one.
+// What this run does: it resumes a stored plan in one of its phases, or begins a new one. If no
+// quorum is lost, it looks only for lost pages.
 struct RecoveryChoice {
-  enum class Step : uint8_t { kBegin, kReconfigure, kFinish };
+  enum class Step : uint8_t { kBegin, kReconfigure, kFinish, kOnlyPages };
   Step step = Step::kBegin;
   control::Plan plan;
   control::WriterPositions writers = {};
@@ -193,9 +201,51 @@ absl::StatusOr<RecoveryChoice> ChooseRecovery(launcher::Launcher& launcher,
   if (!plan.ok()) return plan.status();
   if (plan->quorum_lost) return RecoveryChoice{Step::kBegin, *std::move(plan), writers};
   if (stored.rebuilding) return RecoveryChoice{Step::kFinish, *stored.rebuilding};
-  return control::Refused({"no quorum is lost, so nothing was changed",
-                           "an ordinary repair replaces lost disks, and loses nothing",
-                           control::Command({"status"})});
+  return RecoveryChoice{Step::kOnlyPages, {}};
+}
+
+std::string ServeCommand(const launcher::Launcher& launcher) {
+  return (launcher.record().on_hosts() ? "hexad join on each host, then " : "") +
+         control::Command({"up"});
+}
+
+// Starts what the recovery has stopped, or says how.
+absl::Status ResumeService(const Session& session, const launcher::Launcher& launcher) {
+  if (launcher.record().on_hosts()) {
+    session.Say("Next:  " + ServeCommand(launcher));
+    return absl::OkStatus();
+  }
+  const console::VerbEnd up = RunInnerVerb(session.dir, {"up"});
+  for (const std::string& line : up.lines) session.Say(line);
+  return up.status;
+}
+
+absl::Status RecoverOnlyPages(const Session& session, const RecoverOptions& options,
+                              launcher::Launcher& launcher) {
+  const auto lost = ShowLostPages(session, launcher);
+  if (!lost.ok()) return lost.status();
+  if (std::ranges::none_of(*lost, [](const auto& volume) { return volume.pages.ok(); })) {
+    return control::Refused({"no quorum is lost, so nothing was changed",
+                             "an ordinary repair replaces lost disks, and loses nothing",
+                             control::Command({"status"})});
+  }
+  if (options.dry_run) {
+    if (session.json) session.Add("dry_run", true);
+    session.Say("To store zeros in them:  " + control::Command({"recover", "--unsafe"}));
+    return absl::OkStatus();
+  }
+  if (!options.unsafe) return control::Refused(LostPagesStory());
+  if (absl::Status consent = Confirm(session, options, "pages"); !consent.ok()) return consent;
+  absl::Status status = ZeroLostPages(session, launcher, *lost);
+  status.Update(ResumeService(session, launcher));
+  return status;
+}
+
+absl::Status RecoverPages(const Session& session, bool may_zero, launcher::Launcher& launcher) {
+  const auto lost = ShowLostPages(session, launcher);
+  if (!lost.ok() || lost->empty()) return lost.status();
+  if (may_zero) return ZeroLostPages(session, launcher, *lost);
+  return control::Failed(absl::StatusCode::kDataLoss, LostPagesStory());
 }
 
 absl::StatusOr<launcher::StoredPlans> PrepareToResume(const Session& session,
@@ -211,16 +261,19 @@ absl::StatusOr<launcher::StoredPlans> PrepareToResume(const Session& session,
   return stored;
 }
 
-// Runs the cluster-wide phase. Takes the lock once nobody has to answer any more.
-absl::StatusOr<control::Plan> RecoverCluster(const Session& session, const RecoverOptions& options,
-                                             launcher::Launcher& launcher,
-                                             const launcher::ShowProgress& show) {
+// Runs the cluster-wide phase. Takes the lock once nobody has to answer any more. Returns no plan
+// if no quorum is lost.
+absl::StatusOr<std::optional<control::Plan>> RecoverCluster(const Session& session,
+                                                            const RecoverOptions& options,
+                                                            launcher::Launcher& launcher,
+                                                            const launcher::ShowProgress& show) {
   const auto stored = PrepareToResume(session, launcher);
   if (!stored.ok()) return stored.status();
   const size_t nodes = launcher.record().nodes.size();
   const uint64_t cluster = launcher.record().cluster;
   const auto choice = ChooseRecovery(launcher, *stored);
   if (!choice.ok()) return choice.status();
+  if (choice->step == RecoveryChoice::Step::kOnlyPages) return std::nullopt;
   if (choice->step == RecoveryChoice::Step::kFinish) return choice->plan;
   if (choice->step == RecoveryChoice::Step::kBegin) {
     ShowRecoveryPlan(session, launcher, choice->plan, false);
@@ -250,13 +303,16 @@ absl::StatusOr<control::Plan> RecoverCluster(const Session& session, const Recov
   return launcher::ReconfigureCluster(launcher, *std::move(plan), show);
 }
 
-absl::Status ShowDryRecovery(const Session& session, launcher::Launcher& launcher) {
+absl::Status ShowDryRecovery(const Session& session, const RecoverOptions& options,
+                             launcher::Launcher& launcher) {
   const auto stored = launcher::ReadStoredPlans(launcher.dir());
   if (!stored.ok()) return stored.status();
   const auto choice = stored->unfinished
                           ? RecoveryChoice{RecoveryChoice::Step::kReconfigure, *stored->unfinished}
                           : ChooseRecovery(launcher, *stored);
   if (!choice.ok()) return choice.status();
+  if (choice->step == RecoveryChoice::Step::kOnlyPages)
+    return RecoverOnlyPages(session, options, launcher);
   if (choice->step == RecoveryChoice::Step::kFinish && !session.json) {
     session.Say("would finish an earlier recovery: wait for its volumes and write its report");
     session.Say("Apply:  " + control::Command({"recover"}));
@@ -287,17 +343,17 @@ absl::Status VolumesNotRecovered(const control::Outcome& outcome, const std::str
 absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  if (options.dry_run) return ShowDryRecovery(session, *launcher);
+  if (options.dry_run) return ShowDryRecovery(session, options, *launcher);
   const InterruptMessage message("interrupted; to continue: " + control::Command({"recover"}));
   auto progress =
       std::make_unique<Progress>("rebuilding", "segments", session.progress && !session.json);
   const auto show = [&](uint64_t rebuilt, uint64_t of) { progress->Set(rebuilt, of); };
-  const auto plan = RecoverCluster(session, options, *launcher, show);
-  if (!plan.ok()) return plan.status();
-  const bool on_hosts = launcher->record().on_hosts();
-  const std::string serve =
-      (on_hosts ? "hexad join on each host, then " : "") + control::Command({"up"});
-  session.Say("each volume can open once it is rebuilt; to serve them meanwhile: " + serve);
+  const auto recovered = RecoverCluster(session, options, *launcher, show);
+  if (!recovered.ok()) return recovered.status();
+  const std::optional<control::Plan>& plan = *recovered;
+  if (!plan.has_value()) return RecoverOnlyPages(session, options, *launcher);
+  session.Say("each volume can open once it is rebuilt; to serve them meanwhile: " +
+              ServeCommand(*launcher));
   const auto outcome = launcher::FinishRecovery(*launcher, *plan, show);
   progress.reset();
   if (!outcome.ok()) return outcome.status();
@@ -314,11 +370,11 @@ absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
     session.Say(absl::StrCat(
         node.node.value(), " cannot start and was left out; see: ", control::Command({"doctor"})));
   }
+  absl::Status status = RecoverPages(session, options.unsafe || plan->IsUnsafe(), *launcher);
+  if (absl::IsCancelled(status)) return status;
   session.Say("recovered; the report is " + report);
-  if (on_hosts) session.Say("Next:  " + serve);
-  const console::VerbEnd up = on_hosts ? console::VerbEnd() : RunInnerVerb(session.dir, {"up"});
-  for (const std::string& line : up.lines) session.Say(line);
-  return outcome->troubles.empty() ? up.status : VolumesNotRecovered(*outcome, report);
+  status.Update(ResumeService(session, *launcher));
+  return outcome->troubles.empty() ? status : VolumesNotRecovered(*outcome, report);
 }
 
 }  // namespace
@@ -332,7 +388,8 @@ void AddRecover(CLI::App& app, Session& session) {
   verb->add_flag("--yes", options->yes,
                  "Confirm that the missing disks are permanently lost, without a prompt");
   verb->add_flag("--unsafe", options->unsafe,
-                 "Proceed without an intact read quorum; acknowledged commits may be lost");
+                 "Proceed without an intact read quorum, and store zeros in pages that no copy can "
+                 "read; acknowledged commits may be lost");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunRecover(session, *options); };
   });

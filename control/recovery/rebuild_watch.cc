@@ -36,7 +36,10 @@ absl::Status CheckCopy(const compute::MemberHealth& member, TimelineId timeline)
   if (state == CopyState::kUnknown) return absl::UnavailableError("no report");
   if (member.all_copies == CopyState::kFull) return absl::UnavailableError("disk full");
   if (state == CopyState::kMissing) return absl::DataLossError(with("no copy", member.rebuild));
-  return state == CopyState::kDamaged ? absl::DataLossError("damaged") : absl::OkStatus();
+  // Damaged pages fail only their own reads.
+  const auto fault = member.faults.find(timeline);
+  const bool has_damaged_log = fault != member.faults.end() && !fault->second.readable;
+  return has_damaged_log ? absl::DataLossError("damaged") : absl::OkStatus();
 }
 
 // Without a proof, the planned commit may be on so few disks that volume recovery would miss it.

@@ -40,31 +40,6 @@ absl::StatusOr<std::optional<control::Plan>> ReadPlanFile(const std::string& fil
                           "restore that file: only it records how far each volume is complete"});
 }
 
-absl::Status StopWriters(Launcher& launcher) {
-  if (launcher.record().on_hosts()) return CheckHostWritersStopped(launcher);
-  if (absl::Status healed = HealFaults(launcher); !healed.ok()) return healed;
-  ProcessNames restarted = SupervisorNames(launcher.dir());
-  restarted.emplace_back(kRunner);
-  restarted.insert(restarted.begin(), kEndpoint);  // first, because it starts supervisors
-  for (const std::string& name : restarted) {
-    absl::Status killed = DisableRestart(launcher.dir(), name);
-    if (killed.ok()) killed = launcher.Kill({name});
-    if (!killed.ok() && !absl::IsNotFound(killed)) return killed;
-  }
-  for (const Mount& mount : MountsOf(launcher.dir())) {
-    absl::Status stopped = StopMount(launcher, mount, kMountStopTimeout);
-    if (!stopped.ok() && !absl::IsDataLoss(stopped)) return stopped;
-    if (!stopped.ok()) launcher.options().say(std::string(stopped.message()));
-  }
-  ProcessNames writers = AllProcesses(launcher.record());
-  std::erase_if(writers, [&](const std::string& name) {
-    return launcher.record().FindNode(name) != nullptr ||
-           launcher.StateOf(name) == ProcessState::kDown;
-  });
-  if (absl::Status killed = launcher.Kill(writers); !killed.ok()) return killed;
-  return launcher.StopStrays();
-}
-
 // From here on `up` works again.
 absl::Status AdoptNewCluster(Launcher& launcher, const control::Plan& plan) {
   ClusterRecord record = launcher.record();
@@ -138,6 +113,31 @@ control::WriterPositions AskMounts(const control::Cluster& cluster) {
 }
 
 }  // namespace
+
+absl::Status StopWriters(Launcher& launcher) {
+  if (launcher.record().on_hosts()) return CheckHostWritersStopped(launcher);
+  if (absl::Status healed = HealFaults(launcher); !healed.ok()) return healed;
+  ProcessNames restarted = SupervisorNames(launcher.dir());
+  restarted.emplace_back(kRunner);
+  restarted.insert(restarted.begin(), kEndpoint);  // first, because it starts supervisors
+  for (const std::string& name : restarted) {
+    absl::Status killed = DisableRestart(launcher.dir(), name);
+    if (killed.ok()) killed = launcher.Kill({name});
+    if (!killed.ok() && !absl::IsNotFound(killed)) return killed;
+  }
+  for (const Mount& mount : MountsOf(launcher.dir())) {
+    absl::Status stopped = StopMount(launcher, mount, kMountStopTimeout);
+    if (!stopped.ok() && !absl::IsDataLoss(stopped)) return stopped;
+    if (!stopped.ok()) launcher.options().say(std::string(stopped.message()));
+  }
+  ProcessNames writers = AllProcesses(launcher.record());
+  std::erase_if(writers, [&](const std::string& name) {
+    return launcher.record().FindNode(name) != nullptr ||
+           launcher.StateOf(name) == ProcessState::kDown;
+  });
+  if (absl::Status killed = launcher.Kill(writers); !killed.ok()) return killed;
+  return launcher.StopStrays();
+}
 
 std::string ReportFile(const ClusterDir& dir, const control::Plan& plan) {
   return absl::StrCat(dir.recovery_folder(), "/report-",

@@ -29,7 +29,9 @@ absl::StatusOr<control::Plan> PlanRecovery(Launcher& launcher,
 // False if the plan's nodes or disks have changed; it says how.
 absl::StatusOr<bool> CanResume(Launcher& launcher, const control::Plan& plan);
 
-// The caller of these three holds the directory's lock.
+// The caller of these four holds the directory's lock.
+// On hosts, it only checks that the writers have stopped.
+absl::Status StopWriters(Launcher& launcher);
 absl::Status StartPlannedNodes(Launcher& launcher, const control::Plan& plan);
 // Stops all writers, plans again, and stores the plan. Refused if it is worse than `agreed`.
 absl::StatusOr<control::Plan> BeginRecovery(Launcher& launcher, const control::Plan& agreed,

@@ -72,7 +72,7 @@ class Recover(harness.ClusterTest):
         self.wait_until_healthy()
         self.assertEqual(self.column("select a from t order by a"), [1, 2])
 
-    def test_a_damaged_volume_is_reported_and_blocks_no_other(self):
+    def test_a_corrupt_table_costs_only_some_pages_of_its_volume(self):
         self.start_with_row()
         self.hexad("volume", "create", "scratch")
         self.sql("create table t(b bytea)", "scratch")
@@ -92,7 +92,7 @@ class Recover(harness.ClusterTest):
         for node in "n2", "n3", "n4", "n5", "n6":
             shutil.rmtree(self.data(node))
         self.hexad("restart", "n1", "--force")
-        self.assertIn("volume scratch could not be recovered", self.hexad("recover", "--yes", "--unsafe", code=1))
+        self.assertIn("of volume scratch; the list is in", self.hexad("recover", "--yes", "--unsafe"))
         self.assertEqual(self.column("select a from t"), [1])
         self.hexad("volume", "drop", "scratch")
 

@@ -1,0 +1,38 @@
+// Pages that are damaged on every copy. Reads of them fail until a writer replaces them with zeros
+// (docs/operations.md, "Damaged pages").
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "launcher/recovery/local_host.h"
+
+namespace hexad::launcher {
+
+struct LostPage {
+  PageNo page;
+  std::string file = {};     // empty if none is known
+  uint64_t offset = 0;       // in `file`
+  bool is_metadata = false;  // of the file system
+};
+
+struct LostPages {
+  std::string volume;
+  absl::StatusOr<std::vector<LostPage>> pages;  // not empty; or why they cannot be listed
+};
+
+// Reads every page of each volume that has a damaged copy. Changes nothing.
+absl::StatusOr<std::vector<LostPages>> FindLostPages(Launcher& launcher,
+                                                     const ShowProgress& progress);
+
+// Appends the pages to ZeroedPagesFile, then zeroes those that are still unreadable. Stops all
+// writers if the volume has one.
+absl::Status ZeroLostPages(Launcher& launcher, const std::string& volume,
+                           const std::vector<LostPage>& pages);
+
+// "page 7, at byte 8192 of /a/b"
+std::string Describe(const LostPage& lost);
+std::string ZeroedPagesFile(const ClusterDir& dir);
+
+}  // namespace hexad::launcher
