@@ -87,7 +87,6 @@ absl::Status Stretch::Fetch(Copy& copy) {
   if (!source_.has_value()) source_ = Choose(copy, failed_, turn_);
   const bool accepts_loss = copy.site.record().fill_from != 0 && copy.site.turn().allows_holes;
   if (!source_.has_value() && has_met_damage_ && accepts_loss && !with_holes_) {
-    SOMETIMES(fill_accepts_lost_pages);
     with_holes_ = true;
     failed_.clear();
     source_ = Choose(copy, failed_, turn_);

@@ -125,7 +125,9 @@ void NodeCore::On(const FillAsked& asked, Instant now, Effects& out) {
       NeedsLease(asked.ask, *timeline, segment->config().membership, options_.level)) {
     segment->timelines().Lease(*timeline, now + kSourceLease);
   }
-  if (overloaded() && !std::holds_alternative<quorum::AskSurvey>(asked.ask.what)) {
+  // Log behind a gap can fill a node for good. Two such members would wait for each other's answer.
+  const bool is_busy = overloaded() && coalescing_.has_value();
+  if (is_busy && !std::holds_alternative<quorum::AskSurvey>(asked.ask.what)) {
     return refuse(RefuseRequest(to, RefusalReason::kOverloaded, "the coalescer is behind"));
   }
   segment->timelines().BeginGeneration(to.timeline, now);

@@ -303,6 +303,10 @@ std::string World::Hoard(NodeIndex node) const {
                     ", SCL ", segment.scl.value(), ", VDL heard ", segment.vdl_heard.value(),
                     ", highest ", segment.highest.value());
   }
+  for (const auto& segment :
+       core(node)->Report(fabric_->node(node).process().now(), true).segments) {
+    if (!segment.rebuild.trouble.empty()) absl::StrAppend(&text, "; ", segment.rebuild.trouble);
+  }
   return text;
 }
 
