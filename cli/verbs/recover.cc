@@ -1,5 +1,5 @@
 // hexad recover [--dry-run] [--yes] [--unsafe]: gives up the disks that are lost, when so many are
-// that no repair can begin (docs/operations.md, "A quorum is lost"), and pages that no copy can read.
+// that no repair can begin (docs/operations.md, "A quorum is lost"). It also zeroes lost pages.
 #include <unistd.h>
 
 #include <algorithm>
@@ -142,18 +142,16 @@ void ShowRecoveryPlan(const Session& session, const launcher::Launcher& launcher
   if (dry_run) session.Add("dry_run", true);
 }
 
-// `lost`: "disks" or "pages".
-absl::Status Confirm(const Session& session, const RecoverOptions& options, const char* lost) {
+absl::Status Confirm(const Session& session, const RecoverOptions& options, const char* question) {
   if (options.yes) return absl::OkStatus();
   std::vector<std::string> again = {"recover", "--yes"};
   if (options.unsafe) again.emplace_back("--unsafe");
   if (session.json || isatty(STDIN_FILENO) == 0) {
-    return control::Refused(
-        {"nothing was changed",
-         absl::StrCat("recovery needs confirmation that the ", lost, " are permanently lost"),
-         control::Command(again)});
+    return control::Refused({"nothing was changed",
+                             absl::StrCat("recovery needs confirmation: ", question),
+                             control::Command(again)});
   }
-  std::cout << "Are the missing " << lost << " permanently lost? Type yes: " << std::flush;
+  std::cout << question << " Type yes: " << std::flush;
   std::string answer;
   if (std::getline(std::cin, answer) && answer == "yes") return absl::OkStatus();
   return control::Refused({"nothing was changed", "the answer was not yes", ""});
@@ -167,7 +165,7 @@ absl::Status GetConsent(const Session& session, const RecoverOptions& options,
                              "bring a lost node back, or accept the loss: " +
                                  control::Command({"recover", "--unsafe"})});
   }
-  return Confirm(session, options, "disks");
+  return Confirm(session, options, "Are the missing disks permanently lost?");
 }
 
 // What this run does: it resumes a stored plan in one of its phases, or begins a new one. If no
@@ -220,31 +218,45 @@ absl::Status ResumeService(const Session& session, const launcher::Launcher& lau
   return up.status;
 }
 
+// OK if the lost pages may be zeroed, or if there are only volumes that could not be checked.
+absl::Status GetConsentForPages(const Session& session, const RecoverOptions& options,
+                                const LostVolumes& lost) {
+  if (std::ranges::none_of(lost, [](const auto& volume) { return volume.pages.ok(); }))
+    return absl::OkStatus();
+  if (!options.unsafe) return control::Refused(LostPagesStory());
+  return Confirm(session, options,
+                 "Store zeros in these pages? If their volume has a writer, all writers stop.");
+}
+
 absl::Status RecoverOnlyPages(const Session& session, const RecoverOptions& options,
                               launcher::Launcher& launcher) {
-  const auto lost = ShowLostPages(session, launcher);
+  const auto lost = ShowLostPages(session, launcher, launcher::ScanScope::kDamagedVolumes);
   if (!lost.ok()) return lost.status();
-  if (std::ranges::none_of(*lost, [](const auto& volume) { return volume.pages.ok(); })) {
+  if (lost->empty()) {
     return control::Refused({"no quorum is lost, so nothing was changed",
                              "an ordinary repair replaces lost disks, and loses nothing",
                              control::Command({"status"})});
   }
   if (options.dry_run) {
     if (session.json) session.Add("dry_run", true);
-    session.Say("To store zeros in them:  " + control::Command({"recover", "--unsafe"}));
+    session.Say("To store zeros in lost pages:  " + control::Command({"recover", "--unsafe"}));
     return absl::OkStatus();
   }
-  if (!options.unsafe) return control::Refused(LostPagesStory());
-  if (absl::Status consent = Confirm(session, options, "pages"); !consent.ok()) return consent;
-  absl::Status status = ZeroLostPages(session, launcher, *lost);
-  status.Update(ResumeService(session, launcher));
+  absl::Status status = GetConsentForPages(session, options, *lost);
+  if (!status.ok()) return status;
+  status = ZeroLostPages(session, launcher, *lost);
+  if (options.unsafe) status.Update(ResumeService(session, launcher));
   return status;
 }
 
-absl::Status RecoverPages(const Session& session, bool may_zero, launcher::Launcher& launcher) {
-  const auto lost = ShowLostPages(session, launcher);
-  if (!lost.ok() || lost->empty()) return lost.status();
-  if (may_zero) return ZeroLostPages(session, launcher, *lost);
+absl::Status RecoverPages(const Session& session, const RecoverOptions& options,
+                          launcher::Launcher& launcher, const control::Plan& plan) {
+  using launcher::ScanScope;
+  const auto lost = ShowLostPages(
+      session, launcher, plan.IsUnsafe() ? ScanScope::kAllVolumes : ScanScope::kDamagedVolumes);
+  if (!lost.ok()) return lost.status();
+  if (GetConsentForPages(session, options, *lost).ok())
+    return ZeroLostPages(session, launcher, *lost);
   return control::Failed(absl::StatusCode::kDataLoss, LostPagesStory());
 }
 
@@ -370,7 +382,7 @@ absl::Status RunRecover(const Session& session, const RecoverOptions& options) {
     session.Say(absl::StrCat(
         node.node.value(), " cannot start and was left out; see: ", control::Command({"doctor"})));
   }
-  absl::Status status = RecoverPages(session, options.unsafe || plan->IsUnsafe(), *launcher);
+  absl::Status status = RecoverPages(session, options, *launcher, *plan);
   if (absl::IsCancelled(status)) return status;
   session.Say("recovered; the report is " + report);
   status.Update(ResumeService(session, *launcher));

@@ -23,6 +23,7 @@ nlohmann::ordered_json LostPagesJson(const LostVolumes& volumes) {
     if (!pages.ok()) continue;
     for (const launcher::LostPage& lost : *pages) {
       json.push_back({{"volume", volume}, {"page", lost.page.value()}});
+      if (!lost.remark.empty() && lost.file.empty()) json.back()["remark"] = lost.remark;
       if (lost.file.empty()) continue;
       json.back()["file"] = lost.file;
       json.back()["offset"] = lost.offset;
@@ -33,9 +34,8 @@ nlohmann::ordered_json LostPagesJson(const LostVolumes& volumes) {
 
 void ListPages(const Session& session, const launcher::LostPages& lost) {
   if (!lost.pages.ok()) {
-    return session.Say(
-        absl::StrCat("volume ", lost.volume,
-                     " has a damaged copy, and cannot be read: ", lost.pages.status().message()));
+    return session.Say(absl::StrCat("volume ", lost.volume,
+                                    " cannot be checked: ", lost.pages.status().message()));
   }
   const size_t count = lost.pages->size();
   session.Say(
@@ -49,10 +49,11 @@ void ListPages(const Session& session, const launcher::LostPages& lost) {
 
 }  // namespace
 
-absl::StatusOr<LostVolumes> ShowLostPages(const Session& session, launcher::Launcher& launcher) {
+absl::StatusOr<LostVolumes> ShowLostPages(const Session& session, launcher::Launcher& launcher,
+                                          launcher::ScanScope scope) {
   auto volumes = [&] {
     Progress progress("checking", "pages", session.progress && !session.json);
-    return launcher::FindLostPages(launcher,
+    return launcher::FindLostPages(launcher, scope,
                                    [&](uint64_t done, uint64_t of) { progress.Set(done, of); });
   }();
   if (!volumes.ok() || volumes->empty()) return volumes;
@@ -76,7 +77,8 @@ absl::Status ZeroLostPages(const Session& session, launcher::Launcher& launcher,
     const std::string retry = "retry: " + control::Command({"recover", "--unsafe"});
     first_failure.Update(control::Failed(
         absl::StatusCode::kDataLoss,
-        {absl::StrCat("volume ", volume, " is still damaged"), cause.what,
+        {absl::StrCat("volume ", volume, pages.ok() ? " is still damaged" : " cannot be checked"),
+         cause.what,
          cause.next.empty() ? absl::StrCat("restore a backup, or ", retry) : cause.next}));
   }
   return first_failure;

@@ -11,7 +11,8 @@ namespace hexad::cli {
 using LostVolumes = std::vector<launcher::LostPages>;
 
 // Finds them, and lists them for the user.
-absl::StatusOr<LostVolumes> ShowLostPages(const Session& session, launcher::Launcher& launcher);
+absl::StatusOr<LostVolumes> ShowLostPages(const Session& session, launcher::Launcher& launcher,
+                                          launcher::ScanScope scope);
 
 // Goes on after a volume that fails, and returns the first failure.
 absl::Status ZeroLostPages(const Session& session, launcher::Launcher& launcher,

@@ -14,11 +14,11 @@ using backtrack::OpenMode;
 
 namespace {
 
-// A writer never again counts a member that has lost its segment.
+// A writer does not count a member that has lost its segment or its disk.
 bool HasLostWriteQuorum(const quorum::VolumeWriter& writer, const quorum::Manifest& manifest) {
   return std::ranges::any_of(writer.Describe(), [&](const quorum::PgDescription& pg) {
-    const auto lost =
-        std::ranges::count(pg.members, false, &quorum::PgDescription::MemberState::trusted);
+    const auto lost = std::ranges::count_if(
+        pg.members, [](const auto& member) { return !member.trusted && !member.joining; });
     return lost >= manifest.pgs.front().write;
   });
 }

@@ -31,11 +31,11 @@ class OwnerScan {
       if (rest.size() == sizeof(uint32_t) + sizeof(uint64_t))
         AddExtent(operation, ino, rest, pages);
     });
-    ForEachKey(KeyKind::kName, [&](Operation& operation, Ino folder, std::string_view rest) {
-      const uint64_t place = BigEndianAt(rest, 0, sizeof(uint64_t));
-      for (const Entry& entry : operation.names.List(folder, place - 1, 1)) {
+    ForEachKey(KeyKind::kName, [&](Operation& operation, Ino directory, std::string_view rest) {
+      const uint64_t cookie = BigEndianAt(rest, 0, sizeof(uint64_t));
+      for (const Entry& entry : operation.names.List(directory, cookie - 1, 1)) {
         if (entry.type != S_IFDIR && !pages_of_.contains(entry.ino)) continue;
-        names_.try_emplace(entry.ino, folder, entry.name);
+        names_.try_emplace(entry.ino, directory, entry.name);
       }
     });
     for (const auto& [ino, owned] : pages_of_) {

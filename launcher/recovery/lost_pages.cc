@@ -1,8 +1,11 @@
 #include "launcher/recovery/lost_pages.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
-#include <fstream>
 #include <future>
 #include <memory>
 #include <set>
@@ -17,6 +20,8 @@
 #include "launcher/look.h"
 #include "launcher/recovery/local_recovery.h"
 #include "launcher/serving.h"
+#include "process/read_file.h"
+#include "process/write_file.h"
 
 namespace hexad::launcher {
 namespace {
@@ -64,7 +69,11 @@ absl::StatusOr<std::vector<LostPage>> WithFiles(compute::Volume& volume, Lsn at,
   if (!failure.ok()) return failure;
   std::vector<LostPage> lost;
   for (const PageNo page : pages) {
-    lost.push_back({.page = page, .is_metadata = page == owners.unreadable_node});
+    lost.push_back({page});
+    if (owners.unreadable_node.has_value()) {
+      lost.back().remark = page == owners.unreadable_node ? "file system metadata"
+                                                          : "in an unknown file or in metadata";
+    }
     const auto owner = owners.files.find(page);
     if (owner == owners.files.end()) continue;
     lost.back().file = owner->second.path;
@@ -101,11 +110,18 @@ absl::Status RecordZeroing(const ClusterDir& dir, const std::string& volume,
                            const std::vector<LostPage>& pages) {
   std::error_code error;  // the write reports it
   std::filesystem::create_directory(dir.recovery_folder(), error);
-  std::ofstream file(ZeroedPagesFile(dir), std::ios::app);
+  const std::string path = ZeroedPagesFile(dir);
+  auto text = std::filesystem::exists(path, error) ? process::ReadFile(path) : std::string();
+  if (!text.ok()) return text.status();
   const std::string now = absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::Now(), absl::UTCTimeZone());
-  for (const LostPage& lost : pages) file << now << " " << volume << " " << Describe(lost) << "\n";
-  if (file.flush()) return absl::OkStatus();
-  return absl::UnavailableError("cannot write " + ZeroedPagesFile(dir));
+  for (const LostPage& lost : pages)
+    absl::StrAppend(&*text, now, " ", volume, " ", Describe(lost), "\n");
+  const absl::Status written = process::WriteFileAtomically(path, *text);
+  if (!written.ok()) return written;
+  const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const int failure = file >= 0 && syncfs(file) == 0 ? 0 : errno;  // the new names too
+  if (file >= 0) close(file);
+  return absl::ErrnoToStatus(failure, "cannot sync " + path);
 }
 
 absl::Status ZeroIfUnreadable(compute::Volume& volume, const std::vector<PageNo>& pages) {
@@ -120,7 +136,7 @@ absl::Status ZeroIfUnreadable(compute::Volume& volume, const std::vector<PageNo>
 
 }  // namespace
 
-absl::StatusOr<std::vector<LostPages>> FindLostPages(Launcher& launcher,
+absl::StatusOr<std::vector<LostPages>> FindLostPages(Launcher& launcher, ScanScope scope,
                                                      const ShowProgress& progress) {
   const control::ClusterPicture cluster = Look(launcher.cluster());
   std::set<std::string> damaged;
@@ -129,7 +145,7 @@ absl::StatusOr<std::vector<LostPages>> FindLostPages(Launcher& launcher,
   }
   std::vector<LostPages> lost;
   for (const control::VolumePicture& volume : cluster.volumes) {
-    if (!damaged.contains(volume.name)) continue;
+    if (scope == ScanScope::kDamagedVolumes && !damaged.contains(volume.name)) continue;
     auto pages = ScanVolume(launcher, volume, progress);
     if (absl::IsCancelled(pages.status())) return pages.status();
     if (!pages.ok() || !pages->empty()) lost.push_back({volume.name, std::move(pages)});
@@ -163,8 +179,7 @@ absl::Status ZeroLostPages(Launcher& launcher, const std::string& name,
 
 std::string Describe(const LostPage& lost) {
   std::string text = absl::StrCat("page ", lost.page.value());
-  if (lost.is_metadata) text += ", file system metadata";
-  if (lost.file.empty()) return text;
+  if (lost.file.empty()) return lost.remark.empty() ? text : absl::StrCat(text, ", ", lost.remark);
   return absl::StrCat(text, ", at byte ", lost.offset, " of ", absl::Utf8SafeCHexEscape(lost.file));
 }
 

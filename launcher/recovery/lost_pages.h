@@ -12,9 +12,9 @@ namespace hexad::launcher {
 
 struct LostPage {
   PageNo page;
-  std::string file = {};     // empty if none is known
-  uint64_t offset = 0;       // in `file`
-  bool is_metadata = false;  // of the file system
+  std::string file = {};    // empty if none is known
+  uint64_t offset = 0;      // in `file`
+  std::string remark = {};  // without a file
 };
 
 struct LostPages {
@@ -22,8 +22,11 @@ struct LostPages {
   absl::StatusOr<std::vector<LostPage>> pages;  // not empty; or why they cannot be listed
 };
 
-// Reads every page of each volume that has a damaged copy. Changes nothing.
-absl::StatusOr<std::vector<LostPages>> FindLostPages(Launcher& launcher,
+// Nodes report only the damage that they have met since they started.
+enum class ScanScope : uint8_t { kDamagedVolumes, kAllVolumes };
+
+// Reads every page of these volumes. Changes nothing.
+absl::StatusOr<std::vector<LostPages>> FindLostPages(Launcher& launcher, ScanScope scope,
                                                      const ShowProgress& progress);
 
 // Appends the pages to ZeroedPagesFile, then zeroes those that are still unreadable. Stops all

@@ -124,17 +124,20 @@ absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
   return TakeOwnDigests(copy, ended->digests);
 }
 
-// No witness can confirm a hole. One at a fork may have been freed, or its clone may have replaced it.
+// A fork may have holes. A lost page there is accepted unless a witness has it. After a lost quorum,
+// lost pages are marked as damaged instead, so that a rebuild looks for them one by one.
 absl::Status Stretch::TakeOwnDigests(Copy& copy, const std::vector<PageDigest>& digests) {
   unconfirmed_.assign(digests.begin(), digests.end());
   contradicted_.assign(digests.size(), false);
   for (size_t i = 0; i < digests.size(); ++i) {
     if (digests[i].state == PageDigest::State::kWhole) continue;
-    const bool may_be_hole = with_holes_ || copy.wanted.dropped || i >= count_;
-    if (may_be_hole && digests[i].state == PageDigest::State::kHole) {
+    const bool is_at_fork = copy.wanted.dropped || i >= count_;
+    const bool is_lost = digests[i] == DigestOf(Hole::kLost);
+    if (is_lost ? with_holes_ : is_at_fork && digests[i] == DigestOf(Hole::kFreed)) {
       unconfirmed_[i].reset();
       continue;
     }
+    if (is_lost && is_at_fork) continue;
     const bool inherits = !copy.site.timelines().At(copy.wanted.id).log.InheritedUpTo().IsNone();
     has_met_damage_ = true;
     SourceFailed(

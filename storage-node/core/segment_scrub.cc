@@ -8,6 +8,7 @@
 #include "storage-node/log/foreign_version.h"
 #include "storage-node/log/kept_forks.h"
 #include "storage-node/log/meta_keys.h"
+#include "storage-node/log/page_hole.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -17,6 +18,8 @@ absl::Status CheckVersions(const quorum::ScrubFill& fill, PageNo page, uint32_t 
   for (const quorum::StoredVersion& version : fill.versions) {
     if (version.lsn <= last) return absl::InvalidArgumentError("versions out of order");
     last = version.lsn;
+    // Only a rebuild checks that no other peer has what was lost.
+    if (HoleIn(KindOf(version), version.bytes.view())) return absl::DataLossError("a hole");
     if (auto status = CheckVersion(version, page, page_size); !status.ok()) return status;
   }
   return absl::OkStatus();

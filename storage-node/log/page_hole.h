@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "quorum/messages.h"
 #include "storage-node/log/store_batch.h"
 
 namespace hexad::storage_node {
@@ -28,6 +29,11 @@ inline std::optional<Hole> HoleIn(VersionKind kind, std::string_view bytes) {
 
 inline std::optional<Hole> HoleIn(const PageVersion& version) {
   return HoleIn(version.kind, version.bytes.view());
+}
+
+// Of a page that depends on the hole. The checksum tells its kind.
+inline quorum::PageDigest DigestOf(Hole hole) {
+  return {quorum::PageDigest::State::kHole, Lsn(), static_cast<uint64_t>(hole)};
 }
 
 }  // namespace hexad::storage_node

@@ -116,9 +116,10 @@ class FillRunner {
     if (!page.ok() && IsPassing(page.status())) return page.status();
     quorum::PageDigest& digest = part_.digests.emplace_back();
     if (!page.ok()) {
-      using State = quorum::PageDigest::State;
-      const bool is_hole = versions.ok() && !versions->empty() && HoleIn(versions->front());
-      digest.state = is_hole ? State::kHole : State::kDamaged;
+      digest.state = quorum::PageDigest::State::kDamaged;
+      const auto hole =
+          versions.ok() && !versions->empty() ? HoleIn(versions->front()) : std::nullopt;
+      if (hole.has_value()) digest = DigestOf(*hole);
     } else if (!page->page_lsn.IsNone()) {
       digest.page_lsn = page->page_lsn;
       digest.checksum = Checksum(page->page.view());

@@ -11,6 +11,7 @@
 #include "storage-node/core/rebuild/fork_sample.h"
 #include "storage-node/log/foreign_version.h"
 #include "storage-node/log/kept_forks.h"
+#include "storage-node/log/page_hole.h"
 
 namespace hexad::storage_node {
 namespace {
@@ -135,8 +136,10 @@ absl::Status ReplacePages::TakeDigests(FillSite& site, const quorum::FillPart& p
     return absl::InvalidArgumentError("wrong number of digests");
   for (size_t i = 0; i < part.digests.size(); ++i) {
     const bool is_at_fork = site.staged()->dropped || i >= count();
-    if (is_at_fork && part.digests[i].state == quorum::PageDigest::State::kHole) continue;
-    if (part.digests[i].state != quorum::PageDigest::State::kWhole) {
+    if (is_at_fork && part.digests[i] == DigestOf(Hole::kFreed)) continue;
+    // Its clone may have replaced a lost page. Any witness that has the page contradicts the hole.
+    const bool is_lost = is_at_fork && part.digests[i] == DigestOf(Hole::kLost);
+    if (!is_lost && part.digests[i].state != quorum::PageDigest::State::kWhole) {
       return absl::DataLossError("it is damaged there");
     }
     chunk_->unconfirmed.insert(i);
@@ -248,7 +251,7 @@ std::set<PageNo> ReplacePages::Differences(FillSite& site,
   for (size_t i = 0; i < own.size(); ++i) {
     const quorum::PageDigest& theirs = chunk_->digests[i];
     if (own[i] == theirs || theirs.state == State::kHole) continue;
-    if (own[i].state == State::kHole && site.staged()->dropped) continue;
+    if (own[i] == DigestOf(Hole::kFreed) && site.staged()->dropped) continue;
     pages.emplace(first().value() + static_cast<uint32_t>(i % count()));
   }
   return pages;

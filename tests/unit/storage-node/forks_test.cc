@@ -1,4 +1,5 @@
 // Garbage collection past forks: releases, and copies between members that keep different forks.
+#include "storage-node/log/page_hole.h"
 #include "storage-node/work/scrub_runner.h"
 #include "tests/unit/storage-node/rebuild_pg.h"
 
@@ -148,6 +149,24 @@ TEST_F(ForksTest, ARebuildRejectsASourceThatIsWrongOnlyAtAFork) {
   ordered_ = {kChild};
   ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
   EXPECT_EQ(Page(kMember, kChild, 0, fork_), "lsn 10");
+}
+
+TEST_F(ForksTest, ARebuildTakesALostPageOnlyIfNoPeerHasIt) {
+  down_ = {kMember};
+  CloneAndCollect();
+  const auto lose = [&](int i, uint32_t page) {
+    const StoreBatch batch{{PutVersion{pg(), PageNo(page), kParent, Lsn(10 * (page + 1)),
+                                       VersionKind::kImage, Encode(Hole::kLost)}}};
+    ASSERT_TRUE(node(i).store.Write({&batch}, Durability::kSynced).ok());
+  };
+  for (int i = 0; i < kMember; ++i) {
+    if (i != 3) lose(i, 0);
+    lose(i, 1);
+  }
+  ordered_ = {kChild};
+  ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
+  EXPECT_EQ(Page(kMember, kChild, 0, fork_), "lsn 10");
+  EXPECT_TRUE(Page(kMember, kChild, 1, fork_).starts_with("DATA_LOSS"));
 }
 
 TEST_F(ForksTest, TheScrubOfAnIdleCloneGetsItsDroppedParentRepaired) {
