@@ -121,6 +121,8 @@ std::optional<FillSite::Task> TakeSurvey::Take(FillSite& site, const NodeId& nod
   const TimelineId asked_after = all.empty() ? TimelineId() : all.back().timeline;
   for (quorum::TimelineSurvey& told : ended->timelines) all.push_back(std::move(told));
   if (!ended->more) {
+    // A rebuild that was ordered during the drop leaves a segment without timelines.
+    if (all.empty()) without_segment_.Add(*member);
     const absl::Status added = survey_.Add(*member, node, std::move(all));
     if (!added.ok()) trouble_ = added;
     return std::nullopt;
