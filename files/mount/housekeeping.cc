@@ -42,21 +42,27 @@ Housekeeping::~Housekeeping() {
   thread_.join();
 }
 
+void Housekeeping::TidySoon() {
+  *tidy_again_ = true;
+  const absl::MutexLock lock(&mutex_);
+  is_due_ = true;
+  changed_.Signal();
+}
+
 void Housekeeping::Run() {
-  const auto tidy_again = std::make_shared<std::atomic<bool>>(false);
   const auto stores_times = std::make_shared<std::atomic<bool>>(false);
-  Clock::time_point tidy_at = Clock::now();
-  Clock::time_point ask_at = tidy_at;
+  Clock::time_point ask_at = Clock::now();
+  Clock::time_point tidy_at = ask_at + kTidyEvery;
   for (;;) {
     const Clock::time_point next = SteadyTime(files_.Tick(files_.Now()));
     if (Clock::now() >= tidy_at) {
-      tidy_at = Clock::now() + (tidy_again->exchange(false) ? kTidyAgain : kTidyEvery);
+      tidy_at = Clock::now() + kTidyEvery;
       files_.Change([](MountState& state) { return state.files.Tidy(); },
-                    [tidy_again](const Answer<bool>& has_more) {
+                    [tidy_again = tidy_again_](const Answer<bool>& has_more) {
                       *tidy_again = has_more.ok() && has_more.value;
                     });
-      if (*tidy_again) tidy_at = Clock::now() + kTidyAgain;
     }
+    if (tidy_again_->exchange(false)) tidy_at = Clock::now() + kTidyAgain;
     if (Clock::now() >= ask_at) {
       ask_at = Clock::now() + kAskWhoWritesEvery;
       files_.EndIfFenced();

@@ -2,7 +2,9 @@
 // and what removed files hold is given back.
 #pragma once
 
+#include <atomic>
 #include <functional>
+#include <memory>
 #include <thread>
 
 #include "absl/base/thread_annotations.h"
@@ -17,10 +19,14 @@ class Housekeeping {
   explicit Housekeeping(MountedFiles& files);
   ~Housekeeping();
 
+  // Starts to free the files that the last mount left without a name. REQUIRES: the files are open.
+  void TidySoon();
+
  private:
   void Run();
 
   MountedFiles& files_;
+  const std::shared_ptr<std::atomic<bool>> tidy_again_ = std::make_shared<std::atomic<bool>>(false);
   absl::Mutex mutex_;
   process::CondVar changed_;
   bool ends_ ABSL_GUARDED_BY(mutex_) = false;

@@ -155,11 +155,12 @@ Ending Serve(const Flags& flags, OwnedCommand& command, const sigset_t& signals)
     }
     Events::Wake();
   });
-  const Housekeeping housekeeping(*files);
+  Housekeeping housekeeping(*files);
   if (absl::Status whole = OpenFiles(*files, flags.open.volume, command); !whole.ok()) {
     // Another standby may have opened the volume at the same moment.
     return {opened->volume->Status().mode == VolumeMode::kFenced ? kFenced : kFailed, whole};
   }
+  housekeeping.TidySoon();
   server.Attach(opened->volume, *files);
   const FusePlace place{flags.folder, flags.open.volume, flags.open.at.has_value(),
                         flags.serves.empty(), flags.is_private};

@@ -26,6 +26,14 @@ class Reports(harness.ClusterTest):
         with socket.create_server(("127.0.0.1", int(first.rpartition(":")[2]))):
             self.assertNotIn(self.serve("one"), (first, second))
 
+    def test_df_soon_reports_the_space_that_the_last_mount_did_not_free(self):
+        self.start()
+        self.hexad("volume", "create", "files", "--page-size", 8192)
+        # The file is still open when the command ends.
+        self.hexad("run", "files", "--", "sh", "-c", "head -c 8M /dev/urandom > f; sync f; exec 3< f; rm f; sleep 60 <&3 &")
+        used_kb = self.hexad("run", "files", "--", "sh", "-c", "sleep 3; df --output=used . | tail -n 1")
+        self.assertLess(int(used_kb.split()[-1]), 1024)
+
     def test_status_clone_and_recover_ask_the_mount(self):
         self.start()
         self.hexad("volume", "create", "files", "--page-size", 8192)
