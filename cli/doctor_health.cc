@@ -66,8 +66,10 @@ Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std:
     absl::StrAppend(&finding.what, "; the rebuild is stalled");
     finding.why = copy.rebuild->trouble;
     if (copy.state == control::CopyState::kDamaged) {
-      finding.next =
-          "list the pages that no copy can read: " + control::Command({"recover", "--dry-run"});
+      finding.next = absl::StrCat(
+          "list the pages that no copy can read: ", control::Command({"recover", "--dry-run"}),
+          ". If it lists none, only the history has them: shorten the retention, and drop the "
+          "clones that were made before the damage");
     }
   }
   const auto node = std::ranges::find(cluster.nodes, copy.node, &control::NodePicture::id);
