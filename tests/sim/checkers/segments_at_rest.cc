@@ -16,7 +16,7 @@ std::string StateOf(const std::vector<SegmentDescription>& copies) {
     absl::StrAppend(&state, copy.timeline.value(), copy.dropped ? "-" : "+", copy.begun.number, " ",
                     copy.gc_floor.value(), " ", copy.coalesced.value(), " ",
                     std::min(copy.pgmrpl, copy.read_hold).value(), " ",
-                    copy.membership_epoch.value(), ";");
+                    copy.membership_epoch.value(), copy.is_followed ? "f;" : ";");
   }
   return state;
 }
