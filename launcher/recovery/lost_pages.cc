@@ -98,7 +98,7 @@ absl::StatusOr<std::vector<LostPage>> ScanVolume(Launcher& launcher,
     while (next < end && pages.size() < kPagesPerRead) {
       pages.emplace_back(static_cast<uint32_t>(next++));
     }
-    const absl::Status read = AddUnreadable(**volume, pages, view->read_point(), unreadable);
+    absl::Status read = AddUnreadable(**volume, pages, view->read_point(), unreadable);
     if (!read.ok()) return read;
     if (progress) progress(next, end);
   }
@@ -116,7 +116,7 @@ absl::Status RecordZeroing(const ClusterDir& dir, const std::string& volume,
   const std::string now = absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::Now(), absl::UTCTimeZone());
   for (const LostPage& lost : pages)
     absl::StrAppend(&*text, now, " ", volume, " ", Describe(lost), "\n");
-  const absl::Status written = process::WriteFileAtomically(path, *text);
+  absl::Status written = process::WriteFileAtomically(path, *text);
   if (!written.ok()) return written;
   const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   const int failure = file >= 0 && syncfs(file) == 0 ? 0 : errno;  // the new names too
@@ -126,7 +126,7 @@ absl::Status RecordZeroing(const ClusterDir& dir, const std::string& volume,
 
 absl::Status ZeroIfUnreadable(compute::Volume& volume, const std::vector<PageNo>& pages) {
   std::set<PageNo> unreadable;
-  const absl::Status read = AddUnreadable(volume, pages, compute::Volume::kNewest, unreadable);
+  absl::Status read = AddUnreadable(volume, pages, compute::Volume::kNewest, unreadable);
   if (!read.ok() || unreadable.empty()) return read;
   compute::Mtr mtr = volume.BeginMtr();
   for (const PageNo page : unreadable) mtr.Clear(page);

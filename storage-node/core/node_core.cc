@@ -254,7 +254,7 @@ void NodeCore::VisitSegments(Instant now, Effects& out) {
     segment->followers().Advance(now, sweeps_.disk_low(), outlet);
     segment->coalescing().SetPolicy(policy);
     if (policy.bounds_space)
-      segment->unread_pages().Advance(now, options_.sweep_every, fill_share_, outlet);
+      segment->coalescing().unread_pages().Advance(now, options_.sweep_every, fill_share_, outlet);
     // Only the repairer knows whether a low disk still takes writes.
     if (policy.bounds_space && !policy.disk_low) segment->rebuild().RequestLagging(now, outlet);
     if (segment->rebuild().has_work()) changing_.insert(pg);

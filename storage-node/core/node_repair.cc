@@ -156,7 +156,7 @@ void NodeCore::On(const FillAnswered& answered, Instant now, Effects& out) {
   if (!answered.answer.has_value()) return;
   if (const auto* part = std::get_if<quorum::FillPart>(&*answered.answer)) {
     Segment* segment = Find(part->from.pg);
-    if (segment != nullptr) segment->unread_pages().Answered(answered.question, *part);
+    if (segment != nullptr) segment->coalescing().unread_pages().Answered(answered.question, *part);
   }
   const auto* refused = std::get_if<quorum::Refused>(&*answered.answer);
   if (refused == nullptr || !refused->membership.has_value()) return;

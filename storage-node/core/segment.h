@@ -38,7 +38,6 @@
 #include "storage-node/core/segment_outlet.h"
 #include "storage-node/core/segment_scrub.h"
 #include "storage-node/core/segment_timelines.h"
-#include "storage-node/core/sweep/unread_pages.h"
 
 namespace hexad::storage_node {
 
@@ -85,7 +84,6 @@ class Segment {
   SegmentFollowers& followers() { return followers_; }
   SegmentGossip& gossip() { return gossip_; }
   SegmentCoalescing& coalescing() { return coalescing_; }
-  UnreadPagesPoll& unread_pages() { return unread_pages_; }
   SegmentScrub& scrub() { return scrub_; }
   const SegmentScrub& scrub() const { return scrub_; }
 
@@ -120,7 +118,6 @@ class Segment {
   SegmentFollowers followers_{timelines_};
   SegmentGossip gossip_{timelines_};
   SegmentCoalescing coalescing_{timelines_};
-  UnreadPagesPoll unread_pages_{timelines_};
   SegmentScrub scrub_{timelines_};
   SegmentMembership membership_{timelines_, clones_};
   SegmentRebuild rebuild_{timelines_, clones_};

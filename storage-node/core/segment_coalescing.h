@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "storage-node/core/segment_timelines.h"
+#include "storage-node/core/sweep/unread_pages.h"
 #include "storage-node/log/plans.h"
 
 namespace hexad::storage_node {
@@ -39,6 +40,8 @@ class SegmentCoalescing {
   std::optional<CoalescePlan> PlanSweep(TimelineId id, SweepTrigger trigger, bool disk_low);
   void Done(TimelineId id, Lsn up_to, const Coalesced& outcome);
 
+  UnreadPagesPoll& unread_pages() { return unread_pages_; }
+
  private:
   static bool IsBusy(const SegmentTimeline& timeline) {
     return timeline.coalescing || timeline.dropping || timeline.adopting > 0 || timeline.held;
@@ -55,6 +58,7 @@ class SegmentCoalescing {
   void Complete(TimelineId id, SegmentTimeline& timeline, CoalescePlan& plan);
 
   SegmentTimelines& timelines_;
+  UnreadPagesPoll unread_pages_{timelines_};
   Policy policy_;
 };
 

@@ -30,7 +30,7 @@ class Reports(harness.ClusterTest):
         self.start()
         self.hexad("volume", "create", "files", "--page-size", 8192)
         # The file is still open when the command ends.
-        self.hexad("run", "files", "--", "sh", "-c", "head -c 8M /dev/urandom > f; sync f; exec 3< f; rm f; sleep 60 <&3 &")
+        self.hexad("run", "files", "--", "sh", "-c", "head -c 8M /dev/urandom >f; exec 3<f; rm f; sleep 60 <&3 &")
         used_kb = self.hexad("run", "files", "--", "sh", "-c", "sleep 3; df --output=used . | tail -n 1")
         self.assertLess(int(used_kb.split()[-1]), 1024)
 

@@ -252,7 +252,7 @@ RC_GTEST_PROP(Scrub, RoundTrip, ()) {
 }
 
 TEST(Scrub, APageInNoKnownStateIsRefused) {
-  for (const int state : {0, 4}) {
+  for (const int state : {0, 5}) {
     v1::ScrubFill wire;
     wire.add_digests()->set_state(static_cast<v1::PageDigest::State>(state));
     EXPECT_EQ(FromWire(std::move(wire)).status().code(), absl::StatusCode::kInvalidArgument);

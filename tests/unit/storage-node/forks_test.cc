@@ -155,7 +155,7 @@ TEST_F(ForksTest, ARebuildTakesALostPageOnlyIfNoPeerHasIt) {
   down_ = {kMember};
   CloneAndCollect();
   const auto lose = [&](int i, uint32_t page) {
-    const StoreBatch batch{{PutVersion{pg(), PageNo(page), kParent, Lsn(10 * (page + 1)),
+    const StoreBatch batch{{PutVersion{pg(), PageNo(page), kParent, Lsn(uint64_t{10} * (page + 1)),
                                        VersionKind::kImage, Encode(Hole::kLost)}}};
     ASSERT_TRUE(node(i).store.Write({&batch}, Durability::kSynced).ok());
   };

@@ -28,8 +28,10 @@ int SweepsUnderLoad(uint64_t dropped) {
   int sweeps = 0;
   for (int check = 1; check < 100; ++check) {
     AddRecords(schedule, inputs, 100);
-    sweeps +=
-        Check(schedule, inputs, {.usage = {}, .versions = 10'000, .dropped = dropped}) ? 1 : 0;
+    sweeps += Check(schedule, inputs,
+                    {.usage = {}, .versions = 10'000, .dropped = dropped, .replaced = {}})
+                  ? 1
+                  : 0;
   }
   return sweeps;
 }
@@ -43,8 +45,11 @@ TEST(SweepSchedule, ARisingFloorWaitsForTheForecast) {
   SweepSchedule schedule;
   SweepSchedule::Inputs inputs;
   inputs.coalesced = Lsn(10'000);
-  const SweepResult result{
-      .usage = {}, .versions = 10'000, .above_floor = 10'000, .floor_with_garbage = Lsn(9'000)};
+  const SweepResult result{.usage = {},
+                           .versions = 10'000,
+                           .above_floor = 10'000,
+                           .floor_with_garbage = Lsn(9'000),
+                           .replaced = {}};
   ASSERT_TRUE(Check(schedule, inputs, result));
   do {
     inputs.floor = inputs.floor.Plus(100);
@@ -54,7 +59,8 @@ TEST(SweepSchedule, ARisingFloorWaitsForTheForecast) {
 
 // 1 GiB of pages, all below the floor.
 constexpr uint64_t kVersions = 128 << 10;
-constexpr SweepResult kLargeInVain{.usage = {.live_bytes = 1 << 30}, .versions = kVersions};
+const SweepResult kLargeInVain{
+    .usage = {.live_bytes = 1 << 30}, .versions = kVersions, .replaced = {}};
 
 int ChecksUntilASweep(SweepSchedule& schedule, const SweepSchedule::Inputs& inputs,
                       const SweepResult& result) {
@@ -150,7 +156,7 @@ TEST(SweepSchedule, RetainedLogMustDoubleALargeTimeline) {
 TEST(SweepSchedule, ASmallTimelineIsSweptAsSoonAsItIsAtRest) {
   SweepSchedule schedule;
   SweepSchedule::Inputs inputs;
-  const SweepResult small{.usage = {.live_bytes = 80 << 20}, .versions = 10'000};
+  const SweepResult small{.usage = {.live_bytes = 80 << 20}, .versions = 10'000, .replaced = {}};
   ASSERT_TRUE(Check(schedule, inputs, small));
   for (int round = 0; round < 5; ++round) {
     AddRecords(schedule, inputs, 1);
@@ -162,7 +168,7 @@ TEST(SweepSchedule, RetriesOnALowDiskAtEveryTenthCheck) {
   SweepSchedule schedule;
   SweepSchedule::Inputs inputs;
   inputs.disk_low = true;
-  const SweepResult no_space{.usage = {}, .postponed = true};
+  const SweepResult no_space{.usage = {}, .postponed = true, .replaced = {}};
   int sweeps = 0;
   for (int check = 0; check < 30; ++check) sweeps += Check(schedule, inputs, no_space) ? 1 : 0;
   EXPECT_EQ(sweeps, 4);
