@@ -6,5 +6,6 @@ hexad_library(hexad_replication DIRECTORIES follow mirror backup LINK hexad_repl
 
 # Their ports, for real clusters and object stores.
 hexad_library(hexad_replication_io DIRECTORIES store follow/grpc
-              LINK hexad_replication hexad_compute_host absl::str_format OpenSSL::Crypto PkgConfig::backup_store)
+              LINK hexad_replication hexad_compute_host hexad_process absl::str_format absl::time
+                   nlohmann_json::nlohmann_json OpenSSL::Crypto PkgConfig::backup_store)
 hexad_optimise_less(hexad_replication_io) # the libraries do its work

@@ -1,7 +1,9 @@
 #include "cli/backup/commands.h"
 
 #include <CLI/App.hpp>
+#include <CLI/Validators.hpp>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "cli/backup/options.h"
@@ -35,14 +37,30 @@ class BackupCommand {
     return *this;
   }
 
+  // --NAME and --no-NAME.
+  BackupCommand& Switch(const std::string& name, std::optional<bool> BackupOptions::* field,
+                        const char* help_on, const char* help_off) {
+    std::optional<bool>& value = (*options_).*field;
+    CLI::Option* off =
+        app_->add_flag_callback("--no-" + name, [&value] { value = false; }, help_off);
+    app_->add_flag_callback("--" + name, [&value] { value = true; }, help_on)->excludes(off);
+    return *this;
+  }
+
   BackupCommand& Archive(const char* name, const char* help) {
     backup::ArchiveLocation& location = options_->location;
     app_->add_option(name, location.url, help)->required();
     AddValue("--key-file", "FILE", location.key_file,
              "The archive's key (default: $HEXAD_BACKUP_KEY_FILE)");
     AddValue("--endpoint", "URL", location.endpoint,
-             "S3 endpoint (default: $AWS_ENDPOINT_URL, or Amazon S3)");
-    AddValue("--region", "NAME", location.region, "S3 region (default: $AWS_REGION, or us-east-1)");
+             "S3 endpoint (default: $AWS_ENDPOINT_URL, ~/.aws/config, or Amazon S3)");
+    AddValue("--region", "NAME", location.region,
+             "S3 region (default: $AWS_REGION, ~/.aws/config, or us-east-1)");
+    app_->add_flag("--instance-role", location.instance_role,
+                   "Get S3 credentials from this machine's EC2 role");
+    app_->add_option("--parallel", options_->parallel, "S3 requests at a time (default: 32)")
+        ->type_name("N")
+        ->check(CLI::Range(uint32_t{1}, backup::ArchiveLocation::kMaxParallel));
     return *this;
   }
   BackupCommand& Url() { return Archive("URL", "s3://BUCKET/PREFIX, or a directory"); }
@@ -77,7 +95,13 @@ void AddBackup(CLI::App& app, Session& session) {
       .Argument("VOLUME", &O::volume, "Volume name")
       .Url()
       .Option("--every", "DURATION", &O::every, "How often to store new commits (default: 1s)")
-      .Option("--keep", "DURATION", &O::keep, "How far back a restore can go (default: 7d)");
+      .Option("--keep", "DURATION", &O::keep, "How far back a restore can go (default: 7d)")
+      .Option("--verify", "HOW", &O::verify, "Daily verification: full (default), sample or off")
+      .Switch("delete", &O::may_delete, "Delete expired objects (default)",
+              "Delete nothing; a lifecycle rule or `backup expire` elsewhere does that")
+      .Switch("refresh", &O::refreshes,
+              "Store needed objects again before they are twice --keep old (default)",
+              "Do not; only safe if the bucket has no lifecycle rule");
   add("stop", RunBackupStop, "Store a volume's last commits and stop its backup")
       .Argument("VOLUME", &O::volume, "Volume name");
   add("list", RunBackupList, "Show what an archive can restore").UrlOrVolume().Filters();
@@ -99,10 +123,13 @@ void AddBackup(CLI::App& app, Session& session) {
       .Filters()
       .Option("--keep", "DURATION", &O::keep,
               "What to keep before each series' last commit (default: as in the volume's backup)")
+      .Option("--older-than", "DURATION", &O::older_than,
+              "Instead, delete the snapshots and stopped series that are older")
       .Option("--delete-series", "ID", &O::delete_series,
               "Instead, delete all of a stopped series, with its snapshots")
       .Flag("--dry-run", &O::dry_run, "Show what would be deleted; change nothing")
-      .Flag("--force", &O::force, "Confirm --delete-series, or expiry of several series");
+      .Flag("--force", &O::force,
+            "Confirm --delete-series, --older-than, or expiry of several series");
   add("rekey", RunBackupRekey, "Replace an archive's key file")
       .UrlOrVolume()
       .Argument("NEW_KEY_FILE", &O::new_key_file, "Created if it does not exist");
@@ -120,7 +147,8 @@ void AddRestore(CLI::App& app, Session& session) {
               "snapshot; "
               "default: the newest state")
       .Option("--as", "NAME", &O::restore_as, "Name of the new volume (default: VOLUME)")
-      .Option("--series", "ID", &O::series, "The series to use, if several cover the target");
+      .Option("--series", "ID", &O::series, "The series to use, if several cover the target")
+      .Flag("--dry-run", &O::dry_run, "Show the series, the time and the size; needs no cluster");
 }
 
 }  // namespace hexad::cli

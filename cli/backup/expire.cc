@@ -6,6 +6,7 @@
 #include "cli/backup/archive.h"
 #include "cli/backup/running_backup.h"
 #include "cli/format.h"
+#include "cli/past.h"
 #include "cli/report.h"
 #include "control/base/explain.h"
 #include "replication/backup/upkeep.h"
@@ -47,7 +48,7 @@ absl::Status CheckSeriesStopped(const Session& session, const OpenedArchive& arc
 
 absl::Status RunDeleteSeries(const Session& session, BackupOptions options) {
   options.series = options.delete_series;
-  const auto archive = ReadArchive(session, options);
+  const auto archive = ReadArchive(session, options, Listed::kQuickly);
   if (!archive.ok()) return archive.status();
   const ListedSeries& doomed = archive->series.front();
   const backup::SeriesReader reader = archive->Reader(doomed);
@@ -59,15 +60,7 @@ absl::Status RunDeleteSeries(const Session& session, BackupOptions options) {
                       Count(doomed.catalog.snapshots().size(), "snapshot"), ", for good"),
          "make sure that no other cluster still writes it", SameCommandWith(session, {"--force"})});
   }
-  absl::StatusOr<backup::ExpiryCounts> counts =
-      backup::ExpiryCounts{doomed.catalog.images().size(), doomed.catalog.log().size()};
-  if (options.dry_run) {
-    const absl::Status listed = reader.ListChunks(
-        backup::kChunkDirectory, [&](const backup::ChunkName&) { ++counts->chunks; });
-    if (!listed.ok()) counts = listed;
-  } else {
-    counts = backup::DeleteSeries(reader);
-  }
+  const auto counts = backup::DeleteSeries(reader, options.dry_run);
   if (!counts.ok())
     return ArchiveError("cannot delete " + SeriesText(doomed.series), counts.status());
   const auto result = ReportExpiry(session, doomed.series, *counts, options.dry_run);
@@ -78,10 +71,102 @@ absl::Status RunDeleteSeries(const Session& session, BackupOptions options) {
   return absl::OkStatus();
 }
 
+// A running backup notes the time at least every minute, also if the volume is idle.
+CommitTime LastActivityOf(const ListedSeries& one) {
+  CommitTime last = one.info.value_or(backup::SeriesInfo()).caught_up.at;
+  for (const backup::LogName& object : one.catalog.log()) last = std::max(last, object.to);
+  for (const backup::ImageName& image : one.catalog.images()) {
+    last = std::max(last, image.id.started());
+  }
+  return last;
+}
+
+// One run of --older-than.
+class OlderThan {
+ public:
+  OlderThan(const Session& session, const OpenedArchive& archive, CommitTime limit, bool dry_run)
+      : session_(session), archive_(archive), limit_(limit), dry_run_(dry_run) {}
+
+  // Deletes the series if it has ended before the limit, and otherwise its snapshots from before it.
+  absl::Status Delete(const ListedSeries& one) {
+    if (LastActivityOf(one) < limit_) return DeleteSeries(one);
+    for (const backup::SnapshotName& snapshot : one.catalog.snapshots()) {
+      const absl::Status status = DeleteSnapshot(one, snapshot);
+      if (!status.ok()) return ArchiveError("cannot remove snapshot " + snapshot.name, status);
+    }
+    return absl::OkStatus();
+  }
+
+  bool has_found_any() const { return !series_.empty() || !snapshots_.empty(); }
+  nlohmann::ordered_json Json() const {
+    return {{"dry_run", dry_run_}, {"series", series_}, {"snapshots", snapshots_}};
+  }
+
+ private:
+  absl::Status DeleteSeries(const ListedSeries& one) {
+    // An older release notes nothing while its volume is idle.
+    absl::Status stopped = CheckSeriesStopped(session_, archive_, one.series);
+    if (!stopped.ok()) return stopped;
+    const auto counts = backup::DeleteSeries(archive_.Reader(one), dry_run_);
+    if (!counts.ok())
+      return ArchiveError("cannot delete " + SeriesText(one.series), counts.status());
+    series_.push_back(ReportExpiry(session_, one.series, *counts, dry_run_));
+    return absl::OkStatus();
+  }
+
+  absl::Status DeleteSnapshot(const ListedSeries& one, const backup::SnapshotName& snapshot) {
+    const auto made_at = backup::CreationTimeOf(archive_.Reader(one), snapshot);
+    if (!made_at.ok() || *made_at >= limit_) return made_at.status();
+    absl::Status status =
+        dry_run_ ? absl::OkStatus() : backup::ForgetSnapshot(archive_.Reader(one), snapshot.name);
+    if (!status.ok()) return status;
+    session_.Say(absl::StrCat(SeriesText(one.series), dry_run_ ? ": would remove" : ": removed",
+                              " snapshot ", snapshot.name));
+    snapshots_.push_back(
+        {{"volume", one.series.volume}, {"series", one.series.id}, {"name", snapshot.name}});
+    return absl::OkStatus();
+  }
+
+  const Session& session_;
+  const OpenedArchive& archive_;
+  const CommitTime limit_;
+  const bool dry_run_;
+  nlohmann::ordered_json series_ = nlohmann::ordered_json::array();
+  nlohmann::ordered_json snapshots_ = nlohmann::ordered_json::array();
+};
+
+absl::Status RunDeleteOlder(const Session& session, const BackupOptions& options) {
+  const auto age = ParseKeep(options.older_than, "--older-than");
+  if (!age.ok()) return age.status();
+  if (!options.force && !options.dry_run) {
+    return control::Refused(
+        {"this would delete the snapshots and stopped series that are older than " +
+             options.older_than + ", for good",
+         "see which with --dry-run", SameCommandWith(session, {"--force"})});
+  }
+  const auto archive = ReadArchive(session, options, Listed::kFully);
+  if (!archive.ok()) return archive.status();
+  OlderThan run(session, *archive, CommitTime(NowMicros() - age->micros()), options.dry_run);
+  for (const ListedSeries& one : archive->series) {
+    if (absl::Status status = run.Delete(one); !status.ok()) return status;
+  }
+  if (!run.has_found_any()) {
+    session.Say("no snapshot or stopped series is older than " + options.older_than);
+  }
+  if (session.json) session.Print(run.Json());
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status RunBackupExpire(const Session& session, const BackupOptions& options) {
   const InterruptMessage message("interrupted; the same command deletes the rest");
+  if (!options.older_than.empty()) {
+    if (options.keep.empty() && options.delete_series.empty())
+      return RunDeleteOlder(session, options);
+    return control::WrongUsage(
+        {"--older-than cannot be combined with --keep or --delete-series", "", ""});
+  }
   if (!options.delete_series.empty()) {
     if (options.keep.empty() && options.series.empty()) return RunDeleteSeries(session, options);
     return control::WrongUsage(
@@ -89,13 +174,14 @@ absl::Status RunBackupExpire(const Session& session, const BackupOptions& option
   }
   const auto typed_keep = options.keep.empty() ? Duration() : ParseKeep(options.keep);
   if (!typed_keep.ok()) return typed_keep.status();
-  auto archive = ReadArchive(session, options);
+  auto archive = ReadArchive(session, options, Listed::kQuickly);
   if (!archive.ok()) return archive.status();
   if (options.keep.empty()) {
     std::erase_if(archive->series,
                   [&](const ListedSeries& one) { return one.series != archive->running; });
     if (archive->series.empty()) {
-      return control::WrongUsage({"--keep is required", "an archive does not store its window",
+      return control::WrongUsage({"--keep is required",
+                                  "only a running backup has a window of its own",
                                   SameCommandWith(session, {"--keep", "7d", "--dry-run"})});
     }
   }

@@ -11,6 +11,13 @@ constexpr Duration kOneDay = Duration::Seconds(int64_t{24} * 3600);
 
 }  // namespace
 
+backup::ArchiveLocation BackupOptions::TypedLocation() const {
+  backup::ArchiveLocation typed = location;
+  typed.parallel = parallel.value_or(typed.parallel);
+  typed.may_delete = may_delete.value_or(typed.may_delete);
+  return typed;
+}
+
 absl::StatusOr<Duration> ParseBackupDuration(const std::string& flag, const std::string& text,
                                              Duration least, Duration most) {
   const bool in_days = text.ends_with('d');
@@ -26,8 +33,8 @@ absl::StatusOr<Duration> ParseBackupDuration(const std::string& flag, const std:
                               ""});
 }
 
-absl::StatusOr<Duration> ParseKeep(const std::string& text) {
-  return ParseBackupDuration("--keep", text, Duration::Seconds(1), kOneDay * 3650);
+absl::StatusOr<Duration> ParseKeep(const std::string& text, const std::string& flag) {
+  return ParseBackupDuration(flag, text, Duration::Seconds(1), kOneDay * 3650);
 }
 
 std::string BackupDurationText(Duration duration) {

@@ -1,6 +1,8 @@
 // The arguments of the backup subcommands, and the functions that run them.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -23,16 +25,24 @@ struct BackupOptions {
   std::string restore_as;
   std::string new_key_file;
   std::string delete_series;
+  std::string older_than;
   std::string scratch_dir;
+  std::string verify;
+  std::optional<uint32_t> parallel;
+  std::optional<bool> may_delete;
+  std::optional<bool> refreshes;
   bool quick = false;
   bool dry_run = false;
   bool force = false;
+
+  // With the options that are not in `location` itself.
+  backup::ArchiveLocation TypedLocation() const;
 };
 
 // "90s", "12h" or "7d", from `least` to `most`. Anything else is a usage error that names `flag`.
 absl::StatusOr<Duration> ParseBackupDuration(const std::string& flag, const std::string& text,
                                              Duration least, Duration most);
-absl::StatusOr<Duration> ParseKeep(const std::string& text);
+absl::StatusOr<Duration> ParseKeep(const std::string& text, const std::string& flag = "--keep");
 std::string BackupDurationText(Duration duration);  // in that syntax
 
 absl::Status RunBackupStart(const Session& session, const BackupOptions& options);

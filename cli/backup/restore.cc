@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/backup/restore_target.h"
 #include "cli/backup/running_backup.h"
+#include "cli/format.h"
 #include "cli/progress.h"
 #include "cli/report.h"
 #include "compute/place_text.h"
@@ -21,6 +22,78 @@
 namespace hexad::cli {
 namespace {
 
+// A report of a running backup is more recent than what its series says.
+void NoteRunningBackup(const launcher::JobCluster* cluster, OpenedArchive& archive) {
+  if (cluster == nullptr) return;
+  const auto job =
+      cluster->registers().Look({control::JobKind::kBackup, archive.series.front().series.volume});
+  // Without one, the series' own time counts.
+  if (!job.ok() || !job->report.has_value() || !job->report->position.has_value()) return;
+  for (ListedSeries& one : archive.series) {
+    if (one.series.id != job->report->backup.series) continue;
+    one.catalog.NoteCaughtUp({job->report->position->read_to, job->report->current_at});
+  }
+}
+
+// The saved catalog may be out of date, so only a full listing can show that a target is lost.
+absl::StatusOr<RestorePoint> PlanRestore(const launcher::JobCluster* cluster,
+                                         OpenedArchive& archive, const backup::Target& target,
+                                         const BackupOptions& options) {
+  NoteRunningBackup(cluster, archive);
+  auto point = FindRestorePoint(archive, target, options);
+  const bool may_be_short = point.ok() && std::holds_alternative<backup::Newest>(target) &&
+                            FindUnrestorableLog(archive, point->time).has_value();
+  if (point.ok() && !may_be_short) return point;
+  if (absl::Status listed = ListSeriesOf(archive, options, Listed::kFully); !listed.ok()) {
+    return listed;
+  }
+  NoteRunningBackup(cluster, archive);
+  return FindRestorePoint(archive, target, options);
+}
+
+void PrintPlan(const Session& session, const RestorePoint& point, bool dry_run) {
+  const backup::Series& series = point.series->series;
+  const std::string origin = OriginText(*point.series);
+  session.Say(absl::StrCat(dry_run ? "would restore " : "restoring ", SeriesText(series),
+                           origin.empty() ? "" : " (" + origin + ")", " to ",
+                           StateText(point.state, point.time), ": an image of up to ",
+                           Bytes(point.image_bytes), " and ",
+                           Count(point.log_objects, "log object")));
+  if (!session.json || !dry_run) return;
+  session.Print({{"dry_run", true},
+                 {"volume", series.volume},
+                 {"series", series.id},
+                 {"time", compute::TimeText(point.time.value())},
+                 {"lsn", point.state.value()},
+                 {"image_bytes", point.image_bytes},
+                 {"log_objects", point.log_objects}});
+}
+
+// Empty if the newest state is the end of the archive's log.
+std::string WarnOfLaterLog(const OpenedArchive& archive, const RestorePoint& point,
+                           const BackupOptions& options) {
+  const auto later = FindUnrestorableLog(archive, point.time);
+  if (!later.has_value() || !options.at.empty()) return "";
+  return absl::StrCat("the archive has later log, up to ", compute::TimeText(later->value()),
+                      ", which cannot be restored: an image or earlier log is missing. See: ",
+                      ArchiveCommand({"backup", "verify", options.location.url}, options));
+}
+
+absl::Status RunDryRun(const Session& session, const NamedArchive& named,
+                       const backup::Target& target, const BackupOptions& options) {
+  auto archive = ReadArchive(named, options, Listed::kQuickly);
+  if (!archive.ok()) return archive.status();
+  const auto cluster = OpenBackupCluster(session);  // there may be none
+  const auto point = PlanRestore(cluster.ok() ? &*cluster : nullptr, *archive, target, options);
+  if (!point.ok()) return point.status();
+  const std::string warning = WarnOfLaterLog(*archive, *point, options);
+  if (!warning.empty()) std::cerr << "warning: " << warning << "\n";
+  PrintPlan(session, *point, /*dry_run=*/true);
+  session.Say("To check that its objects exist: " +
+              ArchiveCommand({"backup", "verify", options.location.url, "--quick"}, options));
+  return absl::OkStatus();
+}
+
 // One run of the command, once its target is known.
 class RestoreCommandRun {
  public:
@@ -28,25 +101,29 @@ class RestoreCommandRun {
                     launcher::Launcher& launcher, std::string name)
       : session_(session), options_(options), launcher_(launcher), name_(std::move(name)) {}
 
-  absl::Status Run(follow::Site& site, const OpenedArchive& archive, const RestorePoint& point) {
+  absl::Status Run(const launcher::JobCluster& cluster, follow::Site& site,
+                   const OpenedArchive& archive, const RestorePoint& point) {
     backup::RestoreOptions restore;
+    restore.chunks_per_step = archive.location.chunks_per_call();
     restore.report = [this](const backup::RestoreProgress& done) { Draw(done); };
     restore.skipped = [this](const absl::Status& damage) {
       progress_.reset();
       std::cerr << "warning: " << damage.message() << "; restoring from other objects\n";
     };
-    restore.before_open = [this](const backup::Restored& restored) { return AddServer(restored); };
+    restore.before_open = [&](const backup::Restored& restored) {
+      const auto volume = follow::Inspect(site, name_);
+      if (!volume.ok()) return volume.status();
+      absl::Status noted = cluster.registers().NoteRestored(
+          name_, {volume->timeline, point.series->series.id, restored.position.timeline});
+      return noted.ok() ? AddServer(restored) : noted;
+    };
     const InterruptMessage message("interrupted. " + Unfinished());
     const auto restored = backup::Restore(site, archive.Reader(*point.series),
                                           point.series->catalog, point.state, name_, restore);
     progress_.reset();
     if (!restored.ok()) return Explain(*point.series, restored.status());
-    const auto later = FindUnrestorableLog(archive, restored->position.time);
-    if (later.has_value() && options_.at.empty()) {
-      warnings_.push_back(
-          absl::StrCat("the archive has later log, up to ", compute::TimeText(later->value()),
-                       ", which cannot be restored: an image or earlier log is missing. See: ",
-                       ArchiveCommand({"backup", "verify", options_.location.url}, options_)));
+    if (std::string later = WarnOfLaterLog(archive, point, options_); !later.empty()) {
+      warnings_.push_back(std::move(later));
     }
     Print(point.series->series, restored->position);
     return absl::OkStatus();
@@ -141,12 +218,13 @@ class RestoreCommandRun {
 absl::Status RunRestore(const Session& session, const BackupOptions& options) {
   const std::string& name = options.restore_as.empty() ? options.volume : options.restore_as;
   const auto target = ParseRestoreTarget(options.at);
-  const auto named = ResolveArchive(options.location);
+  const auto named = ResolveArchive(options.TypedLocation());
   for (const absl::Status& valid :
        {launcher::CheckVolumeName(options.volume), launcher::CheckVolumeName(name), target.status(),
         named.status()}) {
     if (!valid.ok()) return valid;
   }
+  if (options.dry_run) return RunDryRun(session, *named, *target, options);
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   if (std::ranges::count(launcher::AllProcesses(launcher->record()), name) > 0) {
@@ -158,13 +236,15 @@ absl::Status RunRestore(const Session& session, const BackupOptions& options) {
   }
   const auto cluster = OpenBackupCluster(session);
   if (!cluster.ok()) return cluster.status();
-  auto archive = ReadArchive(*named, options);
+  auto archive = ReadArchive(*named, options, Listed::kQuickly);
   if (!archive.ok()) return archive.status();
-  const auto point = FindRestorePoint(*archive, *target, options);
+  const auto point = PlanRestore(&*cluster, *archive, *target, options);
   if (!point.ok()) return point.status();
+  PrintPlan(session, *point, /*dry_run=*/false);
   const auto site = cluster->ConnectSite({});
   if (!site.ok()) return site.status();
-  return RestoreCommandRun(session, options, *launcher, name).Run(**site, *archive, *point);
+  return RestoreCommandRun(session, options, *launcher, name)
+      .Run(*cluster, **site, *archive, *point);
 }
 
 }  // namespace hexad::cli

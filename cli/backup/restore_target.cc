@@ -1,6 +1,8 @@
 #include "cli/backup/restore_target.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -73,16 +75,41 @@ absl::Status ExplainNoState(const OpenedArchive& archive, const backup::Target& 
                           ListCommand(options)});
 }
 
-// A series that ended before another began is not the newest. Those that overlap may be two histories.
-void KeepNewestSeries(std::vector<RestorePoint>& points) {
-  CommitTime last_start;
-  for (const RestorePoint& point : points) {
-    last_start = std::max(last_start, point.series->catalog.Ranges().front().from);
+// The timeline of `newest`, and those from which it was restored, directly or not.
+absl::StatusOr<std::set<TimelineId>> LineageOf(const OpenedArchive& archive,
+                                               const ListedSeries& newest) {
+  const auto own = TimelineOf(archive, newest);
+  if (!own.ok()) return own.status();
+  std::set<TimelineId> lineage = {*own};
+  for (size_t known = 0; std::exchange(known, lineage.size()) != lineage.size();) {
+    for (const ListedSeries& one : archive.series) {
+      if (!one.info.has_value() || !lineage.contains(one.info->timeline)) continue;
+      lineage.insert(one.info->restored_from.timeline);
+    }
   }
-  std::erase_if(points, [last_start](const RestorePoint& point) {
-    const std::vector<backup::Range> ranges = point.series->catalog.Ranges();
-    return ranges.front().from < last_start && ranges.back().to <= last_start;
-  });
+  lineage.erase(TimelineId());
+  return lineage;
+}
+
+// Drops the series that the newest one continues. Any other may be another database of that name.
+absl::Status DropPredecessors(const OpenedArchive& archive, std::vector<RestorePoint>& points) {
+  const auto start_of = [](const RestorePoint& point) {
+    return std::pair(point.series->catalog.Ranges().front().from, point.series->series.id);
+  };
+  const RestorePoint newest = std::ranges::max(points, {}, start_of);
+  const auto lineage = LineageOf(archive, *newest.series);
+  if (!lineage.ok()) return lineage.status();
+  std::vector<RestorePoint> kept;
+  for (const RestorePoint& point : points) {
+    const auto timeline = TimelineOf(archive, *point.series);
+    if (!timeline.ok()) return timeline.status();
+    const bool has_ended = point.series->catalog.Ranges().back().to <= start_of(newest).first;
+    if (point.series == newest.series || !has_ended || !lineage->contains(*timeline)) {
+      kept.push_back(point);
+    }
+  }
+  points = std::move(kept);
+  return absl::OkStatus();
 }
 
 absl::Status AskForSeries(const std::vector<RestorePoint>& points, const BackupOptions& options) {
@@ -91,32 +118,106 @@ absl::Status AskForSeries(const std::vector<RestorePoint>& points, const BackupO
     const std::vector<backup::Range> ranges = point.series->catalog.Ranges();
     if (ranges.empty()) return;
     absl::StrAppend(out, " (", compute::TimeText(ranges.front().from.value()), " to ",
-                    compute::TimeText(ranges.back().to.value()), ")");
+                    compute::TimeText(ranges.back().to.value()),
+                    point.series->info.has_value() ? ", " : "", OriginText(*point.series), ")");
   };
   return control::Refused(
       {absl::StrCat("several series of ", options.volume,
-                    options.at.empty() ? " ran at the same time" : " cover " + options.at),
+                    options.at.empty() ? " may be the newest" : " may be meant at " + options.at),
        "they may be different histories: " + absl::StrJoin(points, ", ", describe),
        "choose one: " + RestoreCommand(options, options.at, "ID")});
 }
 
+// Adds the unrelated series that had begun by that time. One of them may be the database that is
+// meant, and have ended before the time.
+absl::Status AddEarlierHistories(OpenedArchive& archive, CommitTime time,
+                                 std::vector<RestorePoint>& points) {
+  const ListedSeries& chosen = *points.front().series;
+  const auto lineage = LineageOf(archive, chosen);
+  if (!lineage.ok()) return lineage.status();
+  for (ListedSeries& other : archive.series) {
+    const std::vector<backup::Range> ranges = other.catalog.Ranges();
+    if (&other == &chosen || ranges.empty() || ranges.front().from > time) continue;
+    const auto theirs = LineageOf(archive, other);
+    if (!theirs.ok()) return theirs.status();
+    const auto is_shared = [&](TimelineId timeline) { return lineage->contains(timeline); };
+    if (std::ranges::none_of(*theirs, is_shared)) points.push_back({&other, Lsn()});
+  }
+  return absl::OkStatus();
+}
+
+// A time fits two states if the writer's clock has gone back.
+absl::Status CheckTimeIsUnique(const OpenedArchive& archive, const RestorePoint& point,
+                               CommitTime time, const BackupOptions& options) {
+  const backup::LogName* later = point.series->catalog.FindClockStep(point.state, point.time, time);
+  if (later == nullptr) return absl::OkStatus();
+  quorum::LogPosition first;
+  absl::Status read = archive.Reader(*point.series)
+                          .ReadLog({later, 1}, [&](const auto&, const backup::Commits& commits) {
+                            first = backup::LastStateAt(commits, time);
+                            return absl::OkStatus();
+                          });
+  if (!read.ok()) return ArchiveError("cannot read " + SeriesText(point.series->series), read);
+  return control::Refused(
+      {absl::StrCat("the time ", compute::TimeText(time.value()), " is ambiguous"),
+       absl::StrCat("the writer's clock went back after ", StateText(later->last, later->to),
+                    ". The candidates are ", StateText(first.lsn, first.time), " before that, and ",
+                    StateText(point.state, point.time), " after it"),
+       "choose one by its LSN: " +
+           RestoreCommand(options, absl::StrCat(first.lsn.value()), options.series)});
+}
+
+// Nothing if the series cannot restore the target.
+absl::StatusOr<std::optional<RestorePoint>> FindPoint(const backup::SeriesReader& reader,
+                                                      ListedSeries& one,
+                                                      const backup::Target& target) {
+  const auto state = backup::FindState(reader, one.catalog, target);
+  if (!state.ok()) return state.status();
+  const std::optional<Lsn>& lsn = *state;
+  if (!lsn.has_value()) return std::nullopt;
+  const auto time = reader.TimeOf(one.catalog, *lsn);
+  if (!time.ok()) return time.status();
+  return RestorePoint{&one, *lsn, *time};
+}
+
 // Another log object may overlap a damaged one.
-absl::StatusOr<std::optional<Lsn>> FindStateAroundDamage(const OpenedArchive& archive,
-                                                         ListedSeries& one,
-                                                         const backup::Target& target,
-                                                         const BackupOptions& options) {
+absl::StatusOr<std::optional<RestorePoint>> FindPointAroundDamage(const OpenedArchive& archive,
+                                                                  ListedSeries& one,
+                                                                  const backup::Target& target,
+                                                                  const BackupOptions& options) {
   absl::Status damage;
   while (true) {
-    auto state = backup::FindState(archive.Reader(one), one.catalog, target);
-    if (const auto bad = backup::BadObjectOf(state.status())) {
-      damage = state.status();
+    auto point = FindPoint(archive.Reader(one), one, target);
+    if (const auto bad = backup::BadObjectOf(point.status())) {
+      damage = point.status();
       one.catalog = one.catalog.Without(*bad);
-    } else if (!state.ok()) {
-      return ArchiveError("cannot read " + SeriesText(one.series), state.status());
+    } else if (!point.ok()) {
+      return ArchiveError("cannot read " + SeriesText(one.series), point.status());
     } else {
-      return state->has_value() || damage.ok() ? state : ExplainDamage(one, damage, options);
+      return point->has_value() || damage.ok() ? point : ExplainDamage(one, damage, options);
     }
   }
+}
+
+// Of the first image that can be read. The restore reports the others.
+absl::Status AddSize(const OpenedArchive& archive, const BackupOptions& options,
+                     RestorePoint& point) {
+  ListedSeries usable = *point.series;
+  absl::Status damage;
+  while (const std::optional<backup::Plan> plan = usable.catalog.PlanFor(point.state)) {
+    const auto index = archive.Reader(usable).ReadIndex(plan->image);
+    if (index.ok()) {
+      point.image_bytes = index->bytes();
+      point.log_objects = plan->log.size();
+      return absl::OkStatus();
+    }
+    damage = index.status();
+    if (!backup::BadObjectOf(damage).has_value()) {
+      return ArchiveError("cannot read " + SeriesText(usable.series), damage);
+    }
+    usable.catalog = usable.catalog.Without(PathOf(plan->image));
+  }
+  return ExplainDamage(usable, damage, options);
 }
 
 }  // namespace
@@ -146,14 +247,25 @@ absl::StatusOr<RestorePoint> FindRestorePoint(OpenedArchive& archive, const back
                                               const BackupOptions& options) {
   std::vector<RestorePoint> points;
   for (ListedSeries& one : archive.series) {
-    const auto state = FindStateAroundDamage(archive, one, target, options);
-    if (!state.ok()) return state.status();
-    if (state->has_value()) points.push_back({&one, **state});
+    const auto point = FindPointAroundDamage(archive, one, target, options);
+    if (!point.ok()) return point.status();
+    if (const std::optional<RestorePoint>& found = *point) points.push_back(*found);
   }
   if (points.empty()) return ExplainNoState(archive, target, options);
-  if (std::holds_alternative<backup::Newest>(target)) KeepNewestSeries(points);
+  const auto* time = std::get_if<CommitTime>(&target);
+  absl::Status status;
+  if (std::holds_alternative<backup::Newest>(target) && points.size() > 1) {
+    status = DropPredecessors(archive, points);
+  } else if (time != nullptr && points.size() == 1 && archive.series.size() > 1) {
+    status = AddEarlierHistories(archive, *time, points);
+  }
+  if (!status.ok()) return status;
   if (points.size() > 1) return AskForSeries(points, options);
-  return points.front();
+  RestorePoint& point = points.front();
+  if (time != nullptr) status = CheckTimeIsUnique(archive, point, *time, options);
+  if (status.ok()) status = AddSize(archive, options, point);
+  if (!status.ok()) return status;
+  return point;
 }
 
 std::optional<CommitTime> FindUnrestorableLog(const OpenedArchive& archive, CommitTime time) {

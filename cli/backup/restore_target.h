@@ -17,9 +17,14 @@ absl::StatusOr<backup::Target> ParseRestoreTarget(const std::string& text);
 struct RestorePoint {
   ListedSeries* series = nullptr;  // in the archive
   Lsn state;
+  // Of the one that FindRestorePoint returns.
+  CommitTime time = {};
+  uint64_t image_bytes = 0;
+  uint64_t log_objects = 0;
 };
 
-// Errors name the nearest moments, or the series to choose from. Damaged objects leave the catalogs.
+// Errors name the nearest moments, or the series or states to choose from. Damaged objects leave the
+// catalogs.
 absl::StatusOr<RestorePoint> FindRestorePoint(OpenedArchive& archive, const backup::Target& target,
                                               const BackupOptions& options);
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/backup/archive.h"
 #include "cli/backup/running_backup.h"
+#include "cli/past.h"
 #include "compute/place_text.h"
 #include "control/base/explain.h"
 #include "control/mount_flush.h"
@@ -65,7 +66,8 @@ absl::Status RunBackupSnapshot(const Session& session, const BackupOptions& opti
   const auto report = AwaitBackup(session, running->cluster, running->job.id(), *lsn);
   if (!report.ok()) return report.status();
   const backup::SeriesReader series(**store, {options.volume, report->backup.series});
-  const auto snapshot = backup::CreateSnapshot(series, options.snapshot, *lsn);
+  const auto snapshot =
+      backup::CreateSnapshot(series, options.snapshot, *lsn, CommitTime(NowMicros()));
   if (absl::IsAlreadyExists(snapshot.status())) {
     return control::Refused(
         {std::string(snapshot.status().message()), "",
@@ -87,7 +89,7 @@ absl::Status RunBackupSnapshot(const Session& session, const BackupOptions& opti
 }
 
 absl::Status RunBackupForget(const Session& session, const BackupOptions& options) {
-  auto archive = ReadArchive(session, options);
+  auto archive = ReadArchive(session, options, Listed::kQuickly);
   if (!archive.ok()) return archive.status();
   std::erase_if(archive->series, [&](const ListedSeries& one) {
     return std::ranges::count(one.catalog.snapshots(), options.snapshot,

@@ -1,4 +1,6 @@
-// hexad backup start|stop.
+// hexad backup start.
+#include <algorithm>
+#include <array>
 #include <iostream>
 #include <nlohmann/json.hpp>
 
@@ -7,19 +9,22 @@
 #include "cli/backup/running_backup.h"
 #include "cli/format.h"
 #include "cli/report.h"
-#include "compute/place_text.h"
 #include "control/base/explain.h"
-#include "control/volume_view.h"
+#include "control/upgrade.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/volumes.h"
 #include "replication/follow/site.h"
-#include "replication/store/secret_files.h"
+#include "replication/store/aws_profile.h"
 
 namespace hexad::cli {
 namespace {
 
-absl::StatusOr<control::BackupSpec> WithTypedTimes(control::BackupSpec spec,
-                                                   const BackupOptions& options) {
+using control::Verification;
+
+constexpr uint32_t kBackupOptionsLevel = 3;
+
+absl::StatusOr<control::BackupSpec> WithTypedOptions(control::BackupSpec spec,
+                                                     const BackupOptions& options) {
   const auto every = options.every.empty()
                          ? spec.every
                          : ParseBackupDuration("--every", options.every, Duration::Millis(100),
@@ -29,22 +34,51 @@ absl::StatusOr<control::BackupSpec> WithTypedTimes(control::BackupSpec spec,
   if (!keep.ok()) return keep.status();
   spec.every = *every;
   spec.keep = *keep;
-  return spec;
+  spec.refreshes = options.refreshes.value_or(spec.refreshes);
+  if (options.verify.empty()) return spec;
+  for (const auto how : {Verification::kFull, Verification::kSample, Verification::kOff}) {
+    spec.verification = how;
+    if (options.verify == NameOf(how)) return spec;
+  }
+  return control::WrongUsage({absl::StrCat("--verify cannot be '", options.verify, "'"),
+                              "it must be full, sample or off", ""});
 }
 
-// Flags come first, then what the running backup has, then the environment. New credentials in the
-// environment replace the saved ones.
-absl::StatusOr<NamedArchive> ResolveOver(backup::ArchiveLocation typed,
+bool IsSet(const char* variable) { return !backup::EnvironmentValue(variable).empty(); }
+
+// Whether the command brings credentials that replace those of a running backup. Somebody's session
+// does not replace credentials that last.
+bool BringsCredentials(const backup::ArchiveLocation& typed,
+                       const backup::ArchiveLocation& running) {
+  if (typed.instance_role || running.credentials_file.empty()) return true;
+  if (IsSet("AWS_ACCESS_KEY_ID") && IsSet("AWS_SESSION_TOKEN")) {
+    const auto old = backup::DescribeCredentials(running);
+    if (!old.ok() || old->will_expire) return true;
+    std::cerr << "note: the backup keeps " << old->text << ", because the environment's session "
+              << "will expire\n";
+    return false;
+  }
+  constexpr std::array kFiles = {"AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE", "AWS_PROFILE"};
+  return KindOf(backup::ProfileOfEnvironment()) != backup::CredentialKind::kNone ||
+         std::ranges::any_of(kFiles, IsSet);
+}
+
+// Flags come first, then what the running backup has, then the environment.
+absl::StatusOr<NamedArchive> ResolveOver(const BackupOptions& options,
                                          const backup::ArchiveLocation& running) {
-  const auto is_set = [](const char* name) { return !backup::EnvironmentValue(name).empty(); };
+  backup::ArchiveLocation typed = options.location;
+  typed.parallel = options.parallel.value_or(running.parallel);
+  typed.may_delete = options.may_delete.value_or(running.may_delete);
   if (typed.key_file.empty()) typed.key_file = running.key_file;
   if (typed.endpoint.empty()) typed.endpoint = running.endpoint;
   if (typed.region.empty()) typed.region = running.region;
-  if (!is_set("AWS_CA_BUNDLE")) typed.ca_bundle = running.ca_bundle;
-  if (!is_set("AWS_ACCESS_KEY_ID") && !is_set("AWS_SHARED_CREDENTIALS_FILE") &&
-      !is_set("AWS_PROFILE")) {
+  if (!IsSet("AWS_CA_BUNDLE")) typed.ca_bundle = running.ca_bundle;
+  if (!BringsCredentials(typed, running)) {
     typed.credentials_file = running.credentials_file;
+    typed.config_file = running.config_file;
     typed.profile = running.profile;
+    typed.sts_endpoint = running.sts_endpoint;
+    typed.instance_role = running.instance_role;
   }
   return ResolveArchive(typed);
 }
@@ -58,16 +92,34 @@ absl::StatusOr<TimelineId> FindVolumeToBackUp(follow::Site& site, const std::str
         manifest.status().code(),
         {what, std::string(manifest.status().message()), control::Command({"status"})});
   }
-  if (manifest->replication.is_primary()) return manifest->timeline;
-  return control::Refused({what,
-                           absl::StrCat("only a primary can be backed up, and its role is ",
-                                        quorum::NameOf(manifest->replication.role)),
-                           control::Command({"status"})});
+  const quorum::ReplicationState& state = manifest->replication;
+  if (state.is_primary() || (state.role == quorum::VolumeRole::kMirror && state.is_readable())) {
+    return manifest->timeline;
+  }
+  return control::Refused(
+      {what,
+       state.role == quorum::VolumeRole::kMirror
+           ? "the mirror's first copy is unfinished"
+           : absl::StrCat("only a primary or a mirror can be backed up, and its role is ",
+                          quorum::NameOf(state.role)),
+       control::Command({"status"})});
+}
+
+// A host would send its token to Amazon instead.
+absl::Status CheckHostsKnowSts(const backup::ArchiveLocation& location) {
+  if (location.sts_endpoint.empty() || location.credentials_file.empty()) return absl::OkStatus();
+  const auto profile =
+      backup::LoadProfile(location.credentials_file, location.config_file, location.profile);
+  if (!profile.ok() || profile->EndpointOf("sts") == location.sts_endpoint) return profile.status();
+  return control::WrongUsage(
+      {"hosts take the STS endpoint only from their copy of the profile", "",
+       absl::StrCat("add endpoint_url = ", location.sts_endpoint, " to ", profile->where)});
 }
 
 struct PlannedBackup {
   control::JobSpec job;
   bool keeps_series = false;
+  std::string old_credentials;  // as DescribeCredentials has them; empty if there are none
 };
 
 absl::StatusOr<PlannedBackup> PlanBackup(const launcher::JobCluster& cluster,
@@ -80,9 +132,9 @@ absl::StatusOr<PlannedBackup> PlanBackup(const launcher::JobCluster& cluster,
   const auto old = cluster.Read({control::JobKind::kBackup, options.volume});
   if (absl::IsUnavailable(old.status())) return old.status();
   const bool keeps_series = old.ok() && old->timeline == *timeline;
-  auto spec = WithTypedTimes(keeps_series ? *old->backup() : control::BackupSpec(), options);
+  auto spec = WithTypedOptions(keeps_series ? *old->backup() : control::BackupSpec(), options);
   if (!spec.ok()) return spec.status();
-  const auto archive = ResolveOver(options.location, spec->location);
+  const auto archive = ResolveOver(options, spec->location);
   if (!archive.ok()) return archive.status();
   if (keeps_series && archive->location.url != spec->location.url) {
     return control::Refused(
@@ -90,14 +142,74 @@ absl::StatusOr<PlannedBackup> PlanBackup(const launcher::JobCluster& cluster,
          "a volume has one backup at a time",
          control::Command({"backup", "stop", options.volume})});
   }
-  absl::Status outside = CheckOutsideCluster(cluster, archive->location.key_file);
-  if (!archive->location.is_s3())
-    outside.Update(CheckOutsideCluster(cluster, archive->location.url));
-  if (!outside.ok()) return outside;
+  // The running backup's may be the saved copy of a pipe.
+  absl::Status valid = archive->location.key_file == spec->location.key_file
+                           ? absl::OkStatus()
+                           : CheckOutsideCluster(cluster, archive->location.key_file);
+  if (!archive->location.is_s3()) valid.Update(CheckOutsideCluster(cluster, archive->location.url));
+  const auto before = backup::DescribeCredentials(spec->location);
   spec->location = archive->location;
+  if (!cluster.is_local()) valid.Update(CheckHostsKnowSts(spec->location));
+  if (spec->NeedsLevel3()) {
+    valid.Update(control::RequireLevel(cluster.cluster(), kBackupOptionsLevel,
+                                       "--no-delete, --instance-role or --verify"));
+  }
+  if (!valid.ok()) return valid;
   if (!keeps_series) spec->series = control::NewSeriesId((*site)->WallClock(), (*site)->Random());
   return PlannedBackup{{.volume = options.volume, .timeline = *timeline, .work = *std::move(spec)},
-                       keeps_series};
+                       keeps_series,
+                       keeps_series && before.ok() ? before->text : ""};
+}
+
+// A series continues only in the archive that has it. An empty URL may be a disk that is not mounted.
+absl::StatusOr<backup::CreatedArchive> OpenArchiveFor(const PlannedBackup& planned) {
+  const backup::ArchiveLocation& location = planned.job.backup()->location;
+  const std::string what = "cannot back up to " + location.url;
+  auto archive =
+      planned.keeps_series ? backup::ReopenArchive(location) : backup::CreateArchive(location);
+  if (archive.ok()) return archive;
+  const bool is_gone = absl::IsNotFound(archive.status()) ||
+                       (!location.is_s3() && absl::IsUnavailable(archive.status()));
+  if (!planned.keeps_series || !is_gone) return ArchiveError(what, archive.status());
+  return control::Failed(archive.status().code(),
+                         {what, std::string(archive.status().message()),
+                          "mount its disk. If the archive is lost, start again after: " +
+                              control::Command({"backup", "stop", planned.job.volume})});
+}
+
+void SayCredentials(const Session& session, const PlannedBackup& planned) {
+  const backup::ArchiveLocation& location = planned.job.backup()->location;
+  const auto now = backup::DescribeCredentials(location);
+  if (!location.is_s3() || !now.ok()) return;  // they have just worked
+  if (now->text != planned.old_credentials) {
+    session.Say(absl::StrCat("the backup uses ", now->text,
+                             planned.old_credentials.empty() ? "" : " instead of ",
+                             planned.old_credentials));
+  }
+  if (now->will_expire) {
+    std::cerr << "warning: these credentials are a session, and the backup fails once it expires. "
+                 "Hexad renews those of a role or a credential_process (docs/s3.md)\n";
+  }
+}
+
+// `hexad restore` will ask which series is meant.
+absl::Status WarnOfOtherHistories(const launcher::JobCluster& cluster, const control::JobSpec& job,
+                                  std::unique_ptr<backup::ObjectStore> store) {
+  OpenedArchive archive{{job.backup()->location}, std::move(store), {}};
+  BackupOptions selection;
+  selection.volume = job.volume;
+  absl::Status listed = ListSeriesOf(archive, selection, Listed::kQuickly);
+  if (!listed.ok()) return absl::IsNotFound(listed) ? absl::OkStatus() : listed;
+  const auto restored = cluster.registers().ReadRestored(job.volume, job.timeline);
+  if (!restored.ok()) return restored.status();
+  const ListedSeries& newest = archive.series.back();
+  const auto timeline = TimelineOf(archive, newest);
+  if (!timeline.ok()) return timeline.status();
+  if (*timeline == job.timeline || *timeline == restored->source_timeline) return absl::OkStatus();
+  std::cerr << "warning: " << archive.location.url << " has another history of " << job.volume
+            << ", in series " << newest.series.id << ". This volume does not continue it, so a "
+            << "restore will need --series\n";
+  return absl::OkStatus();
 }
 
 void PrintStartedBackup(const Session& session, const PlannedBackup& planned,
@@ -119,47 +231,40 @@ void PrintStartedBackup(const Session& session, const PlannedBackup& planned,
                            " and kept for ", BackupDurationText(spec.keep),
                            ". A busy volume writes ",
                            Thousands(static_cast<uint64_t>(kMonth.nanos() / spec.every.nanos())),
-                           " objects a month, an idle one none; a longer --every writes fewer."));
-}
-
-// `vdl`: of the volume before the stop.
-void PrintEndOfSeries(const Session& session, const control::JobSpec& job, std::optional<Lsn> vdl) {
-  const control::BackupSpec& spec = *job.backup();
-  BackupOptions selection;
-  selection.volume = job.volume;
-  selection.series = spec.series;
-  const auto archive = ReadArchive(NamedArchive{spec.location}, selection);
-  if (!archive.ok()) {
-    std::cerr << "warning: the archive may lack the last commits: "
-              << control::StoryOf(archive.status()).what << "\n";
-    return;
+                           " objects a month; a longer --every writes fewer."));
+  if (!spec.location.may_delete) {
+    session.Say(absl::StrCat("It deletes nothing. Run hexad backup expire elsewhere",
+                             spec.refreshes
+                                 ? ", or let a lifecycle rule delete what is older than " +
+                                       BackupDurationText(spec.keep * 3)
+                                 : "",
+                             "."));
   }
-  const backup::Catalog& catalog = archive->series.front().catalog;
-  const std::vector<backup::Range> ranges = catalog.Ranges();
-  if (ranges.empty() || (vdl.has_value() && ranges.back().last_state < *vdl)) {
-    std::cerr << "warning: the backup was behind, and cannot restore the last commits\n";
-  }
-  if (ranges.empty()) return;
-  const backup::Range& last = ranges.back();
-  if (session.json) session.Add("restorable_to", compute::TimeText(last.to.value()));
-  session.Say(absl::StrCat(spec.location.url, " can restore it up to ",
-                           StateText(last.last_state, last.to), ", and does not expire"));
 }
 
 }  // namespace
 
 absl::Status RunBackupStart(const Session& session, const BackupOptions& options) {
   absl::Status valid = launcher::CheckVolumeName(options.volume);
-  valid.Update(WithTypedTimes({}, options).status());
+  valid.Update(WithTypedOptions({}, options).status());
   if (!valid.ok()) return valid;
   const auto cluster = OpenBackupCluster(session);
   if (!cluster.ok()) return cluster.status();
   const auto planned = PlanBackup(*cluster, options);
   if (!planned.ok()) return planned.status();
   const backup::ArchiveLocation& location = planned->job.backup()->location;
-  const auto archive = backup::CreateArchive(location);
-  if (!archive.ok()) return ArchiveError("cannot back up to " + location.url, archive.status());
-  if (!planned->keeps_series) SayKeepTheKey(session, location.key_file, archive->created_key_file);
+  auto archive = OpenArchiveFor(*planned);
+  if (!archive.ok()) return archive.status();
+  if (!planned->keeps_series) {
+    SayKeepTheKey(session, location.key_file, archive->created_key_file);
+    const absl::Status checked =
+        WarnOfOtherHistories(*cluster, planned->job, std::move(archive->store));
+    if (!checked.ok()) {
+      std::cerr << "warning: the older series were not checked: " << control::StoryOf(checked).what
+                << "\n";
+    }
+  }
+  SayCredentials(session, *planned);
   const auto job = cluster->Register(planned->job);
   if (!job.ok()) return job.status();
   const std::string continues =
@@ -176,32 +281,6 @@ absl::Status RunBackupStart(const Session& session, const BackupOptions& options
   if (!report.ok()) return report.status();
   PrintStartedBackup(session, *planned, report->backup);
   return absl::OkStatus();
-}
-
-absl::Status RunBackupStop(const Session& session, const BackupOptions& options) {
-  if (absl::Status valid = launcher::CheckVolumeName(options.volume); !valid.ok()) return valid;
-  const auto cluster = OpenBackupCluster(session);
-  if (!cluster.ok()) return cluster.status();
-  const control::JobId id{control::JobKind::kBackup, options.volume};
-  const auto job = cluster->Read(id);  // a damaged or copied job is stopped too
-  std::optional<Lsn> vdl;
-  if (job.ok()) {
-    const auto view = control::VolumeView::Of(cluster->cluster(), options.volume);
-    if (view.ok() && view->state().timeline() == job->timeline.value()) {
-      vdl = Lsn(view->state().vdl());
-    }
-  }
-  absl::Status stopped = cluster->Stop(id);
-  if (absl::IsNotFound(stopped)) {
-    return control::Failed(stopped.code(),
-                           {absl::StrCat("volume ", options.volume, " has no running backup"), "",
-                            control::Command({"status"})});
-  }
-  if (!stopped.ok()) return stopped;
-  if (session.json) session.Print({{"volume", options.volume}, {"stopped", true}});
-  session.Say(id.text() + " stopped");
-  if (job.ok()) PrintEndOfSeries(session, *job, vdl);
-  return cluster->ForgetCredentials(id);
 }
 
 }  // namespace hexad::cli

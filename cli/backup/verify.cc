@@ -40,6 +40,12 @@ absl::StatusOr<backup::Verified> VerifySeries(const Session& session, const Open
                        progress.SetShare(std::min(done.images + done.log_objects + 1, total), total,
                                          done.chunks + done.log_objects);
                      });
+  if (absl::IsResourceExhausted(verified.status())) {
+    return control::Failed(
+        verified.status().code(),
+        {"cannot verify " + SeriesText(one.series), std::string(verified.status().message()),
+         "choose another directory with --scratch-dir, or pass --quick"});
+  }
   if (!verified.ok())
     return ArchiveError("cannot verify " + SeriesText(one.series), verified.status());
   if (verified->problems.empty() && one.catalog.Ranges().empty()) {
@@ -59,7 +65,7 @@ std::string VerifiedText(const backup::Verified& verified, bool quick) {
 }  // namespace
 
 absl::Status RunBackupVerify(const Session& session, const BackupOptions& options) {
-  const auto archive = ReadArchive(session, options);
+  const auto archive = ReadArchive(session, options, Listed::kFully);
   if (!archive.ok()) return archive.status();
   const std::string& url = archive->location.url;
   if (archive->series.empty()) {

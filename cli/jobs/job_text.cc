@@ -171,7 +171,13 @@ class JobDescriber {
       const int64_t second = (backup.restorable_from.value() + 999'999) / 1'000'000;
       parts_.push_back("back to " + absl::StrReplaceAll(compute::TimeText(second * 1'000'000),
                                                         {{".000000", ""}}));
-      parts_.push_back(backup.gaps == 0 ? "no gaps" : Count(backup.gaps, "gap"));
+      if (backup.gaps != 0) parts_.push_back(Count(backup.gaps, "gap"));
+      if (backup.gaps == 0 && backup.defect.empty()) parts_.emplace_back("no gaps");
+    }
+    if (!backup.defect.empty()) {
+      parts_.emplace_back("at risk");
+      text_.problems.push_back({name_ + " may not restore", OneLine(backup.defect),
+                                Command({"backup", "list", job_.id.volume})});
     }
     if (backup.gaps != 0) {
       text_.notes.push_back({absl::StrCat(name_, " has ", Count(backup.gaps, "gap")),
@@ -184,6 +190,7 @@ class JobDescriber {
           .push_back({name_ + " is not fully maintained", OneLine(backup.upkeep_error),
                       LogCommand(report)});
     }
+    if (!backup.verifies) return parts_.push_back("verification is off");
     if (backup.verified_at == CommitTime()) return parts_.push_back("not verified yet");
     const Duration age = Since(backup.verified_at, jobs_.read_at);
     const std::string ago = Roughly(age.millis()) + " ago";

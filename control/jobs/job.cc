@@ -25,6 +25,15 @@ const char* NameOf(JobPhase phase) {
 
 std::string JobId::text() const { return absl::StrCat(NameOf(kind), " of ", volume); }
 
+const char* NameOf(Verification verification) {
+  constexpr std::array<const char*, 3> kNames = {"full", "sample", "off"};
+  return kNames.at(static_cast<size_t>(verification));
+}
+
+bool BackupSpec::NeedsLevel3() const {
+  return !location.may_delete || location.instance_role || verification != Verification::kFull;
+}
+
 std::string NewSeriesId(CommitTime now, uint64_t random) {
   const std::time_t seconds = now.value() / 1'000'000;
   std::tm utc = {};

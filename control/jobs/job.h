@@ -29,6 +29,10 @@ struct JobId {
   friend auto operator<=>(const JobId&, const JobId&) = default;
 };
 
+// How much of its series a running backup reads each day.
+enum class Verification : uint8_t { kFull, kSample, kOff };
+const char* NameOf(Verification verification);  // "full", "sample", "off"
+
 struct BackupSpec {
   // The runner replaces it if the volume's history no longer continues that series.
   std::string series = {};
@@ -36,11 +40,22 @@ struct BackupSpec {
   backup::ArchiveLocation location = {};
   Duration every = Duration::Seconds(1);
   Duration keep = Duration::Seconds(int64_t{7} * 24 * 3600);
+  bool refreshes = true;  // it stores needed objects again before they are two windows old
+  Verification verification = Verification::kFull;
 
+  // A runner that predates level 3 would ignore some of its fields, to the user's harm.
+  bool NeedsLevel3() const;
   bool operator==(const BackupSpec&) const = default;
 };
 // "20261229t120000z-1a2b3c4d". Later ids sort after earlier ones.
 std::string NewSeriesId(CommitTime now, uint64_t random);
+
+// The register "restored/VOLUME", which tells a later backup whose history it continues.
+struct RestoredVolume {
+  TimelineId timeline = {};  // of this cluster's volume: the record is void if the name is reused
+  std::string series = {};
+  TimelineId source_timeline = {};
+};
 
 // Another cluster, as the machine that registered the job reaches it.
 struct Peer {
@@ -102,9 +117,11 @@ struct BackupReport {
   std::string series = {};
   bool has_base = false;     // false until the first image, or the one after a jump, is stored
   uint64_t image_bytes = 0;  // that the newest image uploaded, before compression
-  // From the last listing of the archive: after each image or gap, and hourly.
+  // From the last listing of the archive: after the first image or a gap, and at least hourly.
   CommitTime restorable_from = {};
   uint64_t gaps = 0;
+  std::string defect = {};  // the newest state or a snapshot does not restore, or soon will not
+  bool verifies = true;
   CommitTime verified_at = {};
   std::string problem = {};       // that the last verification found
   std::string upkeep_error = {};  // listing, expiry or verification failed; it is retried

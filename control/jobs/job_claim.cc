@@ -42,7 +42,10 @@ Duration ReportInterval(const JobReport& stored, const JobReport& next) {
 JobReport FirstReport(const JobSpec& spec, const std::optional<JobReport>& previous) {
   JobReport report{.revision = spec.revision};
   const BackupSpec* backup = spec.backup();
-  if (backup != nullptr) report.backup.series = backup->series;
+  if (backup != nullptr) {
+    report.backup.series = backup->series;
+    report.backup.verifies = backup->verification != Verification::kOff;
+  }
   if (!previous.has_value()) return report;
   const bool continues = backup != nullptr ? previous->backup.series == backup->series
                                            : previous->revision == spec.revision;
@@ -51,6 +54,8 @@ JobReport FirstReport(const JobSpec& spec, const std::optional<JobReport>& previ
   report.retention = previous->retention;
   report.backup.restorable_from = previous->backup.restorable_from;
   report.backup.gaps = previous->backup.gaps;
+  report.backup.defect = previous->backup.defect;
+  if (!report.backup.verifies) return report;
   report.backup.verified_at = previous->backup.verified_at;
   report.backup.problem = previous->backup.problem;
   return report;

@@ -89,6 +89,17 @@ void WorkFields(JsonValue json, BackupSpec& spec) {
   json.Field("ca_bundle", at.ca_bundle, JobPath);
   json.Field("credentials_file", at.credentials_file, JobPath);
   json.Field("profile", at.profile, JobPath);
+  const BackupSpec usual;
+  json.OmittedIf(at.config_file.empty(), "config_file", at.config_file, JobPath);
+  json.OmittedIf(at.sts_endpoint.empty(), "sts_endpoint", at.sts_endpoint, JobPath);
+  json.OmittedIf(!at.instance_role, "instance_role", at.instance_role);
+  json.OmittedIf(at.may_delete, "may_delete", at.may_delete);
+  json.OmittedIf(at.parallel == usual.location.parallel, "parallel", at.parallel,
+                 Unsigned(backup::ArchiveLocation::kMaxParallel));
+  json.Require(at.parallel > 0, "its parallel is invalid");
+  json.OmittedIf(spec.refreshes, "refreshes", spec.refreshes);
+  json.OmittedIf(spec.verification == usual.verification, "verification", spec.verification,
+                 NamesUpTo(Verification::kOff));
   const JsonValue every = json.Field("every_us", spec.every, JobPeriod);
   const JsonValue keep = json.Field("keep_us", spec.keep, JobPeriod);
   url.RequireValid(at.is_s3() || at.url.starts_with('/'));
@@ -141,6 +152,8 @@ void BackupReportFields(JsonValue json, BackupReport& part) {
   json.Field("image_bytes", part.image_bytes, Unsigned());
   json.Field("restorable_from_us", part.restorable_from, ReportedTime);
   json.Field("gaps", part.gaps, Unsigned());
+  json.OmittedIf(part.defect.empty(), "defect", part.defect, JobText);
+  json.OmittedIf(part.verifies, "verifies", part.verifies);
   json.Field("verified_at_us", part.verified_at, ReportedTime);
   json.Field("problem", part.problem, JobText);
   json.Field("upkeep_error", part.upkeep_error, JobText);
@@ -170,6 +183,12 @@ void JobReportFields(JsonValue json, JobReport& report) {
   json.OmittedIf(report.mirror == MirrorReport(), "mirror", report.mirror, MirrorReportFields);
 }
 
+void RestoredVolumeFields(JsonValue json, RestoredVolume& restored) {
+  json.Field("timeline", restored.timeline, Unsigned());
+  json.Field("series", restored.series, JobName);
+  json.Field("source_timeline", restored.source_timeline, Unsigned());
+}
+
 void SettingsFields(JsonValue json, ServerSpec& server) {
   json.Field("engine", server.engine, JobName);
   json.Field("port", server.port, Unsigned(UINT16_MAX));
@@ -190,6 +209,14 @@ std::string EncodeJobReport(const JobReport& report) { return WriteJson(report, 
 
 absl::StatusOr<JobReport> DecodeJobReport(std::string_view value) {
   return DecodeJobJson("a job's report", value, JobReport(), JobReportFields);
+}
+
+std::string EncodeRestoredVolume(const RestoredVolume& restored) {
+  return WriteJson(restored, RestoredVolumeFields);
+}
+
+absl::StatusOr<RestoredVolume> DecodeRestoredVolume(std::string_view value) {
+  return DecodeJobJson("the record of a restore", value, RestoredVolume(), RestoredVolumeFields);
 }
 
 std::string EncodeSettings(const ServerSpec& server) { return WriteJson(server, SettingsFields); }

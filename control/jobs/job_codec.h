@@ -18,6 +18,8 @@ absl::StatusOr<JobSpec> DecodeJobSpec(const JobId& id, std::string_view value);
 // Long texts are shortened, and lose their control characters except line feeds.
 std::string EncodeJobReport(const JobReport& report);
 absl::StatusOr<JobReport> DecodeJobReport(std::string_view value);
+std::string EncodeRestoredVolume(const RestoredVolume& restored);
+absl::StatusOr<RestoredVolume> DecodeRestoredVolume(std::string_view value);
 
 // A server's engine, port and options. Starting or stopping the server does not change them.
 std::string EncodeSettings(const ServerSpec& server);

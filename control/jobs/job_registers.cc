@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration kJobRegisterTimeout = Duration::Seconds(3);
 constexpr char kJobPrefix[] = "job/";
+constexpr char kRestoredPrefix[] = "restored/";
 
 std::string SpecKey(const JobId& id) {
   return absl::StrCat(kJobPrefix, NameOf(id.kind), "/", id.volume);
@@ -103,6 +104,27 @@ absl::StatusOr<JobSpec> JobRegisters::Write(JobSpec spec) const {
 absl::Status JobRegisters::Remove(const JobId& id) const {
   const auto clear = [](const std::string&) { return std::string(); };
   return compute::RegisterClient(nodes_).Change(SpecKey(id), kJobRegisterTimeout, clear).status();
+}
+
+absl::Status JobRegisters::NoteRestored(const std::string& volume,
+                                        const RestoredVolume& restored) const {
+  const auto write = [&](const std::string&) { return EncodeRestoredVolume(restored); };
+  return compute::RegisterClient(nodes_)
+      .Change(kRestoredPrefix + volume, kJobRegisterTimeout, write)
+      .status();
+}
+
+// A damaged record counts as none: a restore then asks for the series.
+absl::StatusOr<RestoredVolume> JobRegisters::ReadRestored(const std::string& volume,
+                                                          TimelineId timeline) const {
+  const std::string key = kRestoredPrefix + volume;
+  // Unlike Read, this needs no write quorum.
+  const auto values = compute::RegisterClient(nodes_).ReadAll(key, kJobRegisterTimeout);
+  if (!values.ok()) return values.status();
+  const auto found = values->find(key);
+  if (found == values->end()) return RestoredVolume();
+  RestoredVolume restored = DecodeRestoredVolume(found->second).value_or(RestoredVolume());
+  return restored.timeline == timeline ? restored : RestoredVolume();
 }
 
 absl::StatusOr<std::string> JobRegisters::ReplaceSeries(const JobSpec& spec,

@@ -36,6 +36,10 @@ class JobRegisters {
   // Its runner stops the job, and then removes the report.
   absl::Status Remove(const JobId& id) const;
 
+  absl::Status NoteRestored(const std::string& volume, const RestoredVolume& restored) const;
+  // Without a series if that timeline was not restored.
+  absl::StatusOr<RestoredVolume> ReadRestored(const std::string& volume, TimelineId timeline) const;
+
   // --- for the runner
 
   // Returns the series that is registered afterwards: `series`, unless another runner was first.

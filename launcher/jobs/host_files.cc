@@ -36,6 +36,7 @@ std::vector<HostFile> HostFilesOf(const control::JobSpec& spec) {
       files.push_back({at.credentials_file.empty() ? "CREDENTIALS_FILE" : at.credentials_file,
                        to + "credentials"});
     }
+    if (!at.config_file.empty()) files.push_back({at.config_file, to + "config"});
     if (!at.ca_bundle.empty()) files.push_back({at.ca_bundle, to + "ca.crt"});
     return files;
   }
@@ -60,6 +61,8 @@ control::JobSpec WithHostFiles(control::JobSpec spec, const std::string& directo
     const std::string own = absl::StrCat(directory, "/backup-", spec.volume);
     at.key_file = own + "/key";
     at.credentials_file = at.is_s3() ? own + "/credentials" : "";
+    if (!at.config_file.empty()) at.config_file = own + "/config";
+    at.sts_endpoint.clear();  // it gets the host's token, so only the host's own files may name it
     if (!at.ca_bundle.empty()) at.ca_bundle = own + "/ca.crt";
     return spec;
   }

@@ -1,7 +1,7 @@
 // Where a host keeps a job's keys, credentials and peers. The operator copies them there. A spec's own
 // paths are never opened on a host, so whoever can write a register cannot choose a runner's files.
 //
-//   backup-VOLUME/        key, credentials, ca.crt
+//   backup-VOLUME/        key, credentials, config, ca.crt
 //   mirror-VOLUME/LABEL/  topology.toml, ca.crt, tls.crt, tls.key
 #pragma once
 

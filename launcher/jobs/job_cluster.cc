@@ -67,18 +67,22 @@ absl::StatusOr<std::string> IdentityOfDirectory(const std::string& folder) {
   return absl::StrCat(found.stx_ino, "-", found.stx_btime.tv_sec, ".", found.stx_btime.tv_nsec);
 }
 
-// The dot keeps it apart from the volumes' own directories there.
+// The dot keeps them apart from the volumes' own directories there.
 std::string SavedCredentialsPath(const ClusterDir& dir, const std::string& volume) {
   return absl::StrCat(dir.secrets_folder(), "/", volume, ".s3");
 }
+std::string SavedKeyPath(const ClusterDir& dir, const std::string& volume) {
+  return absl::StrCat(dir.secrets_folder(), "/", volume, ".key");
+}
 
-absl::Status KeepCredentials(const ClusterDir& dir, JobSpec& spec) {
+absl::Status KeepSecrets(const ClusterDir& dir, JobSpec& spec) {
   auto* backup = std::get_if<control::BackupSpec>(&spec.work);
-  if (backup == nullptr || !backup->location.is_s3()) return absl::OkStatus();
+  if (backup == nullptr) return absl::OkStatus();
   if (mkdir(dir.secrets_folder().c_str(), 0700) != 0 && errno != EEXIST) {
     return absl::ErrnoToStatus(errno, "cannot create " + dir.secrets_folder());
   }
-  auto saved = backup::SaveCredentials(backup->location, SavedCredentialsPath(dir, spec.volume));
+  auto saved = backup::SaveSecrets(backup->location, SavedCredentialsPath(dir, spec.volume),
+                                   SavedKeyPath(dir, spec.volume));
   if (!saved.ok()) return saved.status();
   backup->location = *std::move(saved);
   return absl::OkStatus();
@@ -184,7 +188,7 @@ absl::StatusOr<JobSpec> JobCluster::Register(JobSpec spec) const {
     if (absl::Status made = MakeRunnerFolder(*dir_); !made.ok()) return made;
   }
   if (dir_) {
-    if (absl::Status kept = KeepCredentials(*dir_, spec); !kept.ok()) return kept;
+    if (absl::Status kept = KeepSecrets(*dir_, spec); !kept.ok()) return kept;
   }
   return registers_.Write(std::move(spec));
 }
@@ -287,10 +291,14 @@ absl::Status JobCluster::Stop(const JobId& id) const {
 
 absl::Status JobCluster::ForgetCredentials(const JobId& id) const {
   if (!dir_ || id.kind != control::JobKind::kBackup) return absl::OkStatus();
-  const std::string credentials = SavedCredentialsPath(*dir_, id.volume);
-  std::error_code error;
-  fs::remove(credentials, error);
-  return absl::ErrnoToStatus(error.value(), "cannot delete " + credentials);
+  absl::Status status;
+  for (const auto& path :
+       {SavedCredentialsPath(*dir_, id.volume), SavedKeyPath(*dir_, id.volume)}) {
+    std::error_code error;
+    fs::remove(path, error);
+    status.Update(absl::ErrnoToStatus(error.value(), "cannot delete " + path));
+  }
+  return status;
 }
 
 absl::Status StartRunnerIfNeeded(Launcher& local) {

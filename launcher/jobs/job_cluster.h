@@ -43,8 +43,8 @@ class JobCluster {
   // JobRegisters::Read, then CheckOwn.
   absl::StatusOr<control::JobSpec> Read(const control::JobId& id) const;
 
-  // Registers the job, or replaces and restarts it. S3 credentials from the environment are saved in
-  // the cluster directory. Returns what is registered. Call EnsureRunning next.
+  // Registers the job, or replaces and restarts it. Secrets from the environment or a pipe are saved
+  // in the cluster directory. Returns what is registered. Call EnsureRunning next.
   absl::StatusOr<control::JobSpec> Register(control::JobSpec spec) const;
   // Starts a local cluster's runner, and waits until some runner has the job. If no host has the
   // job's files, the error says what to copy where; the job stays registered, and starts by itself.
@@ -57,7 +57,7 @@ class JobCluster {
   // Removes the job, also a copied or damaged one, and waits until it has stopped. A backup first
   // stores its last commits. NOT_FOUND if there is none.
   absl::Status Stop(const control::JobId& id) const;
-  // Deletes the credentials that Register saved, if any. REQUIRES: the job is stopped.
+  // Deletes the secrets that Register saved, if any. REQUIRES: the job is stopped.
   absl::Status ForgetCredentials(const control::JobId& id) const;
 
  private:

@@ -1,7 +1,8 @@
-// A backup: one thread archives, and another lists, expires and verifies (docs/backup.md).
+// A backup: one thread archives, and another lists, expires, refreshes and verifies (docs/backup.md).
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,8 +12,9 @@
 #include "launcher/engines/secret_store.h"
 #include "launcher/runner/running_job.h"
 #include "replication/backup/archiver.h"
+#include "replication/backup/maintenance.h"
 #include "replication/backup/scratch_file.h"
-#include "replication/backup/upkeep.h"
+#include "replication/core/refresh.h"
 #include "replication/store/open_archive.h"
 
 namespace hexad::launcher {
@@ -28,11 +30,15 @@ constexpr Duration kLongestBackupRetry = Duration::Seconds(8);
 constexpr Duration kLastCommitsTimeout = Duration::Seconds(5);
 constexpr Duration kSettingsEvery = Duration::Seconds(5);
 constexpr Duration kUpkeepTick = Duration::Millis(250);
-constexpr Duration kExpireEvery = Duration::Seconds(3600);  // also the delay of each deletion
-constexpr Duration kListRetry = Duration::Seconds(60);
+constexpr Duration kPassEvery = Duration::Seconds(3600);  // also the delay of each deletion
+constexpr Duration kFirstPassAfter = Duration::Seconds(60);
+constexpr Duration kFirstPassRetry = Duration::Seconds(2);
+constexpr Duration kLongestPassRetry = Duration::Seconds(300);
+constexpr Duration kShortestImageInterval = Duration::Seconds(60);
 constexpr Duration kVerifyEvery = Duration::Seconds(int64_t{24} * 3600);
 constexpr Duration kVerifyAgainAfter = Duration::Seconds(2);
 constexpr Duration kVerifyRetry = Duration::Seconds(3600);
+constexpr uint64_t kScratchPercent = 50;  // of the free space, which a node may need too
 
 class BackupJob final : public RunningJob {
  public:
@@ -89,14 +95,25 @@ class BackupJob final : public RunningJob {
     absl::Status status = follow::FindTimeline(**site, spec_.volume, spec_.timeline).status();
     if (absl::IsNotFound(status)) SetEnded(status);
     control::ServerRegister server(cluster_.cluster(), spec_.volume);
-    last_base_ = {};
+    // A mere restart needs no listing.
+    last_base_ = {Report().backup.restorable_from != CommitTime(), 0};
     if (status.ok()) status = ReadSettings(server);
     if (!status.ok()) return status;
+    const auto restored = cluster_.registers().ReadRestored(spec_.volume, spec_.timeline);
+    if (!restored.ok()) return restored.status();
     const auto store = backup::OpenArchive(work().location, abort_.get_token());
     if (!store.ok()) return store.status();
 
     const backup::SeriesReader series(**store, {spec_.volume, current.backup()->series});
-    status = backup::RunArchiver(**site, series, spec_.timeline, Options(run));
+    backup::ArchiverOptions options = Options(run, **store);
+    options.info = {.cluster = (*site)->cluster().id(),
+                    .timeline = spec_.timeline,
+                    .restored_from = {restored->series, restored->source_timeline},
+                    .keep = work().keep};
+    status = backup::RunArchiver(**site, series, spec_.timeline, options);
+    if (const absl::Status keys = (*store)->RefreshKeys(/*all=*/false); !keys.ok()) {
+      Log(absl::StrCat("the key object was not checked: ", keys.message()));
+    }
     if (run.stop_requested()) return absl::OkStatus();
     if (absl::IsNotFound(status)) SetEnded(status);
     if (!absl::IsFailedPrecondition(status)) return status;
@@ -104,17 +121,35 @@ class BackupJob final : public RunningJob {
     return BeginSeries(current);
   }
 
-  backup::ArchiverOptions Options(std::stop_source& run) {
+  backup::ArchiverOptions Options(std::stop_source& run, backup::ObjectStore& store) {
+    const auto part_of_window = [this](int64_t parts) {
+      return Duration::Nanos(work().keep.nanos() / parts);
+    };
     backup::ArchiverOptions options;
     options.every = work().every;
+    // Then the log that the window needs expires before it is due for a refresh.
+    options.image_every =
+        std::clamp(part_of_window(8), kShortestImageInterval, options.image_every);
+    options.bundles.max_span = std::min(options.bundles.max_span, part_of_window(8));
+    options.info_every = std::min(options.info_every, backup::LongestPassInterval(work().keep));
+    options.image.chunks_per_step = work().location.chunks_per_call();
+    options.needs_image = needs_image_.exchange(false);
     options.settings = [this] {
       const absl::MutexLock lock(&settings_mutex_);
       return settings_;
     };
-    options.wants_full_image = [this] { return wants_full_image_.exchange(false); };
+    if (std::exchange(is_storing_full_image_, false)) wants_full_image_ = true;
+    options.wants_full_image = [this] {
+      if (!wants_full_image_.exchange(false)) return false;
+      is_storing_full_image_ = true;
+      return true;
+    };
     options.note = [this](const std::string& line) { Log(line); };
-    options.report = [this, &run](const backup::BackupProgress& progress) {
-      if (wants_restart_) run.request_stop();
+    options.report = [this, &run, &store](const backup::BackupProgress& progress) {
+      // If the store has lost the key object, this run has the last copy of the data key.
+      const absl::Status keys =
+          wants_restart_ ? store.RefreshKeys(/*all=*/false) : absl::OkStatus();
+      if (wants_restart_ && keys.ok()) run.request_stop();
       SetProgress(progress.log);
       Change([&progress](JobReport& report) {
         report.backup.has_base = progress.has_base;
@@ -122,7 +157,12 @@ class BackupJob final : public RunningJob {
       });
       const auto base = std::pair(progress.has_base, progress.gaps);
       if (std::exchange(last_base_, base) != base && progress.has_base) wants_listing_ = true;
-      progress.error.ok() ? SetRunning() : SetFailing(progress.error);
+      if (std::exchange(last_image_, progress.image) != progress.image) {
+        ++images_;
+        if (progress.image_bytes > 0) is_storing_full_image_ = false;
+      }
+      const absl::Status& error = keys.ok() ? progress.error : keys;
+      error.ok() ? SetRunning() : SetFailing(error);
     };
     return options;
   }
@@ -136,7 +176,7 @@ class BackupJob final : public RunningJob {
     Change([&series](JobReport& report) {
       report.position.reset();
       report.current_at = CommitTime();
-      report.backup = {.series = *series};
+      report.backup = {.series = *series, .verifies = report.backup.verifies};
     });
     return absl::OkStatus();
   }
@@ -159,37 +199,38 @@ class BackupJob final : public RunningJob {
   // --- the upkeep thread
 
   void KeepUp() {
-    backup::DeletionDelay delay(kExpireEvery);
-    const Duration period = std::min(work().keep, kExpireEvery);
-    Instant expire_at = MonotonicNow() + std::min(period, kListRetry);
-    Instant list_at = Instant::Never();
+    const Duration period = std::min(backup::LongestPassInterval(work().keep), kPassEvery);
+    Duration retry = kFirstPassRetry;
+    Instant pass_at = MonotonicNow() + std::min(period, kFirstPassAfter);
     Instant verify_at;
-    absl::Status listed;
-    absl::Status expired;
     absl::Status verified;
     while (Pause(kUpkeepTick)) {
       const JobReport report = Report();
       const std::string& series = report.backup.series;
       // Also while the archiver fails, because its store may be full.
-      if (MonotonicNow() >= expire_at) {
-        expired = WithSeries(series, [&](const auto& reader) { return Expire(reader, delay); });
-        expire_at = MonotonicNow() + (expired.ok() ? period : std::min(period, kListRetry));
-        list_at = Instant();
-      }
-      const bool is_ready = report.backup.has_base && report.phase == control::JobPhase::kRunning;
-      if (is_ready && (wants_listing_.exchange(false) || MonotonicNow() >= list_at)) {
-        listed = WithSeries(series, [this](const auto& reader) { return List(reader); });
-        if (!listed.ok() && !is_stopping()) NoteFailedListing(series, listed);
-        list_at = listed.ok() ? Instant::Never() : MonotonicNow() + kListRetry;
+      if ((IsReady(report) && wants_listing_.exchange(false)) || MonotonicNow() >= pass_at) {
+        const bool is_sound = RunPass(report);
+        pass_at = MonotonicNow() + (is_sound ? period : std::min(period, retry));
+        retry = is_sound ? kFirstPassRetry : std::min(retry * 2, kLongestPassRetry);
       }
       const int64_t age_us = WallClockNow().value() - report.backup.verified_at.value();
-      if (is_ready && std::abs(age_us) >= kVerifyEvery.micros() && MonotonicNow() >= verify_at) {
+      if (IsReady(report) && report.backup.verifies && std::abs(age_us) >= kVerifyEvery.micros() &&
+          MonotonicNow() >= verify_at && !wants_restart_) {
         verified = WithSeries(series, [this](const auto& reader) { return Verify(reader); });
         if (!verified.ok()) verify_at = MonotonicNow() + kVerifyRetry;
       }
       if (is_stopping()) return;
-      ShowUpkeepError({{"listing", listed}, {"verification", verified}, {"expiry", expired}});
+      ShowUpkeepError({{"listing", listed_},
+                       {"verification", verified},
+                       {"expiry", expired_},
+                       {"saving the catalog", saved_}});
     }
+  }
+
+  // The archiver says that the newest state can be restored.
+  static bool IsReady(const JobReport& report) {
+    return report.backup.has_base && report.phase == control::JobPhase::kRunning &&
+           report.position.has_value();
   }
 
   absl::Status WithSeries(const std::string& id,
@@ -206,32 +247,53 @@ class BackupJob final : public RunningJob {
     });
   }
 
-  absl::Status List(const backup::SeriesReader& series) {
-    const auto catalog = series.ReadCatalog();
-    if (!catalog.ok()) return catalog.status();
-    const std::vector<backup::Range> ranges = catalog->Ranges();
-    if (ranges.empty()) return absl::DataLossError("the series has nothing to restore");
-    ChangeSeries(series.series().id, [&ranges](BackupReport& report) {
-      report.restorable_from = std::max(ranges.front().from, CommitTime(1));
-      report.gaps = ranges.size() - 1;
+  // False if the series could not be listed, or needs a remedy.
+  bool RunPass(const JobReport& before) {
+    const std::string& id = before.backup.series;
+    bool is_sound = false;
+    listed_ = WithSeries(id, [&](const backup::SeriesReader& series) {
+      const uint64_t images = images_;
+      auto pass = backup::MaintenancePass::Begin(series, work().keep, WallClockNow());
+      if (!pass.ok()) return pass.status();
+      // Before any remedy: an archiver that restarts reads it. A full store must still be expired.
+      saved_ = pass->SaveCatalog();
+      // Between a jump and its image, the newest state cannot be restored.
+      const bool is_steady = IsReady(before) && Report().backup.has_base && images == images_;
+      is_sound = !IsReady(before) || (is_steady && ApplyDiagnosis(id, *pass, before));
+      if (work().location.may_delete) expired_ = Expire(*pass);
+      if (work().refreshes) Refresh(id, *pass);
+      return absl::OkStatus();
     });
-    return absl::OkStatus();
+    if (listed_.ok() || is_stopping()) return is_sound;
+    // The key object is gone or damaged.
+    if (absl::IsNotFound(listed_) || absl::IsDataLoss(listed_)) wants_restart_ = true;
+    ChangeSeries(id, [](BackupReport& report) { report.restorable_from = CommitTime(); });
+    return false;
   }
 
-  // If the archive was emptied, as by a lifecycle rule, the archiver adds log that nothing can restore.
-  void NoteFailedListing(const std::string& id, const absl::Status& error) {
-    const bool is_lost = absl::IsDataLoss(error) || absl::IsNotFound(error);
-    if (is_lost) wants_restart_ = true;
-    ChangeSeries(id, [&](BackupReport& report) {
-      report.restorable_from = CommitTime();
-      if (!absl::IsDataLoss(error)) return;
-      report.verified_at = WallClockNow();
-      report.problem = std::string(error.message());
+  // False if the archiver has to heal the series.
+  bool ApplyDiagnosis(const std::string& id, const backup::MaintenancePass& pass,
+                      const JobReport& before) {
+    using Remedy = backup::Diagnosis::Remedy;
+    backup::Diagnosis found =
+        pass.Diagnose(before.position.value_or(quorum::LogPosition()).read_to);
+    if (found.defect.empty()) found.defect = std::string(pass.CheckReadable().message());
+    if (found.defect.empty()) found.defect = refresh_error_;
+    if (is_stopping()) return true;
+    if (!found.defect.empty() && found.defect != before.backup.defect) Log(found.defect);
+    ChangeSeries(id, [&found](BackupReport& report) {
+      report.restorable_from = found.restorable_from;
+      report.gaps = found.gaps;
+      report.defect = found.defect;
     });
+    if (found.remedy == Remedy::kNone) return true;
+    if (found.remedy == Remedy::kStoreImage) needs_image_ = true;
+    wants_restart_ = true;
+    return false;
   }
 
-  absl::Status Expire(const backup::SeriesReader& series, backup::DeletionDelay& delay) const {
-    const auto counts = backup::Expire(series, work().keep, delay, MonotonicNow());
+  absl::Status Expire(const backup::MaintenancePass& pass) {
+    const auto counts = pass.Expire(deletion_delay_, MonotonicNow());
     if (counts.ok() && counts->images + counts->log_objects + counts->chunks != 0) {
       Log(absl::StrCat("expired ", counts->images, " images, ", counts->chunks, " chunks and ",
                        counts->log_objects, " log objects"));
@@ -239,10 +301,33 @@ class BackupJob final : public RunningJob {
     return counts.status();
   }
 
+  void Refresh(const std::string& id, backup::MaintenancePass& pass) {
+    const absl::StatusOr<uint64_t> count = pass.Refresh();
+    if (is_stopping()) return;
+    if (count.value_or(0) > 0) Log(absl::StrCat("stored ", *count, " old objects again"));
+    const bool is_damage = absl::IsDataLoss(count.status());
+    std::string error(count.status().message());
+    if (!count.ok() && !is_damage) {
+      error = absl::StrCat("old objects are not refreshed: ", error,
+                           ". Without a lifecycle rule, --no-refresh is safe");
+    }
+    if (!error.empty() && error != refresh_error_) {
+      Log(error);
+      if (is_damage) wants_full_image_ = true;
+    }
+    ChangeSeries(id, [&](BackupReport& report) {
+      if (report.defect.empty() || report.defect == refresh_error_) report.defect = error;
+    });
+    refresh_error_ = error;
+  }
+
   absl::Status Verify(const backup::SeriesReader& series) {
-    const auto scratch = backup::CreateScratchFile(state_dir_);
-    if (!scratch.ok()) return scratch.status();
-    const auto verify = [&] {
+    const auto verify = [&]() -> absl::StatusOr<backup::Verified> {
+      if (work().verification == control::Verification::kSample) {
+        return backup::VerifySample(series, compute::RandomNumber());
+      }
+      const auto scratch = backup::CreateScratchFile(state_dir_, kScratchPercent);
+      if (!scratch.ok()) return scratch.status();
       return backup::Verify(series, backup::VerifyDepth::kNewest, **scratch, [](const auto&) {});
     };
     auto verified = verify();
@@ -250,6 +335,11 @@ class BackupJob final : public RunningJob {
     if (verified.ok() && !verified->problems.empty()) {
       if (!Pause(kVerifyAgainAfter) || !Report().backup.has_base) return absl::OkStatus();
       verified = verify();
+    }
+    if (absl::IsResourceExhausted(verified.status())) {
+      return absl::ResourceExhaustedError(
+          absl::StrCat(verified.status().message(),
+                       "; free some space, or pass --verify sample to backup start"));
     }
     if (!verified.ok()) return verified.status();
     const std::vector<std::string>& problems = verified->problems;
@@ -284,8 +374,18 @@ class BackupJob final : public RunningJob {
   Instant read_settings_at_ = MonotonicNow() + kSettingsEvery;
   Instant abort_at_ = Instant::Never();
   // Of the archiver's thread.
-  std::pair<bool, uint64_t> last_base_;  // has_base and gaps, of its last report
+  std::pair<bool, uint64_t> last_base_;          // has_base and gaps, of its last report
+  std::optional<backup::ImageName> last_image_;  // likewise
+  bool is_storing_full_image_ = false;  // a run that ends meanwhile leaves that to the next
+  // Of the upkeep thread. The errors are those of the last pass.
+  backup::DeletionDelay deletion_delay_{kPassEvery};
+  absl::Status listed_;
+  absl::Status saved_;
+  absl::Status expired_;
+  std::string refresh_error_;
 
+  std::atomic<uint64_t> images_ = 0;       // changes with the newest image
+  std::atomic<bool> needs_image_ = false;  // for the archiver's next run
   std::atomic<bool> wants_full_image_;
   std::atomic<bool> wants_listing_ = false;
   std::atomic<bool> wants_restart_ = false;

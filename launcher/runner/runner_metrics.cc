@@ -42,10 +42,13 @@ void AddJobMetrics(const control::JobId& id, const std::optional<control::JobRep
   if (backup.restorable_from != CommitTime()) {
     add("hexad_backup_gaps", "Periods that cannot be restored", backup.gaps);
   }
-  if (id.kind == control::JobKind::kBackup) {
+  if (id.kind == control::JobKind::kBackup && backup.verifies) {
     add("hexad_backup_verified_timestamp_seconds", "When it was last verified; 0: never",
         InSeconds(backup.verified_at.value()));
-    add("hexad_backup_damaged", "1 if that verification found a problem", !backup.problem.empty());
+  }
+  if (id.kind == control::JobKind::kBackup) {
+    add("hexad_backup_damaged", "1 if that verification, or the last listing, found a problem",
+        !backup.problem.empty() || !backup.defect.empty());
   }
   if (const auto& role = report->mirror.role) {
     add("hexad_mirror_role", "0: primary; 1: mirror; 2: demoted", static_cast<int>(*role));

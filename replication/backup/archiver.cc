@@ -32,22 +32,28 @@ struct SeriesEnd {
   bool has_base = false;
 };
 
-uint64_t BytesOf(const ImageIndex& index) {
-  return uint64_t{index.chunk_pages} * index.page_size * index.chunks.size();
+// DATA_LOSS if the object cannot be read.
+absl::Status ReadEndOf(const SeriesReader& series, const LogName& object, SeriesEnd& end) {
+  return series.ReadLog({&object, 1}, [&](const LogName&, const Commits& commits) {
+    end.position = commits.last;
+    return absl::OkStatus();
+  });
 }
 
 // An object that cannot be read is stored again, if the nodes still have its log.
 absl::StatusOr<SeriesEnd> FindEnd(const SeriesReader& series) {
-  const auto catalog = series.ReadCatalog();
-  if (!catalog.ok()) return catalog.status();
   SeriesEnd end;
+  // Without the tail, it stores some log twice.
+  auto catalog = series.ReadCatalogQuickly(SeriesReader::Tail::kOptional);
+  if (catalog.ok() && !catalog->log().empty()) {
+    absl::Status status = ReadEndOf(series, catalog->log().back(), end);
+    if (!status.ok() && !absl::IsDataLoss(status)) return status;
+    if (!status.ok()) catalog = series.ReadCatalog();
+  }
+  if (!catalog.ok()) return catalog.status();
   const std::vector<LogName>& log = catalog->log();
   for (auto newest = log.rbegin(); newest != log.rend() && !end.position.has_value(); ++newest) {
-    absl::Status status =
-        series.ReadLog({&*newest, 1}, [&](const LogName&, const Commits& commits) {
-          end.position = commits.last;
-          return absl::OkStatus();
-        });
+    absl::Status status = ReadEndOf(series, *newest, end);
     if (!status.ok() && !absl::IsDataLoss(status)) return status;
   }
   if (!end.position.has_value() || catalog->images().empty()) return end;
@@ -56,7 +62,7 @@ absl::StatusOr<SeriesEnd> FindEnd(const SeriesReader& series) {
   if (!index.ok()) return index.status();
   end.image = catalog->images().back();
   end.settings = index->settings;
-  end.volume_bytes = BytesOf(*index);
+  end.volume_bytes = index->bytes();
   const auto jump = std::find_if_not(log.rbegin(), log.rend(), std::mem_fn(&LogName::has_commits));
   end.has_base = catalog->CanRestore(end.position->lsn) &&
                  (jump == log.rend() || jump->last <= end.image->id.read_to);
@@ -72,10 +78,11 @@ class Archiver {
         options_(options),
         tracker_(site, volume),
         position_(end.position),
+        bundler_(options.bundles),
         image_settings_(std::move(end.settings)),
         volume_bytes_(end.volume_bytes) {
     progress_.image = end.image;
-    progress_.has_base = end.has_base;
+    progress_.has_base = end.has_base && !options.needs_image;
     if (position_.has_value()) tracker_.Stored(*position_);
     follow::FollowerOptions follower = options.follower;
     follower.from = position_;
@@ -113,25 +120,30 @@ class Archiver {
         tracker_.progress().retention = changed->manifest.retention;
         continue;
       }
-      auto& commits = std::get<Commits>(*event);
-      const bool is_full =
-          pending_.has_value() && pending_->bytes + commits.bytes > options_.object_bytes;
-      if (is_full) {
-        if (absl::Status status = StorePending(); !status.ok()) return status;
+      const uint64_t objects_before = progress_.log_objects;
+      for (Commits& commits : SplitWhereTimeFalls(std::get<Commits>(*std::move(event)))) {
+        if (absl::Status status = Add(std::move(commits)); !status.ok()) return status;
       }
-      Add(std::move(commits));
-      if (is_full || Now() >= close_at_) break;
+      if (progress_.log_objects != objects_before || Now() >= close_at_) break;
       deadline = std::min(deadline, close_at_);
     }
     return absl::OkStatus();
   }
 
-  void Add(Commits commits) {
+  absl::Status Add(Commits commits) {
+    if (pending_.has_value() && (pending_->bytes + commits.bytes > options_.object_bytes ||
+                                 commits.earliest < pending_->last.time)) {
+      if (absl::Status status = StorePending(); !status.ok()) return status;
+    }
     position_ = commits.last;
     is_following_ = true;
-    if (pending_.has_value()) return pending_->Append(std::move(commits));
-    close_at_ = commits.bytes >= options_.object_bytes ? Now() : Now() + options_.every;
-    pending_ = std::move(commits);
+    if (pending_.has_value()) {
+      pending_->Append(std::move(commits));
+    } else {
+      close_at_ = commits.bytes >= options_.object_bytes ? Now() : Now() + options_.every;
+      pending_ = std::move(commits);
+    }
+    return absl::OkStatus();
   }
 
   absl::Status On(const follow::Jump& jump) {
@@ -175,17 +187,30 @@ class Archiver {
     progress_.log_bytes += pending_->bytes;
     log_since_image_ += pending_->bytes;
     tracker_.Stored(pending_->last);
+    std::optional<Bundle> bundle = bundler_.Add(*pending_);
     pending_.reset();
     report_at_ = Instant();
+    if (bundle.has_value()) StoreBundle(*std::move(bundle));
     return absl::OkStatus();
+  }
+
+  // It is tried once: the small objects have the same commits, and new ones are waiting.
+  void StoreBundle(Bundle bundle) {
+    SOMETIMES(backup_merges_log_objects);
+    const absl::Status status = Put(PathOf(bundle.name), std::move(bundle.bytes));
+    if (!status.ok()) options_.note(absl::StrCat("log objects stay unmerged: ", status.message()));
+  }
+
+  absl::Status Put(const std::string& path, std::string bytes) {
+    std::vector<Object> objects;
+    objects.push_back({series_.FullName(path), std::move(bytes)});
+    return series_.store().Put(std::move(objects));
   }
 
   absl::Status Store(const LogName& name, absl::FunctionRef<std::string()> encode) {
     INVARIANT(ParseLogName(PathOf(name)).has_value());
     for (Duration pause = kFirstRetry;; pause = std::min(pause * 2, kLongestRetry)) {
-      std::vector<Object> objects;
-      objects.push_back({series_.FullName(PathOf(name)), encode()});
-      log_error_ = series_.store().Put(std::move(objects));
+      log_error_ = Put(PathOf(name), encode());
       if (log_error_.ok()) break;
       Tell();
       if (absl::Status slept = follow::Sleep(site_, pause); !slept.ok()) return slept;
@@ -256,7 +281,7 @@ class Archiver {
       progress_.image = image_->name();
       progress_.image_bytes = image_->uploaded_bytes();
       image_settings_ = image_->index().settings;
-      volume_bytes_ = BytesOf(image_->index());
+      volume_bytes_ = image_->index().bytes();
       wants_full_image_ = false;
       options_.note(absl::StrCat("image at LSN ", progress_.image->lsn.value(), " stored, with ",
                                  image_->progress().copied_pages, " new pages"));
@@ -270,14 +295,30 @@ class Archiver {
   absl::Status Report() {
     report_at_ = Now() + kReportEvery;
     absl::Status status = tracker_.Update(*reader_, /*all_stored=*/!pending_.has_value());
-    if (status.ok()) Tell();
-    return status;
+    if (!status.ok()) return status;
+    if (Now() >= info_at_) StoreInfo();
+    Tell();
+    return absl::OkStatus();
+  }
+
+  void StoreInfo() {
+    const follow::Progress& log = tracker_.progress();
+    // Not into the series of another history, which the follower may yet find this one to be.
+    if (!is_following_ || !log.position.has_value()) return;
+    SeriesInfo info = options_.info;
+    info.caught_up = {log.position->read_to, log.current_at};
+    info_error_ = Put(kInfoPath, EncodeInfo(info));
+    // Some stores forbid overwrites. The hourly pass reports that, and the log needs none.
+    if (absl::IsPermissionDenied(info_error_)) info_error_ = absl::OkStatus();
+    info_at_ = Now() + (info_error_.ok() ? options_.info_every : kLongestRetry);
   }
 
   void Tell() {
     progress_.log = tracker_.progress();
     if (image_.has_value()) progress_.log.copy = image_->progress();
-    progress_.error = log_error_.ok() ? image_error_ : log_error_;
+    progress_.error = log_error_;
+    progress_.error.Update(image_error_);
+    progress_.error.Update(info_error_);
     options_.report(progress_);
   }
 
@@ -288,12 +329,15 @@ class Archiver {
   follow::ProgressTracker tracker_;
   BackupProgress progress_;
   Instant report_at_;
+  Instant info_at_;
+  absl::Status info_error_;
 
   std::optional<LogPosition> position_;  // after the last event, stored or pending
   bool is_following_ = false;
   std::optional<Commits> pending_;
   Instant close_at_;
   absl::Status log_error_;
+  LogBundler bundler_;
 
   std::optional<ImageWriter> image_;
   Instant image_retry_at_;

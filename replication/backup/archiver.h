@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "replication/backup/image_writer.h"
 #include "replication/backup/series_reader.h"
+#include "replication/core/log_bundler.h"
 #include "replication/follow/progress.h"
 #include "replication/follow/site.h"
 
@@ -36,7 +37,12 @@ struct ArchiverOptions {
   // and when the log since the last one exceeds both the volume's size and `min_image_log_bytes`.
   Duration image_every = Duration::Seconds(int64_t{6} * 3600);
   uint64_t min_image_log_bytes = uint64_t{64} << 20;
+  bool needs_image = false;  // at once: the series' newest image is not to be relied on
   ImageOptions image;
+  BundleLimits bundles;
+  // Stored at the start and then at this interval, with the time up to which the log is complete.
+  SeriesInfo info;
+  Duration info_every = Duration::Seconds(60);
   follow::FollowerOptions follower = {.pace = Duration::Millis(100)};
 
   // These are called on the archiver's thread, and must not block.

@@ -49,7 +49,7 @@ absl::Status ImageWriter::FindStoredChunks() {
     if (!index.ok() && !BadObjectOf(index.status()).has_value()) return index.status();
     if (!index.ok() || index->chunk_pages != index_.chunk_pages) return absl::OkStatus();
     for (const auto& [name, digest] : index->chunks) {
-      stored_[{name.first_page, name.versions}] = {name.image, digest};
+      unlisted_[name.image][{name.first_page, name.versions}] = digest;
     }
   }
   const auto directories = series_->store().ListDirectories(series_->FullName(kChunkDirectory));
@@ -67,7 +67,22 @@ absl::Status ImageWriter::FindStoredChunks() {
   return absl::OkStatus();
 }
 
+absl::Status ImageWriter::ListNextDirectory() {
+  const auto next = unlisted_.begin();
+  absl::Status status =
+      series_->ListChunks(ChunkDirectoryOf(next->first), [&](const ChunkName& name) {
+        const auto digest = next->second.find({name.first_page, name.versions});
+        if (digest != next->second.end()) stored_[digest->first] = {name.image, digest->second};
+      });
+  if (status.ok()) unlisted_.erase(next);
+  return status;
+}
+
 absl::StatusOr<bool> ImageWriter::Step() {
+  if (!unlisted_.empty()) {
+    if (absl::Status status = ListNextDirectory(); !status.ok()) return status;
+    return false;
+  }
   const std::optional<uint64_t> written = scanner_.NextWritten(next_page_);
   if (!written.has_value()) {
     if (absl::Status status = Finish(); !status.ok()) return status;
@@ -157,7 +172,7 @@ absl::Status ImageWriter::Upload(const std::vector<PageNo>& pages, Batch& batch)
 }
 
 // Expiry keeps the newest image's chunks and all later ones. So while the base is still the newest,
-// every chunk of this index exists.
+// it has deleted no chunk of this index.
 absl::Status ImageWriter::Finish() {
   const auto images = series_->ListImages();
   if (!images.ok()) return images.status();

@@ -1,7 +1,8 @@
 // Stores one image, a few chunks at a time, so that its caller can store log in between.
 //
 // It uploads only the chunks that changed since the newest image. It also shares those of unfinished
-// attempts, so an interrupted image continues where it was.
+// attempts, so an interrupted image continues where it was. It shares no chunk that it has not seen in
+// a listing.
 #pragma once
 
 #include <cstddef>
@@ -44,6 +45,7 @@ class ImageWriter {
   uint64_t uploaded_bytes() const { return uploaded_bytes_; }  // before compression
 
  private:
+  using ChunkKey = std::pair<PageNo, uint64_t>;  // first page and versions
   // A chunk in the archive that this image may share. Without an index its digest is unknown.
   struct Stored {
     ImageId image;
@@ -59,6 +61,7 @@ class ImageWriter {
       : series_(&series), scanner_(std::move(scanner)), options_(options) {}
 
   absl::Status FindStoredChunks();
+  absl::Status ListNextDirectory();
   absl::Status AddChunks(uint64_t first, uint64_t count, Batch& batch) const;
   std::optional<Chunk> FindShared(uint64_t first, std::span<const compute::PageDigest> pages) const;
   absl::Status Upload(const std::vector<PageNo>& pages, Batch& batch) const;
@@ -69,8 +72,10 @@ class ImageWriter {
   ImageOptions options_;
   ImageId id_;
   ImageIndex index_;
-  std::optional<ImageName> base_;                         // the newest image when this one began
-  std::map<std::pair<PageNo, uint64_t>, Stored> stored_;  // by first page and versions
+  std::optional<ImageName> base_;  // the newest image when this one began
+  // The digests of the base's chunks that are not listed yet, by their directory.
+  std::map<ImageId, std::map<ChunkKey, uint64_t>> unlisted_;
+  std::map<ChunkKey, Stored> stored_;
   uint64_t next_page_ = 0;
   follow::CopyProgress progress_;
   uint64_t uploaded_bytes_ = 0;

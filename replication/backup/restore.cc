@@ -16,8 +16,6 @@ namespace {
 using follow::PageScanner;
 using quorum::VolumeRole;
 
-constexpr size_t kChunksPerStep = 8;
-
 absl::StatusOr<quorum::Manifest> CreateOrContinue(follow::Site& site, const std::string& name,
                                                   const ImageIndex& index) {
   absl::Status created = site.cluster().Create(
@@ -99,7 +97,7 @@ class RestoreRun {
     uint64_t next_page = 0;
     for (std::span<const Chunk> rest = index_.chunks; !rest.empty();) {
       std::vector<Chunk> differing;
-      for (const Chunk& chunk : rest.first(std::min(rest.size(), kChunksPerStep))) {
+      for (const Chunk& chunk : rest.first(std::min(rest.size(), options_.chunks_per_step))) {
         const uint64_t first = chunk.name.first_page.value();
         if (absl::Status status = ClearPages(*own, next_page, first); !status.ok()) return status;
         next_page = first + index_.chunk_pages;
@@ -198,12 +196,18 @@ absl::StatusOr<std::optional<Lsn>> FindState(const SeriesReader& series, const C
 absl::StatusOr<Restored> Restore(follow::Site& site, const SeriesReader& series, Catalog& catalog,
                                  Lsn state, const std::string& name,
                                  const RestoreOptions& options) {
+  std::vector<std::string> avoided;
   for (std::optional<Plan> plan = catalog.PlanFor(state);;) {
     INVARIANT(plan.has_value());
     auto restored = RestoreWith(site, series, *plan, name, options);
     const std::optional<std::string> bad = BadObjectOf(restored.status());
     if (!bad.has_value()) return restored;
-    catalog = catalog.Without(ParseLogName(*bad).has_value() ? *bad : PathOf(plan->image));
+    avoided.push_back(ParseLogName(*bad).has_value() ? *bad : PathOf(plan->image));
+    // The object may have been merged into a larger one since the catalog was read.
+    auto listed = series.ReadCatalog();
+    if (!listed.ok()) return listed.status();
+    catalog = *std::move(listed);
+    for (const std::string& path : avoided) catalog = catalog.Without(path);
     plan = catalog.PlanFor(state);
     if (!plan.has_value()) return restored;
     SOMETIMES(restore_avoids_a_bad_object);

@@ -38,6 +38,7 @@ struct Restored {
 
 struct RestoreOptions {
   mirror::Replayer::Options replayer;
+  size_t chunks_per_step = 8;  // they are read in parallel
   // The replayed log is published after this much, and a later run continues there.
   uint64_t publish_bytes = uint64_t{64} << 20;
   std::function<void(const RestoreProgress&)> report = [](const RestoreProgress&) {};
@@ -52,8 +53,9 @@ struct RestoreOptions {
 // Creates the volume `name`, or continues with one that a restore has left. Until this returns OK,
 // nobody can open that volume. ALREADY_EXISTS for any other volume of this name.
 //
-// If an object is missing or damaged, it tries other log objects and older images. If none lead to the
-// state, it returns that object's error, and `catalog` is left with what may still be restored.
+// If an object is missing or damaged, it lists the series again, and tries other log objects and older
+// images. If none lead to the state, it returns that object's error, and `catalog` is left with what
+// may still be restored.
 // REQUIRES: catalog.CanRestore(state).
 absl::StatusOr<Restored> Restore(follow::Site& site, const SeriesReader& series, Catalog& catalog,
                                  Lsn state, const std::string& name, const RestoreOptions& options);

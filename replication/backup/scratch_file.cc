@@ -1,6 +1,7 @@
 #include "replication/backup/scratch_file.h"
 
 #include <fcntl.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -24,7 +25,19 @@ absl::Status ScratchError(const std::string& directory, int error) {
 
 class ScratchFile final : public ScratchPages {
  public:
-  ScratchFile(std::string directory, int fd) : directory_(std::move(directory)), fd_(fd) {}
+  ScratchFile(std::string directory, int fd, uint64_t percent)
+      : directory_(std::move(directory)), fd_(fd), percent_(percent) {}
+
+  absl::Status CheckRoom(uint64_t bytes) const override {
+    constexpr uint64_t kMegabyte = 1'000'000;
+    struct statvfs disk = {};
+    if (fstatvfs(fd_.get(), &disk) != 0) return ScratchError(directory_, errno);
+    const uint64_t room = uint64_t{disk.f_bavail} * disk.f_frsize / 100 * percent_;
+    if (bytes <= room) return absl::OkStatus();
+    return absl::ResourceExhaustedError(absl::StrCat("a scratch file in ", directory_, " needs ",
+                                                     bytes / kMegabyte + 1, " MB, and may take ",
+                                                     room / kMegabyte, " MB"));
+  }
 
   absl::Status Truncate(uint32_t page_size, PageNo first) override {
     page_size_ = page_size;
@@ -62,17 +75,19 @@ class ScratchFile final : public ScratchPages {
 
   const std::string directory_;
   const process::UniqueFd fd_;
+  const uint64_t percent_;
   uint32_t page_size_ = 0;
   off_t size_ = 0;
 };
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<ScratchPages>> CreateScratchFile(const std::string& directory) {
+absl::StatusOr<std::unique_ptr<ScratchPages>> CreateScratchFile(const std::string& directory,
+                                                                uint64_t percent) {
   std::string path = directory + "/hexad-verify-XXXXXX";
   const int fd = mkostemp(path.data(), O_CLOEXEC);
   if (fd < 0) return ScratchError(directory, errno);
-  auto file = std::make_unique<ScratchFile>(directory, fd);
+  auto file = std::make_unique<ScratchFile>(directory, fd, percent);
   if (unlink(path.c_str()) != 0) return ScratchError(directory, errno);
   return file;
 }

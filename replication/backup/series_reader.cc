@@ -11,7 +11,7 @@ namespace hexad::backup {
 namespace {
 
 constexpr char kBadObjectPayload[] = "hexad/bad-object";
-constexpr size_t kObjectsPerGet = 32;
+constexpr size_t kObjectsPerGet = 64;
 
 template <class Name, class Parse>
 absl::Status ListNames(const SeriesReader& reader, const std::string& directory, Parse parse,
@@ -21,6 +21,22 @@ absl::Status ListNames(const SeriesReader& reader, const std::string& directory,
     if (auto name = parse(full.substr(std::min(prefix, full.size()))))
       names.push_back(*std::move(name));
   });
+}
+
+template <class Hint>
+absl::StatusOr<std::optional<Hint>> ReadHint(const SeriesReader& reader, const std::string& path,
+                                             absl::StatusOr<Hint> (*decode)(std::string_view)) {
+  const std::string name = reader.FullName(path);
+  const absl::StatusOr<std::string> bytes = std::move(reader.store().Get({&name, 1}).front());
+  absl::StatusOr<Hint> hint = bytes.ok() ? decode(*bytes) : bytes.status();
+  if (hint.ok()) return *std::move(hint);
+  const absl::Status& error = hint.status();
+  // FAILED_PRECONDITION: it is in cold storage. A listing does as well, and shows any other cause.
+  if (absl::IsNotFound(error) || absl::IsDataLoss(error) || absl::IsUnimplemented(error) ||
+      absl::IsFailedPrecondition(error)) {
+    return std::nullopt;
+  }
+  return error;
 }
 
 }  // namespace
@@ -61,14 +77,65 @@ absl::Status SeriesReader::Blame(const std::string& path, const absl::Status& ca
   return status;
 }
 
-// Images first: the log that an image needs was stored before it.
+// Before the log, because the log that an image needs was stored before it.
+absl::Status SeriesReader::ListSnapshotsAndImages(Listing& listing) const {
+  absl::Status status = ListNames(*this, kSnapshotDirectory, ParseSnapshotName, listing.snapshots);
+  return status.ok() ? ListNames(*this, kImageDirectory, ParseImageName, listing.images) : status;
+}
+
 absl::StatusOr<Catalog> SeriesReader::ReadCatalog() const {
   Listing listing;
-  absl::Status status = ListNames(*this, kSnapshotDirectory, ParseSnapshotName, listing.snapshots);
-  if (status.ok()) status = ListNames(*this, kImageDirectory, ParseImageName, listing.images);
+  absl::Status status = ListSnapshotsAndImages(listing);
   if (status.ok()) status = ListNames(*this, kLogDirectory, ParseLogName, listing.log);
   if (!status.ok()) return status;
   return Catalog(std::move(listing));
+}
+
+absl::StatusOr<Catalog> SeriesReader::ReadCatalogQuickly(Tail tail) const {
+  auto read = ReadSavedCatalog();
+  if (!read.ok()) return read.status();
+  Listing listing{std::move(*read).value_or(SavedCatalog()).log, {}, {}};
+  if (listing.log.empty()) return ReadCatalog();
+  if (absl::Status status = ListSnapshotsAndImages(listing); !status.ok()) return status;
+  absl::Status status = store_.ListAfter(
+      FullName(kLogDirectory), FullName(LogPathBefore(listing.log.back().last)),
+      [&](std::string_view full) {
+        const auto name = ParseLogName(full.substr(std::min(directory_.size(), full.size())));
+        if (name.has_value()) listing.log.push_back(*name);
+      });
+  if (absl::IsUnimplemented(status) && tail == Tail::kRequired) return ReadCatalog();
+  if (!status.ok() && !absl::IsUnimplemented(status)) return status;
+  return Catalog(std::move(listing));
+}
+
+// The chunks after the images, because an index is stored after its chunks.
+absl::StatusOr<Inventory> SeriesReader::TakeInventory() const {
+  auto catalog = ReadCatalog();
+  if (!catalog.ok()) return catalog.status();
+  std::vector<ChunkName> chunks;
+  absl::Status listed =
+      ListChunks(kChunkDirectory, [&](const ChunkName& name) { chunks.push_back(name); });
+  if (!listed.ok()) return listed;
+  Inventory inventory{*std::move(catalog), ChunkUsers(std::move(chunks)), {}};
+  for (const ImageName& image : inventory.listed.images()) {
+    const auto index = ReadIndex(image);
+    if (!index.ok()) {
+      if (!BadObjectOf(index.status()).has_value()) return index.status();
+      inventory.chunks.AddUnreadable(image);
+      inventory.broken[image] = std::string(index.status().message());
+    } else if (const auto missing = inventory.chunks.Add(image, *index)) {
+      inventory.broken[image] = absl::StrCat("object ", FullName(PathOf(*missing)), " is missing");
+    }
+  }
+  return inventory;
+}
+
+absl::StatusOr<std::optional<SeriesInfo>> SeriesReader::ReadInfo() const {
+  return ReadHint(*this, kInfoPath, DecodeInfo);
+}
+
+absl::StatusOr<std::optional<SavedCatalog>> SeriesReader::ReadSavedCatalog() const {
+  return ReadHint(*this, kCatalogPath, DecodeCatalog);
 }
 
 absl::StatusOr<std::vector<ImageName>> SeriesReader::ListImages() const {
@@ -118,7 +185,7 @@ absl::Status SeriesReader::ReadChunks(const ImageIndex& index, std::span<const C
                                       ChunkVisitor visit) const {
   absl::Status status;
   while (status.ok() && !chunks.empty()) {
-    const auto batch = chunks.first(std::min(chunks.size(), kObjectsPerGet / 2));
+    const auto batch = chunks.first(std::min(chunks.size(), kObjectsPerGet));
     chunks = chunks.subspan(batch.size());
     std::vector<std::string> paths;
     for (const Chunk& chunk : batch) paths.push_back(PathOf(chunk.name));
@@ -173,6 +240,19 @@ absl::StatusOr<std::optional<Lsn>> SeriesReader::Resolve(
   });
   if (!status.ok()) return status;
   return state;
+}
+
+absl::StatusOr<CommitTime> SeriesReader::TimeOf(const Catalog& catalog, Lsn state) const {
+  const Catalog::Step step = catalog.StepBack(state);
+  if (step.object == nullptr) return step.image->time;
+  if (step.object->last == state) return step.object->to;
+  CommitTime time;
+  absl::Status status = ReadLog({step.object, 1}, [&](const LogName&, const Commits& commits) {
+    time = LastStateAt(commits, state).time;
+    return absl::OkStatus();
+  });
+  if (!status.ok()) return status;
+  return time;
 }
 
 }  // namespace hexad::backup

@@ -1,10 +1,12 @@
 #include "replication/backup/upkeep.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "quorum/base/bytes.h"
 #include "quorum/base/marks.h"
 
 namespace hexad::backup {
@@ -24,50 +26,17 @@ absl::Status DeleteAll(const SeriesReader& series, const std::vector<Name>& name
   return absl::OkStatus();
 }
 
-absl::StatusOr<CommitTime> TimeOfState(const SeriesReader& series, const Catalog& catalog,
-                                       Lsn state) {
-  const Catalog::Step step = catalog.StepBack(state);
-  if (step.object == nullptr) return step.image->time;
-  CommitTime time;
-  absl::Status status =
-      series.ReadLog({step.object, 1}, [&](const LogName&, const Commits& commits) {
-        time = LastStateAt(commits, state).time;
-        return absl::OkStatus();
-      });
-  if (!status.ok()) return status;
-  return time;
-}
-
-// `gone`: the indexes that are deleted by now.
-absl::StatusOr<std::vector<ChunkName>> FindExpiredChunks(const SeriesReader& series,
-                                                         const Catalog& catalog,
-                                                         const Expired& expired,
-                                                         const std::vector<ImageName>& gone) {
-  ListedChunks listed;
-  for (const ImageName& image : catalog.images()) {
-    if (std::ranges::binary_search(gone, image)) continue;
-    const auto index = series.ReadIndex(image);
-    if (!index.ok()) return index.status();
-    listed.Add(*index);
-  }
-  std::vector<ChunkName> chunks;
-  absl::Status status = series.ListChunks(kChunkDirectory, [&](const ChunkName& chunk) {
-    if (listed.MayDelete(chunk, expired)) chunks.push_back(chunk);
-  });
-  if (!status.ok()) return status;
-  return chunks;
-}
-
 }  // namespace
 
 absl::StatusOr<SnapshotName> CreateSnapshot(const SeriesReader& series, const std::string& name,
-                                            Lsn lsn) {
+                                            Lsn lsn, CommitTime now) {
   if (!quorum::CheckVolumeName(name).ok()) {
     return absl::InvalidArgumentError(
         absl::StrCat("a snapshot's name has 1 to ", quorum::kMaxVolumeNameBytes,
                      " of a-z, 0-9, _ and -, and begins with a letter or a digit"));
   }
-  const auto catalog = series.ReadCatalog();
+  auto catalog = series.ReadCatalogQuickly();
+  if (catalog.ok() && !catalog->CanRestore(lsn)) catalog = series.ReadCatalog();
   if (!catalog.ok()) return catalog.status();
   if (std::ranges::count(catalog->snapshots(), name, &SnapshotName::name) > 0) {
     return absl::AlreadyExistsError(absl::StrCat("snapshot ", name, " exists already"));
@@ -78,16 +47,26 @@ absl::StatusOr<SnapshotName> CreateSnapshot(const SeriesReader& series, const st
     return absl::FailedPreconditionError(
         absl::StrCat("the archive cannot restore LSN ", lsn.value()));
   }
-  const auto time = TimeOfState(series, *catalog, **state);
+  const auto time = series.TimeOf(*catalog, **state);
   if (!time.ok()) return time.status();
   SnapshotName snapshot{name, **state, *time};
-  absl::Status status = series.store().Put({{series.FullName(PathOf(snapshot)), ""}});
+  std::string made_at;
+  AppendLe(made_at, now.value());
+  absl::Status status = series.store().Put({{series.FullName(PathOf(snapshot)), made_at}});
   if (!status.ok()) return status;
   return snapshot;
 }
 
+absl::StatusOr<CommitTime> CreationTimeOf(const SeriesReader& series,
+                                          const SnapshotName& snapshot) {
+  const std::string name = series.FullName(PathOf(snapshot));
+  const absl::StatusOr<std::string> bytes = std::move(series.store().Get({&name, 1}).front());
+  if (!bytes.ok()) return bytes.status();
+  return std::max(snapshot.time, CommitTime(ByteReader(*bytes).Int<int64_t>()));
+}
+
 absl::Status ForgetSnapshot(const SeriesReader& series, const std::string& name) {
-  const auto catalog = series.ReadCatalog();
+  const auto catalog = series.ReadCatalogQuickly();
   if (!catalog.ok()) return catalog.status();
   std::vector<SnapshotName> named = catalog->snapshots();
   std::erase_if(named, [&](const SnapshotName& snapshot) { return snapshot.name != name; });
@@ -97,39 +76,51 @@ absl::Status ForgetSnapshot(const SeriesReader& series, const std::string& name)
 
 absl::StatusOr<ExpiryCounts> Expire(const SeriesReader& series, Duration keep, DeletionDelay& delay,
                                     Instant now, bool dry_run) {
-  const auto catalog = series.ReadCatalog();
-  if (!catalog.ok()) return catalog.status();
-  Expired expired = FindExpired(*catalog, keep);
+  const auto inventory = series.TakeInventory();
+  if (!inventory.ok()) return inventory.status();
+  const Deletions due = FindDue(*inventory, inventory->FindExpired(keep), delay, now);
+  return dry_run ? due.counts() : Delete(series, due);
+}
+
+Deletions FindDue(const Inventory& inventory, Expired expired, DeletionDelay& delay, Instant now) {
   delay.BeginPass();
   const auto is_delayed = [&](const auto& name) { return !delay.IsDue(PathOf(name), now); };
   std::erase_if(expired.images, is_delayed);
   std::erase_if(expired.log, is_delayed);
-  if (!expired.images.empty()) SOMETIMES(image_expires);
-  absl::Status status = dry_run ? absl::OkStatus() : DeleteAll(series, expired.images);
-  if (status.ok() && !dry_run) status = DeleteAll(series, expired.log);
-  if (!status.ok()) return status;
-  auto chunks = FindExpiredChunks(series, *catalog, expired, expired.images);
-  if (!chunks.ok()) return chunks.status();
-  std::erase_if(*chunks, is_delayed);
-  if (!dry_run) status = DeleteAll(series, *chunks);
-  if (!status.ok()) return status;
-  return ExpiryCounts{expired.images.size(), expired.log.size(), chunks->size()};
+  std::vector<ChunkName> chunks = inventory.chunks.Unused(expired, expired.images);
+  std::erase_if(chunks, is_delayed);
+  return {std::move(expired.images), std::move(expired.log), std::move(chunks)};
 }
 
-absl::StatusOr<ExpiryCounts> DeleteSeries(const SeriesReader& series) {
+absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Deletions& due) {
+  if (!due.images.empty()) SOMETIMES(image_expires);
+  absl::Status status = DeleteAll(series, due.images);
+  if (status.ok()) status = DeleteAll(series, due.log);
+  if (status.ok()) status = DeleteAll(series, due.chunks);
+  if (!status.ok()) return status;
+  return due.counts();
+}
+
+absl::StatusOr<ExpiryCounts> DeleteSeries(const SeriesReader& series, bool dry_run) {
   const auto catalog = series.ReadCatalog();
   if (!catalog.ok()) return catalog.status();
   std::vector<ChunkName> chunks;
-  absl::Status status = DeleteAll(series, catalog->snapshots());
-  if (status.ok()) status = DeleteAll(series, catalog->images());
-  if (status.ok()) status = DeleteAll(series, catalog->log());
-  if (status.ok()) {
-    status =
-        series.ListChunks(kChunkDirectory, [&](const ChunkName& name) { chunks.push_back(name); });
-  }
-  if (status.ok()) status = DeleteAll(series, chunks);
+  absl::Status status =
+      series.ListChunks(kChunkDirectory, [&](const ChunkName& name) { chunks.push_back(name); });
   if (!status.ok()) return status;
-  return ExpiryCounts{catalog->images().size(), catalog->log().size(), chunks.size()};
+  const ExpiryCounts counts{catalog->images().size(),
+                            catalog->log().size() + catalog->covered().size(), chunks.size()};
+  if (dry_run) return counts;
+  status =
+      series.store().Delete(std::array{series.FullName(kCatalogPath), series.FullName(kInfoPath)});
+  if (status.ok()) status = DeleteAll(series, catalog->snapshots());
+  if (status.ok()) status = DeleteAll(series, catalog->images());
+  if (status.ok()) status = DeleteAll(series, chunks);
+  // Last, so that an interrupted deletion leaves a series that is listed.
+  if (status.ok()) status = DeleteAll(series, catalog->covered());
+  if (status.ok()) status = DeleteAll(series, catalog->log());
+  if (!status.ok()) return status;
+  return counts;
 }
 
 }  // namespace hexad::backup

@@ -1,8 +1,9 @@
-// Snapshots and expiry: all that changes a series besides its backup. None of it needs a cluster.
+// Snapshots and expiry: all that deletes from a series. None of it needs a cluster.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "replication/backup/series_reader.h"
@@ -13,7 +14,9 @@ namespace hexad::backup {
 // Names the last commit at or before `lsn`, which then never expires. ALREADY_EXISTS; INVALID_ARGUMENT
 // for a name that no volume could have; FAILED_PRECONDITION if the series cannot restore that commit.
 absl::StatusOr<SnapshotName> CreateSnapshot(const SeriesReader& series, const std::string& name,
-                                            Lsn lsn);
+                                            Lsn lsn, CommitTime now = {});
+// When it was made. If that was not recorded, the time of its commit, which can be much earlier.
+absl::StatusOr<CommitTime> CreationTimeOf(const SeriesReader& series, const SnapshotName& snapshot);
 // NOT_FOUND. Its data goes with the next expiry.
 absl::Status ForgetSnapshot(const SeriesReader& series, const std::string& name);
 
@@ -27,7 +30,18 @@ struct ExpiryCounts {
 absl::StatusOr<ExpiryCounts> Expire(const SeriesReader& series, Duration keep, DeletionDelay& delay,
                                     Instant now, bool dry_run = false);
 
+// The two halves of Expire.
+struct Deletions {
+  std::vector<ImageName> images;
+  std::vector<LogName> log;
+  std::vector<ChunkName> chunks;
+
+  ExpiryCounts counts() const { return {images.size(), log.size(), chunks.size()}; }
+};
+Deletions FindDue(const Inventory& inventory, Expired expired, DeletionDelay& delay, Instant now);
+absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Deletions& due);
+
 // Deletes all of a series, its snapshots too. REQUIRES: no backup writes it.
-absl::StatusOr<ExpiryCounts> DeleteSeries(const SeriesReader& series);
+absl::StatusOr<ExpiryCounts> DeleteSeries(const SeriesReader& series, bool dry_run = false);
 
 }  // namespace hexad::backup

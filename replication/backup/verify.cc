@@ -115,6 +115,10 @@ class Verifier {
       status = series_.ListChunks(kChunkDirectory,
                                   [&](const ChunkName& name) { good_.push_back(name); });
       std::ranges::sort(good_);
+    } else if (images.size() > 1) {
+      const auto newest = series_.ReadIndex(images.back());
+      status = newest.ok() ? scratch_.CheckRoom(newest->bytes())
+                           : Note(PathOf(images.back()), newest.status());
     }
     for (const ImageName& image : images) {
       if (!status.ok()) return status;
@@ -292,14 +296,53 @@ class Verifier {
   Verified result_;
 };
 
+template <class T>
+std::vector<T> SampleOf(const std::vector<T>& all, uint64_t random) {
+  const size_t stride = std::clamp<size_t>(all.size() / 16, 1, 100);
+  std::vector<T> sample;
+  for (size_t i = random % stride; i < all.size(); i += stride) sample.push_back(all[i]);
+  return sample;
+}
+
+absl::Status ReadSample(const SeriesReader& series, const Plan& plan, uint64_t random,
+                        Verified& read) {
+  const auto index = series.ReadIndex(plan.image);
+  if (!index.ok()) return index.status();
+  const std::vector<Chunk> chunks = SampleOf(index->chunks, random);
+  const std::vector<LogName> log = SampleOf(plan.log, random);
+  read = {.problems = {}, .images = 1, .chunks = chunks.size(), .log_objects = log.size()};
+  const auto ignore = [](const auto&, const auto&) { return absl::OkStatus(); };
+  absl::Status status = series.ReadChunks(*index, chunks, ignore);
+  return status.ok() ? series.ReadLog(log, ignore) : status;
+}
+
 }  // namespace
 
 absl::StatusOr<Verified> Verify(const SeriesReader& series, VerifyDepth depth,
                                 ScratchPages& scratch,
                                 const std::function<void(const Verified&)>& report) {
+  const auto info = series.ReadInfo();
+  auto catalog = info.ok() ? series.ReadCatalog() : info.status();
+  if (!catalog.ok()) return catalog.status();
+  // A lifecycle rule deletes what has expired in no safe order.
+  if (const std::optional<SeriesInfo>& known = *info) {
+    const Expired expired = FindExpired(*catalog, known->keep);
+    catalog = catalog->Without(expired.log, expired.images);
+  }
+  return Verifier(series, *catalog, scratch, report).Run(depth);
+}
+
+absl::StatusOr<Verified> VerifySample(const SeriesReader& series, uint64_t random) {
   const auto catalog = series.ReadCatalog();
   if (!catalog.ok()) return catalog.status();
-  return Verifier(series, *catalog, scratch, report).Run(depth);
+  const std::optional<Plan> plan =
+      catalog->log().empty() ? std::nullopt : catalog->PlanFor(catalog->log().back().final_state());
+  if (!plan.has_value()) return Verified{.problems = {"the newest state cannot be restored"}};
+  Verified verified;
+  absl::Status status = ReadSample(series, *plan, random, verified);
+  if (!status.ok() && !BadObjectOf(status).has_value()) return status;
+  if (!status.ok()) verified.problems.emplace_back(status.message());
+  return verified;
 }
 
 }  // namespace hexad::backup

@@ -19,6 +19,8 @@ namespace hexad::backup {
 class ScratchPages {
  public:
   virtual ~ScratchPages() = default;
+  // RESOURCE_EXHAUSTED unless it has room for so many bytes.
+  virtual absl::Status CheckRoom(uint64_t /*bytes*/) const { return absl::OkStatus(); }
   // All pages have `page_size` bytes, and those from `first` on become zeros.
   virtual absl::Status Truncate(uint32_t page_size, PageNo first) = 0;
   virtual absl::Status Write(PageNo page, std::string_view bytes) = 0;
@@ -42,9 +44,14 @@ struct Verified {
 };
 
 // An error means that it could not check: the store or `scratch` has failed. Gaps are no problem, but
-// log that is missing between two objects is. Objects that expire meanwhile are left out.
+// log that is missing between two objects is. Objects that have expired, or do so meanwhile, are left
+// out.
 absl::StatusOr<Verified> Verify(const SeriesReader& series, VerifyDepth depth,
                                 ScratchPages& scratch,
                                 const std::function<void(const Verified&)>& report);
+
+// Reads one in a hundred of the newest image's chunks and of the log objects after it, but at least
+// 16 of each. `random` chooses them.
+absl::StatusOr<Verified> VerifySample(const SeriesReader& series, uint64_t random);
 
 }  // namespace hexad::backup

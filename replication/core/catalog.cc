@@ -39,11 +39,34 @@ void SortUnique(std::vector<Name>& names, Key key = {}) {
   names.erase(std::ranges::unique(names).begin(), names.end());
 }
 
+// Removes the objects that a larger one covers, and returns them. REQUIRES: `log` is sorted.
+std::vector<LogName> TakeCovered(std::vector<LogName>& log) {
+  std::vector<LogName> with_commits;
+  std::ranges::copy_if(log, std::back_inserter(with_commits), &LogName::has_commits);
+  std::ranges::sort(with_commits, [](const LogName& a, const LogName& b) {
+    return std::pair(b.last, a.prev) < std::pair(a.last, b.prev);
+  });
+  std::vector<LogName> covered;
+  const LogName* longest = nullptr;  // of those that end here or later
+  for (const LogName& object : with_commits) {
+    if (longest == nullptr || object.prev < longest->prev) {
+      longest = &object;
+    } else if (object.last < longest->last || object.prev > longest->prev) {
+      covered.push_back(object);
+    }
+  }
+  std::ranges::sort(covered);
+  std::erase_if(log,
+                [&](const LogName& name) { return std::ranges::binary_search(covered, name); });
+  return covered;
+}
+
 }  // namespace
 
 Catalog::Catalog(Listing listing) : listing_(std::move(listing)) {
   std::vector<LogName>& log = listing_.log;
   SortUnique(log);
+  covered_ = TakeCovered(log);
   SortUnique(listing_.images);
   SortUnique(listing_.snapshots, [](const auto& s) { return std::tie(s.lsn, s.name, s.time); });
   by_lsn_ = listing_.images;
@@ -67,11 +90,29 @@ Catalog::Catalog(Listing listing) : listing_(std::move(listing)) {
   for (const size_t i : order) is_based_[i] = CanRestore(log[i].after);
 }
 
-Catalog Catalog::Without(const std::string& path) const {
+Catalog Catalog::Without(std::span<const LogName> log, std::span<const ImageName> images) const {
   Listing rest = listing_;
-  if (const auto name = ParseLogName(path)) std::erase(rest.log, *name);
-  if (const auto name = ParseImageName(path)) std::erase(rest.images, *name);
+  rest.log.insert(rest.log.end(), covered_.begin(), covered_.end());
+  std::erase_if(rest.log, [&](const LogName& one) { return std::ranges::binary_search(log, one); });
+  std::erase_if(rest.images,
+                [&](const ImageName& one) { return std::ranges::binary_search(images, one); });
   return Catalog(std::move(rest));
+}
+
+Catalog Catalog::Without(const std::string& path) const {
+  if (const auto name = ParseLogName(path)) return Without({&*name, 1}, {});
+  if (const auto name = ParseImageName(path)) return Without({}, {&*name, 1});
+  return *this;
+}
+
+void Catalog::NoteCaughtUp(const CaughtUp& caught_up) {
+  const bool is_at_end = !log().empty() && caught_up.read_to == log().back().last;
+  if (is_at_end && caught_up.at > idle_until()) listing_.caught_up = caught_up;
+}
+
+CommitTime Catalog::idle_until() const {
+  const bool is_at_end = !log().empty() && listing_.caught_up.read_to == log().back().last;
+  return is_at_end ? listing_.caught_up.at : CommitTime();
 }
 
 const LogName* Catalog::ObjectWith(Lsn commit) const {
@@ -178,8 +219,22 @@ std::optional<Moment> Catalog::LocateTime(CommitTime time) const {
   if (newest == log().rend()) return std::nullopt;
   const CommitTime end = End(*newest);
   if (time < end) return Moment{*newest, newest->last};
-  if (time > end && !IsFollowed(*newest, {newest.base(), log().end()})) return std::nullopt;
+  const bool was_idle = newest == log().rbegin() && time <= idle_until();
+  if (time > end && !was_idle && !IsFollowed(*newest, {newest.base(), log().end()})) {
+    return std::nullopt;
+  }
   return Moment{std::nullopt, newest->final_state()};
+}
+
+const LogName* Catalog::FindClockStep(Lsn state, CommitTime committed, CommitTime time) const {
+  const LogName* found = nullptr;
+  for (const LogName& object : log()) {
+    if (object.last >= state) break;
+    if (object.to <= committed || HasBackupTime(object)) continue;
+    found = &object;
+    if (object.to > time) break;
+  }
+  return found;
 }
 
 }  // namespace hexad::backup

@@ -7,12 +7,14 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "replication/core/names.h"
+#include "replication/core/series_info.h"
 
 namespace hexad::backup {
 
@@ -20,6 +22,7 @@ struct Listing {
   std::vector<LogName> log;
   std::vector<ImageName> images;
   std::vector<SnapshotName> snapshots;
+  CaughtUp caught_up = {};
 };
 
 // Every moment in it can be restored.
@@ -51,8 +54,16 @@ class Catalog {
   const std::vector<LogName>& log() const { return listing_.log; }
   const std::vector<ImageName>& images() const { return listing_.images; }
   const std::vector<SnapshotName>& snapshots() const { return listing_.snapshots; }
-  // As if that object were missing.
+  // The log objects whose commits are all in a larger one. They are not in log(), and in no plan.
+  const std::vector<LogName>& covered() const { return covered_; }
+  // As if these objects were missing. REQUIRES: both lists are sorted.
+  Catalog Without(std::span<const LogName> log, std::span<const ImageName> images) const;
   Catalog Without(const std::string& path) const;
+
+  // If it is about the end of the log, the times up to it mean the newest state.
+  void NoteCaughtUp(const CaughtUp& caught_up);
+  // The last of those times; 0 if none is known.
+  CommitTime idle_until() const;
 
   // Oldest first. There is a gap between any two.
   std::vector<Range> Ranges() const;
@@ -64,6 +75,10 @@ class Catalog {
   // Nothing if the target is in a gap, or outside the archive. A time means what was visible then,
   // also if a backtrack undid it later.
   std::optional<Moment> Locate(std::variant<Lsn, CommitTime> target) const;
+  // `state` is the last one at or before `time`, and was committed at `committed`. If an earlier commit
+  // has a later time than that, the clock has gone back, and `time` may also mean a state before that
+  // step. Returns the object that has this state or follows it; null if there was no such step.
+  const LogName* FindClockStep(Lsn state, CommitTime committed, CommitTime time) const;
   // From the newest image that leads to the state, of those at an LSN below `images_below`.
   std::optional<Plan> PlanFor(Lsn state, Lsn images_below = Lsn::Max()) const;
 
@@ -86,6 +101,7 @@ class Catalog {
   }
 
   Listing listing_;
+  std::vector<LogName> covered_;  // sorted
   std::vector<ImageName> by_lsn_;
   // Of the objects with commits from this index on, the one that reaches back furthest.
   std::vector<size_t> longest_from_;

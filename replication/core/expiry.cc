@@ -100,28 +100,58 @@ Expired FindExpired(const Catalog& catalog, Duration keep) {
   for (size_t i = 0; i < first; ++i) {
     if (!needed.Has(i)) expired.log.push_back(log[i]);
   }
+  expired.log.insert(expired.log.end(), catalog.covered().begin(), catalog.covered().end());
+  std::ranges::sort(expired.log);
   INVARIANT(expired.images.size() < catalog.images().size());
   INVARIANT(expired.chunks_below <= catalog.images().back().id.read_to);
   return expired;
 }
 
-void ListedChunks::Add(const ImageIndex& index) {
-  std::map<ImageId, std::vector<PageNo>> added;
-  for (const Chunk& chunk : index.chunks) added[chunk.name.image].push_back(chunk.name.first_page);
-  for (const auto& [image, pages] : added) {
-    std::vector<PageNo> all;
-    std::ranges::set_union(first_pages_[image], pages, std::back_inserter(all));
-    first_pages_[image] = std::move(all);
+ChunkUsers::ChunkUsers(std::vector<ChunkName> stored) : stored_(std::move(stored)) {
+  std::ranges::sort(stored_);
+  stored_.erase(std::ranges::unique(stored_).begin(), stored_.end());
+  users_.resize(stored_.size());
+}
+
+std::optional<ChunkName> ChunkUsers::Add(const ImageName& image, const ImageIndex& index) {
+  INVARIANT(images_.empty() || images_.back() < image);
+  const auto position = static_cast<uint32_t>(images_.size());
+  images_.push_back(image);
+  std::optional<ChunkName> missing;
+  for (const Chunk& chunk : index.chunks) {
+    const auto found = std::ranges::lower_bound(stored_, chunk.name);
+    if (found == stored_.end() || *found != chunk.name) {
+      missing = missing.value_or(chunk.name);
+      continue;
+    }
+    Users& users = users_[static_cast<size_t>(found - stored_.begin())];
+    users = {users.begin == users.end ? position : users.begin, position + 1};
   }
+  return missing;
 }
 
-bool ListedChunks::Contains(const ChunkName& chunk) const {
-  const auto pages = first_pages_.find(chunk.image);
-  return pages != first_pages_.end() && std::ranges::binary_search(pages->second, chunk.first_page);
-}
+void ChunkUsers::AddUnreadable(const ImageName& image) { unreadable_.push_back(image); }
 
-bool ListedChunks::MayDelete(const ChunkName& chunk, const Expired& expired) const {
-  return chunk.image.read_to < expired.chunks_below && !Contains(chunk);
+std::vector<ChunkName> ChunkUsers::Unused(const Expired& expired,
+                                          std::span<const ImageName> gone) const {
+  const auto stays = [&](const ImageName& image) {
+    return !std::ranges::binary_search(gone, image);
+  };
+  std::vector<uint32_t> staying_before = {0};  // by position in `images_`
+  for (const ImageName& image : images_) {
+    staying_before.push_back(staying_before.back() + (stays(image) ? 1 : 0));
+  }
+  const auto unknown = std::find_if(unreadable_.rbegin(), unreadable_.rend(), stays);
+  std::vector<ChunkName> unused;
+  for (size_t i = 0; i < stored_.size(); ++i) {
+    const ImageId& attempt = stored_[i].image;
+    const bool is_listed = staying_before[users_[i].end] > staying_before[users_[i].begin];
+    const bool may_be_listed = unknown != unreadable_.rend() && attempt <= unknown->id;
+    if (attempt.read_to < expired.chunks_below && !is_listed && !may_be_listed) {
+      unused.push_back(stored_[i]);
+    }
+  }
+  return unused;
 }
 
 void DeletionDelay::BeginPass() { last_pass_ = std::exchange(this_pass_, {}); }

@@ -7,6 +7,8 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -18,23 +20,41 @@ namespace hexad::backup {
 
 // REQUIRES: an index is deleted before any chunk that it lists.
 struct Expired {
-  std::vector<ImageName> images;
-  std::vector<LogName> log;
+  std::vector<ImageName> images;  // sorted
+  std::vector<LogName> log;       // sorted; with those that a larger object covers
   // Chunks that were stored for this position or a later one stay, also without an index: their
   // image may be unfinished.
   Lsn chunks_below;
 };
 Expired FindExpired(const Catalog& catalog, Duration keep);
 
-// The chunks that some index lists.
-class ListedChunks {
+// Which images list the stored chunks. An image shares only the chunks of its predecessor, so the
+// users of a chunk are a range.
+class ChunkUsers {
  public:
-  void Add(const ImageIndex& index);
-  bool Contains(const ChunkName& chunk) const;
-  bool MayDelete(const ChunkName& chunk, const Expired& expired) const;
+  explicit ChunkUsers(std::vector<ChunkName> stored);
+
+  // REQUIRES: these two get the images oldest first.
+  // Returns the first of its chunks that is not stored.
+  std::optional<ChunkName> Add(const ImageName& image, const ImageIndex& index);
+  // Its index is unknown, so it may list any chunk up to its own.
+  void AddUnreadable(const ImageName& image);
+
+  const std::vector<ChunkName>& stored() const { return stored_; }  // sorted
+  // The chunks that may be deleted once the indexes in `gone` are. Both lists are sorted.
+  std::vector<ChunkName> Unused(const Expired& expired, std::span<const ImageName> gone) const;
 
  private:
-  std::map<ImageId, std::vector<PageNo>> first_pages_;  // sorted
+  // Positions in `images_`, from the first user to after the last. Equal: no image lists the chunk.
+  struct Users {
+    uint32_t begin = 0;
+    uint32_t end = 0;
+  };
+
+  std::vector<ChunkName> stored_;
+  std::vector<Users> users_;  // by chunk
+  std::vector<ImageName> images_;
+  std::vector<ImageName> unreadable_;
 };
 
 // Delays each deletion by the steady clock, so that a wrong wall clock deletes nothing at once, and a

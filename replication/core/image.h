@@ -33,6 +33,8 @@ struct ImageIndex {
   quorum::Retention retention;
   std::string settings;       // the caller's: how the volume was served
   std::vector<Chunk> chunks;  // by first page
+
+  uint64_t bytes() const { return uint64_t{chunk_pages} * page_size * chunks.size(); }  // at most
 };
 
 std::string EncodeIndex(const ImageIndex& index);

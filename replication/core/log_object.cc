@@ -143,4 +143,36 @@ absl::StatusOr<Commits> Between(const Commits& commits, const LogPosition& from,
   return cut;
 }
 
+std::vector<Commits> SplitWhereTimeFalls(Commits commits) {
+  struct Part {
+    CommitTime earliest;
+    LogPosition last;
+  };
+  std::vector<Part> parts;
+  for (const BytesRef& run : commits.records) {
+    quorum::RecordCursor cursor(run.view());
+    for (quorum::RecordView record; cursor.Next(record);) {
+      if (!record.is_cpl()) continue;
+      if (parts.empty() || record.commit_time < parts.back().last.time) {
+        parts.push_back({record.commit_time, {}});
+      }
+      parts.back().last = PositionAt(commits.after.timeline, record);
+    }
+  }
+  std::vector<Commits> cuts;
+  if (parts.size() <= 1) {
+    cuts.push_back(std::move(commits));
+    return cuts;
+  }
+  const absl::StatusOr<Commits> joined = DecodeLog(NameOf(commits), EncodeLog(commits));
+  INVARIANT(joined.ok());
+  for (const Part& part : parts) {
+    auto cut = Between(*joined, cuts.empty() ? commits.after : cuts.back().last, part.last.lsn);
+    INVARIANT(cut.ok() && cut->last == part.last);
+    cut->earliest = part.earliest;
+    cuts.push_back(*std::move(cut));
+  }
+  return cuts;
+}
+
 }  // namespace hexad::backup

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "compute/follow/core/events.h"
@@ -30,5 +31,8 @@ LogPosition LastStateAt(const Commits& commits, std::variant<Lsn, CommitTime> ta
 // Those after `from`, up to the commit `up_to`. DATA_LOSS unless `from` is one of their states.
 // REQUIRES: they come from DecodeLog.
 absl::StatusOr<Commits> Between(const Commits& commits, const LogPosition& from, Lsn up_to);
+// Cuts them where the writers' clock goes back. A name shows only an object's earliest and last time,
+// so that must not happen inside one.
+std::vector<Commits> SplitWhereTimeFalls(Commits commits);
 
 }  // namespace hexad::backup

@@ -48,6 +48,11 @@ std::optional<Name> IfPathIs(std::string_view path, Name name) {
 
 }  // namespace
 
+bool LogName::is_possible() const {
+  return kind <= LogKind::kGap && from <= to &&
+         (has_commits() ? after <= prev && prev < last : after <= last && prev <= last);
+}
+
 ImageId ImageId::New(Lsn read_to, CommitTime now, uint64_t random) {
   const uint64_t millis = BitsOf(std::max(now, CommitTime())) / 1000;
   return {read_to, millis << kNonceRandomBits | random >> (64 - kNonceRandomBits)};
@@ -61,6 +66,8 @@ std::string PathOf(const LogName& name) {
                  BitsOf(name.to)}) +
          std::string(kKindSuffixes.at(static_cast<size_t>(name.kind)));
 }
+
+std::string LogPathBefore(Lsn last) { return kLogDirectory + Fields({last.value()}); }
 
 std::string PathOf(const ImageName& name) {
   return kImageDirectory +
@@ -84,9 +91,7 @@ std::optional<LogName> ParseLogName(std::string_view path) {
   LogName name{Lsn(last), Lsn(prev), Lsn(after), TimeOf(from), TimeOf(to)};
   if (path.ends_with(kKindSuffixes[1])) name.kind = LogKind::kBacktrack;
   if (path.ends_with(kKindSuffixes[2])) name.kind = LogKind::kGap;
-  const bool is_possible =
-      name.has_commits() ? after <= prev && prev < last : after <= last && prev <= last;
-  return is_possible && name.from <= name.to ? IfPathIs(path, name) : std::nullopt;
+  return name.is_possible() ? IfPathIs(path, name) : std::nullopt;
 }
 
 std::optional<ImageName> ParseImageName(std::string_view path) {

@@ -1,5 +1,5 @@
 // The names of a series' objects (docs/archive-format.md). They say all that planning needs, so a
-// listing is the archive's only catalog. A name never gets other contents.
+// listing can always rebuild the catalog. None of these names ever gets other contents.
 #pragma once
 
 #include <compare>
@@ -39,6 +39,7 @@ struct LogName {
 
   bool has_commits() const { return kind == LogKind::kCommits; }
   Lsn final_state() const { return has_commits() ? last : after; }
+  bool is_possible() const;
   friend auto operator<=>(const LogName&, const LogName&) = default;
 };
 
@@ -67,7 +68,7 @@ struct ChunkName {
   friend auto operator<=>(const ChunkName&, const ChunkName&) = default;
 };
 
-// A snapshot is a name for a commit. Its object is empty.
+// A snapshot is a name for a commit. Its object has the time at which it was made, or is empty.
 struct SnapshotName {
   std::string name;  // as CheckVolumeName allows
   Lsn lsn;
@@ -85,6 +86,8 @@ std::string PathOf(const LogName& name);
 std::string PathOf(const ImageName& name);
 std::string PathOf(const ChunkName& name);
 std::string PathOf(const SnapshotName& name);
+// It sorts before the paths of the log objects that end at `last` or later, and after all others.
+std::string LogPathBefore(Lsn last);
 std::string ChunkDirectoryOf(const ImageId& image);
 
 // Nothing unless the path is exactly what PathOf gives for a possible name.

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "replication/store/credential_provider.h"
 #include "replication/store/durable_file.h"
 #include "replication/store/open_archive.h"
 #include "replication/store/s3_address.h"
@@ -39,28 +40,85 @@ absl::Status MakeAbsolute(std::string& path) {
   return absl::OkStatus();
 }
 
+std::string AwsFile(const char* variable, const char* name) {
+  const std::string named = EnvironmentValue(variable);
+  const std::string home = EnvironmentValue("HOME");
+  return named.empty() && !home.empty() ? absl::StrCat(home, "/.aws/", name) : named;
+}
+
+// Chooses the source of the credentials, unless the location names one. Returns the profile that has
+// the other settings.
+absl::StatusOr<AwsProfile> ChooseCredentials(ArchiveLocation& location) {
+  if (!location.credentials_file.empty()) return AwsProfile();
+  const std::string name = EnvironmentValue("AWS_PROFILE");
+  const std::string credentials_file = AwsFile("AWS_SHARED_CREDENTIALS_FILE", "credentials");
+  const std::string config_file = AwsFile("AWS_CONFIG_FILE", "config");
+  const CredentialKind of_environment = KindOf(ProfileOfEnvironment());
+  const bool ignores_files =
+      location.instance_role ? name.empty() : of_environment < CredentialKind::kContainer;
+  auto profile = LoadProfile(ignores_files ? "" : credentials_file, config_file, name);
+  const bool needs_none = ignores_files && !location.endpoint.empty();
+  // A service often has the HOME of another user.
+  if (absl::IsNotFound(profile.status()) || absl::IsPermissionDenied(profile.status()) ||
+      (!profile.ok() && needs_none)) {
+    profile = AwsProfile();
+  }
+  if (!profile.ok()) return absl::InvalidArgumentError(profile.status().message());
+  const bool uses_container =
+      of_environment == CredentialKind::kContainer && KindOf(*profile) == CredentialKind::kNone;
+  if (ignores_files || uses_container) return profile;
+  location.profile = name;
+  location.credentials_file = credentials_file;
+  if (LoadProfile("", config_file, name).ok()) {
+    std::error_code error;
+    const bool has_both = std::filesystem::exists(credentials_file, error);
+    (has_both ? location.config_file : location.credentials_file) = config_file;
+  }
+  return profile;
+}
+
 absl::Status ResolveS3(ArchiveLocation& location) {
   FillFromEnvironment(location.endpoint, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
-  FillFromEnvironment(location.region, {"AWS_REGION", "AWS_DEFAULT_REGION"});
+  const auto profile = ChooseCredentials(location);
+  if (!profile.ok()) return profile.status();
+  const auto fill = [](std::string& field, std::initializer_list<const char*> variables,
+                       const std::string& otherwise) {
+    FillFromEnvironment(field, variables);
+    if (field.empty()) field = otherwise;
+  };
+  if (location.endpoint.empty()) location.endpoint = profile->EndpointOf("s3");
+  fill(location.region, {"AWS_REGION", "AWS_DEFAULT_REGION"}, profile->Get("region"));
   if (location.region.empty()) location.region = "us-east-1";
-  FillFromEnvironment(location.ca_bundle, {"AWS_CA_BUNDLE"});
+  fill(location.ca_bundle, {"AWS_CA_BUNDLE"}, profile->Get("ca_bundle"));
   const auto address = ParseS3Address(location.url, location.endpoint, location.region);
   if (!address.ok()) return address.status();
   location.url = absl::StrCat("s3://", address->bucket, "/", address->prefix);
   location.url.pop_back();
 
-  if (EnvironmentValue("AWS_ACCESS_KEY_ID").empty() &&
-      EnvironmentValue("AWS_SECRET_ACCESS_KEY").empty()) {
-    FillFromEnvironment(location.credentials_file, {"AWS_SHARED_CREDENTIALS_FILE"});
-    const std::string home = EnvironmentValue("HOME");
-    if (location.credentials_file.empty() && !home.empty()) {
-      location.credentials_file = home + "/.aws/credentials";
-    }
+  absl::Status status;
+  for (std::string* path :
+       {&location.credentials_file, &location.config_file, &location.ca_bundle}) {
+    status.Update(MakeAbsolute(*path));
   }
-  if (!location.credentials_file.empty()) FillFromEnvironment(location.profile, {"AWS_PROFILE"});
-  absl::Status status = MakeAbsolute(location.credentials_file);
-  status.Update(MakeAbsolute(location.ca_bundle));
+  if (!ProfileOf(location).value_or(AwsProfile()).Get("role_arn").empty()) {
+    fill(location.sts_endpoint, {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL"},
+         profile->EndpointOf("sts"));
+    // It is stored and shown, so it must hold no password.
+    status.Update(ParseS3Address(location.url, location.sts_endpoint, location.region).status());
+  }
   return status;
+}
+
+absl::Status SaveAs(const std::string& text, const std::string& path, std::string& field) {
+  field = path;
+  absl::Status status = MakeAbsolute(field);
+  return status.ok() ? WriteSecretFile(path, text, IfExists::kReplace) : status;
+}
+
+absl::Status SaveIfPipe(const std::string& path, std::string& field) {
+  if (!IsPipe(field)) return absl::OkStatus();
+  const auto pipe = ReadSecretFile(field);
+  return pipe.ok() ? SaveAs(pipe->bytes, path, field) : pipe.status();
 }
 
 absl::Status ResolveDirectory(ArchiveLocation& location) {
@@ -71,7 +129,8 @@ absl::Status ResolveDirectory(ArchiveLocation& location) {
         "an archive is s3://BUCKET/PREFIX or the path of a directory; a server's address belongs "
         "in the endpoint");
   }
-  location = {.url = location.url, .key_file = location.key_file};
+  location = {
+      .url = location.url, .key_file = location.key_file, .may_delete = location.may_delete};
   return MakeAbsolute(location.url);
 }
 
@@ -91,18 +150,42 @@ absl::StatusOr<ArchiveLocation> ResolveLocation(ArchiveLocation location) {
   return location;
 }
 
-absl::StatusOr<ArchiveLocation> SaveCredentials(ArchiveLocation location, const std::string& path) {
-  if (!location.is_s3() || !location.credentials_file.empty()) return location;
-  const auto credentials = LoadCredentials("", "");
-  if (!credentials.ok()) return credentials.status();
-  location.credentials_file = path;
-  location.profile = "default";
-  absl::Status status = MakeAbsolute(location.credentials_file);
-  if (status.ok()) {
-    status = WriteSecretFile(path, FormatCredentials(*credentials), IfExists::kReplace);
+absl::StatusOr<ArchiveLocation> SaveSecrets(ArchiveLocation location,
+                                            const std::string& credentials_path,
+                                            const std::string& key_path) {
+  absl::Status status = SaveIfPipe(key_path, location.key_file);
+  status.Update(SaveIfPipe(credentials_path, location.credentials_file));
+  if (status.ok() && location.is_s3() && location.credentials_file.empty()) {
+    AwsProfile profile = ProfileOf(location).value();  // without files it cannot fail
+    if (!location.sts_endpoint.empty())
+      profile.settings["sts.endpoint_url"] = location.sts_endpoint;
+    location.profile = "default";
+    status = SaveAs(FormatProfile(profile), credentials_path, location.credentials_file);
   }
   if (!status.ok()) return status;
   return location;
+}
+
+absl::StatusOr<CredentialsSummary> DescribeCredentials(const ArchiveLocation& location) {
+  constexpr size_t kShownOfKey = 4;
+  const auto profile = ProfileOf(location);
+  if (!profile.ok()) return profile.status();
+  const std::string key = profile->Get("aws_access_key_id");
+  switch (KindOf(*profile)) {
+    case CredentialKind::kWebIdentity:
+    case CredentialKind::kAssumedRole:
+      return CredentialsSummary{"the role " + profile->Get("role_arn")};
+    case CredentialKind::kProcess:
+      return CredentialsSummary{"the credential_process of " + profile->where};
+    case CredentialKind::kContainer:
+      return CredentialsSummary{"the container's role"};
+    case CredentialKind::kInstanceRole:
+      return CredentialsSummary{"the instance's role"};
+    default:
+      return CredentialsSummary{
+          "the access key ..." + key.substr(key.size() - std::min(key.size(), kShownOfKey)),
+          !profile->Get("aws_session_token").empty()};
+  }
 }
 
 }  // namespace hexad::backup

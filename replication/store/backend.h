@@ -12,8 +12,8 @@ namespace hexad::backup {
 
 // A backend's size limit. It leaves room for encrypting an object that does not compress.
 inline constexpr size_t kMaxStoredBytes = kMaxObjectBytes + (size_t{1} << 20);
-// Get returns a prefix of about this size.
-inline constexpr size_t kGetBudgetBytes = size_t{32} << 20;
+// Get returns a prefix of about this size. It holds 32 chunks that do not compress.
+inline constexpr size_t kGetBudgetBytes = size_t{34} << 20;
 
 // Listings skip whatever has no object name, such as lost+found or a temporary file.
 class Backend : public ObjectStore {

@@ -10,6 +10,7 @@
 #include <functional>
 #include <set>
 #include <system_error>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "replication/store/durable_file.h"
@@ -58,7 +59,19 @@ absl::Status SyncDirectories(const std::string& root, const DirectorySet& direct
   return absl::OkStatus();
 }
 
+// Empty if it is unknown.
+std::string IdentityOf(const std::string& path) {
+  struct stat info = {};
+  return stat(path.c_str(), &info) == 0 ? absl::StrCat(info.st_dev, ":", info.st_ino) : "";
+}
+
 }  // namespace
+
+DirectoryStore::DirectoryStore(std::string root, std::string marker, std::stop_token stop)
+    : root_(std::move(root)),
+      marker_(std::move(marker)),
+      stop_(std::move(stop)),
+      identity_(IdentityOf(root_)) {}
 
 absl::Status DirectoryStore::CreateRoot(const std::string& root) {
   std::filesystem::path path;
@@ -79,10 +92,12 @@ absl::Status DirectoryStore::CheckStop() const {
 
 absl::Status DirectoryStore::CheckRoot() const {
   bool marked = marker_.empty();
+  bool has_data = false;
   absl::Status status = Scan("", [&](const std::string& name, Entry kind) {
-    marked = marked || (kind == Entry::kFile && name.starts_with(marker_));
+    marked = marked || (kind == Entry::kFile && name.find(marker_) != std::string::npos);
+    has_data = has_data || (kind == Entry::kDirectory && IsObjectName(name));
   });
-  if (!status.ok() || marked) return status;
+  if (!status.ok() || marked || (has_data && IdentityOf(root_) == identity_)) return status;
   return absl::UnavailableError(root_ +
                                 " no longer holds the archive; check that its disk is mounted");
 }

@@ -7,7 +7,6 @@
 
 #include <stop_token>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "replication/store/backend.h"
@@ -16,10 +15,10 @@ namespace hexad::backup {
 
 class DirectoryStore : public Backend {
  public:
-  // Calls fail unless the name of a file in the root starts with `marker`, if that is not empty. This
-  // detects a mount point that has lost its disk.
-  explicit DirectoryStore(std::string root, std::string marker = "", std::stop_token stop = {})
-      : root_(std::move(root)), marker_(std::move(marker)), stop_(std::move(stop)) {}
+  // Calls fail unless the name of a file in the root contains `marker`, if that is not empty. This
+  // detects a mount point that has lost its disk. The marker may be lost alone: calls also work while
+  // the root is the same directory as now, and has subdirectories.
+  explicit DirectoryStore(std::string root, std::string marker = "", std::stop_token stop = {});
 
   // Durably creates an absolute path and its parents.
   static absl::Status CreateRoot(const std::string& root);
@@ -49,6 +48,7 @@ class DirectoryStore : public Backend {
   std::string root_;
   std::string marker_;
   std::stop_token stop_;
+  std::string identity_;  // of the root, at first
 };
 
 }  // namespace hexad::backup

@@ -85,6 +85,13 @@ absl::Status EncryptedStore::List(const std::string& directory,
   });
 }
 
+absl::Status EncryptedStore::ListAfter(const std::string& directory, const std::string& after,
+                                       absl::FunctionRef<void(std::string_view name)> visit) {
+  return backend_->ListAfter(directory, after, [&](std::string_view name) {
+    if (!IsKeyObject(name)) visit(name);
+  });
+}
+
 absl::StatusOr<std::vector<std::string>> EncryptedStore::ListDirectories(
     const std::string& directory) {
   return backend_->ListDirectories(directory);
@@ -96,6 +103,10 @@ absl::Status EncryptedStore::Delete(std::span<const std::string> names) {
     if (absl::Status status = CheckNotKeyObject(name); !status.ok()) return status;
   }
   return backend_->Delete(names);
+}
+
+absl::Status EncryptedStore::RefreshKeys(bool all) {
+  return RefreshKeyObjects(*backend_, file_key_, keys_, all);
 }
 
 }  // namespace hexad::backup

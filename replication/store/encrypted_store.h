@@ -21,8 +21,11 @@ class EncryptedStore : public ObjectStore {
   std::vector<absl::StatusOr<std::string>> Get(std::span<const std::string> names) override;
   absl::Status List(const std::string& directory,
                     absl::FunctionRef<void(std::string_view name)> visit) override;
+  absl::Status ListAfter(const std::string& directory, const std::string& after,
+                         absl::FunctionRef<void(std::string_view name)> visit) override;
   absl::StatusOr<std::vector<std::string>> ListDirectories(const std::string& directory) override;
   absl::Status Delete(std::span<const std::string> names) override;
+  absl::Status RefreshKeys(bool all) override;
 
  private:
   absl::StatusOr<SecretKey> FindKey(const std::string& name, std::string_view sealed);

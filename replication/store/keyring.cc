@@ -82,6 +82,33 @@ absl::Status AddDataKey(Backend& backend, const SecretKey& file_key, const Secre
   return status.ok() ? ReadKeyObject(backend, file_key, name).status() : status;
 }
 
+absl::Status RefreshKeyObjects(Backend& backend, const SecretKey& file_key,
+                               const std::map<std::string, SecretKey>& keys, bool all) {
+  const auto names = backend.ListRoot();
+  if (!names.ok()) return names.status();
+  std::map<std::string, SecretKey> lost = keys;
+  for (const std::string& name : *names) {
+    if (!IsKeyObject(name)) continue;
+    const std::vector<std::string> parts = KeyNameParts(name);
+    absl::StatusOr<std::string> sealed = std::move(backend.Get({&name, 1}).front());
+    // A rekey has just replaced it, and the listing may lack its successor.
+    if (absl::IsNotFound(sealed.status())) lost.erase(parts[2]);
+    if (absl::IsNotFound(sealed.status()) || absl::IsDataLoss(sealed.status())) continue;
+    if (!sealed.ok()) return sealed.status();
+    lost.erase(parts[2]);
+    const bool is_ours = parts[1] == file_key.Id() && keys.contains(parts[2]);
+    const bool is_damaged = is_ours && !UnsealObject(file_key, name, *sealed).ok();
+    if (is_damaged) sealed = SealObject(file_key, name, keys.at(parts[2]).ToBytes());
+    if (!all && !is_damaged) continue;
+    if (absl::Status status = backend.Put({{name, *std::move(sealed)}}); !status.ok())
+      return status;
+  }
+  for (const auto& [id, key] : lost) {
+    if (absl::Status status = AddDataKey(backend, file_key, key); !status.ok()) return status;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RewrapKeys(Backend& backend, const Keyring& old_keys, const SecretKey& new_key) {
   for (const auto& [id, key] : old_keys.keys) {
     if (absl::Status status = AddDataKey(backend, new_key, key); !status.ok()) return status;

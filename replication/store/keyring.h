@@ -35,6 +35,11 @@ absl::StatusOr<Keyring> LoadKeyring(Backend& backend, const SecretKey& file_key)
 // Stores a key object and reads it back.
 absl::Status AddDataKey(Backend& backend, const SecretKey& file_key, const SecretKey& data_key);
 
+// Stores a key object for each of `keys` that has no intact one, under any key file. With `all`, it also stores
+// the existing ones again.
+absl::Status RefreshKeyObjects(Backend& backend, const SecretKey& file_key,
+                               const std::map<std::string, SecretKey>& keys, bool all);
+
 // Adds the keys under `new_key`, then deletes their old objects. It deletes only what it listed before
 // it wrote, so the newest copy of a key survives any number of concurrent calls.
 absl::Status RewrapKeys(Backend& backend, const Keyring& old_keys, const SecretKey& new_key);

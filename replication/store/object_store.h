@@ -45,11 +45,23 @@ class ObjectStore {
   // directory is "" or ends with '/'. It includes every object whose Put returned OK earlier.
   virtual absl::Status List(const std::string& directory,
                             absl::FunctionRef<void(std::string_view name)> visit) = 0;
+  // As List, for the names that sort after `after`. UNIMPLEMENTED if the store cannot skip the others,
+  // and listing them is expensive.
+  virtual absl::Status ListAfter(const std::string& directory, const std::string& after,
+                                 absl::FunctionRef<void(std::string_view name)> visit) {
+    return List(directory, [&](std::string_view name) {
+      if (name > after) visit(name);
+    });
+  }
   // The names of the directory's subdirectories, without '/'.
   virtual absl::StatusOr<std::vector<std::string>> ListDirectories(
       const std::string& directory) = 0;
   // Deletes in any order. A missing object is no error.
   virtual absl::Status Delete(std::span<const std::string> names) = 0;
+
+  // For a store that encrypts: stores the key objects again that it needs and that are lost or damaged, or with
+  // `all` every one.
+  virtual absl::Status RefreshKeys(bool /*all*/) { return absl::OkStatus(); }
 };
 
 }  // namespace hexad::backup

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "replication/store/credential_provider.h"
 #include "replication/store/directory_store.h"
 #include "replication/store/encrypted_store.h"
 #include "replication/store/keyring.h"
@@ -20,24 +21,36 @@ constexpr S3Timeouts kSetupTimeouts = {.stall = std::chrono::seconds(8),
                                        .attempt = std::chrono::seconds(10),
                                        .retry = std::chrono::seconds(2)};
 
-enum class BackendUse { kSetup, kData };
+// Opens backends of one location, which share their credentials.
+class Backends {
+ public:
+  Backends(const ArchiveLocation& location, const std::stop_token& stop)
+      : location_(location),
+        stop_(stop),
+        credentials_(std::make_shared<CredentialProvider>(location, stop)) {}
 
-absl::StatusOr<std::unique_ptr<Backend>> OpenBackend(const ArchiveLocation& location,
-                                                     BackendUse use, const std::stop_token& stop) {
-  const bool is_setup = use == BackendUse::kSetup;
-  if (!location.is_s3()) {
-    return std::make_unique<DirectoryStore>(location.url, is_setup ? "" : kKeyObjectPrefix, stop);
+  absl::StatusOr<std::unique_ptr<Backend>> ForSetup() const { return Open(kSetupTimeouts, ""); }
+  // A directory must keep a key object of that data key: another disk may have another archive.
+  absl::StatusOr<std::unique_ptr<Backend>> ForData(const std::string& data_key_id) const {
+    return Open(S3Timeouts(), absl::StrCat("-", data_key_id, "-"));
   }
-  auto address = ParseS3Address(location.url, location.endpoint, location.region);
-  if (!address.ok()) return address.status();
-  auto credentials = [location] {
-    return LoadCredentials(location.credentials_file, location.profile);
-  };
-  if (absl::Status status = credentials().status(); !status.ok()) return status;
-  return std::make_unique<S3Store>(S3Connection{std::move(*address), location.ca_bundle,
-                                                is_setup ? kSetupTimeouts : S3Timeouts(), stop},
-                                   std::move(credentials));
-}
+
+ private:
+  absl::StatusOr<std::unique_ptr<Backend>> Open(const S3Timeouts& timeouts,
+                                                const std::string& marker) const {
+    if (!location_.is_s3()) return std::make_unique<DirectoryStore>(location_.url, marker, stop_);
+    auto address = ParseS3Address(location_.url, location_.endpoint, location_.region);
+    if (!address.ok()) return address.status();
+    if (absl::Status status = credentials_->Get().status(); !status.ok()) return status;
+    return std::make_unique<S3Store>(
+        S3Connection{std::move(*address), location_.ca_bundle, timeouts, stop_, location_.parallel},
+        [credentials = credentials_](bool were_refused) { return credentials->Get(were_refused); });
+  }
+
+  const ArchiveLocation& location_;
+  const std::stop_token stop_;
+  const std::shared_ptr<CredentialProvider> credentials_;
+};
 
 absl::Status CheckOpens(const Keyring& keyring, const ArchiveLocation& location) {
   absl::Status status = keyring.CheckUnlocked();
@@ -79,12 +92,12 @@ absl::StatusOr<bool> HasArchive(Backend& backend, const std::string& url) {
                    "is an archive, copy its ", kKeyObjectPrefix, "* objects back"));
 }
 
-absl::Status ProbeBackend(Backend& backend, const std::string& url) {
+absl::Status ProbeBackend(Backend& backend, const ArchiveLocation& location) {
   const std::string name = kProbePrefix + RandomHexId();
   const auto expect = [&](bool holds, const char* failure) {
     if (holds) return absl::OkStatus();
     return absl::FailedPreconditionError(
-        absl::StrCat(url, " cannot hold an archive: ", failure, "; use another store"));
+        absl::StrCat(location.url, " cannot hold an archive: ", failure, "; use another store"));
   };
   const auto expect_listed = [&](bool listed, const char* failure) {
     const auto root = backend.ListRoot();
@@ -96,7 +109,13 @@ absl::Status ProbeBackend(Backend& backend, const std::string& url) {
   absl::Status status =
       bytes.ok() ? expect(*bytes == name, "it returned other bytes than it got") : bytes.status();
   if (status.ok()) status = expect_listed(true, "it does not list a new object");
-  status.Update(backend.Delete({&name, 1}));
+  if (!location.may_delete) return status;
+  const absl::Status deleted = backend.Delete({&name, 1});
+  if (status.ok() && absl::IsPermissionDenied(deleted)) {
+    return absl::PermissionDeniedError(absl::StrCat(
+        deleted.message(), ". If the backup is not meant to delete, pass --no-delete"));
+  }
+  status.Update(deleted);
   return status.ok() ? expect_listed(false, "it lists a deleted object") : status;
 }
 
@@ -107,20 +126,34 @@ absl::Status MentionKeyFile(const absl::Status& status, bool created, const std:
                                       " was created: keep it, and repeat the command")};
 }
 
-}  // namespace
-
-absl::StatusOr<std::unique_ptr<ObjectStore>> OpenArchive(const ArchiveLocation& location,
-                                                         const std::stop_token& stop) {
+absl::StatusOr<std::unique_ptr<ObjectStore>> OpenWith(const Backends& backends,
+                                                      const ArchiveLocation& location) {
   const auto key = ReadKeyFile(location.key_file);
   if (!key.ok()) return key.status();
-  auto backend = OpenBackend(location, BackendUse::kSetup, stop);
+  auto backend = backends.ForSetup();
   if (!backend.ok()) return backend.status();
   auto keyring = LoadKeyring(**backend, *key);
   if (!keyring.ok()) return keyring.status();
   if (absl::Status status = CheckOpens(*keyring, location); !status.ok()) return status;
-  backend = OpenBackend(location, BackendUse::kData, stop);
+  backend = backends.ForData(keyring->keys.begin()->first);
   if (!backend.ok()) return backend.status();
   return std::make_unique<EncryptedStore>(std::move(*backend), *key, std::move(*keyring));
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<ObjectStore>> OpenArchive(const ArchiveLocation& location,
+                                                         const std::stop_token& stop) {
+  return OpenWith(Backends(location, stop), location);
+}
+
+absl::StatusOr<CreatedArchive> ReopenArchive(const ArchiveLocation& location) {
+  const Backends backends(location, {});
+  auto store = OpenWith(backends, location);
+  const auto backend = store.ok() ? backends.ForSetup() : store.status();
+  if (!backend.ok()) return backend.status();
+  if (absl::Status status = ProbeBackend(**backend, location); !status.ok()) return status;
+  return CreatedArchive{std::move(*store)};
 }
 
 absl::StatusOr<CreatedArchive> CreateArchive(const ArchiveLocation& location,
@@ -128,11 +161,12 @@ absl::StatusOr<CreatedArchive> CreateArchive(const ArchiveLocation& location,
   absl::Status status = CheckKeyFileIsOutside(location.key_file, location);
   if (status.ok() && !location.is_s3()) status = DirectoryStore::CreateRoot(location.url);
   if (!status.ok()) return status;
-  const auto backend = OpenBackend(location, BackendUse::kSetup, stop);
+  const Backends backends(location, stop);
+  const auto backend = backends.ForSetup();
   if (!backend.ok()) return backend.status();
   const auto exists = HasArchive(**backend, location.url);
   if (!exists.ok()) return exists.status();
-  if (status = ProbeBackend(**backend, location.url); !status.ok()) return status;
+  if (status = ProbeBackend(**backend, location); !status.ok()) return status;
 
   bool created = false;
   if (!*exists) {
@@ -142,7 +176,7 @@ absl::StatusOr<CreatedArchive> CreateArchive(const ArchiveLocation& location,
     status = AddDataKey(**backend, file->key, SecretKey::Random());
     if (!status.ok()) return MentionKeyFile(status, created, location.key_file);
   }
-  auto store = OpenArchive(location, stop);
+  auto store = OpenWith(backends, location);
   if (!store.ok()) return MentionKeyFile(store.status(), created, location.key_file);
   return CreatedArchive{std::move(*store), !*exists, created};
 }
@@ -155,7 +189,7 @@ absl::StatusOr<RekeyedArchive> RekeyArchive(const ArchiveLocation& location,
   }
   const auto old_key = ReadKeyFile(location.key_file);
   if (!old_key.ok()) return old_key.status();
-  const auto backend = OpenBackend(location, BackendUse::kSetup, stop);
+  const auto backend = Backends(location, stop).ForSetup();
   if (!backend.ok()) return backend.status();
   const auto keyring = LoadKeyring(**backend, *old_key);
   if (!keyring.ok()) return keyring.status();

@@ -13,17 +13,16 @@
 namespace hexad::backup {
 namespace {
 
-constexpr size_t kParallelRequests = 8;
 // How often retries and stalls are looked at while no socket is ready.
 constexpr int kTickMilliseconds = 50;
 
-void* NewMultiHandle() {
-  static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
-  INVARIANT(initialized == CURLE_OK);
+void* NewMultiHandle(size_t parallel) {
+  InitializeCurl();
   CURLM* multi = curl_multi_init();
   INVARIANT(multi != nullptr);
   // By default the pool shrinks with the number of requests under way.
-  INVARIANT(curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, long{kParallelRequests}) == CURLM_OK);
+  INVARIANT(curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, static_cast<long>(parallel)) ==
+            CURLM_OK);
   return multi;
 }
 
@@ -44,7 +43,7 @@ size_t PrefixLimit(std::deque<S3Transfer>& transfers, size_t limit) {
 }
 
 // A request that waits for a retry keeps its place, so a store that throttles gets fewer.
-bool HasRoom(std::deque<S3Transfer>& transfers, size_t expected_bytes) {
+bool HasRoom(std::deque<S3Transfer>& transfers, size_t parallel, size_t expected_bytes) {
   size_t unfinished = 0;
   size_t bytes = expected_bytes;
   for (S3Transfer& transfer : transfers) {
@@ -52,7 +51,7 @@ bool HasRoom(std::deque<S3Transfer>& transfers, size_t expected_bytes) {
     if (!is_finished) ++unfinished;
     bytes += is_finished || transfer.size() > 0 ? transfer.size() : expected_bytes;
   }
-  return transfers.empty() || (unfinished < kParallelRequests && bytes <= kGetBudgetBytes);
+  return transfers.empty() || (unfinished < parallel && bytes <= kGetBudgetBytes);
 }
 
 // Waits for the sockets, and lets libcurl work on them.
@@ -69,9 +68,15 @@ absl::Status DriveTransfers(CURLM* multi) {
 
 }  // namespace
 
+void InitializeCurl() {
+  static const CURLcode initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
+  INVARIANT(initialized == CURLE_OK);
+}
+
 S3Client::S3Client(S3Connection connection)
     : connection_(std::move(connection)),
-      multi_(NewMultiHandle(), [](void* multi) { curl_multi_cleanup(multi); }) {}
+      multi_(NewMultiHandle(connection_.parallel), [](void* multi) { curl_multi_cleanup(multi); }) {
+}
 
 std::vector<absl::StatusOr<std::string>> S3Client::Run(std::span<const S3Request> requests,
                                                        const S3Credentials& credentials) {
@@ -88,7 +93,8 @@ std::vector<absl::StatusOr<std::string>> S3Client::Run(std::span<const S3Request
     }
     limit = PrefixLimit(transfers, limit);
     while (transfers.size() > limit) transfers.pop_back();
-    while (transfers.size() < limit && HasRoom(transfers, gets_objects ? last_object_bytes_ : 0)) {
+    while (transfers.size() < limit &&
+           HasRoom(transfers, connection_.parallel, gets_objects ? last_object_bytes_ : 0)) {
       const S3Request& request = requests[transfers.size()];
       transfers.emplace_back(multi_.get(), connection_, credentials, request).Tick();
     }

@@ -10,10 +10,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "replication/store/credential_response.h"
 #include "replication/store/s3_address.h"
-#include "replication/store/secret_files.h"
 
 namespace hexad::backup {
+
+// Before any other call of libcurl. Thread-safe.
+void InitializeCurl();
 
 struct S3Timeouts {
   // An attempt fails after this long without a byte in either direction, or after `attempt` in all.
@@ -28,6 +31,7 @@ struct S3Connection {
   std::string ca_bundle = {};
   S3Timeouts timeouts = {};
   std::stop_token stop = {};
+  size_t parallel = 8;  // requests
 };
 
 struct S3Request {

@@ -40,7 +40,8 @@ constexpr S3Cause kS3Causes[] = {
     {"AuthorizationHeaderMalformed", Code::kFailedPrecondition, kWrongRegion},
     {"IllegalLocationConstraintException", Code::kFailedPrecondition, kWrongRegion},
     {"InvalidObjectState", Code::kFailedPrecondition,
-     "the object is in an archival storage class: restore it there first"},
+     "the object is in an archival storage class: restore it there first, and remove the bucket's "
+     "transition rule"},
     {"QuotaExceeded", Code::kResourceExhausted, kStoreFull},  // Ceph
     {"XMinioAdminBucketQuotaExceeded", Code::kResourceExhausted, kStoreFull},
     // Transient, although their HTTP status is 4xx.

@@ -25,9 +25,20 @@ absl::Status S3Store::Explain(const absl::Status& status, const char* action,
 }
 
 std::vector<absl::StatusOr<std::string>> S3Store::Run(std::span<const S3Request> requests) {
-  const auto credentials = credentials_();
-  if (!credentials.ok()) return {absl::PermissionDeniedError(credentials.status().message())};
-  return client_.Run(requests.first(std::min(requests.size(), kMaxBatchRequests)), *credentials);
+  const auto without_credentials = [](const absl::Status& why) {
+    return absl::IsCancelled(why) ? why : absl::PermissionDeniedError(why.message());
+  };
+  requests = requests.first(std::min(requests.size(), kMaxBatchRequests));
+  const auto credentials = credentials_(/*were_refused=*/false);
+  if (!credentials.ok()) return {without_credentials(credentials.status())};
+  std::vector<absl::StatusOr<std::string>> results = client_.Run(requests, *credentials);
+  if (!absl::IsPermissionDenied(results.back().status())) return results;
+  // Stores have different codes for credentials that have expired.
+  const auto renewed = credentials_(/*were_refused=*/true);
+  if (!renewed.ok()) results.back() = without_credentials(renewed.status());
+  if (!renewed.ok() || *renewed == *credentials) return results;
+  results.pop_back();
+  return results.empty() ? client_.Run(requests, *renewed) : std::move(results);
 }
 
 absl::Status S3Store::Write(std::span<const S3Request> requests,
@@ -79,7 +90,8 @@ std::vector<absl::StatusOr<std::string>> S3Store::Get(std::span<const std::strin
   return results;
 }
 
-absl::Status S3Store::ListPages(const std::string& directory, Listing listing,
+absl::Status S3Store::ListPages(const std::string& directory, const std::string& after,
+                                Listing listing,
                                 absl::FunctionRef<void(std::string_view name)> visit) {
   if (absl::Status status = CheckDirectoryName(directory); !status.ok()) return status;
   const auto failure = [&](const absl::Status& why) { return Explain(why, "list", directory); };
@@ -87,6 +99,8 @@ absl::Status S3Store::ListPages(const std::string& directory, Listing listing,
   std::string query = absl::StrCat(listing == Listing::kAllObjects ? "" : "delimiter=%2F&",
                                    "list-type=2&max-keys=", keys_per_page_);
   if (!prefix.empty()) absl::StrAppend(&query, "&prefix=", PercentEncode(prefix));
+  const std::string start = after.empty() ? "" : client_.address().prefix + after;
+  if (!start.empty()) absl::StrAppend(&query, "&start-after=", PercentEncode(start));
   std::string continuation;
   std::set<size_t> tokens;  // their hashes
   while (tokens.size() < kMaxListingPages) {
@@ -101,6 +115,8 @@ absl::Status S3Store::ListPages(const std::string& directory, Listing listing,
       if (!name.starts_with(prefix)) {
         return failure(absl::UnavailableError("the store listed a key outside the prefix"));
       }
+      if (name < start) return failure(absl::UnimplementedError("the store ignores start-after"));
+      if (name == start) continue;
       name.remove_prefix(prefix.size());
       if (wants_directories && name.ends_with('/')) name.remove_suffix(1);
       if (IsObjectName(name)) visit(name);
@@ -115,7 +131,12 @@ absl::Status S3Store::ListPages(const std::string& directory, Listing listing,
 
 absl::Status S3Store::List(const std::string& directory,
                            absl::FunctionRef<void(std::string_view name)> visit) {
-  return ListPages(directory, Listing::kAllObjects,
+  return ListAfter(directory, "", visit);
+}
+
+absl::Status S3Store::ListAfter(const std::string& directory, const std::string& after,
+                                absl::FunctionRef<void(std::string_view name)> visit) {
+  return ListPages(directory, after, Listing::kAllObjects,
                    [&](std::string_view name) { visit(directory + std::string(name)); });
 }
 
@@ -123,7 +144,7 @@ absl::StatusOr<std::vector<std::string>> S3Store::Collect(const std::string& dir
                                                           Listing listing) {
   std::set<std::string> found;  // some stores repeat a directory on the next page
   absl::Status status =
-      ListPages(directory, listing, [&](std::string_view name) { found.emplace(name); });
+      ListPages(directory, "", listing, [&](std::string_view name) { found.emplace(name); });
   if (!status.ok()) return status;
   return std::vector<std::string>(found.begin(), found.end());
 }

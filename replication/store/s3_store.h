@@ -14,8 +14,8 @@ namespace hexad::backup {
 
 class S3Store : public Backend {
  public:
-  // Asked before each batch of requests, so that credentials can be renewed.
-  using CredentialSource = std::function<absl::StatusOr<S3Credentials>()>;
+  // Asked before each batch of requests, and again if the store refuses one.
+  using CredentialSource = std::function<absl::StatusOr<S3Credentials>(bool were_refused)>;
 
   S3Store(S3Connection connection, CredentialSource credentials, int keys_per_page = 1000)
       : client_(std::move(connection)),
@@ -26,6 +26,8 @@ class S3Store : public Backend {
   std::vector<absl::StatusOr<std::string>> Get(std::span<const std::string> names) override;
   absl::Status List(const std::string& directory,
                     absl::FunctionRef<void(std::string_view name)> visit) override;
+  absl::Status ListAfter(const std::string& directory, const std::string& after,
+                         absl::FunctionRef<void(std::string_view name)> visit) override;
   absl::StatusOr<std::vector<std::string>> ListDirectories(const std::string& directory) override;
   absl::StatusOr<std::vector<std::string>> ListRoot() override;
   absl::Status Delete(std::span<const std::string> names) override;
@@ -36,8 +38,8 @@ class S3Store : public Backend {
   std::vector<absl::StatusOr<std::string>> Run(std::span<const S3Request> requests);
   // `names` are for messages.
   absl::Status Write(std::span<const S3Request> requests, std::span<const std::string> names);
-  // Visits names relative to `directory`.
-  absl::Status ListPages(const std::string& directory, Listing listing,
+  // Visits names relative to `directory`. `after` is a full name, or empty.
+  absl::Status ListPages(const std::string& directory, const std::string& after, Listing listing,
                          absl::FunctionRef<void(std::string_view name)> visit);
   absl::StatusOr<std::vector<std::string>> Collect(const std::string& directory, Listing listing);
   absl::Status Explain(const absl::Status& status, const char* action,

@@ -6,7 +6,9 @@
 #include <random>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "quorum/base/check.h"
 #include "replication/store/backend.h"
@@ -160,12 +162,28 @@ absl::Status S3Transfer::Outcome(CURLcode code) const {
   if (status != 200 && !(is_write && (status == 201 || status == 204))) {
     return S3Error(status, body_);
   }
-  if (!is_too_large_) return absl::OkStatus();
+  if (!is_too_large_) return CheckIsFromStore();
   if (kind_ == S3Request::Kind::kGet) {
     return absl::DataLossError("the object is damaged: it exceeds the size limit");
   }
   return absl::FailedPreconditionError(
       "the response exceeds the size limit; check that the endpoint is an S3 service");
+}
+
+// A gateway may answer any request with status 200 and a page of its own.
+absl::Status S3Transfer::CheckIsFromStore() const {
+  const absl::string_view text = absl::StripLeadingAsciiWhitespace(body_);
+  if (absl::StartsWithIgnoreCase(text, "<html") ||
+      absl::StartsWithIgnoreCase(text, "<!doctype html")) {
+    return absl::UnavailableError("the response is an HTML page; check the endpoint and its proxy");
+  }
+  curl_header* etag = nullptr;
+  if (kind_ != S3Request::Kind::kPut ||
+      (text.empty() && curl_easy_header(easy_, "ETag", 0, CURLH_HEADER, -1, &etag) == CURLHE_OK)) {
+    return absl::OkStatus();
+  }
+  return absl::UnavailableError(
+      "the response does not confirm the write with an ETag; check the endpoint and its proxy");
 }
 
 void S3Transfer::EndAttempt(const absl::Status& status) {

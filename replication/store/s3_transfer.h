@@ -40,6 +40,7 @@ class S3Transfer {
   void Set(CURLoption option, Value value);
   long HttpStatus() const;
   absl::Status Outcome(CURLcode code) const;
+  absl::Status CheckIsFromStore() const;
   void EndAttempt(const absl::Status& status);
 
   CURLM* multi_;

@@ -1,16 +1,19 @@
 #include "replication/store/secret_files.h"
 
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
 #include <algorithm>
-#include <cstdlib>
-#include <vector>
+#include <cerrno>
+#include <fstream>
+#include <map>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
+#include "absl/synchronization/mutex.h"
 #include "quorum/base/hex.h"
 #include "replication/store/durable_file.h"
 
@@ -18,13 +21,7 @@ namespace hexad::backup {
 namespace {
 
 constexpr size_t kMaxSecretFileBytes = size_t{1} << 20;
-constexpr size_t kMaxCredentialBytes = size_t{16} << 10;
 constexpr size_t kKeyDigits = 2 * sizeof(SecretKey::bytes);
-
-struct SecretLine {
-  std::string where;  // "FILE:LINE: "
-  std::string text;   // not empty; without blanks around it, and without a comment
-};
 
 absl::string_view WithoutComment(absl::string_view line) {
   for (size_t i = 0; i < line.size(); ++i) {
@@ -32,6 +29,50 @@ absl::string_view WithoutComment(absl::string_view line) {
     if (starts_word && (line[i] == '#' || line[i] == ';')) return line.substr(0, i);
   }
   return line;
+}
+
+// A command opens its archive several times, and a pipe gives its bytes only once.
+class Pipes {
+ public:
+  absl::StatusOr<std::string> Read(const std::string& path) {
+    const absl::MutexLock lock(&mutex_);
+    if (const auto known = read_.find(path); known != read_.end()) return known->second;
+    std::ifstream pipe(path, std::ios::binary);
+    std::string bytes(kMaxSecretFileBytes + 1, '\0');
+    if (pipe.is_open()) pipe.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+    if (!pipe.is_open() || pipe.bad()) return absl::ErrnoToStatus(errno, "cannot read " + path);
+    if (!pipe.eof()) return absl::OutOfRangeError("cannot read " + path + ": it exceeds 1 MiB");
+    return read_[path] = bytes.substr(0, static_cast<size_t>(pipe.gcount()));
+  }
+
+ private:
+  absl::Mutex mutex_;
+  std::map<std::string, std::string> read_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace
+
+bool IsPipe(const std::string& path) {
+  struct stat info = {};
+  if (path.empty() || stat(path.c_str(), &info) != 0) return false;
+  return S_ISFIFO(info.st_mode) || path == "/dev/stdin" || path.starts_with("/dev/fd/") ||
+         path.starts_with("/proc/self/fd/");
+}
+
+absl::StatusOr<SecretFile> ReadSecretFile(const std::string& path) {
+  if (IsPipe(path)) {
+    static Pipes* const pipes = new Pipes();
+    auto bytes = pipes->Read(path);
+    if (!bytes.ok()) return bytes.status();
+    return SecretFile{*std::move(bytes)};
+  }
+  auto file = ReadRegularFile(path, kMaxSecretFileBytes);
+  if (!file.ok()) return file.status();
+  struct statvfs disk = {};
+  const bool is_read_only = (file->mode & 0222) == 0 ||
+                            (statvfs(path.c_str(), &disk) == 0 && (disk.f_flag & ST_RDONLY) != 0);
+  return SecretFile{std::move(file->bytes), is_read_only || (file->mode & 077) == 0,
+                    !is_read_only && (file->mode & 002) != 0};
 }
 
 absl::StatusOr<std::vector<SecretLine>> SecretLines(std::string_view text,
@@ -44,51 +85,15 @@ absl::StatusOr<std::vector<SecretLine>> SecretLines(std::string_view text,
       std::string(text), {{"\xef\xbb\xbf", ""}, {"\xc2\xa0", " "}, {"\r\n", "\n"}, {"\r", "\n"}});
   std::vector<SecretLine> lines;
   size_t number = 0;
-  for (absl::string_view line : absl::StrSplit(plain, '\n')) {
+  for (const absl::string_view line : absl::StrSplit(plain, '\n')) {
     ++number;
-    line = absl::StripAsciiWhitespace(WithoutComment(line));
-    if (!line.empty()) lines.push_back({absl::StrCat(path, ":", number, ": "), std::string(line)});
+    const absl::string_view words = absl::StripAsciiWhitespace(WithoutComment(line));
+    if (words.empty()) continue;
+    lines.push_back({absl::StrCat(path, ":", number, ": "), std::string(words),
+                     absl::ascii_isspace(line.front())});
   }
   return lines;
 }
-
-std::string Unquoted(absl::string_view value) {
-  value = absl::StripAsciiWhitespace(value);
-  if (value.size() >= 2 && value.front() == value.back() &&
-      (value.front() == '"' || value.front() == '\'')) {
-    value = value.substr(1, value.size() - 2);
-  }
-  return std::string(value);
-}
-
-absl::StatusOr<S3Credentials> CheckCredentials(S3Credentials credentials,
-                                               const std::string& source) {
-  if (credentials.access_key_id.empty() || credentials.secret_access_key.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        source, " has no ",
-        credentials.access_key_id.empty() ? "AWS_ACCESS_KEY_ID" : "AWS_SECRET_ACCESS_KEY",
-        "; S3 needs an access key and its secret (roles and single sign-on are not supported)"));
-  }
-  for (const std::string* value :
-       {&credentials.access_key_id, &credentials.secret_access_key, &credentials.session_token}) {
-    if (value->size() > kMaxCredentialBytes || !std::ranges::all_of(*value, absl::ascii_isgraph)) {
-      return absl::InvalidArgumentError(
-          source + " has a credential that is too long, or has a blank or a non-ASCII character; " +
-          "copy it again");
-    }
-  }
-  return credentials;
-}
-
-std::string* CredentialField(S3Credentials& credentials, absl::string_view setting) {
-  const std::string name = absl::AsciiStrToLower(absl::StripAsciiWhitespace(setting));
-  if (name == "aws_access_key_id") return &credentials.access_key_id;
-  if (name == "aws_secret_access_key") return &credentials.secret_access_key;
-  const bool is_token = name == "aws_session_token" || name == "aws_security_token";
-  return is_token ? &credentials.session_token : nullptr;
-}
-
-}  // namespace
 
 absl::StatusOr<SecretKey> ParseKeyFile(std::string_view text, const std::string& path) {
   const auto lines = SecretLines(text, path);
@@ -98,7 +103,7 @@ absl::StatusOr<SecretKey> ParseKeyFile(std::string_view text, const std::string&
         cause + "; a key file has one line of 64 hex digits. Check the path, or use another copy");
   };
   if (lines->empty()) return refuse(path + ": the file has no key");
-  const auto& [where, digits] = lines->front();
+  const auto& [where, digits, is_indented] = lines->front();
   const auto bad = std::ranges::find_if_not(digits, absl::ascii_isxdigit);
   if (bad != digits.end()) {
     return refuse(absl::StrCat(where, "character ", bad - digits.begin() + 1, " is no hex digit"));
@@ -111,7 +116,7 @@ absl::StatusOr<SecretKey> ParseKeyFile(std::string_view text, const std::string&
 }
 
 absl::StatusOr<SecretKey> ReadKeyFile(const std::string& path) {
-  const auto file = ReadRegularFile(path, kMaxSecretFileBytes);
+  const auto file = ReadSecretFile(path);
   if (file.ok()) return ParseKeyFile(file->bytes, path);
   return absl::Status(file.status().code(),
                       absl::StrCat(file.status().message(), "; name the archive's key file"));
@@ -131,75 +136,6 @@ absl::StatusOr<KeyFile> ReadOrCreateKeyFile(const std::string& path) {
   }
   if (!key.ok()) return key.status();
   return KeyFile{*key, false};
-}
-
-absl::StatusOr<S3Credentials> ParseCredentials(std::string_view text, const std::string& path,
-                                               const std::string& profile) {
-  const auto lines = SecretLines(text, path);
-  if (!lines.ok()) return lines.status();
-  const std::string wanted = profile.empty() ? "default" : profile;
-  std::string section = "default";
-  bool found = false;
-  S3Credentials credentials;
-  for (const auto& [where, line] : *lines) {
-    if (line.starts_with('[') && line.ends_with(']')) {
-      const absl::string_view name = absl::string_view(line).substr(1, line.size() - 2);
-      section = Unquoted(absl::StripPrefix(absl::StripAsciiWhitespace(name), "profile "));
-      found = found || section == wanted;
-      continue;
-    }
-    const size_t separator = line.find_first_of("=:");
-    if (separator == std::string::npos) {
-      return absl::InvalidArgumentError(where + "expected [PROFILE] or NAME = VALUE");
-    }
-    if (section != wanted) continue;
-    found = true;
-    const absl::string_view name = absl::string_view(line).substr(0, separator);
-    std::string* field = CredentialField(credentials, absl::StripPrefix(name, "export "));
-    if (field == nullptr) continue;
-    const std::string value = Unquoted(line.substr(separator + 1));
-    if (!field->empty() && *field != value) {
-      return absl::InvalidArgumentError(where + "the profile sets this twice; remove one of them");
-    }
-    *field = value;
-  }
-  if (!found) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(path, " has no profile [", wanted, "]; add it, or set AWS_PROFILE"));
-  }
-  return CheckCredentials(credentials, absl::StrCat("profile [", wanted, "] of ", path));
-}
-
-std::string FormatCredentials(const S3Credentials& credentials) {
-  // Quoted, since a secret may itself start with a quote or '#'.
-  return absl::StrCat("[default]\naws_access_key_id = \"", credentials.access_key_id,
-                      "\"\naws_secret_access_key = \"", credentials.secret_access_key,
-                      "\"\naws_session_token = \"", credentials.session_token, "\"\n");
-}
-
-absl::StatusOr<S3Credentials> LoadCredentials(const std::string& path, const std::string& profile) {
-  if (path.empty()) {
-    return CheckCredentials(
-        {EnvironmentValue("AWS_ACCESS_KEY_ID"), EnvironmentValue("AWS_SECRET_ACCESS_KEY"),
-         EnvironmentValue("AWS_SESSION_TOKEN")},
-        "the environment");
-  }
-  const auto file = ReadRegularFile(path, kMaxSecretFileBytes);
-  if (!file.ok()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("no S3 credentials: ", file.status().message(),
-                     "; provide that file, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"));
-  }
-  if ((file->mode & 077) != 0) {
-    return absl::InvalidArgumentError("other users can access the credentials file " + path +
-                                      "; give it mode 600 with chmod");
-  }
-  return ParseCredentials(file->bytes, path, profile);
-}
-
-std::string EnvironmentValue(const char* variable) {
-  const char* value = std::getenv(variable);
-  return value == nullptr ? "" : std::string(absl::StripAsciiWhitespace(value));
 }
 
 }  // namespace hexad::backup

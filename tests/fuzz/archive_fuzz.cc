@@ -26,6 +26,14 @@ void FuzzNames(std::string_view bytes) {
     INVARIANT(state->Check().ok());
 }
 
+void FuzzHints(std::string_view bytes) {
+  if (const auto info = DecodeInfo(bytes); info.ok()) INVARIANT(EncodeInfo(*info) == bytes);
+  if (const auto saved = DecodeCatalog(bytes); saved.ok()) {
+    INVARIANT(EncodeCatalog(*saved) == bytes);
+    INVARIANT(Catalog({saved->log, {}, {}}).Ranges().empty());
+  }
+}
+
 // The name that the object needs, if it is sound.
 LogName NameFor(std::string_view bytes) {
   ByteReader in(bytes);
@@ -49,6 +57,9 @@ void FuzzLog(std::string_view bytes) {
   INVARIANT(EncodeLog(*commits) == bytes);
   const LogPosition first = LastStateAt(*commits, commits->earliest);
   INVARIANT(Between(*commits, first, Lsn::Max()).value().last.HasStateOf(commits->last));
+  size_t split_bytes = 0;
+  for (const Commits& part : SplitWhereTimeFalls(*commits)) split_bytes += part.bytes;
+  INVARIANT(split_bytes == commits->bytes);
   mirror::PageFold fold(kPageSize);
   for (const BytesRef& run : commits->records) {
     quorum::RecordCursor cursor(run.view());
@@ -108,6 +119,7 @@ void FuzzListing(std::string_view bytes) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   hexad::backup::FuzzNames(bytes);
+  hexad::backup::FuzzHints(bytes);
   hexad::backup::FuzzLog(bytes);
   hexad::backup::FuzzImage(bytes);
   hexad::backup::FuzzListing(bytes);

@@ -1,4 +1,4 @@
-// Any bytes as a stored object, a key file, a credentials file, an archive's URL and S3's XML.
+// Any bytes as a stored object, a key file, a profile, an archive's URL, and a service's response.
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -7,7 +7,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
 #include "quorum/base/check.h"
+#include "replication/store/aws_profile.h"
 #include "replication/store/backend.h"
+#include "replication/store/credential_process.h"
+#include "replication/store/credential_response.h"
 #include "replication/store/open_archive.h"
 #include "replication/store/s3_address.h"
 #include "replication/store/s3_response.h"
@@ -31,9 +34,21 @@ void FuzzSecretFiles(const std::string& text) {
   if (const auto key = ParseKeyFile(text, "f"); key.ok()) {
     INVARIANT(ParseKeyFile("\xef\xbb\xbf" + text + " \r\n", "f").value().bytes == key->bytes);
   }
-  if (const auto credentials = ParseCredentials(text, "f", ""); credentials.ok()) {
-    INVARIANT(ParseCredentials(FormatCredentials(*credentials), "f", "").value() == *credentials);
+  if (const auto profile = ParseProfile(text, "f", ""); profile.ok()) {
+    const auto key = CheckCredentials(
+        {profile->Get("aws_access_key_id"), profile->Get("aws_secret_access_key")}, "f");
+    if (key.ok()) {
+      const AwsProfile saved{{{"aws_secret_access_key", key->secret_access_key}}};
+      INVARIANT(ParseProfile(FormatProfile(saved), "f", "").value().settings == saved.settings);
+    }
   }
+  INVARIANT(!SplitCommand(text).value_or(std::vector<std::string>{""}).empty());
+  for (const auto& credentials :
+       {ParseJsonCredentials(text, "f"), ParseXmlCredentials(text, "f")}) {
+    INVARIANT(!credentials.ok() ||
+              std::ranges::all_of(credentials->session_token, absl::ascii_isgraph));
+  }
+  INVARIANT(std::ranges::all_of(DescribeStsError(text), absl::ascii_isprint));
 }
 
 // Three lines: URL, endpoint and region. Nothing is opened.

@@ -1,4 +1,7 @@
 // open_archive.h on directories, and the files and variables that people provide.
+#include <unistd.h>
+
+#include <array>
 #include <filesystem>
 #include <thread>
 
@@ -133,45 +136,46 @@ TEST(KeyFileText, OtherTextNamesTheCause) {
   }
 }
 
-TEST(CredentialsText, IsReadHoweverItWasSaved) {
-  for (const char* text : {
-           "[default]\naws_access_key_id = id\naws_secret_access_key = s/+=\n",
-           "\xef\xbb\xbf[ default ] ; me\r\nAWS_ACCESS_KEY_ID=id \r\n\taws_secret_access_key: s/+=",
-           "[a]\naws_access_key_id=x\n[profile default]\nregion=r\naws_access_key_id='id' # new\n"
-           "aws_secret_access_key=\"s/+=\"\n[b]\ns3 =\n  a = b\naws_session_token=t",
-           "export AWS_ACCESS_KEY_ID=id\rexport AWS_SECRET_ACCESS_KEY=s/+=\r",
-       }) {
-    EXPECT_TRUE(ParseCredentials(text, "f", "").value() == (S3Credentials{"id", "s/+="})) << text;
-  }
+TEST_F(ArchiveTest, AKeyFromAPipeIsReadOnceAndSavedForTheRunner) {
+  std::array<int, 2> ends = {};
+  ASSERT_EQ(pipe(ends.data()), 0);
+  const std::string digits(64, 'b');
+  ASSERT_EQ(write(ends[1], digits.data(), digits.size()), 64);
+  close(ends[1]);
+  ArchiveLocation location = With("");
+  location.key_file = absl::StrCat("/dev/fd/", ends[0]);
+  ASSERT_OK(CreateArchive(location));
+  EXPECT_EQ(SaveSecrets(location, "", box_.Path("saved")).value(), With("saved"));
+  close(ends[0]);
+  EXPECT_OK(OpenArchive(With("saved")));
 }
 
-TEST(CredentialsText, OtherTextNamesTheCauseButNoSecret) {
-  for (const auto& [text, cause] : std::map<std::string, std::string>{
-           {"[prod]\naws_access_key_id=hush", "has no profile [default]"},
-           {"[default]\naws_access_key_id=hush", "has no AWS_SECRET_ACCESS_KEY"},
-           {"Access key ID,Secret access key\nhush,hush", "f:1: expected [PROFILE]"},
-           {"aws_access_key_id=hush\naws_access_key_id=b", "f:2: the profile sets this twice"},
-           {"aws_access_key_id=a\naws_secret_access_key=hush hush", "has a blank"}}) {
-    const absl::Status status = ParseCredentials(text, "f", "").status();
-    EXPECT_ERROR(status, kInvalidArgument, cause);
-    EXPECT_EQ(status.ToString().find("hush"), std::string::npos);
+TEST_F(ArchiveTest, AnOpenStoreBringsBackALostKeyObjectButNotAReplacedOne) {
+  const auto running = CreateArchive(With("old")).value().store;
+  ASSERT_OK(running->Put({{"v/a", "rows"}}));
+  for (const auto& entry : fs::directory_iterator(With("").url)) {
+    if (entry.is_regular_file()) fs::remove(entry);
   }
+  EXPECT_ERROR(OpenArchive(With("old")), kNotFound, "there is no archive");
+  ASSERT_OK(running->RefreshKeys(/*all=*/false));
+  EXPECT_EQ(GetOne(*OpenArchive(With("old")).value(), "v/a").value(), "rows");
+  for (const auto& entry : fs::directory_iterator(With("").url)) {
+    if (entry.is_regular_file()) fs::resize_file(entry, 70);
+  }
+  EXPECT_ERROR(OpenArchive(With("old")), kDataLoss, "damaged");
+  ASSERT_OK(running->RefreshKeys(/*all=*/false));
+  ASSERT_OK(RekeyArchive(With("old"), box_.Path("new")));
+  ASSERT_OK(running->RefreshKeys(/*all=*/true));
+  EXPECT_ERROR(OpenArchive(With("old")), kUnauthenticated, "wrong key");
+  EXPECT_OK(OpenArchive(With("new")));
 }
 
-TEST_F(ArchiveTest, SavedCredentialsOutliveTheEnvironmentAndMustStayPrivate) {
-  box_.Set("AWS_ACCESS_KEY_ID", "id");
-  box_.Set("AWS_SECRET_ACCESS_KEY", "#'se;cret\"");
-  box_.Set("AWS_SESSION_TOKEN", "token==\r");
-  const std::string path = box_.Path("saved");
-  const ArchiveLocation saved = SaveCredentials({.url = "s3://b"}, path).value();
-  EXPECT_EQ(saved.credentials_file, path);
-  EXPECT_TRUE(LoadCredentials(path, saved.profile).value() ==
-              (S3Credentials{"id", "#'se;cret\"", "token=="}));
-  EXPECT_EQ(SaveCredentials(saved, box_.Path("unused")).value(), saved);
-  fs::permissions(path, fs::perms::group_read, fs::perm_options::add);
-  EXPECT_ERROR(LoadCredentials(path, ""), kInvalidArgument, "mode 600");
-  box_.Set("AWS_SESSION_TOKEN", "a\r\nHeader: b");
-  EXPECT_ERROR(LoadCredentials("", ""), kInvalidArgument, "has a blank");
+TEST_F(ArchiveTest, AnOpenStoreDoesNotWriteIntoAnotherArchiveAtItsPath) {
+  const auto running = CreateArchive(With("key")).value().store;
+  fs::rename(box_.Path("disk"), box_.Path("unmounted"));
+  EXPECT_ERROR(ReopenArchive(With("key")), kUnavailable, "mounted");
+  ASSERT_OK(CreateArchive(With("key")).value().store->Put({{"v/a", ""}}));
+  EXPECT_ERROR(running->Put({{"v/b", ""}}), kUnavailable, "mounted");
 }
 
 TEST_F(ArchiveTest, ALocationIsFilledFromTheEnvironment) {

@@ -56,6 +56,14 @@ TEST_P(StoreContract, ListsOnlyWhatIsBelowADirectory) {
   EXPECT_EQ(Directories("a/"), (Names{"b", "d"}));
 }
 
+TEST_P(StoreContract, ListsTheNamesAfterOne) {
+  ASSERT_OK(store_->Put({{"a/1", ""}, {"a/2", ""}, {"a/2-x", ""}, {"a/3", ""}, {"b/4", ""}}));
+  Names names;
+  ASSERT_OK(
+      store_->ListAfter("a/", "a/2", [&](std::string_view name) { names.emplace_back(name); }));
+  EXPECT_THAT(names, testing::UnorderedElementsAre("a/2-x", "a/3"));
+}
+
 TEST_P(StoreContract, DeletingTheLastObjectRemovesItsDirectories) {
   ASSERT_OK(store_->Put({{"a/b/c/x", ""}, {"a/y", ""}}));
   EXPECT_OK(store_->Delete(Names{"a/b/c/x", "a/never", "no/such/directory"}));

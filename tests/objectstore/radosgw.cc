@@ -62,7 +62,7 @@ std::string NewUrl() { return "s3://backups/" + RandomHexId(); }
 std::unique_ptr<ObjectStore> Connect(const std::string& url, const std::string& endpoint) {
   return std::make_unique<S3Store>(
       S3Connection{ParseS3Address(url, endpoint, "us-east-1").value()},
-      [] { return S3Credentials{"hexad", "made-up-secret"}; }, 2);
+      [](bool) { return S3Credentials{"hexad", "made-up-secret"}; }, 2);
 }
 
 ArchiveLocation NewLocation(Sandbox& box) {
@@ -116,7 +116,7 @@ TEST(Radosgw, HttpsNeedsATrustedCertificate) {
 
 TEST(Radosgw, AnOpenStoreReadsRenewedCredentialsAndSurvivesARekey) {
   Sandbox box;
-  const ArchiveLocation location = SaveCredentials(NewLocation(box), box.Path("saved")).value();
+  const ArchiveLocation location = SaveSecrets(NewLocation(box), box.Path("saved"), "").value();
   const auto store = CreateArchive(location).value().store;
   const std::string valid = box.Read("saved");
   box.Write("saved", "aws_access_key_id=hexad\naws_secret_access_key=old");

@@ -20,12 +20,14 @@ constexpr S3Timeouts kPatient = {.stall = 10min, .retry = 10min};
 
 S3Store Connect(const std::string& endpoint, S3Timeouts timeouts, std::stop_token stop = {}) {
   return {{ParseS3Address("s3://b/p", endpoint, "eu-1").value(), "", timeouts, std::move(stop)},
-          [] { return S3Credentials{"id", "hush", "token"}; }};
+          [](bool) { return S3Credentials{"id", "hush", "token"}; }};
 }
 
 MockS3::Handler Always(const MockReply& reply) {
   return [reply](const MockRequest&) { return reply; };
 }
+
+MockReply Stored() { return HttpReply(200, "", "ETag: \"1\"\r\n"); }
 
 MockReply Page(const std::string& entries, const std::string& token = "") {
   return HttpReply(
@@ -36,7 +38,7 @@ MockReply Page(const std::string& entries, const std::string& token = "") {
 }
 
 TEST(S3Mock, APutIsSignedWithItsPayloadHashAndSessionToken) {
-  const MockS3 server(Always(HttpReply(200)));
+  const MockS3 server(Always(Stored()));
   ASSERT_OK(Connect(server.endpoint(), kNoRetry).Put({{"v/a", "abc"}}));
   const MockRequest request = server.requests().at(0);
   EXPECT_EQ(request.line, "PUT /b/p/v/a");
@@ -72,16 +74,48 @@ TEST(S3Mock, TransientFailuresAreRetriedWithTheWholeBody) {
                                    HttpReply(429),
                                    ErrorReply(400, "RequestTimeout"),
                                    HttpReply(502, "<html>"),
+                                   HttpReply(200, "\n<!DOCTYPE html><html>", "ETag: \"1\"\r\n"),
                                    truncated,
                                    {"", true}}) {
     const MockS3 server([&](const MockRequest& request) {
-      return request.number % 2 == 0 ? failure : HttpReply(200, "rows");
+      if (request.number % 2 == 0) return failure;
+      return request.line.starts_with("PUT") ? Stored() : HttpReply(200, "rows");
     });
     S3Store store = Connect(server.endpoint(), kPatient);
     EXPECT_EQ(GetOne(store, "a").value(), "rows");
     EXPECT_OK(store.Put({{"a", "rows"}}));
     EXPECT_EQ(server.requests().at(3).body, "rows");
   }
+}
+
+TEST(S3Mock, AnObjectIsStoredOnlyIfTheResponseProvesIt) {
+  for (const MockReply& reply : {HttpReply(200), HttpReply(200, "back soon", "ETag: \"1\"\r\n")}) {
+    const MockS3 server(Always(reply));
+    EXPECT_ERROR(Connect(server.endpoint(), kNoRetry).Put({{"a", "rows"}}), kUnavailable, "ETag");
+  }
+}
+
+TEST(S3Mock, CredentialsThatExpireDuringAnUploadAreRenewed) {
+  const MockS3 server([](const MockRequest& request) {
+    const bool is_old = request.head.find("token: old") != std::string::npos;
+    return is_old && request.number > 0 ? ErrorReply(400, "ExpiredToken") : Stored();
+  });
+  S3Store store({ParseS3Address("s3://b", server.endpoint(), "r").value(), "", kNoRetry, {}, 1},
+                [token = "old"](bool were_refused) mutable {
+                  if (were_refused) token = "new";
+                  return S3Credentials{"id", "hush", token};
+                });
+  EXPECT_OK(store.Put({{"a", ""}, {"b", ""}, {"c", ""}}));
+  EXPECT_EQ(server.requests().size(), 4U);
+  EXPECT_EQ(server.requests().back().line, "PUT /b/c");
+}
+
+TEST(S3Mock, AStoreThatIgnoresStartAfterIsNotListedToTheEnd) {
+  const MockS3 server(Always(Page("<Contents><Key>p/v/a</Key></Contents>", "more")));
+  EXPECT_ERROR(Connect(server.endpoint(), kNoRetry).ListAfter("v/", "v/b", [](std::string_view) {}),
+               kUnimplemented, "start-after");
+  ASSERT_EQ(server.requests().size(), 1U);
+  EXPECT_THAT(server.requests().front().line, testing::EndsWith("&start-after=p%2Fv%2Fb"));
 }
 
 TEST(S3Mock, RetriesEndWithTheLastError) {
@@ -176,7 +210,8 @@ TEST(S3Mock, AListingFollowsItsTokensThroughEmptyPages) {
 TEST(S3Mock, ABadListingIsNeverTakenForAShortOne) {
   for (const auto& [reply, cause] : std::vector<std::pair<MockReply, std::string>>{
            {HttpReply(200), "invalid"},
-           {HttpReply(200, "<html>hello</html>"), "no IsTruncated"},
+           {HttpReply(200, "<html>hello</html>"), "HTML page"},
+           {HttpReply(200, "<hello/>"), "no IsTruncated"},
            {HttpReply(200, "<ListBucketResult><IsTruncated>false</IsTruncated><Con"), "invalid"},
            {HttpReply(200, "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"),
             "no NextContinuationToken"},
@@ -197,8 +232,12 @@ TEST(S3Mock, CreatingAnArchiveChecksTheStoreBeforeItWritesAKeyFile) {
   EXPECT_ERROR(create(Always(ErrorReply(403, "SignatureDoesNotMatch"))), kPermissionDenied,
                "AWS_SECRET_ACCESS_KEY");
   EXPECT_ERROR(create(Always({"", true})), kUnavailable, "check the endpoint");
-  EXPECT_ERROR(create(Always(Page(""))), kFailedPrecondition, "other bytes");
   EXPECT_ERROR(create([](const MockRequest& request) {
+                 return request.line.starts_with("PUT") ? Stored() : Page("");
+               }),
+               kFailedPrecondition, "other bytes");
+  EXPECT_ERROR(create([](const MockRequest& request) {
+                 if (request.line.starts_with("PUT")) return Stored();
                  if (!request.line.starts_with("GET /b/")) return Page("");
                  return HttpReply(200, request.line.substr(7));
                }),

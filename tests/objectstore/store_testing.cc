@@ -43,12 +43,29 @@ Sandbox::Sandbox() {
   std::string pattern = testing::TempDir() + "/hexad-store-XXXXXX";
   EXPECT_NE(mkdtemp(pattern.data()), nullptr);
   root_ = std::filesystem::canonical(pattern);
-  for (const char* variable :
-       {"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_PROFILE",
-        "AWS_SHARED_CREDENTIALS_FILE", "AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_S3", "AWS_REGION",
-        "AWS_DEFAULT_REGION", "AWS_CA_BUNDLE", "HEXAD_BACKUP_KEY_FILE"}) {
+  for (const char* variable : {"AWS_ACCESS_KEY_ID",
+                               "AWS_SECRET_ACCESS_KEY",
+                               "AWS_SESSION_TOKEN",
+                               "AWS_PROFILE",
+                               "AWS_SHARED_CREDENTIALS_FILE",
+                               "AWS_ENDPOINT_URL",
+                               "AWS_ENDPOINT_URL_S3",
+                               "AWS_REGION",
+                               "AWS_DEFAULT_REGION",
+                               "AWS_CA_BUNDLE",
+                               "HEXAD_BACKUP_KEY_FILE",
+                               "AWS_CONFIG_FILE",
+                               "AWS_WEB_IDENTITY_TOKEN_FILE",
+                               "AWS_ROLE_ARN",
+                               "AWS_ROLE_SESSION_NAME",
+                               "AWS_ENDPOINT_URL_STS",
+                               "AWS_CONTAINER_CREDENTIALS_FULL_URI",
+                               "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
+                               "AWS_CONTAINER_AUTHORIZATION_TOKEN",
+                               "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"}) {
     Set(variable, "");
   }
+  Set("AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://127.0.0.1:1");
   Set("HOME", root_);
 }
 

@@ -175,7 +175,7 @@ groups:
           severity: critical
         annotations:
           summary: The backup of volume {{ $labels.volume }} failed its verification
-          description: The runner stores a full image. hexad backup verify names the damaged objects.
+          description: hexad doctor names the lost or damaged object. The runner stores a new image.
 
       - alert: HexadBackupUnverified
         expr: time() - max by (cluster, volume) (hexad_backup_verified_timestamp_seconds) > 3 * 86400

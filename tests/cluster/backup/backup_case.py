@@ -20,7 +20,8 @@ COMMAND_TIMEOUT_S = PATIENCE_S * (5 if LONG else 1)
 # Neither the machine's credentials nor its endpoints may reach a test.
 for variable in [name for name in os.environ if name.startswith(("AWS_", "HEXAD_BACKUP_"))]:
     del os.environ[variable]
-os.environ.update(AWS_SHARED_CREDENTIALS_FILE="/nonexistent", AWS_ENDPOINT_URL="http://127.0.0.1:1",
+os.environ.update(AWS_SHARED_CREDENTIALS_FILE="/nonexistent", AWS_CONFIG_FILE="/nonexistent",
+                  AWS_ENDPOINT_URL="http://127.0.0.1:1", AWS_EC2_METADATA_SERVICE_ENDPOINT="http://127.0.0.1:1",
                   no_proxy="*")
 
 

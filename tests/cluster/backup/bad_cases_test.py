@@ -77,6 +77,7 @@ class BadCasesTest(BackupCase):
             self.assertIn(chunk.name, self.hexad("backup", "verify", self.url, "--quick", code=1))
             error = self.failed_restore("imageless")
             self.assertIn(chunk.name, error)
+            self.assertIn("nothing can be restored", self.hexad("backup", "list", self.url))
             self.assertIn("nothing of this series can be restored", error)
             self.assert_cannot_open("imageless")
             self.hexad("volume", "drop", "imageless", "--force")
@@ -124,7 +125,7 @@ class BadCasesTest(BackupCase):
         first, second = (series["ranges"][0] for series in sorted(self.series(), key=lambda one: one["id"] == later))
 
         self.assertIn("begins at " + first["from"], self.failed_restore("early", "--at", too_early))
-        self.assertIn("ends at " + second["to"], self.failed_restore("late", "--at", now()))
+        self.assertIn("ends at " + second["to"], self.failed_restore("late", "--at", "2200-01-01 00:00"))
         self.assertIn("ends at " + second["to"], self.failed_restore("late", "--at", second["last_lsn"] + 1))
         error = self.failed_restore("gap", "--at", in_gap)
         self.assertRegex(error, f"gap between {first['to']} .* and {second['from']}")
@@ -169,9 +170,11 @@ class BadCasesTest(BackupCase):
         self.wait_for("the new volume", lambda: self.attempt("sql", "shop", "-c", "select 1").returncode == 0)
         self.insert(2, "shop")
         self.hexad("backup", "snapshot", "shop", "other", code=1)
-        self.assertNotEqual(self.back_up("shop"), old)
+        self.assertIn(f"another history of shop, in series {old}", self.hexad("backup", "start", "shop", self.url))
+        (new,) = {one["id"] for one in self.series()} - {old}
+        self.assertIn("--series", self.hexad("restore", self.url, "shop", "--as", "new", code=REFUSED))
         self.assertEqual(self.restored_rows("old", "--series", old, volume="shop"), [1])
-        self.assertEqual(self.restored_rows("new", volume="shop"), [2])
+        self.assertEqual(self.restored_rows("new", "--series", new, volume="shop"), [2])
 
     def resize(self, path, size):
         self.output_of("mount", "-o", f"remount,size={size}", path)

@@ -77,21 +77,23 @@ class Local(JobTest):
         self.assertIn("the archive stays", self.hexad("volume", "drop", "main", "--force"))
         self.assertEqual(self.status()["jobs"], [])
 
-    def test_an_emptied_series_is_stored_again_and_an_emptied_archive_fails(self):
+    def test_an_emptied_series_and_a_lost_key_are_stored_again_and_an_emptied_archive_fails(self):
         self.start()
         self.sql("create table t(a int)")
         self.start_backup("--keep", "2s")  # and so it is listed that often
         self.wait_for("the first verification", lambda: self.job()["verified_us"])
         shutil.rmtree(self.archive / "main")
         self.commit()
-        self.wait_for("the loss to be noticed", lambda: not self.job()["healthy"])
-        self.assertIn("nothing to restore", self.hexad("doctor", code=1))
-        self.wait_for("a new image", lambda: self.job()["restorable_from_us"])
+        self.wait_for("the loss to be noticed", lambda: "lost" in self.hexad("logs", "runner"))
+        self.wait_for("a new image", lambda: list(self.archive.glob("main/*/image/*")) and self.job()["healthy"])
         self.hexad("restore", self.archive, "main", "--as", "restored", "--key-file", self.key)
         self.assertEqual(self.column("select count(*) from t", "restored"), [1])
 
         for key in self.archive.glob("key-*"):
             key.unlink()
+        self.wait_for("the key object", lambda: list(self.archive.glob("key-*")))
+        self.archive.rename(self.scratch / "unmounted")
+        self.archive.mkdir()
         self.await_job(state="failing")
 
     def test_a_drop_keeps_the_commits_that_were_not_stored_yet(self):

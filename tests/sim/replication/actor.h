@@ -48,6 +48,8 @@ class Actor {
   bool SleepUpTo(Duration longest) { return Sleep(DrawUpTo(prng_, longest)); }
   // It fails the run if the body asks over and over while no time passes.
   std::stop_token stop_token();
+  // Ends this life in order. The next one follows.
+  void RequestStop() { stop_.request_stop(); }
   void Say(const std::string& what) const;
 
   Process& process() { return process_; }

@@ -1,10 +1,12 @@
 #include "tests/sim/replication/archive_users.h"
 
+#include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
 #include "quorum/base/marks.h"
-#include "replication/backup/upkeep.h"
+#include "replication/backup/maintenance.h"
 #include "tests/sim/replication/log_consumer.h"
 
 namespace hexad::sim {
@@ -48,6 +50,46 @@ ArchiveUsers::ArchiveUsers(Scheduler& scheduler, RestorableChecker& checker, Dur
   archiver_.min_image_log_bytes = uint64_t{8192} << prng_.Below(6);
   archiver_.image.chunk_bytes = size_t{ModelPages::kPageSize} * (1 + prng_.Below(5));
   archiver_.image.chunks_per_step = 1 + prng_.Below(4);
+  archiver_.bundles = {.min_objects = 2,
+                       .max_objects = 2 + prng_.Below(8),
+                       .max_bytes = archiver_.object_bytes * 8,
+                       .max_span = DrawUpTo(prng_, Duration::Seconds(4))};
+  archiver_.info.keep = keep;
+  archiver_.info_every = Duration::Seconds(2);
+}
+
+void ArchiveUsers::StartLosingObjects() {
+  LoseObjectLater();
+  ApplyLifecycleRuleLater();
+}
+
+void ArchiveUsers::LoseObjectLater() {
+  bucket_.scheduler.After(DrawUpTo(prng_, Duration::Seconds(6)), [this] {
+    if (!has_faults_) return;
+    LoseObjectLater();
+    // One of the newest, whose loss matters most.
+    std::vector<std::pair<Instant, std::string>> by_age;
+    by_age.reserve(bucket_.objects.size());
+    for (const auto& [name, bytes] : bucket_.objects) {
+      by_age.emplace_back(bucket_.stored_at.at(name), name);
+    }
+    if (by_age.empty()) return;
+    std::ranges::sort(by_age, std::greater());
+    const std::string& name = by_age[prng_.Below(prng_.Below(by_age.size()) + 1)].second;
+    bucket_.objects.erase(name);
+    checker_.OnLoss(name.substr(series_.directory().size()));
+  });
+}
+
+void ArchiveUsers::ApplyLifecycleRuleLater() {
+  bucket_.scheduler.After(Duration::Millis(250), [this] {
+    for (const auto& [name, stored_at] : bucket_.stored_at) {
+      if (bucket_.scheduler.now() - stored_at < keep_ * 2) continue;
+      if (bucket_.objects.erase(name) == 0) continue;
+      checker_.OnAged(name.substr(series_.directory().size()), is_kept_up_);
+    }
+    ApplyLifecycleRuleLater();
+  });
 }
 
 void ArchiveUsers::InterruptStoreLater() {
@@ -72,8 +114,12 @@ void ArchiveUsers::RunBackup(Actor& actor, SimCluster& cluster) {
   options.follower = DrawFollowerOptions(prng_);
   options.wants_full_image = [this] { return has_faults_ && prng_.OneIn(300); };
   options.note = [&](const std::string& line) { actor.Say(line); };
-  options.report = [this](const backup::BackupProgress& progress) {
+  options.needs_image = std::exchange(needs_image_, false);
+  options.report = [this, &actor, remedies = remedies_](const backup::BackupProgress& progress) {
+    if (remedies != remedies_) actor.RequestStop();
     if (!progress.log.position.has_value()) return;
+    const bool is_current = progress.has_base && remedies == remedies_;
+    stored_to_ = is_current ? std::optional(progress.log.position->read_to) : std::nullopt;
     checker_.OnReport(*progress.log.position, progress.has_base);
     backup_state_ = absl::StrCat("a backup is at LSN ", progress.log.position->lsn.value(), " ",
                                  progress.log.waiting_for, " ", progress.error.ToString());
@@ -88,13 +134,38 @@ void ArchiveUsers::RunExpiry(Actor& actor) {
   SimObjectStore store(actor, bucket_);
   const backup::SeriesReader series(store, series_);
   backup::DeletionDelay delay(kDeletionDelay);
-  while (actor.SleepUpTo(Duration::Millis(1500))) {
-    const auto counts = Expire(series, keep_, delay, actor.port().Now());
-    if (!counts.ok() || counts->images + counts->log_objects + counts->chunks == 0) continue;
+  while (actor.SleepUpTo(Duration::Millis(1500))) RunPass(actor, series, delay);
+}
+
+void ArchiveUsers::RunPass(Actor& actor, const backup::SeriesReader& series,
+                           backup::DeletionDelay& delay) {
+  const std::optional<Lsn> stored_to = stored_to_;
+  const uint64_t removals = checker_.removals();
+  auto pass =
+      backup::MaintenancePass::Begin(series, keep_, CommitTime(actor.port().Now().nanos() / 1000));
+  if (!pass.ok()) return;
+  const backup::Diagnosis found = pass->Diagnose(stored_to.value_or(Lsn()));
+  if (removals == checker_.removals()) {
+    checker_.OnInventory(pass->inventory(), found, stored_to.value_or(Lsn()));
+  }
+  if (!pass->SaveCatalog().ok()) actor.Say("cannot save the catalog");
+  // Without losses, a remedy would hide a bug.
+  if (found.remedy != backup::Diagnosis::Remedy::kNone && checker_.has_losses() &&
+      stored_to.has_value() && stored_to_.has_value()) {
+    SOMETIMES(sim_backup_heals_a_loss);
+    actor.Say("heals: " + found.defect);
+    needs_image_ = found.remedy == backup::Diagnosis::Remedy::kStoreImage;
+    stored_to_.reset();
+    ++remedies_;
+  }
+  const auto counts = pass->Expire(delay, actor.port().Now());
+  if (counts.ok() && counts->images + counts->log_objects + counts->chunks > 0) {
     actor.Say(absl::StrCat("deletes ", counts->images, " images, ", counts->log_objects,
                            " log objects and ", counts->chunks, " chunks"));
     if (counts->chunks > 0) SOMETIMES(sim_expiry_deletes_chunks);
   }
+  const uint64_t refreshed = keep_ < Duration::Seconds(1) ? 0 : pass->Refresh().value_or(0);
+  if (refreshed > 0) actor.Say(absl::StrCat("stores ", refreshed, " objects again"));
 }
 
 void ArchiveUsers::RunSnapshotsAndVerify(Actor& actor) {
@@ -127,7 +198,8 @@ bool ArchiveUsers::Verify(Actor& actor, backup::VerifyDepth depth) {
   for (const std::string& problem : verified->problems) {
     // Until a forgotten snapshot's image expires, the log after it looks lost.
     // The newest state needs the image after a gap, which faults can delay.
-    const bool is_excused = (has_forgotten_ && problem.starts_with("the log before ")) ||
+    const bool is_excused = checker_.has_losses() ||
+                            (has_forgotten_ && problem.starts_with("the log before ")) ||
                             (!is_final && problem.starts_with("the newest state"));
     if (!is_excused) checker_.OnComplaint("verify: " + problem);
   }
@@ -177,7 +249,7 @@ std::optional<Lsn> ArchiveUsers::DrawState(const backup::SeriesReader& series,
 void ArchiveUsers::Restore(Actor& actor, SimSite& site, const std::string& name) {
   SimObjectStore store(actor, bucket_);
   const backup::SeriesReader series(store, series_);
-  auto catalog = series.ReadCatalog();
+  auto catalog = prng_.OneIn(2) ? series.ReadCatalog() : series.ReadCatalogQuickly();
   if (!catalog.ok()) return;
   if (!has_faults_ || !target_.has_value() || !catalog->CanRestore(*target_) || prng_.OneIn(5)) {
     target_ = DrawState(series, *catalog);

@@ -22,12 +22,16 @@ class ArchiveUsers {
   ArchiveUsers(Scheduler& scheduler, RestorableChecker& checker, Duration keep, uint64_t seed);
 
   void RunBackup(Actor& actor, SimCluster& cluster);
-  void RunExpiry(Actor& actor);
+  void RunExpiry(Actor& actor);  // with the rest of a running backup's upkeep
   void RunSnapshotsAndVerify(Actor& actor);
   void RunRestores(Actor& actor, SimCluster& cluster);
   // False if it could not finish.
   bool Verify(Actor& actor, backup::VerifyDepth depth);
 
+  // The store loses single objects until EndFaults, and deletes all that are two windows old.
+  void StartLosingObjects();
+  // While it is true, that rule must delete nothing that is needed.
+  void set_kept_up(bool is_kept_up) { is_kept_up_ = is_kept_up; }
   // From now on the store works, and restores take the newest state.
   void EndFaults();
   // The last state that was restored and compared.
@@ -36,6 +40,9 @@ class ArchiveUsers {
 
  private:
   void InterruptStoreLater();
+  void LoseObjectLater();
+  void ApplyLifecycleRuleLater();
+  void RunPass(Actor& actor, const backup::SeriesReader& series, backup::DeletionDelay& delay);
   // True if there is nothing more to do for the current volume.
   bool CheckRestored(SimSite& site, const std::string& name);
   void Restore(Actor& actor, SimSite& site, const std::string& name);
@@ -48,6 +55,10 @@ class ArchiveUsers {
   SimBucket bucket_;
   backup::ArchiverOptions archiver_;
   bool has_faults_ = true;
+  bool is_kept_up_ = false;
+  std::optional<Lsn> stored_to_;  // by the last report, if that has a base
+  uint64_t remedies_ = 0;         // each restarts the backups
+  bool needs_image_ = false;
   uint64_t snapshots_ = 0;
   bool has_forgotten_ = false;
   std::string backup_state_;

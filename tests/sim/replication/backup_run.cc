@@ -23,6 +23,9 @@ bool KeepsLog(const SimOptions& options) {
   return options.retention.window_ms == kEndlessRetentionMs;
 }
 
+// The window is long enough for the backup's refreshes, and the run goes on for several of them.
+bool LosesObjects(const SimOptions& options) { return options.seed % 4 == 1; }
+
 bool FollowsClone(const SimOptions& options) { return options.clones.every > Duration(); }
 
 // Gives the name of the followed volume to the first clone, until that is dropped.
@@ -54,7 +57,8 @@ class BackupRun {
   BackupRun(const SimOptions& options, const World::Narrate& narrate)
       : options_(options),
         prng_(options.seed ^ 0x6261636b7570ULL),
-        keep_(DrawUpTo(prng_, Duration::Seconds(5))),
+        keep_(LosesObjects(options) ? Duration::Seconds(12)
+                                    : DrawUpTo(prng_, Duration::Seconds(5))),
         world_(options, MakeCheckers(), narrate),
         consumer_({*followed_, *jumps_, *bounds_}, kFollowedVolume),
         users_(scheduler(), *restorable_, keep_, prng_.Next()) {
@@ -101,6 +105,7 @@ class BackupRun {
 
   void StartActors() {
     const Duration often = Duration::Millis(1500) + DrawUpTo(prng_, Duration::Seconds(6));
+    if (LosesObjects(options_)) users_.StartLosingObjects();
     const auto backup = [this](Actor& actor) { users_.RunBackup(actor, cluster_); };
     Start({"consumer", often}, [this](Actor& actor) { consumer_.Run(actor, cluster_); });
     Start({"backup", often, 600}, backup);
@@ -131,6 +136,12 @@ class BackupRun {
       lag = "the volume does not open";
       Start({"auditor"}, [&](Actor& actor) { Audit(actor, lag); });
       world_.RunUntilDone(kCatchUpBound, [&] { return lag.empty(); });
+    }
+    if (lag.empty() && LosesObjects(options_)) {
+      world_.RunFor(Duration::Seconds(5));  // for a pass
+      users_.set_kept_up(true);
+      world_.RunFor(keep_ * 3);
+      users_.set_kept_up(false);
     }
     for (Actor& actor : actors_) actor.Stop();
     if (!lag.empty()) return absl::StrCat("I22 jumps: ", lag, "; ", users_.Describe());

@@ -9,6 +9,7 @@
 namespace hexad::sim {
 
 void RestorableChecker::OnPut(const std::string& path, const std::string& bytes) {
+  if (path == backup::kInfoPath || path == backup::kCatalogPath) return;
   const uint64_t checksum = Checksum(bytes);
   Expect(checksums_.emplace(path, checksum).first->second == checksum, "object ", path,
          " gets other contents");
@@ -21,12 +22,14 @@ void RestorableChecker::OnPut(const std::string& path, const std::string& bytes)
   } else {
     Expect(backup::ParseChunkName(path).has_value(), "object ", path, " has an unknown name");
     chunks_[path] = bytes;
-    return;
+    if (lost_chunks_.erase(path) == 0) return;
   }
   CheckOffers();
 }
 
 void RestorableChecker::OnDelete(const std::string& path) {
+  if (has_losses_) return Remove(path);
+  ++removals_;
   if (chunks_.erase(path) > 0) {
     for (const auto& [image, chunks] : images_) {
       Expect(!chunks.contains(path), "chunk ", path, " is deleted, and the image at LSN ",
@@ -34,12 +37,36 @@ void RestorableChecker::OnDelete(const std::string& path) {
     }
     return;
   }
+  const backup::Catalog before = catalog_;
+  Remove(path);
+  CheckStillOffered(before, path);
+}
+
+void RestorableChecker::OnLoss(const std::string& path) {
+  has_losses_ = true;
+  Remove(path);
+}
+
+void RestorableChecker::OnAged(const std::string& path, bool is_kept_up) {
+  const backup::Catalog before = catalog_;
+  OnLoss(path);
+  if (!is_kept_up) return;
+  CheckStillOffered(before, path + ", which has reached the lifecycle rule's age");
+  for (const backup::SnapshotName& snapshot : before.snapshots()) {
+    Expect(!before.CanRestore(snapshot.lsn) ||
+               (snapshots_.contains(snapshot) && catalog_.CanRestore(snapshot.lsn)),
+           "snapshot ", snapshot.name, " needs ", path,
+           ", which has reached the lifecycle rule's age");
+  }
+}
+
+void RestorableChecker::Remove(const std::string& path) {
+  ++removals_;
+  if (chunks_.contains(path)) lost_chunks_.insert(path);
   if (const auto log = backup::ParseLogName(path)) log_.erase(*log);
   if (const auto image = backup::ParseImageName(path)) images_.erase(*image);
   if (const auto snapshot = backup::ParseSnapshotName(path)) snapshots_.erase(*snapshot);
-  const backup::Catalog before = catalog_;
   CheckOffers();
-  CheckStillOffered(before, path);
 }
 
 void RestorableChecker::AddLog(const backup::LogName& name, const std::string& bytes) {
@@ -83,14 +110,19 @@ void RestorableChecker::AddImage(const backup::ImageName& name, const std::strin
 void RestorableChecker::CheckOffers() {
   backup::Listing listing{{}, {}, {snapshots_.begin(), snapshots_.end()}};
   for (const auto& [name, stored] : log_) listing.log.push_back(name);
-  for (const auto& [name, chunks] : images_) listing.images.push_back(name);
+  const auto is_lost = [this](const std::string& chunk) { return lost_chunks_.contains(chunk); };
+  for (const auto& [name, chunks] : images_) {
+    if (std::ranges::none_of(chunks, is_lost)) listing.images.push_back(name);
+  }
   catalog_ = backup::Catalog(std::move(listing));
   for (const backup::LogName& name : catalog_.log()) {
     for (const Lsn state : {name.after, name.final_state()}) {
       if (catalog_.CanRestore(state)) CheckPlan(state);
     }
   }
-  for (const backup::SnapshotName& snapshot : snapshots_) CheckPlan(snapshot.lsn);
+  for (const backup::SnapshotName& snapshot : snapshots_) {
+    if (!has_losses_) CheckPlan(snapshot.lsn);
+  }
   for (const backup::Range& range : catalog_.Ranges()) {
     CheckPlan(range.first_state);
     CheckPlan(range.last_state);
@@ -164,8 +196,24 @@ void RestorableChecker::OnReport(const follow::LogPosition& position, bool has_b
   Expect(position.read_to <= stored_to_, "a backup reports LSN ", position.read_to.value(),
          ", and the store has log up to ", stored_to_.value());
   // An older position may have expired, if a second backup is ahead.
-  Expect(!has_base || position.read_to < stored_to_ || catalog_.CanRestore(position.lsn),
+  Expect(!has_base || has_losses_ || position.read_to < stored_to_ ||
+             catalog_.CanRestore(position.lsn),
          "a backup reports a base for LSN ", position.lsn.value(), ", which cannot be restored");
+}
+
+void RestorableChecker::OnInventory(const backup::Inventory& inventory,
+                                    const backup::Diagnosis& diagnosis, Lsn stored_to) {
+  const backup::Catalog shown = inventory.Intact();
+  for (const backup::LogName& name : shown.log()) {
+    for (const Lsn state : {name.after, name.final_state()}) {
+      Expect(!shown.CanRestore(state) || catalog_.CanRestore(state), "a listing shows LSN ",
+             state.value(), ", which cannot be restored");
+    }
+  }
+  if (diagnosis.remedy != backup::Diagnosis::Remedy::kNone) return;
+  Expect(!shown.log().empty() && shown.log().back().last >= stored_to &&
+             catalog_.CanRestore(shown.log().back().final_state()),
+         "a listing reports no defect, and LSN ", stored_to.value(), " cannot be restored");
 }
 
 void RestorableChecker::OnRestored(std::optional<Lsn> finished, uint64_t digest) {

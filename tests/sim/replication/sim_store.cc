@@ -28,6 +28,7 @@ absl::Status SimObjectStore::Put(std::vector<backup::Object> objects) {
   for (backup::Object& object : objects) {
     effects.emplace_back([&bucket = bucket_, object = std::move(object)] {
       bucket.objects[object.name] = object.bytes;
+      bucket.stored_at[object.name] = bucket.scheduler.now();
       bucket.changed(object.name, &object.bytes);
     });
   }
@@ -62,19 +63,24 @@ std::vector<absl::StatusOr<std::string>> SimObjectStore::Get(std::span<const std
   return objects;
 }
 
-// In pages, so a listing is no snapshot.
 absl::Status SimObjectStore::List(const std::string& directory,
                                   absl::FunctionRef<void(std::string_view name)> visit) {
+  return ListAfter(directory, directory, visit);
+}
+
+// In pages, so a listing is no snapshot.
+absl::Status SimObjectStore::ListAfter(const std::string& directory, const std::string& after,
+                                       absl::FunctionRef<void(std::string_view name)> visit) {
   constexpr int kNamesPerPage = 40;
-  for (std::string after = directory;;) {
+  for (std::string last = after;;) {
     if (absl::Status status = Call(); !status.ok()) return status;
-    auto next = bucket_.objects.upper_bound(after);
+    auto next = bucket_.objects.upper_bound(last);
     for (int i = 0; i < kNamesPerPage; ++i, ++next) {
       if (next == bucket_.objects.end() || !next->first.starts_with(directory)) {
         return absl::OkStatus();
       }
-      after = next->first;
-      visit(after);
+      last = next->first;
+      visit(last);
     }
   }
 }

@@ -22,6 +22,7 @@ struct SimBucket {
   uint64_t faults_per_mille = 0;  // of calls
   Instant down_until = {};
   std::map<std::string, std::string> objects = {};
+  std::map<std::string, Instant> stored_at = {};  // of the last put of each name
 };
 
 // One actor's connection to it.
@@ -36,6 +37,8 @@ class SimObjectStore final : public backup::ObjectStore {
   std::vector<absl::StatusOr<std::string>> Get(std::span<const std::string> names) override;
   absl::Status List(const std::string& directory,
                     absl::FunctionRef<void(std::string_view name)> visit) override;
+  absl::Status ListAfter(const std::string& directory, const std::string& after,
+                         absl::FunctionRef<void(std::string_view name)> visit) override;
   absl::StatusOr<std::vector<std::string>> ListDirectories(const std::string& directory) override;
   absl::Status Delete(std::span<const std::string> names) override;
 
