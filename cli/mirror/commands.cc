@@ -37,6 +37,8 @@ void AddMirror(CLI::App& app, Session& session) {
       ->type_name("DIR")
       ->needs(from);
   start->add_flag("--no-wait", arguments->no_wait, "Return before the first copy is finished");
+  start->add_flag("--force", arguments->force,
+                  "Demote this cluster's primary, although its mirroring was stopped");
 
   add("stop", "Stop mirroring in both clusters; the mirror stays readable", RunMirrorStop);
 

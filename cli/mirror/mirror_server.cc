@@ -146,6 +146,20 @@ void ShowServer(const Session& session, const std::optional<StartedServer>& serv
   session.Add("server", json);
 }
 
+void ShowWhatIsMissing(const Session& session, const Region& local, const std::string& volume) {
+  const bool has_backup = local.jobs.Read({control::JobKind::kBackup, volume}).ok();
+  if (session.json) session.Add("has_backup", has_backup);
+  if (!has_backup) {
+    session.Say(absl::StrCat(volume, " has no backup in ", local.label(), ". To start one: ",
+                             control::Command({"backup", "start", volume, "URL"})));
+  }
+  const auto server = control::ServerRegister(local.jobs.cluster(), volume).Read();
+  if (server.ok() && !server->endpoint.exists()) {
+    session.Say(absl::StrCat("A pool, replicas and --pause-after are not copied. To add them: ",
+                             control::Command({server->engine, volume, "--help"})));
+  }
+}
+
 absl::StatusOr<bool> RemoteServer::RequestStop() {
   const absl::MutexLock lock(&mutex_);
   auto spec = register_.Read();

@@ -32,6 +32,9 @@ absl::StatusOr<std::optional<StartedServer>> StartPrimaryServer(launcher::Launch
 // Adds the field "server" to the session's JSON, or prints how to connect.
 void ShowServer(const Session& session, const std::optional<StartedServer>& server);
 
+// After a takeover: says what the new primary lacks, because each cluster has its own.
+void ShowWhatIsMissing(const Session& session, const Region& local, const std::string& volume);
+
 // The server in the other cluster. Its supervisors follow its register, wherever they run.
 class RemoteServer {
  public:

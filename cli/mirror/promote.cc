@@ -141,6 +141,7 @@ absl::Status RunMirrorPromote(const Session& session, const MirrorArguments& arg
   }
   if (session.json) session.Add("took_us", control::MicrosSince(began));
   if (server.ok()) ShowServer(session, *server);
+  ShowWhatIsMissing(session, *local, volume);
   const auto undemoted = DemotePeers(session, *local, peers, volume);
   if (!undemoted.ok()) return undemoted.status();
   if (session.json) session.Add("undemoted", *undemoted);

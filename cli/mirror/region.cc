@@ -60,6 +60,12 @@ absl::Status Region::Pair(const quorum::Manifest& volume, const control::Peer& p
   return jobs.dir() == nullptr ? absl::OkStatus() : jobs.EnsureRunning(MirrorJob(volume.name));
 }
 
+bool LeadsTo(const control::Peer& peer, const launcher::JobCluster& cluster) {
+  if (peer.path == cluster.AsPeer().path) return true;
+  const auto other = launcher::JobCluster::Open(peer, {});
+  return other.ok() && other->cluster().spec().id == cluster.cluster().spec().id;
+}
+
 control::JobId MirrorJob(const std::string& volume) { return {control::JobKind::kMirror, volume}; }
 
 std::string ReasonOf(const absl::Status& status) {

@@ -28,6 +28,9 @@ struct Region {
   absl::Status Pair(const quorum::Manifest& volume, const control::Peer& peer) const;
 };
 
+// Also if the peer's path is another one for that cluster.
+bool LeadsTo(const control::Peer& peer, const launcher::JobCluster& cluster);
+
 control::JobId MirrorJob(const std::string& volume);
 
 // "what: why", on one line.

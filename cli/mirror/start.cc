@@ -1,4 +1,5 @@
 // hexad mirror start VOLUME --from PATH, which also fails back to a former primary.
+#include <algorithm>
 #include <chrono>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "launcher/servers/hosts/commands.h"
 #include "launcher/servers/servers.h"
 #include "launcher/volumes.h"
+#include "replication/core/roles.h"
 #include "replication/mirror/role_changes.h"
 
 namespace hexad::cli {
@@ -42,6 +44,31 @@ absl::StatusOr<Region> OpenSource(const Session& session, const Region& local,
   return control::WrongUsage({"--from names this cluster, or a copy of its directory",
                               "a mirror is in another cluster",
                               control::Command({"clone", volume, "NEW"})});
+}
+
+// Refuses to choose between two primaries. While they are paired, a promotion has made that choice.
+absl::Status CheckNoOtherPrimary(const Region& local, const Region& source,
+                                 const quorum::Manifest& theirs, const MirrorArguments& arguments) {
+  const std::string& volume = arguments.volume;
+  const auto ours = follow::Inspect(*local.site, volume);
+  if (!ours.ok()) return absl::IsNotFound(ours.status()) ? absl::OkStatus() : ours.status();
+  const std::string what = absl::StrCat("volume ", volume, " cannot follow ", source.label());
+  if (mirror::IsSuperseded(theirs, *ours) && ours->replication.is_primary()) {
+    return control::Refused({what, "this cluster's was promoted, and is the newest primary",
+                             "if that was a drill, discard it and start again: " +
+                                 control::Command({"volume", "drop", volume})});
+  }
+  if (arguments.force || !mirror::IsSuperseded(*ours, theirs)) return absl::OkStatus();
+  const auto peers = local.Peers(*ours);
+  const auto is_source = [&](const control::Peer& peer) { return LeadsTo(peer, source.jobs); };
+  if (peers.ok() && std::ranges::any_of(peers->peers, is_source)) return absl::OkStatus();
+  return control::Refused(
+      {what,
+       absl::StrCat(
+           "it is a primary, and this would stop its server and replace its data with that "
+           "of ",
+           source.label(), ", which was promoted after the mirroring had stopped"),
+       "if that was a drill, drop the volume there. Otherwise add --force"});
 }
 
 absl::StatusOr<mirror::MirrorStarted> MakeMirror(const Region& local, const Region& source,
@@ -140,6 +167,8 @@ absl::Status RunMirrorStart(const Session& session, const MirrorArguments& argum
   if (!source.ok()) return source.status();
   const auto primary = source->Inspect(volume);
   if (!primary.ok()) return primary.status();
+  absl::Status alone = CheckNoOtherPrimary(*local, *source, *primary, arguments);
+  if (!alone.ok()) return alone;
 
   std::optional<InterruptMessage> message("interrupted; run the command again to continue");
   const auto started = MakeMirror(*local, *source, volume);

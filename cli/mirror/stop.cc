@@ -18,11 +18,7 @@ absl::Status LeavePeer(const Session& session, const control::Peer& peer,
   auto spec = cluster->Read(MirrorJob(volume));
   if (!spec.ok()) return absl::IsNotFound(spec.status()) ? absl::OkStatus() : spec.status();
   auto& peers = std::get<control::MirrorSpec>(spec->work).peers;
-  const auto is_us = [&](const control::Peer& one) {
-    if (one.path == local.AsPeer().path) return true;
-    const auto other = launcher::JobCluster::Open(one, session.LauncherOptions());
-    return other.ok() && other->cluster().spec().id == local.cluster().spec().id;
-  };
+  const auto is_us = [&](const control::Peer& one) { return LeadsTo(one, local); };
   if (std::erase_if(peers, is_us) == 0) return absl::OkStatus();
   return peers.empty() ? cluster->Stop(spec->id()) : cluster->Register(*spec).status();
 }

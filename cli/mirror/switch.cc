@@ -210,6 +210,7 @@ absl::Status RunMirrorSwitch(const Session& session, const MirrorArguments& argu
   }
   session.Say(outcome);
   ShowServer(session, *server);
+  ShowWhatIsMissing(session, *local, volume);
   return absl::OkStatus();
 }
 

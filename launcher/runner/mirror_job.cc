@@ -9,7 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "compute/io/clocks.h"
 #include "control/base/explain.h"
+#include "control/server_register.h"
 #include "launcher/runner/running_job.h"
+#include "launcher/server_files.h"
 #include "replication/mirror/mirror.h"
 #include "replication/mirror/role_changes.h"
 
@@ -190,8 +192,12 @@ class MirrorJob final : public RunningJob {
 
   void CompareTerms() {
     MirrorSites sites(cluster_, stop_token());
+    bool has_stopped_server = false;
     for (bool is_primary = false; Pause(is_primary ? kTermsEvery : kChangingRoleEvery);) {
-      is_primary = Report().mirror.role == VolumeRole::kPrimary;
+      const std::optional<VolumeRole> role = Report().mirror.role;
+      is_primary = role == VolumeRole::kPrimary;
+      has_stopped_server =
+          role == VolumeRole::kDemoted && (has_stopped_server || StopServer(sites));
       if (!is_primary) continue;
       absl::Status first;
       for (const control::Peer& peer : spec_.mirror()->peers) {
@@ -209,6 +215,26 @@ class MirrorJob final : public RunningJob {
         report.mirror.peer_error = std::string(first.message());
       });
     }
+  }
+
+  // As a switch does. Otherwise its endpoint would hold the clients that should try the new primary.
+  // False if it must be tried again. The role's thread reports an outage.
+  bool StopServer(MirrorSites& sites) const {
+    control::ServerRegister server(cluster_.cluster(), spec_.volume);
+    auto spec = server.Read();
+    if (!spec.ok()) return !absl::IsUnavailable(spec.status());
+    if (std::exchange(spec->stopped, true)) return true;
+    const auto local = sites.Local();
+    const auto volume = local.ok() ? follow::Inspect(**local, spec_.volume) : local.status();
+    if (!volume.ok() || volume->replication.role != VolumeRole::kDemoted) return false;
+    spec = server.Advance(*spec);
+    if (!spec.ok()) return false;
+    Log("stopped the server of the demoted volume");
+    if (!cluster_.is_local()) return true;
+    // A paused server has no supervisor that would copy the register.
+    const absl::Status saved = SaveServer(*cluster_.dir(), {.volume = spec_.volume, .spec = *spec});
+    if (!saved.ok()) Log(std::string(saved.message()));
+    return true;
   }
 
   absl::Status CompareWith(MirrorSites& sites, const control::Peer& peer) const {

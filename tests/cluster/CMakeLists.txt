@@ -138,12 +138,13 @@ set(slow_tests
     engines_test file_errors_test operations_test partial_start_test quorum_loss_test refused_folder_test
     repair_cycles_test repair_status_test sql_killed_test standby_test survey_size_test time_travel_input_test
     write_sweep_test writer_killed_test
-    backup.bad_cases_test backup.engines_test backup.limits_test backup.s3_test
+    backup.bad_cases_test backup.engines_test backup.histories_test backup.lifecycle_test backup.limits_test
+    backup.s3_test
     healing.addresses_test healing.copies_test healing.inherited_pages_test healing.lost_pages_test
     healing.mount_points_test healing.recover_test healing.replace_all_test
     healing.restores_test healing.value_files_test healing.writers_test
     jobs.runner_test
-    mirror.commands_test mirror.hosts_test mirror.load_test mirror.postgres_test
+    mirror.commands_test mirror.hosts_test mirror.load_test mirror.postgres_test mirror.takeover_test
     monitoring.prometheus_test
     mounts.files_test mounts.retention_test
     servers.candidates_test servers.endpoint_test servers.full_disks_test servers.host_endpoints_test servers.pool_test
