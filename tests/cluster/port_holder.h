@@ -12,7 +12,7 @@ namespace hexad::cluster_test {
 
 class PortHolder {
  public:
-  explicit PortHolder(int port) : fd_(socket(AF_INET, SOCK_STREAM, 0)) {
+  explicit PortHolder(int port) : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
