@@ -7,7 +7,7 @@
 //   AskedSegments<Pg> pgs_;
 //
 // All answers that count for a PG were given under one membership. The newest membership that was
-// heard of is remembered for each PG, also while the PG is not listed (docs/repair.md).
+// heard of is remembered for each PG, also while the PG is not listed (docs/internals/repair.md).
 #pragma once
 
 #include <algorithm>

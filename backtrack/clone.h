@@ -1,5 +1,5 @@
 // Making a clone: a new timeline whose root continues a history of its parent, cut at a commit
-// (docs/fork.md). Nothing is copied and nobody is fenced: the parent goes on writing, and may grow
+// (docs/internals/forks.md). Nothing is copied and nobody is fenced: the parent goes on writing, and may grow
 // or go back meanwhile.
 //
 //          polled twice      commit, tails       write quorum          write quorum

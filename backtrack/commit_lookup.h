@@ -1,5 +1,5 @@
 // The commits around a target on one history, over all PGs: what a preview of a backtrack, a read
-// in the past or a clone needs to know (docs/fork.md). Segments are asked; one answer of each PG
+// in the past or a clone needs to know (docs/internals/forks.md). Segments are asked; one answer of each PG
 // that is whole up to the history's VDL is exact.
 #pragma once
 

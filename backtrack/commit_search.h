@@ -1,4 +1,4 @@
-// Where a history is forked, at an LSN or a time that somebody chose (docs/fork.md): the last
+// Where a history is forked, at an LSN or a time that somebody chose (docs/internals/forks.md): the last
 // commit at or before it, over all PGs, and each PG's last record there. Two questions to each PG:
 // which commit, and, once the latest of them is known, where the PG's chain stands at it.
 //

@@ -1,4 +1,4 @@
-// Where an epoch's LSNs begin, so that none is ever used twice on a timeline (docs/fork.md).
+// Where an epoch's LSNs begin, so that none is ever used twice on a timeline (docs/internals/forks.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Volume recovery's wait for the parent epoch's writer lease (docs/leases.md). It comes before the
+// Volume recovery's wait for the parent epoch's writer lease (docs/internals/recovery.md). It comes before the
 // first Begin, so an epoch that has begun anywhere proves that its predecessors' leases have ended.
 //
 // The wait polls the members of the first PG that have promised. It ends once a write quorum has

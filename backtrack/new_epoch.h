@@ -1,5 +1,5 @@
 // The epoch that an opening begins: which history it continues, and where it forks. The opening
-// tells it what the segments answered (docs/recovery.md, docs/fork.md).
+// tells it what the segments answered (docs/internals/recovery.md, docs/internals/forks.md).
 //
 //   Fork      --> it forks at the recovered VDL
 //   ReturnTo  --> a backtrack's target lies on a branch, which is recovered as well

@@ -1,5 +1,5 @@
-// Opening a volume: seal, inventory, refill, begin (docs/recovery.md). Crash recovery, failover and
-// backtrack, which differs in where it forks (docs/fork.md): it first recovers the head like any
+// Opening a volume: seal, inventory, refill, begin (docs/internals/recovery.md). Crash recovery, failover and
+// backtrack, which differs in where it forks (docs/internals/forks.md): it first recovers the head like any
 // other opening, so that what it leaves behind is whole, then looks for the commit to go back to.
 //
 //          polled        3 promises              inventories          write quorum       4 begun
@@ -18,7 +18,7 @@
 //
 // [refilling] also lasts until the previous writer's lease has ended (lease_wait.h).
 //
-// What is proved at each arrow is argued in docs/recovery.md.
+// What is proved at each arrow is argued in docs/internals/recovery.md.
 #pragma once
 
 #include <cstdint>
@@ -45,7 +45,7 @@ enum class OpenMode : uint8_t {
 
 struct OpeningOptions {
   OpenMode mode = OpenMode::kOperator;
-  // The new epoch forks there, and what follows is left behind as a branch (docs/fork.md). Nothing:
+  // The new epoch forks there, and what follows is left behind as a branch (docs/internals/forks.md). Nothing:
   // it forks at the recovered VDL.
   std::optional<ForkTarget> backtrack;
   // What the name says: timeline, page size, and the first PG. Used as it is until the first epoch

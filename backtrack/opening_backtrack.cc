@@ -1,4 +1,4 @@
-// Opening: where a backtrack forks (docs/fork.md). The head has been recovered, and a write quorum
+// Opening: where a backtrack forks (docs/internals/forks.md). The head has been recovered, and a write quorum
 // of every PG holds all of it; now the commit to go back to is looked for, in two questions: which
 // one it is, over all PGs, and where each PG's chain stands there.
 #include <algorithm>

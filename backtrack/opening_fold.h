@@ -1,4 +1,4 @@
-// How shortly a new epoch may tell its history (docs/fork.md, Short paths).
+// How shortly a new epoch may tell its history (docs/internals/forks.md, Short paths).
 #pragma once
 
 #include <vector>

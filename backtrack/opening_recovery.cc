@@ -175,7 +175,7 @@ void OpeningRun::AfterRefills() {
 void OpeningRun::OfferReadOnly() {
   if (offered_read_only_ || now_ < timeout_.deadline()) return;
   // What the volume would be read at is not known to whoever asked to go back: he may open it as it
-  // is. (If some segments have begun the new epoch, the next opening decides: docs/fork.md.)
+  // is. (If some segments have begun the new epoch, the next opening decides: docs/internals/forks.md.)
   if (options_.backtrack.has_value()) return Fail(timeout_.BacktrackError(manifest_.name));
   offered_read_only_ = true;
   OpenedReadOnly offer = next_->Sealed();

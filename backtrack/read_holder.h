@@ -1,4 +1,4 @@
-// Holds the lowest read point of a read-only handle on all segments (docs/retention.md). A writer
+// Holds the lowest read point of a read-only handle on all segments (docs/internals/forks.md). A writer
 // needs no hold, because its PGMRPL includes its read points.
 #pragma once
 

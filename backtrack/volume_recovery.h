@@ -1,4 +1,4 @@
-// What a read quorum's inventories prove (docs/recovery.md, section 3; Verbitski
+// What a read quorum's inventories prove (docs/internals/recovery.md, section 3; Verbitski
 // 2018, section 2.4).
 // Pure: inventories in, recovered points and the refill plan out.
 //

@@ -186,7 +186,7 @@ void CheckFullMinority(const control::ClusterPicture& cluster, Findings& finding
          "it stores no more log, so deleting data frees no space on it",
          absl::StrCat("enlarge its disk; or ", control::Command({"replace", node.id}),
                       "; or delete data, let it expire, and run ",
-                      control::Command({"wipe", node.id}), " (docs/space.md)")});
+                      control::Command({"wipe", node.id}), " (docs/guides/troubleshooting.md)")});
   }
 }
 
@@ -200,7 +200,8 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
       Severity::kProblem,
       absl::StrCat("disk space is low on ", absl::StrJoin(low, ", "), ", so writes may fail"),
       "a volume that needs these nodes for its write quorum cannot grow, and read holds lapse",
-      control::Command({"volume", "list"}) + " shows what uses the space (docs/space.md)"});
+      control::Command({"volume", "list"}) +
+          " shows what uses the space (docs/guides/troubleshooting.md)"});
   if (const auto holder = LargestSpaceHolder(cluster)) {
     absl::StrAppend(&finding.why, "; other programs' files count too. Hexad's largest part, ",
                     Bytes(holder->bytes), " per copy, is ", holder->what);
@@ -213,7 +214,8 @@ void CheckDiskSpace(const control::ClusterPicture& cluster, Findings& findings) 
         {Severity::kProblem,
          absl::StrCat(volume.server, " on volume ", volume.name, " has no space left"),
          "even to delete data, it must write its own log",
-         control::Command({volume.server, volume.name, "--use-reserve"}) + " (docs/space.md)"});
+         control::Command({volume.server, volume.name, "--use-reserve"}) +
+             " (docs/guides/troubleshooting.md)"});
   }
 }
 
@@ -224,7 +226,7 @@ void CheckCacheFile(const control::VolumePicture& volume, Findings& findings) {
   findings.push_back(
       {Severity::kNote,
        absl::StrCat("volume ", volume.name, " cannot use its cache file, so reads are slower"),
-       problem, "fix that directory, or choose another with --cache-dir (docs/caches.md)"});
+       problem, "fix that directory, or choose another with --cache-dir (docs/guides/caches.md)"});
 }
 
 }  // namespace

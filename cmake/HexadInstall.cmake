@@ -5,7 +5,7 @@
 #   include/hexad/    compute/engine.h, and what it includes
 #   lib/cmake/hexad/  find_package(hexad)
 #   lib/systemd/      the units that `hexad join` enables
-#   share/            man pages, completion, the licence, alert rules and a dashboard
+#   share/            the manual, man pages, completion, the licence, alert rules and a dashboard
 #
 # All of it is made by the target `programs`, and by `all`.
 set(called hexad hexad-storage-node hexad-compute hexad-mount hexad-sim)
@@ -34,7 +34,9 @@ foreach(folder site-functions vendor-completions) # where zsh looks under /usr/l
   install(FILES cli/completion/_hexad DESTINATION share/zsh/${folder})
 endforeach()
 install(DIRECTORY cluster-scripts/deploy/systemd/ DESTINATION lib/systemd/system)
-install(FILES cmake/copyright docs/deploy.md docs/upgrades.md DESTINATION share/doc/hexad)
+install(CODE "set(SOURCE \"${PROJECT_SOURCE_DIR}\")") # for the scripts
+install(SCRIPT cmake/install_manual.cmake)
+install(FILES cmake/copyright DESTINATION share/doc/hexad)
 if(HEXAD_ARCHIVES)
   foreach(package libgrpc-dev libabsl-dev librocksdb-dev libprotobuf-dev) # OPTIONAL: a system may keep no docs
     install(FILES /usr/share/doc/${package}/copyright DESTINATION share/doc/hexad RENAME copyright.${package} OPTIONAL)
@@ -45,7 +47,6 @@ install(TARGETS hexad_flags hexad_quorum hexad_backtrack hexad_proto_generated h
                 hexad_compute_core hexad_compute_engine hexad_compute_host
         EXPORT hexad DESTINATION lib/hexad)
 install(EXPORT hexad NAMESPACE hexad:: FILE hexad-targets.cmake DESTINATION lib/cmake/hexad)
-install(CODE "set(SOURCE \"${PROJECT_SOURCE_DIR}\")")
 install(SCRIPT cmake/install_headers.cmake)
 include(CMakePackageConfigHelpers)
 configure_file(cmake/hexad-config.cmake.in ${made}/hexad-config.cmake @ONLY)

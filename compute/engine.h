@@ -67,16 +67,16 @@ struct OpenOptions {
   LeaseOptions lease = {};
   // If `read_only`: how status and logs name this handle's read holds. Default: program and pid.
   std::string reader_name = {};
-  // For replayers (docs/replication.md). A writer opens only a volume of this role. A reader that
+  // For replayers (docs/internals/replication.md). A writer opens only a volume of this role. A reader that
   // names a term also opens a volume without a complete state, and sees it empty.
   quorum::RoleClaim claim = {};
   // With `read_only`: applies the log to cached pages, instead of polling for the VDL and dropping
-  // the cache when it moves (docs/volume-replicas.md). vdl() is the applied LSN, and PinReadPoint
+  // the cache when it moves (docs/internals/replication.md). vdl() is the applied LSN, and PinReadPoint
   // asks nobody. OnDurable takes any LSN, and waits until it is applied: RETRY if it is not on the
   // history. A wait for vdl().Next() ends at every move, also a backtrack. Needs cluster level 2.
   bool follow = false;
   AzId zone = {};  // its nodes serve the reads while they respond; default: the nearest zone
-  // Keeps the pages that do not fit in `cache_bytes` on a local disk (docs/caches.md). Off by default.
+  // Keeps the pages that do not fit in `cache_bytes` on a local disk (docs/guides/caches.md). Off by default.
   CacheFileOptions cache_file = {};
   // With `read_only`, without `follow`: the one LSN at which pages will be read. Both caches then hold
   // the pages as of that LSN, instead of the newest. A read elsewhere is INVALID_ARGUMENT.
@@ -158,7 +158,7 @@ class ReadView {
 Instant LeaseClockNow();
 
 // While a writer's lease is valid, no other writer can open the volume, so its reads are current
-// (docs/leases.md). Commits need no lease. Thread-safe; may outlive its volume. Callbacks run on
+// (docs/internals/recovery.md). Commits need no lease. Thread-safe; may outlive its volume. Callbacks run on
 // some thread that must not be blocked, perhaps the caller's.
 class WriterLease {
  public:
@@ -216,9 +216,9 @@ class Volume {
 
   // The newest durable read point, pinned: PGMRPL does not pass it while the view lives. A
   // read-only open asks the segments first, if it last did so a while ago. Its views are read holds,
-  // which can lapse (docs/retention.md).
+  // which can lapse (docs/internals/forks.md).
   virtual std::shared_ptr<const ReadView> PinReadPoint() = 0;
-  // Any retained position of the history instead (docs/fork.md): time travel. OUT_OF_RANGE if it is
+  // Any retained position of the history instead (docs/internals/forks.md): time travel. OUT_OF_RANGE if it is
   // none. A view ends, for reads, when a backtrack goes below it: OUT_OF_RANGE then.
   virtual absl::StatusOr<std::shared_ptr<const ReadView>> PinReadPointAt(Lsn read_point) = 0;
   // The commits around a target: what a backtrack would do, and which read point a time means.
@@ -276,7 +276,7 @@ class Volume {
   // So many pages have a PG, and can be read. A commit beyond them makes the volume grow.
   virtual uint64_t pages_with_pg() const = 0;
   // Free space on the nodes; nothing until a write quorum has reported it to this writer. Commit refuses
-  // an MTR that would make it `full` (docs/space.md): READ_ONLY with kDiskSpacePayload. MTRs that only
+  // an MTR that would make it `full` (docs/guides/troubleshooting.md): READ_ONLY with kDiskSpacePayload. MTRs that only
   // clear or truncate are exempt; see also Mtr::UseReserve.
   virtual std::optional<quorum::VolumeSpace> FreeSpace() const { return std::nullopt; }
   virtual VolumeStatus Status() const = 0;
@@ -355,7 +355,7 @@ class Cluster {
   // ALREADY_EXISTS, INVALID_ARGUMENT (page size, name), UNAVAILABLE (no write quorum of nodes).
   virtual absl::Status Create(const std::string& name, const CreateOptions& options) = 0;
   // A new volume that begins as another one was: nothing is copied, and the parent, which may be
-  // written to meanwhile, is not disturbed (docs/fork.md). ALREADY_EXISTS: the name is taken.
+  // written to meanwhile, is not disturbed (docs/internals/forks.md). ALREADY_EXISTS: the name is taken.
   // NOT_FOUND: no such parent. OUT_OF_RANGE: the parent has no such commit, or not any more; the
   // message has the range. UNAVAILABLE: too few segments answer.
   virtual absl::StatusOr<ClonedVolume> Clone(const CloneSpec& spec) = 0;

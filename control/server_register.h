@@ -1,4 +1,4 @@
-// The register "server/VOLUME": which database server should run on a volume (docs/supervision.md).
+// The register "server/VOLUME": which database server should run on a volume (docs/guides/databases.md).
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ namespace hexad::control {
 
 inline constexpr int kMaxReplicas = 15;
 
-// What is in front of a server and beside it (docs/endpoint.md, docs/replicas.md).
+// What is in front of a server and beside it (docs/guides/replicas.md).
 //
 //   ServerSpec::port -> [PgBouncer -> pooled_port] -> endpoint -> server_port
 //   reader_port -> [PgBouncer -> pooled_reader_port] -> endpoint -> a replica, or server_port

@@ -1,4 +1,4 @@
-// Decides whether a cluster's level may rise (docs/upgrades.md). A pure function of what the nodes said.
+// Decides whether a cluster's level may rise (docs/guides/upgrades.md). A pure function of what the nodes said.
 #pragma once
 
 #include <cstdint>

@@ -20,7 +20,7 @@
 //   lock             held by the command that changes processes
 //
 // The administrator's directory of a cluster on hosts (ClusterRecord::on_hosts) runs no nodes, and
-// adds certificates, passwords and bundles (docs/formats.md).
+// adds certificates, passwords and bundles (docs/reference/formats.md).
 //
 // A folder that exists, is not empty and has no cluster.json is somebody else's: it is never
 // touched.

@@ -5,7 +5,7 @@
 //
 // A node proves by its incarnation that its disk is the one that was noted. A fresh disk in a
 // formed cluster may have held acknowledged records: it joins under its own incarnation, and
-// counts nowhere until a repair has filled it (docs/repair.md).
+// counts nowhere until a repair has filled it (docs/internals/repair.md).
 #include <random>
 
 #include "absl/strings/str_cat.h"

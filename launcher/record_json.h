@@ -11,7 +11,7 @@
 
 namespace hexad::launcher {
 
-// Of 3 the nodes' logs may hold new pages (docs/log-format.md), which an older hexad takes for damage,
+// Of 3 the nodes' logs may hold new pages (docs/reference/log-format.md), which an older hexad takes for damage,
 // and so may their notes of pages that were cleared.
 inline constexpr int kRecordFormat = 3;
 inline constexpr int kOldestRecordFormat = 2;

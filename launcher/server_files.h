@@ -1,4 +1,4 @@
-// What commands and supervisors share about a database server, in servers/VOLUME/ (docs/formats.md).
+// What commands and supervisors share about a database server, in servers/VOLUME/ (docs/reference/formats.md).
 // Reading it needs no quorum, so a server can be inspected and stopped during an outage.
 #pragma once
 

@@ -1,5 +1,5 @@
 // A file through which a backtrack reaches the replicas on the same machine before it returns, even
-// those that are paused or cut off (docs/sql-replicas.md). It grows by one byte per backtrack.
+// those that are paused or cut off (docs/guides/replicas.md). It grows by one byte per backtrack.
 #pragma once
 
 #include <cstdint>

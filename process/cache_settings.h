@@ -1,4 +1,4 @@
-// The values of --cache, --cache-disk and --cache-dir (docs/caches.md), on their way from a command
+// The values of --cache, --cache-disk and --cache-dir (docs/guides/caches.md), on their way from a command
 // line, through saved settings, to the program that opens the volume.
 #pragma once
 

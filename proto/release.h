@@ -1,4 +1,4 @@
-// This release, and the levels that it speaks (docs/upgrades.md).
+// This release, and the levels that it speaks (docs/guides/upgrades.md).
 //
 // A level stands for one wire protocol and one set of stored formats. A cluster runs at one level,
 // and every process writes at that level, whatever else it knows. A release speaks its own level and

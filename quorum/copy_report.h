@@ -1,5 +1,5 @@
 // What a storage node reports about each copy that it stores. A copy is one timeline on one member of
-// a PG. compute/repair/core/health.h compares the members' reports (docs/health.md).
+// a PG. compute/repair/core/health.h compares the members' reports (docs/internals/repair.md).
 #pragma once
 
 #include <cstddef>
@@ -19,7 +19,7 @@ enum class CopyDamage : uint8_t {
   kPermanent = 3,  // rewriting the data did not help: the disk must be replaced
 };
 
-// From a copy that stores a manifest and has promised no later epoch (docs/retention.md).
+// From a copy that stores a manifest and has promised no later epoch (docs/internals/forks.md).
 struct RetentionReport {
   Lsn vdl;
   Lsn retained_from;  // durable

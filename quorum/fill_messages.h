@@ -1,4 +1,4 @@
-// What a joining disk asks of a PG's members, and what they give (docs/repair.md, "Filling").
+// What a joining disk asks of a PG's members, and what they give (docs/internals/repair.md, "Filling").
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// A fixed-size digest of all the copies that two nodes share (docs/protocol.md, "Gossip").
+// A fixed-size digest of all the copies that two nodes share (docs/internals/protocol.md, "Gossip").
 #pragma once
 
 #include <cstddef>

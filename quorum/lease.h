@@ -1,4 +1,4 @@
-// The length of an epoch's writer lease is part of the epoch's id (docs/leases.md). Everything that
+// The length of an epoch's writer lease is part of the epoch's id (docs/internals/recovery.md). Everything that
 // stores or copies a history therefore keeps it, including nodes of older versions.
 //
 //   claimant:  0x1ea5 (16 bits) | length in units of 50 ms (8 bits) | random (40 bits)

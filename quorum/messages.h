@@ -50,7 +50,7 @@ struct CreateTimeline {
   bool ignore_retention = false;     // only the GC floor limits the fork, not R
 };
 
-// What a poll of the first PG does for the writer lease (docs/leases.md). Older nodes ignore it.
+// What a poll of the first PG does for the writer lease (docs/internals/recovery.md). Older nodes ignore it.
 enum class LeaseAction : uint8_t {
   kNone = 0,
   kRenew = 1,   // from the writer of to.epoch
@@ -58,7 +58,7 @@ enum class LeaseAction : uint8_t {
   kReturn = 3,  // nobody uses the lease of to.epoch any more
 };
 
-// Keeps a segment's GC floor at or below a read point, until it expires (docs/retention.md).
+// Keeps a segment's GC floor at or below a read point, until it expires (docs/internals/forks.md).
 struct ReadHold {
   Lsn read_point;  // None(): release it
   uint32_t ttl_ms = 0;
@@ -195,7 +195,7 @@ struct Promised {
   PgPath begun;
   std::optional<Manifest> manifest;  // at a timeline's first PG
   // The newest epoch of `begun` such that what lies before it is one and done with here
-  // (docs/fork.md, Short paths). EpochId() if there is none.
+  // (docs/internals/forks.md, Short paths). EpochId() if there is none.
   EpochId settled = EpochId();
 };
 
@@ -378,7 +378,7 @@ struct GossipFill {
   std::optional<EpochId> branch = std::nullopt;
 };
 
-// ---- scrub (docs/scrub.md) ----------------------------------------------------------------------
+// ---- scrub (docs/internals/storage.md) ----------------------------------------------------------------------
 
 // What some pages are at one LSN, for whoever compares; or the versions that make one of them.
 struct ScrubAsk {

@@ -1,4 +1,4 @@
-// What a repair asks of a storage node as a whole, and what the node reports (docs/repair.md), as
+// What a repair asks of a storage node as a whole, and what the node reports (docs/internals/repair.md), as
 // plain structs. proto/repair_codec.h turns them into bytes; the simulator passes them as they are.
 #pragma once
 
@@ -113,7 +113,7 @@ struct DropCopies {
   std::vector<PgId> pgs;
 };
 
-// Expires the history of volumes that have no writer (docs/retention.md). A segment skips a volume if
+// Expires the history of volumes that have no writer (docs/internals/forks.md). A segment skips a volume if
 // it is in another epoch or a writer is connected. The response comes at once; reports show R.
 struct ExpireHistory {
   struct Volume {

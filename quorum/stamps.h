@@ -1,4 +1,4 @@
-// Stamps detect a data directory that was restored from an old copy (docs/health.md). Each node
+// Stamps detect a data directory that was restored from an old copy (docs/internals/repair.md). Each node
 // stores stamps as it runs, and its peers remember them.
 #pragma once
 

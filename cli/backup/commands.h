@@ -1,4 +1,4 @@
-// `hexad backup` and `hexad restore` (docs/backup.md).
+// `hexad backup` and `hexad restore` (docs/guides/backup.md).
 #pragma once
 
 #include "cli/session.h"

@@ -188,7 +188,7 @@ void SayCredentials(const Session& session, const PlannedBackup& planned) {
   }
   if (now->will_expire) {
     std::cerr << "warning: these credentials are a session, and the backup fails once it expires. "
-                 "Hexad renews those of a role or a credential_process (docs/s3.md)\n";
+                 "Hexad renews those of a role or a credential_process (docs/guides/backup.md)\n";
   }
 }
 

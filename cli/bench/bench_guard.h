@@ -1,4 +1,4 @@
-// Keeps benchmarks away from volumes that are in use or hold a user's data (docs/benchmarks.md).
+// Keeps benchmarks away from volumes that are in use or hold a user's data (docs/guides/benchmarks.md).
 #pragma once
 
 #include <memory>

@@ -1,5 +1,5 @@
 // `hexad bench replica-lag`: how far volume replicas trail their writer, by write rate (as table 4 of
-// Verbitski 2017; docs/benchmarks.md).
+// Verbitski 2017; docs/guides/benchmarks.md).
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The console: a page on 127.0.0.1 that shows a cluster at work and lets people break it
-// (docs/console.md).
+// (docs/guides/console.md).
 #pragma once
 
 #include <memory>

@@ -77,7 +77,7 @@ void SayLayout(const Session& session, const launcher::HostsPlan& plan) {
           : ", with mutual TLS"));
   if (record.three_copies) {
     session.Say(
-        "  new volumes have three copies, and survive the loss of one (docs/three-copies.md)");
+        "  new volumes have three copies, and survive the loss of one (docs/guides/cluster.md)");
   }
   for (const HostRecord& host : record.deployment.hosts) {
     std::string line = absl::StrCat("  ", host.name, ": zone ", host.az, ", ",
@@ -102,7 +102,7 @@ void SayNextSteps(const Session& session, const launcher::HostsPlan& plan) {
   if (plan.new_authority) {
     session.Say(
         "This is a NEW CA: hosts and clients that have the old one reject it. See "
-        "docs/security.md.");
+        "docs/guides/security.md.");
   }
   if (plan.new_password)
     session.Say("This is a NEW password: each server uses it from its next start.");

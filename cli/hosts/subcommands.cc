@@ -99,7 +99,7 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"resume", OnHosts::kSystemd, "systemctl kill -s CONT"},
     {"restart", OnHosts::kSystemd, "systemctl restart"},
     {"down", OnHosts::kLocalOnly, "on each host: systemctl stop 'hexad-*'"},
-    {"wipe", OnHosts::kLocalOnly, "follow \"Replace a disk\" in docs/deploy.md"},
+    {"wipe", OnHosts::kLocalOnly, "follow \"Replace a disk\" in docs/guides/deploy.md"},
     {"sql", OnHosts::kReplaced, "postgres",
      "its computes have no SQL endpoint, which would let any local user backtrack a volume"},
     {"cut", OnHosts::kReplaced, kTestCluster},

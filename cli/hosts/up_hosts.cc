@@ -20,9 +20,10 @@ using ServersOnHosts = std::vector<launcher::ServerOnHosts>;
 
 absl::Status CheckNoLocalOptions(const launcher::ClusterRequest& request) {
   if (request.replicas) {
-    return control::Refused({"--replicas does not apply to a cluster on hosts",
-                             "the bundles have no unit for SQL replicas",
-                             "run one by hand with hexad-compute --replica: docs/sql-replicas.md"});
+    return control::Refused(
+        {"--replicas does not apply to a cluster on hosts",
+         "the bundles have no unit for SQL replicas",
+         "run one by hand with hexad-compute --replica: docs/guides/replicas.md"});
   }
   if (!request.nodes && !request.azs && !request.topology_file && !request.volume &&
       !request.faults && !request.direct_log && !request.repair_after_ms && !request.fill_rate &&

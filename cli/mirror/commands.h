@@ -1,4 +1,4 @@
-// hexad mirror start|stop|switch|promote (docs/regions.md). Each can be interrupted, and run again.
+// hexad mirror start|stop|switch|promote (docs/guides/mirrors.md). Each can be interrupted, and run again.
 #pragma once
 
 #include <optional>

@@ -43,7 +43,7 @@ absl::StatusOr<std::vector<std::string>> LocalOptionsOf(const launcher::Launcher
   if (revealed.ok() && !launcher.record().on_hosts()) return own.Conceal(**engine, *revealed);
   if (launcher.record().on_hosts()) {
     std::cerr << "warning: server options that may hold a password are not copied to hosts; set "
-                 "them in the server's own configuration (docs/engines.md, Settings)\n";
+                 "them in the server's own configuration (docs/guides/databases.md, Settings)\n";
     std::vector<std::string> options = theirs.spec.options;
     std::erase_if(options, [](const std::string& word) { return word.starts_with("@secret:"); });
     return options;

@@ -1,5 +1,5 @@
 // What `.load build/bin/hexad-sqlite` brings to a SQLite that knows nothing of Hexad: the VFS
-// "hexad", by which a volume is a database that can be read (docs/sql.md).
+// "hexad", by which a volume is a database that can be read (docs/reference/sql.md).
 //
 //   .open 'file:main?vfs=hexad&at=-30s'
 //

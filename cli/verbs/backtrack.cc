@@ -1,5 +1,5 @@
 // hexad backtrack VOLUME --to LSN|TIME|-30s [--dry-run]: go back in place, in milliseconds; what is
-// left behind stays a branch that can be returned to (docs/fork.md).
+// left behind stays a branch that can be returned to (docs/internals/forks.md).
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>

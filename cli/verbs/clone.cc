@@ -1,5 +1,5 @@
 // hexad clone VOLUME NEW [--at LSN|TIME|-5m]: a new volume that begins as another one was, without
-// copying anything (docs/fork.md).
+// copying anything (docs/internals/forks.md).
 #include <algorithm>
 #include <iostream>
 #include <memory>

@@ -1,5 +1,5 @@
 // hexad recover [--dry-run] [--yes] [--unsafe]: gives up the disks that are lost, when so many are
-// that no repair can begin (docs/operations.md, "A quorum is lost"). It also zeroes lost pages.
+// that no repair can begin (docs/guides/cluster.md, "A quorum is lost"). It also zeroes lost pages.
 #include <unistd.h>
 
 #include <algorithm>

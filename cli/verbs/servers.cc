@@ -1,5 +1,5 @@
 // hexad postgres|mariadb|redis [VOLUME] [--port N] [--stop] [-- SERVER OPTIONS]: the database server
-// itself, unchanged, on the files of a volume (docs/engines.md).
+// itself, unchanged, on the files of a volume (docs/guides/databases.md).
 #include "launcher/servers/servers.h"
 
 #include <functional>

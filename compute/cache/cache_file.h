@@ -1,4 +1,4 @@
-// Carries out the batches and reads of a CacheIndex on a local disk (docs/caches.md). Callers never
+// Carries out the batches and reads of a CacheIndex on a local disk (docs/guides/caches.md). Callers never
 // wait for that disk: one thread appends, and a few serve the reads that would block. They start
 // when they are first needed, so there is no thread and no file until there are pages to store.
 #pragma once

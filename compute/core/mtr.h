@@ -40,7 +40,7 @@ class Mtr {
   void set_behind(size_t behind) { behind_ = behind; }
   size_t behind() const { return behind_; }
 
-  // Commit accepts it even if the nodes' disk space is full (docs/space.md). For an MTR that frees
+  // Commit accepts it even if the nodes' disk space is full (docs/guides/troubleshooting.md). For an MTR that frees
   // space, or whose engine has checked Volume::FreeSpace itself.
   void UseReserve() { uses_reserve_ = true; }
   bool uses_reserve() const { return uses_reserve_; }

@@ -1,7 +1,7 @@
 // How far back a volume can go, as its writer decides it: marks along the log, each an LSN with the
 // commit time and the bytes of log that lay behind it, kept in the manifest so that they outlive
 // the writer. What is older than the retention window, or behind more log than is retained, may go:
-// the newest such mark is the next retention floor R (docs/fork.md).
+// the newest such mark is the next retention floor R (docs/internals/forks.md).
 //
 // Time here is commit time: between commits, quorum/writer/idle_expiry.h takes over. A long pause
 // between two marks may have been an outage or a jump of the clock, so it counts as one step.

@@ -23,7 +23,7 @@
 //                            stood still for kDrainPatience, and the next epoch starts wherever its
 //                            opening finds the durable log to end
 //   writing -> succeeding    Backtrack, once the commit to go back to has been looked up: the next
-//                            epoch forks there (docs/fork.md). A target that no history retains is
+//                            epoch forks there (docs/internals/forks.md). A target that no history retains is
 //                            refused, and the writer goes on.
 //   any -> fenced            Fenced, or Opened if somebody else wrote before our next epoch
 //

@@ -1,4 +1,4 @@
-// A TCP forwarder that holds new connections until a backend is ready (docs/endpoint.md). One thread
+// A TCP forwarder that holds new connections until a backend is ready (docs/guides/replicas.md). One thread
 // serves any number of volumes, each through an Endpoint. Both classes are thread-safe.
 //
 //   auto forwarder = Forwarder::Start();

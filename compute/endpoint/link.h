@@ -1,5 +1,5 @@
 // How supervisors and commands talk to a local cluster's endpoint process: JSON messages on the Unix
-// socket pids/endpoint.sock (docs/formats.md). Each request gets an EndpointReport as its response.
+// socket pids/endpoint.sock (docs/reference/formats.md). Each request gets an EndpointReport as its response.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
 // What the register "name/<volume>" holds, and the only ways in which it changes
-// (docs/fork.md, "Taking a name away"). Pure: the register itself is compute/io/register_client.h.
+// (docs/internals/forks.md, "Taking a name away"). Pure: the register itself is compute/io/register_client.h.
 //
 //   free --RegisterVolume, RegisterClone--> a volume's --FreeName--> free
 //   free --TakeNameFrom--> free, but no more as it was

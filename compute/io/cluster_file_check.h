@@ -9,7 +9,7 @@ namespace hexad::compute {
 
 inline constexpr char kOutdatedClusterFile[] =
     "this host's cluster file differs from that of most nodes. Install its new bundle with hexad "
-    "join, or retire the host if it was replaced (docs/deploy.md)";
+    "join, or retire the host if it was replaced (docs/guides/deploy.md)";
 
 // True if more than half of the nodes in our cluster file have another one. Blocks for up to 3 s.
 bool IsClusterFileOutdated(const ClusterNodes& nodes);

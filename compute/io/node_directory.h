@@ -1,5 +1,5 @@
 // The channels to the nodes that the cluster file lists. Nodes are added to that file and removed
-// from it while processes run (docs/repair.md), so the directory reads it again. Each time, it also
+// from it while processes run (docs/internals/repair.md), so the directory reads it again. Each time, it also
 // replaces channels that keep failing.
 #pragma once
 

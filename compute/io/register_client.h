@@ -1,8 +1,8 @@
 // Registers hold names, memberships and orders. Ballots over the six seats that rendezvous hashing
-// of the key picks decide them (docs/protocol.md, "Names"; quorum/sets/register.h). Any three answers
+// of the key picks decide them (docs/internals/protocol.md, "Names"; quorum/sets/register.h). Any three answers
 // find what a write quorum has accepted.
 //
-// Seats move between nodes (docs/repair.md, "Registers"), and the client remembers no holders. It asks
+// Seats move between nodes (docs/internals/repair.md, "Registers"), and the client remembers no holders. It asks
 // every node of the cluster file: a disk without a seat refuses, the others name theirs, and the
 // responses of a superseded disk are discarded.
 //

@@ -1,4 +1,4 @@
-// The registers that say which timelines are in use (docs/fork.md, "Dropping").
+// The registers that say which timelines are in use (docs/internals/forks.md, "Dropping").
 //
 //   name/<volume>       points to a timeline, or holds a tombstone (compute/host/volume_names.h)
 //   dropped/<timeline>  the name that the timeline had when somebody began to drop it; permanent

@@ -1,4 +1,4 @@
-// Admits a disk to a seat (docs/repair.md, "Registers"):
+// Admits a disk to a seat (docs/internals/repair.md, "Registers"):
 //
 //   0. take a number from the register "healing", and announce it in "admission";
 //   1. the other voters promise that number's ballot floor for every register;

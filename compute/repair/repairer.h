@@ -1,4 +1,4 @@
-// Looks at the cluster, and carries out the plans of a RepairWatch (docs/repair.md). Every
+// Looks at the cluster, and carries out the plans of a RepairWatch (docs/internals/repair.md). Every
 // hexad-compute runs one, and so do the verbs that repair. Many may run at once, and any may die at any
 // point: each step may be repeated, and registers decide between them.
 //

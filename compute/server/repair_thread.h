@@ -1,4 +1,4 @@
-// Runs a Repairer for as long as it lives (docs/repair.md), and logs a line for each decision.
+// Runs a Repairer for as long as it lives (docs/internals/repair.md), and logs a line for each decision.
 #pragma once
 
 #include <memory>

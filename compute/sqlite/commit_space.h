@@ -1,4 +1,4 @@
-// Which SQL transactions may commit while the nodes' disks fill up (docs/space.md).
+// Which SQL transactions may commit while the nodes' disks fill up (docs/guides/troubleshooting.md).
 #pragma once
 
 #include "absl/status/status.h"

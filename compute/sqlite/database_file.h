@@ -1,5 +1,5 @@
 // One connection's view of a database file: SQLite's locks as a snapshot, a writer's place and a
-// window (docs/transactions.md).
+// window (docs/internals/transactions.md).
 //
 //          Lock(kShared)            Lock(kReserved)                  Commit
 //   none  ---------------> shared ------------------> reserved .. exclusive ----> the same, clean

@@ -1,4 +1,4 @@
-// What a process's databases need to know about read replicas (docs/sql-replicas.md).
+// What a process's databases need to know about read replicas (docs/guides/replicas.md).
 #pragma once
 
 #include <functional>

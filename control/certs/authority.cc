@@ -137,7 +137,7 @@ absl::StatusOr<Authority> Authority::Load(std::string certificate, std::string k
   }
   if (X509_check_ca(first) == 0) return unusable("ca.crt is not an authority's certificate");
   if (proto::tls::UnixSecondsOf(*X509_get0_notAfter(first)) <= now_s) {
-    return unusable("ca.crt has expired; replace the authority (docs/security.md)");
+    return unusable("ca.crt has expired; replace the authority (docs/guides/security.md)");
   }
   return Authority(std::move(certificate), std::move(key));
 }

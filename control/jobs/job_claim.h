@@ -1,4 +1,4 @@
-// Decides which of a cluster's runners has a job (docs/supervision.md). Pure.
+// Decides which of a cluster's runners has a job (docs/guides/databases.md). Pure.
 //
 // The job's report names its runner. Another takes over by replacing exactly the report that it has
 // watched. No lease is needed: two backups store the same records, and two mirrors fence each other.

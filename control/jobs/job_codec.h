@@ -1,4 +1,4 @@
-// The JSON in the job registers, and in an image's settings (docs/formats.md). Decoders ignore unknown
+// The JSON in the job registers, and in an image's settings (docs/reference/formats.md). Decoders ignore unknown
 // keys, and return DATA_LOSS for anything else that an encoder would not write.
 #pragma once
 

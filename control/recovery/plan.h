@@ -1,4 +1,4 @@
-// What `hexad recover` will do after a lost quorum, and what it can prove (docs/operations.md, "A
+// What `hexad recover` will do after a lost quorum, and what it can prove (docs/guides/cluster.md, "A
 // quorum is lost"). Pure: a survey in, a plan out.
 //
 // The surviving disks move to a new cluster id, so that no lost disk is ever believed again. Every

@@ -1,4 +1,4 @@
-// Runs the cluster's repairs in this process, until a goal is reached (docs/repair.md). A compute
+// Runs the cluster's repairs in this process, until a goal is reached (docs/internals/repair.md). A compute
 // may run the same repairs at the same time, and goes on if this process ends.
 #pragma once
 

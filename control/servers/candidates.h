@@ -1,4 +1,4 @@
-// What each host's `hexad serve` reports about itself, in its caller metadata (docs/supervision.md).
+// What each host's `hexad serve` reports about itself, in its caller metadata (docs/guides/databases.md).
 // Commands and status depend on it. Who may serve does not.
 #pragma once
 

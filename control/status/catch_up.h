@@ -1,4 +1,4 @@
-// `hexad status --wait`: the gate between two steps of a rolling restart (docs/upgrades.md).
+// `hexad status --wait`: the gate between two steps of a rolling restart (docs/guides/upgrades.md).
 #pragma once
 
 #include <set>

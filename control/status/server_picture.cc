@@ -25,7 +25,7 @@ void AddEndpointOnHosts(const ServerSpec& spec, const std::vector<Candidate>& ca
       volume.server_status.notes.push_back(
           {absl::StrCat(one.name, " has no endpoint for volume ", volume.name),
            "its release is older, so it neither pools, pauses nor forwards",
-           "upgrade that host (docs/upgrades.md)"});
+           "upgrade that host (docs/guides/upgrades.md)"});
     } else if (one.endpoint->port != 0) {
       const bool counts = &one == active || one.endpoint->upstream_epoch == 0;
       endpoint.clients = endpoint.clients.value_or(0) + (counts ? one.endpoint->clients : 0);

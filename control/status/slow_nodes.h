@@ -1,4 +1,4 @@
-// Finds the nodes that take much longer than their peers (docs/operations.md, "A node is slow").
+// Finds the nodes that take much longer than their peers (docs/guides/cluster.md, "A node is slow").
 //
 // A busy machine slows all nodes down, and delays single writes of any. So a node is slow only if its
 // usual time is a multiple of its peers' usual time, and is longer by an amount that people notice.

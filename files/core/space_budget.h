@@ -1,4 +1,4 @@
-// Decides which changes a mount accepts while the nodes' disks fill up (docs/space.md).
+// Decides which changes a mount accepts while the nodes' disks fill up (docs/guides/troubleshooting.md).
 //
 // The nodes' last report does not include what the mount has accepted since. A change is applied if
 // it fits in the worst case, fails if the report alone forbids it, and otherwise waits for a report

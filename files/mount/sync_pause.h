@@ -1,7 +1,7 @@
 // Holds the answer to a sync back while many threads wait for a processor. Each sync costs six nodes a
 // message and a flush; a server that shares syncs among its commits gathers a larger group meanwhile.
 // The pause follows the sync, so that the threads which it releases can run as soon as the processors
-// have room. For servers that have no such pause of their own (docs/engines.md).
+// have room. For servers that have no such pause of their own (docs/guides/databases.md).
 #pragma once
 
 #include <sys/types.h>

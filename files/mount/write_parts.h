@@ -1,5 +1,5 @@
 // Tracks write() calls of which the kernel may still send further requests. No MTR is taken while one
-// is open, so that a crash cannot tear it. docs/files.md states the resulting guarantee.
+// is open, so that a crash cannot tear it. docs/guides/files.md states the resulting guarantee.
 //
 // Without the writeback cache, Linux ends a request early in these cases (fuse_fill_write_pages and
 // fuse_get_user_pages in fs/fuse/file.c, 5.10 to 6.18, with 4 KiB pages):

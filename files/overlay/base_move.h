@@ -1,4 +1,4 @@
-// Moves the files of an overlay to a new base, while the standby uses them (docs/overlay.md).
+// Moves the files of an overlay to a new base, while the standby uses them (docs/internals/replication.md).
 #pragma once
 
 #include <cstdint>

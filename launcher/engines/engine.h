@@ -3,7 +3,7 @@
 // redis.cc); serve_script.h runs them.
 //
 // A volume is a prefix of what was written to it, whatever ended its mount, and no write() is torn
-// (docs/engines.md). Several settings follow from that, and each says how.
+// (docs/guides/databases.md). Several settings follow from that, and each says how.
 #pragma once
 
 #include <csignal>

@@ -44,7 +44,7 @@ std::string MariadbRefusal(const std::string& name, const std::string& value) {
   if (name == "port") return "set the port with --port, before the --";
   if (name == "datadir" || name == "chroot") {
     return absl::StrCat("the data must be in the volume; import ", value,
-                        " instead (docs/mariadb.md)");
+                        " instead (docs/guides/mariadb-redis.md)");
   }
   if (name.starts_with("defaults-")) return "copy the file to mariadb/data/my.cnf in the volume";
   if (value.empty() && (name == "skip-networking" || kNoServer.contains(name))) {

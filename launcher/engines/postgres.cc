@@ -36,8 +36,9 @@ ServerOption PostgresOption(const std::string& assignment, std::vector<std::stri
   } else if (name == "port") {
     option.refusal = "set the port with --port, before the --";
   } else if (name == "data_directory") {
-    option.refusal = absl::StrCat("the data must be in the volume; import ",
-                                  assignment.substr(equals + 1), " instead (docs/postgres.md)");
+    option.refusal =
+        absl::StrCat("the data must be in the volume; import ", assignment.substr(equals + 1),
+                     " instead (docs/guides/postgres.md)");
   } else {
     option.line = PostgresLine(name, assignment.substr(equals + 1));
   }

@@ -48,7 +48,7 @@ ServerOption RedisOption(std::vector<std::string> words) {
     option.refusal = "set the port with --port, before the --";
   } else if (option.name == "dir") {
     option.refusal = absl::StrCat("the data must be in the volume; import ", option.words.back(),
-                                  " instead (docs/redis.md)");
+                                  " instead (docs/guides/mariadb-redis.md)");
   } else if (option.name == "daemonize" && !option.words.back().ends_with("no")) {
     option.refusal = "the server must stay in the foreground to be supervised";
   }

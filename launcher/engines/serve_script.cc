@@ -172,7 +172,7 @@ std::string NextAfterFailedStart(const Engine& engine, const std::string& volume
                                          "another volume or enlarge the disks"
                                        : "add --use-reserve";
   return absl::StrCat(control::Command({"logs", volume}), "; if it has no space left, ", for_space,
-                      " (docs/space.md); if a setting is the cause, override it: ",
+                      " (docs/guides/troubleshooting.md); if a setting is the cause, override it: ",
                       control::Command({engine.name, volume}), " -- ", engine.option_syntax);
 }
 

@@ -1,6 +1,6 @@
 // The shell script that runs in a volume's mount, prepares the data and becomes the server.
 //
-// It runs in the volume's directory ENGINE/ (docs/formats.md, Server volumes) and calls these
+// It runs in the volume's directory ENGINE/ (docs/reference/formats.md, Server volumes) and calls these
 // functions of Engine::script in this order. A crash can repeat any of them.
 //
 //   find_programs       always: sets $version, and refuses data of an unusable version

@@ -1,4 +1,4 @@
-// Edits the saved options of a server: the words after "--" (docs/engines.md, Settings).
+// Edits the saved options of a server: the words after "--" (docs/guides/databases.md, Settings).
 // Messages name options but never show their values, which may be passwords.
 #pragma once
 

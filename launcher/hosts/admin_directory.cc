@@ -73,7 +73,7 @@ absl::StatusOr<std::string> ReadSecret(const ClusterDir& dir, const std::string&
   return control::Failed(
       absl::StatusCode::kFailedPrecondition,
       {absl::StrCat("cannot read ", dir.shown(), "/", name), std::string(text.status().message()),
-       "restore it from a backup, or replace the CA as docs/security.md describes"});
+       "restore it from a backup, or replace the CA as docs/guides/security.md describes"});
 }
 
 absl::StatusOr<Authority> LoadAuthority(const ClusterDir& dir) {

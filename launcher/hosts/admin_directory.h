@@ -1,4 +1,4 @@
-// The secrets and bundles in the administrator's directory (docs/formats.md). No function contacts a host.
+// The secrets and bundles in the administrator's directory (docs/reference/formats.md). No function contacts a host.
 #pragma once
 
 #include <string>

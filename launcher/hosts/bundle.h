@@ -1,5 +1,5 @@
 // What `hexad init` packs for one host and `hexad join` installs: a tar archive with the files of
-// /etc/hexad, and a manifest that lists them with their checksums (docs/formats.md).
+// /etc/hexad, and a manifest that lists them with their checksums (docs/reference/formats.md).
 #pragma once
 
 #include <cstddef>

@@ -3,7 +3,7 @@
 // A cluster is formed once, from six founders that are all empty and all respond. If any node is
 // already formed, its id and roster stand, so another copy of the directory can complete an
 // interrupted forming. A disk that the roster does not list joins without a vote, and counts toward
-// no quorum until a repair has rebuilt it (docs/repair.md). No I/O.
+// no quorum until a repair has rebuilt it (docs/internals/repair.md). No I/O.
 #pragma once
 
 #include <cstddef>

@@ -78,7 +78,7 @@ absl::StatusOr<std::optional<Manifest>> CheckSuccessor(const JoinRequest& reques
          absl::StrCat("it would stop ", NodeUnitsOf(*installed), " and start ", NodeUnitsOf(next),
                       ", which --force does not allow"),
          "restore that cluster's cluster.json; to reuse this host, first retire it as "
-         "docs/deploy.md describes"});
+         "docs/guides/deploy.md describes"});
   }
   if (request.force) return installed.ok() ? std::optional(*installed) : std::nullopt;
   const std::string bundle = control::Quoted(request.bundle);

@@ -15,7 +15,7 @@
 
 namespace hexad::launcher {
 
-// Each host uses the same ports (docs/deploy.md). Nodes and servers count up from theirs.
+// Each host uses the same ports (docs/guides/deploy.md). Nodes and servers count up from theirs.
 inline constexpr int kHostNodePort = 7401;
 inline constexpr int kHostMountPort = 7410;
 inline constexpr int kHostMetricsOffset = 2000;  // from a gRPC port to its metrics port

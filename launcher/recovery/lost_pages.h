@@ -1,5 +1,5 @@
 // Pages that are damaged on every copy. Reads of them fail until a writer replaces them with zeros
-// (docs/operations.md, "Damaged pages").
+// (docs/guides/cluster.md, "Damaged pages").
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // What commands and supervisors share about the read replicas of a local database server
-// (docs/formats.md), and their status.
+// (docs/reference/formats.md), and their status.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// A backup: one thread archives, and another lists, expires, refreshes and verifies (docs/backup.md).
+// A backup: one thread archives, and another lists, expires, refreshes and verifies (docs/guides/backup.md).
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>

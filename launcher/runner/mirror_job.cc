@@ -1,4 +1,4 @@
-// A mirror job (docs/regions.md). One thread watches the volume's role, and follows the primary while
+// A mirror job (docs/guides/mirrors.md). One thread watches the volume's role, and follows the primary while
 // that is `mirror`. Another compares terms with the peers while it is `primary`: a peer that is down
 // must not delay the first.
 #include <algorithm>

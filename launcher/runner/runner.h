@@ -1,4 +1,4 @@
-// `hexad runner`: runs a cluster's registered backups and mirrors (docs/supervision.md). A local
+// `hexad runner`: runs a cluster's registered backups and mirrors (docs/guides/databases.md). A local
 // cluster has one, and a cluster on hosts has one on each host.
 #pragma once
 

@@ -1,4 +1,4 @@
-// A runner's Prometheus metrics (docs/reference.md).
+// A runner's Prometheus metrics (docs/reference/json-metrics.md).
 #pragma once
 
 #include <map>

@@ -29,7 +29,7 @@ absl::Status RegisterRestoredOnHosts(Launcher& launcher, const std::string& volu
     } else {
       warnings.push_back(absl::StrCat("the option ", option.name,
                                       " is left out: it may contain a password, and cannot be "
-                                      "saved on hosts (docs/engines.md, Settings)"));
+                                      "saved on hosts (docs/guides/databases.md, Settings)"));
     }
   }
   return control::ServerRegister(launcher.cluster(), volume).Write(spec).status();

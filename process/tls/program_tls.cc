@@ -33,7 +33,7 @@ absl::StatusOr<const proto::tls::Credentials*> StartTls(const std::string& direc
              address.has_value() && !IsLoopbackHost(address->host)) {
     spdlog::warn(
         "listening on {} without TLS: anyone who can connect can read and change all data. "
-        "Use --tls (docs/security.md)",
+        "Use --tls (docs/guides/security.md)",
         listen);
   }
   return credentials;

@@ -59,9 +59,9 @@ absl::Status ExplainChainError(X509_STORE_CTX& chain, const std::string& directo
   const char* file = X509_STORE_CTX_get_error_depth(&chain) == 0 ? "tls.crt" : "ca.crt";
   if (error == X509_V_ERR_CERT_HAS_EXPIRED) {
     const int64_t end = UnixSecondsOf(*X509_get0_notAfter(failed));
-    return BadCertificateFile(
-        directory, file,
-        absl::StrCat("expired on ", FormatUnixSeconds(end), "; renew it (docs/security.md)"));
+    return BadCertificateFile(directory, file,
+                              absl::StrCat("expired on ", FormatUnixSeconds(end),
+                                           "; renew it (docs/guides/security.md)"));
   }
   if (error == X509_V_ERR_CERT_NOT_YET_VALID) {
     const int64_t start = UnixSecondsOf(*X509_get0_notBefore(failed));

@@ -119,7 +119,7 @@ absl::Status CheckServerCertificate(const SSL& ssl, const Credentials& credentia
                                  "/ca.crt; does it belong to another cluster?");
   if (result == X509_V_ERR_CERT_HAS_EXPIRED) {
     why = absl::StrCat("expired on ", FormatUnixSeconds(UnixSecondsOf(*X509_get0_notAfter(peer))),
-                       "; renew it (docs/security.md)");
+                       "; renew it (docs/guides/security.md)");
   } else if (result == X509_V_ERR_CERT_NOT_YET_VALID) {
     why = "is not valid yet; check the clocks";
   } else if (result == X509_V_ERR_HOSTNAME_MISMATCH) {

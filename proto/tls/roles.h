@@ -1,4 +1,4 @@
-// Who may call which gRPC method (docs/security.md). A certificate's common name is ROLE.NAME.
+// Who may call which gRPC method (docs/guides/security.md). A certificate's common name is ROLE.NAME.
 #pragma once
 
 #include <optional>

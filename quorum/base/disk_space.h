@@ -1,4 +1,4 @@
-// Free disk space as nodes report it, and what a writer may still do with it (docs/space.md).
+// Free disk space as nodes report it, and what a writer may still do with it (docs/guides/troubleshooting.md).
 //
 // A log cannot skip records: once the nodes refuse one, even a deletion waits behind it. So writers
 // refuse changes early, before they have LSNs, and leave a reserve for the changes that free space.

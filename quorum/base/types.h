@@ -1,4 +1,4 @@
-// The nouns of the protocol as types. The words are those of docs/protocol.md; this file gives
+// The nouns of the protocol as types. The words are those of docs/internals/protocol.md; this file gives
 // each its width, its smallest value and its "none".
 #pragma once
 

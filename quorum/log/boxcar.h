@@ -3,7 +3,7 @@
 // It is encoded once by the writer, sent to six nodes as it is, stored as it is, and handed on by
 // gossip and by refill as it is. One checksum covers where it belongs and what it says. It also
 // carries the VDL and PGMRPL of the moment it was sealed, so that "the highest VDL heard" survives
-// a node's restart without a write of its own. docs/log-format.md gives the layout.
+// a node's restart without a write of its own. docs/reference/log-format.md gives the layout.
 #pragma once
 
 #include <cstdint>

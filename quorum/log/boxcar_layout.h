@@ -1,5 +1,5 @@
 // Where the fields of a boxcar header stand. Private to the codecs of the plain and the short form;
-// docs/log-format.md is the prose.
+// docs/reference/log-format.md is the prose.
 #pragma once
 
 #include "quorum/base/bytes.h"

@@ -1,4 +1,4 @@
-// Which log positions a history consists of (docs/recovery.md).
+// Which log positions a history consists of (docs/internals/recovery.md).
 //
 // An epoch's visible log is the path from it to the root, each ancestor cut at the fork of its
 // child:

@@ -1,4 +1,4 @@
-// Several steps of a history told as one (docs/fork.md, Short paths).
+// Several steps of a history told as one (docs/internals/forks.md, Short paths).
 //
 //   before   root > e1 [1,900] > e2 [1901,2400] > e3 [empty at 2400] > e4 [4401,5000] > e5 ...
 //   after    root > e4 [1,5000] > e5 ...             once every segment knows e5 and is done with

@@ -1,5 +1,5 @@
 // A history as one PG sees it: the path, where the PG's own chain stood at each fork, and the
-// branches that backtracks left behind on the way (docs/fork.md).
+// branches that backtracks left behind on the way (docs/internals/forks.md).
 //
 // A segment that missed several openings can tell from this alone how much of its chain still
 // counts: it finds the last step that it shares, and cuts its SCL to that step's tail.

@@ -1,4 +1,4 @@
-// The redo record: one change to one page. docs/log-format.md gives the layout byte by byte.
+// The redo record: one change to one page. docs/reference/log-format.md gives the layout byte by byte.
 //
 // Three back-links make holes visible (Verbitski 2018, section 2.2):
 //   volume_prev  the previous LSN of the timeline     finds holes in the volume   (VCL)

@@ -1,5 +1,5 @@
 // Where the fields of a record header stand, and the checks that need nothing but its bytes. Shared
-// by the codecs of records and of boxcars, private to them; docs/log-format.md is the prose.
+// by the codecs of records and of boxcars, private to them; docs/reference/log-format.md is the prose.
 //
 // The checks live in a header because DecodeBoxcar runs them for every record on six nodes: they
 // compile to a dozen compares on one cache line, with no call, no allocation and no status.

@@ -1,5 +1,5 @@
 // The short form of a boxcar: its headers as differences and varints. A commit that travels alone has
-// 144 bytes of headers in the plain form, and about 64 in this one. docs/log-format.md has the grammar.
+// 144 bytes of headers in the plain form, and about 64 in this one. docs/reference/log-format.md has the grammar.
 //
 // The short form carries the plain form's checksum. DecodeBoxcar restores the plain form first, so both
 // pass the same checks, and nothing behind it sees a short one.

@@ -1,4 +1,4 @@
-// Since when this process has known a volume's commits to be durable (docs/retention.md). A commit is
+// Since when this process has known a volume's commits to be durable (docs/internals/forks.md). A commit is
 // at least that old, whatever the wall clock says. Time before the process started does not count.
 #pragma once
 

@@ -22,7 +22,7 @@ struct Member {
   friend bool operator==(const Member&, const Member&) = default;
 };
 
-// One place of a PG goes from the leaving disk to the joining one (docs/repair.md).
+// One place of a PG goes from the leaving disk to the joining one (docs/internals/repair.md).
 struct Replacement {
   uint8_t leaving = 0;  // indices of Membership::members
   uint8_t joining = 0;
@@ -95,7 +95,7 @@ struct Manifest {
   GeometryEpoch geometry_epoch{1};  // raised by every change of what follows
   Retention retention;
   // R, the retention floor: nobody reads or forks below it. No segment's GC floor is higher than
-  // the R that some write quorum of the first PG keeps (docs/fork.md).
+  // the R that some write quorum of the first PG keeps (docs/internals/forks.md).
   Lsn retained_from;
   std::vector<RetentionMark> marks;  // by LSN; the first may lie at or below R
   EpochId written_in;                // whose Begin wrote this; set by the segment that keeps it

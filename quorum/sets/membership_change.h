@@ -1,4 +1,4 @@
-// The only steps by which a membership changes (docs/repair.md). Each gives the next epoch, whose
+// The only steps by which a membership changes (docs/internals/repair.md). Each gives the next epoch, whose
 // quorums meet those of the epoch before.
 //
 //   stable --StartFilling--> filling --CountBoth--> dual --HandOver--> stable, with the new disk

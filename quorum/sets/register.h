@@ -40,7 +40,7 @@ inline constexpr uint64_t kMaxBallotNumber = uint64_t{1} << 62;
 inline constexpr size_t kMaxRegisterKeyBytes = 256;
 inline constexpr size_t kMaxRegisterValueBytes = size_t{64} * 1024;
 
-// A disk that did not form the cluster votes only after a healing (docs/repair.md, "Registers").
+// A disk that did not form the cluster votes only after a healing (docs/internals/repair.md, "Registers").
 // Each healing has a number of its own, and every acceptor that takes part promises this ballot for
 // all registers, known or not. It lies above every ballot that was begun before the healing.
 inline constexpr Ballot BallotFloor(uint32_t healing) { return {uint64_t{healing} << 32, 0}; }

@@ -1,4 +1,4 @@
-// Who may write a volume, and which of its states may be read (docs/replication.md).
+// Who may write a volume, and which of its states may be read (docs/internals/replication.md).
 //
 // It is part of the manifest, so only the volume's current writer changes it, and every volume
 // recovery sees the last change that reached a write quorum.
@@ -81,7 +81,7 @@ absl::Status CheckReadable(const ReplicationState& state, const std::string& vol
 // OUT_OF_RANGE unless the commit is a complete state.
 absl::Status CheckComplete(const ReplicationState& state, Lsn commit, const std::string& volume);
 
-// The same bytes are stored and sent (docs/formats.md).
+// The same bytes are stored and sent (docs/reference/formats.md).
 void AppendPosition(std::string& out, const LogPosition& position);
 LogPosition ReadPosition(ByteReader& in);
 std::string EncodeReplication(const ReplicationState& state);  // the default is empty

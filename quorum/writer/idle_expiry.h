@@ -1,4 +1,4 @@
-// When a writer that commits nothing raises the retention floor R (docs/retention.md).
+// When a writer that commits nothing raises the retention floor R (docs/internals/forks.md).
 #pragma once
 
 #include <algorithm>

@@ -186,7 +186,7 @@ struct WriterOptions {
   Duration resend_after = Duration::Millis(500);
   Duration announce_after = Duration::Millis(5);  // VDL told by an empty Append if no boxcar did
   Duration heartbeat = Duration::Seconds(1);
-  // Compress long payloads, and send boxcars of short ones in the short form (docs/log-format.md).
+  // Compress long payloads, and send boxcars of short ones in the short form (docs/reference/log-format.md).
   bool packs_log = false;
 };
 

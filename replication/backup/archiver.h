@@ -1,5 +1,5 @@
 // The continuous backup of one volume: it stores the log as it is committed, and an image now and then
-// (docs/replication.md). It only reads the cluster, and deletes nothing.
+// (docs/internals/replication.md). It only reads the cluster, and deletes nothing.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// One pass of a running backup over its series (docs/replication.md). The steps are apart, so that
+// One pass of a running backup over its series (docs/internals/replication.md). The steps are apart, so that
 // the caller can act on the diagnosis before the long ones. Each can be interrupted at any point.
 //
 // Not thread-safe.

@@ -1,4 +1,4 @@
-// Restores one state of a series into a new volume (docs/backup.md).
+// Restores one state of a series into a new volume (docs/guides/backup.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Checks that a series restores (docs/backup.md). It needs no cluster.
+// Checks that a series restores (docs/guides/backup.md). It needs no cluster.
 //
 // The strongest check replays the log from one image, and compares the result with the next image,
 // which the storage nodes built independently.

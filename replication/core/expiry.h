@@ -1,4 +1,4 @@
-// Decides which objects of a series may be deleted (docs/replication.md). Pure.
+// Decides which objects of a series may be deleted (docs/internals/replication.md). Pure.
 //
 // It keeps the plans of all snapshots and of every moment in the window, and one image more with its
 // log, for restores that are under way. The window ends at the newest commit, not at the present, so

@@ -1,4 +1,4 @@
-// The contents of an image's index and of its chunks (docs/archive-format.md).
+// The contents of an image's index and of its chunks (docs/reference/log-format.md).
 #pragma once
 
 #include <cstddef>

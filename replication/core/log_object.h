@@ -1,4 +1,4 @@
-// The contents of a log object (docs/archive-format.md), and cuts of its commits.
+// The contents of a log object (docs/reference/log-format.md), and cuts of its commits.
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-// The names of a series' objects (docs/archive-format.md). They say all that planning needs, so a
+// The names of a series' objects (docs/reference/log-format.md). They say all that planning needs, so a
 // listing can always rebuild the catalog. None of these names ever gets other contents.
 #pragma once
 

@@ -1,5 +1,5 @@
 // When a running backup stores an object again, so that a bucket's lifecycle rule never deletes one
-// that is needed (docs/replication.md). Pure.
+// that is needed (docs/internals/replication.md). Pure.
 //
 // Listings need not have modification times. So an object is due at fixed intervals from the time in
 // its name, and one time for the whole series says how far these refreshes are done.

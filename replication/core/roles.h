@@ -1,4 +1,4 @@
-// Every decision about a volume's role and term (docs/replication.md). Pure: each function takes what
+// Every decision about a volume's role and term (docs/internals/replication.md). Pure: each function takes what
 // the manifests say, and returns what one of them shall say.
 //
 //                switch, step 1              switch, step 2; or cloned for a fail back

@@ -1,4 +1,4 @@
-// The two objects of a series that are overwritten (docs/archive-format.md). Both are hints: a series
+// The two objects of a series that are overwritten (docs/reference/log-format.md). Both are hints: a series
 // restores without them, and an older version of either is still true.
 #pragma once
 

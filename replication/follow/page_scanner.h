@@ -21,7 +21,7 @@ absl::StatusOr<std::vector<compute::PageSnapshot>> ReadAll(compute::Volume& volu
                                                            Lsn read_point);
 
 // Its read hold keeps the pages and the log after them while it lives, within the limits of
-// docs/retention.md. Reads fail with OUT_OF_RANGE once that has lapsed, or after a backtrack below it.
+// docs/internals/forks.md. Reads fail with OUT_OF_RANGE once that has lapsed, or after a backtrack below it.
 class PageScanner {
  public:
   // Of a volume that is open. REQUIRES: `at` is a commit, or None().

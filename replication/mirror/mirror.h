@@ -1,4 +1,4 @@
-// Keeps a mirror up to date with its primary in another cluster (docs/regions.md).
+// Keeps a mirror up to date with its primary in another cluster (docs/guides/mirrors.md).
 #pragma once
 
 #include <cstddef>

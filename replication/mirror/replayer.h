@@ -1,4 +1,4 @@
-// Writes a volume from another one's images and log: a mirror, or a restore (docs/replication.md).
+// Writes a volume from another one's images and log: a mirror, or a restore (docs/internals/replication.md).
 //
 // It is an ordinary writer with its own LSNs. Nobody sees its commits until it *publishes* them: the
 // manifest then names the last one, and the source position whose pages it has. A successor

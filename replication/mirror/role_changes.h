@@ -1,4 +1,4 @@
-// Starts a mirror, switches to it, promotes it, and fails back (docs/regions.md). Each function can be
+// Starts a mirror, switches to it, promotes it, and fails back (docs/guides/mirrors.md). Each function can be
 // interrupted at any point, and run again. core/roles.h makes the decisions.
 //
 // The volume has the same name in both clusters. Database servers are the caller's business.

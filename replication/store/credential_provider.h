@@ -1,4 +1,4 @@
-// Finds the S3 credentials of an archive's location, and renews temporary ones (docs/s3.md).
+// Finds the S3 credentials of an archive's location, and renews temporary ones (docs/guides/backup.md).
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// An object as it is stored: compressed, encrypted, and bound to its name (docs/archive-format.md).
+// An object as it is stored: compressed, encrypted, and bound to its name (docs/reference/log-format.md).
 #pragma once
 
 #include <array>

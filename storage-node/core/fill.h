@@ -1,4 +1,4 @@
-// A joining disk copies its segment from the PG's members, in rounds (docs/repair.md, "Filling").
+// A joining disk copies its segment from the PG's members, in rounds (docs/internals/repair.md, "Filling").
 //
 //   survey --> timelines --> for each, ancestors first: [mark --> pages --> old log] --> log --> tails
 //      ^                                                 only once                                |

@@ -1,4 +1,4 @@
-// The steps of a fill that copy one timeline's log (docs/repair.md, "Filling").
+// The steps of a fill that copy one timeline's log (docs/internals/repair.md, "Filling").
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The steps of a fill that copy one timeline's page store (docs/repair.md, "Filling").
+// The steps of a fill that copy one timeline's page store (docs/internals/repair.md, "Filling").
 #pragma once
 
 #include <cstdint>

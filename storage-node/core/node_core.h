@@ -36,7 +36,7 @@ namespace hexad::storage_node {
 // ---- the core -----------------------------------------------------------------------------------
 
 // From this level on, log is deleted before an absent member has it, and pages may be holes
-// (docs/upgrades.md).
+// (docs/guides/upgrades.md).
 inline constexpr uint32_t kBoundedSpaceLevel = 3;
 
 struct NodeOptions {

@@ -186,7 +186,7 @@ struct DiskSpaceChanged {
   bool low = false;
 };
 
-// The cluster's level (docs/upgrades.md) has risen, durably.
+// The cluster's level (docs/guides/upgrades.md) has risen, durably.
 struct LevelRaised {
   uint32_t level = 0;
 };

@@ -1,5 +1,5 @@
 // A segment's timelines as a family: clones are made out of their parents, and keep what they see
-// of them (docs/fork.md). Which clones continue a timeline is told by their histories: a clone's
+// of them (docs/internals/forks.md). Which clones continue a timeline is told by their histories: a clone's
 // root is on its path for ever.
 #pragma once
 

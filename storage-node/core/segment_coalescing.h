@@ -23,7 +23,7 @@ class SegmentCoalescing {
   void SetPolicy(const Policy& policy) { policy_ = policy; }
 
   // Has a timeline been opened so often that its history should be told more shortly, which waits
-  // for what lies before the newest opening to be coalesced here (docs/fork.md, Short paths)?
+  // for what lies before the newest opening to be coalesced here (docs/internals/forks.md, Short paths)?
   bool HasLongPath() const;
   // That, or a joining disk waits for pages that are still log here.
   bool IsUrgent() const;

@@ -1,4 +1,4 @@
-// A segment's side of the writer lease of one timeline (docs/leases.md). Nothing here is stored:
+// A segment's side of the writer lease of one timeline (docs/internals/recovery.md). Nothing here is stored:
 // it only shortens a successor's wait, so forgetting it is safe.
 #pragma once
 

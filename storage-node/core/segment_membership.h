@@ -1,4 +1,4 @@
-// A segment's side of a change of membership (docs/repair.md): installing one, and what follows from
+// A segment's side of a change of membership (docs/internals/repair.md): installing one, and what follows from
 // it for this disk.
 //
 //   the new membership lists this disk   then

@@ -1,5 +1,5 @@
 // A segment's side of opening a volume: poll, seal, inventory, fetch, refill, begin
-// (docs/recovery.md).
+// (docs/internals/recovery.md).
 #pragma once
 
 #include "quorum/messages.h"

@@ -1,5 +1,5 @@
 // Which records a PG's chain consists of, once the hot log is gone: what a fork at an old LSN or
-// time needs to know (docs/fork.md). For each run of records of one epoch that a coalescing folds
+// time needs to know (docs/internals/forks.md). For each run of records of one epoch that a coalescing folds
 // there is one entry: their LSNs, which of them are CPLs, and these CPLs' commit times.
 //
 // An entry lies in the page store as an image of a page that no volume has, under its first

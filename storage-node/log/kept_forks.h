@@ -1,4 +1,4 @@
-// Which forks a timeline's page store can serve (docs/fork.md). Garbage collection keeps what the
+// Which forks a timeline's page store can serve (docs/internals/forks.md). Garbage collection keeps what the
 // local clones read, so below the GC floor only their forks are readable. A timeline never reuses
 // an LSN, so a fork point identifies a history.
 #pragma once

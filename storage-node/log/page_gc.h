@@ -1,4 +1,4 @@
-// Decides which versions of a page survive a sweep (docs/sweep.md). Pure.
+// Decides which versions of a page survive a sweep (docs/internals/storage.md). Pure.
 //
 // Everything above the GC floor stays. At or below it, a version stays if a reader uses it. The
 // readers are the head at the floor and each fork, like snapshots in RocksDB. A reader uses the

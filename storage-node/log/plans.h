@@ -73,7 +73,7 @@ struct LogPlan {
   std::optional<quorum::LogNews> news = std::nullopt;
 };
 
-// Some pages as of one LSN, for comparison (docs/scrub.md).
+// Some pages as of one LSN, for comparison (docs/internals/storage.md).
 struct ScrubPlan {
   quorum::Envelope envelope;
   std::vector<ReadPlan> pages;
@@ -85,7 +85,7 @@ struct ScrubPlan {
   uint64_t generation = 0;                    // SegmentTimeline's
 };
 
-// What a joining disk has asked for, or what it checks of its own (docs/repair.md). A LogPlan
+// What a joining disk has asked for, or what it checks of its own (docs/internals/repair.md). A LogPlan
 // without a path takes every boxcar that begins in its range.
 struct FillPlan {
   quorum::Envelope envelope;

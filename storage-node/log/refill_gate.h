@@ -1,4 +1,4 @@
-// Back-pressure on the log that a recovery copies to a lagging segment (docs/recovery.md, Catch-up).
+// Back-pressure on the log that a recovery copies to a lagging segment (docs/internals/recovery.md, Catch-up).
 //
 // That log stays in memory until it is coalesced, and a segment may lack hours of it. So a refill is
 // refused while the hot log is full and room is being made; the recovery sends it again. If nothing

@@ -9,7 +9,7 @@
 // coalesced <= vdl heard: only what can never be annulled leaves the hot log. So everything that an
 // opening asks for (records above the VDL) is always here.
 //
-// "Coalesced" speaks of every history that is kept, the head and the branches (docs/fork.md):
+// "Coalesced" speaks of every history that is kept, the head and the branches (docs/internals/forks.md):
 // whatever one of them sees at or below the mark is in the page store. After a backtrack the mark
 // may lie above SCL, on the branch that was left.
 #pragma once

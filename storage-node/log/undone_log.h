@@ -1,4 +1,4 @@
-// Lets a PG that gets no more records pass what a backtrack has undone (docs/fork.md).
+// Lets a PG that gets no more records pass what a backtrack has undone (docs/internals/forks.md).
 //
 // The GC floor never exceeds the coalesced mark, and the mark moves with the PG's own records. A PG
 // that only the undone log used would therefore keep that branch for ever. So the mark may also

@@ -12,7 +12,7 @@ struct ValueOptions {
   uint64_t bulk_bytes = uint64_t{64} << 10;
   // Files of small timelines are closed earlier, at an eighth of this or more.
   uint64_t file_bytes = uint64_t{32} << 20;
-  // Cleaning stays above this much free space if it can (docs/space.md), and uses only its share.
+  // Cleaning stays above this much free space if it can (docs/guides/troubleshooting.md), and uses only its share.
   uint64_t reserve_bytes = 0;
   uint64_t nodes_on_disk = 1;
   // Receives problems that fail no call. Called from any thread.

@@ -1,5 +1,5 @@
 // The store of a running node: large values in append-only files, everything else in a
-// RocksDbSegmentStore, called the index. docs/value-files.md describes the design.
+// RocksDbSegmentStore, called the index. docs/internals/storage.md describes the design.
 //
 // The index's guarantees about crashes and failed writes hold, because of two ordering rules:
 // - A value and its file's directory entry are durable before its pointer is written.

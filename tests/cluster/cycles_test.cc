@@ -3,7 +3,7 @@
 // every few of them every acknowledged MTR is there, none is partly applied, and six segments are
 // equal.
 //
-// A few by default. The long forms (docs/testing.md has the figures; HEXAD_SEED chooses the
+// A few by default. The long forms (CONTRIBUTING.md has the figures; HEXAD_SEED chooses the
 // victims):
 //   HEXAD_KILLS=1000 build/tests/bin/cluster_cycles_test --gtest_filter=Cycles.Kill*
 //   HEXAD_POWER_CUTS=200 build/tests/bin/cluster_cycles_test --gtest_filter=PowerCuts.*

@@ -1,4 +1,4 @@
-// What docs/troubleshooting.md says of failures, where no other test tries it: the situation
+// What docs/guides/troubleshooting.md says of failures, where no other test tries it: the situation
 // is made, the text must name it, and what it advises must help.
 #include <gmock/gmock.h>
 #include <grpcpp/create_channel.h>

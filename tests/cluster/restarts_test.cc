@@ -1,5 +1,5 @@
 // A volume that is opened again and again: its path stays short, because what nobody needs apart is
-// told as one step (docs/fork.md, Short paths). HEXAD_RESTARTS=10000 for the long form.
+// told as one step (docs/internals/forks.md, Short paths). HEXAD_RESTARTS=10000 for the long form.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>

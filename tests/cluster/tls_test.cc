@@ -53,7 +53,7 @@ std::set<std::string> AllMethods() {
   return methods;
 }
 
-// As docs/security.md lists them.
+// As docs/guides/security.md lists them.
 bool MayCall(Role role, const std::string& method) {
   static const std::map<Role, std::string> kAdded = {
       {Role::kNode,

@@ -1,4 +1,4 @@
-# What others measure: scripts in sqllogictest's format, and SQLite's own suites (docs/testing.md).
+# What others measure: scripts in sqllogictest's format, and SQLite's own suites (CONTRIBUTING.md).
 find_package(OpenSSL REQUIRED)
 hexad_library(hexad_test_script SOURCES parse_script.cc check_script.cc made_script.cc
               LINK hexad_quorum OpenSSL::Crypto absl::status absl::statusor absl::strings

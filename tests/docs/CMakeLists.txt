@@ -7,8 +7,8 @@ set_tests_properties(docs.links PROPERTIES LABELS fast TIMEOUT 120)
 
 set(paste commands_test.py $<TARGET_FILE:hexad>)
 hexad_python_test(docs.readme ${paste} README.md)
-hexad_python_test(docs.guides ${paste} docs/engines.md docs/faults.md docs/files.md docs/operations.md docs/sql.md
-                  docs/time-travel.md)
+hexad_python_test(docs.guides ${paste} docs/guides/cluster.md docs/guides/databases.md docs/guides/faults.md
+                  docs/guides/files.md docs/guides/time-travel.md docs/reference/sql.md)
 math(EXPR timeout "600 * ${HEXAD_PATIENCE}")
 set_tests_properties(docs.readme docs.guides PROPERTIES TIMEOUT ${timeout} SKIP_RETURN_CODE 77
                                                         WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})

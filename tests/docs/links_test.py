@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Checks relative links and anchors in Markdown files, pages named in source files, and page sizes."""
+"""Checks relative links and anchors in Markdown files, pages named in source files, sizes, and what is installed."""
 import collections
 import os
 import pathlib
 import re
+import subprocess
 import tempfile
 import unittest
 import urllib.parse
@@ -11,6 +12,8 @@ import urllib.parse
 THIS_FILE = pathlib.Path(__file__).resolve()
 ROOT = THIS_FILE.parents[2]
 MAX_PAGE_BYTES = 20_000
+MAX_MANUAL_BYTES = 340_000
+INSTALL_SCRIPT = "cmake/install_manual.cmake"
 # These tests use made-up page names as input.
 EXEMPT = {THIS_FILE, ROOT / "tests/unit/source_rules_test.cc"}
 
@@ -48,7 +51,7 @@ def links_in(page):
 
 def pages_named_in(source):
     text = source.read_text(encoding="utf-8", errors="replace")
-    return re.findall(r"\bdocs/[\w/-]+\.(?:md|png)(?:#[\w-]+)?", text)
+    return re.findall(r"\bdocs/[\w/-]+\.(?:md|png|svg)(?:#[\w-]+)?", text)
 
 
 def problems_under(root):
@@ -70,7 +73,7 @@ def problems_under(root):
 
 class Links(unittest.TestCase):
     def test_the_repository_has_no_problems(self):
-        self.assertIn(ROOT / "docs/operations.md", files_under(ROOT))
+        self.assertIn(ROOT / "docs/guides/cluster.md", files_under(ROOT))
         problems = list(problems_under(ROOT))
         if problems:
             self.fail("\n" + "\n".join(problems))
@@ -93,6 +96,33 @@ class Links(unittest.TestCase):
                 "docs/big.md: larger than 20000 bytes",
                 "main.cc: no such file: docs/gone.md",
             ])
+
+    def test_the_manual_is_within_its_budget(self):
+        pages = [ROOT / "README.md", ROOT / "ARCHITECTURE.md", *(ROOT / "docs").rglob("*.md")]
+        self.assertLessEqual(sum(page.stat().st_size for page in pages), MAX_MANUAL_BYTES)
+
+
+class InstalledManual(unittest.TestCase):
+    """Runs the manual's part of `cmake --install`, which needs no build."""
+
+    def setUp(self):
+        prefix = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        subprocess.run(["cmake", f"-DSOURCE={ROOT}", f"-DCMAKE_INSTALL_PREFIX={prefix}", "-P", INSTALL_SCRIPT],
+                       cwd=ROOT, check=True, stdout=subprocess.DEVNULL)
+        self.manual = prefix / "share/doc/hexad"
+
+    def test_the_package_runs_the_script(self):
+        self.assertIn(f"install(SCRIPT {INSTALL_SCRIPT})", (ROOT / "cmake/HexadInstall.cmake").read_text())
+
+    def test_it_has_every_page_that_a_source_file_cites(self):
+        sources = [file for file in files_under(ROOT) if file.suffix != ".md" and file not in EXEMPT]
+        cited = {name.partition("#")[0] for source in sources for name in pages_named_in(source)}
+        self.assertIn("docs/guides/troubleshooting.md", cited)
+        wanted = cited | {"README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md"}
+        self.assertEqual(sorted(page for page in wanted if not (self.manual / page).is_file()), [])
+
+    def test_its_links_work(self):
+        self.assertEqual(list(problems_under(self.manual)), [])
 
 
 if __name__ == "__main__":

@@ -47,7 +47,7 @@ foreach(source ${sources})
   target_compile_options(${stem} PRIVATE -fsanitize=fuzzer)
   target_link_options(${stem} PRIVATE -fsanitize=fuzzer)
   string(REPLACE _fuzz "" seed ${stem})
-  # Sound inputs to start from (the example of docs/log-format.md, frames that a program would hardly
+  # Sound inputs to start from (the example of docs/reference/log-format.md, frames that a program would hardly
   # find by itself). Not as a corpus folder: those are written to.
   file(GLOB seeds CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${seed}
                                     ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${seed}_*)

@@ -1,4 +1,4 @@
-"""The Python package of tests and benchmarks. docs/testing.md lists its modules."""
+"""The Python package of tests and benchmarks. CONTRIBUTING.md lists its modules."""
 from harness.case import ClusterTest
 from harness.commands import FAILED, REFUSED, USAGE, attempt, check, run
 from harness.runner import LONG, main

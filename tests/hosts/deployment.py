@@ -14,7 +14,7 @@ import lab
 import systemd_host
 from load import PORT, Load
 
-GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs/deploy.md"
+GUIDE = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/deploy.md"
 NODE_PORT = 7401
 COMPUTE_PORT = 7400
 
@@ -87,7 +87,7 @@ class Deployment:
 
 
 class SystemdDeployment(Deployment):
-    """Made by the first commands of docs/deploy.md, verbatim."""
+    """Made by the first commands of docs/guides/deploy.md, verbatim."""
 
     def __init__(self, package):
         network, image = lab.Network(), pathlib.Path(os.environ["HEXAD_IMAGE"])
@@ -106,7 +106,7 @@ class SystemdDeployment(Deployment):
         host.run("apt-get", "install", "-y", "--allow-downgrades", "./hexad.deb")
 
     def follow_guide(self, heading, host=None):
-        """Runs the first block of commands under this heading of docs/deploy.md."""
+        """Runs the first block of commands under this heading of docs/guides/deploy.md."""
         commands = GUIDE.read_text().split(f"\n## {heading}\n")[1].split("```")[1].partition("\n")[2]
         return (host or self.admin).run("bash", "-ec", commands)
 

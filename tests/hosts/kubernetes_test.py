@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""kubernetes_test.py PACKAGE.deb: the Helm chart on a real kubelet, under load. It follows docs/kubernetes.md."""
+"""kubernetes_test.py PACKAGE.deb: the Helm chart on a real kubelet, under load, as in docs/guides/kubernetes.md."""
 import base64
 import json
 import os

@@ -180,7 +180,7 @@ TEST_F(EncryptionTest, ALateDeleteOfAnEarlierRekeyLosesNothing) {
   EXPECT_OK(Load(key_).CheckUnlocked());
 }
 
-// Written from docs/archive-format.md with Python's cryptography package and the zstd program.
+// Written from docs/reference/log-format.md with Python's cryptography package and the zstd program.
 TEST(SealedObject, OpensOneOfFormat1) {
   const auto file = ReadRegularFile("tests/fuzz/seeds/backup_store_object", 4096);
   ASSERT_OK(file);

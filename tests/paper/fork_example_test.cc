@@ -1,4 +1,4 @@
-// The worked example of docs/fork.md and docs/protocol.md, lived by six real node cores and real
+// The worked example of docs/internals/forks.md and docs/internals/protocol.md, lived by six real node cores and real
 // openings: a crash, a backtrack, its undoing and a clone. What comes of it is written down here in
 // the manuals' form and compared with their lines, so neither can drift from the other.
 #include <gtest/gtest.h>
@@ -20,7 +20,7 @@ using quorum::PgPath;
 const std::vector<int> kAll = {1, 2, 3, 4, 5, 6};
 const TimelineId kClone{0xB};
 constexpr uint64_t kMtrRecords = 10;  // every tenth LSN is a CPL
-// Where docs/protocol.md asks each history for its last commit.
+// Where docs/internals/protocol.md asks each history for its last commit.
 constexpr uint64_t kTargets[] = {650, 707, 800, 1000, 2000, 5000};
 
 // The indented lines below a heading, up to the next text that is not indented.
@@ -151,7 +151,7 @@ class ForkExample : public ::testing::Test {
     return said;
   }
 
-  // --- lines of docs/fork.md
+  // --- lines of docs/internals/forks.md
   void Say(const std::string& line) { absl::StrAppend(&fork_md, "    ", line, "\n"); }
   void SayForked(const std::string& what, const Opened& opened) {
     const PgPath& history = opened.start.pg_paths[0];
@@ -162,7 +162,7 @@ class ForkExample : public ::testing::Test {
     }
   }
 
-  // --- a line of docs/protocol.md
+  // --- a line of docs/internals/protocol.md
   void SayEpoch(const std::string& name, const Opened& opened) {
     absl::StrAppendFormat(&protocol_md, "    %-12s%6d%10d%6s", name, opened.start.vdl.value(),
                           opened.start.first_lsn.value(), "");
@@ -204,8 +204,8 @@ TEST_F(ForkExample, TheManualsTellWhatHappens) {
                    Node(path, path.steps().size() - 2)));
   SayEpoch("B, epoch 1", clone);
 
-  EXPECT_EQ(BlockBelow("docs/fork.md", "## Worked example"), fork_md);
-  EXPECT_EQ(BlockBelow("docs/protocol.md", "## Epochs in numbers"), protocol_md);
+  EXPECT_EQ(BlockBelow("docs/internals/forks.md", "## Worked example"), fork_md);
+  EXPECT_EQ(BlockBelow("docs/internals/protocol.md", "## Epochs in numbers"), protocol_md);
 }
 
 }  // namespace

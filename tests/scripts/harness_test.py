@@ -20,7 +20,7 @@ def scripts(directory):
 class Harness(unittest.TestCase):
     def test_no_script_edits_the_path(self):
         found = [str(path) for path in (*scripts("tests"), *scripts("bench")) if PATH_EDIT.search(path.read_text())]
-        self.assertEqual(found, [], "move the shared code to tests/harness (docs/testing.md)")
+        self.assertEqual(found, [], "move the shared code to tests/harness (CONTRIBUTING.md)")
 
     def test_a_benchmark_finds_the_package_from_any_directory(self):
         environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}

@@ -37,7 +37,7 @@ class Checker {
  public:
   virtual ~Checker() = default;
 
-  // "I1 durability": the invariant's number and name (docs/simulator.md).
+  // "I1 durability": the invariant's number and name (docs/internals/simulator.md).
   virtual std::string name() const = 0;
   virtual void See(const Event& event) = 0;
   // Called every so often, and when the run has ended.

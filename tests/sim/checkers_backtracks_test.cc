@@ -1,4 +1,4 @@
-// What checks backtracks must refuse (docs/simulator.md): each with a history made by hand.
+// What checks backtracks must refuse (docs/internals/simulator.md): each with a history made by hand.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

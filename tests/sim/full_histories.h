@@ -1,4 +1,4 @@
-// Every history at full length. Openings tell long ones more shortly (docs/fork.md, Short paths);
+// Every history at full length. Openings tell long ones more shortly (docs/internals/forks.md, Short paths);
 // checkers judge by what each epoch really forked and saw, and so hear of nothing else.
 #pragma once
 

@@ -43,7 +43,7 @@ constexpr char kExplanation[] =
 
 Exit codes: 0 passed; 2 usage error; 10 safety violation; 11 liveness violation; 12 no convergence;
 13 virtual time stalled; 14 failed invariant; 15 crash or timeout; 16 nondeterministic run;
-17 coverage probe not reached. docs/simulator.md explains the checks and how to debug a failure.)";
+17 coverage probe not reached. docs/internals/simulator.md explains the checks and how to debug a failure.)";
 
 constexpr int kExitUsage = 2;
 constexpr uint64_t kStandardSeeds = 2000;

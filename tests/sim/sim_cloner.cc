@@ -211,7 +211,7 @@ void SimCloner::OnAnswer(NodeIndex node, quorum::SegmentAnswer answer) {
 }
 
 // A segment that has missed a clone does not know what it must keep of the parent for it: a parent
-// is dropped while every node is there to say that it has the clones (docs/fork.md, Dropping).
+// is dropped while every node is there to say that it has the clones (docs/internals/forks.md, Dropping).
 bool SimCloner::MayDrop(TimelineId timeline) const {
   if (writers_ == nullptr) return true;  // there are no clones of clones
   if (core_ != nullptr && making_.parent.timeline == timeline) return false;

@@ -34,7 +34,7 @@ class SimRepairs {
   bool Aim(const Fault& fault, std::function<void(const Fault&)> fall);
   // May this node's disk be harmed or lost now, with every quorum left?
   bool MayHurt(NodeIndex node);
-  // Then a read quorum proves nothing, so a snapshot may be stale (docs/health.md).
+  // Then a read quorum proves nothing, so a snapshot may be stale (docs/internals/repair.md).
   bool HasUndetectedRollback() const;
   // The nodes whose disks are harmed, or whose lost disks may not be replaced yet.
   std::set<NodeIndex> Hurt();

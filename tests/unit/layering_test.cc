@@ -100,22 +100,6 @@ std::vector<std::string> Circles(const std::vector<Row>& rows) {
   return found;
 }
 
-// The row of a folder in ARCHITECTURE.md's table. What is in the folder is said there alone.
-std::string ArchitectureRow(const Row& row) {
-  return "| `" + row.folder + "` | " + std::to_string(row.ring) + " | WHAT |";
-}
-
-// The table's rows with "WHAT" for what is in the folder.
-std::set<std::string> ArchitectureRows(const std::string& text) {
-  static const RE2 kRow(R"(^(\| `[^`]+` \| \d \| )[^|]{3,}( \|)$)");
-  std::set<std::string> rows;
-  std::istringstream lines(text);
-  for (std::string line; std::getline(lines, line);) {
-    if (RE2::Replace(&line, kRow, R"(\1WHAT\2)")) rows.insert(line);
-  }
-  return rows;
-}
-
 // "quorum/log/path.h includes proto/wire.h" for every include that the matrix does not allow.
 std::vector<std::string> WrongIncludes(const std::string& path, const std::string& text) {
   std::vector<std::string> wrong;
@@ -332,10 +316,13 @@ TEST(Layering, OnlyConnectionsOpensAdministrativeChannels) {
   EXPECT_THAT(found, ElementsAre("control/connections.cc"));
 }
 
-TEST(Layering, ArchitectureHasTheSameTable) {
-  std::set<std::string> expected;
-  for (const Row& row : Matrix()) expected.insert(ArchitectureRow(row));
-  EXPECT_EQ(ArchitectureRows(ReadFile("ARCHITECTURE.md")), expected);
+TEST(Layering, EveryLineOfTheMatrixHasADescription) {
+  std::ifstream file("layers.txt");
+  std::string above;
+  for (std::string line; std::getline(file, line); above = line) {
+    if (line.empty() || line.front() == '#') continue;
+    EXPECT_TRUE(above.starts_with("# ")) << line;
+  }
 }
 
 // A path in backticks, if it begins with one of the tree's folders: with its extension, or without.
@@ -349,7 +336,8 @@ std::vector<std::string> PathsOf(const std::string& text) {
 }
 
 TEST(Layering, ArchitectureNamesFilesThatAreThere) {
-  const std::vector<std::string> paths = PathsOf(ReadFile("ARCHITECTURE.md"));
+  const std::vector<std::string> paths =
+      PathsOf(ReadFile("ARCHITECTURE.md") + ReadFile("CONTRIBUTING.md"));
   EXPECT_GT(paths.size(), 60u);
   for (const std::string& path : paths) {
     EXPECT_TRUE(fs::exists(path) || fs::exists(path + ".h") || fs::exists(path + ".cc")) << path;

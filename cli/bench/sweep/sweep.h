@@ -1,5 +1,5 @@
 // hexad bench sweep: what each write quorum costs, healthy and under faults, on a cluster of its
-// own (docs/benchmarks.md).
+// own (docs/guides/benchmarks.md).
 #pragma once
 
 #include <string>

@@ -11,7 +11,7 @@ namespace hexad::sweep {
 
 // Tables for people (sweep_text.cc).
 void PrintSweep(const SweepResult& result, bool colour, std::ostream& out);
-// For programs, and for the page (sweep_json.cc). docs/benchmarks.md lists the fields.
+// For programs, and for the page (sweep_json.cc). docs/guides/benchmarks.md lists the fields.
 nlohmann::ordered_json SweepJson(const SweepResult& result);
 // One HTML file that needs no other (sweep_page.cc, and the folder page).
 std::string SweepPage(const SweepResult& result);

@@ -8,11 +8,11 @@ zones: []
 # The size of each node's disk.
 storage: 100Gi
 
-# One replica of a server is active, and the others stand by. Optional: cache and cacheDisk, such as 20GiB (docs/caches.md).
+# One replica of a server is active, and the others stand by. Optional: cache and cacheDisk, such as 20GiB (docs/guides/caches.md).
 servers:
   - {engine: postgres, volume: postgres, port: 5432, replicas: 3}
 
-# With false, you provide the Secrets (docs/kubernetes.md).
+# With false, you provide the Secrets (docs/guides/kubernetes.md).
 generateSecrets: true
 # Serves /metrics on the pods' addresses, without authentication.
 exposeMetrics: false

@@ -1,4 +1,4 @@
-# Prometheus alert rules for Hexad. docs/monitoring.md has the scrape configuration, and what to do for each alert.
+# Prometheus alert rules for Hexad. docs/guides/monitoring.md has the scrape configuration, and what to do for each alert.
 #
 # No alert depends on a single process being alive. Computes report quorums; if none does, the rules count the copies on
 # the nodes that are scraped. For a process that is gone, they use its last values for a day.

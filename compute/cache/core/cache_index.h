@@ -1,4 +1,4 @@
-// Which pages the cache file has, and where (docs/caches.md).
+// Which pages the cache file has, and where (docs/guides/caches.md).
 //
 //      +------------- Offer ---------------+
 //      |    Expect              Arrive     v    TakeBatch             Update

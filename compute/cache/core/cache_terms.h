@@ -1,4 +1,4 @@
-// What users of compute/engine.h set and see of the page caches (docs/caches.md).
+// What users of compute/engine.h set and see of the page caches (docs/guides/caches.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The decisions of one volume's endpoint (docs/endpoint.md): which client goes to which backend, waits,
+// The decisions of one volume's endpoint (docs/guides/replicas.md): which client goes to which backend, waits,
 // times out or is refused, and when the server pauses and wakes. Inputs record what happened; Step
 // decides. Every accepted client is forwarded at most once, so nothing is ever sent twice.
 //

@@ -1,4 +1,4 @@
-// The writer's side of its lease (docs/leases.md).
+// The writer's side of its lease (docs/internals/recovery.md).
 //
 // A renewal is a poll of the first PG whose round is the time at which it was sent. A member echoes
 // it by responding with this epoch as its highest promise. The lease runs from the newest send time

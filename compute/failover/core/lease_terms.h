@@ -1,4 +1,4 @@
-// The options and the state of a writer lease (docs/leases.md).
+// The options and the state of a writer lease (docs/internals/recovery.md).
 #pragma once
 
 #include <cstdint>

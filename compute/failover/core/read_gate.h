@@ -1,4 +1,4 @@
-// Decides whether a read replica may begin a statement on one volume (docs/sql-replicas.md).
+// Decides whether a read replica may begin a statement on one volume (docs/guides/replicas.md).
 //
 // A replica follows one segment per PG, which may itself have missed a backtrack or be cut off. So it
 // also surveys a read quorum: periodically, and after each announced backtrack. It serves while

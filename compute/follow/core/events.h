@@ -1,4 +1,4 @@
-// What a follower reports to its consumer, in order (docs/replication.md).
+// What a follower reports to its consumer, in order (docs/internals/replication.md).
 #pragma once
 
 #include <cstddef>

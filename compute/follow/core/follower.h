@@ -1,4 +1,4 @@
-// Reads a volume's log from its segments, for backups, mirrors and replicas (docs/replication.md).
+// Reads a volume's log from its segments, for backups, mirrors and replicas (docs/internals/replication.md).
 // It fences nobody, and works with any writer or none. Its consumer stores the position.
 //
 //                  snapshot                   the commit's time

@@ -1,4 +1,4 @@
-// When a clone stops holding back its ancestors' retention (docs/fork.md): once a write quorum of all
+// When a clone stops holding back its ancestors' retention (docs/internals/forks.md): once a write quorum of all
 // its PGs stores it, and so keeps its pages through garbage collection. A member that has missed it
 // is rebuilt from those.
 #pragma once

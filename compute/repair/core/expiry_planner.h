@@ -1,5 +1,5 @@
 // Decides which history of volumes without a writer has expired. It takes the writer's two steps, one
-// per survey: store R in the first PG, then send the R of a write quorum as PGMRPL (docs/retention.md).
+// per survey: store R in the first PG, then send the R of a write quorum as PGMRPL (docs/internals/forks.md).
 #pragma once
 
 #include <map>

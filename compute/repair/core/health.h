@@ -1,4 +1,4 @@
-// The health of every node and PG, from the nodes' reports and people's orders (docs/health.md). A
+// The health of every node and PG, from the nodes' reports and people's orders (docs/internals/repair.md). A
 // pure function: `status`, `doctor` and the deciders all see the same.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The next steps of all repairs, and what each of the others waits for (docs/repair.md).
+// The next steps of all repairs, and what each of the others waits for (docs/internals/repair.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Decides which repairs begin, go on, or are taken back (docs/repair.md, "Who decides"). The reports
+// Decides which repairs begin, go on, or are taken back (docs/internals/repair.md, "Who decides"). The reports
 // and the orders hold all that it needs, so any number of watches may run, and any may die. A watch
 // remembers only since when it has seen a leaving disk healthy, or a copy or a move stalled.
 #pragma once

@@ -1,4 +1,4 @@
-// Decides which disks are admitted to which seats (docs/repair.md, "Registers").
+// Decides which disks are admitted to which seats (docs/internals/repair.md, "Registers").
 //
 // A holder that is up but does not vote is admitted again. A seat moves to a node of its zone that has
 // none if its holder is replaced, drained, or unreachable for too long. Without such a node it stays.

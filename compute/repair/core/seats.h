@@ -1,4 +1,4 @@
-// Who holds the seats of a cluster (docs/repair.md, "Registers"). A seat is one vote for the
+// Who holds the seats of a cluster (docs/internals/repair.md, "Registers"). A seat is one vote for the
 // registers. It keeps the id and the zone of its founder, whichever node holds it.
 #pragma once
 

@@ -1,4 +1,4 @@
-// The operator's request to even out the segments of some nodes (docs/repair.md, "Spreading"). It is
+// The operator's request to even out the segments of some nodes (docs/internals/repair.md, "Spreading"). It is
 // part of the register "orders", so all repairers agree on the one move that may run.
 #pragma once
 

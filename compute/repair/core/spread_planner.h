@@ -1,4 +1,4 @@
-// Carries out a SpreadOrder, one move at a time (docs/repair.md, "Spreading").
+// Carries out a SpreadOrder, one move at a time (docs/internals/repair.md, "Spreading").
 //
 //   no move --SpreadStep--> stored --DecideStep--> running --handed over, or cancelled--> over
 //                             ^                                                            |

@@ -1,5 +1,5 @@
 // Joins the timelines that the nodes store with the names that point to them. This decides which data
-// the repairer maintains, and which it deletes (docs/health.md).
+// the repairer maintains, and which it deletes (docs/internals/repair.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Which disks vote for the registers, and how many of them are enough (docs/repair.md, "Registers").
+// Which disks vote for the registers, and how many of them are enough (docs/internals/repair.md, "Registers").
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
 // A volume replica: keeps the page cache of a read-only handle current by applying the log to it
-// (Verbitski 2017, section 4.2.4; docs/volume-replicas.md). The log comes from the segments, so the
+// (Verbitski 2017, section 4.2.4; docs/internals/replication.md). The log comes from the segments, so the
 // writer does no work for it.
 //
 // The handle's VDL is the *applied LSN*: a durable commit, at which every cached page is current.

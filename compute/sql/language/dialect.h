@@ -1,4 +1,4 @@
-// What PostgreSQL's clients write and SQLite cannot read, in SQLite's words (docs/sql.md). Only the
+// What PostgreSQL's clients write and SQLite cannot read, in SQLite's words (docs/reference/sql.md). Only the
 // tokens that are PostgreSQL's are touched: a statement without any stays as it is, byte for byte.
 #pragma once
 

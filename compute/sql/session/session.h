@@ -8,7 +8,7 @@
 //
 // Nothing here waits. Where a session cannot go on it says why, and GoOn resumes it at the same
 // place: before a statement that writes, for the writer's place; with many rows, for the client to
-// take them; and always for what it has answered to be durable (docs/transactions.md).
+// take them; and always for what it has answered to be durable (docs/internals/transactions.md).
 #pragma once
 
 #include <atomic>

@@ -1,4 +1,4 @@
-// The control socket of `hexad-mount --overlay DIR`, at DIR/control (docs/overlay.md).
+// The control socket of `hexad-mount --overlay DIR`, at DIR/control (docs/internals/replication.md).
 //
 // A connection carries one request line and one response line:
 //

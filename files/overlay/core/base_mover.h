@@ -1,4 +1,4 @@
-// Decides when the base of a replica's overlay moves (docs/overlay.md). The replica's supervisor
+// Decides when the base of a replica's overlay moves (docs/internals/replication.md). The replica's supervisor
 // performs each action and reports its result.
 //
 //   kHold --Held--> kEmitMessage --Emitted--> kReadReplay --Replayed--> kMove --Moved--> kHold

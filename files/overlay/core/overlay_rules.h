@@ -1,4 +1,4 @@
-// What a replica's overlay may read from a new base, discard, and refuse (docs/overlay.md).
+// What a replica's overlay may read from a new base, discard, and refuse (docs/internals/replication.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// `hexad-mount --overlay`: a writable, throw-away view of a snapshot (docs/overlay.md).
+// `hexad-mount --overlay`: a writable, throw-away view of a snapshot (docs/internals/replication.md).
 #pragma once
 
 #include <signal.h>

@@ -1,4 +1,4 @@
-# MariaDB's functions for serve_script.h. docs/mariadb.md describes what they do.
+# MariaDB's functions for serve_script.h. docs/guides/mariadb-redis.md describes what they do.
 
 data_files='ibdata1 aria_log_control *.ibd *.frm'
 
@@ -9,7 +9,7 @@ find_programs() {
     found=$(head -c 16 "$file" | cut -d . -f 1,2 | tr -cd 0-9.)
     [ "$found" = "$version" ] ||
       refuse "volume $volume holds data of MariaDB $found, and $version is installed" \
-             "install MariaDB $found from the Debian release that has it, and apt-mark hold it (docs/upgrades.md); to change versions, dump there and load into a new volume"
+             "install MariaDB $found from the Debian release that has it, and apt-mark hold it (docs/guides/upgrades.md); to change versions, dump there and load into a new volume"
     [ "$file" = version ] || break
   done
   export TMPDIR="$temporary"

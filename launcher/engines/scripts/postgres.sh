@@ -1,4 +1,4 @@
-# PostgreSQL's functions for serve_script.h. docs/postgres.md describes what they do.
+# PostgreSQL's functions for serve_script.h. docs/guides/postgres.md describes what they do.
 
 data_files=PG_VERSION temporary_links=data/base/pgsql_tmp socket_name=.s.PGSQL.$port
 
@@ -7,7 +7,7 @@ find_programs() {
     version=$(head -c 8 data/PG_VERSION | tr -cd 0-9.)
     [ -x "/usr/lib/postgresql/$version/bin/postgres" ] ||
       refuse "volume $volume holds data of PostgreSQL $version, which is not installed" \
-             "apt-get install postgresql-$version; if this Debian lacks it, add the apt source of the release that has it (docs/upgrades.md)"
+             "apt-get install postgresql-$version; if this Debian lacks it, add the apt source of the release that has it (docs/guides/upgrades.md)"
   else
     version=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | cut -d/ -f5 | sort -V | tail -n 1)
   fi

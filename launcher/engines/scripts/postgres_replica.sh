@@ -1,4 +1,4 @@
-# PostgreSQL's serve_replica (docs/replicas.md).
+# PostgreSQL's serve_replica (docs/guides/replicas.md).
 #
 # It runs in an overlay over a snapshot of the running primary, whose hexad.conf it shares. The command
 # line overrides that file and ALTER SYSTEM, on the primary or here.

@@ -1,4 +1,4 @@
-# Redis's functions for serve_script.h. docs/redis.md describes what they do.
+# Redis's functions for serve_script.h. docs/guides/mariadb-redis.md describes what they do.
 
 data_files='*.rdb *.aof'
 # In another server's configuration, these describe its installation.
@@ -93,7 +93,7 @@ find_programs() {
   version=$(/usr/bin/redis-server --version | sed 's/.* v=\([0-9]*\).*/\1/')
   [ ! -f version ] || [ "$(cat version)" -le "$version" ] ||
     refuse "volume $volume holds data of Redis $(cat version), and $version is installed" \
-           "install Redis $(cat version) or later; Debian 13 has Redis 8 (docs/upgrades.md)"
+           "install Redis $(cat version) or later; Debian 13 has Redis 8 (docs/guides/upgrades.md)"
   last_appendonly='' included='' explicit=$options
   if [ -f data/redis.conf ]; then
     last_appendonly=yes

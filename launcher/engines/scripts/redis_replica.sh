@@ -1,4 +1,4 @@
-# Redis's serve_replica (docs/replicas.md).
+# Redis's serve_replica (docs/guides/replicas.md).
 # Later lines win. The configuration has passwords, and is read from stdin.
 
 serve_replica() {

@@ -1,4 +1,4 @@
-// Prometheus metrics of endpoints (docs/endpoint.md).
+// Prometheus metrics of endpoints (docs/guides/replicas.md).
 #pragma once
 
 #include <string>

@@ -1,5 +1,5 @@
 // `hexad serve --endpoint`: the one process that listens for all of a local cluster's servers with an
-// endpoint (docs/endpoint.md). StartEndpoint starts it. It never takes the cluster's lock.
+// endpoint (docs/guides/replicas.md). StartEndpoint starts it. It never takes the cluster's lock.
 #pragma once
 
 #include "absl/status/status.h"

@@ -1,6 +1,6 @@
 // `hexad serve --topology`: one host's candidate for a volume's database server. It follows the
 // register, and keeps a mount that stands by until the volume has no live writer. Candidates never
-// talk to each other: epochs and the lease decide who serves (docs/supervision.md).
+// talk to each other: epochs and the lease decide who serves (docs/guides/databases.md).
 #pragma once
 
 #include "absl/status/status.h"

@@ -1,4 +1,4 @@
-// The Prometheus metrics of a candidate (docs/reference.md).
+// The Prometheus metrics of a candidate (docs/reference/json-metrics.md).
 #pragma once
 
 #include <memory>

@@ -59,7 +59,7 @@ absl::Status CheckOptionsArePublic(const Engine& engine, const std::vector<std::
     return control::WrongUsage(
         {absl::StrCat("cannot save the ", engine.title, " option ", option.name, " on hosts"),
          "it appears to contain a password, and every client of the cluster can read saved options",
-         "set it in the server's own configuration (docs/engines.md, Settings)"});
+         "set it in the server's own configuration (docs/guides/databases.md, Settings)"});
   }
   return absl::OkStatus();
 }
@@ -116,7 +116,7 @@ absl::Status CheckHostsKnowEndpoints(const control::ServerSpec& spec,
     return control::Refused(
         {candidate.name + " cannot run an endpoint",
          "its hexad serve is of an older release, which would ignore --pool and --pause-after",
-         "upgrade that host (docs/upgrades.md)"});
+         "upgrade that host (docs/guides/upgrades.md)"});
   }
   return absl::OkStatus();
 }

@@ -1,4 +1,4 @@
-// PgBouncer's configuration files (docs/endpoint.md, Connection pool).
+// PgBouncer's configuration files (docs/guides/replicas.md, Connection pool).
 #pragma once
 
 #include <cstdint>

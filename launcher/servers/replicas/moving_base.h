@@ -1,4 +1,4 @@
-// The supervisor's side of a replica's overlay (docs/overlay.md): it moves the base, and asks each
+// The supervisor's side of a replica's overlay (docs/internals/replication.md): it moves the base, and asks each
 // second whether the volume was backtracked. Slow calls run on threads. Not thread-safe.
 #pragma once
 

@@ -1,4 +1,4 @@
-// One read replica of a PostgreSQL or Redis server (docs/replicas.md). It feeds ReplicaCore with what
+// One read replica of a PostgreSQL or Redis server (docs/guides/replicas.md). It feeds ReplicaCore with what
 // its runs observe, and executes the actions. It needs no cluster directory.
 // Only one thread may use it, which must outlive it.
 #pragma once

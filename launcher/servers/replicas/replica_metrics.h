@@ -1,4 +1,4 @@
-// Prometheus metrics of a local cluster's replicas (docs/replicas.md). The endpoint process serves them.
+// Prometheus metrics of a local cluster's replicas (docs/guides/replicas.md). The endpoint process serves them.
 #pragma once
 
 #include "launcher/cluster_dir.h"

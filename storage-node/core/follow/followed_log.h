@@ -1,4 +1,4 @@
-// Keeps a timeline's log for followers (docs/replication.md). Coalesced log is normally dropped at
+// Keeps a timeline's log for followers (docs/internals/replication.md). Coalesced log is normally dropped at
 // once. While a follower has asked for it, it stays down to the GC floor.
 //
 // The request is not stored and it expires, so a dead follower never fills a disk.

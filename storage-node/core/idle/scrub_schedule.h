@@ -1,4 +1,4 @@
-// When the scrubber's next round starts, and where a restarted node continues (docs/scrub.md).
+// When the scrubber's next round starts, and where a restarted node continues (docs/internals/storage.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// Rebuilds one timeline on a member that keeps serving (docs/health.md).
+// Rebuilds one timeline on a member that keeps serving (docs/internals/repair.md).
 //
 //   stored here:  history --> log --> done
 //                    |         | peers deleted that log, or pages are damaged

@@ -1,4 +1,4 @@
-// Decides how much coalesced log a copy keeps for members that lack it (docs/space.md).
+// Decides how much coalesced log a copy keeps for members that lack it (docs/guides/troubleshooting.md).
 //
 // A member catches up from the log while that is cheaper than copying the pages. Once its backlog
 // exceeds the budget it is abandoned: no log is kept for it, and it rebuilds its copy when it

@@ -1,4 +1,4 @@
-// A segment's part in expiring the history of volumes that have no writer (docs/retention.md).
+// A segment's part in expiring the history of volumes that have no writer (docs/internals/forks.md).
 #pragma once
 
 #include <map>

@@ -1,4 +1,4 @@
-// The read holds of one segment (docs/retention.md). The lowest hold of a timeline caps its GC floor.
+// The read holds of one segment (docs/internals/forks.md). The lowest hold of a timeline caps its GC floor.
 // Holds are not stored: losing one can fail a read with OUT_OF_RANGE, but never changes a page.
 #pragma once
 

@@ -1,4 +1,4 @@
-// Keeps a data directory that went back in time out of all quorums (docs/health.md).
+// Keeps a data directory that went back in time out of all quorums (docs/internals/repair.md).
 //
 // Such a directory has forgotten promises and acknowledged writes, and only its peers can know. So a
 // node issues stamps: at its start, periodically while it writes, and at a clean stop. It stores each

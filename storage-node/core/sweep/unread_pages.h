@@ -1,4 +1,4 @@
-// Finds the pages of dropped timelines that no clone reads any more (docs/fork.md, "Freeing inherited
+// Finds the pages of dropped timelines that no clone reads any more (docs/internals/forks.md, "Freeing inherited
 // pages"). Members build page images at different LSNs and copy versions from each other, so a page
 // may be freed only if no member's clones read it.
 #pragma once

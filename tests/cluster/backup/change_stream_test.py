@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A consumer of PostgreSQL's logical decoding misses no row across failovers (docs/backup.md)."""
+"""A consumer of PostgreSQL's logical decoding misses no row across failovers (docs/guides/backup.md)."""
 import re
 
 from backup_case import BackupCase

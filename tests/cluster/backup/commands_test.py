@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every backup subcommand once, with the built-in database and a directory (docs/backup.md)."""
+"""Every backup subcommand once, with the built-in database and a directory (docs/guides/backup.md)."""
 from backup_case import BackupCase
 from harness import REFUSED, USAGE, main
 from harness.case import now

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Backups to a bucket that ages, loses and freezes objects, with credentials that expire (docs/s3.md)."""
+"""Backups to a bucket that ages, loses and freezes objects, with credentials that expire (docs/guides/backup.md)."""
 import re
 import time
 

@@ -1,4 +1,4 @@
-"""The alert rules and the dashboard, in a real Prometheus that has the configuration of docs/monitoring.md.
+"""The alert rules and the dashboard, in a real Prometheus that has the configuration of docs/guides/monitoring.md.
 
 Three loopback addresses of a private network namespace stand for the hosts.
 """
@@ -26,7 +26,7 @@ class Rules(ClusterTest):
     def test_unit_tests_pass_and_every_alert_is_tested_and_documented(self):
         run("promtool", "test", "rules", HERE / "alerts_test.yml")
         alerts = set(re.findall(r"alert: (\w+)", (FILES / "alerts.yml").read_text()))
-        for page in (SOURCE / "docs/monitoring.md", HERE / "alerts_test.yml"):
+        for page in (SOURCE / "docs/guides/monitoring.md", HERE / "alerts_test.yml"):
             self.assertEqual(set(re.findall(r"\bHexad[A-Z]\w+", page.read_text())), alerts, page)
 
 
@@ -66,7 +66,7 @@ class Scraped(LoopbackTest):
         return next(volume["server"]["endpoint"]["metrics"] for volume in volumes if volume["name"] == "cache")
 
     def start_prometheus(self, endpoint):
-        config = re.search(r"```yaml\n(.*?)```", (SOURCE / "docs/monitoring.md").read_text(), re.S)[1]
+        config = re.search(r"```yaml\n(.*?)```", (SOURCE / "docs/guides/monitoring.md").read_text(), re.S)[1]
         config = re.sub(r"\bh\d\b", lambda name: HOSTS[name[0]], config)
         config = config.replace("/usr/share/hexad/monitoring", str(FILES)).replace("15s", "2s")
         scraped = {"labels": {"cluster": "prod"}, "targets": [endpoint]}

@@ -1,4 +1,4 @@
-"""The local endpoint and --pause-after (docs/endpoint.md). With HEXAD_LONG: 100 paused clones."""
+"""The local endpoint and --pause-after (docs/guides/replicas.md). With HEXAD_LONG: 100 paused clones."""
 import concurrent.futures
 import json
 import os

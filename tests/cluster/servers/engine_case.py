@@ -6,7 +6,13 @@ import shlex
 
 from harness import ClusterTest, check
 
-DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+# The page and the heading of each engine's import commands.
+IMPORT_SECTIONS = {
+    "postgres": ("docs/guides/postgres.md", "Import Debian's cluster"),
+    "mariadb": ("docs/guides/mariadb-redis.md", "Import a data directory"),
+    "redis": ("docs/guides/mariadb-redis.md", "Import a dump.rdb"),
+}
 
 
 class EngineCase(ClusterTest):
@@ -50,7 +56,9 @@ class EngineCase(ClusterTest):
 
     def documented_import(self, replacements):
         """The replacements, by regular expression, point the manual's commands at this test's source."""
-        script = (DOCS / f"{self.engine}.md").read_text().split("```bash\n")[1].split("```")[0]
+        page, heading = IMPORT_SECTIONS[self.engine]
+        section = (ROOT / page).read_text().split(f"# {heading}\n")[1]
+        script = section.split("```bash\n")[1].split("```")[0]
         for old, new in replacements.items():
             self.assertRegex(script, old)
             script = re.sub(old, lambda _: new, script)

@@ -1,4 +1,4 @@
-"""Fills a small tmpfs that all nodes share, and recovers as docs/space.md describes."""
+"""Fills a small tmpfs that all nodes share, and recovers as docs/guides/troubleshooting.md describes."""
 import errno
 import mmap
 import os

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""MariaDB's settings, clones, backtracks and imports (docs/mariadb.md)."""
+"""MariaDB's settings, clones, backtracks and imports (docs/guides/mariadb-redis.md)."""
 import re
 import shlex
 

@@ -1,4 +1,4 @@
-"""hexad postgres --pool on a local cluster (docs/endpoint.md)."""
+"""hexad postgres --pool on a local cluster (docs/guides/replicas.md)."""
 import concurrent.futures
 import contextlib
 import os

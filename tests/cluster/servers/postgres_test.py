@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""PostgreSQL's settings, clones, backtracks and imports (docs/postgres.md)."""
+"""PostgreSQL's settings, clones, backtracks and imports (docs/guides/postgres.md)."""
 import os
 import re
 import shutil

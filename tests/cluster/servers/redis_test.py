@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Redis's settings, clones, backtracks and imports (docs/redis.md), and what other users can read."""
+"""Redis's settings, clones, backtracks and imports (docs/guides/mariadb-redis.md), and what other users can read."""
 import secrets
 import subprocess
 

@@ -1,4 +1,4 @@
-"""Read replicas of PostgreSQL and Redis (docs/replicas.md).
+"""Read replicas of PostgreSQL and Redis (docs/guides/replicas.md).
 
 With HEXAD_LONG: a 400 MB database, the commands, and the bad cases that need restarts or long waits.
 """

@@ -1,4 +1,4 @@
-"""Restarts, bad input and migration (docs/supervision.md). Redis stands for all engines: it starts fastest."""
+"""Restarts, bad input and migration (docs/guides/databases.md). Redis stands for all engines: it starts fastest."""
 import json
 import os
 import pathlib

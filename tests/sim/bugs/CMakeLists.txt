@@ -1,4 +1,4 @@
-# The bug bank: hexad-sim with one planted bug each (docs/testing.md). A bug is a text file; its
+# The bug bank: hexad-sim with one planted bug each (CONTRIBUTING.md). A bug is a text file; its
 # program is hexad-sim's objects behind a changed copy of one source, whose functions take the place of
 # theirs. Nobody pays for them who does not ask: ninja sim_bugs.
 add_executable(bug_bank EXCLUDE_FROM_ALL bug_bank.cc)

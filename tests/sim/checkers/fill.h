@@ -1,4 +1,4 @@
-// I6: a joining disk is silent until it holds its target (docs/repair.md, "Why nothing is lost").
+// I6: a joining disk is silent until it holds its target (docs/internals/repair.md, "Why nothing is lost").
 //
 //   - While it fills it gives refusals alone.
 //   - It becomes whole only under a membership in which both sets count, and when a read quorum of

@@ -11,7 +11,7 @@
 //     after its last answer, so what had opened by then counts. (I9: so what a backtrack has left
 //     is not shown any more.)
 //
-// No more is promised (docs/protocol.md, Reading): a snapshot may be older than what was
+// No more is promised (docs/internals/protocol.md, Reading): a snapshot may be older than what was
 // acknowledged, a writer that was replaced goes on reading at its own VDL, and what an opening
 // offers to readers before it has begun may be cut off by the next one.
 #pragma once

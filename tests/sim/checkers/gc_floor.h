@@ -12,7 +12,7 @@
 namespace hexad::sim {
 
 // And none gives up what a fork may need: no segment's floor lies above the floor R of every
-// manifest that a write quorum of the first PG has kept (docs/fork.md).
+// manifest that a write quorum of the first PG has kept (docs/internals/forks.md).
 // Nor does a floor pass a read hold that its segment granted, even across a restart. A hold that is
 // not renewed stops capping the floor.
 class GcFloorChecker : public Checker {

@@ -1,4 +1,4 @@
-// I6: memberships follow one another so that no quorum misses another (docs/repair.md).
+// I6: memberships follow one another so that no quorum misses another (docs/internals/repair.md).
 //
 //   - A PG has one membership per epoch, and the next one is told only when the last one is in force.
 //   - The quorums of neighbouring epochs meet: write and write, read and write, write and read.

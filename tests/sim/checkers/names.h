@@ -1,4 +1,4 @@
-// I6, registers: a name that was decided stays, whichever disks are replaced (docs/repair.md,
+// I6, registers: a name that was decided stays, whichever disks are replaced (docs/internals/repair.md,
 // "Registers"). Each change of a name appends to its value. So of two values that were told one
 // begins with the other, and a call finds at least what was told before the call began.
 #pragma once

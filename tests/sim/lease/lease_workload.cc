@@ -59,7 +59,7 @@ SimOptions DrawLeaseOptions(uint64_t seed) {
   };
   weight(FaultKind::kPauseWriter) += 8;
   weight(FaultKind::kKillNode) += 4;
-  // Outside the lease's assumptions (docs/leases.md, Limits).
+  // Outside the lease's assumptions (docs/internals/recovery.md, Limits).
   weight(FaultKind::kJumpNode) = weight(FaultKind::kJumpWriter) = 0;
   if (on_demand) weight(FaultKind::kRestoreNode) = 0;
   return options;

@@ -19,7 +19,7 @@
 namespace hexad::sim {
 namespace {
 
-// A mirror needs several round trips to hold the commit that it copies (docs/regions.md).
+// A mirror needs several round trips to hold the commit that it copies (docs/guides/mirrors.md).
 constexpr int64_t kRetentionForACopyMs = 1000;
 
 class MirrorRun {

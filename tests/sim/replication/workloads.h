@@ -1,4 +1,4 @@
-// The workloads of backups, mirrors and replicas (docs/simulator.md).
+// The workloads of backups, mirrors and replicas (docs/internals/simulator.md).
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The workloads of the overlay and the endpoint (docs/simulator.md).
+// The workloads of the overlay and the endpoint (docs/internals/simulator.md).
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // --spread: a volume grows on six nodes, then the other nodes start and the operator orders spreading
-// (docs/simulator.md).
+// (docs/internals/simulator.md).
 #pragma once
 
 #include <cstdint>

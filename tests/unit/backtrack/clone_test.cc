@@ -1,4 +1,4 @@
-// Making a clone of a volume that goes on: real segment cores, six nodes, two PGs (docs/fork.md).
+// Making a clone of a volume that goes on: real segment cores, six nodes, two PGs (docs/internals/forks.md).
 #include "backtrack/clone.h"
 
 #include <gmock/gmock.h>

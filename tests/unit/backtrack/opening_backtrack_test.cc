@@ -1,4 +1,4 @@
-// Backtrack: an opening that forks at an older commit, and what it leaves behind (docs/fork.md).
+// Backtrack: an opening that forks at an older commit, and what it leaves behind (docs/internals/forks.md).
 #include <gmock/gmock.h>
 
 #include "tests/unit/opening_cluster.h"

@@ -1,5 +1,5 @@
 // An opening tells its history more shortly when every segment is done with what lies before
-// (docs/fork.md, Short paths), and only then.
+// (docs/internals/forks.md, Short paths), and only then.
 #include <gmock/gmock.h>
 
 #include "quorum/sets/membership_change.h"

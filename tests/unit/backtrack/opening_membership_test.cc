@@ -1,4 +1,4 @@
-// Openings and clones while a member is replaced (docs/repair.md). The joining disk, n7, is down.
+// Openings and clones while a member is replaced (docs/internals/repair.md). The joining disk, n7, is down.
 #include <gmock/gmock.h>
 
 #include "quorum/sets/membership_change.h"

@@ -1,4 +1,4 @@
-// Each edge of docs/recovery.md's table, and what an opening does with answers that cannot be.
+// Each edge of docs/internals/recovery.md's table, and what an opening does with answers that cannot be.
 #include <gmock/gmock.h>
 
 #include "tests/unit/opening_cluster.h"

@@ -24,7 +24,7 @@ PgPath WentBack(const PgPath& from, const PgPath& to, uint32_t epoch, uint64_t f
   return path.value_or(from);
 }
 
-// The example of docs/fork.md: a crash at 900, a backtrack to 700 from 2400.
+// The example of docs/internals/forks.md: a crash at 900, a backtrack to 700 from 2400.
 class Undone : public testing::Test {
  protected:
   const PgPath first_ = PgPath::Root(kTimeline);

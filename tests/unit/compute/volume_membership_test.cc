@@ -1,4 +1,4 @@
-// A volume, its page reads and its growth while members are replaced (docs/repair.md). Six real node
+// A volume, its page reads and its growth while members are replaced (docs/internals/repair.md). Six real node
 // cores take the log; the test answers the page reads.
 #include <gmock/gmock.h>
 

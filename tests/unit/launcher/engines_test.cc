@@ -233,7 +233,7 @@ TEST_F(ServeScript, DataOfAVersionThatIsNotInstalledIsRefused) {
   Shell("mkdir -p postgres/data && echo 8 >postgres/data/PG_VERSION");
   EXPECT_EQ(ExpectRefusal().next,
             "apt-get install postgresql-8; if this Debian lacks it, add the apt source of the "
-            "release that has it (docs/upgrades.md)");
+            "release that has it (docs/guides/upgrades.md)");
 }
 
 // With secrets a script has all variables. Each engine gets them all, so some are unused (SC2034).
@@ -399,7 +399,7 @@ TEST(Engines, UnderstandWhatServersSay) {
 
 // What is configured, and why, is told to people in the same words.
 TEST(Engines, SettingsStandInTheirDocument) {
-  std::ifstream in("docs/engines.md");
+  std::ifstream in("docs/guides/databases.md");
   const std::string document(std::istreambuf_iterator<char>(in), {});
   for (const Engine& engine : AllEngines()) {
     for (const Setting& setting : engine.settings) {

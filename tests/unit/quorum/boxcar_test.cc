@@ -1,4 +1,4 @@
-// The boxcar's codec (quorum/log/boxcar.h, docs/log-format.md): what is sealed comes back exactly, and
+// The boxcar's codec (quorum/log/boxcar.h, docs/reference/log-format.md): what is sealed comes back exactly, and
 // nothing else is let in.
 #include "quorum/log/boxcar.h"
 
@@ -40,7 +40,7 @@ RecordView Record(uint64_t lsn, uint64_t pg_prev, std::string_view payload) {
   return record;
 }
 
-// The example of docs/log-format.md: one MTR of two records, a delta and a delta that is the CPL.
+// The example of docs/reference/log-format.md: one MTR of two records, a delta and a delta that is the CPL.
 Boxcar Example() {
   const std::string first_payload = Delta(16, "hexad");
   const std::string second_payload = Delta(0, "*") + Delta(4092, "tail");
@@ -142,7 +142,7 @@ std::string Hex(std::string_view bytes) {
 }
 
 TEST(Boxcar, TheExampleInTheDocumentIsWhatTheBuilderMakes) {
-  const std::string documented = ReadHexBlock("docs/log-format.md");
+  const std::string documented = ReadHexBlock("docs/reference/log-format.md");
   const Boxcar example = Example();
   ASSERT_TRUE(documented == example.bytes.view())
       << "documented:" << Hex(documented) << "\nbuilt:" << Hex(example.bytes.view());

@@ -1,4 +1,4 @@
-// Compressed payloads and short boxcars (docs/log-format.md): they mean what the plain forms mean, and
+// Compressed payloads and short boxcars (docs/reference/log-format.md): they mean what the plain forms mean, and
 // damage to them is refused.
 #include <gtest/gtest.h>
 

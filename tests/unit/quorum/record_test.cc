@@ -1,4 +1,4 @@
-// The redo record's codec and what a record does to a page (quorum/log/record.h, docs/log-format.md).
+// The redo record's codec and what a record does to a page (quorum/log/record.h, docs/reference/log-format.md).
 #include "quorum/log/record.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// The writer while a member is replaced (docs/repair.md): n7 takes the place of n6.
+// The writer while a member is replaced (docs/internals/repair.md): n7 takes the place of n6.
 #include <string>
 #include <vector>
 

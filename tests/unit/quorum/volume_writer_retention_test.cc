@@ -1,5 +1,5 @@
 // The retention floor: raised by a manifest at a write quorum of the first PG, and only then told
-// as PGMRPL, so that whoever reads the manifest knows a bound on every GC floor (docs/fork.md).
+// as PGMRPL, so that whoever reads the manifest knows a bound on every GC floor (docs/internals/forks.md).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

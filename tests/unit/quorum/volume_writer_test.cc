@@ -289,7 +289,7 @@ TEST(VolumeWriter, ASegmentThatBeginsLateGetsItsFirstHeartbeatSoon) {
   EXPECT_THAT(Sent<Append>(world.Tick(options.announce_after)), SizeIs(6));
 }
 
-// docs/protocol.md, "Reading": not >= VDL (a quiet PG's SCL stays low), and never more than what a
+// docs/internals/protocol.md, "Reading": not >= VDL (a quiet PG's SCL stays low), and never more than what a
 // write quorum has reached, or a read might wait for ever.
 TEST(VolumeWriter, CompleteToIsThePgsTailAndNeverAbovePgcl) {
   WriterOptions options;

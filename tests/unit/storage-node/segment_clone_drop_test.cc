@@ -1,4 +1,4 @@
-// Clones and parents that are dropped, and what goes with each of them (docs/fork.md, Dropping).
+// Clones and parents that are dropped, and what goes with each of them (docs/internals/forks.md, Dropping).
 #include "tests/unit/clone_on_a_node.h"
 
 namespace hexad::storage_node {

@@ -1,5 +1,5 @@
 // A clone on one storage node: when it is accepted, what it reads, and what it keeps of its parent
-// (docs/fork.md).
+// (docs/internals/forks.md).
 #include "storage-node/log/kept_forks.h"
 #include "tests/unit/clone_on_a_node.h"
 

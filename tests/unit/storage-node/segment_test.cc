@@ -1,4 +1,4 @@
-// docs/protocol.md, "what is durable before which answer", row by row; and the refusals.
+// docs/internals/protocol.md, "what is durable before which answer", row by row; and the refusals.
 #include "storage-node/log/meta_keys.h"
 #include "tests/unit/node_under_test.h"
 

@@ -1,5 +1,5 @@
 // What a backtrack leaves on one segment: the branch that is kept, how far it is whole here, and
-// what the coalescer may take of it (docs/fork.md).
+// what the coalescer may take of it (docs/internals/forks.md).
 #include <algorithm>
 
 #include "gtest/gtest.h"
@@ -236,7 +236,7 @@ TEST_F(Backtracked, ReturningFindsEverythingUpToTheEnd) {
   EXPECT_EQ(log.SclOn(PgPath::Of(third.branches[1])), Lsn(2002));
 }
 
-// --- what is settled (docs/fork.md, Short paths) -------------------------------------------------
+// --- what is settled (docs/internals/forks.md, Short paths) -------------------------------------------------
 
 // Epochs 1 to 3 of three records each, at 1, 1001 and 2001, and epoch 4.
 class Restarted : public Backtracked {

@@ -1,4 +1,4 @@
-// The rules of docs/repair.md, "Who decides", each on reports that are written by hand.
+// The rules of docs/internals/repair.md, "Who decides", each on reports that are written by hand.
 #include "compute/repair/core/repair_watch.h"
 
 #include <gmock/gmock.h>

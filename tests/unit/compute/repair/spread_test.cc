@@ -1,4 +1,4 @@
-// The rules of docs/repair.md, "Spreading", on reports that are written by hand.
+// The rules of docs/internals/repair.md, "Spreading", on reports that are written by hand.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
