@@ -27,7 +27,7 @@ struct Rule {
   bool can_be_forced;
   bool can_run_dry;
 };
-constexpr std::array<Rule, 12> kRules{{
+constexpr std::array<Rule, 16> kRules{{
     {"kill", 1, {}, "", true, true},
     {"pause", 1, {}, "", true, true},
     {"resume", 1, {}, "", true, true},
@@ -40,6 +40,11 @@ constexpr std::array<Rule, 12> kRules{{
     {"clone", 2, {"--at"}, "", false, false},
     {"backtrack", 1, {"--to"}, "", false, true},
     {"volume", 2, {}, "", true, true},
+    // Only on a clone, which CommandRunner checks, and with the settings that it has saved.
+    {"postgres", 1, {}, "--stop", false, false},
+    {"mariadb", 1, {}, "--stop", false, false},
+    {"redis", 1, {}, "--stop", false, false},
+    {"workload", 2, {}, "", false, false},  // the console's own: SqlWorkloads
 }};
 
 absl::Status Denied(const std::string& what, const std::string& next) {
@@ -130,10 +135,18 @@ class Reader {
 
 absl::Status CheckVolumes(const AllowedCommand& command, const Ground& ground) {
   const std::string& verb = command.words[0];
-  if ((verb == "clone" || verb == "backtrack") && command.words[1] != ground.volume) {
-    return Denied(
-        absl::StrCat("this console shows volume ", ground.volume, ", not ", command.words[1]),
-        absl::StrCat("start one for it: ", control::Command({"console", command.words[1]})));
+  if (verb == "workload" && command.words[1] != "start" && command.words[1] != "stop") {
+    return Denied(absl::StrCat("the console does not run workload ", command.words[1]),
+                  absl::StrCat("type workload start ", ground.volume));
+  }
+  if (verb == "clone" || verb == "backtrack" || verb == "workload") {
+    const std::string& volume = command.words[verb == "workload" ? 2 : 1];
+    if (volume == ground.volume) return absl::OkStatus();
+    return Denied(absl::StrCat("this console shows volume ", ground.volume, ", not ", volume),
+                  absl::StrCat("start one for it: ", control::Command({"console", volume})));
+  }
+  if (IsEngine(verb) && command.words[1] == "--stop") {
+    return control::WrongUsage({"the volume comes before --stop", "", ""});
   }
   if (verb != "volume") return absl::OkStatus();
   if (command.words[1] != "drop") return NoSuchVerb(absl::StrCat("volume ", command.words[1]));
@@ -145,6 +158,10 @@ absl::Status CheckVolumes(const AllowedCommand& command, const Ground& ground) {
 }
 
 }  // namespace
+
+bool IsEngine(std::string_view verb) {
+  return verb == "postgres" || verb == "mariadb" || verb == "redis";
+}
 
 absl::StatusOr<AllowedCommand> Allow(const std::vector<std::string>& argv, const Ground& ground) {
   const absl::string_view verb = argv.empty() ? absl::string_view() : argv[0];

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -22,12 +23,16 @@ struct AllowedCommand {
 struct VolumeMark {
   uint64_t timeline = 0;
   uint64_t vdl = 0;
+  std::string clone_engine = {};  // see CloneEngine
 };
 
 struct Ground {
-  std::string volume;                        // the only one that may be cloned, or go back
+  std::string volume;  // the only one that may be cloned, backtracked or loaded
   std::map<std::string, VolumeMark> clones;  // as this console made them: they may be dropped
 };
+
+// Whether this subcommand starts or stops a database server.
+bool IsEngine(std::string_view verb);
 
 // PERMISSION_DENIED says what is not allowed, and what is.
 absl::StatusOr<AllowedCommand> Allow(const std::vector<std::string>& argv, const Ground& ground);

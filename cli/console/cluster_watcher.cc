@@ -6,7 +6,9 @@
 
 #include "cli/console/clock.h"
 #include "cli/console/history_event.h"
+#include "cli/console/json_values.h"
 #include "cli/console/state_event.h"
+#include "cli/console/volumes/service_rows.h"
 #include "launcher/faults.h"
 #include "launcher/look.h"
 #include "launcher/record_json.h"
@@ -40,9 +42,11 @@ Json GreetedNodes(const control::ClusterPicture& cluster) {
 }  // namespace
 
 ClusterWatcher::ClusterWatcher(launcher::Launcher launcher, Watched watched, const OwnRuns& own,
-                               Prober& prober, CommitFeed& commits, RowCounter& rows, EventHub& hub)
+                               const SqlWorkloads& workloads, Prober& prober, CommitFeed& commits,
+                               RowCounter& rows, EventHub& hub)
     : launcher_(std::move(launcher)),
       watched_(std::move(watched)),
+      workloads_(workloads),
       prober_(prober),
       commits_(commits),
       rows_(rows),
@@ -100,7 +104,11 @@ void ClusterWatcher::TellVolumes(int64_t now) {
     std::string writer = volume.writer;
     if (!volume.mounted_at.empty()) writer = volume.server.empty() ? "mount" : volume.server;
     if (volume.server_status.state == "paused") writer = volume.server + ", paused";
-    volumes.push_back({{"name", volume.name}, {"writer", writer}});
+    const bool has_server = !volume.server.empty() && !volume.server_status.stopped;
+    volumes.push_back({{"name", volume.name},
+                       {"writer", writer},
+                       {"address", NullIfEmpty(has_server ? volume.server_address : volume.sql)},
+                       {"clone_engine", NullIfEmpty(CloneEngine(launcher_.dir(), volume))}});
   }
   if (volumes == volumes_) return;
   volumes_ = std::move(volumes);
@@ -173,6 +181,7 @@ void ClusterWatcher::TellState(int64_t now) {
                         .endpoint = endpoint}));
   state["reads"] = read_rates_.Update(
       volume == cluster_.volumes.end() ? std::nullopt : volume->reads, Clock::now());
+  state["workload"] = workloads_.Describe(cluster_, watched_.volume);
   hub_.Publish(EventText("state", now, state));
 }
 

@@ -11,6 +11,7 @@
 #include "cli/console/fault_feed.h"
 #include "cli/console/row_counter.h"
 #include "cli/console/sessions/session_sampler.h"
+#include "cli/console/volumes/sql_workloads.h"
 #include "cli/console/writer.h"
 #include "cli/status/read_rates.h"
 #include "control/status/node_answers.h"
@@ -27,8 +28,9 @@ struct Watched {
 
 class ClusterWatcher {
  public:
-  ClusterWatcher(launcher::Launcher launcher, Watched watched, const OwnRuns& own, Prober& prober,
-                 CommitFeed& commits, RowCounter& rows, EventHub& hub);
+  ClusterWatcher(launcher::Launcher launcher, Watched watched, const OwnRuns& own,
+                 const SqlWorkloads& workloads, Prober& prober, CommitFeed& commits,
+                 RowCounter& rows, EventHub& hub);
 
   // Until the hub is closed.
   void Run();
@@ -54,6 +56,7 @@ class ClusterWatcher {
 
   launcher::Launcher launcher_;
   const Watched watched_;
+  const SqlWorkloads& workloads_;
   Prober& prober_;
   CommitFeed& commits_;
   RowCounter& rows_;

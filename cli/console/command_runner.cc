@@ -50,6 +50,19 @@ absl::Status CommandRunner::CheckDrop(const AllowedCommand& command) {
        absl::StrCat("to override: ", OnThePage(With(command.words, "--force")))});
 }
 
+absl::Status CommandRunner::CheckServer(const AllowedCommand& command) const {
+  const std::string& engine = command.words[0];
+  const std::string& name = command.words[1];
+  const auto found = find_(name);
+  if (!found.ok()) return found.status();
+  if (found->clone_engine == engine) return absl::OkStatus();
+  return control::Failed(
+      absl::StatusCode::kPermissionDenied,
+      {absl::StrCat("volume ", name, " is not a local clone of a ", engine, " volume"),
+       "the console starts and stops servers only on those",
+       absl::StrCat("type it into a terminal: ", control::Command(command.words))});
+}
+
 void CommandRunner::Note(const AllowedCommand& command, bool dry_run, Clock::time_point now) {
   const std::vector<std::string>& words = command.words;
   if (dry_run) {
@@ -82,6 +95,7 @@ absl::StatusOr<nlohmann::ordered_json> CommandRunner::Run(const std::string& vol
   if (!dry_run) {
     const bool drops = command->words[0] == "volume";
     absl::Status may = drops ? CheckDrop(*command) : CheckConsent(*command, now);
+    if (may.ok() && IsEngine(command->words[0])) may = CheckServer(*command);
     if (!may.ok()) return may;
     // A clone that this console made is open in the compute, which counts as a writer.
     const bool force = command->force || drops;

@@ -49,6 +49,8 @@ class CommandRunner {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   // Refuses another volume under a clone's name and, without --force, a clone that has changed.
   absl::Status CheckDrop(const AllowedCommand& command) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Refuses a server on anything but a clone that has inherited this engine.
+  absl::Status CheckServer(const AllowedCommand& command) const;
   void Note(const AllowedCommand& command, bool dry_run, Clock::time_point now)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 

@@ -48,6 +48,10 @@ std::string SaysOf(const std::vector<std::string>& words, const VerbEnd& end) {
   if (words[0] == "clone") return CloneSays(words, end.printed);
   if (words[0] == "backtrack" && end.printed.contains("forked_at"))
     return BacktrackSays(words, end.printed);
+  if (IsEngine(words[0]) && end.printed.contains("connect")) {
+    return absl::StrCat("the server of ", words[1],
+                        " is up. Connect: ", end.printed.value("connect", ""));
+  }
   const std::vector<std::string>& lines = end.lines;
   if (lines.empty() && end.printed.contains("cost")) return end.printed["cost"].value("text", "");
   return absl::StrJoin(lines, "; ");
@@ -60,6 +64,8 @@ Json UndoOf(const std::vector<std::string>& words, const VerbEnd& end) {
   if (verb == "pause") return Json::array({"resume", words[1]});
   if (verb == "cut" || verb == "slow") return Json::array({"heal"});
   if (verb == "clone") return Json::array({"volume", "drop", words[2]});
+  if (verb == "workload" && words[1] == "start") return Json::array({verb, "stop", words[2]});
+  if (IsEngine(verb) && words.size() == 2) return Json::array({verb, words[1], "--stop"});
   if (verb == "backtrack") {
     const uint64_t newest = NumberIn(end.printed, "newest_invisible");
     if (newest > 0) return Json::array({"backtrack", words[1], "--to", absl::StrCat(newest)});

@@ -71,7 +71,10 @@ absl::StatusOr<SqlReader> SqlReader::Connect(const Login& login, std::chrono::mi
   const auto endpoint = launcher::ParseAddress(login.address);
   if (!endpoint.has_value()) return Silent();
   const std::string port = absl::StrCat(endpoint->port);
-  const std::string options = absl::StrCat("-c statement_timeout=", longest.count(), login.options);
+  const std::string options =
+      longest == kNoStatementTimeout
+          ? login.options
+          : absl::StrCat("-c statement_timeout=", longest.count(), login.options);
   const std::array<const char*, 7> names{"hostaddr", "port",    "user", "dbname",
                                          "sslmode",  "options", nullptr};
   const std::array<const char*, 7> values{
@@ -105,6 +108,7 @@ absl::StatusOr<Found> SqlReader::Ask(const std::string& query, size_t most, Dead
     const Result result(PQgetResult(connection));
     if (result == nullptr) return found;
     const ExecStatusType status = PQresultStatus(result.get());
+    if (status == PGRES_COMMAND_OK) continue;
     if (status != PGRES_SINGLE_TUPLE && status != PGRES_TUPLES_OK) return Refused(result.get());
     found.more = status == PGRES_SINGLE_TUPLE && found.rows.size() == most;
     if (found.more) return found;

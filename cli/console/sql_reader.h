@@ -32,6 +32,8 @@ class SqlReader {
     std::string database;      // at the SQL endpoint: main, or main@812 as of that LSN
     std::string options = {};  // " -c NAME=VALUE" for each setting
   };
+  // For a connection through PgBouncer, which rejects the setting.
+  static constexpr std::chrono::milliseconds kNoStatementTimeout{0};
   // The server itself cancels a statement that takes longer than `longest`.
   static absl::StatusOr<SqlReader> Connect(const Login& login, std::chrono::milliseconds longest,
                                            Deadline deadline);

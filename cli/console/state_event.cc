@@ -6,10 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/console/json_values.h"
+#include "cli/console/volumes/service_rows.h"
 #include "cli/doctor.h"
-#include "cli/jobs/job_text.h"
 #include "cli/repair_text.h"
-#include "cli/replicas/replica_text.h"
 #include "control/status/slack.h"
 #include "launcher/link_plan.h"
 
@@ -191,15 +190,6 @@ Json CanLoseJson(const ClusterPicture& cluster, const VolumePicture* volume) {
           {"if", losses}};
 }
 
-std::string JobsText(const control::JobsPicture& jobs, const std::string& volume) {
-  std::string text;
-  for (const control::JobStatus& job : jobs.all) {
-    if (job.id.volume != volume) continue;
-    absl::StrAppend(&text, text.empty() ? "" : " ", cli::DescribeJob(job, jobs).summary, ".");
-  }
-  return text;
-}
-
 }  // namespace
 
 Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& record,
@@ -210,8 +200,7 @@ Json StateOf(const ClusterPicture& cluster, const launcher::ClusterRecord& recor
           {"nodes", NodesJson(cluster, record, seen, course.endpoint)},
           {"fourth", course.fourth},
           {"repair", RepairJson(cluster)},
-          {"jobs", JobsText(cluster.jobs, volume)},
-          {"replicas", seen == nullptr ? "" : cli::ReplicaSummary(*seen)},
+          {"services", seen == nullptr ? Json::array() : ServiceRows(*seen, cluster.jobs)},
           {"repaired", RepairedJson(cluster, seen)},
           {"can_lose", CanLoseJson(cluster, seen)}};
 }

@@ -8,6 +8,7 @@ import json
 import socket
 import subprocess
 import sys
+import tempfile
 import time
 import unittest
 
@@ -94,6 +95,22 @@ class Server(unittest.TestCase):
         self.cluster.run("volume", "create", "dev")
         self.assertIn("another volume", console.run(*undo, "--force")["error"]["why"])
         self.assertIsNotNone(self.cluster.volume("dev"))
+
+    def test_a_backup_has_a_row(self):
+        self.cluster.run("volume", "create", "saved")
+        console = self.console("saved")
+        self.assertEqual(first(console, "state")["services"][-1]["state"], "none")
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.cluster.run("backup", "start", "saved", f"{folder}/archive", "--key-file", f"{folder}/key")
+        self.addCleanup(self.cluster.run, "backup", "stop", "saved")
+        row = first(console, "state", lambda state: state["services"][-1]["state"] == "running")["services"][-1]
+        self.assertEqual((row["kind"], row["bad"]), ("backup", False))
+        self.assertIn(f"{folder}/archive", row["address"])
+
+    def test_a_workload_runs_only_on_a_database(self):
+        self.cluster.run("volume", "create", "pages")
+        self.assertIn("no database server", self.console("pages").run("workload", "start", "pages")["says"])
+        self.assertIn("error", self.console("main", "--look").run("workload", "start", "main"))
 
     def test_a_probe_that_takes_minutes_is_ended(self):
         console = self.console("--probe", NUMBERS.format(10**11, "count(*)"))

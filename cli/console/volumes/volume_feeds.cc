@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/console/volumes/busiest_volume.h"
+#include "cli/console/volumes/service_rows.h"
 #include "control/base/explain.h"
 #include "launcher/look.h"
 #include "launcher/plan_cluster.h"
@@ -24,26 +25,34 @@ absl::StatusOr<VolumeMark> MarkOf(launcher::ClusterDir dir, const std::string& n
   if (volume == cluster.volumes.end()) {
     return absl::NotFoundError(absl::StrCat("there is no volume ", name));
   }
-  return VolumeMark{.timeline = volume->timeline, .vdl = volume->vdl};
+  return VolumeMark{.timeline = volume->timeline,
+                    .vdl = volume->vdl,
+                    .clone_engine = CloneEngine(launcher.dir(), *volume)};
 }
 
 }  // namespace
 
 VolumeFeed::VolumeFeed(launcher::Launcher local, const Watched& watched,
-                       std::shared_ptr<CommandRunner> shared_runner)
+                       std::shared_ptr<CommandRunner> shared_runner,
+                       std::shared_ptr<const SqlWorkloads> shared_workloads)
     : volume(watched.volume),
       runner(std::move(shared_runner)),
+      workloads(std::move(shared_workloads)),
       prober(local.record().compute_sql, volume, watched.probe),
       commits(volume),
       past(local.dir(), volume, commits, prober),
-      watcher(std::move(local), watched, runner->own_runs(), prober, commits, rows, hub) {}
+      watcher(std::move(local), watched, runner->own_runs(), *workloads, prober, commits, rows,
+              hub) {}
 
 VolumeFeeds::VolumeFeeds(const launcher::Launcher& local, Watched watched, RunVerb run)
     : dir_(local.dir()),
       options_(local.options()),
       watched_(std::move(watched)),
+      workloads_(std::make_shared<SqlWorkloads>(local.dir())),
       runner_(std::make_shared<CommandRunner>(
-          std::move(run),
+          [workloads = workloads_, run = std::move(run)](const std::vector<std::string>& words) {
+            return words[0] == "workload" ? workloads->Run(words) : run(words);
+          },
           [dir = local.dir()](const std::string& name) { return MarkOf(dir, name); })),
       default_volume_(watched_.volume.empty() ? local.record().volume : watched_.volume) {}
 
@@ -92,7 +101,8 @@ absl::StatusOr<std::shared_ptr<VolumeFeed>> VolumeFeeds::Find(std::string volume
   if (feeds_.size() >= kMaxFeeds) EvictIdleFeed();
   // The watcher follows changes of the cluster's ports itself.
   auto feed = std::make_shared<VolumeFeed>(launcher::Launcher(dir_, options_),
-                                           Watched{volume, watched_.probe, watched_.look}, runner_);
+                                           Watched{volume, watched_.probe, watched_.look}, runner_,
+                                           workloads_);
   std::thread([feed] { feed->watcher.Run(); }).detach();
   std::thread([feed] { feed->watcher.sessions().Run(); }).detach();
   std::thread([feed] { feed->rows.Run(); }).detach();
@@ -111,6 +121,7 @@ void VolumeFeeds::EvictIdleFeed() {
 void VolumeFeeds::Close() {
   const absl::MutexLock lock(&mutex_);
   closed_ = true;
+  workloads_->StopAll();
   for (const auto& [name, feed] : feeds_) feed->hub.Close();
 }
 

@@ -12,6 +12,7 @@
 #include "cli/console/cluster_watcher.h"
 #include "cli/console/command_runner.h"
 #include "cli/console/past_moment.h"
+#include "cli/console/volumes/sql_workloads.h"
 #include "launcher/launcher.h"
 
 namespace hexad::console {
@@ -19,10 +20,12 @@ namespace hexad::console {
 // Its threads own it until the hub is closed, and sleep while it has no page.
 struct VolumeFeed {
   VolumeFeed(launcher::Launcher local, const Watched& watched,
-             std::shared_ptr<CommandRunner> shared_runner);
+             std::shared_ptr<CommandRunner> shared_runner,
+             std::shared_ptr<const SqlWorkloads> shared_workloads);
 
   const std::string volume;
   const std::shared_ptr<CommandRunner> runner;  // shared by all feeds: one command runs at a time
+  const std::shared_ptr<const SqlWorkloads> workloads;
   Prober prober;
   EventHub hub;
   CommitFeed commits;
@@ -40,7 +43,7 @@ class VolumeFeeds {
   absl::StatusOr<EventHub::PagePtr> Join(std::string volume, int64_t since);
   // Starts the feed if necessary. An empty `volume` means the one that Join chose last.
   absl::StatusOr<std::shared_ptr<VolumeFeed>> Find(std::string volume);
-  // Ends every stream.
+  // Ends every stream and workload.
   void Close();
 
  private:
@@ -51,6 +54,7 @@ class VolumeFeeds {
   const launcher::ClusterDir dir_;
   const launcher::LauncherOptions options_;
   const Watched watched_;
+  const std::shared_ptr<SqlWorkloads> workloads_;
   const std::shared_ptr<CommandRunner> runner_;
   absl::Mutex mutex_;
   std::map<std::string, std::shared_ptr<VolumeFeed>> feeds_ ABSL_GUARDED_BY(mutex_);

@@ -27,7 +27,11 @@ TEST(AllowedCommandTest, TheVerbsOfThePage) {
                                                {"up"},
                                                {"clone", "main", "lab", "--at", "-30s"},
                                                {"backtrack", "main", "--to", "812"},
-                                               {"volume", "drop", "dev"}}) {
+                                               {"volume", "drop", "dev"},
+                                               {"postgres", "dev"},
+                                               {"redis", "dev", "--stop"},
+                                               {"workload", "start", "main"},
+                                               {"workload", "stop", "main"}}) {
     EXPECT_TRUE(Allow(words, kGround).ok()) << words[0] << ": " << Allow(words, kGround).status();
   }
 }
@@ -55,6 +59,11 @@ TEST(AllowedCommandTest, AllElseIsDenied) {
                                                {"clone", "other", "lab"},
                                                {"volume", "drop", "main"},
                                                {"volume", "create", "dev"},
+                                               {"postgres", "dev", "--port", "5433"},
+                                               {"postgres", "dev", "--", "-c", "fsync=off"},
+                                               {"mariadb", "dev", "--use-reserve"},
+                                               {"workload", "start", "other"},
+                                               {"workload", "run", "main"},
                                                {"kill", "n3\n"},
                                                {"kill", std::string(1'000, 'n')}}) {
     EXPECT_TRUE(absl::IsPermissionDenied(Allow(words, kGround).status()))
@@ -63,8 +72,15 @@ TEST(AllowedCommandTest, AllElseIsDenied) {
 }
 
 TEST(AllowedCommandTest, TooManyOrTooFewNamesAreWrongUsage) {
-  for (const Words& words : std::vector<Words>{
-           {"kill"}, {"kill", "n3", "n4"}, {"clone", "main"}, {"backtrack", "main", "--to"}}) {
+  for (const Words& words : std::vector<Words>{{"kill"},
+                                               {"kill", "n3", "n4"},
+                                               {"clone", "main"},
+                                               {"backtrack", "main", "--to"},
+                                               {"postgres"},
+                                               {"postgres", "--stop"},
+                                               {"postgres", "--stop", "dev"},
+                                               {"postgres", "dev", "fsync=off"},
+                                               {"workload", "start"}}) {
     EXPECT_EQ(control::ExitCodeOf(Allow(words, kGround).status()), control::ExitCode::kUsage)
         << testing::PrintToString(words);
   }
@@ -155,6 +171,19 @@ TEST_F(CommandRunnerTest, UndoLeavesACloneThatWasWrittenTo) {
   ++clone_.vdl;
   EXPECT_THAT(Run(undo).dump(), HasSubstr("to override: hexad volume drop lab --force"));
   EXPECT_EQ(Run({"volume", "drop", "lab", "--force"})["rc"], 0);
+}
+
+TEST_F(CommandRunnerTest, AServerStartsOnlyOnACloneThatHasInheritedItsEngine) {
+  EXPECT_THAT(Run({"postgres", "shop"}).dump(), HasSubstr("is not a local clone"));
+  EXPECT_THAT(Run({"postgres", "shop", "--stop"}).dump(), HasSubstr("is not a local clone"));
+  clone_.clone_engine = "postgres";
+  EXPECT_THAT(Run({"redis", "lab"}).dump(), HasSubstr("is not a local clone of a redis volume"));
+  end_.printed = {{"connect", "psql -p 7083"}};
+  const auto started = Run({"postgres", "lab"});
+  EXPECT_THAT(started["says"].get<std::string>(), HasSubstr("psql -p 7083"));
+  EXPECT_EQ(Run(started["undo"].get<Words>())["undo"], nullptr);
+  EXPECT_THAT(
+      ran_, ElementsAre(ElementsAre("postgres", "lab"), ElementsAre("postgres", "lab", "--stop")));
 }
 
 TEST_F(CommandRunnerTest, TheAdviceToAskFirstCanBeTyped) {
