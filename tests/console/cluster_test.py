@@ -30,10 +30,10 @@ class Visitors:
     def insert(self):
         while not self.ended.is_set():  # psql ends with its connection
             quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
-            with subprocess.Popen(self.command, stdin=subprocess.PIPE, text=True, **quiet) as psql:
+            with subprocess.Popen(self.command, stdin=subprocess.PIPE, bufsize=0, **quiet) as psql:
                 while psql.poll() is None and not self.ended.wait(0.1):
                     try:
-                        print("insert into visits(who) values ('a visitor');", file=psql.stdin, flush=True)
+                        psql.stdin.write(b"insert into visits(who) values ('a visitor');\n")
                     except BrokenPipeError:
                         break
                 psql.kill()
@@ -68,6 +68,7 @@ class ConsoleTest(unittest.TestCase):
         self.undo()
         self.clone_the_past()
         self.go_back_and_return()
+        self.run_a_workload()
         self.assertEqual(self.page.read_errors(), [])
         self.assertEqual(self.console.close(), 0, "Ctrl-C with a page open")
 
@@ -112,17 +113,26 @@ class ConsoleTest(unittest.TestCase):
         epoch = self.cluster.volume()["epoch"]
         before = self.cluster.rows()
         self.cluster.run("sql", "-c", "insert into visits values ('the last')")
-        self.page.press("g")
+        self.page.press("g", "y")
         self.page.expect("#epoch", str(epoch + 1))
         self.assertEqual(self.cluster.volume()["epoch"], epoch + 1)
         self.assertEqual(self.cluster.rows(where="who = 'the last'"), 0)
         self.page.expect("#kept", "Return")
         self.page.tab_to("Return")
-        self.page.press("Enter")
+        self.page.press("Enter", "y")
         self.page.expect("#epoch", str(epoch + 2))
         self.assertEqual(self.cluster.volume()["epoch"], epoch + 2)
         self.assertGreater(self.cluster.rows(), before)
         self.assertEqual(self.cluster.rows(where="who = 'the last'"), 1)
+
+    def run_a_workload(self):
+        self.page.expect('[data-kind="server"]', self.cluster.volume()["sql"])
+        self.page.press("l", "y")
+        self.page.expect("#said", "4 clients insert rows")
+        self.cluster.run("kill", "compute", "--force")
+        self.page.expect("#workload-note", "reconnecting")
+        self.page.press("h")
+        self.page.expect("#workload-note", "commits")
 
 
 if __name__ == "__main__":

@@ -41,10 +41,11 @@ class PageCase(unittest.TestCase):
     def open_shared(self):
         """The page as the test before left it, on a cluster that is whole again: loading it takes a second."""
         server = type(self).shared
+        has_toured = server is not None
         if server is None:
             server = type(self).shared = stand_in.StandIn().start()
         if self.page.run("location.origin") != server.address.split("/#")[0]:
-            self.page.open(server.address)
+            self.page.open(server.address, keep_tour=has_toured)
         with server.lock:
             for command in ("heal", "up"):
                 server.commands.run([command], dry_run=False)

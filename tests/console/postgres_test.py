@@ -78,6 +78,7 @@ class PostgresConsoleTest(unittest.TestCase):
             return
         self.check_that_statements_stay_text()
         self.clone_the_past()
+        self.serve_the_clone()
         self.follow_a_restart()
         self.assertEqual(self.page.read_errors(), [])
         self.switch_volumes()
@@ -85,7 +86,7 @@ class PostgresConsoleTest(unittest.TestCase):
     def check_panels(self):
         self.page.expect("#volume", "postgres")
         self.page.press("+")
-        self.page.expect('[data-minutes="1"][aria-pressed="true"]', "minute")
+        self.page.expect('[data-minutes="1"][aria-pressed="true"]', "1 min")
         self.wait_for_load(picture_seconds=36)
         self.page.expect("#acks", "durable")
         self.page.expect("#zones", "%")
@@ -109,6 +110,7 @@ class PostgresConsoleTest(unittest.TestCase):
             self.page.run("document.activeElement.blur()")
             self.assertTrue(self.page.driver.save_screenshot(PICTURE))
         self.assertEqual(self.page.run(test_layout.MISFITS), [])
+        self.page.expect('[data-kind="server"]', self.cluster.volume("postgres")["server"]["address"])
 
     def check_that_statements_stay_text(self):
         for _ in range(4):
@@ -123,6 +125,23 @@ class PostgresConsoleTest(unittest.TestCase):
         self.page.press("k")
         self.page.expect("#kept", "dev cloned")
         self.assertEqual(self.cluster.volume("dev")["clone_of"], "postgres")
+
+    def serve_the_clone(self):
+        """Starts its server from the page, and a workload on that."""
+        self.assertIn("is not a local clone", self.console.run("postgres", "postgres", "--stop")["error"]["what"])
+        self.page.expect("#kept", "Start PostgreSQL")
+        self.page.tab_to("Start PostgreSQL")
+        self.page.press("Enter")
+        self.page.expect("#said", "Connect: psql")
+        address = self.cluster.volume("dev")["server"]["address"]
+        self.page.expect("#kept", address)
+        started = self.console.ask("/run?volume=dev", {"argv": ["workload", "start", "dev"]})
+        self.assertEqual(started.get("rc"), 0, started)
+        query = ["psql", "-XAtc", "select count(*) from hexad_console_workload", f"postgresql://postgres@{address}"]
+        self.page.wait("its rows", lambda: int(subprocess.check_output(query, timeout=PATIENCE_S)) > 0)
+        self.assertIn("workload stopped", self.console.ask("/run?volume=dev", {"argv": started["undo"]})["says"])
+        self.page.press("u")
+        self.page.expect("#kept", "Start PostgreSQL")
 
     def follow_a_restart(self):
         self.cluster.run("kill", "postgres")

@@ -47,6 +47,8 @@ class Options:
     minutes: float = 3  # of history before the first page looks
     test_cluster: bool = True
     node_prefix: str = "n"
+    engine: str | None = None  # the volume has this server, two replicas and a backup
+    backup_url: str = "s3://backups/prod"
 
 
 def median(values):
@@ -75,6 +77,8 @@ class SimulatedCluster:
         self.epochs = [self.new_epoch(options.volume, 1, "create", None)]
         self.of_second = []  # the commits that were drawn since the last full second
         self.committed = 0.0
+        self.workload = None  # when it started
+        self.served = {}  # the addresses of clones' servers
         self.on_event = lambda name, data: None
 
     def protection_groups(self):
@@ -101,6 +105,15 @@ class SimulatedCluster:
 
     def tell_history(self):
         self.on_event("history", self.history())
+        self.on_event("volumes", self.volumes())
+
+    def volumes(self):
+        engine = self.options.engine
+        own = [{"name": name, "writer": engine or "compute", "address": "127.0.0.1:7081", "clone_engine": None}
+               for name in self.options.volumes]
+        clones = [epoch["volume"] for epoch in self.epochs if epoch["how"] == "clone"]
+        return own + [{"name": name, "writer": engine if name in self.served else "", "clone_engine": engine,
+                       "address": self.served.get(name)} for name in clones]
 
     def history(self):
         return {"volume": self.options.volume, "epochs": self.epochs}
@@ -216,9 +229,31 @@ class SimulatedCluster:
         mode = "read-write" if is_up and lose["now"]["writes"] else "read-only"
         return {"t": self.now, "fourth": {name: round(n) for name, n in self.fourth.items()}, "can_lose": lose,
                 "repair": self.repair(), "repaired": self.repaired, "nodes": [self.node_state(n) for n in self.nodes],
+                "services": self.services(), "workload": {"running": self.progress(), "refusal": None},
                 "volume": {"name": self.options.volume, "epoch": self.epoch["epoch"], "vdl": self.lsn, "mode": mode,
                            "writer": self.writer, "writer_name": "compute" if is_up else None,
+                           "engine": self.options.engine,
                            "rows": round(self.rows) if is_up else None}}
+
+    def services(self):
+        def row(kind, name, state, address, detail, bad=False):
+            return {"kind": kind, "name": name, "state": state, "address": address, "detail": detail, "bad": bad}
+
+        engine, volume = self.options.engine, self.options.volume
+        if not engine:
+            return [row("server", "sql", "up", "127.0.0.1:7093", ""), row("backup", None, "none", None, "")]
+        return [row("server", engine, "up", "127.0.0.1:7081", "5 clients"),
+                row("readers", None, None, "127.0.0.1:7082", "1 of 2 replicas serves reads, at most 4.0 ms behind."),
+                row("replica", f"{volume}.1", "streaming", "127.0.0.1:32701", "4.0 ms behind"),
+                row("replica", f"{volume}.2", "down", None, f"replica {volume}.2 is down: it was killed", bad=True),
+                row("backup", None, "running", self.options.backup_url,
+                    "0.6 s behind, back to 2027-01-01T09:00:00Z, no gaps, verified 3 h ago")]
+
+    def progress(self):
+        if self.workload is None:
+            return None
+        ran_ms = self.now - self.workload
+        return {"commits": ran_ms // 6, "errors": 0, "error": None, "left_s": 600 - ran_ms // 1000}
 
     def repair(self):
         node = next((n for n in self.nodes if n.filling is not None), None)

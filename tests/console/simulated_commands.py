@@ -25,7 +25,7 @@ class Commands:
         self.cluster = cluster
         self.verbs = {"kill": self.stop, "pause": self.stop, "slow": self.slow, "cut": self.cut, "heal": self.heal,
                       "up": self.up, "resume": self.resume, "clone": self.clone, "backtrack": self.backtrack,
-                      "volume": self.drop, "wipe": self.wipe}
+                      "volume": self.drop, "wipe": self.wipe, "workload": self.workload, "postgres": self.serve}
 
     def run(self, argv, dry_run):
         answer = {"rc": 0, "argv": argv, "says": "", "cost": None, "undo": None}
@@ -162,6 +162,18 @@ class Commands:
             cluster.tell_history()
         return {"says": f"volume {name} is {argv[1]} at LSN {grouped(lsn)}, made in 9 ms, 0 B copied",
                 "undo": ["volume", "drop", name]}
+
+    def workload(self, argv, _dry_run, _force):
+        self.cluster.workload = self.cluster.now if argv[1] == "start" else None
+        return {"says": "4 clients insert rows" if argv[1] == "start" else "workload stopped"}
+
+    def serve(self, argv, _dry_run, _force):
+        if "--stop" in argv:
+            del self.cluster.served[argv[1]]
+        else:
+            self.cluster.served[argv[1]] = "127.0.0.1:7083"
+        self.cluster.tell_history()
+        return {"says": f"the server of {argv[1]} is {'stopped' if '--stop' in argv else 'up'}"}
 
     def drop(self, argv, dry_run, _force):
         if argv[1] != "drop":

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Stands in for `hexad console` in tests of its page: the same files, stream and answers, over a simulated cluster.
 
-  stand_in.py [--port 7300] [--nodes 12] [--look]     prints the address; Ctrl-C ends it
+  stand_in.py [--port 7300] [--nodes 12] [--engine postgres] [--look]     prints the address; Ctrl-C ends it
 """
 import argparse
 import http.server
@@ -96,6 +96,7 @@ class StandIn(http.server.ThreadingHTTPServer):
             hello["seconds"] = [second for second in hello["seconds"] if second["t"] > since]
             self.tell("hello", hello)
             self.tell("history", self.cluster.history())
+            self.tell("volumes", self.cluster.volumes())
             self.tell("state", self.cluster.state())
             for commit in self.cluster.commits:
                 if commit["t"] > since:
@@ -185,9 +186,11 @@ def main():
     arguments = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     arguments.add_argument("--port", type=int, default=7300)
     arguments.add_argument("--nodes", type=int, default=6)
+    arguments.add_argument("--engine")
     arguments.add_argument("--look", action="store_true")
     chosen = arguments.parse_args()
-    server = StandIn(simulated_cluster.Options(nodes=chosen.nodes), chosen.port, chosen.look, change=make_eventful)
+    options = simulated_cluster.Options(nodes=chosen.nodes, engine=chosen.engine)
+    server = StandIn(options, chosen.port, chosen.look, change=make_eventful)
     print(server.address, flush=True)
     server.start()
     try:

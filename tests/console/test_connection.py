@@ -33,7 +33,7 @@ class Connection(page_case.PageCase):
         self.page.press("3")
         self.page.expect("#menu", "the console does not answer")
         server.drop_streams()
-        self.page.expect("#news", "No news since")
+        self.page.expect("#news", "No data since")
         self.assertTrue(self.page.run("document.querySelector('#clone').disabled"))
         last = server.last_id
         server.refuse = False
@@ -46,7 +46,7 @@ class Connection(page_case.PageCase):
     def test_notices_silence(self):
         server = self.open_shared()
         server.silent = True
-        self.page.expect("#news", "No news since")
+        self.page.expect("#news", "No data since")
         server.silent = False
         self.page.expect_hidden("#news")
 
@@ -125,17 +125,16 @@ class Unknown(page_case.PageCase):
         self.open(edit=served)
         self.page.expect("#writer", "redis: h1 serving, h2 standby")
 
-    def test_shows_replicas_and_a_paused_server(self):
+    def test_shows_a_paused_server(self):
         def paused(name, data):
             if name != "state":
                 return data
             server = {"engine": "postgres", "writer": "idle", "writer_name": None, "mode": None}
-            return {**data, "replicas": "1 of 2 replicas serves reads.", "volume": {**data["volume"], **server}}
+            return {**data, "volume": {**data["volume"], **server}}
 
         self.open(edit=paused)
         self.page.expect("#writer", "postgres, paused")
         self.page.expect("#verdict", "A connection wakes it")
-        self.page.expect("#repair", "1 of 2 replicas serves reads.")
         self.assertEqual(self.page.run("document.querySelectorAll('#writer.bad, #verdict.bad').length"), 0)
 
     def test_shows_where_pages_are_read_from(self):
@@ -174,12 +173,18 @@ class Names(page_case.PageCase):
             cluster.begin_fault(self.MARKUP, self.MARKUP)
 
         options = simulated_cluster.Options(node_prefix=self.MARKUP, volume=f"main{self.MARKUP}",
-                                            volumes=("main", f"shop{self.MARKUP}"))
+                                            volumes=("main", f"shop{self.MARKUP}"), engine="postgres",
+                                            backup_url=f"s3://{self.MARKUP}")
         self.open(options, change=name_oddly)
         self.page.expect("#volume", f"main{self.MARKUP}")
         self.page.expect("#kept", f"clone{self.MARKUP}")
         self.page.expect("#kept", f"shop{self.MARKUP}")
         self.page.expect("#acks", self.MARKUP)
+        self.page.expect('[data-kind="backup"]', f"s3://{self.MARKUP}")
+        self.page.expect('[data-kind="replica"]', f"main{self.MARKUP}.1")
+        self.page.press("l")
+        self.page.expect("#confirm-title", f"main{self.MARKUP}")
+        self.page.press("Escape")
         self.page.press("1")
         self.page.expect("#menu-title", self.MARKUP)
         self.page.expect(browser.KILL, "5 of 6 nodes remain")

@@ -45,7 +45,7 @@ class Faults(page_case.PageCase):
         self.page.expect(WIPE, "Its disk is erased")
         self.assertIsNone(server.cluster.node("n6").filling)
         self.page.press("e")
-        self.page.expect('[data-target="n6"] span', "filling")
+        self.page.expect('[data-target="n6"] span', "rebuilding")
         self.page.expect(".node.filling .log span", "%")
         self.page.expect("#repair", "n6 gets 1 of 1 PG")
         self.page.expect("#repair", "All copies are complete")
@@ -60,6 +60,23 @@ class Faults(page_case.PageCase):
         self.page.expect(WIPE, "Not from this page: writes stop")
         self.page.press("e", "e")
         self.assertIsNone(server.cluster.node("n6").filling)
+
+    def test_injects_and_heals_faults_with_the_mouse_alone(self):
+        self.open_shared()
+        zone_b = "#menu-items button:nth-child(8)"
+        self.page.click('[data-fault="Kill"]')
+        self.page.expect(zone_b, "zone b\nwrites continue: 4 of 6 nodes remain")
+        self.page.click(zone_b)
+        self.page.expect('[data-target="az:b"]', "0 of 2 up")
+        self.page.click('[data-fault="Cut"]')
+        self.page.expect(browser.KILL, "writes stop")
+        self.assertNotIn("n3", self.page.text("#menu-items"))
+        self.page.click(browser.KILL)
+        self.page.expect(browser.KILL, "Press again to do it")
+        self.page.click(browser.KILL)
+        self.page.expect('[data-target="n1"] span', "cut off")
+        self.page.click("#heal")
+        self.page.expect("#verdict", "Any two nodes or a whole zone can fail")
 
     def test_a_held_key_is_one_press(self):
         server = self.open_shared()
@@ -85,7 +102,7 @@ class Faults(page_case.PageCase):
         server = self.open_shared()
         with server.lock:  # no dry run is answered
             self.page.press("3", "k")
-            self.assertIn("asking what it costs", self.page.text("#menu"))
+            self.assertIn("checking the effect", self.page.text("#menu"))
         self.page.expect("#menu", "5 of 6 nodes remain")
         self.assertEqual(server.cluster.node("n3").state, "up")
 
@@ -134,15 +151,17 @@ class OtherClusters(page_case.PageCase):
         self.page.press("2")
         self.page.expect("#menu", "Only in a test cluster")
         self.page.expect("#menu", "5 of 6 nodes remain")
-        self.page.press("l", "x")
+        self.page.press("l", "x", "Escape")
+        self.page.click('[data-fault="Slow"]')
+        self.page.expect("#menu-reason", "Only in a test cluster")
         self.assertEqual(server.cluster.faults, [])
 
     def test_cannot_act_where_it_only_looks(self):
         server = self.open(look=True)
         self.page.press("1")
-        self.page.expect("#menu", "This console only looks")
+        self.page.expect("#menu", "This console is read-only")
         self.page.press("k", "Escape", "ArrowLeft", "k", "g", "h")
-        for element in ("#clone", "#go-back", "#command"):
+        for element in ("#clone", "#go-back", "#command", "#workload", "#heal", "[data-fault]"):
             self.assertTrue(self.page.run("document.querySelector(arguments[0]).disabled", element), element)
         self.assertEqual((server.cluster.faults, len(server.cluster.epochs)), ([], 1))
 

@@ -25,14 +25,18 @@ class Travel(page_case.PageCase):
         self.page.expect("#said", "0 B copied")
 
         self.page.press("g")
+        self.page.expect("#confirm", f"(LSN\xa0{second['lsn']:,})")
+        self.page.press("y")
         self.page.expect("#said", "backtracked to LSN")
         self.page.expect("#past-title", "Now")
         self.page.expect("#epoch", str(epoch + 1))
         self.assertEqual(server.cluster.epoch["from"]["lsn"], second["lsn"])
-        self.page.expect("#kept", " left ")
+        self.page.expect("#kept", " hidden at ")
 
         self.page.tab_to("Return")
         self.page.press("Enter")
+        self.page.expect("#confirm", "It returns to the branch")
+        self.page.click("#confirm-yes")
         self.page.expect("#epoch", str(epoch + 2))
         self.page.wait("all rows are back", lambda: self.page.number("#rows") > then + 5000)
 
@@ -40,17 +44,35 @@ class Travel(page_case.PageCase):
         self.open_shared()
         before, epoch = self.page.number("#rows"), self.page.number("#epoch")
         self.look_back(20)
-        self.page.press("g")
+        self.page.press("g", "y")
         self.page.expect("#epoch", str(epoch + 1))
         self.page.press("u")
+        self.page.expect("#confirm", "Backtrack volume main?")
+        self.page.press("y")
         self.page.expect("#epoch", str(epoch + 2))
         self.page.wait("all rows are back", lambda: self.page.number("#rows") >= before)
+
+    def test_no_backtrack_runs_without_confirmation(self):
+        server = self.open_shared()
+        epochs = len(server.cluster.epochs)
+        self.look_back(10)
+        for keys in (["Escape"], ["Enter"], ["g", "Escape"]):
+            self.page.press("g")
+            self.page.expect("#confirm", "Backtrack volume main?")
+            self.page.press(*keys)
+            self.page.expect_hidden("#confirm")
+        self.page.press("/", *f"backtrack main --to {server.cluster.lsn}", "Enter")
+        self.page.expect("#confirm-command", "hexad backtrack main --to")
+        self.page.click("#confirm-no")
+        self.page.press("Escape", "h")  # a backtrack would run before this command
+        self.page.expect("#said", "everything runs already")
+        self.assertEqual(len(server.cluster.epochs), epochs)
 
     def test_asks_before_it_drops_a_clone(self):
         server = self.open(change=stand_in.make_eventful)
         self.page.tab_to("Drop")
         self.page.press("Enter")
-        self.page.expect("#kept", "Drop it for good?")
+        self.page.expect("#kept", "Delete its data?")
         self.assertIn("dev", [epoch["volume"] for epoch in server.cluster.epochs])
         self.page.press("Enter")
         self.page.expect("#said", "volume dev is dropped")

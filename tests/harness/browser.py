@@ -71,6 +71,11 @@ class Browser:
                 actions.key_up(Keys.SHIFT)
         actions.perform()
 
+    def click(self, selector):
+        self.wait("the page takes commands", lambda: not self.run(IS_BUSY))
+        self.run("document.querySelector(arguments[0]).scrollIntoView({block: 'nearest'})", selector)
+        self.driver.find_element("css selector", selector).click()
+
     def mouse(self):
         return webdriver.ActionChains(self.driver, duration=50)
 

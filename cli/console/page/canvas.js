@@ -1,6 +1,8 @@
 // What both canvases need.
 import {colors, fonts} from './theme.js';
 
+const taken = new WeakMap();  // by context: the boxes of its labels
+
 // Fits the canvas to a size in CSS pixels, empties it, and returns its context.
 export function prepare(canvas, width, height) {
   const scale = devicePixelRatio || 1;
@@ -14,6 +16,7 @@ export function prepare(canvas, width, height) {
   const context = canvas.getContext('2d');
   context.setTransform(scale, 0, 0, scale, 0, 0);
   context.clearRect(0, 0, width, height);
+  taken.set(context, []);
   return context;
 }
 
@@ -22,10 +25,21 @@ export function fill(context, color, x, y, width, height) {
   context.fillRect(x, y, width, height);
 }
 
-// `halo` keeps the text readable above lines.
+// Claims a box for a label. Returns false if it overlaps an earlier one.
+export function reserve(context, left, top, right, bottom) {
+  const boxes = taken.get(context);
+  if (boxes.some(box => left < box.right && box.left < right && top < box.bottom && box.top < bottom)) return false;
+  boxes.push({left, top, right, bottom});
+  return true;
+}
+
+// Leaves out a label that would overlap an earlier one. `halo` keeps the text readable above lines.
 export function write(context, text, x, y, {color = 'mid', align = 'left', weight = 400, halo = false} = {}) {
   context.font = `${weight} 11px ${fonts.sans}`;
   context.textAlign = align;
+  const {width} = context.measureText(text);
+  const left = x - width * {left: 0, center: 0.5, right: 1}[align];
+  if (!reserve(context, left - 2, y - 9, left + width + 2, y + 2)) return;
   if (halo) {
     context.lineJoin = 'round';
     context.lineWidth = 5;

@@ -31,17 +31,18 @@ function updateAxis(width) {
   axis.time = x => axis.from + (x - LEFT) / scale;
 }
 
-// Faults of the window, each with the row of its label: 0 or 1, or none if there is no room.
+// Faults of the window, each with the row of its label: 0 or 1, or none if there is no room. Newest first.
 function placeFaults(context) {
   context.font = `400 11px ${fonts.sans}`;
-  const usedTo = [0, 0];
-  return model.faults.filter(fault => (fault.until ?? axis.to) > axis.from && fault.t <= axis.to).map(fault => {
+  const usedFrom = [Infinity, Infinity];
+  const visible = model.faults.filter(fault => (fault.until ?? axis.to) > axis.from && fault.t <= axis.to);
+  return visible.sort((a, b) => b.t - a.t).map(fault => {
     const [start, end] = [axis.x(fault.t), axis.x(fault.until ?? axis.to)];
     const text = `${targetName(fault.target)} ${fault.what}`;
     const width = context.measureText(text).width;
-    const x = Math.min(start, axis.right - width);
-    const row = usedTo.findIndex(used => x > used);
-    if (row >= 0) usedTo[row] = x + width + 8;
+    const x = Math.max(0, Math.min(start, axis.right - width));
+    const row = usedFrom.findIndex(used => x + width + 8 < used);
+    if (row >= 0) usedFrom[row] = x;
     return {start, width: Math.max(2, end - start), text, x, row};
   });
 }
@@ -65,7 +66,7 @@ function drawCommits(context, points, top, bottom) {
     if (x > LEFT) fill(context, 'bar', Math.max(LEFT, x - room), bottom - height, Math.max(0.8, room - 0.8), height);
   }
   fill(context, 'line', LEFT, bottom, axis.right - LEFT, 1);
-  write(context, 'commits/s', 0, (top + bottom) / 2 + 8);
+  write(context, 'commits/s', 0, Math.max(top + 24, (top + bottom) / 2 + 8));
   write(context, number(most), LEFT - 8, top + 12, {align: 'right'});
   const now = number(points.at(-1).commits);
   return write(context, now, axis.right + 8, (top + bottom) / 2 + 8, {color: 'ink', weight: 600});
@@ -100,8 +101,8 @@ function drawAcks(context, points, top, bottom) {
     fill(context, 'line', LEFT, at, axis.right - LEFT, 1);
     write(context, String(step), LEFT - 8, at + 4, {align: 'right'});
   }
-  write(context, 'acks,', 0, (top + bottom) / 2);
-  write(context, 'ms', 0, (top + bottom) / 2 + 13);
+  write(context, 'latency', 0, (top + bottom) / 2);
+  write(context, '(ms)', 0, (top + bottom) / 2 + 13);
   for (const rank of [0, 1, 2, 4, 5]) {
     drawLine(context, points, point => point.rank_us?.[rank], y, {color: 'dim', width: 0.8});
   }
@@ -111,17 +112,17 @@ function drawAcks(context, points, top, bottom) {
   if (!last?.p50_us) return;
   const fourth = Math.max(top + 22, y(last.p50_us) + 4);
   const slowest = Math.min(fourth - 13, y(last.p99_us ?? last.p50_us) + 4);
-  write(context, `4th ${milliseconds(last.p50_us)}`, axis.right + 8, fourth, {color: 'ok', weight: 600});
+  write(context, `p50 ${milliseconds(last.p50_us)}`, axis.right + 8, fourth, {color: 'ok', weight: 600});
   write(context, `p99 ${milliseconds(last.p99_us)}`, axis.right + 8, slowest, {color: 'ink'});
 }
 
 function drawTimes(context, y) {
-  const every = TICKS_MS[view.minutes];
+  const every = TICKS_MS[view.minutes] * (axis.right - LEFT < 400 ? 2 : 1);
   for (let time = Math.ceil(axis.from / every) * every; time < axis.to; time += every) {
     const x = Math.round(axis.x(time));
     fill(context, 'line', x, y, 1, 4);
     const text = clock(time).slice(0, time % 60_000 ? 8 : 5);
-    const isCovered = view.at !== null && Math.abs(x - axis.x(view.at)) < 60;
+    const isCovered = view.at !== null && Math.abs(x - axis.x(view.at)) < 66;
     if (!isCovered && x > LEFT + 14 && x < axis.right - 50) write(context, text, x, y + 17, {align: 'center'});
   }
 }

@@ -1,6 +1,9 @@
 // Everything that acts is a command of the command line: this runs them, shows what they said, and offers to undo.
+import {confirm} from './confirm.js';
 import {byId, setClass, setText} from './dom.js';
+import {commandText} from './format.js';
 import {mayAct, model} from './model.js';
+import {questionFor} from './questions.js';
 import {changed, drawOn} from './redraw.js';
 import {run} from './server.js';
 
@@ -9,11 +12,11 @@ const typed = [];  // newest last
 let recalled = 0;
 let isRunning = false;
 
-export const LOOKS_ONLY = 'This console only looks. Start hexad console without --look to act.';
+export const LOOKS_ONLY = 'This console is read-only. Start hexad console without --look to act.';
 
 // The command of what is pointed at, unless somebody types.
 export function showCommand(argv) {
-  if (document.activeElement !== line) line.value = argv ? `hexad ${argv.join(' ')}` : '';
+  if (document.activeElement !== line) line.value = argv ? commandText(argv) : '';
 }
 
 export function say({rc, says, next = ''}) {
@@ -21,10 +24,12 @@ export function say({rc, says, next = ''}) {
   setClass(byId('said'), 'bad', rc !== 0);
 }
 
-// Returns whether it was done.
-export async function act(argv) {
+// Returns whether it was done. `chosen` is the timeline's moment, for a command that uses it.
+export async function act(argv, chosen = null) {
+  const question = mayAct() && !isRunning && questionFor(argv, chosen);
+  if (question && !await confirm({...question, command: question.yes ? commandText(argv) : ''})) return false;
   if (isRunning) {
-    say({rc: 1, says: `hexad ${argv.join(' ')} was not run: the last command still runs.`});
+    say({rc: 1, says: `${commandText(argv)} was not run: the last command still runs.`});
     return false;
   }
   if (!mayAct()) {
@@ -81,9 +86,9 @@ drawOn(['ran'], () => {
   if (!isRunning) say(model.ran);
   if (byId('menu').hidden) showCommand(argv);  // else what the menu points at stays
   byId('undo').hidden = !back;
-  byId('undo').title = back ? `hexad ${back.join(' ')}` : '';
+  byId('undo').title = back ? commandText(back) : '';
 });
 drawOn(['hello', 'connection'], () => {
   line.disabled = Boolean(model.hello?.look);
-  line.placeholder = line.disabled ? LOOKS_ONLY : 'Every click here is a command. Press / to type one.';
+  line.placeholder = line.disabled ? LOOKS_ONLY : 'Each click runs a command. Press / to type one.';
 });

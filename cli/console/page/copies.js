@@ -1,6 +1,6 @@
 // A row for each node, in bands by zone, because a zone is what is lost together.
 import {byId, make, setClass, setText} from './dom.js';
-import {DASH, bytes, isKnown, milliseconds, number} from './format.js';
+import {DASH, bytes, compact, isKnown, milliseconds, number} from './format.js';
 import {model} from './model.js';
 import {drawOn} from './redraw.js';
 
@@ -24,15 +24,16 @@ function condition(node) {
 export const isBehind = node => !isKnown(node.filling) && node.lag > (condition(node) === 'down' ? 0 : ON_ITS_WAY);
 
 function conditionText(node) {
-  if (node.refill) return 'refilling';
+  if (node.refill) return 'catching up';
   const how = condition(node);
-  return {cut: 'cut off', unhealthy: node.health, slow: node.slow_ms ? `+${node.slow_ms} ms` : 'slow'}[how] ?? how;
+  const slow = node.slow_ms ? `+${node.slow_ms} ms` : 'slow';
+  return {cut: 'cut off', filling: 'rebuilding', unhealthy: node.health, slow}[how] ?? how;
 }
 
 function targetButton(target, name, kind) {
   const state = make('span');
   const dot = kind === 'node-button' ? make('i', {class: 'dot'}) : null;
-  const attributes = {class: kind, 'data-target': target, 'aria-haspopup': 'menu'};
+  const attributes = {class: kind, 'data-target': target, 'aria-haspopup': 'menu', title: `Faults of ${name}`};
   const button = make('button', attributes, dot, make('b', {}, name), state);
   return {button, state};
 }
@@ -68,12 +69,13 @@ function updateRow(node, {mostMissing, commits, fourth}) {
   const wanted = `node-grid node ${condition(node)}${behind ? ' behind' : ''}`;
   if (row.row.className !== wanted) row.row.className = wanted;
   setText(row.state, conditionText(node));
+  row.missing.title = behind ? `${number(node.lag)} log records behind` : '';
   if (isKnown(node.filling)) {
     row.held.style.width = `${node.filling}%`;
     setText(row.missing, `${node.filling} %`);
   } else {
     row.held.style.width = isKnown(node.lag) ? `${100 * (1 - node.lag / mostMissing * 0.92)}%` : '0';
-    setText(row.missing, behind ? `−${number(node.lag)}` : isKnown(node.lag) ? '' : DASH);
+    setText(row.missing, behind ? `${compact(node.lag)} behind` : isKnown(node.lag) ? '' : DASH);
   }
   setText(row.fourth, commits ? `${number(100 * (fourth[node.id] ?? 0) / commits)}%` : DASH);
   const answers = node.state === 'up' && !node.cut && isKnown(node.last_ack_us);
@@ -92,7 +94,7 @@ function update() {
   for (const {az, state} of zones) {
     const own = nodes.filter(node => node.az === az);
     const up = own.filter(node => ['up', 'slow'].includes(condition(node)) && !isUnhealthy(node)).length;
-    setText(state, `${up} of ${own.length}`);
+    setText(state, `${up} of ${own.length} up`);
     setClass(state, 'bad', up < own.length);
   }
 }

@@ -1,4 +1,5 @@
 // What one can do to a node, a zone or the writer, as commands.
+import {targetName} from './format.js';
 import {model} from './model.js';
 
 const NEEDS_TEST_CLUSTER = 'Only in a test cluster: hexad up --faults';
@@ -12,7 +13,7 @@ const action = (key, name, argv, more = {}) => ({key, name, argv, known: null, r
 function writerActions({writer, writer_name: name, epoch}) {
   const target = name ?? 'compute';
   if (writer === 'none' || writer === 'idle') return [];
-  if (writer === 'paused') return [action('r', 'Resume', ['resume', target], {known: 'the writer goes on'})];
+  if (writer === 'paused') return [action('r', 'Resume', ['resume', target], {known: 'the writer continues'})];
   if (writer !== 'down') return [action('k', 'Kill', ['kill', target]), action('p', 'Pause', ['pause', target])];
   return [action('s', 'Start', ['up'], {known: `the next writer opens epoch ${(epoch ?? 0) + 1}`})];
 }
@@ -23,13 +24,13 @@ function nodeActions(target, nodes) {
   const writers = new Set(['compute', model.state.volume.endpoint ?? 'compute']);
   const testOnly = model.hello.test_cluster ? {} : {reason: NEEDS_TEST_CLUSTER};
   if (nodes.some(node => node.state === 'down')) {
-    actions.push(action('s', 'Start', ['up'], {known: 'starts all that is down; peers give it what it missed'}));
+    actions.push(action('s', 'Start', ['up'], {known: 'starts all that is down; it catches up from its peers'}));
   }
   if (nodes.some(node => node.state === 'paused')) {
-    actions.push(action('r', 'Resume', ['resume', target], {known: 'goes on where it stopped'}));
+    actions.push(action('r', 'Resume', ['resume', target], {known: 'continues where it stopped'}));
   }
   if (nodes.some(node => node.cut || node.slow_ms)) {
-    actions.push(action('h', 'Heal', ['heal'], {known: 'ends every cut and slowness'}));
+    actions.push(action('h', 'Heal', ['heal'], {known: 'removes all injected network and disk faults'}));
   }
   if (nodes.some(node => node.state === 'up')) {
     actions.push(action('k', 'Kill', ['kill', target]), action('p', 'Pause', ['pause', target]),
@@ -44,3 +45,11 @@ export const nodesOf = target => model.state.nodes.filter(node => node.id === ta
 
 export const actionsFor = target =>
   (target === 'compute' ? writerActions(model.state.volume) : nodeActions(target, nodesOf(target)));
+
+// One kind of fault, such as 'Kill', for each target that can have it now.
+export function actionsNamed(name) {
+  const {nodes} = model.state;
+  const targets = [...nodes.map(node => node.id), ...new Set(nodes.map(node => `az:${node.az}`)), 'compute'];
+  return targets.flatMap(target => actionsFor(target).filter(one => one.name === name)
+    .map(one => ({...one, key: null, name: targetName(target)})));
+}

@@ -5,6 +5,7 @@ const grouped = new Intl.NumberFormat('en');
 
 export const isKnown = value => value !== null && value !== undefined && !Number.isNaN(value);
 export const number = value => (isKnown(value) ? grouped.format(Math.round(value)) : DASH);
+export const compact = new Intl.NumberFormat('en', {notation: 'compact'}).format;
 export const count = (value, noun) => `${number(value)} ${noun}${value === 1 ? '' : 's'}`;
 
 // Microseconds as milliseconds, with two digits that count.
@@ -37,3 +38,9 @@ export const ordinal = rank => ['1st', '2nd', '3rd'][rank - 1] ?? `${rank}th`;
 
 // "az:b" is how commands write a zone.
 export const targetName = target => (target === 'compute' ? 'writer' : String(target).replace(/^az:/, 'zone '));
+
+const SERVERS = {postgres: 'PostgreSQL', mariadb: 'MariaDB', redis: 'Redis', sql: 'SQL endpoint'};
+export const serverName = engine => SERVERS[engine] ?? engine;
+
+// The workload is a command of the console, not of hexad.
+export const commandText = argv => `${argv[0] === 'workload' ? '' : 'hexad '}${argv.join(' ')}`;

@@ -32,7 +32,7 @@ function newsText({since, refused}) {
   if (refused?.status === 401) return NO_TOKEN;
   if (refused) return [refused.message, refused.next].filter(Boolean).join('. Next: ');
   if (!model.hello) return 'Connecting to hexad console.';
-  return `No news since ${clock(since)}: what you see may have changed. Does hexad console still run? Trying again.`;
+  return `No data since ${clock(since)}: what you see may have changed. Does hexad console still run? Trying again.`;
 }
 
 drawOn(['connection', 'hello'], () => {

@@ -1,8 +1,8 @@
 // The clones of the volume, and the branches that one can return to. The other volumes are named below them.
 import {act, showCommand} from './commands.js';
 import {byId, make} from './dom.js';
-import {clock, duration, number} from './format.js';
-import {mayAct, model} from './model.js';
+import {clock, duration, number, serverName} from './format.js';
+import {mayAct, model, volumeNamed} from './model.js';
 import {drawOn} from './redraw.js';
 import {currentTree} from './tree.js';
 
@@ -18,19 +18,31 @@ function commandButton(text, argv, question = null) {
     return null;
   };
   const point = () => showCommand(argv);
-  return make('button', {onclick: press, onfocus: point, onmouseenter: point, disabled: !mayAct()}, text);
+  const events = {onclick: press, onfocus: point, onmouseenter: point};
+  return make('button', {class: 'button', disabled: !mayAct(), ...events}, text);
+}
+
+// The second line of a clone: where clients find it, and its server's button.
+function cloneServer(name) {
+  const {address, clone_engine: engine} = volumeNamed(name) ?? {};
+  if (!address && !engine) return null;
+  if (!address) {
+    return make('div', {}, make('span', {}, 'no server'), commandButton(`Start ${serverName(engine)}`, [engine, name]));
+  }
+  return make('div', {}, make('code', {}, address), engine ? commandButton('Stop', [engine, name, '--stop']) : null);
 }
 
 function cloneItem({volume, start, fork}) {
   const when = start ? clock(start) : `at LSN ${number(fork.lsn)}`;  // its first commit dates it
-  return make('li', {class: 'clone'}, make('i'), make('span', {}, make('b', {}, volume), ` cloned ${when}`),
-              commandButton('Drop', ['volume', 'drop', volume, '--force'], 'Drop it for good?'));
+  const link = make('a', {href: `?volume=${encodeURIComponent(volume)}`}, volume);
+  return make('li', {class: 'clone'}, make('i'), make('span', {}, link, ` cloned ${when}`),
+              commandButton('Drop', ['volume', 'drop', volume, '--force'], 'Delete its data?'), cloneServer(volume));
 }
 
 function branchItem(branch) {
   const back = commandButton('Return', ['backtrack', model.hello.volume, '--to', String(branch.lastLsn)]);
   const name = make('b', {}, duration(branch.end - branch.start));
-  return make('li', {}, make('i'), make('span', {}, name, ` left ${clock(branch.end)}`), back);
+  return make('li', {}, make('i'), make('span', {}, name, ` hidden at ${clock(branch.end)}`), back);
 }
 
 function otherVolumes() {
@@ -38,7 +50,7 @@ function otherVolumes() {
   const clones = new Set(currentTree().clones.map(clone => clone.volume));
   const others = volumes.filter(name => name !== volume && !clones.has(name));
   if (!others.length) return null;
-  return make('li', {class: 'others'}, make('span', {}, `${number(others.length)} more: ${others.join(', ')}. `,
+  return make('li', {class: 'others'}, make('span', {}, `Other volumes: ${others.join(', ')}. `,
                                             make('kbd', {}, 'V'), ' switches volumes.'));
 }
 

@@ -1,5 +1,5 @@
 // The keys of the page. `?` lists them.
-import {act, say, undo} from './commands.js';
+import {say, undo} from './commands.js';
 import {byId} from './dom.js';
 import {closeMenu, isMenuOpen, menuKey, openMenu} from './menu.js';
 import {model} from './model.js';
@@ -27,11 +27,6 @@ function openNode(digit) {
   return Boolean(node) && openTarget(node.id);
 }
 
-async function healAll() {
-  if (model.hello?.test_cluster) await act(['heal']);
-  await act(['up']);
-}
-
 function leave() {
   if (isTourOpen()) return endTour();
   document.activeElement.blur();
@@ -49,7 +44,8 @@ const keys = {
   k: press('clone'),
   g: press('go-back'),
   u: undo,
-  h: healAll,
+  h: press('heal'),
+  l: press('workload'),
   w: () => openTarget('compute'),
   v: press('volume-button'),
   t: startTour,
@@ -78,12 +74,12 @@ function mayRepeat({key}) {
 }
 
 document.addEventListener('keydown', event => {
-  if (event.ctrlKey || event.metaKey || event.altKey || byId('help').open) return;
-  if (byId('volumes').matches(':popover-open')) return;
+  if (event.ctrlKey || event.metaKey || event.altKey || byId('volumes').matches(':popover-open')) return;
   if (event.repeat && !mayRepeat(event)) {
     event.preventDefault();  // else Enter clicks the button again
     return;
   }
+  if (document.querySelector('dialog[open]')) return;
   if (document.activeElement === byId('command') && event.key !== 'Escape') return;
   if (takeKey(event)) event.preventDefault();
 });

@@ -6,11 +6,14 @@ import {changed} from './redraw.js';
 import './header.js';
 import './risk.js';
 import './receipt.js';
+import './services.js';
 import './timeline.js';
+import './toolbar.js';
 import './travel.js';
 import './kept.js';
 import './keys.js';
 import './volumes.js';
 
-new ResizeObserver(() => changed('size', {soon: true})).observe(byId('lanes'));
+const sizes = new ResizeObserver(() => changed('size', {soon: true}));
+for (const id of ['lanes', 'zones']) sizes.observe(byId(id));
 connect(takeEvent, takeConnection);

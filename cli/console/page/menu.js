@@ -1,12 +1,19 @@
-// The menu of a node, a zone or the writer: each fault with its cost, which the server's dry run tells. A fault cannot
+// The menu of a target or of a kind of fault: each command with its cost, which the server's dry run tells. None can
 // be chosen before its cost is there, and one that stops writes or deletes data asks twice.
 import {LOOKS_ONLY, act, showCommand} from './commands.js';
 import {byId, make, setClass, setText} from './dom.js';
-import {targetName} from './format.js';
-import {actionsFor, nodesOf} from './faults.js';
+import {bytes, targetName} from './format.js';
+import {actionsFor, actionsNamed, nodesOf} from './faults.js';
 import {model} from './model.js';
 import {run} from './server.js';
 
+const FAULTS = {
+  Kill: 'end a process with SIGKILL',
+  Pause: 'freeze a process with SIGSTOP',
+  Slow: 'add 50 ms to each fsync',
+  Cut: 'partition it from the rest of the cluster',
+  Wipe: 'erase a disk; its peers rebuild it',
+};
 const menu = byId('menu');
 let items = [];  // {action, button, cost: {text, bad, breaks}, isSure}
 let opener = null;
@@ -60,7 +67,7 @@ async function askCost(item) {
       item.button.setAttribute('aria-disabled', 'true');
       return showCost(item, {...cost, text: action.reason});
     }
-    return showCost(item, cost ?? {text: says || 'what it costs is not known', bad: rc !== 0, breaks: false});
+    return showCost(item, cost ?? {text: says || 'the effect is unknown', bad: rc !== 0, breaks: false});
   } catch (error) {
     action.reason = error.message;
     return showCost(item, {text: error.message, bad: true, breaks: false});
@@ -69,11 +76,11 @@ async function askCost(item) {
 
 function makeItem(action) {
   const button = make('button', {role: 'menuitem', 'aria-disabled': action.reason ? 'true' : null},
-                      make('kbd', {}, action.key.toUpperCase()), make('b', {}, action.name),
-                      make('span', {}, action.reason ?? 'asking what it costs'));
+                      action.key && make('kbd', {}, action.key.toUpperCase()), make('b', {}, action.name),
+                      make('span', {}, action.reason ?? 'checking the effect'));
   const item = {action, button, cost: null, isSure: false};
   button.addEventListener('focus', () => point(item));
-  button.addEventListener('mouseenter', () => button.focus());
+  button.addEventListener('mouseenter', () => button.focus({preventScroll: true}));
   button.addEventListener('click', () => choose(item));
   return item;
 }
@@ -81,36 +88,58 @@ function makeItem(action) {
 function describe(target) {
   if (target === 'compute' && model.state.volume.writer === 'none') return 'no process writes to this volume';
   if (target === 'compute' && model.state.volume.writer === 'idle') return 'paused until a client connects';
-  if (target === 'compute') return 'orders commits and waits for the fourth copy';
+  if (target === 'compute') return 'orders commits and waits for the write quorum';
   const nodes = nodesOf(target);
   if (target.startsWith('az:')) return nodes.map(node => node.id).join(', ');
-  const {az, address, pid} = nodes[0] ?? {};
-  return [`zone ${az}`, address, pid ? `pid ${pid}` : null].filter(Boolean).join(', ');
+  const {az, address, pid, disk} = nodes[0] ?? {};
+  return [`zone ${az}`, address, pid && `pid ${pid}`, disk && bytes(disk)].filter(Boolean).join(', ');
 }
 
-function placeBeside(box) {
-  const isWriter = opener.dataset.target === 'compute';
-  const left = isWriter ? box.left : box.right + 10;
-  const top = isWriter ? box.bottom + 8 : box.top - 8;
-  menu.style.left = `${Math.max(8, Math.min(left, innerWidth - menu.offsetWidth - 8))}px`;
+function place() {
+  const box = opener.getBoundingClientRect();
+  const isBelow = !opener.closest('#zones') || box.right + menu.offsetWidth > innerWidth;
+  const left = isBelow ? box.left : box.right + 10;
+  const top = isBelow ? box.bottom + 6 : box.top - 8;
+  menu.style.left = `${Math.max(8, Math.min(left, document.body.clientWidth - menu.offsetWidth - 8))}px`;
   menu.style.top = `${Math.max(8, Math.min(top, innerHeight - menu.offsetHeight - 48))}px`;
 }
 
+// One at a time, as the server runs them, so that a chosen fault does not queue behind the rest. The focused one first.
+async function askCosts(asked) {
+  while (items === asked) {
+    const waiting = asked.filter(item => !item.cost && !item.action.reason);
+    if (!waiting.length) return;
+    await askCost(waiting.find(item => item.button === document.activeElement) ?? waiting[0]);
+  }
+}
+
+function show(button, {title, about, actions, reason = ''}) {
+  opener = button;
+  setText(byId('menu-title'), title);
+  setText(byId('menu-about'), about);
+  setText(byId('menu-command'), '');
+  items = model.hello.look ? [] : actions.map(makeItem);
+  byId('menu-items').replaceChildren(...items.map(item => item.button));
+  setText(byId('menu-reason'), model.hello.look ? LOOKS_ONLY : reason);
+  byId('menu-reason').hidden = !byId('menu-reason').textContent;
+  menu.hidden = false;
+  place();
+  (items[0]?.button ?? menu).focus({preventScroll: true});
+  askCosts(items);
+}
+
+// `button` names a target, whose faults are listed, or a fault, whose targets are.
 export function openMenu(button) {
   if (!model.state) return;
-  const {target} = button.dataset;
-  opener = button;
-  setText(byId('menu-title'), target === 'compute' ? 'The writer' : targetName(target));
-  setText(byId('menu-about'), describe(target));
-  setText(byId('menu-command'), '');
-  items = model.hello.look ? [] : actionsFor(target).map(makeItem);
-  byId('menu-items').replaceChildren(...items.map(item => item.button));
-  byId('menu-reason').hidden = !model.hello.look;
-  setText(byId('menu-reason'), model.hello.look ? LOOKS_ONLY : '');
-  menu.hidden = false;
-  placeBeside(button.getBoundingClientRect());
-  for (const item of items) if (!item.action.reason) askCost(item);
-  (items[0]?.button ?? menu).focus();
+  const {target, fault} = button.dataset;
+  if (target) {
+    const title = target === 'compute' ? 'The writer' : targetName(target);
+    show(button, {title, about: describe(target), actions: actionsFor(target)});
+    return;
+  }
+  const actions = actionsNamed(fault);
+  const reason = actions.length ? actions[0].reason ?? '' : 'Nothing is running. Heal all starts it.';
+  show(button, {title: button.textContent, about: FAULTS[fault], actions: reason ? [] : actions, reason});
 }
 
 // Returns whether the key was for the menu.
@@ -124,8 +153,9 @@ export function menuKey(key) {
   return Boolean(move || chosen || key === 'Tab' || key === 'Escape');
 }
 
+new ResizeObserver(() => { if (!menu.hidden) place(); }).observe(menu);  // a cost may need a second line
 document.addEventListener('click', ({target}) => {
-  const button = target.closest('[data-target]');
+  const button = target.closest('[data-target], [data-fault]');
   if (button) openMenu(button);
   else if (!menu.contains(target)) closeMenu();
 });

@@ -10,7 +10,7 @@ export const model = {
   seconds: [],   // oldest first, of the last hour
   commits: [],   // oldest first
   sessions: [],  // samples of pg_stat_activity, oldest first
-  volumes: [],   // {name, writer}
+  volumes: [],   // {name, writer, address, clone_engine}
   faults: [],
   epochs: [],
   ran: null,     // the last command that somebody ran
@@ -21,6 +21,7 @@ let offset = 0;  // the server's clock may differ from the browser's, as through
 
 export const serverNow = () => Date.now() + offset;
 export const mayAct = () => Boolean(model.hello) && !model.hello.look && model.connection.live;
+export const volumeNamed = name => model.volumes.find(volume => volume.name === name);
 
 // The name of a writer that does not report its commits, such as a bench.
 export const otherWriter = state => (state?.volume.unreported ? state.volume.writer_name : null);

@@ -1,4 +1,4 @@
-// What the probe query found at the chosen moment, and the two ways to use that moment: a clone, or going back.
+// What the probe query found at the chosen moment, and the two ways to use that moment: a clone or a backtrack.
 import {byId, make, setClass, setText} from './dom.js';
 import {clock, count, isKnown, number} from './format.js';
 import {mayAct, model} from './model.js';
@@ -63,11 +63,11 @@ function difference(then, now) {
 
 function advice(then, now) {
   if (then.error) return then.error;
-  if (view.at === null && model.state?.volume.files) return 'Drag the line to the left, or press ←, to choose a moment.';
-  if (view.at === null) return 'Drag the line to the left, or press ←, to see what the query found before.';
+  if (view.at === null && model.state?.volume.files) return 'Click the timeline, or press ←, to choose a moment.';
+  if (view.at === null) return 'Click the timeline, or press ←, to see the query’s earlier results.';
   const fewer = isKnown(then.rows) && isKnown(now) ? now - then.rows : 0;
-  const hidden = fewer > 0 ? count(fewer, 'row') : 'what came later';
-  return `Going back hides ${hidden}. That stays on a branch, so that you can return.`;
+  const hidden = fewer > 0 ? count(fewer, 'row') : 'later commits';
+  return `A backtrack hides ${hidden}. You can undo it.`;
 }
 
 drawOn(['hello', 'state', 'second', 'at', 'found', 'connection'], () => {

@@ -1,6 +1,6 @@
 // The race of a commit's acknowledgements: a dot for each copy on one axis of time. The one that made the commit
 // durable draws a line through all zones. Ticks behind the dots are earlier commits.
-import {fill, prepare, roundSteps, write} from './canvas.js';
+import {fill, prepare, reserve, roundSteps, write} from './canvas.js';
 import {laneOf} from './copies.js';
 import {byId, make, setText} from './dom.js';
 import {milliseconds, ordinal} from './format.js';
@@ -56,6 +56,10 @@ function makeScale(width) {
 function drawBehind(scale) {
   const {width, height, axis, rows} = place;
   const context = prepare(byId('trail'), width, height + axis);
+  const label = byId('durable-label');
+  const {offsetLeft: middle, offsetTop: top} = label;
+  const half = label.offsetWidth / 2 + 6;
+  if (!label.hidden) reserve(context, middle - half, top, middle + half, top + label.offsetHeight);
   for (const step of scale.steps) {
     const x = Math.round(scale.x(step * 1000));
     fill(context, 'line', x, 0, 1, height);
@@ -120,12 +124,12 @@ function draw() {
   const commit = model.commits.at(-1);
   if (!place || !colors.ink) return;
   const scale = makeScale(place.width);
-  drawBehind(scale);
   dots.forEach((dot, index) => { dot.hidden = index >= (commit?.acks.length ?? 0); });
   if (!commit) {
     shown = null;
     byId('durable-line').hidden = byId('durable-label').hidden = true;
     byId('race').setAttribute('aria-label', 'No commit seen yet');
+    drawBehind(scale);
     return;
   }
   const isNew = commit !== shown;
@@ -135,6 +139,7 @@ function draw() {
   const durable = durableRank(commit);
   commit.acks.forEach((ack, index) => placeDot(index, commit, durable, scale, isNew));
   placeLine(commit, scale, isNew);
+  drawBehind(scale);
   byId('race').setAttribute('aria-label', describe(commit));
 }
 

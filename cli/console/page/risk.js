@@ -16,7 +16,7 @@ function verdict({volume, can_lose: lose, nodes}) {
   if (volume.writer !== 'up') return ['Writes have stopped: no writer runs.', true];
   if (!lose) return ['Not known: the cluster does not answer.', true];
   if (!lose.now.reads) return ['Writes and reads have stopped: start the nodes.', true];
-  if (!lose.now.writes) return ['Writes have stopped: they need a fourth copy.', true];
+  if (!lose.now.writes) return ['Writes have stopped: too few nodes for a write quorum.', true];
   if (volume.mode && volume.mode !== 'read-write') return [`Writes have stopped: the volume is ${volume.mode}.`, true];
   const survives = (losingNodes, losingZones) =>
     lose.if.some(loss => loss.nodes === losingNodes && loss.azs === losingZones && loss.writes);
@@ -66,8 +66,7 @@ drawOn(['state'], () => {
   setClass(byId('verdict'), 'bad', isBad);
   showTable(state.can_lose?.if ?? []);
   const slow = state.nodes.filter(node => node.slow).map(node => `${node.slow.text}.`);
-  setText(byId('repair'), [...slow, repairText(state), state.repair?.text.replace(/ s\b/g, '\xa0s'), state.jobs,
-                           state.replicas]
+  setText(byId('repair'), [...slow, repairText(state), state.repair?.text.replace(/ s\b/g, '\xa0s')]
       .filter(Boolean).join(' '));
   setText(byId('read-rates'), state.reads ?? '');
   byId('reads').hidden = !state.reads;

@@ -7,8 +7,10 @@ import {drawOn} from './redraw.js';
 import {secondAt} from './series.js';
 import {lookAtTime, showMinutes, view} from './view.js';
 
+const DRAG_PIXELS = 12;
 const lanes = byId('lanes');
 const slider = byId('slider');
+let touchedAt = null;  // x, until the finger has moved sideways
 
 function showLine() {
   const {at} = view;
@@ -36,22 +38,32 @@ function showMeasured() {
   if (!second || second === measured) return;
   measured = second;
   const ranks = (second.rank_us ?? []).map((us, rank) =>
-    make('span', {class: rank === 3 ? 'ok' : ''}, `${ordinal(rank + 1)} `, make('b', {}, milliseconds(us))));
+    make('span', {class: rank === 3 ? 'ok rank' : 'rank'}, `${ordinal(rank + 1)} `, make('b', {}, milliseconds(us))));
+  const latency = make('b', {class: 'ok'}, milliseconds(second.p50_us));
   byId('measured').replaceChildren(make('span', {}, make('b', {}, number(second.commits)), ' commits/s'),
-                                   make('span', {class: 'wide'}, 'median ack, ms'), ...ranks);
+                                   make('span', {class: 'rank'}, 'median ms to store each copy:'),
+                                   ...ranks, make('span', {class: 'brief'}, 'median latency ', latency, ' ms'));
 }
 
 function drag(event) {
   lookAtTime(axis.time(event.clientX - lanes.getBoundingClientRect().left));
 }
 
+// A finger may be scrolling the page, so it chooses a moment only by a tap or a sideways drag.
+lanes.addEventListener('pointerup', event => { if (event.pointerType === 'touch') drag(event); });
 lanes.addEventListener('pointerdown', event => {
+  touchedAt = event.pointerType === 'touch' ? event.clientX : null;
+  if (touchedAt !== null) return;
   event.preventDefault();
   lanes.setPointerCapture(event.pointerId);
   slider.focus({preventScroll: true});
   drag(event);
 });
-lanes.addEventListener('pointermove', event => { if (lanes.hasPointerCapture(event.pointerId)) drag(event); });
+lanes.addEventListener('pointermove', event => {
+  if (touchedAt !== null && Math.abs(event.clientX - touchedAt) < DRAG_PIXELS) return;
+  touchedAt = null;
+  if (lanes.hasPointerCapture(event.pointerId)) drag(event);
+});
 slider.addEventListener('input', () => lookAtTime(slider.value === '0' ? null : serverNow() + 1000 * slider.value));
 
 for (const button of document.querySelectorAll('[data-minutes]')) {

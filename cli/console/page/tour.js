@@ -14,10 +14,11 @@ const aNode = () => model.hello.nodes[Math.min(3, model.hello.nodes.length - 1)]
 const steps = [
   {part: 'copies', title: 'Six copies in three zones',
    text: 'Each row is a storage node: a process with a disk of its own. The bar shows how much of the log it holds. '
-     + 'The green edge is VDL: everything up to it is durable.'},
+     + 'The green edge marks how far the log is durable.'},
   {part: 'copies', title: 'The fourth copy decides',
-   text: 'A commit is sent to all copies at once. It is durable when the fourth has it on disk, and then the client is '
-     + 'told. Nobody waits for the two slowest.'},
+   text: 'A commit is sent to all copies at once. It is durable when the fourth has it on disk, and then the client '
+     + 'gets its response. Nobody waits for the two slowest. Start a workload to watch that.',
+   acts: () => [{name: 'Start workload', go: () => act(['workload', 'start', model.hello.volume])}]},
   {part: 'copies', title: 'Kill a node',
    text: 'Four of six are enough, so writers should not notice. Watch the commits per second while it is gone.',
    acts: () => [{name: `Kill ${aNode()}`, go: () => act(['kill', aNode()])}]},
@@ -26,9 +27,9 @@ const steps = [
      + 'how their peers repair them.',
    acts: () => [{name: `Kill zone ${lastZone()}`, go: () => act(['kill', `az:${lastZone()}`])},
                 {name: 'Start all', go: () => act(['up'])}]},
-  {part: 'time', title: 'Go back in time',
-   text: 'Drag the line to the left and see what the query found then. Going back copies nothing. What you leave is '
-     + 'kept as a branch, so that you can return.',
+  {part: 'time', title: 'Backtrack',
+   text: 'Click the timeline to see what the query found then. A backtrack rewinds the volume to that moment. It '
+     + 'copies nothing, and keeps the later commits as a branch that you can return to.',
    acts: () => [{name: 'Look at a minute ago', always: true, go: () => lookAtTime(serverNow() - 60_000)}]},
   {part: 'command-line', title: 'Everything is a command',
    text: 'Whatever you click, this line shows the command for it. Press / and type one: hexad kill n2'},
@@ -38,13 +39,14 @@ let at = -1;
 export const isTourOpen = () => !box.hidden;
 
 function placeBeside(part) {
+  part.scrollIntoView({block: 'nearest'});
   const around = part.getBoundingClientRect();
   const [width, height] = [box.offsetWidth, box.offsetHeight];
-  const isSide = part.id === 'risk';
+  const isSide = part.id === 'risk' && around.left > width;
   const isBelow = part.id === 'copies';
   const left = isSide ? around.left - width - 14 : around.left + 90;
   const top = isSide ? around.top + 10 : isBelow ? around.bottom + 12 : around.top - height - 12;
-  box.style.left = `${Math.max(8, Math.min(innerWidth - width - 8, left))}px`;
+  box.style.left = `${Math.max(8, Math.min(document.body.clientWidth - width - 8, left))}px`;
   box.style.top = `${Math.max(8, Math.min(innerHeight - height - 8, top))}px`;
 }
 

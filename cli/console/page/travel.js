@@ -1,4 +1,4 @@
-// The two ways to use a moment: a clone that begins there, or going back to it.
+// The two ways to use a moment: a clone that begins there, or a backtrack to it.
 import {act, showCommand} from './commands.js';
 import {byId} from './dom.js';
 import {model} from './model.js';
@@ -26,5 +26,5 @@ for (const [id, command] of [['clone', cloneHere], ['go-back', goBackHere]]) {
 }
 byId('clone').addEventListener('click', () => act(cloneHere()));
 byId('go-back').addEventListener('click', async () => {
-  if (await act(goBackHere())) lookAtTime(null);
+  if (await act(goBackHere(), moment())) lookAtTime(null);
 });

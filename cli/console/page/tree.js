@@ -129,11 +129,11 @@ export function drawTree(axis, top, height) {
   for (const clone of tree.clones.filter(isShown)) drawClone(axis, clone, yOf, labels);
   for (const branch of tree.branches.filter(isShown)) drawBranch(axis, branch, yOf, labels);
   drawEpochs(axis, line, labels);
-  write(context, 'history', 0, line + 4);
+  write(context, 'epochs', 0, line + 4);
   const name = shorten(context, model.hello?.volume ?? '', axis.gutter);
   labels.push([name, right + 8, line + 4, {color: 'ok', weight: 600}]);
   if (hidden > 0) {
-    labels.push([`and ${number(hidden + 1)} more, listed on the right`, left, line + fitting * step + 4, {}]);
+    labels.push([`and ${number(hidden + 1)} more`, left, line + fitting * step + 4, {}]);
   }
   for (const [text, x, y, style] of labels) write(context, text, x, y, {halo: true, ...style});
 }

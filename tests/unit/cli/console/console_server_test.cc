@@ -244,10 +244,10 @@ TEST(HttpServerTest, AClientThatDoesNotReadLosesItsStreamAndHoldsNobodyUp) {
   EXPECT_TRUE(ended.WaitForNotificationWithTimeout(absl::Seconds(30)));
 }
 
-TEST(PageFilesTest, WeighUnder100KB) {
+TEST(PageFilesTest, WeighUnder125KB) {
   size_t bytes = 0;
   for (const PageFile& file : PageFiles()) bytes += file.text.size();
-  EXPECT_LT(bytes, 100'000U);
+  EXPECT_LT(bytes, 125'000U);
 }
 
 TEST(RowCounterTest, RestsLongOnlyAfterManySlowQueries) {
