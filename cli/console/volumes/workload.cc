@@ -51,19 +51,14 @@ void Workload::Record(const absl::Status& outcome) {
 }
 
 bool Workload::Wait(std::chrono::milliseconds delay) const {
-  const absl::MutexLock lock(&mutex_);
-  return !mutex_.AwaitWithTimeout(absl::Condition(&stopped_), absl::FromChrono(delay)) &&
-         options_.now() < end_;
+  return !stop_.Await(delay) && options_.now() < end_;
 }
 
-void Workload::Stop() {
-  const absl::MutexLock lock(&mutex_);
-  stopped_ = true;
-}
+void Workload::Stop() { stop_.Raise(); }
 
 bool Workload::IsRunning() const {
   const absl::MutexLock lock(&mutex_);
-  return !stopped_ && options_.now() < end_;
+  return !stop_.is_raised() && options_.now() < end_;
 }
 
 bool Workload::IsConnected() const {

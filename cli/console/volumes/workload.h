@@ -11,6 +11,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "process/stop_signal.h"
 
 namespace hexad::console {
 
@@ -51,8 +52,8 @@ class Workload {
   const Connect connect_;
   const Options options_;
   const Clock::time_point end_;
+  process::StopSignal stop_;
   mutable absl::Mutex mutex_;
-  bool stopped_ ABSL_GUARDED_BY(mutex_) = false;
   bool connected_ ABSL_GUARDED_BY(mutex_) = true;  // no current client has failed
   uint64_t commits_ ABSL_GUARDED_BY(mutex_) = 0;
   uint64_t errors_ ABSL_GUARDED_BY(mutex_) = 0;
