@@ -31,7 +31,7 @@ bool CutLasts(const FaultEntry& fault, const SufferedNow& now) {
     const auto& [link, rule] = entry;
     const auto& [from, to] = link;
     return rule.cut && ((Has(fault.processes, from) && Has(fault.from, to)) ||
-                        (Has(fault.processes, to) && Has(fault.from, from)));
+                        (!fault.one_way && Has(fault.processes, to) && Has(fault.from, from)));
   });
 }
 
@@ -41,17 +41,27 @@ bool SlowLasts(const FaultEntry& fault, const SufferedNow& now) {
       std::ranges::any_of(now.faults.disks, [&](const launcher::DiskFault& suffering) {
         return Has(fault.processes, suffering.node) && suffering.sync_delay_us == fault.disk_us;
       });
-  return disk ||
-         (fault.net_us != 0 && std::ranges::any_of(now.faults.links.rules, [&](const auto& entry) {
-            const auto& [link, rule] = entry;
-            return rule.delay_us == fault.net_us &&
-                   (Has(fault.processes, link.first) || Has(fault.processes, link.second));
-          }));
+  const auto is_set = [](uint64_t injected, uint64_t present) {
+    return injected != 0 && injected == present;
+  };
+  return disk || std::ranges::any_of(now.faults.links.rules, [&](const auto& entry) {
+           const auto& [link, rule] = entry;
+           return (is_set(fault.net_us, rule.delay_us) || is_set(fault.jitter_us, rule.jitter_us) ||
+                   is_set(fault.bytes_per_s, rule.bytes_per_s)) &&
+                  (Has(fault.processes, link.first) || Has(fault.processes, link.second));
+         });
+}
+
+bool DiskFaultLasts(const FaultEntry& fault, const SufferedNow& now,
+                    bool launcher::DiskFault::* kind) {
+  return std::ranges::any_of(now.faults.disks, [&](const launcher::DiskFault& disk) {
+    return disk.*kind && Has(fault.processes, disk.node);
+  });
 }
 
 // A restart or a wipe is over when the node runs again. A bench that was killed does not come back.
 bool IsOverAtOnce(const FaultEntry& fault) {
-  return fault.what == "restart" || fault.what == "wipe" ||
+  return fault.what == "restart" || fault.what == "wipe" || fault.what == launcher::kDiskCorrupt ||
          (fault.what == "kill" && Has(fault.processes, launcher::kBench));
 }
 
@@ -63,10 +73,19 @@ void Append(const launcher::Launcher& launcher, const FaultEntry& entry) {
             << written.message() << "\n";
 }
 
-// The newest fault of the same kind on the same processes replaces an older one.
+// The newest fault of the same kind on the same processes replaces an older one, unless it has a timer.
 bool Replaces(const FaultEntry& newer, const FaultEntry& older) {
-  return newer.what == older.what && newer.processes == older.processes &&
-         newer.from == older.from && newer.disk_us == older.disk_us && newer.net_us == older.net_us;
+  return newer.due_ms == 0 && newer.what == older.what && newer.processes == older.processes &&
+         newer.from == older.from && newer.one_way == older.one_way &&
+         newer.disk_us == older.disk_us && newer.net_us == older.net_us &&
+         newer.jitter_us == older.jitter_us && newer.bytes_per_s == older.bytes_per_s;
+}
+
+// `newer` has a timer, and the older delay returns when that ends it.
+bool Hides(const FaultEntry& newer, const FaultEntry& older, const SufferedNow& now) {
+  const auto is_shared = [&](const std::string& process) { return Has(newer.processes, process); };
+  return !newer.until_ms && newer.id > older.id && newer.what == "slow" && older.what == "slow" &&
+         std::ranges::any_of(older.processes, is_shared) && SlowLasts(newer, now);
 }
 
 void EndThoseThat(const std::function<bool(const FaultEntry&)>& are_over, const Session& session,
@@ -93,10 +112,10 @@ FaultEntry FaultNow(const Session& session, const std::string& what, const std::
 }
 
 FaultEntry FaultNow(const Session& session, const launcher::LinkPlan& plan) {
-  FaultEntry fault = FaultNow(session, plan.command[0], plan.command[1], plan.hurt);
-  fault.from = plan.from;
-  fault.disk_us = plan.disk_us;
-  fault.net_us = plan.net_us;
+  FaultEntry fault = plan.fault;
+  fault.id = static_cast<uint64_t>(absl::ToUnixMicros(absl::Now()));
+  fault.begun_ms = NowMs();
+  fault.argv = session.argv;
   return fault;
 }
 
@@ -105,6 +124,10 @@ bool Lasts(const FaultEntry& fault, const SufferedNow& now) {
   if (fault.what == "pause") return AnyIs(ProcessState::kPaused, fault, now);
   if (fault.what == "cut") return CutLasts(fault, now);
   if (fault.what == "slow") return SlowLasts(fault, now);
+  if (fault.what == launcher::kDiskFull)
+    return DiskFaultLasts(fault, now, &launcher::DiskFault::full);
+  if (fault.what == launcher::kDiskFail)
+    return DiskFaultLasts(fault, now, &launcher::DiskFault::failing);
   return false;
 }
 
@@ -119,15 +142,24 @@ void NoteFaults(const Session& session, const launcher::Launcher& launcher,
                          launcher::HasServer(launcher.dir(), begun->target);
   const bool over = begun && !begun->processes.empty() && (restarted || IsOverAtOnce(*begun));
   const bool begins = over || lasts;
+  std::vector<FaultEntry> timed =
+      launcher::NewestOfEach(launcher::ReadFaults(launcher.dir().fault_journal()).entries);
+  std::erase_if(timed, [](const FaultEntry& fault) { return fault.due_ms == 0; });
   EndThoseThat(
       [&](const FaultEntry& fault) {
-        return !Lasts(fault, now) || (begins && Replaces(*begun, fault));
+        const auto hides = [&](const FaultEntry& newer) { return Hides(newer, fault, now); };
+        return (!Lasts(fault, now) && std::ranges::none_of(timed, hides)) ||
+               (begins && Replaces(*begun, fault));
       },
       session, launcher);
   if (!begins) return;
   FaultEntry fault = *begun;
   if (over) fault.until_ms = NowMs();
   Append(launcher, fault);
+}
+
+void NoteEnded(const Session& session, const launcher::Launcher& launcher, uint64_t id) {
+  EndThoseThat([id](const FaultEntry& fault) { return fault.id == id; }, session, launcher);
 }
 
 void NoteDown(const Session& session, const launcher::Launcher& launcher) {

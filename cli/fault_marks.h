@@ -3,6 +3,7 @@
 // written costs a warning, and no command fails by it.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -23,6 +24,8 @@ launcher::FaultEntry FaultNow(const Session& session, const launcher::LinkPlan& 
 // any more, and begins `begun` if it has taken place.
 void NoteFaults(const Session& session, const launcher::Launcher& launcher,
                 const std::optional<launcher::FaultEntry>& begun = {});
+// This one was ended, although another may still cut the same link.
+void NoteEnded(const Session& session, const launcher::Launcher& launcher, uint64_t id);
 // Everything was stopped on purpose, so every fault ends.
 void NoteDown(const Session& session, const launcher::Launcher& launcher);
 // The faults of a node end with the node.

@@ -3,6 +3,7 @@
 #include <array>
 #include <cmath>
 #include <cstdio>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -48,6 +49,22 @@ std::string Seconds(double seconds) {
   if (seconds < 60) return OneDecimal(seconds, "s");
   const auto whole = static_cast<long>(std::lround(seconds));
   return absl::StrCat(whole / 60, " min ", whole % 60, " s");
+}
+
+std::string DurationText(absl::Duration duration) {
+  constexpr absl::Duration kDay = absl::Hours(24);
+  if (duration < kDay || duration % kDay != absl::ZeroDuration()) {
+    return absl::FormatDuration(duration);
+  }
+  return absl::StrCat(duration / kDay, "d");
+}
+
+std::string SizeText(uint64_t bytes) {
+  for (const auto& [shift, unit] : {std::pair(40, "TiB"), {30, "GiB"}, {20, "MiB"}}) {
+    const uint64_t count = bytes >> shift;
+    if (count > 0 && count << shift == bytes) return absl::StrCat(Thousands(count), " ", unit);
+  }
+  return Bytes(bytes);
 }
 
 std::string Count(uint64_t n, const char* one) {

@@ -69,8 +69,7 @@ EpochNode* AddHistory(EpochNode& root, const Steps& steps, uint64_t end, bool vi
 }
 
 std::string Extent(const EpochNode& node) {
-  if (node.last_lsn < node.first_lsn)
-    return absl::StrCat("nothing from ", Thousands(node.first_lsn));
+  if (node.last_lsn < node.first_lsn) return "no commits";
   return absl::StrCat(Thousands(node.first_lsn), " to ", Thousands(node.last_lsn));
 }
 

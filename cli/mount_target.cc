@@ -38,17 +38,16 @@ absl::Status FlushForSnapshot(const control::Cluster& cluster, const std::string
 }  // namespace
 
 absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launcher,
-                                                     const std::string& text) {
-  const size_t at = text.find('@');
+                                                     const std::string& volume,
+                                                     const std::string& when) {
   launcher::MountSpec spec;
-  spec.volume = text.substr(0, at);
+  spec.volume = volume;
   if (absl::Status named = launcher::CheckVolumeName(spec.volume); !named.ok()) return named;
-  if (at == std::string::npos) {
+  if (when.empty()) {
     absl::Status primary = control::CheckPrimary(launcher.cluster(), spec.volume);
     if (!primary.ok()) return primary;
     return spec;
   }
-  const std::string when = text.substr(at + 1);
   if (absl::EqualsIgnoreCase(when, "now")) {
     absl::Status flushed = FlushForSnapshot(launcher.cluster(), spec.volume);
     if (absl::IsCancelled(flushed)) return flushed;

@@ -11,6 +11,7 @@ namespace hexad::cli {
 
 // Wrong usage, or OUT_OF_RANGE with what the volume can go back to. The folder is left open.
 absl::StatusOr<launcher::MountSpec> ParseMountTarget(launcher::Launcher& launcher,
-                                                     const std::string& text);
+                                                     const std::string& volume,
+                                                     const std::string& when);
 
 }  // namespace hexad::cli

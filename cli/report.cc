@@ -35,7 +35,7 @@ nlohmann::ordered_json ErrorJson(const absl::Status& ended) {
 void PrintError(const absl::Status& ended) {
   const bool refused = control::ExitCodeOf(ended) == ExitCode::kRefused;
   std::cerr << Paint(refused ? "hexad: refused: " : "hexad: ", Colour::kBad,
-                     isatty(STDERR_FILENO) != 0)
+                     ShowsColour(STDERR_FILENO))
             << ended.message() << "\n";
 }
 

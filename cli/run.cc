@@ -4,7 +4,10 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <atomic>
+#include <csignal>
+#include <cstdlib>
 #include <cstring>
 #include <exception>
 #include <iostream>
@@ -21,6 +24,7 @@
 #include "cli/session.h"
 #include "cli/started_processes.h"
 #include "cli/suggest.h"
+#include "cli/table.h"
 #include "cli/verbs/help.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
@@ -32,6 +36,8 @@ namespace hexad::cli {
 namespace {
 
 using std::string_literals::operator""s;
+
+constexpr char kDirVariable[] = "HEXAD_DIR";
 
 // The verb (and its sub-verb) that was recognised before parsing failed.
 const CLI::App* DeepestParsed(const CLI::App& app) {
@@ -70,7 +76,9 @@ std::string DescribeStray(const CLI::App* at, const std::vector<std::string>& st
   if (stray[0].empty()) return "unexpected empty argument; is a shell variable unset?";
   const std::string word = std::vector<std::string>(absl::StrSplit(stray[0], '='))[0];
   const bool flag = absl::StartsWith(word, "-");
-  const std::string meant = Nearest(word, flag ? FlagsOf(at) : VerbsOf(at));
+  std::string meant = flag ? NearestFlag(word, FlagsOf(at))
+                           : SubcommandFor(at->get_parent() == nullptr ? "" : at->get_name(), word);
+  if (meant.empty() && !flag) meant = Nearest(word, VerbsOf(at));
   return absl::StrCat(flag ? "unknown flag " : "unexpected argument ", word,
                       meant.empty() ? "" : absl::StrCat(": did you mean ", meant, "?"));
 }
@@ -107,10 +115,31 @@ std::vector<std::string> WhatIsAsked(int argc, char** argv) {
   return asked;
 }
 
+// `hexad help clone` is `hexad clone --help`, and `hexad version` is `hexad --version`.
+std::vector<std::string> WordsToParse(int argc, char** argv) {
+  std::vector<std::string> asked = WhatIsAsked(argc, argv);
+  if (asked.empty() || (asked[0] != "help" && asked[0] != "version")) {
+    return {argv + 1, argv + argc};
+  }
+  asked.push_back("--" + asked[0]);
+  asked.erase(asked.begin());
+  return asked;
+}
+
+// These may run for ever, and have nothing to finish once their reader has left.
+bool OnlyPrints(const CLI::App& app) {
+  return std::ranges::any_of(std::array{"logs", "status", "sql", "sqlite"},
+                             [&app](const char* name) { return app.got_subcommand(name); });
+}
+
 int ReportParseError(const CLI::App& app, const CLI::ParseError& error, const Session& session) {
   const CLI::App* at = DeepestParsed(app);
   if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::Success)) {
     return app.exit(error);  // --help and --version
+  }
+  if (session.argv.empty() && !session.json) {
+    std::cerr << app.help();
+    return static_cast<int>(control::ExitCode::kUsage);
   }
   const std::string described = DescribeStray(at, app.remaining(true));
   return Report(session, control::WrongUsage({described.empty() ? error.what() : described, "",
@@ -163,7 +192,9 @@ int SayNextWords(const CLI::App& app, const std::vector<std::string>& typed) {
 void DeclareCommandLine(CLI::App& app, Session& session) {
   app.name("hexad");
   UseGroupedHelp(app);
-  app.add_option("--dir", session.dir, "Cluster directory")->capture_default_str();
+  app.add_option("--dir", session.dir, "Cluster directory")
+      ->envname(kDirVariable)
+      ->capture_default_str();
   app.add_flag("--json", session.json, "Print one JSON object to stdout instead of text");
   app.set_version_flag("--version", "hexad " + proto::VersionText());
   app.fallthrough();  // and so these options may also follow the verb
@@ -174,24 +205,33 @@ void DeclareCommandLine(CLI::App& app, Session& session) {
 int Run(int argc, char** argv) {
   CLI::App app("An Aurora-style storage volume: six copies in three zones, from one command");
   Session session;
-  session.colour = isatty(STDOUT_FILENO) != 0;
+  session.colour = ShowsColour(STDOUT_FILENO);
   session.progress = isatty(STDERR_FILENO) != 0;
   session.argv = WhatIsAsked(argc, argv);
   DeclareCommandLine(app, session);
   if (argc > 1 && argv[1] == "__complete"s) return SayNextWords(app, {argv + 2, argv + argc});
+  // `hexad up | head` must finish its work. Unlike SIG_IGN, a handler does not pass to other programs.
+  const auto inherited = std::signal(SIGPIPE, [](int) {});
   try {
-    process::ParseCommandLine(app, argc, argv);
+    process::ParseCommandLine(app, WordsToParse(argc, argv));
   } catch (const CLI::ParseError& error) {
     session.json = AsksForJson(argc, argv);
     return ReportParseError(app, error, session);
   }
   HideServerOptions(app, argc, argv);
-  control::SuggestCommandsFor(session.dir);
+  if (OnlyPrints(app)) std::signal(SIGPIPE, inherited);
+  const char* const variable = std::getenv(kDirVariable);
+  if (variable != nullptr && *variable == '\0' && app.count("--dir") == 0) {
+    return Report(session, control::WrongUsage({"HEXAD_DIR is empty", "", "set it, or unset it"}));
+  }
+  // Commands name the directory unless it is .hexad, which the variable would override.
+  control::SuggestCommandsFor(variable != nullptr && session.dir == ".hexad" ? "./.hexad"
+                                                                             : session.dir);
   SuggestHostCommands(session.dir);
   if (const absl::Status runs = CheckRunsOnHosts(app, session.dir); !runs.ok()) {
     return Report(session, runs);
   }
-  // After a signal, these need time to stop a server, or to store the last commits.
+  // After a signal, these need time to stop a server, to store the last commits, or to clean up.
   if (app.got_subcommand("serve") || app.got_subcommand("runner")) {
     WatchForInterrupt();
     return Report(session, RunVerb(session));

@@ -228,7 +228,9 @@ Json ToJson(const control::FaultsInForce& faults) {
     links.push_back({{"from", direction.first},
                      {"to", direction.second},
                      {"cut", rule.cut},
-                     {"delay_us", rule.delay_us}});
+                     {"delay_us", rule.delay_us},
+                     {"jitter_us", rule.jitter_us},
+                     {"bytes_per_s", rule.bytes_per_s}});
   }
   Json disks = Json::array();
   for (const control::DiskFault& disk : faults.disks) {

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <sstream>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -10,6 +11,7 @@
 #include "cli/replicas/replica_text.h"
 #include "cli/status/page_reads.h"
 #include "cli/status_view.h"
+#include "cli/syntax/wrap.h"
 #include "cli/table.h"
 #include "cli/target.h"
 #include "control/base/explain.h"
@@ -263,7 +265,8 @@ void PrintComputes(const control::ClusterPicture& cluster, bool colour, std::ost
 // A cut of a whole AZ is many links: said in a few lines, the rest counted.
 void PrintFaults(const launcher::FaultsInForce& faults, bool colour, std::ostream& out) {
   constexpr size_t kShown = 12;
-  const std::vector<std::string> lines = launcher::InWords(faults);
+  std::vector<std::string> lines = launcher::InWords(faults);
+  std::rotate(lines.begin(), lines.end() - std::ssize(faults.disks), lines.end());  // disks first
   for (size_t i = 0; i < std::min(lines.size(), kShown); ++i) {
     out << (i == 0 ? Paint("Faults:    ", Colour::kWarning, colour) : "           ") << lines[i]
         << "\n";
@@ -335,7 +338,8 @@ std::string CanLoseInWords(const quorum::Slack& write, const quorum::Slack& read
   if (write.nodes < 0) {
     words = "writes have stopped";
   } else if (write.nodes == 0) {
-    words = absl::StrCat("no node", still);
+    words = only_deletions ? "no node: one more lost node stops deletions"
+                           : "no node: one more lost node stops writes";
   } else {
     words = absl::StrCat("any ", write.nodes, write.nodes == 1 ? " node" : " nodes");
     if (write.azs > 0) absl::StrAppend(&words, " or ", azs(write.azs));
@@ -367,7 +371,7 @@ void PrintPast(const control::VolumePicture& volume, std::ostream& out) {
       const int64_t left_ms = volume.retention_window_ms - age_ms;
       if (left_ms > 0) {
         out << "  History starts to expire in " << Roughly(left_ms) << ", or at "
-            << Bytes(volume.retained_log_limit) << " of log.";
+            << SizeText(volume.retained_log_limit) << " of log.";
       }
     }
   }
@@ -388,14 +392,17 @@ void PrintPast(const control::VolumePicture& volume, std::ostream& out) {
   }
 }
 
-void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, std::ostream& out) {
+void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how,
+                 std::ostream& screen) {
+  constexpr size_t kColumns = 100;
   std::vector<std::string> azs;
   for (const control::NodePicture& node : cluster.nodes) {
     if (std::ranges::find(azs, node.az) == azs.end()) azs.push_back(node.az);
   }
-  out << "Cluster " << how.folder << "   " << Count(cluster.nodes.size(), "node") << ", "
-      << Count(azs.size(), "AZ") << "   hexad " << proto::VersionText() << "\n";
-  PrintNodes(cluster, how.colour, out);
+  screen << "Cluster " << how.folder << "   " << Count(cluster.nodes.size(), "node") << ", "
+         << Count(azs.size(), "AZ") << "   hexad " << proto::VersionText() << "\n";
+  PrintNodes(cluster, how.colour, screen);
+  std::ostringstream out;
   Findings health;
   CheckHealth(cluster, health);
   PrintHealth(health, how.colour, out);
@@ -412,8 +419,10 @@ void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, 
   }
   PrintJobs(cluster.jobs, how.colour, out);
   PrintFaults(cluster.faults, how.colour, out);
+  for (const std::string& timed : how.timed_faults) out << "Timer:     " << timed << "\n";
   if (cluster.volumes.empty()) out << "The running nodes report no volumes.\n";
-  if (how.suggestions) out << "Try:  " << Suggestions(cluster, health) << std::endl;
+  if (how.suggestions) out << "Try:  " << Suggestions(cluster, health) << "\n";
+  screen << BreakBetweenFields(out.str(), kColumns) << std::flush;
 }
 
 }  // namespace hexad::cli

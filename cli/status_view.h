@@ -4,6 +4,7 @@
 #include <nlohmann/json_fwd.hpp>
 #include <ostream>
 #include <string>
+#include <vector>
 
 #include "control/status/picture.h"
 #include "control/status/slack.h"
@@ -20,6 +21,7 @@ struct StatusText {
   std::string folder;  // as the user wrote it
   bool colour = false;
   bool suggestions = true;  // the last line: commands to paste
+  std::vector<std::string> timed_faults = {};
 };
 void PrintStatus(const control::ClusterPicture& cluster, const StatusText& how, std::ostream& out);
 

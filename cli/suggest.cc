@@ -1,6 +1,10 @@
 #include "cli/suggest.h"
 
 #include <algorithm>
+#include <array>
+
+#include "absl/strings/match.h"
+#include "control/base/paste.h"
 
 namespace hexad::cli {
 
@@ -32,6 +36,48 @@ std::string Nearest(const std::string& word, const std::vector<std::string>& kno
     }
   }
   return nearest;
+}
+
+std::string SubcommandFor(const std::string& parent, const std::string& word) {
+  struct Synonyms {
+    const char* parent;
+    const char* words;
+    const char* meant;  // null: the status of the cluster
+  };
+  constexpr auto kSynonyms = std::to_array<Synonyms>({
+      {"", " start create ", "up"},
+      {"", " stop shutdown destroy ", "down"},
+      {"", " ps info show health ", "status"},
+      {"", " ls list volumes ", "volume list"},
+      {"", " rm drop delete ", "volume drop"},
+      {"", " psql query ", "sql"},
+      {"", " pg postgresql ", "postgres"},
+      {"", " mysql ", "mariadb"},
+      {"", " rewind rollback undo ", "backtrack"},
+      {"", " branch fork copy ", "clone"},
+      {"", " partition isolate ", "cut"},
+      {"", " corrupt ", "disk corrupt"},
+      {"", " benchmark ", "bench"},
+      {"", " ui dashboard ", "console"},
+      {"volume", " ls ", "list"},
+      {"volume", " rm remove delete destroy ", "drop"},
+      {"volume", " status info ", "show"},
+      {"node", " list ls status show ", nullptr},
+      {"backup", " status show ", nullptr},
+      {"mirror", " status list show ", nullptr},
+  });
+  for (const Synonyms& one : kSynonyms) {
+    if (parent == one.parent && absl::StrContains(one.words, " " + word + " "))
+      return one.meant == nullptr ? control::Command({"status"}) : one.meant;
+  }
+  return "";
+}
+
+std::string NearestFlag(const std::string& word, std::vector<std::string> flags) {
+  for (const char* risky : {"--force", "--unsafe", "--wipe", "--yes", "--insecure"}) {
+    std::erase(flags, risky);
+  }
+  return Nearest(word, flags);
 }
 
 }  // namespace hexad::cli

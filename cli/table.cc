@@ -1,6 +1,9 @@
 #include "cli/table.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <cstdlib>
 
 #include "quorum/base/check.h"
 
@@ -29,6 +32,11 @@ std::string Paint(const std::string& text, Colour colour, bool enabled) {
       return "\033[2m" + text + "\033[0m";
   }
   return text;
+}
+
+bool ShowsColour(int fd) {
+  const char* no_color = std::getenv("NO_COLOR");
+  return isatty(fd) != 0 && (no_color == nullptr || *no_color == '\0');
 }
 
 void Table::AddRow(std::vector<Cell> row) {

@@ -14,6 +14,9 @@ enum class Colour { kNone, kGood, kWarning, kBad, kDim };
 // "\033[31m" ... around the text if `enabled`.
 std::string Paint(const std::string& text, Colour colour, bool enabled);
 
+// It is a terminal, and NO_COLOR is unset or empty.
+bool ShowsColour(int fd);
+
 struct Cell {
   Cell(std::string text, Colour colour = Colour::kNone)  // NOLINT(google-explicit-constructor)
       : text(std::move(text)), colour(colour) {}

@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <optional>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "cli/format.h"
 #include "compute/place_text.h"
 #include "control/base/explain.h"
-#include "process/byte_size.h"
+#include "process/value_syntax.h"
 
 namespace hexad::cli {
 
@@ -33,12 +34,23 @@ absl::StatusOr<v1::Target> ParseTarget(const std::string& text, int64_t now_us) 
 }
 
 absl::StatusOr<int64_t> ParseWindow(const std::string& text) {
-  absl::Duration window;
-  if (absl::ParseDuration(text, &window) && window >= absl::Duration() &&
-      window != absl::InfiniteDuration()) {
-    return absl::ToInt64Milliseconds(window);
+  if (const auto window = process::ParseDuration(text)) return absl::ToInt64Milliseconds(*window);
+  return WrongUsage({absl::StrCat("'", text, "' is not a duration"), "", "90s   15min   24h   7d"});
+}
+
+absl::StatusOr<absl::Duration> ParseDurationOption(const std::string& flag, const std::string& text,
+                                                   absl::Duration least, absl::Duration most) {
+  const auto duration = process::ParseDuration(text);
+  if (!duration) {
+    return WrongUsage({absl::StrCat(flag, " cannot be '", text, "'"),
+                       "a duration is a number and a unit: us, ms, s, min, h, d or w",
+                       "0.5ms   30s   1h30min   7d"});
   }
-  return WrongUsage({absl::StrCat("'", text, "' is not a duration"), "", "90s   15m   24h"});
+  if (least <= *duration && *duration <= most) return *duration;
+  return WrongUsage(
+      {absl::StrCat(flag, " cannot be '", text, "'"),
+       absl::StrCat("it must be a duration from ", DurationText(least), " to ", DurationText(most)),
+       ""});
 }
 
 absl::StatusOr<int64_t> ParseRepairAfter(const std::string& text) {
@@ -55,7 +67,8 @@ absl::StatusOr<uint64_t> ParseLogSize(const std::string& text) {
   if (!bytes.has_value()) {
     return WrongUsage({absl::StrCat("'", text, "' is not a size in bytes"), "", "512MiB   4GiB"});
   }
-  if (text.ends_with('B') || *bytes >= kLeastBareBytes) return *bytes;
+  if (absl::ascii_isalpha(static_cast<unsigned char>(text.back())) || *bytes >= kLeastBareBytes)
+    return *bytes;
   return WrongUsage({absl::StrCat("the log size '", text, "' needs a unit"),
                      "a bare number is bytes, and so little log would discard the history",
                      "512MiB   4GiB"});

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "compute/place_text.h"
 #include "proto/compute.pb.h"
 
@@ -16,6 +17,8 @@ absl::StatusOr<v1::Target> ParseTarget(const std::string& text, int64_t now_us);
 
 // "90s", "24h", "2h30m" -> milliseconds; "512MiB", "4GB" -> bytes. Usage errors as above.
 absl::StatusOr<int64_t> ParseWindow(const std::string& text);
+absl::StatusOr<absl::Duration> ParseDurationOption(const std::string& flag, const std::string& text,
+                                                   absl::Duration least, absl::Duration most);
 absl::StatusOr<int64_t> ParseRepairAfter(const std::string& text);  // 1s to 720h
 // Expired history does not come back, so these two refuse a number that may have lost its unit: any
 // as a window, even 0, and one under 1 MiB as a size.

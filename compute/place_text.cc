@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
+#include "process/value_syntax.h"
 
 namespace hexad::compute {
 namespace {
@@ -16,28 +17,11 @@ bool BeginsWithDigit(const std::string& text) {
   return !text.empty() && absl::ascii_isdigit(static_cast<unsigned char>(text.front()));
 }
 
-// Abseil's, and days before it: "1d", "2d12h".
-std::optional<absl::Duration> DurationOf(const std::string& text) {
-  absl::Duration days;
-  absl::Duration rest;
-  const size_t end = text.find('d');
-  const std::string after = end == std::string::npos ? text : text.substr(end + 1);
-  if (end != std::string::npos && !absl::ParseDuration(text.substr(0, end) + "h", &days)) {
-    return std::nullopt;
-  }
-  const bool only_days = end != std::string::npos && after.empty();
-  if (!BeginsWithDigit(text) || (!only_days && !BeginsWithDigit(after))) return std::nullopt;
-  if (!only_days && !absl::ParseDuration(after, &rest)) return std::nullopt;
-  return days * 24 + rest;
-}
-
 std::optional<CommitTime> TimeAgo(const std::string& text, int64_t now_us) {
   if (absl::EqualsIgnoreCase(text, "now")) return CommitTime(now_us);
   if (!text.starts_with('-')) return std::nullopt;
-  const auto ago = DurationOf(text.substr(1));
-  if (!ago.has_value() || *ago <= absl::Duration() || *ago == absl::InfiniteDuration()) {
-    return std::nullopt;
-  }
+  const auto ago = process::ParseDuration(text.substr(1));
+  if (!BeginsWithDigit(text.substr(1)) || !ago || *ago == absl::ZeroDuration()) return std::nullopt;
   return CommitTime(absl::ToUnixMicros(absl::FromUnixMicros(now_us) - *ago));
 }
 

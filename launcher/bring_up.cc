@@ -47,6 +47,14 @@ absl::Status KeepSettings(Launcher& launcher, const ClusterRequest& request) {
   record.repair_after_ms = request.repair_after_ms.value_or(record.repair_after_ms);
   record.fill_rate = request.fill_rate.value_or(record.fill_rate);
   record.cache = record.cache.With(request.cache);
+  record.faults = record.faults || request.faults;
+  if (record.faults != before.faults && !(launcher.InState(ProcessState::kUp).empty() &&
+                                          launcher.InState(ProcessState::kPaused).empty())) {
+    return control::Refused(
+        {"--faults cannot be added while the cluster runs",
+         "every process must reconnect through a relay",
+         absl::StrCat(control::Command({"down"}), " && ", control::Command({"up", "--faults"}))});
+  }
   if (record.repair_after_ms != before.repair_after_ms &&
       launcher.WriterState() != ProcessState::kDown) {
     launcher.options().say(absl::StrCat("--repair-after takes effect when the compute restarts: ",

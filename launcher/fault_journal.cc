@@ -29,6 +29,10 @@ void FaultEntryFields(control::JsonValue json, FaultEntry& entry) {
   json.Field("from", entry.from);
   json.Field("disk_us", entry.disk_us);
   json.Field("net_us", entry.net_us);
+  json.OmittedIf(entry.jitter_us == 0, "jitter_us", entry.jitter_us);
+  json.OmittedIf(entry.bytes_per_s == 0, "bytes_per_s", entry.bytes_per_s);
+  json.OmittedIf(!entry.one_way, "one_way", entry.one_way);
+  json.OmittedIf(entry.due_ms == 0, "due", entry.due_ms);
   json.Field("argv", entry.argv);
   json.Field("ended_by", entry.ended_by);
 }

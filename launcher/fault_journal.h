@@ -16,18 +16,26 @@
 
 namespace hexad::launcher {
 
+inline constexpr char kDiskFail[] = "disk fail";
+inline constexpr char kDiskFull[] = "disk full";
+inline constexpr char kDiskCorrupt[] = "disk corrupt";
+
 struct FaultEntry {
-  uint64_t id = 0;                          // two lines with the same id tell of the same fault
-  int64_t begun_ms = 0;                     // Unix time
-  std::optional<int64_t> until_ms = {};     // nothing: it lasts
-  std::string what = {};                    // the verb: kill, pause, restart, wipe, cut, slow
-  std::string target = {};                  // as it was typed: n3, az:b
+  uint64_t id = 0;                       // two lines with the same id tell of the same fault
+  int64_t begun_ms = 0;                  // Unix time
+  std::optional<int64_t> until_ms = {};  // nothing: it lasts
+  std::string what = {};    // the verb: kill, pause, restart, wipe, cut, slow, kDisk...
+  std::string target = {};  // as it was typed: n3, az:b
   std::vector<std::string> processes = {};  // the target's
   std::vector<std::string> from = {};       // cut: the processes on the other side
   uint64_t disk_us = 0;                     // slow: how much longer an fsync takes,
   uint64_t net_us = 0;                      // and everything to and from the target
   std::vector<std::string> argv = {};       // of the command that began it, without "hexad"
   std::vector<std::string> ended_by = {};   // of the command that ended it
+  uint64_t jitter_us = 0;                   // slow, as in LinkRule
+  uint64_t bytes_per_s = 0;
+  int64_t due_ms = 0;    // with --for: when its timer ends it, in Unix time
+  bool one_way = false;  // cut: only from `processes`
   friend bool operator==(const FaultEntry&, const FaultEntry&) = default;
 };
 

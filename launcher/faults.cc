@@ -7,6 +7,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "control/base/explain.h"
 #include "control/base/wait.h"
@@ -29,10 +30,6 @@ std::string BlockFile(const ClusterDir& dir, const std::string& name) {
   return absl::StrCat(FaultsFolder(dir), "/", name, ".block");
 }
 
-std::string Milliseconds(uint64_t us) {
-  return us % 1000 == 0 ? absl::StrCat(us / 1000, " ms") : absl::StrCat(us, " us");
-}
-
 faults::LinkRules RulesIn(const ClusterDir& dir) {
   const auto text = hexad::process::ReadFile(RulesFile(dir));
   if (!text.ok()) return {};
@@ -42,7 +39,11 @@ faults::LinkRules RulesIn(const ClusterDir& dir) {
 
 std::string InWords(const faults::LinkRule& rule) {
   if (rule.cut) return "cut";
-  return absl::StrCat("+", Milliseconds(rule.delay_us));
+  std::vector<std::string> parts;
+  if (rule.delay_us != 0) parts.push_back("+" + Milliseconds(rule.delay_us));
+  if (rule.jitter_us != 0) parts.push_back("jitter " + Milliseconds(rule.jitter_us));
+  if (rule.bytes_per_s != 0) parts.push_back(absl::StrCat(rule.bytes_per_s / 1'000, " kB/s"));
+  return absl::StrJoin(parts, ", ");
 }
 
 std::string InWords(const DiskFault& disk) {
@@ -52,6 +53,10 @@ std::string InWords(const DiskFault& disk) {
 }
 
 }  // namespace
+
+std::string Milliseconds(uint64_t us) {
+  return us % 1000 == 0 ? absl::StrCat(us / 1000, " ms") : absl::StrCat(us, " us");
+}
 
 ProcessNames LinkEndpoints(const ClusterRecord& record) {
   ProcessNames endpoints = AllProcesses(record);
@@ -98,8 +103,8 @@ absl::Status CheckTakesFaults(const ClusterDir& dir) {
   return control::WrongUsage(
       {absl::StrCat("the cluster in ", dir.shown(),
                     " was created without --faults, so network and disk faults cannot be injected"),
-       "fault injection needs a relay that is set up when the cluster is created",
-       absl::StrCat("create a new one: ", control::Command({"up", "--faults", "--dir", "DIR"}))});
+       "fault injection needs a relay between the processes",
+       "restart the cluster with one: " + control::Command({"up", "--faults"})});
 }
 
 FaultsInForce FaultsOf(const ClusterDir& dir) {

@@ -42,6 +42,8 @@ FaultsInForce FaultsOf(const ClusterDir& dir);
 // One line for each pair of processes or disk, for people: "n1 x n3: cut", "n3: fsync +50 ms".
 std::vector<std::string> InWords(const FaultsInForce& faults);
 
+std::string Milliseconds(uint64_t us);  // "50 ms", "500 us"
+
 // Wrong usage for a cluster that was made without --faults.
 absl::Status CheckTakesFaults(const ClusterDir& dir);
 

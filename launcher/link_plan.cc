@@ -1,13 +1,14 @@
 #include "launcher/link_plan.h"
 
 #include <algorithm>
+#include <cerrno>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
 #include "control/base/explain.h"
 #include "launcher/look.h"
 #include "launcher/targets.h"
+#include "process/value_syntax.h"
 
 namespace hexad::launcher {
 namespace {
@@ -30,7 +31,7 @@ ProcessNames WritersIn(const ClusterRecord& record, const std::string& target) {
   return writers;
 }
 
-absl::StatusOr<ProcessNames> ResolveEndpoints(const ClusterDir& dir, const std::string& target) {
+absl::StatusOr<ProcessNames> ResolveEndpoint(const ClusterDir& dir, const std::string& target) {
   const std::string endpoint = EndpointOf(dir, target);
   if (std::ranges::count(LinkEndpoints(dir.record()), endpoint) != 0) return ProcessNames{endpoint};
   if (std::ranges::count(MountNames(dir), target) != 0) {
@@ -40,17 +41,12 @@ absl::StatusOr<ProcessNames> ResolveEndpoints(const ClusterDir& dir, const std::
   return ResolveTarget(dir.record(), target);
 }
 
-absl::StatusOr<ProcessNames> ResolveAll(const ClusterDir& dir, const std::string& by_comma) {
-  ProcessNames all;
-  for (const std::string& one : std::vector<std::string>(absl::StrSplit(by_comma, ','))) {
-    auto names = ResolveEndpoints(dir, one);
-    if (!names.ok()) return names.status();
-    for (const std::string& writer : WritersIn(dir.record(), one)) names->push_back(writer);
-    for (const std::string& name : *names) {
-      if (std::ranges::find(all, name) == all.end()) all.push_back(name);
-    }
-  }
-  return all;
+// Of a small commit or its ack.
+uint64_t MeanDelay(const faults::LinkRule& rule) {
+  constexpr uint64_t kMessageBytes = 200;
+  const uint64_t sending_us =
+      rule.bytes_per_s == 0 ? 0 : kMessageBytes * 1'000'000 / rule.bytes_per_s;
+  return rule.delay_us + rule.jitter_us / 2 + sending_us;
 }
 
 bool Linked(const ClusterRecord& record, const std::string& a, const std::string& b) {
@@ -97,32 +93,58 @@ void AddCosts(Launcher& launcher, control::Millis catch_up, LinkPlan& plan) {
   }
 }
 
-void PlanNetDelay(const ClusterRecord& record, uint64_t delay_us, LinkPlan& plan) {
-  for (const std::string& target : plan.hurt) {
+void PlanSlowLinks(const ClusterRecord& record, const SlowRequest& request, LinkPlan& plan) {
+  for (const std::string& target : plan.fault.processes) {
     for (const std::string& other : LinkEndpoints(record)) {
       if (!Linked(record, target, other)) continue;
       for (const faults::Direction& way : {faults::Direction(target, other), {other, target}}) {
         faults::LinkRule rule = plan.rules.Of(way.first, way.second);
-        rule.delay_us = delay_us;
+        rule.delay_us = request.net_us.value_or(rule.delay_us);
+        rule.jitter_us = request.jitter_us.value_or(rule.jitter_us);
+        rule.bytes_per_s = request.bytes_per_s.value_or(rule.bytes_per_s);
         plan.rules.Set(way, rule);
       }
     }
-    plan.steps.push_back(absl::StrCat("slow ", target, ": everything to and from it takes ",
-                                      delay_us / 1000, " ms longer"));
+    const auto add_step = [&](const auto&... words) {
+      plan.steps.push_back(absl::StrCat("slow ", target, ": ", words...));
+    };
+    if (request.net_us) {
+      add_step("everything to and from it takes ", Milliseconds(*request.net_us), " longer");
+    }
+    if (request.jitter_us) add_step("its delay varies by ", Milliseconds(*request.jitter_us));
+    if (request.bytes_per_s == uint64_t{0}) {
+      add_step("its bandwidth is unlimited");
+    } else if (request.bytes_per_s) {
+      add_step("each of its links carries ", *request.bytes_per_s / 1'000, " kB/s each way");
+    }
   }
 }
 
-absl::Status PlanDiskDelay(const ClusterRecord& record, uint64_t delay_us, LinkPlan& plan) {
-  for (const std::string& target : plan.hurt) {
-    if (std::ranges::count(WritersIn(record, plan.command.back()), target) != 0) continue;
-    if (record.FindNode(target) == nullptr) {
+DiskFault PresentFaultOf(const ClusterDir& dir, const std::string& node) {
+  const std::vector<DiskFault> disks = FaultsOf(dir).disks;
+  const auto found = std::ranges::find(disks, node, &DiskFault::node);
+  return found == disks.end() ? DiskFault{.node = node} : *found;
+}
+
+absl::Status PlanDiskDelay(const ClusterDir& dir, uint64_t delay_us, LinkPlan& plan) {
+  for (const std::string& target : plan.fault.processes) {
+    if (std::ranges::count(WritersIn(dir.record(), plan.fault.target), target) != 0) continue;
+    if (dir.record().FindNode(target) == nullptr) {
       return control::WrongUsage({target + " has no disk", "only storage nodes keep anything", ""});
     }
-    plan.disks.push_back({.node = target, .sync_delay_us = delay_us});
+    plan.disks.push_back(PresentFaultOf(dir, target));
+    plan.disks.back().sync_delay_us = delay_us;
     plan.steps.push_back(
-        absl::StrCat("slow ", target, ": every fsync takes ", delay_us / 1000, " ms longer"));
+        absl::StrCat("slow ", target, ": every fsync takes ", Milliseconds(delay_us), " longer"));
   }
   return absl::OkStatus();
+}
+
+ProcessNames AllEndpointsBut(const ClusterRecord& record, const ProcessNames& side) {
+  ProcessNames others = LinkEndpoints(record);
+  std::erase_if(others,
+                [&](const std::string& name) { return std::ranges::count(side, name) != 0; });
+  return others;
 }
 
 void AddPace(Launcher& launcher, LinkPlan& plan) {
@@ -139,6 +161,19 @@ void AddPace(Launcher& launcher, LinkPlan& plan) {
 }
 
 }  // namespace
+
+absl::StatusOr<ProcessNames> ResolveEndpoints(const ClusterDir& dir, const std::string& targets) {
+  ProcessNames all;
+  for (const std::string& one : process::SplitList(targets)) {
+    auto names = ResolveEndpoint(dir, one);
+    if (!names.ok()) return names.status();
+    for (const std::string& writer : WritersIn(dir.record(), one)) names->push_back(writer);
+    for (const std::string& name : *names) {
+      if (std::ranges::find(all, name) == all.end()) all.push_back(name);
+    }
+  }
+  return all;
+}
 
 ProcessNames CutOffFrom(const ClusterRecord& record, const faults::LinkRules& rules,
                         const std::string& process) {
@@ -159,7 +194,7 @@ Pace PaceOf(const control::VolumePicture& volume, const control::ClusterPicture&
     if (node.state != control::NodeState::kUp) continue;
     if (faults.links.Of(writer, node.id).cut || faults.links.Of(node.id, writer).cut) continue;
     uint64_t delay =
-        faults.links.Of(writer, node.id).delay_us + faults.links.Of(node.id, writer).delay_us;
+        MeanDelay(faults.links.Of(writer, node.id)) + MeanDelay(faults.links.Of(node.id, writer));
     const auto disk = std::ranges::find(faults.disks, node.id, &DiskFault::node);
     if (disk != faults.disks.end()) delay += disk->sync_delay_us;
     delays.push_back(delay);
@@ -175,21 +210,22 @@ absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
                                  control::Millis catch_up) {
   if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
   const ClusterRecord& record = launcher.record();
-  const auto side_a = ResolveAll(launcher.dir(), request.a);
+  const auto side_a = ResolveEndpoints(launcher.dir(), request.a);
   if (!side_a.ok()) return side_a.status();
-  const auto side_b = ResolveAll(launcher.dir(), request.b);
+  const auto side_b = request.b.empty() ? AllEndpointsBut(record, *side_a)
+                                        : ResolveEndpoints(launcher.dir(), request.b);
   if (!side_b.ok()) return side_b.status();
   const faults::LinkRules before = FaultsOf(launcher.dir()).links;
-  LinkPlan plan{.command = {"cut", request.a, request.b},
-                .hurt = *side_a,
-                .from = *side_b,
-                .rules = before,
-                .disks = {},
-                .steps = {},
-                .remarks = {},
-                .costs = {},
-                .pace = {}};
+  LinkPlan plan{.command = {"cut", request.a},
+                .fault = {.what = "cut",
+                          .target = request.a,
+                          .processes = *side_a,
+                          .from = *side_b,
+                          .one_way = request.one_way},
+                .rules = before};
+  if (!request.b.empty()) plan.command.push_back(request.b);
   if (request.one_way) plan.command.emplace_back("--one-way");
+  const char* arrow = request.one_way ? " -> " : " <-> ";
   for (const std::string& from : *side_a) {
     for (const std::string& to : *side_b) {
       if (!Linked(record, from, to)) continue;
@@ -199,8 +235,11 @@ absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
       rule = before.Of(to, from);
       rule.cut = true;
       if (!request.one_way) plan.rules.Set({to, from}, rule);
-      plan.steps.push_back(absl::StrCat("cut ", from, request.one_way ? " -> " : " <-> ", to));
+      if (request.b.empty()) continue;
+      plan.steps.push_back(absl::StrCat("cut ", from, arrow, to));
     }
+    if (request.b.empty())
+      plan.steps.push_back(absl::StrCat("cut ", from, arrow, "all outside ", request.a));
   }
   if (plan.steps.empty()) {
     return control::WrongUsage(
@@ -213,31 +252,49 @@ absl::StatusOr<LinkPlan> PlanCut(Launcher& launcher, const CutRequest& request,
 
 absl::StatusOr<LinkPlan> PlanSlow(Launcher& launcher, const SlowRequest& request) {
   if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
-  if (!request.disk_us && !request.net_us) {
+  if (!request.disk_us && !request.net_us && !request.jitter_us && !request.bytes_per_s) {
     return control::WrongUsage(
         {"slow what?", "",
          absl::StrCat(control::Command({"slow", request.target, "--disk", "50ms"}),
-                      ", or --net 20ms, or both")});
+                      ", or --net 20ms, --jitter 5ms, --bandwidth 1MB/s")});
   }
-  const auto targets = ResolveAll(launcher.dir(), request.target);
+  const auto targets = ResolveEndpoints(launcher.dir(), request.target);
   if (!targets.ok()) return targets.status();
   LinkPlan plan{.command = {"slow", request.target},
-                .hurt = *targets,
-                .from = {},
-                .disk_us = request.disk_us.value_or(0),
-                .net_us = request.net_us.value_or(0),
-                .rules = FaultsOf(launcher.dir()).links,
-                .disks = {},
-                .steps = {},
-                .remarks = {},
-                .costs = {},
-                .pace = {}};
-  if (request.net_us) PlanNetDelay(launcher.record(), *request.net_us, plan);
+                .fault = {.what = "slow",
+                          .target = request.target,
+                          .processes = *targets,
+                          .disk_us = request.disk_us.value_or(0),
+                          .net_us = request.net_us.value_or(0),
+                          .jitter_us = request.jitter_us.value_or(0),
+                          .bytes_per_s = request.bytes_per_s.value_or(0)},
+                .rules = FaultsOf(launcher.dir()).links};
+  PlanSlowLinks(launcher.record(), request, plan);
   if (request.disk_us) {
-    absl::Status planned = PlanDiskDelay(launcher.record(), *request.disk_us, plan);
+    absl::Status planned = PlanDiskDelay(launcher.dir(), *request.disk_us, plan);
     if (!planned.ok()) return planned;
   }
   AddPace(launcher, plan);
+  return plan;
+}
+
+absl::StatusOr<LinkPlan> PlanDiskFault(Launcher& launcher, const std::string& what,
+                                       const std::string& target, control::Millis catch_up) {
+  if (absl::Status relayed = CheckRelayed(launcher); !relayed.ok()) return relayed;
+  const auto nodes = ResolveNodes(launcher.dir(), target);
+  if (!nodes.ok()) return nodes.status();
+  const bool is_full = what == kDiskFull;
+  LinkPlan plan{.command = {"disk", is_full ? "full" : "fail", target},
+                .fault = {.what = what, .target = target, .processes = *nodes},
+                .rules = FaultsOf(launcher.dir()).links,
+                .costs = CostsOfLosing(launcher, *nodes, catch_up)};
+  for (const std::string& node : *nodes) {
+    DiskFault& disk = plan.disks.emplace_back(PresentFaultOf(launcher.dir(), node));
+    (is_full ? disk.full : disk.failing) = true;
+    plan.steps.push_back(is_full ? "fill " + node + "'s disk: every write fails with ENOSPC"
+                                 : "break " + node +
+                                       "'s disk: its next fsync fails with EIO, and it stops");
+  }
   return plan;
 }
 
@@ -246,6 +303,8 @@ absl::Status Execute(Launcher& launcher, const LinkPlan& plan) {
     auto block = FaultsOfProcess(launcher.dir(), disk.node);
     if (!block.ok()) return block.status();
     (*block)->sync_delay_us = disk.sync_delay_us;
+    (*block)->disk_full = disk.full ? 1 : 0;
+    (*block)->sync_error = disk.failing ? EIO : 0;
   }
   if (plan.rules.rules != FaultsOf(launcher.dir()).links.rules) {
     if (absl::Status set = SetLinkRules(launcher, plan.rules); !set.ok()) return set;

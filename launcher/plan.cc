@@ -39,6 +39,25 @@ absl::Status NothingToDo(const Launcher& launcher, Action action, const std::str
   return control::Failed(absl::StatusCode::kNotFound, {what, "", control::Command({"status"})});
 }
 
+absl::Status CheckActsOn(const Launcher& launcher, Action action, const std::string& name) {
+  if (action == Action::kRestart && name == kBench) {
+    return control::WrongUsage({"bench cannot be restarted with this command", "",
+                                absl::StrCat(control::Command({"kill", "bench"}), " && ",
+                                             control::Command({"bench", "write"}))});
+  }
+  if (action == Action::kWipe && launcher.record().FindNode(name) == nullptr) {
+    return control::WrongUsage(
+        {name + " has no data of its own", "", "wipe a node or an AZ: n3, az:b"});
+  }
+  if (action == Action::kRestart && std::ranges::count(MountNames(launcher.dir()), name) != 0) {
+    return control::WrongUsage({name + " is a mount, which cannot be restarted with this command",
+                                "",
+                                absl::StrCat(control::Command({"umount", name}), " && ",
+                                             control::Command({"mount", name, "FOLDER"}))});
+  }
+  return absl::OkStatus();
+}
+
 // Which nodes serve now and would not after (or during) the action.
 std::set<std::string> NodesLost(const Launcher& launcher, const Plan& plan) {
   std::set<std::string> lost;
@@ -144,25 +163,13 @@ absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::stri
                               control::Millis catch_up) {
   auto names = ResolveTarget(launcher.dir(), target);
   if (!names.ok()) return names.status();
-  if (action == Action::kRestart && target == kBench) {
-    return control::WrongUsage({"bench cannot be restarted with this command", "",
-                                absl::StrCat(control::Command({"kill", "bench"}), " && ",
-                                             control::Command({"bench", "write"}))});
-  }
-  if (action == Action::kWipe && launcher.record().FindNode(names->front()) == nullptr) {
-    return control::WrongUsage(
-        {target + " has no data of its own", "", "wipe a node or an AZ: n3, az:b"});
-  }
-  const ProcessNames mounts = MountNames(launcher.dir());
-  if (action == Action::kRestart && std::ranges::count(mounts, target) != 0) {
-    return control::WrongUsage({target + " is a mount, which cannot be restarted with this command",
-                                "",
-                                absl::StrCat(control::Command({"umount", target}), " && ",
-                                             control::Command({"mount", target, "FOLDER"}))});
+  for (const std::string& name : *names) {
+    if (absl::Status can = CheckActsOn(launcher, action, name); !can.ok()) return can;
   }
   Plan plan{.action = action, .target = target, .processes = {}, .costs = {}, .remarks = {}};
   AddZoneMates(launcher.dir(), plan, *names);
   for (const std::string& name : *names) {
+    if (std::ranges::count(plan.Names(), name) != 0) continue;  // as in az:a,compute
     PlannedProcess process{.name = name, .pid = 0, .state = launcher.StateOf(name)};
     if (!MayActOn(action, process.state)) continue;
     if (process.state != ProcessState::kDown) process.pid = launcher.dir().Remembered(name)->pid;
@@ -180,6 +187,15 @@ absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::stri
   if (!lost.empty()) plan.costs.known = control::CheckVolumesKnown(cluster);
   AddRemarks(cluster, plan);
   return plan;
+}
+
+Costs CostsOfLosing(Launcher& launcher, const ProcessNames& nodes, control::Millis catch_up) {
+  const std::set<std::string> lost(nodes.begin(), nodes.end());
+  const auto is_safe = [&](const control::ClusterPicture& seen) {
+    return !Costs{control::CostOfLosing(seen, lost)}.BreakAPromise();
+  };
+  const control::ClusterPicture cluster = LookUntil(launcher, is_safe, catch_up);
+  return {control::CostOfLosing(cluster, lost), control::CheckVolumesKnown(cluster)};
 }
 
 absl::Status CheckAllowed(const Plan& plan, bool force) {

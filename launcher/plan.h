@@ -48,6 +48,9 @@ struct Plan {
 absl::StatusOr<Plan> MakePlan(Launcher& launcher, Action action, const std::string& target,
                               control::Millis catch_up = control::kCatchUpTimeout);
 
+// What it costs if these nodes stop serving. It waits as MakePlan does.
+Costs CostsOfLosing(Launcher& launcher, const ProcessNames& nodes, control::Millis catch_up);
+
 // Refused if the plan breaks write or read quorum of some volume, and UNAVAILABLE if that cannot be
 // told, unless `force`.
 absl::Status CheckAllowed(const Plan& plan, bool force);

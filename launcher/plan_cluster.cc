@@ -185,7 +185,11 @@ absl::Status CheckSameCluster(const ClusterRequest& request, const ClusterRecord
   // The command that made the cluster still starts it after nodes were added.
   const ClusterRecord founders = record.Founders();
   if (request.nodes && *request.nodes != nodes && *request.nodes != std::ssize(founders.nodes)) {
-    return differs(absl::StrCat("this cluster has ", nodes, " nodes, not ", *request.nodes));
+    const char* change = *request.nodes > nodes ? "add" : "drain";
+    return control::WrongUsage(
+        {absl::StrCat("this cluster has ", nodes, " nodes, not ", *request.nodes),
+         "--nodes applies only to a new cluster",
+         absl::StrCat("hexad node ", change, " --help, or use another directory: --dir DIR")});
   }
   if (request.azs && *request.azs != azs) {
     return differs(absl::StrCat("this cluster has ", azs, " AZs, not ", *request.azs));
@@ -194,8 +198,10 @@ absl::Status CheckSameCluster(const ClusterRequest& request, const ClusterRecord
     return differs(absl::StrCat("this cluster's compute opens volume ", record.volume, ", not ",
                                 *request.volume));
   }
-  if (request.faults && !record.faults) {
-    return differs("this cluster was created without --faults");
+  if (request.faults) {
+    ClusterRecord relayed = record;
+    relayed.faults = true;
+    if (absl::Status can = CheckRelayable(relayed); !can.ok()) return can;
   }
   if (!request.topology_file) return absl::OkStatus();
   if (const auto listed = topology::LoadTopology(*request.topology_file);

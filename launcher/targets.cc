@@ -7,6 +7,7 @@
 #include "absl/strings/strip.h"
 #include "control/base/explain.h"
 #include "launcher/machine/runner_name.h"
+#include "process/value_syntax.h"
 
 namespace hexad::launcher {
 namespace {
@@ -22,6 +23,21 @@ std::string EveryTarget(const ClusterRecord& record) {
   for (const ComputeRecord& replica : record.replicas) targets.push_back(replica.id);
   targets.push_back(kBench);
   return absl::StrJoin(targets, ", ");
+}
+
+absl::StatusOr<ProcessNames> ResolveOne(const ClusterDir& dir, const std::string& text) {
+  if (std::ranges::count(MountNames(dir), text) != 0) return ProcessNames{text};
+  if (text == kRunner || (text == kRunnerAlias && dir.record().FindNode(text) == nullptr)) {
+    return ProcessNames{kRunner};
+  }
+  if (text == kEndpoint || (text == kEndpointAlias && dir.record().FindNode(text) == nullptr)) {
+    return ProcessNames{kEndpoint};
+  }
+  return ResolveTarget(dir.record(), text);
+}
+
+bool ListsZone(const std::string& text, const std::string& az) {
+  return !az.empty() && std::ranges::count(process::SplitList(text), kAzPrefix + az) != 0;
 }
 
 }  // namespace
@@ -47,21 +63,32 @@ absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterRecord& reco
 
 absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterDir& dir,
                                                        const std::string& text) {
-  const std::vector<std::string> mounts = MountNames(dir);
-  if (std::ranges::count(mounts, text) != 0) return std::vector<std::string>{text};
-  if (text == kRunner || (text == kRunnerAlias && dir.record().FindNode(text) == nullptr)) {
-    return std::vector<std::string>{kRunner};
+  ProcessNames all;
+  for (const std::string& target : process::SplitList(text)) {
+    const auto names = ResolveOne(dir, target);
+    if (!names.ok()) return names.status();
+    for (const std::string& name : *names) {
+      if (std::ranges::count(all, name) == 0) all.push_back(name);
+    }
   }
-  if (text == kEndpoint || (text == kEndpointAlias && dir.record().FindNode(text) == nullptr)) {
-    return std::vector<std::string>{kEndpoint};
+  return all;
+}
+
+absl::StatusOr<std::vector<std::string>> ResolveNodes(const ClusterDir& dir,
+                                                      const std::string& text) {
+  auto names = ResolveTarget(dir, text);
+  for (const std::string& name : names.value_or(ProcessNames())) {
+    if (dir.record().FindNode(name) != nullptr) continue;
+    return control::WrongUsage(
+        {name + " has no disk", "only storage nodes keep data", "name nodes or zones: n3, az:b"});
   }
-  return ResolveTarget(dir.record(), text);
+  return names;
 }
 
 std::vector<std::string> ComputesIn(const ClusterRecord& record, const std::string& text) {
   std::vector<std::string> names;
   for (const ComputeRecord& compute : record.Computes()) {
-    if (!compute.az.empty() && text == kAzPrefix + compute.az) names.push_back(compute.id);
+    if (ListsZone(text, compute.az)) names.push_back(compute.id);
   }
   return names;
 }
@@ -69,7 +96,7 @@ std::vector<std::string> ComputesIn(const ClusterRecord& record, const std::stri
 std::vector<std::string> SqlReplicasIn(const ClusterRecord& record, const std::string& text) {
   std::vector<std::string> names;
   for (const ComputeRecord& replica : record.replicas) {
-    if (text == kAzPrefix + replica.az) names.push_back(replica.id);
+    if (ListsZone(text, replica.az)) names.push_back(replica.id);
   }
   return names;
 }

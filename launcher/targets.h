@@ -15,11 +15,15 @@ namespace hexad::launcher {
 absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterRecord& record,
                                                        const std::string& text);
 
-// The same, and the mounts that this folder remembers.
+// The same for a list of targets (n1,az:b), which may name the mounts that this folder remembers.
 absl::StatusOr<std::vector<std::string>> ResolveTarget(const ClusterDir& dir,
                                                        const std::string& text);
 
-// The computes that lie in the AZ which `text` names ("az:b"); none for any other target.
+// The same, and wrong usage unless all are storage nodes.
+absl::StatusOr<std::vector<std::string>> ResolveNodes(const ClusterDir& dir,
+                                                      const std::string& text);
+
+// The computes in the zones that the list `text` names ("az:b"); none for any other target.
 std::vector<std::string> ComputesIn(const ClusterRecord& record, const std::string& text);
 std::vector<std::string> SqlReplicasIn(const ClusterRecord& record, const std::string& text);
 

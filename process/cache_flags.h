@@ -9,8 +9,8 @@
 #include <string>
 #include <system_error>
 
-#include "process/byte_size.h"
 #include "process/cache_settings.h"
+#include "process/value_syntax.h"
 
 namespace hexad::process {
 

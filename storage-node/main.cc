@@ -10,12 +10,12 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "process/byte_size.h"
 #include "process/command_line.h"
 #include "process/freed_memory.h"
 #include "process/memory_limit.h"
 #include "process/server_process.h"
 #include "process/tls/program_tls.h"
+#include "process/value_syntax.h"
 #include "proto/version_text.h"
 #include "quorum/messages.h"
 #include "spdlog/spdlog.h"

@@ -31,6 +31,7 @@ void Tally::AddResult(uint64_t micros, const AckLine& line) {
   ++acked_;
   commit_us_.Add(micros);
   interval_us_.Add(micros);
+  if (rules_.timeline != nullptr) rules_.timeline->AddCommit(micros);
   if (rules_.keeps_acks) acks_.push_back(line);
 }
 

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -36,6 +37,7 @@ class Tally {
     Duration ack_timeout;
     bool keeps_acks = false;
     bool hands_on = false;
+    std::shared_ptr<Timeline> timeline = {};
   };
   explicit Tally(const Rules& rules);
 

@@ -33,7 +33,8 @@ class WriteRun {
             .ack_timeout = options.ack_timeout,
             .keeps_acks = !options.ack_log.empty(),
             // The driver writes the ack log, and keeps the schedule.
-            .hands_on = options.depth == 1 && options.ack_log.empty() && options.rate == 0})) {}
+            .hands_on = options.depth == 1 && options.ack_log.empty() && options.rate == 0,
+            .timeline = options.timeline})) {}
 
   absl::StatusOr<WriteResult> Run() {
     if (!options_.ack_log.empty()) {

@@ -16,11 +16,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "bench/workload/rate_schedule.h"
+#include "bench/workload/timeline.h"
 #include "compute/core/histogram.h"
 #include "compute/engine.h"
 
@@ -54,6 +56,7 @@ struct WriteOptions {
   std::function<bool()> interrupted = [] { return false; };
   std::function<void(const WriteProgress&)> progress = {};  // if set, called every `progress_every`
   Duration progress_every = Duration::Seconds(1);
+  std::shared_ptr<Timeline> timeline = {};  // if set, it gets every commit
 };
 
 struct WriteResult {

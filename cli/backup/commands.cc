@@ -7,6 +7,7 @@
 #include <string>
 
 #include "cli/backup/options.h"
+#include "cli/syntax/value_options.h"
 
 namespace hexad::cli {
 namespace {
@@ -37,13 +38,17 @@ class BackupCommand {
     return *this;
   }
 
+  BackupCommand& Time(const char* help) {
+    AddTimeOption(*app_, options_->at, help);
+    return *this;
+  }
+
   // --NAME and --no-NAME.
   BackupCommand& Switch(const std::string& name, std::optional<bool> BackupOptions::* field,
                         const char* help_on, const char* help_off) {
     std::optional<bool>& value = (*options_).*field;
-    CLI::Option* off =
-        app_->add_flag_callback("--no-" + name, [&value] { value = false; }, help_off);
-    app_->add_flag_callback("--" + name, [&value] { value = true; }, help_on)->excludes(off);
+    CLI::Option* on = app_->add_flag_callback("--" + name, [&value] { value = true; }, help_on);
+    app_->add_flag_callback("--no-" + name, [&value] { value = false; }, help_off)->excludes(on);
     return *this;
   }
 
@@ -142,10 +147,9 @@ void AddRestore(CLI::App& app, Session& session) {
       session, RunRestore)
       .Url()
       .Argument("VOLUME", &O::volume, "The volume's name in the archive")
-      .Option("--at", "TARGET", &O::at,
-              "A timestamp (in UTC unless it has an offset), a relative time (-5m), an LSN or a "
-              "snapshot; "
-              "default: the newest state")
+      .Time(
+          "A timestamp (in UTC unless it has an offset), a relative time (-5m), an LSN or a "
+          "snapshot; default: the newest state")
       .Option("--as", "NAME", &O::restore_as, "Name of the new volume (default: VOLUME)")
       .Option("--series", "ID", &O::series, "The series to use, if several cover the target")
       .Flag("--dry-run", &O::dry_run, "Show the series, the time and the size; needs no cluster");

@@ -1,8 +1,8 @@
 #include "cli/backup/options.h"
 
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "control/base/explain.h"
+#include "cli/format.h"
+#include "cli/target.h"
 
 namespace hexad::cli {
 namespace {
@@ -20,17 +20,10 @@ backup::ArchiveLocation BackupOptions::TypedLocation() const {
 
 absl::StatusOr<Duration> ParseBackupDuration(const std::string& flag, const std::string& text,
                                              Duration least, Duration most) {
-  const bool in_days = text.ends_with('d');
-  absl::Duration parsed;
-  if (absl::ParseDuration(in_days ? text.substr(0, text.size() - 1) + "h" : text, &parsed)) {
-    const Duration duration =
-        Duration::Nanos(absl::ToInt64Nanoseconds(parsed * (in_days ? 24 : 1)));
-    if (least <= duration && duration <= most) return duration;
-  }
-  return control::WrongUsage({absl::StrCat(flag, " cannot be '", text, "'"),
-                              absl::StrCat("it must be a duration from ", BackupDurationText(least),
-                                           " to ", BackupDurationText(most)),
-                              ""});
+  const auto parsed = ParseDurationOption(flag, text, absl::Nanoseconds(least.nanos()),
+                                          absl::Nanoseconds(most.nanos()));
+  if (!parsed.ok()) return parsed.status();
+  return Duration::Nanos(absl::ToInt64Nanoseconds(*parsed));
 }
 
 absl::StatusOr<Duration> ParseKeep(const std::string& text, const std::string& flag) {
@@ -38,10 +31,7 @@ absl::StatusOr<Duration> ParseKeep(const std::string& text, const std::string& f
 }
 
 std::string BackupDurationText(Duration duration) {
-  if (duration >= kOneDay && duration.nanos() % kOneDay.nanos() == 0) {
-    return absl::StrCat(duration.nanos() / kOneDay.nanos(), "d");
-  }
-  return absl::FormatDuration(absl::Nanoseconds(duration.nanos()));
+  return DurationText(absl::Nanoseconds(duration.nanos()));
 }
 
 }  // namespace hexad::cli

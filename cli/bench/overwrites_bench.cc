@@ -1,6 +1,7 @@
 #include "cli/bench/overwrites_bench.h"
 
 #include <algorithm>
+#include <cmath>
 #include <fstream>
 #include <iostream>
 #include <memory>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "bench/workload/timeline.h"
 #include "bench/workload/write_workload.h"
 #include "cli/bench/bench_guard.h"
 #include "cli/bench/bench_volume.h"
@@ -125,7 +127,8 @@ class OverwritesRun {
   absl::Status WriteLong() {
     session_.Say("overwriting with a second's retention");
     if (absl::Status set = volume_->volume().SetRetention(kCollected); !set.ok()) return set;
-    const uint64_t each = std::max<uint64_t>(1, options_.seconds * options_.rounds * 2 / kSamples);
+    const double each = std::max(
+        1.0, std::floor(options_.seconds * static_cast<double>(options_.rounds) * 2 / kSamples));
     const auto before = WrittenByNodes(launcher::Look(launcher_));
     if (!before.ok()) return before.status();
     for (uint64_t i = 0; i < kSamples; ++i) {
@@ -151,13 +154,13 @@ class OverwritesRun {
     return sample;
   }
 
-  absl::StatusOr<workload::WriteResult> Write(uint64_t seconds) {
+  absl::StatusOr<workload::WriteResult> Write(double seconds) {
     if (Interrupted()) return absl::CancelledError("interrupted");
     workload::WriteOptions write;
     write.record_bytes = options_.record_bytes;
     write.pages = options_.pages;
     write.depth = options_.depth;
-    write.duration = Duration::Seconds(static_cast<int64_t>(seconds));
+    write.duration = workload::FromSeconds(seconds);
     write.interrupted = Interrupted;
     auto result = workload::RunWriteWorkload(volume_->volume(), write);
     if (absl::IsInvalidArgument(result.status())) {

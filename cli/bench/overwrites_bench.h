@@ -12,7 +12,7 @@
 namespace hexad::cli {
 
 struct OverwritesOptions {
-  uint64_t seconds = 10;  // of each run
+  double seconds = 10;  // of each run
   uint64_t rounds = 5;
   uint32_t record_bytes = 1'000;
   uint32_t pages = 4'096;

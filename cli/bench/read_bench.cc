@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/workload/read_workload.h"
+#include "bench/workload/timeline.h"
 #include "cli/bench/bench_guard.h"
 #include "cli/bench/bench_volume.h"
 #include "cli/bench/report_page.h"
@@ -82,7 +83,7 @@ class ReadBench {
   absl::Status MeasurePattern(const std::string& pattern, workload::ReadOptions read) {
     ASSIGN_OR_RETURN(const auto bench, Open());
     read.write_percent = options_.write_percent;
-    read.duration = Duration::Seconds(options_.seconds);
+    read.duration = workload::FromSeconds(options_.seconds);
     workload::ReadOptions one_pass = read;
     one_pass.reads = options_.pages;
     RETURN_IF_ERROR(MeasurePhase(bench->volume(), one_pass, {pattern, "cold"}));

@@ -12,7 +12,7 @@ namespace hexad::cli {
 
 struct ReadBenchOptions {
   uint32_t pages = 131'072;
-  uint32_t seconds = 5;
+  double seconds = 5;
   uint32_t clients = 16;
   uint32_t write_percent = 0;
   process::CacheSettings cache;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
@@ -141,7 +142,7 @@ class LagBench {
     return VerifyAll();  // which fills the caches
   }
 
-  absl::StatusOr<RateResult> Measure(uint32_t rate, uint32_t seconds) {
+  absl::StatusOr<RateResult> Measure(uint32_t rate, double seconds) {
     acked_->Take();
     const uint64_t verified_before = pages_verified_;
     const uint64_t jumps_before = Jumps();
@@ -195,11 +196,11 @@ class LagBench {
   }
 
   // An open loop: commit n is due at n / rate seconds.
-  absl::Status Write(uint32_t rate, uint32_t seconds) {
+  absl::Status Write(uint32_t rate, double seconds) {
     Progress progress(absl::StrCat(Thousands(rate), " a second"), "commits", session_.progress);
     const auto began = Clock::now();
-    const auto deadline = began + std::chrono::seconds(seconds) + kOvertime;
-    const int64_t count = int64_t{rate} * seconds;
+    const auto deadline = began + std::chrono::duration<double>(seconds) + kOvertime;
+    const int64_t count = static_cast<int64_t>(std::ceil(rate * seconds));
     for (int64_t n = 0; n < count && Clock::now() < deadline; ++n) {
       std::this_thread::sleep_until(began + std::chrono::microseconds(n * 1'000'000 / rate));
       if (Interrupted()) return absl::CancelledError("interrupted");

@@ -146,7 +146,7 @@ function draw() {
   const hi = Math.max(lo * 10, 10 ** Math.ceil(Math.log10(Math.max(1, ...all.map(s => s.p99))))), yLat = v => bottom - LATENCY * Math.log(v / lo) / Math.log(hi / lo);
   const grid = (y, label) => { svg.append(el("line", {x1: LEFT, x2: W - RIGHT, y1: y, y2: y, stroke: "var(--line)"})); svg.append(el("text", {x: LEFT - 6, y: y + 4, "text-anchor": "end"}, label)); };
   grid(rateBottom, "0"); grid(yRate(top), num(top)); for (let v = lo; v <= hi * 1.01; v *= 10) grid(yLat(v), us(v));
-  svg.append(el("text", {x: LEFT, y: rateTop - 6}, D.unit + " a second")); svg.append(el("text", {x: LEFT, y: topLat - 8}, "latency: half of them (green), 99 of 100"));
+  svg.append(el("text", {x: LEFT, y: rateTop - 6}, D.unit + " a second")); svg.append(el("text", {x: LEFT, y: topLat - 8}, "latency: p50 (green) and p99"));
   let area = ""; const lines = {p50: "", p99: ""};
   for (const part of parts) {
     area += `M${x(part[0].from).toFixed(1)},${rateBottom}`;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "bench/workload/timeline.h"
 #include "bench/workload/write_workload.h"
 #include "cli/bench/bench_guard.h"
 #include "cli/bench/bench_volume.h"
@@ -52,7 +53,7 @@ absl::StatusOr<Latency> Write(const Session& session, const ScrubBenchOptions& o
   if (!bench.ok()) return bench.status();
   workload::WriteOptions write;
   write.depth = options.depth;
-  write.duration = Duration::Seconds(static_cast<int64_t>(options.seconds));
+  write.duration = workload::FromSeconds(options.seconds);
   write.interrupted = Interrupted;
   const auto result = workload::RunWriteWorkload((*bench)->volume(), write);
   if (!result.ok()) return result.status();

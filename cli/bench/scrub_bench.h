@@ -10,7 +10,7 @@
 namespace hexad::cli {
 
 struct ScrubBenchOptions {
-  uint64_t seconds = 5;  // of each run
+  double seconds = 5;  // of each run
   uint64_t rounds = 5;
   uint32_t depth = 64;    // MTRs in flight
   std::string html = {};  // a file for the report; empty: none

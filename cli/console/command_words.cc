@@ -62,7 +62,8 @@ Json UndoOf(const std::vector<std::string>& words, const VerbEnd& end) {
   const std::string& verb = words[0];
   if (verb == "kill") return Json::array({"up"});  // harms nobody if somebody else did it already
   if (verb == "pause") return Json::array({"resume", words[1]});
-  if (verb == "cut" || verb == "slow") return Json::array({"heal"});
+  if (verb == "cut" || verb == "slow" || verb == "disk fail" || verb == "disk full")
+    return Json::array({"heal"});
   if (verb == "clone") return Json::array({"volume", "drop", words[2]});
   if (verb == "workload" && words[1] == "start") return Json::array({verb, "stop", words[2]});
   if (IsEngine(verb) && words.size() == 2) return Json::array({verb, words[1], "--stop"});

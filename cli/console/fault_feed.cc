@@ -21,9 +21,8 @@ std::string WhatIsWrong(const FaultEntry& fault) {
   if (fault.what == "restart") return "restarted";
   if (fault.what == "wipe") return "wiped";
   if (fault.what == "cut") return "cut off";
-  if (fault.what == "slow") {
-    return absl::StrCat("+", std::max(fault.disk_us, fault.net_us) / 1'000, " ms");
-  }
+  const uint64_t delay_ms = std::max(fault.disk_us, fault.net_us) / 1'000;
+  if (fault.what == "slow" && delay_ms > 0) return absl::StrCat("+", delay_ms, " ms");
   return fault.what;
 }
 

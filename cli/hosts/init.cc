@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/format.h"
 #include "cli/hosts/commands.h"
+#include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "control/base/explain.h"
 #include "launcher/hosts/admin_directory.h"
@@ -178,6 +179,7 @@ void AddInit(CLI::App& app, Session& session) {
                    "Replace a node that is unreachable for this long, such as 90s (default: 10m)");
   verb->add_option("--fill-rate", request.fill_rate,
                    "Rebuild rate limit per node, in MB/s (default: 100)")
+      ->transform(InMegabytes())
       ->check(CLI::Range(1, 100'000));
   verb->add_option("--quorum", options->quorum, "Write quorum of new volumes (default: 4/6)")
       ->check(CLI::IsMember({"4/6", "2/3"}));

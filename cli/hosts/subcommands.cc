@@ -105,6 +105,9 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"cut", OnHosts::kReplaced, kTestCluster},
     {"slow", OnHosts::kReplaced, kTestCluster},
     {"heal", OnHosts::kReplaced, kTestCluster},
+    {"disk fail", OnHosts::kReplaced, kTestCluster},
+    {"disk full", OnHosts::kReplaced, kTestCluster},
+    {"disk corrupt", OnHosts::kReplaced, kTestCluster},
     {"demo", OnHosts::kReplaced, "demo --dir lab"},
     {"bench overwrites", OnHosts::kReplaced, kTestCluster, "it reads the nodes' I/O from /proc"},
     {"bench scrub", OnHosts::kReplaced, kTestCluster, "it restarts the nodes, which systemd runs"},
@@ -140,7 +143,7 @@ std::optional<std::string> SystemdCommand(const launcher::ClusterDir& dir, const
   const launcher::ClusterRecord& record = dir.record();
   std::vector<std::string> lines;
   for (const std::string& process :
-       launcher::ResolveTarget(record, target).value_or(launcher::ProcessNames())) {
+       launcher::ResolveTarget(dir, target).value_or(launcher::ProcessNames())) {
     const launcher::HostRecord* host = record.HostOf(process);
     if (host == nullptr) continue;
     const bool is_node = record.FindNode(process) != nullptr;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format.h"
 #include "cli/past.h"
+#include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
@@ -162,12 +163,13 @@ void AddBacktrack(CLI::App& app, Session& session) {
       app.add_subcommand("backtrack", "Rewind a volume in place to an earlier LSN or time");
   auto options = std::make_shared<BacktrackOptions>();
   verb->add_option("VOLUME", options->volume, "Volume name")->required();
-  verb->add_option("--to", options->to,
-                   "An LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)")
-      ->required();
+  AddTimeOption(*verb, options->to,
+                "An LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)",
+                "--to,--at");
   verb->add_flag("--dry-run", options->dry_run,
                  "Show the target commit and what would be hidden; change nothing");
   verb->callback([&session, options] {
+    if (options->to.empty()) throw CLI::RequiredError("--to");
     session.run = [&session, options] { return RunBacktrack(session, *options); };
   });
 }

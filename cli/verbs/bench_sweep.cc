@@ -7,6 +7,8 @@
 #include "absl/time/time.h"
 #include "cli/bench/report_page.h"
 #include "cli/bench/sweep/sweep.h"
+#include "cli/syntax/value_options.h"
+#include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 
@@ -26,15 +28,9 @@ struct SweepFlags {
 };
 
 absl::StatusOr<Duration> SweepDelay(const std::string& option, const std::string& text) {
-  absl::Duration delay;
-  if (absl::ParseDuration(text, &delay) && delay >= absl::ZeroDuration() &&
-      delay <= kLongestSweepDelay) {
-    return Duration::Micros(absl::ToInt64Microseconds(delay));
-  }
-  return control::WrongUsage(
-      {absl::StrCat(option, " ", text, " is not a valid delay"),
-       "a delay needs a unit and can be at most " + absl::FormatDuration(kLongestSweepDelay),
-       control::Command({"bench", "sweep", option, "0.5ms"})});
+  const auto delay = ParseDurationOption(option, text, absl::ZeroDuration(), kLongestSweepDelay);
+  if (!delay.ok()) return delay.status();
+  return Duration::Micros(absl::ToInt64Microseconds(*delay));
 }
 
 absl::StatusOr<sweep::SweepOptions> SweepOptionsOf(const SweepFlags& flags) {
@@ -64,14 +60,13 @@ absl::StatusOr<sweep::SweepOptions> SweepOptionsOf(const SweepFlags& flags) {
 
 void AddBenchSweep(CLI::App& bench, Session& session) {
   CLI::App* verb = bench.add_subcommand(
-      "sweep", "Compare write quorums under faults on a temporary cluster (3 minutes)");
+      "sweep", "Compare write quorums under faults on a temporary cluster (3 to 5 minutes)");
   verb->fallthrough();
   auto flags = std::make_shared<SweepFlags>();
   verb->add_option("--distance", flags->distance, "One-way delay between zones, such as 0.5ms");
   verb->add_option("--disk", flags->disk, "Delay added to every fsync, such as 1ms");
-  verb->add_option("--seconds", flags->seconds,
-                   "Time per configuration; for a short sweep use --seconds 0.1 --rounds 1")
-      ->capture_default_str();
+  AddSecondsOption(*verb, "--seconds", flags->seconds, {kShortestSliceSeconds, kLongestCellSeconds},
+                   "Time per configuration; for a short sweep use --seconds 0.1 --rounds 1");
   verb->add_option("--rounds", flags->rounds,
                    "Number of rounds over which the configurations are interleaved")
       ->check(CLI::Range(1, 100))

@@ -10,6 +10,7 @@
 #include "cli/format.h"
 #include "cli/past.h"
 #include "cli/status_view.h"
+#include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
@@ -33,6 +34,7 @@ struct CloneOptions {
   std::string volume;
   std::string name;
   std::string at;
+  bool dry_run = false;
 };
 
 absl::Status CannotClone(const CloneOptions& options, const absl::Status& why) {
@@ -83,6 +85,31 @@ void Print(const launcher::Launcher& launcher, const CloneOptions& options,
             << Micros(made.opening_us()) << "\n";
 }
 
+absl::Status ShowClonePlan(const Session& session, const launcher::Launcher& launcher,
+                           const CloneOptions& options, const v1::CloneVolumeRequest& request) {
+  auto parent = control::VolumeView::Of(launcher.cluster(), options.volume);
+  if (!parent.ok()) return CannotClone(options, parent.status());
+  const absl::Status taken = control::VolumeView::Of(launcher.cluster(), options.name).status();
+  if (taken.ok()) {
+    return CannotClone(options, absl::AlreadyExistsError("volume " + options.name + " exists"));
+  }
+  if (!absl::IsNotFound(taken)) return CannotClone(options, taken);
+  absl::StatusOr<uint64_t> lsn = parent->state().vdl();
+  if (request.has_target()) {
+    lsn = request.target().has_lsn() ? request.target().lsn() : ReadPointOf(*parent, options.at);
+  }
+  if (!lsn.ok()) return CannotClone(options, lsn.status());
+  session.Say(absl::StrCat("would clone volume ", options.volume, " as ", options.name, " at LSN ",
+                           Thousands(*lsn), ", and copy no data"));
+  if (session.json) {
+    session.Print({{"name", options.name},
+                   {"parent", options.volume},
+                   {"forked_at", *lsn},
+                   {"dry_run", true}});
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RunClone(const Session& session, const CloneOptions& options) {
   for (const std::string& name : {options.volume, options.name}) {
     if (absl::Status named = launcher::CheckVolumeName(name); !named.ok()) return named;
@@ -108,6 +135,7 @@ absl::Status RunClone(const Session& session, const CloneOptions& options) {
         CheckTarget(*view, request.target(), options.at, PastOf::kBranches);
     if (!possible.ok()) return CannotClone(options, possible);
   }
+  if (options.dry_run) return ShowClonePlan(session, *launcher, options, request);
   const auto clone = launcher::CloneVolume(*launcher, request);
   if (!clone.ok()) return CannotClone(options, clone.status());
   const v1::CloneVolumeAnswer& made = clone->answer;
@@ -147,9 +175,10 @@ void AddClone(CLI::App& app, Session& session) {
   auto options = std::make_shared<CloneOptions>();
   verb->add_option("VOLUME", options->volume, "Source volume")->required();
   verb->add_option("NEW", options->name, "Name of the clone")->required();
-  verb->add_option(
-      "--at", options->at,
+  AddTimeOption(
+      *verb, options->at,
       "An LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-5m); default: now");
+  verb->add_flag("--dry-run", options->dry_run, "Check the name and the time; change nothing");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunClone(session, *options); };
   });

@@ -75,7 +75,8 @@ void AddDoctor(CLI::App& app, Session& session) {
   auto accept = std::make_shared<std::vector<std::string>>();
   verb->add_option("--accept", *accept,
                    "Verify these nodes' data and, if it is intact, allow them to start")
-      ->type_name("NODE...");
+      ->type_name("NODE...")
+      ->delimiter(',');
   verb->callback([&session, accept] {
     session.run = [&session, accept] { return RunDoctor(session, *accept); };
   });

@@ -1,5 +1,6 @@
 // hexad kill|pause|resume|restart|wipe TARGET [--dry-run] [--force]: hurts a process, a node or a
 // whole AZ, and says beforehand what that costs.
+#include <algorithm>
 #include <csignal>
 #include <iostream>
 #include <memory>
@@ -8,6 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/fault_marks.h"
+#include "cli/faults/fault_timer.h"
+#include "cli/format.h"
 #include "cli/report.h"
 #include "cli/verbs/costs.h"
 #include "cli/verbs/repairs.h"
@@ -15,6 +18,8 @@
 #include "launcher/plan.h"
 #include "launcher/servers/replicas/local_replicas.h"
 #include "launcher/servers/servers.h"
+#include "launcher/targets.h"
+#include "process/status_macros.h"
 
 namespace hexad::cli {
 namespace {
@@ -26,6 +31,7 @@ struct FaultOptions {
   std::string target;
   bool dry_run = false;
   bool force = false;
+  std::string length;  // --for
 };
 
 void PrintPlan(const Plan& plan) {
@@ -87,9 +93,32 @@ absl::Status RunReplicaFault(const Session& session, launcher::Launcher& launche
   return absl::OkStatus();
 }
 
+// A timer can undo only what `restart` or `resume` can.
+absl::Status CheckCanEnd(const launcher::ClusterDir& dir, Action action,
+                         const std::string& target) {
+  if (launcher::FindReplica(dir, target)) {
+    return control::WrongUsage(
+        {"--for does not apply to the replica of a database server", "",
+         "leave it out; a killed replica restarts by itself, and a paused one with resume"});
+  }
+  for (const std::string& name :
+       launcher::ResolveTarget(dir, target).value_or(launcher::ProcessNames())) {
+    const bool is_mount = std::ranges::count(launcher::MountNames(dir), name) != 0;
+    if (action != Action::kKill || (!is_mount && name != launcher::kBench)) continue;
+    return control::WrongUsage({"--for does not apply to killing " + name,
+                                launcher::HasServer(dir, name)
+                                    ? "its supervisor restarts it at once"
+                                    : "only its own command starts it",
+                                control::Command({"pause", name, "--for", "10s"})});
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RunFault(const Session& session, Action action, const FaultOptions& options) {
+  ASSIGN_OR_RETURN(const auto length, ParseFaultLength(options.length));
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
+  if (length) RETURN_IF_ERROR(CheckCanEnd(launcher->dir(), action, options.target));
   if (const auto replica = launcher::FindReplica(launcher->dir(), options.target)) {
     return RunReplicaFault(session, *launcher, action, *replica, options.dry_run);
   }
@@ -113,13 +142,19 @@ absl::Status RunFault(const Session& session, Action action, const FaultOptions&
   if (absl::Status allowed = launcher::CheckAllowed(*plan, options.force); !allowed.ok()) {
     return allowed;
   }
-  const launcher::FaultEntry fault =
+  launcher::FaultEntry fault =
       FaultNow(session, launcher::NameOf(action), options.target,
                action == Action::kRestart ? plan->Running() : plan->Names());
+  if (length) RETURN_IF_ERROR(StartFaultTimer(*launcher, fault, *length));
   absl::Status done = launcher::Execute(*launcher, *plan);
   if (done.ok() && action == Action::kRestart) done = launcher::StartSupervisors(*launcher);
   NoteFaults(session, *launcher, fault);
   if (!done.ok()) return done;
+  if (length) {
+    session.Say(absl::StrCat(options.target,
+                             action == Action::kKill ? " restarts in " : " resumes in ",
+                             DurationText(*length)));
+  }
   if (session.json) session.Print(PlanJson(*plan, false));
   return absl::OkStatus();
 }
@@ -178,7 +213,7 @@ void AddWipe(CLI::App& app, Session& session) {
       app.add_subcommand("wipe", "Kill a node, delete its data and rebuild it from its peers");
   auto target = std::make_shared<std::string>();
   auto flags = std::make_shared<RepairFlags>();
-  verb->add_option("TARGET", *target, "A node or a zone: n3, az:b")->required();
+  verb->add_option("TARGET", *target, "Nodes or zones, comma-separated: n3,az:b")->required();
   AddRepairFlags(*verb, *flags,
                  "Proceed even if a volume or the cluster metadata would lose quorum");
   verb->callback([&session, target, flags] {
@@ -190,8 +225,9 @@ void AddFault(CLI::App& app, Session& session, Action action, const char* descri
   CLI::App* verb = app.add_subcommand(launcher::NameOf(action), description);
   auto options = std::make_shared<FaultOptions>();
   verb->add_option("TARGET", options->target,
-                   "A process or a zone: n3, az:b, compute, standby-1, bench")
+                   "Processes or zones, comma-separated: n3,az:b,compute,standby-1,bench")
       ->required();
+  if (action == Action::kKill || action == Action::kPause) AddForOption(*verb, options->length);
   verb->add_flag("--dry-run", options->dry_run,
                  "Show the plan and its effect on quorums; change nothing");
   verb->add_flag("--force", options->force, "Proceed even if a volume would lose quorum");

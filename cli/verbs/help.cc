@@ -2,12 +2,16 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "cli/syntax/wrap.h"
 
 namespace hexad::cli {
 namespace {
@@ -63,11 +67,14 @@ std::vector<HelpGroup> HelpGroups() {
         "hexad hold n3 --for 1h", "hexad hold n3 --cancel", "hexad recover --dry-run",
         "hexad upgrade", "hexad upgrade --finish"}},
       {"Inject faults",
-       {"hexad kill az:c", "hexad kill n3 --dry-run", "hexad restart az:c", "hexad pause n3",
-        "hexad resume n3", "hexad wipe n3 --dry-run", "hexad cut az:c az:a,az:b,compute",
-        "hexad slow n3 --disk 50ms", "hexad heal"}},
+       {"hexad kill az:c --for 20s", "hexad kill n1,n3 --dry-run", "hexad restart az:c",
+        "hexad pause n3", "hexad resume n3", "hexad wipe n3 --dry-run", "hexad cut az:b --for 20s",
+        "hexad cut n1 compute --one-way", "hexad slow n3 --disk 50ms",
+        "hexad slow az:c --net 20ms --jitter 5ms --bandwidth 1MB/s", "hexad disk corrupt n3",
+        "hexad disk fail n3 --for 10s", "hexad disk full az:c", "hexad heal", "hexad heal n3"}},
       {"Benchmark and verify",
        {"hexad bench write --seconds 10 --ack-log acks.log", "hexad bench write --count-at 6",
+        "hexad bench write --seconds 1min --warmup 5s --keep-going --html run.html",
         "hexad bench sweep --html sweep.html", "hexad bench time-travel --log-mb 10,100",
         "hexad bench overwrites --seconds 10", "hexad bench scrub --rounds 3",
         "hexad bench read --writes 10", "hexad bench replica-lag --rates 1000",
@@ -83,11 +90,65 @@ bool IsExampleOf(const std::string& example, const CLI::App* command) {
   return (example + " ").starts_with(prefix);
 }
 
+constexpr size_t kHelpColumns = 80;
+constexpr size_t kSubcommandColumn = 13;
+constexpr size_t kOptionColumn = 30;
+
+// `text` starts in `column`, on the next line if `name` is too long.
+std::string HelpEntry(const std::string& name, const std::string& text, size_t column) {
+  std::string start = "  " + name;
+  if (start.size() < column) {
+    start.resize(column, ' ');
+  } else {
+    absl::StrAppend(&start, "\n", std::string(column, ' '));
+  }
+  return start + WrapWords(text, column, kHelpColumns) + "\n";
+}
+
+// A flag takes the same kind of value in every subcommand, unless its declaration names another.
+std::string ValueNameOf(const CLI::Option& option) {
+  constexpr auto kFlagsByValue = std::to_array<std::pair<const char*, const char*>>({
+      {"DIR", " dir out tls "},
+      {"FILE", " html svg ack-log topology "},
+      {"DURATION", " for timeout retention repair-after disk net jitter distance "},
+      {"SIZE", " page-size record-bytes retention-log "},
+      {"RATE", " fill-rate bandwidth "},
+      {"LIST", " log-mb rates "},
+      {"NAME", " volume candidate "},
+      {"NODE", " node by "},
+      {"ZONE", " az "},
+      {"USER", " as "},
+      {"SQL", " command probe "},
+      {"W/N", " quorum "},
+      {"ID", " timeline "},
+  });
+  const std::string type = option.get_type_name();  // or "UINT:UINT in [1 - 100]"
+  const std::string base = type.substr(0, type.find(':'));
+  const bool is_number = base == "UINT" || base == "INT" || base == "FLOAT";
+  if (!is_number && base != "TEXT") return absl::StrContains(type, " in [") ? base : type;
+  for (const auto& [value, flags] : kFlagsByValue) {
+    if (absl::StrContains(flags, " " + option.get_lnames().front() + " ")) return value;
+  }
+  return is_number ? "N" : base;
+}
+
+std::string DescriptionOf(const CLI::Option& option) {
+  std::vector<std::string> notes;
+  if (option.get_required() && !option.get_positional()) notes.emplace_back("required");
+  std::string fallback = option.get_default_str();
+  if (!option.get_envname().empty()) fallback = "$" + option.get_envname() + ", or " + fallback;
+  if (!fallback.empty() && option.get_items_expected_max() > 0)
+    notes.push_back("default: " + fallback);
+  if (notes.empty()) return option.get_description();
+  return absl::StrCat(option.get_description(), " (", absl::StrJoin(notes, "; "), ")");
+}
+
 // cmake/man_page reads this layout: below "Subcommands:", only names are indented by exactly two.
 class GroupedHelp : public CLI::Formatter {
  public:
   std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override {
-    if (app->get_parent() != nullptr) return Formatter::make_subcommands(app, mode);
+    if (app->get_parent() != nullptr)
+      return CommonOptions(app) + Formatter::make_subcommands(app, mode);
     std::vector<const CLI::App*> unlisted = app->get_subcommands({});
     std::string text = "\nSubcommands:\n";
     for (const HelpGroup& group : HelpGroups()) {
@@ -96,12 +157,28 @@ class GroupedHelp : public CLI::Formatter {
         const auto found = std::ranges::find_if(
             unlisted, [&](const CLI::App* command) { return IsExampleOf(example, command); });
         if (found == unlisted.end()) continue;
-        absl::StrAppendFormat(&text, "  %-10s %s\n%15s$ %s\n", (*found)->get_name(),
-                              (*found)->get_description(), "", example);
+        absl::StrAppend(
+            &text, HelpEntry((*found)->get_name(), (*found)->get_description(), kSubcommandColumn),
+            std::string(kSubcommandColumn + 2, ' '), "$ ", example, "\n");
         unlisted.erase(found);
       }
     }
     return text;
+  }
+
+  std::string make_subcommand(const CLI::App* command) const override {
+    return HelpEntry(command->get_name(), command->get_description(), kOptionColumn);
+  }
+
+  std::string make_description(const CLI::App* app) const override {
+    return WrapWords(app->get_description(), 0, kHelpColumns) + "\n";
+  }
+
+  std::string make_option(const CLI::Option* option, bool is_positional) const override {
+    std::string name = make_option_name(option, is_positional);
+    const bool takes_value = option->get_items_expected_max() > 0;
+    if (takes_value && !is_positional) absl::StrAppend(&name, " ", ValueNameOf(*option));
+    return HelpEntry(name, DescriptionOf(*option), kOptionColumn);
   }
 
   std::string make_footer(const CLI::App* app) const override {
@@ -115,6 +192,14 @@ class GroupedHelp : public CLI::Formatter {
       }
     }
     return lines.empty() ? "" : "Examples:\n" + lines;
+  }
+
+ private:
+  // The options of hexad itself may follow any subcommand.
+  std::string CommonOptions(const CLI::App* app) const {
+    while (app->get_parent() != nullptr) app = app->get_parent();
+    return make_group("Common options", false,
+                      {app->get_option("--dir"), app->get_option("--json")});
   }
 };
 

@@ -1,10 +1,12 @@
 // hexad logs TARGET [-f]: what a process, or every node of an AZ, wrote.
 #include <chrono>
+#include <deque>
 #include <fstream>
 #include <functional>
 #include <iostream>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -29,6 +31,16 @@ struct Tail {
   std::string process;
   std::string file;
   std::streamoff position = 0;
+
+  void SkipToLast(size_t lines) {
+    std::ifstream in(file, std::ios::binary);
+    std::deque<std::streamoff> starts = {0};
+    for (std::string line; std::getline(in, line);) {
+      starts.push_back(starts.back() + std::ssize(line) + (in.eof() ? 0 : 1));
+      if (starts.size() - 1 > lines) starts.pop_front();
+    }
+    position = starts.front();
+  }
 
   // Shows every whole line after the position; the last one also when it is not whole yet and
   // nobody waits for the rest.
@@ -75,7 +87,8 @@ void ShowAll(const Session& session, std::vector<Tail>& tails) {
   if (session.json) session.Print({{"lines", lines}});
 }
 
-absl::Status RunLogs(const Session& session, const std::string& target, bool follow) {
+absl::Status RunLogs(const Session& session, const std::string& target, bool follow,
+                     std::optional<uint32_t> last) {
   const auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
   const auto names = (launcher->record().faults && target == launcher::kRelay) ||
@@ -88,6 +101,7 @@ absl::Status RunLogs(const Session& session, const std::string& target, bool fol
     const std::string file = launcher->dir().log_file(name);
     if (!std::ifstream(file)) continue;
     tails.push_back({name, file});
+    if (last) tails.back().SkipToLast(*last);
   }
   if (tails.empty()) {
     return control::Failed(
@@ -107,8 +121,10 @@ void AddLogs(CLI::App& app, Session& session) {
   auto follow = std::make_shared<bool>(false);
   verb->add_option("TARGET", *target, "A process or a zone: n3, az:b, compute, bench")->required();
   verb->add_flag("-f,--follow", *follow, "Keep printing new lines until Ctrl-C");
-  verb->callback([&session, target, follow] {
-    session.run = [&session, target, follow] { return RunLogs(session, *target, *follow); };
+  auto last = std::make_shared<std::optional<uint32_t>>();
+  verb->add_option("-n,--lines", *last, "Start with the last N lines of each log");
+  verb->callback([&session, target, follow, last] {
+    session.run = [=, &session] { return RunLogs(session, *target, *follow, *last); };
   });
 }
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/mount_target.h"
+#include "cli/syntax/value_options.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 #include "launcher/failed_mounts.h"
@@ -20,7 +21,8 @@ namespace {
 using control::Failed;
 
 struct MountOptions {
-  std::string target;
+  std::string volume;
+  std::string at;
   std::string folder;
   bool force = false;
   bool use_reserve = false;
@@ -30,7 +32,7 @@ struct MountOptions {
 absl::Status RunMount(const Session& session, const MountOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto spec = ParseMountTarget(*launcher, options.target);
+  auto spec = ParseMountTarget(*launcher, options.volume, options.at);
   if (!spec.ok()) return spec.status();
   spec->folder = options.folder;
   spec->force = options.force;
@@ -108,10 +110,12 @@ void AddMount(CLI::App& app, Session& session) {
   CLI::App* verb =
       app.add_subcommand("mount", "Mount a volume as a file system, now or at an earlier time");
   auto options = std::make_shared<MountOptions>();
-  verb->add_option("VOLUME", options->target,
+  verb->add_option("VOLUME", options->volume,
                    "Volume name; VOLUME@WHEN mounts it read-only as of an LSN or time: files@-10m")
       ->required();
   verb->add_option("FOLDER", options->folder, "Mount point: an empty directory")->required();
+  AddTimeOption(*verb, options->at,
+                "Read-only, as of an LSN, a timestamp or a relative time (-10m)");
   verb->add_flag("--force", options->force, "Take over the volume, fencing its current writer");
   verb->add_flag("--use-reserve", options->use_reserve,
                  "Keep writing when disk space is low, in order to delete data");

@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "cli/format.h"
 #include "cli/past.h"
+#include "cli/syntax/value_options.h"
 #include "cli/target.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
@@ -73,6 +74,9 @@ absl::Status CheckHoldsNoDatabase(const launcher::Launcher& launcher, const std:
 
 // The compute has the volume open: it is its writer.
 absl::Status RunWrite(const Session& session, const PageOptions& options) {
+  if (!options.at.empty()) {
+    return control::WrongUsage({"the past cannot be written", "", "leave out @" + options.at});
+  }
   if (absl::Status named = launcher::CheckVolumeName(options.volume); !named.ok()) return named;
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
@@ -144,9 +148,8 @@ void AddPage(CLI::App& app, Session& session) {
   auto options = std::make_shared<PageOptions>();
   verb->add_option("VOLUME", options->volume, "Volume name")->required();
   verb->add_option("PAGE", options->page, "Page number, starting at 0")->required();
-  verb->add_option(
-      "--at", options->at,
-      "Read as of an LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)");
+  AddTimeOption(*verb, options->at,
+                "Read as of an LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)");
   verb->add_option("--write", options->text, "Write this text at the start of the page and commit")
       ->excludes("--at");
   verb->add_flag("--force", options->force, "Write even if the volume holds an SQL database")

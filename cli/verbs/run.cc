@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/mount_target.h"
+#include "cli/syntax/value_options.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 #include "launcher/mounts.h"
@@ -22,7 +23,8 @@ using control::Failed;
 constexpr uint32_t kPageSize = 8192;  // what databases write at once
 
 struct RunOptions {
-  std::string target;
+  std::string volume;
+  std::string at;
   std::string user;
   bool force = false;
   bool use_reserve = false;
@@ -45,7 +47,7 @@ absl::Status BecomeMount(const std::vector<std::string>& words) {
 absl::Status RunCommand(const Session& session, const RunOptions& options) {
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
-  auto spec = ParseMountTarget(*launcher, options.target);
+  auto spec = ParseMountTarget(*launcher, options.volume, options.at);
   if (!spec.ok()) return spec.status();
   auto lock = launcher->Lock();
   if (!lock.ok()) return lock.status();
@@ -92,13 +94,15 @@ void AddRun(CLI::App& app, Session& session) {
   CLI::App* verb =
       app.add_subcommand("run", "Run a command with a volume as its working directory");
   auto options = std::make_shared<RunOptions>();
-  verb->add_option("VOLUME", options->target,
+  verb->add_option("VOLUME", options->volume,
                    "Volume name, created if it does not exist; VOLUME@WHEN is a read-only view as "
                    "of an LSN or time")
       ->required();
   verb->add_option("COMMAND", options->command, "The command and its arguments, after --")
       ->required();
   verb->add_option("--as", options->user, "User to run the command as (default: the caller)");
+  AddTimeOption(*verb, options->at,
+                "Read-only, as of an LSN, a timestamp or a relative time (-10m)");
   verb->add_flag("--force", options->force, "Take over the volume, fencing its current writer");
   verb->add_flag("--use-reserve", options->use_reserve,
                  "Keep writing when disk space is low, in order to delete data");

@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <iostream>
+#include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "control/base/explain.h"
 #include "control/servers/candidates.h"
 #include "control/volume_role.h"
+#include "control/volume_view.h"
 #include "launcher/plan_cluster.h"
 #include "launcher/servers/endpoint/endpoint_process.h"
 #include "launcher/servers/hosts/candidate.h"
@@ -73,6 +75,24 @@ absl::Status RunServerOnHosts(const Session& session, launcher::Launcher& launch
   return absl::OkStatus();
 }
 
+// `hexad postgres stop` must not create a volume named stop.
+absl::Status CheckIsNoCommand(const launcher::Launcher& launcher, const std::string& engine,
+                              const std::string& volume) {
+  const std::map<std::string, std::vector<std::string>> meant = {{"start", {engine}},
+                                                                 {"stop", {engine, "--stop"}},
+                                                                 {"restart", {"restart", engine}},
+                                                                 {"status", {"status"}},
+                                                                 {"help", {engine, "--help"}}};
+  const auto command = meant.find(volume);
+  if (command == meant.end() || launcher::HasServer(launcher.dir(), volume) ||
+      control::VolumeView::Of(launcher.cluster(), volume).ok()) {
+    return absl::OkStatus();
+  }
+  return control::WrongUsage({absl::StrCat("hexad ", engine, " has no subcommand ", volume),
+                              "that word would name a new volume",
+                              control::Command(command->second)});
+}
+
 absl::Status RunServer(const Session& session, const launcher::Engine& engine,
                        const ServerOptions& options) {
   std::vector<std::string> words = options.rest;
@@ -95,6 +115,9 @@ absl::Status RunServer(const Session& session, const launcher::Engine& engine,
   if (!change.ok()) return change.status();
   auto launcher = session.OpenCluster();
   if (!launcher.ok()) return launcher.status();
+  if (absl::Status meant = CheckIsNoCommand(*launcher, engine.name, volume); !meant.ok()) {
+    return meant;
+  }
   if (options.stop) return RunStop(session, *launcher, engine.name, volume);
   if (absl::Status may = control::CheckPrimary(launcher->cluster(), volume); !may.ok()) return may;
   launcher::ServerRequest request{.engine = engine.name, .volume = volume};

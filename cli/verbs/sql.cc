@@ -18,6 +18,7 @@
 #include "cli/interrupt.h"
 #include "cli/past.h"
 #include "cli/sql_rows.h"
+#include "cli/syntax/value_options.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
@@ -269,9 +270,8 @@ void AddSql(CLI::App& app, Session& session) {
   verb->add_option(
       "VOLUME", options->volume,
       "Volume name (default: the cluster's main volume), or SQL to run if it contains a space");
-  verb->add_option(
-      "--at", options->at,
-      "Read as of an LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)");
+  AddTimeOption(*verb, options->at,
+                "Read as of an LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)");
   verb->add_option("-c,--command", options->command,
                    "Run this SQL and exit instead of opening psql");
   verb->add_flag("--replica", options->replica, "Connect to a read replica instead of the writer");

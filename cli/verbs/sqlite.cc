@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/sqlite/file_server.h"
+#include "cli/syntax/value_options.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
 #include "launcher/plan_cluster.h"
@@ -69,9 +70,8 @@ void AddSqlite(CLI::App& app, Session& session) {
   CLI::App* verb = app.add_subcommand("sqlite", "Open a read-only sqlite3 shell on a volume");
   auto options = std::make_shared<SqliteOptions>();
   verb->add_option("VOLUME", options->volume, "Volume name (default: the cluster's main volume)");
-  verb->add_option(
-      "--at", options->at,
-      "Read as of an LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)");
+  AddTimeOption(*verb, options->at,
+                "Read as of an LSN, a timestamp (2026-01-31T12:00:00Z) or a relative time (-30s)");
   verb->add_flag("--serve", options->serve, "Serve pages to the shell's extension")->group("");
   verb->callback([&session, options] {
     session.run = [&session, options] { return RunSqlite(session, *options); };

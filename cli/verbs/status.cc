@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "absl/strings/str_cat.h"
+#include "cli/faults/fault_timer.h"
 #include "cli/interrupt.h"
 #include "cli/past.h"
 #include "cli/status_view.h"
@@ -38,7 +39,11 @@ void ShowOnce(const Session& session, launcher::Launcher& launcher) {
   FindOldest(launcher, cluster);
   FindRoles(launcher, cluster);
   if (session.json) return session.Print(StatusJson(cluster));
-  PrintStatus(cluster, {.folder = session.dir, .colour = session.colour}, std::cout);
+  PrintStatus(cluster,
+              {.folder = session.dir,
+               .colour = session.colour,
+               .timed_faults = TimedFaultsText(session.dir)},
+              std::cout);
 }
 
 absl::Status RunStatus(const Session& session, bool watch) {

@@ -13,7 +13,9 @@
 #include "cli/hosts/commands.h"
 #include "cli/past.h"
 #include "cli/status_view.h"
+#include "cli/syntax/value_options.h"
 #include "cli/target.h"
+#include "cli/verbs/inner_verb.h"
 #include "cli/verbs/repairs.h"
 #include "cli/verbs/verbs.h"
 #include "control/base/explain.h"
@@ -23,6 +25,7 @@
 #include "launcher/bring_up.h"
 #include "launcher/jobs/job_cluster.h"
 #include "launcher/look.h"
+#include "launcher/mounts.h"
 #include "launcher/servers/servers.h"
 #include "launcher/serving.h"
 #include "process/cache_flags.h"
@@ -53,8 +56,8 @@ std::string RetainedLog(const control::ClusterPicture& cluster) {
   }
   if (most == nullptr) return "";
   return absl::StrCat(
-      "log retained for backtracking: at most ", Bytes(on_each_node), " per node, ", Bytes(on_all),
-      " in total.  To reduce it: ",
+      "log retained for backtracking: at most ", SizeText(on_each_node), " per node, ",
+      SizeText(on_all), " in total.  To reduce it: ",
       control::Command({"volume", "retain", most->name, "--retention-log", "256MiB"}));
 }
 
@@ -138,11 +141,29 @@ control::ClusterPicture WithoutStartErrors(control::ClusterPicture cluster,
   return cluster;
 }
 
+// `up` restarts database servers, but no other mount and no bench: for those, BringUp refuses.
+absl::Status StopToAddFaults(const Session& session, const launcher::ClusterRequest& request) {
+  if (!request.faults) return absl::OkStatus();
+  const auto cluster = session.OpenCluster();  // BringUp reports its errors
+  if (!cluster.ok() || cluster->record().faults) return absl::OkStatus();
+  if (absl::Status same = launcher::CheckSameCluster(request, cluster->record()); !same.ok())
+    return same;
+  const auto is_users = [](const launcher::Mount& mount) { return mount.serves.empty(); };
+  if (cluster->InState(launcher::ProcessState::kUp).empty() ||
+      cluster->StateOf(launcher::kBench) != launcher::ProcessState::kDown ||
+      std::ranges::any_of(launcher::MountsOf(cluster->dir()), is_users)) {
+    return absl::OkStatus();
+  }
+  session.Say("restarting the cluster to enable fault injection");
+  return RunInnerVerb(session.dir, {"down"}).status;
+}
+
 absl::Status RunUp(const Session& session, const launcher::ClusterRequest& request) {
   const auto begin = std::chrono::steady_clock::now();
   if (auto existing = session.OpenCluster(); existing.ok() && existing->record().on_hosts()) {
     return RunUpOnHosts(session, *existing, request);
   }
+  if (absl::Status stopped = StopToAddFaults(session, request); !stopped.ok()) return stopped;
   auto launcher = launcher::BringUp(session.dir, request, session.LauncherOptions());
   if (!launcher.ok()) {
     // Some of what was down may run now.
@@ -209,7 +230,8 @@ void AddUp(CLI::App& app, Session& session) {
       "--replicas", request->replicas,
       "Number of read-only SQL replicas, up to 15 (default: 0); saved for later starts");
   verb->add_flag("--faults", request->faults,
-                 "Enable fault injection (cut, slow, heal) in a new cluster");
+                 "Enable network and disk faults (cut, slow, disk); restarts a cluster that runs "
+                 "without them");
   verb->add_flag_function(
       "--direct-log,!--no-direct-log",
       [request](int64_t chosen) { request->direct_log = chosen > 0; },
@@ -221,6 +243,7 @@ void AddUp(CLI::App& app, Session& session) {
                    "saved for later starts");
   verb->add_option("--fill-rate", request->fill_rate,
                    "Rebuild rate limit per node, in MB/s (default: 100); saved for later starts")
+      ->transform(InMegabytes())
       ->check(CLI::Range(1, 100'000));
   process::AddCacheFlags(*verb, request->cache,
                          "Page caches of computes and mounts, saved for later starts");

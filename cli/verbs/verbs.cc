@@ -24,6 +24,7 @@ void AddAllVerbs(CLI::App& app, Session& session) {
   AddRecover(app, session);
   AddUpgrade(app, session);
   AddLinks(app, session);
+  AddHeal(app, session);
   AddVolume(app, session);
   AddBacktrack(app, session);
   AddClone(app, session);

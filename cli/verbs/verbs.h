@@ -14,7 +14,8 @@ void AddStatus(CLI::App& app, Session& session);
 void AddDoctor(CLI::App& app, Session& session);
 void AddLogs(CLI::App& app, Session& session);
 void AddFaults(CLI::App& app, Session& session);  // kill, pause, resume, restart, wipe
-void AddLinks(CLI::App& app, Session& session);   // cut, slow, heal
+void AddLinks(CLI::App& app, Session& session);   // cut, slow, disk
+void AddHeal(CLI::App& app, Session& session);
 void AddReplace(CLI::App& app, Session& session);
 void AddHold(CLI::App& app, Session& session);
 void AddNode(CLI::App& app, Session& session);

@@ -11,6 +11,7 @@
 #include "cli/past.h"
 #include "cli/status/volume_space.h"
 #include "cli/status_view.h"
+#include "cli/syntax/value_options.h"
 #include "cli/table.h"
 #include "cli/verbs/verbs.h"
 #include "cli/verbs/volume_drop.h"
@@ -214,7 +215,8 @@ void AddVolume(CLI::App& app, Session& session) {
   auto options = std::make_shared<VolumeOptions>();
 
   CLI::App* create = AddNamed(*volume, "create", "Create an empty volume", options);
-  create->add_option("--page-size", options->page_size, "Page size in bytes, a power of two")
+  create->add_option("--page-size", options->page_size, "Page size, a power of two such as 8KiB")
+      ->transform(InBytes())
       ->capture_default_str();
   create->add_option("--pages-per-pg", options->pages_per_pg,
                      "Pages per protection group (default: 1 GiB of pages)");
@@ -233,6 +235,7 @@ void AddVolume(CLI::App& app, Session& session) {
                      "How much log to keep, such as 512MiB (new volumes: 1GiB)");
   }
   CLI::App* retain = volume->get_subcommand("retain");
+  retain->add_flag("--dry-run", options->retain.dry_run, "Show the new limits; change nothing");
   retain->add_flag("--force")->description("No effect; accepted for compatibility");
   retain->callback([&session, options] {
     session.run = [&session, options] {

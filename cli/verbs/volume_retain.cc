@@ -15,8 +15,8 @@ namespace hexad::cli {
 namespace {
 
 std::string RetentionText(const quorum::Retention& retention) {
-  return absl::StrCat(Seconds(static_cast<double>(retention.window_ms) / 1000), " or ",
-                      Bytes(retention.log_bytes), " of log, whichever is less");
+  return absl::StrCat(DurationText(absl::Milliseconds(retention.window_ms)), " or ",
+                      SizeText(retention.log_bytes), " of log, whichever is less");
 }
 
 }  // namespace
@@ -49,7 +49,7 @@ absl::Status RunRetain(const Session& session, const std::string& volume,
   const quorum::Retention now{history.retention_window_ms(), history.retention_log_bytes()};
   const auto retention = RetentionOf(options, now);
   if (!retention.ok()) return retention.status();
-  if (!options.window.empty() || !options.log.empty()) {
+  if (!options.dry_run && (!options.window.empty() || !options.log.empty())) {
     if (absl::Status set = launcher::SetRetention(*launcher, volume, *retention); !set.ok())
       return set;
   }
@@ -58,10 +58,12 @@ absl::Status RunRetain(const Session& session, const std::string& volume,
     session.Print({{"name", volume},
                    {"retention_window_ms", retention->window_ms},
                    {"retention_log_bytes", retention->log_bytes},
-                   {"can_go_back_to", oldest.lsn()}});
+                   {"can_go_back_to", oldest.lsn()},
+                   {"dry_run", options.dry_run}});
   }
   session.Say(absl::StrCat(
-      "volume ", volume, " retains ", RetentionText(*retention),
+      "volume ", volume, options.dry_run ? " would retain " : " retains ",
+      RetentionText(*retention),
       oldest.lsn() == 0 ? "" : absl::StrCat("; it can backtrack to ", CommitText(oldest), " now")));
   return absl::OkStatus();
 }

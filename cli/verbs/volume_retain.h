@@ -13,6 +13,7 @@ namespace hexad::cli {
 struct RetainOptions {
   std::string window;  // "90s", "24h"; empty: as it is
   std::string log;     // "512MiB"; empty: as it is
+  bool dry_run = false;
 };
 
 // What the options say, over what holds now. Wrong usage if they are no length of time, or no

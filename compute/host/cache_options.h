@@ -2,8 +2,8 @@
 #pragma once
 
 #include "compute/engine.h"
-#include "process/byte_size.h"
 #include "process/cache_settings.h"
+#include "process/value_syntax.h"
 
 namespace hexad::compute {
 

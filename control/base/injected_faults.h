@@ -13,6 +13,8 @@ namespace hexad::control {
 struct LinkRule {
   bool cut = false;
   uint64_t delay_us = 0;
+  uint64_t jitter_us = 0;    // a further delay, at random up to this
+  uint64_t bytes_per_s = 0;  // of all its connections together; 0: unlimited
   friend bool operator==(const LinkRule&, const LinkRule&) = default;
 };
 

@@ -19,6 +19,20 @@ compute::CopyCount CopiesOf(const VolumePicture& volume, const PgPicture& pg,
   return compute::CountCopies(*health, TimelineId(volume.timeline), lost);
 }
 
+// The nodes take seconds to notice an injected cut, and never do for a closed volume. Mounts have the
+// bench's links, or those of a zone, which any cut of a whole zone includes.
+std::set<NodeId> CutOffFromWriter(const VolumePicture& volume, const ClusterPicture& cluster) {
+  const bool is_computes =
+      !volume.writer.empty() && volume.mounted_at.empty() && volume.server.empty();
+  const std::string writer = is_computes ? volume.writer : kBench;
+  const LinkRules& links = cluster.faults.links;
+  std::set<NodeId> cut;
+  for (const NodePicture& node : cluster.nodes) {
+    if (links.Of(writer, node.id).cut || links.Of(node.id, writer).cut) cut.emplace(node.id);
+  }
+  return cut;
+}
+
 // An injected partition does not end by itself.
 std::set<CopyState> TransientStates(const ClusterPicture& cluster) {
   std::set<CopyState> states = {CopyState::kUnknown, CopyState::kBehind, CopyState::kMissing};
@@ -59,6 +73,8 @@ VolumeSlack SlackOf(const VolumePicture& volume, const ClusterPicture& cluster,
   slack.volume = volume.name;
   if (volume.pgs.empty()) return slack;
   const std::set<NodeId> gone = NodeIdsOf(lost);
+  std::set<NodeId> unreachable = CutOffFromWriter(volume, cluster);
+  unreachable.insert(gone.begin(), gone.end());
   slack.up = slack.of = static_cast<int>(volume.pgs.front().membership.copies());
   slack.write_need = static_cast<int>(volume.pgs.front().membership.write);
   slack.read_need = slack.of - slack.write_need + 1;
@@ -68,16 +84,17 @@ VolumeSlack SlackOf(const VolumePicture& volume, const ClusterPicture& cluster,
   slack.lacks_names = slack.read.nodes < 0;
   slack.healthy_quorum = slack.can_write = slack.quorum_responds = slack.can_read = true;
   for (const PgPicture& pg : volume.pgs) {
-    const compute::CopyCount count = CopiesOf(volume, pg, cluster, gone);
+    const compute::CopyCount count = CopiesOf(volume, pg, cluster, unreachable);
+    const quorum::Slack read = CopiesOf(volume, pg, cluster, gone).read;
     slack.up = std::min(slack.up, count.healthy + count.full);
     slack.full = std::max(slack.full, count.full);
     slack.healthy_in_all_pgs += count.healthy;
     slack.healthy_quorum = slack.healthy_quorum && count.write.nodes >= 0;
     slack.can_write = slack.can_write && count.takes_writes;
     slack.quorum_responds = slack.quorum_responds && count.quorum_responds;
-    slack.can_read = slack.can_read && count.read.nodes >= 0;
+    slack.can_read = slack.can_read && read.nodes >= 0;
     slack.write = compute::WorseOf(slack.write, count.write);
-    slack.read = compute::WorseOf(slack.read, count.read);
+    slack.read = compute::WorseOf(slack.read, read);
   }
   if (slack.can_write && slack.write.nodes < 0) slack.write = {.nodes = 0, .azs = 0};
   if (slack.can_read && slack.read.nodes < 0) slack.read = {.nodes = 0, .azs = 0};
@@ -110,6 +127,8 @@ ClusterSlack SlackOf(const ClusterPicture& cluster) {
     for (const PgPicture& pg : volume.pgs) {
       if (compute::FindPg(cluster.health, pg.membership.pg) == nullptr) worst = {};
     }
+    if (CutOffFromWriter(volume, cluster).empty()) continue;
+    worst.write = compute::WorseOf(worst.write, SlackOf(volume, cluster).write);
   }
   return worst;
 }

@@ -9,6 +9,11 @@ namespace {
 
 using Words = std::vector<std::string>;
 
+constexpr std::pair<const char*, uint64_t LinkRule::*> kNumericRules[] = {
+    {"slow", &LinkRule::delay_us},
+    {"jitter", &LinkRule::jitter_us},
+    {"limit", &LinkRule::bytes_per_s}};
+
 absl::Status NoSuchLine(const std::string& line) {
   return absl::InvalidArgumentError(absl::StrCat("not a line of a links file: '", line, "'"));
 }
@@ -26,8 +31,11 @@ bool TakeRule(const Words& words, LinkRules& rules) {
     rules.rules[{words[1], words[2]}].cut = true;
     return true;
   }
-  return words.size() == 4 && words[0] == "slow" &&
-         absl::SimpleAtoi(words[3], &rules.rules[{words[1], words[2]}].delay_us);
+  for (const auto& [name, field] : kNumericRules) {
+    if (words.size() != 4 || words[0] != name) continue;
+    return absl::SimpleAtoi(words[3], &(rules.rules[{words[1], words[2]}].*field));
+  }
+  return false;
 }
 
 }  // namespace
@@ -46,7 +54,9 @@ std::string FormatRules(const LinkRules& rules) {
   for (const auto& [direction, rule] : rules.rules) {
     const std::string ends = absl::StrCat(direction.first, " ", direction.second);
     if (rule.cut) absl::StrAppend(&text, "cut ", ends, "\n");
-    if (rule.delay_us != 0) absl::StrAppend(&text, "slow ", ends, " ", rule.delay_us, "\n");
+    for (const auto& [name, field] : kNumericRules) {
+      if (rule.*field != 0) absl::StrAppend(&text, name, " ", ends, " ", rule.*field, "\n");
+    }
   }
   return text;
 }

@@ -6,6 +6,8 @@
 //   rules    version 7
 //            cut n1 n3            nothing that n1 sends reaches n3, on whoever's connection
 //            slow n3 n1 20000     what n3 sends to n1 arrives 20,000 us later
+//            jitter n3 n1 5000    and up to 5,000 us more, at random
+//            limit n3 n1 100000   at most 100,000 bytes a second
 //
 // A rule has a direction, so a one-way cut is one rule and a two-way cut two.
 #pragma once

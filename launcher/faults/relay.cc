@@ -111,9 +111,11 @@ void Relay::Apply(LinkRules rules) {
   for (Connection& connection : connections_) CopyRules(connection);
 }
 
-void Relay::CopyRules(Connection& c) const {
-  c.out_rule = rules_.Of(c.link->from, c.link->to);
-  c.back_rule = rules_.Of(c.link->to, c.link->from);
+void Relay::CopyRules(Connection& c) {
+  c.out_wire = &wires_[{c.link->from, c.link->to}];
+  c.back_wire = &wires_[{c.link->to, c.link->from}];
+  c.out_wire->Apply(rules_.Of(c.link->from, c.link->to));
+  c.back_wire->Apply(rules_.Of(c.link->to, c.link->from));
 }
 
 // A socket without an interest leaves the set: epoll reports hang-ups unasked.
@@ -162,12 +164,12 @@ std::pair<uint32_t, uint32_t> Relay::Interests(const Connection& c, uint64_t now
   if (c.broken) return {0, 0};
   uint32_t near = 0;
   uint32_t far = 0;
-  if (!c.out_rule.cut) {
-    if (c.out.wants_read()) near |= EPOLLIN;
+  if (!c.out_wire->rule().cut) {
+    if (c.out.wants_read(*c.out_wire)) near |= EPOLLIN;
     if (c.out.wants_write(now_us)) far |= EPOLLOUT;
   }
-  if (!c.back_rule.cut) {
-    if (c.back.wants_read()) far |= EPOLLIN;
+  if (!c.back_wire->rule().cut) {
+    if (c.back.wants_read(*c.back_wire)) far |= EPOLLIN;
     if (c.back.wants_write(now_us)) near |= EPOLLOUT;
   }
   return {near, far};
@@ -178,7 +180,7 @@ uint64_t Relay::NextDue(uint64_t now_us) const {
   for (const Connection& c : connections_) {
     // What is due already waits for its socket, which epoll watches.
     for (const auto& [pipe, cut] :
-         {std::pair(&c.out, c.out_rule.cut), std::pair(&c.back, c.back_rule.cut)}) {
+         {std::pair(&c.out, c.out_wire->rule().cut), std::pair(&c.back, c.back_wire->rule().cut)}) {
       if (!cut && pipe->due_us() > now_us) next = std::min(next, pipe->due_us());
     }
   }
@@ -210,11 +212,11 @@ bool Relay::Move(Connection& c, uint64_t now_us) {
     if (error != 0) return Finish(c);
     c.connecting = false;
   }
-  for (const auto& [pipe, rule, from, to] : {std::tuple(&c.out, c.out_rule, &c.near, &c.far),
-                                             std::tuple(&c.back, c.back_rule, &c.far, &c.near)}) {
+  for (const auto& [pipe, wire, from, to] : {std::tuple(&c.out, c.out_wire, &c.near, &c.far),
+                                             std::tuple(&c.back, c.back_wire, &c.far, &c.near)}) {
     const bool ready = std::exchange(from->ready, false);
-    if (rule.cut) continue;
-    if (ready && pipe->ReadFrom(from->fd.get(), now_us, rule.delay_us) == PipeState::kBroken) {
+    if (wire->rule().cut) continue;
+    if (ready && pipe->ReadFrom(from->fd.get(), now_us, *wire) == PipeState::kBroken) {
       return Finish(c);
     }
     if (pipe->WriteTo(to->fd.get(), now_us) == PipeState::kBroken) return Finish(c);

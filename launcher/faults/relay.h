@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <deque>
 #include <list>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -62,8 +63,8 @@ class Relay {
     const Link* link;
     Socket near = {};
     Socket far = {};
-    LinkRule out_rule = {};  // copies of rules_, to save a look-up in each step
-    LinkRule back_rule = {};
+    Wire* out_wire = nullptr;  // in wires_
+    Wire* back_wire = nullptr;
     bool connecting = false;
     bool broken = false;
     Pipe out = {};   // near -> far
@@ -71,8 +72,10 @@ class Relay {
   };
 
   explicit Relay(int epoll_fd) : epoll_fd_(epoll_fd) {}
-  static bool Held(const Connection& c) { return c.out_rule.cut || c.back_rule.cut; }
-  void CopyRules(Connection& connection) const;
+  static bool Held(const Connection& c) {
+    return c.out_wire->rule().cut || c.back_wire->rule().cut;
+  }
+  void CopyRules(Connection& connection);
   // False if the kernel refuses.
   bool Watch(Socket& socket, uint32_t events) const;
   void MarkReadySockets() const;
@@ -87,6 +90,7 @@ class Relay {
 
   process::UniqueFd epoll_fd_;
   LinkRules rules_;
+  std::map<Direction, Wire> wires_;
   std::deque<Listener> listeners_;  // connections point at their links
   std::list<Connection> connections_;
 };

@@ -16,6 +16,7 @@
 #include "control/base/explain.h"
 #include "launcher/engines/engine.h"
 #include "launcher/plan_cluster.h"
+#include "process/value_syntax.h"
 
 namespace hexad::launcher {
 namespace {
@@ -91,7 +92,7 @@ bool IsLoopbackHost(const HostRecord& host) {
 }  // namespace
 
 absl::StatusOr<std::vector<HostRecord>> ParseHostList(const std::string& text) {
-  const std::vector<std::string> entries = absl::StrSplit(text, ',');
+  const std::vector<std::string> entries = process::SplitList(text);
   if (entries.size() > kMaxHosts) {
     return control::WrongUsage({absl::StrCat("--hosts lists ", entries.size(), " hosts"),
                                 absl::StrCat("the limit is ", kMaxHosts), ""});

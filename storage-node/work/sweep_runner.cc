@@ -4,6 +4,7 @@
 #include <ranges>
 #include <utility>
 
+#include "storage-node/log/chain_index.h"
 #include "storage-node/log/garbage_forecast.h"
 #include "storage-node/log/page_gc.h"
 

@@ -114,7 +114,7 @@ TEST_F(Commands, ATimeThatWasPrintedLeadsBackToItsCommit) {
 }
 
 TEST_F(Commands, UpSaysHowMuchLogANewVolumeMayKeep) {
-  EXPECT_THAT(Run({"up"}).out, HasSubstr("at most 1.1 GB per node, 6.4 GB in total"));
+  EXPECT_THAT(Run({"up"}).out, HasSubstr("at most 1 GiB per node, 6 GiB in total"));
 }
 
 TEST_F(Commands, JsonIsJsonWhateverIsAsked) {

@@ -208,9 +208,12 @@ TEST_F(Links, StatusShowsWhatIsInForceAndHealEndsIt) {
   Do({"cut", "n1", "n2", "--one-way"});
   Do({"slow", "n4", "--disk", "50ms", "--net", "20ms"});
   const nlohmann::json faults = cluster_->Run({"status", "--json"}).Json().at("faults");
-  EXPECT_THAT(faults.at("links"),
-              testing::Contains(
-                  nlohmann::json({{"from", "n1"}, {"to", "n2"}, {"cut", true}, {"delay_us", 0}})));
+  EXPECT_THAT(faults.at("links"), testing::Contains(nlohmann::json({{"from", "n1"},
+                                                                    {"to", "n2"},
+                                                                    {"cut", true},
+                                                                    {"delay_us", 0},
+                                                                    {"jitter_us", 0},
+                                                                    {"bytes_per_s", 0}})));
   EXPECT_EQ(faults.at("disks").at(0).at("fsync_delay_us"), 50'000);
   EXPECT_THAT(cluster_->Run({"status"}).out, HasSubstr("n1 -> n2: cut"));
   EXPECT_THAT(cluster_->Run({"heal", "--dry-run"}).out, HasSubstr("would heal n1 -> n2: cut"));
@@ -277,7 +280,7 @@ TEST_F(Links, ZzAWipedNodeIsFilledAgainAndCostsNoCommit) {
 TEST(ClusterWithoutFaults, RefusesToBeCutAndHasNoRelay) {
   ScratchCluster cluster;
   for (const std::vector<std::string>& verb : std::vector<std::vector<std::string>>{
-           {"cut", "n1", "n2"}, {"slow", "n1", "--net", "5ms"}, {"heal"}, {"up", "--faults"}}) {
+           {"cut", "n1", "n2"}, {"slow", "n1", "--net", "5ms"}, {"heal"}, {"disk", "full", "n1"}}) {
     const Outcome outcome = cluster.Run(verb);
     EXPECT_EQ(outcome.exit_code, kUsage) << outcome.Said();
     EXPECT_THAT(outcome.err, HasSubstr("--faults"));

@@ -44,7 +44,7 @@ TEST(RefusedFolder, ComesBackOnceDoctorHasReadAllOfIt) {
       {"nodes to stop", control::Millis(60'000), ""},
       [&]() -> absl::StatusOr<bool> { return cluster.Look().UpNodes().size() < 4; });
   ASSERT_TRUE(down.ok()) << down;
-  ASSERT_EQ(cluster.Run({"heal"}).exit_code, 0);
+  ASSERT_TRUE(launcher::HealFaults(cluster.launcher()).ok());  // `heal` would also start them
   EXPECT_THAT(cluster.Run({"doctor"}).out, AllOf(HasSubstr("refuses to start on unverified data"),
                                                  HasSubstr("hexad doctor --accept n")));
   const Outcome accepted = cluster.Run({"doctor", "--accept", "all"});

@@ -193,7 +193,7 @@ TEST_F(RepairVerbs, AnInterruptedWipeGoesOnAndAStoppedStoreIsReplacedByUp) {
                 return cluster_.launcher().StateOf("n2") == launcher::ProcessState::kDown &&
                        cluster_.launcher().StateOf("n6") == launcher::ProcessState::kDown;
               }).ok());
-  Do({"heal"});
+  ASSERT_TRUE(launcher::HealFaults(cluster_.launcher()).ok());  // `heal` would also start them
   const std::string up = Do({"up"});
   EXPECT_THAT(up, testing::HasSubstr("n6's store has failed permanently, and other nodes take"));
   EXPECT_THAT(up, testing::HasSubstr("no node can take the segments of n2"));

@@ -65,7 +65,7 @@ TEST_F(SufferingDisk, NodesWhoseFsyncFailsStopForGoodAndCostNoCommit) {
   Of("n5")->sync_error = ENOSPC;  // of an fsync, that is a lost write all the same
   AwaitNodes(2, [](const NodePicture& node) { return node.state == NodeState::kDown; });
   EXPECT_TRUE(load.AwaitMore(kManyMtrs)) << "four are enough";
-  ASSERT_EQ(cluster_.Run({"heal"}).exit_code, 0);
+  ASSERT_TRUE(launcher::HealFaults(cluster_.launcher()).ok());  // `heal` would also start them
   for (const char* node : {"n2", "n5"}) {
     const Outcome restart = cluster_.Run({"restart", node});
     EXPECT_EQ(restart.exit_code, 1) << restart.Said();

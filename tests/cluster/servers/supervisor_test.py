@@ -49,7 +49,7 @@ class Supervisor(SupervisedTest):
         self.assertIn("redis is stopped", self.hexad("status"))
         self.hexad("restart", "db")
         self.assertNotIn("runs without a lease", self.attempt("doctor").stdout)
-        self.wait_for("the zone", lambda: re.search(r"redis at .* zone \w", self.hexad("status")))
+        self.wait_for("the zone", lambda: re.search(r"redis at .*\s+zone \w", self.hexad("status")))
         self.check_adoption()
         self.check_independence()
         self.check_log_is_bounded()

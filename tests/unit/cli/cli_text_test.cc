@@ -10,9 +10,11 @@
 #include "cli/format.h"
 #include "cli/status_view.h"
 #include "cli/suggest.h"
+#include "cli/syntax/wrap.h"
 #include "cli/table.h"
 #include "control/base/explain.h"
 #include "launcher/machine/ports.h"
+#include "process/value_syntax.h"
 
 namespace hexad::cli {
 namespace {
@@ -43,8 +45,36 @@ TEST(Format, WhatCanBeLostReadsAsASentence) {
             "any 2 nodes or one AZ and still write; one AZ and one node and still read");
   EXPECT_EQ(CanLoseInWords({.nodes = 0, .azs = 0, .az_plus_nodes = -1},
                            {.nodes = 1, .azs = 0, .az_plus_nodes = -1}),
-            "no node and still write; any 1 node and still read");
+            "no node: one more lost node stops writes; any 1 node and still read");
   EXPECT_EQ(CanLoseInWords({}, {}), "writes have stopped; reads have stopped");
+}
+
+TEST(Format, WhatIsPrintedCanBeTypedBack) {
+  for (const uint64_t bytes : {0ULL, 999ULL, 1'100'000'000ULL, 1ULL << 30, 1'536ULL << 20}) {
+    EXPECT_EQ(process::ParseByteSize(SizeText(bytes)), bytes) << SizeText(bytes);
+  }
+  EXPECT_EQ(SizeText(1ULL << 30), "1 GiB");
+  for (const absl::Duration duration :
+       {absl::Microseconds(500), absl::Seconds(95), absl::Hours(168)}) {
+    EXPECT_EQ(process::ParseDuration(DurationText(duration)), duration);
+  }
+  EXPECT_EQ(process::ParseDuration(Seconds(95)), absl::Seconds(95));
+  EXPECT_EQ(process::ParseDuration(Micros(900)), absl::Microseconds(900));
+}
+
+TEST(Wrap, BreaksOnlyBetweenFields) {
+  EXPECT_EQ(BreakBetweenFields("Try:  hexad up    hexad kill n1\n  short  one\n", 20),
+            "Try:  hexad up\n  hexad kill n1\n  short  one\n");
+  const std::string painted = Paint("12345", Colour::kBad, true) + "  6789";
+  EXPECT_EQ(BreakBetweenFields(painted, 11), painted);
+  EXPECT_EQ(WrapWords("one two three", 2, 10), "one two\n  three");
+}
+
+TEST(Suggest, KnowsSynonymsAndNeverProposesForce) {
+  EXPECT_EQ(SubcommandFor("", "stop"), "down");
+  EXPECT_EQ(SubcommandFor("node", "list"), "hexad status");
+  EXPECT_EQ(SubcommandFor("", "sto"), "");
+  EXPECT_EQ(NearestFlag("--forc", {"--force"}), "");
 }
 
 TEST(Suggest, CountsSingleLetterEdits) {

@@ -5,6 +5,8 @@
 
 #include <map>
 
+#include "cli/faults/end_fault.h"
+
 namespace hexad::cli {
 namespace {
 
@@ -29,6 +31,25 @@ TEST(FaultMarks, AKillOfAZoneLastsUntilTheLastNodeIsBack) {
   const FaultEntry pause{.what = "pause", .target = "n3", .processes = {"n3"}};
   EXPECT_TRUE(Lasts(pause, Now({{"n3", ProcessState::kPaused}})));
   EXPECT_FALSE(Lasts(pause, Now({{"n3", ProcessState::kDown}})));
+}
+
+TEST(EndFault, LeavesWhatOtherFaultsSet) {
+  const FaultEntry cut{.what = "cut", .processes = {"n1"}, .from = {"n2", "n3"}};
+  const FaultEntry one_way{.what = "cut", .processes = {"n3"}, .from = {"n1"}, .one_way = true};
+  launcher::FaultsInForce now;
+  now.links.Set({"n1", "n2"}, {.cut = true, .delay_us = 500});
+  now.links.Set({"n1", "n3"}, {.cut = true});
+  now.links.Set({"n3", "n1"}, {.cut = true});
+  const faults::LinkRules links = FaultsAfter(cut, {one_way}, now).links;
+  EXPECT_EQ(links.rules.size(), 2U);
+  EXPECT_EQ(links.Of("n1", "n2"), faults::LinkRule{.delay_us = 500});
+  EXPECT_TRUE(links.Of("n3", "n1").cut);
+
+  const FaultEntry slow{.what = "slow", .processes = {"n1"}, .disk_us = 9, .net_us = 500};
+  now.disks = {{.node = "n1", .sync_delay_us = 9, .full = true}};
+  const auto after = FaultsAfter(slow, {{.what = "slow", .processes = {"n2"}, .net_us = 1}}, now);
+  EXPECT_EQ(after.links.Of("n1", "n2").delay_us, 1U);
+  EXPECT_THAT(after.disks, testing::ElementsAre(testing::FieldsAre("n1", 0, true, false)));
 }
 
 TEST(FaultMarks, ACutLastsWhileALinkBetweenItsSidesIsCut) {

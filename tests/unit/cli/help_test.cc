@@ -73,5 +73,20 @@ TEST(HelpTest, EverySubcommandHasExamplesThatParse) {
   ExpectValidExamples(hexad.app, "hexad ");
 }
 
+void ExpectReadableHelp(const CLI::App& command) {
+  const std::string help = command.help();
+  EXPECT_THAT(help, testing::AllOf(testing::HasSubstr("--dir DIR"), testing::HasSubstr("--json")));
+  std::istringstream lines(help);
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("    hexad ") || line.find("$ hexad ") != line.npos) continue;  // to paste
+    EXPECT_LE(line.size(), 80U) << line;
+    EXPECT_THAT(line,
+                testing::Not(testing::ContainsRegex("[ :](U?INT|FLOAT)|--[a-vx-z][a-z-]* TEXT")));
+  }
+  for (const CLI::App* next : VisibleSubcommands(command)) ExpectReadableHelp(*next);
+}
+
+TEST(HelpTest, FitsEightyColumnsAndNamesEachValue) { ExpectReadableHelp(CommandLine().app); }
+
 }  // namespace
 }  // namespace hexad::cli

@@ -62,7 +62,7 @@ TEST(PlaceText, AnLsnMayHaveSeparators) {
 TEST(PlaceText, WhatCouldMeanSomethingElseIsRefused) {
   for (const char* text :
        {"", "0", "yesterday", "2026-12-22", "2026-13-01 00:00", "22.12.2026 03:57", "-30", "30s",
-        "-0s", "-inf", "-d", "-1d5", "-2d-1h", "--5s", "infinite-future", "-1h 30m", "1e3"}) {
+        "-0s", "-inf", "-d", "-1d5", "-2d-1h", "--5s", "infinite-future", "-1h 30", "1e3"}) {
     const auto place = PlaceFromText(text, kNow);
     EXPECT_TRUE(absl::IsInvalidArgument(place.status())) << text;
   }

@@ -52,8 +52,8 @@ TEST(HostList, RejectsWhatAShellOrAUnitFileWouldInterpret) {
                                                           "h;ls",
                                                           "$(ls)",
                                                           "`ls`",
-                                                          "h h",
-                                                          "h\nx",
+                                                          "h\vh",
+                                                          "h\fx",
                                                           "h: x",
                                                           "{h}",
                                                           "*h",
@@ -80,7 +80,7 @@ TEST(HostList, RejectsWhatAShellOrAUnitFileWouldInterpret) {
     ExpectError(ParseHostList("h1,h2," + host).status(), control::ExitCode::kUsage,
                 "is not a valid host");
   }
-  for (const char* entry : {"=h", "A=h", "a b=h", "-a=h"}) {
+  for (const char* entry : {"=h", "A=h", "a_b=h", "-a=h"}) {
     ExpectError(ParseHostList(entry).status(), control::ExitCode::kUsage, "is not a valid zone");
   }
   ExpectError(ParseHostList("h1,H1").status(), control::ExitCode::kUsage, "twice");

@@ -12,16 +12,30 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
 namespace hexad::faults {
 namespace {
 
+TEST(Wire, SharesItsBandwidthAndVariesItsDelay) {
+  Wire wire;
+  wire.Apply({.delay_us = 7, .bytes_per_s = 100'000});
+  EXPECT_EQ(wire.Send(0, 1'000), 10'007u);
+  EXPECT_EQ(wire.Send(0, 1'000), 20'007u);
+  EXPECT_EQ(wire.Send(50'000, 1'000), 60'007u) << "idle time is not saved up";
+  EXPECT_EQ(wire.window(), 5'000u);
+  wire.Apply({.delay_us = 100, .jitter_us = 3});
+  std::set<uint64_t> arrivals;
+  for (int i = 0; i < 100; ++i) arrivals.insert(wire.Send(0, 1'000));
+  EXPECT_THAT(arrivals, testing::ElementsAre(100, 101, 102, 103));
+}
+
 TEST(LinkFiles, RulesAndLinksComeBackAsTheyWere) {
   LinkRules rules{.version = 7, .rules = {}};
   rules.Set({"n1", "n3"}, {.cut = true, .delay_us = 0});
-  rules.Set({"n3", "n1"}, {.cut = true, .delay_us = 20'000});
+  rules.Set({"n3", "n1"}, {.cut = true, .delay_us = 20'000, .jitter_us = 5, .bytes_per_s = 1'000});
   const auto parsed = ParseRules(FormatRules(rules));
   ASSERT_TRUE(parsed.ok()) << parsed.status();
   EXPECT_EQ(parsed->version, 7u);
