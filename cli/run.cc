@@ -232,7 +232,7 @@ int Run(int argc, char** argv) {
     return Report(session, runs);
   }
   // After a signal, these need time to stop a server, to store the last commits, or to clean up.
-  if (app.got_subcommand("serve") || app.got_subcommand("runner")) {
+  if (app.got_subcommand("serve") || app.got_subcommand("runner") || app.got_subcommand("chaos")) {
     WatchForInterrupt();
     return Report(session, RunVerb(session));
   }

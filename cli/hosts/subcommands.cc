@@ -108,6 +108,7 @@ constexpr auto kSubcommandRows = std::to_array<SubcommandRow>({
     {"disk fail", OnHosts::kReplaced, kTestCluster},
     {"disk full", OnHosts::kReplaced, kTestCluster},
     {"disk corrupt", OnHosts::kReplaced, kTestCluster},
+    {"chaos", OnHosts::kOffline},  // on a local cluster of its own
     {"demo", OnHosts::kReplaced, "demo --dir lab"},
     {"bench overwrites", OnHosts::kReplaced, kTestCluster, "it reads the nodes' I/O from /proc"},
     {"bench scrub", OnHosts::kReplaced, kTestCluster, "it restarts the nodes, which systemd runs"},

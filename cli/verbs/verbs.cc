@@ -1,9 +1,11 @@
 #include "cli/verbs/verbs.h"
 
 #include "cli/backup/commands.h"
+#include "cli/chaos/command.h"
 #include "cli/hosts/commands.h"
 #include "cli/jobs/runner_command.h"
 #include "cli/mirror/commands.h"
+#include "cli/verbs/inner_verb.h"
 
 namespace hexad::cli {
 
@@ -25,6 +27,7 @@ void AddAllVerbs(CLI::App& app, Session& session) {
   AddUpgrade(app, session);
   AddLinks(app, session);
   AddHeal(app, session);
+  AddChaos(app, session, RunInnerVerb);
   AddVolume(app, session);
   AddBacktrack(app, session);
   AddClone(app, session);

@@ -12,14 +12,10 @@ math(EXPR many_cycles "900 * ${HEXAD_PATIENCE}")
 set_tests_properties(cluster.writer_killed_test cluster.time_travel_test
                      cluster.backtracks_test PROPERTIES TIMEOUT ${many_cycles})
 
-# A writer that is always there, as a process.
-hexad_library(hexad_steady_load SOURCES loop_disk.cc steady_load.cc
-              LINK hexad_cluster_testing hexad_cli)
-foreach(test cycles crash_points file_errors)
-  hexad_test_needs(cluster_${test}_test LINK hexad_steady_load)
+# These use the writer and the disks of hexad chaos.
+foreach(test cycles crash_points file_errors repair_cycles)
+  hexad_test_needs(cluster_${test}_test LINK hexad_cli)
 endforeach()
-
-hexad_test_needs(cluster_repair_cycles_test LINK hexad_steady_load)
 set_tests_properties(cluster.repair_cycles_test PROPERTIES TIMEOUT ${many_cycles})  # HEXAD_LONG
 
 # Tests of the engine run storage nodes in their own process.
@@ -76,18 +72,6 @@ hexad_runs_alone(cluster.demo_sql)
 # HEXAD_ENGINE_KILLS may be high.
 set_tests_properties(cluster.engines_test PROPERTIES TIMEOUT ${many_cycles})
 
-# Random faults against a live cluster; a minute of them is a test.
-file(GLOB chaos_sources CONFIGURE_DEPENDS chaos/*.cc)
-add_executable(hexad-chaos ${chaos_sources})
-hexad_compile_together(hexad-chaos OWN_NAMES kP99)
-set_target_properties(hexad-chaos PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${hexad_bin})
-hexad_test_code(hexad-chaos hexad_cluster_testing hexad_steady_load hexad_local_cluster hexad_cluster_clients)
-target_link_libraries(hexad-chaos PRIVATE hexad_steady_load CLI11::CLI11)
-add_test(NAME cluster.chaos COMMAND hexad-chaos --seed 1 --minutes 1 --html chaos.html
-         WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
-set_tests_properties(cluster.chaos PROPERTIES TIMEOUT 300)
-hexad_runs_alone(cluster.chaos)
-
 # System calls, flushes and bytes per commit. Instrumented code makes calls of its own.
 if(NOT HEXAD_SANITIZE AND NOT HEXAD_COVERAGE)
   hexad_python_test(cluster.commit_cost_test commit_cost_test.py $<TARGET_FILE:hexad>)
@@ -108,7 +92,7 @@ hexad_runs_alone(cluster.tour_test)
 
 # healing/copies_test.py is cluster.healing.copies_test. They alternate between the two sides.
 set(sides left right)
-foreach(group backup cli healing jobs mirror monitoring mounts servers upgrades)
+foreach(group backup chaos cli healing jobs mirror monitoring mounts servers upgrades)
   file(GLOB scripts CONFIGURE_DEPENDS ${group}/*_test.py)
   foreach(script ${scripts})
     get_filename_component(stem ${script} NAME_WE)
@@ -119,7 +103,7 @@ foreach(group backup cli healing jobs mirror monitoring mounts servers upgrades)
     hexad_runs_in_pairs(${side} cluster.${group}.${stem})
   endforeach()
 endforeach()
-set_tests_properties(cluster.servers.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: 30 minutes
+set_tests_properties(cluster.chaos.soak_test PROPERTIES TIMEOUT ${standby_hour})  # HEXAD_LONG: an hour
 set_tests_properties(cluster.servers.zone_away_test PROPERTIES TIMEOUT 5400)  # HEXAD_LONG: an hour
 
 foreach(case lifecycle swap recover three_copies)
@@ -134,12 +118,12 @@ hexad_run_in(first ${first_tier} cluster.upgrades.wait_test cluster.tour_test)
 hexad_run_in(first cluster.mirror.switch_test)
 # CI has no time for these. It has other tests of the same features.
 set(slow_tests
-    chaos cli_test compute_memory_test crash_points_test cycles_test damaged_disk_test
+    cli_test compute_memory_test crash_points_test cycles_test damaged_disk_test
     engines_test file_errors_test operations_test partial_start_test quorum_loss_test refused_folder_test
     repair_cycles_test repair_status_test sql_killed_test standby_test survey_size_test time_travel_input_test
     write_sweep_test writer_killed_test
     backup.bad_cases_test backup.engines_test backup.histories_test backup.lifecycle_test backup.limits_test
-    backup.s3_test
+    backup.s3_test chaos.soak_test
     healing.addresses_test healing.copies_test healing.inherited_pages_test healing.lost_pages_test
     healing.mount_points_test healing.recover_test healing.replace_all_test
     healing.restores_test healing.value_files_test healing.writers_test
@@ -148,7 +132,7 @@ set(slow_tests
     monitoring.prometheus_test
     mounts.files_test mounts.retention_test
     servers.candidates_test servers.endpoint_test servers.full_disks_test servers.host_endpoints_test servers.pool_test
-    servers.replicas_test servers.soak_test servers.sql_replicas_test servers.supervisor_test servers.takeovers_test
+    servers.replicas_test servers.sql_replicas_test servers.supervisor_test servers.takeovers_test
     servers.zone_away_test)
 list(TRANSFORM slow_tests PREPEND cluster.)
 hexad_run_in(slow ${slow_tests})

@@ -13,10 +13,10 @@
 #include <iostream>
 #include <memory>
 
+#include "cli/chaos/steady_load.h"
 #include "control/base/wait.h"
 #include "launcher/faults.h"
 #include "tests/cluster/scratch_cluster.h"
-#include "tests/cluster/steady_load.h"
 
 namespace hexad::cluster_test {
 namespace {
@@ -53,7 +53,8 @@ class CrashPoints : public testing::Test {
   launcher::Launcher& launcher() { return cluster_->launcher(); }
   std::string AckLog() const { return cluster_->folder().root() + "/acks"; }
   void StartLoad() {
-    load_ = std::make_unique<SteadyLoad>(launcher(), SteadyLoad::Options{.ack_log = AckLog()});
+    load_ = std::make_unique<chaos::SteadyLoad>(launcher(),
+                                                chaos::SteadyLoad::Options{.ack_log = AckLog()});
   }
   faults::ProcessFaults Of(const std::string& process) {
     auto block = launcher::FaultsOfProcess(launcher().dir(), process);
@@ -106,7 +107,7 @@ class CrashPoints : public testing::Test {
   }
 
   std::unique_ptr<ScratchCluster> cluster_;
-  std::unique_ptr<SteadyLoad> load_;
+  std::unique_ptr<chaos::SteadyLoad> load_;
 };
 
 TEST_F(CrashPoints, ANodeDiesInsteadOfItsNthFsync) {

@@ -18,11 +18,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/chaos/loop_disk.h"
+#include "cli/chaos/steady_load.h"
 #include "launcher/faults.h"
 #include "quorum/base/prng.h"
-#include "tests/cluster/loop_disk.h"
 #include "tests/cluster/scratch_cluster.h"
-#include "tests/cluster/steady_load.h"
 
 namespace hexad::cluster_test {
 namespace {
@@ -79,8 +79,8 @@ class Cycles : public testing::Test {
     return cluster_->folder().root() + "/acks-" + std::to_string(proofs_);
   }
   void StartLoad() {
-    load_ = std::make_unique<SteadyLoad>(cluster_->launcher(),
-                                         SteadyLoad::Options{.ack_log = AckLog()});
+    load_ = std::make_unique<chaos::SteadyLoad>(cluster_->launcher(),
+                                                chaos::SteadyLoad::Options{.ack_log = AckLog()});
   }
   void AwaitAcks() {
     EXPECT_TRUE(load_->AwaitMore(kSomeMtrs, kResumesWithinSeconds))
@@ -89,7 +89,7 @@ class Cycles : public testing::Test {
   // Ends the load, proves what it was promised, and begins another with an ack log of its own.
   void Prove(bool last) {
     load_.reset();
-    ASSERT_EQ(RecoverBenchVolume(cluster_->launcher()), absl::OkStatus());
+    ASSERT_EQ(chaos::RecoverBenchVolume(cluster_->launcher()), absl::OkStatus());
     acked_ += cluster_->ProveAcknowledged(AckLog());
     ASSERT_FALSE(HasFailure());
     fs::remove(AckLog());
@@ -102,7 +102,7 @@ class Cycles : public testing::Test {
   }
 
   std::unique_ptr<ScratchCluster> cluster_;
-  std::unique_ptr<SteadyLoad> load_;
+  std::unique_ptr<chaos::SteadyLoad> load_;
   int proofs_ = 0;
   uint64_t acked_ = 0;
 };
@@ -140,10 +140,11 @@ constexpr uint64_t kDiskBytes = uint64_t{512} << 20;
 class PowerCuts : public Cycles {
  protected:
   void SetUp() override {
-    if (const char* why = LoopDisk::Missing(); why != nullptr) GTEST_SKIP() << why;
+    if (const char* why = chaos::LoopDisks::Missing(); why != nullptr) GTEST_SKIP() << why;
     cluster_ = std::make_unique<ScratchCluster>();
     ASSERT_EQ(cluster_->Run({"down"}).exit_code, 0);
-    auto disks = LoopDisks::Make(cluster_->launcher(), cluster_->folder().root(), kDiskBytes);
+    auto disks =
+        chaos::LoopDisks::Make(cluster_->launcher(), cluster_->folder().root(), kDiskBytes);
     ASSERT_TRUE(disks.ok()) << disks.status();
     disks_.emplace(*std::move(disks));
     const Outcome up = cluster_->Run({"up"});
@@ -163,7 +164,7 @@ class PowerCuts : public Cycles {
     ASSERT_TRUE(started.ok()) << started;
   }
 
-  std::optional<LoopDisks> disks_;
+  std::optional<chaos::LoopDisks> disks_;
 };
 
 TEST_F(PowerCuts, TakeNothingThatWasAcknowledged) {

@@ -21,11 +21,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/chaos/steady_load.h"
 #include "control/base/wait.h"
 #include "launcher/faults.h"
 #include "quorum/base/prng.h"
 #include "tests/cluster/scratch_cluster.h"
-#include "tests/cluster/steady_load.h"
 
 namespace hexad::cluster_test {
 namespace {
@@ -94,8 +94,8 @@ class FileErrors : public testing::Test {
 
   std::string AckLog() const { return absl::StrCat(cluster_.folder().root(), "/acks-", proofs_); }
   void StartLoad() {
-    load_ =
-        std::make_unique<SteadyLoad>(cluster_.launcher(), SteadyLoad::Options{.ack_log = AckLog()});
+    load_ = std::make_unique<chaos::SteadyLoad>(cluster_.launcher(),
+                                                chaos::SteadyLoad::Options{.ack_log = AckLog()});
   }
   // Returns how many operations failed. Those that a quiet node never does may be none.
   uint64_t Suffer(const FileError& error) {
@@ -141,7 +141,7 @@ class FileErrors : public testing::Test {
   }
 
   ScratchCluster cluster_;
-  std::unique_ptr<SteadyLoad> load_;
+  std::unique_ptr<chaos::SteadyLoad> load_;
   int proofs_ = 0;
   uint64_t acked_ = 0;
 };

@@ -18,12 +18,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/chaos/steady_load.h"
 #include "control/repair/repair_cost.h"
 #include "control/repair/repairs.h"
 #include "launcher/repair/empty_folder.h"
 #include "quorum/base/prng.h"
 #include "tests/cluster/scratch_cluster.h"
-#include "tests/cluster/steady_load.h"
 
 namespace hexad::cluster_test {
 namespace {
@@ -48,9 +48,9 @@ class RepairCycles : public testing::Test {
   void Report(int cycles) const;
   bool AllWereReplaced() { return replaced_.size() == cluster_.launcher().record().nodes.size(); }
   void StartLoad() {
-    load_ = std::make_unique<SteadyLoad>(
+    load_ = std::make_unique<chaos::SteadyLoad>(
         cluster_.launcher(),
-        SteadyLoad::Options{.ack_log = AckLog(), .depth = "1", .pages = "128"});
+        chaos::SteadyLoad::Options{.ack_log = AckLog(), .depth = "1", .pages = "128"});
   }
 
   const bool long_ = std::getenv("HEXAD_LONG") != nullptr;
@@ -82,7 +82,7 @@ class RepairCycles : public testing::Test {
   const absl::Status kOk;
   ScratchCluster cluster_;
   std::optional<control::Repairs> repairs_;  // only looks: the verbs and the compute decide
-  std::unique_ptr<SteadyLoad> load_;
+  std::unique_ptr<chaos::SteadyLoad> load_;
   Prng prng_{std::getenv("HEXAD_SEED") == nullptr
                  ? 1
                  : std::strtoull(std::getenv("HEXAD_SEED"), nullptr, 10)};
@@ -294,7 +294,8 @@ void RepairCycles::Cycle(int number) {
 
 void RepairCycles::Prove() {
   EXPECT_TRUE(load_->AwaitMore(kSomeMtrs, 40));
-  for (const WriterEnd& end : load_->TakeEnds()) ADD_FAILURE() << "the writer ended: " << end.why;
+  for (const chaos::WriterEnd& end : load_->TakeEnds())
+    ADD_FAILURE() << "the writer ended: " << end.why;
   load_.reset();
   const nlohmann::json found = Do({"verify", "bench", "--ack-log", AckLog()});
   EXPECT_EQ(found.value("segments", 0), kBenchSegments);

@@ -17,7 +17,8 @@ EXIT_SKIPPED = 77
 # Output that varies too much for a "# prints" comment: (part of the command, pattern of its output).
 OUTPUT_PATTERNS = [
     ("hexad kill az:b", r"n3 killed.*n4 killed"),
-    ("hexad cut az:b", r"n3 <-> compute.*n4 <-> compute"),
+    ("hexad cut az:b", r"n3 <-> all outside az:b.*n4 <-> all outside az:b"),
+    ("hexad disk corrupt", r"flipped 16 bits.*pages of volume bench are equal"),
     ("hexad clone", r"\b0 B copied"),
     ("hexad bench write", r"[1-9][\d,]* MTRs acknowledged, 0 failed, 0 unknown"),
     ("for w in 4 6", r"commit +\d.*commit at ack 6 +\d"),
@@ -56,7 +57,7 @@ def commands_in(page):
 def run(hexad, commands):
     """Returns the shell's exit code, and each command's output up to the first failure."""
     script = "".join(f"{{ {command}\n}} >../{index:03}.out 2>&1\n" for index, command in enumerate(commands))
-    environment = {name: value for name, value in os.environ.items() if not name.startswith("PG")}
+    environment = {name: value for name, value in os.environ.items() if not name.startswith(("PG", "HEXAD_DIR"))}
     environment.update(PATH=f"{hexad.parent}:{os.environ['PATH']}", PSQLRC=os.devnull)
     with scratch_directory(hexad) as root:
         shell = subprocess.run(["bash", "-euo", "pipefail", "-c", script], cwd=root / "work", env=environment,

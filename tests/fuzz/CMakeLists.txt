@@ -18,6 +18,7 @@ set(under_test_pool_console_fuzz hexad_quorum)
 set(under_test_page_difference_fuzz hexad_compute_vfs)
 set(under_test_file_system_fuzz hexad_files_core)
 set(under_test_line_file_fuzz hexad_process hexad_quorum)
+set(under_test_scenario_fuzz hexad_process hexad_quorum absl::str_format absl::time)
 set(under_test_value_file_fuzz hexad_storage_node_store)
 set(under_test_sql_frames_fuzz hexad_compute_sql)
 
@@ -58,6 +59,7 @@ foreach(source ${sources})
                    -max_len=4096 -rss_limit_mb=1024 -print_final_stats=1)
   set_tests_properties(fuzz.${stem} PROPERTIES LABELS fuzz TIMEOUT ${timeout})
 endforeach()
-# Their library is the whole launcher.
+# Their library is the whole launcher, or the command line.
 target_sources(bundle_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/launcher/hosts/bundle.cc ${PROJECT_SOURCE_DIR}/launcher/hosts/tar.cc)
 target_sources(pool_console_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/launcher/servers/pool/console_response.cc)
+target_sources(scenario_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/cli/chaos/scenario.cc)

@@ -66,7 +66,9 @@ absl::Status PostgresSession::Connect() {
     names.push_back(name);
     values.push_back(value);
   }
-  connection_.reset(PQconnectStartParams(names.data(), values.data(), /*expand_dbname=*/0));
+  connection_.reset(url_.empty()
+                        ? PQconnectStartParams(names.data(), values.data(), /*expand_dbname=*/0)
+                        : PQconnectStart(url_.c_str()));
   PGconn* const connection = connection_.get();
   if (PQstatus(connection) == CONNECTION_BAD) return Fail(absl::StatusCode::kUnavailable);
   PQsetNoticeProcessor(connection, [](void*, const char*) {}, nullptr);
@@ -131,7 +133,7 @@ absl::StatusOr<std::optional<PostgresSession::Row>> PostgresSession::Receive(
 absl::StatusOr<PostgresSession::Row> PostgresSession::Query(const std::string& sql,
                                                             size_t columns) {
   if (absl::Status sent = Send(sql); !sent.ok()) return sent;
-  auto row = Receive(Clock::now() + kReplicationTimeout);
+  auto row = Receive(Clock::now() + timeout_);
   if (!row.ok()) return row.status();
   if (!*row) return Fail(absl::StatusCode::kUnavailable, "it does not respond in time");
   if ((*row)->size() < columns) return Fail(absl::StatusCode::kAborted, "its result is incomplete");

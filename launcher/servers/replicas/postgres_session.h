@@ -26,6 +26,10 @@ class PostgresSession {
   explicit PostgresSession(PrimaryAccess server, Kind kind = Kind::kSql)
       : server_(std::move(server)), kind_(kind) {}
 
+  // As an ordinary client, with the server's own settings and another timeout for queries.
+  PostgresSession(std::string url, control::Millis timeout)
+      : kind_(Kind::kSql), url_(std::move(url)), timeout_(timeout) {}
+
   absl::Status Connect();
   // Returns the first row, which must have that many columns. With none, there need be no row.
   absl::StatusOr<Row> Query(const std::string& sql, size_t columns);
@@ -52,6 +56,8 @@ class PostgresSession {
 
   const PrimaryAccess server_;
   const Kind kind_;
+  const std::string url_;  // empty: `server_` applies
+  const control::Millis timeout_ = kReplicationTimeout;
   std::unique_ptr<pg_conn, Disconnect> connection_;
   bool is_busy_ = false;
   bool is_starting_ = false;

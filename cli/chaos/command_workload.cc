@@ -1,0 +1,85 @@
+// --run: the user's own test. The keeper (keeper.h) ends whatever it leaves behind.
+#include <sys/wait.h>
+
+#include <csignal>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "cli/chaos/workload.h"
+#include "cli/interrupt.h"
+#include "control/base/wait.h"
+#include "process/spawn.h"
+
+namespace hexad::chaos {
+namespace {
+
+constexpr control::Millis kTimeToFinish{20'000};  // after the last fault
+
+std::vector<std::string> ClientEnvironment(const Database& database) {
+  const int port = database.ports.front();
+  const std::string url = database.Url(port);
+  if (database.kind == WorkloadKind::kRedis) return {"DATABASE_URL=" + url, "REDIS_URL=" + url};
+  if (database.kind == WorkloadKind::kMariadb) {
+    return {"DATABASE_URL=" + url, "MYSQL_HOST=127.0.0.1", absl::StrCat("MYSQL_TCP_PORT=", port)};
+  }
+  return {"DATABASE_URL=" + url, "PGHOST=127.0.0.1", absl::StrCat("PGPORT=", port),
+          "PGUSER=postgres", "PGDATABASE=" + database.volume()};
+}
+
+class CommandWorkload : public Workload {
+ public:
+  explicit CommandWorkload(process::ChildOptions command) : command_(std::move(command)) {}
+
+  absl::Status Start() override {
+    const process::Spawned shell = process::Spawn(command_);
+    pid_ = shell.pid;
+    return shell.error == 0 ? absl::OkStatus() : absl::ErrnoToStatus(shell.error, "cannot run sh");
+  }
+
+  bool IsDone() override {
+    if (int status = 0; !status_ && waitpid(pid_, &status, WNOHANG) == pid_) status_ = status;
+    return status_.has_value();
+  }
+
+  absl::StatusOr<Check> StopAndCheck() override {
+    absl::Status ended = control::WaitUntil({"the command", kTimeToFinish, "", cli::Interrupted},
+                                            [this]() -> absl::StatusOr<bool> { return IsDone(); });
+    if (absl::IsCancelled(ended)) return ended;
+    Check check{"the command exited with 0"};
+    if (!status_) {
+      kill(-pid_, SIGKILL);
+      check.violations.push_back(
+          {"command_failed", absl::StrCat("the command was killed, because it still ran ",
+                                          kTimeToFinish.count() / 1'000,
+                                          " s after the last fault; if it needs longer, raise "
+                                          "--seconds, or end the scenario with a wait")});
+    } else if (const int status = *status_; status != 0) {
+      check.violations.push_back(
+          {"command_failed",
+           WIFEXITED(status) ? absl::StrCat("the command exited with ", WEXITSTATUS(status))
+                             : absl::StrCat("the command was ended by signal ", WTERMSIG(status))});
+    }
+    return check;
+  }
+
+ private:
+  const process::ChildOptions command_;
+  pid_t pid_ = 0;
+  std::optional<int> status_;  // of waitpid
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> MakeCommandWorkload(const Database& database, const std::string& command,
+                                              const std::string& cluster_dir, int output) {
+  std::vector<std::string> environment = ClientEnvironment(database);
+  environment.push_back("HEXAD_DIR=" + cluster_dir);
+  return std::make_unique<CommandWorkload>(process::ChildOptions{.argv = {"/bin/sh", "-c", command},
+                                                                 .environment = environment,
+                                                                 .output = output,
+                                                                 .detach = process::Detach::kGroup,
+                                                                 .reset_signals = true});
+}
+
+}  // namespace hexad::chaos

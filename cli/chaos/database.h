@@ -1,0 +1,39 @@
+// The database of a chaos run: its start, its health, and the check of what it has stored.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/chaos/scenario.h"
+#include "control/status/picture.h"
+#include "launcher/launcher.h"
+
+namespace hexad::chaos {
+
+struct Check;
+
+// Where clients find it.
+struct Database {
+  WorkloadKind kind = WorkloadKind::kSql;
+  std::vector<int> ports = {};  // on 127.0.0.1; one of them leads to the writer
+  int replica_port = 0;         // 0: there is no replica
+
+  std::string volume() const;
+  std::string Url(int port) const;
+};
+
+// Starts the workload's server, if it has one.
+absl::StatusOr<Database> StartDatabase(launcher::Launcher& launcher, WorkloadKind kind,
+                                       const std::vector<std::string>& server_options,
+                                       bool with_replica);
+
+// Empty if every node and copy is healthy, and the server is up and has its standby.
+std::string WhyNotHealthy(const control::ClusterPicture& cluster, const Database& database);
+
+// Compares the volume's six copies, and with `engine_check` runs pg_amcheck or mariadb-check.
+absl::Status CheckStoredData(launcher::Launcher& launcher, const Database& database,
+                             bool engine_check, Check& check);
+
+}  // namespace hexad::chaos
