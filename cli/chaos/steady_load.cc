@@ -17,11 +17,10 @@ namespace {
 constexpr std::chrono::milliseconds kLookEvery{25};
 constexpr std::chrono::milliseconds kAfterError{300};
 
-// Empty if the writer was killed.
 std::string ErrorIn(const std::string& log_file) {
   constexpr std::string_view kPrefix = "hexad: ";
   std::ifstream log(log_file);
-  std::string error;
+  std::string error = "the writer died without a message";
   for (std::string line; std::getline(log, line);) {
     if (line.starts_with(kPrefix)) error = line.substr(kPrefix.size());
   }
@@ -51,18 +50,18 @@ void SteadyLoad::Run() {
     std::filesystem::remove(trace_file_, absent);
     std::filesystem::remove(command_.log_file, absent);
     const auto writer = launcher::Spawn(command_);
-    if (writer.ok()) FollowWriter(*writer);
-    const std::string error =
-        writer.ok() ? ErrorIn(command_.log_file) : std::string(writer.status().message());
-    if (!error.empty()) AddEnd(error);
-    pause = error.empty() ? std::chrono::milliseconds(0) : kAfterError;
+    const bool has_failed = !writer.ok() || FollowWriter(*writer);
+    if (has_failed)
+      AddEnd(writer.ok() ? ErrorIn(command_.log_file) : std::string(writer.status().message()));
+    pause = has_failed ? kAfterError : std::chrono::milliseconds(0);
   }
 }
 
-void SteadyLoad::FollowWriter(const launcher::ProcessIdentity& writer) {
+bool SteadyLoad::FollowWriter(const launcher::ProcessIdentity& writer) {
   {
     const absl::MutexLock lock(&mutex_);
     writer_ = writer;
+    is_killed_ = false;
   }
   cli::LoadTraceReader trace(trace_file_);
   while (launcher::StateOf(writer) != launcher::ProcessState::kDown) {
@@ -79,6 +78,8 @@ void SteadyLoad::FollowWriter(const launcher::ProcessIdentity& writer) {
     }
     options_.timeline->AddCommits(latencies, static_cast<double>(window.millis) / 1'000);
   }
+  const absl::MutexLock lock(&mutex_);
+  return !is_killed_;
 }
 
 // Whole lines only: a writer that is killed may leave half of one.
@@ -97,6 +98,7 @@ void SteadyLoad::AddEnd(const std::string& why) {
 
 void SteadyLoad::Signal(int signal) {
   const absl::MutexLock lock(&mutex_);
+  is_killed_ = is_killed_ || signal == SIGKILL;
   launcher::Signal(writer_, signal).IgnoreError();  // it has ended
 }
 

@@ -17,7 +17,7 @@
 
 namespace hexad::chaos {
 
-// A writer that ended with an error.
+// A writer that ended, other than by Signal(SIGKILL).
 struct WriterEnd {
   std::string why;
 };
@@ -44,7 +44,8 @@ class SteadyLoad {
 
  private:
   void Run();
-  void FollowWriter(const launcher::ProcessIdentity& writer);
+  // False if this object has killed it.
+  bool FollowWriter(const launcher::ProcessIdentity& writer);
   void CountAcks();
   void AddEnd(const std::string& why);
 
@@ -56,6 +57,7 @@ class SteadyLoad {
   std::streamoff counted_ = 0;  // of the ack log; only the thread uses it
   absl::Mutex mutex_;
   launcher::ProcessIdentity writer_ ABSL_GUARDED_BY(mutex_);
+  bool is_killed_ ABSL_GUARDED_BY(mutex_) = false;
   std::vector<WriterEnd> ends_ ABSL_GUARDED_BY(mutex_);
   std::thread thread_;
 };
