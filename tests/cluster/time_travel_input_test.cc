@@ -163,10 +163,10 @@ TEST_F(TimeTravelInput, AVolumeThatIsOpenIsNotDropped) {
 }
 
 TEST_F(TimeTravelInput, RetentionThatCannotBe) {
-  for (const char* length : {"x", "-1h", "inf", "99999999h", "1h30", "5 s"}) {
+  for (const char* length : {"x", "-1h", "inf", "99999999h", "1h30", "5 x"}) {
     Refuses({"volume", "retain", "main", absl::StrCat("--retention=", length)}, kUsage, "90s");
   }
-  for (const char* bytes : {"x", "-1", "5XB", "99999999999GiB", "1.5GB", "18446744073709551616"}) {
+  for (const char* bytes : {"x", "-1", "5XB", "99999999999GiB", "1,5GB", "18446744073709551616"}) {
     Refuses({"volume", "retain", "main", absl::StrCat("--retention-log=", bytes)}, kUsage, "4GiB");
   }
   Refuses({"volume", "create", "new", "--retention=x"}, kUsage, "90s");
