@@ -181,6 +181,7 @@ absl::Status Switch(Site& local, Site& primary, const std::string& volume,
                     const SwitchOptions& options) {
   Instant deadline = local.port().Now() + options.timeout;
   std::optional<Manifest> old;
+  bool has_opened_old = false;
   for (;;) {
     const auto mirror = Inspect(local, volume);
     if (!mirror.ok()) return mirror.status();
@@ -198,9 +199,13 @@ absl::Status Switch(Site& local, Site& primary, const std::string& volume,
       status = options.before_demotion();
       if (status.ok()) status = Demote(primary, *old, old->replication.term + 1, mirror->timeline);
       deadline = local.port().Now() + options.timeout;
+      has_opened_old = true;
     } else if (*step == SwitchStep::kHandOver) {
       const auto done = HandOver(local, *mirror, primary, *old);
       if (!done.ok() || *done) return done.status();
+    } else if (!old->replication.is_primary() && !std::exchange(has_opened_old, true)) {
+      // After an interrupted demotion, only a recovery tells the mirror that its commit is durable.
+      if (const auto opened = OpenAsSeen(primary, *old); !opened.ok()) return opened.status();
     }
     if (*step != SwitchStep::kDemote) {
       status = local.port().Now() < deadline ? follow::Sleep(local, kSwitchPoll)

@@ -12,6 +12,7 @@ void FreshnessChecker::See(const Event& event) {
     mtrs_.emplace(issued->commit, issued->first);
   } else if (const auto* moved = std::get_if<VdlMoved>(&event)) {
     highest_vdl_ = std::max(highest_vdl_, moved->vdl);
+    last_vdls_[moved->epoch] = moved->vdl;
   } else if (const auto* opened = std::get_if<EpochOpened>(&event)) {
     OnOpened(*opened->start);
   } else if (const auto* offered = std::get_if<ReadPointOffered>(&event)) {
@@ -49,9 +50,12 @@ void FreshnessChecker::OnOffered(const ReadPointOffered& offered) {
     Expect(read_point <= std::max(highest_vdl_, disks_->highest_fork()), "process ", offered.reader,
            " takes a snapshot at ", read_point.value(),
            ", above every VDL: ", highest_vdl_.value());
-    Expect(!history_.has_value() || Keeps(*history_, read_point), "process ", offered.reader,
-           " takes a snapshot at ", read_point.value(), ", which epoch ", newest_.number,
-           " has cut off");
+    // A replica that was paused still applies the durable commits that it had received.
+    const bool has_expired =
+        read_point < retained_.from() && read_point <= last_vdls_[offered.history->epoch()];
+    Expect(!history_.has_value() || has_expired || Keeps(*history_, read_point), "process ",
+           offered.reader, " takes a snapshot at ", read_point.value(), ", which epoch ",
+           newest_.number, " has cut off");
     highest_shown_ = std::max(highest_shown_, read_point);
   }
   if (offered.snapshot && !is_first) {

@@ -5,7 +5,7 @@
 //   - A snapshot's read point was a VDL: told by a writer, or the fork of an epoch that some disk
 //     keeps (an opening refills a write quorum before it asks anybody to begin, so what a Begin
 //     says is true even if the opening never ends). So every later history holds it, too, or one
-//     of its branches.
+//     of its branches, until that expires.
 //   - A snapshot shows at least where the newest epoch started that had opened before it began to
 //     ask: that epoch has begun at a write quorum, which meets every read quorum. It began to ask
 //     after its last answer, so what had opened by then counts. (I9: so what a backtrack has left
@@ -51,6 +51,7 @@ class FreshnessChecker : public Checker {
   const Lsn begins_at_;      // a clone's fork is a VDL of its parent
   std::map<Lsn, Lsn> mtrs_;  // by commit LSN: the first
   std::map<ProcessId, Reader> readers_;
+  std::map<EpochId, Lsn> last_vdls_;  // that each epoch's writer reported
   EpochId newest_;
   std::optional<quorum::PgPath> history_;  // of the newest epoch
   Lsn newest_start_;
