@@ -34,6 +34,18 @@ std::string RestoreOrRecover() {
                       "; if they are permanently lost: ", control::Command({"recover"}));
 }
 
+// Otherwise another copy may have what is damaged in this one.
+bool IsDamagedEverywhere(const control::UnhealthyCopy& copy,
+                         const control::ClusterPicture& cluster) {
+  const auto is_damaged = [&](const auto& member) {
+    const auto fault = member.faults.find(TimelineId(copy.timeline));
+    return fault != member.faults.end() && fault->second.state == control::CopyState::kDamaged;
+  };
+  return std::ranges::any_of(cluster.health.pgs, [&](const compute::PgHealth& pg) {
+    return !pg.members.empty() && std::ranges::all_of(pg.members, is_damaged);
+  });
+}
+
 Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std::string>& volumes,
                       const control::ClusterPicture& cluster) {
   const bool one = volumes.size() == 1;
@@ -65,7 +77,7 @@ Finding ExplainCopies(const control::UnhealthyCopy& copy, const std::vector<std:
   } else if (copy.rebuild) {
     absl::StrAppend(&finding.what, "; the rebuild is stalled");
     finding.why = copy.rebuild->trouble;
-    if (copy.state == control::CopyState::kDamaged) {
+    if (IsDamagedEverywhere(copy, cluster)) {
       finding.next = absl::StrCat(
           "list the pages that no copy can read: ", control::Command({"recover", "--dry-run"}),
           ". If it lists none, only the history has them: shorten the retention, and drop the "

@@ -16,6 +16,7 @@
 #include "compute/engine.h"
 #include "control/base/explain.h"
 #include "control/recovery/disks.h"
+#include "control/volume_role.h"
 #include "files/core/page_owners.h"
 #include "launcher/look.h"
 #include "launcher/recovery/local_recovery.h"
@@ -148,6 +149,11 @@ absl::StatusOr<std::vector<LostPages>> FindLostPages(Launcher& launcher, ScanSco
     if (scope == ScanScope::kDamagedVolumes && !damaged.contains(volume.name)) continue;
     auto pages = ScanVolume(launcher, volume, progress);
     if (absl::IsCancelled(pages.status())) return pages.status();
+    if (control::IsRoleRefusal(pages.status()) && !damaged.contains(volume.name)) {
+      launcher.options().say(
+          absl::StrCat("not checked for lost pages: ", pages.status().message()));
+      continue;
+    }
     if (!pages.ok() || !pages->empty()) lost.push_back({volume.name, std::move(pages)});
   }
   return lost;

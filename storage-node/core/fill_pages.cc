@@ -87,6 +87,7 @@ absl::Status Stretch::Fetch(Copy& copy) {
   if (!source_.has_value()) source_ = Choose(copy, failed_, turn_);
   const bool accepts_loss = copy.site.record().fill_from != 0 && copy.site.turn().allows_holes;
   if (!source_.has_value() && has_met_damage_ && accepts_loss && !with_holes_) {
+    if (!timeout_.ok()) return timeout_;
     with_holes_ = true;
     failed_.clear();
     source_ = Choose(copy, failed_, turn_);
@@ -110,6 +111,7 @@ absl::Status Stretch::Take(Copy& copy, FillSite::Ended ended) {
       Write(copy, *ended);
     } else {
       has_met_damage_ = has_met_damage_ || absl::IsDataLoss(status);
+      if (absl::IsDeadlineExceeded(status)) timeout_ = status;
       SourceFailed(copy, status);
     }
     return absl::OkStatus();

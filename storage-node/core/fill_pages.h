@@ -60,6 +60,7 @@ class Stretch {
   absl::Status failures_;
   bool written_ = false;  // some versions of it are on the disk
   bool has_met_damage_ = false;
+  absl::Status timeout_;  // of a source, which may have the pages intact
   // After a lost quorum, once every source has failed: holes stand in for what is unreadable.
   bool with_holes_ = false;
 

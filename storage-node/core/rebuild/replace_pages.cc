@@ -21,6 +21,10 @@ constexpr size_t kChunkBytes = size_t{4}
 constexpr Duration kChunkRetryDelay = Duration::Millis(250);
 constexpr int kChunkRetries = 12;
 
+bool IsLostVersion(const quorum::FilledVersion& filled) {
+  return HoleIn(KindOf(filled.version), filled.version.bytes.view()) == Hole::kLost;
+}
+
 }  // namespace
 
 ReplacePages::ReplacePages(TimelineId timeline, std::vector<NodeId> sources,
@@ -68,6 +72,9 @@ absl::Status ReplacePages::StartChunk(FillSite& site) {
   if (absl::IsDataLoss(failure_) && pages > 1) {
     chunk_pages_ =
         static_cast<uint32_t>(pages / 2);  // the sources may be damaged in different pages
+  } else if (lost_version_ == LostVersion::kRefused && pages == 1 &&
+             (!is_failure_transient_ || retries_ == kChunkRetries)) {
+    lost_version_ = LostVersion::kAccepted;
   } else if (++retries_ > kChunkRetries || absl::IsDeadlineExceeded(failure_)) {
     return failure_;
   } else {
@@ -75,6 +82,7 @@ absl::Status ReplacePages::StartChunk(FillSite& site) {
   }
   failed_.clear();
   failure_ = absl::OkStatus();
+  is_failure_transient_ = false;
   return absl::OkStatus();
 }
 
@@ -93,6 +101,7 @@ absl::Status ReplacePages::Take(FillSite& site, const FillSite::Ended& ended) {
         absl::Status(status.code(), absl::StrCat("page ", first().value(), " from ",
                                                  chunk_->source.value(), ": ", status.message()));
   }
+  if (!absl::IsDataLoss(status) && !absl::IsOutOfRange(status)) is_failure_transient_ = true;
   failed_.insert(chunk_->source);
   Demote(chunk_->source);
   chunk_.reset();
@@ -106,6 +115,11 @@ absl::Status ReplacePages::TakeVersions(FillSite& site, const quorum::FillPart& 
   absl::Status status =
       CheckVersionsPart(NextVersions(site), part, chunk.floor, site.timelines().config().page_size);
   if (!status.ok()) return status;
+  if (lost_version_ != LostVersion::kAccepted &&
+      std::ranges::any_of(part.versions, IsLostVersion)) {
+    lost_version_ = LostVersion::kRefused;
+    return absl::DataLossError("a version of it is lost there");
+  }
   chunk.floor = part.floor;
   chunk.generation = part.generation;
   SampleForks(*site.staged(), part, chunk.forks);
@@ -275,6 +289,8 @@ void ReplacePages::FinishChunk(FillSite& site) {
   chunk_pages_ = std::min(2 * chunk_pages_, quorum::kMaxFillPages);
   failed_.clear();
   failure_ = absl::OkStatus();
+  is_failure_transient_ = false;
+  lost_version_ = LostVersion::kNotSeen;
   retries_ = 0;
 }
 

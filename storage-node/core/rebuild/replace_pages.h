@@ -32,6 +32,9 @@ class ReplacePages final : public FillStep {
 
  private:
   enum class Phase : uint8_t { kFetching, kDigesting, kComparing, kWriting, kScanning, kBuilding };
+  // No digest shows a lost version below a newer image. So one is refused until every source has
+  // been tried for its page alone.
+  enum class LostVersion : uint8_t { kNotSeen, kRefused, kAccepted };
 
   // One attempt at the next pages, from one source.
   struct Chunk {
@@ -82,6 +85,8 @@ class ReplacePages final : public FillStep {
   // Since the last chunk was finished:
   std::set<NodeId> failed_;
   absl::Status failure_;
+  bool is_failure_transient_ = false;  // of some source in `failed_`
+  LostVersion lost_version_ = LostVersion::kNotSeen;
   int retries_ = 0;
   Instant retry_at_;
 };

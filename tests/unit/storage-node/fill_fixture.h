@@ -109,7 +109,7 @@ class FillTest : public testing::Test {
   }
   std::optional<quorum::FillAnswer> AnswerOf(const AskFill& ask) {
     const int peer = ask.peer.value().back() - '1';
-    if (away_.contains(peer)) return std::nullopt;
+    if (away_.contains(peer) || times_out_(peer, ask.ask)) return std::nullopt;
     const NodeEffect effect = node(peer).Do(FillAsked{CallId(3), ask.ask}).back();
     if (const auto* refused = std::get_if<CallRefused>(&effect)) return refused->refused;
     auto part = RunFill(node(peer).store, std::get<ServeFill>(effect).plan);
@@ -234,6 +234,9 @@ class FillTest : public testing::Test {
   std::set<int> sources_;
   std::deque<NodeEffect> waiting_;
   std::function<void(int, quorum::FillPart&)> forge_ = [](int, quorum::FillPart&) {};
+  std::function<bool(int, const quorum::FillAsk&)> times_out_ = [](int, const auto&) {
+    return false;
+  };
 
  private:
   std::vector<std::unique_ptr<NodeUnderTest>> nodes_;

@@ -237,6 +237,21 @@ TEST_F(FillTest, AfterALostQuorumAHalfFilledDiskStartsAnewFromADamagedSurvivor) 
   ExpectSamePages();
 }
 
+TEST_F(FillTest, AfterALostQuorumATimeoutOfTheIntactSurvivorLosesNoPage) {
+  joining().options.level = kBoundedSpaceLevel;
+  ASSERT_TRUE(joining().Start().ok());
+  for (const VersionPlace& at : node(0).store.VersionPlaces()) {
+    if (at.page == PageNo(0)) node(0).store.CorruptVersion(at.pg, at.page, at.timeline, at.lsn);
+  }
+  int asked = 0;
+  times_out_ = [&](int peer, const quorum::FillAsk& ask) {
+    const auto* versions = std::get_if<quorum::AskVersions>(&ask.what);
+    return peer == 1 && versions != nullptr && versions->first_page == PageNo(0) && ++asked == 1;
+  };
+  FillFromSurvivors(2);
+  ExpectSamePages(1);
+}
+
 TEST_F(FillTest, AfterALostQuorumDoesWithoutLogBelowAForkThatNoSurvivorHas) {
   BeginAtSurvivor(node(0).First().Fork(Epoch(2), last_.Plus(9), last_.Plus(99), last_.Plus(9)));
   FillFromOneSurvivor();

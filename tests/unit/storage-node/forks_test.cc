@@ -169,6 +169,25 @@ TEST_F(ForksTest, ARebuildTakesALostPageOnlyIfNoPeerHasIt) {
   EXPECT_TRUE(Page(kMember, kChild, 1, fork_).starts_with("DATA_LOSS"));
 }
 
+TEST_F(ForksTest, ARebuildTakesHistoryFromThePeerThatHasNotLostIt) {
+  down_ = {kMember};
+  WriteAllPages();
+  CoalesceAll();
+  const Lsn newer = fork_.Plus(10);
+  const StoreBatch image{{PutVersion{pg(), PageNo(0), kParent, newer, VersionKind::kImage,
+                                     std::string(kTestPageSize, 'x')}}};
+  const StoreBatch hole{
+      {PutVersion{pg(), PageNo(0), kParent, Lsn(10), VersionKind::kImage, Encode(Hole::kLost)}}};
+  for (int i = 0; i < kMember; ++i) {
+    ASSERT_TRUE(node(i).store.Write({&image}, Durability::kSynced).ok());
+    if (i == 3) continue;
+    ASSERT_TRUE(node(i).store.Write({&hole}, Durability::kSynced).ok());
+  }
+  down_.clear();
+  ASSERT_TRUE(Rebuild()) << Report().rebuild.trouble;
+  EXPECT_EQ(Page(kMember, kParent, 0, fork_), "lsn 10");
+}
+
 TEST_F(ForksTest, TheScrubOfAnIdleCloneGetsItsDroppedParentRepaired) {
   CloneAndCollect();
   ForEachUp([&](NodeUnderTest& up) { up.Do(DropOf(kParent)); });
