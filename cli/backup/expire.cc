@@ -1,6 +1,8 @@
 // hexad backup expire.
 #include <algorithm>
+#include <iostream>
 #include <nlohmann/json.hpp>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "cli/backup/archive.h"
@@ -87,24 +89,48 @@ class OlderThan {
   OlderThan(const Session& session, const OpenedArchive& archive, CommitTime limit, bool dry_run)
       : session_(session), archive_(archive), limit_(limit), dry_run_(dry_run) {}
 
-  // Deletes the series if it has ended before the limit, and otherwise its snapshots from before it.
+  // Deletes the series if all of it is from before the limit, and otherwise such snapshots.
   absl::Status Delete(const ListedSeries& one) {
-    if (LastActivityOf(one) < limit_) return DeleteSeries(one);
+    std::vector<backup::SnapshotName> old;
     for (const backup::SnapshotName& snapshot : one.catalog.snapshots()) {
+      const auto made_at = backup::CreationTimeOf(archive_.Reader(one), snapshot);
+      if (absl::IsDataLoss(made_at.status()) || absl::IsFailedPrecondition(made_at.status())) {
+        Keep(one, made_at.status().message());  // it is damaged, or in cold storage
+        continue;
+      }
+      if (!made_at.ok()) {
+        return ArchiveError("cannot read snapshot " + snapshot.name, made_at.status());
+      }
+      if (*made_at < limit_) old.push_back(snapshot);
+    }
+    if (LastActivityOf(one) < limit_ && old.size() == one.catalog.snapshots().size()) {
+      return DeleteSeries(one);
+    }
+    for (const backup::SnapshotName& snapshot : old) {
       const absl::Status status = DeleteSnapshot(one, snapshot);
       if (!status.ok()) return ArchiveError("cannot remove snapshot " + snapshot.name, status);
     }
     return absl::OkStatus();
   }
 
-  bool has_found_any() const { return !series_.empty() || !snapshots_.empty(); }
+  bool has_found_any() const { return has_kept_any_ || !series_.empty() || !snapshots_.empty(); }
   nlohmann::ordered_json Json() const {
     return {{"dry_run", dry_run_}, {"series", series_}, {"snapshots", snapshots_}};
   }
 
  private:
+  void Keep(const ListedSeries& one, absl::string_view why) {
+    has_kept_any_ = true;
+    std::cerr << "warning: " << SeriesText(one.series) << " is kept: " << why
+              << ". --delete-series deletes it\n";
+  }
+
   absl::Status DeleteSeries(const ListedSeries& one) {
     // An older release notes nothing while its volume is idle.
+    if (!one.info.has_value()) {
+      Keep(one, "it does not record whether its backup still runs");
+      return absl::OkStatus();
+    }
     absl::Status stopped = CheckSeriesStopped(session_, archive_, one.series);
     if (!stopped.ok()) return stopped;
     const auto counts = backup::DeleteSeries(archive_.Reader(one), dry_run_);
@@ -115,8 +141,6 @@ class OlderThan {
   }
 
   absl::Status DeleteSnapshot(const ListedSeries& one, const backup::SnapshotName& snapshot) {
-    const auto made_at = backup::CreationTimeOf(archive_.Reader(one), snapshot);
-    if (!made_at.ok() || *made_at >= limit_) return made_at.status();
     absl::Status status =
         dry_run_ ? absl::OkStatus() : backup::ForgetSnapshot(archive_.Reader(one), snapshot.name);
     if (!status.ok()) return status;
@@ -131,6 +155,7 @@ class OlderThan {
   const OpenedArchive& archive_;
   const CommitTime limit_;
   const bool dry_run_;
+  bool has_kept_any_ = false;
   nlohmann::ordered_json series_ = nlohmann::ordered_json::array();
   nlohmann::ordered_json snapshots_ = nlohmann::ordered_json::array();
 };
@@ -142,7 +167,8 @@ absl::Status RunDeleteOlder(const Session& session, const BackupOptions& options
     return control::Refused(
         {"this would delete the snapshots and stopped series that are older than " +
              options.older_than + ", for good",
-         "see which with --dry-run", SameCommandWith(session, {"--force"})});
+         "see which with --dry-run, and make sure that no other cluster still writes them",
+         SameCommandWith(session, {"--force"})});
   }
   const auto archive = ReadArchive(session, options, Listed::kFully);
   if (!archive.ok()) return archive.status();

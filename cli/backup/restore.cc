@@ -72,8 +72,9 @@ void PrintPlan(const Session& session, const RestorePoint& point, bool dry_run) 
 // Empty if the newest state is the end of the archive's log.
 std::string WarnOfLaterLog(const OpenedArchive& archive, const RestorePoint& point,
                            const BackupOptions& options) {
+  if (!options.at.empty()) return "";
   const auto later = FindUnrestorableLog(archive, point.time);
-  if (!later.has_value() || !options.at.empty()) return "";
+  if (!later.has_value()) return backup::FindLostTail(point.series->catalog, point.series->info);
   return absl::StrCat("the archive has later log, up to ", compute::TimeText(later->value()),
                       ", which cannot be restored: an image or earlier log is missing. See: ",
                       ArchiveCommand({"backup", "verify", options.location.url}, options));

@@ -1,6 +1,7 @@
 #include "cli/backup/restore_target.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <set>
 #include <utility>
 #include <vector>
@@ -103,7 +104,11 @@ absl::Status DropPredecessors(const OpenedArchive& archive, std::vector<RestoreP
   for (const RestorePoint& point : points) {
     const auto timeline = TimelineOf(archive, *point.series);
     if (!timeline.ok()) return timeline.status();
-    const bool has_ended = point.series->catalog.Ranges().back().to <= start_of(newest).first;
+    const backup::Catalog& catalog = point.series->catalog;
+    // An idle backup that outlived the newest one's start is production, and that one a copy.
+    const bool has_ended =
+        catalog.Ranges().back().to <= start_of(newest).first &&
+        catalog.idle_until() <= newest.series->catalog.images().front().id.started();
     if (point.series == newest.series || !has_ended || !lineage->contains(*timeline)) {
       kept.push_back(point);
     }
@@ -116,7 +121,10 @@ absl::Status AskForSeries(const std::vector<RestorePoint>& points, const BackupO
   const auto describe = [](std::string* out, const RestorePoint& point) {
     absl::StrAppend(out, point.series->series.id);
     const std::vector<backup::Range> ranges = point.series->catalog.Ranges();
-    if (ranges.empty()) return;
+    if (ranges.empty()) {
+      absl::StrAppend(out, " (no complete image)");
+      return;
+    }
     absl::StrAppend(out, " (", compute::TimeText(ranges.front().from.value()), " to ",
                     compute::TimeText(ranges.back().to.value()),
                     point.series->info.has_value() ? ", " : "", OriginText(*point.series), ")");
@@ -129,15 +137,18 @@ absl::Status AskForSeries(const std::vector<RestorePoint>& points, const BackupO
 }
 
 // Adds the unrelated series that had begun by that time. One of them may be the database that is
-// meant, and have ended before the time.
+// meant, and have ended before the time, or have lost its images.
 absl::Status AddEarlierHistories(OpenedArchive& archive, CommitTime time,
                                  std::vector<RestorePoint>& points) {
   const ListedSeries& chosen = *points.front().series;
   const auto lineage = LineageOf(archive, chosen);
   if (!lineage.ok()) return lineage.status();
   for (ListedSeries& other : archive.series) {
+    const std::vector<backup::LogName>& log = other.catalog.log();
     const std::vector<backup::Range> ranges = other.catalog.Ranges();
-    if (&other == &chosen || ranges.empty() || ranges.front().from > time) continue;
+    // Without an image or its info, nothing says whose history it is.
+    if (&other == &chosen || log.empty() || (ranges.empty() && !other.info.has_value())) continue;
+    if ((ranges.empty() ? log.front().to : ranges.front().from) > time) continue;
     const auto theirs = LineageOf(archive, other);
     if (!theirs.ok()) return theirs.status();
     const auto is_shared = [&](TimelineId timeline) { return lineage->contains(timeline); };
@@ -254,10 +265,11 @@ absl::StatusOr<RestorePoint> FindRestorePoint(OpenedArchive& archive, const back
   if (points.empty()) return ExplainNoState(archive, target, options);
   const auto* time = std::get_if<CommitTime>(&target);
   absl::Status status;
-  if (std::holds_alternative<backup::Newest>(target) && points.size() > 1) {
-    status = DropPredecessors(archive, points);
-  } else if (time != nullptr && points.size() == 1 && archive.series.size() > 1) {
-    status = AddEarlierHistories(archive, *time, points);
+  const bool is_newest = std::holds_alternative<backup::Newest>(target);
+  if (is_newest && points.size() > 1) status = DropPredecessors(archive, points);
+  const bool has_others = points.size() == 1 && archive.series.size() > 1;
+  if (status.ok() && has_others && (is_newest || time != nullptr)) {
+    status = AddEarlierHistories(archive, is_newest ? CommitTime(INT64_MAX) : *time, points);
   }
   if (!status.ok()) return status;
   if (points.size() > 1) return AskForSeries(points, options);

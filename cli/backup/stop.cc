@@ -38,7 +38,7 @@ absl::Status CheckEndOfSeries(const Session& session, const control::JobSpec& jo
   selection.volume = job.volume;
   selection.series = spec.series;
   const auto archive = last_commit.ok()
-                           ? ReadArchive(NamedArchive{spec.location}, selection, Listed::kQuickly)
+                           ? ReadArchive(NamedArchive{spec.location}, selection, Listed::kIntact)
                            : last_commit.status();
   if (!archive.ok()) {
     const control::Story cause = control::StoryOf(archive.status());

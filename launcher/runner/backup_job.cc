@@ -255,6 +255,7 @@ class BackupJob final : public RunningJob {
       const uint64_t images = images_;
       auto pass = backup::MaintenancePass::Begin(series, work().keep, WallClockNow());
       if (!pass.ok()) return pass.status();
+      if (!work().refreshes) pass->ForgetRefreshes();
       // Before any remedy: an archiver that restarts reads it. A full store must still be expired.
       saved_ = pass->SaveCatalog();
       // Between a jump and its image, the newest state cannot be restored.

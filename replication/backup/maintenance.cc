@@ -17,8 +17,8 @@ namespace {
 
 constexpr size_t kObjectsPerRefresh = 32;
 
-// Returns the errors of the damaged objects, by name. If a missing one is still needed, the next
-// listing says so.
+// Returns the objects to try again, with the errors of the damaged ones. A missing one has none: if
+// it is lost and still needed, the next listing says so.
 absl::StatusOr<std::map<std::string, absl::Status>> StoreAgain(ObjectStore& store,
                                                                std::span<const std::string> names) {
   std::map<std::string, absl::Status> damaged;
@@ -29,7 +29,9 @@ absl::StatusOr<std::map<std::string, absl::Status>> StoreAgain(ObjectStore& stor
         objects.push_back({names.front(), *std::move(bytes)});
       } else if (absl::IsDataLoss(bytes.status())) {
         if (damaged.size() < SavedCatalog::kMaxDamaged) damaged[names.front()] = bytes.status();
-      } else if (!absl::IsNotFound(bytes.status())) {
+      } else if (absl::IsNotFound(bytes.status()) && damaged.size() < SavedCatalog::kMaxDamaged) {
+        damaged[names.front()] = absl::OkStatus();
+      } else {
         return bytes.status();
       }
       names = names.subspan(1);
@@ -90,7 +92,7 @@ absl::Status MaintenancePass::SaveCatalog() const {
 }
 
 absl::StatusOr<ExpiryCounts> MaintenancePass::Expire(DeletionDelay& delay, Instant now) const {
-  return Delete(*series_, FindDue(inventory_, expired_, delay, now));
+  return Delete(*series_, inventory_.listed, FindDue(inventory_, expired_, delay, now));
 }
 
 absl::StatusOr<uint64_t> MaintenancePass::Refresh() {

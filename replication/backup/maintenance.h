@@ -24,6 +24,8 @@ class MaintenancePass {
   Diagnosis Diagnose(Lsn stored_to) const;
   // Reads the oldest chunk that is needed. A listing does not show that it is in cold storage.
   absl::Status CheckReadable() const;
+  // For a backup that does not refresh: the saved catalog then calls no lifecycle rule safe.
+  void ForgetRefreshes() { saved_.refreshed_at = CommitTime(); }
   absl::Status SaveCatalog() const;
   // `now` is the steady clock.
   absl::StatusOr<ExpiryCounts> Expire(DeletionDelay& delay, Instant now) const;

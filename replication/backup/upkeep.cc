@@ -26,6 +26,21 @@ absl::Status DeleteAll(const SeriesReader& series, const std::vector<Name>& name
   return absl::OkStatus();
 }
 
+// A store whose puts are not atomic may list a merged object of which it has only the start.
+absl::Status KeepPartsOfUnreadable(const SeriesReader& series, const Catalog& listed,
+                                   std::vector<LogName>& due) {
+  absl::Status first_error;
+  for (const LogName& merged : FindReplacements(listed, due)) {
+    const absl::Status read = series.ReadLog(
+        {&merged, 1}, [](const LogName&, const Commits&) { return absl::OkStatus(); });
+    if (read.ok()) continue;
+    std::erase_if(due, [&](const LogName& part) { return Covers(merged, part); });
+    first_error.Update(
+        {read.code(), absl::StrCat(read.message(), "; the log objects that it merges are kept")});
+  }
+  return first_error;
+}
+
 }  // namespace
 
 absl::StatusOr<SnapshotName> CreateSnapshot(const SeriesReader& series, const std::string& name,
@@ -79,7 +94,7 @@ absl::StatusOr<ExpiryCounts> Expire(const SeriesReader& series, Duration keep, D
   const auto inventory = series.TakeInventory();
   if (!inventory.ok()) return inventory.status();
   const Deletions due = FindDue(*inventory, inventory->FindExpired(keep), delay, now);
-  return dry_run ? due.counts() : Delete(series, due);
+  return dry_run ? due.counts() : Delete(series, inventory->listed, due);
 }
 
 Deletions FindDue(const Inventory& inventory, Expired expired, DeletionDelay& delay, Instant now) {
@@ -92,11 +107,14 @@ Deletions FindDue(const Inventory& inventory, Expired expired, DeletionDelay& de
   return {std::move(expired.images), std::move(expired.log), std::move(chunks)};
 }
 
-absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Deletions& due) {
+absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Catalog& listed,
+                                    Deletions due) {
+  const absl::Status merged = KeepPartsOfUnreadable(series, listed, due.log);
   if (!due.images.empty()) SOMETIMES(image_expires);
   absl::Status status = DeleteAll(series, due.images);
   if (status.ok()) status = DeleteAll(series, due.log);
   if (status.ok()) status = DeleteAll(series, due.chunks);
+  status.Update(merged);
   if (!status.ok()) return status;
   return due.counts();
 }

@@ -39,7 +39,10 @@ struct Deletions {
   ExpiryCounts counts() const { return {images.size(), log.size(), chunks.size()}; }
 };
 Deletions FindDue(const Inventory& inventory, Expired expired, DeletionDelay& delay, Instant now);
-absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Deletions& due);
+// It reads each merged log object before it deletes its parts. If that fails, it keeps those, deletes
+// the rest, and returns the error.
+absl::StatusOr<ExpiryCounts> Delete(const SeriesReader& series, const Catalog& listed,
+                                    Deletions due);
 
 // Deletes all of a series, its snapshots too. REQUIRES: no backup writes it.
 absl::StatusOr<ExpiryCounts> DeleteSeries(const SeriesReader& series, bool dry_run = false);

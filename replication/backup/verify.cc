@@ -329,7 +329,11 @@ absl::StatusOr<Verified> Verify(const SeriesReader& series, VerifyDepth depth,
     const Expired expired = FindExpired(*catalog, known->keep);
     catalog = catalog->Without(expired.log, expired.images);
   }
-  return Verifier(series, *catalog, scratch, report).Run(depth);
+  auto verified = Verifier(series, *catalog, scratch, report).Run(depth);
+  if (std::string lost = FindLostTail(*catalog, *info); verified.ok() && !lost.empty()) {
+    verified->problems.push_back(std::move(lost));
+  }
+  return verified;
 }
 
 absl::StatusOr<Verified> VerifySample(const SeriesReader& series, uint64_t random) {

@@ -107,6 +107,26 @@ Expired FindExpired(const Catalog& catalog, Duration keep) {
   return expired;
 }
 
+bool Covers(const LogName& merged, const LogName& part) {
+  return merged.has_commits() && part.has_commits() && merged.prev <= part.prev &&
+         part.last <= merged.last;
+}
+
+std::vector<LogName> FindReplacements(const Catalog& catalog, std::span<const LogName> deleted) {
+  INVARIANT(std::ranges::is_sorted(deleted));
+  std::vector<LogName> replacements;
+  for (const LogName& object : catalog.log()) {
+    if (!object.has_commits() || std::ranges::binary_search(deleted, object)) continue;
+    const auto begin = std::ranges::upper_bound(deleted, object.prev, {}, &LogName::last);
+    const auto end =
+        std::ranges::upper_bound(begin, deleted.end(), object.last, {}, &LogName::last);
+    if (std::any_of(begin, end, [&](const LogName& part) { return Covers(object, part); })) {
+      replacements.push_back(object);
+    }
+  }
+  return replacements;
+}
+
 ChunkUsers::ChunkUsers(std::vector<ChunkName> stored) : stored_(std::move(stored)) {
   std::ranges::sort(stored_);
   stored_.erase(std::ranges::unique(stored_).begin(), stored_.end());

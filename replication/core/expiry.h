@@ -28,6 +28,12 @@ struct Expired {
 };
 Expired FindExpired(const Catalog& catalog, Duration keep);
 
+// All commits of `part` are in `merged`.
+bool Covers(const LogName& merged, const LogName& part);
+// The objects that stay, and that cover one of `deleted`. They must be intact before it is deleted.
+// REQUIRES: `deleted` is sorted.
+std::vector<LogName> FindReplacements(const Catalog& catalog, std::span<const LogName> deleted);
+
 // Which images list the stored chunks. An image shares only the chunks of its predecessor, so the
 // users of a chunk are a range.
 class ChunkUsers {

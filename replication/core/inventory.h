@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "quorum/base/instant.h"
@@ -40,5 +41,9 @@ struct Diagnosis {
 // REQUIRES: before the listing began, the store had acknowledged the log up to `stored_to`, and an
 // image from which it can be restored.
 Diagnosis Diagnose(const Inventory& inventory, const Expired& expired, Lsn stored_to);
+
+// Says which log is missing, if `info` was stored after more log than is listed; otherwise empty.
+// REQUIRES: `info` was read before the listing.
+std::string FindLostTail(const Catalog& catalog, const std::optional<SeriesInfo>& info);
 
 }  // namespace hexad::backup

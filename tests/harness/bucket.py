@@ -36,6 +36,8 @@ class Bucket:
         self.latency_s = 0.0
         self.session_s = 3600.0
         self.lifecycle_s = float("inf")
+        self.unlisted_s = 0.0  # how long listings lack a new object
+        self.listed_from: dict[str, float] = {}
         self.may_delete = True
         self.cold: re.Pattern[str] | None = None  # these names are in an archival storage class
         self.outage: Reply | None = None  # the reply to every request
@@ -99,11 +101,13 @@ class Bucket:
         if method == "DELETE":
             return Reply(204)
         self.objects[name] = body, time.monotonic()
+        self.listed_from.setdefault(name, time.monotonic() + self.unlisted_s)
         return Reply(etag=hashlib.sha256(name.encode()).hexdigest())
 
     def list_page(self, query: dict[str, str]) -> Reply:
         prefix = query.get("prefix", "")
-        names = sorted(name for name in [*self.phantoms, *self.objects] if name.startswith(prefix))
+        listed = [name for name in self.objects if self.listed_from[name] <= time.monotonic()]
+        names = sorted(name for name in [*self.phantoms, *listed] if name.startswith(prefix))
         if "delimiter" in query:
             names = sorted({prefix + "".join(name[len(prefix):].partition("/")[:2]) for name in names})
         first = bisect.bisect(names, query.get("continuation-token", query.get("start-after", "")))

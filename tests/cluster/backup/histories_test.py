@@ -35,6 +35,42 @@ class HistoriesTest(BackupCase):
         self.assertIn(first, self.hexad("restore", self.url, "shop", "--as", "copy", "--at", in_third, code=REFUSED))
         self.assertEqual(self.restored_rows("copy", "--series", second["id"], volume="shop"), [1, 2])
 
+    def test_a_history_without_its_image_is_not_passed_over(self):
+        self.insert(1)
+        production = self.back_up()
+        self.replace_cluster()
+        for index in self.objects("image"):
+            index.unlink()
+        self.back_up()
+        self.assertIn(f"{production} (no complete image)",
+                      self.hexad("restore", self.url, "main", "--as", "copy", code=REFUSED))
+
+    def test_a_lost_end_of_the_log_is_noticed_without_the_cluster(self):
+        self.insert(1)
+        self.back_up("main", "--keep", "8s")
+        self.insert(2)
+        self.hexad("backup", "snapshot", "main", "stored")
+        self.hexad("backup", "forget", "main", "stored")
+        idle = now()
+        self.wait_for("a later time", lambda: (self.series()[0]["idle_until"] or "") > idle)
+        self.hexad("backup", "stop", "main")
+        for lost in self.objects("log")[-1], *self.url.glob("*/*/catalog"):
+            lost.unlink()
+        self.assertIn("lost the log after", self.hexad("restore", self.url, "main", "--dry-run"))
+        self.assertIn("lost the log after", self.hexad("backup", "verify", self.url, code=1))
+
+    def test_a_backup_continues_a_series_without_the_objects_that_older_releases_lack(self):
+        self.insert(1)
+        series = self.back_up()
+        self.hexad("down")
+        for hint in *self.url.glob("*/*/info"), *self.url.glob("*/*/catalog"):
+            hint.unlink()
+        self.hexad("up")
+        self.insert(2)
+        self.hexad("backup", "snapshot", "main", "stored")
+        self.assertEqual([(one["id"], len(one["ranges"])) for one in self.series()], [(series, 1)])
+        self.assertEqual(self.restored_rows("copy"), [1, 2])
+
     def test_an_idle_period_restores_also_without_the_cluster(self):
         self.insert(1)
         self.back_up("main", "--keep", "8s")

@@ -95,6 +95,31 @@ class LifecycleTest(BackupCase):
         self.insert(4)
         self.assertIn("may lack the last commits", self.hexad("backup", "stop", "main", code=1))
 
+    def test_stop_fails_if_a_chunk_is_lost(self):
+        self.insert(1)
+        self.back_up("main", "--verify", "off")
+        self.wait_for("the first listing", lambda: "no gaps" in self.summary())
+        self.bucket.lose(self.bucket.names("/pages/")[0])
+        self.assertIn("no complete image", self.hexad("backup", "stop", "main", code=1))
+
+    def test_listings_that_are_out_of_date_lose_nothing(self):
+        self.insert(0)
+        self.back_up("main", "--keep", f"{KEEP_S}s")
+        self.bucket.unlisted_s = 3
+        self.insert(1)
+        self.wait_for("the report", lambda: "listings are out of date" in self.hexad("logs", "runner"))
+        self.bucket.unlisted_s = 0
+        self.wait_for_doctor(0)
+        self.assertEqual(self.restored_rows("copy"), [0, 1])
+
+    def test_no_lifecycle_rule_is_called_safe_without_refreshes(self):
+        self.back_up("main", "--keep", "40s")
+        self.wait_for("a refresh", lambda: self.series()[0]["is_refreshed"])
+        self.back_up("main", "--no-refresh")
+        began = time.monotonic()
+        self.wait_for("the next listing", lambda: not self.series()[0]["is_refreshed"])
+        self.assertLess(time.monotonic() - began, 60, "the last refresh has merely grown old")
+
     def test_a_session_does_not_replace_a_lasting_key(self):
         self.back_up()
         self.environment.update(AWS_ACCESS_KEY_ID="operator", AWS_SESSION_TOKEN="made-up")

@@ -15,6 +15,7 @@ class ReleasedTest(BackupCase):
         with tarfile.open(HERE / "released" / "format-1.tar.xz") as archive:
             archive.extractall(self.url)
         self.key.write_text(MADE_UP_KEY)
+        self.assertIn("is kept", self.hexad("backup", "expire", self.url, "--older-than", "1s", "--force"))
         self.assertIn("compared 1 image", self.hexad("backup", "verify", self.url))
         self.assertEqual(self.restored_rows("newest"), [1, 2, 4])
         self.assertEqual(self.restored_rows("two", "--at", "two"), [1, 2])

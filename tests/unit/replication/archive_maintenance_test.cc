@@ -69,6 +69,18 @@ TEST(ArchiveMerge, TheSmallObjectsServeUntilTheyAreDeleted) {
   EXPECT_EQ(s.catalog().Ranges().size(), 1u);
 }
 
+TEST(ArchiveMerge, TheSmallObjectsOfATornOneAreKept) {
+  MadeSeries s;
+  LogBundler bundler({.min_objects = 2, .max_objects = 4});
+  for (int i = 0; i < 9; ++i) CommitAndMerge(s, bundler);
+  const std::string torn = PathOf(s.catalog().PlanFor(Lsn(109)).value().log.front());
+  s.store.objects().at(s.reader.FullName(torn)).pop_back();
+  DeletionDelay at_once{Duration()};
+  EXPECT_THAT(BeginPass(s, kEndless).Expire(at_once, {}).status().message(), HasSubstr(torn));
+  EXPECT_EQ(s.catalog().covered().size(), 4u) << "those of the intact one are deleted";
+  EXPECT_TRUE(s.catalog().Without(torn).CanRestore(Lsn(109)));
+}
+
 TEST(ArchiveMerge, AMergedObjectEndsAtAJumpAndAtItsLimits) {
   LogBundler bundler({.min_objects = 2, .max_span = Duration::Micros(25)});
   for (uint64_t lsn = 100; lsn < 103; ++lsn)
@@ -187,7 +199,9 @@ TEST(ArchiveDiagnosis, WhatHasExpiredAfterASnapshotIsNoGap) {
   }
   s.ExpireAllBut(1);
   ASSERT_EQ(s.catalog().Ranges().size(), 2u);
-  EXPECT_EQ(BeginPass(s, Duration::Micros(10)).Diagnose(Lsn(109)).gaps, 0u);
+  const Diagnosis found = BeginPass(s, Duration::Micros(10)).Diagnose(Lsn(109));
+  EXPECT_EQ(found.gaps, 0u);
+  EXPECT_EQ(found.restorable_from, s.catalog().Ranges().back().from);
 }
 
 TEST(ArchiveDiagnosis, TheImageBeforeBrokenOnesDoesNotExpire) {
@@ -245,6 +259,17 @@ TEST(ArchiveRefresh, DamageIsReportedUntilTheObjectIsBack) {
   chunk = intact;
   EXPECT_EQ(refresh().value(), 1u);
   EXPECT_EQ(refresh().value(), 0u);
+}
+
+TEST(ArchiveRefresh, AnObjectThatWasMissingOnceIsTriedAgain) {
+  MadeSeries s;
+  const auto begin = [&] { return BeginPass(s, Duration::Seconds(10), CommitTime(20'000'000)); };
+  MaintenancePass pass = begin();
+  auto chunk = s.store.objects().extract(s.last_chunk);
+  ASSERT_TRUE(pass.Refresh().ok());
+  s.store.objects().insert(std::move(chunk));
+  EXPECT_EQ(begin().Refresh().value(), 1u);
+  EXPECT_EQ(begin().Refresh().value(), 0u);
 }
 
 TEST(ArchiveVerify, ASampleOfASmallSeriesReadsAllOfItsNewestPlan) {
