@@ -162,6 +162,17 @@ void NoteEnded(const Session& session, const launcher::Launcher& launcher, uint6
   EndThoseThat([id](const FaultEntry& fault) { return fault.id == id; }, session, launcher);
 }
 
+void NoteHealed(const launcher::Launcher& launcher, const launcher::ProcessNames& endpoints) {
+  const auto is_healed = [&](const std::string& name) { return Has(endpoints, name); };
+  const auto read = launcher::ReadFaults(launcher.dir().fault_journal());
+  for (FaultEntry& fault : launcher::NewestOfEach(read.entries)) {
+    if (fault.until_ms || fault.what == "kill" || fault.what == "pause") continue;
+    if (std::erase_if(fault.processes, is_healed) + std::erase_if(fault.from, is_healed) > 0) {
+      Append(launcher, fault);
+    }
+  }
+}
+
 void NoteDown(const Session& session, const launcher::Launcher& launcher) {
   EndThoseThat([](const FaultEntry&) { return true; }, session, launcher);
 }

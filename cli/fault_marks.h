@@ -26,6 +26,8 @@ void NoteFaults(const Session& session, const launcher::Launcher& launcher,
                 const std::optional<launcher::FaultEntry>& begun = {});
 // This one was ended, although another may still cut the same link.
 void NoteEnded(const Session& session, const launcher::Launcher& launcher, uint64_t id);
+// The network and disk faults that last no longer include these endpoints.
+void NoteHealed(const launcher::Launcher& launcher, const launcher::ProcessNames& endpoints);
 // Everything was stopped on purpose, so every fault ends.
 void NoteDown(const Session& session, const launcher::Launcher& launcher);
 // The faults of a node end with the node.

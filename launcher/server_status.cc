@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "compute/endpoint/link.h"
+#include "launcher/faults.h"
 #include "launcher/machine/runner_name.h"
 #include "launcher/mounts.h"
 #include "launcher/server_files.h"
@@ -119,6 +120,7 @@ void AddServerStatus(const ClusterDir& dir, control::VolumePicture& volume,
     volume.server = server->spec.engine;
     volume.server_address = server->address();
   }
+  if (dir.record().faults && !mount.serves.empty()) status.links = EndpointOf(dir, volume.name);
   status.stopped = server->spec.stopped;
   if (!server->error.what.empty()) {
     control::Story error = server->error;

@@ -205,8 +205,10 @@ Expectation Injector::Expect() const {
   std::set<std::string> lost;     // they cannot acknowledge to any writer
   std::set<std::string> touched;  // they may fail to
   bool is_writer_touched = false;
+  bool has_late_acks = false;  // they may complete a quorum long after the other nodes were lost
   for (const FaultEntry& fault : active_) {
     if (IsHarmless(fault)) continue;
+    has_late_acks = has_late_acks || fault.what == "slow";
     is_writer_touched = is_writer_touched || !std::ranges::all_of(fault.processes, is_node);
     if (fault.what != "cut") touched.insert(fault.processes.begin(), fault.processes.end());
     if (fault.what == kSwapDisk) lost.insert(fault.processes.begin(), fault.processes.end());
@@ -216,7 +218,9 @@ Expectation Injector::Expect() const {
       return faults.links.Of(writer, node.id).cut || faults.links.Of(node.id, writer).cut;
     };
     if (std::ranges::any_of(writers, is_cut)) touched.insert(node.id);
-    if (std::ranges::all_of(writers, is_cut) ||
+    const bool is_cut_from_only_writer =
+        workload_ == WorkloadKind::kPages && faults.links.Of(node.id, launcher::kBench).cut;
+    if (is_cut_from_only_writer || std::ranges::all_of(writers, is_cut) ||
         launcher_.StateOf(node.id) != launcher::ProcessState::kUp) {
       lost.insert(node.id);
     }
@@ -224,7 +228,7 @@ Expectation Injector::Expect() const {
   for (const launcher::DiskFault& disk : faults.disks) {
     if (disk.full || disk.failing) lost.insert(disk.node);
   }
-  return {.must_stop = lost.size() > kTolerated,
+  return {.must_stop = lost.size() > kTolerated && !has_late_acks,
           .must_continue = !is_writer_touched && touched.size() <= kTolerated,
           .must_resume = active_.size() == 1 && FailsOver(active_[0], workload_),
           .lost_nodes = lost.size()};

@@ -54,8 +54,22 @@ void TakeBack(const FaultEntry& fault, const std::vector<FaultEntry>& others, co
   (take_back(fields), ...);
 }
 
-// A node may still be on its way down after a failed fsync, so it is stopped first.
+std::vector<FaultEntry> LastingFaults(const launcher::Launcher& launcher) {
+  std::vector<FaultEntry> faults =
+      launcher::NewestOfEach(launcher::ReadFaults(launcher.dir().fault_journal()).entries);
+  std::erase_if(faults, [](const FaultEntry& entry) { return entry.until_ms.has_value(); });
+  return faults;
+}
+
+// A node may still be on its way down after a failed fsync, so it is stopped first. One that was
+// also paused or killed stays so.
 absl::Status RestartOnRepairedDisk(launcher::Launcher& launcher, const std::string& node) {
+  const ProcessState state = launcher.StateOf(node);
+  if (state == ProcessState::kPaused && WhyRefused(launcher, node).empty()) return absl::OkStatus();
+  const bool is_killed = state == ProcessState::kDown &&
+                         std::ranges::any_of(LastingFaults(launcher), [&](const FaultEntry& fault) {
+                           return fault.what == "kill" && Names(fault.processes, node);
+                         });
   if (absl::Status stopped = launcher.Stop({node}); !stopped.ok()) return stopped;
   if (!WhyRefused(launcher, node).empty()) {
     Session quiet;
@@ -65,7 +79,7 @@ absl::Status RestartOnRepairedDisk(launcher::Launcher& launcher, const std::stri
     }
     launcher.options().say(node + " had stopped after a failed fsync; its data is verified intact");
   }
-  return launcher.Start({node});
+  return is_killed ? absl::OkStatus() : launcher.Start({node});
 }
 
 // It changes only the disks that `wanted` lists.
@@ -135,9 +149,7 @@ absl::Status RemoveFaults(launcher::Launcher& launcher, const FaultsInForce& fau
 }
 
 absl::Status EndFault(launcher::Launcher& launcher, uint64_t id) {
-  std::vector<FaultEntry> others =
-      launcher::NewestOfEach(launcher::ReadFaults(launcher.dir().fault_journal()).entries);
-  std::erase_if(others, [](const FaultEntry& entry) { return entry.until_ms.has_value(); });
+  std::vector<FaultEntry> others = LastingFaults(launcher);
   const auto found = std::ranges::find(others, id, &FaultEntry::id);
   if (found == others.end()) return absl::OkStatus();
   FaultEntry fault = *found;

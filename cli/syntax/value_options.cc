@@ -62,7 +62,8 @@ void AddTimeOption(CLI::App& verb, std::string& when, const std::string& help,
                    const std::string& flags) {
   const auto split = [&when](std::string& text) -> std::string {
     const size_t at = text.find('@');
-    if (at == std::string::npos || text.find_first_of(" /-") == 0 || text.find(' ') < at)
+    if (at == std::string::npos || text.find_first_of(" /-") == 0 ||
+        text.find_first_of(" \t\r\n'\"(") < at)
       return "";  // hexad sql "select '@'"
     if (at == 0 || at + 1 == text.size()) {
       return "'" + text + "' is not VOLUME@WHEN; is a shell variable unset?";

@@ -162,8 +162,9 @@ void AddWriteBench(CLI::App& bench, Session& session) {
                    "Write for this long before measuring");
   CLI::Option* keep_going = verb->add_flag("--keep-going", options->keep_going,
                                            "Continue after failed commits, and report the outages");
-  verb->add_flag("--progress", options->progress,
-                 "Print a line per second to stderr, even if that is not a terminal");
+  CLI::Option* progress =
+      verb->add_flag("--progress", options->progress,
+                     "Print a line per second to stderr, even if that is not a terminal");
   verb->add_option("--record-bytes", options->write.record_bytes, "Bytes written per log record")
       ->transform(InBytes())
       ->check(number)
@@ -193,7 +194,7 @@ void AddWriteBench(CLI::App& bench, Session& session) {
   CLI::Option* html = AddHtml(*verb, options->html);
   verb->add_flag("--with-floor", options->with_floor,
                  "Compare with a baseline that only sends to six processes and calls fsync")
-      ->excludes(html, rate, count_at, keep_going);
+      ->excludes(html, rate, count_at, keep_going, progress);
   AddBenchForce(*verb, options->force);
   verb->callback([&session, options, depth, rate] {
     if (rate->count() > 0 && depth->count() == 0) {

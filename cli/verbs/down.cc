@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/fault_marks.h"
+#include "cli/faults/end_fault.h"
 #include "cli/format.h"
 #include "cli/verbs/verbs.h"
 #include "control/admin_client.h"
@@ -104,6 +105,12 @@ absl::Status RunDown(const Session& session, const DownOptions& options) {
   const size_t running = launcher->InState(launcher::ProcessState::kUp).size() +
                          launcher->InState(launcher::ProcessState::kPaused).size() +
                          launcher->dir().Strays().size();
+  if (!wipe) {
+    // Otherwise a node that stopped on a failing disk would refuse its data at the next start.
+    const absl::Status repaired =
+        RemoveFaults(*launcher, {.links = {}, .disks = launcher::FaultsOf(launcher->dir()).disks});
+    if (!repaired.ok()) session.Say(std::string(repaired.message()));
+  }
   if (absl::Status stopped = StopEverything(*launcher); !stopped.ok()) return stopped;
   if (!wipe) NoteDown(session, *launcher);
   if (wipe) {

@@ -28,8 +28,9 @@ absl::Status RunHeal(const Session& session, const HealOptions& options) {
   ASSIGN_OR_RETURN(const launcher::DirLock lock, launcher.Lock());
   RETURN_IF_ERROR(launcher::CheckTakesFaults(launcher.dir()));
   launcher::FaultsInForce faults = launcher::FaultsOf(launcher.dir());
+  launcher::ProcessNames ends;
   if (!options.target.empty()) {
-    ASSIGN_OR_RETURN(const auto ends, launcher::ResolveEndpoints(launcher.dir(), options.target));
+    ASSIGN_OR_RETURN(ends, launcher::ResolveEndpoints(launcher.dir(), options.target));
     faults = FaultsTouching(faults, ends);
   }
   if (!options.dry_run) {
@@ -37,6 +38,7 @@ absl::Status RunHeal(const Session& session, const HealOptions& options) {
     if (options.target.empty()) healed.Update(launcher::HealFaults(launcher));
     NoteFaults(session, launcher);
     RETURN_IF_ERROR(healed);
+    NoteHealed(launcher, ends);
   }
   const std::vector<std::string> ended = launcher::InWords(faults);
   for (const std::string& fault : ended) {

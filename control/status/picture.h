@@ -202,6 +202,7 @@ struct ServerStatus {
   std::vector<Story> problems = {};
   std::vector<Story> notes = {};
   std::optional<EndpointStatus> endpoint = {};
+  std::string links = {};  // in a cluster with faults: whose links its mount uses
 };
 
 struct VolumePicture {

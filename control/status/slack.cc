@@ -20,11 +20,12 @@ compute::CopyCount CopiesOf(const VolumePicture& volume, const PgPicture& pg,
 }
 
 // The nodes take seconds to notice an injected cut, and never do for a closed volume. Mounts have the
-// bench's links, or those of a zone, which any cut of a whole zone includes.
+// bench's links, except those of servers with standbys.
 std::set<NodeId> CutOffFromWriter(const VolumePicture& volume, const ClusterPicture& cluster) {
   const bool is_computes =
       !volume.writer.empty() && volume.mounted_at.empty() && volume.server.empty();
-  const std::string writer = is_computes ? volume.writer : kBench;
+  std::string writer = is_computes ? volume.writer : volume.server_status.links;
+  if (writer.empty()) writer = kBench;
   const LinkRules& links = cluster.faults.links;
   std::set<NodeId> cut;
   for (const NodePicture& node : cluster.nodes) {

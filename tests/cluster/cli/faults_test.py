@@ -45,6 +45,27 @@ class Faults(ClusterTest):
         self.wait_for("the disks to heal", lambda: not self.status()["faults"]["disks"])
         self.wait_until_healthy()
 
+    def test_the_end_of_a_fault_neither_revives_nor_ends_another(self):
+        self.start("--faults")
+        self.hexad("cut", "az:b")
+        self.hexad("heal", "n3")
+        of_n4 = self.cuts()
+        self.hexad("cut", "n3", "--for", "0.5s", "--force")
+        self.wait_for("the timed cut to end", lambda: self.cuts() == of_n4)
+        self.hexad("heal")
+
+        self.hexad("disk", "fail", "n1", "--force")
+        self.hexad("kill", "n2", "--force")
+        self.hexad("disk", "fail", "n2", "--force")
+        self.hexad("heal", "n2")
+        self.assertEqual(self.cluster.states()["n2"], "down")
+        self.wait_for("a commit", lambda: self.attempt("sql", "create table if not exists t (n int)").returncode == 0)
+        self.wait_for("the failed fsync", lambda: self.cluster.states()["n1"] == "down")
+        self.hexad("down")
+        self.hexad("up")
+        self.wait_until_healthy()
+        self.assertIn("a@b.c", self.hexad("sql", "select\n'a@b.c' as mail"))
+
     def test_flipped_bits_are_repaired_and_a_benchmark_reports_its_outage(self):
         self.start("--faults")
         self.assertIn("no data to corrupt", self.hexad("disk", "corrupt", "n3", code=harness.FAILED))

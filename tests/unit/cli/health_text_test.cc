@@ -96,6 +96,25 @@ TEST_F(HealthTextTest, ARebuildIsAProblemOnlyIfItStalls) {
   EXPECT_THAT(Doctor(), ContainsRegex("problem: .*stalled . no source .*logs n1"));
 }
 
+TEST_F(HealthTextTest, HistoryIsGivenUpOnlyIfEveryCopyIsDamaged) {
+  cluster_.health.pgs[0].members[0].rebuild.pages = 100;
+  cluster_.health.pgs[0].members[0].rebuild.trouble = "no source";
+  SetFault({1}, kMain, {CopyState::kDamaged, quorum::CopyDamage::kPages});
+  EXPECT_THAT(Doctor(), Not(HasSubstr("shorten the retention")));
+  SetFault({2, 3, 4, 5, 6}, kMain, {CopyState::kDamaged, quorum::CopyDamage::kPages});
+  EXPECT_THAT(Doctor(), HasSubstr("shorten the retention"));
+}
+
+TEST_F(HealthTextTest, AServerWithStandbysHasTheLinksOfItsZone) {
+  control::VolumePicture& volume = cluster_.volumes[0];
+  volume.server = "postgres";
+  volume.server_status.links = "servers-a";
+  for (const char* node : {"n1", "n2", "n3"})
+    cluster_.faults.links.Set({"bench", node}, {.cut = true});
+  cluster_.faults.links.Set({"servers-a", "n6"}, {.cut = true});
+  EXPECT_EQ(control::SlackOf(volume, cluster_).up, 5);
+}
+
 TEST_F(HealthTextTest, AVolumeThatIsShortOfHealthyCopiesKeepsThem) {
   SetFault({1, 2, 3}, kMain, {CopyState::kDamaged, quorum::CopyDamage::kPages});
   EXPECT_TRUE(control::SlackOf(cluster_.volumes[0], cluster_).can_write);
