@@ -128,9 +128,10 @@ absl::Status RunList(const Session& session) {
         {volume.name, Thousands(volume.page_size), Thousands(volume.pgs.size()),
          Thousands(volume.epoch), Thousands(volume.vdl),
          absl::StrCat(slack.write_need, "/", slack.of,
-                      control::TakesWrites(volume, cluster) ? " ok"
-                      : slack.can_write                     ? ""
-                                                            : " LOST"),
+                      control::AcceptsOnlyDeletions(volume, cluster) ? " for deletions only"
+                      : control::TakesWrites(volume, cluster)        ? " ok"
+                      : slack.can_write                              ? ""
+                                                                     : " LOST"),
          volume.role.empty() ? "?" : volume.role, volume.writer.empty() ? "-" : volume.writer,
          volume.parent.empty() ? "-"
                                : absl::StrCat(volume.parent, " at ", Thousands(volume.forked_at))});
