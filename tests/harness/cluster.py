@@ -18,7 +18,11 @@ class Cluster:
         self.folder = f"{self.root.name}/{name}"
         self.guardian = subprocess.Popen(["sh", "-c", GUARDIAN, self.hexad, self.folder], stdin=subprocess.PIPE,
                                          start_new_session=True)
-        self.said_by_up = self.run("up", *options)
+        try:
+            self.said_by_up = self.run("up", *options)
+        except BaseException:
+            self.close()  # otherwise the directory goes first, and the guardian finds no process to stop
+            raise
 
     def close(self) -> None:
         self.guardian.communicate()  # closes its input
