@@ -126,7 +126,7 @@ set(slow_tests
     backup.s3_test chaos.soak_test
     healing.addresses_test healing.copies_test healing.inherited_pages_test healing.lost_pages_test
     healing.mount_points_test healing.recover_test healing.replace_all_test
-    healing.restores_test healing.value_files_test healing.writers_test
+    healing.restores_test healing.returns_test healing.value_files_test healing.writers_test
     jobs.runner_test
     mirror.commands_test mirror.hosts_test mirror.load_test mirror.postgres_test mirror.takeover_test
     monitoring.prometheus_test

@@ -1,47 +1,15 @@
 """A zone stays away for longer than its peers keep log for it, and is then needed for the write quorum."""
-import os
-import shutil
-
-from harness import ClusterTest, main
-
-MIB = 1 << 20
-FILE_BYTES = 2 * MIB
-OVERWRITES = 20
+from absence_case import AbsenceCase
+from harness import main
 
 
-class LongAbsenceTest(ClusterTest):
-    def start_on_small_disk(self):
-        """Nodes coalesce early there, and keep little log."""
-        self.start()
-        self.hexad("down")
-        disk = self.directory / "data"
-        saved = disk.rename(self.scratch / "saved")
-        self.mount_tmpfs(disk, "700m")
-        shutil.copytree(saved, disk, dirs_exist_ok=True)
-        self.hexad("up")
-
-    def overwrite(self, path):
-        data = os.urandom(FILE_BYTES)
-        with open(os.open(path, os.O_WRONLY | os.O_CREAT), "wb") as file:
-            file.write(data)
-            file.flush()
-            os.fsync(file.fileno())
-        return data
-
+class LongAbsenceTest(AbsenceCase):
     def outlive_the_log(self, quorum):
-        self.start_on_small_disk()
-        self.hexad("volume", "create", "v", "--page-size", 8192, "--retention", "1s", "--quorum", quorum)
-        files = self.scratch / "files"
-        files.mkdir()
-        self.hexad("mount", "v", files)
-        self.overwrite(files / "f")
+        files = self.mount_new_volume(quorum)
         self.hexad("kill", "az:c")
         cloned = self.overwrite(files / "f")
         self.hexad("clone", "v", "kept")
-        for _ in range(OVERWRITES):
-            newest = self.overwrite(files / "f")
-        self.wait_for("log and history to be deleted",
-                      lambda: self.cluster.volume("v")["space"]["total_bytes"] < 5 * FILE_BYTES)
+        newest = self.overwrite_until_the_log_is_gone(files / "f")
         self.hexad("umount", "v")
 
         self.hexad("kill", "compute")  # so there is no repairer

@@ -95,6 +95,7 @@ class ZoneAway(SupervisedTest):
         self.check_flat(after)
         self.hexad("postgres", "--stop")
         self.hexad("verify", "postgres")
+        self.hexad("backup", "stop", "postgres")  # fails unless the last commit can be restored
 
 
 if __name__ == "__main__":
