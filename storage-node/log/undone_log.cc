@@ -11,6 +11,8 @@ Lsn EndOfUndoneLog(const TimelineLog& log) {
   const quorum::PathStep* step = &path.newest();
   for (const auto* before = path.closed().last(); before != nullptr;
        before = before->before.get()) {
+    // A clone numbers its records from its fork, so it may use the LSNs that an ancestor skipped.
+    if (step->timeline != path.timeline()) break;
     const Lsn end = step->first_lsn.Prev();
     if (end <= log.coalesced()) break;
     const bool is_unused = before->value.step.last_lsn < end;

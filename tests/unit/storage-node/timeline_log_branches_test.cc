@@ -90,6 +90,16 @@ TEST_F(Backtracked, AnIdlePgPassesTheBranchOnceItHasExpired) {
   EXPECT_EQ(restarted.scl(), Lsn(2002));
 }
 
+TEST_F(Backtracked, ACloneDoesNotPassTheLsnsThatItsParentSkipped) {
+  const TimelineId clone{0xB};
+  const PgPath path =
+      second.TryClone(clone, {Lsn(4), Lsn(4)}).value().Fork(E(1), Lsn(4), Lsn(5), Lsn(4));
+  TimelineLog log(clone, path, CoalescedMark{Lsn(4), Lsn(), {}, 0, Lsn()});
+  log.HearVdl(E(1), Lsn(3000));
+  log.HearPgmrpl(Lsn(2500));
+  EXPECT_EQ(EndOfUndoneLog(log), Lsn::None());
+}
+
 TEST_F(Backtracked, APgThatLacksPartOfTheHeadPassesNothing) {
   TimelineLog log = With(second);
   log.Load(Box(E(1), 1, 3, 0));
