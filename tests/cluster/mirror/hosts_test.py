@@ -54,7 +54,7 @@ class HostsTest(ClusterTest):
         east.hexad("mirror", "start", "cache")
         self.assertIn("west takes no writes", east.hexad("mirror", "promote", "cache", "--force"))
         self.assertEqual(east.redis("7379", "get", "greeting"), "again")
-        west.wait_for("its candidate to refuse", lambda: "no longer the primary" in west.attempt("doctor").stdout)
+        west.wait_for("the demotion", lambda: "is demoted" in west.attempt("doctor").stdout)
         self.assertIn("cache-lost-1", west.hexad("mirror", "start", "cache"))
 
 

@@ -81,8 +81,9 @@ class PostgresTest(MirrorTest):
 
     def fail_back(self, east, west):
         west.attempt("up")  # on a slow machine its server may start, and be fenced a moment later
-        west.wait_for("a refusal", lambda: "no longer the primary" in west.attempt("doctor").stdout)
-        self.assertEqual((west.role("pg"), server_of(west)["state"]), ("demoted", "down"))
+        west.wait_for("the demotion", lambda: "pg is demoted" in west.attempt("doctor").stdout)
+        west.wait_for("a stopped server", lambda: (server := server_of(west))["stopped"] and server["state"] == "down")
+        self.assertIn("no longer the primary", west.hexad("postgres", "pg", code=REFUSED))
         started = west.json("mirror", "start", "pg")
         self.assertEqual(started["clone"], "pg-lost-1")
         self.assertLess(0, started["copied_pages"])
