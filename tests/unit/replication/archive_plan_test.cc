@@ -130,6 +130,8 @@ TEST(ArchivePlan, TheObjectsOfTwoProcessesMayOverlap) {
   s.position = At(100);
   s.Log(104);
   s.Log(108);
+  EXPECT_THAT(s.catalog().covered(), ElementsAre(NameOf(follow::MadeCommits(At(100), 103))))
+      << "an object that another overlaps only in part does not expire";
   EXPECT_THAT(s.catalog().Ranges(), ElementsAre(Between(100, 108)));
   for (uint64_t lsn = 101; lsn <= 108; ++lsn) {
     EXPECT_EQ(s.StateAt(TimeOf(lsn)), lsn);
